@@ -127,7 +127,7 @@ func (pl placement) isMadeAnew() bool {
 
 	isRecreated := pl.size.inode != pl.Inode
 	if pl.Inode == "" { // The backup didn't record the inode.
-		isRecreated = isAfter(pl.size.created, pl.backup.Taken())
+		isRecreated = mayBeCreatedAfter(pl.size.created, pl.backup.Taken())
 	}
 	return isRecreated && pl.IsMostlyMissingIn(pl.size.files, pl.size.bytes)
 }

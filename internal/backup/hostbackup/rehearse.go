@@ -54,7 +54,7 @@ func checksOfRehearsal(r model.Request, c model.Cluster) ([]model.Step, error) {
 	namedServer := r.Flag(flagServer)
 	if r.Arg(0) == model.Latest {
 		usesContainers := slices.ContainsFunc(c.Sources, func(s source.Source) bool { return s.Container != "" || s.Kind == source.Compose })
-		mayNameContainer := namedServer != "" && !ofCluster.MatchString(namedServer)
+		mayNameContainer := namedServer != "" && !postgresClusterName.MatchString(namedServer)
 		if usesContainers && mayNameContainer {
 			return nil, model.Refuse(model.Advise("Leave --server out, or write an ID in the place of latest.").NeedingOtherWords(),
 				"`latest` rehearses each container's backups on its own image")

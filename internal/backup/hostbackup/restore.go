@@ -66,7 +66,7 @@ var Restore = model.Operation{
 	Judge:  judgeRestore,
 
 	ChooseLatest: chooseLatest,
-	// What --missing has put back is whole, and all else still counts as missing.
+	// Whatever --missing put back is complete, and all else still counts as missing. So those steps leave no partial change.
 	LeavesPartialChange: func(s model.Step) bool { return !strings.HasPrefix(s.Key, keyOfEntry) },
 }
 
@@ -77,73 +77,91 @@ var (
 	probeCount = model.StepID{Key: "source-count", Label: "count what is there"}
 )
 
-// These facts name the database that has the old data, the one beside the live database, and the directory with the unpacked files.
+// These facts name the database that keeps the old data, the database beside the live one, and the directory with the unpacked files.
 const (
 	factKept   = "kept"
 	factBeside = "beside"
 	factInto   = "into"
 )
 
-// findingRepeated is the key of the warnings that a restore's result repeats. One with the key findingGap also makes it incomplete.
+// findingRepeated is the key of the warnings that a restore's result repeats. A warning with findingGap also makes it incomplete.
 const (
 	findingRepeated = "restore"
 	findingGap      = "restore-gap"
 )
 
-// warnOnce adds a warning that the result repeats to a plan, unless the plan has its text already.
+// warnOnce adds a warning to a plan, unless the plan already contains its text. The restore's result repeats that warning.
 func warnOnce(p *model.Plan, text string, fix model.Advice, subjects ...string) {
 	addOnce(p, model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: subjects, Text: text, Fix: fix})
 }
 
+// addOnce adds a finding to a plan, unless the plan already contains a finding with the same text.
 func addOnce(p *model.Plan, f model.Finding) {
-	if !slices.ContainsFunc(p.Findings, func(other model.Finding) bool { return other.Text == f.Text }) {
+	isDuplicate := slices.ContainsFunc(p.Findings, func(other model.Finding) bool { return other.Text == f.Text })
+	if !isDuplicate {
 		p.Findings.Add(f)
 	}
 }
 
-// warnOfNote adds the warning about a note of a backup to the plan of its restore. isLive is true if the data goes into use.
-// A path that the backup lacks as a whole is no gap of that restore, because it comes from another backup or stays as it is.
+// warnOfNote adds a warning about a backup's note to the plan of its restore. isLive is true if the restored data goes into use.
+// In that case, a gap of the backup makes the restore incomplete.
 func warnOfNote(p *model.Plan, a backups.Archive, n source.Note, isLive bool, fix model.Advice) {
 	f := model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{a.Run, string(n.Kind)}, Fix: fix,
 		Text: "Backup " + a.Run + " of " + a.File + ": " + n.String()}
-	if isLive && n.Kind.Class() == source.Gap && !n.IsIntended && n.CanBeAccepted() {
+
+	// A path that the backup lacks as a whole can't be accepted. It is no gap of this restore, because it comes from another backup
+	// or stays as it is.
+	isGapOfRestore := n.Kind.Class() == source.Gap && !n.IsIntended && n.CanBeAccepted()
+	if isLive && isGapOfRestore {
 		f.Key = findingGap
 	}
 	addOnce(p, f)
 }
 
-// effectOfRestore returns Change for a database or a file that is set beside the live one on its own host. On another host, the
-// dump's SQL would run with the rights of a superuser that it hasn't had before, and other people could read the file.
-// The same holds in another container.
+// effectOfRestore returns Change for a database or a file that is set beside the live one on its own host, and Destroy for any other
+// restore. On another host or in another container, the dump's SQL would run with the rights of a superuser that it didn't have before,
+// and other people could read the file.
 func effectOfRestore(r model.Request) model.Effect {
-	mayMove := r.Has(model.FlagNode) || r.Has(flagBeside) && r.Has(flagServer) && !ofCluster.MatchString(r.Flag(flagServer))
-	if !r.Has(flagMissing) && !r.Has(flagReplace) && (searchesAll(r) || isBeside(r) && !mayMove && !r.Has(flagUndo)) {
+	if r.Has(flagMissing) || r.Has(flagReplace) {
+		return model.Destroy
+	}
+	if searchesAll(r) { // Here --node only chooses whose backups are searched.
+		return model.Change
+	}
+
+	mayNameContainer := r.Has(flagServer) && !postgresClusterName.MatchString(r.Flag(flagServer))
+	mayChangeContainer := r.Has(flagBeside) && mayNameContainer
+	mayMove := r.Has(model.FlagNode) || mayChangeContainer
+	if isBeside(r) && !mayMove && !r.Has(flagUndo) {
 		return model.Change
 	}
 	return model.Destroy
 }
 
+// isBeside reports whether a request sets a database or a file beside the live one.
 func isBeside(r model.Request) bool { return r.Has(flagBeside) || r.Has(flagFile) }
 
 // MayNameOwnHost reports whether the effect of a request depends on whether its --node is the backup's own host.
 func MayNameOwnHost(r model.Request) bool {
-	return r.Operation == archives.RestoreSource && isBeside(r) && r.Has(model.FlagNode) && !searchesAll(r)
+	restoresBeside := r.Operation == archives.RestoreSource && isBeside(r)
+	return restoresBeside && r.Has(model.FlagNode) && !searchesAll(r)
 }
 
-// WithoutOwnHost returns such a request with the ID of its backup and without --node, and whether that flag has named the backup's
-// own host.
+// WithoutOwnHost takes a request for which MayNameOwnHost is true. It returns that request with the ID of its backup and without --node,
+// and whether --node named the backup's own host.
 func WithoutOwnHost(r model.Request, c model.Cluster) (_ model.Request, isOwn bool) {
 	if r.Arg(0) == model.Latest {
 		r, _ = chooseLatest(r, c) // After a refusal the request still has `latest`, which is the ID of no backup.
 	}
 	a, err := archives.Recorded(c, r.Arg(0))
 	isOwn = err == nil && a.Cluster == c.Name && a.Node == r.Flag(model.FlagNode)
+
 	r.Flags = maps.Clone(r.Flags)
 	delete(r.Flags, model.FlagNode)
 	return r, isOwn
 }
 
-// checksOfRestore refuses the flags that make no sense for the request's backup.
+// checksOfRestore returns the probes whose results planRestore reads. It refuses the flags that make no sense for the request's backup.
 func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if r.Has(flagMissing) {
 		return checksOfMissing(r, c)
@@ -156,39 +174,52 @@ func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
 	}
 
 	a, _, err := namedBackup(r, c)
-	name := r.Arg(0)
-	hasName := func(a backups.Archive) bool { return archives.IsNamed(a, name) }
-	if err != nil && slices.ContainsFunc(archives.Listed(c), hasName) {
+	if err != nil {
+		name := r.Arg(0)
+		isDatabaseName := slices.ContainsFunc(archives.Listed(c), func(a backups.Archive) bool { return archives.IsNamed(a, name) })
+		if !isDatabaseName {
+			return nil, err
+		}
+
 		r.Args = []string{model.Latest}
 		return nil, model.Refuse(model.Advise("For its newest backup, type %s.", commandWith(r, c, archives.FlagOf, name)).NeedingOtherWords(),
 			"%s is the name of a database, and `restore` takes the ID of a backup", name)
 	}
-	if err != nil {
+
+	if err := checkDatabaseFlags(r, a); err != nil {
 		return nil, err
 	}
 
-	for _, flag := range []string{flagBeside, flagPartial} {
-		leaveOut := model.Advise("Leave --%s out.", flag).NeedingOtherWords()
-		switch {
-		case !r.Has(flag):
-		case r.Has(flagUndo):
-			return nil, model.Refuse(leaveOut, "--%s is for loading a backup, and --undo loads none", flag)
-		case a.Source.Accounts:
-			return nil, model.Refuse(leaveOut, "--%s is for a database, and backup %s has the %s", flag, a.Run, a.File)
-		case a.Source.Database == "":
-			return nil, model.Refuse(leaveOut.And(model.Advise("Without --replace, files go into a new directory.")),
-				"--%s is for a database, and backup %s has files", flag, a.Run)
-		}
-	}
-
-	if a.Source.Container() != "" && r.Has(flagServer) && effectOfRestore(r) == model.Change {
+	mayLeaveContainer := a.Source.Container() != "" && r.Has(flagServer)
+	if mayLeaveContainer && effectOfRestore(r) == model.Change {
 		return nil, model.Refuse(model.Advise("Type %s.", commandWith(r, c, flagServer, ownServer)).NeedingOtherWords(),
 			"backup %s is from a container, so loading it into the host's own server needs approval", a.Run)
 	}
 	return inspectTarget(r, c)
 }
 
-// These marks stand between the name of a database and the ID of the run that has replaced it, or has set a backup beside it.
+// checkDatabaseFlags refuses --beside and --partial, unless the request loads the backup of a database.
+func checkDatabaseFlags(r model.Request, a backups.Archive) error {
+	for _, flag := range []string{flagBeside, flagPartial} {
+		if !r.Has(flag) {
+			continue
+		}
+
+		leaveOut := model.Advise("Leave --%s out.", flag).NeedingOtherWords()
+		switch {
+		case r.Has(flagUndo):
+			return model.Refuse(leaveOut, "--%s is for loading a backup, and --undo loads none", flag)
+		case a.Source.Accounts:
+			return model.Refuse(leaveOut, "--%s is for a database, and backup %s has the %s", flag, a.Run, a.File)
+		case a.Source.Database == "":
+			return model.Refuse(leaveOut.And(model.Advise("Without --replace, files go into a new directory.")),
+				"--%s is for a database, and backup %s has files", flag, a.Run)
+		}
+	}
+	return nil
+}
+
+// These marks stand between the name of a database and the ID of the run that replaced it, or that set a backup beside it.
 const (
 	keptMark   = "_before_alsbot_"
 	besideMark = "_beside_alsbot_"
@@ -200,110 +231,155 @@ func keptName(database, run string) string { return withSuffix(database, keptMar
 // besideName returns the name under which a run loads a backup beside the live database.
 func besideName(database, run string) string { return withSuffix(database, besideMark+run) }
 
+// withSuffix appends a suffix to the name of a database. If the result would be too long, it first shortens the name, and ends it with
+// a digest, so that different names stay different.
 func withSuffix(database, suffix string) string {
-	const longest = 63 // PostgreSQL takes so many bytes.
-	if space := max(longest-len(suffix), 8); len(database) > space {
-		database = strings.ToValidUTF8(database[:space-8], "") + model.DigestOf(database)[:8]
+	const (
+		maxNameLength = 63 // PostgreSQL takes so many bytes.
+		digestLength  = 8
+	)
+
+	available := max(maxNameLength-len(suffix), digestLength)
+	if len(database) > available {
+		beginning := strings.ToValidUTF8(database[:available-digestLength], "")
+		database = beginning + model.DigestOf(database)[:digestLength]
 	}
 	return database + suffix
 }
 
+// planRestore plans any form of `restore`.
 func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
-	if r.Has(flagMissing) {
+	switch {
+	case r.Has(flagMissing):
 		return planMissing(r, c, rs)
-	}
-	if r.Has(flagReplace) {
+	case r.Has(flagReplace):
 		return planReplace(r, c, rs)
-	}
-	if r.Has(flagFile) {
+	case r.Has(flagFile):
 		return planFile(r, c, rs)
 	}
+	return planWholeBackup(r, c, rs)
+}
+
+// planWholeBackup plans the restore of one whole backup, or its undo. The backup is loaded beside the live data first. A database then
+// takes the place of the live one, unless the request has --beside. Files go into a new directory.
+func planWholeBackup(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, effectOfRestore(r))
 	t, err := findTarget(&p, r, c, rs)
 	if err != nil || isStopped(p) {
 		return p, err
 	}
-	from := "alsbot_loading_" + c.Run
-	other := keptName(t.part.Database, c.Run)
+
+	kept, beside := keptName(t.part.Database, c.Run), besideName(t.part.Database, c.Run)
+	newName := kept
 	if r.Has(flagBeside) {
-		other = besideName(t.part.Database, c.Run)
+		newName = beside
 	}
-	if t.checkServer(&p, r, c, rs, other); isStopped(p) {
+	t.checkServer(&p, r, c, rs, newName)
+	if isStopped(p) {
 		return p, nil
 	}
+
 	p.Series = []model.SeriesWork{{Node: t.hostRun.host, Part: t.part.Lasting(), Backup: t.backup.Run}}
 	t.brief(&p, r, c)
-	place := t.part
-	if !place.Kind.HasServers() { // The script for paths takes the new directory where the others take a database.
-		place.Database = p.FactByKey(factInto).Value
-	}
-	flags := strings.Join(slices.DeleteFunc([]string{flagBeside, flagPartial}, func(flag string) bool { return !r.Has(flag) }), ",")
-	call := func(id model.StepID, args ...string) model.Step {
-		return t.act(id, restore, place, append([]string{flags}, args...)...)
+	destination := t.part
+	if !destination.Kind.HasServers() { // The script for paths takes the new directory where the others take a database.
+		destination.Database = p.FactByKey(factInto).Value
 	}
 
+	// incoming is the database that becomes the live one.
+	incoming := "alsbot_loading_" + c.Run
 	var load []model.Step
 	if r.Has(flagUndo) {
-		from = keptName(t.part.Database, r.Flag(flagUndo))
-		if !slices.Contains(t.server.databases, from) {
+		incoming = keptName(t.part.Database, r.Flag(flagUndo))
+		if !slices.Contains(t.server.databases, incoming) {
 			return p, model.Refuse(model.Advise("That restore is already undone, or has replaced nothing, or its old database was dropped."),
 				"%s has no database that run %s has kept of %s", t.hostRun.host, r.Flag(flagUndo), t.part.Name())
 		}
 	} else {
-		t.planTransfers(&p, r, c, rs)
-		t.requireSpace(&p, "the restore", t.needed(), t.server.space)
-		if load, err = t.requirePath(&p, r, c); err != nil {
+		load, err = t.planLoad(&p, r, c, rs, destination)
+		if err != nil {
 			return p, err
 		}
-		if s := archives.SnapshotOf(t.backup); s != nil {
-			load = append(load, t.fromSnapshot(stepLoad, resticUnpackScript, t.backup, s.ID))
-		} else {
-			load = append(load, call(stepLoad, "load", t.file.Path, t.accounts.Path))
-		}
 	}
-	clean := call(stepSweep, "clean").AsCleanup().Tolerated()
-	last := call(stepSwitch, "switch", from, other, besideName(t.part.Database, c.Run))
-	last.Harmless = !t.part.Kind.HasServers()
+
+	var last model.Step
+	counted := destination
 	if r.Has(flagBeside) {
-		last = call(stepBeside, "set_beside", other)
-		place.Database = other
+		last = t.callRestore(r, stepBeside, destination, "set_beside", beside)
+		counted.Database = beside
+	} else {
+		last = t.callRestore(r, stepSwitch, destination, "switch", incoming, kept, beside)
+		last.Harmless = !t.part.Kind.HasServers()
 	}
 	last.Finishes = t.part.Kind.HasServers()
+
+	clean := t.callRestore(r, stepSweep, destination, "clean").AsCleanup().Tolerated()
 	p.Steps = slices.Concat(t.before, []model.Step{t.prepare()}, load, []model.Step{last}, t.releases(t.part), []model.Step{clean}, t.after)
-	p.Verify = []model.Step{t.inspect([]source.Part{t.part}, ""),
-		probeCount.Probe(t.hostRun.host, call(probeCount, "count").Argv).WithLimit(model.ReadLimit)}
+
+	count := t.callRestore(r, probeCount, counted, "count")
+	p.Verify = []model.Step{t.inspect([]source.Part{t.part}, ""), probeCount.Probe(t.hostRun.host, count.Argv).WithLimit(model.ReadLimit)}
 	return p, nil
 }
 
-// checkServer stops a plan if the server can't take the restore, and warns of what won't follow it.
-// other is the name that the run gives to the old database, or to the one beside it.
-func (t *target) checkServer(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, other string) {
-	why := t.server.blocker
+// planLoad returns the steps that load the backup beside the live data of a destination. It also plans the transfers of the files,
+// and stops the plan if the host has too little free space.
+func (t *target) planLoad(p *model.Plan, r model.Request, c model.Cluster, rs model.Results,
+	destination source.Part) ([]model.Step, error) {
+	t.planTransfers(p, r, c, rs)
+	t.requireSpace(p, "the restore", t.neededSpace(), t.server.space)
+	steps, err := t.requirePath(p, r, c)
+	if err != nil {
+		return nil, err
+	}
+
+	if snapshot := archives.SnapshotOf(t.backup); snapshot != nil {
+		return append(steps, t.fromSnapshot(stepLoad, resticUnpackScript, t.backup, snapshot.ID)), nil
+	}
+	return append(steps, t.callRestore(r, stepLoad, destination, "load", t.file.Path, t.accounts.Path)), nil
+}
+
+// callRestore returns the step that calls one function of restore.sh for a part. call contains the function's name and its arguments.
+// The script also gets the request's flags --beside and --partial.
+func (t *target) callRestore(r model.Request, id model.StepID, part source.Part, call ...string) model.Step {
+	var flags []string
+	for _, flag := range []string{flagBeside, flagPartial} {
+		if r.Has(flag) {
+			flags = append(flags, flag)
+		}
+	}
+
+	args := append([]string{strings.Join(flags, ",")}, call...)
+	return t.act(id, restore, part, args...)
+}
+
+// checkServer stops a plan if the server can't take the restore, and warns of replication that won't follow the restore.
+// newName is the name that the run gives to the old database, or to the one beside it.
+func (t *target) checkServer(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, newName string) {
+	stop := func(why blocker) { p.Findings.Stop("On "+t.hostRun.host+", "+why.why, why.fix) }
+	tableBlocker := immovableTables(t.server.notes)
+
 	switch {
-	case why.isSet():
+	case t.server.blocker.isSet():
+		stop(t.server.blocker)
 	case t.server.login.isLimited:
 		t.refuseLimited(p, r, c, rs)
 	case t.server.isReplica():
 		t.refuseReplica(p, r, c)
-	case slices.Contains(t.server.databases, other):
-		why = blocker{"the name " + source.Quoted(other) + " is taken", model.Advise("Request the restore again, and it gets another name.")}
-	case immovableTables(t.server.notes).isSet() && !r.Has(flagBeside):
-		why = immovableTables(t.server.notes)
+	case slices.Contains(t.server.databases, newName):
+		stop(blocker{"the name " + source.Quoted(newName) + " is taken", model.Advise("Request the restore again, and it gets another name.")})
+	case tableBlocker.isSet() && !r.Has(flagBeside):
+		stop(tableBlocker)
 	case t.part.Database != "":
 		t.warnOfReplication(p, r)
 	}
-
-	if why.isSet() {
-		p.Findings.Stop("On "+t.hostRun.host+", "+why.why, why.fix)
-	}
 }
 
-// needed returns the room that a restore needs. A database also writes a log, and a copy may be on the same disk.
-func (t *target) needed() int64 {
-	const usualLog = 1 << 30
+// neededSpace returns the disk space that a restore needs. A database also writes a log, and a copy may be on the same disk.
+func (t *target) neededSpace() int64 {
+	const usualLogSize = 1 << 30
 	size := unpackedSize(t.backup)
 	if t.part.Database != "" {
-		size = prose.AddSizes(size, min(size, usualLog))
+		size = prose.AddSizes(size, min(size, usualLogSize))
 	}
 	return prose.AddSizes(size, t.copied)
 }

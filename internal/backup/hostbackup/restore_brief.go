@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// brief tells approvers what comes from where, what it replaces, and where that stays.
+// brief describes for approvers which backup is restored where, what it replaces, and where the replaced data stays.
 func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 	a := t.backup
 	where := t.part.Name() + " on " + t.hostRun.host + " of @" + c.Name
@@ -28,7 +28,7 @@ func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 		p.Brief.Extent += " It has passed a rehearsal" + archives.WhatWasRead(a) + "."
 	}
 
-	accounts := "Missing " + t.part.Kind.Traits().Account + "s are created."
+	accountsSentence := "Missing " + t.part.Kind.Traits().Account + "s are created."
 	kept := source.Quoted(keptName(t.part.Database, c.Run))
 	switch {
 	case !t.part.Kind.HasServers():
@@ -36,7 +36,7 @@ func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 		p.Facts = append(p.Facts, model.Fact{Key: factInto, Name: "unpacks into", Value: into})
 		p.Brief.Risk = "No live file changes: the files go to " + source.Quoted(into) + "."
 	case t.part.Accounts:
-		p.Brief.Risk = accounts + " Existing ones keep their passwords."
+		p.Brief.Risk = accountsSentence + " Existing ones keep their passwords."
 	case r.Has(flagBeside):
 		beside := source.Quoted(besideName(t.part.Database, c.Run))
 		p.Facts = append(p.Facts, model.Fact{Key: factBeside, Name: "loads it as", Value: beside})
@@ -44,11 +44,11 @@ func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 		p.Brief.Risk = "Nothing is replaced: the backup becomes the database " + beside + "."
 	case !slices.Contains(t.server.databases, t.part.Database):
 		p.Brief.Risk = t.hostRun.host + " has no such database now, so nothing is replaced."
-		p.Brief.Extent += " " + accounts
+		p.Brief.Extent += " " + accountsSentence
 	default:
 		p.Facts = append(p.Facts, model.Fact{Key: factKept, Name: "keeps the old data as", Value: kept})
 		p.Brief.Risk = "Replaces the whole live database, and ends its connections. The present data stays as " + kept + "."
-		p.Brief.Extent += " " + accounts
+		p.Brief.Extent += " " + accountsSentence
 		p.IfLost = model.Advise("The old data is whole. If the database %s exists, %s puts it back. Otherwise it is still live",
 			kept, undoCommand(r, c))
 	}
@@ -79,30 +79,38 @@ func originOf(c model.Cluster, a backups.Archive) string {
 // findingNewerRows is the key of the warning that offers --beside.
 const findingNewerRows = "newer-rows"
 
-// warnOfBackup says what is wrong with the backup, and names an older one of its series that is better.
+// warnOfBackup adds warnings about what is wrong with the backup, and names an older backup of its series that is better.
 func (t *target) warnOfBackup(p *model.Plan, r model.Request, c model.Cluster) {
 	a := t.backup
-	var better model.Advice
-	older := archives.Listed(c)
-	if i := slices.IndexFunc(older, func(o backups.Archive) bool {
-		return o.Cluster == a.Cluster && o.Series() == a.Series() && o.At.Before(a.At) && o.Good() && len(o.Notes.Gaps()) == 0
-	}); i >= 0 {
-		better = model.Advise("The newest backup without that fault is %s, of %s.", older[i].Run, c.FormatTime(older[i].Taken()))
-	}
+	better := adviseFaultlessBackup(c, a)
 
-	warnOfSnapshot(p, a, a.Node != t.hostRun.host || a.Cluster != c.Name || a.AdoptedFrom != "", !isInPlace)
+	isOriginalHost := a.Node == t.hostRun.host && a.Cluster == c.Name
+	isNewHost := !isOriginalHost || isAdopted(a)
+	warnOfSnapshot(p, a, isNewHost, !isInPlace)
 	if a.FailedRehearsal() && !r.Has(flagPartial) {
 		p.Findings.Warn("Backup "+a.Run+" has failed its rehearsal", better)
 	}
-	if lost, lacks := a.Notes.Of(source.Departed); lacks {
+	if lost, hasLosses := a.Notes.Of(source.Departed); hasLosses {
 		p.Findings.Warn("Backup "+a.Run+": "+lost.String(), model.Advise("To put that back, type %s.", RestoreMissing(a.Cluster, a.Node)))
 	}
 
-	for _, n := range a.Notes.AtLeast(source.Concern) {
+	isLive := a.Source.Kind.HasServers() && !r.Has(flagBeside)
+	for _, note := range a.Notes.AtLeast(source.Concern) {
 		var fix model.Advice
-		if n.Kind.Class() == source.Gap {
+		if note.Kind.Class() == source.Gap {
 			fix = better
 		}
-		warnOfNote(p, a, n, a.Source.Kind.HasServers() && !r.Has(flagBeside), fix)
+		warnOfNote(p, a, note, isLive, fix)
 	}
+}
+
+// adviseFaultlessBackup names the newest older backup of a backup's series that is good and has no gaps. Without one, the advice is empty.
+func adviseFaultlessBackup(c model.Cluster, a backups.Archive) model.Advice {
+	for _, other := range archives.Listed(c) {
+		isEarlier := other.Cluster == a.Cluster && other.Series() == a.Series() && other.At.Before(a.At)
+		if isEarlier && other.Good() && len(other.Notes.Gaps()) == 0 {
+			return model.Advise("The newest backup without that fault is %s, of %s.", other.Run, c.FormatTime(other.Taken()))
+		}
+	}
+	return model.Advice{}
 }

@@ -13,91 +13,137 @@ import (
 
 // This file says which backup a restore means by `latest`.
 
-// chooseLatest replaces `latest` by the last verified backup of the only series with data. Accounts come with their databases.
-// A backup that lacks the path which --of names doesn't count. With --file, only the run's search can choose, and --missing takes many.
+// chooseLatest replaces `latest` in a request by the ID of the last verified backup of the only series that fits. It refuses the request
+// if none or several fit. With --file, only the run's search can choose, and --missing takes many backups, so those keep `latest`.
 func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 	if searchesAll(r) || r.Has(flagMissing) {
 		return r, nil
 	}
-
-	name := r.Flag(archives.FlagOf)
-	c.History.Archives = slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool {
-		if r.Has(flagReplace) && !isForReplacing(a, name) {
-			return true
-		}
-		departed, _ := a.Notes.Of(source.Departed)
-		return a.Source != nil && a.Source.Layout.HasOnlyLosses() || nearest(append(a.Notes.AbsentPaths(), departed.Subjects...), name) != ""
-	})
-
-	all := slices.DeleteFunc(archives.NewestUsable(c), func(a backups.Archive) bool {
-		return a.Source == nil || isEmpty(a) || (a.Source.Accounts && !archives.IsNamed(a, name))
-	})
-	all = archives.PreferHost(c, withPath(archives.Of(all, name), name), r.Flag(model.FlagNode))
-	all = preferPresent(r, c, all)
-
-	switch err := c.RequireNode(r.Flag(model.FlagNode)); {
-	case err != nil:
+	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return r, err
-	case len(all) == 0:
-		if why := whyEmpty(c, name); why != "" {
-			return r, model.Refuse(archives.SeeBackups(c), "%s", why)
+	}
+
+	var eligible []backups.Archive
+	for _, a := range c.History.Archives {
+		if canBeLatest(r, a) {
+			eligible = append(eligible, a)
 		}
-		next := archives.SeeBackups(c)
-		if name != "" {
-			next = model.Advise("--of takes a database or a path. For one table, name its database, and add --beside.").And(next)
-		}
-		return r, model.Refuse(next, "@%s has no verified backup of %s", c.Name, cmp.Or(name, "a source"))
-	case len(all) == 1 && all[0].Node == archives.UnknownHost:
+	}
+	c.History.Archives = eligible
+
+	candidates := latestCandidates(r, c)
+	if len(candidates) == 0 {
+		return r, refuseNoCandidate(c, r.Flag(archives.FlagOf))
+	}
+	if len(candidates) > 1 {
+		return r, refuseAmbiguous(r, c, candidates)
+	}
+
+	chosen := candidates[0]
+	if chosen.Node == archives.UnknownHost {
 		next := model.Advise("Write an ID in the place of latest, and name the host with --node.").And(archives.SeeBackups(c))
-		return r, model.Refuse(next.NeedingOtherWords(), "nothing shows which host the backups of %s are from", all[0].File)
-	case len(all) > 1:
-		slices.SortFunc(all, func(a, b backups.Archive) int {
-			return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.File, b.File))
-		})
-		if hosts := hostsToChoose(c, all); hosts != nil && !r.Has(model.FlagNode) {
-			return r, model.Refuse(chooseHost(r, c, hosts), "%d hosts have a backup of %s", len(hosts), all[0].File)
-		}
-
-		what := "NAME"
-		if slices.ContainsFunc(all, func(a backups.Archive) bool { return a.Source.Container() != "" }) {
-			what = "CONTAINER/DATABASE"
-		}
-
-		return r, model.Refuse(model.Advise("Choose with --of %s and --node HOST, or write an ID in the place of latest: %s.", what,
-			archives.Choices(c, all)).NeedingOtherWords(),
-			"`latest` could mean %d different backups", len(all))
-	case leavesContainerUnnamed(r, *all[0].Source):
-		part := all[0].Source
+		return r, model.Refuse(next.NeedingOtherWords(), "nothing shows which host the backups of %s are from", chosen.File)
+	}
+	if part := *chosen.Source; leavesContainerUnnamed(r, part) {
 		flag := model.Typed("--of " + model.Quote(part.Container()+"/"+part.Database))
 		return r, model.Refuse(model.Advise("If you mean that one, write %s.", flag).NeedingOtherWords(),
 			"the only backup that fits is from another server: %s", part.Name())
 	}
 
-	r.Args = []string{all[0].Run}
+	r.Args = []string{chosen.Run}
 	return r, nil
 }
 
-// isForReplacing reports whether `latest --replace` may mean a backup. Unless a folder is named, that is no backup from after a loss,
-// such as the first one of a stack that was started without its data.
+// canBeLatest reports whether a request's `latest` may mean a backup, as far as its contents go. A backup doesn't count if it lost
+// all its data, or if it lacks the path that --of names.
+func canBeLatest(r model.Request, a backups.Archive) bool {
+	name := r.Flag(archives.FlagOf)
+	if r.Has(flagReplace) && !isForReplacing(a, name) {
+		return false
+	}
+	if a.Source != nil && a.Source.Layout.HasOnlyLosses() {
+		return false
+	}
+
+	departed, _ := a.Notes.Of(source.Departed)
+	lackedPaths := append(a.Notes.AbsentPaths(), departed.Subjects...)
+	return nearest(lackedPaths, name) == ""
+}
+
+// latestCandidates returns the newest usable backup of each series that fits a request's --of and --node, and that contains data.
+// Accounts come with their databases, so their backups count only if --of names them.
+func latestCandidates(r model.Request, c model.Cluster) []backups.Archive {
+	name := r.Flag(archives.FlagOf)
+	var candidates []backups.Archive
+	for _, a := range archives.NewestUsable(c) {
+		if a.Source == nil || isEmpty(a) {
+			continue
+		}
+		if !a.Source.Accounts || archives.IsNamed(a, name) {
+			candidates = append(candidates, a)
+		}
+	}
+
+	candidates = archives.Of(candidates, name)
+	leavesPathToOtherSeries := func(a backups.Archive) bool { return nearest(a.Source.Layout.Apart, name) != "" }
+	candidates = slices.DeleteFunc(candidates, leavesPathToOtherSeries)
+	candidates = archives.PreferHost(c, candidates, r.Flag(model.FlagNode))
+	return preferPresent(r, c, candidates)
+}
+
+// refuseNoCandidate returns the refusal of a `latest` that fits no backup. name is the value of --of, or "".
+func refuseNoCandidate(c model.Cluster, name string) error {
+	if why := whyEmpty(c, name); why != "" {
+		return model.Refuse(archives.SeeBackups(c), "%s", why)
+	}
+
+	next := archives.SeeBackups(c)
+	if name != "" {
+		next = model.Advise("--of takes a database or a path. For one table, name its database, and add --beside.").And(next)
+	}
+	return model.Refuse(next, "@%s has no verified backup of %s", c.Name, cmp.Or(name, "a source"))
+}
+
+// refuseAmbiguous returns the refusal of a `latest` that fits several backups, with advice on how to choose. It sorts the candidates.
+func refuseAmbiguous(r model.Request, c model.Cluster, candidates []backups.Archive) error {
+	slices.SortFunc(candidates, func(a, b backups.Archive) int {
+		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.File, b.File))
+	})
+	if hosts := hostsToChoose(c, candidates); hosts != nil && !r.Has(model.FlagNode) {
+		return model.Refuse(chooseHost(r, c, hosts), "%d hosts have a backup of %s", len(hosts), candidates[0].File)
+	}
+
+	placeholder := "NAME"
+	anyInContainer := slices.ContainsFunc(candidates, func(a backups.Archive) bool { return a.Source.Container() != "" })
+	if anyInContainer {
+		placeholder = "CONTAINER/DATABASE"
+	}
+
+	next := model.Advise("Choose with --of %s and --node HOST, or write an ID in the place of latest: %s.", placeholder,
+		archives.Choices(c, candidates))
+	return model.Refuse(next.NeedingOtherWords(), "`latest` could mean %d different backups", len(candidates))
+}
+
+// isForReplacing reports whether `latest --replace` may mean a backup. name is the value of --of. Unless that names a folder, a backup
+// from after a loss doesn't count, such as the first one of a stack that was started without its data.
 func isForReplacing(a backups.Archive, name string) bool {
 	if a.Source == nil || a.Source.Kind.HasServers() {
 		return false
 	}
+	if path.IsAbs(name) {
+		return true
+	}
 
-	_, isHalf := a.Notes.Of(source.Unfinished)
-	hasLost := slices.ContainsFunc(a.Source.Layout.Lost(), func(p source.Subtree) bool { return p.Lost.NeedsYou })
-	return path.IsAbs(name) || !isHalf && !hasLost
-}
-
-// withPath leaves out the archives that have left a path to another series.
-func withPath(all []backups.Archive, name string) []backups.Archive {
-	return slices.DeleteFunc(all, func(a backups.Archive) bool { return nearest(a.Source.Layout.Apart, name) != "" })
+	_, hasUnfinishedRestore := a.Notes.Of(source.Unfinished)
+	hasSeriousLoss := slices.ContainsFunc(a.Source.Layout.Lost(), func(p source.Subtree) bool { return p.Lost.NeedsYou })
+	return !hasUnfinishedRestore && !hasSeriousLoss
 }
 
 // hostsToChoose returns the hosts of some backups that differ only in their host. It returns nil if --node can't choose each of them.
-func hostsToChoose(c model.Cluster, all []backups.Archive) (hosts []string) {
-	for _, a := range all {
-		if a.File != all[0].File || slices.Contains(hosts, a.Node) || c.RequireNode(a.Node) != nil {
+func hostsToChoose(c model.Cluster, candidates []backups.Archive) (hosts []string) {
+	for _, a := range candidates {
+		differsOnlyInHost := a.File == candidates[0].File && !slices.Contains(hosts, a.Node)
+		if !differsOnlyInHost || c.RequireNode(a.Node) != nil {
 			return nil
 		}
 		hosts = append(hosts, a.Node)
@@ -105,14 +151,20 @@ func hostsToChoose(c model.Cluster, all []backups.Archive) (hosts []string) {
 	return hosts
 }
 
-// whyEmpty says that the backups which fit a name have no data. It returns "" if the newest usable one has some, or if there is none.
+// whyEmpty says that the newest usable backup of a series that fits a name contains no data. It returns "" if there is no such series.
+// name is the value of --of, or "".
 func whyEmpty(c model.Cluster, name string) string {
 	for _, a := range archives.Of(archives.NewestUsable(c), name) {
-		if a.Source == nil || a.Source.Accounts || !isEmpty(a) {
+		isOfData := a.Source != nil && !a.Source.Accounts
+		if !isOfData || !isEmpty(a) {
 			continue
 		}
+
 		which := "only"
-		if slices.ContainsFunc(c.History.Archives, func(b backups.Archive) bool { return b.Run != a.Run && b.File == a.File }) {
+		hasOthers := slices.ContainsFunc(c.History.Archives, func(other backups.Archive) bool {
+			return other.Run != a.Run && other.File == a.File
+		})
+		if hasOthers {
 			which = "last verified"
 		}
 		return "the " + which + " backup of " + cmp.Or(name, a.File) + " has no " + a.Source.Unit() + "s"
@@ -124,35 +176,53 @@ func whyEmpty(c model.Cluster, name string) string {
 // leavesContainerUnnamed reports whether a request would move a database out of a container that it doesn't name. Two stacks may
 // use one name for their databases.
 func leavesContainerUnnamed(r model.Request, part source.Part) bool {
-	of, from := r.Flag(archives.FlagOf), part.Container()
-	isNamed := of == from || of == from+"/"+part.Database || of == part.Name()
-	return from != "" && !isNamed && containerFor(part, r.Flag(flagServer)) != from
+	origin := part.Container()
+	if origin == "" {
+		return false
+	}
+
+	name := r.Flag(archives.FlagOf)
+	namesOrigin := name == origin || name == origin+"/"+part.Database || name == part.Name()
+	leavesOrigin := containerFor(part, r.Flag(flagServer)) != origin
+	return leavesOrigin && !namesOrigin
 }
 
-// succeeds reports whether a present series has taken the place of an ended one on its host. With a container, that needs a change of
-// the config, and a series that had no backups while the old one ran.
-func succeeds(c model.Cluster, present, ended backups.Archive) bool {
+// isSuccessor reports whether the series of a present backup took the place of an ended series on the same host. If either is in
+// a container, the ended series must have left the config, and the present one must have had no backups while the ended one ran.
+func isSuccessor(c model.Cluster, present, ended backups.Archive) bool {
 	if present.Source.Container() == "" && ended.Source.Container() == "" {
 		return true
 	}
-	return !archives.IsConfigured(c, ended) && !slices.ContainsFunc(c.History.Archives, func(a backups.Archive) bool {
-		return a.Series() == present.Series() && (a.Of == ended.Of || a.At.Before(ended.At))
-	})
-}
-
-// preferPresent leaves out the backups of ended series where a present one fits too. A host or a container that has lost its data is
-// why people restore, so the series of another one never wins over one that the request could restore.
-func preferPresent(r model.Request, c model.Cluster, all []backups.Archive) []backups.Archive {
-	present := map[string]bool{}
-	byHost := map[string][]backups.Archive{}
-	for _, a := range archives.OfPresentSeries(c, all) {
-		present[a.Run] = true
-		byHost[a.Node] = append(byHost[a.Node], a)
+	if archives.IsConfigured(c, ended) {
+		return false
 	}
 
-	return slices.DeleteFunc(all, func(a backups.Archive) bool {
-		lacksTarget := archives.HasLeft(c, a) && !r.Has(model.FlagNode) && a.AdoptedFrom == ""
-		replaces := func(other backups.Archive) bool { return succeeds(c, other, a) }
-		return !present[a.Run] && (slices.ContainsFunc(byHost[a.Node], replaces) || (lacksTarget && len(present) > 0))
+	overlapsEnded := slices.ContainsFunc(c.History.Archives, func(a backups.Archive) bool {
+		isNotLater := a.Of == ended.Of || a.At.Before(ended.At)
+		return isNotLater && a.Series() == present.Series()
+	})
+	return !overlapsEnded
+}
+
+// preferPresent leaves out the candidates of ended series where a present series fits too. A host or a container that lost its data is
+// why people restore. So the series of another host or container never wins over a series that the request could restore.
+func preferPresent(r model.Request, c model.Cluster, candidates []backups.Archive) []backups.Archive {
+	isPresent := map[string]bool{}
+	presentByHost := map[string][]backups.Archive{}
+	for _, a := range archives.OfPresentSeries(c, candidates) {
+		isPresent[a.Run] = true
+		presentByHost[a.Node] = append(presentByHost[a.Node], a)
+	}
+	anyPresent := len(isPresent) > 0
+
+	return slices.DeleteFunc(candidates, func(a backups.Archive) bool {
+		if isPresent[a.Run] {
+			return false
+		}
+
+		hasSuccessor := slices.ContainsFunc(presentByHost[a.Node], func(present backups.Archive) bool { return isSuccessor(c, present, a) })
+		hasNowhereToGo := archives.HasLeft(c, a) && !r.Has(model.FlagNode) && !isAdopted(a)
+		yieldsToOtherHost := hasNowhereToGo && anyPresent
+		return hasSuccessor || yieldsToOtherHost
 	})
 }

@@ -8,22 +8,23 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file tells a database that an application has set up anew from one that has its data.
+// This file distinguishes a database that an application set up anew from a database that still has its data.
 
-// rowCount is what the scripts' function count_rows has printed.
+// rowCount is what the scripts' function count_rows printed about a database.
 type rowCount struct {
 	isKnown bool
 	rows    int64
-	// created is zero if the server doesn't tell.
+	// created is when the database was created. It is zero if the server doesn't report that.
 	created time.Time
 }
 
+// readRowCount parses "ROWS SECONDS", where SECONDS is the database's time of creation. Any other value is an unknown count.
 func readRowCount(value string) rowCount {
 	rows, seconds, isKnown := strings.Cut(value, " ")
 	return rowCount{isKnown: isKnown, rows: prose.ParseBytes(rows), created: timeOf(seconds)}
 }
 
-// forRecord returns the count as a backup's record has it.
+// forRecord returns the count for a backup's record, where nil stands for an unknown count.
 func (c rowCount) forRecord() *int64 {
 	if !c.isKnown {
 		return nil
@@ -31,7 +32,7 @@ func (c rowCount) forRecord() *int64 {
 	return &c.rows
 }
 
-// leastRows returns the rows of a backup. If they weren't counted, it takes for granted that there was one.
+// leastRows returns how many rows a backup contains at least. If they weren't counted, it assumes one.
 func leastRows(a backups.Archive) int64 {
 	if a.Rows == nil {
 		return 1
@@ -39,7 +40,7 @@ func leastRows(a backups.Archive) int64 {
 	return *a.Rows
 }
 
-// timeOf reads a time that a script has printed in seconds. Its 0 stands for an unknown time.
+// timeOf parses a time that a script printed in Unix seconds. For 0, which stands for an unknown time, it returns the zero time.
 func timeOf(seconds string) time.Time {
 	if n := prose.ParseBytes(seconds); n > 0 {
 		return time.Unix(n, 0)
@@ -49,10 +50,11 @@ func timeOf(seconds string) time.Time {
 
 // lacksMostOf reports whether the database has less than half of the rows of a backup, and may have been created after that backup.
 func (c rowCount) lacksMostOf(rows int64, taken time.Time) bool {
-	return c.isKnown && 2*c.rows < rows && isAfter(c.created, taken)
+	return c.isKnown && 2*c.rows < rows && mayBeCreatedAfter(c.created, taken)
 }
 
-// isAfter reports whether something was created in the second of a backup or later. An unknown time may be any.
-func isAfter(created, taken time.Time) bool {
+// mayBeCreatedAfter reports whether something was created in the second in which a backup was taken, or later.
+// It also reports true for a zero time of creation, which is unknown.
+func mayBeCreatedAfter(created, taken time.Time) bool {
 	return created.IsZero() || !created.Before(taken.Truncate(time.Second))
 }

@@ -1,10 +1,10 @@
 // Package hostbackup backs up, rehearses and restores the sources of plain hosts: the databases, paths and stacks of package source.
 // Each database is a series of its own. The package backup lists, copies and prunes the files.
 //
-// A rehearsal runs the code of a restore: the script's `load` works beside the live data, and only `switch` touches that. The name of the
-// old data has the run's ID, so --undo works after a run whose outcome is unknown. MySQL is a dialect of MariaDB's script. Scripts print
-// typed notes, which package source weighs and words. A container is one more way to reach a server, and has the same scripts.
-// restic is one more way to take an archive: its snapshots belong to the same series, and have the same retention.
+// A rehearsal runs the code of a restore: the script's `load` works beside the live data, and only `switch` touches that data. The name of
+// the old data contains the run's ID, so --undo works after a run whose outcome is unknown. MySQL is a dialect of MariaDB's script.
+// Scripts print typed notes, which package source classifies and describes. A server in a container uses the same scripts as one on the
+// host. restic is an alternative to an archive: its snapshots belong to the same series, and have the same retention.
 package hostbackup
 
 import (
@@ -50,15 +50,16 @@ func newHostRun(c model.Cluster, host string) hostRun {
 	return hostRun{host, c.Name, c.Run, c.BackupDir}
 }
 
-// tag stands for the host in the names of temporary files. Several hosts may share a directory.
+// tag returns a short digest that stands for the host in the names of temporary files, because several hosts may share a directory.
 func (hr hostRun) tag() string { return model.DigestOf([]string{hr.cluster, hr.host})[:8] }
 
 // argv returns the command that runs a script with the arguments of common.sh, and further ones.
 func (hr hostRun) argv(script nodescript.Script, part source.Part, args ...string) []string {
-	return script.Command(append([]string{hr.dir, hr.tag(), hr.run, string(part.Kind), part.Server, part.Database}, args...)...)
+	commonArgs := []string{hr.dir, hr.tag(), hr.run, string(part.Kind), part.Server, part.Database}
+	return script.Command(append(commonArgs, args...)...)
 }
 
-// step returns a step that changes no live data.
+// step returns a step that runs a script on the host. It is marked as harmless, so a caller whose script changes live data resets that.
 func (hr hostRun) step(id model.StepID, script nodescript.Script, part source.Part, args ...string) model.Step {
 	step := id.Step(hr.host, hr.argv(script, part, args...))
 	step.Harmless = true
@@ -67,7 +68,8 @@ func (hr hostRun) step(id model.StepID, script nodescript.Script, part source.Pa
 
 // act returns the step that runs an action on one part of a source.
 func (hr hostRun) act(id model.StepID, a action, part source.Part, args ...string) model.Step {
-	return hr.step(id, nodescript.Load(path.Join("backup", part.Kind.Traits().Script, string(a))), part, args...)
+	script := nodescript.Load(path.Join("backup", part.Kind.Traits().Script, string(a)))
+	return hr.step(id, script, part, args...)
 }
 
 // inspect returns the probe whose result readHost reads. It lists the servers that some parts may be on, checks one of their databases
@@ -76,35 +78,42 @@ func (hr hostRun) inspect(scopes []source.Part, database string, paths ...string
 	return hr.inspectWith(inspectScript, scopes, database, paths)
 }
 
-// inspectWith is look for a script that ends like look.sh.
+// inspectWith is inspect with another script, whose output ends like that of look.sh. args contains that script's own arguments.
 func (hr hostRun) inspectWith(script nodescript.Script, scopes []source.Part, database string, args []string) model.Step {
-	var folders, containers []string
+	var scriptFolders, containers []string
 	for _, part := range scopes {
 		if part.Container() == "" {
-			folders = append(folders, part.Kind.Traits().Script)
+			scriptFolders = append(scriptFolders, part.Kind.Traits().Script)
 		} else {
 			containers = append(containers, containerWord(part))
 		}
 	}
 
-	words := func(all []string) string { return strings.Join(prose.Unique(all), " ") }
-	subject := source.Part{Kind: source.Kind(words(folders)), Server: words(containers), Database: database}
+	// These scripts take lists where the others take the kind and the server of one part.
+	join := func(words []string) string { return strings.Join(prose.Unique(words), " ") }
+	subject := source.Part{Kind: source.Kind(join(scriptFolders)), Server: join(containers), Database: database}
 	return probeInspect.Probe(hr.host, hr.argv(script, subject, args...)).Tolerated()
 }
 
-// containerWord returns the argument with which a script looks into the container of a part.
+// containerWord returns the argument that names a part's container for a script, such as "postgresql:shop-db-1".
 func containerWord(part source.Part) string {
 	return part.Kind.Traits().Script + ":" + part.Container()
 }
 
-// keyRelease begins the keys of the steps that releases returns. The container's word follows.
+// keyRelease begins the keys of the steps that releases returns. The result of containerWord follows.
 const keyRelease = "source-release:"
 
-// releases returns a clean-up for each container of some parts. A cancel ends the programs on the host, but none in a container.
+// releases returns a clean-up step for each container of some parts. It is needed because cancelling a run ends the programs on the host,
+// but none in a container.
 func (hr hostRun) releases(parts ...source.Part) (steps []model.Step) {
 	for _, part := range parts {
+		if part.Container() == "" {
+			continue
+		}
+
 		id := model.StepID{Key: keyRelease + containerWord(part), Label: "clean up in the container " + part.Container()}
-		if part.Container() != "" && !slices.ContainsFunc(steps, func(step model.Step) bool { return step.Key == id.Key }) {
+		isPlanned := slices.ContainsFunc(steps, func(step model.Step) bool { return step.Key == id.Key })
+		if !isPlanned {
 			steps = append(steps, hr.act(id, release, source.Part{Kind: part.Kind, Server: part.Server}).AsCleanup().Tolerated())
 		}
 	}
@@ -116,13 +125,14 @@ func isSweep(res model.Result) bool {
 	return strings.HasPrefix(res.Key, stepSweep.Key) || strings.HasPrefix(res.Key, keyRelease)
 }
 
+// prepare returns the step that prepares the backup directory.
 func (hr hostRun) prepare() model.Step { return hr.step(stepPrepare, prepareScript, source.Part{}) }
 
-// lane returns a host's steps between their preparation and their clean-up. Hosts work at once, and no failure stops a later step.
-// parts has what the steps work on.
+// lane returns a host's work steps with the preparation before them and the clean-up after them. The lanes of several hosts run in
+// parallel, and no failure stops a later step. parts contains what the steps work on.
 func (hr hostRun) lane(work []model.Step, parts ...source.Part) []model.Step {
-	steps := slices.Concat([]model.Step{hr.prepare()}, work, hr.releases(parts...),
-		[]model.Step{hr.step(stepSweep, sweepScript, source.Part{}).AsCleanup()})
+	sweep := hr.step(stepSweep, sweepScript, source.Part{}).AsCleanup()
+	steps := slices.Concat([]model.Step{hr.prepare()}, work, hr.releases(parts...), []model.Step{sweep})
 	for i := range steps {
 		steps[i].Parallel = true
 		steps[i].Tolerate = true
@@ -130,7 +140,7 @@ func (hr hostRun) lane(work []model.Step, parts ...source.Part) []model.Step {
 	return steps
 }
 
-// stepOf returns the ID of the step that works on a part.
+// stepOf returns the ID of the step that works on a part. The verb only begins the label: the key depends on the part's series alone.
 func stepOf(verb string, part source.Part) model.StepID {
 	return model.StepID{Key: "source:" + model.DigestOf(part.Lasting())[:12], Label: verb + " " + part.Name()}
 }

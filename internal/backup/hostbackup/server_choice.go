@@ -21,70 +21,103 @@ var serverFlag = model.Flag{Name: flagServer, Kind: model.KindListed, Label: "Co
 // ownServer is the value of --server for the one server that the host runs outside of containers.
 const ownServer = "host"
 
-// ofCluster matches the values of --server that name a PostgreSQL cluster. A container of such a name is written docker/NAME.
-var ofCluster = regexp.MustCompile(`^[0-9.]+[/-]`)
+// postgresClusterName matches the values of --server that name a PostgreSQL cluster. A container of such a name is written docker/NAME.
+var postgresClusterName = regexp.MustCompile(`^[0-9.]+[/-]`)
 
-// containerFor returns the container into which a part is loaded, or "". named is the value of --server.
+// containerFor returns the container into which a part is loaded, or "" for a server on the host itself. named is the value of --server.
+// Without it, the part goes to the container that it came from.
 func containerFor(part source.Part, named string) string {
-	switch name := cmp.Or(source.Part{Server: named}.Container(), named); {
-	case named == "":
+	if named == "" {
 		return part.Container()
-	case named == ownServer, ofCluster.MatchString(named), !source.IsContainerName(name), !part.Kind.HasServers():
-		return ""
-	default:
-		return name
 	}
+
+	namesServerOnHost := named == ownServer || postgresClusterName.MatchString(named)
+	if namesServerOnHost || !part.Kind.HasServers() {
+		return ""
+	}
+
+	name := cmp.Or(source.Part{Server: named}.Container(), named) // The user may write NAME or docker/NAME.
+	if !source.IsContainerName(name) {
+		return ""
+	}
+	return name
 }
 
-// scopesFor returns where a look has to list servers, so that serverFor can choose.
+// scopesFor returns the scopes whose servers an inspection has to list, so that serverFor can choose. named is the value of --server.
 func scopesFor(part source.Part, named string) []source.Part {
 	return []source.Part{part, {Kind: part.Kind, Server: source.ServerIn(containerFor(part, named))}}
 }
 
-// serversOf returns the servers of a kind in a container. Without a container, it returns the host's own.
-func (h host) serversOf(kind source.Kind, container string) []server {
-	return slices.DeleteFunc(slices.Clone(h.servers), func(s server) bool { return !kind.StandsFor(s.Kind) || s.Container() != container })
+// serversOf returns the servers of a kind in a container. Without a container, it returns those on the host itself.
+func (h host) serversOf(kind source.Kind, container string) (servers []server) {
+	for _, s := range h.servers {
+		if kind.StandsFor(s.Kind) && s.Container() == container {
+			servers = append(servers, s)
+		}
+	}
+	return servers
 }
 
 // serverFor returns the server into which a part is restored: the named one, the one that it came from, or the host's only one.
-// Another container is never chosen without its name, since it belongs to another application.
+// named is the value of --server. Another container is never chosen without its name, since it belongs to another application.
+// For a part of files, the result only carries the host's free space.
 func (h host) serverFor(part source.Part, named string) (server, blocker) {
 	if h.blocker.isSet() || !part.Kind.HasServers() {
 		return server{Part: part, space: h.space}, h.blocker
 	}
 
-	all := slices.DeleteFunc(h.serversOf(part.Kind, ""), func(s server) bool { return s.retired })
-	if name := containerFor(part, named); name != "" {
-		s := append(h.serversOf(part.Kind, name), server{state: containerAbsent})[0]
-		mayBeTypo := part.Container() == "" && len(all) > 0 && (s.state == containerAbsent || s.state == dockerOff)
-		if !mayBeTypo {
-			return s, h.checkContainer(part, name, s)
-		}
+	onHost := slices.DeleteFunc(h.serversOf(part.Kind, ""), func(s server) bool { return s.retired })
+	containerName := containerFor(part, named)
+	if containerName == "" {
+		return h.chooseServerOnHost(part, named, onHost)
 	}
 
+	srv := server{state: containerAbsent}
+	if inContainer := h.serversOf(part.Kind, containerName); len(inContainer) > 0 {
+		srv = inContainer[0]
+	}
+
+	// If the backup is from the host itself and there is no such container, the user may have misspelled a server of the host.
+	noSuchContainer := srv.state == containerAbsent || srv.state == dockerOff
+	mayBeTypo := noSuchContainer && part.Container() == "" && len(onHost) > 0
+	if mayBeTypo {
+		return h.chooseServerOnHost(part, named, onHost)
+	}
+	return srv, h.checkContainer(part, containerName, srv)
+}
+
+// chooseServerOnHost is serverFor among some candidates, which are the host's own servers of the part's kind that are in use.
+func (h host) chooseServerOnHost(part source.Part, named string, candidates []server) (server, blocker) {
+	if len(candidates) == 0 {
+		return server{}, blocker{h.host + " has no " + part.Kind.Title(),
+			model.Advise("Install it there, name a container with --server, or choose another host with --node.")}
+	}
+
+	acceptsDefault := named == "" || named == ownServer
 	var names []string
-	for _, s := range all {
+	for _, s := range candidates {
 		if s.Kind != part.Kind {
 			return server{}, blocker{h.host + " runs " + s.product() + ", and the backup is from " + part.Kind.Title(),
 				model.Advise("Choose a host with %s with --node.", part.Kind.Title()).NeedingOtherWords()}
 		}
-		isNamed := named == s.Server || named == strings.Replace(s.Server, "/", "-", 1)
-		isDefault := (named == "" || named == ownServer) && (s.Server == part.Server || len(all) == 1)
-		if (named != "" && isNamed) || isDefault {
+
+		acceptedNames := []string{s.Server, strings.Replace(s.Server, "/", "-", 1)} // The user may write 15/main or 15-main.
+		if named != "" && slices.Contains(acceptedNames, named) {
+			return s, blocker{}
+		}
+		isDefault := s.Server == part.Server || len(candidates) == 1
+		if acceptsDefault && isDefault {
 			return s, blocker{}
 		}
 		names = append(names, cmp.Or(s.Server, ownServer))
 	}
 
-	if len(all) == 0 {
-		return server{}, blocker{h.host + " has no " + part.Kind.Title(),
-			model.Advise("Install it there, name a container with --server, or choose another host with --node.")}
-	}
 	return server{}, blocker{h.host + " has no " + part.Kind.Title() + " " + source.Quoted(cmp.Or(named, part.Server)),
 		model.Advise("Choose with --server: %s, or the name of a container.", prose.List(names)).NeedingOtherWords()}
 }
 
-// checkContainer says why a part can't be loaded in a container. A rehearsal needs its server too, for the settings.
+// checkContainer says why a part can't be loaded into the server of the container with a name, or returns the zero value.
+// A rehearsal needs that server too, for the server's settings.
 func (h host) checkContainer(part source.Part, name string, s server) blocker {
 	switch {
 	case s.state == containerAbsent:

@@ -14,18 +14,22 @@ import (
 // programInTemplate matches the name of a client in one of the commands of a kind of source.
 var programInTemplate = regexp.MustCompile(`<[\w-]+>`)
 
-// command fills in one of the commands of a kind of source. The values follow their placeholders, and are words for a shell.
+// command fills in one of the command templates of source.Traits. values contains pairs of a placeholder and its replacement,
+// which must already be quoted for a shell.
 func (s server) command(template string, values ...string) model.Typed {
 	text := programInTemplate.ReplaceAllStringFunc(template, func(program string) string {
 		isFirstOfPipe := strings.Index(template, program) < strings.Index(template, " | ")
-		return s.client(strings.Trim(program, "<>"), !isFirstOfPipe)
+		needsInput := !isFirstOfPipe
+		return s.client(strings.Trim(program, "<>"), needsInput)
 	})
 	return model.Typed(strings.NewReplacer(values...).Replace(text))
 }
 
+// socketOfPostgreSQL matches the path of a PostgreSQL socket. Its groups are the directory and the port.
 var socketOfPostgreSQL = regexp.MustCompile(`^(/[\w/.-]+)/\.s\.PGSQL\.(\d+)$`)
 
-// client returns the beginning of a command that runs a program against the server. A password is read inside its container.
+// client returns the beginning of a command that runs a program against the server. needsInput is true if the program may read its
+// standard input. A password is read from its variable inside the container, so the command never contains it.
 func (s server) client(program string, needsInput bool) string {
 	isPostgreSQL := s.Kind == source.PostgreSQL
 	switch {
@@ -44,8 +48,9 @@ func (s server) client(program string, needsInput bool) string {
 	}
 
 	words = append(words, shell.Names(s.Container()))
-	if password := "$" + s.login.variable; s.login.variable != "" {
-		if strings.HasSuffix(password, "_FILE") {
+	if s.login.variable != "" {
+		password := "$" + s.login.variable
+		if strings.HasSuffix(s.login.variable, "_FILE") {
 			password = `$(cat "` + password + `")`
 		}
 		// A message would mask all that follows PGPASSWORD=, so the variable's name is an argument.
@@ -57,11 +62,11 @@ func (s server) client(program string, needsInput bool) string {
 		words = append(words, "-h", m[1], "-p", m[2])
 	}
 
-	option := "-h localhost -u"
+	userOption := "-h localhost -u"
 	if isPostgreSQL {
-		option = "-U"
+		userOption = "-U"
 	}
-	return strings.Join(append(words, option, clientWord(s.login.user, "USER")), " ")
+	return strings.Join(append(words, userOption, clientWord(s.login.user, "USER")), " ")
 }
 
 // promotion returns the command that makes a replica a primary. Debian's command also works before PostgreSQL 12.
@@ -72,6 +77,7 @@ func (s server) promotion() model.Typed {
 	return s.command(s.Kind.Traits().Promote)
 }
 
+// databaseWord returns the name of a database for a client's command line, or the placeholder DATABASE if that wouldn't be safe.
 func databaseWord(name string) string { return clientWord(name, "DATABASE") }
 
 var plainForClients = regexp.MustCompile(`^[\pL\d_][\pL\d_.-]*$`)

@@ -11,106 +11,126 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file says which stacks of Docker Compose a host has, and which places belong to each. The backup and the look for data both ask it.
+// This file says which stacks of Docker Compose a host has, and which places belong to each. Both the backup and the survey use it.
 
 // stack is one project of Compose.
 type stack struct {
 	name       string
 	project    source.Project
 	containers []container
-	// places has the stack's folder, files, mounts and volumes, also those that don't exist at the moment.
+	// places contains the stack's folder, files, mounts and volumes, also those that don't exist at the moment.
 	places []source.Subtree
-	// leftOut says what the stack uses, and no archive of it has.
+	// leftOut names what the stack uses, and its archive doesn't contain.
 	leftOut source.Notes
-	// isManaged is true if the last backup had no Compose file, as with a stack of Portainer.
+	// isManaged is true if the last backup contained no Compose file, as with a stack of Portainer.
 	isManaged bool
 }
 
-// ofMany matches the directories that have the data of many, so that no stack takes them whole.
-var ofMany = regexp.MustCompile(`^/(etc|opt|srv|mnt|media|root|home(/[^/]+)?|var/(www|backups)|usr/local)$`)
+// sharedDirectory matches the directories that contain the data of many applications, so that no stack takes them whole.
+var sharedDirectory = regexp.MustCompile(`^/(etc|opt|srv|mnt|media|root|home(/[^/]+)?|var/(www|backups)|usr/local)$`)
 
-// stacks returns the host's stacks, sorted by name. known has the last layout of each stack, which is all that tells of one that is down.
-func (f *facts) stacks(known map[string]source.Layout) (all []*stack) {
-	names := slices.Collect(maps.Keys(known))
+// stacks returns the host's stacks, sorted by name. layouts contains the last layout of each stack that had a backup.
+// For a stack that is down, that layout may be the only record of it.
+func (f *facts) stacks(layouts map[string]source.Layout) (stacks []*stack) {
+	names := slices.Collect(maps.Keys(layouts))
 	for _, c := range f.containers {
 		names = append(names, c.stack)
 	}
-
 	for _, v := range f.volumes {
 		names = append(names, v.Stack)
 	}
 
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+	for _, name := range sortedUnique(names) {
 		if name != "" {
-			all = append(all, f.stackOf(name, known[name]))
+			stacks = append(stacks, f.stackOf(name, layouts[name]))
 		}
 	}
-
-	return all
+	return stacks
 }
 
+// stackOf returns the stack with a name, with its containers and its places. last is the layout of its last backup, or the zero value.
 func (f *facts) stackOf(name string, last source.Layout) *stack {
-	s := &stack{name: name, project: last.Project}
-	s.isManaged = !slices.ContainsFunc(last.Places, func(p source.Subtree) bool { return p.Container == "" && p.Volume == nil })
-	s.containers = slices.DeleteFunc(slices.Clone(f.containers), func(c container) bool { return c.stack != name })
+	s := &stack{name: name, project: last.Project, containers: f.containersOf(name)}
 	slices.SortFunc(s.containers, func(a, b container) int { return cmp.Compare(a.name, b.name) })
+
+	isFolderOrComposeFile := func(p source.Subtree) bool { return p.Container == "" && p.Volume == nil }
+	s.isManaged = !slices.ContainsFunc(last.Places, isFolderOrComposeFile)
 	if len(s.containers) > 0 {
 		s.project = f.projectOf(s)
 		s.project.Start = startOf(s.containers, last.Project.Start)
 	}
-
 	s.project.IsDown = len(s.containers) == 0
+
 	f.addFolder(s, last)
 	for _, c := range s.containers {
-		for _, m := range slices.SortedFunc(slices.Values(c.mounts), func(a, b containerMount) int { return cmp.Compare(a.target, b.target) }) {
+		mounts := slices.SortedFunc(slices.Values(c.mounts), func(a, b containerMount) int { return cmp.Compare(a.target, b.target) })
+		for _, m := range mounts {
 			f.addMount(s, source.Subtree{Path: m.source, Container: c.name, Service: c.service}, m.target)
 		}
 	}
-
 	for _, v := range f.volumes {
 		if v.Stack == name {
 			f.addMount(s, source.Subtree{Path: v.directory}, "")
 		}
 	}
-
-	for _, old := range last.Places { // Docker has forgotten the mounts of a container that was removed.
-		_, isCreated := f.containerOf(name, old.Service, old.Container)
-		isOfContainer := old.Container != "" || old.Volume != nil
-		if isOfContainer && !isCreated && (len(s.containers) == 0 || old.Lost != nil || f.exists(old.Path)) {
-			s.add(source.Subtree{Path: old.Path, Link: old.Link, Container: old.Container, Service: old.Service, Volume: old.Volume})
-		}
-	}
+	f.addMountsOfRemoved(s, last)
 
 	return s
 }
 
-// projectOf returns what the labels of a stack's containers say. The newest container has the present folder.
+// addMountsOfRemoved adds the mounts and volumes that the last backup recorded for containers that no longer exist, because Docker forgets
+// them. While the stack has other containers, such a place is added only if it still exists, or is already recorded as lost.
+func (f *facts) addMountsOfRemoved(s *stack, last source.Layout) {
+	for _, old := range last.Places {
+		isMount := old.Container != "" || old.Volume != nil
+		_, containerExists := f.containerOf(s.name, old.Service, old.Container)
+		if !isMount || containerExists {
+			continue
+		}
+
+		if s.project.IsDown || old.Lost != nil || f.exists(old.Path) {
+			s.add(source.Subtree{Path: old.Path, Link: old.Link, Container: old.Container, Service: old.Service, Volume: old.Volume})
+		}
+	}
+}
+
+// builtInNetworks are the networks that Docker always has.
+var builtInNetworks = []string{"bridge", "host", "none"}
+
+// projectOf returns what the labels and networks of a stack's containers say about its project. The stack must have a container.
+// The newest container has the present folder.
 func (f *facts) projectOf(s *stack) source.Project {
-	p := f.projects[s.name]
-	p.Folder = slices.MaxFunc(s.containers, func(a, b container) int { return a.created.Compare(b.created) }).folder
+	project := f.projects[s.name]
+	newest := slices.MaxFunc(s.containers, func(a, b container) int { return a.created.Compare(b.created) })
+	project.Folder = newest.folder
+
 	for _, c := range s.containers {
 		for _, network := range c.networks {
-			switch owner, isKnown := f.networks[network]; {
-			case !isKnown, owner == s.name, slices.Contains([]string{"bridge", "host", "none"}, network):
-			case owner == "":
-				p.Networks = prose.Unique(append(p.Networks, network))
-			default:
-				p.After = prose.Unique(append(p.After, owner))
+			owner, isKnown := f.networks[network]
+			if !isKnown || owner == s.name || slices.Contains(builtInNetworks, network) {
+				continue
+			}
+
+			if owner == "" {
+				project.Networks = prose.Unique(append(project.Networks, network))
+			} else {
+				project.After = prose.Unique(append(project.After, owner))
 			}
 		}
 	}
 
-	return p
+	return project
 }
 
-// addFolder adds the stack's folder, unless others use that too, and the files that Compose reads.
+// addFolder adds to a stack's places its folder, unless others use that folder too, and the files that Compose reads.
+// last is the layout of the stack's last backup.
 func (f *facts) addFolder(s *stack, last source.Layout) {
-	switch folder := s.project.Folder; {
-	case !path.IsAbs(folder):
-	case ofSystem.MatchString(f.Real(folder)), ofMany.MatchString(f.Real(folder)), ofMany.MatchString(folder):
-		s.leftOut.Add(source.NoFolder, folder)
-	default:
-		f.addPlace(s, source.Subtree{Path: folder})
+	if folder := s.project.Folder; path.IsAbs(folder) {
+		if isSystemOrShared(f.Real(folder)) || sharedDirectory.MatchString(folder) {
+			s.leftOut.Add(source.NoFolder, folder)
+		} else {
+			f.addPlace(s, source.Subtree{Path: folder})
+		}
 	}
 	for _, file := range s.project.AllFiles() {
 		f.addPlace(s, source.Subtree{Path: file})
@@ -124,17 +144,25 @@ func (f *facts) addFolder(s *stack, last source.Layout) {
 	}
 }
 
-// absentFiles returns the files that a stack's command names, and that the host doesn't have.
+// isSystemOrShared reports whether a path belongs to the host's system, or is a directory of many applications.
+func isSystemOrShared(name string) bool {
+	return ofSystem.MatchString(name) || sharedDirectory.MatchString(name)
+}
+
+// absentFiles returns the files that a stack's command names, and that the host doesn't have. The folder's .env is optional.
 func (f *facts) absentFiles(p source.Project) (absent []string) {
 	for _, file := range slices.Concat(p.Files, p.EnvFiles) {
-		if !f.exists(file) && f.places[file] != placeShare && file != path.Join(p.Folder, ".env") {
+		mayExist := f.exists(file) || f.places[file] == placeShare
+		isOptional := file == path.Join(p.Folder, ".env")
+		if !mayExist && !isOptional {
 			absent = append(absent, file)
 		}
 	}
 	return absent
 }
 
-// startOf counts a stack's running containers. A stack without any keeps its last start.
+// startOf returns a stack's last start with the present number of running containers of each service.
+// If no container runs, the last numbers stay.
 func startOf(containers []container, last source.Start) source.Start {
 	running := map[string]int{}
 	for _, c := range containers {
@@ -149,64 +177,91 @@ func startOf(containers []container, last source.Start) source.Start {
 	return last
 }
 
-// addMount adds a volume or a bind mount, unless that is the host's own. target is its path in the container.
-func (f *facts) addMount(s *stack, p source.Subtree, target string) {
-	real := f.Real(p.Path)
-	isInFolder := slices.ContainsFunc(s.places, func(own source.Subtree) bool { return source.IsWithin(real, own.Path) })
-	named := f.volumeAt(p.Path)
+// addMount adds a volume or a bind mount to a stack's places. A remote volume and a path of the host's system are only noted as left out.
+// target is the mount's path in the container.
+func (f *facts) addMount(s *stack, place source.Subtree, target string) {
+	named := f.volumeAt(place.Path)
 	switch {
 	case named.isRemote:
 		s.leftOut.Add(source.Share, named.Name)
 		return
-	case ofAnonymousVolume.MatchString(p.Path):
-		p.Volume = &source.Volume{Target: target}
+	case ofAnonymousVolume.MatchString(place.Path):
+		place.Volume = &source.Volume{Target: target}
 	case named.Name != "":
-		p.Volume = &named.Volume
-	case f.places[p.Path] == placeSpecial, !isInFolder && (ofSystem.MatchString(real) || ofMany.MatchString(real) ||
-		source.IsWithin(p.Path, "/etc")):
-		s.leftOut.Add(source.OfSystem, p.Path)
+		place.Volume = &named.Volume
+	case f.belongsToHost(s, place.Path):
+		s.leftOut.Add(source.OfSystem, place.Path)
 		return
 	}
 
-	f.addPlace(s, p)
+	f.addPlace(s, place)
 }
 
-func (f *facts) addPlace(s *stack, p source.Subtree) {
-	switch real := f.Real(p.Path); {
-	case f.places[p.Path] == placeShare:
-		s.leftOut.Add(source.Share, p.Path)
-	case !isListable(real):
-		s.leftOut.Add(source.OfSystem, p.Path)
-	case real != p.Path:
-		p.Link, p.Path = p.Path, real
-		fallthrough
+// belongsToHost reports whether the path of a bind mount is the host's rather than a stack's: a special file such as a socket,
+// or a system or shared path outside the places that the stack already has.
+func (f *facts) belongsToHost(s *stack, mounted string) bool {
+	if f.places[mounted] == placeSpecial {
+		return true
+	}
+
+	realPath := f.Real(mounted)
+	isWithinStack := slices.ContainsFunc(s.places, func(place source.Subtree) bool { return source.IsWithin(realPath, place.Path) })
+	if isWithinStack {
+		return false
+	}
+	return isSystemOrShared(realPath) || source.IsWithin(mounted, "/etc")
+}
+
+// addPlace adds a place to a stack under its real path, and keeps the given path as its link if the two differ.
+// A place on a share, or with a name that the config couldn't contain, is only noted as left out.
+func (f *facts) addPlace(s *stack, place source.Subtree) {
+	realPath := f.Real(place.Path)
+	switch {
+	case f.places[place.Path] == placeShare:
+		s.leftOut.Add(source.Share, place.Path)
+	case !isListable(realPath):
+		s.leftOut.Add(source.OfSystem, place.Path)
 	default:
-		s.add(p)
+		if realPath != place.Path {
+			place.Link, place.Path = place.Path, realPath
+		}
+		s.add(place)
 	}
 }
 
-func (s *stack) add(p source.Subtree) {
-	if !slices.ContainsFunc(s.places, func(had source.Subtree) bool { return had.Path == p.Path }) {
-		s.places = append(s.places, p)
+// add adds a place to the stack, unless the stack already has a place with that path.
+func (s *stack) add(place source.Subtree) {
+	isDuplicate := slices.ContainsFunc(s.places, func(other source.Subtree) bool { return other.Path == place.Path })
+	if !isDuplicate {
+		s.places = append(s.places, place)
 	}
 }
 
-// exists reports whether a path that the script has judged is a local file or directory.
+// exists reports whether a path that the script examined is a local file or directory.
 func (f *facts) exists(place string) bool {
 	return f.places[place] == placeData || f.places[place] == placeEmpty
 }
 
-// isAlive is false for a stack whose containers, folder and volumes are all gone. The mounts of a managed one stand for its folder.
+// isAlive reports whether anything of a stack is left on the host: a container, its own folder with data, a Compose file or a volume.
+// A managed stack has no folder, so its bind mounts count instead.
 func (f *facts) isAlive(s *stack) bool {
-	return len(s.containers) > 0 || f.places[s.project.Folder] == placeData && !ofMany.MatchString(s.project.Folder) ||
-		slices.ContainsFunc(s.project.Files, f.exists) ||
-		slices.ContainsFunc(s.places, func(p source.Subtree) bool { return (p.Volume != nil || s.isManaged) && f.exists(p.Path) })
+	hasContainer := len(s.containers) > 0
+	hasFolder := f.places[s.project.Folder] == placeData && !sharedDirectory.MatchString(s.project.Folder)
+	hasComposeFile := slices.ContainsFunc(s.project.Files, f.exists)
+	hasData := slices.ContainsFunc(s.places, func(p source.Subtree) bool {
+		counts := p.Volume != nil || s.isManaged
+		return counts && f.exists(p.Path)
+	})
+	return hasContainer || hasFolder || hasComposeFile || hasData
 }
 
 // claimStrength says how strongly a stack owns one of its places. Of two stacks with the same place, the stronger one saves it.
+// Having containers counts most, and then whether the place is the stack's own or only mounted.
 func (s *stack) claimStrength(p source.Subtree) int {
 	strength := 0
-	if p.Container == "" || p.Volume != nil && p.Volume.Stack == s.name {
+	isOwnVolume := p.Volume != nil && p.Volume.Stack == s.name
+	isOnlyMounted := p.Container != "" && !isOwnVolume
+	if !isOnlyMounted {
 		strength++
 	}
 	if len(s.containers) > 0 && p.Volume == nil { // A volume stays with its series while the stack is down.
@@ -215,12 +270,12 @@ func (s *stack) claimStrength(p source.Subtree) int {
 	return strength
 }
 
-// stackOfPath returns the name of the stack with the innermost place that has a real path, or "".
-func stackOfPath(all []*stack, real string) (name string) {
+// stackOfPath returns the name of the stack with the innermost place that contains a path without links, or "".
+func stackOfPath(stacks []*stack, realPath string) (name string) {
 	longest := 0
-	for _, s := range all {
+	for _, s := range stacks {
 		for _, p := range s.places {
-			if source.IsWithin(real, p.Path) && len(p.Path) > longest {
+			if source.IsWithin(realPath, p.Path) && len(p.Path) > longest {
 				name, longest = s.name, len(p.Path)
 			}
 		}
