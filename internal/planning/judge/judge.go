@@ -1,5 +1,5 @@
-// Package judge decides whether a run has worked. It turns the results of probes into a state of the cluster, compares that
-// state with the wants of the plan, and writes the verdict.
+// Package judge decides whether a run worked. It turns the results of probes into a state of the cluster, compares that state with
+// the plan's desired state, and writes the verdict. A miss is a part of the desired state that the cluster doesn't have.
 package judge
 
 import (
@@ -17,22 +17,22 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Wording is what an operation adds to the common reading of the cluster: its own facts and wants, and the texts of the verdict.
+// Wording is what an operation adds to the common reading of the cluster: its own facts and desired state, and the texts of the verdict.
 type Wording struct {
-	Facts   state.State     // Facts are those that only the operation can read. They replace the common ones.
-	Desired []state.Desired // Desired are those that were unknown until the steps had run.
+	Facts   state.State     // Facts contains what only the operation can read. They replace the common facts.
+	Desired []state.Desired // Desired is the part of the desired state that was unknown until the steps had run.
 	Moot    []state.Subject // Moot lists subjects whose misses are ignored: they are harmless, or explained elsewhere.
 	Besides []state.Change  // Besides lists side effects that comparing the two readings doesn't show.
 	Idle    bool            // Idle is true if kato said that there was nothing to do.
 
-	Done   string       // Done says what has worked, without a full stop. It is the summary of a success.
+	Done   string       // Done says what worked, without a full stop. It is the summary of a success.
 	More   string       // More follows Done in the summary.
 	Report string       // Report is shown below the summary of a success.
 	Next   model.Advice // Next is the advice after a success.
-	Undo   []string     // Undo has the words of the command that takes the run back. It is offered if Next is empty.
+	Undo   []string     // Undo contains the words of the command that undoes the run. It is offered if Next is empty.
 
 	Halted              string       // Halted says why the change didn't begin or continue. It fails the run, and hides all misses but roles.
-	Touched             string       // Touched says what a failed run has and hasn't changed.
+	Touched             string       // Touched says what a failed run changed, and what it didn't.
 	Again               model.Advice // Again is the advice after a failure, unless a role or maintenance mode needs attention first.
 	Cause               string       // Cause explains a failure, if the operation knows more than the failed step shows.
 	DescribesFailedStep bool         // DescribesFailedStep is true if these texts already describe the failed step.
@@ -44,87 +44,119 @@ type Wording struct {
 	ShouldNotify bool              // ShouldNotify is true if the cluster's channel must be notified of those changes.
 }
 
-// SetDesiredState stores the wants and the present state in the plan. If all wants are already met, the plan has nothing to do, and the
-// text "already" says why.
+// SetDesiredState stores the desired state and the present state in the plan. If the cluster is in the desired state already, the plan
+// has nothing to do, and the text in already says why.
 func SetDesiredState(p *model.Plan, c model.Cluster, rs model.Results, already string, desired ...state.Desired) {
 	p.Desired = desired
-	found := p.Before
+
+	// The facts that the plan noted earlier take precedence over this reading.
+	noted := p.Before
 	p.Before = ReadState(c, rs, ReadingBefore, desired)
-	maps.Copy(p.Before, found)
+	maps.Copy(p.Before, noted)
+
 	if len(p.Before.Misses(desired)) == 0 {
 		p.Nothing = already
 	}
 }
 
-// DesiredRoles returns a want for each role on a node. The value is "running" or "stopped".
+// DesiredRoles returns the desired state that each of the roles has a value on its node. The value is "running" or "stopped".
 func DesiredRoles(pairs []model.RoleOnNode, value string) (desired []state.Desired) {
-	for _, on := range pairs {
-		desired = append(desired, state.Desired{Subject: on.Subject(), Value: value})
+	for _, role := range pairs {
+		desired = append(desired, state.Desired{Subject: role.Subject(), Value: value})
 	}
 	return desired
 }
 
-// ByDesiredState returns the Judge of an operation whose plan has wants. The Judge compares a new reading of the cluster with them. The
-// function describe gets that reading, and must not change it.
+// ByDesiredState returns the Judge of an operation whose plan has a desired state. The Judge compares a new reading of the cluster with
+// that state. The function describe gets the reading as now, and must not change it.
 func ByDesiredState(
 	describe func(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) Wording,
 ) func(model.Request, model.Cluster, model.Plan, model.Results) model.Verdict {
 	return func(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-		// No reading meets a want without a value, so a plan that wants nothing is never shown as a success.
+		// No reading meets a desired state without a value, so a plan without a desired state is never shown as a success.
 		if len(p.Desired) == 0 {
 			p.Desired = []state.Desired{{Subject: state.Subject{Kind: "what " + r.Operation + " has changed"}}}
 		}
 
 		now := ReadState(c, rs, ReadingAfter, p.Desired)
-		noteGone(p.Before, now)
+		noteVanishedRoles(p.Before, now)
 		wording := describe(r, c, p, rs, now)
 		now = WithFacts(now, wording.Facts)
+
 		p.Desired = slices.Concat(p.Desired, wording.Desired)
-		// kato has said that there was nothing to do, so the version needn't have risen.
+		// kato said that there was nothing to do, so the version needn't have risen.
 		if wording.Idle {
 			p.Desired = allowSameVersion(p.Desired)
 		}
-		found := state.Judge(p.Before, now, p.Desired, StepFailed(p, rs))
-		found.Misses = slices.DeleteFunc(found.Misses, func(m state.Miss) bool { return slices.Contains(wording.Moot, m.Desired.Subject) })
-		found.Besides = append(found.Besides, wording.Besides...)
-		slices.SortFunc(found.Besides, func(a, b state.Change) int { return cmp.Compare(a.Subject.String(), b.Subject.String()) })
-		v := verdictOf(c, p, rs, now, found, wording)
-		if v.Outcome == model.Succeeded && !v.Idle && !v.Concern {
-			v.Next = v.Next.Or(undoAdvice(r, c, wording.Undo))
-		}
-		v.Next = v.Next.And(wording.Rollback)
-		if wording.Rollback.Empty() && !v.Idle {
-			v.Next = v.Next.And(lastBackupAdvice(r, c, p))
-		}
+
+		v := verdictOf(c, p, rs, now, compareStates(p, rs, now, wording), wording)
+		v.Next = withRollbackAdvice(v, r, c, p, wording)
 		return v.WithSummary()
 	}
 }
 
-// lastBackupAdvice names the last backup as the way back. Plan.Restore is set if only a backup can undo the plan, and a rehearsal was
-// timed. The backup that the run has just imported is no way back.
+// compareStates compares the state after a run, which is now, with the plan's desired state and with the state before. It drops the
+// misses that the operation's wording calls moot, and adds the side effects that the wording lists.
+func compareStates(p model.Plan, rs model.Results, now state.State, wording Wording) state.Verdict {
+	comparison := state.Judge(p.Before, now, p.Desired, StepFailed(p, rs))
+
+	isMoot := func(miss state.Miss) bool { return slices.Contains(wording.Moot, miss.Desired.Subject) }
+	comparison.Misses = slices.DeleteFunc(comparison.Misses, isMoot)
+
+	comparison.Besides = append(comparison.Besides, wording.Besides...)
+	slices.SortFunc(comparison.Besides, func(a, b state.Change) int { return cmp.Compare(a.Subject.String(), b.Subject.String()) })
+	return comparison
+}
+
+// withRollbackAdvice returns the advice of a verdict together with how to undo the run. The command that undoes the run is offered only
+// after a plain success that has no other advice. Without a rollback plan of the operation, the last backup is named.
+func withRollbackAdvice(v model.Verdict, r model.Request, c model.Cluster, p model.Plan, wording Wording) model.Advice {
+	next := v.Next
+	isPlainSuccess := v.Outcome == model.Succeeded && !v.Idle && !v.Concern
+	if isPlainSuccess {
+		next = next.Or(undoAdvice(r, c, wording.Undo))
+	}
+
+	next = next.And(wording.Rollback)
+	if wording.Rollback.Empty() && !v.Idle {
+		next = next.And(lastBackupAdvice(r, c, p))
+	}
+	return next
+}
+
+// lastBackupAdvice names the last backup as the rollback plan of a run that only a backup can undo. Otherwise the advice is empty.
 func lastBackupAdvice(r model.Request, c model.Cluster, p model.Plan) model.Advice {
+	// Plan.Restore is set if only a backup can undo the plan, and a rehearsal was timed.
+	if p.Restore <= 0 {
+		return model.Advice{}
+	}
+
+	// A backup that the run just imported can't undo the run.
 	last := c.History.Backup
-	if p.Restore <= 0 || last == nil || last.Run == r.Arg(0) {
+	if last == nil || last.Run == r.Arg(0) {
 		return model.Advice{}
 	}
 	return model.Advise("The way back is backup %s. %s", last.Run, impact.RestoreWords(p))
 }
 
-// WithFacts returns a state with some more facts.
+// WithFacts returns a copy of a state with the given facts added. They replace the facts about the same subjects.
 func WithFacts(s, facts state.State) state.State {
 	s = maps.Clone(s)
 	maps.Copy(s, facts)
 	return s
 }
 
-// noteGone notes the roles that kato's status had before a run and no longer has.
-func noteGone(before, now state.State) {
+// noteVanishedRoles adds a fact to now for each role that kato's status showed before a run, and no longer shows.
+func noteVanishedRoles(before, now state.State) {
 	// A state has the fact SubjectUnlisted only if kato's status could be read.
-	if _, read := now[state.Subject{Kind: SubjectUnlisted}]; !read {
+	if _, hasStatus := now[state.Subject{Kind: SubjectUnlisted}]; !hasStatus {
 		return
 	}
-	for subject, was := range before {
-		if _, has := now[subject]; subject.Kind == model.SubjectRole && was.Value != "" && !has {
+
+	for subject, earlier := range before {
+		wasKnownRole := subject.Kind == model.SubjectRole && earlier.Value != ""
+		_, isShown := now[subject]
+		if wasKnownRole && !isShown {
 			now[subject] = state.Fact{Value: "missing from kato's status"}
 		}
 	}
@@ -141,7 +173,7 @@ func allowSameVersion(desired []state.Desired) []state.Desired {
 	return desired
 }
 
-// verdictOf returns the verdict on what was found, with its account.
+// verdictOf returns the verdict on a run, with its texts and advice. found is the comparison of the state now with the desired state.
 func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State, found state.Verdict, wording Wording) model.Verdict {
 	v := model.Verdict{
 		Found:        found,
@@ -160,33 +192,21 @@ func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State,
 		v.Unseen = found.Outcome() == state.Unconfirmed
 	}
 
+	succeeded := v.Outcome == model.Succeeded
 	failedStep, failedToo, anyFailed := stepFailure(p, rs)
-	// Whole means that people needn't see the output. Told means that the operation's own texts describe the failed step.
-	v.Whole = !anyFailed && (!wording.DescribesFailedStep || v.Outcome == model.Succeeded)
+	// Whole means that people needn't see the output. They need it after any failed step, also one that only the operation describes.
+	hasDescribedFailure := wording.DescribesFailedStep && !succeeded
+	v.Whole = !anyFailed && !hasDescribedFailure
 	if wording.DescribesFailedStep {
 		failedStep = model.Finding{}
 		failedToo = nil
 	}
 
-	if v.Outcome == model.Succeeded {
+	if succeeded {
 		v.Idle = wording.Idle && len(p.Before.Changes(now, nil)) == 0
-		v.Account.Result = prose.Capitalized(wording.Done) + "." + wording.More
-		if v.Idle {
-			v.Account.Result = "Nothing to do: " + v.Account.Result
-		}
-		v.Account.Cause = failedStep.Text
-		v.Concern = v.Concern || failedStep.Text != ""
-		v.Report = wording.Report
-		v.Next = failedStep.Fix.And(wording.Next)
+		describeSuccess(&v, wording, failedStep)
 	} else {
-		v.Account = failureAccount(p, rs, found, wording, failedStep)
-		v.Next = failedStep.Fix.And(nextStep(c, p, found.Misses, wording))
-		if failedStep.Fix.Empty() {
-			v.Next = causeFirst(v.Next, c, p, rs, found.Misses)
-		}
-		if len(v.Account.Wrong) > model.MaxProblems {
-			v.Report = missTable(found.Misses)
-		}
+		describeFailure(&v, c, p, rs, wording, failedStep)
 	}
 
 	noteSideEffects(&v, c, p, now, failedToo)
@@ -194,27 +214,69 @@ func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State,
 	if len(wording.Archives) > 0 {
 		v.Data.Files = wording.Archives[0].Files
 	}
-	if versions := versionsOf(now, p.Desired); len(versions) == 1 && versions[0] != katoGone && v.Outcome != model.Waiting {
-		v.Data.Version = strings.TrimPrefix(versions[0], "ALS ")
+	if version, isCommon := commonVersion(now, p.Desired); isCommon && v.Outcome != model.Waiting {
+		v.Data.Version = version
 	}
 
 	return v
 }
 
-// failureAccount returns the account of a run that hasn't brought about all that was wanted.
+// describeSuccess fills in the texts and the advice of a run that reached its desired state. failedStep describes a step that failed
+// nevertheless, which makes the verdict a concern. It is empty if no step did.
+func describeSuccess(v *model.Verdict, wording Wording, failedStep model.Finding) {
+	v.Account.Result = prose.Capitalized(wording.Done) + "." + wording.More
+	if v.Idle {
+		v.Account.Result = "Nothing to do: " + v.Account.Result
+	}
+
+	v.Account.Cause = failedStep.Text
+	v.Concern = v.Concern || failedStep.Text != ""
+	v.Report = wording.Report
+	v.Next = failedStep.Fix.And(wording.Next)
+}
+
+// describeFailure fills in the texts and the advice of a run that didn't reach its desired state, or not yet.
+// failedStep describes the first step that failed, and is empty if none did.
+func describeFailure(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, wording Wording, failedStep model.Finding) {
+	misses := v.Found.Misses
+	v.Account = failureAccount(p, rs, v.Found, wording, failedStep)
+	if len(v.Account.Wrong) > model.MaxProblems {
+		v.Report = missTable(misses)
+	}
+
+	v.Next = failedStep.Fix.And(nextStep(c, p, misses, wording))
+	if failedStep.Fix.Empty() {
+		v.Next = causeFirst(v.Next, c, p, rs, misses)
+	}
+}
+
+// commonVersion returns the version of the nodes that have a desired version, without the name of its numbering.
+// isCommon is false unless all the nodes whose version is known have the same one.
+func commonVersion(now state.State, desired []state.Desired) (version string, isCommon bool) {
+	versions := versionsOf(now, desired)
+	if len(versions) != 1 || versions[0] == katoGone {
+		return "", false
+	}
+	return strings.TrimPrefix(versions[0], "ALS "), true
+}
+
+// failureAccount returns the account of a run that didn't reach its desired state: what is wrong, why, and what was and wasn't touched.
 func failureAccount(p model.Plan, rs model.Results, found state.Verdict, wording Wording, failedStep model.Finding) model.VerdictContent {
 	misses := found.Misses
 	// A change that was halted explains its own misses. Only roles that are known to be in a wrong state are worth naming.
 	if wording.Halted != "" {
-		misses = slices.DeleteFunc(slices.Clone(misses), func(m state.Miss) bool {
-			return m.Desired.Subject.Kind != model.SubjectRole || m.Found.Value == ""
-		})
+		misses = knownRoleMisses(misses)
 	}
 
 	groups := groupMisses(misses)
-	wrong, untouched, unread := describeMisses(groups, p)
-	account := model.VerdictContent{Wrong: wrong, Cause: cmp.Or(wording.Cause, failedStep.Text, unread), Log: lastLogError(rs, misses)}
-	if slices.ContainsFunc(misses, func(m state.Miss) bool { return repeats(failedStep.Text, m) }) {
+	wrong, untouched, whyUnknown := describeMisses(groups, p)
+	account := model.VerdictContent{
+		Wrong:   wrong,
+		Cause:   cmp.Or(wording.Cause, failedStep.Text, whyUnknown),
+		Log:     lastLogError(rs, misses),
+		Touched: describeTouched(p, found.Misses, wording, untouched),
+	}
+	if slices.ContainsFunc(misses, func(miss state.Miss) bool { return repeatsMiss(failedStep.Text, miss) }) {
 		account.Cause = ""
 	}
 
@@ -223,40 +285,74 @@ func failureAccount(p model.Plan, rs model.Results, found state.Verdict, wording
 		account.Wrong = append([]string{wording.Halted}, wrong...)
 	case len(wrong) == 0:
 		account.Wrong = []string{"Nothing was restarted"}
-	// The worst miss is certain and final, so the summary may say that kato wrongly reported success.
-	case groups[0].Proven && groups[0].Found.Value != "" && !groups[0].silent() && !groups[0].Found.Moving:
-		worst := groups[0]
-		// A role that went down by itself doesn't show that kato's report was wrong.
-		roleFell := worst.Desired.Value == "running" && (worst.Found.Value != "stopped" || !p.Action().Roles.OnlyStarts())
-		blamesKato := !roleFell && worst.Found.Value != probe.CommandFailed && worst.Desired.Subject.Kind != SubjectRestored
-		account.Claimed = blamesKato && katoClaimedSuccess(p, rs)
+	default:
+		// The summary then says that kato wrongly reported success.
+		account.Claimed = groups[0].disprovesSuccess(p) && katoClaimedSuccess(p, rs)
 	}
 
-	// If only roles are missing, the change itself has worked.
-	if wording.Halted == "" && onlyRoles(found.Misses) && !onlyRoles(state.State{}.Misses(p.Desired)) {
-		account.Touched = append(account.Touched, prose.Capitalized(wording.Done))
-	}
-
-	if len(untouched) == 1 {
-		account.Touched = append(account.Touched, untouched[0]+" wasn't touched")
-	} else if len(untouched) > 1 {
-		account.Touched = append(account.Touched, prose.UpToThree(untouched)+" weren't touched")
-	}
-
-	account.Touched = append(account.Touched, wording.Touched)
-	if wording.Halted == "" {
-		account.Touched = append(account.Touched, rolesRunningNote(p.Desired, found.Misses))
-	}
 	return account
 }
 
-// repeats reports whether the reason why a run stopped between two steps is only that a role is in the state of a miss.
-func repeats(reason string, m state.Miss) bool {
-	return m.Desired.Subject.Kind == model.SubjectRole && m.Found.Value != "" &&
-		strings.Contains(strings.ToLower(reason), strings.ToLower(m.Desired.Subject.String()+" is "+m.Found.Value))
+// knownRoleMisses returns the misses of the roles whose state could be read.
+func knownRoleMisses(misses []state.Miss) (known []state.Miss) {
+	for _, miss := range misses {
+		if miss.Desired.Subject.Kind == model.SubjectRole && miss.Found.Value != "" {
+			known = append(known, miss)
+		}
+	}
+	return known
 }
 
-// noteSideEffects remarks on what a run has changed without being asked to, and on further steps that failed.
+// disprovesSuccess reports whether a group of misses would prove kato wrong if kato reported success for a plan.
+func (g missGroup) disprovesSuccess(p model.Plan) bool {
+	isCertain := g.Proven && g.Found.Value != "" && !g.silent()
+	if !isCertain || g.Found.Moving {
+		return false
+	}
+
+	// A role that went down by itself doesn't show that kato's report was wrong. A role that was never started does.
+	wasNeverStarted := g.Found.Value == "stopped" && p.Action().Roles.OnlyStarts()
+	if g.Desired.Value == "running" && !wasNeverStarted {
+		return false
+	}
+	return g.Found.Value != probe.CommandFailed && g.Desired.Subject.Kind != SubjectRestored
+}
+
+// describeTouched returns the sentences that say what a failed run changed, and what it didn't. Some of them may be empty.
+// untouched contains the nodes on which the restart never began.
+func describeTouched(p model.Plan, misses []state.Miss, wording Wording, untouched []string) (sentences []string) {
+	// If the plan was about more than roles, and only roles are missing, the change itself worked. The empty state misses everything.
+	isOnlyAboutRoles := onlyRoles(state.State{}.Misses(p.Desired))
+	changeWorked := wording.Halted == "" && onlyRoles(misses) && !isOnlyAboutRoles
+	if changeWorked {
+		sentences = append(sentences, prose.Capitalized(wording.Done))
+	}
+
+	if len(untouched) == 1 {
+		sentences = append(sentences, untouched[0]+" wasn't touched")
+	} else if len(untouched) > 1 {
+		sentences = append(sentences, prose.UpToThree(untouched)+" weren't touched")
+	}
+
+	sentences = append(sentences, wording.Touched)
+	if wording.Halted == "" {
+		sentences = append(sentences, rolesRunningNote(p.Desired, misses))
+	}
+	return sentences
+}
+
+// repeatsMiss reports whether the reason why a run stopped between two steps only says again that a role is in the state of a miss.
+func repeatsMiss(reason string, miss state.Miss) bool {
+	if miss.Desired.Subject.Kind != model.SubjectRole || miss.Found.Value == "" {
+		return false
+	}
+
+	clause := miss.Desired.Subject.String() + " is " + miss.Found.Value
+	return strings.Contains(strings.ToLower(reason), strings.ToLower(clause))
+}
+
+// noteSideEffects adds remarks to a verdict on what a run changed without being asked to. It also names the steps in failedToo, which
+// failed after the first failed step.
 func noteSideEffects(v *model.Verdict, c model.Cluster, p model.Plan, now state.State, failedToo []string) {
 	if len(failedToo) > 0 {
 		v.AddRemark("These steps failed too: "+prose.List(failedToo), model.Advice{})
@@ -266,28 +362,47 @@ func noteSideEffects(v *model.Verdict, c model.Cluster, p model.Plan, now state.
 	}
 
 	// An unreachable node that is reported as a miss is not reported again as a side effect.
-	besides := slices.DeleteFunc(slices.Clone(v.Found.Besides), func(change state.Change) bool {
-		return change.After == Unreachable && slices.ContainsFunc(groupMisses(v.Found.Misses), func(g missGroup) bool {
-			return g.silent() && slices.Contains(g.nodes, change.Subject.Node)
-		})
-	})
+	silent := silentNodes(v.Found.Misses)
+	var sideEffects []state.Change
+	for _, change := range v.Found.Besides {
+		isReported := change.After == Unreachable && slices.Contains(silent, change.Subject.Node)
+		if !isReported {
+			sideEffects = append(sideEffects, change)
+		}
+	}
+	if len(sideEffects) == 0 {
+		return
+	}
 
-	next := model.Advice{}
-	if slices.ContainsFunc(besides, func(c state.Change) bool { return c.Subject.Kind == model.SubjectRole }) {
+	var next model.Advice
+	if slices.ContainsFunc(sideEffects, func(change state.Change) bool { return change.Subject.Kind == model.SubjectRole }) {
 		next = model.Offer("To see all roles, type %s.", c.Command("status"))
 	}
-	if len(besides) > 0 {
-		v.AddRemark(state.Verdict{Besides: besides}.Beyond(), next)
-	}
+	v.AddRemark(state.Verdict{Besides: sideEffects}.Beyond(), next)
 }
 
-// startedAlong returns the roles that were stopped before the run and run now. Somebody may have stopped them on purpose.
+// silentNodes returns the nodes that the sentences about the misses call unreachable.
+func silentNodes(misses []state.Miss) (nodes []string) {
+	for _, group := range groupMisses(misses) {
+		if group.silent() {
+			nodes = append(nodes, group.nodes...)
+		}
+	}
+	return nodes
+}
+
+// startedAlong returns the roles that were stopped before the run and run now, although the plan wasn't about starting roles.
+// Somebody may have stopped them on purpose.
 func startedAlong(p model.Plan, now state.State) (started []model.RoleOnNode) {
-	for _, w := range p.Desired {
-		on := w.Subject
-		cameUp := p.Before[on].Value == "stopped" && now[on].Value == "running"
-		if on.Kind == model.SubjectRole && cameUp && !p.Action().Roles.OnlyStarts() {
-			started = append(started, model.RoleOnNode{Role: on.Name, Node: on.Node})
+	if p.Action().Roles.OnlyStarts() {
+		return nil
+	}
+
+	for _, goal := range p.Desired {
+		subject := goal.Subject
+		cameUp := p.Before[subject].Value == "stopped" && now[subject].Value == "running"
+		if subject.Kind == model.SubjectRole && cameUp {
+			started = append(started, model.RoleOnNode{Role: subject.Name, Node: subject.Node})
 		}
 	}
 	return started
@@ -295,37 +410,47 @@ func startedAlong(p model.Plan, now state.State) (started []model.RoleOnNode) {
 
 // onlyRoles reports whether there are misses, and all of them are about roles or their restart.
 func onlyRoles(misses []state.Miss) bool {
-	other := func(m state.Miss) bool {
-		return m.Desired.Subject.Kind != model.SubjectRole && m.Desired.Subject.Kind != subjectRestart
+	for _, miss := range misses {
+		if kind := miss.Desired.Subject.Kind; kind != model.SubjectRole && kind != subjectRestart {
+			return false
+		}
 	}
-	return len(misses) > 0 && !slices.ContainsFunc(misses, other)
+	return len(misses) > 0
 }
 
-// rolesRunningNote says that the roles run, if that was wanted and is true. People want to know this first after a failure.
+// rolesRunningNote says that the roles run, if the desired state demands that and no role is missed. Otherwise it returns "".
+// After a failure, this is what people ask first.
 func rolesRunningNote(desired []state.Desired, misses []state.Miss) string {
-	role := func(w state.Desired) bool { return w.Subject.Kind == model.SubjectRole }
-	if slices.ContainsFunc(misses, func(m state.Miss) bool { return role(m.Desired) }) ||
-		!slices.ContainsFunc(desired, func(w state.Desired) bool { return role(w) && w.Value == "running" }) {
+	rolesShouldRun := slices.ContainsFunc(desired, func(goal state.Desired) bool {
+		return goal.Subject.Kind == model.SubjectRole && goal.Value == "running"
+	})
+	missesRole := slices.ContainsFunc(misses, func(miss state.Miss) bool { return miss.Desired.Subject.Kind == model.SubjectRole })
+
+	if !rolesShouldRun || missesRole {
 		return ""
 	}
 	return "The roles are running"
 }
 
-// StepFailed reports whether a step that changes something has failed.
+// StepFailed reports whether a step that changes something ran and failed.
 func StepFailed(p model.Plan, rs model.Results) bool {
-	return slices.ContainsFunc(p.Steps, func(s model.Step) bool {
-		r, ran := rs.Find(s.ResultKey(), s.Node)
-		bad := failure.Occurred(r, failure.CleanExit)
+	for _, step := range p.Steps {
 		// Clean-up steps (Always) and reads (Repeatable) are not the change itself.
-		return ran && bad && !s.Always && !s.Repeatable
-	})
+		if step.Always || step.Repeatable {
+			continue
+		}
+		if result, ran := rs.Find(step.ResultKey(), step.Node); ran && failure.Occurred(result, failure.CleanExit) {
+			return true
+		}
+	}
+	return false
 }
 
-// missTable shows what the summary has no room for.
+// missTable lists all misses in a table, for a verdict whose summary can't name them all.
 func missTable(misses []state.Miss) string {
 	var rows [][]string
-	for _, m := range misses {
-		rows = append(rows, []string{m.Desired.Subject.String(), m.Found.String()})
+	for _, miss := range misses {
+		rows = append(rows, []string{miss.Desired.Subject.String(), miss.Found.String()})
 	}
 	return prose.Table(rows)
 }

@@ -11,84 +11,104 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file turns missed wants into sentences: one for each kind of problem, with the names and nodes that it affects.
+// This file turns the misses of a desired state into sentences: one for each kind of problem, with the names and nodes that it affects.
 
-// missGroup is a group of misses that differ only in names and nodes.
+// missGroup is a group of misses that differ only in names and nodes. Miss is the first of them.
 type missGroup struct {
 	state.Miss
 	names, nodes []string
 }
 
-// groupMisses merges the misses that one sentence can tell, and orders them: what is known comes before what isn't, and a
-// node that doesn't answer comes first, since it explains the rest.
+// groupMisses merges the misses that one sentence can describe, and returns the groups with the most important first.
 func groupMisses(misses []state.Miss) (groups []missGroup) {
-	for _, m := range misses {
-		about := m.Desired.Subject
-		i := slices.IndexFunc(groups, func(g missGroup) bool { return g.takes(m) })
+	for _, miss := range misses {
+		subject := miss.Desired.Subject
+		i := slices.IndexFunc(groups, func(g missGroup) bool { return g.fits(miss) })
 		if i < 0 {
 			i = len(groups)
-			groups = append(groups, missGroup{Miss: m})
+			groups = append(groups, missGroup{Miss: miss})
 		}
-		groups[i].names = prose.Unique(append(groups[i].names, about.Name))
-		groups[i].nodes = prose.Unique(append(groups[i].nodes, about.Node))
+		groups[i].names = prose.Unique(append(groups[i].names, subject.Name))
+		groups[i].nodes = prose.Unique(append(groups[i].nodes, subject.Node))
 	}
 
-	rank := func(g missGroup) int {
-		switch {
-		case g.silent():
-			return 0
-		// A fact without a value couldn't be read.
-		case g.Found.Value == "":
-			return 3
-		case g.Desired.Subject.Kind == model.SubjectRole && g.Desired.Value == "running" && g.Found.Value != RoleAbsent, g.Found.Value == katoGone:
-			return 1
-		}
-		return 2
-	}
-
-	slices.SortStableFunc(groups, func(a, b missGroup) int { return cmp.Compare(rank(a), rank(b)) })
+	slices.SortStableFunc(groups, func(a, b missGroup) int { return cmp.Compare(a.rank(), b.rank()) })
 	return groups
 }
 
-// takes reports whether a miss fits the group's sentence. A group has either one name or one node, because "A and B on X and Y"
+// rank orders the groups, the lowest rank first. A node that doesn't answer comes first, because it explains the rest. Then follow
+// outages, other known problems, and last what is unknown.
+func (g missGroup) rank() int {
+	const (
+		rankUnreachable = iota
+		rankOutage
+		rankOther
+		rankUnknown
+	)
+
+	shouldRun := g.Desired.Subject.Kind == model.SubjectRole && g.Desired.Value == "running"
+	isRoleDown := shouldRun && g.Found.Value != RoleAbsent
+	switch {
+	case g.silent():
+		return rankUnreachable
+	// A fact without a value couldn't be read.
+	case g.Found.Value == "":
+		return rankUnknown
+	case isRoleDown, g.Found.Value == katoGone:
+		return rankOutage
+	}
+	return rankOther
+}
+
+// fits reports whether a miss fits the group's sentence. A group has either one name or one node, because "A and B on X and Y"
 // would claim all four combinations.
-func (g missGroup) takes(m state.Miss) bool {
-	about := m.Desired.Subject
-	if g.Desired.Subject.Kind != about.Kind || g.Found.Value != m.Found.Value || g.Desired.Value != m.Desired.Value {
+func (g missGroup) fits(miss state.Miss) bool {
+	subject := miss.Desired.Subject
+	hasSameValues := g.Found.Value == miss.Found.Value && g.Desired.Value == miss.Desired.Value
+	if g.Desired.Subject.Kind != subject.Kind || !hasSameValues {
 		return false
 	}
-	only := func(all []string, one string) bool { return len(all) == 1 && all[0] == one }
-	named := about.Kind == model.SubjectRole || about.Kind == model.SubjectPatch
-	return only(g.names, about.Name) || named && (only(g.nodes, about.Node) || g.Found.Value == "" || g.silent())
+	if slices.Equal(g.names, []string{subject.Name}) {
+		return true
+	}
+
+	// Only the sentences about roles and patches can list several names.
+	if subject.Kind != model.SubjectRole && subject.Kind != model.SubjectPatch {
+		return false
+	}
+	// If the state is unknown, or the nodes don't answer, any combination of names and nodes may share the sentence.
+	isUnknown := g.Found.Value == "" || g.silent()
+	return isUnknown || slices.Equal(g.nodes, []string{subject.Node})
 }
 
 // silent reports whether the group is about roles on nodes that don't answer.
 func (g missGroup) silent() bool {
-	return g.Desired.Subject.Kind == model.SubjectRole && (g.Found.Value == Unreachable || g.Found.Unread == NodeSilent)
+	isNodeSilent := g.Found.Value == Unreachable || g.Found.Unread == NodeSilent
+	return g.Desired.Subject.Kind == model.SubjectRole && isNodeSilent
 }
 
-// on returns " on NODES", or "" for what is about the whole cluster.
-func (g missGroup) on() string {
+// onNodes returns " on NODES", or "" if the group is about the whole cluster.
+func (g missGroup) onNodes() string {
 	if g.nodes[0] == "" {
 		return ""
 	}
 	return " on " + prose.UpToThree(g.nodes)
 }
 
-// sentence says what is wrong.
+// sentence says what is wrong with the group's subjects after a plan ran.
 func (g missGroup) sentence(p model.Plan) string {
 	switch kind, found := g.Desired.Subject.Kind, g.Found.Value; {
 	case g.silent():
 		return prose.UpToThree(g.nodes) + " " + prose.IsOrAre(len(g.nodes)) + " unreachable"
 	// A fact without a value couldn't be read.
 	case found == "":
-		return g.unknown(p)
+		return g.describeUnknown(p)
 	case kind == model.SubjectRole:
-		return g.ofRoles(p)
+		return g.describeRoles(p)
 	case kind == model.SubjectPatch:
-		return g.ofPatches(p)
+		return g.describePatches(p)
 	case kind == subjectRestart:
-		return g.ofRestart(p)
+		return g.describeRestart(p)
 	case kind == subjectMode:
 		return "Maintenance mode is still " + found
 	case kind == subjectModeDuring:
@@ -96,9 +116,9 @@ func (g missGroup) sentence(p model.Plan) string {
 	case kind == SubjectVersion && found == katoGone:
 		return "kato is gone from " + prose.UpToThree(g.nodes)
 	case kind == SubjectVersion:
-		return prose.UpToThree(g.nodes) + " " + prose.IsOrAre(len(g.nodes)) + " at " + found + ", not " + wantedVersion(g.Desired)
+		return prose.UpToThree(g.nodes) + " " + prose.IsOrAre(len(g.nodes)) + " at " + found + ", not " + describeDesiredVersion(g.Desired)
 	case kind == SubjectRoleList:
-		return g.ofRoleList(p)
+		return g.describeRoleList(p)
 	case kind == SubjectParts:
 		return "These parts weren't imported: " + found
 	case kind == SubjectApps:
@@ -122,142 +142,189 @@ func (g missGroup) sentence(p model.Plan) string {
 var commandNames = map[string]string{SubjectImport: "The import", SubjectReinstall: "The reinstall",
 	SubjectFetched: "The update of the patch list"}
 
-func wantedVersion(w state.Desired) string {
-	switch w.Relation {
+// describeDesiredVersion returns the desired version, or "a newer version" or "an older version" if no exact one is demanded.
+func describeDesiredVersion(desired state.Desired) string {
+	switch desired.Relation {
 	case state.Above:
 		return "a newer version"
 	case state.Below:
 		return "an older version"
 	default:
-		return w.Value
+		return desired.Value
 	}
 }
 
-// unknown describes a fact that couldn't be read.
-func (g missGroup) unknown(p model.Plan) string {
+// describeUnknown returns the sentence for a fact that couldn't be read.
+func (g missGroup) describeUnknown(p model.Plan) string {
 	switch kind := g.Desired.Subject.Kind; {
 	case kind == model.SubjectRole:
 		return "The state of " + prose.UpToThree(g.names) + " is unknown"
 	case kind == model.SubjectPatch:
-		return "It is unknown whether " + prose.UpToThree(g.names) + " " + prose.IsOrAre(len(g.names)) + " installed" + g.on()
+		return "It is unknown whether " + prose.UpToThree(g.names) + " " + prose.IsOrAre(len(g.names)) + " installed" + g.onNodes()
 	case kind == subjectRestart:
-		return "It is unknown whether " + prose.UpToThree(g.rolesOf(p)) + " restarted" + g.on()
+		return "It is unknown whether " + prose.UpToThree(g.restartedRoles(p)) + " restarted" + g.onNodes()
 	case commandNames[kind] != "":
 		return "It is unknown whether " + prose.Uncapitalized(commandNames[kind]) + " worked"
 	case kind == SubjectVersion:
-		return "The " + kind + g.on() + " is unknown"
+		return "The " + kind + g.onNodes() + " is unknown"
 	case kind == SubjectRoleList:
-		return "The " + kind + g.on() + " are unknown"
+		return "The " + kind + g.onNodes() + " are unknown"
 	}
 
 	return prose.Capitalized(cmp.Or(g.names[0], g.Desired.Subject.Kind)) + " is unknown"
 }
 
-// ofRoles returns the sentence for roles that aren't in the wanted state.
-func (g missGroup) ofRoles(p model.Plan) string {
+// describeRoles returns the sentence for roles that aren't in the desired state.
+func (g missGroup) describeRoles(p model.Plan) string {
 	roles := prose.UpToThree(g.names)
 	switch found := g.Found.Value; {
 	case g.Desired.Value == "stopped":
-		return roles + " didn't stop" + g.on()
+		return roles + " didn't stop" + g.onNodes()
 	case g.Found.Moving:
-		return roles + " " + prose.IsOrAre(len(g.names)) + " still " + found + g.on()
+		return roles + " " + prose.IsOrAre(len(g.names)) + " still " + found + g.onNodes()
 	case p.Action().Roles.OnlyStarts():
-		return roles + " didn't start" + g.on() + " (" + found + ")"
+		return roles + " didn't start" + g.onNodes() + " (" + found + ")"
 	case p.Action().Roles == model.RemovesRoles:
-		return roles + " " + prose.IsOrAre(len(g.names)) + " " + found + g.on()
+		return roles + " " + prose.IsOrAre(len(g.names)) + " " + found + g.onNodes()
 	default:
-		return roles + " didn't come back" + g.on() + " (" + found + ")"
+		return roles + " didn't come back" + g.onNodes() + " (" + found + ")"
 	}
 }
 
-// ofPatches returns the sentence for patches that weren't installed, removed or forgotten.
-func (g missGroup) ofPatches(p model.Plan) string {
+// describePatches returns the sentence for patches that weren't installed, removed or forgotten.
+func (g missGroup) describePatches(p model.Plan) string {
 	patches := prose.UpToThree(g.names) + " " + prose.IsOrAre(len(g.names))
 	switch where := strings.TrimPrefix(g.Found.Value, PatchMissing); {
 	case p.Action().Patches == model.ForgetsPatches:
-		return patches + " still on record as installed" + g.on()
-	// The patch was to be reverted, and the value "missing on NODES" says that only those nodes have lost it.
+		return patches + " still on record as installed" + g.onNodes()
+		// The patch was to be reverted, and the value "missing on NODES" says that only those nodes lost it.
 	case g.Desired.Value == PatchMissing && g.Found.Value != PatchInstalled:
 		return patches + " removed only" + where
 	case g.Desired.Value == PatchMissing:
-		return patches + " still installed" + g.on()
+		return patches + " still installed" + g.onNodes()
 	default:
-		return patches + " not installed" + g.on() + where
+		return patches + " not installed" + g.onNodes() + where
 	}
 }
 
-// rolesOf returns the roles that a plan restarts on the group's nodes.
-func (g missGroup) rolesOf(p model.Plan) []string {
-	roles, _ := model.GroupByRole(slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool {
-		// A group about the whole cluster has the one node "", and keeps all roles.
-		return g.nodes[0] != "" && !slices.Contains(g.nodes, on.Node)
-	}))
+// restartedRoles returns the roles that a plan restarts on the group's nodes.
+func (g missGroup) restartedRoles(p model.Plan) []string {
+	// A group about the whole cluster has the one node "", and includes all roles.
+	isWholeCluster := g.nodes[0] == ""
+	var onNodes []model.RoleOnNode
+	for _, role := range p.Roles {
+		if isWholeCluster || slices.Contains(g.nodes, role.Node) {
+			onNodes = append(onNodes, role)
+		}
+	}
+
+	roles, _ := model.GroupByRole(onNodes)
 	return roles
 }
 
-// ofRestart returns the sentence for a restart that failed or didn't happen.
-func (g missGroup) ofRestart(p model.Plan) string {
-	if which, named := strings.CutPrefix(g.Found.Value, probe.NotRestarted+" for "); named {
-		return which + " didn't restart: " + probe.NotRestarted
+// describeRestart returns the sentence for a restart that failed or didn't happen.
+func (g missGroup) describeRestart(p model.Plan) string {
+	// The value may name the roles that kept their processes.
+	if roles, namesRoles := strings.CutPrefix(g.Found.Value, probe.NotRestarted+" for "); namesRoles {
+		return roles + " didn't restart: " + probe.NotRestarted
 	}
+
+	roles := prose.UpToThree(g.restartedRoles(p))
 	switch g.Found.Value {
 	case probe.CommandFailed:
-		return "The restart of " + prose.UpToThree(g.rolesOf(p)) + " failed" + g.on()
+		return "The restart of " + roles + " failed" + g.onNodes()
 	case probe.NotRestarted:
-		return prose.UpToThree(g.rolesOf(p)) + " didn't restart" + g.on() + ": " + probe.NotRestarted
+		return roles + " didn't restart" + g.onNodes() + ": " + probe.NotRestarted
 	}
-	return prose.UpToThree(g.rolesOf(p)) + " didn't restart" + g.on()
+	return roles + " didn't restart" + g.onNodes()
 }
 
-// ofRoleList returns the sentence for a node that lacks a wanted role, or has an unwanted one.
-func (g missGroup) ofRoleList(p model.Plan) string {
-	has, wanted := strings.Split(g.Found.Value, ", "), strings.Split(g.Desired.Value, ", ")
-	without := func(all, some []string) []string {
-		return slices.DeleteFunc(slices.Clone(all), func(role string) bool { return slices.Contains(some, role) })
-	}
-	if lacking := without(wanted, has); len(lacking) > 0 {
-		return prose.UpToThree(g.nodes) + " doesn't have the role " + prose.UpToThree(lacking)
-	}
-	if p.Action().Roles == model.RemovesRoles {
-		return prose.UpToThree(g.nodes) + " still has the role " + prose.UpToThree(without(has, wanted))
+// describeRoleList returns the sentence for a node that lacks a desired role, or has a role that it shouldn't have.
+func (g missGroup) describeRoleList(p model.Plan) string {
+	nodes := prose.UpToThree(g.nodes)
+	actual := strings.Split(g.Found.Value, ", ")
+	desired := strings.Split(g.Desired.Value, ", ")
+	if lacking := rolesWithout(desired, actual); len(lacking) > 0 {
+		return nodes + " doesn't have the role " + prose.UpToThree(lacking)
 	}
 
-	return prose.UpToThree(g.nodes) + " has the role " + prose.UpToThree(without(has, wanted))
+	surplus := rolesWithout(actual, desired)
+	if p.Action().Roles == model.RemovesRoles {
+		return nodes + " still has the role " + prose.UpToThree(surplus)
+	}
+	return nodes + " has the role " + prose.UpToThree(surplus)
+}
+
+// rolesWithout returns the roles that aren't in excluded.
+func rolesWithout(roles, excluded []string) (rest []string) {
+	for _, role := range roles {
+		if !slices.Contains(excluded, role) {
+			rest = append(rest, role)
+		}
+	}
+	return rest
 }
 
 // describeMisses returns a sentence for each group that no other group explains, the nodes on which a restart never began, and the
-// reason why the first unknown fact couldn't be read.
-func describeMisses(groups []missGroup, p model.Plan) (wrong, untouched []string, cause string) {
-	// down collects the nodes whose roles a sentence has already reported.
-	var down []string
+// reason why the first unknown fact couldn't be read. The groups must be in the order of groupMisses.
+func describeMisses(groups []missGroup, p model.Plan) (wrong, untouched []string, whyUnknown string) {
+	hasWrongRoleList := slices.ContainsFunc(groups, missGroup.isRoleList)
+	var reportedNodes []string // These are the nodes whose problem an earlier group already explains.
+
 	for _, g := range groups {
-		kind := g.Desired.Subject.Kind
-		explained := !slices.ContainsFunc(g.nodes, func(node string) bool { return !slices.Contains(down, node) })
-		switch {
-		case g.Found.Value == probe.NotBegun && kind == subjectRestart && g.nodes[0] != "":
+		if g.isRestartNotBegun() {
 			untouched = append(untouched, g.nodes...)
 			continue
-		case explained && (kind == subjectRestart || kind == SubjectVersion || kind == SubjectVersions || kind == SubjectUpgrading):
+		}
+		if g.isExplainedBy(reportedNodes) {
 			continue
-		case kind == model.SubjectRole && (g.silent() || g.Found.Value != ""):
-			down = append(down, g.nodes...)
-		case kind == SubjectVersion:
-			down = append(down, "") // A wrong version explains the misses about the whole cluster, whose node is "".
 		}
 
-		if g.followsRoleList() && slices.ContainsFunc(groups, missGroup.isRoleList) {
+		isUnknown := g.Found.Value == "" && !g.silent()
+		switch kind := g.Desired.Subject.Kind; {
+		case kind == model.SubjectRole && !isUnknown:
+			reportedNodes = append(reportedNodes, g.nodes...)
+		case kind == SubjectVersion:
+			// A wrong version explains the misses about the whole cluster, whose node is "".
+			reportedNodes = append(reportedNodes, "")
+		}
+
+		if g.followsRoleList() && hasWrongRoleList {
 			continue
 		}
 
 		wrong = append(wrong, g.sentence(p))
-		if g.Found.Value == "" && !g.silent() {
-			cause = cmp.Or(cause, g.Found.Unread)
+		if isUnknown {
+			whyUnknown = cmp.Or(whyUnknown, g.Found.Unread)
 		}
 	}
 
-	return wrong, untouched, prose.Capitalized(cause)
+	return wrong, untouched, prose.Capitalized(whyUnknown)
 }
 
+// isRestartNotBegun reports whether the group is about particular nodes on which a restart never began.
+func (g missGroup) isRestartNotBegun() bool {
+	isRestartOnNodes := g.Desired.Subject.Kind == subjectRestart && g.nodes[0] != ""
+	return isRestartOnNodes && g.Found.Value == probe.NotBegun
+}
+
+// isExplainedBy reports whether the group is about a restart or an upgrade, and only on nodes whose problem was already reported.
+// A further sentence would add nothing then.
+func (g missGroup) isExplainedBy(reportedNodes []string) bool {
+	consequences := []string{subjectRestart, SubjectVersion, SubjectVersions, SubjectUpgrading}
+	if !slices.Contains(consequences, g.Desired.Subject.Kind) {
+		return false
+	}
+
+	for _, node := range g.nodes {
+		if !slices.Contains(reportedNodes, node) {
+			return false
+		}
+	}
+	return true
+}
+
+// isRoleList reports whether the group is about which roles a node has, and not about their state.
 func (g missGroup) isRoleList() bool { return g.Desired.Subject.Kind == SubjectRoleList }
 
 // followsRoleList reports whether a role's miss may only be the consequence of a role that wasn't added or removed.

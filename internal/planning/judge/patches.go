@@ -11,17 +11,19 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// AppliesTo reports whether a patch is for a role of the node. It returns true
-// if that is not known.
-func AppliesTo(c model.Cluster, p kato.Patch, node string) bool {
-	n, ok := c.Node(node)
-	return !ok || len(n.Roles) == 0 || len(p.Roles) == 0 ||
-		slices.ContainsFunc(p.Roles, func(role string) bool { return slices.Contains(n.Roles, role) })
+// AppliesTo reports whether a patch is for a role of the node. It returns true if that is not known.
+func AppliesTo(c model.Cluster, patch kato.Patch, node string) bool {
+	listed, isListed := c.Node(node)
+	isUnknown := !isListed || len(listed.Roles) == 0 || len(patch.Roles) == 0
+	if isUnknown {
+		return true
+	}
+	return slices.ContainsFunc(patch.Roles, func(role string) bool { return slices.Contains(listed.Roles, role) })
 }
 
-// onlyFor reports whether a patch is for no other node than this one.
-func onlyFor(c model.Cluster, p kato.Patch, node string) bool {
-	return !slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return n.IP != node && AppliesTo(c, p, n.IP) })
+// onlyFor reports whether a patch applies to no node other than the given one.
+func onlyFor(c model.Cluster, patch kato.Patch, node string) bool {
+	return !slices.ContainsFunc(c.Nodes, func(other kato.Node) bool { return other.IP != node && AppliesTo(c, patch, other.IP) })
 }
 
 // These are the kinds of subjects about patches, and the values of their facts.
@@ -40,69 +42,84 @@ func PatchOn(name, node string) state.Subject {
 	return state.Subject{Kind: model.SubjectPatch, Name: name, Node: node}
 }
 
-// readPatches notes where each patch is that kato lists or a want names.
-func readPatches(c model.Cluster, s state.State, rs model.Results, in Probes, desired []state.Desired) {
-	waiting, err := probe.ReadPatches(c, rs, in.patches)
-	all, unread := AllPatches(c, rs, in)
-	for _, w := range desired {
-		if on := w.Subject; on.Kind == model.SubjectPatch {
-			s[on] = patchFact(c, on, waiting, all, err)
+// readPatches adds to facts where each patch is installed that kato lists or the desired state names. It also adds how many patches
+// kato lists, and whether kato's own count agrees with its list.
+func readPatches(c model.Cluster, facts state.State, rs model.Results, reading Probes, desired []state.Desired) {
+	// The desired patches get a fact even after an error, because the other list may answer for them.
+	waiting, waitingErr := probe.ReadPatches(c, rs, reading.patches)
+	full, fullErr := AllPatches(c, rs, reading)
+	for _, goal := range desired {
+		if goal.Subject.Kind == model.SubjectPatch {
+			facts[goal.Subject] = patchFact(c, goal.Subject, waiting, full, waitingErr)
 		}
 	}
-	if err != nil {
+	if waitingErr != nil {
 		return
 	}
 
-	s[state.Subject{Kind: SubjectCounted}] = state.Fact{Value: state.None}
-	if m := waiting.Mismatch(); m != "" {
-		s[state.Subject{Kind: SubjectCounted}] = state.Fact{Unread: m}
+	facts[state.Subject{Kind: SubjectCounted}] = state.Fact{Value: state.None}
+	if mismatch := waiting.Mismatch(); mismatch != "" {
+		facts[state.Subject{Kind: SubjectCounted}] = state.Fact{Unread: mismatch}
 	}
-	if unread == nil {
-		s[state.Subject{Kind: SubjectListed}] = state.Fact{Value: fmt.Sprintf("%d patches", len(all.Patches))}
+	if fullErr == nil {
+		facts[state.Subject{Kind: SubjectListed}] = state.Fact{Value: fmt.Sprintf("%d patches", len(full.Patches))}
 	}
 
-	for _, patch := range slices.Concat(waiting.Patches, all.Patches) {
-		onOneNode := func(w state.Desired) bool { return w.Subject.Name == patch.Name && w.Subject.Node != "" }
-		if on := PatchOn(patch.Name, ""); !slices.ContainsFunc(desired, onOneNode) {
-			s[on] = patchFact(c, on, waiting, all, nil)
+	// Each patch gets a fact for the whole cluster, unless the desired state names it for single nodes.
+	for _, patch := range slices.Concat(waiting.Patches, full.Patches) {
+		isDesiredByNode := slices.ContainsFunc(desired, func(goal state.Desired) bool {
+			return goal.Subject.Name == patch.Name && goal.Subject.Node != ""
+		})
+		if !isDesiredByNode {
+			subject := PatchOn(patch.Name, "")
+			facts[subject] = patchFact(c, subject, waiting, full, nil)
 		}
 	}
 }
 
-// AllPatches reads the list that has the installed patches too, from the first source that can be read.
-func AllPatches(c model.Cluster, rs model.Results, in Probes) (all kato.PatchList, err error) {
-	for _, id := range []model.StepID{in.patchNodes, in.allPatches, probe.PatchText.ID(in.patchNodes)} {
-		if all, err = probe.ReadPatches(c, rs, id); err == nil {
-			break
+// AllPatches reads the list that contains the installed patches too, from the first source that can be read.
+// If no source can be read, it returns the error of the last one.
+func AllPatches(c model.Cluster, rs model.Results, reading Probes) (full kato.PatchList, err error) {
+	for _, id := range []model.StepID{reading.patchNodes, reading.allPatches, probe.PatchText.ID(reading.patchNodes)} {
+		full, err = probe.ReadPatches(c, rs, id)
+		if err == nil {
+			return full, nil
 		}
 	}
-	return all, err
+	return full, err
 }
 
-// patchFact says whether a patch is installed on a node or, if the subject has no node, on all nodes that need it. Old versions of
-// kato list pending patches only for the whole cluster, so the list of all patches is preferred if it names nodes.
-func patchFact(c model.Cluster, on state.Subject, waiting, all kato.PatchList, err error) state.Fact {
-	patch, waits := waiting.Find(on.Name)
-	// Patch.Nodes is true if an entry names nodes. The entry of the full list isn't used if it calls a waiting patch installed
-	// everywhere.
-	if known, ok := all.Find(on.Name); ok && known.Nodes && !patch.Nodes && (known.Pending() || !waits) {
-		patch = known
-		waits = true
-		err = nil
-	}
-
-	missingOn := slices.DeleteFunc(slices.Clone(patch.MissingOn), func(node string) bool { return on.Node != "" && node != on.Node })
+// patchFact says whether a patch is installed on the subject's node or, if the subject has no node, on all nodes that need it.
+// Old versions of kato list waiting patches only for the whole cluster, so the full list of patches is preferred if it names nodes.
+// waitingErr is the error of reading the list of waiting patches.
+func patchFact(c model.Cluster, subject state.Subject, waiting, full kato.PatchList, waitingErr error) state.Fact {
+	patch, isWaiting := waiting.Find(subject.Name)
+	fullEntry, hasFullEntry := full.Find(subject.Name)
 	switch {
-	case err != nil:
-		return FactOf("", err)
-	case !waits, patch.Nodes && len(missingOn) == 0:
+	case hasFullEntry && isBetterEntry(fullEntry, patch, isWaiting):
+		patch = fullEntry
+	case waitingErr != nil:
+		return FactOf("", waitingErr)
+	case !isWaiting:
 		return state.Fact{Value: PatchInstalled}
-	case on.Node == "" && len(patch.InstalledOn) > 0:
-		return state.Fact{Value: PatchMissing + " on " + prose.List(missingOn)}
-	// The patch waits somewhere, but the list doesn't say whether on this node or on another one that needs it.
-	case on.Node != "" && !patch.Nodes && !onlyFor(c, patch, on.Node):
+	}
+
+	if subject.Node == "" {
+		switch {
+		case !patch.Pending():
+			return state.Fact{Value: PatchInstalled}
+		case len(patch.InstalledOn) > 0:
+			return state.Fact{Value: PatchMissing + " on " + prose.List(patch.MissingOn)}
+		}
+		return state.Fact{Value: PatchMissing}
+	}
+
+	switch {
+	case !patch.PendingOn(subject.Node):
+		return state.Fact{Value: PatchInstalled}
+	// The patch waits somewhere, but the list doesn't say whether on this node or on another node that needs it.
+	case !patch.Nodes && !onlyFor(c, patch, subject.Node):
 		return state.Fact{Unread: NotByNode}
 	}
-
 	return state.Fact{Value: PatchMissing}
 }

@@ -2,7 +2,6 @@ package judge
 
 import (
 	"fmt"
-	"slices"
 
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
@@ -16,11 +15,15 @@ func NoteRestarts(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resu
 		return
 	}
 
-	roles := slices.DeleteFunc(probe.RestartedRoles(c, p, rs, p.Roles), func(on model.RoleOnNode) bool {
-		// When kato stops all roles, it also names those that didn't run.
-		was, known := p.Before[on.Subject()]
-		return p.Before != nil && (!known || was.Value == "stopped")
-	})
+	var roles []model.RoleOnNode
+	for _, role := range probe.RestartedRoles(c, p, rs, p.Roles) {
+		// When kato stops all roles, it also names those that didn't run. Without the earlier state, every named role counts.
+		earlier, isKnown := p.Before[role.Subject()]
+		wasRunning := isKnown && earlier.Value != "stopped"
+		if wasRunning || p.Before == nil {
+			roles = append(roles, role)
+		}
+	}
 
 	if len(roles) > 0 {
 		v.AddRemark("kato's output says that it stopped or restarted roles that were to keep running: "+model.RoleWords(roles),
@@ -39,21 +42,25 @@ const (
 // RestartOf returns the subject of the restart on a node.
 func RestartOf(node string) state.Subject { return state.Subject{Kind: subjectRestart, Node: node} }
 
-// CommandFact returns the outcome of a step that runs a kato command. The command counts as done only if kato's records confirm it
-// and bad, which says that its output reports a failure, is false.
-func CommandFact(c model.Cluster, p model.Plan, rs model.Results, steps []model.Step, step int, command string, bad bool) state.Fact {
-	s := steps[step]
-	r, ran := rs.Find(s.ResultKey(), s.Node)
-	switch said := probe.RecordedOf(c, p, rs, steps, step, command); {
-	case !ran || r.NotBegun:
+// CommandFact returns the outcome of steps[index], which runs a kato command. outputShowsFailure is true if the step's output reports a
+// failure. The command counts as done only if that is false, and kato's log or history confirms the success.
+func CommandFact(
+	c model.Cluster, p model.Plan, rs model.Results, steps []model.Step, index int, command string, outputShowsFailure bool,
+) state.Fact {
+	step := steps[index]
+	result, ran := rs.Find(step.ResultKey(), step.Node)
+	if !ran || result.NotBegun {
 		return state.Fact{Value: probe.NotBegun}
-	case bad, said == probe.EvidenceFailure:
+	}
+
+	switch recorded := probe.RecordedOf(c, p, rs, steps, index, command); {
+	case outputShowsFailure, recorded == probe.EvidenceFailure:
 		return state.Fact{Value: probe.CommandFailed}
-	case said == probe.EvidenceMissing:
+	case recorded == probe.EvidenceMissing:
 		return state.Fact{Value: probe.NotInHistory}
-	case said == probe.EvidenceDisputed:
+	case recorded == probe.EvidenceDisputed:
 		return state.Fact{Unread: "kato's log reports success, but its history doesn't have the command"}
-	case said == probe.EvidenceSuccess:
+	case recorded == probe.EvidenceSuccess:
 		return state.Fact{Value: probe.CommandDone}
 	}
 
@@ -63,22 +70,22 @@ func CommandFact(c model.Cluster, p model.Plan, rs model.Results, steps []model.
 // StopState describes the roles that haven't stopped yet: those that still run, and those that are stopping.
 type StopState struct{ Running, Moving []string }
 
-// StopStateOf returns which of these roles haven't stopped, according to a status.
-func StopStateOf(status kato.Status, pairs []model.RoleOnNode) (st StopState) {
-	for _, w := range pairs {
-		now := status.Of(w.Node, w.Role)
-		words := fmt.Sprintf("%s is %s", w, now)
+// StopStateOf returns which of the roles in pairs haven't stopped according to a status, each as a clause "ROLE on NODE is STATE".
+func StopStateOf(status kato.Status, pairs []model.RoleOnNode) (unstopped StopState) {
+	for _, role := range pairs {
+		condition := status.Of(role.Node, role.Role)
+		clause := fmt.Sprintf("%s is %s", role, condition)
 		switch {
 		// A FATAL role has no process. A role that the status lacks (Unknown), or whose node doesn't answer, isn't seen to run, so it is
 		// in neither list.
-		case now.Down(), now == "FATAL", now == kato.Unknown, now.Silent():
-		// STOP, unlike STOPPED, is a passing state like STOPPING: the role is still on its way down.
-		case now == "STOPPING" || now == "STOP":
-			st.Moving = append(st.Moving, words)
+		case condition.Down(), condition == "FATAL", condition == kato.Unknown, condition.Silent():
+			// STOP, unlike STOPPED, is a temporary state like STOPPING: the role is still shutting down.
+		case condition == "STOPPING" || condition == "STOP":
+			unstopped.Moving = append(unstopped.Moving, clause)
 		default:
-			st.Running = append(st.Running, words)
+			unstopped.Running = append(unstopped.Running, clause)
 		}
 	}
 
-	return st
+	return unstopped
 }

@@ -10,7 +10,7 @@ import (
 	"alsbot/internal/planning/probe"
 )
 
-// katoCommand is an entry of kato's history, reduced to what says which roles it has restarted.
+// katoCommand is an entry of kato's history, reduced to what says which roles it restarted.
 type katoCommand struct {
 	words []string // words is the command line without "kato" and the options.
 	node  string   // node is the node that the command works on, or "" for all nodes.
@@ -20,38 +20,38 @@ type katoCommand struct {
 var onlyPrepares = regexp.MustCompile(`--(status|download-only|prepare)`)
 
 // readCommand parses the command line of an entry of kato's history into its words and the node that it works on.
-func readCommand(a kato.Action) katoCommand {
+func readCommand(entry kato.Action) katoCommand {
 	var command katoCommand
-	fields := strings.Fields(a.Command)
-	all := false
+	fields := strings.Fields(entry.Command)
+	isForAllNodes := false
+
+	// The first field is "kato". An option may take the following field as its value.
 	for i := 1; i < len(fields); i++ {
-		if ip, ok := strings.CutPrefix(fields[i], "--node="); ok && kato.IsIP(ip) {
+		field := fields[i]
+		if ip, ok := strings.CutPrefix(field, "--node="); ok && kato.IsIP(ip) {
 			command.node = ip
 			continue
 		}
 
-		next := ""
-		if i+1 < len(fields) {
-			next = fields[i+1]
-		}
-
-		switch w := fields[i]; {
-		case (w == "--node" || w == "-n") && kato.IsIP(next):
-			command.node = next
+		isNodeOption := field == "--node" || field == "-n"
+		isFollowedByIP := i+1 < len(fields) && kato.IsIP(fields[i+1])
+		switch {
+		case isNodeOption && isFollowedByIP:
 			i++
-		case w == "--local", w == "--only-this-node":
-			command.node = a.Node
-		case w == "--all", w == "-a", w == "--cluster":
-			all = true
-		case !strings.HasPrefix(w, "-"):
-			command.words = append(command.words, w)
+			command.node = fields[i]
+		case field == "--local", field == "--only-this-node":
+			command.node = entry.Node
+		case field == "--all", field == "-a", field == "--cluster":
+			isForAllNodes = true
+		case !strings.HasPrefix(field, "-"):
+			command.words = append(command.words, field)
 		}
 	}
 
-	// Without --node, kato restarts, stops or removes the roles of the node on which it
-	// runs.
-	if !all && command.node == "" && command.is("restart", "stop", "role") && kato.IsIP(a.Node) {
-		command.node = a.Node
+	// Without --node, kato restarts, stops or removes the roles of the node on which it runs.
+	namesNoNode := !isForAllNodes && command.node == ""
+	if namesNoNode && command.is("restart", "stop", "role") && kato.IsIP(entry.Node) {
+		command.node = entry.Node
 	}
 	return command
 }
@@ -61,32 +61,55 @@ func (k katoCommand) is(words ...string) bool {
 	return len(k.words) > 0 && slices.Contains(words, k.words[0])
 }
 
-// oldCode follows kato's history and keeps the roles that still run the code
-// from before a patch.
-type oldCode struct {
+// tracker follows kato's history and keeps the roles that still run the code from before a patch.
+type tracker struct {
 	core  string // core is the address of the core in kato's history.
 	roles []model.RoleOnNode
 }
 
-// follow takes the next entry of the history into account.
-func (o *oldCode) follow(a kato.Action) {
-	command := readCommand(a)
-	// A command on a node other than the core can only affect that node.
-	mayAffect := func(p model.RoleOnNode) bool { return a.Node == "" || a.Node == o.core || a.Node == p.Node }
-	switch {
-	case !strings.EqualFold(a.Status, "succeeded"):
-	case command.is("restart", "stop"), len(command.words) > 2 && command.is("role") && command.words[1] == "remove":
-		o.roles = slices.DeleteFunc(o.roles, func(p model.RoleOnNode) bool { return mayAffect(p) && command.includesRole(p) })
-	// An import or an upgrade restarts all roles.
-	case len(command.words) > 1 && (command.words[1] == "import" || command.words[1] == "upgrade" && !onlyPrepares.MatchString(a.Command)):
-		o.roles = slices.DeleteFunc(o.roles, func(p model.RoleOnNode) bool { return mayAffect(p) && command.touches(p.Node) })
+// follow takes the next entry of kato's history. If its command succeeded, follow drops the roles whose processes the command ended.
+func (t *tracker) follow(entry kato.Action) {
+	if !strings.EqualFold(entry.Status, "succeeded") {
+		return
 	}
+
+	command := readCommand(entry)
+	// A command on a node other than the core can only affect that node.
+	mayAffect := func(role model.RoleOnNode) bool {
+		return entry.Node == "" || entry.Node == t.core || entry.Node == role.Node
+	}
+	switch {
+	case command.stopsRoles():
+		t.roles = slices.DeleteFunc(t.roles, func(role model.RoleOnNode) bool { return mayAffect(role) && command.includesRole(role) })
+	case command.restartsAllRoles(entry.Command):
+		t.roles = slices.DeleteFunc(t.roles, func(role model.RoleOnNode) bool { return mayAffect(role) && command.touches(role.Node) })
+	}
+}
+
+// stopsRoles reports whether the command restarts, stops or removes roles.
+func (k katoCommand) stopsRoles() bool {
+	removesRoles := len(k.words) > 2 && k.words[0] == "role" && k.words[1] == "remove"
+	return removesRoles || k.is("restart", "stop")
+}
+
+// restartsAllRoles reports whether the command is an import or a real upgrade, each of which restarts all roles.
+// line is the whole command line, whose options show whether an upgrade only prepares.
+func (k katoCommand) restartsAllRoles(line string) bool {
+	if len(k.words) < 2 {
+		return false
+	}
+
+	isRealUpgrade := k.words[1] == "upgrade" && !onlyPrepares.MatchString(line)
+	return isRealUpgrade || k.words[1] == "import"
 }
 
 // touches reports whether the command works on a node.
 func (k katoCommand) touches(node string) bool { return k.node == "" || k.node == node }
 
-// includesRole reports whether a restart or a stop includes a role on a node.
-func (k katoCommand) includesRole(p model.RoleOnNode) bool {
-	return k.touches(p.Node) && (len(k.words) == 1 || slices.Contains(probe.ExpandGroups(k.words[1:]), p.Role))
+// includesRole reports whether a restart or a stop includes a role on a node. A command without arguments includes all roles.
+func (k katoCommand) includesRole(role model.RoleOnNode) bool {
+	if !k.touches(role.Node) {
+		return false
+	}
+	return len(k.words) == 1 || slices.Contains(probe.ExpandGroups(k.words[1:]), role.Role)
 }

@@ -1,5 +1,5 @@
 // Package oldcode tracks the roles that still run the code from before a patch, until alsbot restarts them, or their processes
-// or kato's history show that somebody else has.
+// or kato's history show that somebody else restarted them.
 package oldcode
 
 import (
@@ -16,107 +16,142 @@ import (
 )
 
 // Describe says, as a clause, which roles may still run the old code, and which run caused that.
-func Describe(o model.OldCode) string {
+func Describe(record model.OldCode) string {
 	code := "old"
 	// After a revert, the code that still runs is the patched one.
-	if action, _ := commandOf(o); action == model.RevertsPatches {
+	if action, _ := commandOf(record); action == model.RevertsPatches {
 		code = "patched"
 	}
 
-	if o.Unsure {
-		return fmt.Sprintf("%s may still run the %s code: run %s broke off while it changed their patches", model.RoleWords(o.Roles), code,
-			o.Run)
+	roles := model.RoleWords(record.Roles)
+	if record.Unsure {
+		return fmt.Sprintf("%s may still run the %s code: run %s broke off while it changed their patches", roles, code, record.Run)
 	}
-	return fmt.Sprintf("%s may still run the %s code: run %s changed their patches and didn't restart them", model.RoleWords(o.Roles), code,
-		o.Run)
+	return fmt.Sprintf("%s may still run the %s code: run %s changed their patches and didn't restart them", roles, code, record.Run)
 }
 
 // Summary joins the descriptions of all records, and returns the ID of the last run among them. Both are "" if no role runs old
 // code.
-func Summary(all []model.OldCode) (text, run string) {
-	var old []string
-	for _, o := range all {
-		if len(o.Roles) > 0 {
-			old = append(old, Describe(o))
-			run = o.Run
+func Summary(records []model.OldCode) (text, run string) {
+	var clauses []string
+	for _, record := range records {
+		if len(record.Roles) > 0 {
+			clauses = append(clauses, Describe(record))
+			run = record.Run
 		}
 	}
-	return prose.List(old), run
+	return prose.List(clauses), run
 }
 
-// waitsOnlyFor reports whether the record is about no other patches than these.
-func waitsOnlyFor(o model.OldCode, patches []string) bool {
-	_, names := commandOf(o)
-	return len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(patches, name) })
+// waitsOnlyFor reports whether a record names its patches, and all of them are among the given patches.
+func waitsOnlyFor(record model.OldCode, patches []string) bool {
+	_, names := commandOf(record)
+	for _, name := range names {
+		if !slices.Contains(patches, name) {
+			return false
+		}
+	}
+	return len(names) > 0
 }
 
 // Without returns the record without the roles for which gone returns true.
-func Without(o model.OldCode, gone func(model.RoleOnNode) bool) model.OldCode {
-	o.Roles = slices.DeleteFunc(slices.Clone(o.Roles), gone)
-	o.Away = slices.DeleteFunc(slices.Clone(o.Away), gone)
-	return o
+func Without(record model.OldCode, gone func(model.RoleOnNode) bool) model.OldCode {
+	record.Roles = slices.DeleteFunc(slices.Clone(record.Roles), gone)
+	record.Away = slices.DeleteFunc(slices.Clone(record.Away), gone)
+	return record
 }
 
-// Remaining returns the records without the roles that somebody has restarted since, according to their processes or kato's
-// history, and without those that a lost run turns out not to have patched. Roles that kato's status doesn't show move to Away.
-func Remaining(c model.Cluster, known []model.OldCode, rs model.Results) (left []model.OldCode) {
+// Remaining returns the records without the roles that somebody restarted since, according to their processes or kato's history,
+// and without those that a lost run turns out not to have patched. Roles that kato's status doesn't show move to Away.
+// A record without any role left is dropped.
+func Remaining(c model.Cluster, records []model.OldCode, rs model.Results) (remaining []model.OldCode) {
+	history := historyIn(rs)
+	status, statusErr := probe.ReadStatus(c, rs, probe.RolesID)
+	patches, _ := probe.ReadPatches(c, rs, probe.PatchNodesID) // A list that can't be read proves nothing, and so drops no role.
+
+	for _, record := range records {
+		// Earlier releases also recorded patches that others had installed. Those records have no run.
+		if record.Run == "" {
+			continue
+		}
+
+		// The results may be older than a record that the cluster didn't have when they were requested.
+		isOlderThanResults := slices.ContainsFunc(c.History.OldCode, func(known model.OldCode) bool { return known.Run == record.Run })
+		if isOlderThanResults {
+			record = Without(record, func(role model.RoleOnNode) bool {
+				return hasNewProcesses(c, record, rs, role) || wasNotReached(record, patches, role.Node)
+			})
+		}
+
+		roles := notRestarted(c, record, history)
+		if len(roles) == 0 {
+			continue
+		}
+
+		// Without a status, the roles that were away stay away.
+		isAway := func(role model.RoleOnNode) bool {
+			if statusErr != nil {
+				return slices.Contains(record.Away, role)
+			}
+			return !slices.Contains(status.Nodes(role.Role), role.Node)
+		}
+		record.Roles, record.Away = splitAway(roles, isAway)
+		remaining = append(remaining, record)
+	}
+
+	return remaining
+}
+
+// historyIn returns kato's history from the results. It is empty if the history can't be read.
+func historyIn(rs model.Results) []kato.Action {
 	history, err := probe.ReadStep(rs, probe.HistoryID, kato.ReadHistory)
 	// The run itself may be the command `history`, whose step has another key.
 	if err != nil {
 		history, _ = probe.ReadStep(rs, probe.KatoID.For("history", ""), kato.ReadHistory)
 	}
-
-	status, unread := probe.ReadStatus(c, rs, probe.RolesID)
-	patches, _ := probe.ReadPatches(c, rs, probe.PatchNodesID)
-	for _, o := range known {
-		// Earlier releases also recorded patches that others had installed. Those records have no run.
-		if o.Run == "" {
-			continue
-		}
-
-		// The results may be older than a record that the cluster didn't have when they were requested.
-		if slices.ContainsFunc(c.History.OldCode, func(had model.OldCode) bool { return had.Run == o.Run }) {
-			o = Without(o, func(on model.RoleOnNode) bool {
-				return hasNewProcesses(c, o, rs, on) || wasNotReached(o, patches, on.Node)
-			})
-		}
-
-		old := oldCode{core: cmp.Or(o.Core, c.CoreIP()), roles: slices.Concat(o.Roles, o.Away)}
-		for _, a := range history {
-			if at, err := time.Parse(time.RFC3339Nano, a.When); err != nil || !at.Before(o.Since) {
-				a.Node = c.CanonicalName(a.Node)
-				old.follow(a)
-			}
-		}
-
-		if len(old.roles) == 0 {
-			continue
-		}
-
-		away := func(on model.RoleOnNode) bool {
-			if unread != nil {
-				return slices.Contains(o.Away, on)
-			}
-			return !slices.Contains(status.Nodes(on.Role), on.Node)
-		}
-
-		now := o
-		now.Roles = slices.DeleteFunc(slices.Clone(old.roles), away)
-		now.Away = slices.DeleteFunc(slices.Clone(old.roles), func(on model.RoleOnNode) bool { return !away(on) })
-		left = append(left, now)
-	}
-
-	return left
+	return history
 }
 
-// FindingKey is the key of the finding that roles run the old code. Stored plans have it.
+// notRestarted returns the roles of a record, including those in Away, that no later command in kato's history restarted or stopped.
+// An entry whose time can't be read counts as later.
+func notRestarted(c model.Cluster, record model.OldCode, history []kato.Action) []model.RoleOnNode {
+	t := tracker{core: cmp.Or(record.Core, c.CoreIP()), roles: slices.Concat(record.Roles, record.Away)}
+	for _, entry := range history {
+		at, err := time.Parse(time.RFC3339Nano, entry.When)
+		if err == nil && at.Before(record.Since) {
+			continue
+		}
+
+		entry.Node = c.CanonicalName(entry.Node)
+		t.follow(entry)
+	}
+	return t.roles
+}
+
+// splitAway divides roles into those for which isAway is false, and those for which it is true. Neither result is nil.
+func splitAway(roles []model.RoleOnNode, isAway func(model.RoleOnNode) bool) (present, away model.RolePairs) {
+	present, away = model.RolePairs{}, model.RolePairs{}
+	for _, role := range roles {
+		if isAway(role) {
+			away = append(away, role)
+		} else {
+			present = append(present, role)
+		}
+	}
+	return present, away
+}
+
+// FindingKey is the key of the finding that roles run the old code. Stored plans contain it.
 const FindingKey = "interrupted"
 
-// WithProbe adds those of Probes to a plan's checks that the checks lack.
+// WithProbe returns a plan's checks with the steps of Probes added that they lack.
 func WithProbe(c model.Cluster, checks []model.Step) []model.Step {
 	for _, step := range Probes(c) {
-		sameNode := func(s model.Step) bool { return s.Node == step.Node || s.Key == probe.HistoryID.Key } // One history is enough.
-		if !slices.ContainsFunc(checks, func(s model.Step) bool { return s.Key == step.Key && sameNode(s) }) {
+		isHistory := step.Key == probe.HistoryID.Key // One history is enough, from whichever node.
+		isPresent := slices.ContainsFunc(checks, func(check model.Step) bool {
+			return check.Key == step.Key && (check.Node == step.Node || isHistory)
+		})
+		if !isPresent {
 			checks = append(checks, step)
 		}
 	}
@@ -125,26 +160,31 @@ func WithProbe(c model.Cluster, checks []model.Step) []model.Step {
 
 // Warnings warns if a plan restarts roles that will then load patches of an earlier run, because approving the plan also activates
 // those patches. It doesn't warn of the patches that the plan itself is about.
-func Warnings(c model.Cluster, p model.Plan, rs model.Results) (out model.Findings) {
+func Warnings(c model.Cluster, p model.Plan, rs model.Results) (warnings model.Findings) {
 	if p.Effect != model.Restart && p.Effect != model.Destroy {
 		return nil
 	}
 
-	for _, o := range Remaining(c, c.History.OldCode, rs) {
-		o = Without(o, func(on model.RoleOnNode) bool { return !slices.Contains(p.Roles, on) })
-		if len(o.Roles) == 0 || waitsOnlyFor(o, p.PatchNames()) {
+	for _, record := range Remaining(c, c.History.OldCode, rs) {
+		// Only the roles that the plan restarts matter.
+		record = Without(record, func(role model.RoleOnNode) bool { return !slices.Contains(p.Roles, role) })
+		if len(record.Roles) == 0 || waitsOnlyFor(record, p.PatchNames()) {
 			continue
 		}
-		if c.History.HidesCommandOf(o.Run) {
-			o.What = ""
+		if c.History.HidesCommandOf(record.Run) {
+			record.What = ""
 		}
 
 		text := fmt.Sprintf("%s will load other code when started again: run %s changed their patches (%s) and didn't restart them",
-			model.RoleWords(o.Roles), o.Run, cmp.Or(printed.QuotedName(o.What, 200), "kato patch"))
-		out = append(out, model.Finding{Level: model.Warn, Key: "loads-code", Subjects: []string{o.Run, model.AllRoleWords(o.Roles)},
-			Text: text,
-			Fix:  model.Advise("To see what was changed, type %s.", model.Typed("run "+o.Run))})
+			model.RoleWords(record.Roles), record.Run, cmp.Or(printed.QuotedName(record.What, 200), "kato patch"))
+		warnings = append(warnings, model.Finding{
+			Level:    model.Warn,
+			Key:      "loads-code",
+			Subjects: []string{record.Run, model.AllRoleWords(record.Roles)},
+			Text:     text,
+			Fix:      model.Advise("To see what was changed, type %s.", model.Typed("run "+record.Run)),
+		})
 	}
 
-	return out
+	return warnings
 }

@@ -9,16 +9,16 @@ import (
 	"alsbot/internal/planning/probe"
 )
 
-// Probes returns the probes that show whether roles with old code have restarted: kato's history, and the processes of their nodes.
+// Probes returns the probes that show whether roles with old code restarted: kato's history, and the processes of their nodes.
 func Probes(c model.Cluster) []model.Step {
 	if len(c.History.OldCode) == 0 {
 		return nil
 	}
 
 	var nodes []string
-	for _, o := range c.History.OldCode {
-		for node := range o.Processes {
-			nodes = append(nodes, stepNode(c, o, node))
+	for _, record := range c.History.OldCode {
+		for node := range record.Processes {
+			nodes = append(nodes, stepNode(c, record, node))
 		}
 	}
 
@@ -27,39 +27,49 @@ func Probes(c model.Cluster) []model.Step {
 }
 
 // stepNode returns the name under which steps reach a node of a record. Without a survey, only the record knows the core's address.
-func stepNode(c model.Cluster, o model.OldCode, node string) string {
-	if node == o.Core {
+func stepNode(c model.Cluster, record model.OldCode, node string) string {
+	if node == record.Core {
 		return model.Core
 	}
 	return c.StepNode(node)
 }
 
-// hasNewProcesses reports whether a reading shows that a role has none of the processes left that ran the old code.
-func hasNewProcesses(c model.Cluster, o model.OldCode, rs model.Results, on model.RoleOnNode) bool {
-	now, known := probe.SupervisedNow(c, rs, stepNode(c, o, on.Node))
-	now = OwnProcesses(now, on.Role)
-	before := OwnProcesses(o.Processes[on.Node], on.Role)
-	survives := func(process string) bool { return slices.Contains(before, process) }
-	return known && len(before) > 0 && len(now) > 0 && !slices.ContainsFunc(now, survives)
+// hasNewProcesses reports whether the results show that a role runs, and has none of the processes left that ran the old code.
+func hasNewProcesses(c model.Cluster, record model.OldCode, rs model.Results, role model.RoleOnNode) bool {
+	onNode, isKnown := probe.SupervisedNow(c, rs, stepNode(c, record, role.Node))
+	now := OwnProcesses(onNode, role.Role)
+	before := OwnProcesses(record.Processes[role.Node], role.Role)
+	canCompare := isKnown && len(before) > 0 && len(now) > 0
+	if !canCompare {
+		return false
+	}
+
+	return !slices.ContainsFunc(now, func(process string) bool { return slices.Contains(before, process) })
 }
 
-// OwnProcesses returns those of a node's processes, given as NAME=PID, that a role shares with no other.
-func OwnProcesses(processes []string, role string) []string {
-	return slices.DeleteFunc(slices.Clone(processes), func(process string) bool {
-		name, _, _ := strings.Cut(process, "=")
-		return !kato.OwnProcess(role, name)
-	})
+// OwnProcesses returns those of a node's processes, given as NAME=PID, that belong to a role and to no other role.
+func OwnProcesses(processes []string, role string) (own []string) {
+	for _, process := range processes {
+		if name, _, _ := strings.Cut(process, "="); kato.OwnProcess(role, name) {
+			own = append(own, process)
+		}
+	}
+	return own
 }
 
-// wasNotReached reports whether kato's list shows that a run whose result nobody has seen didn't change a node.
-func wasNotReached(o model.OldCode, list kato.PatchList, node string) bool {
-	action, names := commandOf(o)
-	if !o.Unsure || len(names) == 0 {
+// wasNotReached reports whether kato's list proves that a record's run, whose result nobody saw, changed none of its patches on a node.
+func wasNotReached(record model.OldCode, list kato.PatchList, node string) bool {
+	action, names := commandOf(record)
+	if !record.Unsure || len(names) == 0 {
 		return false
 	}
 
 	for _, name := range names {
-		patch, listed := list.Find(name)
+		patch, isListed := list.Find(name)
+		if !isListed || !patch.Nodes { // The list doesn't say on which nodes the patch is.
+			return false
+		}
+
 		var changed bool
 		switch action {
 		case model.InstallsPatches:
@@ -70,7 +80,7 @@ func wasNotReached(o model.OldCode, list kato.PatchList, node string) bool {
 			changed = true
 		}
 
-		if !listed || !patch.Nodes || changed {
+		if changed {
 			return false
 		}
 	}
@@ -79,9 +89,9 @@ func wasNotReached(o model.OldCode, list kato.PatchList, node string) bool {
 }
 
 // commandOf returns what the operation of a record does, and the names of its patches.
-// What has the two words of the operation, and then the names.
-func commandOf(o model.OldCode) (action model.PatchAction, patches []string) {
-	words := strings.Fields(o.What)
+// The record's field What contains the two words of the operation, and then the names.
+func commandOf(record model.OldCode) (action model.PatchAction, patches []string) {
+	words := strings.Fields(record.What)
 	if len(words) < 2 {
 		return "", nil
 	}

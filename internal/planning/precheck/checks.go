@@ -2,7 +2,6 @@ package precheck
 
 import (
 	_ "embed" // The directive go:embed needs this import.
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -35,48 +34,66 @@ var (
 
 // CoreReaches checks that a node, usually the core, reaches all other nodes by SSH without a password.
 var CoreReaches = Check{
-	Key:  "ssh",
-	Name: "every node is reachable by SSH without a password",
-	Why:  "kato connects there during its work, and would hang at a prompt",
-	Fix:  model.Advise("Copy its key there: %s for each of them, as the system user, on NODE.", model.Typed("ssh-copy-id IP")),
-	probes: func(c model.Cluster, node string) []model.Step {
-		var others []string
-		for _, ip := range c.NodeNames() {
-			if c.StepNode(ip) != node && kato.IsIP(ip) {
-				others = append(others, ip)
-			}
+	Key:    "ssh",
+	Name:   "every node is reachable by SSH without a password",
+	Why:    "kato connects there during its work, and would hang at a prompt",
+	Fix:    model.Advise("Copy its key there: %s for each of them, as the system user, on NODE.", model.Typed("ssh-copy-id IP")),
+	probes: sshProbes,
+	read:   readSSH,
+}
+
+// sshProbes returns the probe in which a node tries SSH to each other node of the cluster.
+func sshProbes(c model.Cluster, node string) []model.Step {
+	var others []string
+	for _, ip := range c.NodeNames() {
+		if c.StepNode(ip) != node && kato.IsIP(ip) {
+			others = append(others, ip)
 		}
-		return []model.Step{probeSSH.Probe(node,
-			SSHScript.Command(others...)).Tolerated().WithLimit(time.Minute + time.Duration(len(others))*12*time.Second)}
-	},
-	read: func(c model.Cluster, node string, rs model.Results) model.Finding {
-		r, ok := rs.Of(probeSSH, node)
-		seen := model.KeyValues(r.Output)
-		// The script lists as "bad" all nodes where SSH failed, and as "down" those of them to which it could not connect.
-		bad, said := seen["bad"]
-		down := nodesIn(seen["down"])
-		switch {
-		case len(down) > 0:
-			return withSubjects(unseen(model.Stop, model.NodeName(node)+" can't connect to "+prose.List(down)+" by SSH, and kato needs that",
-				model.Advise("Check that the node is up, and that sshd is running there.")), down)
-		case !ok || !r.OK() || !said:
-			return unseen(model.Warn, "alsbot couldn't check whether "+model.NodeName(node)+" reaches the other nodes by SSH",
-				model.Advise("Try %s on %s by hand.", model.Typed("ssh IP true"), model.NodeName(node)))
-		case strings.TrimSpace(bad) != "":
-			away := nodesIn(bad)
-			o := withSubjects(problem(model.Stop, model.NodeName(node)+" can't reach "+prose.List(away)+" by SSH without a password yet"), away)
-			if node == model.Core {
-				o.Fix = model.Advise("To set it up, type %s.", c.Command("ssh", "setup"))
-			}
-			return o
-		}
+	}
+
+	const limitPerNode = 12 * time.Second
+	limit := time.Minute + time.Duration(len(others))*limitPerNode
+	return []model.Step{probeSSH.Probe(node, SSHScript.Command(others...)).Tolerated().WithLimit(limit)}
+}
+
+// readSSH returns the finding of CoreReaches for a node. It is empty if the node reached all other nodes.
+func readSSH(c model.Cluster, node string, rs model.Results) model.Finding {
+	result, ran := rs.Of(probeSSH, node)
+	values := model.KeyValues(result.Output)
+	name := model.NodeName(node)
+
+	// The script lists as "bad" all nodes where SSH failed, and as "down" those of them to which it could not connect.
+	if down := nodesIn(values["down"]); len(down) > 0 {
+		finding := unchecked(model.Stop, name+" can't connect to "+prose.List(down)+" by SSH, and kato needs that",
+			model.Advise("Check that the node is up, and that sshd is running there."))
+		return withSubjects(finding, down)
+	}
+
+	failedList, hasList := values["bad"]
+	if !ran || !result.OK() || !hasList {
+		return unchecked(model.Warn, "alsbot couldn't check whether "+name+" reaches the other nodes by SSH",
+			model.Advise("Try %s on %s by hand.", model.Typed("ssh IP true"), name))
+	}
+	if strings.TrimSpace(failedList) == "" {
 		return model.Finding{}
-	},
+	}
+
+	failed := nodesIn(failedList)
+	finding := violation(model.Stop, name+" can't reach "+prose.List(failed)+" by SSH without a password yet")
+	if node == model.Core {
+		finding.Fix = model.Advise("To set it up, type %s.", c.Command("ssh", "setup"))
+	}
+	return withSubjects(finding, failed)
 }
 
 // nodesIn returns the IP addresses in a node's output. It drops all other words, because the result is shown to people.
-func nodesIn(text string) []string {
-	return slices.DeleteFunc(strings.Fields(text), func(word string) bool { return !kato.IsIP(word) })
+func nodesIn(text string) (ips []string) {
+	for word := range strings.FieldsSeq(text) {
+		if kato.IsIP(word) {
+			ips = append(ips, word)
+		}
+	}
+	return ips
 }
 
 // SudoAsksNothing checks that sudo needs no password.
@@ -94,27 +111,28 @@ var SudoAsksNothing = Check{
 		if ok && r.OK() {
 			return model.Finding{}
 		}
-		if f, bad := failure.Why(r, failure.CleanExit); bad && r.Trouble != "" {
-			return unseen(f.Level, f.Text, f.Fix)
+		// Trouble means that the probe has no exit status, so sudo didn't refuse it.
+		if why, failed := failure.Why(r, failure.CleanExit); failed && r.Trouble != "" {
+			return unchecked(why.Level, why.Text, why.Fix)
 		}
-		return problem(model.Stop, "sudo on "+model.NodeName(node)+" asks for a password first")
+		return violation(model.Stop, "sudo on "+model.NodeName(node)+" asks for a password first")
 	},
 }
 
-// FreeDisk checks that so many bytes of disk are free.
+// FreeDisk returns the check that at least need bytes of disk are free. A shortage stops the plan.
 func FreeDisk(need int64) Check {
 	return FreeResource("disk", "free", need, model.Stop, "archives and versions are unpacked there, and a full disk would interrupt this",
 		model.Advise("Make room on NODE."))
 }
 
-// FreeMemory checks that so many bytes of memory are free.
+// FreeMemory returns the check that at least need bytes of memory are free. A shortage is only a warning.
 func FreeMemory(need int64) Check {
 	return FreeResource("memory", "memory", need, model.Warn, "processes that restart may be killed when memory runs out",
 		model.Advise("Stop roles on NODE that you don't need right now."))
 }
 
 // FreeResource returns a check that at least need bytes of a resource are free. The argument "what" names the resource in messages,
-// and key names it in the output of SpaceProbe.
+// and key names it in the output of SpaceProbe. level is that of the finding for a shortage. why and fix are as in Check.
 func FreeResource(what, key string, need int64, level model.Level, why string, fix model.Advice) Check {
 	return Check{
 		Name: "enough " + what + " is free", Key: "free-" + what, Why: why, Fix: fix,
@@ -122,14 +140,14 @@ func FreeResource(what, key string, need int64, level model.Level, why string, f
 		read: func(_ model.Cluster, node string, rs model.Results) model.Finding {
 			r, ok := rs.Of(SpaceID, node)
 			if !ok || r.Trouble != "" {
-				why := prose.TextOrNone(printed.Printable(r.Trouble, 160))
-				return unseen(model.Stop, model.NodeName(node)+" didn't report its free "+what+": "+why, r.Fix.AsSentence())
+				trouble := prose.TextOrNone(printed.Printable(r.Trouble, 160))
+				return unchecked(model.Stop, model.NodeName(node)+" didn't report its free "+what+": "+trouble, r.Fix.AsSentence())
 			}
 
 			free, err := strconv.ParseInt(model.KeyValues(r.Output)[key], 10, 64)
 			switch {
 			case err != nil:
-				return unseen(model.Warn, "the free "+what+" of "+model.NodeName(node)+" couldn't be read",
+				return unchecked(model.Warn, "the free "+what+" of "+model.NodeName(node)+" couldn't be read",
 					model.Advise("Check with %s and %s on the node.", model.Typed("df"), model.Typed("free")))
 			case free < need:
 				return model.Finding{Level: level,
@@ -158,7 +176,7 @@ var FilesystemNode = Check{
 		if _, ok := c.NodeWith("filesystem"); ok || c.Micro() {
 			return model.Finding{}
 		}
-		return problem(model.Warn, "alsbot found no node with the filesystem role")
+		return violation(model.Warn, "alsbot found no node with the filesystem role")
 	},
 }
 
@@ -172,42 +190,58 @@ var RolesRun = Check{
 	Why:    "kato may start such roles, skip them, or stop at them",
 	Fix:    model.Advise("Start the ones you need: type %s.", model.Typed("start ROLE --node IP @CLUSTER")),
 	probes: func(c model.Cluster, _ string) []model.Step { return []model.Step{probe.Roles(c)} },
-	read: func(c model.Cluster, _ string, rs model.Results) model.Finding {
-		status, err := probe.ReadStatus(c, rs, probe.RolesID)
-		if err != nil {
-			f := model.FindingOf(model.Stop, err)
-			f.Key = unseenKey
-			return f
-		}
-		bad, _ := probe.Unhealthy(status)
-		if len(bad) > 0 {
-			o := withSubjects(problem(model.Stop, "not all roles are running, "+prose.List(byNodeIfSilent(status))), bad)
-			// Roles that are only starting or stopping change by themselves, so an approval doesn't depend on that warning.
-			o.Volatile = probe.OnlyMoving(status)
-			if slices.ContainsFunc(status.Nodes(model.AnyRole), status.Silent) {
-				o.Nodes = slices.DeleteFunc(status.Nodes(model.AnyRole), func(node string) bool { return !status.Silent(node) })
-				o.Fix = probe.StatusAdvice(c, status).And(model.Advise("If a node is permanently gone, take it out of the cluster: run %s on the core.",
-					model.Typed("kato node remove --skip-detach IP")))
-			}
-			return o
-		}
-		if more := probe.UnlistedNodes(c.Nodes, status); len(more) > 0 {
-			return problem(model.Stop, "kato's status has nodes that its list lacks, "+prose.List(more))
-		}
-		// Without a list of nodes, there is nothing to compare the status with.
-		if c.CoreIP() == model.Core {
-			return model.Finding{}
-		}
-		absent, missing := status.Lacks(c.Nodes)
-		if unseen := append(absent, missing...); len(unseen) > 0 {
-			return withSubjects(problem(model.Stop, "kato's status doesn't show "+prose.List(unseen)), unseen)
-		}
-		return model.Finding{}
-	},
+	read:   readRolesRun,
 }
 
-// byNodeIfSilent returns a clause for each node that doesn't answer, and for each role that is down on the other nodes.
-func byNodeIfSilent(status kato.Status) []string {
+// readRolesRun returns the finding of RolesRun. It is empty if all roles run, and kato's status agrees with its list of nodes.
+func readRolesRun(c model.Cluster, _ string, rs model.Results) model.Finding {
+	status, err := probe.ReadStatus(c, rs, probe.RolesID)
+	if err != nil {
+		finding := model.FindingOf(model.Stop, err)
+		finding.Key = uncheckedKey
+		return finding
+	}
+
+	if unhealthy, _ := probe.Unhealthy(status); len(unhealthy) > 0 {
+		return withSubjects(rolesDownFinding(c, status), unhealthy)
+	}
+	if unlisted := probe.UnlistedNodes(c.Nodes, status); len(unlisted) > 0 {
+		return violation(model.Stop, "kato's status has nodes that its list lacks, "+prose.List(unlisted))
+	}
+
+	// Without a list of nodes, there is nothing to compare the status with.
+	if c.CoreIP() == model.Core {
+		return model.Finding{}
+	}
+	absentNodes, missingRoles := status.Lacks(c.Nodes)
+	if lacking := slices.Concat(absentNodes, missingRoles); len(lacking) > 0 {
+		return withSubjects(violation(model.Stop, "kato's status doesn't show "+prose.List(lacking)), lacking)
+	}
+	return model.Finding{}
+}
+
+// rolesDownFinding returns the finding for a status in which some roles don't run. If nodes don't answer, it has advice about those.
+func rolesDownFinding(c model.Cluster, status kato.Status) model.Finding {
+	finding := violation(model.Stop, "not all roles are running, "+prose.List(describeUnhealthy(status)))
+	// Roles that are only starting or stopping change by themselves, so an approval doesn't depend on that warning.
+	finding.Volatile = probe.OnlyMoving(status)
+
+	for _, node := range status.Nodes(model.AnyRole) {
+		if status.Silent(node) {
+			finding.Nodes = append(finding.Nodes, node)
+		}
+	}
+	if len(finding.Nodes) > 0 {
+		removeNode := model.Advise("If a node is permanently gone, take it out of the cluster: run %s on the core.",
+			model.Typed("kato node remove --skip-detach IP"))
+		finding.Fix = probe.StatusAdvice(c, status).And(removeNode)
+	}
+
+	return finding
+}
+
+// describeUnhealthy returns a clause for each node that doesn't answer, and for each role that is down on the other nodes.
+func describeUnhealthy(status kato.Status) []string {
 	var nodes, roles []string
 	for _, node := range status.Nodes(model.AnyRole) {
 		if status.Silent(node) {
@@ -229,20 +263,20 @@ var NotInMaintenance = Check{
 		return []model.Step{probe.Maintenance(c, probe.MaintenanceID).Tolerated()}
 	},
 	read: func(c model.Cluster, _ string, rs model.Results) model.Finding {
-		on, err := probe.ReadStep(rs, probe.MaintenanceID, kato.ReadBool)
+		isOn, err := probe.ReadStep(rs, probe.MaintenanceID, kato.ReadBool)
 		switch {
 		case err != nil:
-			return unseen(model.Warn, "alsbot couldn't check whether maintenance mode is on: "+err.Error(),
+			return unchecked(model.Warn, "alsbot couldn't check whether maintenance mode is on: "+err.Error(),
 				model.Advise("To check, type %s.", c.Command("maintenance", "status")))
-		case on:
-			return problem(model.Warn, "maintenance mode is on")
+		case isOn:
+			return violation(model.Warn, "maintenance mode is on")
 		}
 		return model.Finding{}
 	},
 }
 
-// NoOtherJob checks the processes of a node, since kato has no lock. A run of
-// alsbot itself is no conflict: runs of one cluster wait for each other.
+// NoOtherJob checks in the processes of a node that no other kato job runs, because kato has no lock. A run of alsbot itself is no
+// conflict: the runs of one cluster wait for each other.
 var NoOtherJob = Check{
 	Key:    "kato-busy",
 	Name:   "no other kato job is running",
@@ -253,28 +287,29 @@ var NoOtherJob = Check{
 		return []model.Step{probeJobs.Probe(node, []string{"ps", "-e", "-ww", "-o", "pid=", "-o", "args="}).Tolerated()}
 	},
 	read: func(c model.Cluster, node string, rs model.Results) model.Finding {
+		// A run of alsbot is at work on the cluster, so a job may be its own. This request waits for that run and is planned again.
+		if c.Busy != "" {
+			return model.Finding{}
+		}
+
+		// A job in the readable part of the list counts, even if the rest can't be read.
 		r, _ := rs.Of(probeJobs, node)
 		jobs, err := kato.ReadJobs(r.Output)
-		if !r.OK() || r.Cut {
-			err = errors.New("alsbot found no processes")
-		}
-		switch {
-		// A run of alsbot is at work on the cluster, so the job may be its own. This request waits for it and is planned again.
-		case c.Busy != "":
-			return model.Finding{}
-		case err != nil && len(jobs) == 0:
-			return unseen(model.Warn, "alsbot couldn't check whether another kato job is running on "+model.NodeName(node),
-				model.Advise("Check with %s there.", model.Typed("ps -ef")))
-		case len(jobs) > 0:
+		if len(jobs) > 0 {
 			return model.Finding{Level: model.Stop, Volatile: true,
 				Text: fmt.Sprintf("`kato %s` is already running on %s, as process %d", jobs[0].Command, model.NodeName(node), jobs[0].PID)}
+		}
+
+		isComplete := err == nil && r.OK() && !r.Cut
+		if !isComplete {
+			return unchecked(model.Warn, "alsbot couldn't check whether another kato job is running on "+model.NodeName(node),
+				model.Advise("Check with %s there.", model.Typed("ps -ef")))
 		}
 		return model.Finding{}
 	},
 }
 
-// NoOtherJobs returns the need on the node where kato will run and on the
-// core: from there kato works on all nodes.
+// NoOtherJobs returns the need NoOtherJob for the node where kato will run, and for the core, from which kato works on all nodes.
 func NoOtherJobs(node string) []Need {
 	needs := []Need{{Check: NoOtherJob, Node: node}}
 	if node != model.Core {
@@ -286,8 +321,8 @@ func NoOtherJobs(node string) []Need {
 // NoneNeedsMaintenance warns if a kato job runs on the core, because somebody may have turned maintenance mode on for that job. It
 // doesn't stop the plan, because the job may hang.
 var NoneNeedsMaintenance = func() Need {
-	n := Need{Check: NoOtherJob, Node: model.Core, Warn: true}
-	n.Why = "it may need maintenance mode"
-	n.Fix = model.Advise("If it does, turn the mode on again: type %s.", model.Typed("maintenance on @CLUSTER"))
-	return n
+	need := Need{Check: NoOtherJob, Node: model.Core, Warn: true}
+	need.Why = "it may need maintenance mode"
+	need.Fix = model.Advise("If it does, turn the mode on again: type %s.", model.Typed("maintenance on @CLUSTER"))
+	return need
 }()

@@ -31,7 +31,7 @@ type Check struct {
 	read func(c model.Cluster, node string, rs model.Results) model.Finding
 }
 
-// Clause states the precondition for a line that has already named the node.
+// Clause states the precondition for a line that already names the node.
 func Clause(c Check) string {
 	if c.OnNode {
 		return c.Name + " there"
@@ -39,20 +39,20 @@ func Clause(c Check) string {
 	return c.Name
 }
 
-// unseenKey begins the key of a finding which says that a precondition couldn't be checked.
-const unseenKey = "unseen"
+// uncheckedKey begins the key of a finding which says that a precondition couldn't be checked.
+const uncheckedKey = "unseen"
 
-// problem says that a precondition isn't met. The check's Why and Fix complete it.
-func problem(level model.Level, text string) model.Finding {
+// violation returns the finding that a precondition isn't met. Need.Finding completes it with the check's Key, Why and Fix.
+func violation(level model.Level, text string) model.Finding {
 	return model.Finding{Level: level, Text: text}
 }
 
-// unseen says that a precondition couldn't be checked.
-func unseen(level model.Level, text string, fix model.Advice) model.Finding {
-	return model.Finding{Level: level, Text: text, Fix: fix, Key: unseenKey}
+// unchecked returns the finding that a precondition couldn't be checked.
+func unchecked(level model.Level, text string, fix model.Advice) model.Finding {
+	return model.Finding{Level: level, Text: text, Fix: fix, Key: uncheckedKey}
 }
 
-// withSubjects sets the subjects of a finding. Without it, the subject is the node of the Need.
+// withSubjects returns a finding with its subjects set. A finding without subjects gets the node of the Need as its subject.
 func withSubjects(f model.Finding, subjects []string) model.Finding {
 	f.Subjects = subjects
 	return f
@@ -74,13 +74,19 @@ func CommandNeed(s model.Step, level model.Level, why, fix string) Need {
 		probes: func(model.Cluster, string) []model.Step { return []model.Step{s} },
 		read: func(_ model.Cluster, _ string, rs model.Results) model.Finding {
 			r, _ := rs.Find(s.Key, s.Node)
-			f, failed := failure.Why(r, failure.ExpectationOf(s))
+			stepFailure, failed := failure.Why(r, failure.ExpectationOf(s))
 			if !failed {
 				return model.Finding{}
 			}
+
+			prefix := strings.TrimPrefix(why+": ", ": ") // The prefix is empty if why is.
+			ownFix := model.Advice{Text: prose.Sentence(fix)}
 			return model.Finding{
-				Level: level, Key: s.Key, Subjects: []string{model.NodeName(s.Node), f.Reason},
-				Text: strings.TrimPrefix(why+": ", ": ") + f.Text, Fix: model.Advice{Text: prose.Sentence(fix)}.Or(f.Fix),
+				Level:    level,
+				Key:      s.Key,
+				Subjects: []string{model.NodeName(s.Node), stepFailure.Reason},
+				Text:     prefix + stepFailure.Text,
+				Fix:      ownFix.Or(stepFailure.Fix),
 			}
 		},
 	}}
@@ -94,63 +100,66 @@ func (n Need) Probes(c model.Cluster) []model.Step {
 	return n.probes(c, n.Node)
 }
 
-// Finding returns what is wrong by the results of Probes, why it matters and
-// how to fix it. It returns false if the precondition is met.
+// Finding says what is wrong according to the results of Probes, why it matters, and how to fix it. It returns false if the
+// precondition is met.
 func (n Need) Finding(c model.Cluster, rs model.Results) (model.Finding, bool) {
-	f := n.read(c, n.Node, rs)
+	finding := n.read(c, n.Node, rs)
 	switch {
-	case f.Text == "":
+	case finding.Text == "":
 		return model.Finding{}, false
 	// The precondition couldn't be checked, so the check's Why and Fix don't apply.
-	case f.Key == unseenKey:
-		f.Key += "-" + n.Key
-	// The check has only said what is wrong, and its Key, Why and Fix complete the finding.
-	case f.Key == "":
-		f.Key = n.Key
-		f.Text += ": " + n.Why
-		f.Fix = f.Fix.Or(n.Fix.Filled(strings.NewReplacer("NODE", model.NodeName(n.Node), "@CLUSTER", "@"+c.Name)))
+	case finding.Key == uncheckedKey:
+		finding.Key += "-" + n.Key
+		// The check only said what is wrong, and its Key, Why and Fix complete the finding.
+	case finding.Key == "":
+		finding.Key = n.Key
+		finding.Text += ": " + n.Why
+		placeholders := strings.NewReplacer("NODE", model.NodeName(n.Node), "@CLUSTER", "@"+c.Name)
+		finding.Fix = finding.Fix.Or(n.Fix.Filled(placeholders))
 	}
 
-	if len(f.Subjects) == 0 {
-		f.Subjects = []string{n.Node}
+	if len(finding.Subjects) == 0 {
+		finding.Subjects = []string{n.Node}
 	}
 	if n.Warn {
-		f.Level = model.Warn
+		finding.Level = model.Warn
 	}
 
-	return f, true
+	return finding, true
 }
 
 // Probes returns the probes of all needs, each once.
 func Probes(c model.Cluster, needs []Need) []model.Step {
-	var out []model.Step
-	for _, n := range needs {
-		out = append(out, n.Probes(c)...)
+	var steps []model.Step
+	for _, need := range needs {
+		steps = append(steps, need.Probes(c)...)
 	}
-	return model.UniqueSteps(out)
+	return model.UniqueSteps(steps)
 }
 
 // Evaluate returns a finding for each need that isn't met, and the names of the checks that are met on all of their nodes.
+// The name of a check with OnNode is followed by those nodes.
 func Evaluate(c model.Cluster, needs []Need, rs model.Results) (findings []model.Finding, met []string) {
-	var unmet []string
-	nodes := map[string][]string{}
-	for _, n := range needs {
-		if n.OnNode {
-			nodes[n.Name] = append(nodes[n.Name], model.NodeName(n.Node))
+	var names []string
+	isUnmet := map[string]bool{}
+	nodesByName := map[string][]string{}
+	for _, need := range needs {
+		if !slices.Contains(names, need.Name) {
+			names = append(names, need.Name)
 		}
-		if f, found := n.Finding(c, rs); found {
-			findings = append(findings, f)
-			unmet = append(unmet, n.Name)
+		if need.OnNode {
+			nodesByName[need.Name] = append(nodesByName[need.Name], model.NodeName(need.Node))
 		}
-		if !slices.Contains(met, n.Name) {
-			met = append(met, n.Name)
+		if finding, hasFinding := need.Finding(c, rs); hasFinding {
+			findings = append(findings, finding)
+			isUnmet[need.Name] = true
 		}
 	}
 
-	met = slices.DeleteFunc(met, func(name string) bool { return slices.Contains(unmet, name) })
+	met = slices.DeleteFunc(names, func(name string) bool { return isUnmet[name] })
 	for i, name := range met {
-		if on := prose.Unique(nodes[name]); len(on) > 0 {
-			met[i] += " on " + prose.List(on)
+		if nodes := prose.Unique(nodesByName[name]); len(nodes) > 0 {
+			met[i] += " on " + prose.List(nodes)
 		}
 	}
 
