@@ -15,12 +15,12 @@ import (
 
 // patchLists are the two lists that decide which patches a request is about.
 type patchLists struct {
-	now kato.PatchList // The default list, which usually has only the missing patches.
-	all kato.PatchList // The list with the installed patches too; empty if it could not be read.
+	waiting kato.PatchList // The default list, which usually contains only the missing patches.
+	all     kato.PatchList // The list with the installed patches too; empty if it could not be read.
 }
 
-// choosePatches returns the patches that a request is about. If there is
-// nothing to do, or it cannot be done (stop), the plan says why.
+// choosePatches returns the patches that a request is about. If there is nothing to do, or if the request can't be carried out, it
+// writes the reason into the plan. stop is true if the caller must not plan any further.
 func choosePatches(r model.Request, c model.Cluster, rs model.Results, p *model.Plan) (patches []kato.Patch, stop bool) {
 	lists, ok := readPatchLists(r, c, rs, p)
 	if !ok {
@@ -28,12 +28,12 @@ func choosePatches(r model.Request, c model.Cluster, rs model.Results, p *model.
 	}
 
 	target := patchTarget(r, c)
-	candidates := pendingOn(c, lists.now, target)
+	candidates := pendingOn(c, lists.waiting, target)
 	if r.Operation != opInstallName {
-		candidates = installedOn(lists.all, lists.now, target)
+		candidates = installedOn(lists.all, lists.waiting, target)
 	}
 
-	// With --like, the patches that an earlier run has installed take the place of a name.
+	// With --like, the patches that an earlier run installed take the place of a name.
 	if c.Like != nil {
 		return chooseProved(p, c, lists, candidates, target)
 	}
@@ -46,57 +46,61 @@ func choosePatches(r model.Request, c model.Cluster, rs model.Results, p *model.
 		return candidates, false
 	}
 
-	if i := slices.IndexFunc(candidates, func(pt kato.Patch) bool { return pt.Name == name }); i >= 0 {
-		return candidates[i : i+1], false
+	for i, patch := range candidates {
+		if patch.Name == name {
+			return candidates[i : i+1], false
+		}
 	}
 
 	explainNotCandidate(p, name, lists, r, c, rs)
 	return nil, true
 }
 
-// readPatchLists reads the lists that the request needs. If one of them cannot
-// be read, ok is false and the plan has a finding.
+// readPatchLists reads the lists that the request needs. If one of them can't be read, ok is false, and the plan gets a finding that
+// stops it.
 func readPatchLists(r model.Request, c model.Cluster, rs model.Results, p *model.Plan) (lists patchLists, ok bool) {
-	now, err := locatedPatches(c, rs, probe.PatchesID, probe.PatchNodesID)
+	waiting, err := locatedPatches(c, rs, probe.PatchesID, probe.PatchNodesID)
 	if err != nil {
 		p.Findings.Add(model.FindingOf(model.Stop, err))
 		return lists, false
 	}
 
-	if m := now.Mismatch(); m != "" {
-		p.Findings.Warn(m+"; alsbot uses the list", model.Advice{})
+	if mismatch := waiting.Mismatch(); mismatch != "" {
+		p.Findings.Warn(mismatch+"; alsbot uses the list", model.Advice{})
 	}
 
-	// Not every version of kato lists patches by node.
-	where, _ := probe.ReadPatches(c, rs, probe.PatchNodesID)
-	for _, pt := range where.Pending() {
-		if _, listed := now.Find(pt.Name); pt.Nodes && !listed {
-			now.Patches = append(now.Patches, pt)
+	// Add the patches that only the list by node shows as missing somewhere. Not every version of kato has that list.
+	byNode, _ := probe.ReadPatches(c, rs, probe.PatchNodesID)
+	for _, patch := range byNode.Pending() {
+		if _, listed := waiting.Find(patch.Name); patch.Nodes && !listed {
+			waiting.Patches = append(waiting.Patches, patch)
 		}
 	}
 
+	// Only a plain installation of waiting patches can do without the list of all patches.
+	_, isWaiting := waiting.Find(r.Arg(0))
+	namesOtherPatch := r.Arg(0) != "" && !isWaiting
+	needsAll := r.Operation != opInstallName || c.Like != nil || namesOtherPatch
 	all, err := locatedPatches(c, rs, probe.AllPatchesID, probe.PatchNodesID)
-	_, waiting := now.Find(r.Arg(0))
-	needsAll := r.Operation != opInstallName || c.Like != nil || r.Arg(0) != "" && !waiting
 	if err != nil && needsAll {
 		p.Findings.Add(model.FindingOf(model.Stop, err))
 		return lists, false
 	}
 
-	return patchLists{now: now, all: all}, true
+	return patchLists{waiting: waiting, all: all}, true
 }
 
 // explainNoPatches notes in the plan that there is no patch to install or revert, and whether other nodes have one.
 func explainNoPatches(r model.Request, p *model.Plan, c model.Cluster, rs model.Results, lists patchLists) {
 	target := patchTarget(r, c)
-	state := "missing"
-	elsewhere := lists.now.Pending()
+	condition := "missing"
+	elsewhere := lists.waiting.Pending()
 	if r.Operation != opInstallName {
-		state = "installed"
-		elsewhere = installedOn(lists.all, lists.now, "")
+		condition = "installed"
+		elsewhere = installedOn(lists.all, lists.waiting, "")
 	}
 
-	p.Nothing = "no patch is " + state
+	p.Nothing = "no patch is " + condition
 	if target != "" {
 		p.Nothing += " on " + model.NodeName(target)
 		if len(elsewhere) > 0 {
@@ -107,13 +111,13 @@ func explainNoPatches(r model.Request, p *model.Plan, c model.Cluster, rs model.
 
 // explainNotCandidate notes in the plan why the named patch cannot be installed, reinstalled or reverted.
 func explainNotCandidate(p *model.Plan, name string, lists patchLists, r model.Request, c model.Cluster, rs model.Results) {
-	_, waiting := lists.now.Find(name)
+	_, isWaiting := lists.waiting.Find(name)
 	known, listed := lists.find(name)
 	switch {
 	case !listed:
-		p.Findings.Add(unknownPatch(name, append(patchNames(lists.now.Patches), patchNames(lists.all.Patches)...)))
+		p.Findings.Add(unknownPatch(name, append(patchNames(lists.waiting.Patches), patchNames(lists.all.Patches)...)))
 	case r.Operation == opInstallName:
-		p.Nothing = notMissing(c, known, patchTarget(r, c), waiting)
+		p.Nothing = notMissing(c, known, patchTarget(r, c), isWaiting)
 	case r.Operation == opRevertName:
 		p.Nothing = notInstalledWords(known, patchTarget(r, c))
 	default:
@@ -122,188 +126,218 @@ func explainNotCandidate(p *model.Plan, name string, lists patchLists, r model.R
 	}
 }
 
-// find looks a patch up in both lists, and prefers the entry that names its nodes.
+// find returns a patch from one of the two lists. It prefers the entry in the list of waiting patches if that entry names its nodes.
 func (l patchLists) find(name string) (kato.Patch, bool) {
-	now, ok := l.now.Find(name)
-	if all, listed := l.all.Find(name); listed && (!ok || !now.Nodes) {
-		return all, true
+	waiting, isWaiting := l.waiting.Find(name)
+	if isWaiting && waiting.Nodes {
+		return waiting, true
 	}
-	return now, ok
+	if patch, listed := l.all.Find(name); listed {
+		return patch, true
+	}
+	return waiting, isWaiting
 }
 
 // notMissing says why a patch that kato lists is not missing on the target node, or on any node if target is "".
-// waiting is true if the patch is in the list of waiting patches. p.Nodes is true if kato tells on which nodes the patch is.
-func notMissing(c model.Cluster, p kato.Patch, target string, waiting bool) string {
-	switch {
-	case p.Nodes && len(p.InstalledOn)+len(p.MissingOn) == 0 &&
-		slices.ContainsFunc(p.Roles, func(role string) bool { return len(c.NodesWith(role)) > 0 }):
-		return "kato lists " + p.Name + " for no node, although some have its roles (" + prose.ListOrNone(p.Roles) + ")"
-	case p.Nodes && len(p.InstalledOn)+len(p.MissingOn) == 0:
-		return p.Name + " is meant for no node of the cluster: none has its roles (" + prose.ListOrNone(p.Roles) + ")"
-	case target == "" || !waiting && !p.Nodes && judge.AppliesTo(c, p, target):
-		return p.Name + " is installed already"
-	case slices.Contains(p.InstalledOn, target):
-		return p.Name + " is installed on " + model.NodeName(target) + " already" + missingWords(p, target)
+// isWaiting is true if the patch is in the list of waiting patches. patch.Nodes is true if kato reports on which nodes the patch is.
+func notMissing(c model.Cluster, patch kato.Patch, target string, isWaiting bool) string {
+	isForNoNode := patch.Nodes && len(patch.InstalledOn) == 0 && len(patch.MissingOn) == 0
+	if isForNoNode {
+		someNodeHasRole := slices.ContainsFunc(patch.Roles, func(role string) bool { return len(c.NodesWith(role)) > 0 })
+		if someNodeHasRole {
+			return "kato lists " + patch.Name + " for no node, although some have its roles (" + prose.ListOrNone(patch.Roles) + ")"
+		}
+		return patch.Name + " is meant for no node of the cluster: none has its roles (" + prose.ListOrNone(patch.Roles) + ")"
 	}
 
-	said := p.Name + " is not meant for " + model.NodeName(target)
-	if len(p.Roles) > 0 && !judge.AppliesTo(c, p, target) {
-		said += ", which has none of its roles (" + prose.List(p.Roles) + ")"
+	// Without nodes in the list, a patch that isn't waiting is installed on all nodes with its roles.
+	isInstalledEverywhere := !patch.Nodes && !isWaiting
+	appliesToTarget := judge.AppliesTo(c, patch, target)
+	switch {
+	case target == "", isInstalledEverywhere && appliesToTarget:
+		return patch.Name + " is installed already"
+	case slices.Contains(patch.InstalledOn, target):
+		return patch.Name + " is installed on " + model.NodeName(target) + " already" + missingWords(patch, target)
 	}
-	return said + missingWords(p, target)
+
+	text := patch.Name + " is not meant for " + model.NodeName(target)
+	if len(patch.Roles) > 0 && !appliesToTarget {
+		text += ", which has none of its roles (" + prose.List(patch.Roles) + ")"
+	}
+	return text + missingWords(patch, target)
 }
 
 // missingWords says where a patch is missing, as the end of a sentence.
-func missingWords(p kato.Patch, target string) string {
+func missingWords(patch kato.Patch, target string) string {
 	switch {
-	case !p.Nodes:
+	case !patch.Nodes:
 		return "; kato does not tell on which nodes it is missing"
-	case len(p.MissingOn) > 0:
-		return "; it is missing on " + prose.List(p.MissingOn)
-	case slices.Contains(p.InstalledOn, target):
+	case len(patch.MissingOn) > 0:
+		return "; it is missing on " + prose.List(patch.MissingOn)
+	case slices.Contains(patch.InstalledOn, target):
 		return ""
 	}
 	return "; it is missing nowhere"
 }
 
-// notInstalledWords says that a patch is not installed on the target node, or on any node if target is "". It adds where it is.
-func notInstalledWords(p kato.Patch, target string) string {
-	said := p.Name + " is not installed"
+// notInstalledWords says that a patch is not installed on the target node, or on any node if target is "". It adds the other nodes
+// that have the patch.
+func notInstalledWords(patch kato.Patch, target string) string {
+	text := patch.Name + " is not installed"
 	if target == "" {
-		return said
+		return text
 	}
-	said += " on " + model.NodeName(target)
-	if len(p.InstalledOn) > 0 {
-		said += "; it is installed on " + prose.List(p.InstalledOn)
+
+	text += " on " + model.NodeName(target)
+	if len(patch.InstalledOn) > 0 {
+		text += "; it is installed on " + prose.List(patch.InstalledOn)
 	}
-	return said
+	return text
 }
 
-func unknownPatch(name string, have []string) model.Finding {
-	slices.Sort(have)
-	have = slices.Compact(have)
-	fix := model.Advice{Text: prose.DidYouMean(name, have)}.And(model.Advise("Choose from kato's list: %s.", prose.ListOrNone(have)))
+// unknownPatch returns the finding that stops a plan for a name that kato doesn't list. It suggests the known names, which it sorts.
+func unknownPatch(name string, known []string) model.Finding {
+	slices.Sort(known)
+	known = slices.Compact(known)
+	fix := model.Advice{Text: prose.DidYouMean(name, known)}.And(model.Advise("Choose from kato's list: %s.", prose.ListOrNone(known)))
 	return model.Finding{Level: model.Stop, Text: "there is no patch " + name, Fix: fix.NeedingOtherWords()}
 }
 
-// locatedPatches reads a list of patches. If the list does not tell the nodes,
-// they are taken from the JSON, as long as it can be read and does not
-// contradict the list.
-func locatedPatches(c model.Cluster, rs model.Results, list, where model.StepID) (kato.PatchList, error) {
-	l, err := probe.ReadPatches(c, rs, list)
+// locatedPatches reads the list of patches from the probe listID. If that list doesn't name the nodes of its patches, they are taken
+// from the JSON of the probe nodesID, as long as the JSON can be read and doesn't contradict the list.
+func locatedPatches(c model.Cluster, rs model.Results, listID, nodesID model.StepID) (kato.PatchList, error) {
+	list, err := probe.ReadPatches(c, rs, listID)
 	if err != nil {
-		return l, err
+		return list, err
 	}
-	nodes, err := probe.ReadPatches(c, rs, where)
+
+	byNode, err := probe.ReadPatches(c, rs, nodesID)
 	if err != nil {
-		return l, nil //nolint:nilerr // only the list is required
+		return list, nil //nolint:nilerr // only the list is required
 	}
-	return withNodes(l, nodes), nil
+	return withNodes(list, byNode), nil
 }
 
-// withNodes adds the nodes that a second list names to the patches of a list.
-func withNodes(l, nodes kato.PatchList) kato.PatchList {
-	for i, p := range l.Patches {
-		// Nodes is true of an entry that names its nodes. The JSON is used only where it has the patch as still missing somewhere.
-		if known, ok := nodes.Find(p.Name); ok && !p.Nodes && known.Nodes && known.Pending() {
-			l.Patches[i].Nodes = true
-			l.Patches[i].InstalledOn = known.InstalledOn
-			l.Patches[i].MissingOn = known.MissingOn
+// withNodes adds the nodes that the list byNode names to those patches of a list that lack them. It changes the list's patches in place.
+func withNodes(list, byNode kato.PatchList) kato.PatchList {
+	for i, patch := range list.Patches {
+		// Nodes is true for an entry that names its nodes.
+		located, listed := byNode.Find(patch.Name)
+		if patch.Nodes || !listed {
+			continue
+		}
+
+		// The second list is used only if it shows the patch as still missing somewhere.
+		if located.Nodes && located.Pending() {
+			list.Patches[i].Nodes = true
+			list.Patches[i].InstalledOn = located.InstalledOn
+			list.Patches[i].MissingOn = located.MissingOn
 		}
 	}
-	return l
+	return list
 }
 
 // pendingOn returns the patches that the target node still needs, or any node if target is "". If kato doesn't list patches by
 // node, the patch's roles decide.
-func pendingOn(c model.Cluster, l kato.PatchList, target string) []kato.Patch {
-	var out []kato.Patch
-	for _, p := range l.Pending() {
-		if target == "" || p.PendingOn(target) && (p.Nodes || judge.AppliesTo(c, p, target)) {
-			out = append(out, p)
+func pendingOn(c model.Cluster, list kato.PatchList, target string) []kato.Patch {
+	if target == "" {
+		return list.Pending()
+	}
+
+	var pending []kato.Patch
+	for _, patch := range list.Pending() {
+		mayBeForTarget := patch.Nodes || judge.AppliesTo(c, patch, target)
+		if mayBeForTarget && patch.PendingOn(target) {
+			pending = append(pending, patch)
 		}
 	}
-	return out
+	return pending
 }
 
 // installedOn returns the patches that the target node has, or any node if target is "". If kato doesn't list patches by node,
 // these are the patches that are in the list of all patches, and not in the list of waiting ones.
-func installedOn(all, now kato.PatchList, target string) []kato.Patch {
-	var out []kato.Patch
-	for _, p := range all.Patches {
-		_, waiting := now.Find(p.Name)
+func installedOn(all, waiting kato.PatchList, target string) []kato.Patch {
+	var installed []kato.Patch
+	for _, patch := range all.Patches {
+		var isInstalled bool
 		switch {
-		case p.Nodes && target != "" && slices.Contains(p.InstalledOn, target),
-			p.Nodes && target == "" && len(p.InstalledOn) > 0,
-			!p.Nodes && !waiting:
-			out = append(out, p)
+		case !patch.Nodes:
+			_, isWaiting := waiting.Find(patch.Name)
+			isInstalled = !isWaiting
+		case target == "":
+			isInstalled = len(patch.InstalledOn) > 0
+		default:
+			isInstalled = slices.Contains(patch.InstalledOn, target)
+		}
+
+		if isInstalled {
+			installed = append(installed, patch)
 		}
 	}
 
-	return out
+	return installed
 }
 
-// affectedRoles returns the roles that the patches restart, node by node.
-func affectedRoles(r model.Request, c model.Cluster, s kato.Status, patches []kato.Patch) []model.RoleOnNode {
+// affectedRoles returns the roles that the patches restart, each with its node, sorted by role and then by node.
+func affectedRoles(r model.Request, c model.Cluster, status kato.Status, patches []kato.Patch) []model.RoleOnNode {
 	target := patchTarget(r, c)
-	var out []model.RoleOnNode
-	for _, p := range patches {
-		nodes := p.MissingOn
+	var affected []model.RoleOnNode
+	for _, patch := range patches {
+		changedNodes := patch.MissingOn
 		if r.Operation != opInstallName {
-			nodes = p.InstalledOn
+			changedNodes = patch.InstalledOn
 		}
 
-		for _, role := range p.Roles {
-			for _, ip := range c.NodesWithRole(s, role) {
+		for _, role := range patch.Roles {
+			for _, ip := range c.NodesWithRole(status, role) {
+				isTarget := target == "" || target == ip
+				// If kato doesn't report on which nodes the patch is, every node with the role counts.
+				isChanged := !patch.Nodes || slices.Contains(changedNodes, ip)
 				pair := model.RoleOnNode{Role: role, Node: ip}
-				// If kato doesn't tell on which nodes the patch is, every node with the role counts.
-				if (target == "" || target == ip) && (!p.Nodes || slices.Contains(nodes, ip)) && !slices.Contains(out, pair) {
-					out = append(out, pair)
+				if isTarget && isChanged && !slices.Contains(affected, pair) {
+					affected = append(affected, pair)
 				}
 			}
 		}
 	}
 
-	slices.SortFunc(out, func(a, b model.RoleOnNode) int {
-		if n := strings.Compare(a.Role, b.Role); n != 0 {
-			return n
+	slices.SortFunc(affected, func(a, b model.RoleOnNode) int {
+		if order := strings.Compare(a.Role, b.Role); order != 0 {
+			return order
 		}
 		return kato.ByIP(a.Node, b.Node)
 	})
 
-	return out
+	return affected
 }
 
 // patchedNodes names the nodes that change: those that have a patch if installed is true, and otherwise those that lack it.
-// If kato doesn't tell on which nodes a patch is, the patch's roles decide.
+// If kato doesn't report on which nodes a patch is, the patch's roles decide.
 func patchedNodes(c model.Cluster, patches []kato.Patch, target string, installed bool) string {
 	if target != "" {
 		return model.NodeName(target)
 	}
 
-	var out []string
-	for _, p := range patches {
-		nodes := p.MissingOn
-		if installed {
-			nodes = p.InstalledOn
-		}
-
-		if !p.Nodes {
-			nodes = nil
-			for _, role := range p.Roles {
-				for _, n := range c.NodesWith(role) {
-					nodes = append(nodes, n.IP)
+	var nodes []string
+	for _, patch := range patches {
+		switch {
+		case !patch.Nodes:
+			for _, role := range patch.Roles {
+				for _, node := range c.NodesWith(role) {
+					nodes = append(nodes, node.IP)
 				}
 			}
+		case installed:
+			nodes = append(nodes, patch.InstalledOn...)
+		default:
+			nodes = append(nodes, patch.MissingOn...)
 		}
-
-		out = append(out, nodes...)
 	}
 
-	slices.SortFunc(out, kato.ByIP)
-	out = slices.Compact(out)
-	if len(out) == 0 {
+	slices.SortFunc(nodes, kato.ByIP)
+	nodes = slices.Compact(nodes)
+	if len(nodes) == 0 {
 		return "as kato decides"
 	}
-	return strings.Join(out, ", ")
+	return strings.Join(nodes, ", ")
 }

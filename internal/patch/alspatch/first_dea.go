@@ -1,7 +1,6 @@
 package alspatch
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -49,56 +48,54 @@ func instanceProbes(c model.Cluster) (steps []model.Step) {
 }
 
 // instances adds up the app instances that instanceProbes found.
-func instances(c model.Cluster, rs model.Results) (n int, err error) {
-	for _, s := range instanceProbes(c) {
-		r, _ := rs.Of(probeInstances, s.Node)
-		some, err := strconv.Atoi(model.KeyValues(r.Output)["instances"])
+func instances(c model.Cluster, rs model.Results) (total int, err error) {
+	for _, step := range instanceProbes(c) {
+		result, _ := rs.Of(probeInstances, step.Node)
+		count, err := strconv.Atoi(model.KeyValues(result.Output)["instances"])
 		if err != nil {
-			return 0, errors.New("the apps on " + model.NodeName(s.Node) + " can't be counted")
+			return 0, errors.New("the apps on " + model.NodeName(step.Node) + " can't be counted")
 		}
-		n += some
+		total += count
 	}
-	return n, nil
+	return total, nil
 }
 
-// withFirstDEA puts the step for one DEA before a plan's own.
+// withFirstDEA changes the plan of an installation for --first: one DEA gets the patches before the plan's own steps run. It refuses
+// if no DEA can go first. It stops the plan if the apps can't be counted, or if a DEA that already has a patch is unhealthy.
 func withFirstDEA(r model.Request, c model.Cluster, p model.Plan, rs model.Results, patches []kato.Patch) (model.Plan, error) {
-	if f, unhealthy := unhealthyPatchedDEA(c, rs, patches); unhealthy {
-		p.Findings = append(p.Findings, f)
+	if finding, unhealthy := unhealthyPatchedDEA(c, rs, patches); unhealthy {
+		p.Findings = append(p.Findings, finding)
 		p.Steps = nil
 		return p, nil
 	}
 
-	i := slices.IndexFunc(p.Roles, func(on model.RoleOnNode) bool {
-		n, _ := c.Node(on.Node)
-		return slices.Contains(n.Roles, "dea") && c.StepNode(on.Node) != model.Core
-	})
-
 	leaveOut := model.Advise("Leave out --first.")
-	switch {
-	case r.Has(model.FlagNode) || r.Has(probe.FlagOnlyThis) || r.Has(probe.FlagNoRestart):
+	hasConflictingFlag := r.Has(model.FlagNode) || r.Has(probe.FlagOnlyThis) || r.Has(probe.FlagNoRestart)
+	if hasConflictingFlag {
 		return p, model.Refuse(leaveOut, "--first chooses a node itself, and restarts its roles")
-	case i < 0 || len(model.NodesOf(p.Roles)) < 2:
+	}
+
+	dea, found := firstDEA(c, p.Roles)
+	if !found || len(model.NodesOf(p.Roles)) < 2 {
 		return p, model.Refuse(leaveOut, "no DEA can go first: this restarts %s", prose.TextOrNone(model.RoleWords(p.Roles)))
 	}
 
-	n, err := instances(c, rs)
+	count, err := instances(c, rs)
 	if err != nil {
 		p.Findings.Add(model.Finding{Level: model.Stop, Text: err.Error(), Nodes: model.Cluster{Nodes: c.NodesWith("dea")}.NodeNames(),
 			Fix: model.Advise("Let the login user run %s there, or leave out --first.", model.Typed("sudo -n docker ps"))})
 	}
+	p.Note(factInstances, strconv.Itoa(count))
 
-	p.Note(factInstances, strconv.Itoa(n))
-	dea := p.Roles[i].Node
 	// Every version of kato can patch the node on which it runs.
 	r.Flags = map[string][]string{model.FlagNode: {dea}, probe.FlagOnlyThis: {""}}
+	missingOnDEA := pendingOn(c, kato.PatchList{Patches: patches}, dea)
 	var steps []model.Step
-	for _, s := range patchSteps(stepFirst, dea, r, c, p, pendingOn(c, kato.PatchList{Patches: patches}, dea)) {
-		steps = append(steps, roll.Bare(dea, s))
+	for _, step := range patchSteps(stepFirst, dea, r, c, p, missingOnDEA) {
+		steps = append(steps, roll.Bare(dea, step))
 	}
-
-	for _, s := range p.Steps { // kato itself goes through the other nodes, so they share one turn.
-		steps = append(steps, roll.Bare("the other nodes", s))
+	for _, step := range p.Steps { // kato itself goes through the other nodes, so they share one turn.
+		steps = append(steps, roll.Bare("the other nodes", step))
 	}
 
 	p.Steps = steps
@@ -109,96 +106,132 @@ func withFirstDEA(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 	return p, nil
 }
 
-// checkFirstDEA says why the other nodes must not be patched yet, and whether waiting may help. The first DEA must have the patches
-// and be healthy. A state that can't be read counts as unhealthy.
+// firstDEA returns the first node among those of some roles that is a DEA, and isn't the core.
+func firstDEA(c model.Cluster, roles []model.RoleOnNode) (ip string, found bool) {
+	for _, role := range roles {
+		node, _ := c.Node(role.Node)
+		if slices.Contains(node.Roles, "dea") && c.StepNode(role.Node) != model.Core {
+			return role.Node, true
+		}
+	}
+	return "", false
+}
+
+// checkFirstDEA says why the other nodes must not be patched yet, or returns "". waits is true if waiting may help. after is the step
+// that patched the first DEA. That DEA must have the patches and be healthy, and the apps must be back. A state that can't be read
+// counts as unhealthy.
 func checkFirstDEA(c model.Cluster, p model.Plan, after model.Step, rs model.Results) (why string, waits bool) {
-	r, _ := rs.Of(stepFirst, "")
-	if said := kato.Complaint(r.Output); said != "" {
-		return said, false
+	result, _ := rs.Of(stepFirst, "")
+	if complaint := kato.Complaint(result.Output); complaint != "" {
+		return complaint, false
 	}
 
-	status, unread := probe.ReadStatus(c, rs, probe.RolesID)
-	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool {
-		return on.Node != after.Node
-	}))
-	desired := desiredAfterPatch(model.Request{}, p.PatchNames(), after.Node, nil)
+	status, err := probe.ReadStatus(c, rs, probe.RolesID)
+	if err != nil {
+		return err.Error(), true
+	}
+	instancesNow, err := instances(c, rs)
+	if err != nil {
+		return err.Error(), true
+	}
 
 	// Only the present state counts: there is no earlier state to compare with, and no step has failed.
-	missing := state.Judge(nil, judge.ReadState(c, rs, judge.ReadingAfter, desired), desired, false)
-	had, _ := strconv.Atoi(p.Noted(factInstances))
-	switch has, uncounted := instances(c, rs); {
-	case unread != nil || uncounted != nil:
-		return cmp.Or(unread, uncounted).Error(), true
-	// Only a proven miss stops the run, because ALS 1.0 doesn't list patches by node.
-	case missing.Outcome() == state.Failed:
-		return missing.Missing(), false
-	case len(down)+len(moving) > 0:
-		return prose.List(append(down, moving...)), len(down) == 0
-	case has < had:
-		return fmt.Sprintf("only %d of %d instances of apps are back", has, had), true
+	const stepFailed = false
+	desired := desiredAfterPatch(model.Request{}, p.PatchNames(), after.Node, nil)
+	judgment := state.Judge(nil, judge.ReadState(c, rs, judge.ReadingAfter, desired), desired, stepFailed)
+	// Only a patch that is proven to be missing stops the run, because ALS 1.0 doesn't list patches by node.
+	if judgment.Outcome() == state.Failed {
+		return judgment.Missing(), false
 	}
 
+	var rolesOfDEA []model.RoleOnNode
+	for _, role := range p.Roles {
+		if role.Node == after.Node {
+			rolesOfDEA = append(rolesOfDEA, role)
+		}
+	}
+	down, moving := probe.NotRunning(status, rolesOfDEA)
+	if len(down)+len(moving) > 0 {
+		return prose.List(append(down, moving...)), len(down) == 0
+	}
+
+	instancesBefore, _ := strconv.Atoi(p.Noted(factInstances))
+	if instancesNow < instancesBefore {
+		return fmt.Sprintf("only %d of %d instances of apps are back", instancesNow, instancesBefore), true
+	}
 	return "", false
 }
 
 // stoppedAtFirst returns the result of the first DEA's step, and whether the patches went no further.
 func stoppedAtFirst(rs model.Results) (first model.Result, stopped bool) {
 	first, ran := lastCall(rs, stepFirst)
-	rest, wentOn := lastCall(rs, stepPatch)
-	return first, ran && (!wentOn || rest.NotBegun)
+	others, hasResult := lastCall(rs, stepPatch)
+	othersBegan := hasResult && !others.NotBegun
+	return first, ran && !othersBegan
 }
 
-// haltedAtFirst adds to the wording that the run stopped after the first DEA. The advice is then to revert that DEA, and never to
-// patch the others.
-func haltedAtFirst(end *judge.Wording, c model.Cluster, p model.Plan, rs model.Results) {
+// haltedAtFirst adds to the wording of a verdict that the run stopped after the first DEA, if it did. The advice is then to revert that
+// DEA, and never to patch the other nodes.
+func haltedAtFirst(wording *judge.Wording, c model.Cluster, p model.Plan, rs model.Results) {
 	first, stopped := stoppedAtFirst(rs)
 	if !stopped {
 		return
 	}
 
-	end.Halted = "Stopped at the first DEA, " + first.Node
-	end.Touched = "The other nodes weren't touched"
-	// The roles of the untouched nodes are no part of the failure, so their misses are moot.
-	for _, on := range p.Roles {
-		if on.Node != first.Node {
-			end.Moot = append(end.Moot, on.Subject())
+	wording.Halted = "Stopped at the first DEA, " + first.Node
+	wording.Touched = "The other nodes weren't touched"
+	// The roles of the untouched nodes are no part of the failure, so the verdict ignores their state.
+	for _, role := range p.Roles {
+		if role.Node != first.Node {
+			wording.Moot = append(wording.Moot, role.Subject())
+		}
+	}
+
+	names := p.PatchNames()
+	stateOfDEA := judge.ReadState(c, rs, judge.ReadingAfter, desiredAfterPatch(model.Request{}, names, first.Node, nil))
+	var reverts []model.Typed
+	for _, name := range names {
+		if stateOfDEA[judge.PatchOn(name, first.Node)].Value != judge.PatchMissing {
+			reverts = append(reverts, c.Command(opRevertName, name, "--node", first.Node))
 		}
 	}
 
 	logs := probe.LogsCommand(c, model.RoleOnNode{Role: "dea", Node: first.Node})
-	there := judge.ReadState(c, rs, judge.ReadingAfter, desiredAfterPatch(model.Request{}, p.PatchNames(), first.Node, nil))
-	var back []model.Typed
-	for _, name := range p.PatchNames() {
-		if there[judge.PatchOn(name, first.Node)].Value != judge.PatchMissing {
-			back = append(back, c.Command(opRevertName, name, "--node", first.Node))
-		}
-	}
-
-	end.Again = model.Advise("To go back, type %s. To see why, type %s.", back, logs).WithOffers(append(back, logs)...)
 	switch {
-	case len(back) == 0:
-		end.Again = model.ReadOutput
-		// kato ended well, and the check after it stopped the run. Told keeps the failed step from being described twice.
-		if first.Exit == 0 && first.Cause == cause.Held && kato.Complaint(first.Output) == "" {
-			names := p.PatchNames()
-			end.DescribesFailedStep = true
-			end.Cause = "kato reported success, but " + prose.UpToThree(names) + " " + prose.IsOrAre(len(names)) + " missing there"
+	case len(reverts) == 0: // No patch reached the DEA.
+		wording.Again = model.ReadOutput
+		katoSucceeded := first.Exit == 0 && kato.Complaint(first.Output) == ""
+		if katoSucceeded && first.Cause == cause.Held { // The check after kato's command stopped the run.
+			wording.DescribesFailedStep = true // This keeps the failed step from being described twice.
+			wording.Cause = "kato reported success, but " + prose.UpToThree(names) + " " + prose.IsOrAre(len(names)) + " missing there"
 		}
 	case c.Generation == model.ALS10: // ALS 1.0 has no revert.
-		end.Again = model.Offer("To see why, type %s.", logs)
+		wording.Again = model.Offer("To see why, type %s.", logs)
+	default:
+		wording.Again = model.Advise("To go back, type %s. To see why, type %s.", reverts, logs).WithOffers(append(reverts, logs)...)
 	}
 }
 
-// unhealthyPatchedDEA stops the plan if a DEA that already has one of the patches isn't healthy. The patch may be the cause, and
-// would then bring down the next DEA too.
+// unhealthyPatchedDEA returns a finding that stops the plan if a DEA that already has one of the patches isn't healthy. The patch may be
+// the cause, and would then bring down the next DEA too.
 func unhealthyPatchedDEA(c model.Cluster, rs model.Results, patches []kato.Patch) (model.Finding, bool) {
 	status, _ := probe.ReadStatus(c, rs, probe.RolesID)
-	for _, n := range c.NodesWith("dea") {
-		for _, pt := range patches {
-			down, moving := probe.NotRunning(status, []model.RoleOnNode{{Role: "dea", Node: n.IP}})
-			if unhealthy := append(down, moving...); slices.Contains(pt.InstalledOn, n.IP) && len(status) > 0 && len(unhealthy) > 0 {
-				return model.Finding{Level: model.Stop, Text: unhealthy[0] + ", and has " + pt.Name + " already. No other DEA gets that patch first",
-					Fix: model.Offer("To go back, type %s.", c.Command(opRevertName, pt.Name, "--node", n.IP))}, true
+	if len(status) == 0 { // Without a status, no DEA is known to be unhealthy.
+		return model.Finding{}, false
+	}
+
+	for _, node := range c.NodesWith("dea") {
+		down, moving := probe.NotRunning(status, []model.RoleOnNode{{Role: "dea", Node: node.IP}})
+		problems := slices.Concat(down, moving)
+		if len(problems) == 0 {
+			continue
+		}
+
+		for _, patch := range patches {
+			if slices.Contains(patch.InstalledOn, node.IP) {
+				return model.Finding{Level: model.Stop,
+					Text: problems[0] + ", and has " + patch.Name + " already. No other DEA gets that patch first",
+					Fix:  model.Offer("To go back, type %s.", c.Command(opRevertName, patch.Name, "--node", node.IP))}, true
 			}
 		}
 	}

@@ -27,7 +27,7 @@ func chooseProved(p *model.Plan, c model.Cluster, lists patchLists, missing []ka
 	var gone, absent, others []string
 	proved := c.Like.Software()
 	for _, one := range proved {
-		_, waiting := lists.now.Find(one.Name)
+		_, waiting := lists.waiting.Find(one.Name)
 		if known, listed := lists.find(one.Name); !listed {
 			gone = append(gone, one.Name)
 		} else if !slices.Contains(patchNames(missing), one.Name) {

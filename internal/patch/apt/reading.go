@@ -34,20 +34,22 @@ type Update struct {
 	Untested bool
 	// Suspect is true if HoldingBack or a pin of alsbot's holds the update back, for its own version or for one that it needs.
 	Suspect bool
-	// Unsorted names the update's archive if that has no security source. Nobody can then tell whether it is a security update.
+	// Unsorted names the update's archive if that has no security source. It is then unknown whether this is a security update.
 	Unsorted string
 }
 
-// holdBack gives the update a reason of heldWords, or none.
+// holdBack sets the reason for which the update is held back. why is a key of heldWords, or "" for no reason. The prefix "needs-"
+// means that the reason applies to a package that the update needs.
 func (u *Update) holdBack(why string) {
 	u.Held = heldWords[why]
 	u.Untested = strings.TrimPrefix(why, "needs-") == "untested"
 	u.Suspect = IsSuspect(why)
 }
 
-// IsSuspect reports whether a script's reason for holding a version back is a suspicion.
+// IsSuspect reports whether a script holds a version back because it is suspect or was undone, or because it needs such a version.
 func IsSuspect(why string) bool {
-	return slices.Contains([]string{"suspect", "undone"}, strings.TrimPrefix(why, "needs-"))
+	reason := strings.TrimPrefix(why, "needs-")
+	return reason == "suspect" || reason == "undone"
 }
 
 // Installed is a line of dpkg's list.
@@ -58,9 +60,9 @@ type Installed struct {
 	Source  string // Source is set only on a node that has old code or needs a reboot, or if the reading was asked for that source.
 }
 
-// Output is what one of the scripts has printed on a node. Each script fills only some fields.
+// Output is what one of the scripts printed on a node. Each script fills only some fields.
 type Output struct {
-	// Problems has what has stopped the script, or would stop an installation. A result that is incomplete always has one.
+	// Problems contains what stopped the script, or would stop an installation. An incomplete result always has a problem.
 	Problems []Blocker
 	// Described is true if Release, Reboot and Installed were read, and Listed if Updates were.
 	Described, Listed bool
@@ -70,7 +72,7 @@ type Output struct {
 	Release   Release
 	Reboot    model.RebootNeed
 	RebootFor string // the packages or the kernel that need the reboot, if that is known
-	// RebootReason has those packages, or one entry: "kernel VERSION", or "old code in SERVICES".
+	// RebootReason contains those packages, or one entry: "kernel VERSION", or "old code in SERVICES".
 	RebootReason []string
 	BootID       string
 	OldCode      OldCode
@@ -78,33 +80,33 @@ type Output struct {
 	Installed    map[string]Installed
 	// Unattended is true if unattended-upgrades is on, and LogoutKills if logind ends a session's processes with the session.
 	Unattended, LogoutKills bool
-	// Architecture is the node's own one, such as amd64. The names of its packages don't have it.
+	// Architecture is the node's own architecture, such as amd64. The names of its packages don't contain it.
 	Architecture string
-	// Unmatched has the patterns of os.exclude that match no installed package.
+	// Unmatched contains the patterns of os.exclude that match no installed package.
 	Unmatched []string
 
 	ListsAge       time.Duration // negative if the lists were never refreshed
 	SecuritySource bool
 	Updates        []Update
 	Plan           []Package // what apt would install, sorted by name
-	// Origins has the source packages of the updates, where they have another name or version. Use SpanOf.
+	// Origins contains the source packages of the updates, where they have another name or version. Use SpanOf.
 	Origins map[string]Origin
-	// Unrefreshed has the sources whose lists couldn't be refreshed, while a security source could. Updates lacks what is new there.
+	// Unrefreshed contains the sources whose lists couldn't be refreshed, while a security source could. Updates lacks what is new there.
 	Unrefreshed []FailedSource
 	// Proved says, by package, what becomes of each version that LikeCommand names for the node's release.
 	Proved map[string]string
-	// OldKernels has the kernels that OldKernelsCommand has found.
+	// OldKernels contains the kernels that OldKernelsCommand found.
 	OldKernels []OldKernel
 
 	Newer     map[string]string // the installed versions that are above the planned ones
-	Changed   []string          // the packages whose line in dpkg's list an installation has changed
+	Changed   []string          // the packages whose line in dpkg's list an installation changed
 	Kept      []string          // the new .dpkg-dist and .ucf-dist files
 	MarksLost bool              // apt's auto marks couldn't be restored
 
 	Undo UndoFacts
 	Pins PinFacts
 
-	stale []string // stale has the sources of the replaced files that still run, and of the packages that ask for a reboot.
+	stale []string // stale contains the sources of the replaced files that still run, and of the packages that ask for a reboot.
 }
 
 const (
@@ -123,7 +125,7 @@ var (
 // badConfig is the one reason in heldWords that no script gives: see Output.BlameConfig.
 const badConfig = "bad-config"
 
-// heldWords has the reasons for which an update is held back.
+// heldWords describes each reason for which an update is held back. The keys are the words that the scripts print.
 var heldWords = map[string]string{
 	"excluded":       "os.exclude names it",
 	"hold":           "it is on hold",
@@ -147,159 +149,198 @@ var heldWords = map[string]string{
 // Read reads the result of ReadCommand or InstallCommand.
 func Read(res model.Result) Output { return read(res, "") }
 
-// ReadUpdates is Read without the installed packages, which are most of the work.
+// ReadUpdates is like Read, but skips the list of installed packages, which takes most of the time to parse.
 func ReadUpdates(res model.Result) Output { return read(res, "have") }
 
-// read reads all lines but those that begin with the word skipped.
+// read parses the lines "apt:WORD REST" in the output of a script, except for those whose WORD is skipped. If the output is
+// incomplete or malformed, the result contains a problem.
 func read(res model.Result, skipped string) Output {
-	r := Output{Reboot: model.RebootUnknown, ListsAge: -1, Installed: map[string]Installed{}, Newer: map[string]string{},
+	output := Output{Reboot: model.RebootUnknown, ListsAge: -1, Installed: map[string]Installed{}, Newer: map[string]string{},
 		Proved: map[string]string{}, Origins: map[string]Origin{}}
 	ended := false
 	understood := true
 
 	for _, line := range printed.Lines(res.Output) {
-		fields, ours := strings.CutPrefix(line, "apt:")
+		fields, isFromScript := strings.CutPrefix(line, "apt:")
 		// Hosts print mostly the same lines. Shared copies keep a thousand readings from holding on to their whole outputs.
 		word, rest, _ := strings.Cut(unique.Make(fields).Value(), " ")
-		switch {
-		case !ours, word == skipped:
-		case word == "end":
+		if !isFromScript || word == skipped {
+			continue
+		}
+
+		switch word {
+		case "end":
 			ended = true
-		case word == "problem":
-			r.Problems = append(r.Problems, problemOf(rest, res.Output))
-		case !r.takePackage(word, rest):
-			understood = false
+		case "problem":
+			output.Problems = append(output.Problems, problemOf(rest, res.Output))
 		default:
-			r.takeState(word, rest)
-			r.Undo.take(word, rest)
-			r.Pins.take(word, rest)
+			if !output.takePackage(word, rest) {
+				understood = false
+				continue
+			}
+			output.takeState(word, rest)
+			output.Undo.take(word, rest)
+			output.Pins.take(word, rest)
 		}
 	}
 
-	// An installation prints much, and its last lines are all that matters. A list has to be whole.
-	isInstallation := len(r.Changed) > 0
-	if !understood || res.Cut && !isInstallation {
-		r.Problems = append(r.Problems, Blocker{Kind: unreadable})
-		r.Described = false
-		r.Listed = false
+	// An installation prints much, and only its last lines matter. A list has to be complete.
+	isInstallation := len(output.Changed) > 0
+	lacksLines := res.Cut && !isInstallation
+	if !understood || lacksLines {
+		output.Problems = append(output.Problems, Blocker{Kind: unreadable})
+		output.Described = false
+		output.Listed = false
 	}
 
-	if res.Trouble != "" || len(r.Problems) == 0 && (!ended || res.Exit != 0) {
-		r.Problems = append([]Blocker{noAnswer(res)}, r.Problems...)
+	succeeded := ended && res.Exit == 0
+	failedWithoutReason := !succeeded && len(output.Problems) == 0
+	if res.Trouble != "" || failedWithoutReason {
+		output.Problems = append([]Blocker{noAnswer(res)}, output.Problems...)
 	}
 
-	slices.SortFunc(r.Plan, func(a, b Package) int { return strings.Compare(a.Name, b.Name) })
-	return r
+	slices.SortFunc(output.Plan, func(a, b Package) int { return strings.Compare(a.Name, b.Name) })
+	return output
 }
 
-// takePackage reads a line about one package. It returns false if such a line is malformed. It ignores all other lines.
-func (r *Output) takePackage(word, rest string) bool {
+// takePackage reads a line about one package, split into its first word and the rest. It returns false if such a line is malformed,
+// and ignores all other lines. The text comes from the node, so what people will see of it is limited in length.
+func (o *Output) takePackage(word, rest string) bool {
 	switch word {
 	case "plan":
-		m := planLine.FindStringSubmatch(rest)
-		if m == nil {
-			return false
-		}
-		r.Plan = append(r.Plan, Package{Name: m[1], New: m[2] == "", Old: m[2], Version: m[3]})
+		return o.takePlanned(rest)
 	case "update":
-		m := updateLine.FindStringSubmatch(rest)
-		if m == nil {
-			return false
-		}
-		if m[5] != "" && heldWords[m[5]] == "" {
-			return false
-		}
-		u := Update{Name: m[1], Old: m[2], Version: m[3], Security: m[4] == "security"}
-		u.holdBack(m[5])
-		r.Updates = append(r.Updates, u)
-	case "aside":
+		return o.takeUpdate(rest)
+	case "aside": // An update that was listed earlier is held back after all.
 		name, why, _ := strings.Cut(rest, " ")
-		i := slices.IndexFunc(r.Updates, func(u Update) bool { return u.Name == name })
+		i := o.indexOfUpdate(name)
 		if i < 0 || heldWords[why] == "" {
 			return false
 		}
-		r.Updates[i].holdBack(why)
+		o.Updates[i].holdBack(why)
 	case "unsorted":
 		name, archive, _ := strings.Cut(rest, " ")
-		i := slices.IndexFunc(r.Updates, func(u Update) bool { return u.Name == name })
+		i := o.indexOfUpdate(name)
 		if i < 0 {
 			return false
 		}
-		r.Updates[i].Unsorted = printed.QuotedName(archive, 60)
-	case "have": // A package with an odd name is left out: no plan can have it.
-		if m := haveLine.FindStringSubmatch(rest); m != nil {
-			r.Installed[m[1]] = Installed{Version: m[2], OnHold: m[3] == "hold", State: m[4], Source: m[5]}
+		o.Updates[i].Unsorted = printed.QuotedName(archive, 60)
+	case "have": // A package with an odd name is left out: no plan can contain it.
+		if match := haveLine.FindStringSubmatch(rest); match != nil {
+			o.Installed[match[1]] = Installed{Version: match[2], OnHold: match[3] == "hold", State: match[4], Source: match[5]}
 		}
 	case "source":
-		if m := sourceLine.FindStringSubmatch(rest); m != nil {
-			r.Origins[m[1]] = Origin{Source: m[2], Version: m[3]}
+		if match := sourceLine.FindStringSubmatch(rest); match != nil {
+			o.Origins[match[1]] = Origin{Source: match[2], Version: match[3]}
 		}
 	case "kernel":
-		return r.takeKernel(rest)
+		return o.takeKernel(rest)
 	case "stale":
-		r.stale = append(r.stale, changelog.NameOf(printed.QuotedName(rest, 200)))
+		o.stale = append(o.stale, changelog.NameOf(printed.QuotedName(rest, 200)))
 	case "like":
 		name, state, _ := strings.Cut(rest, " ")
-		r.Proved[printed.QuotedName(name, 230)] = state
+		o.Proved[printed.QuotedName(name, 230)] = state
 	case "newer":
 		name, version, _ := strings.Cut(rest, " ")
-		r.Newer[name] = printed.QuotedName(version, 200)
+		o.Newer[name] = printed.QuotedName(version, 200)
 	case "changed":
-		r.Changed = append(r.Changed, printed.QuotedName(rest, 100))
+		o.Changed = append(o.Changed, printed.QuotedName(rest, 100))
 	}
 
 	return true
 }
 
-// takeState reads a line about the node as a whole.
-func (r *Output) takeState(word, rest string) {
+// takePlanned reads a line "Inst NAME [OLD] (VERSION …)" of apt's simulation. It returns false if the line is malformed.
+func (o *Output) takePlanned(line string) bool {
+	match := planLine.FindStringSubmatch(line)
+	if match == nil {
+		return false
+	}
+
+	old := match[2]
+	o.Plan = append(o.Plan, Package{Name: match[1], New: old == "", Old: old, Version: match[3]})
+	return true
+}
+
+// takeUpdate reads "NAME OLD VERSION security|other REASON", where REASON is missing unless the update is held back. It returns false
+// if the text is malformed, or has an unknown reason.
+func (o *Output) takeUpdate(text string) bool {
+	match := updateLine.FindStringSubmatch(text)
+	if match == nil {
+		return false
+	}
+
+	why := match[5]
+	if why != "" && heldWords[why] == "" {
+		return false
+	}
+
+	update := Update{Name: match[1], Old: match[2], Version: match[3], Security: match[4] == "security"}
+	update.holdBack(why)
+	o.Updates = append(o.Updates, update)
+	return true
+}
+
+// indexOfUpdate returns the index of a package's update in Updates, or -1.
+func (o *Output) indexOfUpdate(name string) int {
+	return slices.IndexFunc(o.Updates, func(u Update) bool { return u.Name == name })
+}
+
+// takeState reads a line about the node as a whole, split into its first word and the rest. It ignores all other lines.
+func (o *Output) takeState(word, rest string) {
 	switch word {
 	case "described":
-		r.Described = true
+		o.Described = true
 	case "listed":
-		r.Listed = true
-		r.ListProblems = len(r.Problems)
+		o.Listed = true
+		o.ListProblems = len(o.Problems)
+
 	case "release":
-		r.Release = releaseOf(rest)
+		o.Release = releaseOf(rest)
 	case "architecture":
-		r.Architecture = rest
+		o.Architecture = rest
 	case "unmatched":
-		r.Unmatched = append(r.Unmatched, rest)
+		o.Unmatched = append(o.Unmatched, rest)
 	case "esm":
-		r.Release.Extended = true
+		o.Release.Extended = true
 	case "esm-legacy":
-		r.Release.Legacy = true
+		o.Release.Legacy = true
+
 	case "reboot":
-		r.Reboot, r.RebootReason = rebootOf(rest)
-		r.RebootFor = printed.Printable(strings.Join(r.RebootReason, ", "), 80)
+		o.Reboot, o.RebootReason = rebootOf(rest)
+		o.RebootFor = printed.Printable(strings.Join(o.RebootReason, ", "), 80)
 	case "old":
-		r.OldCode.take(rest)
+		o.OldCode.take(rest)
 	case "boot":
-		r.BootID = turn.BootID([]byte("boot=" + rest))
+		o.BootID = turn.BootID([]byte("boot=" + rest))
+
 	case "lock":
-		r.Lock = holderOf(rest)
+		o.Lock = holderOf(rest)
 	case "unattended":
-		r.Unattended = true
+		o.Unattended = true
 	case "logout-kills":
-		r.LogoutKills = true
+		o.LogoutKills = true
+
 	case "security-source":
-		r.SecuritySource = true
+		o.SecuritySource = true
 	case "unrefreshed":
-		r.Unrefreshed = append(r.Unrefreshed, failedSourceOf(rest))
+		o.Unrefreshed = append(o.Unrefreshed, failedSourceOf(rest))
 	case "age":
 		if seconds, err := strconv.ParseInt(rest, 10, 32); err == nil {
-			r.ListsAge = time.Duration(seconds) * time.Second
+			o.ListsAge = time.Duration(seconds) * time.Second
 		}
+
 	case "kept":
-		r.Kept = append(r.Kept, printed.QuotedName(rest, 200))
+		o.Kept = append(o.Kept, printed.QuotedName(rest, 200))
 	case "kernel-room":
-		r.takeKernelSpace(rest)
+		o.takeKernelSpace(rest)
 	case "marks-lost":
-		r.MarksLost = true
+		o.MarksLost = true
 	}
 }
 
-// rebootOf reads the answer of reboot_need. Anything but a clear answer is unknown.
+// rebootOf reads the answer of the scripts' function reboot_need. That is "no", or "yes" followed by "services", "kernel" or "packages"
+// and their names. Any other answer means that the need is unknown.
 func rebootOf(answer string) (need model.RebootNeed, reason []string) {
 	words := strings.Fields(answer)
 	switch {
@@ -314,43 +355,46 @@ func rebootOf(answer string) (need model.RebootNeed, reason []string) {
 	}
 
 	const maxPackages = 20 // The script prints no more.
-	for _, name := range words[2:min(len(words), 2+maxPackages)] {
+	packages := words[2:]
+	for _, name := range packages[:min(len(packages), maxPackages)] {
 		reason = append(reason, printed.Printable(name, 80))
 	}
 
 	return model.RebootNeeded, reason
 }
 
-// holderOf puts "PID NAME" into words.
+// holderOf describes the process that holds dpkg's lock, given as "PID NAME".
 func holderOf(process string) string {
 	pid, name, _ := strings.Cut(process, " ")
 	return cmp.Or(printed.QuotedName(name, 40), "a program") + " (process " + printed.QuotedName(pid, 10) + ")"
 }
 
 // Update returns the update of a package.
-func (r Output) Update(name string) (Update, bool) {
-	i := slices.IndexFunc(r.Updates, func(u Update) bool { return u.Name == name })
+func (o Output) Update(name string) (Update, bool) {
+	i := o.indexOfUpdate(name)
 	if i < 0 {
 		return Update{}, false
 	}
-	return r.Updates[i], true
+	return o.Updates[i], true
 }
 
-// BlameConfig corrects the reasons of a read that has excluded the packages of a service with a bad config. configured has the
-// patterns of os.exclude, whose packages keep their reason.
-func (r *Output) BlameConfig(configured []string) {
-	isBlamed := func(name, words string) bool {
-		return (words == heldWords["excluded"] || words == heldWords["needs-excluded"]) && !r.Excludes(configured, name)
+// BlameConfig corrects the reasons in the output of a read that also excluded the packages of a service with a bad config. The script
+// reports those packages as if os.exclude named them. configured contains the real patterns of os.exclude, whose packages keep that reason.
+func (o *Output) BlameConfig(configured []string) {
+	isHeldForConfig := func(name, reason string) bool {
+		isReportedAsExcluded := reason == heldWords["excluded"] || reason == heldWords["needs-excluded"]
+		return isReportedAsExcluded && !o.Excludes(configured, name)
 	}
-	for i, u := range r.Updates {
-		if isBlamed(u.Name, u.Held) {
-			r.Updates[i].Held = heldWords[badConfig]
+
+	for i, update := range o.Updates {
+		if isHeldForConfig(update.Name, update.Held) {
+			o.Updates[i].Held = heldWords[badConfig]
 		}
 	}
 
-	for name, state := range r.Proved {
-		if isBlamed(name, heldWords[state]) {
-			r.Proved[name] = badConfig
+	for name, state := range o.Proved {
+		if isHeldForConfig(name, heldWords[state]) {
+			o.Proved[name] = badConfig
 		}
 	}
 }

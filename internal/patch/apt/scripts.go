@@ -32,12 +32,12 @@ const (
 	PlanNamed    Scope = "named"     // the updates of the named packages
 )
 
-// ReadCommand returns the command that reads a node. exclude has the patterns of packages that must stay as they are.
+// ReadCommand returns the command that reads a node. exclude contains the patterns of packages that must stay as they are.
 func ReadCommand(scope Scope, exclude []string, names ...string) []string {
 	return readScript.Command(slices.Concat([]string{string(scope), strings.Join(exclude, " ")}, names)...)
 }
 
-// OnlyTested returns a command of ReadCommand whose plan has no other versions than these.
+// OnlyTested changes a command from ReadCommand, so that its plan contains no other versions than the tested ones.
 func OnlyTested(read []string, tested []Package) []string {
 	var versions []string
 	for _, p := range tested {
@@ -46,25 +46,27 @@ func OnlyTested(read []string, tested []Package) []string {
 	return withOption(read, "--tested="+strings.Join(versions, " "))
 }
 
-// HoldingBack returns a command of ReadCommand or LikeCommand that holds suspect versions back, with the updates that need them.
-// It also reports the installed versions of their packages.
+// HoldingBack changes a command from ReadCommand or LikeCommand, so that it holds suspect versions back, with the updates that need
+// them. The command then also reports the installed versions of their packages.
 func HoldingBack(read []string, suspect []model.Software) []string {
 	if len(suspect) == 0 {
 		return read
 	}
+
 	var versions []string
-	for _, one := range suspect {
-		versions = append(versions, one.Name+"="+one.Version)
+	for _, software := range suspect {
+		versions = append(versions, software.Name+"="+software.Version)
 	}
 	return withOption(read, "--suspect="+strings.Join(versions, " "))
 }
 
-// Unpinned returns a command of ReadCommand whose plan may have the versions that an undo has pinned out on the node.
+// Unpinned changes a command from ReadCommand, so that its plan may contain the versions that an undo pinned out on the node.
 func Unpinned(read []string) []string { return withOption(read, "--unpin") }
 
-// WithFreshLists returns a command of ReadCommand that refreshes the lists however new they are.
+// WithFreshLists changes a command from ReadCommand, so that it refreshes the package lists however new they are.
 func WithFreshLists(read []string) []string { return withOption(read, "--fresh") }
 
+// withOption returns a copy of a command from ReadCommand with an option, which stands after the exclusions and before the names.
 func withOption(read []string, option string) []string {
 	afterExclusions := len(ReadCommand(State, nil))
 	return slices.Insert(slices.Clone(read), afterExclusions, option)
@@ -73,11 +75,11 @@ func withOption(read []string, option string) []string {
 // InstallStage says how far InstallCommand goes.
 type InstallStage string
 
-// Check and Install first make sure that apt would install exactly the versions that are missing, and that there is room for them.
+// Check and Install first make sure that apt would install exactly the missing versions, and that there is enough free space for them.
 const (
 	Check    InstallStage = "check"    // changes nothing, and doesn't wait for dpkg's lock
-	Download InstallStage = "download" // is safe to end at any time
-	Install  InstallStage = "install"  // must not be ended
+	Download InstallStage = "download" // is safe to interrupt at any time
+	Install  InstallStage = "install"  // must not be interrupted
 )
 
 // InstallCommand returns the command that installs exactly these versions, or nothing. It leaves out a package that already has
@@ -91,6 +93,7 @@ func FreshCheckCommand(packages []Package) []string {
 	return installCommand(Check, packages, "--fresh")
 }
 
+// installCommand returns the command for a stage of an installation. Each package is NAME=VERSION, with "+" before a new package.
 func installCommand(stage InstallStage, packages []Package, options ...string) []string {
 	args := append([]string{string(stage)}, options...)
 	for _, p := range packages {
@@ -102,19 +105,20 @@ func installCommand(stage InstallStage, packages []Package, options ...string) [
 	return installScript.Command(args...)
 }
 
-// PackagesOf returns the packages of a command that InstallCommand has made.
+// PackagesOf returns the packages that a command from InstallCommand names.
 func PackagesOf(argv []string) (packages []Package) {
 	for _, arg := range versionsIn(argv) {
-		arg, added := strings.CutPrefix(arg, "+")
+		arg, isNew := strings.CutPrefix(arg, "+")
 		name, version, _ := strings.Cut(arg, "=")
-		packages = append(packages, Package{Name: name, Version: version, New: added})
+		packages = append(packages, Package{Name: name, Version: version, New: isNew})
 	}
 	return packages
 }
 
 // versionsIn returns the arguments of install.sh that follow its stage and its options.
 func versionsIn(argv []string) []string {
-	args := argv[min(len(argv), len(InstallCommand(Check, nil))):]
+	afterStage := min(len(argv), len(InstallCommand(Check, nil)))
+	args := argv[afterStage:]
 	for len(args) > 0 && strings.HasPrefix(args[0], "--") {
 		args = args[1:]
 	}

@@ -28,23 +28,24 @@ func SearchCommand(id string) []string {
 	return searchScript.Command(id, interpreterPattern())
 }
 
-// UseCommand returns a command whose result has a hit for each of some source packages, without a version. It is not for kernels.
+// UseCommand returns a command that finds out which processes use some source packages. ReadSearch reads its result, which contains
+// a hit without a version for each source. The command is not for kernels.
 func UseCommand(sources []string) []string {
 	return useScript.Command(append([]string{interpreterPattern()}, sources...)...)
 }
 
-// ModulesCommand is UseCommand for the sources of some packages. It has hits only for those that have modules of a language, and
-// is quick if there is none.
+// ModulesCommand is UseCommand for the sources of some binary packages. Its result contains hits only for the sources with modules of
+// an interpreted language, and it is quick if there is no such source.
 func ModulesCommand(packages []string) []string {
 	return modulesScript.Command(append([]string{interpreterPattern(), modulePattern()}, packages...)...)
 }
 
-// Search is what SearchCommand has found.
+// Search is what SearchCommand found.
 type Search struct {
-	Whole    bool // Whole is true if the script has come to its end.
+	Whole    bool // Whole is true if the script ran to its end.
 	Hits     []Hit
 	Searched int      // Searched counts the source packages that have a changelog.
-	Without  []string // Without has those that have none.
+	Without  []string // Without contains the source packages that have no changelog.
 
 	Running  Kernel
 	Booted   time.Time // Booted is by the node's own clock, like all times of a search. An unknown time is zero.
@@ -66,7 +67,7 @@ type Hit struct {
 	AllProcesses bool // AllProcesses is true if Contents and Processes are complete.
 }
 
-// IsKernel reports whether the package has a kernel.
+// IsKernel reports whether the package contains a kernel.
 func (h Hit) IsKernel() bool { return h.Kernel.Release != "" }
 
 // Kernel is an installed or a running kernel.
@@ -83,7 +84,7 @@ func (k Kernel) IsOfSeries(other Kernel) bool {
 // ProcessOwner says to what a process belongs.
 type ProcessOwner string
 
-// The places that have a unit. Any other process is known only by its command.
+// These owners have a unit. Any other process is known only by its command.
 const (
 	InService ProcessOwner = "unit"
 	InSession ProcessOwner = "sessions"   // a login, or a user's own systemd
@@ -97,49 +98,53 @@ type Process struct {
 	Place         ProcessOwner
 	Unit, Command string
 	Job           bool     // Job is true for an interpreter whose unit ends by itself.
-	Code          []string // Code has the file names of the program, and of its libraries that are interpreters.
+	Code          []string // Code contains the file names of the program, and of its libraries that are interpreters.
 }
 
-// ReadSearch reads the result of SearchCommand.
-func ReadSearch(res model.Result) (s Search) {
+// ReadSearch reads the result of SearchCommand. It returns the zero Search if a hit or one of its processes is malformed.
+func ReadSearch(res model.Result) (search Search) {
 	for _, line := range printed.Lines(res.Output) {
 		word, rest, _ := strings.Cut(line, " ")
 		switch word {
 		case "apt:names":
-			m := namesLine.FindStringSubmatch(rest)
-			if m == nil {
+			match := namesLine.FindStringSubmatch(rest)
+			if match == nil {
 				return Search{}
 			}
-			s.Hits = append(s.Hits, Hit{Source: changelog.NameOf(m[1]), Version: m[2]})
+			search.Hits = append(search.Hits, Hit{Source: changelog.NameOf(match[1]), Version: match[2]})
 		case "apt:running":
-			s.Running = kernelOf(rest)
+			search.Running = kernelOf(rest)
 		case "apt:booted":
-			s.Booted = timeOf(rest)
+			search.Booted = timeOf(rest)
 		case "apt:hardware":
-			s.Hardware = true
+			search.Hardware = true
 		case "apt:without":
-			s.Without = append(s.Without, printed.QuotedName(rest, 80))
+			search.Without = append(search.Without, printed.QuotedName(rest, 80))
 		case "apt:searched":
-			s.Searched, _ = strconv.Atoi(rest) // Anything else counts as nothing searched.
+			search.Searched, _ = strconv.Atoi(rest) // Anything else counts as nothing searched.
 		case "apt:end":
-			s.Whole = res.OK() && !res.Cut
-		default:
-			if len(s.Hits) > 0 && !s.Hits[len(s.Hits)-1].take(word, rest) {
+			search.Whole = res.OK() && !res.Cut
+		default: // All other lines are about the last hit.
+			if len(search.Hits) == 0 {
+				continue
+			}
+			if hit := &search.Hits[len(search.Hits)-1]; !hit.take(word, rest) {
 				return Search{}
 			}
 		}
 	}
 
-	return s
+	return search
 }
 
-// take reads a line about a hit. It returns false if a process is malformed, because a missing process would count as evidence.
+// take reads a line about a hit, split into its first word and the rest. It returns false if a process is malformed, because a
+// missing process would count as evidence that nothing runs the package's code.
 func (h *Hit) take(word, rest string) bool {
 	switch word {
 	case "apt:entry":
-		if m := entryLine.FindStringSubmatch(rest); m != nil {
-			h.Newest = h.Version == m[2]
-			h.Version = m[2]
+		if match := entryLine.FindStringSubmatch(rest); match != nil {
+			h.Newest = h.Version == match[2]
+			h.Version = match[2]
 		}
 	case "apt:kernel":
 		h.Kernel = kernelOf(rest)
@@ -151,21 +156,40 @@ func (h *Hit) take(word, rest string) bool {
 	case "apt:has":
 		h.Contents.add(rest)
 	case "apt:job":
-		for i, p := range h.Processes {
-			h.Processes[i].Job = p.Job || p.Unit == rest
+		for i, process := range h.Processes {
+			if process.Unit == rest {
+				h.Processes[i].Job = true
+			}
 		}
 	case "apt:all-processes":
 		h.AllProcesses = true
 	case "apt:process":
-		f := strings.Fields(rest)
-		if len(f) < 6 {
+		process, ok := processOf(rest)
+		if !ok {
 			return false
 		}
-		h.Processes = append(h.Processes, Process{Began: timeOf(f[0]), RunsReplaced: f[1] != "0", Place: ProcessOwner(f[2]),
-			Unit: printed.Printable(f[3], 100), Command: printed.Printable(f[4], 20), Code: f[5:]})
+		h.Processes = append(h.Processes, process)
 	}
 
 	return true
+}
+
+// processOf reads "BEGAN REPLACED OWNER UNIT COMMAND CODE…". ok is false if a field is missing.
+func processOf(line string) (_ Process, ok bool) {
+	const minFields = 6
+	fields := strings.Fields(line)
+	if len(fields) < minFields {
+		return Process{}, false
+	}
+
+	return Process{
+		Began:        timeOf(fields[0]),
+		RunsReplaced: fields[1] != "0",
+		Place:        ProcessOwner(fields[2]),
+		Unit:         printed.Printable(fields[3], 100),
+		Command:      printed.Printable(fields[4], 20),
+		Code:         fields[5:],
+	}, true
 }
 
 // kernelOf reads "RELEASE FLAVOUR VERSION".

@@ -10,9 +10,9 @@ import (
 
 // FailedSource is a source of packages whose lists apt couldn't refresh.
 type FailedSource struct {
-	// Name has the server and the suite. It lacks the path, in which some vendors put a customer's token.
+	// Name contains the server and the suite. It lacks the path, in which some vendors put a customer's token.
 	Name string
-	// reason is what apt has printed, which is untrusted.
+	// reason is what apt printed, which is untrusted.
 	reason string
 }
 
@@ -25,6 +25,7 @@ func failedSourceOf(line string) FailedSource {
 		name = parsed.Host
 	}
 
+	// The reason may quote the URL, whose path may contain a customer's token.
 	reason = strings.ReplaceAll(reason, strings.TrimSuffix(archive, "/."), name)
 	name = printed.QuotedName(name, 80)
 	if hasSuite {
@@ -34,7 +35,7 @@ func failedSourceOf(line string) FailedSource {
 	return FailedSource{Name: name, reason: reason}
 }
 
-// Explain returns a clause that says which source has failed on some nodes and why, and what to do about it.
+// Explain returns a clause that says which source failed on some nodes and why, and what to do about it.
 func (s FailedSource) Explain(nodes string) (clause string, fix model.Advice) {
 	return nodes + " couldn't refresh the source " + s.Name + Blocker{Detail: s.reason}.quoted(), refreshAdvice(s.reason)
 }

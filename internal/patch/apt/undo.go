@@ -19,21 +19,26 @@ var (
 	expireScript = nodescript.Load("apt/expire.sh")
 )
 
-// keepOption begins the argument of a download that has the name of the set, and the packages to keep.
+// keepOption begins the argument of a download that contains the name of the set, and the packages to keep.
 const keepOption = "--keep="
 
-// Keeping returns a command of the stage Download that also keeps the installed versions of some of its packages. The same packages
-// give the same set, so a retry needs no further room.
+// Keeping changes a command of the stage Download, so that it also keeps the installed versions of the named packages as a set.
+// The name of the set is a hash of the versions to download, so a retry uses the same set, and needs no further disk space.
 func Keeping(download, names []string) []string {
 	if len(names) == 0 {
 		return download
 	}
-	afterStage := len(InstallCommand(Download, nil))
+
+	const hashBytes = 6
 	sum := sha256.Sum256([]byte(strings.Join(versionsIn(download), " ")))
-	return slices.Insert(slices.Clone(download), afterStage, keepOption+hex.EncodeToString(sum[:6])+" "+strings.Join(names, " "))
+	set := hex.EncodeToString(sum[:hashBytes])
+	option := keepOption + set + " " + strings.Join(names, " ")
+
+	afterStage := len(InstallCommand(Download, nil))
+	return slices.Insert(slices.Clone(download), afterStage, option)
 }
 
-// KeptBy returns the set and the packages of a command that Keeping has made. The set is "" for any other command.
+// KeptBy returns the set and the packages that a command from Keeping names. The set is "" for any other command.
 func KeptBy(argv []string) (set string, names []string) {
 	afterStage := len(InstallCommand(Download, nil))
 	if len(argv) <= afterStage || !strings.HasPrefix(argv[afterStage], keepOption) {
@@ -54,11 +59,11 @@ const (
 	Inspect UndoStage = "look"  // reads the installed versions, and checks the kept debs
 	Try     UndoStage = "try"   // asks apt what it would do. It may remove any of the packages that are New
 	Sweep   UndoStage = "sweep" // is Try, and removes as many of those packages as it can
-	PutBack UndoStage = "undo"  // removes all packages that are New. It must not be ended
+	PutBack UndoStage = "undo"  // removes all packages that are New. It must not be interrupted
 )
 
-// UndoCommand returns the command that takes some packages from their Version back to Old, and pins their Version out. failed has
-// the units that the old packages must be able to start, however often those have failed.
+// UndoCommand returns the command that takes some packages from their Version back to Old, and pins their Version out. failed contains
+// the units that the old packages must be able to start, however often those units failed before.
 func UndoCommand(stage UndoStage, failed []string, packages []Package) []string {
 	args := []string{string(stage), strings.Join(failed, " ")}
 	for _, p := range packages {
@@ -67,9 +72,10 @@ func UndoCommand(stage UndoStage, failed []string, packages []Package) []string 
 	return undoScript.Command(args...)
 }
 
-// UndoneBy returns the packages of a command that UndoCommand has made.
+// UndoneBy returns the packages that a command from UndoCommand names.
 func UndoneBy(argv []string) (packages []Package) {
-	for _, arg := range argv[min(len(argv), len(UndoCommand(PutBack, nil, nil))):] {
+	firstPackage := min(len(argv), len(UndoCommand(PutBack, nil, nil)))
+	for _, arg := range argv[firstPackage:] {
 		name, versions, _ := strings.Cut(arg, "=")
 		old, version, _ := strings.Cut(versions, "=")
 		packages = append(packages, Package{Name: name, Old: old, Version: version, New: old == ""})
@@ -77,7 +83,7 @@ func UndoneBy(argv []string) (packages []Package) {
 	return packages
 }
 
-// DebState says what has become of the old version of a package.
+// DebState says what became of the old version of a package.
 type DebState string
 
 // Keeping reports the first three states, and Inspect the others.
@@ -86,30 +92,36 @@ const (
 	DebNoSpace      DebState = "full"
 	DebFailed       DebState = "failed"
 	DebSound        DebState = "sound"
-	DebOtherScripts DebState = "other-scripts" // The deb is sound, and its maintainer scripts differ from the installed ones.
-	DebLinked       DebState = "linked"        // They differ, and have made a link of one of the deb's directories.
+	DebOtherScripts DebState = "other-scripts" // The deb is intact, and its maintainer scripts differ from the installed ones.
+	DebLinked       DebState = "linked"        // The scripts differ, and replaced one of the deb's directories with a link.
 	DebDamaged      DebState = "damaged"
 	DebMissing      DebState = "missing"
 )
 
-// UndoFacts is what the scripts of Keeping and UndoCommand have printed.
+// UndoFacts is what the scripts of Keeping and UndoCommand printed.
 type UndoFacts struct {
-	Debs map[string]DebState // Debs has the state of each package's old version.
-	// Owners has the packages with the unit or the script of each running service. Loaded has those whose programs or libraries it
-	// runs, and Extensions those of them from which it has only plugins.
+	Debs map[string]DebState // Debs contains the state of each package's old version.
+	// These maps are by running service. Owners contains the packages with the service's unit or script. Loaded contains the packages
+	// whose programs or libraries the service runs, and Extensions those of them from which it loads only plugins.
 	Owners, Loaded, Extensions map[string][]string
-	Programs                   map[string][]string // Programs has the file names of each running service's programs.
-	Removes                    []string            // Removes has the packages that apt would remove.
+	Programs                   map[string][]string // Programs contains the file names of each running service's programs.
+	Removes                    []string            // Removes contains the packages that apt would remove.
 	Unpinned                   bool                // The pins couldn't be written.
 }
 
 // factLine matches a package or a unit, followed by a state or by packages.
 var factLine = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9:+_.@\\-]{0,250}( ` + namePattern + `)*$`)
 
-// take reads a line of those scripts, and ignores all others.
+// factWords contains the first words of the lines that have the form of factLine.
+var factWords = []string{"keep", "deb", "owns", "calls", "loads", "extends", "program", "removes"}
+
+// take reads a line of the scripts of Keeping and UndoCommand, split into its first word and the rest. It ignores all other lines, and
+// malformed ones.
 func (f *UndoFacts) take(word, rest string) {
-	f.Unpinned = f.Unpinned || word == "unpinned"
-	if !slices.Contains([]string{"keep", "deb", "owns", "calls", "loads", "extends", "program", "removes"}, word) || !factLine.MatchString(rest) {
+	if word == "unpinned" {
+		f.Unpinned = true
+	}
+	if !slices.Contains(factWords, word) || !factLine.MatchString(rest) {
 		return
 	}
 
@@ -127,7 +139,7 @@ func (f *UndoFacts) take(word, rest string) {
 		f.Debs[subject] = DebState(fact)
 	case "owns":
 		f.Owners[subject] = prose.Unique(append(f.Owners[subject], fact))
-	case "calls":
+	case "calls": // The unit starts a file of a package.
 		if name, file, _ := strings.Cut(fact, " "); !isLauncher(name, file) {
 			f.Owners[subject] = prose.Unique(append(f.Owners[subject], name))
 		}
@@ -142,13 +154,16 @@ func (f *UndoFacts) take(word, rest string) {
 	}
 }
 
-// launchers has the packages with which a unit only starts its own program.
-var launchers = strings.Fields("bash dash coreutils util-linux util-linux-extra bsdutils sudo dpkg docker.io docker-ce-cli docker-cli podman")
+// launchers contains the packages whose programs a unit uses only to start its own program.
+var launchers = []string{
+	"bash", "dash", "coreutils", "util-linux", "util-linux-extra", "bsdutils", "sudo", "dpkg",
+	"docker.io", "docker-ce-cli", "docker-cli", "podman",
+}
 
-// isLauncher reports whether a package's file that a service calls says nothing about whose service that is.
+// isLauncher reports whether a file of the package name, which a service calls, only starts the real program, as a shell or an
+// interpreter does. Such a package doesn't own the service.
 func isLauncher(name, file string) bool {
-	isInterpreter := func(l *Language) bool {
-		return slices.Contains(l.interpreters, strings.TrimRight(file, "0123456789."))
-	}
-	return slices.Contains(launchers, name) || slices.ContainsFunc(languages, isInterpreter)
+	withoutVersion := strings.TrimRight(file, "0123456789.")
+	isInterpreter := slices.ContainsFunc(languages, func(l *Language) bool { return slices.Contains(l.interpreters, withoutVersion) })
+	return isInterpreter || slices.Contains(launchers, name)
 }

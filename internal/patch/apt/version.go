@@ -14,7 +14,7 @@ func CompareVersions(a, b string) int {
 // Upstream returns a version without its epoch and its revision.
 func Upstream(text string) string { return parseVersion(text).Version }
 
-// parseVersion takes a text that dpkg would refuse, such as "" for a missing package, as an upstream version.
+// parseVersion parses a version. A text that dpkg would refuse, such as "" for a missing package, counts as an upstream version.
 func parseVersion(text string) version.Version {
 	parsed, err := version.Parse(text)
 	if err != nil {
