@@ -9,12 +9,12 @@ import (
 	"strings"
 )
 
-// Exec runs a read-only command once, without a record on the node. It uses the
-// same login environment as Run, an empty stdin, and copies stdout and stderr,
-// in order, to out, without what a login profile prints. The status, 128+n for
-// signal n, is valid only without an error. Exec never retries. The node must
-// finish a login within a minute, and accept the command within 30 seconds; after
-// that, ctx is the only limit. When ctx ends, Exec asks sshd to end the command.
+// Exec runs a read-only command once, and leaves no record on the node. The command gets the same login environment as with Run, and
+// an empty stdin. Exec copies its stdout and stderr, in order, to out, without what a login profile prints. The returned status,
+// 128+n for signal n, is valid only if the error is nil. Exec never retries.
+//
+// The node must finish a login within a minute, and accept the command within 30 seconds. After that, ctx is the only limit.
+// When ctx ends, Exec asks sshd to end the command. Equal calls with low priority may share an answer: see WithLowPriority.
 func (x *Executor) Exec(ctx context.Context, t Target, argv []string, out io.Writer) (int, error) {
 	ask := func(out io.Writer) (int, error) { return x.Feed(ctx, t, argv, nil, out) }
 	if ctx.Value(lowPriorityKey{}) == nil {
@@ -24,8 +24,8 @@ func (x *Executor) Exec(ctx context.Context, t Target, argv []string, out io.Wri
 }
 
 // Feed is Exec with a stdin. The command gets all of in, however long it is, and no login profile can consume any of it. Feed
-// returns once the command has ended and in has ended too, or a read of in has returned after the command's end. Only the command
-// knows how much has arrived.
+// returns once the command and in have both ended, or once a read of in returns after the command's end. Only the command knows how
+// much of in has arrived.
 func (x *Executor) Feed(ctx context.Context, t Target, argv []string, in io.Reader, out io.Writer) (int, error) {
 	if err := checkArgv(argv); err != nil {
 		return 0, &Error{Kind: Setup, Node: t.Name, Doing: "running a command", Cause: err.Error(), Err: err}
@@ -37,7 +37,7 @@ func (x *Executor) Feed(ctx context.Context, t Target, argv []string, in io.Read
 		return 0, tooLong(t, len(line))
 	}
 
-	s, err := x.open(ctx, t, false, request{line: line, stdin: in, plain: true}, 0)
+	s, err := x.open(ctx, t, notAPoll, request{line: line, stdin: in, plain: true}, noSilenceLimit)
 	if err != nil {
 		return 0, contextError(ctx, t, err)
 	}
@@ -47,7 +47,9 @@ func (x *Executor) Feed(ctx context.Context, t Target, argv []string, in io.Read
 	if err := awaitBegin(r); err != nil {
 		return 0, contextError(ctx, t, loginError(t, s, r, err))
 	}
-	if _, err := io.CopyBuffer(out, readerOnly{r.Reader}, make([]byte, 64<<10)); err != nil {
+
+	const copyBufferSize = 64 << 10
+	if _, err := io.CopyBuffer(out, readerOnly{r.Reader}, make([]byte, copyBufferSize)); err != nil {
 		return 0, contextError(ctx, t, withNode(t, err))
 	}
 
@@ -55,30 +57,37 @@ func (x *Executor) Feed(ctx context.Context, t Target, argv []string, in io.Read
 	return status, withNode(t, err)
 }
 
+// noSilenceLimit lets a command print nothing for any length of time.
+const noSilenceLimit = 0
+
 // readerOnly hides bufio.Reader's WriteTo, which would copy in small pieces.
 type readerOnly struct{ r *bufio.Reader }
 
-func (u readerOnly) Read(p []byte) (int, error) { return u.r.Read(p) }
+func (o readerOnly) Read(p []byte) (int, error) { return o.r.Read(p) }
 
-// loginLine returns argv as a line for a login shell. The line prints a marker
-// first, which separates the command's output from the login's. With fed, the
-// command gets the line's stdin, which goes past the login as descriptor 3.
-func loginLine(t Target, nonce string, argv []string, fed bool) string {
-	mark := `printf '\nALSB1 ` + nonce
-	aside := ""
-	stdin := ""
-	if fed {
-		aside = "exec 3<&0\n"
-		stdin = " <&3 3<&-"
+// loginLine returns a command line that runs argv in a login shell. The line prints a marker with the nonce first, which separates
+// the command's output from that of the login. If hasStdin is true, the command gets the line's stdin. That stdin passes the login
+// as descriptor 3, so that no login profile can read from it.
+func loginLine(t Target, nonce string, argv []string, hasStdin bool) string {
+	printMarker := `printf '\nALSB1 ` + nonce
+	saveStdin := ""
+	restoreStdin := ""
+	if hasStdin {
+		saveStdin = "exec 3<&0\n"
+		restoreStdin = " <&3 3<&-"
 	}
 
-	command := Quote([]string{mark + ` begin\n' && exec ` + Quote(argv) + stdin}) + " </dev/null 2>&1"
+	markAndRun := printMarker + ` begin\n' && exec ` + Quote(argv) + restoreStdin
+	command := Quote([]string{markAndRun}) + " </dev/null 2>&1"
+
 	if user := t.suUser(); user != "" {
-		return anyShell(aside + "u=" + Quote([]string{user}) + "\n" + suShell + mark + ` error=shell %s\n' "$s"; exit 126` + "\nesac\n" +
-			`exec su - "$u" "$@" -c ` + command)
+		setUser := "u=" + Quote([]string{user}) + "\n"
+		refuseUnknownShell := printMarker + ` error=shell %s\n' "$s"; exit 126` + "\nesac\n"
+		return anyShell(saveStdin + setUser + suShell + refuseUnknownShell + `exec su - "$u" "$@" -c ` + command)
 	}
-	return anyShell(aside + "case ${SHELL##*/} in sh|ash|bash|dash|ksh|mksh|zsh) ;; *) SHELL=/bin/sh ;; esac; " +
-		`exec "$SHELL" -l -c ` + command)
+
+	const chooseBourneShell = "case ${SHELL##*/} in sh|ash|bash|dash|ksh|mksh|zsh) ;; *) SHELL=/bin/sh ;; esac; "
+	return anyShell(saveStdin + chooseBourneShell + `exec "$SHELL" -l -c ` + command)
 }
 
 // suShell chooses su's arguments for the user $u according to that user's shell $s. The command is written for a Bourne shell, and
@@ -99,22 +108,27 @@ func (t Target) suUser() string {
 	return t.RunAs
 }
 
+// awaitBegin reads up to the marker that the script of loginLine prints before the command's output. It returns a *refusal if the
+// script reports an unknown login shell instead.
 func awaitBegin(r *replyReader) error {
 	text, err := r.line()
-	if shell, refused := strings.CutPrefix(text, "error=shell "); err == nil && refused {
+	if err != nil {
+		return err
+	}
+	if shell, refused := strings.CutPrefix(text, "error=shell "); refused {
 		return &refusal{code: "shell", text: quoted(shell)}
 	}
-	if err == nil && text != "begin" {
-		err = badReply("%q", visible(text))
+	if text != "begin" {
+		return badReply("%q", visible(text))
 	}
-	return err
+	return nil
 }
 
-// loginError explains why a login did not get to the command.
+// loginError explains why a login did not reach the command. err is the error of awaitBegin.
 func loginError(t Target, s *stream, r *replyReader, err error) error {
-	if unknown, ok := errors.AsType[*refusal](err); ok {
+	if unknownShell, ok := errors.AsType[*refusal](err); ok {
 		e := &Error{Kind: Setup, Node: t.Name, Doing: "running a command", Err: err}
-		e.Cause = fmt.Sprintf("the login shell of %s is %s, which alsbot doesn't know, so nothing ran", t.suUser(), unknown.text)
+		e.Cause = fmt.Sprintf("the login shell of %s is %s, which alsbot doesn't know, so nothing ran", t.suUser(), unknownShell.text)
 		return e.advised("give that user a Bourne shell: on the node, %s", "chsh -s /bin/bash "+t.suUser())
 	}
 
@@ -123,9 +137,9 @@ func loginError(t Target, s *stream, r *replyReader, err error) error {
 	}
 
 	if errors.Is(err, io.EOF) {
-		status, lost := s.status()
-		if lost != nil {
-			return withNode(t, lost)
+		status, statusErr := s.status()
+		if statusErr != nil {
+			return withNode(t, statusErr)
 		}
 		err = fmt.Errorf("the login shell ended with status %d", status)
 	}
@@ -136,7 +150,7 @@ func loginError(t Target, s *stream, r *replyReader, err error) error {
 	return e
 }
 
-// contextError returns an error that says so if ctx has ended, else err.
+// contextError returns a plain error about the end of ctx if that is what caused err. Any other err is returned unchanged.
 func contextError(ctx context.Context, t Target, err error) error {
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		return fmt.Errorf("%s: running a command: %w", t.Name, ctx.Err())
@@ -144,6 +158,8 @@ func contextError(ctx context.Context, t Target, err error) error {
 	return err
 }
 
-func tooLong(t Target, n int) error {
-	return &Error{Kind: Setup, Node: t.Name, Doing: "running a command", Cause: fmt.Sprintf("the command line is too long: %d of %d bytes", n, maxLine)}
+// tooLong returns the error for a command line whose length in bytes exceeds maxLine.
+func tooLong(t Target, length int) error {
+	cause := fmt.Sprintf("the command line is too long: %d of %d bytes", length, maxLine)
+	return &Error{Kind: Setup, Node: t.Name, Doing: "running a command", Cause: cause}
 }

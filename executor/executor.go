@@ -15,10 +15,10 @@ import (
 	"time"
 )
 
-// Target is a node and how to reach it. Targets are compared by value: equal
-// ones share one warm connection.
+// Target is a node and how to reach it. Targets are compared by value. Equal targets share one connection, which stays open between
+// calls. Such a connection is called warm.
 type Target struct {
-	Name         string // Name has the node's name and the cluster, for messages.
+	Name         string // Name contains the node's name and the cluster, for messages.
 	Addr         string // Addr is the host:port to dial.
 	User         string
 	IdentityFile string // Without an IdentityFile, the keys of the SSH agent are used.
@@ -37,19 +37,17 @@ type Target struct {
 type Command struct {
 	ID   string   // ID matches [a-z0-9-]{1,64}. The caller chooses and stores it before the first call.
 	Argv []string // Argv must not contain NUL.
-	// Input, if not "", is one line for the command's stdin, which is empty
-	// otherwise. It is for secrets, since everybody on the node can read an
-	// argv. It has at most 1 KiB, no line break and no NUL. It is in no argv,
-	// no environment and no file of the run, and goes with the command.
+	// Input, if not "", is one line for the command's stdin, which is empty otherwise. It is meant for secrets, because everybody on
+	// the node can read an argv. It contains at most 1 KiB, no line break and no NUL. It appears in no argv, no environment and no
+	// file of the run, and is gone when the command ends.
 	Input string
 	// Offset is how many bytes of the output the caller already has.
 	Offset int64
 	// Started is true if the caller knows that the command has begun. If the
 	// node then has no record of it, it is Lost and does not begin again.
 	Started bool
-	// StartBy, if not zero, is the time after which the command must not begin:
-	// it is then NotBegun. Sent is true if an earlier call may have sent it:
-	// Run then asks the node what became of it, however late.
+	// StartBy, if not zero, is the time after which the command must not begin. Its state is then NotBegun.
+	// Sent is true if an earlier call may have sent the command. Run then asks the node for its state, even after StartBy.
 	StartBy time.Time
 	Sent    bool
 }
@@ -91,12 +89,11 @@ type Sink interface {
 	// the bytes count as kept and are not read again. It must not keep or
 	// change p. An error ends Run.
 	Output(offset int64, p []byte) error
-	// Link reports that the node is unreachable (err) or reachable again (nil).
-	// Run retries by itself. An error that is not Unreachable means that a
-	// start may have arrived; Link reports it even after an Unreachable one.
+	// Link reports that the node is unreachable (err) or reachable again (nil). Run retries by itself. An error whose kind isn't
+	// Unreachable means that a start may have arrived at the node. Link reports such an error even after an Unreachable error.
 	Link(err error)
-	// Orphan reports that the command lives without its wrapper: its exit
-	// status will never be known. Run reads on until it ends.
+	// Orphan reports that the command still runs although its wrapper has died, so its exit status will never be known.
+	// Run keeps reading the output until the command ends.
 	Orphan()
 }
 
@@ -132,7 +129,7 @@ func New(log *slog.Logger) *Executor {
 	}
 }
 
-// Close closes all connections; commands on nodes go on.
+// Close closes all connections. Commands on nodes keep running.
 func (x *Executor) Close() error {
 	x.pool.close()
 	return nil
@@ -141,20 +138,20 @@ func (x *Executor) Close() error {
 // Connections returns how many connections to nodes and bastions are open.
 func (x *Executor) Connections() int { return x.pool.connections() }
 
-// pollPatience is how long a poll waits for a connection before people are
-// told. The attempt may take longer and goes on.
+// pollPatience is how long a poll waits for a connection before people are notified. The attempt to connect continues after that.
 const pollPatience = 5 * time.Second
 
-// connection returns the warm connection to t, or a new one.
+// connection returns the open connection to t, or makes a new one. warm says whether the connection existed before the call.
+// For a poll, connection returns an Unreachable error after pollPatience.
 func (x *Executor) connection(ctx context.Context, t Target, poll bool) (c *conn, warm bool, err error) {
 	if !poll {
 		return x.pool.get(ctx, t.endpoint())
 	}
 
-	short, cancel := context.WithTimeout(ctx, pollPatience)
+	limited, cancel := context.WithTimeout(ctx, pollPatience)
 	defer cancel()
 
-	c, warm, err = x.pool.get(short, t.endpoint())
+	c, warm, err = x.pool.get(limited, t.endpoint())
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		err = &Error{Kind: Unreachable, Doing: "connecting to " + t.Addr, Err: err, symptom: noAnswer,
 			Cause: fmt.Sprintf("there is no connection after %v", pollPatience), Next: "alsbot keeps trying"}
@@ -163,39 +160,46 @@ func (x *Executor) connection(ctx context.Context, t Target, poll bool) (c *conn
 	return c, warm, err
 }
 
-// open starts a command line on t over its warm connection. It retries only if
-// nothing was sent: once if a connection that was there before turns out to be
-// dead, and for a while if the node has no session free. A poll only asks
-// once more for a refused session, since its caller first tells people that the
-// node is unreachable. A poll also waits for one of the few slots for polls.
+// open starts a command line on t over its warm connection. The stream fails if the node is silent for silenceLimit.
+//
+// open retries only if nothing was sent: once if a warm connection turns out to be dead, and for sessionPatience if the node has no
+// session free. A poll retries only once, and only for a refused session, because its caller must first notify people that the node is
+// unreachable. A poll also waits for one of the few slots for polls.
 func (x *Executor) open(ctx context.Context, t Target, poll bool, r request, silenceLimit time.Duration) (*stream, error) {
-	full := time.Now().Add(sessionPatience)
-	for again := true; ; again = false {
+	sessionDeadline := time.Now().Add(sessionPatience)
+	for attempt := 1; ; attempt++ {
 		c, warm, err := x.connection(ctx, t, poll)
 		if err != nil {
 			return nil, withNode(t, err)
 		}
 
 		s, err := c.open(ctx, poll, r, silenceLimit)
-		if again && isSessionRefused(err) {
-			continue // sshd counts a session that has just ended until it has worked through all that arrived with the end.
+		if err == nil {
+			return s, nil
 		}
 
-		if kindOf(err) == Unreachable && !poll {
-			if warm && again && !c.alive() {
-				continue
-			}
-
-			if isSessionRefused(err) && time.Now().Before(full) {
-				select {
-				case <-time.After(sessionPause):
-					continue
-				case <-ctx.Done():
-					return nil, withNode(t, ctx.Err())
-				}
-			}
+		isFirstAttempt := attempt == 1
+		if isFirstAttempt && isSessionRefused(err) {
+			continue // sshd still counts a session that has just ended, until it has processed all that arrived with the end.
+		}
+		if poll || kindOf(err) != Unreachable {
+			return nil, withNode(t, err)
 		}
 
-		return s, withNode(t, err)
+		diedUnnoticed := warm && !c.alive()
+		if isFirstAttempt && diedUnnoticed {
+			continue
+		}
+
+		mayWaitForSession := isSessionRefused(err) && time.Now().Before(sessionDeadline)
+		if !mayWaitForSession {
+			return nil, withNode(t, err)
+		}
+
+		select {
+		case <-time.After(sessionPause):
+		case <-ctx.Done():
+			return nil, withNode(t, ctx.Err())
+		}
 	}
 }

@@ -6,16 +6,16 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// exitTap tells when a session's exit status arrives. A session waits for the
-// end of its output as well.
+// exitTap wraps a connection to signal when a session's exit status arrives. Session.Wait can't signal that, because it also waits
+// for the end of the output.
 type exitTap struct {
 	ssh.Conn
 	exited chan struct{}
 }
 
-// OpenChannel opens a channel as ssh.Conn does, and closes x.exited when the channel's exit status arrives.
-func (x *exitTap) OpenChannel(name string, data []byte) (ssh.Channel, <-chan *ssh.Request, error) {
-	ch, in, err := x.Conn.OpenChannel(name, data)
+// OpenChannel opens a channel as ssh.Conn does, and closes tap.exited when the channel's exit status arrives.
+func (tap *exitTap) OpenChannel(name string, data []byte) (ssh.Channel, <-chan *ssh.Request, error) {
+	ch, in, err := tap.Conn.OpenChannel(name, data)
 	if err != nil {
 		return ch, in, err
 	}
@@ -23,11 +23,12 @@ func (x *exitTap) OpenChannel(name string, data []byte) (ssh.Channel, <-chan *ss
 	out := make(chan *ssh.Request, 16)
 	go func() {
 		defer close(out)
-		told := false
+		signaled := false
 		for r := range in {
-			if !told && (r.Type == "exit-status" || r.Type == "exit-signal") {
-				told = true
-				close(x.exited)
+			isExit := r.Type == "exit-status" || r.Type == "exit-signal"
+			if isExit && !signaled {
+				signaled = true
+				close(tap.exited)
 			}
 			out <- r
 		}
@@ -36,17 +37,16 @@ func (x *exitTap) OpenChannel(name string, data []byte) (ssh.Channel, <-chan *ss
 	return ch, out, nil
 }
 
-// exitGrace is how long the output of a session may stay open behind its exit
-// status, if nothing more comes.
+// exitGrace is how long the output of a session may stay open after its exit status, if no more output arrives.
 const exitGrace = 500 * time.Millisecond
 
-// endAfter ends a session that has an exit status while something else keeps its output open, such as a background process of a
-// login profile. By then the command's own output is in a pipe on the node, and the node sends it before it answers a later
-// request. If no output arrives before that answer, the output is complete.
-func (s *stream) endAfter(exited, over <-chan struct{}, client *ssh.Client, session *ssh.Session) {
+// closeAfterExit closes a session whose command has exited while something else keeps its output open, such as a background process
+// of a login profile. By then the command's own output is in a pipe on the node, and the node sends that output before it answers a
+// later request. So if no output arrives before the answer to a keepalive request, the output is complete.
+func (s *stream) closeAfterExit(exited, sessionEnded <-chan struct{}, client *ssh.Client, session *ssh.Session) {
 	select {
 	case <-exited:
-	case <-over:
+	case <-sessionEnded:
 		return
 	}
 
@@ -56,16 +56,17 @@ func (s *stream) endAfter(exited, over <-chan struct{}, client *ssh.Client, sess
 	for {
 		select {
 		case <-tick.C:
-		case <-over:
+		case <-sessionEnded:
 			return
 		}
 
-		before := s.reads.Load()
+		readsBefore := s.reads.Load()
 		if _, _, err := client.SendRequest("keepalive@openssh.com", true, nil); err != nil {
-			return // the connection is dead, and all its sessions end
+			return // The connection is dead, so all its sessions end.
 		}
 
-		if before%2 == 1 && s.reads.Load() == before {
+		readWasWaiting := readsBefore%2 == 1
+		if readWasWaiting && s.reads.Load() == readsBefore { // The same read still waits, so no output has arrived.
 			_ = session.Close()
 			return
 		}

@@ -14,38 +14,39 @@ import (
 	xknownhosts "golang.org/x/crypto/ssh/knownhosts"
 )
 
-// certificateAlgorithms are all types of host certificates. An authority may sign
-// a key of any type, whatever its own is.
+// certificateAlgorithms are all types of host certificates. An authority may sign a key of any type, whatever the type of its own key.
 var certificateAlgorithms = []string{
 	ssh.CertAlgoED25519v01, ssh.CertAlgoECDSA256v01, ssh.CertAlgoECDSA384v01, ssh.CertAlgoECDSA521v01,
 	ssh.CertAlgoRSASHA512v01, ssh.CertAlgoRSASHA256v01, ssh.CertAlgoRSAv01,
 }
 
-// errCertificate is the cause of an Error about a host certificate that proves
-// nothing. The host may still have a key that known_hosts lists.
+// errCertificate is the cause of an Error about a host certificate that doesn't prove the host's identity. The host may still have a
+// key that known_hosts lists.
 var errCertificate = errors.New("the host certificate isn't valid")
 
 const sentNothing = ": alsbot sent nothing"
 
 // authorities returns the keys of the @cert-authority lines for an address. As
 // for ssh, a line without a port counts for every port.
-func (k knownHosts) authorities(addr string) (all []ssh.PublicKey) {
+func (k knownHosts) authorities(addr string) (keys []ssh.PublicKey) {
 	host, _, _ := net.SplitHostPort(addr)
-	for _, key := range append(k.HostKeys(addr), k.HostKeys(net.JoinHostPort(host, "22"))...) {
+	entries := append(k.HostKeys(addr), k.HostKeys(net.JoinHostPort(host, "22"))...)
+	for _, key := range entries {
 		if key.Cert {
-			all = append(all, key.PublicKey)
+			keys = append(keys, key.PublicKey)
 		}
 	}
-	return all
+	return keys
 }
 
-// keyAlgorithms returns the algorithms of the plain keys that the file has for an address.
+// keyAlgorithms returns the algorithms of the plain keys that the file contains for an address. It leaves out those of certificates.
 func (k knownHosts) keyAlgorithms(addr string) []string {
-	return slices.DeleteFunc(k.HostKeyAlgorithms(addr), func(algo string) bool { return algo == "" || strings.Contains(algo, "-cert-") })
+	isForCertificate := func(algo string) bool { return algo == "" || strings.Contains(algo, "-cert-") }
+	return slices.DeleteFunc(k.HostKeyAlgorithms(addr), isForCertificate)
 }
 
-// checkHost accepts only a key in the file, or a certificate of an authority in
-// the file. Anything else ends the handshake before anything is sent.
+// checkHost accepts only a key that is in the file, or a certificate of an authority that is in the file. Its error ends the
+// handshake before alsbot has sent a login or a command.
 func (k knownHosts) checkHost(addr string, key ssh.PublicKey) error {
 	if cert, ok := key.(*ssh.Certificate); ok && len(k.authorities(addr)) > 0 {
 		return k.checkCertificate(addr, cert)
@@ -60,10 +61,11 @@ func (k knownHosts) checkHost(addr string, key ssh.PublicKey) error {
 	shown := key.Type() + " " + ssh.FingerprintSHA256(key)
 	e := &Error{Kind: HostKey, Doing: "connecting to " + addr, Cause: err.Error(), Err: err}
 	e = e.advised(trustHint, trustCommand)
+
 	switch {
 	case knownhosts.IsHostKeyChanged(err):
 		e.Cause = fmt.Sprintf("HOST KEY CHANGED: alsbot sent nothing; the host shows %s, which isn't the key in %s", shown, k.path)
-	case knownhosts.IsHostUnknown(err) && k.ofDSA != nil && len(k.ofDSA.HostKeys(addr)) > 0:
+	case knownhosts.IsHostUnknown(err) && k.hasDSAKeyFor(addr):
 		return refuseDSA(addr, k.path+" has only a DSA key for it")
 	case knownhosts.IsHostUnknown(err) && len(k.unread) > 0:
 		e.Cause = fmt.Sprintf("no readable line of %s names this host: alsbot sent nothing; the host shows %s; unreadable: %s", k.path,
@@ -77,6 +79,11 @@ func (k knownHosts) checkHost(addr string, key ssh.PublicKey) error {
 	return e
 }
 
+// hasDSAKeyFor reports whether the file contains a DSA key for an address.
+func (k knownHosts) hasDSAKeyFor(addr string) bool {
+	return k.dsaHosts != nil && len(k.dsaHosts.HostKeys(addr)) > 0
+}
+
 // checkCertificate accepts a valid certificate for the host from one of its authorities.
 func (k knownHosts) checkCertificate(addr string, cert *ssh.Certificate) error {
 	refuse := func(problem string, cause error) *Error {
@@ -85,13 +92,15 @@ func (k knownHosts) checkCertificate(addr string, cert *ssh.Certificate) error {
 	}
 
 	for _, key := range []ssh.PublicKey{cert.Key, cert.SignatureKey} {
-		if revoked, ok := errors.AsType[*xknownhosts.RevokedError](k.HostKeyCallback()(addr, noAddr{}, key)); ok {
+		err := k.HostKeyCallback()(addr, noAddr{}, key)
+		if revoked, ok := errors.AsType[*xknownhosts.RevokedError](err); ok {
 			return refuse(fmt.Sprintf("has the key or authority %s, which is revoked in %s", ssh.FingerprintSHA256(key), k.path), revoked).
 				advised("find out why, then give the host a new key and certificate")
 		}
 	}
 
-	if !slices.ContainsFunc(k.authorities(addr), func(key ssh.PublicKey) bool { return sameKey(key, cert.SignatureKey) }) {
+	isSigningKey := func(key ssh.PublicKey) bool { return sameKey(key, cert.SignatureKey) }
+	if !slices.ContainsFunc(k.authorities(addr), isSigningKey) {
 		return refuse(fmt.Sprintf("is signed by %s, which isn't its authority in %s", ssh.FingerprintSHA256(cert.SignatureKey), k.path),
 			errCertificate).advised("find out why; if that authority is yours, add a @cert-authority line for it")
 	}
@@ -108,7 +117,8 @@ func (k knownHosts) checkCertificate(addr string, cert *ssh.Certificate) error {
 				"ssh-keygen -s AUTHORITY -I NAME -h -n "+strings.ToLower(host)+" KEY.pub")
 	}
 
-	if !slices.ContainsFunc(cert.ValidPrincipals, func(name string) bool { return covers(name, host) }) {
+	coversHost := func(principal string) bool { return covers(principal, host) }
+	if !slices.ContainsFunc(cert.ValidPrincipals, coversHost) {
 		return refuse(fmt.Sprintf("is for %s, not for %s", principals(cert), strings.ToLower(host)), errCertificate).
 			advised("use one of those names in the config, or " + renew)
 	}
@@ -120,12 +130,14 @@ func (k knownHosts) checkCertificate(addr string, cert *ssh.Certificate) error {
 	return nil
 }
 
-// covers reports whether a principal of a certificate stands for a host. As for ssh, it may have * and ?, and names are in lower case.
+// covers reports whether a principal of a certificate stands for a host. As for ssh, the principal may contain the wildcards * and ?,
+// and is matched against the host's name in lower case.
 func covers(principal, host string) bool {
 	isMatch, _ := path.Match(onlyWildcards.Replace(principal), strings.ToLower(host)) // The escaped pattern is valid.
 	return isMatch || principal == host
 }
 
+// onlyWildcards escapes the special characters of path.Match, except for * and ?.
 var onlyWildcards = strings.NewReplacer(`\`, `\\`, `[`, `\[`)
 
 // noAddr stands in for the remote address that the library's callback requires. It matches no line of known_hosts, so only the

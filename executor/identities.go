@@ -19,13 +19,14 @@ type Identities struct {
 	Agent string // Agent is a socket, or "none". The default is SSH_AUTH_SOCK.
 }
 
-// Offering returns the target with its own identities, and with those of each bastion of Via. A host whose identities are nil gets
-// only its identity file. For any other host, the identity file comes before Files.
+// Offering returns the target with its own identities, and with those of each bastion of Via. If a host's identities are nil, alsbot
+// offers only its identity file. Otherwise alsbot offers the identity file first, and then Files.
 func (t Target) Offering(own *Identities, bastions ...*Identities) Target {
 	t.identities = ""
-	all := append([]*Identities{own}, bastions...)
-	if slices.ContainsFunc(all, func(ids *Identities) bool { return ids != nil }) {
-		encoded, _ := json.Marshal(all) // Strings and booleans can always be encoded.
+	perHost := append([]*Identities{own}, bastions...)
+	isSet := func(ids *Identities) bool { return ids != nil }
+	if slices.ContainsFunc(perHost, isSet) {
+		encoded, _ := json.Marshal(perHost) // Strings and booleans can always be encoded.
 		t.identities = string(encoded)
 	}
 	return t
@@ -33,34 +34,41 @@ func (t Target) Offering(own *Identities, bastions ...*Identities) Target {
 
 // offered returns what Offering has set, with one element of bastions for each bastion of Via.
 func (t Target) offered() (own *Identities, bastions []*Identities) {
-	var set []*Identities
+	var stored []*Identities
 	if t.identities != "" {
-		_ = json.Unmarshal([]byte(t.identities), &set) // Only Offering writes the text.
+		_ = json.Unmarshal([]byte(t.identities), &stored) // Only Offering writes the text.
 	}
-	all := make([]*Identities, strings.Count(t.Via, ",")+2)
-	copy(all, set)
-	return all[0], all[1:]
+
+	bastionCount := strings.Count(t.Via, ",") + 1
+	perHost := make([]*Identities, 1+bastionCount)
+	copy(perHost, stored)
+	return perHost[0], perHost[1:]
 }
 
 // useIdentities gathers keys in ssh's order: the agent's keys that are among the files, the agent's other keys, and the remaining files.
 // It skips a file or an agent that can't be used, unless no key is left.
 func (l *login) useIdentities(ctx context.Context, ids Identities) error {
 	l.identities = &ids
-	held := l.heldKeys(ctx)
-	named := l.namedKeys(held)
-	for _, s := range held {
-		if hasKey(named, s.PublicKey()) {
+	agentKeys := l.agentKeys(ctx)
+	fileKeys := l.fileKeys(agentKeys)
+
+	for _, s := range agentKeys {
+		if hasKey(fileKeys, s.PublicKey()) {
 			l.offer(s)
 		}
 	}
 
 	if !ids.Only {
-		l.offer(held...)
+		l.offer(agentKeys...)
 	}
 
-	l.offer(named...)
-	isHeld := func(s ssh.Signer) bool { return hasKey(held, s.PublicKey()) || hasKey(held, plainKey(s.PublicKey())) }
-	if !slices.ContainsFunc(l.signers, isHeld) {
+	l.offer(fileKeys...)
+
+	// The connection to the agent stays open only if the agent has to sign for one of the offered keys.
+	needsAgent := func(s ssh.Signer) bool {
+		return hasKey(agentKeys, s.PublicKey()) || hasKey(agentKeys, plainKey(s.PublicKey()))
+	}
+	if !slices.ContainsFunc(l.signers, needsAgent) {
 		l.close()
 		l.agent = nil
 	}
@@ -76,26 +84,28 @@ func (l *login) useIdentities(ctx context.Context, ids Identities) error {
 		advised("list a key in identities.files, or load one into the agent with %s", "ssh-add KEY")
 }
 
-// heldKeys returns the keys of the agent, if there is one.
-func (l *login) heldKeys(ctx context.Context) []ssh.Signer {
+// agentKeys returns the keys of the SSH agent, or nil if there is no agent. An agent that doesn't answer is recorded in l.skipped.
+func (l *login) agentKeys(ctx context.Context) []ssh.Signer {
 	socket := cmp.Or(l.identities.Agent, os.Getenv("SSH_AUTH_SOCK"))
 	if socket == "" || socket == "none" {
 		return nil
 	}
-	held, err := l.askAgent(ctx, socket)
+
+	signers, err := l.askAgent(ctx, socket)
 	if err != nil {
 		l.skipped = append(l.skipped, &Error{Kind: Setup, Doing: "skipping the SSH agent at " + socket,
 			Cause: fmt.Sprintf("it doesn't answer: %v", innermost(err)), Next: "start it, or set identities.agent"})
 	}
-	return l.withoutDSA(held)
+	return l.withoutDSA(signers)
 }
 
-// namedKeys returns the keys of the files for which alsbot or the agent can sign, each followed by its certificate.
-func (l *login) namedKeys(held []ssh.Signer) (named []ssh.Signer) {
+// fileKeys returns the keys of identities.Files for which alsbot or the agent can sign, each followed by its certificate.
+// It records these files in l.usedFiles, and the reason for leaving out any other file in l.skipped.
+func (l *login) fileKeys(agentKeys []ssh.Signer) (usable []ssh.Signer) {
 	files := l.identities.Files
 	keys := make([]keyFile, len(files))
 	failures := make([]*Error, len(files))
-	signers := slices.Clone(held)
+	signers := slices.Clone(agentKeys)
 
 	for i, file := range files {
 		keys[i], failures[i] = readKeyFile(file)
@@ -114,21 +124,24 @@ func (l *login) namedKeys(held []ssh.Signer) (named []ssh.Signer) {
 		}
 
 		if signer == nil {
-			why := cmp.Or(failures[i], keyError(file, keys[i].whyAgent+", and no SSH agent has this key", nil).
-				advised("run %s", "ssh-add "+privateFile(file)))
+			why := failures[i]
+			if why == nil {
+				why = keyError(file, keys[i].whyAgent+", and no SSH agent has this key", nil).advised("run %s", "ssh-add "+privateFile(file))
+			}
 			why.Doing = "skipping the key " + file
 			l.skipped = append(l.skipped, why)
 			continue
 		}
 
-		if !hasKey(named, signer.PublicKey()) {
+		if !hasKey(usable, signer.PublicKey()) {
 			l.usedFiles = append(l.usedFiles, file)
 		}
 
-		named = append(append(named, signer), l.certificateBeside(file, signers)...)
+		usable = append(usable, signer)
+		usable = append(usable, l.certificateBeside(file, signers)...)
 	}
 
-	return named
+	return usable
 }
 
 // identitiesText describes the keys that useIdentities has gathered.

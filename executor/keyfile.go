@@ -29,7 +29,9 @@ func readKeyFile(file string) (keyFile, *Error) {
 	if isDSAFile(text) {
 		return keyFile{}, refuseDSALogin(file, "it is a DSA key")
 	}
-	if public, bad := parsePublicKey(text); bad == nil && !bytes.Contains(text, []byte("PRIVATE KEY-----")) {
+
+	public, err := parsePublicKey(text)
+	if err == nil && !bytes.Contains(text, []byte("PRIVATE KEY-----")) {
 		return keyFile{public: public, whyAgent: "it is a public key"}, nil
 	}
 
@@ -52,7 +54,7 @@ func readKeyFile(file string) (keyFile, *Error) {
 		return keyFile{}, keyError(file, "it isn't a readable private key: "+err.Error(), err).advised("make one with %s", "ssh-keygen -t ecdsa")
 	}
 
-	public := locked.PublicKey
+	public = locked.PublicKey
 	if public == nil { // The older format encrypts the public half too.
 		if public, err = readPublicKey(file + ".pub"); err != nil {
 			const cause = "it has a passphrase, and alsbot needs its public half to find it in the SSH agent: "
@@ -64,6 +66,7 @@ func readKeyFile(file string) (keyFile, *Error) {
 	return keyFile{public: public, whyAgent: "it has a passphrase"}, nil
 }
 
+// keyError returns a Setup error about the key in file. If file is "", the error is about the search for a key.
 func keyError(file, cause string, err error) *Error {
 	if file == "" {
 		return &Error{Kind: Setup, Doing: "looking for a key", Cause: cause, Err: err}
@@ -71,6 +74,7 @@ func keyError(file, cause string, err error) *Error {
 	return &Error{Kind: Setup, Doing: "reading identity_file " + file, Cause: cause, Err: err}
 }
 
+// unreadableKey returns the error, with advice, for a key file that can't be opened.
 func unreadableKey(file string, err error) *Error {
 	if errors.Is(err, os.ErrNotExist) {
 		return keyError(file, "there is no such file", err).
@@ -92,6 +96,7 @@ func privateFile(file string) string {
 	return strings.TrimSuffix(strings.TrimSuffix(file, "-cert.pub"), ".pub")
 }
 
+// certificateFile returns the path at which ssh expects the certificate of a key: KEY-cert.pub.
 func certificateFile(file string) string { return privateFile(file) + "-cert.pub" }
 
 // signerFor returns a signer that offers a key or a certificate, or nil if none of the signers has its private half.
@@ -102,13 +107,18 @@ func signerFor(key ssh.PublicKey, signers []ssh.Signer) ssh.Signer {
 		}
 	}
 
-	cert, isParsed := key.(*ssh.Certificate)
-	for _, s := range signers {
-		if isParsed {
+	if cert, isParsed := key.(*ssh.Certificate); isParsed {
+		for _, s := range signers {
 			if signer, err := ssh.NewCertSigner(cert, s); err == nil {
 				return signer
 			}
-		} else if signer, ok := s.(ssh.AlgorithmSigner); ok && certifies(key, s.PublicKey()) {
+		}
+		return nil
+	}
+
+	// key may be a certificate that the library can't parse, because its authority has a DSA key.
+	for _, s := range signers {
+		if signer, ok := s.(ssh.AlgorithmSigner); ok && certifies(key, s.PublicKey()) {
 			return certifiedSigner{signer, key}
 		}
 	}

@@ -3,7 +3,6 @@ package executor
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"crypto/ed25519"
 	"encoding/base64"
 	"errors"
@@ -32,34 +31,37 @@ type knownHosts struct {
 	path   string
 	text   []byte
 	unread []UnreadLine
-	// mayRevoke has the hosts that are named on unparsable lines which may be revocations. alsbot refuses these hosts. Each has a
-	// dummy key, because the library needs one for every line. It is nil if there are no such lines.
+	// mayRevoke contains the hosts that are named on unparsable lines which may be revocations. alsbot refuses these hosts. Each host
+	// has a dummy key, because the library needs a key for every line. mayRevoke is nil if there are no such lines.
 	mayRevoke *knownhosts.HostKeyDB
-	// ofDSA has the hosts of the lines with DSA keys in the same way.
-	ofDSA *knownhosts.HostKeyDB
+	// dsaHosts contains the hosts of the lines with DSA keys, also with dummy keys. It is nil if there are no such lines.
+	dsaHosts *knownhosts.HostKeyDB
 }
 
-// parsed has the last knownHosts of each path: a thousand clusters may share one file.
-var parsed sync.Map
+// knownHostsCache maps each path to the knownHosts that was parsed last, because a thousand clusters may share one file.
+var knownHostsCache sync.Map
 
 // readKnown reads a known_hosts file, and parses it if its text has changed.
 func readKnown(path string) (knownHosts, error) {
 	text, err := os.ReadFile(path)
-	if last, ok := parsed.Load(path); ok && err == nil && bytes.Equal(last.(knownHosts).text, text) {
-		return last.(knownHosts), nil
+	if last, ok := knownHostsCache.Load(path); ok && err == nil {
+		if cached := last.(knownHosts); bytes.Equal(cached.text, text) {
+			return cached, nil
+		}
 	}
 
 	k, err := loadKnown(path)
-	// The cached result is valid only while the file is unchanged.
+	// Read the file once more, and cache the result only if the file didn't change while it was parsed.
 	k.text, _ = os.ReadFile(path)
 	if err == nil && bytes.Equal(k.text, text) {
-		parsed.Store(path, k)
+		knownHostsCache.Store(path, k)
 	}
 
 	return k, err
 }
 
-// loadKnown looks at each line itself, because the library skips a line that it can't read, and even a revocation.
+// loadKnown parses a known_hosts file, and skips the lines that can't be read. It checks each line itself, because the library skips
+// a line that it can't read, even a revocation.
 func loadKnown(path string) (knownHosts, error) {
 	k := knownHosts{path: path}
 	text, err := os.ReadFile(path)
@@ -67,34 +69,38 @@ func loadKnown(path string) (knownHosts, error) {
 		return k, err
 	}
 
-	var good, revoking, ofDSA []string
+	var readable, revokedHosts, dsaHosts []string
 	lines := strings.Split(string(text), "\n")
 	for i, line := range lines {
-		why := unreadable(line)
-		switch hosts, isOfDSA := hostsOfDSALine(line); {
-		case why == nil:
-			good = append(good, line)
+		lineErr := checkKnownLine(line)
+		hosts, isOfDSA := hostsOfDSALine(line)
+		switch {
+		case lineErr == nil:
+			readable = append(readable, line)
 		case isOfDSA && strings.Contains(line, "@revoked"): // No DSA key is accepted anyway.
-		case isOfDSA && unreadableHosts(hosts) == nil:
-			ofDSA = append(ofDSA, hosts)
+		case isOfDSA && checkHostsField(hosts) == nil:
+			dsaHosts = append(dsaHosts, hosts)
 		default:
-			k.unread = append(k.unread, UnreadLine{Number: i + 1, Why: visible(why.Error())})
-			if hosts, may := revokes(line); may {
-				revoking = append(revoking, hosts)
+			k.unread = append(k.unread, UnreadLine{Number: i + 1, Why: visible(lineErr.Error())})
+			if affected, mayRevoke := revokes(line); mayRevoke {
+				revokedHosts = append(revokedHosts, affected)
 			}
 		}
 	}
 
-	if len(good) == len(lines) {
+	if len(readable) == len(lines) {
 		k.HostKeyDB, err = knownhosts.NewDB(path)
 		return k, err
 	}
 
-	var ofHosts, ofRevoked error
-	k.HostKeyDB, err = parseKnown(good)
-	k.ofDSA, ofHosts = withoutKeys(ofDSA)
-	k.mayRevoke, ofRevoked = withoutKeys(revoking)
-	return k, cmp.Or(err, ofHosts, ofRevoked)
+	if k.HostKeyDB, err = parseKnown(readable); err != nil {
+		return k, err
+	}
+	if k.dsaHosts, err = withDummyKeys(dsaHosts); err != nil {
+		return k, err
+	}
+	k.mayRevoke, err = withDummyKeys(revokedHosts)
+	return k, err
 }
 
 // parseKnown parses lines of known_hosts, which must all be valid. It writes them to a temporary file, because the library
@@ -105,6 +111,7 @@ func parseKnown(lines []string) (*knownhosts.HostKeyDB, error) {
 		return nil, err
 	}
 	defer os.Remove(f.Name()) //nolint:errcheck // public keys, in the directory for such files
+
 	_, err = f.WriteString(strings.Join(lines, "\n"))
 	if err = errors.Join(err, f.Close()); err != nil {
 		return nil, err
@@ -112,8 +119,9 @@ func parseKnown(lines []string) (*knownhosts.HostKeyDB, error) {
 	return knownhosts.NewDB(f.Name())
 }
 
-// withoutKeys returns hosts with a key that nobody has, or nil for no hosts.
-func withoutKeys(hosts []string) (*knownhosts.HostKeyDB, error) {
+// withDummyKeys returns a database in which each of the host patterns has a key that nobody owns, so that the library can match
+// addresses against the patterns. It returns nil if there are no patterns. It overwrites the elements of hosts.
+func withDummyKeys(hosts []string) (*knownhosts.HostKeyDB, error) {
 	if len(hosts) == 0 {
 		return nil, nil //nolint:nilnil // An empty list needs no file.
 	}
@@ -135,8 +143,8 @@ func withoutKeys(hosts []string) (*knownhosts.HostKeyDB, error) {
 	return parseKnown(hosts)
 }
 
-// unreadable says why the library cannot read a line, nil if it can.
-func unreadable(line string) error {
+// checkKnownLine returns the reason why the library cannot read a line of known_hosts, or nil if it can.
+func checkKnownLine(line string) error {
 	if len(line) >= bufio.MaxScanTokenSize-1 {
 		return fmt.Errorf("it has %d bytes", len(line))
 	}
@@ -147,8 +155,8 @@ func unreadable(line string) error {
 	}
 
 	marker := ""
-	if m := fields[0]; m == "@cert-authority" || m == "@revoked" {
-		marker = m
+	if isKnownMarker(fields[0]) {
+		marker = fields[0]
 		fields = fields[1:]
 	}
 
@@ -175,7 +183,7 @@ func unreadable(line string) error {
 		return nil // A key is revoked for every host, so the line's hosts don't matter.
 	}
 
-	return unreadableHosts(fields[0])
+	return checkHostsField(fields[0])
 }
 
 // lineFields splits a line as the library does.
@@ -183,16 +191,16 @@ func lineFields(line string) []string {
 	return strings.FieldsFunc(strings.TrimSuffix(line, "\r"), func(r rune) bool { return r == ' ' || r == '\t' })
 }
 
-// unreadableHosts says why the library cannot read the hosts of a line.
-func unreadableHosts(hosts string) error {
-	if hosts[0] == '|' {
+// checkHostsField returns the reason why the library cannot read the hosts of a line, or nil if it can. hosts must not be empty.
+func checkHostsField(hosts string) error {
+	if hosts[0] == '|' { // A hashed host has the form |1|SALT|HASH.
 		parts := strings.Split(hosts, "|")
 		if len(parts) != 4 || parts[1] != "1" {
 			return errors.New("its hashed host has another form")
 		}
-		_, err := base64.StdEncoding.DecodeString(parts[2])
-		_, err2 := base64.StdEncoding.DecodeString(parts[3])
-		return errors.Join(err, err2)
+		_, saltErr := base64.StdEncoding.DecodeString(parts[2])
+		_, hashErr := base64.StdEncoding.DecodeString(parts[3])
+		return errors.Join(saltErr, hashErr) // A person reads both mistakes.
 	}
 
 	for host := range strings.SplitSeq(hosts, ",") {
@@ -211,20 +219,27 @@ func unreadableHosts(hosts string) error {
 }
 
 // revokes reports whether an unparsable line may have been meant to revoke a key, and for which hosts. If the hosts can't be parsed
-// either, it applies to all hosts. Ignoring such a line could let another line accept the revoked key.
+// either, the line applies to all hosts. Ignoring such a line could let another line accept the revoked key.
 func revokes(line string) (hosts string, may bool) {
 	fields := lineFields(line)
-	if len(fields) == 0 || fields[0][0] != '@' || fields[0] == "@cert-authority" {
+	if len(fields) == 0 {
 		return "", false
 	}
-	if len(fields) < 2 || fields[1][0] == '@' || unreadableHosts(fields[1]) != nil {
+
+	// An unknown marker may be a misspelled @revoked.
+	mayMeanRevoked := fields[0][0] == '@' && fields[0] != "@cert-authority"
+	if !mayMeanRevoked {
+		return "", false
+	}
+
+	hasReadableHosts := len(fields) >= 2 && fields[1][0] != '@' && checkHostsField(fields[1]) == nil
+	if !hasReadableHosts {
 		return "*", true
 	}
 	return fields[1], true
 }
 
-// checkRevoked refuses a host of which a key may be revoked by a line that
-// cannot be read.
+// checkRevoked returns an error if an unreadable line of the file may revoke a key of the host at addr.
 func (k knownHosts) checkRevoked(addr string) error {
 	if k.mayRevoke == nil || len(k.mayRevoke.HostKeys(addr)) == 0 {
 		return nil
@@ -236,21 +251,21 @@ func (k knownHosts) checkRevoked(addr string) error {
 	}
 }
 
-// unreadText lists the lines that cannot be read.
+// unreadText lists the first three lines that cannot be read, and counts the others.
 func (k knownHosts) unreadText() string {
-	const most = 3
-	var all []string
-	for _, l := range k.unread[:min(most, len(k.unread))] {
-		all = append(all, l.String())
+	const maxListed = 3
+	var parts []string
+	for _, l := range k.unread[:min(maxListed, len(k.unread))] {
+		parts = append(parts, l.String())
 	}
-	if more := len(k.unread) - most; more > 0 {
-		all = append(all, fmt.Sprintf("and %d more", more))
+	if more := len(k.unread) - maxListed; more > 0 {
+		parts = append(parts, fmt.Sprintf("and %d more", more))
 	}
-	return strings.Join(all, "; ")
+	return strings.Join(parts, "; ")
 }
 
-// fingerprints returns the host keys of an address, without those of
-// certificate authorities, which stand for no single host.
+// fingerprints returns the fingerprints of the host keys of an address. It leaves out certificate authorities, because an authority
+// stands for no single host.
 func (k knownHosts) fingerprints(addr string) []string {
 	var prints []string
 	for _, key := range k.HostKeys(addr) {
@@ -261,8 +276,7 @@ func (k knownHosts) fingerprints(addr string) []string {
 	return prints
 }
 
-// UnreadLines returns the lines of a known_hosts file that cannot be read, and
-// are passed over. The file need not exist yet.
+// UnreadLines returns the lines of a known_hosts file that cannot be read, and are therefore ignored. The file need not exist yet.
 func UnreadLines(path string) []UnreadLine {
 	k, err := readKnown(path)
 	if err != nil {
@@ -271,9 +285,8 @@ func UnreadLines(path string) []UnreadLine {
 	return k.unread
 }
 
-// KnownKeys returns the fingerprints of the host keys that known_hosts has for
-// a target and for its bastions, sorted. A file that can't be read has none:
-// then alsbot connects to nothing.
+// KnownKeys returns the fingerprints of the host keys that known_hosts contains for a target and for its bastions, sorted.
+// It returns nil if the file can't be read. alsbot then connects to nothing.
 func KnownKeys(t Target) []string {
 	k, err := readKnown(t.KnownHosts)
 	if err != nil {
@@ -287,7 +300,7 @@ func KnownKeys(t Target) []string {
 		for _, key := range keys {
 			prints = append(prints, ssh.FingerprintSHA256(key.PublicKey))
 		}
-		if len(keys) == 0 { // an authority may be listed without the port
+		if len(keys) == 0 { // An authority may be listed without the port.
 			for _, key := range k.authorities(host.Addr) {
 				prints = append(prints, ssh.FingerprintSHA256(key))
 			}
@@ -298,8 +311,7 @@ func KnownKeys(t Target) []string {
 	return slices.Compact(prints)
 }
 
-// OwnKeys returns the fingerprints of the host keys that known_hosts has for a
-// target alone.
+// OwnKeys returns the fingerprints of the host keys that known_hosts contains for a target, without those of its bastions.
 func OwnKeys(t Target) []string {
 	k, err := readKnown(t.KnownHosts)
 	if err != nil {

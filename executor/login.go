@@ -36,6 +36,7 @@ type Login struct {
 // usualAuthTries is sshd's default for MaxAuthTries.
 const usualAuthTries = 6
 
+// fewerKeys is the advice for a login that offers more keys than a host allows attempts.
 const fewerKeys = "list only the right keys in identities.files, and set identities.only to true"
 
 // Login returns how alsbot would log in to the target. It connects to no host.
@@ -46,32 +47,33 @@ func (t Target) Login(ctx context.Context) (Login, error) {
 	}
 	defer l.close()
 
-	told := Login{Keys: l.String()}
+	description := Login{Keys: l.String()}
 	for _, skipped := range l.skipped {
-		told.Warnings = append(told.Warnings, skipped.Error())
+		description.Warnings = append(description.Warnings, skipped.Error())
 	}
 
 	if l.agent != nil {
-		told.Agent = l.agent.socket
+		description.Agent = l.agent.socket
 	}
 
 	for _, cert := range l.certificates() {
-		told.Keys += fmt.Sprintf(", with the certificate %s, valid %s", quoted(cert.KeyId), validUntil(cert))
+		description.Keys += fmt.Sprintf(", with the certificate %s, valid %s", quoted(cert.KeyId), validUntil(cert))
 	}
 
 	for _, problem := range l.problems() {
-		told.Warnings = append(told.Warnings, problem+": "+l.renewal())
+		description.Warnings = append(description.Warnings, problem+": "+l.renewal())
 	}
 
 	if l.identities != nil && len(l.signers) > usualAuthTries {
-		told.Warnings = append(told.Warnings, fmt.Sprintf("alsbot has %d keys to try, and sshd usually allows %d. If a login fails, %s",
-			len(l.signers), usualAuthTries, fewerKeys))
+		warning := fmt.Sprintf("alsbot has %d keys to try, and sshd usually allows %d. If a login fails, %s",
+			len(l.signers), usualAuthTries, fewerKeys)
+		description.Warnings = append(description.Warnings, warning)
 	}
-	return told, nil
+	return description, nil
 }
 
-// readLogin gathers the keys for a target. Without identities, the agent signs if
-// there is no file, or the file has a passphrase or is a public key.
+// readLogin gathers the keys for a target. Without identities, the SSH agent signs if there is no identity file, or if that file has a
+// passphrase or contains a public key. After a success, the caller must close the login.
 func readLogin(ctx context.Context, t Target) (*login, error) {
 	l := &login{}
 	if ids, _ := t.offered(); ids != nil {
@@ -114,13 +116,13 @@ func hasKey(signers []ssh.Signer, key ssh.PublicKey) bool {
 	return slices.ContainsFunc(signers, func(s ssh.Signer) bool { return sameKey(s.PublicKey(), key) })
 }
 
-// certificateBeside returns the signer for KEY-cert.pub, if one of the signers has its key. A
-// certificate that can't be used doesn't stop the key from being tried.
+// certificateBeside returns the signer for the certificate KEY-cert.pub beside a key file, if one of the signers has its key. The result
+// has at most one element. A certificate that can't be used is recorded in l.unusable, and doesn't stop the key from being tried.
 func (l *login) certificateBeside(file string, signers []ssh.Signer) []ssh.Signer {
 	file = certificateFile(file)
 	key, err := readPublicKey(file)
 	switch {
-	case errors.Is(err, os.ErrNotExist):
+	case errors.Is(err, os.ErrNotExist): // Most keys have no certificate.
 	case err != nil:
 		l.unusable = append(l.unusable, fmt.Sprintf("%s can't be read (%v)", file, err))
 	case !isCertificate(key):
@@ -135,12 +137,14 @@ func (l *login) certificateBeside(file string, signers []ssh.Signer) []ssh.Signe
 	return nil
 }
 
+// close closes the connection to the SSH agent, if there is one.
 func (l *login) close() {
 	if l.agent != nil {
 		_ = l.agent.conn.Close()
 	}
 }
 
+// String describes the offered keys for a message, as in "the key FILE".
 func (l *login) String() string {
 	switch {
 	case l.identities != nil:
@@ -153,29 +157,30 @@ func (l *login) String() string {
 	return fmt.Sprintf("the key %s from the SSH agent at %s", l.file, l.agent.socket)
 }
 
-func (l *login) certificates() (all []*ssh.Certificate) {
+// certificates returns the certificates among the offered keys.
+func (l *login) certificates() (certs []*ssh.Certificate) {
 	for _, s := range l.signers {
 		// A key of the agent is only bytes until it is parsed.
 		key, _ := ssh.ParsePublicKey(s.PublicKey().Marshal())
 		if cert, ok := key.(*ssh.Certificate); ok {
-			all = append(all, cert)
+			certs = append(certs, cert)
 		}
 	}
-	return all
+	return certs
 }
 
-// problems says what is wrong with the certificates, unless one of them is good.
+// problems says what is wrong with the login's certificates. It returns nil if one certificate is valid.
 // It doesn't judge their principals, because a host may map other names to a user.
-func (l *login) problems() (all []string) {
-	all = slices.Clone(l.unusable)
+func (l *login) problems() (problems []string) {
+	problems = slices.Clone(l.unusable)
 	for _, cert := range l.certificates() {
 		problem := certificateProblem(cert, ssh.UserCert, time.Now())
 		if problem == "" {
 			return nil
 		}
-		all = append(all, fmt.Sprintf("the certificate %s %s", quoted(cert.KeyId), problem))
+		problems = append(problems, fmt.Sprintf("the certificate %s %s", quoted(cert.KeyId), problem))
 	}
-	return all
+	return problems
 }
 
 // renewal says how to replace a certificate.
@@ -189,13 +194,16 @@ func (l *login) renewal() string {
 	return fmt.Sprintf("put a new certificate in %s; alsbot needs no restart", certificateFile(l.file))
 }
 
-// refusal explains why a handshake failed at the login; nil if it failed elsewhere.
+// refusal explains a handshake that failed at the login. It returns nil if the handshake failed at another step. The library has no
+// error types for these failures, so refusal reads the text of err.
 func (l *login) refusal(ep endpoint, server serverVersion, err error) *Error {
 	e := &Error{Kind: Denied, Doing: "connecting to " + ep.Addr, Cause: fmt.Sprintf("%s doesn't accept %s", ep.User, l), Err: err}
-	says := func(words string) bool { return strings.Contains(err.Error(), words) }
-	tooMany := says("Too many authentication failures")
+	mentions := func(words string) bool { return strings.Contains(err.Error(), words) }
+	tooMany := mentions("Too many authentication failures")
+	keysRejected := mentions("unable to authenticate") || mentions("no common public key signature algorithm")
+
 	switch {
-	case l.agent != nil && says("agent: "):
+	case l.agent != nil && mentions("agent: "):
 		e.Kind = Setup
 		e.Cause = fmt.Sprintf("the SSH agent at %s didn't sign: %s", l.agent.socket, quoted(err.Error()))
 		return e.advised("check that it runs, and add the key without %s: no one is there to confirm", "ssh-add -c")
@@ -207,10 +215,15 @@ func (l *login) refusal(ep endpoint, server serverVersion, err error) *Error {
 			e.Next = fewerKeys
 		}
 		return e
-	case !says("unable to authenticate") && !says("no common public key signature algorithm") && !tooMany:
+	case !keysRejected && !tooMany:
 		return nil
 	}
 
+	return l.adviseOnRejection(e, ep, server)
+}
+
+// adviseOnRejection completes e, the error of a login whose keys the server rejected, with the likely reason and its fix. It returns e.
+func (l *login) adviseOnRejection(e *Error, ep endpoint, server serverVersion) *Error {
 	e.Next = "put its public half in that user's authorized_keys on that host"
 	isOtherType := func(s ssh.Signer) bool { return plainKey(s.PublicKey()).Type() != ssh.KeyAlgoED25519 }
 	if server.lacksEd25519() && !slices.ContainsFunc(l.signers, isOtherType) {

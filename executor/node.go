@@ -24,18 +24,18 @@ var (
 // in one argument, and a login shell's -c gets the line as one.
 const maxLine = 100 << 10
 
-// script returns text without its comments, which the node doesn't need.
+// script returns a shell script without its comment lines, blank lines and indentation, which the node doesn't need.
 func script(text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
-		if t := strings.TrimSpace(line); t != "" && t[0] != '#' {
+		if trimmed := strings.TrimSpace(line); trimmed != "" && trimmed[0] != '#' {
 			b.WriteString(strings.TrimLeft(line, "\t"))
 		}
 	}
 	return b.String()
 }
 
-// scripts has the texts that the calls of one executor send.
+// scripts contains the texts that the calls of one executor send.
 type scripts struct {
 	node          string
 	runner, child string
@@ -49,14 +49,15 @@ func newScripts() scripts {
 	}
 }
 
-// line returns the command line of one call.
+// line returns the command line of one call: the node script, preceded by a command that sets its arguments.
 func (s scripts) line(verb string, t Target, owner, nonce, id string, args ...string) string {
-	// verb and nonce are letters and digits, of ours
-	return anyShell("set -- " + verb + " " + Quote([]string{t.RunsDir, owner}) + " " + nonce + " " + Quote(append([]string{id}, args...)) + "\n" + s.node)
+	runsDirAndOwner := Quote([]string{t.RunsDir, owner})
+	idAndArgs := Quote(append([]string{id}, args...))
+	// verb and nonce need no quotes, because alsbot chooses them from letters and digits.
+	return anyShell("set -- " + verb + " " + runsDirAndOwner + " " + nonce + " " + idAndArgs + "\n" + s.node)
 }
 
-// nonce returns a mark for one call. A command that prints something like a
-// reply can't know it.
+// nonce returns a random text that marks the reply to one call. A command can't know the nonce, so its output never passes for a reply.
 func nonce() string { return rand.Text() }
 
 var idPattern = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,63}$`)
@@ -77,7 +78,8 @@ var states = map[string]State{
 	"corrupt":  Lost,
 }
 
-// stateReason says what is known of a command without an exit status.
+// stateReason explains to people why a command has no exit status. state is the node's word, or "denied" (see run.denied).
+// The result is "" for a state that needs no explanation.
 func stateReason(state string) string {
 	switch state {
 	case "none":
@@ -106,7 +108,8 @@ func refusalError(t Target, doing string, r *refusal) *Error {
 	case "unsafe":
 		e.Kind = Unsafe
 		e.Cause = fmt.Sprintf("runs_dir %s isn't safe: %s", t.RunsDir, r.text)
-		e.Next = "alsbot neither starts nor checks a command there until it is a directory of the login user with mode 0700, that no one else can replace"
+		e.Next = "alsbot neither starts nor checks a command there until it is a directory of the login user with mode 0700, " +
+			"that no one else can replace"
 	case "space":
 		e.Kind = Space
 		e.Cause = "no room on the node's disk under runs_dir: " + r.text
@@ -129,14 +132,16 @@ func refusalError(t Target, doing string, r *refusal) *Error {
 	return e
 }
 
-// validRunsDir reports whether path is clean, absolute or relative, without control
-// characters and `..`, and names a directory of its own.
+// validRunsDir reports whether path may be a runs_dir. It must be a clean path, absolute or relative, without control characters and
+// `..`. It must name a directory of its own, so neither the root nor the home directory.
 func validRunsDir(path string) bool {
 	for _, r := range path {
 		if r < ' ' || r == 0x7f {
 			return false
 		}
 	}
-	return path != "" && path != "/" && path != "." && path == filepath.Clean(path) &&
-		path != ".." && !strings.HasPrefix(path, "../")
+
+	namesOwnDirectory := path != "" && path != "/" && path != "."
+	leavesHome := path == ".." || strings.HasPrefix(path, "../")
+	return namesOwnDirectory && !leavesHome && path == filepath.Clean(path)
 }

@@ -9,12 +9,11 @@ import (
 	"time"
 )
 
-// pool keeps one warm connection per endpoint. However many callers want it at
-// once, one dials.
+// pool keeps one open connection per endpoint. However many callers need a connection at once, the pool dials only once.
 type pool struct {
 	log            *slog.Logger
 	tcp            func(ctx context.Context, addr string) (net.Conn, error)
-	life           context.Context // life ends with Close, which also ends all dialling.
+	life           context.Context // life ends with Close, which also ends all dialing.
 	end            context.CancelFunc
 	abandonTimeout time.Duration
 	keepaliveLimit func() time.Duration
@@ -22,8 +21,7 @@ type pool struct {
 	mu    sync.Mutex
 	slots map[endpoint]*slot
 	doors map[route]*door
-	// unread has, by path of a known_hosts file, which lines of it were logged
-	// as unreadable.
+	// unread contains, by the path of a known_hosts file, the list of unreadable lines that was logged last.
 	unread map[string]string
 }
 
@@ -37,9 +35,8 @@ type slot struct {
 
 var errClosed = errors.New("the executor is closed")
 
-// get returns the live connection to ep, and whether it was there before. The
-// attempt doesn't depend on the caller's ctx: others may wait for it too, and
-// it ends by itself in time.
+// get returns the live connection to ep, and dials if there is none. warm says whether the connection existed before the call.
+// The attempt to connect doesn't depend on the caller's ctx, because other callers may wait for it too. It has its own time limits.
 func (p *pool) get(ctx context.Context, ep endpoint) (c *conn, warm bool, err error) {
 	p.mu.Lock()
 	s := p.slots[ep]
@@ -54,8 +51,8 @@ func (p *pool) get(ctx context.Context, ep endpoint) (c *conn, warm bool, err er
 	} else {
 		warm = s.done()
 	}
-
 	p.mu.Unlock()
+
 	select {
 	case <-s.ready:
 		return s.conn, warm, s.err
@@ -64,6 +61,7 @@ func (p *pool) get(ctx context.Context, ep endpoint) (c *conn, warm bool, err er
 	}
 }
 
+// done reports whether the attempt to connect has ended.
 func (s *slot) done() bool {
 	select {
 	case <-s.ready:
@@ -73,11 +71,15 @@ func (s *slot) done() bool {
 	}
 }
 
+// dead reports whether the slot must be replaced: its attempt failed, or its connection has died or is retired.
 func (s *slot) dead() bool {
-	return s.done() && (s.err != nil || !s.conn.alive() || s.conn.retired.Load())
+	if !s.done() {
+		return false
+	}
+	return s.err != nil || !s.conn.alive() || s.conn.retired.Load()
 }
 
-// connections counts those that are open.
+// connections counts the open connections that still take calls.
 func (p *pool) connections() (n int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -89,6 +91,7 @@ func (p *pool) connections() (n int) {
 	return n
 }
 
+// connect dials ep, stores the connection or the error in s, and then closes s.ready.
 func (p *pool) connect(s *slot, ep endpoint) {
 	defer close(s.ready)
 
@@ -104,7 +107,7 @@ func (p *pool) connect(s *slot, ep endpoint) {
 	}
 
 	s.conn = p.newConn(ep, client, nc)
-	if p.life.Err() != nil {
+	if p.life.Err() != nil { // The pool was closed during the attempt.
 		_ = client.Close()
 	}
 }
@@ -124,10 +127,11 @@ func (p *pool) knownHosts(path string) (knownHosts, error) {
 	}
 
 	p.mu.Lock()
-	told := p.unread[path] == text
+	alreadyLogged := p.unread[path] == text
 	p.unread[path] = text
 	p.mu.Unlock()
-	if !told && text != "" {
+
+	if !alreadyLogged && text != "" {
 		p.log.Warn("lines of known_hosts that can't be read are ignored", "file", path, "lines", text)
 	}
 

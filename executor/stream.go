@@ -143,7 +143,7 @@ func (s *stream) serve(c *conn, r request, begun chan<- error) {
 	begun <- nil
 	go s.readAhead(stdout)
 	over := make(chan struct{})
-	go s.endAfter(tap.exited, over, c.client, session)
+	go s.closeAfterExit(tap.exited, over, c.client, session)
 	err = session.Wait()
 	close(over)
 	if r.plain {
