@@ -7,21 +7,23 @@ import (
 	"alsbot/internal/machine/baseline"
 )
 
-// This file has what alsbot knows of a host's sites between rolls. A site then counts as a service, which has failed while one of
+// This file contains what alsbot knows of a host's sites between rolls. A site then counts as a service, which is failed while one of
 // its requests no longer works.
 
-// sitesAfter returns the requests that alsbot has seen working, each with its last answer. A request is forgotten once the server's
-// config lacks it. While nothing listens on its port, it neither works nor fails.
+// sitesAfter returns Sites after an observation: the requests that alsbot saw working, each with its last answer. A request is forgotten
+// once the server's config lacks it. While nothing listens on its port, it neither works nor fails.
 func (r ServiceReading) sitesAfter(seen baseline.Services) (known baseline.Sites) {
 	if !seen.HasSites {
 		return r.Sites
 	}
 
+	working := seen.Sites.Where(baseline.Site.Works)
 	for _, before := range r.Sites {
 		now, isListed := seen.Sites.Find(before.SiteRequest)
+		isNamelessAndRefused := now.Host == "" && now.Status == baseline.Closed
 		switch {
-		case now.Host == "" && now.Status == baseline.Closed && seen.Sites.Where(baseline.Site.Works).HasPort(now.Port):
-			// Somebody has made the server refuse requests without a name.
+		case isNamelessAndRefused && working.HasPort(now.Port):
+			// Other sites work on that port, so somebody made the server refuse requests without a name. The request is forgotten.
 		case now.Works(), now.Fails(), now.Status == baseline.Away:
 			known = append(known, now)
 		case isListed:
@@ -32,7 +34,7 @@ func (r ServiceReading) sitesAfter(seen baseline.Services) (known baseline.Sites
 		}
 	}
 
-	for _, now := range seen.Sites.Where(baseline.Site.Works) {
+	for _, now := range working {
 		if _, isKnown := known.Find(now.SiteRequest); !isKnown && len(known) < baseline.MaxRequests {
 			known = append(known, now)
 		}
@@ -41,15 +43,15 @@ func (r ServiceReading) sitesAfter(seen baseline.Services) (known baseline.Sites
 	return known
 }
 
-// withSites adds some known sites to the services that a look has seen.
+// withSites adds the known sites to the services of an observation, each as failed or as running.
 func withSites(seen baseline.Services, known baseline.Sites) baseline.Services {
 	failed := known.Where(baseline.Site.Fails).Names()
 	seen.Failed = slices.Concat(seen.Failed, failed)
-	seen.Running = slices.Concat(seen.Running, slices.DeleteFunc(known.Names(), func(name string) bool { return slices.Contains(failed, name) }))
+	seen.Running = slices.Concat(seen.Running, without(known.Names(), failed))
 	return seen
 }
 
-// sitesAfterTurn forgets the failures of the sites with which a host has passed its turn.
+// sitesAfterTurn returns Sites without the failures of the sites with which a host passed its turn.
 func (r ServiceReading) sitesAfterTurn(passed []string) baseline.Sites {
 	known := slices.Clone(r.Sites)
 	for i, s := range known {
@@ -62,24 +64,40 @@ func (r ServiceReading) sitesAfterTurn(passed []string) baseline.Sites {
 
 // Ignores reports whether the config exempts a service, a container or a site. A site is exempt through its server or its port too.
 func (r ServiceReading) Ignores(name string, ignore baseline.Patterns) bool {
+	if ignore.HasService(name) {
+		return true
+	}
+
 	requests := r.Sites.Named(name)
-	return ignore.HasService(name) || len(requests) > 0 && len(requests.Where(ignore.HasSite)) == len(requests)
+	ignored := requests.Where(ignore.HasSite)
+	return len(requests) > 0 && len(ignored) == len(requests)
 }
 
-// statusOf returns the status of HTTP with which some sites fail, or 0 if they don't all have the same.
+// statusOf returns the HTTP status with which the named sites fail. It returns 0 if none fails, if they don't all have the same status, or
+// if they fail without an HTTP status.
 func (r ServiceReading) statusOf(names []string) int {
 	failed := r.Sites.Named(names...).Where(baseline.Site.Fails)
-	if len(failed) == 0 || slices.ContainsFunc(failed, func(s baseline.Site) bool { return s.Status != failed[0].Status }) {
+	if len(failed) == 0 {
 		return 0
 	}
-	return max(int(failed[0].Status), 0)
+
+	status := failed[0].Status
+	if slices.ContainsFunc(failed, func(s baseline.Site) bool { return s.Status != status }) {
+		return 0
+	}
+	return max(int(status), 0)
 }
 
-// unsteadyFor is how long a site counts as unsteady after a check between rolls has seen it fail and recover twice.
+// unsteadyFor is how long a site counts as unsteady after the checks between rolls saw it fail and recover twice.
 const unsteadyFor = 7 * 24 * time.Hour
 
-// IsUnsteady reports whether a site has lately come and gone.
+// IsUnsteady reports whether a site began to fail more than once within unsteadyFor before now.
 func (r ServiceReading) IsUnsteady(site string, now time.Time) bool {
-	recent := slices.DeleteFunc(slices.Clone(r.Faults[site].Spells()), func(s Spell) bool { return now.Sub(s.From) > unsteadyFor })
-	return len(recent) > 1
+	recentFailures := 0
+	for _, spell := range r.Faults[site].Spells() {
+		if now.Sub(spell.From) <= unsteadyFor {
+			recentFailures++
+		}
+	}
+	return recentFailures > 1
 }

@@ -8,9 +8,9 @@ import (
 	"alsbot/internal/machine/baseline"
 )
 
-// This file keeps the times in which a machine wasn't seen working. Those times don't count as a test of its software.
+// This file records the periods in which a machine wasn't seen working. Those periods don't count as a test of its software.
 
-// Spell is a time in which something was wrong. Until is zero while it lasts.
+// Spell is a period in which something was wrong. Until is zero while the period lasts.
 type Spell struct {
 	From  time.Time `json:"from"`
 	Until time.Time `json:"until,omitzero"`
@@ -19,7 +19,8 @@ type Spell struct {
 // Lasts reports whether the spell has begun, and hasn't ended.
 func (s Spell) Lasts() bool { return !s.From.IsZero() && s.Until.IsZero() }
 
-// After returns the last spell after a reading, which has found the trouble or not.
+// After returns the last spell after a reading at the time at. If the reading found something wrong, a new spell begins unless s still
+// lasts. Otherwise s ends.
 func (s Spell) After(isWrong bool, at time.Time) Spell {
 	switch {
 	case isWrong && !s.Lasts():
@@ -30,30 +31,33 @@ func (s Spell) After(isWrong bool, at time.Time) Spell {
 	return s
 }
 
-// Absences has the spells from a machine's last answer before an outage to its first answer afterwards, the oldest first.
+// Absences contains the periods from a machine's last answer before an outage to its first answer afterwards, the oldest first.
 // The histories of faults have the same form.
 type Absences []Spell
 
-// maxAbsences is how many absences are told apart. Beyond that, the two oldest count as one, with the time between them.
+// maxAbsences is how many separate absences are stored. Beyond that, the two oldest count as one, with the time between them.
 const maxAbsences = 20
 
-// Lasts reports whether the machine hasn't answered its last call.
-func (all Absences) Lasts() bool { return len(all) > 0 && all[len(all)-1].Lasts() }
+// Lasts reports whether the last absence still lasts, because the machine didn't answer the last attempt to reach it.
+func (a Absences) Lasts() bool { return len(a) > 0 && a[len(a)-1].Lasts() }
 
-// Begin returns the absences after a call has failed.
-func (all Absences) Begin(lastAnswer time.Time) Absences {
-	if all.Lasts() {
-		return all
+// Begin returns the absences after an attempt to reach the machine failed. The new absence begins with the machine's last answer, but
+// not before the previous absence ended.
+func (a Absences) Begin(lastAnswer time.Time) Absences {
+	if a.Lasts() {
+		return a
 	}
-	if len(all) > 0 && lastAnswer.Before(all[len(all)-1].Until) {
-		lastAnswer = all[len(all)-1].Until
+
+	from := lastAnswer
+	if len(a) > 0 && from.Before(a[len(a)-1].Until) {
+		from = a[len(a)-1].Until
 	}
-	return all.With(Spell{From: lastAnswer})
+	return a.With(Spell{From: from})
 }
 
-// With returns the spells with a newer one, unless that is the zero value.
-func (all Absences) With(newest Spell) Absences {
-	next := slices.Clone(all)
+// With returns a copy of the spells with newest appended, unless newest is the zero value. Beyond maxAbsences, it merges the two oldest.
+func (a Absences) With(newest Spell) Absences {
+	next := slices.Clone(a)
 	if !newest.From.IsZero() {
 		next = append(next, newest)
 	}
@@ -64,63 +68,72 @@ func (all Absences) With(newest Spell) Absences {
 	return next
 }
 
-// End returns the absences after the machine has answered.
-func (all Absences) End(at time.Time) Absences {
-	if !all.Lasts() {
-		return all
+// End returns the absences after the machine answered at the time at.
+func (a Absences) End(at time.Time) Absences {
+	if !a.Lasts() {
+		return a
 	}
-	next := slices.Clone(all)
+
+	next := slices.Clone(a)
 	next[len(next)-1].Until = at
 	return next
 }
 
-// Outside returns how much of a span of time lies in no absence. The spells may overlap, and have any order.
-func (all Absences) Outside(from, until time.Time) time.Duration {
+// Outside returns how much of the period between from and until lies in no absence. The spells may overlap, and have any order.
+func (a Absences) Outside(from, until time.Time) time.Duration {
+	sorted := slices.SortedFunc(slices.Values(a), func(x, y Spell) int { return x.From.Compare(y.From) })
+
 	present := until.Sub(from)
-	for _, away := range slices.SortedFunc(slices.Values(all), func(a, b Spell) int { return a.From.Compare(b.From) }) {
+	countedUntil := from // The time before countedUntil is already counted, so overlapping absences are subtracted only once.
+	for _, away := range sorted {
 		if away.Lasts() || away.Until.After(until) {
 			away.Until = until
 		}
-		if away.From.Before(from) {
-			away.From = from
+		if away.From.Before(countedUntil) {
+			away.From = countedUntil
 		}
+
 		if away.Until.After(away.From) {
 			present -= away.Until.Sub(away.From)
-			from = away.Until
+			countedUntil = away.Until
 		}
 	}
 
 	return max(present, 0)
 }
 
-// Fault is the last spell in which a service had failed, or kept restarting.
+// Fault is the last period in which a service was failed, or kept restarting.
 type Fault struct {
 	Spell
-	// First is when the trouble began. It is earlier than From if the service has had one spell shortly after the other.
+	// First is when the trouble began. It is earlier than From if the service had one spell shortly after the other.
 	First time.Time `json:"first"`
-	// Earlier has the spells before the last one.
+	// Earlier contains the spells before the last one.
 	Earlier Absences `json:"earlier,omitempty"`
-	// Glimpses has the beginnings of those spells of a site that only one check has seen, as during a deploy.
+	// Glimpses contains the start times of those spells of a site that only one check saw, as during a deploy.
 	Glimpses []time.Time `json:"glimpses,omitempty"`
-	// Needs has the packages that the service belongs to or loads. It counts only if NeedsAreKnown.
+	// Needs contains the packages that the service belongs to or loads. It counts only if NeedsAreKnown.
 	Needs         []string `json:"needs,omitempty"`
 	NeedsAreKnown bool     `json:"needs_known,omitempty"`
 }
 
 // Spells returns all known spells of a fault, the oldest first.
 func (f Fault) Spells() Absences {
-	if len(f.Earlier) == 0 && !f.First.IsZero() && f.First.Before(f.From) { // Release 1.4.0 has kept only the last spell.
+	// Release 1.4.0 stored only the last spell, and in First when the trouble began.
+	beganEarlier := !f.First.IsZero() && f.First.Before(f.From)
+	if beganEarlier && len(f.Earlier) == 0 {
 		return Absences{{From: f.First, Until: f.Until}}
 	}
 	return f.Earlier.With(f.Spell)
 }
 
-// Confirmed returns the spells without those that have ended after a single check.
+// Confirmed returns the spells without those that ended after a single check.
 func (f Fault) Confirmed() Absences {
-	return slices.DeleteFunc(f.Spells(), func(s Spell) bool { return !s.Lasts() && slices.ContainsFunc(f.Glimpses, s.From.Equal) })
+	wasOnlyGlimpsed := func(s Spell) bool { return !s.Lasts() && slices.ContainsFunc(f.Glimpses, s.From.Equal) }
+	return slices.DeleteFunc(f.Spells(), wasOnlyGlimpsed)
 }
 
-// glimpsesAfter returns Glimpses after a check has seen the site fail.
+// glimpsesAfter returns Glimpses after a check at the time at saw the site fail. A new spell starts as a glimpse. A spell that already
+// lasts is no glimpse any more, because this is its second check.
 func (f Fault) glimpsesAfter(at time.Time) (glimpses []time.Time) {
 	for _, s := range f.Earlier {
 		if slices.ContainsFunc(f.Glimpses, s.From.Equal) {
@@ -140,45 +153,59 @@ const (
 	relapseWithin = 3 * 24 * time.Hour
 )
 
-// LongAgo is the time of what had begun before alsbot first looked.
+// LongAgo stands for the start of something that began before alsbot first inspected the machine.
 var LongAgo = time.Unix(1, 0).UTC()
 
-// trouble is what a reading has found of a service. first is when it began, if it is new.
+// trouble is what a reading found wrong with a service. first is when the trouble began, if it is new.
 type trouble struct {
 	first  time.Time
-	isOver bool // The service has restarted since the last reading, and runs now.
+	isOver bool // The service restarted since the last reading, and runs now.
 }
 
-// faultsAfter returns the faults that follow from a reading, which has found some troubles.
-func (r ServiceReading) faultsAfter(found map[string]trouble, at time.Time) (faults map[string]Fault) {
+// faultsAfter returns Faults after a reading at the time at, which found the given troubles by service. The fault of a service without
+// a trouble ends.
+func (r ServiceReading) faultsAfter(troubles map[string]trouble, at time.Time) (faults map[string]Fault) {
 	for name, fault := range r.Faults {
-		if _, isWrong := found[name]; !isWrong {
-			fault.Spell = fault.After(false, at)
+		_, isWrong := troubles[name]
+		if !isWrong {
+			fault.Spell = fault.After(isWrong, at)
 		}
-		if fault.Lasts() || slices.Contains(r.Lasting, name) || at.Sub(fault.Until) < faultMemory {
+
+		isRecent := fault.Lasts() || at.Sub(fault.Until) < faultMemory
+		if isRecent || slices.Contains(r.Lasting, name) {
 			faults = with(faults, name, fault)
 		}
 	}
 
-	for _, name := range slices.Sorted(maps.Keys(found)) {
-		fault, known := faults[name]
-		if !fault.Lasts() {
-			fault.Earlier = fault.Spells()
-		}
-		if !fault.Lasts() && at.Sub(fault.Until) > relapseWithin {
-			fault.First = found[name].first
-		}
-		if baseline.IsSite(name) {
-			fault.Glimpses = fault.glimpsesAfter(at)
-		}
-
-		fault.Spell = fault.After(true, at).After(!found[name].isOver, at)
-		if known || len(faults) < maxLasting {
-			faults = with(faults, name, fault)
+	for _, name := range slices.Sorted(maps.Keys(troubles)) {
+		fault, isKnown := faults[name]
+		if isKnown || len(faults) < maxLasting {
+			faults = with(faults, name, fault.withTrouble(name, troubles[name], at))
 		}
 	}
 
 	return faults
+}
+
+// withTrouble returns the fault of the named service after a reading at the time at found a trouble. Unless a spell already lasts, a new
+// spell begins. It ends at once if the trouble is over.
+func (f Fault) withTrouble(name string, t trouble, at time.Time) Fault {
+	if !f.Lasts() {
+		f.Earlier = f.Spells()
+		if isRelapse := at.Sub(f.Until) <= relapseWithin; !isRelapse {
+			f.First = t.first
+		}
+	}
+	if baseline.IsSite(name) {
+		f.Glimpses = f.glimpsesAfter(at)
+	}
+
+	if !f.Lasts() {
+		f.Spell = Spell{From: at}
+	}
+	isStillWrong := !t.isOver
+	f.Spell = f.After(isStillWrong, at)
+	return f
 }
 
 // LastFault returns when the newest fault of a service began, or the zero time.
@@ -191,27 +218,31 @@ func (r ServiceReading) LastFault() (from time.Time) {
 	return from
 }
 
-// SeeChecks records whether the machine has passed its checks in a reading. For ALS, down has the roles that don't run on some node.
+// SeeChecks records whether the machine passed its checks in a reading. For ALS, down contains the roles that don't run on some node.
 func (s *State) SeeChecks(passes bool, down []string, at time.Time) {
-	if !passes && !s.Unhealthy.Lasts() {
+	beginsSpell := !passes && !s.Unhealthy.Lasts()
+	if beginsSpell {
 		s.UnhealthyBefore = s.UnhealthyBefore.With(s.Unhealthy)
 	}
-
 	s.Unhealthy = s.Unhealthy.After(!passes, at)
+
+	knownRoles := slices.Collect(maps.Keys(s.RolesDown))
 	var roles map[string]Spell
-	for _, role := range append(slices.Collect(maps.Keys(s.RolesDown)), down...) {
+	for _, role := range append(knownRoles, down...) {
 		if len(roles) < maxLasting {
-			roles = with(roles, role, s.RolesDown[role].After(slices.Contains(down, role), at))
+			isDown := slices.Contains(down, role)
+			roles = with(roles, role, s.RolesDown[role].After(isDown, at))
 		}
 	}
 
 	s.RolesDown = roles
 }
 
-// fixedWithin is how soon after an undo a reading has to find a service running, so that the undo counts as its cure.
+// fixedWithin is how soon after an undo a reading has to find a service running, so that the undo counts as its fix.
 const fixedWithin = 10 * time.Minute
 
-// NoteUndo records that an undo has brought the machine back. Call it before the open items are closed: the outage began with the oldest.
+// NoteUndo records that an undo brought the machine back at the time at. Call it before the open items are closed, because the outage
+// began with the oldest unfinished item.
 func (s *State) NoteUndo(at time.Time) {
 	began := at
 	for _, item := range s.Left.Items {
@@ -219,13 +250,18 @@ func (s *State) NoteUndo(at time.Time) {
 			began = item.Since
 		}
 	}
+
 	// Old undos are dropped and not merged, because the time between them would excuse other faults.
-	s.Undone = s.Undone[max(len(s.Undone)+1-maxAbsences, 0):].With(Spell{From: began, Until: at})
+	excess := max(len(s.Undone)+1-maxAbsences, 0)
+	s.Undone = s.Undone[excess:].With(Spell{From: began, Until: at})
 }
 
-// WasUndone reports whether a spell has ended during the repair of an update that was undone. That update is to blame for it then.
+// WasUndone reports whether a spell ended during an outage that an undo repaired, or within fixedWithin after it. The undone update is
+// then to blame for the spell.
 func (s State) WasUndone(spell Spell) bool {
 	return slices.ContainsFunc(s.Undone, func(outage Spell) bool {
-		return !spell.Until.Before(outage.From) && !spell.From.After(outage.Until) && spell.Until.Sub(outage.Until) <= fixedWithin
+		overlaps := !spell.Until.Before(outage.From) && !spell.From.After(outage.Until)
+		endedInTime := spell.Until.Sub(outage.Until) <= fixedWithin
+		return overlaps && endedInTime
 	})
 }

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// State is what the store has of a machine: what runs have left there, and the last reading of each subject.
+// State is what the store contains about a machine: what runs left there, and the last reading of each subject.
 type State struct {
-	// Left has the items that only a run can cause, the baseline, and the clocks of the fixes.
+	// Left contains the items that only a run can cause, the baseline, and the clocks of the fixes.
 	Left Record `json:"left,omitzero"`
 	// Worked is when a run last drained, changed or rebooted the machine, or put it back.
 	Worked time.Time `json:"worked,omitzero"`
@@ -20,36 +20,37 @@ type State struct {
 	Reboot    RebootReading  `json:"reboot,omitzero"`
 	Processes ProcessReading `json:"processes,omitzero"`
 	Services  ServiceReading `json:"services,omitzero"`
-	// Modules has the updates of modules that services haven't started with, the oldest first. Read it with ModuleUpdates, because
-	// release 1.4.0 has kept only the last run for each service, in OldModules.
+	// Modules contains the updates of modules that services haven't started with, the oldest first. Read it with ModuleUpdates, because
+	// release 1.4.0 stored only the last run for each service, in OldModules.
 	Modules    []ModuleUpdate    `json:"modules,omitempty"`
 	OldModules map[string]string `json:"old_modules,omitempty"`
-	// Pins has the versions that alsbot's file of pins had at the last reading, and PinStamp changes with what they depend on.
+	// Pins contains the versions in alsbot's file of pins at the last reading. PinStamp changes whenever what they depend on changes.
 	Pins     []string `json:"pins,omitempty"`
 	PinStamp string   `json:"pin_stamp,omitempty"`
 	Pinning  Pinning  `json:"pinning,omitzero"`
-	// RebootingIn is the run that has ordered a reboot of the machine, until the machine has passed its checks. It counts only while
-	// that run is at work.
+	// RebootingIn is the run that ordered a reboot of the machine, until the machine passes its checks. It counts only while that run is
+	// working.
 	RebootingIn string `json:"rebooting_in,omitempty"`
 	// FailedCheck is when a plain host last failed a health check or didn't answer. That is no open item, because a cluster's own
 	// reading of its hosts says how they are. It outdates the older readings, under each of the host's names.
 	FailedCheck time.Time `json:"failed_check,omitzero"`
-	// Absences has the times in which the machine was unreachable. Unwell is the last time in which it failed its health checks outside
-	// a run, or in which an ALS cluster had a role down. Only a cluster's first machines have them, because they serve --tested-on.
+	// Absences contains the periods in which the machine was unreachable. Unhealthy is the last period in which it failed its health checks
+	// outside a run, or in which an ALS cluster had a role down. Only a cluster's first machines have these fields, because they serve
+	// --tested-on.
 	Absences  Absences `json:"absences,omitempty"`
 	Unhealthy Spell    `json:"unwell,omitzero"`
-	// UnhealthyBefore has the spells before Unhealthy, and RolesDown the last spell of each role of ALS.
+	// UnhealthyBefore contains the spells before Unhealthy, and RolesDown the last spell of each role of ALS.
 	UnhealthyBefore Absences         `json:"unwell_before,omitempty"`
 	RolesDown       map[string]Spell `json:"roles_down,omitempty"`
-	// Undone has the outages that an undo has ended.
+	// Undone contains the outages that an undo ended.
 	Undone Absences `json:"undone,omitempty"`
-	// Kept has the sets of old packages that wait on the machine for an undo.
+	// Kept contains the sets of old packages that wait on the machine for an undo.
 	Kept []KeptSet `json:"kept,omitempty"`
 	// Nodes is set only for the core of an ALS cluster.
 	Nodes NodeReading `json:"nodes,omitzero"`
 }
 
-// NodeReading has the nodes that kato has listed last.
+// NodeReading contains the nodes that kato listed last.
 type NodeReading struct {
 	Names []string `json:"names"`
 	Core  string   `json:"core,omitempty"` // Core is the one among Names that is the core.
@@ -67,7 +68,7 @@ func (s State) Record() Record {
 	}
 
 	if s.Updates.lacksFixes() {
-		r.Close(Updates) // A reading says more than the item of a run that has left the machine out.
+		r.Close(Updates) // A reading says more than the item of a run that left the machine out.
 		r.Open(Item{Kind: Updates, Since: cmp.Or(s.Updates.Since, s.Updates.At), Subjects: s.Updates.Packages})
 	}
 
@@ -75,13 +76,14 @@ func (s State) Record() Record {
 }
 
 // ModuleUpdates returns the updates of modules that services haven't started with, as far as those can still be undone.
-func (s State) ModuleUpdates() (all []ModuleUpdate) {
+func (s State) ModuleUpdates() (updates []ModuleUpdate) {
 	for _, unit := range slices.Sorted(maps.Keys(s.OldModules)) {
-		all = append(all, ModuleUpdate{Unit: unit, Run: s.OldModules[unit]})
+		updates = append(updates, ModuleUpdate{Unit: unit, Run: s.OldModules[unit]})
 	}
-	return slices.DeleteFunc(append(all, s.Modules...), func(u ModuleUpdate) bool {
-		return !s.Keeps(u.Run)
-	})
+	updates = append(updates, s.Modules...)
+
+	lacksOldPackages := func(u ModuleUpdate) bool { return !s.Keeps(u.Run) }
+	return slices.DeleteFunc(updates, lacksOldPackages)
 }
 
 // clockTolerance is how far ahead of the clock a stored time may be. A later one comes from a clock that was wrong.
@@ -90,13 +92,13 @@ const clockTolerance = time.Minute
 // IsPlausible reports whether a stored time can be true at the time now.
 func IsPlausible(stored, now time.Time) bool { return !stored.After(now.Add(clockTolerance)) }
 
-// IsNewer reports whether a stored time is after the beginning of a reading. A time in the future would hide all real readings
+// IsNewer reports whether a stored time is after began, the start of a reading. A stored time in the future would hide all real readings
 // until then, so it doesn't count.
 func IsNewer(stored, began, now time.Time) bool {
 	return stored.After(began) && IsPlausible(stored, now)
 }
 
-// Rebooted records that the machine has shown a new boot ID.
+// Rebooted records that the machine showed a new boot ID. Its old code is gone, and its installed fixes run now.
 func (s *State) Rebooted() {
 	s.Reboot = RebootReading{At: s.Reboot.At, Reason: s.Reboot.Reason}
 	s.Processes = ProcessReading{}

@@ -18,23 +18,26 @@ type Unrated struct {
 	Since time.Time `json:"since"`
 }
 
-// withClocks returns the unrated updates of a reading, each with its clock.
+// withClocks returns a copy of seen, the unrated updates of a reading at the time at, and sets Since in each. An update keeps its date
+// from before, the previous reading, as long as the installed version is the same. Otherwise it gets the date of its offer.
 func withClocks(seen, before []Unrated, offers Offers, at time.Time) []Unrated {
-	all := slices.Clone(seen)
-	for i, u := range all {
-		all[i].Since = at
+	updates := slices.Clone(seen)
+	for i := range updates {
+		u := &updates[i]
+		u.Since = at
 		for _, offer := range offers {
 			if slices.Contains(offer.Versions, u.Package+" "+u.Version) {
-				all[i].Since = offer.Since
+				u.Since = offer.Since
 			}
 		}
 
 		for _, old := range before {
-			if old.Package == u.Package && old.From == u.From && IsPlausible(old.Since, at) {
-				all[i].Since = old.Since
+			isSameUpdate := old.Package == u.Package && old.From == u.From
+			if isSameUpdate && IsPlausible(old.Since, at) {
+				u.Since = old.Since
 			}
 		}
 	}
 
-	return all
+	return updates
 }

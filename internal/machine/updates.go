@@ -9,18 +9,18 @@ import (
 	"alsbot/internal/machine/changelog"
 )
 
-// UpdateReading is what apt has said last about a machine's updates.
+// UpdateReading is what apt last reported about a machine's updates.
 type UpdateReading struct {
 	// Run and At belong to the last attempt. At is zero if there was none at the machine's present address.
 	Run string    `json:"run,omitempty"`
 	At  time.Time `json:"at,omitzero"`
-	// Unknown says, as a clause, why the last attempt has failed. UpdateList is that of an earlier one then.
+	// Unknown says, as a clause, why the last attempt failed. UpdateList then comes from an earlier attempt.
 	Unknown string `json:"unknown,omitempty"`
-	// OutdatedBy is a run that has installed updates or has rebooted the machine, and hasn't read it afterwards.
+	// OutdatedBy is a run that installed updates or rebooted the machine, and didn't read the machine afterwards.
 	OutdatedBy string `json:"outdated_by,omitempty"`
-	// Since is since when each reading has found security updates.
+	// Since is the time since which each reading found security updates.
 	Since time.Time `json:"since,omitzero"`
-	// Offers has all waiting versions. An attempt that fails leaves them as they are.
+	// Offers contains all waiting versions. An attempt that fails leaves them as they are.
 	Offers Offers `json:"offers,omitempty"`
 
 	Release     string        `json:"release,omitempty"`
@@ -30,7 +30,7 @@ type UpdateReading struct {
 	UpdateList
 }
 
-// UpdateList has the updates that wait on a machine. model.OSNode explains the fields without a comment.
+// UpdateList contains the updates that wait on a machine. model.OSNode explains the fields without a comment.
 type UpdateList struct {
 	Security        int      `json:"security,omitempty"`
 	SuspectSecurity int      `json:"suspect_security,omitempty"`
@@ -41,16 +41,16 @@ type UpdateList struct {
 	Names           []string `json:"names,omitempty"`
 	Unsorted        []string `json:"unsorted,omitempty"`
 	Unrefreshed     []string `json:"unrefreshed,omitempty"`
-	// Packages has all security updates, also those that are held back.
+	// Packages contains all security updates, also those that are held back.
 	Packages []string `json:"packages,omitempty"`
-	// Suspects has the suspect versions that the machine has or is offered.
+	// Suspects contains the suspect versions that the machine has or is offered.
 	Suspects []string `json:"suspects,omitempty"`
-	// Pending has the updates about which a changelog may still say more. The other fields count them as apt has sorted them.
+	// Pending contains the updates about which a changelog may still say more. The other fields count them as apt classified them.
 	Pending []Pending `json:"pending,omitempty"`
 	Unrated []Unrated `json:"unrated,omitempty"`
 }
 
-// Pending has updates that share a changelog, and that apt has sorted alike.
+// Pending contains updates that share a changelog, and that apt classified alike.
 type Pending struct {
 	Span     changelog.Span `json:"span"`
 	Packages []string       `json:"packages"`
@@ -62,28 +62,30 @@ type Pending struct {
 	Unsorted string `json:"unsorted,omitempty"`
 }
 
+// lacksFixes reports whether any security update waits, even one that is held back.
 func (l UpdateList) lacksFixes() bool { return l.Security+l.HeldSecurity+len(l.Packages) > 0 }
 
-// SeeUpdates records an attempt to read the machine's updates. If it has failed, the updates that were waiting still count.
+// SeeUpdates records an attempt to read the machine's updates. If the attempt failed, the updates that were waiting still count.
 func (s *State) SeeUpdates(seen UpdateReading, fixes FixReading) {
-	was := s.Updates
+	before := s.Updates
 	s.Updates = seen
 	if seen.Unknown != "" {
-		s.Updates.UpdateList = was.UpdateList
-		s.Updates.Offers = was.Offers
+		s.Updates.UpdateList = before.UpdateList
+		s.Updates.Offers = before.Offers
 	} else {
-		s.Updates.Offers = was.Offers.After(fixes.Offered, seen.At)
-		s.Updates.Unrated = withClocks(fixes.Unrated, was.Unrated, s.Updates.Offers, seen.At)
+		s.Updates.Offers = before.Offers.After(fixes.Offered, seen.At)
+		s.Updates.Unrated = withClocks(fixes.Unrated, before.Unrated, s.Updates.Offers, seen.At)
 		s.Left.Close(Updates)
 		s.Left.Fixes = Clocks(s.Left.Fixes, fixes, seen.At)
 	}
 
 	if s.Updates.lacksFixes() {
-		s.Updates.Since = cmp.Or(was.Since, seen.At)
+		s.Updates.Since = cmp.Or(before.Since, seen.At)
 	}
 }
 
-// WithChangelogs returns the state as its last reading would have left it with the changelogs that are known now.
+// WithChangelogs returns the state as its last reading would have left it with the changelogs that are known now. A pending update
+// whose changelog names a CVE becomes a security update, and gets a clock. The receiver's slices aren't changed.
 func (s State) WithChangelogs(known map[changelog.Span]changelog.Fixes) State {
 	list := &s.Updates.UpdateList
 	pending := list.Pending
@@ -91,6 +93,7 @@ func (s State) WithChangelogs(known map[changelog.Span]changelog.Fixes) State {
 		return s
 	}
 
+	// The loop below counts Unread and Unsorted anew.
 	list.Pending = nil
 	list.Unread = 0
 	list.Unsorted = nil
@@ -100,43 +103,68 @@ func (s State) WithChangelogs(known map[changelog.Span]changelog.Fixes) State {
 
 	for _, p := range pending {
 		fixes := known[p.Span]
-		list.sort(p, fixes)
-		if p.Security || len(fixes.CVEs) > 0 {
-			list.Unrated = slices.DeleteFunc(slices.Clone(list.Unrated), func(u Unrated) bool { return slices.Contains(p.Packages, u.Package) })
-			s.Left.Fixes = withFix(s.Left.Fixes, Fix{Source: changelog.NameOf(p.Span.Source), From: p.Span.From, Held: p.Held,
-				Since: cmp.Or(fixes.Since, s.Updates.At, s.Updates.Since, fixes.Read), Dated: !fixes.Since.IsZero(), Rules: fixes.Rules,
-				Packages: strings.Join(p.Packages, " ")})
+		list.reclassify(p, fixes)
+		if isSecurity := p.Security || len(fixes.CVEs) > 0; !isSecurity {
+			continue
 		}
+
+		isNowRated := func(u Unrated) bool { return slices.Contains(p.Packages, u.Package) }
+		list.Unrated = slices.DeleteFunc(slices.Clone(list.Unrated), isNowRated)
+		s.Left.Fixes = withFix(s.Left.Fixes, Fix{
+			Source:   changelog.NameOf(p.Span.Source),
+			From:     p.Span.From,
+			Held:     p.Held,
+			Since:    cmp.Or(fixes.Since, s.Updates.At, s.Updates.Since, fixes.Read),
+			Dated:    !fixes.Since.IsZero(),
+			Rules:    fixes.Rules,
+			Packages: strings.Join(p.Packages, " "),
+		})
 	}
 
 	slices.SortFunc(s.Left.Fixes, oldestFirst)
 	return s
 }
 
-// sort counts some updates by what their changelog names.
-func (l *UpdateList) sort(p Pending, fixes changelog.Fixes) {
+// reclassify corrects the list for some pending updates by what their changelog names. If it names a CVE, they become security updates.
+// If it isn't conclusive, they count as unread or as unsorted.
+func (l *UpdateList) reclassify(p Pending, fixes changelog.Fixes) {
+	if p.Security {
+		return // The list already counts them as security updates.
+	}
+	if len(fixes.CVEs) > 0 {
+		l.countAsSecurity(p)
+		return
+	}
+	if p.Held || fixes.IsConclusive() {
+		return
+	}
+
+	switch {
+	case p.Unsorted == "" && !fixes.IsKnown():
+		l.Unread += len(p.Packages)
+	case p.Unsorted != "" && !slices.Contains(l.Unsorted, p.Unsorted):
+		l.Unsorted = append(l.Unsorted, p.Unsorted)
+	}
+}
+
+// countAsSecurity moves some pending updates, which apt didn't classify as security updates, to the list's security updates.
+func (l *UpdateList) countAsSecurity(p Pending) {
 	count := len(p.Packages)
-	switch namesCVE := len(fixes.CVEs) > 0; {
-	case p.Security:
-	case namesCVE && p.Suspect:
+	l.Packages = append(l.Packages, p.Packages...)
+
+	switch {
+	case p.Suspect:
 		l.Security += count
 		l.SuspectSecurity += count
 		l.Held -= count
-		l.Packages = append(l.Packages, p.Packages...)
 		l.Names = append(l.Names, p.Packages...)
-	case namesCVE && p.Held:
+	case p.Held:
 		l.HeldSecurity += count
-		l.Packages = append(l.Packages, p.Packages...)
-	case namesCVE:
+	default:
+		// Names lists the installable updates before the suspect ones.
+		endOfInstallable := min(len(l.Names), l.Security-l.SuspectSecurity)
+		l.Names = slices.Insert(l.Names, endOfInstallable, p.Packages...)
 		l.Security += count
 		l.Other -= count
-		l.Packages = append(l.Packages, p.Packages...)
-		installable := min(len(l.Names), l.Security-count-l.SuspectSecurity)
-		l.Names = slices.Insert(l.Names, installable, p.Packages...)
-	case p.Held, fixes.IsConclusive():
-	case p.Unsorted == "" && !fixes.IsKnown():
-		l.Unread += count
-	case p.Unsorted != "" && !slices.Contains(l.Unsorted, p.Unsorted):
-		l.Unsorted = append(l.Unsorted, p.Unsorted)
 	}
 }

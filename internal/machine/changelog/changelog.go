@@ -23,7 +23,7 @@ func ParseCVE(word string) (id string, ok bool) {
 	return id, cveForm.MatchString(id)
 }
 
-// CVEsAmong returns those of some words that are CVE IDs, in capitals and each once.
+// CVEsAmong returns the words that are CVE IDs, in capitals and each once.
 func CVEsAmong(words []string) (ids []string) {
 	for _, word := range words {
 		if id, isCVE := ParseCVE(word); isCVE {
@@ -33,9 +33,10 @@ func CVEsAmong(words []string) (ids []string) {
 	return Union(ids)
 }
 
+// cveAttempt matches the words that begin like a CVE ID, or that look like an ID without its prefix.
 var cveAttempt = regexp.MustCompile(`(?i)^cve[-_ ]?[0-9]|^(19|20)[0-9]{2}-[0-9]{4,}$`)
 
-// IsMistypedCVE reports whether a word is meant as a CVE ID, and is none. The name of a package such as cve-bin-tool isn't.
+// IsMistypedCVE reports whether a word is meant as a CVE ID, but is malformed. It is false for a package name such as cve-bin-tool.
 func IsMistypedCVE(word string) bool {
 	_, isCVE := ParseCVE(word)
 	return !isCVE && cveAttempt.MatchString(word)
@@ -63,18 +64,18 @@ func NameOf(source string) string {
 	return source
 }
 
-// Ordering says how a span can be read.
+// Ordering asks that a span of a changelog be read, and says how it can be read.
 type Ordering struct {
 	Span
-	// Old is the installed version of the first package. Only that says where to stop if a package has another source's changelog.
+	// Old is the installed version of the first package. Only Old says where to stop if a package has another source's changelog.
 	Old string
-	// Packages has NAME=VERSION for the source's packages. Any of them may have the changelog.
+	// Packages contains NAME=VERSION for the source's packages. Any of them may contain the changelog.
 	Packages []string
-	// Nodes has the nodes that can download those packages, as steps name them.
+	// Nodes contains the nodes that can download those packages, as steps name them.
 	Nodes []string
 }
 
-// Needs is what an operation wants to know of changelogs.
+// Needs lists the changelogs that an operation needs.
 type Needs struct {
 	Orders []Ordering
 	// Wait is true if the answer is worth a short wait. Otherwise a changelog that isn't known is read for the next time.
@@ -83,7 +84,7 @@ type Needs struct {
 
 // Fixes is what a span of a changelog names. The zero value stands for a changelog that isn't read yet.
 type Fixes struct {
-	CVEs []string `json:"cves,omitempty"` // CVEs has the IDs of the newest entries first.
+	CVEs []string `json:"cves,omitempty"` // CVEs lists the IDs of the newest entries first.
 	// Since is the date of the oldest entry for the release's security suite. It is zero if there is no such entry.
 	Since time.Time `json:"since,omitzero"`
 	// Partial is true if the changelog may name more: it doesn't reach back to the installed version, or it is too long.
@@ -96,21 +97,25 @@ type Fixes struct {
 	Unknown string `json:"unknown,omitempty"`
 	// Read is the time of the last attempt.
 	Read time.Time `json:"read,omitzero"`
-	// Failures counts the attempts that have failed for a reason that may pass. It is 0 if another attempt would give the same.
+	// Failures counts the attempts that failed for a reason that may pass. It is 0 if another attempt would give the same result.
 	Failures int `json:"failures,omitempty"`
 }
 
 // IsKnown reports whether the changelog has been read.
 func (f Fixes) IsKnown() bool { return !f.Read.IsZero() && f.Unknown == "" }
 
-// IsOutdated reports whether the changelog was read by earlier rules. It counts until it has been read again.
+// IsOutdated reports whether the changelog was read by earlier rules. The result still counts until the changelog is read again.
 func (f Fixes) IsOutdated() bool { return f.IsKnown() && f.Rules < Rules }
 
-// IsConclusive reports whether the changelog tells if its update is a security update.
-func (f Fixes) IsConclusive() bool { return len(f.CVEs) > 0 || (f.IsKnown() && !f.Partial) }
+// IsConclusive reports whether the changelog shows if its update is a security update: it names a CVE, or it is completely known.
+func (f Fixes) IsConclusive() bool {
+	isComplete := f.IsKnown() && !f.Partial
+	return len(f.CVEs) > 0 || isComplete
+}
 
 // Add returns what two changelogs name together. If only one of them is known, the result is partial.
 func (f Fixes) Add(other Fixes) Fixes {
+	// If only one changelog is known, make that one f.
 	if !f.IsKnown() {
 		f, other = other, f
 	}
@@ -122,7 +127,8 @@ func (f Fixes) Add(other Fixes) Fixes {
 
 	f.CVEs = Union(f.CVEs, other.CVEs)
 	f.Partial = f.Partial || other.Partial
-	if f.Since.IsZero() || !other.Since.IsZero() && other.Since.Before(f.Since) {
+	isOtherEarlier := !other.Since.IsZero() && other.Since.Before(f.Since)
+	if f.Since.IsZero() || isOtherEarlier {
 		f.Since = other.Since
 	}
 
@@ -130,21 +136,22 @@ func (f Fixes) Add(other Fixes) Fixes {
 }
 
 // Union returns the IDs of some lists in their order, each once.
-func Union(lists ...[]string) (all []string) {
+func Union(lists ...[]string) (ids []string) {
 	seen := map[string]bool{}
 	for _, list := range lists {
 		for _, id := range list {
 			if !seen[id] {
 				seen[id] = true
-				all = append(all, id)
+				ids = append(ids, id)
 			}
 		}
 	}
-	return all
+	return ids
 }
 
-// Words says what the changelog names, with at most some IDs: "names 5 CVEs: CVE-2026-1234, …". Its subject is the changelog.
-func (f Fixes) Words(most int) string {
+// Words says what the changelog names, as the rest of a sentence whose subject is the changelog: "names 5 CVEs: CVE-2026-1234, …".
+// It lists at most maxIDs IDs.
+func (f Fixes) Words(maxIDs int) string {
 	switch {
 	case f.Read.IsZero():
 		return "isn't read yet"
@@ -156,11 +163,11 @@ func (f Fixes) Words(most int) string {
 		return "names no CVE"
 	}
 
-	return "names " + f.Listed(most)
+	return "names " + f.Listed(maxIDs)
 }
 
-// Listed counts the CVEs, and gives at most some IDs. With most = 0, it only counts them.
-func (f Fixes) Listed(most int) string {
+// Listed counts the CVEs, and lists at most maxIDs of their IDs: "5 CVEs: CVE-2026-1234, …". If maxIDs is 0, it only counts them.
+func (f Fixes) Listed(maxIDs int) string {
 	text := strconv.Itoa(len(f.CVEs)) + " CVEs"
 	if len(f.CVEs) == 1 {
 		text = "1 CVE"
@@ -170,10 +177,10 @@ func (f Fixes) Listed(most int) string {
 	}
 
 	switch {
-	case most == 0:
+	case maxIDs == 0:
 		return text
-	case len(f.CVEs) > most:
-		return text + ": " + strings.Join(f.CVEs[:most], ", ") + ", …"
+	case len(f.CVEs) > maxIDs:
+		return text + ": " + strings.Join(f.CVEs[:maxIDs], ", ") + ", …"
 	}
 
 	return text + ": " + strings.Join(f.CVEs, ", ")

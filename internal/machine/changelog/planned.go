@@ -7,11 +7,11 @@ import (
 
 // Planned is what a run's first plan knows of its packages besides the new versions. No digest covers it.
 type Planned struct {
-	// Packages has each change of a package once.
+	// Packages contains each change of a package once.
 	Packages []Package `json:"packages"`
-	// Groups has the nodes that get the same packages.
+	// Groups contains one group for each set of nodes that get the same packages.
 	Groups []Group `json:"groups"`
-	// Sources has what the changelogs named when the plan was made, the longest waiting fix first.
+	// Sources contains what the changelogs named when the plan was made, the longest waiting fix first.
 	Sources []SourceVersion `json:"sources"`
 }
 
@@ -23,7 +23,7 @@ type Package struct {
 	Span Span   `json:"span,omitzero"`
 }
 
-// Group has some nodes, and the indexes of their packages in Planned.Packages.
+// Group contains nodes that get the same packages, and the indexes of those packages in Planned.Packages.
 type Group struct {
 	Nodes    []string `json:"nodes"`
 	Packages []int    `json:"packages"`
@@ -54,36 +54,43 @@ func (p *Planned) On(node string) (packages []Package) {
 	return packages
 }
 
-// Add adds a node with its packages.
+// Add adds a node with its packages. The node joins the group of the nodes that get the same packages, if there is one.
 func (p *Planned) Add(node string, packages []Package) {
 	var indexes []int
-	for _, one := range packages {
-		if !slices.Contains(p.Packages, one) {
-			p.Packages = append(p.Packages, one)
+	for _, pkg := range packages {
+		if !slices.Contains(p.Packages, pkg) {
+			p.Packages = append(p.Packages, pkg)
 		}
-		indexes = append(indexes, slices.Index(p.Packages, one))
+		indexes = append(indexes, slices.Index(p.Packages, pkg))
 	}
 
-	at := slices.IndexFunc(p.Groups, func(g Group) bool { return slices.Equal(g.Packages, indexes) })
-	if at < 0 {
-		at = len(p.Groups)
+	group := slices.IndexFunc(p.Groups, func(g Group) bool { return slices.Equal(g.Packages, indexes) })
+	if group < 0 {
+		group = len(p.Groups)
 		p.Groups = append(p.Groups, Group{Packages: indexes})
 	}
 
-	p.Groups[at].Nodes = append(p.Groups[at].Nodes, node)
+	p.Groups[group].Nodes = append(p.Groups[group].Nodes, node)
 }
 
-// Only returns the plan with only the packages for which stays is true.
+// Only returns a copy that contains for each node only the packages for which stays is true, and only the sources of those packages.
 func (p *Planned) Only(stays func(node, name string) bool) *Planned {
 	rest := &Planned{}
 	for _, group := range p.Groups {
 		for _, node := range group.Nodes {
-			rest.Add(node, slices.DeleteFunc(p.On(node), func(one Package) bool { return !stays(node, one.Name) }))
+			var staying []Package
+			for _, pkg := range p.On(node) {
+				if stays(node, pkg.Name) {
+					staying = append(staying, pkg)
+				}
+			}
+			rest.Add(node, staying)
 		}
 	}
 
 	for _, source := range p.Sources {
-		if slices.ContainsFunc(rest.Packages, func(one Package) bool { return slices.Contains(source.Packages, one.Name) }) {
+		isOfSource := func(pkg Package) bool { return slices.Contains(source.Packages, pkg.Name) }
+		if slices.ContainsFunc(rest.Packages, isOfSource) {
 			rest.Sources = append(rest.Sources, source)
 		}
 	}
@@ -93,42 +100,46 @@ func (p *Planned) Only(stays func(node, name string) bool) *Planned {
 
 // NamesCVEs reports whether the changelog of any package names a CVE. p may be nil.
 func (p *Planned) NamesCVEs() bool {
-	return p != nil && slices.ContainsFunc(p.Sources, func(s SourceVersion) bool { return s.Fixes != nil && len(s.Fixes.CVEs) > 0 })
+	if p == nil {
+		return false
+	}
+	return slices.ContainsFunc(p.Sources, func(s SourceVersion) bool { return s.Fixes != nil && len(s.Fixes.CVEs) > 0 })
 }
 
-// Together returns what the changelogs of all packages name.
-func (p *Planned) Together() (all Fixes) {
+// Together returns the CVEs that the changelogs of all packages name. The result is partial if any changelog is partial or unknown.
+func (p *Planned) Together() (total Fixes) {
 	var lists [][]string
 	for _, source := range p.Sources {
 		if source.Fixes != nil {
 			lists = append(lists, source.Fixes.CVEs)
-			all.Partial = all.Partial || source.Fixes.Partial || !source.Fixes.IsKnown()
+			total.Partial = total.Partial || source.Fixes.Partial || !source.Fixes.IsKnown()
 		}
 	}
-	all.CVEs = Union(lists...)
-	return all
+
+	total.CVEs = Union(lists...)
+	return total
 }
 
 // WaitingSince returns since when the fix of a package has been waiting, or the zero time if it is no security update.
-func (p *Planned) WaitingSince(one Package) time.Time {
+func (p *Planned) WaitingSince(pkg Package) time.Time {
 	for _, source := range p.Sources {
-		if slices.Contains(source.Packages, one.Name) && !source.Waiting.IsZero() {
+		if slices.Contains(source.Packages, pkg.Name) && !source.Waiting.IsZero() {
 			return source.Waiting
 		}
 	}
 	return time.Time{}
 }
 
-// Installation is what one audit entry records of a run's packages. It has either hosts with the packages that each has got, or
+// Installation is what one audit entry records of a run's packages. It contains either hosts with the packages that each of them got, or
 // what the changelogs of those packages name.
 type Installation struct {
 	Hosts    []Host    `json:"hosts,omitempty"`
 	Packages []Package `json:"packages,omitempty"`
-	// Fixes has the keys of spans. Since is when alsbot first saw a security update, if its changelog has no date.
+	// Fixes is indexed by Span.Key. If a changelog has no date, its Since is when alsbot first saw the security update.
 	Fixes map[string]Fixes `json:"fixes,omitempty"`
 }
 
-// Host is a host with the end of its installation.
+// Host is a host with the time at which its installation ended.
 type Host struct {
 	Name string    `json:"name"`
 	Time time.Time `json:"time"`

@@ -1,4 +1,4 @@
-// Package turn has the stored data of a roll. A roll works on a few nodes at a time, and a turn is all that it does for one
+// Package turn contains the stored data of a roll. A roll works on a few nodes at a time, and a turn is all that it does for one
 // node. Package roll makes and reads these values.
 package turn
 
@@ -50,62 +50,62 @@ const (
 
 // Roll marks a plan as a guarded roll: one that checks the health of the nodes, and that a freeze stops between two nodes.
 type Roll struct {
-	// Earlier is what an earlier run has achieved, if this plan continues that run.
+	// Earlier is what an earlier run achieved, if this plan continues that run.
 	Earlier []Progress `json:"earlier,omitempty"`
-	// Drained has the nodes that were drained before the run.
+	// Drained contains the nodes that were drained before the run.
 	Drained []string `json:"drained,omitempty"`
-	// ExcludedFromReboot has the nodes that were to reboot in any case, and that alsbot must not reboot.
+	// ExcludedFromReboot contains the nodes that were to reboot in any case, and that alsbot must not reboot.
 	ExcludedFromReboot []string `json:"spared,omitempty"`
 
 	// Budget is how many nodes may be out of service at once. Use AtOnce, because 0 means 1.
 	Budget int `json:"budget,omitempty"`
 	// Assumed says how many hosts were out in the first plan, for each role that a turn leaves with fewer than half of its hosts.
 	Assumed map[string]int `json:"assumed,omitempty"`
-	// Named has the hosts that --node names one by one, and Skipped those of --skip and of SkippedAs.
+	// Named contains the hosts that --node names one by one, and Skipped those of --skip and of SkippedAs.
 	Named   []string `json:"named,omitempty"`
 	Skipped []string `json:"skipped,omitempty"`
-	// LeftOut has the hosts that the request is about and that get no turn: they are skipped, unfit, or stay drained.
-	// Absences says why each is unfit.
+	// LeftOut contains the hosts that the request is about and that get no turn: they are skipped, unfit, or stay drained.
+	// Absences says why each unfit host is unfit.
 	LeftOut  []string           `json:"left_out,omitempty"`
 	Absences map[string]Absence `json:"absences,omitempty"`
-	// HostChanges has the hosts that get no turn because the config has changed. They are neither skipped nor left out.
+	// HostChanges contains the hosts that get no turn because the config changed. They are neither skipped nor left out.
 	HostChanges HostChanges `json:"host_changes,omitzero"`
-	// Ailing has the nodes that may have their turns while they are unhealthy, although that puts them into service.
+	// Ailing contains the nodes that may have their turns while they are unhealthy, although the turn puts them into service.
 	Ailing []string `json:"ailing,omitempty"`
-	// Needed has the nodes at which the same command has stopped before. The roll doesn't go on without them.
+	// Needed contains the nodes at which the same command stopped before. The roll doesn't go on without them.
 	Needed []string `json:"needed,omitempty"`
-	// First has the hosts that get unproven versions. No other host gets a turn with work until they have passed.
+	// First contains the hosts that get unproven versions. No other host gets a turn with work until they have passed.
 	First []string `json:"first,omitempty"`
-	// Elsewhere has the nodes that another cluster has drained, and that stay drained after their turns.
+	// Elsewhere contains the nodes that another cluster drained, and that stay drained after their turns.
 	Elsewhere []string `json:"elsewhere,omitempty"`
-	// Alone has the nodes that run steps for the turns of others, such as a load balancer. No other turn is at work beside theirs.
+	// Alone contains the nodes that run steps for the turns of others, such as a load balancer. No other turn runs during theirs.
 	Alone []string `json:"alone,omitempty"`
 	// OwnHost is the node that alsbot runs on, if its turn may reboot it. It is among Alone.
 	OwnHost string `json:"own_host,omitempty"`
 	// Command is the request without its hosts, cluster and time. It is the start of the command that catches up on LeftOut.
 	Command string `json:"command,omitempty"`
 
-	// Compares is true if each turn compares its host with a baseline. Other rolls compare only a host that a failed run has left.
+	// Compares is true if each turn compares its host with a baseline. Other rolls compare only a host that a failed run left behind.
 	Compares bool `json:"compares,omitempty"`
-	// Lacking has the hosts that weren't back at the baseline of an earlier run when the plan was made.
+	// Lacking contains the hosts that weren't back at the baseline of an earlier run when the plan was made.
 	Lacking []string `json:"lacking,omitempty"`
-	// Rescues is true if all turns are those of victims that an undo brings back. They take nothing out of service.
+	// Rescues is true if all turns are those of failed hosts that an undo brings back. Such turns take nothing out of service.
 	Rescues bool `json:"rescues,omitempty"`
 	// Unit is the service that the roll exists to restart, or "".
 	Unit string `json:"unit,omitempty"`
-	// Revives has, by host, the services that are down, and that have to run after its turn.
+	// Revives contains, by host, the services that are down, and that have to run after the host's turn.
 	Revives map[string][]string `json:"revives,omitempty"`
-	// RevivesSites has the same for sites.
+	// RevivesSites contains the same for sites.
 	RevivesSites map[string]baseline.Sites `json:"revives_sites,omitempty"`
-	// Accepted has, by host, the hazards that approvers were warned of, and that keep no host from rebooting.
+	// Accepted contains, by host, the restart risks that approvers were warned of, and that keep no host from rebooting.
 	Accepted map[string][]baseline.RestartRisk `json:"accepted,omitempty"`
-	// Noted has the services that ran when the plan was made. A run is planned again when it starts.
+	// Noted contains the services that ran when the plan was made. A run is planned again when it starts.
 	Noted []Noted `json:"noted,omitempty"`
-	// Sites has the sites that answered then.
+	// Sites contains the sites that answered when the plan was made.
 	Sites []NotedSites `json:"sites,omitempty"`
 }
 
-// NotedSites has some hosts whose sites give the same answers.
+// NotedSites is a group of hosts whose sites give the same answers.
 type NotedSites struct {
 	Hosts []string       `json:"hosts"`
 	Sites baseline.Sites `json:"sites"`
@@ -121,7 +121,7 @@ func (r *Roll) SitesOn(host string) baseline.Sites {
 	return nil
 }
 
-// Noted has some hosts that run the same services and containers.
+// Noted is a group of hosts that run the same services and containers.
 type Noted struct {
 	Hosts    []string `json:"hosts"`
 	Services []string `json:"services"`
@@ -140,7 +140,7 @@ func (r *Roll) NotedOn(host string) []string {
 // Absence is the reason why a host is unfit for a turn.
 type Absence string
 
-// The reasons.
+// The reasons why a host is unfit.
 const (
 	Unreachable Absence = ""
 	Unhealthy   Absence = "unhealthy"
@@ -151,15 +151,23 @@ const (
 	LastOfRole  Absence = "last" // The host was the last to work in a role of an unreachable host.
 )
 
-// SkippedAs returns the hosts that alsbot has skipped by itself for a reason, which is Down or LastOfRole.
+// SkippedAs returns the hosts that alsbot skipped by itself for the reason why, which is Down or LastOfRole. r may be nil.
 func (r *Roll) SkippedAs(why Absence) []string {
 	if r == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(r.Skipped), func(host string) bool { return r.Absences[host] != why })
+
+	var hosts []string
+	for _, host := range r.Skipped {
+		if r.Absences[host] == why {
+			hosts = append(hosts, host)
+		}
+	}
+	return hosts
 }
 
-// ForNode stands in the key of a delegate's step, before the node for which the step runs. No task has it in its name.
+// ForNode separates the two parts in the key of a step that one node runs for another: the task, and the node for which the step runs.
+// No task has ForNode in its name.
 const ForNode = "@"
 
 // These are the keys of the facts and findings that change when a roll leaves a host out.
@@ -195,15 +203,15 @@ const (
 	Needless       RebootState = "needless" // The node didn't say that it needs a reboot.
 	RebootExcluded RebootState = "spared"   // The node is the alsbot host.
 	Withheld       RebootState = "withheld" // A service wouldn't have started again.
-	Yielded        RebootState = "gave_way" // The node is the alsbot host, and other runs were at work for too long.
+	Yielded        RebootState = "gave_way" // The node is the alsbot host, and other runs were working for too long.
 )
 
 var bootLine = regexp.MustCompile(`(?m)^boot=([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\r?$`)
 
 // BootID returns the boot ID in the output of a probe. It returns "" for anything but a well-formed ID, such as an error text.
 func BootID(output []byte) string {
-	if found := bootLine.FindSubmatch(output); found != nil {
-		return string(found[1])
+	if match := bootLine.FindSubmatch(output); match != nil {
+		return string(match[1])
 	}
 	return ""
 }
@@ -214,12 +222,12 @@ type State string
 // The states of a turn.
 const (
 	Untouched State = "untouched"
-	Begun     State = "begun" // In a run that has ended, the roll has stopped at this node.
+	Begun     State = "begun" // In a run that ended, the roll stopped at this node.
 	Done      State = "done"
-	LeftOut   State = "left_out" // The host was unfit when its turn had come, and the roll went on without it.
+	LeftOut   State = "left_out" // The host was unfit when its turn came, and the roll went on without it.
 )
 
-// Progress is what a roll has done to one node.
+// Progress is what a roll did to one node so far.
 type Progress struct {
 	Node  string `json:"node"`
 	State State  `json:"state"`
@@ -234,9 +242,9 @@ type Progress struct {
 
 // Left is what earlier rolls mean for a new request, beside the records of the machines.
 type Left struct {
-	// Drained has the nodes that any roll has drained and none has undrained. Plans read the records instead.
+	// Drained contains the nodes that any roll drained and none undrained. Plans read the records instead.
 	Drained []string `json:"drained,omitempty"`
-	// Run is the last run that a retry continues and that has begun its roll, unless its work is to be repeated. Nodes is its progress.
+	// Run is the last run that a retry continues and that began its roll, unless its work is to be repeated. Nodes is its progress.
 	Run   string     `json:"run,omitempty"`
 	Nodes []Progress `json:"nodes,omitempty"`
 	// Retry is true if the request is a retry.
@@ -244,11 +252,11 @@ type Left struct {
 
 	// The other fields are read anew for each plan. Command is the request as the items of machines name it.
 	Command string `json:"-"`
-	// Completed is true if Run is another retry, which has succeeded on all its nodes.
+	// Completed is true if Run is another retry, which succeeded on all its nodes.
 	Completed bool `json:"-"`
-	// Continued has the IDs of all runs that a retry continues, and AtWork those of the open runs that have items on the cluster.
+	// Continued contains the IDs of all runs that a retry continues, and AtWork those of the open runs that have items on the cluster.
 	Continued []string `json:"-"`
 	AtWork    []string `json:"-"`
-	// FailedHosts has the hosts that the roll exists to bring back. They count as out of service, whatever their checks say.
+	// FailedHosts contains the hosts that the roll exists to bring back. They count as out of service, whatever their checks say.
 	FailedHosts []string `json:"-"`
 }
