@@ -17,12 +17,12 @@ type Row struct {
 	Name  string
 	State State
 	Rank  problem.Rank // Rank is the Rank of the cluster's Health.
-	// Text is a clause with the worst problem, or with what is unknown. For a healthy cluster it has the work that waits, if any.
+	// Text is a clause with the worst problem, or with what is unknown. For a healthy cluster it names the work that waits, if any.
 	Text string
-	// Unreachable is when the contact was lost, and is zero for a cluster that can be reached. Text then has only the cause.
+	// Unreachable is when the contact was lost, and is zero for a reachable cluster. For an unreachable one, Text contains only the cause.
 	Unreachable time.Time
-	// Intended is true if the cluster has problems, and people have chosen all of them: a freeze, or maintenance mode.
-	// With the state Good, it says that they have muted them.
+	// Intended is true if the cluster has problems, and people chose all of them: a freeze, or maintenance mode.
+	// With the state Good, it means that people muted all problems.
 	Intended bool
 	// Frozen and InMaintenance are true in those states, whatever else is wrong with the cluster.
 	Frozen, InMaintenance bool
@@ -33,22 +33,11 @@ type Row struct {
 // MaxHeadline is how many characters of a cluster's worst problem a list shows.
 const MaxHeadline = 120
 
-// Headline says a cluster's worst problem and counts the others. Without a problem, it says what is unknown, or "good".
+// Headline names a cluster's worst problem and counts the others. Without a problem, it says what is unknown, or "good".
 func (h Health) Headline() string {
 	switch h.State() {
 	case Bad:
-		worst := printed.Printable(h.Problems[0].Text, MaxHeadline)
-		others := slices.Clone(h.Problems[1:])
-		// A drained machine is easy to forget, so no worse problem hides it.
-		if i := slices.IndexFunc(others, func(line problem.Line) bool { return line.Kind == problem.Drained }); i >= 0 {
-			worst += "; " + printed.Printable(others[i].Text, MaxHeadline)
-			others = slices.Delete(others, i, i+1)
-		}
-
-		if more := countIn(others); more > 0 {
-			worst += " (and " + prose.Count(more, "other problem") + ")"
-		}
-		return worst
+		return h.problemsHeadline()
 	case Unknown:
 		return strings.Join(h.Unknowns(), "; ")
 	default:
@@ -56,13 +45,31 @@ func (h Health) Headline() string {
 	}
 }
 
-// countIn counts the problems of some lines.
-func countIn(lines []problem.Line) int {
-	var all []problem.Problem
-	for _, line := range lines {
-		all = append(all, line.All...)
+// problemsHeadline names the worst problem of a cluster that has at least one, and counts the others.
+// It also names a drained machine, because that is easy to forget behind a worse problem.
+func (h Health) problemsHeadline() string {
+	text := printed.Printable(h.Problems[0].Text, MaxHeadline)
+	others := slices.Clone(h.Problems[1:])
+
+	drained := slices.IndexFunc(others, func(line problem.Line) bool { return line.Kind == problem.Drained })
+	if drained >= 0 {
+		text += "; " + printed.Printable(others[drained].Text, MaxHeadline)
+		others = slices.Delete(others, drained, drained+1)
 	}
-	return problem.Count(all)
+
+	if more := countProblems(others); more > 0 {
+		text += " (and " + prose.Count(more, "other problem") + ")"
+	}
+	return text
+}
+
+// countProblems counts the problems of some lines, one for each subject.
+func countProblems(lines []problem.Line) int {
+	var problems []problem.Problem
+	for _, line := range lines {
+		problems = append(problems, line.All...)
+	}
+	return problem.Count(problems)
 }
 
 // Row returns the line of a cluster whose health is h.
@@ -72,39 +79,47 @@ func (c Cluster) Row(h Health) Row {
 	row.Frozen = len(h.List.In(problem.OfFreeze).All) > 0
 	row.InMaintenance = len(h.List.In(problem.OfMaintenance).All) > 0
 	row.isUrgent = slices.ContainsFunc(h.Problems, func(line problem.Line) bool { return line.Level == problem.Urgent })
-	known := h.List.WithoutConsequences().At(problem.Known)
 
-	switch patches := c.Patches.patches(); {
-	case row.State == Good && len(known.All) > 0:
+	muted := h.List.WithoutConsequences().At(problem.Known)
+	switch {
+	case row.State == Good && len(muted.All) > 0:
 		row.Intended = true
-		row.Text = printed.Printable(prose.Uncapitalized(known.Lines()[0].Plainly(known)), MaxHeadline)
+		row.Text = printed.Printable(prose.Uncapitalized(muted.Lines()[0].Plainly(muted)), MaxHeadline)
 	case h.Unreachable():
 		row.Unreachable = c.Contact.Since
 		row.Text = printed.Printable(c.Contact.Cause, MaxHeadline)
-	case row.State == Good && c.Forecast.Plan(0) != "":
-		row.Text = printed.Printable(c.Forecast.Plan(0), MaxHeadline)
-	case row.State == Good && patches != nil && patches.Waiting > 0:
-		row.Text = prose.Count(patches.Waiting, "patch") + " waiting"
 	case row.State == Good:
-		row.Text = ""
+		row.Text = c.describeWaitingWork()
 	}
 
 	return row
 }
 
+// describeWaitingWork says when the waiting work of a healthy cluster will be done, or else how many patches wait.
+// It returns "" if nothing waits.
+func (c Cluster) describeWaitingWork() string {
+	if plan := c.Forecast.Plan(0); plan != "" {
+		return printed.Printable(plan, MaxHeadline)
+	}
+	if patches := c.Patches.patches(); patches != nil && patches.Waiting > 0 {
+		return prose.Count(patches.Waiting, "patch") + " waiting"
+	}
+	return ""
+}
+
 // Compare orders rows, the worst first. During a freeze of all clusters, one that also has a small problem comes before the others.
 func (r Row) Compare(other Row) int {
-	return cmp.Or(cmp.Compare(r.Rank, other.Rank), cmp.Compare(r.class(), other.class()))
+	return cmp.Or(cmp.Compare(r.Rank, other.Rank), cmp.Compare(r.orderInRank(), other.orderInRank()))
 }
 
 // Urgent reports whether the cluster is unreachable, has a run with an unknown outcome, or has something down.
 func (r Row) Urgent() bool { return r.isUrgent }
 
-// NeedsAttention reports whether the cluster has a problem that nobody has chosen.
+// NeedsAttention reports whether the cluster has a problem that nobody chose.
 func (r Row) NeedsAttention() bool { return r.State == Bad && !r.Intended }
 
-// class orders the rows of one rank, the worst first.
-func (r Row) class() int {
+// orderInRank returns a number that orders the rows of one rank. The worst row has the lowest number.
+func (r Row) orderInRank() int {
 	switch {
 	case r.Rank == problem.RankUnreachable:
 		return 0
@@ -122,20 +137,21 @@ func (r Row) class() int {
 // Tally counts clusters by their health, in one sentence. A cluster that is frozen or in maintenance mode counts as such even if
 // it has a problem too.
 func Tally(rows []Row) string {
-	if len(rows) != 1 && !slices.ContainsFunc(rows, func(r Row) bool { return r.State != Good || r.Intended }) {
+	hasUnhealthy := slices.ContainsFunc(rows, func(r Row) bool { return r.State != Good || r.Intended })
+	if len(rows) != 1 && !hasUnhealthy {
 		return fmt.Sprintf("All %d clusters are healthy.", len(rows))
 	}
 
 	var parts []string
-	count := func(words string, is func(Row) bool) {
+	count := func(label string, matches func(Row) bool) {
 		n := 0
 		for _, r := range rows {
-			if is(r) {
+			if matches(r) {
 				n++
 			}
 		}
 		if n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n, words))
+			parts = append(parts, fmt.Sprintf("%d %s", n, label))
 		}
 	}
 

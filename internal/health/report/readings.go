@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"time"
 
@@ -18,22 +17,23 @@ import (
 	"alsbot/store"
 )
 
-// LastRead is what a read of the cluster has seen.
+// LastRead is what the last read of one subject of a cluster saw, such as its roles.
 type LastRead struct {
 	Run     string     `json:"run"`
 	At      time.Time  `json:"at"` // The reading includes every change that ended before At.
 	Summary string     `json:"summary"`
 	Data    model.Data `json:"data"`
-	// Since names a run that has changed the subject after this reading, if there is one.
+	// Since names a run that changed the subject after this reading, if there is one.
 	Since string `json:"since,omitempty"`
 	// Failed names a later run that tried to read the subject again and failed, if there is one.
 	Failed string `json:"failed,omitempty"`
 	// FailedAt is when the failed attempt began. It is also set for alsbot's periodic checks, which have no run.
 	FailedAt time.Time `json:"failed_at,omitzero"`
-	// Unhealthy names a host that has failed a later check, in a request or under another of its names, although this reading is good.
+	// Unhealthy names a host that failed a later check, in a request or under another of its names, although this reading is good.
 	Unhealthy string `json:"unwell,omitempty"`
 }
 
+// at returns the time of the reading, or the zero time if l is nil.
 func (l *LastRead) at() time.Time {
 	if l == nil {
 		return time.Time{}
@@ -41,6 +41,7 @@ func (l *LastRead) at() time.Time {
 	return l.At
 }
 
+// roles returns the reading's count of roles. It returns nil if l is nil.
 func (l *LastRead) roles() *model.RoleCount {
 	if l == nil {
 		return nil
@@ -48,6 +49,7 @@ func (l *LastRead) roles() *model.RoleCount {
 	return l.Data.Roles
 }
 
+// patches returns the reading's count of patches. It returns nil if l is nil.
 func (l *LastRead) patches() *model.PatchCount {
 	if l == nil {
 		return nil
@@ -55,23 +57,33 @@ func (l *LastRead) patches() *model.PatchCount {
 	return l.Data.Patches
 }
 
-// RecordReading records the roles and patches that a run has read in passing, unless a newer reading is on record.
+// RecordReading records the roles and patches that a run read in passing, unless a newer reading is on record.
 func RecordReading(tx store.Tx, run string, c model.Cluster, d model.Data) error {
+	cluster := readings.Cluster{Name: c.Name, Core: c.Core}
 	seen := readings.Seen{Run: run, Includes: c.Changed, Data: model.Data{Roles: d.Roles, Patches: d.Patches}}
-	return errors.Join(readings.Cluster{Name: c.Name, Core: c.Core}.See(tx, seen),
-		recordInventories(tx, c.Name, d, origin{at: time.Now().UTC().Round(0)}))
+	if err := cluster.See(tx, seen); err != nil {
+		return err
+	}
+
+	return recordInventories(tx, c.Name, d, origin{at: time.Now().UTC().Round(0)})
 }
 
 // RecordMode records whether maintenance mode was "on" or "off" in a reading that began at a time.
 func RecordMode(tx store.Tx, run, cluster, mode string, began time.Time) error {
-	of, err := readingsOf(tx, cluster)
-	return errors.Join(err, of.See(tx, readings.Seen{Run: run, At: began, Data: model.Data{Maintenance: mode}}))
+	stored, err := readingsOf(tx, cluster)
+	if err != nil {
+		return err
+	}
+	return stored.See(tx, readings.Seen{Run: run, At: began, Data: model.Data{Maintenance: mode}})
 }
 
 // RecordFailure records a failed attempt to read what a command shows. run is "" for alsbot's periodic checks.
 func RecordFailure(tx store.Tx, run, cluster, command string, began time.Time) error {
-	of, err := readingsOf(tx, cluster)
-	return errors.Join(err, of.Fail(tx, command, readings.Event{Run: run, At: began}))
+	stored, err := readingsOf(tx, cluster)
+	if err != nil {
+		return err
+	}
+	return stored.Fail(tx, command, readings.Event{Run: run, At: began})
 }
 
 // readingsOf returns the readings of the machines that have a cluster's name now.
@@ -84,42 +96,62 @@ func readingsOf(tx store.Tx, cluster string) (readings.Cluster, error) {
 func (c *Cluster) AddReadings(tx store.Tx) error {
 	now := time.Now()
 	cluster, err := readingsOf(tx, c.Name)
-	stored := func(of model.Subject) readings.Reading {
-		r, unread := cluster.Get(tx, of)
-		err = errors.Join(err, unread)
-		return r
+	if err != nil {
+		return err
 	}
 
-	machines, unread := machinestore.States(tx, c.Name)
-	c.Roles = shownReading(stored(model.SubjectRoles), now)
-	c.Patches = shownReading(stored(model.SubjectPatches), now)
-	c.Mode = shownReading(stored(readings.Mode), now)
-	c.OS = osReading(machines, c.Hosts, stored(readings.OS).Failed(now), now)
-	c.noteHosts(machines)
-	c.SourcePackages = waitingSources(machines, c.Hosts)
-	if count := c.Roles.roles(); count != nil && count.Down == 0 {
-		hasFailedSince := func(host string) bool { return machine.IsNewer(machines[host].FailedCheck, c.Roles.At, now) }
-		if i := slices.IndexFunc(c.Hosts, hasFailedSince); i >= 0 {
-			c.Roles.Unhealthy = c.Hosts[i]
+	stored := map[model.Subject]readings.Reading{}
+	for _, subject := range []model.Subject{model.SubjectRoles, model.SubjectPatches, readings.Mode, readings.OS} {
+		if stored[subject], err = cluster.Get(tx, subject); err != nil {
+			return err
 		}
 	}
 
-	return errors.Join(err, unread, c.noteRunningChange(tx))
+	machines, err := machinestore.States(tx, c.Name)
+	if err != nil {
+		return err
+	}
+
+	c.Roles = shownReading(stored[model.SubjectRoles], now)
+	c.Patches = shownReading(stored[model.SubjectPatches], now)
+	c.Mode = shownReading(stored[readings.Mode], now)
+	c.OS = osReading(machines, c.Hosts, stored[readings.OS].Failed(now), now)
+	c.SourcePackages = waitingSources(machines, c.Hosts)
+	c.noteHosts(machines)
+	c.noteLaterFailure(machines, now)
+	return c.noteRunningChange(tx)
 }
 
-// noteHosts adds the facts about single hosts.
-func (c *Cluster) noteHosts(machines machine.Cluster) {
-	f := &c.stored
-	f.SupportEnds, f.Patched = map[string]problem.Release{}, map[string]time.Time{}
-	f.Sites = map[string]baseline.Sites{}
-	f.Unchecked = newHosts(machines, c.Hosts)
+// noteLaterFailure marks a reading that found no host down, if a host failed a check after that reading.
+func (c *Cluster) noteLaterFailure(machines machine.Cluster, now time.Time) {
+	count := c.Roles.roles()
+	if count == nil || count.Down != 0 {
+		return
+	}
 
 	for _, host := range c.Hosts {
-		s := machines[host]
-		f.SupportEnds[host] = problem.Release{Name: s.Updates.Release, End: s.Updates.SupportEnd}
-		f.Patched[host], f.Sites[host] = s.Patched, s.Services.Sites
-		if ownhost.Has(s.Services.Boots.ID) || ownhost.Has(s.Reboot.BootID) {
-			f.OwnHost = host
+		if machine.IsNewer(machines[host].FailedCheck, c.Roles.At, now) {
+			c.Roles.Unhealthy = host
+			return
+		}
+	}
+}
+
+// noteHosts adds the facts about single hosts: their releases, their web sites, when they were patched, and which one runs alsbot.
+func (c *Cluster) noteHosts(machines machine.Cluster) {
+	facts := &c.stored
+	facts.SupportEnds = map[string]problem.Release{}
+	facts.Patched = map[string]time.Time{}
+	facts.Sites = map[string]baseline.Sites{}
+	facts.Unchecked = newHosts(machines, c.Hosts)
+
+	for _, host := range c.Hosts {
+		state := machines[host]
+		facts.SupportEnds[host] = problem.Release{Name: state.Updates.Release, End: state.Updates.SupportEnd}
+		facts.Patched[host] = state.Patched
+		facts.Sites[host] = state.Services.Sites
+		if ownhost.Has(state.Services.Boots.ID) || ownhost.Has(state.Reboot.BootID) {
+			facts.OwnHost = host
 		}
 	}
 }
@@ -133,43 +165,46 @@ func shownReading(r readings.Reading, now time.Time) *LastRead {
 	return &LastRead{Run: r.Run, At: r.At, Summary: r.Summary, Data: r.Data, Since: r.OutdatedBy(), Failed: failed.Run, FailedAt: failed.At}
 }
 
-// osReading joins the readings of a cluster's present machines, however old. It returns nil if none has been read.
-// The result has the time of its newest part, and its data have that of the oldest.
+// osReading joins the readings of the operating system on a cluster's present machines, however old they are.
+// It returns nil if none was read. The result has the time of its newest part, and its data have the time of the oldest.
+// hosts is empty for ALS. failed is the last failed attempt to read the operating system, if any.
 func osReading(machines machine.Cluster, hosts []string, failed readings.Event, now time.Time) *LastRead {
-	listed := machines[model.Core].Nodes
-	all := &model.OSReading{Partial: len(hosts)+len(listed.Names) == 0}
-	joined := &LastRead{Data: model.Data{OS: all}, Failed: failed.Run, FailedAt: failed.At}
+	alsNodes := machines[model.Core].Nodes
+	areNodesUnknown := len(hosts) == 0 && len(alsNodes.Names) == 0
+	data := &model.OSReading{Partial: areNodesUnknown}
+	joined := &LastRead{Data: model.Data{OS: data}, Failed: failed.Run, FailedAt: failed.At}
+
 	for _, node := range machines.Present(hosts) {
-		s := machines[node]
-		if s.Updates.At.IsZero() || !machine.IsPlausible(s.Updates.At, now) {
-			all.Partial = true
+		state := machines[node]
+		readAt := state.Updates.At
+		if readAt.IsZero() || !machine.IsPlausible(readAt, now) {
+			data.Partial = true
 			continue
 		}
 
-		if node == model.Core && len(hosts) == 0 {
-			node = cmp.Or(listed.Core, node)
+		if node == model.Core && len(hosts) == 0 { // Show the core of ALS under the name that the list of nodes has for it.
+			node = cmp.Or(alsNodes.Core, node)
 		}
+		data.Nodes = append(data.Nodes, readings.NodeOf(node, state))
 
-		all.Nodes = append(all.Nodes, readings.NodeOf(node, s))
-		if all.At.IsZero() || s.Updates.At.Before(all.At) {
-			all.At = s.Updates.At
+		if data.At.IsZero() || readAt.Before(data.At) {
+			data.At = readAt
 		}
-
-		if s.Updates.At.After(joined.At) {
-			joined.At = s.Updates.At
-			joined.Run = s.Updates.Run
+		if readAt.After(joined.At) {
+			joined.At = readAt
+			joined.Run = state.Updates.Run
 		}
-
-		joined.Since = cmp.Or(joined.Since, s.Updates.OutdatedBy)
+		joined.Since = cmp.Or(joined.Since, state.Updates.OutdatedBy)
 	}
 
-	if len(all.Nodes) == 0 {
+	if len(data.Nodes) == 0 {
 		return nil
 	}
 	return joined
 }
 
-// noteRunningChange marks the readings whose subjects a run is changing now, however new they are.
+// noteRunningChange marks the readings whose subjects a run is changing now as outdated, however new they are.
+// It also records whether that run is backing the cluster up.
 func (c *Cluster) noteRunningChange(tx store.Tx) error {
 	const exceptNoRun = ""
 	id, err := runs.Holder(tx, c.Name, exceptNoRun)
@@ -178,27 +213,43 @@ func (c *Cluster) noteRunningChange(tx store.Tx) error {
 	}
 
 	r, _, err := runs.Get(tx, id)
-	if r.State == runs.Running && (ops.TakesBackup(r.Request) || slices.Contains(c.BackupProcedures, r.Request.Operation)) {
+	if err != nil {
+		return err
+	}
+	if r.State != runs.Running {
+		return nil
+	}
+
+	if ops.TakesBackup(r.Request) || slices.Contains(c.BackupProcedures, r.Request.Operation) {
 		c.BackingUp = id
 	}
 
-	outdate := func(l *LastRead, changes bool) {
-		if l != nil && changes && r.State == runs.Running {
-			l.Since = id
+	outdateIf := func(reading *LastRead, isChanged bool) {
+		if reading != nil && isChanged {
+			reading.Since = id
 		}
 	}
-	outdate(c.Roles, slices.Contains(runs.Changes(r), model.SubjectRoles))
-	outdate(c.Patches, slices.Contains(runs.Changes(r), model.SubjectPatches))
-	outdate(c.OS, readings.ChangesOS(r.Effect, r.Request.Operation))
-	outdate(c.Mode, slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Sent && readings.ChangesMode(r.Effect, s.Step) }))
-	return err
+	switchesMode := func(record runs.StepRecord) bool { return record.Sent && readings.ChangesMode(r.Effect, record.Step) }
+
+	outdateIf(c.Roles, slices.Contains(runs.Changes(r), model.SubjectRoles))
+	outdateIf(c.Patches, slices.Contains(runs.Changes(r), model.SubjectPatches))
+	outdateIf(c.OS, readings.ChangesOS(r.Effect, r.Request.Operation))
+	outdateIf(c.Mode, slices.ContainsFunc(r.Steps, switchesMode))
+	return nil
 }
 
-// newHosts returns the hosts that have joined the config since the last check. Unlike the others, they have no reading of any kind.
-func newHosts(machines machine.Cluster, hosts []string) []string {
+// newHosts returns the hosts that joined the config since the last check. Unlike the others, they have no reading of any kind.
+// If no host has a reading of its services, none counts as new.
+func newHosts(machines machine.Cluster, hosts []string) (unread []string) {
 	hasServices := func(host string) bool { return machines[host].Services.CountsServices }
 	if !slices.ContainsFunc(hosts, hasServices) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return hasServices(host) || !machines[host].Updates.At.IsZero() })
+
+	for _, host := range hosts {
+		if !hasServices(host) && machines[host].Updates.At.IsZero() {
+			unread = append(unread, host)
+		}
+	}
+	return unread
 }

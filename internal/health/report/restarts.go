@@ -13,57 +13,92 @@ import (
 	"alsbot/store"
 )
 
-// addRestartRisks marks the old code and the reboots of the hosts on which a restart would repeat one that has failed.
-// If a host wasn't read since somebody else's update has failed, it may have that version unless it was still offered it.
+// addRestartRisks marks the items about old code and reboots on those plain hosts where a restart would repeat a restart that failed.
 func addRestartRisks(tx store.Tx, cfg *config.Config, in config.Cluster, machines machine.Cluster, items []machine.ShownItem) error {
 	if !in.IsHosts() || !slices.ContainsFunc(items, machine.ShownItem.IsOldService) {
 		return nil
 	}
 
-	all, err := machinestore.Suspects(tx)
-	var failed []baseline.FailedRestart
-	var held, ofOthers []string
-	for _, cluster := range slices.Sorted(maps.Keys(all)) {
+	failures, err := readRestartFailures(tx, cfg, in)
+	if err != nil {
+		return err
+	}
+	if len(failures.restarts) == 0 {
+		return nil
+	}
+
+	for i, item := range items {
+		if item.IsOldService() || item.Kind == machine.NeedsReboot {
+			failures.markRisk(&items[i], machines[item.Node])
+		}
+	}
+	return nil
+}
+
+// restartFailures describes the restarts that failed after an update, on any cluster.
+type restartFailures struct {
+	restarts []baseline.FailedRestart
+	// held contains the versions that are held back as suspect.
+	held []string
+	// installedByOthers contains those of the held versions that somebody other than alsbot installed.
+	installedByOthers []string
+}
+
+// readRestartFailures reads the failed restarts of all clusters, apart from the configured clusters that the viewers of in may not see.
+func readRestartFailures(tx store.Tx, cfg *config.Config, in config.Cluster) (failures restartFailures, err error) {
+	suspectsByCluster, err := machinestore.Suspects(tx)
+	if err != nil {
+		return restartFailures{}, err
+	}
+
+	for _, cluster := range slices.Sorted(maps.Keys(suspectsByCluster)) {
 		_, isConfigured := cfg.Cluster(cluster)
-		for _, c := range all[cluster] {
-			failedHost := c.FailedHost
+		for _, suspect := range suspectsByCluster[cluster] {
+			hostLabel := suspect.FailedHost
 			switch {
-			case cluster == in.Name:
+			case cluster == in.Name: // The host's name is enough.
 			case !isConfigured:
-				failedHost = "a machine of another cluster"
+				hostLabel = "a machine of another cluster"
 			case audience.OfCluster(cfg, in.Name).MaySee(cluster):
-				failedHost += " of @" + cluster
+				hostLabel += " of @" + cluster
 			default:
 				continue
 			}
 
-			failed, held = append(failed, failedhost.FailedRestarts(c, in.Name, failedHost)...), append(held, c.Subjects...)
-			if c.IsAboutOldCode() {
-				ofOthers = append(ofOthers, c.Subjects...)
+			failures.restarts = append(failures.restarts, failedhost.FailedRestarts(suspect, in.Name, hostLabel)...)
+			failures.held = append(failures.held, suspect.Subjects...)
+			if suspect.IsAboutOldCode() {
+				failures.installedByOthers = append(failures.installedByOthers, suspect.Subjects...)
 			}
 		}
 	}
 
-	for i, item := range items {
-		if len(failed) == 0 || !item.IsOldService() && item.Kind != machine.NeedsReboot {
-			continue
-		}
+	return failures, nil
+}
 
-		s := machines[item.Node]
-		offered := s.Updates.Offers.Versions()
-		risks := failedhost.RestartRisksOf(failed, s.Processes.Old, func(version string) bool {
-			lacks := slices.Contains(s.Processes.Lacks, version) || slices.Contains(offered, version)
-			return !lacks && (slices.Contains(ofOthers, version) || slices.Contains(s.Updates.Suspects, version))
-		})
+// markRisk records in an item the first failed restart that a restart on the item's host would repeat, if there is one,
+// and the offered versions that may correct it. state is the record of that host.
+func (f restartFailures) markRisk(item *machine.ShownItem, state machine.State) {
+	offered := state.Updates.Offers.Versions()
 
-		if len(risks) > 0 {
-			items[i].RestartRisk = &risks[0]
-			items[i].Corrected = failedhost.Corrections(risks[0].Versions(), offered, held)
-			if !slices.ContainsFunc(items[i].Corrected, func(name string) bool { return slices.Contains(s.Updates.Packages, name) }) {
-				items[i].Schedule = "" // A schedule may install only security updates.
-			}
+	// If the host wasn't read since somebody else's update failed, it may have that version, unless the version was still on offer.
+	mayHave := func(version string) bool {
+		if slices.Contains(state.Processes.Lacks, version) || slices.Contains(offered, version) {
+			return false
 		}
+		return slices.Contains(f.installedByOthers, version) || slices.Contains(state.Updates.Suspects, version)
 	}
 
-	return err
+	risks := failedhost.RestartRisksOf(f.restarts, state.Processes.Old, mayHave)
+	if len(risks) == 0 {
+		return
+	}
+
+	item.RestartRisk = &risks[0]
+	item.Corrected = failedhost.Corrections(risks[0].Versions(), offered, f.held)
+
+	isSecurityUpdate := func(name string) bool { return slices.Contains(state.Updates.Packages, name) }
+	if !slices.ContainsFunc(item.Corrected, isSecurityUpdate) {
+		item.Schedule = "" // A schedule may install only security updates.
+	}
 }

@@ -8,12 +8,15 @@ import (
 	"alsbot/store"
 )
 
-// NextWithReview returns what to do after a run. While a finished break-glass run has no review, that ends with how to give one.
+// NextWithReview returns what to do after a run. While a finished break-glass run has no review, the advice ends with how to give one.
 // The run doesn't store this advice, because a review or a new config outdates it.
 func NextWithReview(tx store.Tx, cfg *config.Config, r runs.Run) (model.Advice, error) {
-	_, unreviewed, err := Unreviewed.Get(tx, r.Request.Cluster+"/"+r.ID)
-	if err != nil || !unreviewed || !r.State.Final() {
+	_, isUnreviewed, err := Unreviewed.Get(tx, r.Request.Cluster+"/"+r.ID)
+	if err != nil {
 		return r.Next, err
+	}
+	if !isUnreviewed || !r.State.Final() {
+		return r.Next, nil
 	}
 
 	next := r.Next
@@ -21,11 +24,13 @@ func NextWithReview(tx store.Tx, cfg *config.Config, r runs.Run) (model.Advice, 
 		next = next.Or(r.Verdict.Next)
 	}
 
-	review := model.Typed("acknowledge " + r.ID)
+	command := model.Typed("acknowledge " + r.ID)
 	if cfg.HasSlack() { // An approver's review releases nothing.
-		return next.Ended().And(model.Advise("It started without approval, so another approver has to read it and type %s.", review)), nil
+		review := model.Advise("It started without approval, so another approver has to read it and type %s.", command)
+		return next.Ended().And(review), nil
 	}
 
+	review := model.Advise("It started without approval, so the daily report lists it until you type %s.", command)
 	releases, err := runview.WhatAcknowledgingReleases(tx, r)
-	return next.Ended().And(model.Advise("It started without approval, so the daily report lists it until you type %s.", review)).And(releases), err
+	return next.Ended().And(review).And(releases), err
 }

@@ -31,44 +31,56 @@ type scheduledChangeReader struct {
 	tx       store.Tx
 	cfg      *config.Config
 	now      time.Time
-	open     map[string][]runs.Run // open has the heads of the open runs, by cluster.
+	open     map[string][]runs.Run // open contains the heads of the open runs, by cluster.
 	stagings map[string]*forecast.Staging
-	suspects map[string]bool // suspects has the versions that are suspect in any cluster, once they have been read.
+	suspects map[string]bool // suspects contains the versions that are suspect in any cluster, once they are read.
 	err      error
 }
 
+// noteError collects an error in rd.err, which the reader's user has to check at the end. The reader can't return errors at once,
+// because package forecast calls it back through functions without an error result.
 func (rd *scheduledChangeReader) noteError(err error) { rd.err = errors.Join(rd.err, err) }
 
+// readCluster returns what package forecast needs to know of a cluster: above all the schedules and open requests that do its waiting work.
 func (rd *scheduledChangeReader) readCluster(in config.Cluster) forecast.Cluster {
 	c := forecast.Cluster{Name: in.Name, IsHosts: in.IsHosts(), MaxAge: in.OS.MaxAge}
-	cases, err := machinestore.SuspectsOf(rd.tx, in.Name)
+
+	suspects, err := machinestore.SuspectsOf(rd.tx, in.Name)
 	rd.noteError(err)
-	for _, one := range cases {
-		c.HeldTogether = append(c.HeldTogether, failedhost.HeldTogether(one)...)
+	for _, suspect := range suspects {
+		c.HeldTogether = append(c.HeldTogether, failedhost.HeldTogether(suspect)...)
 	}
 
 	c.Promised, err = problemstore.PromisesOf(rd.tx, in.Name)
 	rd.noteError(err)
+
 	in.Windows = rd.cfg.WindowsOf(in.Name)
-	names := forecast.Operations(in.IsHosts())
-	for _, s := range configured.Schedules(rd.cfg, in, names...) {
-		c.ScheduledChanges = append(c.ScheduledChanges, rd.schedule(in, s))
+	operations := forecast.Operations(in.IsHosts())
+	for _, s := range configured.Schedules(rd.cfg, in, operations...) {
+		c.ScheduledChanges = append(c.ScheduledChanges, rd.changeOfSchedule(in, s))
 	}
 
 	for _, head := range rd.openRuns(in.Name) {
-		if head.State != runs.Planned && slices.Contains(names, head.Request.Operation) && head.Request.Definition == "" {
-			c.ScheduledChanges = append(c.ScheduledChanges, rd.request(in, rd.run(head.ID)))
+		isProcedure := head.Request.Definition != ""
+		doesWork := !isProcedure && slices.Contains(operations, head.Request.Operation)
+		if doesWork && head.State != runs.Planned {
+			c.ScheduledChanges = append(c.ScheduledChanges, rd.changeOfRequest(in, rd.readRun(head.ID)))
 		}
 	}
 
-	// A patch of ALS counts only when all nodes have it.
-	c.ScheduledChanges = slices.DeleteFunc(c.ScheduledChanges, func(r *forecast.ScheduledChange) bool {
-		return r == nil || !in.IsHosts() && (r.Request.Has(model.FlagNode) || r.Request.Has("only-this-node"))
+	c.ScheduledChanges = slices.DeleteFunc(c.ScheduledChanges, func(change *forecast.ScheduledChange) bool {
+		if change == nil {
+			return true
+		}
+		// A patch of ALS counts only when all nodes have it.
+		isForSomeNodes := change.Request.Has(model.FlagNode) || change.Request.Has("only-this-node")
+		return !in.IsHosts() && isForSomeNodes
 	})
 	return c
 }
 
-func (rd *scheduledChangeReader) run(id string) runs.Run {
+// readRun returns the whole record of a run. It returns the zero value if id is "".
+func (rd *scheduledChangeReader) readRun(id string) runs.Run {
 	if id == "" {
 		return runs.Run{}
 	}
@@ -77,6 +89,7 @@ func (rd *scheduledChangeReader) run(id string) runs.Run {
 	return r
 }
 
+// openRuns returns the heads of a cluster's open runs. The first call reads those of all clusters.
 func (rd *scheduledChangeReader) openRuns(cluster string) []runs.Run {
 	if rd.open == nil {
 		rd.open = map[string][]runs.Run{}
@@ -92,78 +105,101 @@ func (rd *scheduledChangeReader) openRuns(cluster string) []runs.Run {
 	return rd.open[cluster]
 }
 
-// request returns the routine of an open run, or nil if the run has no work.
-func (rd *scheduledChangeReader) request(in config.Cluster, r runs.Run) *forecast.ScheduledChange {
+// changeOfRequest returns an open run as a scheduled change. It returns nil if the run has no work.
+func (rd *scheduledChangeReader) changeOfRequest(in config.Cluster, r runs.Run) *forecast.ScheduledChange {
 	if r.Plan == nil || len(r.Plan.Steps) == 0 {
 		return nil
 	}
 
-	routine := &forecast.ScheduledChange{Request: r.Request, AwaitsApproval: r.State == runs.Awaiting, IsAtWork: r.State == runs.Running,
-		Test: rd.test(in, r.Request)}
+	change := &forecast.ScheduledChange{
+		Request:        r.Request,
+		AwaitsApproval: r.State == runs.Awaiting,
+		IsAtWork:       r.State == runs.Running,
+		Test:           rd.testOf(in, r.Request),
+	}
 	if ops.InstallsSoftware(r.Request) {
-		routine.Only = setOf(ops.SoftwareOf(*r.Plan))
+		change.Only = setOf(ops.SoftwareOf(*r.Plan))
 	}
 
 	if in.IsHosts() {
-		routine.Hosts = map[string]bool{}
-		for _, s := range r.Plan.Steps {
-			routine.Hosts[s.Turn.Node] = true
+		change.Hosts = map[string]bool{}
+		for _, step := range r.Plan.Steps {
+			change.Hosts[step.Turn.Node] = true
 		}
 	}
 
-	start, frozenUntil := rd.start(in, slices.MaxFunc([]time.Time{r.At, rd.now}, time.Time.Compare))
-	routine.Next = func(_, ready time.Time) time.Time {
+	// A request has only one start. It doesn't do work that is ready later, nor any work if a freeze stops it.
+	start, frozenUntil := rd.actualStart(in, latest(r.At, rd.now))
+	change.Next = func(_, ready time.Time) time.Time {
 		if ready.After(start) || !frozenUntil.IsZero() {
 			return time.Time{}
 		}
 		return start
 	}
 
-	return routine
+	return change
 }
 
-func (rd *scheduledChangeReader) schedule(in config.Cluster, s configured.Schedule) *forecast.ScheduledChange {
+// changeOfSchedule returns a schedule as a scheduled change. It returns nil if the schedule's cron line can't be parsed.
+func (rd *scheduledChangeReader) changeOfSchedule(in config.Cluster, s configured.Schedule) *forecast.ScheduledChange {
 	times, err := timetable.Parse(s.Cron, s.Timezone)
-	st, _, unread := runs.Schedules.Get(rd.tx, s.Key())
-	rd.noteError(errors.Join(err, unread))
 	if err != nil {
+		rd.noteError(err)
 		return nil
 	}
 
-	routine := &forecast.ScheduledChange{Schedule: s.Name, Request: s.Request, Test: rd.test(in, s.Request), Next: rd.starts(in, s, st, times)}
-	routine.HasOpenRun = slices.ContainsFunc(rd.openRuns(in.Name), func(r runs.Run) bool {
-		return r.By.Source == runs.FromSchedule && r.By.ID == s.Name && !r.At.After(rd.now)
-	})
-	routine.Last = sync.OnceValue(func() forecast.Last { return rd.last(s, st) })
-	routine.Night = func(from time.Time) time.Time {
-		usual, day := times.Next(rd.now).Add(behindBackup), from.In(times.Zone)
-		night := time.Date(day.Year(), day.Month(), day.Day(), usual.Hour(), usual.Minute(), 0, 0, times.Zone)
-		if night.Before(from) {
-			night = night.AddDate(0, 0, 1)
-		}
-		if start, frozenUntil := rd.start(in, night); frozenUntil.IsZero() {
-			return start
-		}
-		return time.Time{}
+	record, _, err := runs.Schedules.Get(rd.tx, s.Key())
+	rd.noteError(err)
+
+	isDueRun := func(r runs.Run) bool {
+		isOfSchedule := r.By.Source == runs.FromSchedule && r.By.ID == s.Name
+		return isOfSchedule && !r.At.After(rd.now)
+	}
+	change := &forecast.ScheduledChange{
+		Schedule:   s.Name,
+		Request:    s.Request,
+		Test:       rd.testOf(in, s.Request),
+		Next:       rd.nextStartFunc(in, s, record, times),
+		HasOpenRun: slices.ContainsFunc(rd.openRuns(in.Name), isDueRun),
+		Last:       sync.OnceValue(func() forecast.Last { return rd.readLast(s, record) }),
+		Night:      func(from time.Time) time.Time { return rd.nextUsualTime(in, times, from) },
 	}
 
-	if st.Paused != nil {
-		routine.Inactive = forecast.Paused
-	} else if st.Failing != "" && routine.Last().Cause == forecast.Failing {
-		routine.Inactive = forecast.Failing
+	if record.Paused != nil {
+		change.Inactive = forecast.Paused
+	} else if record.Failing != "" && change.Last().Cause == forecast.Failing {
+		change.Inactive = forecast.Failing
 	}
 
 	if in.IsHosts() {
-		routine.Hosts = setOf(s.Hosts(in))
+		change.Hosts = setOf(s.Hosts(in))
 	}
-	return routine
+	return change
 }
 
-// behindBackup is added to a schedule's usual time. A typed request for the very time of the nightly backup would go before it.
+// nextUsualTime returns when an extra run would start, if it is requested for a schedule's usual time of day, and not before from.
+// It returns the zero time if a freeze would stop that run.
+func (rd *scheduledChangeReader) nextUsualTime(in config.Cluster, times timetable.Timetable, from time.Time) time.Time {
+	usual := times.Next(rd.now).Add(behindBackup)
+	day := from.In(times.Zone)
+	due := time.Date(day.Year(), day.Month(), day.Day(), usual.Hour(), usual.Minute(), 0, 0, times.Zone)
+	if due.Before(from) {
+		due = due.AddDate(0, 0, 1)
+	}
+
+	start, frozenUntil := rd.actualStart(in, due)
+	if !frozenUntil.IsZero() {
+		return time.Time{}
+	}
+	return start
+}
+
+// behindBackup is added to a schedule's usual time. A typed request for the exact time of the nightly backup would run before that backup.
 const behindBackup = 5 * time.Minute
 
-// start returns when a run begins that is due at a time, and the end of the freeze that would stop it then.
-func (rd *scheduledChangeReader) start(in config.Cluster, due time.Time) (start, frozenUntil time.Time) {
+// actualStart returns when a run that is due at a time begins, after any wait for a maintenance window.
+// frozenUntil is the end of the freeze that would stop the run then, or the zero time.
+func (rd *scheduledChangeReader) actualStart(in config.Cluster, due time.Time) (start, frozenUntil time.Time) {
 	start = due.Add(in.Opens(due))
 	freezes, err := FreezesOn(rd.tx, rd.cfg, in, start)
 	rd.noteError(err)
@@ -176,69 +212,78 @@ func (rd *scheduledChangeReader) start(in config.Cluster, due time.Time) (start,
 // maxSkippedTimes is how many times of a schedule are tried to find one that will start.
 const maxSkippedTimes = 50
 
-// starts returns the function Next of a schedule's routine. A time whose request has its plan takes no further work.
-func (rd *scheduledChangeReader) starts(in config.Cluster, s configured.Schedule, st runs.Schedule,
+// nextStartFunc returns the function forecast.ScheduledChange.Next for a schedule. That function returns the schedule's first start
+// for work that can be planned from known on, and installed from ready on. It caches its answers.
+func (rd *scheduledChangeReader) nextStartFunc(in config.Cluster, s configured.Schedule, record runs.Schedule,
 	times timetable.Timetable) func(known, ready time.Time) time.Time {
-	isPlanning := slices.ContainsFunc(rd.openRuns(in.Name), func(r runs.Run) bool { return r.ID == st.Request && r.State == runs.Planned })
-	found := map[time.Time]time.Time{}
+	// A slot whose request already has its plan takes no further work.
+	takenSlot := record.AskedFor
+	isStillPlanning := func(r runs.Run) bool { return r.ID == record.Request && r.State == runs.Planned }
+	if slices.ContainsFunc(rd.openRuns(in.Name), isStillPlanning) {
+		takenSlot = time.Time{}
+	}
+
+	cache := map[time.Time]time.Time{}
 	return func(known, ready time.Time) time.Time {
-		from := slices.MaxFunc([]time.Time{rd.now, ready}, time.Time.Compare)
+		from := latest(rd.now, ready)
+		// The schedule requests its run s.Ask before the slot, and the work has to be known by then.
 		if known.After(rd.now) && known.Add(s.Ask).After(from) {
 			from = known.Add(s.Ask)
 		}
 
-		if start, isKnown := found[from]; isKnown {
-			return start
+		start, ok := cache[from]
+		if !ok {
+			start = rd.firstStart(in, s, times, from, takenSlot)
+			cache[from] = start
 		}
-
-		found[from] = time.Time{}
-		slot := times.Next(from.Add(-time.Second))
-		for tries := 0; tries < maxSkippedTimes && !slot.IsZero(); tries++ {
-			start, frozenUntil := rd.start(in, slot)
-			if isTaken := slot.Equal(st.AskedFor) && !isPlanning; !isTaken && frozenUntil.IsZero() && (s.Ask == 0 || start.Equal(slot)) {
-				found[from] = start
-				break
-			}
-			slot = times.Next(slices.MaxFunc([]time.Time{slot, frozenUntil.Add(-time.Second)}, time.Time.Compare))
-		}
-
-		return found[from]
+		return start
 	}
 }
 
-// last returns what became of a schedule's last time. A later success of the same command takes its place.
-func (rd *scheduledChangeReader) last(s configured.Schedule, st runs.Schedule) forecast.Last {
+// firstStart returns the start of a schedule's first run that is due at or after from, and that nothing stops.
+// It skips takenSlot, which may be zero. It returns the zero time if none of the next maxSkippedTimes slots will start.
+func (rd *scheduledChangeReader) firstStart(in config.Cluster, s configured.Schedule, times timetable.Timetable,
+	from, takenSlot time.Time) time.Time {
+	slot := times.Next(from.Add(-time.Second))
+	for tries := 0; tries < maxSkippedTimes && !slot.IsZero(); tries++ {
+		start, frozenUntil := rd.actualStart(in, slot)
+		isTaken := slot.Equal(takenSlot)
+		isFrozen := !frozenUntil.IsZero()
+		missesWindow := s.Ask != 0 && !start.Equal(slot) // With `ask`, only a slot inside a maintenance window counts.
+		if !isTaken && !isFrozen && !missesWindow {
+			return start
+		}
+
+		slot = times.Next(latest(slot, frozenUntil.Add(-time.Second)))
+	}
+	return time.Time{}
+}
+
+// latest returns the later of two times.
+func latest(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// readLast returns what became of a schedule's last time. If that went wrong, a later success of the same command takes its place.
+func (rd *scheduledChangeReader) readLast(s configured.Schedule, record runs.Schedule) forecast.Last {
 	slot, _, err := runs.LastSlot(rd.tx, s.Key())
 	rd.noteError(err)
-	r := rd.run(st.Run)
-	if request := rd.run(st.Request); request.State.Final() && request.Asked.After(r.Asked) {
+
+	// A newer request for approval that has already ended counts instead of the schedule's last run.
+	r := rd.readRun(record.Run)
+	if request := rd.readRun(record.Request); request.State.Final() && request.Asked.After(r.Asked) {
 		r = request
 	}
 
-	last := forecast.Last{Run: r.ID, Asked: r.Asked, At: r.Slot}
-	switch {
-	case r.State == runs.Rejected:
-		last.IsRejected = true
-	case slot.Outcome == runs.SlotMissed && s.Ask > 0 && !slot.At.Before(r.Slot):
-		last = forecast.Last{Asked: slot.At.Add(-s.Ask), At: slot.At, Cause: forecast.Missed}
-	case r.State == runs.Succeeded && !r.Asked.Before(st.From):
-		last.Cause = forecast.PassedOver
-	case r.Repair.Works, r.Repair.Host != "" && !r.Started.IsZero():
-		last.Cause = forecast.Stopped
-	case st.Failing != "":
-		last.Cause = forecast.Failing
-	}
-
-	// The reading of the run's own plan comes a little after its request.
-	if last.Cause == forecast.Missed || last.Cause == forecast.Stopped {
-		last.Asked = last.Asked.Add(planningTime)
-	}
-
+	last := judgeLastTime(s, record, slot, r)
 	if last.Cause != forecast.OnPlan && last.Cause != forecast.PassedOver {
-		again, isCaughtUp, err := runs.CaughtUpBy(rd.tx, s.Request, last.Asked)
+		laterRun, isCaughtUp, err := runs.CaughtUpBy(rd.tx, s.Request, last.Asked)
 		rd.noteError(err)
 		if isCaughtUp {
-			r = rd.run(again)
+			r = rd.readRun(laterRun)
 			last = forecast.Last{Run: r.ID, Asked: r.Asked, At: r.Asked, Cause: forecast.PassedOver}
 		}
 	}
@@ -254,36 +299,74 @@ func (rd *scheduledChangeReader) last(s configured.Schedule, st runs.Schedule) f
 	return last
 }
 
-const planningTime = 10 * time.Minute
+// judgeLastTime returns the outcome of a schedule's last time, from its record, its last slot and its last run.
+// The cause in the result applies to work that was due then and still waits.
+func judgeLastTime(s configured.Schedule, record runs.Schedule, slot runs.Slot, r runs.Run) forecast.Last {
+	isSlotNewest := !slot.At.Before(r.Slot)
+	wasNotApproved := slot.Outcome == runs.SlotMissed && s.Ask > 0
+	ranPresentCommand := !r.Asked.Before(record.From)
+	brokeHost := r.Repair.Host != "" && !r.Started.IsZero()
 
-// stillLeftOut returns the hosts that a successful run has left out, and that have had no turn since.
-func (rd *scheduledChangeReader) stillLeftOut(r runs.Run) []string {
-	return slices.DeleteFunc(slices.Clone(r.LeftOut()), func(host string) bool {
-		s, err := machinestore.Get(rd.tx, machine.Name{Cluster: r.Request.Cluster, Node: host})
-		rd.noteError(err)
-		return r.State != runs.Succeeded || s.Worked.After(r.Ended)
-	})
+	last := forecast.Last{Run: r.ID, Asked: r.Asked, At: r.Slot}
+	switch {
+	case r.State == runs.Rejected:
+		last.IsRejected = true
+	case wasNotApproved && isSlotNewest:
+		last = forecast.Last{Asked: slot.At.Add(-s.Ask), At: slot.At, Cause: forecast.Missed}
+	case r.State == runs.Succeeded && ranPresentCommand:
+		last.Cause = forecast.PassedOver
+	case r.Repair.Works, brokeHost:
+		last.Cause = forecast.Stopped
+	case record.Failing != "":
+		last.Cause = forecast.Failing
+	}
+
+	if last.Cause == forecast.Missed || last.Cause == forecast.Stopped {
+		last.Asked = last.Asked.Add(planningTime)
+	}
+	return last
 }
 
-// test returns the terms of a request's --tested-on, or nil.
-func (rd *scheduledChangeReader) test(in config.Cluster, req model.Request) *forecast.Test {
+// planningTime allows for the reading of a run's own plan, which comes a little after the run's request.
+const planningTime = 10 * time.Minute
+
+// stillLeftOut returns the hosts that a successful run left out, and that have had no turn since. For any other run it returns none.
+func (rd *scheduledChangeReader) stillLeftOut(r runs.Run) (hosts []string) {
+	for _, host := range r.LeftOut() {
+		state, err := machinestore.Get(rd.tx, machine.Name{Cluster: r.Request.Cluster, Node: host})
+		rd.noteError(err)
+		if r.State == runs.Succeeded && !state.Worked.After(r.Ended) {
+			hosts = append(hosts, host)
+		}
+	}
+	return hosts
+}
+
+// testOf returns the terms of a request's --tested-on, or nil if the request has no such flag.
+func (rd *scheduledChangeReader) testOf(in config.Cluster, req model.Request) *forecast.Test {
 	if !req.Has(model.FlagTestedOn) {
 		return nil
 	}
-	other, _ := rd.cfg.Cluster(req.Flag(model.FlagTestedOn))
-	t := &forecast.Test{Staging: rd.staging(other), WithUntestable: req.Has(model.FlagWithUntestable),
-		Hidden: !audience.OfCluster(rd.cfg, in.Name).MaySee(other.Name)}
-	t.For, _ = span.ParseDuration(req.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
-	return t
+
+	staging, _ := rd.cfg.Cluster(req.Flag(model.FlagTestedOn))
+	duration, _ := span.ParseDuration(req.Flag(model.FlagTestedFor)) // Without the flag, any duration is enough.
+	return &forecast.Test{
+		Staging:        rd.readStaging(staging),
+		For:            duration,
+		WithUntestable: req.Has(model.FlagWithUntestable),
+		Hidden:         !audience.OfCluster(rd.cfg, in.Name).MaySee(staging.Name),
+	}
 }
 
-func (rd *scheduledChangeReader) staging(in config.Cluster) *forecast.Staging {
-	if known := rd.stagings[in.Name]; known != nil {
-		return known
+// readStaging returns the software and the scheduled changes of a cluster that --tested-on names. It reads each cluster only once.
+func (rd *scheduledChangeReader) readStaging(in config.Cluster) *forecast.Staging {
+	if cached := rd.stagings[in.Name]; cached != nil {
+		return cached
 	}
 
-	s := &forecast.Staging{}
-	rd.stagings[in.Name] = s // Staging's own schedules may name a cluster that is being read.
+	staging := &forecast.Staging{}
+	rd.stagings[in.Name] = staging // Cache it first: the schedules of staging may name a cluster that is being read.
+
 	kind := versionage.Patches
 	if in.IsHosts() {
 		kind = versionage.Packages
@@ -291,16 +374,16 @@ func (rd *scheduledChangeReader) staging(in config.Cluster) *forecast.Staging {
 
 	items, err := OpenItems(rd.tx, rd.cfg, in)
 	rd.noteError(err)
-	s.Staging, err = versionage.StagingOf(rd.tx, in, kind, items)
+	staging.Staging, err = versionage.StagingOf(rd.tx, in, kind, items)
 	rd.noteError(err)
-	s.Cluster = rd.readCluster(in)
-	return s
+	staging.Cluster = rd.readCluster(in)
+	return staging
 }
 
 func setOf[T comparable](list []T) map[T]bool {
 	set := map[T]bool{}
-	for _, one := range list {
-		set[one] = true
+	for _, element := range list {
+		set[element] = true
 	}
 	return set
 }

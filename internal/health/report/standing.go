@@ -15,113 +15,161 @@ import (
 
 // This file reads a cluster's backups, and hands them to package series, which judges them.
 
-// Standing returns how the cluster's backups stand. Every screen prints this value.
+// Standing returns the state of all the cluster's backup series. Every screen prints this value.
 func (c Cluster) Standing(now time.Time) series.Overview {
-	st := series.Overview{Series: slices.Clone(c.Series), Now: now, Limit: c.Limit, Lacks: c.HasBackups() && c.Backup == nil}
-	if !c.IsHosts() || (len(c.Series) == 0 && c.HasBackups()) {
-		st.Series = slices.Insert(st.Series, 0, c.wholeSeries())
+	overview := series.Overview{Series: slices.Clone(c.Series), Now: now, Limit: c.Limit, Lacks: c.HasBackups() && c.Backup == nil}
+
+	// Plain hosts that should have backups, but have no series yet, are judged as a whole, like ALS.
+	lacksSeries := len(c.Series) == 0 && c.HasBackups()
+	if !c.IsHosts() || lacksSeries {
+		overview.Series = slices.Insert(overview.Series, 0, c.wholeSeries())
 	} else {
-		st.Series = series.WithWatch(st.Series, c.Backup, c.Limit)
+		overview.Series = series.WithWatch(overview.Series, c.Backup, c.Limit)
 	}
-	return st
+	return overview
 }
 
 // wholeSeries returns the series of the exports of the whole cluster. Its due time doesn't depend on schedules.
 func (c Cluster) wholeSeries() series.State {
-	s := series.State{Name: "@" + c.Name, Command: "export cluster", Good: c.Backup, Rehearsed: c.Restored}
-	if last := c.Newest; last != nil && (c.Backup == nil || last.At.After(c.Backup.At)) {
-		s.Last, s.LastAt = last.Verdict, last.At
-		s.Run = cmp.Or(last.Of, last.Run)
+	state := series.State{Name: "@" + c.Name, Command: "export cluster", Good: c.Backup}
+	if newest := c.Newest; newest != nil {
+		isAfterLastGood := c.Backup == nil || newest.At.After(c.Backup.At)
+		if isAfterLastGood {
+			state.Last, state.LastAt = newest.Verdict, newest.At
+			state.Run = cmp.Or(newest.Of, newest.Run)
+		}
 	}
-
 	if c.Backup == nil {
-		s.Rehearsed = time.Time{}
-		return s
+		return state
 	}
 
-	if !s.HasFailed() {
-		s.Last = backups.Verified
+	state.Rehearsed = c.Restored
+	if !state.HasFailed() {
+		state.Last = backups.Verified
 	}
 	if c.Limit > 0 {
-		s.Due = c.Backup.At.Add(c.Limit)
+		state.Due = c.Backup.At.Add(c.Limit)
 	}
 
-	earlier := slices.DeleteFunc(slices.Clone(c.Exports), func(b runs.Backup) bool { return !b.At.Before(c.Backup.At) })
-	s.Locations = series.Locate(append(earlier, *c.Backup), c.Locations)
-	return s
+	var earlier []runs.Backup
+	for _, export := range c.Exports {
+		if export.At.Before(c.Backup.At) {
+			earlier = append(earlier, export)
+		}
+	}
+	state.Locations = series.Locate(append(earlier, *c.Backup), c.Locations)
+	return state
 }
 
-// isDated reports whether a backup has a time that can be true. One from the future would never become too old.
-func isDated(b runs.Backup, now time.Time) bool { return b.At.Before(now.Add(time.Minute)) }
+// hasPlausibleTime reports whether a backup's time can be true. A backup from the future would never become too old.
+func hasPlausibleTime(b runs.Backup, now time.Time) bool { return b.At.Before(now.Add(time.Minute)) }
 
+// noteTrouble adds a clause to c.Archives if a recent reading found something wrong with a backup's file.
 func (c *Cluster) noteTrouble(b runs.Backup, now time.Time) {
-	if wrong := b.ReadingTrouble(now.Add(-backupstore.TroubleBack)); wrong != "" {
-		c.Archives = append(c.Archives, wrong)
+	if clause := b.ReadingTrouble(now.Add(-backupstore.TroubleBack)); clause != "" {
+		c.Archives = append(c.Archives, clause)
 	}
 }
 
-// readExports fills in the backups of an ALS cluster.
-func (c *Cluster) readExports(tx store.Tx, cfg *config.Config, all []runs.Backup, now time.Time) error {
+// readExports fills in the backups of an ALS cluster from the records of its archives, which are sorted oldest first.
+func (c *Cluster) readExports(tx store.Tx, cfg *config.Config, archives []runs.Backup, now time.Time) error {
 	core, err := runs.Core(tx, c.Name)
-	rehearses := slices.ContainsFunc(cfg.Clusters, func(c config.Cluster) bool { return c.Scratch })
-	for _, b := range all {
-		b.Members = nil // The list of an archive's files is large, and no report needs it.
-		counts := b.Whole() && isDated(b, now)
-		if !runs.SameCore(b.Core, core) { // The backup is of a machine that had the cluster's name before.
-			if counts && b.Good() {
-				c.Former = &b
+	if err != nil {
+		return err
+	}
+
+	hasScratchCluster := slices.ContainsFunc(cfg.Clusters, func(other config.Cluster) bool { return other.Scratch })
+	for _, backup := range archives {
+		backup.Members = nil // The list of an archive's files is large, and no report needs it.
+		isExport := backup.Whole() && hasPlausibleTime(backup, now)
+		isGoodExport := isExport && backup.Good()
+
+		if !runs.SameCore(backup.Core, core) { // The backup is of a machine that had the cluster's name before.
+			if isGoodExport {
+				c.Former = &backup
 			}
 			continue
 		}
 
-		if counts {
-			c.Newest = new(b)
+		if isExport {
+			c.Newest = new(backup)
 		}
-		if counts && b.Good() {
-			c.Backup = new(b)
+		if isGoodExport {
+			c.Backup = new(backup)
 		}
 
-		b.Core = nil
-		c.noteTrouble(b, now)
-		if rehearses && b.Restored.After(c.Restored) {
-			c.Restored = b.Restored
+		backup.Core = nil
+		c.noteTrouble(backup, now)
+		if hasScratchCluster && backup.Restored.After(c.Restored) {
+			c.Restored = backup.Restored
 		}
-		if b.Whole() && b.Verdict == backups.Verified && now.Sub(b.At) < backupstore.ExportsBack && !b.At.After(now) {
-			c.Exports = append(c.Exports, b)
+
+		isVerifiedExport := backup.Whole() && backup.Verdict == backups.Verified
+		isRecent := now.Sub(backup.At) < backupstore.ExportsBack && !backup.At.After(now)
+		if isVerifiedExport && isRecent {
+			c.Exports = append(c.Exports, backup)
 		}
 	}
 
 	if c.Backup != nil {
 		c.Former = nil
 	}
-	return err
+	return nil
 }
 
 // readProduced fills in the backups of plain hosts: the files of their sources and procedures.
-func (c *Cluster) readProduced(all []runs.Backup, now time.Time) {
-	for _, b := range all {
-		// File is empty for an archive of kato.
-		isWanted := slices.Contains(c.BackupProcedures, b.Operation) || (b.Source != nil && c.Sources)
-		if b.File == "" || !isWanted || !isDated(b, now) {
+func (c *Cluster) readProduced(archives []runs.Backup, now time.Time) {
+	for _, backup := range archives {
+		isOfSource := backup.Source != nil && c.Sources
+		isConfigured := isOfSource || slices.Contains(c.BackupProcedures, backup.Operation)
+		isKatoArchive := backup.File == ""
+		if isKatoArchive || !isConfigured || !hasPlausibleTime(backup, now) {
 			continue
 		}
-		c.noteTrouble(b, now)
-		// The field Of is the run that made a file. Among the files of one run, one that isn't verified counts.
-		if n := c.Newest; n == nil || n.Of != b.Of && b.At.After(n.At) || n.Of == b.Of && b.Verdict != backups.Verified {
-			c.Newest = &b
+
+		c.noteTrouble(backup, now)
+		if replacesNewest(backup, c.Newest) {
+			c.Newest = &backup
 		}
 	}
 
-	// The series that is overdue longest speaks for the cluster, or else the newest one.
-	for _, s := range c.Series {
-		counts := s.Good != nil && (s.Good.Source != nil || slices.Contains(c.BackupProcedures, s.Good.Operation))
-		if counts && (c.Backup == nil || s.Good.At.After(c.Backup.At)) {
-			c.Backup = s.Good
+	c.chooseBackup(now)
+}
+
+// replacesNewest reports whether a file should count as a cluster's newest backup instead of newest, which may be nil.
+// A file of a later run does. Among the files of one run, a file that isn't verified counts.
+func replacesNewest(file runs.Backup, newest *runs.Backup) bool {
+	switch {
+	case newest == nil:
+		return true
+	case file.Of == newest.Of: // The field Of is the run that made a file.
+		return file.Verdict != backups.Verified
+	default:
+		return file.At.After(newest.At)
+	}
+}
+
+// chooseBackup sets the backup that stands for a cluster of plain hosts. That is the last good backup of the series
+// that is overdue longest, or else the newest good backup of a source or a backup procedure.
+func (c *Cluster) chooseBackup(now time.Time) {
+	for _, state := range c.Series {
+		good := state.Good
+		if good == nil {
+			continue
+		}
+
+		isOfSourceOrProcedure := good.Source != nil || slices.Contains(c.BackupProcedures, good.Operation)
+		isNewer := c.Backup == nil || good.At.After(c.Backup.At)
+		if isOfSourceOrProcedure && isNewer {
+			c.Backup = good
 		}
 	}
 
-	late := c.Standing(now).With(series.Overdue)
-	if i := slices.IndexFunc(late, func(s series.State) bool { return s.Good != nil }); i >= 0 {
-		c.Backup = late[i].Good
+	// This has to come second, because Standing depends on the newest backup.
+	for _, state := range c.Standing(now).With(series.Overdue) {
+		if state.Good != nil {
+			c.Backup = state.Good
+			return
+		}
 	}
 }

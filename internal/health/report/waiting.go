@@ -21,13 +21,13 @@ type Wait struct {
 	// Name is a source package, or one of kato's patches.
 	Name  string
 	Since time.Time
-	// State says what the fix waits for, unless that is its installation.
+	// State says what the fix waits for, as words that follow its age. It is "" if the fix waits for its installation.
 	State string
 
-	nodes []string // nodes has those on which the fix has waited that long. It is empty for one of kato's patches.
-	noun  string   // noun is what the cluster calls its nodes.
-	mild  bool     // mild is true for a patch that can wait.
-	do    model.Typed
+	nodes    []string // nodes contains those on which the fix has waited that long. It is empty for one of kato's patches.
+	noun     string   // noun is what the cluster calls its nodes.
+	mild     bool     // mild is true for a patch that can wait.
+	nextStep model.Typed
 }
 
 // Age returns how long the fix has waited; 0 if there is none.
@@ -51,7 +51,7 @@ func (w Wait) Words(now time.Time) string {
 	return text
 }
 
-// Lead returns the beginning of a cluster's line in the daily report's details.
+// Lead returns the result of Words with a separator, as the beginning of a cluster's line in the daily report's details, or "".
 func (w Wait) Lead(now time.Time) string {
 	if words := w.Words(now); words != "" {
 		return words + " · "
@@ -59,66 +59,87 @@ func (w Wait) Lead(now time.Time) string {
 	return ""
 }
 
-// OldestFix returns the security fix that has waited longest on plain hosts, or the patch that has on ALS. An urgent patch goes
-// before one that can wait.
+// OldestFix returns the security fix that has waited longest on plain hosts, or the patch that has waited longest on ALS.
+// An urgent patch goes before one that can wait.
 func (c Cluster) OldestFix() (oldest Wait) {
 	if c.IsHosts() {
 		return c.OldestUpdate()
 	}
 
-	count := c.Patches.patches()
-	if count == nil {
-		return oldest
+	patches := c.Patches.patches()
+	if patches == nil {
+		return Wait{}
 	}
 
-	for _, name := range count.Names {
-		since, known := c.PatchesSince[name]
-		one := Wait{Name: name, Since: since, mild: slices.Contains(count.Mild, name) || count.Urgent == 0,
-			do: model.Typed("patch status @" + c.Name)}
-		if known && (oldest.Name == "" || oldest.mild && !one.mild || oldest.mild == one.mild && since.Before(oldest.Since)) {
-			oldest = one
+	for _, name := range patches.Names {
+		since, ok := c.PatchesSince[name]
+		if !ok {
+			continue
+		}
+
+		patch := Wait{
+			Name:     name,
+			Since:    since,
+			mild:     slices.Contains(patches.Mild, name) || patches.Urgent == 0,
+			nextStep: model.Typed("patch status @" + c.Name),
+		}
+		if oldest.Name == "" || patch.goesBefore(oldest) {
+			oldest = patch
 		}
 	}
 
 	return oldest
 }
 
-// OldestUpdate returns the security fix of the operating system that has waited longest.
+// goesBefore reports whether a patch matters more than another: it is urgent and the other isn't, or else it has waited longer.
+func (w Wait) goesBefore(other Wait) bool {
+	if w.mild != other.mild {
+		return other.mild
+	}
+	return w.Since.Before(other.Since)
+}
+
+// OldestUpdate returns the security fix of the operating system that has waited longest, or the zero value if none waits.
 func (c Cluster) OldestUpdate() Wait {
-	var oldest machine.ShownItem
+	var fix *machine.Fix
+	var nextStep model.Typed
 	for _, item := range c.Items {
-		if item.Oldest != nil && (oldest.Oldest == nil || item.Oldest.Since.Before(oldest.Oldest.Since)) {
-			oldest = item
+		if item.Oldest == nil {
+			continue
+		}
+		if fix == nil || item.Oldest.Since.Before(fix.Since) {
+			fix, nextStep = item.Oldest, model.Typed(item.Next)
 		}
 	}
-
-	fix := oldest.Oldest
 	if fix == nil {
 		return Wait{}
 	}
 
-	w := Wait{Name: fix.Source, Since: fix.Since, noun: "node", do: model.Typed(oldest.Next)}
+	wait := Wait{Name: fix.Source, Since: fix.Since, nodes: c.nodesWaitingFor(*fix), noun: "node", nextStep: nextStep}
 	if c.IsHosts() {
-		w.noun = "host"
+		wait.noun = "host"
 	}
 
 	switch {
 	case fix.Installed:
-		w.State = " to run"
+		wait.State = " to run"
 	case fix.Held:
-		w.State = ", held back,"
-		w.do = model.Typed(readOS + " @" + c.Name)
+		wait.State = ", held back,"
+		wait.nextStep = model.Typed(readOS + " @" + c.Name)
 	}
+	return wait
+}
 
+// nodesWaitingFor returns the nodes that have waited for a cluster's oldest fix as long as its first node, to within an hour.
+// The times differ a little, because without a changelog's date each node has the time of its own reading.
+func (c Cluster) nodesWaitingFor(fix machine.Fix) (nodes []string) {
 	for _, item := range c.Items {
-		// Without a changelog's date, each node has the time of its own reading.
-		if same := item.Oldest; same != nil && same.Source == fix.Source && same.Since.Sub(fix.Since) < time.Hour {
-			w.nodes = append(w.nodes, model.NodeName(item.Node))
+		isSamePackage := item.Oldest != nil && item.Oldest.Source == fix.Source
+		if isSamePackage && item.Oldest.Since.Sub(fix.Since) < time.Hour {
+			nodes = append(nodes, model.NodeName(item.Node))
 		}
 	}
-
-	w.nodes = prose.Unique(w.nodes)
-	return w
+	return prose.Unique(nodes)
 }
 
 // waitingSources returns the source packages of the security updates that `os patch` would install, the longest waiting first.
@@ -138,22 +159,28 @@ func waitingSources(machines machine.Cluster, hosts []string) (sources []string)
 	return prose.Unique(sources)
 }
 
-// lateFix words the fix that has waited beyond os.max_age. It returns nil if there is none.
+// lateFix describes the fix that has waited beyond os.max_age. It returns nil if there is none.
 func (c Cluster) lateFix(now time.Time) *problem.Words {
-	w := c.OldestFix()
-	if c.MaxFixAge == 0 || w.mild || w.Age(now) <= c.MaxFixAge {
+	fix := c.OldestFix()
+	hasLimit := c.MaxFixAge != 0 && !fix.mild
+	if !hasLimit || fix.Age(now) <= c.MaxFixAge {
 		return nil
 	}
 
-	text := w.Words(now)
+	text := fix.Words(now)
 	if text == "" { // The limit is shorter than a day.
-		text = w.Name + " has waited " + prose.Duration(w.Age(now).Truncate(time.Hour))
+		text = fix.Name + " has waited " + prose.Duration(fix.Age(now).Truncate(time.Hour))
 	}
 
-	late := &problem.Words{Text: text + ", the limit is " + prose.Age(now, now.Add(-c.MaxFixAge)), Brief: w.Words(now), Next: w.do,
-		Critical: true, Late: true}
-	if w.State == "" && late.Brief != "" { // The line of the patches names the fix.
-		late.Brief = "a fix has waited " + machine.DaysInWords(machine.Fix{Since: w.Since}.Days(now))
+	late := &problem.Words{
+		Text:     text + ", the limit is " + prose.Age(now, now.Add(-c.MaxFixAge)),
+		Brief:    fix.Words(now),
+		Next:     fix.nextStep,
+		Critical: true,
+		Late:     true,
+	}
+	if fix.State == "" && late.Brief != "" { // The daily report's line about patches names the fix, so the brief text needn't.
+		late.Brief = "a fix has waited " + machine.DaysInWords(machine.Fix{Since: fix.Since}.Days(now))
 		late.IsAboutUpdates = true
 	}
 
@@ -161,8 +188,13 @@ func (c Cluster) lateFix(now time.Time) *problem.Words {
 }
 
 // patchesSince returns since when alsbot has seen each of kato's patches missing on a cluster, or on some of its nodes.
+// The map is nil if no patch is missing.
 func patchesSince(tx store.Tx, cluster string) (since map[string]time.Time, err error) {
 	inv, err := readInventory(tx, cluster, ofPatches)
+	if err != nil {
+		return nil, err
+	}
+
 	for _, e := range inv.Entries {
 		if !e.Missing && !e.Partly {
 			continue
@@ -173,12 +205,18 @@ func patchesSince(tx store.Tx, cluster string) (since map[string]time.Time, err 
 		since[e.Name] = e.Since
 	}
 
-	return since, err
+	return since, nil
 }
 
-// ReadsWaitingUpdates reports whether a read warns of nothing but the updates or patches that the list of problems has.
+// ReadsWaitingUpdates reports whether a request reads all waiting updates or patches, and its verdict warns of nothing else.
+// The list of problems then already contains all that the verdict warns of.
 func ReadsWaitingUpdates(req model.Request, in config.Cluster, v model.Verdict) bool {
+	isProcedure := req.Definition != ""
+	if isProcedure {
+		return false
+	}
+
 	readsAllUpdates := req.Operation == osupdates.Status.Name && in.IsHosts() && len(req.Args) == 0
-	isRead := req.Definition == "" && (readsAllUpdates || req.Operation == alspatch.Status.Name)
-	return isRead && v.Concern && len(v.Warnings) == 0
+	readsWaiting := readsAllUpdates || req.Operation == alspatch.Status.Name
+	return readsWaiting && v.Concern && len(v.Warnings) == 0
 }

@@ -10,13 +10,14 @@ import (
 
 const (
 	maxFindRows = 5
-	rowsOfAFind = 3 // On a phone, a find takes the room of this many good series.
+	rowsPerFind = 3 // On a phone, the row of a find takes as much space as the rows of this many good series.
 )
 
-// FindRows returns the rows about the data that no series has, each with its line of config.
+// FindRows returns the rows about data that no series backs up, each with the line of config that would cover it.
+// Further rows name the hosts that couldn't be searched, and say where alsbot searched.
 func FindRows(c coverage.Cluster) (rows []model.Line) {
-	for _, f := range c.Finds[:min(len(c.Finds), maxFindRows)] {
-		rows = append(rows, model.Line{Icon: model.IconWarn, Head: f.String(), Text: "no backup. " + f.Fix()})
+	for _, find := range c.Finds[:min(len(c.Finds), maxFindRows)] {
+		rows = append(rows, model.Line{Icon: model.IconWarn, Head: find.String(), Text: "no backup. " + find.Fix()})
 	}
 
 	if len(c.Finds) > 0 {
@@ -26,8 +27,8 @@ func FindRows(c coverage.Cluster) (rows []model.Line) {
 		rows = append(rows, model.Line{Icon: model.IconWarn, Head: fmt.Sprintf("%d more", more), Text: "`alsbot check --connect` lists all."})
 	}
 
-	for _, doubt := range c.UnsearchedSentences() {
-		rows = append(rows, model.Line{Icon: model.IconWarn, Text: doubt})
+	for _, sentence := range c.UnsearchedSentences() {
+		rows = append(rows, model.Line{Icon: model.IconWarn, Text: sentence})
 	}
 
 	if c.IsSurveyed {
@@ -40,7 +41,7 @@ func FindRows(c coverage.Cluster) (rows []model.Line) {
 	return rows
 }
 
-// headlineOfGood returns the headline for series that are all good. It says "everything" only if no data is left.
+// headlineOfGood returns the headline for series that are all good. It says "everything" only if a search found no other data.
 func headlineOfGood(c coverage.Cluster) model.Line {
 	switch {
 	case len(c.Finds) > 0:

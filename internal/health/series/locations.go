@@ -11,53 +11,65 @@ import (
 // copiesWithin is how long the copies of a backup may take.
 const copiesWithin = time.Hour
 
-// Location is how a series stands in one location of copies.
+// Location is the state of a series' copies in one location.
 type Location struct {
 	Place string `json:"place"`
 	// Newest is the time of the newest verified backup that has a good copy there, within reach. It is zero if there is none.
 	Newest time.Time `json:"newest,omitzero"`
-	// Missing is the time of the first verified backup after that one. It is zero if no copy is missing.
+	// Missing is the time of the first verified backup after the one of Newest. It is zero if no copy is missing.
 	Missing time.Time `json:"missing,omitzero"`
 }
 
-// IsBehind reports whether the first missing copy has had its time. Newer backups don't give it more.
+// IsBehind reports whether the first missing copy is overdue. Newer backups don't extend its time.
 func (l Location) IsBehind(now time.Time) bool {
 	return !l.Missing.IsZero() && now.Sub(l.Missing) >= copiesWithin
 }
 
-// Locate says how a series stands in some locations. records has its backups, the oldest first.
-func Locate(records []backups.Archive, places []string) (all []Location) {
+// Locate returns the state of a series' copies in each of some locations. records contains the series' backups, the oldest first.
+func Locate(records []backups.Archive, places []string) (locations []Location) {
 	for _, place := range places {
-		l := Location{Place: strings.TrimSuffix(place, "/")}
-		isHere := func(one backups.Copy) bool { return one.Dir() == l.Place && one.Good() && one.Away.IsZero() }
-		for _, a := range records {
-			switch {
-			case a.Verdict != backups.Verified:
-			case slices.ContainsFunc(a.Copies, isHere):
-				l.Newest, l.Missing = a.At, time.Time{}
-			case l.Missing.IsZero():
-				l.Missing = a.At
+		location := Location{Place: strings.TrimSuffix(place, "/")}
+		isUsableHere := func(c backups.Copy) bool { return c.Dir() == location.Place && c.Good() && c.Away.IsZero() }
+
+		for _, backup := range records {
+			if backup.Verdict != backups.Verified {
+				continue
+			}
+
+			if slices.ContainsFunc(backup.Copies, isUsableHere) {
+				location.Newest, location.Missing = backup.At, time.Time{}
+			} else if location.Missing.IsZero() {
+				location.Missing = backup.At
 			}
 		}
 
-		all = append(all, l)
+		locations = append(locations, location)
 	}
 
-	return all
+	return locations
 }
 
-// Behind returns the locations that lack a copy for too long.
-func (s State) Behind(now time.Time) []Location {
-	return slices.DeleteFunc(slices.Clone(s.Locations), func(l Location) bool { return !l.IsBehind(now) })
+// Behind returns the locations that have lacked a copy for too long.
+func (s State) Behind(now time.Time) (behind []Location) {
+	for _, location := range s.Locations {
+		if location.IsBehind(now) {
+			behind = append(behind, location)
+		}
+	}
+	return behind
 }
 
-// Copies counts the copies of the last good backup that are within reach, in the config's locations if it has any.
+// Copies counts the copies of the last good backup that are within reach. If the config has locations, only copies in those count.
 func (s State) Copies() (n int) {
-	if s.Good != nil && len(s.Locations) == 0 {
+	if s.Good == nil {
+		return 0
+	}
+	if len(s.Locations) == 0 {
 		return s.Good.Reachable()
 	}
-	for _, l := range s.Locations {
-		if s.Good != nil && !l.Newest.Before(s.Good.At) {
+
+	for _, location := range s.Locations {
+		if !location.Newest.Before(s.Good.At) {
 			n++
 		}
 	}

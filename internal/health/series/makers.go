@@ -19,76 +19,105 @@ type maker struct {
 	onlyBacksUp bool
 }
 
-func makersOf(cfg *config.Config, in config.Cluster) (all []maker) {
-	for _, p := range cfg.Procedures {
-		for _, s := range p.Steps {
-			if s.Produces != "" && (len(p.Clusters) == 0 || slices.Contains(p.Clusters, in.Name)) && p.Misfit(in) == "" {
-				all = append(all, maker{p.Name, s, p.Params, p.Effect == string(model.Change)})
+// makersOf returns the steps of procedures and hooks that produce a file on a cluster.
+func makersOf(cfg *config.Config, in config.Cluster) (makers []maker) {
+	for _, procedure := range cfg.Procedures {
+		isForCluster := len(procedure.Clusters) == 0 || slices.Contains(procedure.Clusters, in.Name)
+		for _, step := range procedure.Steps {
+			if step.Produces != "" && isForCluster && procedure.Misfit(in) == "" {
+				makers = append(makers, maker{
+					operation:   procedure.Name,
+					step:        step,
+					params:      procedure.Params,
+					onlyBacksUp: procedure.Effect == string(model.Change),
+				})
 			}
 		}
 	}
 
-	for _, h := range cfg.Hooks {
-		for _, s := range slices.Concat(h.Before, h.After) {
-			if s.Produces != "" && h.AppliesTo(in.Name) {
-				all = append(all, maker{operation: h.Around, step: s})
+	for _, hook := range cfg.Hooks {
+		for _, step := range slices.Concat(hook.Before, hook.After) {
+			if step.Produces != "" && hook.AppliesTo(in.Name) {
+				makers = append(makers, maker{operation: hook.Around, step: step})
 			}
 		}
 	}
 
-	return all
+	return makers
 }
 
 // Procedures returns the names of the procedures that produce a file on a cluster.
 func Procedures(cfg *config.Config, in config.Cluster) (names []string) {
-	for _, m := range makersOf(&config.Config{Procedures: cfg.Procedures}, in) {
+	withoutHooks := &config.Config{Procedures: cfg.Procedures}
+	for _, m := range makersOf(withoutHooks, in) {
 		names = append(names, m.operation)
 	}
 	return prose.Unique(names)
 }
 
 // series returns a backup, or a stand-in for one, of each series that the step has now. A series may come more than once.
-// Those are the series of the step's last run on each node, and those that a schedule asks for.
-func (m maker) series(in config.Cluster, all []backups.Archive, schedules []schedule) (present []backups.Archive) {
-	lastRun := map[string]string{} // The key is the command's arguments.
-	for _, a := range slices.Backward(all) {
-		if a.Source != nil || a.Operation != m.operation || a.File != m.step.Name {
-			continue
-		}
-
-		lastRun[a.Contents] = cmp.Or(lastRun[a.Contents], a.Of)
-		// Arguments that a person has mistyped once begin no series.
-		isMistake := a.Contents != "" && !a.Scheduled && a.Verdict == backups.Failed
-		h, isListed := in.Host(a.Node)
-
-		// The config doesn't list the nodes of ALS, so the last run says which there are.
-		if !isMistake && ((isListed && m.runsOn(h, a.Contents)) || (!in.IsHosts() && a.Of == lastRun[a.Contents])) {
-			present = append(present, a)
-		}
-	}
-
-	slices.Reverse(present)
-	for _, by := range schedules {
-		for _, h := range in.Hosts {
-			one := backups.Archive{Operation: m.operation, Contents: by.args, File: m.step.Name, Node: h.Name}
-			if by.makes(one) && m.runsOn(h, by.args) {
-				present = append(present, one)
+// Those are the series that the step already produced on the present nodes, and those that a schedule asks for.
+func (m maker) series(in config.Cluster, records []backups.Archive, schedules []schedule) []backups.Archive {
+	present := m.producedOnPresentNodes(in, records)
+	for _, s := range schedules {
+		for _, host := range in.Hosts {
+			standIn := backups.Archive{Operation: m.operation, Contents: s.args, File: m.step.Name, Node: host.Name}
+			if s.makes(standIn) && m.runsOn(host, s.args) {
+				present = append(present, standIn)
 			}
 		}
 	}
-
 	return present
 }
 
-// runsOn reports whether the step runs on a plain host if its command has some arguments.
-func (m maker) runsOn(h config.Host, args string) bool {
-	on := m.step.On
-	for i, value := range strings.Fields(args) {
-		if i < len(m.params) {
-			on = strings.ReplaceAll(on, "{"+m.params[i].Name+"}", value)
+// producedOnPresentNodes returns the records of the files that the step produced on nodes on which it still runs.
+// records and the result are sorted oldest first.
+func (m maker) producedOnPresentNodes(in config.Cluster, records []backups.Archive) (produced []backups.Archive) {
+	lastRunByArgs := map[string]string{}
+	for _, backup := range slices.Backward(records) {
+		isOfStep := backup.Source == nil && backup.Operation == m.operation && backup.File == m.step.Name
+		if !isOfStep {
+			continue
+		}
+
+		args := backup.Contents
+		lastRunByArgs[args] = cmp.Or(lastRunByArgs[args], backup.Of)
+
+		// Arguments that a person mistyped once begin no series.
+		isMistake := args != "" && !backup.Scheduled && backup.Verdict == backups.Failed
+		if isMistake {
+			continue
+		}
+
+		host, isListed := in.Host(backup.Node)
+		isOnPresentHost := isListed && m.runsOn(host, args)
+		// The config doesn't list the nodes of ALS, so the last run says which there are.
+		isOnPresentALSNode := !in.IsHosts() && backup.Of == lastRunByArgs[args]
+		if isOnPresentHost || isOnPresentALSNode {
+			produced = append(produced, backup)
 		}
 	}
-	role, isRole := strings.CutPrefix(on, model.RolePrefix)
-	// A step without `on` has the value Core, and the config allows that only for a single host.
-	return on == "all" || on == model.Core || on == h.Name || (isRole && slices.Contains(h.Roles, role))
+
+	slices.Reverse(produced)
+	return produced
+}
+
+// runsOn reports whether the step runs on a plain host. args contains the arguments of its command, which may choose the host.
+func (m maker) runsOn(host config.Host, args string) bool {
+	target := m.step.On
+	for i, value := range strings.Fields(args) {
+		if i < len(m.params) {
+			target = strings.ReplaceAll(target, "{"+m.params[i].Name+"}", value)
+		}
+	}
+
+	switch target {
+	case "all", host.Name:
+		return true
+	case model.Core: // A step without `on` has this value, and the config allows that only for a single host.
+		return true
+	}
+
+	role, isRole := strings.CutPrefix(target, model.RolePrefix)
+	return isRole && slices.Contains(host.Roles, role)
 }

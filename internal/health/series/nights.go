@@ -11,7 +11,7 @@ import (
 	"alsbot/store"
 )
 
-// This file shows the last nights of each series, in signs that differ without colour too.
+// This file shows the last nights of each series, in signs that differ without color too.
 
 const nightsShown = 14
 
@@ -27,48 +27,60 @@ const (
 const NightsLegend = "Last 14 nights (" + nightGood + " good, " + nightPartial + " incomplete, " + nightFailed + " failed, " +
 	nightEmpty + " none)"
 
-// Nights has a sign for each of the last nights of each series, the oldest first. The key is a host and the name of a file. Both are ""
-// for the exports of an ALS cluster.
+// Nights contains a sign for each of the last nights of each series, the oldest first. The key is a host and the name of a file.
+// Both are "" for the exports of an ALS cluster.
 type Nights map[[2]string]string
 
 // ReadNights reads the records of the last nights. A night is the 24 hours before the present time of day, so that the last sign is
-// empty only if a backup is overdue. It is good if one of its backups was verified, even if retention has removed the file since.
+// empty only if a backup is overdue. A night is good if one of its backups was verified, even if retention has removed the file since.
 func ReadNights(tx store.Tx, cluster string, now time.Time) (Nights, error) {
 	const day = 24 * time.Hour
-	signs := map[[2]string][]string{}
-	err := backupstore.Scan(tx, backupstore.NewestFirst(cluster), backupstore.All, func(_ string, a backups.Archive) bool {
-		night := nightsShown - 1 - int(max(now.Sub(a.Taken()), 0)/day)
-		if night < 0 || a.File == "" && a.Operation != "export cluster" {
-			return now.Sub(a.At) < nightsShown*day
+
+	signsBySeries := map[[2]string][]string{}
+	err := backupstore.Scan(tx, backupstore.NewestFirst(cluster), backupstore.All, func(_ string, backup backups.Archive) bool {
+		nightsAgo := int(max(now.Sub(backup.Taken()), 0) / day)
+		belongsToSeries := backup.File != "" || backup.Operation == "export cluster"
+		if nightsAgo >= nightsShown || !belongsToSeries {
+			return now.Sub(backup.At) < nightsShown*day // Stop at the first such backup that also ended before the nights.
 		}
 
 		key := [2]string{}
-		if a.File != "" {
-			s := stateOf(a, nil)
-			key = [2]string{s.Host, s.Name}
+		if backup.File != "" {
+			state := stateOf(backup, nil)
+			key = [2]string{state.Host, state.Name}
+		}
+		if signsBySeries[key] == nil {
+			signsBySeries[key] = slices.Repeat([]string{nightEmpty}, nightsShown)
 		}
 
-		if signs[key] == nil {
-			signs[key] = slices.Repeat([]string{nightEmpty}, nightsShown)
-		}
-		if sign := signOf(a); slices.Index(signsByRank, sign) < slices.Index(signsByRank, signs[key][night]) {
-			signs[key][night] = sign
-		}
-
+		signs := signsBySeries[key]
+		night := nightsShown - 1 - nightsAgo
+		signs[night] = betterSign(signs[night], signOf(backup))
 		return true
 	})
-
-	nights := Nights{}
-	for key, some := range signs {
-		nights[key] = strings.Join(some, "")
+	if err != nil {
+		return nil, err
 	}
 
-	return nights, err
+	nights := Nights{}
+	for key, signs := range signsBySeries {
+		nights[key] = strings.Join(signs, "")
+	}
+	return nights, nil
 }
 
-// signsByRank has the signs, the best first. The best backup of a night gives it its sign.
+// signsByRank contains the signs, the best first. The best backup of a night gives the night its sign.
 var signsByRank = []string{nightGood, nightPartial, nightFailed, nightEmpty}
 
+// betterSign returns the better of two signs.
+func betterSign(a, b string) string {
+	if slices.Index(signsByRank, b) < slices.Index(signsByRank, a) {
+		return b
+	}
+	return a
+}
+
+// signOf returns the sign that a backup would give its night.
 func signOf(a backups.Archive) string {
 	switch {
 	case a.Verdict != backups.Verified, a.FailedRehearsal():
@@ -83,9 +95,9 @@ func signOf(a backups.Archive) string {
 func (n Nights) OfExports() string { return n[[2]string{}] }
 
 // AddTo puts the signs of each series before the text of its row.
-func (n Nights) AddTo(screen []model.Line, all []State) {
+func (n Nights) AddTo(screen []model.Line, states []State) {
 	signs := map[string]string{}
-	for _, s := range all {
+	for _, s := range states {
 		signs[s.String()] = n[[2]string{s.Host, s.Name}]
 	}
 

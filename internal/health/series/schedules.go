@@ -2,7 +2,6 @@ package series
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -26,101 +25,137 @@ const margin = 2 * time.Hour
 // schedule is a schedule whose runs make backups, paused or not.
 type schedule struct {
 	operation, args string
-	hosts           map[string]bool // hosts has the plain hosts that its command chooses. It is nil on ALS.
+	hosts           map[string]bool // hosts contains the plain hosts that the schedule's command chooses. It is nil on ALS.
 	backsUp         bool            // backsUp is false for a procedure that produces no file.
 	times           timetable.Timetable
 	since           time.Time // since is when alsbot first had the schedule with its present command and times.
 }
 
-// schedulesOf returns a cluster's scheduled backups and procedures. Other commands often have nothing to do, and their hooks don't
-// run then.
-func schedulesOf(tx store.Tx, cfg *config.Config, in config.Cluster) (all []schedule, err error) {
-	c := model.Cluster{Name: in.Name}
-	for _, h := range in.Hosts {
-		c.Kind = model.HostsCluster
-		c.Nodes = append(c.Nodes, kato.Node{IP: h.Name, Roles: h.Roles})
+// schedulesOf returns a cluster's scheduled backups and procedures. It omits other commands although their hooks may produce files,
+// because those commands often have nothing to do, and their hooks don't run then.
+func schedulesOf(tx store.Tx, cfg *config.Config, in config.Cluster) (schedules []schedule, err error) {
+	cluster := model.Cluster{Name: in.Name}
+	for _, host := range in.Hosts {
+		cluster.Kind = model.HostsCluster
+		cluster.Nodes = append(cluster.Nodes, kato.Node{IP: host.Name, Roles: host.Roles})
 	}
+	commands := commandsFor(cfg, cluster)
 
-	var commands model.Catalogue
-	for _, p := range cfg.Procedures {
-		commands = append(commands, configured.Procedure(p).Operation())
-	}
-
-	commands = append(commands, ops.Operations...).For(c.Kind)
 	for _, s := range cfg.Schedules {
 		if s.Cluster != in.Name {
 			continue
 		}
 
-		req, refused := grammar.Parse(s.Command, commands)
-		times, wrong := timetable.Parse(s.Cron, s.Timezone)
-		mayMakeFiles := req.Definition != "" || ops.OperationOn(c.Kind, req).Purpose == model.TakesBackup
-		if refused != nil || wrong != nil || req.Dry || !mayMakeFiles {
+		// A schedule that can't be parsed never runs, so it makes no backups.
+		req, err := grammar.Parse(s.Command, commands)
+		if err != nil {
+			continue
+		}
+		times, err := timetable.Parse(s.Cron, s.Timezone)
+		if err != nil {
 			continue
 		}
 
-		record, _, unread := runs.Schedules.Get(tx, s.Key())
-		err = errors.Join(err, unread)
-		one := schedule{operation: req.Operation, args: strings.Join(req.Args, " "), times: times,
-			since: later(cmp.Or(record.Since, record.Last, time.Now()), record.From)}
-		one.backsUp = req.Definition == "" || slices.Contains(Procedures(cfg, in), req.Operation)
-		if choice, _ := roll.Choose(req, c); c.IsHosts() { // The config has checked the hosts.
-			one.hosts = map[string]bool{}
-			for _, host := range choice.Nodes {
-				one.hosts[host] = true
-			}
+		isProcedure := req.Definition != ""
+		mayMakeFiles := isProcedure || ops.OperationOn(cluster.Kind, req).Purpose == model.TakesBackup
+		if req.Dry || !mayMakeFiles {
+			continue
 		}
 
-		all = append(all, one)
+		record, _, err := runs.Schedules.Get(tx, s.Key())
+		if err != nil {
+			return nil, err
+		}
+
+		countsFrom := cmp.Or(record.Since, record.Last, time.Now())
+		schedules = append(schedules, schedule{
+			operation: req.Operation,
+			args:      strings.Join(req.Args, " "),
+			hosts:     chosenHosts(req, cluster),
+			backsUp:   !isProcedure || slices.Contains(Procedures(cfg, in), req.Operation),
+			times:     times,
+			since:     later(countsFrom, record.From),
+		})
 	}
 
-	return all, err
+	return schedules, nil
 }
 
-func (s schedule) makes(a backups.Archive) bool {
-	return a.Operation == s.operation && a.Contents == s.args && (s.hosts == nil || s.hosts[a.Node])
+// commandsFor returns the commands that a cluster's schedules may use: the config's procedures, and alsbot's own operations.
+func commandsFor(cfg *config.Config, cluster model.Cluster) model.Catalogue {
+	var commands model.Catalogue
+	for _, procedure := range cfg.Procedures {
+		commands = append(commands, configured.Procedure(procedure).Operation())
+	}
+	commands = append(commands, ops.Operations...)
+	return commands.For(cluster.Kind)
 }
 
-// dueBy returns the time from which the series of the backup one is overdue: the earliest time of the schedules that make it.
-// A source that they all skip has only the limit.
-func dueBy(all []schedule, one backups.Archive, good *backups.Archive, records []backups.Archive, lastRun time.Time,
+// chosenHosts returns the set of plain hosts that a scheduled request works on. It returns nil for ALS.
+func chosenHosts(req model.Request, cluster model.Cluster) map[string]bool {
+	if !cluster.IsHosts() {
+		return nil
+	}
+
+	choice, _ := roll.Choose(req, cluster) // Loading the config already checked the hosts.
+	hosts := map[string]bool{}
+	for _, host := range choice.Nodes {
+		hosts[host] = true
+	}
+	return hosts
+}
+
+// makes reports whether the schedule's runs make the series to which a backup belongs.
+func (s schedule) makes(backup backups.Archive) bool {
+	isSameCommand := backup.Operation == s.operation && backup.Contents == s.args
+	coversHost := s.hosts == nil || s.hosts[backup.Node]
+	return isSameCommand && coversHost
+}
+
+// dueBy returns the time from which a series is overdue: the earliest due time of the schedules that make it.
+// It returns the zero time if nobody expects a new backup.
+// sample is any backup of the series, or a stand-in. good is its last good backup or nil, and records contains its backups.
+// lastRun is when its command last made any backup, and limit is backup.max_age.
+func dueBy(schedules []schedule, sample backups.Archive, good *backups.Archive, records []backups.Archive, lastRun time.Time,
 	limit time.Duration) (due time.Time) {
-	for _, s := range all {
-		if s.makes(one) {
+	for _, s := range schedules {
+		if s.makes(sample) {
 			due = earlier(due, s.due(good, records, lastRun, limit))
 		}
 	}
-
-	if !due.IsZero() || one.Source == nil {
+	if !due.IsZero() || sample.Source == nil {
 		return due
 	}
 
-	for _, s := range all {
-		switch {
-		case !s.backsUp:
-		case good != nil:
-			return good.At.Add(limit)
-		default:
-			due = earlier(due, s.since.Add(limit))
+	// All schedules skip this source. If the cluster has scheduled backups at all, the source is still due by the limit.
+	for _, s := range schedules {
+		if !s.backsUp {
+			continue
 		}
+		if good != nil {
+			return good.At.Add(limit)
+		}
+		due = earlier(due, s.since.Add(limit))
 	}
 
 	return due
 }
 
-// due returns the time from which a series is overdue: its last good backup is older than the limit, and the schedule has had
-// its chance. A series without a good backup counts from its first try. One that was never tried is newer than the last run of
-// its command.
+// due returns the time from which a series of this schedule is overdue: its last good backup is older than limit,
+// and the schedule's next run has had time to end. good is that backup or nil, and records contains all backups of the series.
+// lastRun is when the schedule's command last made any backup.
 func (s schedule) due(good *backups.Archive, records []backups.Archive, lastRun time.Time, limit time.Duration) time.Time {
-	from := later(s.since, lastRun)
-	wait := min(margin, limit)
-	if good != nil {
-		from = good.At
-		wait += good.At.Sub(good.Taken())
-	} else if len(records) > 0 {
+	if good == nil && len(records) > 0 { // A series without a good backup counts from its first try.
 		return records[0].At.Add(limit)
 	}
-	return later(from.Add(limit), s.times.Next(from).Add(wait))
+
+	from := later(s.since, lastRun) // A series that was never tried is newer than the last run of its command.
+	runTime := min(margin, limit)
+	if good != nil {
+		from = good.At
+		runTime += good.At.Sub(good.Taken())
+	}
+	return later(from.Add(limit), s.times.Next(from).Add(runTime))
 }
 
 func later(a, b time.Time) time.Time {
@@ -130,7 +165,7 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// earlier returns the earlier of two times. A zero a stands for none.
+// earlier returns the earlier of two times. If a is the zero time, it stands for no time at all, and the result is b.
 func earlier(a, b time.Time) time.Time {
 	if a.IsZero() || b.Before(a) {
 		return b

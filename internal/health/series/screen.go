@@ -17,124 +17,177 @@ import (
 // maxRows is how many rows fit on a phone. The others are counted.
 const maxRows = 8
 
-// Screen returns the headline and the rows of a standing, the worst first.
-// rest has the data outside of the series.
-func (st Overview) Screen(rest coverage.Cluster) (screen []model.Line) {
-	var bad, doubtful, good []model.Line
-	uncopied := 0
-	isOutOfReach := map[string]bool{} // The rows of these hosts already say that they don't answer.
-	for _, s := range st.Series {
-		row := st.row(s)
+// Screen returns the headline and the rows of `backups`, the worst first. uncovered describes the data that no series backs up.
+// Its rows come between the series with a fault and the good ones. Rows that don't fit on a phone are only counted.
+func (o Overview) Screen(uncovered coverage.Cluster) (screen []model.Line) {
+	var bad, warning, good []model.Line
+	for _, s := range o.Series {
+		row := o.row(s)
 		switch row.Icon {
 		case model.IconBad:
 			bad = append(bad, row)
 		case model.IconWarn:
-			doubtful = append(doubtful, row)
+			warning = append(warning, row)
 		default:
 			good = append(good, row)
 		}
+	}
 
-		isOutOfReach[s.Host] = isOutOfReach[s.Host] || s.Good != nil && s.Good.Unseen() != ""
-		if s.Good != nil && len(s.Locations) > 0 && s.Copies() == 0 {
+	headline := o.headline(len(bad), len(warning), uncovered)
+	uncovered.Unsearched = o.withoutKnownOutages(uncovered.Unsearched)
+
+	// The finds take space from the good rows, but never from the rows with a fault.
+	rows := slices.Concat(bad, warning, good)
+	shownFaulty := min(len(bad)+len(warning), maxRows)
+	freeRows := maxRows - rowsPerFind*len(uncovered.Finds)
+	shown := max(min(len(rows), freeRows), shownFaulty)
+	screen = slices.Concat([]model.Line{headline}, rows[:shownFaulty], FindRows(uncovered), rows[shownFaulty:shown])
+
+	hidden := len(rows) - shown
+	if hidden == 0 {
+		return screen
+	}
+
+	summary := model.Line{Icon: model.IconGood, Head: fmt.Sprintf("%d more", hidden), Text: "good"}
+	if hidden > len(good) {
+		summary.Icon = model.IconWarn
+		summary.Text = fmt.Sprintf("%d of them good", len(good))
+	}
+	return append(screen, summary)
+}
+
+// headline returns the headline of `backups`, given how many rows of the series have the icon of an error, and of a warning.
+// uncovered describes the data that no series backs up.
+func (o Overview) headline(badRows, warningRows int, uncovered coverage.Cluster) model.Line {
+	if badRows+warningRows == 0 {
+		return headlineOfGood(uncovered)
+	}
+
+	uncopied := 0
+	for _, s := range o.Series {
+		needsCopies := s.Good != nil && len(s.Locations) > 0
+		if needsCopies && s.Copies() == 0 {
 			uncopied++
 		}
 	}
 
-	ofAll := func(count int, one, many string) string {
-		if count == 1 {
-			many = one
-		}
-		if len(st.Series) == 1 {
-			return "The backup " + one + "."
-		}
-		return fmt.Sprintf("%d of %d backups %s.", count, len(st.Series), many)
+	lacksOnlyCopies := badRows == 0 && warningRows == uncopied
+	if lacksOnlyCopies {
+		return model.Line{Icon: model.IconWarn, Text: o.countSentence(uncopied, "has no copy", "have no copy")}
 	}
-
-	headline := model.Line{Icon: model.IconWarn}
-	switch {
-	case len(bad)+len(doubtful) == 0:
-		headline = headlineOfGood(rest)
-	case len(bad) == 0 && len(doubtful) == uncopied:
-		headline.Text = ofAll(uncopied, "has no copy", "have no copy")
-	default:
-		headline.Text = ofAll(len(bad)+len(doubtful), "needs you", "need you")
-	}
-
-	rows := slices.Concat(bad, doubtful, good)
-	rest.Unsearched = slices.DeleteFunc(slices.Clone(rest.Unsearched), func(d coverage.UnsearchedHost) bool { return d.IsUnreachable && isOutOfReach[d.Host] })
-	troubled := min(len(rows)-len(good), maxRows)
-	shown := max(min(len(rows), maxRows-rowsOfAFind*len(rest.Finds)), troubled)
-	screen = slices.Concat([]model.Line{headline}, rows[:troubled], FindRows(rest), rows[troubled:shown])
-	if more := len(rows) - shown; more > 0 && more <= len(good) {
-		screen = append(screen, model.Line{Icon: model.IconGood, Head: fmt.Sprintf("%d more", more), Text: "good"})
-	} else if more > 0 {
-		screen = append(screen, model.Line{Icon: model.IconWarn, Head: fmt.Sprintf("%d more", more),
-			Text: fmt.Sprintf("%d of them good", len(good))})
-	}
-
-	return screen
+	return model.Line{Icon: model.IconWarn, Text: o.countSentence(badRows+warningRows, "needs you", "need you")}
 }
 
-// row returns the row of a series. It is Wrong if the series has a fault. Its Do makes the copies that are missing.
-func (st Overview) row(s State) model.Line {
-	row := model.Line{Icon: model.IconGood, Head: s.String()}
-	has := func(faults ...Fault) bool {
-		return slices.ContainsFunc(faults, func(f Fault) bool { return st.Has(s, f) })
+// countSentence returns a sentence such as "2 of 5 backups need you." singular and plural are the two forms of its end.
+func (o Overview) countSentence(count int, singular, plural string) string {
+	if len(o.Series) == 1 {
+		return "The backup " + singular + "."
 	}
-	row.Wrong = has(Faults...)
-	hasLostTheNewest := s.Last != "" && s.Last != backups.Verified
+
+	end := plural
+	if count == 1 {
+		end = singular
+	}
+	return fmt.Sprintf("%d of %d backups %s.", count, len(o.Series), end)
+}
+
+// withoutKnownOutages returns the hosts that couldn't be searched for data, apart from the unreachable hosts
+// whose rows of backups already say that they are out of reach.
+func (o Overview) withoutKnownOutages(unsearched []coverage.UnsearchedHost) (remaining []coverage.UnsearchedHost) {
+	isOutOfReach := map[string]bool{}
+	for _, s := range o.Series {
+		if s.Good != nil && s.Good.Unseen() != "" {
+			isOutOfReach[s.Host] = true
+		}
+	}
+
+	for _, host := range unsearched {
+		isAlreadyShown := host.IsUnreachable && isOutOfReach[host.Host]
+		if !isAlreadyShown {
+			remaining = append(remaining, host)
+		}
+	}
+	return remaining
+}
+
+// hasAny reports whether a series has at least one of some faults.
+func (o Overview) hasAny(s State, faults ...Fault) bool {
+	return slices.ContainsFunc(faults, func(f Fault) bool { return o.Has(s, f) })
+}
+
+// isNewestUnverified reports whether the series has a newest backup, and that backup is in any other state than verified.
+func (s State) isNewestUnverified() bool { return s.Last != "" && s.Last != backups.Verified }
+
+// row returns the row of a series. It is Wrong if the series has a fault. Its Do makes the copies that are missing.
+func (o Overview) row(s State) model.Line {
+	row := model.Line{Icon: model.IconGood, Head: s.String(), Text: o.rowText(s), Wrong: o.hasAny(s, Faults...)}
+	lacksCopies := s.Copies() < len(s.Locations)
+
 	switch {
-	case has(Failed, Suspect, Unloadable, OutOfReach, None, Overdue), s.Good == nil, hasLostTheNewest:
+	case o.hasAny(s, Failed, Suspect, Unloadable, OutOfReach, None, Overdue), s.Good == nil, s.isNewestUnverified():
 		row.Icon = model.IconBad
-	case row.Wrong, s.Copies() < len(s.Locations), s.Good.Unseen() != "":
+	case row.Wrong, lacksCopies, s.Good.Unseen() != "":
 		row.Icon = model.IconWarn
 	}
 
-	var facts []string
-	switch {
-	case has(Unloadable):
-		facts = append(facts, "the newest didn't load in a rehearsal")
-	case has(Failed):
-		facts = append(facts, "failed at "+prose.Written(s.LastAt))
-	case hasLostTheNewest:
-		facts = append(facts, "the newest is "+s.Last)
-	}
-
-	if s.Good == nil {
-		row.Text = strings.Join(append(facts, "no good backup"), "; ")
-		return row
-	}
-
-	age := prose.Age(later(st.Now, s.Good.At), s.Good.At) + " old"
-	if len(facts) > 0 {
-		age = facts[0] + "; the last " + s.Good.Quality() + " one is " + age
-	}
-
-	facts = []string{age}
-	add := func(holds bool, words string) {
-		if holds {
-			facts = append(facts, words)
-		}
-	}
-
-	add(s.Good.Unseen() != "", "out of reach")
-	add(has(Overdue), "overdue")
-	add(has(Incomplete), backups.Incomplete)
-	facts = append(facts, st.copyWords(s))
-	if s.Copies() < len(s.Locations) && s.Good.OnNode() && s.Good.Away.IsZero() {
+	// alsbot copies a backup only from its node.
+	canBeCopied := s.Good != nil && s.Good.OnNode() && s.Good.Away.IsZero()
+	if lacksCopies && canBeCopied {
 		row.Do = model.Typed("backups fetch " + s.Good.Run)
 	}
-
-	add(has(Unproven), "an older one didn't load in a rehearsal")
-	add(!s.Rehearsed.IsZero() && !has(Unproven, Unloadable), "rehearsed "+prose.Age(st.Now, s.Rehearsed)+" ago"+s.Extent)
-	row.Text = strings.Join(facts, ", ")
 	return row
 }
 
+// rowText describes a series: what is wrong with its newest backup, and the age, the copies and the rehearsal of its last good backup.
+func (o Overview) rowText(s State) string {
+	var trouble string
+	switch {
+	case o.Has(s, Unloadable):
+		trouble = "the newest didn't load in a rehearsal"
+	case o.Has(s, Failed):
+		trouble = "failed at " + prose.Written(s.LastAt)
+	case s.isNewestUnverified():
+		trouble = "the newest is " + s.Last
+	}
+
+	if s.Good == nil {
+		if trouble != "" {
+			trouble += "; "
+		}
+		return trouble + "no good backup"
+	}
+
+	age := prose.Age(later(o.Now, s.Good.At), s.Good.At) + " old"
+	if trouble != "" {
+		age = trouble + "; the last " + s.Good.Quality() + " one is " + age
+	}
+
+	facts := []string{age}
+	if s.Good.Unseen() != "" {
+		facts = append(facts, "out of reach")
+	}
+	if o.Has(s, Overdue) {
+		facts = append(facts, "overdue")
+	}
+	if o.Has(s, Incomplete) {
+		facts = append(facts, backups.Incomplete)
+	}
+	facts = append(facts, o.copyWords(s))
+
+	if o.Has(s, Unproven) {
+		facts = append(facts, "an older one didn't load in a rehearsal")
+	}
+	if !s.Rehearsed.IsZero() && !o.hasAny(s, Unproven, Unloadable) {
+		facts = append(facts, "rehearsed "+prose.Age(o.Now, s.Rehearsed)+" ago"+s.Extent)
+	}
+	return strings.Join(facts, ", ")
+}
+
 // copyWords says how many copies the last good backup of a series has, or in which repository it is.
-func (st Overview) copyWords(s State) string {
+func (o Overview) copyWords(s State) string {
 	copies := s.Copies()
-	switch snapshot := archives.SnapshotOf(*s.Good); {
+	snapshot := archives.SnapshotOf(*s.Good)
+	switch {
 	case snapshot != nil && copies < len(s.Locations):
 		return "in " + snapshot.Repository + ", its receipt lacks a copy"
 	case snapshot != nil:
