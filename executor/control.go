@@ -135,11 +135,8 @@ func (x *Executor) callForHeader(
 	return h, err
 }
 
-// These are the values of the parameter poll of Executor.open. A poll is a call that waits a long time for a durable command.
-const (
-	asPoll   = true
-	notAPoll = false
-)
+// notAPoll is the usual value of the parameter poll of Executor.open. A poll is a call that waits a long time for a durable command.
+const notAPoll = false
 
 // answerLimit is how long a node may take to answer one call. Keepalives don't detect a node that is only slow, and other work
 // waits for a clean-up.

@@ -6,17 +6,17 @@ import (
 	"strings"
 )
 
-// Quote returns argv as one line that a POSIX shell reads back as the same words. No argument reaches a shell in any other way.
-// Quote puts every word in single quotes, even a harmless word, so it can't misjudge one. argv must hold no NUL, which Run and Exec
-// refuse.
+// Quote returns argv as one line that a POSIX shell reads back as the same words. Every argument that reaches a shell goes through it.
+// Quote puts every word in single quotes, even a harmless word, so it can't misjudge a word. argv must contain no NUL, which Run and
+// Exec refuse.
 func Quote(argv []string) string {
-	n := 0
+	size := 0
 	for _, arg := range argv {
-		n += len(arg) + len(`'' `)
+		size += len(arg) + len(`'' `)
 	}
 
 	var b strings.Builder
-	b.Grow(n)
+	b.Grow(size)
 	for i, arg := range argv {
 		if i > 0 {
 			b.WriteByte(' ')
@@ -29,27 +29,41 @@ func Quote(argv []string) string {
 	return b.String()
 }
 
-// anyShell returns a script for /bin/sh as a line that every login shell reads alike. csh, tcsh and fish have other rules for quotes,
-// backslashes, exclamation marks and line ends, so the line has none of them inside its quotes. A shell that can't read the line
-// carries out nothing of it.
+// anyShell wraps a script for /bin/sh in a command line that every login shell reads alike. csh, tcsh and fish have other rules for
+// quotes, backslashes, exclamation marks and line ends, so the line contains none of these inside its quotes. A shell that can't read
+// the line runs no part of it.
 //
-// Each line of the script is an argument, and sh joins them with the line end that is the third character of its IFS.
+// Each line of the script becomes an argument, and sh joins the arguments with the line end that is the third character of its IFS.
 func anyShell(script string) string {
-	if strings.ContainsFunc(script, func(r rune) bool { return r >= 0x7f || r < ' ' && r != '\n' && r != '\t' }) {
+	if strings.ContainsFunc(script, shellMayConvert) {
 		return inOctal(script)
 	}
 	return `exec /bin/sh -c '[ ${#IFS} = 3 ] && IFS=${IFS#??} && eval "unset IFS; $*"' alsb '` + outsideQuotes.Replace(script) + `'`
 }
 
+// shellMayConvert reports whether a login shell might change r: a character beyond printable ASCII, except for a line end or a tab.
+func shellMayConvert(r rune) bool {
+	if r == '\n' || r == '\t' {
+		return false
+	}
+	return r < ' ' || r >= 0x7f
+}
+
+// outsideQuotes moves the characters that shells read differently out of the single quotes, and begins a new argument at each line end.
 var outsideQuotes = strings.NewReplacer(`'`, `'\''`, `\`, `'\\'`, `!`, `'\!'`, "\n", `' '`)
 
-// inOctal is anyShell for a script with bytes that a shell might convert. It costs the node one more process.
-func inOctal(line string) string {
+// inOctal is anyShell for a script with bytes that a shell might convert. It writes these bytes as octal escapes, which printf decodes
+// on the node. That costs the node one more process.
+func inOctal(script string) string {
 	var b strings.Builder
-	b.Grow(len(line) + len(line)/4)
+	b.Grow(len(script) + len(script)/4)
 	b.WriteString(`exec /bin/sh -c 'eval "$(printf %b "$1")"' alsb '`)
-	for i := range len(line) {
-		if c := line[i]; c < ' ' || c >= 0x7f || c == '\'' || c == '\\' || c == '!' {
+
+	for i := range len(script) {
+		c := script[i]
+		isPrintable := c >= ' ' && c < 0x7f
+		isSpecial := c == '\'' || c == '\\' || c == '!'
+		if !isPrintable || isSpecial {
 			fmt.Fprintf(&b, `\0%03o`, c)
 		} else {
 			b.WriteByte(c)

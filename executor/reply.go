@@ -3,6 +3,7 @@ package executor
 import (
 	"bufio"
 	"bytes"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -17,16 +18,14 @@ import (
 //	LEN raw bytes
 //	ALSB1 NONCE end sum=SHA256|-
 //
-// or with ALSB1 NONCE error=CODE TEXT. Anything may stand before it: a login
-// can be noisy. Whatever is not exactly this is no reply, and never ends a
-// command.
+// or with ALSB1 NONCE error=CODE TEXT. Any text may come before the reply, because a login can print messages. Text that doesn't have
+// exactly this form is no reply, and never counts as the end of a command.
 
 // maxNoise is how many bytes a reader skips in search of a reply.
 const maxNoise = 64 << 10
 
-// heldBack is how many bytes the reader keeps until it has seen the last line.
-// If a node sends less output than it announced, the last line, which is
-// shorter, would pass for output.
+// heldBack is how many bytes of output the reader keeps back until it has seen the last line. If a node sends less output than it
+// announced, the last line, which is shorter than heldBack, would otherwise pass for output.
 const heldBack = 256
 
 var errBadReply = errors.New("the reply is invalid")
@@ -40,14 +39,14 @@ type header struct {
 	state          string
 	rc             int // rc is the exit status in the state finished.
 	size, off, len int64
-	run, cmd       string // A list sets these. cmd has the command's first 300 bytes, or "" after a clean-up.
+	run, cmd       string // A list sets these. cmd contains the command's first 300 bytes, or "" after a clean-up.
 	// at comes from a separate line of a list. It is when the command ended, or else when it began, in Unix seconds.
 	at  int64
 	end bool   // end marks the last line of a reply or a list.
 	sum string // sum is the checksum in the last line, or "".
 }
 
-// refusal is an error that the node's side reports.
+// refusal is an error that alsbot's script on the node reports.
 type refusal struct{ code, text string }
 
 func (r *refusal) Error() string { return r.code + ": " + r.text }
@@ -63,14 +62,14 @@ func newReplyReader(r io.Reader, nonce string) *replyReader {
 	return &replyReader{Reader: bufio.NewReaderSize(r, 4<<10), nonce: nonce}
 }
 
-// line returns the next line that has our nonce, without it.
+// line returns the text after the marker of the next line that carries this call's nonce. It skips up to maxNoise bytes before it.
 func (r *replyReader) line() (string, error) {
 	skipped := 0
-	whole := true
+	atLineStart := true
 	for {
-		p, err := r.ReadSlice('\n')
-		if whole && err == nil {
-			if text, ours := r.addressed(p); ours {
+		piece, err := r.ReadSlice('\n')
+		if atLineStart && err == nil {
+			if text, isReply := r.cutMarker(piece); isReply {
 				return text, nil
 			}
 		}
@@ -78,21 +77,24 @@ func (r *replyReader) line() (string, error) {
 			return "", err
 		}
 
-		whole = err == nil
-		r.remember(p)
-		skipped += len(p)
+		// A line that is longer than the buffer comes in several pieces.
+		atLineStart = err == nil
+		r.keepNoise(piece)
+		skipped += len(piece)
 		if skipped > maxNoise {
 			return "", badReply("%d bytes of something else", skipped)
 		}
 	}
 }
 
-func (r *replyReader) addressed(p []byte) (string, bool) {
-	rest, ok := bytes.CutPrefix(p, []byte("ALSB1 "+r.nonce+" "))
+// cutMarker returns a line without its marker "ALSB1 NONCE " and its line end, and whether the line had that marker.
+func (r *replyReader) cutMarker(line []byte) (string, bool) {
+	rest, ok := bytes.CutPrefix(line, []byte("ALSB1 "+r.nonce+" "))
 	return string(bytes.TrimSuffix(rest, []byte("\n"))), ok
 }
 
-func (r *replyReader) remember(p []byte) {
+// keepNoise adds skipped bytes to r.noise, which keeps the last 512 of them for error messages.
+func (r *replyReader) keepNoise(p []byte) {
 	const keep = 512
 	r.noise = append(r.noise, p...)
 	r.noise = r.noise[max(0, len(r.noise)-keep):]
@@ -110,40 +112,56 @@ func (r *replyReader) header() (header, error) {
 // gatherFor is how long a continuous flow of output is collected, because the receiver syncs every piece to disk.
 const gatherFor = 100 * time.Millisecond
 
-// body passes n bytes to emit, in pieces of at most a chunk, then reads the
-// last line and returns its sum.
+// body passes the n bytes of output to emit, in pieces of at most a chunk. It then reads the reply's last line, and returns the
+// checksum in that line. The last heldBack bytes are passed on only after a valid last line.
 func (r *replyReader) body(n int64, emit func([]byte) error) (sum string, err error) {
 	buf := make([]byte, min(n, chunk))
-	have := 0
-	var emitted time.Time
-	for n > 0 {
-		m, err := r.Read(buf[have:min(int64(len(buf)), int64(have)+n)])
-		n -= int64(m)
-		have += m
-		due := err != nil || have == len(buf) || time.Since(emitted) > gatherFor
-		if n == 0 {
-			due = have > readSize // A small rest waits for the last line, and is then passed on in one piece.
+	buffered := 0
+	var lastEmit time.Time
+
+	for remaining := n; remaining > 0; {
+		end := min(int64(len(buf)), int64(buffered)+remaining)
+		count, err := r.Read(buf[buffered:end])
+		remaining -= int64(count)
+		buffered += count
+
+		due := err != nil || buffered == len(buf) || time.Since(lastEmit) > gatherFor
+		if remaining == 0 {
+			due = buffered > readSize // A small rest waits for the last line, and is then passed on in one piece.
 		}
 
-		if sure := have - heldBack; sure > 0 && due {
-			if err := emit(buf[:sure]); err != nil {
+		if certain := buffered - heldBack; certain > 0 && due {
+			if err := emit(buf[:certain]); err != nil {
 				return "", err
 			}
-			have = copy(buf, buf[sure:have])
-			emitted = time.Now()
+			buffered = copy(buf, buf[certain:buffered])
+			lastEmit = time.Now()
 		}
-		if err != nil {
+		if err != nil { // The output that arrived before the error was passed on above.
 			return "", err
 		}
 	}
 
+	sum, err = r.lastLine()
+	if err != nil {
+		return "", err
+	}
+
+	if buffered > 0 {
+		err = emit(buf[:buffered])
+	}
+	return sum, err
+}
+
+// lastLine reads the last line of a reply, which must follow the output directly, and returns the checksum in it.
+func (r *replyReader) lastLine() (sum string, err error) {
 	line, err := r.ReadSlice('\n')
 	if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
 		return "", err
 	}
 
-	text, ours := r.addressed(line)
-	if !ours {
+	text, isReply := r.cutMarker(line)
+	if !isReply {
 		return "", badReply("its length is wrong")
 	}
 
@@ -154,11 +172,7 @@ func (r *replyReader) body(n int64, emit func([]byte) error) (sum string, err er
 	if !last.end {
 		return "", badReply("it has no end")
 	}
-
-	if have > 0 {
-		err = emit(buf[:have])
-	}
-	return last.sum, err
+	return last.sum, nil
 }
 
 // parseHeader reads what follows "ALSB1 NONCE ".
@@ -179,12 +193,13 @@ func parseHeader(text string) (header, error) {
 	return h, nil
 }
 
-// parseEnd reads the sum of the last line.
+// parseEnd parses the checksum of the last line: a SHA-256 in hexadecimal, or "-" for none.
 func parseEnd(sum string) (header, error) {
 	if sum == "-" {
 		return header{end: true}, nil
 	}
-	if len(sum) != 64 || strings.Trim(sum, "0123456789abcdef") != "" {
+	isSHA256 := len(sum) == 2*sha256.Size && strings.Trim(sum, "0123456789abcdef") == ""
+	if !isSHA256 {
 		return header{}, badReply("sum %q", visible(sum))
 	}
 	return header{end: true, sum: sum}, nil
@@ -214,8 +229,12 @@ func parseState(text string) (h header, ok bool) {
 	h.size, sizeOK = number(values[2])
 	h.off, offOK = number(values[3])
 	h.len, lenOK = number(values[4])
-	inside := h.len <= h.size && (h.len == 0 || h.off <= h.size)
-	return h, states[h.state] != "" && rcOK && sizeOK && offOK && lenOK && inside
+
+	numbersOK := rcOK && sizeOK && offOK && lenOK
+	isKnownState := states[h.state] != ""
+	lengthFits := h.len <= h.size
+	offsetFits := h.len == 0 || h.off <= h.size
+	return h, numbersOK && isKnownState && lengthFits && offsetFits
 }
 
 // parseListed reads "run=ID state=S rc=N|- size=N" of a list, and the command
@@ -232,7 +251,10 @@ func parseListed(text string) (h header, ok bool) {
 	var rcOK, sizeOK bool
 	h.rc, rcOK = parseStatus(h.state, values[2])
 	h.size, sizeOK = number(values[3])
-	return h, validID(h.run) && states[h.state] != "" && rcOK && sizeOK
+
+	numbersOK := rcOK && sizeOK
+	isKnownState := states[h.state] != ""
+	return h, numbersOK && isKnownState && validID(h.run)
 }
 
 // parseListedTime reads "at=SECONDS run=./ID" of a list.
@@ -262,8 +284,7 @@ func fieldValues(text string, keys ...string) ([]string, bool) {
 	return fields, true
 }
 
-// parseStatus reads an exit status, which a finished command has, and only a
-// finished one.
+// parseStatus parses the field rc. A finished command must have an exit status there, and any other command must have "-".
 func parseStatus(state, rc string) (int, bool) {
 	if state != "finished" {
 		return 0, rc == "-"
@@ -272,11 +293,15 @@ func parseStatus(state, rc string) (int, bool) {
 	return int(status), ok && status <= 255
 }
 
-// number reads a plain decimal number below 10^18.
+// number parses a decimal number below 10^18, without a sign or leading zeros.
 func number(s string) (int64, bool) {
-	if s == "" || len(s) > 18 || strings.Trim(s, "0123456789") != "" || (len(s) > 1 && s[0] == '0') {
+	const maxDigits = 18
+	isDigits := s != "" && strings.Trim(s, "0123456789") == ""
+	hasLeadingZero := len(s) > 1 && s[0] == '0'
+	if !isDigits || hasLeadingZero || len(s) > maxDigits {
 		return 0, false
 	}
+
 	n, err := strconv.ParseInt(s, 10, 64)
 	return n, err == nil
 }

@@ -17,12 +17,11 @@ import (
 )
 
 const (
-	// pollWait is how long a poll waits on the node for news. maxPollOutput is
-	// how much output one poll brings; a stream bounds the memory for it.
+	// pollWait is how long a poll waits on the node for more output or the command's end. maxPollOutput is how much output one poll
+	// may return. It is streamed, so it needs little memory.
 	pollWait      = 20 * time.Second
 	maxPollOutput = 1 << 30
-	// maxInput is the longest input of a command. A pipe holds that much, so no
-	// one waits for the command to read it.
+	// maxInput is the longest input of a command. A pipe buffers that much, so the writer never waits for the command to read it.
 	maxInput = 1 << 10
 	// hashRate is the lowest rate, in bytes per second, at which a node is
 	// expected to read and sum output.
@@ -37,37 +36,34 @@ const (
 	maxBadReplies = 5
 )
 
-// Run starts the command on the node unless it is there already, else attaches
-// to it from Offset. It returns when the command has ended and the sink has all
-// its output. Starting and attaching are one call: after a lost connection, a
-// crash of the bot or in another process, the same call goes on where the last
-// one stopped. Run retries unreachable nodes without limit until ctx ends; then
-// the command goes on without us and the error is ctx's.
+// Run starts the command on the node, or attaches to it at Offset if the node has it already. It returns when the command has ended
+// and the sink has all its output. Starting and attaching are one call: after a lost connection, after a crash of the bot, or in
+// another process, the same call continues where the last call stopped. Run retries an unreachable node until ctx ends. The command
+// then keeps running on the node, and Run returns the error of ctx.
 //
-// After Command.StartBy nothing begins. A command that can't have arrived is
-// then NotBegun at once. Else Run asks the node as soon as it answers, and the
-// node either has begun the command or never will.
+// Nothing begins after Command.StartBy. A command that can't have arrived at the node is then NotBegun at once. Otherwise Run asks the
+// node as soon as it answers, and the node either has begun the command or never will.
 //
-// Run returns an *Error early if retrying would not help: the host key, our
-// key, the runs_dir. Unless Sink.Started was called, such an error leaves open
-// whether the command begins: call Run again, or Cancel.
+// Run returns an *Error early if retrying would not help, as with a problem of the host key, the login key or the runs_dir. Unless
+// Sink.Started was called, such an error leaves open whether the command begins: call Run again, or Cancel.
 func (x *Executor) Run(ctx context.Context, t Target, c Command, sink Sink) (Exit, error) {
 	if err := c.check(t); err != nil {
 		return Exit{}, err
 	}
 
 	r := &run{x: x, t: t, c: c, sink: sink, from: c.Offset, off: c.Offset, sum: sha256.New()}
-	wait := backoff.NewExponentialBackOff()
+	pauses := backoff.NewExponentialBackOff()
 	// The pause stays short even after a day, so that people soon see that a node
 	// is back. The node's door decides which of these calls really connect.
-	wait.InitialInterval = 1500 * time.Millisecond
-	wait.MaxInterval = 3 * time.Second
-	wait.RandomizationFactor = 0.33
-	at := wait.NextBackOff()
+	pauses.InitialInterval = 1500 * time.Millisecond
+	pauses.MaxInterval = 3 * time.Second
+	pauses.RandomizationFactor = 0.33
+	pause := pauses.NextBackOff()
 	pace := rate.NewLimiter(callsPerSecond, callsAtOnce)
 
 	for {
-		if r.tooLate() && !r.c.Sent && !r.mayHaveArrived {
+		mayBeOnNode := r.c.Sent || r.mayHaveArrived
+		if r.tooLate() && !mayBeOnNode {
 			return Exit{State: NotBegun, Why: r.tooLateText()}, nil
 		}
 		if err := pace.Wait(ctx); err != nil {
@@ -80,8 +76,8 @@ func (x *Executor) Run(ctx context.Context, t Target, c Command, sink Sink) (Exi
 			crashpoint.Point(crashpoint.ExitSeen)
 			return exit, err
 		case err == nil:
-			wait.Reset()
-			at = 0
+			pauses.Reset()
+			pause = 0 // The first attempt after a lost connection comes at once.
 			continue
 		case ctx.Err() != nil:
 			return Exit{}, ctx.Err()
@@ -90,32 +86,36 @@ func (x *Executor) Run(ctx context.Context, t Target, c Command, sink Sink) (Exi
 		}
 
 		r.reportLink(err)
-		// The first attempt after a lost connection comes at once.
+
 		select {
-		case <-time.After(at):
+		case <-time.After(pause):
 		case <-ctx.Done():
 			return Exit{}, ctx.Err()
 		}
 
-		at = wait.NextBackOff()
+		pause = pauses.NextBackOff()
 	}
 }
 
+// check returns a Setup error if the command can't be sent as it is.
 func (c Command) check(t Target) error {
-	err := checkArgv(c.Argv)
-	switch {
-	case !validID(c.ID):
-		err = fmt.Errorf("%q isn't an ID", visible(c.ID))
-	case len(c.Input) > maxInput || strings.ContainsAny(c.Input, "\n\x00"):
-		err = errors.New("its input isn't one line of at most 1 KiB")
-	case c.Offset < 0:
-		err = errors.New("the offset is negative")
-	}
-	if err != nil {
+	if err := c.checkFields(); err != nil {
 		return &Error{Kind: Setup, Node: t.Name, Doing: "running a command", Cause: err.Error(), Err: err}
 	}
-
 	return nil
+}
+
+// checkFields returns an error about the first invalid field of the command, or nil.
+func (c Command) checkFields() error {
+	switch {
+	case !validID(c.ID):
+		return fmt.Errorf("%q isn't an ID", visible(c.ID))
+	case len(c.Input) > maxInput || strings.ContainsAny(c.Input, "\n\x00"):
+		return errors.New("its input isn't one line of at most 1 KiB")
+	case c.Offset < 0:
+		return errors.New("the offset is negative")
+	}
+	return checkArgv(c.Argv)
 }
 
 // run is the state of one call of Run.
@@ -128,7 +128,7 @@ type run struct {
 	from, off int64     // This call started to read at from, and has reached off.
 	sum       hash.Hash // sum covers the bytes between from and off.
 
-	linkDown, started, orphan bool
+	linkDown, started, orphan bool // These record what the sink was notified of.
 	mayHaveArrived            bool // A start may have arrived, although no reply came.
 	revoking                  bool // It is too late to begin, so calls send revoke.
 	badReplies                int  // badReplies counts consecutive replies that made no sense.
@@ -143,13 +143,17 @@ func (r *run) tooLateText() string {
 // begun reports whether the node is known to have begun the command.
 func (r *run) begun() bool { return r.c.Started || r.started }
 
-// tooLate reports whether the command must not begin any more. A clock that is
-// set back later changes nothing of what the node was told.
+// tooLate reports whether the command must not begin any more, because StartBy has passed. Once a call has tried to revoke the
+// command, it stays too late, even if the clock is set back.
 func (r *run) tooLate() bool {
-	return !r.begun() && !r.c.StartBy.IsZero() && (r.revoking || time.Now().After(r.c.StartBy))
+	if r.begun() || r.c.StartBy.IsZero() {
+		return false
+	}
+	return r.revoking || time.Now().After(r.c.StartBy)
 }
 
-// step makes one call to the node and processes its reply.
+// step makes one call to the node and processes its reply. If done is true, Run returns exit and err. Otherwise Run makes another
+// call, unless err is an error that a retry can't fix.
 func (r *run) step(ctx context.Context) (exit Exit, done bool, err error) {
 	h, err := r.call(ctx)
 	if r.sinkErr != nil {
@@ -159,45 +163,58 @@ func (r *run) step(ctx context.Context) (exit Exit, done bool, err error) {
 		return Exit{}, false, err
 	}
 
-	s := states[h.state]
+	state := states[h.state]
 	switch {
-	case s == Running, s == Orphan:
+	case state == Running, state == Orphan:
 		return Exit{}, false, nil
-	case s == Prepared, s == "none":
+	case state == Prepared, state == "none":
 		return r.withSize(Exit{State: Lost, Why: stateReason(h.state)}), true, nil
-	case r.denied(s):
+	case r.denied(state):
 		return r.withSize(Exit{State: Lost, Why: stateReason("denied")}), true, nil
-	default:
-		if r.off < h.size && h.len > 0 {
-			return Exit{}, false, nil // More output is waiting.
-		}
-
-		exit := Exit{State: s, Size: h.size, Why: stateReason(h.state), Over: h.state == "lost" || h.state == "rebooted"}
-		switch {
-		case s == Finished:
-			exit.Status = h.rc
-		case s == Revoked && r.revoking:
-			exit.State = NotBegun
-			exit.Why = r.tooLateText()
-		}
-
-		return r.withSize(exit), true, r.verify(h)
+	case r.off < h.size && h.len > 0:
+		return Exit{}, false, nil // More output is waiting.
 	}
+
+	return r.exitFrom(h), true, r.verify(h)
 }
 
-// denied reports whether a node says that the command never began, although it has already shown the command as running. A command
-// that died just before its first process also showed as running, but has printed nothing.
-func (r *run) denied(s State) bool {
-	return r.begun() && (s == Revoked || s == NotBegun && r.off > 0)
+// exitFrom returns the Exit that the node's last reply about an ended command describes.
+func (r *run) exitFrom(h header) Exit {
+	state := states[h.state]
+	noProcessLeft := h.state == "lost" || h.state == "rebooted"
+	exit := Exit{State: state, Size: h.size, Why: stateReason(h.state), Over: noProcessLeft}
+
+	switch {
+	case state == Finished:
+		exit.Status = h.rc
+	case state == Revoked && r.revoking: // Run itself revoked the command, because StartBy had passed.
+		exit.State = NotBegun
+		exit.Why = r.tooLateText()
+	}
+
+	return r.withSize(exit)
 }
 
+// denied reports whether the node's state says that the command never began, although the node showed it as running earlier.
+func (r *run) denied(state State) bool {
+	if !r.begun() {
+		return false
+	}
+	if state == NotBegun {
+		// A command that died just before its first process also showed as running, but printed nothing.
+		return r.off > 0
+	}
+	return state == Revoked
+}
+
+// withSize returns e with a Size that is at least the number of bytes that were read.
 func (r *run) withSize(e Exit) Exit {
 	e.Size = max(e.Size, r.off)
 	return e
 }
 
-// call sends start until the command is known to have begun, then poll. After
-// StartBy it sends revoke instead of start.
+// call sends one request to the node and reads its reply. It sends "start" until the command is known to have begun, and then "poll".
+// After StartBy it sends "revoke" instead of "start".
 func (r *run) call(ctx context.Context) (header, error) {
 	nonce := nonce()
 	owner, err := r.x.owner(r.t)
@@ -208,7 +225,7 @@ func (r *run) call(ctx context.Context) (header, error) {
 	poll := r.begun()
 	args := []string{itoa(r.off), itoa(maxPollOutput), itoa(r.from)}
 	verb := "start"
-	ask := request{}
+	req := request{}
 
 	switch {
 	case poll:
@@ -221,26 +238,26 @@ func (r *run) call(ctx context.Context) (header, error) {
 		args = append(args, r.t.suUser(), Quote(r.c.Argv), r.x.scripts.runner, r.x.scripts.child)
 		if r.c.Input != "" {
 			args = append(args, "input")
-			ask.stdin = strings.NewReader(r.c.Input + "\n")
+			req.stdin = strings.NewReader(r.c.Input + "\n")
 		}
 	}
 
-	ask.line = r.x.scripts.line(verb, r.t, owner, nonce, r.c.ID, args...)
-	if len(ask.line) > maxLine {
-		return header{}, tooLong(r.t, len(ask.line))
+	req.line = r.x.scripts.line(verb, r.t, owner, nonce, r.c.ID, args...)
+	if len(req.line) > maxLine {
+		return header{}, tooLong(r.t, len(req.line))
 	}
 
 	if verb == "start" && !r.c.StartBy.IsZero() { // StartBy may pass while the call waits for a connection.
-		if _, _, err := r.x.connection(ctx, r.t, false); err != nil {
+		if _, _, err := r.x.connection(ctx, r.t, notAPoll); err != nil {
 			return header{}, withNode(r.t, err)
 		}
 		if r.tooLate() {
-			return r.call(ctx)
+			return r.call(ctx) // This sends "revoke".
 		}
 	}
 
 	crashpoint.Point(crashpoint.BeforeSend)
-	s, err := r.x.open(ctx, r.t, poll, ask, callTimeout)
+	s, err := r.x.open(ctx, r.t, poll, req, callTimeout)
 	if err != nil {
 		return header{}, err
 	}
@@ -252,9 +269,11 @@ func (r *run) call(ctx context.Context) (header, error) {
 	return h, replyError(r.t, s, reply, "running "+r.c.ID, err)
 }
 
-// retryable reports whether another attempt makes sense.
+// retryable reports whether another attempt makes sense after err. It also counts invalid replies, and allows only maxBadReplies
+// of them in a row.
 func (r *run) retryable(err error) bool {
-	switch kind := kindOf(err); {
+	kind := kindOf(err)
+	switch {
 	case kind == Unreachable, kind == Interrupted:
 		return true
 	case kind == Node && errors.Is(err, errBadReply):
@@ -264,15 +283,17 @@ func (r *run) retryable(err error) bool {
 	return false
 }
 
-// reportLink tells the sink once that the node is unreachable, and again if a
-// start may have arrived after all.
+// reportLink notifies the sink once that the node is unreachable. It notifies the sink a second time if a later error shows that a
+// start may have arrived at the node.
 func (r *run) reportLink(err error) {
-	arrived := kindOf(err) != Unreachable && !r.begun()
-	if !r.linkDown || arrived && !r.mayHaveArrived {
+	startMayHaveArrived := kindOf(err) != Unreachable && !r.begun()
+	isFirstPossibleArrival := startMayHaveArrived && !r.mayHaveArrived
+	if !r.linkDown || isFirstPossibleArrival {
 		r.sink.Link(err)
 	}
+
 	r.linkDown = true
-	r.mayHaveArrived = r.mayHaveArrived || arrived
+	r.mayHaveArrived = r.mayHaveArrived || startMayHaveArrived
 }
 
 func itoa(n int64) string { return strconv.FormatInt(n, 10) }

@@ -18,7 +18,7 @@ func (r *run) read(s *stream, reply *replyReader) (header, error) {
 	if err != nil {
 		return h, err
 	}
-	if err := r.plausible(h); err != nil {
+	if err := r.checkHeader(h); err != nil {
 		return h, err
 	}
 
@@ -28,14 +28,10 @@ func (r *run) read(s *stream, reply *replyReader) (header, error) {
 		r.sink.Link(nil)
 	}
 
-	switch h.state {
-	case "none", "prepared", "revoked", "notbegun":
-	default:
-		if !r.started {
-			r.started = true
-			if r.sinkErr = r.sink.Started(); r.sinkErr != nil {
-				return h, r.sinkErr
-			}
+	if showsBegun(h.state) && !r.started {
+		r.started = true
+		if r.sinkErr = r.sink.Started(); r.sinkErr != nil {
+			return h, r.sinkErr
 		}
 	}
 
@@ -44,33 +40,50 @@ func (r *run) read(s *stream, reply *replyReader) (header, error) {
 		r.sink.Orphan()
 	}
 
-	// At the end the node sums all that we have read, and may be silent until then.
-	s.silenceLimit += time.Duration(min(h.size-r.from, maxSummed)/hashRate) * time.Second
+	// At the end, the node computes the checksum of all output that this Run has read, and may be silent meanwhile.
+	toSum := min(h.size-r.from, maxSummed)
+	s.silenceLimit += time.Duration(toSum/hashRate) * time.Second
+
 	h.sum, err = reply.body(h.len, r.output)
-	if err == nil {
-		r.badReplies = 0
+	if err != nil {
+		return h, err
 	}
 
-	return h, err
+	r.badReplies = 0
+	return h, nil
 }
 
-// plausible refuses a header that doesn't answer the call.
-func (r *run) plausible(h header) error {
-	poll := r.begun()
+// showsBegun reports whether a state, in the node's own word, means that the command has begun.
+func showsBegun(state string) bool {
+	switch state {
+	case "none", "prepared", "revoked", "notbegun":
+		return false
+	}
+	return true
+}
+
+// checkHeader returns an error if h can't be the answer to the call that was just sent.
+func (r *run) checkHeader(h header) error {
+	wasPoll := r.begun()
+	isStateLine := h.state != "" && h.run == "" && !h.end
+	isPending := h.state == "none" || h.state == "prepared"
+	lengthFits := h.len <= maxPollOutput && h.len <= max(0, h.size-r.off)
+
 	switch {
-	case h.run != "" || h.end || h.state == "":
+	case !isStateLine:
 		return badReply("not an answer to this")
-	case h.state == "none" && poll:
+	case h.state == "none" && wasPoll: // The node has lost its record, so the offsets mean nothing.
 		return nil
-	case h.state == "none" || (h.state == "prepared" && !poll):
+	case isPending && !wasPoll:
 		return badReply("state %s after a start", h.state)
-	case h.off != r.off || h.len > maxPollOutput || h.len > max(0, h.size-r.off):
+	case h.off != r.off || !lengthFits:
 		return badReply("off %d len %d of %d, not from %d", h.off, h.len, h.size, r.off)
 	}
 
 	return nil
 }
 
+// output passes a piece of output to the sink, and adds it to the checksum. The offset advances only if the sink accepts the piece.
 func (r *run) output(p []byte) error {
 	var summing sync.WaitGroup // The sum is made while the sink waits for its disk.
 	summing.Go(func() { _, _ = r.sum.Write(p) })
@@ -79,12 +92,13 @@ func (r *run) output(p []byte) error {
 	if r.sinkErr != nil {
 		return r.sinkErr
 	}
+
 	crashpoint.Point(crashpoint.MidTail)
 	r.off += int64(len(p))
 	return nil
 }
 
-// verify checks that we have read what the node has.
+// verify checks that the output that was read has the size and the checksum that the node reports in h.
 func (r *run) verify(h header) error {
 	e := &Error{Kind: Node, Node: r.t.Name, Doing: "reading the output of " + r.c.ID}
 	switch {
@@ -102,18 +116,18 @@ func (r *run) verify(h header) error {
 	return e
 }
 
-// replyError explains why a reply was not complete.
+// replyError turns err, the error of reading a reply, into an error for people. It returns nil if err is nil.
 func replyError(t Target, s *stream, reply *replyReader, doing string, err error) error {
-	var r *refusal
+	var refused *refusal
 	switch {
 	case err == nil:
 		return nil
-	case errors.As(err, &r):
-		return refusalError(t, doing, r)
+	case errors.As(err, &refused):
+		return refusalError(t, doing, refused)
 	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
-		status, lost := s.status()
-		if lost != nil {
-			return withNode(t, lost)
+		status, statusErr := s.status()
+		if statusErr != nil {
+			return withNode(t, statusErr)
 		}
 		err = badReply("it ended with status %d and said %s", status, quoted(string(reply.noise)+" "+s.stderr.String()))
 	case !errors.Is(err, errBadReply):

@@ -18,7 +18,7 @@ type Runner interface {
 	Clean(ctx context.Context, t Target, id string) error
 }
 
-// Refused returns the error of a call to a node that refuses connections, for a Runner that makes none.
+// Refused returns the error of a call to a node that refuses connections. It is for a simulated Runner, which makes no connections.
 func Refused(t Target) error { return withNode(t, dialError(t.Addr, "", syscall.ECONNREFUSED)) }
 
 // Broken returns the error of a call whose connection broke after the command was sent.

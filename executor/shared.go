@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 )
 
-// sharedMost is the longest output that is kept for other callers.
-const sharedMost = 1 << 20
+// maxSharedOutput is the longest output that is kept for other callers.
+const maxSharedOutput = 1 << 20
 
-// equalAtOnce is how many equal calls run on a node at once. Further ones wait, and share an answer.
+// equalAtOnce is how many equal calls run on a node at once. Further calls wait, and share an answer.
 const equalAtOnce = 4
 
 // shared lets equal calls that wait for a node's sessions share one answer. Each call gets its own answer, or that of a command
@@ -20,19 +20,21 @@ type shared struct {
 	open map[question]*askers
 }
 
+// question identifies equal calls: the same command line on the same target.
 type question struct {
-	of      Target
+	target  Target
 	command string
 }
 
-// askers are the calls with one question.
+// askers are the calls in progress that have the same question.
 type askers struct {
-	turns chan struct{}
-	came  atomic.Int64 // came numbers the calls in the order of their arrival.
-	left  int64
-	last  atomic.Pointer[answer]
+	slots    chan struct{}
+	arrived  atomic.Int64 // arrived numbers the calls in the order of their arrival.
+	returned int64        // returned counts the calls that have returned. shared.mu protects it.
+	last     atomic.Pointer[answer]
 }
 
+// answer is the result of one command, kept for the calls that waited while the command was sent.
 type answer struct {
 	upTo   int64 // upTo is the last call that arrived before the command was sent.
 	output []byte
@@ -40,8 +42,9 @@ type answer struct {
 	err    error
 }
 
+// Write collects the command's output. It stops collecting once the output is too long to be shared, and never fails.
 func (a *answer) Write(p []byte) (int, error) {
-	if len(a.output) <= sharedMost {
+	if len(a.output) <= maxSharedOutput {
 		a.output = append(a.output, p...)
 	}
 	return len(p), nil
@@ -51,40 +54,52 @@ func (a *answer) Write(p []byte) (int, error) {
 func (s *shared) do(ctx context.Context, q question, out io.Writer, ask func(io.Writer) (int, error)) (int, error) {
 	s.mu.Lock()
 	if s.open[q] == nil {
-		s.open[q] = &askers{turns: make(chan struct{}, equalAtOnce)}
+		s.open[q] = &askers{slots: make(chan struct{}, equalAtOnce)}
 	}
-
-	all := s.open[q]
-	number := all.came.Add(1)
+	group := s.open[q]
+	number := group.arrived.Add(1)
 	s.mu.Unlock()
+
 	defer func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		all.left++
-		if all.left == all.came.Load() {
+		group.returned++
+		if group.returned == group.arrived.Load() { // This was the last call with the question.
 			delete(s.open, q)
 		}
 	}()
 
-	release, err := acquire(ctx, all.turns)
+	release, err := acquire(ctx, group.slots)
 	if err != nil {
-		return 0, contextError(ctx, q.of, err)
+		return 0, contextError(ctx, q.target, err)
 	}
 	defer release()
 
-	if a := all.last.Load(); a != nil && number <= a.upTo {
+	if a := group.last.Load(); a != nil && number <= a.upTo {
 		if a.err != nil {
 			return 0, a.err
 		}
 		_, err := out.Write(a.output)
-		return a.status, withNode(q.of, err)
+		return a.status, withNode(q.target, err)
 	}
 
-	a := &answer{upTo: all.came.Load()}
+	a := &answer{upTo: group.arrived.Load()}
 	a.status, a.err = ask(io.MultiWriter(out, a))
-	if len(a.output) <= sharedMost && (a.err == nil || ctx.Err() == nil && kindOf(a.err) == Unreachable) {
-		all.last.Store(a)
+	if a.canBeShared(ctx) {
+		group.last.Store(a)
 	}
 
 	return a.status, a.err
+}
+
+// canBeShared reports whether other callers may use the answer, which a call with ctx got. Of all errors, only an unreachable node is
+// shared, and only if ctx hasn't ended, because no caller may depend on another caller's timeout.
+func (a *answer) canBeShared(ctx context.Context) bool {
+	if len(a.output) > maxSharedOutput {
+		return false
+	}
+	if a.err == nil {
+		return true
+	}
+	return ctx.Err() == nil && kindOf(a.err) == Unreachable
 }

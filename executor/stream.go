@@ -13,15 +13,15 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// callTimeout is how long a node may take to accept a command, or be silent
-// while it owes an answer.
+// callTimeout is how long a node may take to accept a command, or stay silent while its answer is pending.
 const callTimeout = 30 * time.Second
 
 // abandonTimeout is how long a node may take to end a session that no one reads
 // any more.
 const abandonTimeout = 5 * time.Second
 
-// readSize is how much is read from a channel at once, after a first read was full. Most commands print little.
+// A stream reads firstRead bytes at once from its channel, because most commands print little. Once such a read has filled its buffer,
+// the stream reads readSize bytes at once.
 const (
 	firstRead = 4 << 10
 	readSize  = 128 << 10
@@ -42,8 +42,8 @@ type stream struct {
 	conn         *conn
 	silenceLimit time.Duration // Read fails after this much silence. 0 means no limit.
 	silenceTimer *time.Timer
-	pieces       chan readResult // pieces has the output that has arrived.
-	spare        chan []byte     // spare has the empty buffers.
+	pieces       chan readResult // pieces contains the output that has arrived.
+	freeBuffers  chan []byte     // freeBuffers contains the buffers that readAhead may fill.
 	last         readResult      // last is the piece from which Read is returning bytes.
 	unread       []byte
 	reads        atomic.Int64 // reads is odd while a read of the channel is waiting.
@@ -78,11 +78,13 @@ func (c *conn) start(ctx context.Context, r request, silenceLimit time.Duration)
 
 	s := &stream{
 		conn: c, silenceLimit: silenceLimit, ended: make(chan error, 1),
-		pieces: make(chan readResult, 2), spare: make(chan []byte, 2),
+		pieces: make(chan readResult, 2), freeBuffers: make(chan []byte, 2),
 	}
-	s.spare <- make([]byte, firstRead)
-	s.spare <- make([]byte, firstRead)
+
+	s.freeBuffers <- make([]byte, firstRead)
+	s.freeBuffers <- make([]byte, firstRead)
 	s.ctx, s.cancel = context.WithCancel(ctx)
+
 	begun := make(chan error, 1)
 	go func() {
 		s.serve(c, r, begun)
@@ -103,12 +105,12 @@ func (c *conn) start(ctx context.Context, r request, silenceLimit time.Duration)
 	return s, nil
 }
 
-// serve is the stream's goroutine. It ends with the command or with the
-// connection, which it closes if the node doesn't accept the command in time.
+// serve is the stream's goroutine. It opens a session, starts the command, and sends the outcome of that start to begun. It then waits
+// until the command or the connection ends. If the node doesn't accept the command in time, the connection is closed.
 func (s *stream) serve(c *conn, r request, begun chan<- error) {
 	accepted := make(chan struct{})
-	endGuard := sync.OnceFunc(func() { close(accepted) })
-	defer endGuard()
+	markAccepted := sync.OnceFunc(func() { close(accepted) })
+	defer markAccepted()
 
 	go c.expect(accepted)
 	tap := &exitTap{Conn: c.client.Conn, exited: make(chan struct{})}
@@ -118,34 +120,31 @@ func (s *stream) serve(c *conn, r request, begun chan<- error) {
 		return
 	}
 
-	if err := s.ctx.Err(); err != nil { // The caller has given up during a slow login, so its command must not be sent.
+	if err := s.ctx.Err(); err != nil { // The caller gave up during a slow login, so its command must not be sent.
 		_ = session.Close()
 		begun <- err
 		return
 	}
 
-	stop := context.AfterFunc(s.ctx, func() { s.abandon(session, r) })
-	defer stop()
+	stopWatching := context.AfterFunc(s.ctx, func() { s.abandon(session, r) })
+	defer stopWatching()
 
-	stdout, err := session.StdoutPipe()
-	session.Stderr = &s.stderr
-	session.Stdin = r.stdin
-	if err == nil {
-		err = session.Start(r.line)
-	}
+	stdout, err := s.startCommand(session, r)
 	if err != nil {
 		_ = session.Close()
 		begun <- interrupted(err)
 		return
 	}
 
-	endGuard()
+	markAccepted()
 	begun <- nil
+
 	go s.readAhead(stdout)
-	over := make(chan struct{})
-	go s.closeAfterExit(tap.exited, over, c.client, session)
+	sessionEnded := make(chan struct{})
+	go s.closeAfterExit(tap.exited, sessionEnded, c.client, session)
+
 	err = session.Wait()
-	close(over)
+	close(sessionEnded)
 	if r.plain {
 		err = c.confirmEnd(err)
 	}
@@ -154,8 +153,23 @@ func (s *stream) serve(c *conn, r request, begun chan<- error) {
 	s.ended <- err
 }
 
-// newSession opens a session. x/crypto/ssh waits for ever for one that was asked for in the moment in which
-// the connection ended.
+// startCommand connects the streams of a new session, and sends the command line. It returns the command's stdout.
+func (s *stream) startCommand(session *ssh.Session, r request) (io.Reader, error) {
+	stdout, err := session.StdoutPipe()
+	if err != nil {
+		return nil, err
+	}
+
+	session.Stderr = &s.stderr
+	session.Stdin = r.stdin
+	if err := session.Start(r.line); err != nil {
+		return nil, err
+	}
+	return stdout, nil
+}
+
+// newSession opens a session through tap. x/crypto/ssh waits forever for a session that was requested just as the connection ended,
+// so newSession gives up one second after the end of the connection.
 func newSession(c *conn, tap *exitTap) (*ssh.Session, error) {
 	type result struct {
 		session *ssh.Session
@@ -181,37 +195,39 @@ func newSession(c *conn, tap *exitTap) (*ssh.Session, error) {
 	}
 }
 
-// confirmEnd returns an error if the connection ended together with the session. A node may send the status before the last
-// output, and a lost connection ends output just as its command does. The library reads nothing more from a connection that has
-// failed. So if it still waits for bytes, the node itself has closed the session, behind all output. This costs no round trip.
-func (c *conn) confirmEnd(end error) error {
+// confirmEnd returns waitErr, the result of Session.Wait, unless the connection ended together with the session. The output may then be
+// incomplete: a node may send the status before the last output, and a lost connection ends the output just as its command does.
+//
+// The library reads nothing more from a connection that failed. So if the library still waits for bytes, the node itself closed the
+// session, after all output. This check costs no round trip.
+func (c *conn) confirmEnd(waitErr error) error {
 	var exit *ssh.ExitError
-	if end != nil && !errors.As(end, &exit) {
-		return end
+	if waitErr != nil && !errors.As(waitErr, &exit) {
+		return waitErr
 	}
 
 	select {
 	case token := <-c.reading:
 		c.reading <- token
-		return end
+		return waitErr
 	case <-c.done:
 		return errConnectionEnded
 	}
 }
 
-// readAhead reads the channel, so that Read can end with its ctx. It ends with
-// the channel, or when the stream is closed.
+// readAhead reads the command's stdout into s.pieces, on a goroutine of its own, so that Read can return when its ctx ends.
+// It returns at the end of stdout, or when the stream is closed.
 func (s *stream) readAhead(stdout io.Reader) {
 	for {
 		select {
-		case buf := <-s.spare:
+		case buf := <-s.freeBuffers:
 			s.reads.Add(1)
 			n, err := stdout.Read(buf)
 			s.reads.Add(1)
 			if err != nil && !errors.Is(err, io.EOF) {
 				err = interrupted(err) // The library could not send a window update to the node.
 			}
-			s.pieces <- readResult{buf, n, err} // This never blocks, because the channel has room for every buffer.
+			s.pieces <- readResult{buf, n, err} // This never blocks, because the channel has a place for every buffer.
 			if err != nil {
 				return
 			}
@@ -221,9 +237,8 @@ func (s *stream) readAhead(stdout io.Reader) {
 	}
 }
 
-// abandon tells the node that no one listens any more. sshd keeps the session
-// until the command has ended. If that takes long, new calls use another
-// connection, so that they don't run out of sessions on this one.
+// abandon closes a session whose output nobody reads any more. sshd keeps the session until the command has ended. If that takes long,
+// abandon retires the connection, so that new calls use another connection and don't run out of sessions.
 func (s *stream) abandon(session *ssh.Session, r request) {
 	// A read is of no use without its reader. OpenSSH 7.9 and later pass the signal to the read's process group.
 	// Calls about durable commands, and commands that still have input to store, are left to end by themselves.
@@ -237,12 +252,13 @@ func (s *stream) abandon(session *ssh.Session, r request) {
 
 	select {
 	case err := <-s.ended:
-		s.ended <- err
+		s.ended <- err // Put the result back for status.
 	case <-guard.C:
 		s.conn.retire()
 	}
 }
 
+// Read returns the command's stdout. It fails when the stream's context ends, or when the node is silent for s.silenceLimit.
 func (s *stream) Read(p []byte) (int, error) {
 	if len(s.unread) == 0 {
 		if err := s.next(); err != nil {
@@ -254,16 +270,18 @@ func (s *stream) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// next waits for the next piece.
+// next hands the used buffer back to readAhead, waits for the next piece of output, and stores that piece in s.unread.
 func (s *stream) next() error {
 	if s.last.err != nil {
 		return s.last.err
 	}
-	if s.last.n == firstRead && len(s.last.buf) == firstRead {
+
+	filledSmallBuffer := s.last.n == firstRead && len(s.last.buf) == firstRead
+	if filledSmallBuffer {
 		s.last.buf = make([]byte, readSize)
 	}
 	if s.last.buf != nil {
-		s.spare <- s.last.buf
+		s.freeBuffers <- s.last.buf
 	}
 
 	var late <-chan time.Time
@@ -302,7 +320,7 @@ func (s *stream) status() (int, error) {
 		return 0, s.ctx.Err()
 	}
 
-	s.ended <- err
+	s.ended <- err // Put the result back for abandon.
 	var exit *ssh.ExitError
 	switch {
 	case err == nil:
@@ -314,7 +332,7 @@ func (s *stream) status() (int, error) {
 	return 0, interrupted(err)
 }
 
-// close abandons the command. What it still prints is dropped.
+// close abandons the command, and frees the stream's slot for polls. Any further output of the command is dropped.
 func (s *stream) close() {
 	s.cancel()
 	if s.silenceTimer != nil {
@@ -331,13 +349,15 @@ type tail struct {
 	buf []byte
 }
 
+// Write appends p, and keeps only the last KiB.
 func (t *tail) Write(p []byte) (int, error) {
 	const keep = 1 << 10
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	t.buf = append(t.buf, p[max(0, len(p)-keep):]...)
-	if over := len(t.buf) - keep; over > 0 {
-		t.buf = append(t.buf[:0], t.buf[over:]...)
+	if excess := len(t.buf) - keep; excess > 0 {
+		t.buf = append(t.buf[:0], t.buf[excess:]...)
 	}
 	return len(p), nil
 }

@@ -14,10 +14,10 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// KeyStatus says whether a known_hosts file has a key.
+// KeyStatus says whether a known_hosts file contains a key.
 type KeyStatus string
 
-// These are the standings.
+// These are the values of KeyStatus.
 const (
 	Trusted KeyStatus = "trusted"
 	Unknown KeyStatus = "unknown" // known_hosts has no key for this host.
@@ -35,7 +35,7 @@ type HostKeyOf struct {
 	Note string
 }
 
-// keyFamilies has the algorithms of each type of plain host key. A handshake shows only one key, so each type needs a connection.
+// keyFamilies lists the algorithms of each type of plain host key. A handshake shows only one key, so each type needs a connection.
 var keyFamilies = [][]string{
 	{ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521}, {ssh.KeyAlgoED25519},
 	{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256, ssh.KeyAlgoRSA},
@@ -57,15 +57,15 @@ const (
 	BeforeLogin
 )
 
-// HostKeys asks a node for its host keys without logging in: the handshake ends
-// when the node has shown the key. A node with a valid certificate has just that
-// one, which is trusted. Its bastions have to be trusted already. The file
-// KnownHosts need not exist yet.
+// HostKeys asks a node for its host keys without logging in: each handshake ends when the node has shown a key. For a node with a
+// valid certificate, the only result is that certificate, which is trusted. The node's bastions have to be trusted already.
+// The file KnownHosts need not exist yet.
 func (x *Executor) HostKeys(ctx context.Context, t Target, effort Effort) ([]HostKeyOf, error) {
 	keys, err := x.hostKeys(ctx, t.endpoint(), effort)
 	return keys, withNode(t, err)
 }
 
+// hostKeys does the work of HostKeys. Its errors lack the node's name.
 func (x *Executor) hostKeys(ctx context.Context, ep endpoint, effort Effort) (keys []HostKeyOf, err error) {
 	hosts, err := readKnown(ep.KnownHosts)
 	if errors.Is(err, os.ErrNotExist) {
@@ -90,19 +90,39 @@ func (x *Executor) hostKeys(ctx context.Context, ep endpoint, effort Effort) (ke
 	families := keyFamilies
 	switch effort {
 	case BeforeLogin:
-		if listed, err := x.listedKeys(ctx, ep, hosts); len(listed) > 0 || err != nil {
-			return listed, err
+		listed, err := x.listedKeys(ctx, ep, hosts)
+		if err != nil {
+			return nil, err
+		}
+		if len(listed) > 0 {
+			return listed, nil
 		}
 		families = [][]string{slices.Concat(keyFamilies...)}
 	case OneKey:
-		// A host that is about to be trusted may have a revoked key of any type.
-		if listed := hosts.keyAlgorithms(ep.Addr); len(listed) > 0 || !bytes.Contains(hosts.text, []byte("@revoked")) {
-			families = [][]string{append(listed, slices.Concat(keyFamilies...)...)}
+		// A host that is about to be trusted may have a revoked key of any type, so all its keys are checked.
+		listed := hosts.keyAlgorithms(ep.Addr)
+		mustCheckEachKey := len(listed) == 0 && bytes.Contains(hosts.text, []byte("@revoked"))
+		if !mustCheckEachKey {
+			listedFirst := append(listed, slices.Concat(keyFamilies...)...)
+			families = [][]string{listedFirst}
 		}
 	case EachKey:
 	}
 
-	var last error
+	keys, err = x.offeredKeys(ctx, ep, hosts, families)
+	if err != nil {
+		return nil, err
+	}
+
+	keys[0].Note = note
+	return keys, nil
+}
+
+// offeredKeys makes one handshake for each family of algorithms, and returns the keys that the host shows, with their status in
+// known_hosts. It returns at least one key, or an error. A host needn't have a key of each family.
+func (x *Executor) offeredKeys(ctx context.Context, ep endpoint, hosts knownHosts, families [][]string) ([]HostKeyOf, error) {
+	var keys []HostKeyOf
+	var lastErr error
 	for _, types := range families {
 		raw, err := x.pool.open(ctx, ep)
 		if err != nil {
@@ -111,35 +131,35 @@ func (x *Executor) hostKeys(ctx context.Context, ep endpoint, effort Effort) (ke
 
 		key, err := offeredKey(ctx, raw, ep, types)
 		if err != nil {
-			last = err
+			lastErr = err
 			continue
 		}
 
-		standing, err := hosts.standingOf(ep.Addr, key)
+		status, err := hosts.statusOf(ep.Addr, key)
 		if err != nil {
 			return nil, err
 		}
 
 		keys = append(keys, HostKeyOf{
-			Addr: ep.Addr, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key), Standing: standing,
-			Line: knownhosts.Line([]string{ep.Addr}, key), Note: note,
+			Addr: ep.Addr, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key), Standing: status,
+			Line: knownhosts.Line([]string{ep.Addr}, key),
 		})
-		note = ""
 	}
 
 	if len(keys) == 0 {
-		return nil, last
+		return nil, lastErr
 	}
 	return keys, nil
 }
 
-// listedKeys returns the plain keys that known_hosts has for a host, after a login has checked the host against them. It returns
-// no keys if the host shows another key.
+// listedKeys returns the plain keys that known_hosts contains for a host, after a login has checked the host against them. It returns
+// no keys if none are listed, or if the host shows another key.
 func (x *Executor) listedKeys(ctx context.Context, ep endpoint, hosts knownHosts) (keys []HostKeyOf, _ error) {
 	usable := slices.Concat(keyFamilies...)
 	for _, key := range hosts.HostKeys(ep.Addr) {
-		// The lookup fails for a key that another line revokes.
-		if standing, _ := hosts.standingOf(ep.Addr, key.PublicKey); standing == Trusted && !key.Cert && slices.Contains(usable, key.Type()) {
+		status, _ := hosts.statusOf(ep.Addr, key.PublicKey) // The lookup fails for a key that another line revokes.
+		isUsablePlainKey := !key.Cert && slices.Contains(usable, key.Type())
+		if status == Trusted && isUsablePlainKey {
 			keys = append(keys, HostKeyOf{Addr: ep.Addr, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key.PublicKey), Standing: Trusted,
 				Line: knownhosts.Line([]string{ep.Addr}, key.PublicKey)})
 		}
@@ -150,7 +170,8 @@ func (x *Executor) listedKeys(ctx context.Context, ep endpoint, hosts knownHosts
 	}
 
 	_, _, err := x.pool.get(ctx, ep)
-	switch kind := kindOf(err); {
+	kind := kindOf(err)
+	switch {
 	case err == nil, kind == Denied, kind == Setup: // The caller's own login reports what is wrong with the user's key.
 		return keys, nil
 	case kind == HostKey:
@@ -160,8 +181,8 @@ func (x *Executor) listedKeys(ctx context.Context, ep endpoint, hosts knownHosts
 	return nil, err
 }
 
-// validCertificate returns the certificate of a host for which known_hosts has an
-// authority, if that is valid. The note says who signed it, or why there is none.
+// validCertificate returns a host's certificate if known_hosts contains an authority for the host, and the certificate is valid.
+// Otherwise the certificate is nil. The note says who signed the certificate, or why a host with an authority has no valid one.
 func (x *Executor) validCertificate(ctx context.Context, ep endpoint, hosts knownHosts) (_ *ssh.Certificate, note string, _ error) {
 	if len(hosts.authorities(ep.Addr)) == 0 {
 		return nil, "", nil
@@ -195,13 +216,14 @@ func (x *Executor) validCertificate(ctx context.Context, ep endpoint, hosts know
 	return cert, fmt.Sprintf("its host certificate is signed by %s, and valid %s", authority, validUntil(cert)), nil
 }
 
-// offeredKey makes the handshake with some types of host key, up to the key, and closes raw.
+// offeredKey starts a handshake on raw, and returns the host key of one of these types that the host shows. It closes raw.
 func offeredKey(ctx context.Context, raw net.Conn, ep endpoint, types []string) (ssh.PublicKey, error) {
 	defer raw.Close() //nolint:errcheck // it has served its purpose
 
-	shake, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	handshakeCtx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	defer context.AfterFunc(shake, func() { _ = raw.Close() })()
+	stopWatching := context.AfterFunc(handshakeCtx, func() { _ = raw.Close() })
+	defer stopWatching()
 
 	var key ssh.PublicKey
 	config := &ssh.ClientConfig{
@@ -216,13 +238,14 @@ func offeredKey(ctx context.Context, raw net.Conn, ep endpoint, types []string) 
 
 	_, _, _, err := ssh.NewClientConn(raw, ep.Addr, config)
 	if key == nil {
-		return nil, handshakeError(ep, knownHosts{}, errors.Is(shake.Err(), context.DeadlineExceeded), err)
+		timedOut := errors.Is(handshakeCtx.Err(), context.DeadlineExceeded)
+		return nil, handshakeError(ep, knownHosts{}, timedOut, err)
 	}
 	return key, nil
 }
 
-// standingOf looks a plain key up.
-func (k knownHosts) standingOf(addr string, key ssh.PublicKey) (KeyStatus, error) {
+// statusOf compares a host's plain key with the file. It returns an error for a key that is revoked.
+func (k knownHosts) statusOf(addr string, key ssh.PublicKey) (KeyStatus, error) {
 	err := k.HostKeyCallback()(addr, noAddr{}, key)
 	switch {
 	case err == nil:

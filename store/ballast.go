@@ -9,26 +9,27 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ballast is a file that only reserves room. When the disk is full, the store
-// deletes it. The freed room is enough to record the runs in progress, and to
-// delete old ones (a delete in bbolt needs room too). The store then isn't
-// Ready for new work until it can reserve the ballast again.
+// ballast is a file that only reserves disk space. When the disk is full, the store deletes the file. The freed space is enough to
+// record the runs in progress, and to delete old runs (a delete in bbolt needs space too). The store then isn't Ready for new work
+// until it can reserve the ballast again.
 type ballast struct {
 	path string
-	size int64 // 0 means no ballast
+	size int64 // A size of 0 means no ballast.
 
 	mu    sync.Mutex
-	gone  bool
-	tried time.Time // tried is the time of the last call of fill.
+	gone  bool      // gone is true while the space isn't reserved.
+	tried time.Time // tried is the time of the last call of fill or release.
 }
 
-// fill reserves the ballast if the disk has room for it and a quarter more.
+// fill reserves the ballast if the disk has enough free space. Otherwise it removes what is left of the file, and sets b.gone.
 func (b *ballast) fill() {
 	if b.size <= 0 {
 		return
 	}
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	b.tried = time.Now()
 	b.gone = b.reserve() != nil
 	if b.gone {
@@ -36,6 +37,7 @@ func (b *ballast) fill() {
 	}
 }
 
+// reserve creates the file, unless it exists with the right size. It requires a quarter more free space than the ballast takes.
 func (b *ballast) reserve() error {
 	if info, err := os.Stat(b.path); err == nil && info.Size() == b.size {
 		return nil
@@ -58,22 +60,23 @@ func (b *ballast) reserve() error {
 	return allocate(f, b.size)
 }
 
-// release frees the room and reports whether there was any.
+// release deletes the ballast, and reports whether that freed any space.
 func (b *ballast) release() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.size <= 0 || b.gone {
 		return false
 	}
+
 	b.gone = true
 	b.tried = time.Now()
 	return os.Remove(b.path) == nil
 }
 
-// refillInterval is the longest time until the store notices new room.
+// refillInterval is the longest time until the store notices that the disk has free space again.
 const refillInterval = 10 * time.Second
 
-// refill tries to reserve released ballast, at most once every refillInterval.
+// refill tries to reserve the ballast again after it was released, at most once every refillInterval.
 func (b *ballast) refill() {
 	b.mu.Lock()
 	due := b.gone && time.Since(b.tried) > refillInterval
@@ -83,6 +86,7 @@ func (b *ballast) refill() {
 	}
 }
 
+// released reports whether the ballast is missing, which means that the disk is full or nearly full.
 func (b *ballast) released() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -16,13 +16,12 @@ import (
 	"alsbot/store/crashpoint"
 )
 
-// blobDir keeps each blob in a file of its own. Every call opens and closes
-// the file, which costs a hundredth of making the bytes durable.
+// blobDir keeps each blob in a file of its own. Every call opens and closes the file, which takes a hundredth of the time of a sync.
 type blobDir struct {
 	dir    string
 	closed atomic.Bool
-	// full makes room on a full disk, and reports whether it could.
-	full func() bool
+	// freeSpace frees some space on a full disk, and reports whether it could.
+	freeSpace func() bool
 }
 
 // OpenOutput keeps blobs in files in dir, which it creates.
@@ -32,12 +31,13 @@ func openBlobDir(dir string) (*blobDir, error) {
 	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
-	// These syncs make the names of files created just before a crash durable,
-	// and the directory's own name.
+
+	// These syncs make two things durable: the names of files that were created just before a crash, and the directory's own name.
+	// Each sync is tried, even if the other fails.
 	if err := errors.Join(syncPath(dir), syncPath(filepath.Dir(dir))); err != nil {
 		return nil, err
 	}
-	return &blobDir{dir: dir, full: func() bool { return false }}, nil
+	return &blobDir{dir: dir, freeSpace: func() bool { return false }}, nil
 }
 
 func (d *blobDir) MaxBlob() int64 { return math.MaxInt64 }
@@ -47,7 +47,7 @@ func (d *blobDir) Close() error {
 	return nil
 }
 
-// file returns the path of a blob.
+// file returns the path of a blob. It fails if ctx has ended, the store is closed, or the name is invalid.
 func (d *blobDir) file(ctx context.Context, name string) (string, error) {
 	if err := ctx.Err(); err != nil {
 		return "", err
@@ -63,21 +63,25 @@ func (d *blobDir) file(ctx context.Context, name string) (string, error) {
 
 // CheckBlobName returns an error if Blobs refuses the name.
 func CheckBlobName(name string) error {
-	if name == "" || len(name) > 200 || name[0] == '.' || strings.ContainsAny(name, "/\x00") {
+	const maxLength = 200
+	hasValidLength := name != "" && len(name) <= maxLength
+	isPlainFileName := !strings.HasPrefix(name, ".") && !strings.ContainsAny(name, "/\x00")
+	if !hasValidLength || !isPlainFileName {
 		return fmt.Errorf("%q isn't a name for a blob: 1 to 200 bytes, no dot in front, no slash, no NUL", name)
 	}
 	return nil
 }
 
+// WriteBlob writes p at offset, and syncs it. On a full disk, it frees the reserved space and tries once more.
 func (d *blobDir) WriteBlob(ctx context.Context, name string, offset int64, p []byte) error {
 	path, err := d.file(ctx, name)
 	if err != nil {
 		return err
 	}
 
-	err = d.write(path, offset, p)
-	if full(err) && d.full() {
-		err = d.write(path, offset, p)
+	err = d.writeAndSync(path, offset, p)
+	if full(err) && d.freeSpace() {
+		err = d.writeAndSync(path, offset, p)
 	}
 
 	if full(err) {
@@ -89,7 +93,8 @@ func (d *blobDir) WriteBlob(ctx context.Context, name string, offset int64, p []
 	return nil
 }
 
-func (d *blobDir) write(path string, offset int64, p []byte) (err error) {
+// writeAndSync writes p at offset into the file at path, which it creates if necessary, and makes the bytes durable.
+func (d *blobDir) writeAndSync(path string, offset int64, p []byte) (err error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
 		return err
@@ -113,12 +118,13 @@ func (d *blobDir) write(path string, offset int64, p []byte) (err error) {
 	}
 
 	crashpoint.Point(crashpoint.AfterBlob)
-	if offset == 0 {
+	if offset == 0 { // The file may be new, and its name must be durable too.
 		return syncPath(d.dir)
 	}
 	return nil
 }
 
+// ReadBlob reads up to len(p) bytes at offset. It returns io.EOF only if there are no bytes there. A missing blob counts as empty.
 func (d *blobDir) ReadBlob(ctx context.Context, name string, offset int64, p []byte) (int, error) {
 	path, err := d.file(ctx, name)
 	if err != nil {
@@ -150,6 +156,7 @@ func (d *blobDir) ReadBlob(ctx context.Context, name string, offset int64, p []b
 	return n, nil
 }
 
+// BlobSize returns the length of a blob, or 0 if the blob doesn't exist.
 func (d *blobDir) BlobSize(ctx context.Context, name string) (int64, error) {
 	path, err := d.file(ctx, name)
 	if err != nil {
@@ -166,7 +173,7 @@ func (d *blobDir) BlobSize(ctx context.Context, name string) (int64, error) {
 	return info.Size(), nil
 }
 
-// DeleteBlob doesn't wait for the disk: after a power cut, the blob may be back.
+// DeleteBlob deletes a blob, if it exists. It doesn't wait for the disk, so the blob may be back after a power cut.
 func (d *blobDir) DeleteBlob(ctx context.Context, name string) error {
 	path, err := d.file(ctx, name)
 	if err != nil {

@@ -27,7 +27,7 @@ type settings struct {
 	migrations []Migration
 	migrated   func(from, to int)
 	unmigrated func(schema int) // unmigrated is nil if the store may be migrated.
-	beside     string           // beside is the base path for the copy before a migration. The default is the database's path.
+	copyBase   string           // copyBase is the base path for the copy before a migration. The default is the database's path.
 	slow       func(commit time.Duration)
 	committed  func(commit time.Duration)
 	ballast    int64
@@ -61,8 +61,7 @@ func Migrations(steps ...Migration) Option {
 	return func(s *settings) { s.migrations = steps }
 }
 
-// Migrated makes OpenBolt call report after it has brought a file to another
-// schema.
+// Migrated makes OpenBolt call report after it has migrated a file to a newer schema.
 func Migrated(report func(from, to int)) Option {
 	return func(s *settings) { s.migrated = report }
 }
@@ -79,9 +78,8 @@ func Committed(report func(commit time.Duration)) Option {
 	return func(s *settings) { s.committed = report }
 }
 
-// Lost makes OpenBolt call report when it creates an empty store where another one
-// was: the file is missing, and its companions are there. output is the new name
-// of the missing store's output; "" if it has none.
+// Lost makes OpenBolt call report when it creates an empty store in the place of a lost one: the database file is missing, but the
+// files that belong beside it exist. output is the new name of the lost store's output directory, or "" if there was none.
 func Lost(report func(output string)) Option {
 	return func(s *settings) { s.lost = report }
 }
@@ -101,7 +99,7 @@ func LowMemory() Option {
 //
 //	PATH          the database
 //	PATH.lock     names the holder
-//	PATH.ballast  reserves room for a full disk
+//	PATH.ballast  reserves space for a full disk
 //	PATH.output/  the blobs
 //
 // The records' owner keeps one more file there:
@@ -116,11 +114,9 @@ type boltStore struct {
 	err  error // err is the result of Close.
 }
 
-// OpenBolt opens the database at path, or creates an empty one. It first
-// checks an existing file in a child process (see CheckMain), because bbolt
-// faults on damaged files. It returns ErrHeld within two seconds if another
-// process has the file, ErrDamaged, or ErrNewer, and then leaves the file as
-// it was.
+// OpenBolt opens the database at path, or creates an empty one. It first checks an existing file in a child process (see CheckMain),
+// because bbolt faults on damaged files. It returns ErrHeld within two seconds if another process has the file open. After ErrHeld,
+// ErrDamaged or ErrNewer, the file is unchanged.
 func OpenBolt(path string, opts ...Option) (Store, error) {
 	s, err := openBolt(path, newSettings(opts))
 	if err != nil {
@@ -129,6 +125,7 @@ func OpenBolt(path string, opts ...Option) (Store, error) {
 	return s, nil
 }
 
+// openBolt does the work of OpenBolt. After an error, the database is closed and the lock is released again.
 func openBolt(path string, set settings) (_ *boltStore, err error) {
 	lock, err := acquire(path+".lock", lockWait)
 	if err != nil {
@@ -144,7 +141,7 @@ func openBolt(path string, set settings) (_ *boltStore, err error) {
 		return nil, err
 	}
 
-	db, file, err := openFile(path, false)
+	db, file, err := openFile(path, durableFile)
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +164,7 @@ func openBolt(path string, set settings) (_ *boltStore, err error) {
 	reserve := &ballast{path: path + ".ballast", size: set.ballast}
 	reserve.fill()
 	s.writer = newWriter(db, file, set, reserve, s.subs.notify)
-	blobs.full = reserve.release
+	blobs.freeSpace = reserve.release
 	return s, nil
 }
 
@@ -175,7 +172,7 @@ func openBolt(path string, set settings) (_ *boltStore, err error) {
 func prepare(path string, set settings) error {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		if err := followLost(path, set.lost); err != nil {
+		if err := replaceLost(path, set.lost); err != nil {
 			return err
 		}
 		return create(path, set)
@@ -193,9 +190,8 @@ func prepare(path string, set settings) error {
 	return nil
 }
 
-// create writes an empty database under another name and renames it when it is
-// complete and on disk. A power cut during bbolt's own initialisation would
-// leave a file that can't be opened.
+// create writes an empty database under another name, and renames it when it is complete and on disk. A power cut during bbolt's own
+// initialization would otherwise leave a file that can't be opened.
 func create(path string, set settings) error {
 	temp := path + ".new"
 	if err := os.Remove(temp); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -207,18 +203,29 @@ func create(path string, set settings) error {
 		return err
 	}
 
-	err = errors.Join(db.Update(func(tx *bolt.Tx) error { return (&boltTx{tx: tx}).setSchema(len(set.migrations)) }), db.Sync(), db.Close())
+	err = db.Update(func(tx *bolt.Tx) error {
+		t := &boltTx{tx: tx}
+		return t.setSchema(len(set.migrations))
+	})
+	err = errors.Join(err, db.Sync(), db.Close()) // The database has to be closed after an error too.
 	if err != nil {
 		return errors.Join(err, os.Remove(temp))
 	}
+
 	if err := os.Rename(temp, path); err != nil {
 		return err
 	}
 	return syncPath(filepath.Dir(path))
 }
 
-// openFile also returns the file that bbolt holds open. A temporary file is opened without syncing, because its content needn't
-// survive a crash.
+// These are the values of the parameter temporary of openFile.
+const (
+	temporaryFile = true
+	durableFile   = false
+)
+
+// openFile opens the database at path for writing, and also returns the file that bbolt holds open. A temporary database is never
+// synced, because its content needn't survive a crash.
 func openFile(path string, temporary bool) (*bolt.DB, *os.File, error) {
 	var file *os.File
 	db, err := bolt.Open(path, 0o600, &bolt.Options{
@@ -266,8 +273,8 @@ func (s *boltStore) Watch(ctx context.Context, bucket string) <-chan struct{} {
 	return s.subs.add(ctx, bucket)
 }
 
-// Snapshot copies into a temporary file first: a slow reader that held a
-// transaction open would make the database grow.
+// Snapshot writes a consistent copy of the database to w. It copies into a temporary file first, because a slow w would hold a
+// transaction open, which makes the database grow.
 func (s *boltStore) Snapshot(ctx context.Context, w io.Writer) error {
 	if err := s.snapshot(ctx, w); err != nil {
 		return fmt.Errorf("copying the store %s: %w", s.path, err)
@@ -275,6 +282,7 @@ func (s *boltStore) Snapshot(ctx context.Context, w io.Writer) error {
 	return nil
 }
 
+// snapshot copies the database into an unlinked temporary file beside it, and from there to w.
 func (s *boltStore) snapshot(ctx context.Context, w io.Writer) error {
 	temp, err := os.CreateTemp(filepath.Dir(s.path), filepath.Base(s.path)+".snapshot-")
 	if err != nil {
@@ -321,6 +329,8 @@ func (c contextWriter) Write(p []byte) (int, error) {
 	return c.w.Write(p)
 }
 
+// Close writes the queued updates, closes the database and gives up the right to write. A mirror's file is removed. Each step is tried,
+// even if an earlier step failed. Later calls return the result of the first call.
 func (s *boltStore) Close() error {
 	s.once.Do(func() {
 		s.stop()
@@ -336,7 +346,8 @@ func (s *boltStore) Close() error {
 	return s.err
 }
 
-// closeDB closes the database, except after a fault. bbolt may then hold a lock for which Close would wait forever.
+// closeDB closes the database, and also reports if its file was removed or replaced. After a panic in bbolt, it closes only the file,
+// because bbolt may then hold a lock for which its Close would wait forever.
 func (s *boltStore) closeDB() error {
 	if s.faulted.Load() {
 		return s.file.Close()
@@ -344,11 +355,11 @@ func (s *boltStore) closeDB() error {
 	return errors.Join(s.inPlace(), s.db.Close())
 }
 
-// syncPath makes a file durable, or the names in a directory.
+// syncPath makes the content of a file durable, or the names in a directory.
 func syncPath(path string) error {
-	d, err := os.Open(path)
+	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	return errors.Join(d.Sync(), d.Close())
+	return errors.Join(f.Sync(), f.Close())
 }

@@ -26,9 +26,9 @@ func companions(path string) (left []string) {
 	return left
 }
 
-// followLost prepares the place of a missing database for an empty one. It renames
+// replaceLost prepares the place of a missing database for an empty one. It renames
 // the output: a new run may have the ID of an old one, and must not find its output.
-func followLost(path string, told func(output string)) error {
+func replaceLost(path string, told func(output string)) error {
 	if _, err := os.Lstat(MovedPath(path)); err == nil {
 		return fmt.Errorf("%w: its records were copied to another store, and its file is now %s. Set store.engine to the other one. To use this one again, rename the file back", ErrMoved, MovedPath(path))
 	}

@@ -35,7 +35,7 @@ func Unmigrated(report func(schema int)) Option {
 // CopyBeside has the copy from before a migration written to path.schema-N. Without this option the copy is beside the
 // database's file, which is temporary for a mirror.
 func CopyBeside(path string) Option {
-	return func(s *settings) { s.beside = path }
+	return func(s *settings) { s.copyBase = path }
 }
 
 // setSchema records how many migrations the file has seen.
@@ -84,7 +84,7 @@ func migrate(db *bolt.DB, set settings) error {
 		return nil
 	}
 
-	aside := fmt.Sprintf("%s.schema-%d", cmp.Or(set.beside, db.Path()), seen) // The copy allows a return to the earlier version.
+	aside := fmt.Sprintf("%s.schema-%d", cmp.Or(set.copyBase, db.Path()), seen) // The copy allows a return to the earlier version.
 	if err := db.View(func(tx *bolt.Tx) error { return cmp.Or(tx.CopyFile(aside, 0o600), syncPath(aside)) }); err != nil {
 		return fmt.Errorf("keeping a copy of it before its migration: %w", err)
 	}

@@ -1,4 +1,4 @@
-// Package fanout runs the reads of one round together, within a limit for each node and a limit in all.
+// Package fanout runs the reads of one round concurrently, within a limit for each node and a limit on the number of nodes.
 //
 // The limits hold for one round, not for the process. Otherwise a cluster that hangs would delay the reads of all others.
 package fanout
@@ -15,7 +15,7 @@ const (
 )
 
 // Each calls read for each item, and returns when all calls have returned. nodeOf names the node of an item. The reads of one
-// node begin in the order of the items. A node that hangs takes only one of the places, however many reads it has.
+// node begin in the order of the items. A node that hangs counts only once against NodesAtOnce, however many reads it has.
 func Each[T any](items []T, nodeOf func(T) string, read func(i int, item T)) {
 	var nodes []string
 	indexes := map[string][]int{}
@@ -32,14 +32,15 @@ func Each[T any](items []T, nodeOf func(T) string, read func(i int, item T)) {
 	})
 }
 
+// atMost calls do for each item, with at most limit calls at a time, and returns when all calls have returned.
 func atMost[T any](limit int, items []T, do func(T)) {
-	var all errgroup.Group
-	all.SetLimit(limit)
+	var group errgroup.Group
+	group.SetLimit(limit)
 	for _, item := range items {
-		all.Go(func() error {
+		group.Go(func() error {
 			do(item)
 			return nil
 		})
 	}
-	_ = all.Wait() // No call returns an error.
+	_ = group.Wait() // No call returns an error.
 }
