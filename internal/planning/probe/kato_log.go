@@ -2,7 +2,6 @@ package probe
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
 	"alsbot/internal/kato"
@@ -13,7 +12,7 @@ import (
 
 // This file uses kato.log as evidence. kato logs the result of each command on the node where it runs. A real
 // sample of that line exists, and none of `kato history`, so the log alone is enough if the history can't be read.
-// A line is newer than a step if it stands behind the place at which the log ended just before.
+// A line is newer than a step if it comes after the position at which the log ended just before the step.
 // That a line is missing proves nothing: the log may have been rotated.
 
 var katoLogScript = nodescript.Load("als/kato_log.sh")
@@ -34,7 +33,7 @@ func logProbe(node string) model.Step {
 	return probe
 }
 
-// logAfter returns the probe of what kato has logged about a command since logProbe ran, or none if that failed.
+// logAfter returns the probe of what kato logged about a command since logProbe ran. It returns none if logProbe failed.
 func logAfter(rs model.Results, command string) []model.Step {
 	r, _ := rs.Of(probeLog, model.AnyNode)
 	mark := model.KeyValues(r.Output)["mark"]
@@ -44,27 +43,35 @@ func logAfter(rs model.Results, command string) []model.Step {
 	return []model.Step{probeLogAfter.Probe(r.Node, katoLogScript.Command(mark, command)).Tolerated()}
 }
 
-// loggedOf returns what kato's log says of one of the steps that run a command.
-func loggedOf(c model.Cluster, rs model.Results, steps []model.Step, step int, command string) evidence {
+// logEvidence returns what kato's log says of steps[index]. All of steps run command.
+func logEvidence(c model.Cluster, rs model.Results, steps []model.Step, index int, command string) evidence {
 	r, _ := rs.Of(probeLogAfter, model.AnyNode)
 	if !r.OK() || r.Cut {
 		return evidenceNone
 	}
 
-	lines := slices.DeleteFunc(printed.Lines(r.Output), func(l string) bool { return !strings.Contains(l, "INVOKE-ADMIN-ACTION") })
-	fresh, err := kato.ReadHistory([]byte(strings.Join(lines, "\n") + "\n"))
+	var actionLines []string
+	for _, line := range printed.Lines(r.Output) {
+		if strings.Contains(line, "INVOKE-ADMIN-ACTION") {
+			actionLines = append(actionLines, line)
+		}
+	}
+	fresh, err := kato.ReadHistory([]byte(strings.Join(actionLines, "\n") + "\n"))
 	if err != nil {
 		return evidenceNone
 	}
 
+	// Each command in a log ran on the node that has the log.
+	node := r.Node
+	if node == model.Core {
+		node = c.CoreIP()
+	}
 	for i := range fresh {
-		fresh[i].Node = r.Node
-		if r.Node == model.Core {
-			fresh[i].Node = c.CoreIP()
-		}
+		fresh[i].Node = node
 	}
 
-	return evidenceOf(matchEntries(c, fresh, steps, command, recordsArguments(fresh, command))[step])
+	entries := matchEntries(c, fresh, steps, command, recordsArguments(fresh, command))
+	return evidenceOf(entries[index])
 }
 
 // LogTailScript prints the last lines of logs on a node.

@@ -19,21 +19,20 @@ func Maintenance(c model.Cluster, id model.StepID) model.Step {
 	return Kato(c, id, "config", "get", "cloud_controller_ng", "maintenance_mode")
 }
 
-// ModeUnread returns the finding for a maintenance mode that could not be
-// read.
+// ModeUnread returns the finding that maintenance mode could not be read. err is the error of that reading.
 func ModeUnread(err error) model.Finding {
-	f := model.FindingOf(model.Stop, err)
-	if f.Fix.Empty() {
-		f.Fix = model.Advise("Run %s on the core by hand and see what it prints.",
+	finding := model.FindingOf(model.Stop, err)
+	if finding.Fix.Empty() {
+		finding.Fix = model.Advise("Run %s on the core by hand and see what it prints.",
 			model.Typed("kato config get cloud_controller_ng maintenance_mode"))
 	}
-	return f
+	return finding
 }
 
 // SetMaintenance returns the step that turns maintenance mode on or off.
 func SetMaintenance(c model.Cluster, on bool) model.Step {
-	return MaintenanceSwitchID(on).Step(model.Core,
-		c.KatoArgv("config", "set", "cloud_controller_ng", "maintenance_mode", strconv.FormatBool(on))).WithLimit(model.ProbeLimit)
+	argv := c.KatoArgv("config", "set", "cloud_controller_ng", "maintenance_mode", strconv.FormatBool(on))
+	return MaintenanceSwitchID(on).Step(model.Core, argv).WithLimit(model.ProbeLimit)
 }
 
 // MaintenanceSwitchID returns the ID of the step that turns maintenance mode on
@@ -42,13 +41,9 @@ func MaintenanceSwitchID(on bool) model.StepID {
 	return model.StepID{Key: "maintenance-" + prose.OnOff(on), Label: "turn maintenance mode " + prose.OnOff(on)}
 }
 
-// SetsMaintenance reports whether a step sets maintenance mode, and to which
-// value.
+// SetsMaintenance reports in ok whether a step sets maintenance mode. on is true if the step turns the mode on.
 func SetsMaintenance(s model.Step) (on, ok bool) {
-	for _, on := range []bool{true, false} {
-		if s.ResultKey() == MaintenanceSwitchID(on).Key {
-			return on, true
-		}
-	}
-	return false, false
+	turnsOn := s.ResultKey() == MaintenanceSwitchID(true).Key
+	turnsOff := s.ResultKey() == MaintenanceSwitchID(false).Key
+	return turnsOn, turnsOn || turnsOff
 }

@@ -8,19 +8,25 @@ import (
 
 // ReadPatches reads a list of patches. It gives each node its canonical name, because kato may list the core as 127.0.0.1.
 func ReadPatches(c model.Cluster, rs model.Results, id model.StepID) (kato.PatchList, error) {
-	list, err := IfComplete(PatchesIn(rs, id))
-	for i, p := range list.Patches {
-		for _, nodes := range []*[]string{&p.InstalledOn, &p.MissingOn} {
-			var named []string
-			for _, n := range *nodes {
-				named = append(named, c.CanonicalName(n))
-			}
-			*nodes = prose.Unique(named)
-		}
-		list.Patches[i] = p
+	list, err := PatchesIn(rs, id)
+	if err != nil {
+		return kato.PatchList{}, err
 	}
 
-	return list, err
+	for i, patch := range list.Patches {
+		list.Patches[i].InstalledOn = canonicalNames(c, patch.InstalledOn)
+		list.Patches[i].MissingOn = canonicalNames(c, patch.MissingOn)
+	}
+	return list, nil
+}
+
+// canonicalNames returns the canonical name of each node, without duplicates.
+func canonicalNames(c model.Cluster, nodes []string) []string {
+	var names []string
+	for _, node := range nodes {
+		names = append(names, c.CanonicalName(node))
+	}
+	return prose.Unique(names)
 }
 
 // FlagNoRestart is the flag with which a patch command leaves the roles running their old code.

@@ -1,7 +1,7 @@
 // Package probe has the steps that read a cluster through kato, and the functions that read their results. An answer that is
-// missing or unreadable never counts as good news.
+// missing or unreadable never counts as healthy.
 //
-// The operating system, and kato's output of which we have real samples, count more than formats that our simulator has invented. The
+// The operating system, and kato's output of which we have real samples, count more than formats that our simulator invented. The
 // simulator prints each invented format in two styles, and the tests use both.
 package probe
 
@@ -17,7 +17,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Kato returns a kato command that only reads, on the core.
+// Kato returns a probe that runs a read-only kato command on the core.
 func Kato(c model.Cluster, id model.StepID, args ...string) model.Step {
 	return id.Probe(model.Core, c.KatoArgv(args...))
 }
@@ -37,59 +37,66 @@ func ReadPart[T any](rs model.Results, step model.StepID, read func([]byte) (T, 
 	return ReadAnswer(r, step.Label, read)
 }
 
-// ReadAnswer is like ReadPart for a result that the caller has found already. Errors call the step by label.
+// ReadAnswer parses a step's result with read. It returns an error if the step failed, its output is cut off, or read fails. With an
+// error it also returns the part that could be parsed, which is only for display. Errors call the step by label.
 func ReadAnswer[T any](r model.Result, label string, read func([]byte) (T, error)) (T, error) {
-	v, err := read(r.Output)
-	if r.Trouble != "" || failure.MissingKato(r) {
-		f, _ := failure.Why(r, failure.CleanExit)
-		return v, model.Unanswered(model.Refusal{Text: f.Text, Next: f.Fix})
-	}
-
-	if p, asks := kato.Prompt(r.Output); asks && (err != nil || r.Exit != 0) {
-		return v, model.Unanswered(model.Refusal{Text: label + " hung at a prompt: " + p, Next: failure.PromptFix(p)})
-	}
-
-	var why []string
-	if err != nil {
-		why = append(why, err.Error())
-	}
-	if r.Cut {
-		why = append(why, label+": alsbot reads only the last 1 MiB of what kato printed")
-	}
-	if r.Exit != 0 {
-		why = append(why, fmt.Sprintf("kato ended with status %d", r.Exit))
-	}
-
-	if len(why) == 0 {
-		return v, nil
-	}
-	if err == nil && len(why) == 1 && r.Exit != 0 {
-		why[0] = fmt.Sprintf("%s on %s ended with status %d", label, model.NodeName(r.Node), r.Exit)
-	}
-
-	return v, errors.New(strings.Join(why, "; "))
+	value, readErr := read(r.Output)
+	return value, answerError(r, label, readErr)
 }
 
-// PartialVerdict returns the verdict on an incomplete read: first what is missing, then what was read. read describes the part
-// that was read, and v has the report on it.
-func PartialVerdict(err error, read string, v model.Verdict) model.Verdict {
-	part := UnreadVerdict(model.FindingOf(model.Stop, err))
-	if strings.TrimSpace(v.Report) != "" && len(v.Table) != 1 { // A table with only its header is no result.
-		part.Report = "Incomplete: " + part.Summary + "\n\n" + v.Report
-		part.Summary += " Partial result: " + read + "."
+// answerError says why the result of a step isn't a complete answer, or returns nil. readErr is the error of parsing its output.
+// A step without an exit status, without kato, or at a prompt gives an error of model.Unanswered, which explains more than readErr.
+func answerError(r model.Result, label string, readErr error) error {
+	if r.Trouble != "" || failure.MissingKato(r) {
+		why, _ := failure.Why(r, failure.CleanExit)
+		return model.Unanswered(model.Refusal{Text: why.Text, Next: why.Fix})
 	}
-	return part
+
+	hasFailed := readErr != nil || r.Exit != 0
+	if prompt, atPrompt := kato.Prompt(r.Output); atPrompt && hasFailed {
+		return model.Unanswered(model.Refusal{Text: label + " hung at a prompt: " + prompt, Next: failure.PromptFix(prompt)})
+	}
+
+	var reasons []string
+	if readErr != nil {
+		reasons = append(reasons, readErr.Error())
+	}
+	if r.Cut {
+		reasons = append(reasons, label+": alsbot reads only the last 1 MiB of what kato printed")
+	}
+
+	switch {
+	case r.Exit == 0 && len(reasons) == 0:
+		return nil
+	case len(reasons) == 0: // No other reason names the step, so this one has to.
+		return fmt.Errorf("%s on %s ended with status %d", label, model.NodeName(r.Node), r.Exit)
+	case r.Exit != 0:
+		reasons = append(reasons, fmt.Sprintf("kato ended with status %d", r.Exit))
+	}
+	return errors.New(strings.Join(reasons, "; "))
+}
+
+// PartialVerdict returns the verdict on an incomplete read: first what is missing, which err says, and then what was read.
+// read describes the part that was read, and partial contains the report on that part.
+func PartialVerdict(err error, read string, partial model.Verdict) model.Verdict {
+	v := UnreadVerdict(model.FindingOf(model.Stop, err))
+	hasOnlyHeader := len(partial.Table) == 1
+	if strings.TrimSpace(partial.Report) != "" && !hasOnlyHeader {
+		v.Report = "Incomplete: " + v.Summary + "\n\n" + partial.Report
+		v.Summary += " Partial result: " + read + "."
+	}
+	return v
 }
 
 // ShownLines counts the lines of an output that are not blank.
 func ShownLines(out []byte) int {
-	n := 0
-	for _, l := range printed.Lines(out) {
-		if strings.TrimSpace(l) != "" {
-			n++
+	count := 0
+	for _, line := range printed.Lines(out) {
+		if strings.TrimSpace(line) != "" {
+			count++
 		}
 	}
-	return n
+	return count
 }
 
 // UnreadVerdict returns the verdict on a read whose result is missing or can't be used.

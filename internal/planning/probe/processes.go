@@ -13,9 +13,9 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file uses process IDs as evidence of a restart: afterwards a role runs in other processes than before. That holds
-// whatever kato prints, so it ranks above kato's word, its log and its history. Processes are compared by ID, not by start
-// time, because ps computes that from a clock that may be set meanwhile.
+// This file uses process IDs as evidence of a restart: afterwards a role runs in other processes than before. That holds whatever
+// kato prints, so it counts more than kato's output, its log and its history. Processes are compared by ID, and not by start time,
+// because ps computes the start time from a clock that may be set meanwhile.
 
 var processesScript = nodescript.Load("als/processes.sh")
 
@@ -30,9 +30,9 @@ const (
 	// NotRestarted is the outcome of a restart after which a role still has its old processes.
 	NotRestarted = "the same processes still run"
 
-	// SupervisedLimit and supervisedNodes bound the wait for this optional evidence, since alsbot may reach only the core.
-	SupervisedLimit = 15 * time.Second
-	supervisedNodes = 40
+	// SupervisedLimit and maxSupervisedNodes bound the wait for this optional evidence, since alsbot may reach only the core.
+	SupervisedLimit    = 15 * time.Second
+	maxSupervisedNodes = 40
 )
 
 // supervisedProbe returns the probe that lists the processes which supervisord runs on a node.
@@ -40,24 +40,28 @@ func supervisedProbe(c model.Cluster, id model.StepID, node string) model.Step {
 	return id.Probe(c.StepNode(node), processesScript.Command()).Tolerated().WithLimit(SupervisedLimit)
 }
 
-// Supervised returns the probes of the processes before a restart of some roles (none: any) on a node ("": any).
+// Supervised returns the probes of the processes before a restart. They are for the given node or, if node is "", for each node that has
+// one of the roles. Without roles, that is every node.
 // They run last, so that somebody else's restart is unlikely to fall between them and the run.
 func Supervised(c model.Cluster, roles []string, node string) []model.Step {
 	var nodes []string
-	for _, n := range c.Nodes {
-		has := len(roles) == 0 || slices.ContainsFunc(roles, func(role string) bool { return slices.Contains(n.Roles, role) })
-		if node == n.IP || node == "" && has {
-			nodes = append(nodes, n.IP)
+	for _, candidate := range c.Nodes {
+		hasRole := len(roles) == 0 || slices.ContainsFunc(roles, func(role string) bool { return slices.Contains(candidate.Roles, role) })
+		isChosenByRole := node == "" && hasRole
+		if candidate.IP == node || isChosenByRole {
+			nodes = append(nodes, candidate.IP)
 		}
 	}
 	return SupervisedOn(c, nodes)
 }
 
-// SupervisedOn is Supervised for a list of nodes.
+// SupervisedOn returns the probes of the processes on some nodes, which run after all other checks. This evidence is optional, so it
+// returns none for more than maxSupervisedNodes.
 func SupervisedOn(c model.Cluster, nodes []string) (probes []model.Step) {
-	if len(nodes) > supervisedNodes {
+	if len(nodes) > maxSupervisedNodes {
 		return nil
 	}
+
 	for _, node := range nodes {
 		probe := supervisedProbe(c, probeSupervised, node)
 		probe.Last = true
@@ -67,26 +71,32 @@ func SupervisedOn(c model.Cluster, nodes []string) (probes []model.Step) {
 	return probes
 }
 
-// SupervisedNow returns the processes that a probe of Supervised has found on a node, as NAME=PID. known is false if it saw nothing.
+// SupervisedNow returns the processes that a probe of Supervised found on a node, as NAME=PID. known is false if they are unknown.
 func SupervisedNow(c model.Cluster, rs model.Results, node string) (processes []string, known bool) {
 	return readSupervised(c, rs, probeSupervised, node)
 }
 
-// NotedProcesses returns the processes that NoteProcesses has noted for a node.
+// NotedProcesses returns the processes that NoteProcesses noted for a node, as NAME=PID.
 func NotedProcesses(p model.Plan, node string) []string {
 	return strings.Fields(p.Before[state.Subject{Kind: factProcesses, Node: node}].Value)
 }
 
-// readSupervised returns the processes that supervisord runs on a node, as NAME=PID. known is false if that can't be seen.
+// readSupervised returns the processes that supervisord runs on a node, sorted and as NAME=PID. known is false if the probe failed, or
+// found no supervisord.
 func readSupervised(c model.Cluster, rs model.Results, id model.StepID, node string) (processes []string, known bool) {
+	const lengthLimit, maxProcesses = 100, 200 // These limit what is stored with a plan.
 	r, _ := rs.Of(id, c.StepNode(node))
 	for _, line := range printed.Lines(r.Output) {
-		if process, is := strings.CutPrefix(line, "process "); is && len(process) < 100 && len(processes) < 200 {
+		process, isProcess := strings.CutPrefix(line, "process ")
+		isWithinLimits := len(process) < lengthLimit && len(processes) < maxProcesses
+		if isProcess && isWithinLimits {
 			processes = append(processes, process)
 		}
 	}
 	slices.Sort(processes)
-	return processes, r.OK() && !r.Cut && model.KeyValues(r.Output)["supervisord"] == "yes"
+
+	hasSupervisord := model.KeyValues(r.Output)["supervisord"] == "yes"
+	return processes, r.OK() && !r.Cut && hasSupervisord
 }
 
 // NoteProcesses notes the processes of the nodes whose roles a plan restarts, and has them listed again afterwards.
@@ -101,20 +111,26 @@ func NoteKeptProcesses(p *model.Plan, c model.Cluster, rs model.Results) {
 	noteProcesses(p, c, rs, keepsRunning)
 }
 
+// noteProcesses notes in a plan the present processes of each node with one of the plan's roles, unless they are unknown or were noted
+// before. If the roles restart, that is without keepsRunning, it also adds a probe that lists the processes again afterwards.
 func noteProcesses(p *model.Plan, c model.Cluster, rs model.Results, keepsRunning bool) {
-	asked := map[string]bool{}
-	for _, on := range p.Roles {
-		if asked[on.Node] {
+	isDone := map[string]bool{}
+	for _, role := range p.Roles {
+		node := role.Node
+		if isDone[node] {
+			continue
+		}
+		isDone[node] = true
+
+		subject := state.Subject{Kind: factProcesses, Node: node}
+		processes, known := readSupervised(c, rs, probeSupervised, node)
+		if !known || p.Before[subject].Value != "" {
 			continue
 		}
 
-		asked[on.Node] = true
-		subject := state.Subject{Kind: factProcesses, Node: on.Node}
-		if processes, known := readSupervised(c, rs, probeSupervised, on.Node); known && p.Before[subject].Value == "" {
-			p.Before[subject] = state.Fact{Value: prose.TextOrNone(strings.Join(processes, " "))}
-			if !keepsRunning {
-				p.Verify = append(p.Verify, supervisedProbe(c, probeSupervisedAfter, on.Node))
-			}
+		p.Before[subject] = state.Fact{Value: prose.TextOrNone(strings.Join(processes, " "))}
+		if !keepsRunning {
+			p.Verify = append(p.Verify, supervisedProbe(c, probeSupervisedAfter, node))
 		}
 	}
 }
@@ -124,55 +140,73 @@ type Restarts struct {
 	Renewed []model.RoleOnNode // all of their processes are new
 	Partly  []model.RoleOnNode // some of their processes are new
 	Same    []model.RoleOnNode // none of their processes is new
-	Unseen  []model.RoleOnNode
+	Unseen  []model.RoleOnNode // their processes are unknown, before or after the run
 }
 
-// RestartsOf compares the processes of roles with those before the run. Processes that roles share don't count, since
-// kato keeps them for the other roles.
-func RestartsOf(c model.Cluster, p model.Plan, rs model.Results, pairs []model.RoleOnNode) (seen Restarts) {
-	for _, on := range pairs {
+// RestartsOf compares the processes of roles with those before the run. Processes that roles share don't count, because kato keeps
+// them running for the other roles.
+func RestartsOf(c model.Cluster, p model.Plan, rs model.Results, pairs []model.RoleOnNode) (restarts Restarts) {
+	for _, role := range pairs {
 		// No source says that kato restarts the role base together with a node's other roles.
-		if on.Role == "base" && slices.ContainsFunc(pairs, func(o model.RoleOnNode) bool { return o.Node == on.Node && o != on }) {
+		isOtherRoleOfNode := func(other model.RoleOnNode) bool { return other.Node == role.Node && other != role }
+		if role.Role == "base" && slices.ContainsFunc(pairs, isOtherRoleOfNode) {
 			continue
 		}
 
-		before := NotedProcesses(p, on.Node)
-		now, known := readSupervised(c, rs, probeSupervisedAfter, on.Node)
-		now = slices.DeleteFunc(now, func(process string) bool {
-			name, _, _ := strings.Cut(process, "=")
-			return !kato.OwnProcess(on.Role, name)
-		})
-
-		old := slices.DeleteFunc(slices.Clone(now), func(process string) bool { return !slices.Contains(before, process) })
+		before := NotedProcesses(p, role.Node)
+		now, known := readSupervised(c, rs, probeSupervisedAfter, role.Node)
+		total, old := countProcesses(role.Role, before, now)
 		switch {
-		case !known || len(before) == 0 || len(now) == 0:
-			seen.Unseen = append(seen.Unseen, on)
-		case len(old) == 0:
-			seen.Renewed = append(seen.Renewed, on)
-		case len(old) < len(now):
-			seen.Partly = append(seen.Partly, on)
+		case !known || len(before) == 0 || total == 0:
+			restarts.Unseen = append(restarts.Unseen, role)
+		case old == 0:
+			restarts.Renewed = append(restarts.Renewed, role)
+		case old < total:
+			restarts.Partly = append(restarts.Partly, role)
 		default:
-			seen.Same = append(seen.Same, on)
+			restarts.Same = append(restarts.Same, role)
 		}
 	}
 
-	return seen
+	return restarts
 }
 
-// Fact returns the outcome of a restart. said is what kato reports, which counts only if the processes don't decide.
-func (seen Restarts) Fact(said state.Fact) state.Fact {
-	switch some := len(seen.Renewed)+len(seen.Partly) > 0; {
-	// A command that never began has restarted nothing, whatever the processes show.
-	case said.Value == NotBegun:
-	case len(seen.Same) > 0 && said.Value != CommandFailed:
-		return state.Fact{Value: NotRestarted}
-	// All processes of all roles are new, which counts even if kato reports a failure.
-	case some && len(seen.Partly)+len(seen.Same)+len(seen.Unseen) == 0:
-		return state.Fact{Value: CommandDone}
-	// Every role has some new processes, which is enough unless kato reports a failure.
-	case some && len(seen.Unseen) == 0 && said.Value != CommandFailed:
-		return state.Fact{Value: CommandDone}
+// countProcesses counts the processes in now that belong only to a role, and how many of those are in before too.
+// A process has the form NAME=PID.
+func countProcesses(role string, before, now []string) (total, old int) {
+	for _, process := range now {
+		if name, _, _ := strings.Cut(process, "="); !kato.OwnProcess(role, name) {
+			continue
+		}
+
+		total++
+		if slices.Contains(before, process) {
+			old++
+		}
+	}
+	return total, old
+}
+
+// Fact returns the outcome of a restart. reported is the outcome according to kato, which counts only if the processes don't decide.
+func (r Restarts) Fact(reported state.Fact) state.Fact {
+	// A command that never began restarted nothing, whatever the processes show.
+	if reported.Value == NotBegun {
+		return reported
 	}
 
-	return said
+	katoFailed := reported.Value == CommandFailed
+	if len(r.Same) > 0 {
+		if katoFailed {
+			return reported
+		}
+		return state.Fact{Value: NotRestarted}
+	}
+
+	eachHasNewProcesses := len(r.Unseen) == 0 && len(r.Renewed)+len(r.Partly) > 0
+	// If all processes are new, that counts even if kato reports a failure. If only some are, kato must not report one.
+	isEnough := len(r.Partly) == 0 || !katoFailed
+	if eachHasNewProcesses && isEnough {
+		return state.Fact{Value: CommandDone}
+	}
+	return reported
 }

@@ -49,8 +49,8 @@ func NoAnswer() model.Verdict {
 
 // ShowAnswer accepts any complete answer of kato that is not empty. The verdict has no report, so people see the output itself.
 func ShowAnswer(answer model.Result) model.Verdict {
-	if f, bad := failure.Why(answer, failure.CompleteOutput); bad {
-		return UnreadVerdict(f.Finding)
+	if why, failed := failure.Why(answer, failure.CompleteOutput); failed {
+		return UnreadVerdict(why.Finding)
 	}
 	if ShownLines(answer.Output) == 0 {
 		return UnreadVerdict(model.Finding{Text: "kato printed nothing"})
@@ -64,7 +64,8 @@ func PlanOnEveryNode(id model.StepID, argv func(model.Cluster) []string) planFun
 	return func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		p := model.NewReadPlan(r)
 		for _, node := range c.NodeNames() {
-			p.Steps = append(p.Steps, id.Probe(c.StepNode(node), argv(c)).Tolerated().WithLimit(model.ProbeLimit))
+			step := id.Probe(c.StepNode(node), argv(c))
+			p.Steps = append(p.Steps, step.Tolerated().WithLimit(model.ProbeLimit))
 		}
 		return p, nil
 	}
@@ -86,10 +87,10 @@ func JudgeEveryNode(id model.StepID, row nodeRow, unhealthy string) judgeFunc {
 		for _, node := range c.NodeNames() {
 			r, _ := rs.Of(id, c.StepNode(node))
 			text, healthy := row(r.Output)
-			if f, bad := failure.Why(r, failure.CompleteOutput); bad || text == "" {
+			if why, failed := failure.Why(r, failure.CompleteOutput); failed || text == "" {
 				silent++
-				text = "no answer: " + prose.TextOrNone(f.Text)
-				fix = fix.Or(f.Fix)
+				text = "no answer: " + prose.TextOrNone(why.Text)
+				fix = fix.Or(why.Fix)
 			} else if !healthy {
 				concerns++
 			}

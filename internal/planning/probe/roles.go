@@ -15,18 +15,19 @@ import (
 // ProcessesID is the ID of the step that runs `kato process list`.
 var ProcessesID = KatoStepID("processes")
 
-// ReadStatus reads a probe of the roles.
+// ReadStatus reads a probe of the roles, with the canonical names of the nodes. With an error, the status is empty.
 func ReadStatus(c model.Cluster, rs model.Results, id model.StepID) (kato.Status, error) {
-	s, err := IfComplete(RolesIn(rs, id))
-	return WithCanonicalNames(c, s), err
+	status, err := IfComplete(RolesIn(rs, id))
+	return WithCanonicalNames(c, status), err
 }
 
-// WithCanonicalNames gives the nodes of a status the names that they have in the list of nodes: the only
-// node, the core, which may call itself 127.0.0.1, and a machine with two addresses.
-func WithCanonicalNames(c model.Cluster, s kato.Status) kato.Status {
-	return s.Renamed(func(name string) string {
-		// A node named Core is only a placeholder for a list of nodes that couldn't be read.
-		if len(s) == 1 && len(c.Nodes) == 1 && c.Nodes[0].IP != model.Core {
+// WithCanonicalNames gives the nodes of a status the names that they have in the list of nodes. Three kinds of node may have another
+// name in a status: a cluster's only node, the core, which may call itself 127.0.0.1, and a machine with two addresses.
+func WithCanonicalNames(c model.Cluster, status kato.Status) kato.Status {
+	// A node named Core is only a placeholder for a list of nodes that couldn't be read.
+	listsOneNode := len(c.Nodes) == 1 && c.Nodes[0].IP != model.Core
+	return status.Renamed(func(name string) string {
+		if listsOneNode && len(status) == 1 {
 			return c.Nodes[0].IP
 		}
 		return c.CanonicalName(name)
@@ -39,9 +40,8 @@ var (
 	RolesAfterID = model.StepID{Key: "roles-after", Label: "list the roles again"}
 )
 
-// Roles returns the probe of the roles before a change. It tolerates a
-// failure: if kato hangs because a node is down, people must still be able to
-// fix the node.
+// Roles returns the probe of the roles before a change. It tolerates a failure: if kato hangs because a node is down, people must
+// still be able to fix the node.
 func Roles(c model.Cluster) model.Step {
 	return Kato(c, RolesID, "status").Tolerated()
 }
@@ -54,31 +54,31 @@ var RoleGroups = map[string][]string{
 
 // ExpandGroups replaces each role group among the arguments by its roles.
 func ExpandGroups(args []string) []string {
-	var out []string
-	for _, a := range args {
-		if g, ok := RoleGroups[a]; ok {
-			out = append(out, g...)
+	var roles []string
+	for _, arg := range args {
+		if group, isGroup := RoleGroups[arg]; isGroup {
+			roles = append(roles, group...)
 			continue
 		}
-		out = append(out, a)
+		roles = append(roles, arg)
 	}
-	return out
+	return roles
 }
 
 // RolePatience is how long roles may take to start.
 const RolePatience = 2 * time.Minute
 
-// NotRunning lists the roles that should run and do not. A role that is FATAL
-// or STOPPED is down; a role that is starting may still come up.
-func NotRunning(s kato.Status, want []model.RoleOnNode) (down, moving []string) {
-	for _, w := range want {
-		c := s.Of(w.Node, w.Role)
+// NotRunning returns a clause for each of the desired roles that doesn't run. down has the roles that won't come up by themselves, such
+// as FATAL or STOPPED ones. moving has those that may still come up.
+func NotRunning(status kato.Status, desired []model.RoleOnNode) (down, moving []string) {
+	for _, role := range desired {
+		condition := status.Of(role.Node, role.Role)
 		switch {
-		case c.Healthy():
-		case c.Moving():
-			moving = append(moving, fmt.Sprintf("%s is %s", w, c))
+		case condition.Healthy():
+		case condition.Moving():
+			moving = append(moving, fmt.Sprintf("%s is %s", role, condition))
 		default:
-			down = append(down, fmt.Sprintf("%s is %s", w, c))
+			down = append(down, fmt.Sprintf("%s is %s", role, condition))
 		}
 	}
 
@@ -86,18 +86,18 @@ func NotRunning(s kato.Status, want []model.RoleOnNode) (down, moving []string) 
 }
 
 // logsAdvice names the command that shows the logs of a role.
-func logsAdvice(c model.Cluster, w model.RoleOnNode) model.Advice {
-	return model.Offer("To see why, type %s.", LogsCommand(c, w))
+func logsAdvice(c model.Cluster, role model.RoleOnNode) model.Advice {
+	return model.Offer("To see why, type %s.", LogsCommand(c, role))
 }
 
 // LogsCommand returns the command that shows the logs of a role on a node.
-func LogsCommand(c model.Cluster, w model.RoleOnNode) model.Typed {
+func LogsCommand(c model.Cluster, role model.RoleOnNode) model.Typed {
 	words := []string{"logs"}
-	if w.Role != "base" && w.Role != "primary" { // The processes of these two roles have other names.
-		words = append(words, w.Role)
+	if role.Role != "base" && role.Role != "primary" { // The processes of these two roles have other names.
+		words = append(words, role.Role)
 	}
-	if kato.IsIP(w.Node) {
-		words = append(words, "--node", w.Node)
+	if kato.IsIP(role.Node) {
+		words = append(words, "--node", role.Node)
 	}
 	return c.Command(words...)
 }
@@ -105,8 +105,8 @@ func LogsCommand(c model.Cluster, w model.RoleOnNode) model.Typed {
 // RoleProbes returns the probes that Fallen and Operation.Holds read.
 func RoleProbes(c model.Cluster) []model.Step { return []model.Step{Roles(c)} }
 
-// Fallen names, as a clause, the roles that a plan has started or restarted and that are down again. It returns "" if all of
-// them run or are starting, or if the plan stops roles. It returns an error if the probes could not be read.
+// Fallen names, as a clause, the roles that a plan started or restarted and that are down again. It returns "" if all of them run or
+// are starting, or if the plan stops roles. It returns an error if the probes could not be read.
 func Fallen(c model.Cluster, p model.Plan, rs model.Results) (string, error) {
 	if p.Action().Roles.OnlyStops() {
 		return "", nil
@@ -124,30 +124,13 @@ func Fallen(c model.Cluster, p model.Plan, rs model.Results) (string, error) {
 	return prose.List(down), nil
 }
 
-// RestartedRoles returns the roles that kato's output says it stopped or restarted, beyond those that
-// were shown.
+// RestartedRoles returns the roles that kato stopped or restarted according to its output, except for those in shown.
 func RestartedRoles(c model.Cluster, p model.Plan, rs model.Results, shown []model.RoleOnNode) (roles []model.RoleOnNode) {
-	for _, s := range p.Steps {
-		own := s.Node
-		if own == model.Core {
-			own = c.CoreIP()
-		}
-
-		asked := own
-		if i := slices.Index(s.Argv, "--node"); i >= 0 && i+1 < len(s.Argv) {
-			asked = s.Argv[i+1]
-		}
-
-		r, _ := rs.Find(s.ResultKey(), s.Node)
-		for _, t := range kato.ReadTurned(r.Output) {
-			on := model.RoleOnNode{Role: t.Role, Node: own}
-			if t.Node != "" {
-				on.Node = c.CanonicalName(t.Node)
-			} else if n, _ := c.Node(asked); asked != own && slices.Contains(n.Roles, on.Role) {
-				continue // The role may belong to the node that --node names.
-			}
-			if !slices.Contains(shown, on) && !slices.Contains(roles, on) {
-				roles = append(roles, on)
+	for _, step := range p.Steps {
+		result, _ := rs.Find(step.ResultKey(), step.Node)
+		for _, role := range rolesInOutput(c, step, result.Output) {
+			if !slices.Contains(shown, role) && !slices.Contains(roles, role) {
+				roles = append(roles, role)
 			}
 		}
 	}
@@ -155,26 +138,55 @@ func RestartedRoles(c model.Cluster, p model.Plan, rs model.Results, shown []mod
 	return roles
 }
 
+// rolesInOutput returns the roles that a step's output names as stopped or restarted. A role without a node belongs to the node on which
+// kato ran. It is left out if the step's --node names another node that has the role, because then its node is ambiguous.
+func rolesInOutput(c model.Cluster, step model.Step, output []byte) (roles []model.RoleOnNode) {
+	katoNode := step.Node
+	if katoNode == model.Core {
+		katoNode = c.CoreIP()
+	}
+
+	var ambiguous []string
+	if i := slices.Index(step.Argv, "--node"); i >= 0 && i+1 < len(step.Argv) {
+		if target := step.Argv[i+1]; target != katoNode {
+			targetNode, _ := c.Node(target)
+			ambiguous = targetNode.Roles
+		}
+	}
+
+	for _, named := range kato.ReadTurned(output) {
+		switch {
+		case named.Node != "":
+			roles = append(roles, model.RoleOnNode{Role: named.Role, Node: c.CanonicalName(named.Node)})
+		case !slices.Contains(ambiguous, named.Role):
+			roles = append(roles, model.RoleOnNode{Role: named.Role, Node: katoNode})
+		}
+	}
+	return roles
+}
+
 // StatusAdvice says what to do about the roles that do not run.
 func StatusAdvice(c model.Cluster, status kato.Status) (advice model.Advice) {
-	var moving, resting bool
-	var fallen []model.RoleOnNode
+	var hasMoving, hasStopped bool
+	var fatal []model.RoleOnNode
 	var silent []string
 	for _, node := range status.Nodes(model.AnyRole) {
 		for _, role := range status.Roles(node) {
-			st := status.Of(node, role)
-			if st == "FATAL" {
-				fallen = append(fallen, model.RoleOnNode{Node: node, Role: role})
+			condition := status.Of(node, role)
+			if condition == "FATAL" {
+				fatal = append(fatal, model.RoleOnNode{Node: node, Role: role})
 			}
 
 			switch {
-			case st.Silent() && !slices.Contains(silent, model.NodeName(node)):
-				silent = append(silent, model.NodeName(node))
-			case st.Silent(), st.Healthy():
-			case st.Moving():
-				moving = true
+			case condition.Healthy():
+			case condition.Silent():
+				if name := model.NodeName(node); !slices.Contains(silent, name) {
+					silent = append(silent, name)
+				}
+			case condition.Moving():
+				hasMoving = true
 			default:
-				resting = true
+				hasStopped = true
 			}
 		}
 	}
@@ -182,44 +194,43 @@ func StatusAdvice(c model.Cluster, status kato.Status) (advice model.Advice) {
 	if len(silent) > 0 {
 		advice = model.Advise("Check the connection to %s: the state of the roles there is unknown.", prose.List(silent))
 	}
-	if moving {
+	if hasMoving {
 		advice = advice.And(model.Advise("Roles that are STARTING may need a minute."))
 	}
-	if len(fallen) > 0 {
-		advice = advice.And(logsAdvice(c, fallen[0]))
+	if len(fatal) > 0 {
+		advice = advice.And(logsAdvice(c, fatal[0]))
 	}
-	if resting {
+	if hasStopped {
 		advice = advice.And(model.Advise("To start FATAL or STOPPED roles, type %s.", c.Command("start", "ROLE", "--node", "IP")))
 	}
 
 	return advice
 }
 
-// Unhealthy lists in words the roles, or processes, that do not run, and
-// returns how many there are in all.
-func Unhealthy(status kato.Status) (bad []string, all int) {
+// Unhealthy returns a clause for each role or process that doesn't run. total counts all of them, whether or not they run.
+func Unhealthy(status kato.Status) (clauses []string, total int) {
 	for _, node := range status.Nodes(model.AnyRole) {
-		all += len(status.Roles(node))
-		bad = append(bad, UnhealthyOn(status, node)...)
+		total += len(status.Roles(node))
+		clauses = append(clauses, UnhealthyOn(status, node)...)
 	}
-	return bad, all
+	return clauses, total
 }
 
-// UnhealthyOn lists in words the roles of one node that do not run.
-func UnhealthyOn(status kato.Status, node string) (bad []string) {
+// UnhealthyOn returns a clause for each role of one node that doesn't run.
+func UnhealthyOn(status kato.Status, node string) (clauses []string) {
 	for _, role := range status.Roles(node) {
-		if st := status.Of(node, role); !st.Healthy() {
-			bad = append(bad, fmt.Sprintf("%s on %s is %s", role, model.NodeName(node), st))
+		if condition := status.Of(node, role); !condition.Healthy() {
+			clauses = append(clauses, fmt.Sprintf("%s on %s is %s", role, model.NodeName(node), condition))
 		}
 	}
-	return bad
+	return clauses
 }
 
 // OnlyMoving reports whether all roles that do not run are starting or stopping.
 func OnlyMoving(status kato.Status) bool {
 	for _, node := range status.Nodes(model.AnyRole) {
 		for _, role := range status.Roles(node) {
-			if st := status.Of(node, role); !st.Healthy() && !st.Moving() {
+			if condition := status.Of(node, role); !condition.Healthy() && !condition.Moving() {
 				return false
 			}
 		}
@@ -227,20 +238,27 @@ func OnlyMoving(status kato.Status) bool {
 	return true
 }
 
-// OtherRoles returns the roles of a state that aren't among these.
+// OtherRoles returns the roles of a state that aren't in pairs, sorted.
 func OtherRoles(now state.State, pairs []model.RoleOnNode) (others []model.RoleOnNode) {
 	for subject := range now {
-		if on := (model.RoleOnNode{Role: subject.Name, Node: subject.Node}); subject.Kind == model.SubjectRole && !slices.Contains(pairs, on) {
-			others = append(others, on)
+		role := model.RoleOnNode{Role: subject.Name, Node: subject.Node}
+		if subject.Kind == model.SubjectRole && !slices.Contains(pairs, role) {
+			others = append(others, role)
 		}
 	}
+
 	slices.SortFunc(others, func(a, b model.RoleOnNode) int { return strings.Compare(a.String(), b.String()) })
 	return others
 }
 
 // StatusIsComplete reports whether a status includes every node and role that the survey found. It returns false without a list
 // of nodes.
-func StatusIsComplete(nodes []kato.Node, s kato.Status) bool {
-	absent, missing := s.Lacks(nodes)
-	return len(nodes) > 0 && nodes[0].IP != model.Core && len(absent)+len(missing) == 0
+func StatusIsComplete(nodes []kato.Node, status kato.Status) bool {
+	// A node named Core is only a placeholder for a list of nodes that couldn't be read.
+	if len(nodes) == 0 || nodes[0].IP == model.Core {
+		return false
+	}
+
+	absentNodes, missingRoles := status.Lacks(nodes)
+	return len(absentNodes) == 0 && len(missingRoles) == 0
 }

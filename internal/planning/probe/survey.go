@@ -62,7 +62,7 @@ func ReadSurvey(rs model.Results, configured model.Generation) (model.Generation
 				Fix: model.Advise("Run %s on the core by hand and see what it prints.", model.Typed("kato node list"))})
 	}
 
-	return generation, version, nodes, append(findings, twoCores(nodes)...)
+	return generation, version, nodes, append(findings, warnOfSeveralCores(nodes)...)
 }
 
 // FixGeneration is the advice if alsbot can't tell a cluster's generation from its version.
