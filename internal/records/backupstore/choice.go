@@ -9,82 +9,99 @@ import (
 	"alsbot/internal/model/backups"
 )
 
-// Health lists the exports of the last ExportsBack, and what readings have found wrong in the last TroubleBack.
+// The health report lists the exports of the last ExportsBack, and the errors that checks found in the last TroubleBack.
 const (
 	ExportsBack = 30 * 24 * time.Hour
 	TroubleBack = 24 * time.Hour
 )
 
-// choice picks the records that health needs. Health gives the same result with them as with all records.
+// choice picks the records that the health report needs. The report is the same with those records as with all records.
 type choice struct {
 	now    time.Time
 	series map[string]*series
-	recent []string
+	recent []string // recent contains the keys of the records that are chosen because they are recent.
 }
 
-// series has the keys of the records that matter in one series.
+// series contains the keys of the records that matter in one series of backups.
 type series struct {
-	byRole    map[string]string
-	rehearsed time.Time
-	// unfollowed has the locations in which the last verified backup so far has a copy.
-	unfollowed []string
+	// byRole contains the key of each chosen record by the reason why it matters, such as "last good".
+	byRole map[string]string
+	// lastRehearsed is the time of the latest rehearsal so far.
+	lastRehearsed time.Time
+	// lastLocations contains the locations in which the last verified backup so far has a copy.
+	lastLocations []string
 }
 
-// add takes the records of one cluster, the oldest first.
+// add considers the next record of a cluster. The records must come oldest first.
 func (c *choice) add(key string, b backups.Archive) {
 	name := b.Series()
-	if b.File == "" { // Health tells the exports of different cores apart.
+	if b.File == "" { // The health report distinguishes the exports of different cores.
 		name += " " + strings.Join(b.Core, " ")
 	}
 
-	s := c.series[name]
-	if s == nil {
-		s = &series{byRole: map[string]string{"first": key}}
-		c.series[name] = s
+	if c.series[name] == nil {
+		c.series[name] = &series{byRole: map[string]string{"first": key}}
+	}
+	c.series[name].add(key, b)
+
+	now := c.now.Add(-time.Hour) // The health report may ask for a time that is a little earlier.
+	isRecentExport := b.Whole() && b.Verdict == backups.Verified && now.Sub(b.At) < ExportsBack
+	if isRecentExport || b.ReadingTrouble(now.Add(-TroubleBack)) != "" {
+		c.recent = append(c.recent, key)
+	}
+}
+
+// add gives the next record of a series each role for which it qualifies. The records come oldest first, so a record replaces the
+// previous one in a role such as "last good".
+func (s *series) add(key string, b backups.Archive) {
+	s.byRole["last"] = key
+	if b.Good() {
+		s.byRole["last good"] = key
+	}
+	if b.Scheduled || b.Verdict != backups.Failed { // This leaves out only a failed attempt by a person.
+		s.byRole["last that was meant"] = key
 	}
 
-	isVerified := b.Verdict == backups.Verified
-	keepIf := func(role string, holds bool) {
-		if holds {
-			s.byRole[role] = key
-		}
+	if b.FailedRehearsal() || !b.Restored.IsZero() {
+		s.byRole["last with a rehearsal"] = key
 	}
-
-	keepIf("last", true)
-	keepIf("last good", b.Good())
-	keepIf("last that was meant", b.Scheduled || b.Verdict != backups.Failed)
-	keepIf("last with a rehearsal", b.FailedRehearsal() || !b.Restored.IsZero())
-	keepIf("first verified", isVerified && s.byRole["first verified"] == "")
-	if b.Restored.After(s.rehearsed) {
-		s.rehearsed = b.Restored
+	if b.Restored.After(s.lastRehearsed) {
+		s.lastRehearsed = b.Restored
 		s.byRole["last rehearsed"] = key
 	}
 
-	if isVerified {
-		for _, location := range s.unfollowed {
-			s.byRole["first without a copy in "+location] = key
-		}
-		s.unfollowed = nil
-		for _, one := range b.GoodCopies() {
-			if one.Away.IsZero() {
-				s.byRole["last in "+one.Dir()] = key
-				s.unfollowed = append(s.unfollowed, one.Dir())
-			}
-		}
+	if b.Verdict == backups.Verified {
+		s.addVerified(key, b)
+	}
+}
+
+// addVerified gives the next verified record of a series the roles that only verified backups have. For each location, those are the
+// last backup with a copy there, and the backup after it, since which the location is behind.
+func (s *series) addVerified(key string, b backups.Archive) {
+	if s.byRole["first verified"] == "" {
+		s.byRole["first verified"] = key
 	}
 
-	now := c.now.Add(-time.Hour) // Health may ask for a time that is a little earlier.
-	if (b.Whole() && isVerified && now.Sub(b.At) < ExportsBack) || b.ReadingTrouble(now.Add(-TroubleBack)) != "" {
-		c.recent = append(c.recent, key)
+	// If this backup has a copy in the location too, the next verified backup takes over this role.
+	for _, location := range s.lastLocations {
+		s.byRole["first without a copy in "+location] = key
+	}
+
+	s.lastLocations = nil
+	for _, backupCopy := range b.GoodCopies() {
+		if backupCopy.Away.IsZero() {
+			s.byRole["last in "+backupCopy.Dir()] = key
+			s.lastLocations = append(s.lastLocations, backupCopy.Dir())
+		}
 	}
 }
 
 // keys returns the keys of the chosen records, sorted.
 func (c *choice) keys() []string {
-	all := c.recent
+	keys := c.recent
 	for _, s := range c.series {
-		all = slices.AppendSeq(all, maps.Values(s.byRole))
+		keys = slices.AppendSeq(keys, maps.Values(s.byRole))
 	}
-	slices.Sort(all)
-	return slices.Compact(all)
+	slices.Sort(keys)
+	return slices.Compact(keys)
 }

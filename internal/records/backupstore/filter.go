@@ -3,7 +3,6 @@ package backupstore
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -27,13 +26,14 @@ func WithCopies(_ string, raw []byte) bool {
 // MadeBy chooses the backups of one operation.
 func MadeBy(operation string) Filter { return withField("operation", operation) }
 
+// withField chooses the records whose JSON contains a field with this name and this text as its value.
 func withField(name, value string) Filter {
 	quoted, _ := json.Marshal(value) // A string can always be encoded.
 	field := fmt.Appendf(nil, "%q:%s", name, quoted)
 	return func(_ string, raw []byte) bool { return bytes.Contains(raw, field) }
 }
 
-// Outside chooses the backups that are dated before one time, or after another.
+// Outside chooses the backups that are dated before from, or after to.
 func Outside(from, to time.Time) Filter {
 	first, last := from.UTC().Format(keyTime), to.UTC().Format(keyTime)
 	return func(key string, _ []byte) bool {
@@ -42,21 +42,25 @@ func Outside(from, to time.Time) Filter {
 	}
 }
 
-// Scan is Records.Scan for the records that a filter chooses.
+// Scan calls fn with each record in a range that a filter chooses, until fn returns false. It decodes only those records.
 func Scan(tx store.Tx, r store.Range, chooses Filter, fn func(key string, b backups.Archive) bool) error {
-	var bad error
-	err := tx.Scan(Records.Name, r.Prefix, r.From, r.Reverse, func(key string, raw []byte) bool {
+	var decodeErr error
+	if err := tx.Scan(Records.Name, r.Prefix, r.From, r.Reverse, func(key string, raw []byte) bool {
 		if !chooses(key, raw) {
 			return true
 		}
+
 		var b backups.Archive
 		if err := b.UnmarshalJSON(raw); err != nil {
-			bad = fmt.Errorf("reading %s/%s from the store: %w", Records.Name, key, err)
+			decodeErr = fmt.Errorf("reading %s/%s from the store: %w", Records.Name, key, err)
+			return false
 		}
-		return bad == nil && fn(key, b)
-	})
+		return fn(key, b)
+	}); err != nil {
+		return err
+	}
 
-	return errors.Join(err, bad)
+	return decodeErr
 }
 
 // NewestFirst returns the range of a cluster's records, from the newest to the oldest.

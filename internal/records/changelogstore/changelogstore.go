@@ -1,49 +1,54 @@
-// Package changelogstore keeps what the changelogs of packages name, so that each is downloaded once for all clusters.
+// Package changelogstore keeps the security fixes that the changelogs of packages list, so that each changelog is downloaded once
+// for all clusters.
 package changelogstore
 
 import (
-	"errors"
 	"time"
 
 	"alsbot/internal/machine/changelog"
 	"alsbot/store"
 )
 
-// Bucket changes when a changelog arrives, which may change the health of clusters.
+// Bucket is the name of the bucket that changes when a changelog arrives, which may change the health of clusters.
 const Bucket = "changelogs"
 
 var changelogs = store.Bucket[changelog.Fixes]{Name: Bucket} // The key is that of the span.
 
-// Get returns what a span names. It is the zero value if nobody has tried to read the span.
+// Get returns the fixes in a span of a package's versions. It returns the zero value if nobody tried to read that span's changelog.
 func Get(tx store.Tx, span changelog.Span) (changelog.Fixes, error) {
 	fixes, _, err := changelogs.Get(tx, span.Key())
 	return fixes, err
 }
 
-// Put stores what a span names.
+// Put stores the fixes in a span of a package's versions.
 func Put(tx store.Tx, span changelog.Span, fixes changelog.Fixes) error {
 	return changelogs.Put(tx, span.Key(), fixes)
 }
 
-// keepFor is how long a changelog is kept. One whose update still waits after that is read again.
+// keepFor is how long a changelog is kept. If its update is still waiting after that time, the changelog is read again.
 const keepFor = 365 * 24 * time.Hour
 
-// Forget removes the changelogs that were read long before a time.
+// Forget removes the changelogs that were read more than keepFor before now.
 func Forget(tx store.Tx, now time.Time) error {
-	type dated struct {
+	type dated struct { // Only this field of a record is decoded.
 		Read time.Time `json:"read"`
 	}
-	var old []string
-	err := store.Bucket[dated](changelogs).Scan(tx, store.Range{}, func(key string, one dated) bool {
-		if now.Sub(one.Read) > keepFor {
-			old = append(old, key)
+
+	var expiredKeys []string
+	if err := store.Bucket[dated](changelogs).Scan(tx, store.Range{}, func(key string, record dated) bool {
+		if now.Sub(record.Read) > keepFor {
+			expiredKeys = append(expiredKeys, key)
 		}
 		return true
-	})
-
-	for _, key := range old {
-		err = errors.Join(err, changelogs.Delete(tx, key))
+	}); err != nil {
+		return err
 	}
 
-	return err
+	for _, key := range expiredKeys {
+		if err := changelogs.Delete(tx, key); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }

@@ -37,17 +37,19 @@ var (
 	Unreviewed     = declare("unreviewed")
 	Watches        = declare("watches")
 
-	// Only earlier releases have written these buckets.
+	// Only earlier releases wrote these buckets.
 	_ = declare("alerts.copies")
 	_ = declare("daily.history")
 )
 
-var all []string
+// declared contains the names that were passed to declare.
+var declared []string
 
+// declare adds the name of a bucket to the list that Buckets returns, and returns the name.
 func declare(bucket string) string {
-	all = append(all, bucket)
+	declared = append(declared, bucket)
 	return bucket
 }
 
 // Buckets returns the names of all these buckets.
-func Buckets() []string { return slices.Clone(all) }
+func Buckets() []string { return slices.Clone(declared) }

@@ -1,4 +1,4 @@
-// Package copystore keeps what alsbot has learned about a location of a cluster's copies: what vanishes there, and what can't be deleted.
+// Package copystore keeps what alsbot learned about a location of a cluster's copies: what vanishes there, and what can't be deleted.
 package copystore
 
 import (
@@ -9,15 +9,15 @@ import (
 	"alsbot/store"
 )
 
-// Location is the record of one location. It names copies by their places.
+// Location is the record of one location. It identifies each copy by the copy's Place.
 type Location struct {
-	// Removing has the copies that retention has decided to remove. It is stored first, so that no crash turns a removal into a loss.
+	// Removing contains the copies that retention decided to remove. It is stored first, so that no crash turns a removal into a loss.
 	Removing []string `json:"removing,omitempty"`
-	// Refused is the last day on which the location has refused a removal.
+	// Refused is the last day on which the location refused a removal.
 	Refused time.Time `json:"refused,omitzero"`
 	// Read is when the newest copy of each series was last read back.
 	Read time.Time `json:"read,omitzero"`
-	// Vanished has the copies that have vanished at least once, for as long as their backups list them.
+	// Vanished contains the copies that vanished at least once, for as long as their backups list them.
 	Vanished map[string]Loss `json:"vanished,omitempty"`
 	// Episode describes the losses that have the present cause.
 	Episode Episode `json:"episode,omitzero"`
@@ -36,10 +36,10 @@ type Episode struct {
 	// Last is the time of the latest loss, and Age is how old the youngest copy of the first loss was.
 	Last time.Time     `json:"last,omitzero"`
 	Age  time.Duration `json:"age,omitempty"`
-	// Repeats is true once a replacement has vanished too.
+	// Repeats is true once a replacement vanished too.
 	Repeats bool `json:"repeats,omitempty"`
 
-	// Count has the copies that have vanished since Began, without a pause. Lost has the IDs of the backups that had no other.
+	// Count counts the copies that vanished since Began, without a pause. Lost contains the IDs of the backups without another copy.
 	Began time.Time `json:"began,omitzero"`
 	Count int       `json:"count,omitempty"`
 	Lost  []string  `json:"lost,omitempty"`
@@ -48,23 +48,24 @@ type Episode struct {
 // pause is the time without a loss after which the losses are over. It is longer than a weekly cleanup takes to come back.
 const pause = 8 * 24 * time.Hour
 
-// Lasts reports whether copies have vanished lately.
+// Lasts reports whether the episode is still going on, because a copy vanished less than a pause ago.
 func (e Episode) Lasts(now time.Time) bool { return e.Count > 0 && now.Sub(e.Last).Abs() < pause }
 
 var bucket = store.Bucket[Location]{Name: clusterkeys.CopyLocations}
 
-func key(cluster, where string) string { return cluster + "/" + strings.TrimSuffix(where, "/") }
+// key returns the key of a location's record. A slash at the end of the location makes no difference.
+func key(cluster, location string) string { return cluster + "/" + strings.TrimSuffix(location, "/") }
 
-// Get returns the record of a location. Its map is never nil.
-func Get(tx store.Tx, cluster, where string) (Location, error) {
-	l, _, err := bucket.Get(tx, key(cluster, where))
-	if l.Vanished == nil {
-		l.Vanished = map[string]Loss{}
+// Get returns the record of a location. Its map Vanished is never nil.
+func Get(tx store.Tx, cluster, location string) (Location, error) {
+	record, _, err := bucket.Get(tx, key(cluster, location))
+	if record.Vanished == nil {
+		record.Vanished = map[string]Loss{}
 	}
-	return l, err
+	return record, err
 }
 
 // Put stores the record of a location.
-func Put(tx store.Tx, cluster, where string, l Location) error {
-	return bucket.Put(tx, key(cluster, where), l)
+func Put(tx store.Tx, cluster, location string, record Location) error {
+	return bucket.Put(tx, key(cluster, location), record)
 }

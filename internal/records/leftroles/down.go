@@ -10,33 +10,48 @@ import (
 	"alsbot/store"
 )
 
-// RecordRun records which roles an ended run has left down, and closes the items of the roles that it has seen running. A role counts
-// as down unless it was seen running. verdict is nil if nothing could be read after the run.
+// RecordRun records which roles an ended run left down, and closes the items of the roles that it saw running. A role counts as down
+// unless it was seen running. verdict is nil if nothing could be read after the run.
 func RecordRun(tx store.Tx, c model.Cluster, run string, ended time.Time, p model.Plan, verdict *model.Verdict) error {
-	wanted, down := rolesAfter(p, verdict)
-	if len(wanted) == 0 {
+	desired, down := rolesAfter(p, verdict)
+	if len(desired) == 0 {
 		return nil
 	}
 
+	isRunningAgain := func(_ machine.Item, role model.RoleOnNode) bool {
+		return slices.Contains(desired, role) && !slices.Contains(down, role)
+	}
 	command := strings.Join(append([]string{p.Operation}, p.PatchNames()...), " ")
-	return replace(tx, c.Name, machine.Unfinished, func(items []machine.Item) []machine.Item {
-		// A role that is still down keeps the item of the run that brought it down.
-		items = without(items, func(_ machine.Item, on model.RoleOnNode) bool {
-			return slices.Contains(wanted, on) && !slices.Contains(down, on)
-		})
+
+	return replaceItems(tx, c.Name, machine.Unfinished, func(items []machine.Item) []machine.Item {
+		items = withoutRoles(items, isRunningAgain)
+
 		for _, node := range nodesOf(down) {
-			roles := slices.DeleteFunc(rolesOn(down, node), func(role string) bool {
-				return slices.ContainsFunc(items, func(item machine.Item) bool {
-					return item.Command == command && item.ALS.Node == node && slices.Contains(item.Subjects, role)
-				})
-			})
-			if len(roles) > 0 {
-				items = append(items, machine.Item{Kind: machine.Unfinished, Since: ended, Run: run, Command: command, Pending: true,
-					Subjects: roles, ALS: &machine.ALS{Node: node, Core: c.CoreIP()}})
+			// A role that is still down keeps the item of the run that brought it down.
+			newlyDown := slices.DeleteFunc(rolesOn(down, node), func(role string) bool { return hasItem(items, command, node, role) })
+			if len(newlyDown) == 0 {
+				continue
 			}
+
+			items = append(items, machine.Item{
+				Kind:     machine.Unfinished,
+				Since:    ended,
+				Run:      run,
+				Command:  command,
+				Pending:  true,
+				Subjects: newlyDown,
+				ALS:      &machine.ALS{Node: node, Core: c.CoreIP()},
+			})
 		}
 
 		return items
+	})
+}
+
+// hasItem reports whether one of the items already says that a command left a role down on a node.
+func hasItem(items []machine.Item, command, node, role string) bool {
+	return slices.ContainsFunc(items, func(item machine.Item) bool {
+		return item.Command == command && item.ALS.Node == node && slices.Contains(item.Subjects, role)
 	})
 }
 
@@ -46,67 +61,79 @@ func NodesLeftDown(p model.Plan, verdict *model.Verdict) []string {
 	return nodesOf(down)
 }
 
-// rolesAfter returns the roles that a plan wants running, and those of them that weren't seen running afterwards. It leaves out a
-// role that somebody had stopped before the run, unless the run has changed its state.
-func rolesAfter(p model.Plan, verdict *model.Verdict) (wanted, down []model.RoleOnNode) {
-	for _, want := range p.Desired {
-		if want.Subject.Kind != model.SubjectRole || want.Value != "running" {
+// rolesAfter returns the roles that should be running according to a plan, and those of them that weren't seen running afterwards.
+// It leaves out a role that somebody had stopped before the run, unless the run changed the role's state. verdict may be nil.
+func rolesAfter(p model.Plan, verdict *model.Verdict) (desired, down []model.RoleOnNode) {
+	for _, goal := range p.Desired {
+		if goal.Subject.Kind != model.SubjectRole || goal.Value != "running" {
 			continue
 		}
 
-		missed := verdict == nil
-		found := ""
+		isDown := verdict == nil
+		stateAfter := "" // It stays empty if the role's state is unknown.
 		if verdict != nil {
 			for _, miss := range verdict.Found.Misses {
-				if miss.Desired.Subject == want.Subject {
-					missed = true
-					found = miss.Found.Value
+				if miss.Desired.Subject == goal.Subject {
+					isDown = true
+					stateAfter = miss.Found.Value
 				}
 			}
 		}
 
-		if missed && p.Before[want.Subject].Value == "stopped" && (found == "stopped" || found == "") {
+		wasStopped := p.Before[goal.Subject].Value == "stopped"
+		mayStillBeStopped := stateAfter == "stopped" || stateAfter == ""
+		if isDown && wasStopped && mayStillBeStopped {
 			continue
 		}
 
-		on := model.RoleOnNode{Role: want.Subject.Name, Node: want.Subject.Node}
-		wanted = append(wanted, on)
-		if missed {
-			down = append(down, on)
+		role := model.RoleOnNode{Role: goal.Subject.Name, Node: goal.Subject.Node}
+		desired = append(desired, role)
+		if isDown {
+			down = append(down, role)
 		}
 	}
 
-	return wanted, down
+	return desired, down
 }
 
-// RecordRunning closes the items of the roles that run according to a reading. If no role is down, that includes roles that have left
-// the cluster. count may be nil.
+// RecordRunning closes the items of the roles that are running according to a reading. If no role is down, that includes roles that
+// left the cluster. A reading closes no item that is newer than the reading. count may be nil.
 func RecordRunning(tx store.Tx, c model.Cluster, count *model.RoleCount) error {
 	if count == nil || c.IsHosts() {
 		return nil
 	}
-	return replace(tx, c.Name, machine.Unfinished, func(items []machine.Item) []machine.Item {
-		return without(items, func(item machine.Item, on model.RoleOnNode) bool {
-			runs := count.Down == 0 || count.Running != nil && slices.Contains(*count.Running, on)
-			return runs && !count.At.Before(item.Since)
-		})
+
+	isRunningAgain := func(item machine.Item, role model.RoleOnNode) bool {
+		if count.At.Before(item.Since) {
+			return false
+		}
+		isListedAsRunning := count.Running != nil && slices.Contains(*count.Running, role)
+		return count.Down == 0 || isListedAsRunning
+	}
+	return replaceItems(tx, c.Name, machine.Unfinished, func(items []machine.Item) []machine.Item {
+		return withoutRoles(items, isRunningAgain)
 	})
 }
 
-// without returns items without the roles for which gone is true. It drops an item that has no role left.
-func without(items []machine.Item, gone func(machine.Item, model.RoleOnNode) bool) (left []machine.Item) {
+// withoutRoles returns copies of the items without the roles for which remove is true. It drops an item that has no role left.
+func withoutRoles(items []machine.Item, remove func(machine.Item, model.RoleOnNode) bool) (remaining []machine.Item) {
 	for _, item := range items {
-		item.Subjects = slices.DeleteFunc(slices.Clone(item.Subjects), func(role string) bool {
-			return gone(item, model.RoleOnNode{Role: role, Node: item.ALS.Node})
-		})
-		if len(item.Subjects) > 0 {
-			left = append(left, item)
+		var roles []string
+		for _, role := range item.Subjects {
+			if !remove(item, model.RoleOnNode{Role: role, Node: item.ALS.Node}) {
+				roles = append(roles, role)
+			}
+		}
+
+		if len(roles) > 0 {
+			item.Subjects = roles
+			remaining = append(remaining, item)
 		}
 	}
-	return left
+	return remaining
 }
 
-// Any reports whether records have an open item about ALS roles.
+// Any reports whether the records of a cluster's machines contain an open item about ALS roles.
 func Any(records map[string]machine.Record) bool {
-	return len(itemsOf(records, machine.Unfinished))+len(itemsOf(records, machine.OldCode)) > 0
+	return len(itemsOf(records, machine.Unfinished)) > 0 || len(itemsOf(records, machine.OldCode)) > 0
 }

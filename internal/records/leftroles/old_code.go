@@ -14,21 +14,27 @@ func OldCode(records map[string]machine.Record) []model.OldCode {
 	return byRun(itemsOf(records, machine.OldCode))
 }
 
-// UpdateOldCode changes which roles of a cluster may run old code. change gets what OldCode returns.
+// UpdateOldCode changes which roles of a cluster may run old code. change gets what OldCode returns, and returns the new list.
 func UpdateOldCode(tx store.Tx, cluster string, change func([]model.OldCode) []model.OldCode) error {
-	return replace(tx, cluster, machine.OldCode, func(items []machine.Item) []machine.Item {
+	return replaceItems(tx, cluster, machine.OldCode, func(items []machine.Item) []machine.Item {
 		return byNode(change(byRun(items)))
 	})
 }
 
-// byRun joins the items that one run has left.
+// byRun converts the items about old code, of which a run leaves one on each node, to one entry for each run.
 func byRun(items []machine.Item) (list []model.OldCode) {
 	for _, item := range items {
 		i := slices.IndexFunc(list, func(old model.OldCode) bool { return old.Run == item.Run })
 		if i < 0 {
 			i = len(list)
-			list = append(list, model.OldCode{Run: item.Run, Since: item.Since, Core: item.ALS.Core, What: item.Command,
-				Pending: item.Pending, Unsure: item.ALS.Unsure})
+			list = append(list, model.OldCode{
+				Run:     item.Run,
+				Since:   item.Since,
+				Core:    item.ALS.Core,
+				What:    item.Command,
+				Pending: item.Pending,
+				Unsure:  item.ALS.Unsure,
+			})
 		}
 
 		old := &list[i]
@@ -38,21 +44,32 @@ func byRun(items []machine.Item) (list []model.OldCode) {
 		*old = old.WithProcesses(node, item.ALS.Processes)
 	}
 
-	for _, old := range list { // Plans have their roles in this order too.
+	for _, old := range list { // Plans list their roles in this order too.
 		slices.SortStableFunc(old.Roles, func(a, b model.RoleOnNode) int { return strings.Compare(a.Role, b.Role) })
 	}
 
 	return list
 }
 
-// byNode is the reverse of byRun.
+// byNode converts each run's entry about old code to one item for each node. It is the reverse of byRun.
 func byNode(list []model.OldCode) (items []machine.Item) {
 	for _, old := range list {
 		for _, node := range nodesOf(slices.Concat(old.Roles, old.Away)) {
-			details := machine.ALS{Node: node, Core: old.Core, Away: rolesOn(old.Away, node), Processes: old.Processes[node],
-				Unsure: old.Unsure}
-			items = append(items, machine.Item{Kind: machine.OldCode, Since: old.Since, Run: old.Run, Command: old.What,
-				Pending: old.Pending, Subjects: rolesOn(old.Roles, node), ALS: &details})
+			items = append(items, machine.Item{
+				Kind:     machine.OldCode,
+				Since:    old.Since,
+				Run:      old.Run,
+				Command:  old.What,
+				Pending:  old.Pending,
+				Subjects: rolesOn(old.Roles, node),
+				ALS: &machine.ALS{
+					Node:      node,
+					Core:      old.Core,
+					Away:      rolesOn(old.Away, node),
+					Processes: old.Processes[node],
+					Unsure:    old.Unsure,
+				},
+			})
 		}
 	}
 	return items

@@ -4,7 +4,6 @@ package leftroles
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"slices"
 
@@ -15,22 +14,24 @@ import (
 	"alsbot/store"
 )
 
-// recordName returns the node name of the record that has an item. The core's record also takes the items of nodes that have no
-// address, because the config can't lead to those nodes.
+// recordName returns the name of the node in whose record an item is stored. The core's record also takes the items of nodes that
+// have no usable address, because the config can't lead to those nodes.
 func recordName(item machine.Item) string {
 	node := item.ALS.Node
-	if node == item.ALS.Core || !kato.IsIP(node) || kato.IsLoopback(node) {
+	hasUsableAddress := kato.IsIP(node) && !kato.IsLoopback(node)
+	if node == item.ALS.Core || !hasUsableAddress {
 		return kato.Core
 	}
 	return node
 }
 
-// itemsOf returns the items of a kind that are about ALS roles, the oldest first. A core that is also a plain host has none under
-// the host's name.
+// itemsOf returns the items of a kind that are about ALS roles, the oldest first. A core that is also a plain host has the same record
+// under both names, so an item counts only under the name that recordName gives it.
 func itemsOf(records map[string]machine.Record, kind machine.Kind) (items []machine.Item) {
 	for name, record := range records {
 		for _, item := range record.Items {
-			if item.Kind == kind && item.ALS != nil && recordName(item) == name {
+			isAboutRoles := item.Kind == kind && item.ALS != nil
+			if isAboutRoles && recordName(item) == name {
 				items = append(items, item)
 			}
 		}
@@ -42,55 +43,58 @@ func itemsOf(records map[string]machine.Record, kind machine.Kind) (items []mach
 	return items
 }
 
-// replace changes a cluster's items of a kind that are about ALS roles. change gets all of them, and returns the new ones.
-func replace(tx store.Tx, cluster string, kind machine.Kind, change func([]machine.Item) []machine.Item) error {
+// replaceItems changes a cluster's items of a kind that are about ALS roles. change gets all of them, and returns the new ones.
+func replaceItems(tx store.Tx, cluster string, kind machine.Kind, change func([]machine.Item) []machine.Item) error {
 	records, err := machinestore.Of(tx, cluster)
 	if err != nil {
 		return err
 	}
 
-	before := itemsOf(records, kind)
-	after := map[string][]machine.Item{}
-	for _, item := range before {
-		after[recordName(item)] = nil
+	oldItems := itemsOf(records, kind)
+	newItemsOf := map[string][]machine.Item{}
+	for _, item := range oldItems {
+		newItemsOf[recordName(item)] = nil // The node must be updated even if it gets no new item.
+	}
+	for _, item := range change(oldItems) {
+		node := recordName(item)
+		newItemsOf[node] = append(newItemsOf[node], item)
 	}
 
-	for _, item := range change(before) {
-		after[recordName(item)] = append(after[recordName(item)], item)
-	}
-
-	for _, node := range slices.Sorted(maps.Keys(after)) {
-		err = errors.Join(err, machinestore.Update(tx, machine.Name{Cluster: cluster, Node: node}, func(s *machine.State) {
-			s.Left.CloseIf(func(item machine.Item) bool { return item.Kind == kind && item.ALS != nil })
-			for _, item := range after[node] {
-				s.Left.Open(item)
+	isReplaced := func(item machine.Item) bool { return item.Kind == kind && item.ALS != nil }
+	for _, node := range slices.Sorted(maps.Keys(newItemsOf)) {
+		if err := machinestore.Update(tx, machine.Name{Cluster: cluster, Node: node}, func(state *machine.State) {
+			state.Left.CloseIf(isReplaced)
+			for _, item := range newItemsOf[node] {
+				state.Left.Open(item)
 			}
-		}))
+		}); err != nil {
+			return err
+		}
 	}
 
-	return err
+	return nil
 }
 
 // rolesOn returns the names of the roles that are on a node.
 func rolesOn(pairs []model.RoleOnNode, node string) (roles []string) {
-	for _, on := range pairs {
-		if on.Node == node {
-			roles = append(roles, on.Role)
+	for _, pair := range pairs {
+		if pair.Node == node {
+			roles = append(roles, pair.Role)
 		}
 	}
 	return roles
 }
 
-// nodesOf returns the nodes that some roles are on.
+// nodesOf returns the nodes that some roles are on, sorted and each once.
 func nodesOf(pairs []model.RoleOnNode) (nodes []string) {
-	for _, on := range pairs {
-		nodes = append(nodes, on.Node)
+	for _, pair := range pairs {
+		nodes = append(nodes, pair.Node)
 	}
 	slices.Sort(nodes)
 	return slices.Compact(nodes)
 }
 
-// pairsOf returns roles of one node as pairs.
+// pairsOf pairs each of some roles with the node that they are on.
 func pairsOf(roles []string, node string) (pairs model.RolePairs) {
 	for _, role := range roles {
 		pairs = append(pairs, model.RoleOnNode{Role: role, Node: node})

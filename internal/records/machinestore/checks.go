@@ -1,7 +1,6 @@
 package machinestore
 
 import (
-	"errors"
 	"maps"
 	"time"
 
@@ -10,29 +9,39 @@ import (
 	"alsbot/store"
 )
 
-// NoteFailedChecks records that some hosts of a cluster were unhealthy in a check that began at a time.
+// NoteFailedChecks records that some hosts of a cluster were unhealthy in a check that began at a time. It skips unregistered hosts.
 func NoteFailedChecks(tx store.Tx, cluster string, hosts []string, at time.Time) error {
 	for _, host := range hosts {
-		id, known, err := names.Get(tx, keyOf(machine.Name{Cluster: cluster, Node: host}))
-		if known {
-			err = errors.Join(err, UpdateID(tx, id, func(s *machine.State) { s.FailedCheck = at }))
-		}
+		id, isKnown, err := names.Get(tx, keyOf(machine.Name{Cluster: cluster, Node: host}))
 		if err != nil {
+			return err
+		}
+		if !isKnown {
+			continue
+		}
+
+		if err := UpdateID(tx, id, func(state *machine.State) { state.FailedCheck = at }); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// SeeServices records, by host, the services that a reading which began at a time has seen.
-func SeeServices(tx store.Tx, cluster string, seen map[string]baseline.Services, at time.Time) error {
-	for host, services := range seen {
-		err := Update(tx, machine.Name{Cluster: cluster, Node: host}, func(s *machine.State) {
-			if s.Left.IsOut() { // The turn compares the services across its own reboot.
-				s.Services.Boots.ID, services.Boot = "", ""
+// SeeServices records the services that a reading saw on each host. at is when the reading began. The reading is ignored on a host
+// on which a run worked since then, or which has a newer reading.
+func SeeServices(tx store.Tx, cluster string, servicesOf map[string]baseline.Services, at time.Time) error {
+	for host, services := range servicesOf {
+		err := Update(tx, machine.Name{Cluster: cluster, Node: host}, func(state *machine.State) {
+			// A host that is out of service is in a turn, which compares the services across its own reboot. So no boot is tracked.
+			if state.Left.IsOut() {
+				state.Services.Boots.ID = ""
+				services.Boot = ""
 			}
-			if now := time.Now(); !machine.IsNewer(s.Worked, at, now) && !machine.IsNewer(s.Services.Since, at, now) {
-				s.Services = s.Services.After(services, at)
+
+			now := time.Now()
+			isStale := machine.IsNewer(state.Worked, at, now) || machine.IsNewer(state.Services.Since, at, now)
+			if !isStale {
+				state.Services = state.Services.After(services, at)
 			}
 		})
 		if err != nil {
@@ -43,28 +52,35 @@ func SeeServices(tx store.Tx, cluster string, seen map[string]baseline.Services,
 	return nil
 }
 
-// SeeHealth records which of some machines have passed their checks in a reading. One that is unreachable has an absence instead.
-// down has the roles of ALS that don't run.
-func SeeHealth(tx store.Tx, cluster string, nodes []string, passes func(node string) bool, at time.Time, down ...string) (err error) {
+// SeeHealth records which of some machines passed their checks in a reading that began at a time. down contains the ALS roles that
+// don't run. A failure isn't recorded while a run works on the machine, nor while the machine is unreachable, which is recorded as an
+// absence instead.
+func SeeHealth(tx store.Tx, cluster string, nodes []string, passes func(node string) bool, at time.Time, down ...string) error {
 	for _, node := range nodes {
-		err = errors.Join(err, Update(tx, machine.Name{Cluster: cluster, Node: node}, func(s *machine.State) {
-			isAtWork := s.Left.IsOut() || machine.IsNewer(s.Worked, at, time.Now())
-			if passes(node) || !isAtWork && !s.Absences.Lasts() {
-				s.SeeChecks(passes(node), down, at)
+		err := Update(tx, machine.Name{Cluster: cluster, Node: node}, func(state *machine.State) {
+			passed := passes(node)
+			isBeingChanged := state.Left.IsOut() || machine.IsNewer(state.Worked, at, time.Now())
+			isFailureExplained := isBeingChanged || state.Absences.Lasts()
+			if passed || !isFailureExplained {
+				state.SeeChecks(passed, down, at)
 			}
-		}))
+		})
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
-// SeeNeeds records which packages the faulty services of a machine belong to or load.
+// SeeNeeds records which packages the faulty services of a machine belong to or load. needs contains those packages by service.
 func SeeNeeds(tx store.Tx, name machine.Name, needs map[string][]string) error {
-	return Update(tx, name, func(s *machine.State) {
-		s.Services.Faults = maps.Clone(s.Services.Faults)
+	return Update(tx, name, func(state *machine.State) {
+		state.Services.Faults = maps.Clone(state.Services.Faults) // Update detects a change only in a new map.
 		for service, packages := range needs {
-			if fault, known := s.Services.Faults[service]; known {
-				fault.Needs, fault.NeedsAreKnown = packages, true
-				s.Services.Faults[service] = fault
+			if fault, isFaulty := state.Services.Faults[service]; isFaulty {
+				fault.Needs = packages
+				fault.NeedsAreKnown = true
+				state.Services.Faults[service] = fault
 			}
 		}
 	})

@@ -4,6 +4,7 @@ package machinestore
 
 import (
 	"errors"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -22,15 +23,17 @@ var (
 	names  = store.Bucket[machine.ID]{Name: clusterkeys.MachineNames} // cluster/node → ID
 )
 
-// behindCore joins the ID of an ALS core and the name of another node of its cluster, which gives that node's ID. The config
-// doesn't list those nodes.
+// behindCore is the middle of the ID of an ALS node other than the core: the core's ID, behindCore, and the node's name. The config
+// doesn't list those nodes, so they have no IDs of their own.
 const behindCore = " node "
 
 // provisional begins the ID of a name that Register hasn't seen.
 const provisional = "unregistered "
 
+// keyOf returns the key of a machine's name in the bucket names.
 func keyOf(name machine.Name) string { return name.Cluster + "/" + name.Node }
 
+// nameOf is the reverse of keyOf.
 func nameOf(key string) machine.Name {
 	cluster, node, _ := strings.Cut(key, "/")
 	return machine.Name{Cluster: cluster, Node: node}
@@ -38,51 +41,67 @@ func nameOf(key string) machine.Name {
 
 // Of returns the records of a cluster's machines that have open items, by node.
 func Of(tx store.Tx, cluster string) (map[string]machine.Record, error) {
-	all, err := States(tx, cluster)
-	return all.Records(), err
+	machines, err := States(tx, cluster)
+	return machines.Records(), err
 }
 
-// States returns the states of a cluster's machines, with what the changelogs have named since their readings.
+// States returns the states of a cluster's machines, by node. The waiting updates in each state are completed with the changelogs
+// that arrived since the machine's last reading. A damaged changelog hides no state: the states are returned along with the error.
 func States(tx store.Tx, cluster string) (machine.Cluster, error) {
-	found := machine.Cluster{}
-	changelogs := map[changelog.Span]changelog.Fixes{}
-	ids, err := idsOf(tx, cluster+"/")
-	add := func(node string, s machine.State) {
-		for _, p := range s.Updates.Pending {
-			if _, known := changelogs[p.Span]; !known {
-				fixes, unread := changelogstore.Get(tx, p.Span)
-				changelogs[p.Span] = fixes
-				err = errors.Join(err, unread)
-			}
-		}
-		found[node] = s.WithChangelogs(changelogs)
+	machines, err := storedStates(tx, cluster)
+	if err != nil {
+		return nil, err
 	}
 
-	for key, id := range ids {
-		s, stored, unread := states.Get(tx, string(id))
-		if unread != nil {
-			return nil, unread
+	changelogs := map[changelog.Span]changelog.Fixes{} // Many machines wait for the same updates, so each changelog is read once.
+	var errs []error
+	for node, state := range machines {
+		for _, update := range state.Updates.Pending {
+			if _, isRead := changelogs[update.Span]; !isRead {
+				fixes, err := changelogstore.Get(tx, update.Span)
+				changelogs[update.Span] = fixes
+				errs = append(errs, err)
+			}
 		}
-		if stored {
-			add(strings.TrimPrefix(key, cluster+"/"), s)
+		machines[node] = state.WithChangelogs(changelogs)
+	}
+
+	return machines, errors.Join(errs...)
+}
+
+// storedStates returns the states of a cluster's machines as they are stored, by node. For an ALS cluster, that includes the nodes
+// behind the core, which have no registered names.
+func storedStates(tx store.Tx, cluster string) (machine.Cluster, error) {
+	ids, err := idsOf(tx, cluster+"/")
+	if err != nil {
+		return nil, err
+	}
+
+	machines := machine.Cluster{}
+	for key, id := range ids {
+		state, isStored, err := states.Get(tx, string(id))
+		if err != nil {
+			return nil, err
+		}
+		if isStored {
+			machines[strings.TrimPrefix(key, cluster+"/")] = state
 		}
 	}
 
 	core, isALS := ids[keyOf(machine.Name{Cluster: cluster, Node: kato.Core})]
 	if !isALS {
-		return found, err
+		return machines, nil
 	}
 
 	prefix := string(core) + behindCore
-	unread := states.Scan(tx, store.Range{Prefix: prefix}, func(id string, s machine.State) bool {
-		add(strings.TrimPrefix(id, prefix), s)
+	err = states.Scan(tx, store.Range{Prefix: prefix}, func(id string, state machine.State) bool {
+		machines[strings.TrimPrefix(id, prefix)] = state
 		return true
 	})
-
-	return found, errors.Join(err, unread)
+	return machines, err
 }
 
-// idsOf returns the IDs of the names whose keys have a prefix, by key.
+// idsOf returns the ID of the machine for each registered name whose key has a prefix, by that key.
 func idsOf(tx store.Tx, prefix string) (map[string]machine.ID, error) {
 	ids := map[string]machine.ID{}
 	err := names.Scan(tx, store.Range{Prefix: prefix}, func(key string, id machine.ID) bool {
@@ -92,7 +111,7 @@ func idsOf(tx store.Tx, prefix string) (map[string]machine.ID, error) {
 	return ids, err
 }
 
-// IDOf returns the machine that a name stands for.
+// IDOf returns the ID of the machine that a name stands for.
 func IDOf(tx store.Tx, name machine.Name) (machine.ID, error) {
 	id, _, err := lookUp(tx, name)
 	return id, err
@@ -104,29 +123,33 @@ func Get(tx store.Tx, name machine.Name) (machine.State, error) {
 	if err != nil {
 		return machine.State{}, err
 	}
-	s, _, err := states.Get(tx, string(id))
-	return s, err
+	state, _, err := states.Get(tx, string(id))
+	return state, err
 }
 
-// Update changes the state of the machine that has a name. It writes nothing if change leaves the state as it is, so change must
-// replace a slice and not edit it.
+// Update changes the state of the machine that has a name, and stores the name if it is new. It writes the state only if change made
+// a difference. It compares with a shallow copy, so change must replace a slice or a map, and not edit it.
 func Update(tx store.Tx, name machine.Name, change func(*machine.State)) error {
-	id, known, err := lookUp(tx, name)
-	if err == nil && !known {
-		err = names.Put(tx, keyOf(name), id)
-	}
+	id, isKnown, err := lookUp(tx, name)
 	if err != nil {
 		return err
+	}
+
+	if !isKnown {
+		if err := names.Put(tx, keyOf(name), id); err != nil {
+			return err
+		}
 	}
 	return UpdateID(tx, id, change)
 }
 
-// UpdateID is Update for a machine's ID.
+// UpdateID is like Update, but finds the machine by its ID.
 func UpdateID(tx store.Tx, id machine.ID, change func(*machine.State)) error {
 	before, _, err := states.Get(tx, string(id))
 	if err != nil {
 		return err
 	}
+
 	after := before
 	change(&after)
 	if reflect.DeepEqual(after, before) {
@@ -135,104 +158,147 @@ func UpdateID(tx store.Tx, id machine.ID, change func(*machine.State)) error {
 	return states.Put(tx, string(id), after)
 }
 
-// CloseAll closes the items for which over is true, on whichever machine, and reports whether there were any.
-func CloseAll(tx store.Tx, over func(machine.Item) bool) (found bool, err error) {
+// CloseAll closes the items for which isOver is true, on all machines, and reports whether there were any.
+func CloseAll(tx store.Tx, isOver func(machine.Item) bool) (closedAny bool, err error) {
 	var ids []machine.ID
-	err = states.Scan(tx, store.Range{}, func(id string, s machine.State) bool {
-		if slices.ContainsFunc(s.Left.Items, over) {
+	if err := states.Scan(tx, store.Range{}, func(id string, state machine.State) bool {
+		if slices.ContainsFunc(state.Left.Items, isOver) {
 			ids = append(ids, machine.ID(id))
 		}
 		return true
-	})
+	}); err != nil {
+		return false, err
+	}
 
 	for _, id := range ids {
-		err = errors.Join(err, UpdateID(tx, id, func(s *machine.State) { s.Left.CloseIf(over) }))
+		if err := UpdateID(tx, id, func(state *machine.State) { state.Left.CloseIf(isOver) }); err != nil {
+			return false, err
+		}
 	}
 
-	return len(ids) > 0, err
+	return len(ids) > 0, nil
 }
 
-// lookUp returns the ID that a name stands for. A name that Register hasn't seen gets a provisional ID. That happens in a migration,
-// which has no config. The next Register moves the record to its machine.
-func lookUp(tx store.Tx, name machine.Name) (id machine.ID, known bool, err error) {
-	id, known, err = names.Get(tx, keyOf(name))
-	if known || err != nil {
-		return id, known, err
+// lookUp returns the ID that a name stands for. The ID of an ALS node is derived from that of its core. Any other name that Register
+// hasn't seen gets a provisional ID, and isKnown is false. That happens in a migration, which has no config. The next Register moves
+// the record to its machine.
+func lookUp(tx store.Tx, name machine.Name) (id machine.ID, isKnown bool, err error) {
+	id, isKnown, err = names.Get(tx, keyOf(name))
+	if err != nil || isKnown {
+		return id, isKnown, err
 	}
+
 	core, isALS, err := names.Get(tx, keyOf(machine.Name{Cluster: name.Cluster, Node: kato.Core}))
-	if isALS && kato.IsIP(name.Node) {
-		return core + behindCore + machine.ID(name.Node), true, err
+	if err != nil {
+		return "", false, err
 	}
-	return machine.ID(provisional + keyOf(name)), false, err
+	if isALS && kato.IsIP(name.Node) {
+		return core + behindCore + machine.ID(name.Node), true, nil
+	}
+	return machine.ID(provisional + keyOf(name)), false, nil
 }
 
-// Register stores which machine each name of the config stands for: each plain host, and each core. If a name has got a new address
-// and the old one has left the config, the open items follow the name. The records of other machines that have left are removed.
+// Register stores which machine each name of the config stands for: each plain host, and each core. If a name got a new address and
+// the old address is no longer in the config, the open items follow the name. The records of other machines that are no longer in the
+// config are removed.
 func Register(tx store.Tx, config map[machine.Name]machine.ID) error {
-	before, err := idsOf(tx, "")
-	if err == nil {
-		err = errors.Join(recordStays(tx, before, config), followFailedHosts(tx, before, config))
+	registered, err := idsOf(tx, "")
+	if err != nil {
+		return err
 	}
+
+	if err := recordStays(tx, registered, config); err != nil {
+		return err
+	}
+	if err := followFailedHosts(tx, registered, config); err != nil {
+		return err
+	}
+
+	movedTo, err := replaceNames(tx, registered, config)
 	if err != nil {
 		return err
 	}
 
 	present := map[machine.ID]bool{}
-	movedTo := map[machine.ID]machine.ID{}
-	for name, id := range config {
+	for _, id := range config {
 		present[id] = true
-		key := keyOf(name)
-		old, known := before[key]
-		delete(before, key)
-		if old == id {
-			continue
-		}
-		if known {
-			movedTo[old] = id
-		}
-
-		if err := names.Put(tx, key, id); err != nil {
-			return err
-		}
 	}
-
-	for key, old := range before {
-		cluster, node, _ := strings.Cut(key, "/")
-		if core, isALS := config[machine.Name{Cluster: cluster, Node: kato.Core}]; isALS && kato.IsIP(node) {
-			movedTo[old] = core + behindCore + machine.ID(node)
-		}
-		if err := names.Delete(tx, key); err != nil {
-			return err
-		}
-	}
-
 	return moveOrRemove(tx, present, movedTo)
 }
 
-// moveOrRemove handles the records of the machines that aren't present. movedTo has the new IDs of those that live on.
-func moveOrRemove(tx store.Tx, present map[machine.ID]bool, movedTo map[machine.ID]machine.ID) error {
-	gone := map[machine.ID]machine.State{}
-	err := states.Scan(tx, store.Range{}, func(id string, state machine.State) bool {
-		if listed, _, _ := strings.Cut(id, behindCore); !present[machine.ID(listed)] {
-			gone[machine.ID(id)] = state
-		}
-		return true
-	})
+// replaceNames makes the stored names equal to those of the config. registered contains the IDs that were stored so far, by key.
+// The result maps the old ID of each name that now stands for another machine to the new ID.
+func replaceNames(tx store.Tx, registered map[string]machine.ID, config map[machine.Name]machine.ID) (map[machine.ID]machine.ID, error) {
+	movedTo := map[machine.ID]machine.ID{}
+	obsolete := maps.Clone(registered)
+	for name, id := range config {
+		key := keyOf(name)
+		delete(obsolete, key)
 
-	for id, former := range gone {
-		err = errors.Join(err, states.Delete(tx, string(id)))
-		listed, node, isBehindCore := strings.Cut(string(id), behindCore)
-		to, livesOn := movedTo[machine.ID(listed)]
-		if isBehindCore {
-			to += behindCore + machine.ID(node)
+		oldID, wasRegistered := registered[key]
+		if oldID == id {
+			continue
 		}
-		if !strings.HasPrefix(listed, provisional) { // The new address may be another machine's, so the reading proves nothing good.
-			former.Updates.At = time.Time{}
+		if wasRegistered {
+			movedTo[oldID] = id
 		}
-		if livesOn {
-			err = errors.Join(err, UpdateID(tx, to, func(s *machine.State) { s.Merge(former) }))
+		if err := names.Put(tx, key, id); err != nil {
+			return nil, err
 		}
 	}
 
-	return err
+	for key, oldID := range obsolete {
+		// An ALS node that got a provisional ID is now known through its core.
+		name := nameOf(key)
+		core, isALS := config[machine.Name{Cluster: name.Cluster, Node: kato.Core}]
+		if isALS && kato.IsIP(name.Node) {
+			movedTo[oldID] = core + behindCore + machine.ID(name.Node)
+		}
+
+		if err := names.Delete(tx, key); err != nil {
+			return nil, err
+		}
+	}
+
+	return movedTo, nil
+}
+
+// moveOrRemove removes the states of the machines whose IDs aren't present in the config. If movedTo contains a new ID for such a
+// machine, its state is merged into the state with that ID. The nodes of an ALS cluster follow their core.
+func moveOrRemove(tx store.Tx, present map[machine.ID]bool, movedTo map[machine.ID]machine.ID) error {
+	gone := map[machine.ID]machine.State{}
+	if err := states.Scan(tx, store.Range{}, func(id string, state machine.State) bool {
+		configID, _, _ := strings.Cut(id, behindCore)
+		if !present[machine.ID(configID)] {
+			gone[machine.ID(id)] = state
+		}
+		return true
+	}); err != nil {
+		return err
+	}
+
+	for id, former := range gone {
+		if err := states.Delete(tx, string(id)); err != nil {
+			return err
+		}
+
+		configID, node, isBehindCore := strings.Cut(string(id), behindCore)
+		newID, hasMoved := movedTo[machine.ID(configID)]
+		if !hasMoved {
+			continue
+		}
+		if isBehindCore {
+			newID += behindCore + machine.ID(node)
+		}
+
+		// The new address may belong to another machine, so the old reading of updates can't prove that the machine is up to date.
+		if !strings.HasPrefix(configID, provisional) {
+			former.Updates.At = time.Time{}
+		}
+		if err := UpdateID(tx, newID, func(state *machine.State) { state.Merge(former) }); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }

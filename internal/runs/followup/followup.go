@@ -1,10 +1,9 @@
 // Package followup creates the runs that follow a new backup without a request: the backup is copied off its node, and
 // retention removes what it replaces. Each is a run of its own, shown in the thread of the run that made the backup.
-// A copy that is still missing later gets a make-up run, which has no message.
+// A copy that is still missing later gets a catch-up run, which has no message.
 package followup
 
 import (
-	"errors"
 	"slices"
 	"time"
 
@@ -17,65 +16,89 @@ import (
 	"alsbot/store"
 )
 
+// The operations of follow-up runs.
 const (
 	fetch = "backups fetch"
 	prune = "backups prune"
 )
 
-// Backups are backups of one run that have begun to count at the same moment.
+// Backups are backups of one run that became valid at the same moment, because the run verified them or an approver accepted one.
 type Backups struct {
-	of       *runs.Run
+	maker    *runs.Run // maker is the run that made the backups.
 	ids      []string
-	occasion string // keeps the IDs of these runs apart from those of other runs that follow the same one
+	occasion string // occasion keeps the IDs of these follow-up runs apart from those of other follow-ups of the same maker.
 }
 
-// Made returns the backups that a run has verified. A run that itself follows another one has none.
+// Made returns the backups that a run made and verified. A run that is itself a follow-up has none.
 func Made(r *runs.Run) Backups {
 	if r.After != "" {
 		return Backups{}
 	}
+
 	ids := runs.NewBackups(r)
 	if r.Request.Operation == archives.TakeSources && len(ids) > 0 { // One run copies all files.
 		ids = []string{r.ID}
 	}
-	return Backups{of: r, ids: ids}
+	return Backups{maker: r, ids: ids}
 }
 
-// Accepted returns a suspect backup of a run that an approver has accepted.
+// Accepted returns the backup with this ID, which run r made, and which an approver accepted although it was suspect.
 func Accepted(r *runs.Run, id string) Backups {
-	return Backups{of: r, ids: []string{id}, occasion: "/accepted/" + id}
+	return Backups{maker: r, ids: []string{id}, occasion: "/accepted/" + id}
 }
 
-// mayNeedRuns reports whether the run has made a backup, or may have left an unfinished file.
+// mayNeedRuns reports whether the run made a backup, or may have left an unfinished file.
 func (b Backups) mayNeedRuns() bool {
-	return len(b.ids) > 0 || (b.of != nil && slices.ContainsFunc(b.of.Steps, func(s runs.StepRecord) bool { return s.Step.Produces != "" }))
+	if len(b.ids) > 0 {
+		return true
+	}
+	if b.maker == nil {
+		return false
+	}
+	return slices.ContainsFunc(b.maker.Steps, func(s runs.StepRecord) bool { return s.Step.Produces != "" })
 }
 
-// Create records the runs that the config wants after the backups.
+// Create records the runs that the config requires after the backups: a copy of each backup if the cluster has locations for copies,
+// and a prune if retention has something to remove.
 func (b Backups) Create(tx store.Tx, cfg *config.Config) error {
 	if !b.mayNeedRuns() {
 		return nil
 	}
 
-	c, _ := cfg.Cluster(b.of.Request.Cluster)
-	all, err := runs.Backups(tx, c.Name)
+	cluster, _ := cfg.Cluster(b.maker.Request.Cluster)
+	records, err := runs.Backups(tx, cluster.Name)
 	if err != nil {
 		return err
 	}
 
-	for _, id := range b.ids {
-		if len(c.Backup.Fetch) > 0 {
-			err = errors.Join(err, runs.Create(tx, b.run(fetch, id)))
+	if len(cluster.Backup.Fetch) > 0 {
+		for _, id := range b.ids {
+			if err := runs.Create(tx, b.newRun(fetch, id)); err != nil {
+				return err
+			}
 		}
 	}
 
-	all = slices.DeleteFunc(all, func(a runs.Backup) bool { return archives.HasLeft(b.of.Cluster, a) })
-	keep := backups.Keep(c.Backup.Keep)
-	if (len(b.ids) > 0 && backups.Prunable(keep, all, time.Now())) || (!keep.Off() && len(archives.Leftovers(all)) > 0) {
-		err = errors.Join(err, runs.Create(tx, b.run(prune)))
+	if !b.needsPrune(backups.Keep(cluster.Backup.Keep), records) {
+		return nil
+	}
+	return runs.Create(tx, b.newRun(prune))
+}
+
+// needsPrune reports whether retention has something to remove after these backups: an older backup that they replace, or the
+// unfinished file of a failed backup. records are those of the cluster's backups. Hosts that left the config don't count.
+func (b Backups) needsPrune(keep backups.Keep, records []runs.Backup) bool {
+	var reachable []runs.Backup
+	for _, record := range records {
+		if !archives.HasLeft(b.maker.Cluster, record) {
+			reachable = append(reachable, record)
+		}
 	}
 
-	return err
+	if len(b.ids) > 0 && backups.Prunable(keep, reachable, time.Now()) {
+		return true
+	}
+	return !keep.Off() && len(archives.Leftovers(reachable)) > 0
 }
 
 // Kick calls kick with the ID of each run that Create may have recorded.
@@ -88,21 +111,28 @@ func (b Backups) Kick(kick func(id string)) {
 	}
 }
 
-// run returns a new follow-up run, which alsbot itself requests.
-func (b Backups) run(operation string, args ...string) *runs.Run {
-	req := model.Request{Operation: operation, Args: args, Cluster: b.of.Request.Cluster}
+// newRun returns a new follow-up run, which alsbot itself requests. Its messages go to the thread of the run that made the backups.
+func (b Backups) newRun(operation string, args ...string) *runs.Run {
+	req := model.Request{Operation: operation, Args: args, Cluster: b.maker.Request.Cluster}
 	op, _ := ops.Operations.Find(operation)
 	return &runs.Run{
-		ID: b.runID(operation, args...), Text: req.Command(), Request: req, Effect: op.Effect(req), By: runs.System, State: runs.Planned,
-		Asked: time.Now().UTC().Round(0), After: b.of.ID, Origin: runs.Origin{Channel: b.of.Origin.Channel, Thread: b.of.Origin.Thread},
+		ID:      b.runID(operation, args...),
+		Text:    req.Command(),
+		Request: req,
+		Effect:  op.Effect(req),
+		By:      runs.System,
+		State:   runs.Planned,
+		Asked:   time.Now().UTC().Round(0),
+		After:   b.maker.ID,
+		Origin:  runs.Origin{Channel: b.maker.Origin.Channel, Thread: b.maker.Origin.Thread},
 	}
 }
 
-// runID returns the ID of a follow-up run. The ID is derived from the first run's ID, so Create and Kick get the same one.
+// runID returns the ID of a follow-up run. It is derived from the ID of the run that made the backups, so Create and Kick agree on it.
 func (b Backups) runID(operation string, args ...string) string {
-	key := b.of.ID + b.occasion + "/" + operation
+	key := b.maker.ID + b.occasion + "/" + operation
 	// A run can make several backups. Those whose ID isn't the run's own add their ID, so that each gets its own follow-up.
-	if len(args) > 0 && args[0] != b.of.ID {
+	if len(args) > 0 && args[0] != b.maker.ID {
 		key += "/" + args[0]
 	}
 	return runs.NewID(key)

@@ -2,7 +2,6 @@ package followup
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -17,166 +16,237 @@ import (
 	"alsbot/store"
 )
 
-// This file decides which missing copies alsbot makes up, and when. The IDs of the attempts are derived from the backup and the location,
-// so the runs are the only record of them.
+// This file decides which missing copies alsbot catches up on, and when. The IDs of the attempts are derived from the backup and the
+// location, so the runs are the only record of the attempts.
 
-// IsCopy reports whether a run is a copy that alsbot has requested by itself.
+// IsCopy reports whether a run copies backups, and alsbot requested it by itself.
 func IsCopy(r runs.Run) bool { return r.By == runs.System && r.Request.Operation == fetch }
 
-// IsCatchUp reports whether a run makes up missing copies.
+// IsCatchUp reports whether a run catches up on missing copies.
 func IsCatchUp(r runs.Run) bool { return r.CatchesUpIn != "" }
 
-// Narrow hides the other locations, and the other files of the same backup run, from a make-up run.
+// Narrow limits what a catch-up run knows of its cluster to the work that it was created for. It removes from c the other locations,
+// and the other files of the same backup run. For any other run, it does nothing.
 func Narrow(r runs.Run, c *model.Cluster) {
 	if !IsCatchUp(r) {
 		return
 	}
+
 	c.CopyTo = slices.DeleteFunc(c.CopyTo, func(to model.CopyLocation) bool { return to.Dir != r.CatchesUpIn })
 	c.History.Archives = slices.DeleteFunc(c.History.Archives, func(a backups.Archive) bool {
-		return a.Of == r.After && !slices.Contains(r.CatchesUp, a.Run)
+		isOfSameRun := a.Of == r.After
+		return isOfSameRun && !slices.Contains(r.CatchesUp, a.Run)
 	})
 }
 
-// Gap has the backups that one location lacks, and that one run can copy.
+// Gap contains the backups that one location lacks, and that one run can copy.
 type Gap struct {
 	Files []backups.Archive
-	// Maker is the run that has made the backups.
+	// Maker is the run that made the backups.
 	Maker *runs.Run
 
-	where, id string
-	// attempts counts the make-up runs so far. futile counts those that were about one of the files which are still missing.
-	attempts, futile int
-	lastAttempt      time.Time
+	location string
+	id       string // id is the argument of the copying run: the ID of the backup, or of the run that made all the files.
+
+	attempts    int       // attempts counts the catch-up runs so far.
+	futile      int       // futile counts the catch-up runs that tried to copy one of the files which are still missing.
+	lastAttempt time.Time // lastAttempt is when the last futile run was requested.
 }
 
-// Gaps returns what a location lacks of a cluster's backups, the newest first. It leaves out a backup whose automatic copy a person has
-// cancelled, and one whose run isn't on record, which could hide such a cancel. It also leaves out copies that would only vanish again.
-func Gaps(tx store.Tx, c config.Cluster, all []backups.Archive, where string, now time.Time) (open []Gap, err error) {
-	var gaps []Gap
-	known, err := copystore.Get(tx, c.Name, where)
-	for _, a := range slices.Backward(lacking(c, all, where, now)) {
-		if slices.ContainsFunc(a.Copies, func(one backups.Copy) bool { return known.Vanished[one.Place].GivenUp }) {
+// Gaps returns what a location lacks of a cluster's backups, the newest first. records are all backups of the cluster. Gaps leaves out
+// a backup whose automatic copy a person cancelled, and one whose run isn't on record, which could hide such a cancellation. It also
+// leaves out copies that would only vanish again.
+func Gaps(tx store.Tx, c config.Cluster, records []backups.Archive, location string, now time.Time) ([]Gap, error) {
+	known, err := copystore.Get(tx, c.Name, location)
+	if err != nil {
+		return nil, err
+	}
+
+	var wanted []Gap
+	for _, gap := range groupIntoGaps(lacking(c, records, location, now), location, known) {
+		isWanted, err := gap.readAttempts(tx)
+		if err != nil {
+			return nil, err
+		}
+		if isWanted {
+			wanted = append(wanted, gap)
+		}
+	}
+
+	return wanted, nil
+}
+
+// groupIntoGaps groups the backups that a location lacks by the run that can copy them, the newest first. missing is sorted oldest
+// first. A backup is left out if alsbot gave up one of its copies, according to known.
+func groupIntoGaps(missing []backups.Archive, location string, known copystore.Location) (gaps []Gap) {
+	isGivenUp := func(backupCopy backups.Copy) bool { return known.Vanished[backupCopy.Place].GivenUp }
+	for _, backup := range slices.Backward(missing) {
+		if slices.ContainsFunc(backup.Copies, isGivenUp) {
 			continue
 		}
 
-		id := a.Run
-		if a.Operation == archives.TakeSources {
-			id = a.Of
+		id := backup.Run
+		if backup.Operation == archives.TakeSources { // One run copies all files of such a backup run.
+			id = backup.Of
 		}
 		if len(gaps) == 0 || gaps[len(gaps)-1].id != id {
-			gaps = append(gaps, Gap{where: where, id: id})
+			gaps = append(gaps, Gap{location: location, id: id})
 		}
 
-		gaps[len(gaps)-1].Files = append(gaps[len(gaps)-1].Files, a)
+		gap := &gaps[len(gaps)-1]
+		gap.Files = append(gap.Files, backup)
 	}
-
-	for _, g := range gaps {
-		isWanted, unread := g.readAttempts(tx)
-		err = errors.Join(err, unread)
-		if isWanted {
-			open = append(open, g)
-		}
-	}
-
-	return open, err
+	return gaps
 }
 
-// lacking returns the backups that can be copied to a location, and that its retention would keep.
-func lacking(c config.Cluster, all []backups.Archive, where string, now time.Time) (missing []backups.Archive) {
-	var there []backups.Archive
-	for _, a := range all {
-		i := slices.IndexFunc(a.Copies, func(one backups.Copy) bool {
-			_, isThere := copies.In(where, one.Place)
-			return isThere && one.Seen != backups.Missing && one.Seen != backups.Damaged
-		})
-
-		hasNode := a.Node != "" && (!c.IsHosts() || slices.ContainsFunc(c.Hosts, func(h config.Host) bool { return h.Name == a.Node }))
-		isTooLarge := a.File == "" && c.Backup.MaxSize > 0 && a.Size > int64(c.Backup.MaxSize)
-		a.Held = false // A hold ends, and brings no removed copy back.
-		if i >= 0 {
-			a.Seen = a.Copies[i].Seen
-			there = append(there, a)
-		} else if a.Verdict == backups.Verified && a.OnNode() && hasNode && !isTooLarge {
-			missing = append(missing, a)
-		}
+// lacking returns those of a cluster's backups that have no usable copy in a location, that can be copied there, and that the
+// location's retention would keep.
+func lacking(c config.Cluster, records []backups.Archive, location string, now time.Time) []backups.Archive {
+	isUsableCopy := func(backupCopy backups.Copy) bool {
+		_, isInLocation := copies.In(location, backupCopy.Place)
+		return isInLocation && backupCopy.Seen != backups.Missing && backupCopy.Seen != backups.Damaged
 	}
 
+	var copied, missing []backups.Archive
+	for _, backup := range records {
+		backup.Held = false // A hold is temporary, and must not bring back a copy that retention removed.
+
+		if i := slices.IndexFunc(backup.Copies, isUsableCopy); i >= 0 {
+			backup.Seen = backup.Copies[i].Seen // Retention judges the copy, and not the file on the node.
+			copied = append(copied, backup)
+		} else if canBeCopied(c, backup) {
+			missing = append(missing, backup)
+		}
+	}
 	if len(missing) == 0 {
 		return nil
 	}
 
-	decisions := backups.Retain(backups.Keep(c.Backup.Keep), slices.Concat(there, missing), now)
-	return slices.DeleteFunc(missing, func(a backups.Archive) bool { return decisions[a.Run].Go })
+	decisions := backups.Retain(backups.Keep(c.Backup.Keep), slices.Concat(copied, missing), now)
+	return slices.DeleteFunc(missing, func(backup backups.Archive) bool { return decisions[backup.Run].Go })
 }
 
-// readAttempts reads the runs that have made the backups, and that have tried to copy them.
+// canBeCopied reports whether a backup is verified, is still on a node of the cluster, and isn't too large to be copied.
+func canBeCopied(c config.Cluster, backup backups.Archive) bool {
+	isOnKnownNode := backup.Node != "" && backup.OnNode() && !isOnRemovedHost(c, backup)
+
+	hasSizeLimit := backup.File == "" && c.Backup.MaxSize > 0 // The limit applies only to archives.
+	isTooLarge := hasSizeLimit && backup.Size > int64(c.Backup.MaxSize)
+	return backup.Verdict == backups.Verified && isOnKnownNode && !isTooLarge
+}
+
+// isOnRemovedHost reports whether a backup is on a plain host that the cluster's config no longer lists.
+func isOnRemovedHost(c config.Cluster, backup backups.Archive) bool {
+	if !c.IsHosts() {
+		return false
+	}
+	return !slices.ContainsFunc(c.Hosts, func(host config.Host) bool { return host.Name == backup.Node })
+}
+
+// readAttempts completes a gap from the store: the run that made its backups, and the runs that tried to copy them. It drops the
+// files whose first automatic copy a person cancelled. isWanted is false if nothing is left to copy, if the run that made the
+// backups isn't on record, or if a person cancelled a catch-up run.
 func (g *Gap) readAttempts(tx store.Tx) (isWanted bool, err error) {
-	maker, found, err := runs.Get(tx, cmp.Or(g.Files[0].Of, g.id))
-	if !found || err != nil {
+	maker, exists, err := runs.Get(tx, cmp.Or(g.Files[0].Of, g.id))
+	if err != nil || !exists {
 		return false, err
 	}
-
 	g.Maker = &maker
-	first := Backups{of: g.Maker}.runID(fetch, g.id)
-	g.Files = slices.DeleteFunc(g.Files, func(a backups.Archive) bool {
-		id := first
-		if a.AcceptedBy != "" {
-			id = Accepted(g.Maker, a.Run).runID(fetch, a.Run)
-		}
-		r, _, unread := runs.Head(tx, id)
-		err = errors.Join(err, unread)
-		return r.State == runs.Cancelled
-	})
-	if len(g.Files) == 0 || err != nil {
+
+	if err := g.dropCancelledFiles(tx); err != nil {
 		return false, err
 	}
+	if len(g.Files) == 0 {
+		return false, nil
+	}
 
-	for ; ; g.attempts++ {
-		r, found, err := runs.Get(tx, g.next().runID(fetch, g.id))
-		if err != nil || r.State == runs.Cancelled {
+	// The ID of each attempt contains its number, so the attempts are counted by reading them until one doesn't exist.
+	for {
+		attempt, exists, err := runs.Get(tx, g.nextAttempt().runID(fetch, g.id))
+		if err != nil {
 			return false, err
 		}
-		if !found {
+		if !exists {
 			return true, nil
 		}
-
-		if slices.ContainsFunc(g.Files, func(a backups.Archive) bool { return slices.Contains(r.CatchesUp, a.Run) }) {
-			g.futile++
-			g.lastAttempt = r.Asked
+		if attempt.State == runs.Cancelled {
+			return false, nil
 		}
+
+		wasFutile := slices.ContainsFunc(g.Files, func(file backups.Archive) bool { return slices.Contains(attempt.CatchesUp, file.Run) })
+		if wasFutile {
+			g.futile++
+			g.lastAttempt = attempt.Asked
+		}
+		g.attempts++
 	}
 }
 
-func (g Gap) next() Backups {
-	return Backups{of: g.Maker, occasion: fmt.Sprintf("/again/%s/%d", g.where, g.attempts)}
+// dropCancelledFiles removes from a gap the files whose first automatic copy a person cancelled. That copy followed the run that made
+// the file, or the acceptance of a suspect file.
+func (g *Gap) dropCancelledFiles(tx store.Tx) error {
+	copyAfterBackup := Backups{maker: g.Maker}.runID(fetch, g.id)
+
+	var remaining []backups.Archive
+	for _, file := range g.Files {
+		copyID := copyAfterBackup
+		if file.AcceptedBy != "" {
+			copyID = Accepted(g.Maker, file.Run).runID(fetch, file.Run)
+		}
+
+		firstCopy, _, err := runs.Head(tx, copyID)
+		if err != nil {
+			return err
+		}
+		if firstCopy.State != runs.Cancelled {
+			remaining = append(remaining, file)
+		}
+	}
+
+	g.Files = remaining
+	return nil
 }
 
+// nextAttempt returns the Backups from which the gap's next catch-up run and its ID are derived.
+func (g Gap) nextAttempt() Backups {
+	return Backups{maker: g.Maker, occasion: fmt.Sprintf("/again/%s/%d", g.location, g.attempts)}
+}
+
+// The limits of the pause between two attempts to catch up in one location.
 const (
 	shortestPause = 30 * time.Minute
 	longestPause  = 24 * time.Hour
 )
 
-// Due returns those gaps of one location that may be tried now, in their order. Each gets one attempt soon. Further attempts share
-// a pause that doubles, so that a lasting obstacle costs one run a day, however many backups wait.
+// Due returns those gaps of one location that may be tried now, those with the fewest futile attempts first. Each gap gets one attempt
+// soon after its backup. Further attempts share a pause that doubles, so that a lasting blocker costs one run a day, however many
+// backups wait.
 func Due(gaps []Gap, now time.Time) []Gap {
-	pause := shortestPause / 2
-	for _, g := range gaps {
-		for range g.futile {
+	pause := shortestPause / 2 // The first futile attempt doubles it to shortestPause.
+	for _, gap := range gaps {
+		for range gap.futile {
 			pause = min(2*pause, longestPause)
 		}
 	}
+	isInPause := slices.ContainsFunc(gaps, func(gap Gap) bool { return now.Sub(gap.lastAttempt).Abs() < pause })
 
-	pauses := slices.ContainsFunc(gaps, func(g Gap) bool { return now.Sub(g.lastAttempt).Abs() < pause })
-	due := slices.DeleteFunc(slices.Clone(gaps), func(g Gap) bool {
-		return g.futile > 0 && pauses || now.Sub(g.Maker.Ended) < shortestPause
-	})
+	var due []Gap
+	for _, gap := range gaps {
+		mustWait := gap.futile > 0 && isInPause
+		isTooNew := now.Sub(gap.Maker.Ended) < shortestPause
+		if !mustWait && !isTooNew {
+			due = append(due, gap)
+		}
+	}
+
 	slices.SortStableFunc(due, func(a, b Gap) int { return cmp.Compare(a.futile, b.futile) })
 	return due
 }
 
-// Create records the run that copies the gap's files, and returns its ID. It returns "" while alsbot copies another backup of the cluster.
+// Create records the run that copies the gap's files, and returns its ID. It creates nothing and returns "" while alsbot copies
+// another backup of the cluster, and if the run exists already.
 func (g Gap) Create(tx store.Tx, cluster string) (string, error) {
-	open, err := runs.Active(tx)
+	openIDs, err := runs.Active(tx)
 	if err != nil {
 		return "", err
 	}
@@ -184,19 +254,24 @@ func (g Gap) Create(tx store.Tx, cluster string) (string, error) {
 	maker := *g.Maker
 	maker.Request.Cluster = cluster // The cluster may have been renamed.
 	g.Maker = &maker
-	r := g.next().run(fetch, g.id)
+	r := g.nextAttempt().newRun(fetch, g.id)
 
-	for _, id := range append(open, r.ID) {
+	for _, id := range append(openIDs, r.ID) {
 		other, _, err := runs.Head(tx, id)
-		isCopying := IsCopy(other) || other.Request.Operation == fetch && other.State == runs.Running
-		if err != nil || isCopying && other.Request.Cluster == cluster {
+		if err != nil {
 			return "", err
+		}
+
+		isRunningFetch := other.Request.Operation == fetch && other.State == runs.Running
+		isCopying := IsCopy(other) || isRunningFetch
+		if isCopying && other.Request.Cluster == cluster {
+			return "", nil
 		}
 	}
 
-	r.CatchesUpIn = g.where
-	for _, a := range g.Files {
-		r.CatchesUp = append(r.CatchesUp, a.Run)
+	r.CatchesUpIn = g.location
+	for _, file := range g.Files {
+		r.CatchesUp = append(r.CatchesUp, file.Run)
 	}
 
 	return r.ID, runs.Create(tx, r)

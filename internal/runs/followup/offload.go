@@ -2,7 +2,6 @@ package followup
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -16,72 +15,105 @@ import (
 	"alsbot/store"
 )
 
-// IsPrune reports whether a run is a prune that alsbot has requested by itself.
+// IsPrune reports whether a run prunes backups, and alsbot requested it by itself.
 func IsPrune(r runs.Run) bool { return r.By == runs.System && r.Request.Operation == prune }
 
-// Offload returns the run that applies backup.keep_on_host, if one is due. It doesn't wait for a verified backup, because a full disk
-// allows none. The run's ID is derived from the last backup and from the work, so the same work is tried once after each backup.
+// Offload returns the prune that removes backups from their nodes because of backup.keep_on_host. If isDue is true, the caller
+// creates that run. Offload doesn't wait for a verified backup, because a full disk allows none. The run's ID is derived from the
+// last backup and from the files to remove, so the same work is tried once after each backup.
 func Offload(tx store.Tx, c config.Cluster, now time.Time) (r *runs.Run, isDue bool, err error) {
-	all, err := runs.Backups(tx, c.Name)
-	work := surplusOf(c, all, now)
-	if err != nil || len(work) == 0 {
+	records, err := runs.Backups(tx, c.Name)
+	if err != nil {
 		return nil, false, err
 	}
 
-	newest := all[len(all)-1]
-	id, err := backupToFollow(tx, c, cmp.Or(newest.Of, newest.Run))
-	if err != nil || id == "" {
+	surplus := surplusOf(c, records, now)
+	if len(surplus) == 0 {
+		return nil, false, nil
+	}
+
+	newest := records[len(records)-1]
+	makerID, err := backupToFollow(tx, c, cmp.Or(newest.Of, newest.Run))
+	if err != nil || makerID == "" {
 		return nil, false, err
 	}
 
-	maker, _, err := runs.Get(tx, id)
+	maker, _, err := runs.Get(tx, makerID)
+	if err != nil {
+		return nil, false, err
+	}
 	maker.Request.Cluster = c.Name // The cluster may have been renamed.
-	r = Backups{of: &maker, occasion: fmt.Sprint("/offload/", model.DigestOf(work), c.Backup.AgeIdentity != "")}.run(prune)
-	_, isTried, unread := runs.Head(tx, r.ID)
-	return r, !isTried, errors.Join(err, unread)
+
+	hasIdentity := c.Backup.AgeIdentity != ""
+	occasion := fmt.Sprint("/offload/", model.DigestOf(surplus), hasIdentity)
+	r = Backups{maker: &maker, occasion: occasion}.newRun(prune)
+
+	_, wasTried, err := runs.Head(tx, r.ID)
+	if err != nil {
+		return nil, false, err
+	}
+	return r, !wasTried, nil
 }
 
-// surplusOf describes each file that a prune would try to remove, according to the records. While a location is out of reach, there
-// is nothing to try, and that location has its own alert.
-func surplusOf(c config.Cluster, all []backups.Archive, now time.Time) (work []string) {
-	there := slices.DeleteFunc(backups.OnNodes(all), func(a backups.Archive) bool {
-		return c.IsHosts() && !slices.ContainsFunc(c.Hosts, func(h config.Host) bool { return h.Name == a.Node })
-	})
-	for _, where := range c.Backup.Fetch {
-		if !slices.ContainsFunc(all, func(a backups.Archive) bool {
-			one, has := archives.CopyIn(a, where)
-			return has && one.Good() && one.Away.IsZero()
-		}) {
+// surplusOf returns a text for each file that a prune would try to remove from its node, according to the records. Each text contains
+// the backup's ID and the times of its copies. While a location is unreachable there is nothing to try, and that location has its
+// own alert.
+func surplusOf(c config.Cluster, records []backups.Archive, now time.Time) (surplus []string) {
+	for _, location := range c.Backup.Fetch {
+		if !hasReachableCopy(records, location) {
 			return nil
 		}
 	}
 
-	decisions := archives.DecidePruning(backups.Keep(c.Backup.Keep), c.Backup.FilesOnHost(), there, all, now)
-	for _, a := range there {
-		var copied []int64
-		for _, where := range c.Backup.Fetch {
-			if one, has := archives.CopyIn(a, where); has {
-				copied = append(copied, one.At.Unix())
+	onNodes := slices.DeleteFunc(backups.OnNodes(records), func(backup backups.Archive) bool { return isOnRemovedHost(c, backup) })
+	decisions := archives.DecidePruning(backups.Keep(c.Backup.Keep), c.Backup.FilesOnHost(), onNodes, records, now)
+	for _, backup := range onNodes {
+		var copyTimes []int64
+		for _, location := range c.Backup.Fetch {
+			if backupCopy, ok := archives.CopyIn(backup, location); ok {
+				copyTimes = append(copyTimes, backupCopy.At.Unix())
 			}
 		}
-		if decisions[a.Run].Go || decisions[a.Run].Leaves && len(copied) == len(c.Backup.Fetch) {
-			work = append(work, fmt.Sprint(a.Run, copied))
+
+		decision := decisions[backup.Run]
+		hasAllCopies := len(copyTimes) == len(c.Backup.Fetch)
+		canBeOffloaded := decision.Leaves && hasAllCopies
+		if decision.Go || canBeOffloaded {
+			surplus = append(surplus, fmt.Sprint(backup.Run, copyTimes))
 		}
 	}
 
-	return work
+	return surplus
 }
 
-// backupToFollow returns the last run that has tried to make a backup. newest is the run of the newest record. The result is "" while
-// a backup, a copy or a prune is under way, and if an automatic prune has failed or was cancelled since.
-func backupToFollow(tx store.Tx, c config.Cluster, newest string) (id string, err error) {
+// hasReachableCopy reports whether at least one of the backups has a good copy in a location, which wasn't found unreachable.
+func hasReachableCopy(records []backups.Archive, location string) bool {
+	for _, backup := range records {
+		backupCopy, ok := archives.CopyIn(backup, location)
+		if ok && backupCopy.Good() && backupCopy.Away.IsZero() {
+			return true
+		}
+	}
+	return false
+}
+
+// backupToFollow returns the ID of the last run that tried to make a backup of a cluster. newestMaker is the run of the newest record
+// of a backup. The result is "" while a backup, a copy or a prune is in progress, and if an automatic prune failed or was cancelled
+// since that run.
+func backupToFollow(tx store.Tx, c config.Cluster, newestMaker string) (id string, err error) {
 	err = runs.LatestHeads(tx, c.Name, func(r runs.Run) bool {
-		isBackup := r.ID == newest || ops.OperationOf(r.Request).Purpose == model.TakesBackup && !r.Request.Dry
+		takesBackup := ops.OperationOf(r.Request).Purpose == model.TakesBackup && !r.Request.Dry
+		isBackup := takesBackup || r.ID == newestMaker
 		if isBackup && r.State.Final() {
 			id = r.ID
+			return false
 		}
-		isInTheWay := isBackup && r.State == runs.Running || IsCopy(r) && !r.State.Final() || IsPrune(r) && r.State != runs.Succeeded
-		return id == "" && !isInTheWay
+
+		isRunningBackup := isBackup && r.State == runs.Running
+		isOpenCopy := IsCopy(r) && !r.State.Final()
+		isUnsuccessfulPrune := IsPrune(r) && r.State != runs.Succeeded
+		isBlocker := isRunningBackup || isOpenCopy || isUnsuccessfulPrune
+		return !isBlocker
 	})
 	return id, err
 }

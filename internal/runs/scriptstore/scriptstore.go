@@ -1,10 +1,9 @@
-// Package scriptstore keeps the text of each script once, for as long as a stored run has that script.
+// Package scriptstore keeps the text of each script once, for as long as a stored run uses that script.
 package scriptstore
 
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"maps"
 	"slices"
 
@@ -13,12 +12,12 @@ import (
 )
 
 const (
-	texts = "scripts"      // The key is the hash, and the value is the bare text.
-	users = "scripts.runs" // The key is hash/run.
+	textsBucket = "scripts"      // The key is the hash, and the value is the bare text.
+	usersBucket = "scripts.runs" // The key is hash/run.
 )
 
-// ofRuns has the sorted hashes of each run that has scripts. The key is the run's ID.
-var ofRuns = store.Bucket[[]string]{Name: "runs.scripts"}
+// hashesOfRuns contains the sorted hashes of the scripts of each run that has any. The key is the run's ID.
+var hashesOfRuns = store.Bucket[[]string]{Name: "runs.scripts"}
 
 // Hash returns the SHA-256 of a text, in hex.
 func Hash(text []byte) string {
@@ -31,7 +30,8 @@ func Get(tx store.Tx, hash string) (string, error) {
 	if len(hash) != hex.EncodedLen(sha256.Size) { // The store would refuse some other keys.
 		return "", nil
 	}
-	text, err := tx.Get(texts, hash)
+
+	text, err := tx.Get(textsBucket, hash)
 	if err != nil || Hash(text) != hash {
 		return "", err
 	}
@@ -39,69 +39,96 @@ func Get(tx store.Tx, hash string) (string, error) {
 }
 
 // Set records all scripts of a run, by their hashes. A text is "" if the caller knows only its hash.
-// A script is removed when its last run no longer has it.
+// A script is removed from the store when no run uses it any more.
 func Set(tx store.Tx, run string, scripts map[string]string) error {
-	before, _, err := ofRuns.Get(tx, run)
-	now := slices.Sorted(maps.Keys(scripts))
-	for _, hash := range now {
+	oldHashes, _, err := hashesOfRuns.Get(tx, run)
+	if err != nil {
+		return err
+	}
+
+	newHashes := slices.Sorted(maps.Keys(scripts))
+	for _, hash := range newHashes {
+		// The text is stored first, because storeText takes a missing text that has users for damage.
 		if text := scripts[hash]; text != "" {
-			err = errors.Join(err, keep(tx, hash, text))
+			if err := storeText(tx, hash, text); err != nil {
+				return err
+			}
 		}
-		if !slices.Contains(before, hash) {
-			err = errors.Join(err, store.Bucket[bool]{Name: users}.Put(tx, hash+"/"+run, true))
+		if !slices.Contains(oldHashes, hash) {
+			if err := addUser(tx, hash, run); err != nil {
+				return err
+			}
 		}
 	}
 
-	for _, hash := range before {
-		if !slices.Contains(now, hash) {
-			err = errors.Join(err, release(tx, hash, run))
+	for _, hash := range oldHashes {
+		if !slices.Contains(newHashes, hash) {
+			if err := release(tx, hash, run); err != nil {
+				return err
+			}
 		}
 	}
 
 	switch {
-	case err != nil || slices.Equal(before, now):
-		return err
-	case len(now) == 0:
-		return ofRuns.Delete(tx, run)
+	case slices.Equal(oldHashes, newHashes):
+		return nil
+	case len(newHashes) == 0:
+		return hashesOfRuns.Delete(tx, run)
+	default:
+		return hashesOfRuns.Put(tx, run, newHashes)
 	}
-
-	return ofRuns.Put(tx, run, now)
 }
 
-// keep stores a text unless the store has it. It replaces a damaged text, so that new runs work. The audit log keeps the evidence.
-func keep(tx store.Tx, hash, text string) error {
-	stored, err := tx.Get(texts, hash)
+// storeText stores a script's text unless the store already contains it. It replaces a damaged text, so that new runs work, and
+// records the damage in the audit log.
+func storeText(tx store.Tx, hash, text string) error {
+	stored, err := tx.Get(textsBucket, hash)
 	if err != nil || string(stored) == text {
 		return err
 	}
 
-	used, err := isUsed(tx, hash)
-	if err == nil && used {
+	// If a run already uses the script, the store should have contained its text.
+	wasDamaged, err := isUsed(tx, hash)
+	if err != nil {
+		return err
+	}
+
+	if wasDamaged {
 		damage := "was missing"
 		if stored != nil {
 			damage = "was altered to a text with the hash " + Hash(stored)
 		}
-		err = auditlog.Note(tx, auditlog.Entry{By: auditlog.System, Action: auditlog.ActionRepaired,
-			Detail: "the stored script " + hash + " " + damage})
+
+		entry := auditlog.Entry{By: auditlog.System, Action: auditlog.ActionRepaired, Detail: "the stored script " + hash + " " + damage}
+		if err := auditlog.Note(tx, entry); err != nil {
+			return err
+		}
 	}
 
-	return errors.Join(err, tx.Put(texts, hash, []byte(text)))
+	return tx.Put(textsBucket, hash, []byte(text))
 }
 
-// release takes a run off a script's list, and removes the script if that list is then empty.
+// addUser puts a run on the list of the runs that use a script.
+func addUser(tx store.Tx, hash, run string) error {
+	return store.Bucket[bool]{Name: usersBucket}.Put(tx, hash+"/"+run, true)
+}
+
+// release takes a run off the list of the runs that use a script, and removes the script if that list is then empty.
 func release(tx store.Tx, hash, run string) error {
-	if err := tx.Delete(users, hash+"/"+run); err != nil {
+	if err := tx.Delete(usersBucket, hash+"/"+run); err != nil {
 		return err
 	}
+
 	used, err := isUsed(tx, hash)
 	if err != nil || used {
 		return err
 	}
-	return tx.Delete(texts, hash)
+	return tx.Delete(textsBucket, hash)
 }
 
+// isUsed reports whether any stored run uses the script with this hash.
 func isUsed(tx store.Tx, hash string) (used bool, err error) {
-	err = tx.Scan(users, hash+"/", "", false, func(string, []byte) bool {
+	err = tx.Scan(usersBucket, hash+"/", "", false, func(string, []byte) bool {
 		used = true
 		return false
 	})
