@@ -11,16 +11,16 @@ func IsIP(s string) bool {
 	return err == nil && a.Zone() == ""
 }
 
-// ByIP orders addresses by number. What is no address comes last.
+// ByIP compares two addresses by number, for sorting. A text that is no address comes after all addresses.
 func ByIP(a, b string) int {
-	x, errX := netip.ParseAddr(a)
-	y, errY := netip.ParseAddr(b)
+	addrA, errA := netip.ParseAddr(a)
+	addrB, errB := netip.ParseAddr(b)
 	switch {
-	case errX == nil && errY == nil:
-		return x.Compare(y)
-	case errX == nil:
+	case errA == nil && errB == nil:
+		return addrA.Compare(addrB)
+	case errA == nil:
 		return -1
-	case errY == nil:
+	case errB == nil:
 		return 1
 	}
 

@@ -6,43 +6,46 @@
 package kato
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"alsbot/internal/text/printed"
 )
 
-// readLines calls understand for each line of an answer. Its error shows the lines that it
-// doesn't understand. what names the answer: "the list of nodes".
+// readLines calls understand for each complete line of an answer. It returns an error if no line was understood, if a line that isn't
+// noise wasn't understood, or if the answer is cut off. what names the answer in errors, as in "the list of nodes".
 func readLines(out []byte, what string, understand func(line string) bool) error {
-	var odd []string
-	silent := true
 	lines := printed.Lines(out)
-	end := Ended(out)
-	if end != nil {
+	// The lines before a cut are still read, so that the caller gets the readable part.
+	cutErr := Ended(out)
+	if cutErr != nil {
 		lines = lines[:len(lines)-1]
 	}
 
-	for _, l := range lines {
-		if understand(l) {
-			silent = false
-		} else if !isNoise(l) {
-			odd = append(odd, printed.Quotation(l, 120))
+	var unknown []string
+	understoodAny := false
+	for _, line := range lines {
+		if understand(line) {
+			understoodAny = true
+		} else if !isNoise(line) {
+			unknown = append(unknown, printed.Quotation(line, 120))
 		}
 	}
 
+	const maxQuoted = 3
 	switch {
-	case silent:
+	case !understoodAny:
 		return unreadable(out, what)
-	case len(odd) > 3:
-		return fmt.Errorf("%s is incomplete: alsbot can't read %s and %d more", what, strings.Join(odd[:3], ", "), len(odd)-3)
-	case len(odd) > 0:
-		return fmt.Errorf("%s is incomplete: alsbot can't read %s", what, strings.Join(odd, ", "))
-	case end != nil:
-		return fmt.Errorf("%s is incomplete: %w", what, end)
+	case len(unknown) > maxQuoted:
+		quoted := strings.Join(unknown[:maxQuoted], ", ")
+		return fmt.Errorf("%s is incomplete: alsbot can't read %s and %d more", what, quoted, len(unknown)-maxQuoted)
+	case len(unknown) > 0:
+		return fmt.Errorf("%s is incomplete: alsbot can't read %s", what, strings.Join(unknown, ", "))
+	case cutErr != nil:
+		return fmt.Errorf("%s is incomplete: %w", what, cutErr)
 	}
 
 	return nil
@@ -50,12 +53,12 @@ func readLines(out []byte, what string, understand func(line string) bool) error
 
 // unreadable returns the error for an output that couldn't be parsed. It quotes kato's error message, or else the first line.
 func unreadable(out []byte, what string) error {
-	if said := Complaint(out); said != "" {
-		return fmt.Errorf("%s couldn't be read: %s", what, said)
+	if complaint := Complaint(out); complaint != "" {
+		return fmt.Errorf("%s couldn't be read: %s", what, complaint)
 	}
-	for _, l := range printed.Lines(out) {
-		if !isNoise(l) {
-			return fmt.Errorf("%s couldn't be read: it begins with %s", what, printed.Quotation(l, 120))
+	for _, line := range printed.Lines(out) {
+		if !isNoise(line) {
+			return fmt.Errorf("%s couldn't be read: it begins with %s", what, printed.Quotation(line, 120))
 		}
 	}
 	return errors.New(what + " couldn't be read: kato didn't print it")
@@ -63,14 +66,17 @@ func unreadable(out []byte, what string) error {
 
 // Ended returns an error if an answer breaks off in the middle of a line.
 func Ended(out []byte) error {
-	if last := printed.Lines(out[strings.LastIndexByte(string(out), '\n')+1:])[0]; !isNoise(last) {
+	afterLastNewline := out[bytes.LastIndexByte(out, '\n')+1:]
+	if last := printed.Lines(afterLastNewline)[0]; !isNoise(last) {
 		return fmt.Errorf("the output is cut off at %s", printed.Quotation(last, 60))
 	}
 	return nil
 }
 
-// isJSON reports whether an answer is JSON, and returns it without the noise around and in it.
-func isJSON(out []byte) ([]byte, bool) {
-	text := strings.TrimSpace(strings.Join(slices.DeleteFunc(printed.Lines(out), isNoise), "\n"))
-	return []byte(text), json.Valid([]byte(text)) && strings.ContainsAny(text[:1], "[{")
+// asJSON returns an answer without its lines of noise, and reports whether the rest is a JSON array or object.
+func asJSON(out []byte) (text []byte, isJSON bool) {
+	trimmed := strings.TrimSpace(strings.Join(linesWithoutNoise(out), "\n"))
+	isArrayOrObject := strings.HasPrefix(trimmed, "[") || strings.HasPrefix(trimmed, "{")
+	text = []byte(trimmed)
+	return text, isArrayOrObject && json.Valid(text)
 }

@@ -8,30 +8,35 @@ import (
 	"alsbot/internal/text/printed"
 )
 
-// question matches what a command asks a person. Commands have no terminal
-// and an empty stdin: most end at a question, some hang.
-var question = regexp.MustCompile(`(?i)^\[sudo\] password for .*:$|^sudo: (no tty present|a (terminal|password) is required)|` +
+// promptLine matches a question that a command asks a person. Commands have no terminal and an empty stdin, so most of them end at a
+// question, and some hang.
+var promptLine = regexp.MustCompile(`(?i)^\[sudo\] password for .*:$|^sudo: (no tty present|a (terminal|password) is required)|` +
 	`^\S*'s password:$|^((old|new|current|retype|enter|unix) )*password:$|^enter passphrase for key.*:$|\(yes/no(/\[fingerprint\])?\)\?$|` +
 	`\[(y/n|yes/no)\] *[:?]?$|(type "proceed"|press enter).{0,40}$`)
 
-// Prompt reports whether an output ends with a question that waits for an
-// answer, and quotes it. tail may begin in the middle of a line.
+// Prompt reports whether an output ends with a question that waits for an answer, and quotes that question. Only the last few lines that
+// aren't empty count. tail may begin in the middle of a line.
 func Prompt(tail []byte) (text string, ok bool) {
-	lines := printed.Lines(tail[max(0, len(tail)-4096):])
-	lines = slices.DeleteFunc(lines, func(l string) bool { return l == "" })
-	for _, l := range lines[max(0, len(lines)-3):] {
-		if question.MatchString(strings.TrimSpace(l)) {
-			return printed.Quotation(l, 200), true
+	const maxBytes, maxLines = 4096, 3
+	lines := printed.Lines(tail[max(0, len(tail)-maxBytes):])
+	lines = slices.DeleteFunc(lines, func(line string) bool { return line == "" })
+
+	for _, line := range lines[max(0, len(lines)-maxLines):] {
+		if promptLine.MatchString(strings.TrimSpace(line)) {
+			return printed.Quotation(line, 200), true
 		}
 	}
 	return "", false
 }
 
+// notFound matches the lines with which a shell or env says that it can't find kato.
 var notFound = regexp.MustCompile(`(?i)(^|[:/ ])kato:? (command )?not found$|/kato: No such file or directory$|^env: .*kato.*No such file`)
 
 // Gone reports whether an output says that the node has no kato.
 func Gone(out []byte) bool {
-	return slices.ContainsFunc(printed.Lines(out), func(l string) bool { return strings.Contains(l, "kato") && notFound.MatchString(l) })
+	return slices.ContainsFunc(printed.Lines(out), func(line string) bool {
+		return strings.Contains(line, "kato") && notFound.MatchString(line)
+	})
 }
 
 // complaints match the lines with which kato, Ruby and the programs that kato calls report an error.
@@ -50,15 +55,19 @@ var complaints = []*regexp.Regexp{
 		`.*\b(fail(ed|ure)?|error|fatal|denied|refused|can('|no)t|unable|no tty|not found|no such|no space)\b`),
 }
 
-// Complaint quotes the line with which an output reports an error, or "". It
-// explains failures and casts doubt on an exit status of 0. It never proves
-// success.
+// Complaint quotes the first line with which an output reports an error, or returns "". A complaint explains a failure, and makes an
+// exit status of 0 suspect. The lack of one never proves success.
 func Complaint(out []byte) string {
-	for _, l := range printed.Lines(out) {
-		l = strings.TrimSpace(l)
-		if !isNoise(l) && slices.ContainsFunc(complaints, func(c *regexp.Regexp) bool { return c.MatchString(l) }) {
-			return printed.Quotation(l, 200)
+	for _, line := range printed.Lines(out) {
+		line = strings.TrimSpace(line)
+		if !isNoise(line) && matchesAny(complaints, line) {
+			return printed.Quotation(line, 200)
 		}
 	}
 	return ""
+}
+
+// matchesAny reports whether any of the patterns matches a line.
+func matchesAny(patterns []*regexp.Regexp, line string) bool {
+	return slices.ContainsFunc(patterns, func(pattern *regexp.Regexp) bool { return pattern.MatchString(line) })
 }

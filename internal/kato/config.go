@@ -18,30 +18,33 @@ func scalar(text string) string {
 	return text
 }
 
-// ReadBool reads true or false. Anything else, or more than one of them, is an
-// error.
+// ReadBool reads the answer true or false of `kato config get`. Anything else, or more than one value, is an error.
 func ReadBool(out []byte) (bool, error) {
+	// The value may lack its final newline, which mustn't count as a cut.
+	out = append(bytes.TrimRight(out, "\n"), '\n')
+
 	value := ""
-	err := readLines(append(bytes.TrimRight(out, "\n"), '\n'), "the configuration", func(line string) bool {
-		v := strings.ToLower(scalar(line))
-		if value != "" || v != "true" && v != "false" {
+	err := readLines(out, "the configuration", func(line string) bool {
+		word := strings.ToLower(scalar(line))
+		isBool := word == "true" || word == "false"
+		if !isBool || value != "" {
 			return false
 		}
-		value = v
+		value = word
 		return true
 	})
 	return value == "true", err
 }
 
-// ReadList reads a list that `kato config get` printed as YAML, one item a
-// line. An output without a list is an error; an empty list is not.
+// ReadList reads a list that `kato config get` printed as YAML, with one item in each line. An output without a list is an error, but an
+// empty list is not.
 func ReadList(out []byte) (items []string, err error) {
 	err = readLines(out, "the list", func(line string) bool {
-		item, is := strings.CutPrefix(strings.TrimSpace(line), "- ")
-		if is {
+		item, isItem := strings.CutPrefix(strings.TrimSpace(line), "- ")
+		if isItem {
 			items = append(items, scalar(item))
 		}
-		return is || scalar(line) == "[]"
+		return isItem || scalar(line) == "[]"
 	})
 	return items, err
 }

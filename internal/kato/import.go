@@ -22,16 +22,17 @@ var (
 	importEnds   = regexp.MustCompile(`(?i)^import (complete|finished|done)\b`)
 )
 
-// ReadImport reads the output of `kato data import`: its tasks, and the
-// applications that could not be deployed again. It returns only what kato
-// names, so an empty result is no success.
+// ReadImport reads the output of `kato data import`: its tasks, and the applications that could not be deployed again. It returns only
+// what kato names, so an empty result is no success.
 func ReadImport(out []byte) (Imported, error) {
 	var report Imported
+	// The applications that could not be deployed again are indented below a heading.
 	inLostList := false
 	err := readLines(out, "kato's report on the import", func(line string) bool {
-		if name := strings.TrimSpace(line); inLostList && name != line && !isNoise(line) {
-			name = printed.Printable(name, 100)
-			if !slices.Contains(report.Lost, name) {
+		trimmed := strings.TrimSpace(line)
+		isIndented := trimmed != line
+		if inLostList && isIndented && !isNoise(line) {
+			if name := printed.Printable(trimmed, 100); !slices.Contains(report.Lost, name) {
 				report.Lost = append(report.Lost, name)
 			}
 			return true
@@ -39,68 +40,80 @@ func ReadImport(out []byte) (Imported, error) {
 
 		if m := taskLine.FindStringSubmatch(line); m != nil {
 			inLostList = false
-			report.task(printed.Printable(m[1], 100), m[2] != "")
+			succeeded := m[2] != ""
+			report.addTask(printed.Printable(m[1], 100), succeeded)
 			return true
 		}
 
-		beginsLostList := strings.Contains(line, "could not be redeployed")
-		inLostList = beginsLostList || inLostList && isNoise(line)
-		return beginsLostList || importEnds.MatchString(line)
+		if strings.Contains(line, "could not be redeployed") {
+			inLostList = true
+			return true
+		}
+
+		// Any other line ends the list, unless it is noise.
+		inLostList = inLostList && isNoise(line)
+		return importEnds.MatchString(line)
 	})
 
 	return report, err
 }
 
-var failure = regexp.MustCompile(`(?i)\b(fail(s|ed|ures?)?|errors?|fatal|abort(ed)?|exception|denied|refused|nok)\b`)
+var failureWord = regexp.MustCompile(`(?i)\b(fail(s|ed|ures?)?|errors?|fatal|abort(ed)?|exception|denied|refused|nok)\b`)
 
-// WhyImportIsSuspect says why the report of an import that ReadImport can't read casts doubt on the import: it is empty, is cut
-// off, or has a word of failure. It returns "" if only its layout is unknown.
+// WhyImportIsSuspect examines the report of an import that ReadImport can't read. It says why that report makes the import suspect: it is
+// empty, is cut off, or has a word of failure. It returns "" if only its layout is unknown.
 func WhyImportIsSuspect(out []byte) string {
-	lines := slices.DeleteFunc(printed.Lines(out), isNoise)
+	lines := linesWithoutNoise(out)
 	if len(lines) == 0 {
 		return "kato named nothing that it imported"
 	}
 	if err := Ended(out); err != nil {
 		return err.Error()
 	}
-	if i := slices.IndexFunc(lines, failurePattern); i >= 0 {
+	if i := slices.IndexFunc(lines, isFailureLine); i >= 0 {
 		return "kato printed " + printed.Quotation(lines[i], 120)
 	}
 
 	return ""
 }
 
-func failurePattern(line string) bool {
-	return !isNoise(line) && (failure.MatchString(line) || incompletePattern.MatchString(line))
+// isFailureLine reports whether a line that isn't noise has a word of failure, or says that a part is missing.
+func isFailureLine(line string) bool {
+	if isNoise(line) {
+		return false
+	}
+	return failureWord.MatchString(line) || incompletePattern.MatchString(line)
 }
 
 // MentionsFailure reports whether an output, in whatever layout, has a word of failure.
-func MentionsFailure(out []byte) bool { return slices.ContainsFunc(printed.Lines(out), failurePattern) }
+func MentionsFailure(out []byte) bool { return slices.ContainsFunc(printed.Lines(out), isFailureLine) }
 
-// LastError quotes the last line of a log that has a word of failure; "" if none has.
+// LastError quotes the last line of a log that has a word of failure or is a complaint. It returns "" if there is no such line.
 func LastError(log []byte) string {
 	for _, line := range slices.Backward(printed.Lines(log)) {
 		// A line that begins with "==> " is the heading that tail prints above each file.
-		if !strings.HasPrefix(line, "==> ") && !isNoise(line) && (failure.MatchString(line) || Complaint([]byte(line)) != "") {
+		if strings.HasPrefix(line, "==> ") || isNoise(line) {
+			continue
+		}
+		if failureWord.MatchString(line) || Complaint([]byte(line)) != "" {
 			return printed.Quotation(line, 160)
 		}
 	}
 	return ""
 }
 
-// task adds a task of kato's report to the list for its outcome. For the redeployment of an application, it adds only the name.
-func (in *Imported) task(text string, succeeded bool) {
-	list := &in.Failed
-	if app := redeployTask.FindStringSubmatch(text); app != nil {
-		text = app[1]
-		list = &in.Lost
-		if succeeded {
-			list = &in.Redeployed
-		}
-		// kato also prints "ok" for a task that it skipped, so the text is checked too.
-	} else if succeeded && !incompletePattern.MatchString(text) {
-		list = &in.Done
+// addTask adds a task of kato's report to the list for its outcome. For the redeployment of an application, it adds only the name.
+func (report *Imported) addTask(text string, succeeded bool) {
+	app := redeployTask.FindStringSubmatch(text)
+	switch {
+	case app != nil && succeeded:
+		report.Redeployed = append(report.Redeployed, app[1])
+	case app != nil:
+		report.Lost = append(report.Lost, app[1])
+	// kato also prints "ok" for a task that it skipped, so the text is checked too.
+	case succeeded && !incompletePattern.MatchString(text):
+		report.Done = append(report.Done, text)
+	default:
+		report.Failed = append(report.Failed, text)
 	}
-
-	*list = append(*list, text)
 }

@@ -13,7 +13,7 @@ import (
 type Tests struct {
 	Passed int
 	Failed []string
-	Rows   [][]string // Rows has the name and the result of each test.
+	Rows   [][]string // Rows contains the name and the result of each test.
 }
 
 var (
@@ -21,28 +21,29 @@ var (
 	testCount = regexp.MustCompile(`^(\d+) tests? run, (\d+) failed$`)
 )
 
-// ReadTests reads the output of `kato inspect`: a line for each test, below a
-// failed one what is wrong, and at the end how many there are.
+// ReadTests reads the output of `kato inspect`: a line for each test, an explanation below each failed test, and at the end the number
+// of tests. That number must agree with the lines.
 func ReadTests(out []byte) (Tests, error) {
 	var tests Tests
-	failed := false
-	counted := false
+	lastFailed := false
+	countAgrees := false
 	err := readLines(out, "the list of tests", func(line string) bool {
 		if m := testCount.FindStringSubmatch(line); m != nil {
-			counted = m[1] == strconv.Itoa(tests.Passed+len(tests.Failed)) && m[2] == strconv.Itoa(len(tests.Failed))
-			return counted
+			total := tests.Passed + len(tests.Failed)
+			countAgrees = m[1] == strconv.Itoa(total) && m[2] == strconv.Itoa(len(tests.Failed))
+			return countAgrees
 		}
 
 		m := testLine.FindStringSubmatch(line)
 		if m == nil {
 			// Indented lines below a failed test explain the failure.
-			return failed && strings.HasPrefix(line, " ")
+			return lastFailed && strings.HasPrefix(line, " ")
 		}
 
-		name := printed.QuotedName(m[1], 60)
-		tests.Rows = append(tests.Rows, []string{name, m[2]})
-		failed = !strings.EqualFold(m[2], "ok") && !strings.EqualFold(m[2], "passed")
-		if failed {
+		name, result := printed.QuotedName(m[1], 60), m[2]
+		tests.Rows = append(tests.Rows, []string{name, result})
+		lastFailed = !strings.EqualFold(result, "ok") && !strings.EqualFold(result, "passed")
+		if lastFailed {
 			tests.Failed = append(tests.Failed, name)
 		} else {
 			tests.Passed++
@@ -50,9 +51,12 @@ func ReadTests(out []byte) (Tests, error) {
 
 		return true
 	})
-	if err == nil && !counted {
-		err = errors.New("the list of tests is incomplete: kato's count of them is missing")
+	if err != nil {
+		return tests, err
+	}
+	if !countAgrees {
+		return tests, errors.New("the list of tests is incomplete: kato's count of them is missing")
 	}
 
-	return tests, err
+	return tests, nil
 }

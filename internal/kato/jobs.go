@@ -18,8 +18,7 @@ var jobWords = []string{"data export", "data import", "data repair", "node upgra
 	"node detach", "node migrate", "node reset", "process restart", "patch install", "patch reinstall", "patch revert", "patch update",
 	"patch reset", "relocate", "role add", "role remove", "start", "stop", "restart"}
 
-// ReadJobs finds kato's jobs in the output of `ps -o pid= -o args=`. kato is a
-// Ruby program: it is listed by itself or behind its interpreter.
+// ReadJobs finds kato's jobs in the output of `ps -o pid= -o args=`. It returns only the first process of each command.
 func ReadJobs(out []byte) (jobs []Job, err error) {
 	err = readLines(out, "the list of processes", func(line string) bool {
 		words := strings.Fields(line)
@@ -32,8 +31,10 @@ func ReadJobs(out []byte) (jobs []Job, err error) {
 			return false
 		}
 
-		if command := jobOf(words[1:]); command != "" && !slices.ContainsFunc(jobs, func(j Job) bool { return j.Command == command }) {
-			jobs = append(jobs, Job{pid, command})
+		command := jobOf(words[1:])
+		isListed := slices.ContainsFunc(jobs, func(job Job) bool { return job.Command == command })
+		if command != "" && !isListed {
+			jobs = append(jobs, Job{PID: pid, Command: command})
 		}
 		return true
 	})
@@ -41,19 +42,26 @@ func ReadJobs(out []byte) (jobs []Job, err error) {
 	return jobs, err
 }
 
-// jobOf returns the job that a command line runs, or "".
+// jobOf returns the entry of jobWords that a command line runs, or "". argv must not be empty.
 func jobOf(argv []string) string {
-	at := slices.IndexFunc(argv, func(w string) bool { return path.Base(w) == "kato" })
-	by := path.Base(argv[0])
-	interpreted := by == "sh" || by == "bash" || strings.HasPrefix(by, "ruby")
-	if at < 0 || at > 0 && !interpreted || slices.Contains(argv, "--status") {
+	katoIndex := slices.IndexFunc(argv, func(word string) bool { return path.Base(word) == "kato" })
+	// With --status, a command only reads.
+	if katoIndex < 0 || slices.Contains(argv, "--status") {
 		return ""
 	}
 
-	line := strings.Join(argv[at+1:], " ") + " "
-	i := slices.IndexFunc(jobWords, func(job string) bool { return strings.HasPrefix(line, job+" ") })
-	if i < 0 {
+	// kato is a Ruby program, so ps lists it by itself or after its interpreter. After any other program, it is only an argument.
+	program := path.Base(argv[0])
+	isInterpreter := program == "sh" || program == "bash" || strings.HasPrefix(program, "ruby")
+	if katoIndex > 0 && !isInterpreter {
 		return ""
 	}
-	return jobWords[i]
+
+	arguments := strings.Join(argv[katoIndex+1:], " ") + " "
+	for _, job := range jobWords {
+		if strings.HasPrefix(arguments, job+" ") {
+			return job
+		}
+	}
+	return ""
 }

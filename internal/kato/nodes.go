@@ -7,8 +7,7 @@ import (
 	"strings"
 )
 
-// IsLoopback reports whether a node's name, as kato prints it, means the machine
-// that prints it: the core.
+// IsLoopback reports whether a node's name, as kato prints it, means the machine that prints it, which is the core.
 func IsLoopback(name string) bool {
 	if strings.EqualFold(strings.TrimSuffix(name, "."), "localhost") {
 		return true
@@ -20,11 +19,15 @@ func IsLoopback(name string) bool {
 // isNodeName reports whether a word is a node as kato names it.
 func isNodeName(s string) bool { return IsIP(s) || IsLoopback(s) }
 
-// SameName reports whether two names are one, however an address is written.
+// SameName reports whether two names of nodes are equal, or are two spellings of one address.
 func SameName(a, b string) bool {
-	x, errX := netip.ParseAddr(a)
-	y, errY := netip.ParseAddr(b)
-	return a == b || errX == nil && errY == nil && x.Unmap() == y.Unmap()
+	if a == b {
+		return true
+	}
+
+	addrA, errA := netip.ParseAddr(a)
+	addrB, errB := netip.ParseAddr(b)
+	return errA == nil && errB == nil && addrA.Unmap() == addrB.Unmap()
 }
 
 // Node is one machine of a cluster.
@@ -49,19 +52,25 @@ func (n Node) Merge(other Node) Node {
 	return n
 }
 
-// oneCore makes one node of all names of the core. A cluster that began as a micro cloud still lists 127.0.0.1, with the
-// roles of that time. Only the entry with the core's own address is kept up to date.
-func oneCore(nodes []Node) []Node {
-	machines := slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return IsLoopback(n.IP) })
-	core := slices.IndexFunc(machines, func(n Node) bool { return slices.Contains(n.Roles, "primary") })
-	for _, n := range nodes {
-		switch {
-		case !IsLoopback(n.IP):
-		case core < 0:
+// mergeCoreNames makes one node of all names of the core, and sorts the nodes. A cluster that began as a micro cloud still lists
+// 127.0.0.1, with the roles of that time. Only the entry with the core's own address is kept up to date.
+func mergeCoreNames(nodes []Node) []Node {
+	var machines, loopbacks []Node
+	for _, node := range nodes {
+		if IsLoopback(node.IP) {
+			loopbacks = append(loopbacks, node)
+		} else {
+			machines = append(machines, node)
+		}
+	}
+
+	core := slices.IndexFunc(machines, func(node Node) bool { return slices.Contains(node.Roles, "primary") })
+	for _, loopback := range loopbacks {
+		if core < 0 { // The core has no entry with its own address, so this entry stands for it.
 			core = len(machines)
-			machines = append(machines, n)
-		default:
-			machines[core].Also = append(machines[core].Also, n.IP)
+			machines = append(machines, loopback)
+		} else {
+			machines[core].Also = append(machines[core].Also, loopback.IP)
 		}
 	}
 
@@ -69,16 +78,15 @@ func oneCore(nodes []Node) []Node {
 	return machines
 }
 
-// ReadNodes reads the output of `kato node list`: a line for each node with
-// its IP and its roles. It sorts the nodes by IP and keeps kato's
-// order of roles. With an error, the nodes that it could read have no roles where
-// these are in doubt.
+// ReadNodes reads the output of `kato node list`: a line for each node with its IP and its roles. It sorts the nodes by IP and keeps
+// kato's order of roles. With an error, it returns the nodes that it could read. A node whose roles couldn't be read then has none.
 func ReadNodes(out []byte) ([]Node, error) {
 	var nodes []Node
 	err := readLines(out, "the list of nodes", func(line string) bool {
 		ip, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 		ip = strings.TrimRight(ip, ":,")
-		if !isNodeName(ip) || slices.ContainsFunc(nodes, func(n Node) bool { return SameName(n.IP, ip) }) {
+		isDuplicate := slices.ContainsFunc(nodes, func(n Node) bool { return SameName(n.IP, ip) })
+		if !isNodeName(ip) || isDuplicate {
 			return false
 		}
 
@@ -92,23 +100,36 @@ func ReadNodes(out []byte) ([]Node, error) {
 		return understood
 	})
 
-	if !slices.ContainsFunc(nodes, func(n Node) bool { return len(n.Roles) > 0 }) {
+	hasAnyRoles := slices.ContainsFunc(nodes, func(n Node) bool { return len(n.Roles) > 0 })
+	if !hasAnyRoles {
 		return nil, err
 	}
-	return oneCore(nodes), err
+	return mergeCoreNames(nodes), err
 }
 
-// areRoles tells a list of roles from a sentence about a node. The list has base, which every node has but a load
-// balancer, or else only roles that the product ships.
+// areRoles reports whether words are a list of roles, and not a sentence about a node. A list either contains base or load_balancer,
+// one of which every node has, or consists only of roles that the product ships.
 func areRoles(words []string) bool {
 	if slices.Contains(words, "base") || slices.Contains(words, "load_balancer") {
 		return allRoleNames(words)
 	}
-	return len(words) > 0 && !slices.ContainsFunc(words, func(w string) bool { _, known := roleProcesses[w]; return !known })
+
+	for _, word := range words {
+		if !isShippedRole(word) {
+			return false
+		}
+	}
+	return len(words) > 0
 }
 
+// allRoleNames reports whether each word has the form of a role's name.
 func allRoleNames(words []string) bool {
-	return !slices.ContainsFunc(words, func(w string) bool { return !RolePattern.MatchString(w) })
+	for _, word := range words {
+		if !RolePattern.MatchString(word) {
+			return false
+		}
+	}
+	return true
 }
 
 // Names that kato uses.

@@ -15,18 +15,16 @@ import (
 type Patch struct {
 	Name        string
 	Description string
-	ID          int    // 0 if kato does not tell
-	Severity    string // "" if kato does not tell
+	ID          int    // ID is 0 if kato doesn't print it.
+	Severity    string // Severity is "" if kato doesn't print it.
 	Roles       []string
-	// Nodes is true if kato tells on which nodes the patch is. InstalledOn and
-	// MissingOn are set only then.
+	// Nodes is true if kato says on which nodes the patch is. InstalledOn and MissingOn are set only then.
 	Nodes       bool
 	InstalledOn []string
 	MissingOn   []string
 }
 
-// Pending reports whether any node still needs the patch. If kato does not
-// tell nodes, a listed patch is pending.
+// Pending reports whether any node still needs the patch. If kato doesn't name nodes, a listed patch is pending.
 func (p Patch) Pending() bool { return !p.Nodes || len(p.MissingOn) > 0 }
 
 // PendingOn reports whether one node still needs the patch.
@@ -40,13 +38,13 @@ type PatchList struct {
 
 // Pending returns the patches that some node still needs.
 func (l PatchList) Pending() []Patch {
-	var out []Patch
+	var pending []Patch
 	for _, p := range l.Patches {
 		if p.Pending() {
-			out = append(out, p)
+			pending = append(pending, p)
 		}
 	}
-	return out
+	return pending
 }
 
 // Find returns the patch with this name.
@@ -59,52 +57,79 @@ func (l PatchList) Find(name string) (Patch, bool) {
 	return Patch{}, false
 }
 
-// Mismatch says that kato's count differs from its list, or returns "". Some
-// versions count wrongly, so alsbot relies on the list.
+// Mismatch says that kato's count differs from its list, or returns "". Some versions count wrongly, so alsbot relies on the list.
 func (l PatchList) Mismatch() string {
-	// Count is negative if kato printed none. kato may count either the pending patches or all that it lists.
-	if n := len(l.Pending()); l.Count >= 0 && l.Count != n && l.Count != len(l.Patches) {
-		return fmt.Sprintf("kato counts %d updates but lists %d", l.Count, n)
+	if l.Count < 0 { // kato printed no count.
+		return ""
 	}
-	return ""
+
+	// kato may count either the pending patches or all that it lists.
+	pending := len(l.Pending())
+	if l.Count == pending || l.Count == len(l.Patches) {
+		return ""
+	}
+	return fmt.Sprintf("kato counts %d updates but lists %d", l.Count, pending)
 }
 
-// ReadPatches reads the output of `kato patch status` in all known forms: the
-// two of Stackato 3.0 and ALS 1.0, that of Stackato 3.4 with IDs and nodes,
-// and JSON. Any other output is an error, never "no patches".
+// patchListName is what errors call the output of `kato patch status`.
+const patchListName = "the list of patches"
+
+// ReadPatches reads the output of `kato patch status` in all known forms: the two of Stackato 3.0 and ALS 1.0, that of Stackato 3.4
+// with IDs and nodes, and JSON. Any other output is an error, and never means "no patches".
 func ReadPatches(out []byte) (PatchList, error) {
-	const what = "the list of patches"
-	list := PatchList{Count: -1}
-	var err error
-	if text, is := isJSON(out); is {
-		list.Patches, is = patchesFromJSON(text)
-		if !is {
-			err = unreadable(out, what)
-		}
-	} else {
-		text := patchText{list: &list}
-		err = readLines(out, what, text.line)
-		// A text without patches is believed only if kato says that none waits, which sets Count to 0.
-		if err == nil && list.Count != 0 && len(list.Patches) == 0 {
-			err = unreadable(out, what)
-		}
+	list, err := parsePatchList(out)
+	if err != nil {
+		return list, err
 	}
 
-	for _, p := range list.Patches {
-		if err == nil && !p.complete() {
-			err = fmt.Errorf("%s is incomplete: alsbot can't read the entry of %s", what, printed.QuotedName(p.Name, 64))
+	for _, patch := range list.Patches {
+		if !patch.isComplete() {
+			return list, fmt.Errorf("%s is incomplete: alsbot can't read the entry of %s", patchListName, printed.QuotedName(patch.Name, 64))
 		}
 	}
-
-	return list, err
+	return list, nil
 }
 
-// complete reports whether a patch has what restarts and verdicts depend on. If kato tells IDs, it tells the nodes too.
-func (p Patch) complete() bool {
-	badRole := func(r string) bool { return !RolePattern.MatchString(r) }
-	badNode := func(n string) bool { return !IsIP(n) }
-	return NamePattern.MatchString(p.Name) && p.Roles != nil && (p.ID == 0 || p.Nodes) &&
-		!slices.ContainsFunc(p.Roles, badRole) && !slices.ContainsFunc(slices.Concat(p.InstalledOn, p.MissingOn), badNode)
+// parsePatchList parses a list of patches from JSON or from text, without checking its entries. With an error, it returns the part
+// that it could read.
+func parsePatchList(out []byte) (PatchList, error) {
+	list := PatchList{Count: -1}
+	if text, isJSON := asJSON(out); isJSON {
+		patches, ok := patchesFromJSON(text)
+		if !ok {
+			return list, unreadable(out, patchListName)
+		}
+		list.Patches = patches
+		return list, nil
+	}
+
+	parser := patchText{list: &list}
+	if err := readLines(out, patchListName, parser.readLine); err != nil {
+		return list, err
+	}
+
+	// A text without patches is believed only if kato says that none waits, which sets Count to 0.
+	if len(list.Patches) == 0 && list.Count != 0 {
+		return list, unreadable(out, patchListName)
+	}
+	return list, nil
+}
+
+// isComplete reports whether a patch has a valid name, roles and nodes, on which restarts and verdicts depend.
+func (p Patch) isComplete() bool {
+	hasRoles := p.Roles != nil && allRoleNames(p.Roles)
+	// A kato that prints IDs prints the nodes too.
+	lacksNodes := p.ID != 0 && !p.Nodes
+	if !NamePattern.MatchString(p.Name) || !hasRoles || lacksNodes {
+		return false
+	}
+
+	for _, node := range slices.Concat(p.InstalledOn, p.MissingOn) {
+		if !IsIP(node) {
+			return false
+		}
+	}
+	return true
 }
 
 var (
@@ -113,7 +138,7 @@ var (
 	patchCount = regexp.MustCompile(`(?i)^ *(\d+|no) updates? (?:are |is )?available(?: to be installed)?(?: for .*)?\.?$`)
 )
 
-// noPatches matches the usual ways to say that nothing waits. No sample shows kato's own.
+// noPatches matches the usual sentences which say that nothing waits. No sample shows kato's own sentence.
 var noPatches = regexp.MustCompile(`(?i)^ *(` +
 	`(there (are|is) )?(no|0) (new |pending |further |more |known )?(updates?|patch(es)?)( (are|is|were))?` +
 	`( (available|pending|found|needed|required))?( to (be )?(install|apply|applied|installed))?( for [\w .]+)?|` +
@@ -126,40 +151,45 @@ type patchText struct {
 	depth int // depth is the indentation of the last patch's name.
 }
 
-// line reads the count, a patch's name, or what is below the name.
-func (t *patchText) line(line string) bool {
+// readLine reads one line: the count, the title, a patch's name, or a detail below a name. It reports whether it understood the line.
+func (t *patchText) readLine(line string) bool {
 	list := t.list
-	depth := len(line) - len(strings.TrimLeft(line, " "))
 	if noPatches.MatchString(line) {
 		list.Count = 0
 		return true
 	}
-
 	if m := patchCount.FindStringSubmatch(line); m != nil {
 		// The word "no" is not a number, and gives 0.
 		list.Count, _ = strconv.Atoi(m[1])
 		return true
 	}
 
-	key, value, keyed := strings.Cut(strings.TrimSpace(line), ":")
-	if n := len(list.Patches); n > 0 && list.Patches[n-1].set(key, strings.TrimSpace(value)) {
-		return true
-	}
-	if len(list.Patches) > 0 && depth > t.depth { // Another kato may tell more of a patch, such as its date.
-		return keyed && !alarming.MatchString(line)
+	depth := indentation(line)
+	if len(list.Patches) > 0 {
+		last := &list.Patches[len(list.Patches)-1]
+		key, value, hasKey := strings.Cut(strings.TrimSpace(line), ":")
+		if last.setDetail(key, strings.TrimSpace(value)) {
+			return true
+		}
+		// Another kato may print further details of a patch, such as its date.
+		if depth > t.depth {
+			return hasKey && !alarmingWord.MatchString(line)
+		}
 	}
 
-	m := patchHead.FindStringSubmatch(line)
-	if m != nil {
+	if m := patchHead.FindStringSubmatch(line); m != nil {
 		list.Patches = append(list.Patches, Patch{Name: m[1], Description: printed.Printable(m[2], 300)})
 		t.depth = depth
+		return true
 	}
-
-	return m != nil || patchTitle.MatchString(line)
+	return patchTitle.MatchString(line)
 }
 
-// set reads what is below a patch's name. It returns false if the key is none of a patch's.
-func (p *Patch) set(key, value string) bool {
+// indentation returns the number of blanks at the start of a line.
+func indentation(line string) int { return len(line) - len(strings.TrimLeft(line, " ")) }
+
+// setDetail sets the field of a patch for a line "KEY: VALUE" below its name. It returns false if the key is unknown.
+func (p *Patch) setDetail(key, value string) bool {
 	switch strings.ToLower(key) {
 	case "severity":
 		p.Severity = printed.Printable(value, 40)
@@ -184,6 +214,7 @@ type names []string
 
 var comma = regexp.MustCompile(`\s*,\s*`)
 
+// namesIn splits a text at its commas. For "none", it returns a list that is empty, but not nil.
 func namesIn(text string) names {
 	if strings.EqualFold(text, "none") {
 		return names{}
@@ -201,17 +232,18 @@ func (n *names) UnmarshalJSON(b []byte) error {
 	return json.Unmarshal(b, (*[]string)(n))
 }
 
-// patchesFromJSON reads an array of patches, or an object with nothing but one.
+// patchesFromJSON reads an array of patches, or an object whose only member is that array, named "patches" or "updates".
+// It returns false for any other JSON.
 func patchesFromJSON(text []byte) ([]Patch, bool) {
-	var wrap map[string]json.RawMessage
-	if json.Unmarshal(text, &wrap) == nil {
-		text = wrap["patches"]
+	var object map[string]json.RawMessage
+	if json.Unmarshal(text, &object) == nil {
+		text = object["patches"]
 		if text == nil {
-			text = wrap["updates"]
+			text = object["updates"]
 		}
 	}
 
-	var all []struct {
+	var entries []struct {
 		ID                    int
 		Name                  string
 		Description, Severity string
@@ -220,13 +252,13 @@ func patchesFromJSON(text []byte) ([]Patch, bool) {
 		InstalledOn           names `json:"installed_on"`
 		MissingOn             names `json:"to_be_installed_on"`
 	}
-	if len(wrap) > 1 || json.Unmarshal(text, &all) != nil {
+	if len(object) > 1 || json.Unmarshal(text, &entries) != nil {
 		return nil, false
 	}
 
-	var out []Patch
-	for _, p := range all {
-		out = append(out, Patch{
+	var patches []Patch
+	for _, p := range entries {
+		patches = append(patches, Patch{
 			Name:        p.Name,
 			Description: printed.Printable(p.Description, 300),
 			ID:          p.ID,
@@ -238,5 +270,5 @@ func patchesFromJSON(text []byte) ([]Patch, bool) {
 		})
 	}
 
-	return out, true
+	return patches, true
 }

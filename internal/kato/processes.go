@@ -10,8 +10,8 @@ import (
 // This file maps processes to roles, and parses the two JSON outputs whose format is known from the product's source. Together
 // they can replace `kato status` and `kato node list`, whose layouts are not documented.
 
-// roleProcesses has the processes of each role that aren't named after it, as the product's /s/etc/kato lists them. The
-// others are ROLE or ROLE_…, also in roles that an administrator has added.
+// roleProcesses lists, for each role that the product ships, the processes that aren't named after the role, as /s/etc/kato lists them.
+// The other processes are named ROLE or ROLE_…, also in roles that an administrator added.
 var roleProcesses = map[string][]string{
 	"base":    {"systail", "logyard", "logyard_remote", "logyard_sieve", "cloud_events", "docker_events"},
 	"primary": {"config_redis", "nats_server", "health_manager", "applog_redis"},
@@ -25,6 +25,13 @@ var roleProcesses = map[string][]string{
 	"rabbit": nil, "rabbit3": nil,
 }
 
+// isShippedRole reports whether a word is the name of a role that the product ships.
+func isShippedRole(word string) bool {
+	_, isShipped := roleProcesses[word]
+	return isShipped
+}
+
+// sharedProcesses lists the roles of each process that several roles need.
 var sharedProcesses = map[string][]string{
 	"redis_server": {"primary", "mysql", "postgresql", "redis", "mongodb"},
 	"postgresql":   {"primary", "postgresql"},
@@ -36,61 +43,73 @@ func RolesSharing(process string) []string { return slices.Clone(sharedProcesses
 // OwnProcess reports whether a process belongs to a role and to no other.
 func OwnProcess(role, process string) bool {
 	process = strings.ReplaceAll(process, "-", "_")
-	return sharedProcesses[process] == nil &&
-		(slices.Contains(roleProcesses[role], process) || strings.HasPrefix(process+"_", strings.ReplaceAll(role, "-", "_")+"_"))
+	if sharedProcesses[process] != nil {
+		return false
+	}
+
+	prefix := strings.ReplaceAll(role, "-", "_")
+	isNamedAfterRole := process == prefix || strings.HasPrefix(process, prefix+"_")
+	return isNamedAfterRole || slices.Contains(roleProcesses[role], process)
 }
 
 // ReadNodeConfig reads the output of `kato config get node --json`, and returns what ReadNodes would.
 func ReadNodeConfig(out []byte) ([]Node, error) {
 	const what = "kato's map of nodes"
 	var config map[string]struct{ Roles map[string]string }
-	if text, is := isJSON(out); !is || json.Unmarshal(text, &config) != nil || len(config) == 0 {
+	text, isJSON := asJSON(out)
+	if !isJSON || json.Unmarshal(text, &config) != nil || len(config) == 0 {
 		return nil, unreadable(out, what)
 	}
 
 	var nodes []Node
 	for _, ip := range slices.SortedFunc(maps.Keys(config), ByIP) {
 		roles := slices.Sorted(maps.Keys(config[ip].Roles))
-		if !isNodeName(ip) || len(roles) == 0 || !allRoleNames(roles) {
+		hasRoles := len(roles) > 0 && allRoleNames(roles)
+		if !isNodeName(ip) || !hasRoles {
 			return nil, unreadable(out, what)
 		}
 		nodes = append(nodes, Node{IP: ip, Roles: roles})
 	}
 
-	return oneCore(nodes), nil
+	return mergeCoreNames(nodes), nil
 }
 
 // ReadProcessStates reads the output of `kato process list --json`, and returns what ReadProcesses would.
 func ReadProcessStates(out []byte) (Status, error) {
 	const what = "kato's map of processes"
 	var states map[string]map[string]string
-	if text, is := isJSON(out); !is || json.Unmarshal(text, &states) != nil {
+	if text, isJSON := asJSON(out); !isJSON || json.Unmarshal(text, &states) != nil {
 		return nil, unreadable(out, what)
 	}
 
-	s := Status{}
+	status := Status{}
 	for node, processes := range states {
 		for process, word := range processes {
-			is := Condition(strings.ToUpper(word))
-			if !isNodeName(node) || !RolePattern.MatchString(process) || !slices.Contains(conditions, is) {
+			condition := Condition(strings.ToUpper(word))
+			hasValidNames := isNodeName(node) && RolePattern.MatchString(process)
+			if !hasValidNames || !slices.Contains(conditions, condition) {
 				return nil, unreadable(out, what)
 			}
-			s.add(node, process, is)
+			status.add(node, process, condition)
 		}
 	}
 
-	if len(s) == 0 {
+	if len(status) == 0 {
 		return nil, unreadable(out, what)
 	}
-	return s, nil
+	return status, nil
 }
 
-// ByRole turns the conditions of processes into those of the nodes' roles. A role is no healthier than its processes. A
-// role without a known process is Unknown.
+// ByRole turns a status of processes into a status of the roles of some nodes. A role is no healthier than its processes. A role without
+// a known process is Unknown. The processes of a node that isn't in nodes are left out.
 func (s Status) ByRole(nodes []Node) Status {
 	roles := Status{}
 	for _, name := range s.Nodes(anyRole) {
-		i := slices.IndexFunc(nodes, func(n Node) bool { return n.IP == name || slices.Contains(n.Also, name) || len(nodes) == 1 })
+		// A cluster's only node may have any name in the status.
+		i := slices.IndexFunc(nodes, func(n Node) bool {
+			hasName := n.IP == name || slices.Contains(n.Also, name)
+			return hasName || len(nodes) == 1
+		})
 		if i >= 0 {
 			roles.addRoles(name, nodes[i].Roles, s[name])
 		}
@@ -98,35 +117,40 @@ func (s Status) ByRole(nodes []Node) Status {
 	return roles
 }
 
-// addRoles adds the conditions of one node's roles.
+// addRoles adds the conditions of one node's roles, which it derives from the conditions of the node's processes.
 func (s Status) addRoles(node string, roles []string, processes map[string]Condition) {
 	names := slices.Sorted(maps.Keys(processes))
-	strays := slices.Clone(names)
+	hasRole := map[string]bool{}
 	allHealthy := true
 	for _, role := range roles {
 		for _, process := range names {
-			condition := processes[process]
-			shared := slices.Contains(sharedProcesses[process], role)
-			if !shared && !OwnProcess(role, process) {
+			isShared := slices.Contains(sharedProcesses[process], role)
+			if !isShared && !OwnProcess(role, process) {
 				continue
 			}
-			strays = slices.DeleteFunc(strays, func(other string) bool { return other == process })
-			if !shared || !condition.Healthy() { // A shared process may run for another role, while this one is stopped.
+			hasRole[process] = true
+
+			// A healthy shared process proves nothing, because it may run for another role while this role is stopped.
+			if condition := processes[process]; !isShared || !condition.Healthy() {
 				s.add(node, role, condition)
 			}
 		}
 
-		if _, told := s[node][role]; !told {
+		if _, hasCondition := s[node][role]; !hasCondition {
 			s.add(node, role, Unknown)
 		}
-
 		allHealthy = allHealthy && s[node][role].Healthy()
 	}
+	if !allHealthy {
+		return
+	}
 
-	// An assigned process that alsbot doesn't know must not hide behind healthy roles. It counts for base, which every node has.
-	for _, process := range strays {
+	// An assigned process of no known role must not hide behind healthy roles. It counts for base, which every node has.
+	for _, process := range names {
+		condition := processes[process]
 		// kato calls a process ROGUE if it runs although it isn't assigned to the node.
-		if condition := processes[process]; allHealthy && !condition.Healthy() && condition != "ROGUE" {
+		isAssigned := condition != "ROGUE"
+		if isAssigned && !hasRole[process] && !condition.Healthy() {
 			s.add(node, "base", condition)
 		}
 	}

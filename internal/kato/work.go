@@ -19,8 +19,8 @@ var (
 
 // ReadPatched returns the patches that an output names as installed or removed.
 func ReadPatched(out []byte) (names []string) {
-	for _, l := range printed.Lines(out) {
-		if m := patchedLine.FindStringSubmatch(strings.TrimSpace(l)); m != nil {
+	for _, line := range printed.Lines(out) {
+		if m := patchedLine.FindStringSubmatch(strings.TrimSpace(line)); m != nil {
 			names = append(names, m[1])
 		}
 	}
@@ -32,10 +32,10 @@ type Turned struct{ Node, Role string }
 
 // ReadTurned returns the roles that an output names as stopped or restarted.
 func ReadTurned(out []byte) (roles []Turned) {
-	for _, l := range printed.Lines(out) {
-		l = strings.TrimSpace(l)
-		if m := turnedLine.FindStringSubmatch(l); m != nil && !strings.HasSuffix(l, "failed") {
-			roles = append(roles, Turned{m[1], m[2]})
+	for _, line := range printed.Lines(out) {
+		line = strings.TrimSpace(line)
+		if m := turnedLine.FindStringSubmatch(line); m != nil && !strings.HasSuffix(line, "failed") {
+			roles = append(roles, Turned{Node: m[1], Role: m[2]})
 		}
 	}
 	return roles
@@ -44,10 +44,11 @@ func ReadTurned(out []byte) (roles []Turned) {
 // NothingNewer reports whether an upgrade found no newer version. kato's wording is not documented, so only the last line counts,
 // and only if it has no "not".
 func NothingNewer(out []byte) bool {
-	lines := slices.DeleteFunc(printed.Lines(out), isNoise)
+	lines := linesWithoutNoise(out)
 	if Complaint(out) != "" || len(lines) == 0 {
 		return false
 	}
+
 	last := strings.ToLower(lines[len(lines)-1])
 	return newerNone.MatchString(last) && !slices.Contains(strings.Fields(last), "not")
 }

@@ -16,13 +16,16 @@ import (
 
 // source is an answer of kato, and the commands to ask instead if it can't be read.
 type source struct {
-	probes   []model.StepID
+	probes   []model.StepID // probes identifies the steps that give this answer.
 	readable func(out []byte) bool
 	instead  []secondSource
 }
 
-// secondSource is a kato command that stands in for another.
-type secondSource struct{ part, words string }
+// secondSource is a kato command that stands in for another command whose answer can't be read.
+type secondSource struct {
+	part  string // part distinguishes the step's ID from that of the first probe.
+	words string // words are the arguments of kato.
+}
 
 // The second sources.
 var (
@@ -33,14 +36,19 @@ var (
 )
 
 // ID returns the ID under which the second source of a probe answers.
-func (s secondSource) ID(probe model.StepID) model.StepID {
-	return probe.For(s.part, ", in another form")
+func (s secondSource) ID(first model.StepID) model.StepID {
+	return first.For(s.part, ", in another form")
 }
 
+// readable returns a function that reports whether read can parse an output without an error.
 func readable[T any](read func([]byte) (T, error)) func([]byte) bool {
-	return func(out []byte) bool { _, err := read(out); return err == nil }
+	return func(out []byte) bool {
+		_, err := read(out)
+		return err == nil
+	}
 }
 
+// sources lists the answers of kato that have a second source.
 var sources = []source{
 	{[]model.StepID{NodesID, NodesAfterID, OldNodesID}, readable(kato.ReadNodes), []secondSource{nodeMap}},
 	{[]model.StepID{RolesID, RolesAfterID, OldRolesID}, readable(kato.ReadStatus), []secondSource{nodeMap, processMap}},
@@ -50,7 +58,7 @@ var sources = []source{
 }
 
 // SecondSources returns the probes to run because the answers of some steps can't be read. The caller adds their results
-// to the others. It returns none for a node that didn't answer or has no kato: another question wouldn't help.
+// to the others. It returns none for a node that didn't answer or has no kato, because another question wouldn't help.
 func SecondSources(c model.Cluster, steps []model.Step, rs model.Results) (more []model.Step) {
 	for _, step := range steps {
 		r, ran := rs.Find(step.ResultKey(), step.Node)
@@ -58,50 +66,74 @@ func SecondSources(c model.Cluster, steps []model.Step, rs model.Results) (more 
 			continue
 		}
 
-		for _, s := range sources {
-			i := slices.IndexFunc(s.probes, func(id model.StepID) bool { return id.Key == step.ResultKey() })
-			if i < 0 || r.Exit == 0 && !r.Cut && s.readable(r.Output) {
-				continue
-			}
-
-			for _, second := range s.instead {
-				// The array of patches isn't asked of the oldest kato. It also lacks the installed patches, which --all lists.
-				arrayHelps := c.Generation != model.ALS10 && !slices.Contains(step.Argv, "--all")
-				if second != patchArray || arrayHelps {
-					more = append(more, second.probe(s.probes[i], step))
-				}
-			}
+		for _, src := range sources {
+			more = append(more, src.secondProbes(c, step, r)...)
 		}
 	}
 
 	return more
 }
 
-// probe returns the step that asks the second source of the same kato as another step did.
+// secondProbes returns the probes of the second sources for a step with the result r. It returns none if the step doesn't ask for this
+// source, or if its answer can be read.
+func (src source) secondProbes(c model.Cluster, step model.Step, r model.Result) (probes []model.Step) {
+	i := slices.IndexFunc(src.probes, func(id model.StepID) bool { return id.Key == step.ResultKey() })
+	if i < 0 {
+		return nil
+	}
+	isComplete := r.Exit == 0 && !r.Cut
+	if isComplete && src.readable(r.Output) {
+		return nil
+	}
+
+	// The oldest kato isn't asked for the array of patches. The array also lacks the installed patches, which --all lists.
+	arrayHelps := c.Generation != model.ALS10 && !slices.Contains(step.Argv, "--all")
+	for _, second := range src.instead {
+		if second != patchArray || arrayHelps {
+			probes = append(probes, second.probe(src.probes[i], step))
+		}
+	}
+	return probes
+}
+
+// probe returns the step that asks the second source. It runs the same kato on the same node as the first step, whose ID is id.
 func (s secondSource) probe(id model.StepID, first model.Step) model.Step {
 	// The first step ran kato on an import's old core, whose host is the last argument but one.
 	if first.Argv[0] == "ssh" {
-		return KatoOnOldCore(s.ID(id), first.Argv[len(first.Argv)-2], first.Node, s.words)
+		host := first.Argv[len(first.Argv)-2]
+		return KatoOnOldCore(s.ID(id), host, first.Node, s.words)
 	}
+
 	words := strings.Fields(s.words)
 	if i := slices.Index(first.Argv, "--node"); i >= 0 {
-		words = slices.Replace(words, 2, 3, first.Argv[i:i+2]...) // One node takes the place of --cluster.
+		// "--node IP" takes the place of the third word, which is --cluster.
+		words = slices.Replace(words, 2, 3, first.Argv[i:i+2]...)
 	}
-	return s.ID(id).Probe(first.Node, append(first.Argv[:1:1], words...)).Tolerated().WithLimit(first.Limit)
+
+	argv := append([]string{first.Argv[0]}, words...)
+	return s.ID(id).Probe(first.Node, argv).Tolerated().WithLimit(first.Limit)
 }
 
 // NodeListIn reads a list of nodes, from the second source if necessary. With an error it returns the readable part, only for display.
 func NodeListIn(rs model.Results, id model.StepID) ([]kato.Node, error) {
 	nodes, err := ReadPart(rs, id, kato.ReadNodes)
-	second, unread := ReadStep(rs, nodeMap.ID(id), kato.ReadNodeConfig)
-	stranger := func(n kato.Node) bool { // The text names a node that the second source lacks, so neither is whole.
-		_, has := model.Cluster{Nodes: second}.Node(n.IP)
-		return !has && !kato.IsLoopback(n.IP)
+	if err == nil {
+		return nodes, nil
 	}
-	if err != nil && unread == nil && !slices.ContainsFunc(nodes, stranger) {
-		return second, nil
+
+	second, secondErr := ReadStep(rs, nodeMap.ID(id), kato.ReadNodeConfig)
+	if secondErr != nil {
+		return nodes, err
 	}
-	return nodes, err
+
+	// If the text names a node that the second source lacks, neither is complete.
+	for _, node := range nodes {
+		_, isInSecond := model.Cluster{Nodes: second}.Node(node.IP)
+		if !isInSecond && !kato.IsLoopback(node.IP) {
+			return nodes, err
+		}
+	}
+	return second, nil
 }
 
 // RolesIn reads a status of roles, from the second source if necessary. With an error it returns the readable part, only for display.
@@ -111,15 +143,21 @@ func RolesIn(rs model.Results, id model.StepID) (kato.Status, error) {
 		return status, nil
 	}
 
-	nodes, noNodes := ReadStep(rs, nodeMap.ID(id), kato.ReadNodeConfig)
-	processes, noProcesses := ReadStep(rs, processMap.ID(id), kato.ReadProcessStates)
+	// The second source combines two answers. If the processes can't be read, the status that they give is empty.
+	nodes, nodesErr := ReadStep(rs, nodeMap.ID(id), kato.ReadNodeConfig)
+	processes, processesErr := ReadStep(rs, processMap.ID(id), kato.ReadProcessStates)
+	second := processes.ByRole(nodes)
 	first, _ := rs.Of(id, model.AnyNode)
-	if second := processes.ByRole(nodes); noNodes == nil && len(second) > 0 && !second.DeniedBy(first.Output) {
+	hasSecond := nodesErr == nil && len(second) > 0
+	if hasSecond && !second.DeniedBy(first.Output) {
 		return second, nil
 	}
 
-	if r, asked := rs.Of(processMap.ID(id), model.AnyNode); asked && kato.Complaint(r.Output) != "" && !complains(rs, id) {
-		err = noProcesses // What kato complains of helps more than a line in an unknown layout.
+	// An error message of kato in the second answer helps more than a line of the first answer in an unknown layout.
+	processAnswer, wasAsked := rs.Of(processMap.ID(id), model.AnyNode)
+	secondComplains := wasAsked && kato.Complaint(processAnswer.Output) != ""
+	if secondComplains && !complains(rs, id) {
+		return status, processesErr
 	}
 	return status, err
 }
@@ -127,21 +165,30 @@ func RolesIn(rs model.Results, id model.StepID) (kato.Status, error) {
 // ProcessesIn reads a list of processes, from the second source if necessary. With an error it returns the readable part, only for display.
 func ProcessesIn(rs model.Results, id model.StepID) (kato.Status, error) {
 	status, err := ReadPart(rs, id, kato.ReadProcesses)
-	if second, unread := ReadStep(rs, processMap.ID(id), kato.ReadProcessStates); err != nil && unread == nil {
-		return second, nil
+	if err == nil {
+		return status, nil
 	}
-	return status, err
+
+	second, secondErr := ReadStep(rs, processMap.ID(id), kato.ReadProcessStates)
+	if secondErr != nil {
+		return status, err
+	}
+	return second, nil
 }
 
 // PatchesIn reads a list of patches, from the second source if necessary. With an error it returns the readable part, only for display.
 func PatchesIn(rs model.Results, id model.StepID) (kato.PatchList, error) {
 	list, err := ReadPart(rs, id, kato.ReadPatches)
-	second, unread := ReadStep(rs, patchArray.ID(id), kato.ReadPatches)
-	if err == nil || unread != nil {
+	if err == nil {
+		return list, nil
+	}
+
+	second, secondErr := ReadStep(rs, patchArray.ID(id), kato.ReadPatches)
+	if secondErr != nil {
 		return list, err
 	}
 
-	// Some versions print an empty array whatever waits. It counts only beside a text that shows no patch and no trouble.
+	// Some versions print an empty array whatever waits. So that array counts only if the text shows no patch and no trouble.
 	first, _ := rs.Of(id, model.AnyNode)
 	textMayHavePatches := len(list.Patches) > 0 || list.Count > 0 || !onlyOneSentence(first)
 	if len(second.Patches) == 0 && textMayHavePatches {
@@ -150,9 +197,15 @@ func PatchesIn(rs model.Results, id model.StepID) (kato.PatchList, error) {
 	return second, nil
 }
 
-// onlyOneSentence reports whether kato has answered with a single line without a number, which can't be a list.
+// onlyOneSentence reports whether kato answered with a single harmless line that can't be a list of patches, because it has no number,
+// colon or brace.
 func onlyOneSentence(r model.Result) bool {
-	return unknownLayout(r) && ShownLines(r.Output) == 1 && !strings.ContainsAny(strings.Join(printed.Lines(r.Output), ""), "0123456789:{")
+	if !unknownLayout(r) || ShownLines(r.Output) != 1 {
+		return false
+	}
+
+	line := strings.Join(printed.Lines(r.Output), "")
+	return !strings.ContainsAny(line, "0123456789:{")
 }
 
 // unknownLayout reports whether an answer that can't be parsed shows no other sign of an error.
@@ -173,18 +226,21 @@ func IfComplete[T any](v T, err error) (T, error) {
 	return v, nil
 }
 
-// ShownAsItIs returns the verdict on a read whose answer is complete but has an unknown layout, and false for any other answer.
-// People see the output itself. The verdict is a Concern, because alsbot can't tell what the output says.
-func ShownAsItIs(r model.Result) (model.Verdict, bool) {
-	bad := failure.Occurred(r, failure.CompleteOutput)
-	return model.Verdict{Outcome: model.Succeeded, Concern: true,
+// ShownAsItIs returns the verdict on a read whose answer has an unknown layout. People see the output itself. The verdict is a Concern,
+// because alsbot doesn't know what the output says. isShowable is false if the step failed, or its answer is empty or incomplete.
+func ShownAsItIs(r model.Result) (v model.Verdict, isShowable bool) {
+	v = model.Verdict{
+		Outcome: model.Succeeded,
+		Concern: true,
 		Summary: "kato answered in a layout that alsbot doesn't know. Read its output.",
-		Next:    fixLayout}, !bad && ShownLines(r.Output) > 0
+		Next:    fixLayout,
+	}
+	return v, !failure.Occurred(r, failure.CompleteOutput) && ShownLines(r.Output) > 0
 }
 
 var fixLayout = model.Advise("To have this layout added, attach the file of %s to a bug report.", model.Typed("alsbot doctor"))
 
-// ListsAllNodes reports whether a survey has read the whole list of nodes.
+// ListsAllNodes reports whether a survey read the whole list of nodes.
 func ListsAllNodes(survey model.Results) bool {
 	_, err := NodeListIn(survey, NodesID)
 	return err == nil

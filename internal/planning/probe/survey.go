@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -9,65 +10,71 @@ import (
 	"alsbot/internal/planning/failure"
 )
 
-// SurveySteps returns the probes that find a cluster's generation and nodes.
-// kato is its path on the nodes.
-func SurveySteps(kato string) []model.Step {
+// SurveySteps returns the probes that find a cluster's generation and nodes. katoPath is the path of kato on the nodes.
+func SurveySteps(katoPath string) []model.Step {
 	return []model.Step{
-		VersionID.Probe(model.Core, []string{kato, "version"}),
-		NodesID.Probe(model.Core, []string{kato, "node", "list"}),
+		VersionID.Probe(model.Core, []string{katoPath, "version"}),
+		NodesID.Probe(model.Core, []string{katoPath, "node", "list"}),
 	}
 }
 
-// ReadSurvey reads the results of the survey. A configured generation takes
-// precedence over the version. If the nodes cannot be listed, the cluster
-// counts as its core alone, with a warning. A finding of level Stop means that
-// nothing can be planned.
-func ReadSurvey(rs model.Results, configured model.Generation) (model.Generation, string, []kato.Node, []model.Finding) {
-	var findings []model.Finding
-	generation := configured
+// ReadSurvey reads the results of SurveySteps. A configured generation takes precedence over the one that the version gives.
+// If the nodes cannot be listed, the cluster counts as its core alone, with a warning. A finding of level Stop means that nothing can
+// be planned.
+func ReadSurvey(
+	rs model.Results, configured model.Generation,
+) (generation model.Generation, version string, nodes []kato.Node, findings []model.Finding) {
+	// With a configured generation, the version is optional.
 	version, err := surveyVersion(rs)
-	if err != nil && generation == "" {
-		return "", "", nil, append(findings, stopFor(rs, VersionID, err, FixGeneration))
+	if err != nil && configured == "" {
+		return "", "", nil, []model.Finding{stopFor(rs, VersionID, err, FixGeneration)}
 	}
 
+	generation = cmp.Or(configured, GenerationOf(version))
 	if generation == "" {
-		generation = GenerationOf(version)
-		if generation == "" {
-			return "", version, nil, append(findings,
-				model.Finding{Level: model.Stop, Text: "kato " + version + " is a version that alsbot doesn't know", Fix: FixGeneration})
-		}
+		text := "kato " + version + " is a version that alsbot doesn't know"
+		return "", version, nil, []model.Finding{{Level: model.Stop, Text: text, Fix: FixGeneration}}
 	}
 
-	r, ok := rs.Of(NodesID, model.AnyNode)
-	if !ok {
-		return generation, version, []kato.Node{{IP: model.Core}},
-			append(findings, model.Finding{Level: model.Warn,
-				Text: "kato didn't list the nodes: alsbot knows only the core, and there may be other nodes"})
-	}
+	nodes, findings = surveyNodes(rs)
+	return generation, version, nodes, findings
+}
 
+// surveyNodes returns the nodes in the results of a survey, and findings about their list. If the list can't be read in full, it returns
+// the readable nodes, or else only the core, with a warning. If the core didn't answer or has no kato, it returns no nodes.
+func surveyNodes(rs model.Results) ([]kato.Node, []model.Finding) {
+	onlyCore := []kato.Node{{IP: model.Core}}
+	r, wasAsked := rs.Of(NodesID, model.AnyNode)
+	if !wasAsked {
+		text := "kato didn't list the nodes: alsbot knows only the core, and there may be other nodes"
+		return onlyCore, []model.Finding{{Level: model.Warn, Text: text}}
+	}
 	if r.Trouble != "" || failure.MissingKato(r) {
-		f, _ := failure.Why(r, failure.CleanExit)
-		return generation, version, nil, append(findings, f.Finding)
+		why, _ := failure.Why(r, failure.CleanExit)
+		return nil, []model.Finding{why.Finding}
 	}
 
 	nodes, err := NodeListIn(rs, NodesID)
-	if err != nil && len(nodes) > 0 && !(model.Cluster{Nodes: nodes}).Micro() { // the nodes that could not be read may be all others
-		return generation, version, nodes, append(findings,
-			model.Finding{Level: model.Warn, Text: err.Error() + "; alsbot knows only the nodes that it could read, and there may be others",
-				Fix: model.Advise("Run %s on the core by hand and see what it prints.", model.Typed("kato node list"))})
-	}
-	if err != nil {
-		return generation, version, []kato.Node{{IP: model.Core}},
-			append(findings, model.Finding{Level: model.Warn, Text: err.Error() + "; alsbot knows only the core, and there may be other nodes",
-				Fix: model.Advise("Run %s on the core by hand and see what it prints.", model.Typed("kato node list"))})
+	if err == nil {
+		return nodes, warnOfSeveralCores(nodes)
 	}
 
-	return generation, version, nodes, append(findings, warnOfSeveralCores(nodes)...)
+	// A partial list with only a loopback address would pass for a cluster of one node, although the unreadable lines may be the others.
+	fix := model.Advise("Run %s on the core by hand and see what it prints.", model.Typed("kato node list"))
+	looksLikeMicro := model.Cluster{Nodes: nodes}.Micro()
+	if len(nodes) == 0 || looksLikeMicro {
+		text := err.Error() + "; alsbot knows only the core, and there may be other nodes"
+		return onlyCore, []model.Finding{{Level: model.Warn, Text: text, Fix: fix}}
+	}
+
+	text := err.Error() + "; alsbot knows only the nodes that it could read, and there may be others"
+	return nodes, []model.Finding{{Level: model.Warn, Text: text, Fix: fix}}
 }
 
-// FixGeneration is the advice if alsbot can't tell a cluster's generation from its version.
+// FixGeneration is the advice if alsbot can't derive a cluster's generation from its version.
 var FixGeneration = model.Advise("Set %s of the cluster in alsbot's config to als10, als11 or als13.", model.Typed("generation"))
 
+// surveyVersion returns kato's version from the results of a survey.
 func surveyVersion(rs model.Results) (string, error) {
 	if _, ok := rs.Of(VersionID, model.AnyNode); !ok {
 		return "", fmt.Errorf("alsbot didn't ask kato for its version")
@@ -75,20 +82,19 @@ func surveyVersion(rs model.Results) (string, error) {
 	return ReadStep(rs, VersionID, kato.ReadVersion)
 }
 
-// stopFor returns the finding for a probe that could not be read: what is
-// wrong with the step, or else what the reader says.
+// stopFor returns the finding for a probe that could not be read. If the step itself failed, the finding says why. Otherwise it has err,
+// which is the reader's error, and the advice fix.
 func stopFor(rs model.Results, step model.StepID, err error, fix model.Advice) model.Finding {
 	if r, ok := rs.Of(step, model.AnyNode); ok {
-		if f, bad := failure.Why(r, failure.CleanExit); bad {
-			return f.Finding
+		if why, failed := failure.Why(r, failure.CleanExit); failed {
+			return why.Finding
 		}
 	}
 	return model.Finding{Level: model.Stop, Text: err.Error(), Fix: fix}
 }
 
-// GenerationOf returns how a kato of this version behaves, or "" if that is
-// not known. ALS itself is 1.x. The other numbers are Stackato's, which kato
-// may print as well.
+// GenerationOf returns how a kato of this version behaves, or "" if that is not known. ALS itself is 1.x. The other numbers are
+// Stackato's, which kato may print as well.
 func GenerationOf(version string) model.Generation {
 	major, rest, _ := strings.Cut(version, ".")
 	minor, _, _ := strings.Cut(rest, ".")
