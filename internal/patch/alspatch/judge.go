@@ -19,9 +19,9 @@ import (
 
 const factRecord = "the record of installed patches"
 
-// desiredAfterPatch returns the goal of a patch command: the patches are installed or removed on one node ("" for all), and their roles
-// have restarted.
-func desiredAfterPatch(r model.Request, names []string, node string, pairs []model.RoleOnNode) (desired []state.Desired) {
+// desiredAfterPatch returns the desired state after a patch command: the named patches are installed or removed on one node ("" for
+// all), and the affected roles have restarted and are running.
+func desiredAfterPatch(r model.Request, names []string, node string, roles []model.RoleOnNode) (desired []state.Desired) {
 	value := judge.PatchInstalled
 	if r.Operation == opRevertName || r.Operation == opResetName {
 		value = judge.PatchMissing
@@ -32,8 +32,7 @@ func desiredAfterPatch(r model.Request, names []string, node string, pairs []mod
 	}
 
 	switch r.Operation {
-	// The list of patches can't prove a reinstall: it is the same before and after.
-	case opReinstallName:
+	case opReinstallName: // The list of patches can't prove a reinstall: it is the same before and after.
 		desired = append(desired, state.Desired{Subject: state.Subject{Kind: judge.SubjectReinstall}, Value: probe.CommandDone})
 	case opUpdateName:
 		desired = append(desired, state.Desired{Subject: state.Subject{Kind: judge.SubjectFetched}, Value: probe.CommandDone})
@@ -44,143 +43,163 @@ func desiredAfterPatch(r model.Request, names []string, node string, pairs []mod
 		}
 	}
 
-	if r.Operation == opResetName || r.Has(probe.FlagNoRestart) || len(pairs) == 0 {
+	restartsRoles := r.Operation != opResetName && !r.Has(probe.FlagNoRestart) && len(roles) > 0
+	if !restartsRoles {
 		return desired
 	}
-	if r.Operation != opReinstallName {
+
+	if r.Operation != opReinstallName { // The outcome of a reinstall already includes its restart.
 		desired = append(desired, state.Desired{Subject: judge.RestartOf(""), Value: probe.CommandDone})
 	}
-
-	return append(desired, judge.DesiredRoles(pairs, "running")...)
+	return append(desired, judge.DesiredRoles(roles, "running")...)
 }
 
+// patchDone contains the words that begin the summary of each operation's success.
 var patchDone = map[string]string{opInstallName: "Installed", opReinstallName: "Installed again", opRevertName: "Removed"}
 
-// patchOutcome returns what became of the command that patches.
+// patchOutcome returns the outcome of kato's last call to patch, according to its output and to kato's log or history.
 func patchOutcome(c model.Cluster, p model.Plan, rs model.Results) state.Fact {
-	r, _ := lastCall(rs, stepPatch)
-	step := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == r.Key })
-	if step < 0 {
-		step = len(p.Steps) - 1
+	result, _ := lastCall(rs, stepPatch)
+	index := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == result.Key })
+	if index < 0 { // No call has a result, so the plan's last step stands for all.
+		index = len(p.Steps) - 1
 	}
-	return judge.CommandFact(c, p, rs, p.Steps, step, p.Operation, failure.Occurred(r, failure.CleanExit))
+	return judge.CommandFact(c, p, rs, p.Steps, index, p.Operation, failure.Occurred(result, failure.CleanExit))
 }
 
-// patchWording words the result of install, reinstall and revert.
+// patchWording returns the facts and the texts for the verdict on an install, a reinstall or a revert. now is the state after the run.
 func patchWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
-	said := patchOutcome(c, p, rs)
-	seen := probe.RestartsOf(c, p, rs, p.Roles)
-	if r.Operation == opReinstallName && said.Value != probe.CommandFailed { // The list is the same before and after a reinstall.
-		said = seen.Fact(said)
+	outcome := patchOutcome(c, p, rs)
+	restarts := probe.RestartsOf(c, p, rs, p.Roles)
+	// The list of patches is the same before and after a reinstall, so the new processes have to prove it.
+	if r.Operation == opReinstallName && outcome.Value != probe.CommandFailed {
+		outcome = restarts.Fact(outcome)
 	}
 
-	end := judge.Wording{Done: patchDone[r.Operation] + ": " + prose.List(p.PatchNames()), Facts: patchesByRecord(p, said, seen, now)}
-	end.Facts[state.Subject{Kind: r.Operation}] = said
-	end.Facts[judge.RestartOf("")] = patchRestart(seen, said)
+	wording := judge.Wording{Done: patchDone[r.Operation] + ": " + prose.List(p.PatchNames())}
+	wording.Facts = patchesByRecord(p, outcome, restarts, now)
+	wording.Facts[state.Subject{Kind: r.Operation}] = outcome
+	wording.Facts[judge.RestartOf("")] = patchRestart(restarts, outcome)
 	if r.Operation == opInstallName {
-		end.Undo = undoInstall(c, p)
+		wording.Undo = undoInstall(c, p)
 	}
+	wording.Besides = unplannedPatches(c, p, rs, now)
+	wording.Desired = desiredCompleteLists(p.Before, now)
 
-	end.Besides = unplannedPatches(c, p, rs, now)
-	end.Desired = desiredCompleteLists(p.Before, now)
-	now = judge.WithFacts(now, end.Facts)
-	end.Again = patchAdvice(r, c, p, rs, now, seen)
+	now = judge.WithFacts(now, wording.Facts)
+	wording.Again = patchAdvice(r, c, p, rs, now, restarts)
 	if missing := missingPatches(now, p); len(missing) > 0 { // A missing patch explains the missing restart.
-		end.Moot = []state.Subject{judge.RestartOf("")}
-		end.Touched = partialResult(p, missing, seen)
+		wording.Moot = []state.Subject{judge.RestartOf("")}
+		wording.Touched = partialResult(p, missing, restarts)
 	}
 
-	haltedAtFirst(&end, c, p, rs)
-	if !r.Has(probe.FlagNoRestart) {
-		end.More = " No role had to restart."
-		if len(p.Roles) > 0 {
-			end.More = " " + prose.Capitalized(prose.RunningClause(len(p.Roles), "affected role")) + "."
-		}
-		remarkOnOmitted(&end, p)
-		return end
-	}
-
-	restarted := probe.RestartedRoles(c, p, rs, nil)
-	old := slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool { return slices.Contains(restarted, on) })
-	end.More = " No role restarted."
-	if len(old) > 0 {
-		end.More = " Still running the old code: " + model.RoleWords(old) + "."
-		end.Next = model.Offer("To load the new code, type %s.", c.RoleCommands("restart", old)...)
-	}
-
-	remarkOnOmitted(&end, p)
-	return end
+	haltedAtFirst(&wording, c, p, rs)
+	describeRoles(&wording, r, c, p, rs)
+	remarkOnOmitted(&wording, p)
+	return wording
 }
 
-// patchRestart returns what became of the restart that ends a patch command. kato is documented to restart the roles of a
-// patch. So where the list shows the patch and nothing speaks against the restart, it is done.
-func patchRestart(seen probe.Restarts, said state.Fact) state.Fact {
-	switch became := seen.Fact(said); became.Value {
+// describeRoles adds to the summary of a success whether the affected roles run again. With --no-restart, it names the roles that
+// still run the old code instead, and offers to restart them.
+func describeRoles(wording *judge.Wording, r model.Request, c model.Cluster, p model.Plan, rs model.Results) {
+	if !r.Has(probe.FlagNoRestart) {
+		wording.More = " No role had to restart."
+		if len(p.Roles) > 0 {
+			wording.More = " " + prose.Capitalized(prose.RunningClause(len(p.Roles), "affected role")) + "."
+		}
+		return
+	}
+
+	withOldCode := rolesWithout(p.Roles, probe.RestartedRoles(c, p, rs, nil))
+	wording.More = " No role restarted."
+	if len(withOldCode) > 0 {
+		wording.More = " Still running the old code: " + model.RoleWords(withOldCode) + "."
+		wording.Next = model.Offer("To load the new code, type %s.", c.RoleCommands("restart", withOldCode)...)
+	}
+}
+
+// rolesWithout returns a copy of some roles without the unwanted ones.
+func rolesWithout(roles, unwanted []model.RoleOnNode) []model.RoleOnNode {
+	return slices.DeleteFunc(slices.Clone(roles), func(role model.RoleOnNode) bool { return slices.Contains(unwanted, role) })
+}
+
+// patchRestart returns the outcome of the restart that ends a patch command, given the outcome of that command. kato is documented to
+// restart the roles of a patch. So the restart counts as done if the list shows the patch, and nothing speaks against the restart.
+func patchRestart(restarts probe.Restarts, outcome state.Fact) state.Fact {
+	restart := restarts.Fact(outcome)
+	switch restart.Value {
 	case probe.NotRestarted:
-		return state.Fact{Value: probe.NotRestarted + " for " + model.RoleWords(seen.Same)}
-	case "", probe.NotInHistory: // The list shows that the command ran, so a history without it is of no use.
+		return state.Fact{Value: probe.NotRestarted + " for " + model.RoleWords(restarts.Same)}
+	case "", probe.NotInHistory: // The list shows that the command ran, so a history without the command is of no use.
 		return state.Fact{Value: probe.CommandDone}
 	default:
-		return became
+		return restart
 	}
 }
 
-// patchesByRecord decides about one node's patches where kato's list, though readable, covers only the whole cluster.
-// kato's record of the command tells then, or the restart that ends the command.
-func patchesByRecord(p model.Plan, said state.Fact, seen probe.Restarts, now state.State) state.State {
+// patchesByRecord returns the state of one node's patches where kato's list can't show it, because that list covers only the whole
+// cluster. The outcome of the command then decides, or the restart that ends the command.
+func patchesByRecord(p model.Plan, outcome state.Fact, restarts probe.Restarts, now state.State) state.State {
 	facts := state.State{}
-	for _, w := range p.Desired {
+	for _, desired := range p.Desired {
+		// Skip a patch that the list shows, or that is unknown for another reason, for which kato's record is no substitute.
+		if now[desired.Subject].Unread != judge.NotByNode {
+			continue
+		}
+
 		switch {
-		// The list has decided this want, or it is unknown for another reason, which kato's record can't make up for.
-		case now[w.Subject].Unread != judge.NotByNode:
-		case said.Value == probe.CommandDone, seen.Fact(said).Value == probe.CommandDone:
-			facts[w.Subject] = state.Fact{Value: w.Value}
-		case said.Value != "": // The command is known not to have succeeded, so the patch isn't in the wanted state.
+		case outcome.Value == probe.CommandDone, restarts.Fact(outcome).Value == probe.CommandDone:
+			facts[desired.Subject] = state.Fact{Value: desired.Value}
+		case outcome.Value != "": // The command is known not to have succeeded, so the patch isn't in the desired state.
 			var opposite string
-			switch w.Value {
+			switch desired.Value {
 			case judge.PatchInstalled:
 				opposite = judge.PatchMissing
 			case judge.PatchMissing:
 				opposite = judge.PatchInstalled
 			}
-			facts[w.Subject] = state.Fact{Value: opposite}
+			facts[desired.Subject] = state.Fact{Value: opposite}
 		}
 	}
 
 	return facts
 }
 
-// partialResult says what a run did achieve although some of its patches are not in the wanted state.
-func partialResult(p model.Plan, missing []state.Miss, seen probe.Restarts) (said string) {
-	others := slices.DeleteFunc(p.PatchNames(), func(name string) bool {
-		return slices.ContainsFunc(missing, func(m state.Miss) bool { return m.Desired.Subject.Name == name })
-	})
-	if len(others) > 0 {
-		said = patchDone[p.Operation] + ": " + prose.UpToThree(others) + ". "
+// partialResult says what a run did achieve, although the patches in missing are not in the desired state: which other patches
+// succeeded, and which roles restarted.
+func partialResult(p model.Plan, missing []state.Miss, restarts probe.Restarts) (text string) {
+	isMissing := func(name string) bool {
+		return slices.ContainsFunc(missing, func(miss state.Miss) bool { return miss.Desired.Subject.Name == name })
+	}
+	if succeeded := slices.DeleteFunc(p.PatchNames(), isMissing); len(succeeded) > 0 {
+		text = patchDone[p.Operation] + ": " + prose.UpToThree(succeeded) + ". "
 	}
 
-	if restarted := slices.Concat(seen.Renewed, seen.Partly); len(restarted) > 0 {
-		return said + "Restarted: " + model.RoleWords(restarted)
+	if restarted := slices.Concat(restarts.Renewed, restarts.Partly); len(restarted) > 0 {
+		return text + "Restarted: " + model.RoleWords(restarted)
 	}
 
-	// That nothing restarted is certain only if the processes of every role were seen.
-	if len(seen.Same) > 0 && len(seen.Unseen) == 0 {
-		return said + "Nothing was restarted"
+	// It is certain that nothing restarted only if the processes of every role were seen.
+	if len(restarts.Same) > 0 && len(restarts.Unseen) == 0 {
+		return text + "Nothing was restarted"
 	}
-	return said
+	return text
 }
 
 // desiredCompleteLists requires kato's lists to be as complete as before the run. A truncated list doesn't show a patch as missing, but
-// that doesn't prove it installed.
+// that doesn't prove that the patch is installed.
 func desiredCompleteLists(before, now state.State) (desired []state.Desired) {
 	listed := state.Subject{Kind: judge.SubjectListed}
-	counted := state.Subject{Kind: judge.SubjectCounted}
-	if had := before[listed].Value; had != "" && now[listed].Value != "" {
-		desired = append(desired, state.Desired{Subject: listed, Relation: state.AtLeast, Value: had, MissIsUnconfirmed: true})
+	listedBefore := before[listed].Value
+	if listedBefore != "" && now[listed].Value != "" {
+		desired = append(desired, state.Desired{Subject: listed, Relation: state.AtLeast, Value: listedBefore, MissIsUnconfirmed: true})
 	}
+
 	// If kato's own count of patches agreed with its list before, it must still agree. A difference only leaves the run unconfirmed.
-	if _, read := now[counted]; read && before[counted].Value == state.None {
-		desired = append(desired, judge.DesiredNone(judge.SubjectCounted, true))
+	counted := state.Subject{Kind: judge.SubjectCounted}
+	if _, wasRead := now[counted]; wasRead && before[counted].Value == state.None {
+		const missIsUnconfirmed = true
+		desired = append(desired, judge.DesiredNone(judge.SubjectCounted, missIsUnconfirmed))
 	}
 	return desired
 }
@@ -188,101 +207,139 @@ func desiredCompleteLists(before, now state.State) (desired []state.Desired) {
 // unplannedPatches returns the patches that were installed although the plan didn't show them: kato itself fetches a patch that was
 // published after the last check. It leaves out those that the comparison of the states before and after already reports.
 func unplannedPatches(c model.Cluster, p model.Plan, rs model.Results, now state.State) (changes []state.Change) {
-	r, _ := lastCall(rs, stepPatch)
-	names := kato.ReadPatched(r.Output)
+	result, _ := lastCall(rs, stepPatch)
+	names := kato.ReadPatched(result.Output)
 	if p.Operation == opInstallName {
 		names = append(names, newlyInstalled(c, p, rs, now)...)
 	}
 
 	for _, name := range prose.Unique(names) {
-		on := judge.PatchOn(name, "")
-		was, is := p.Before[on].Value, now[on].Value
+		subject := judge.PatchOn(name, "")
+		before, after := p.Before[subject].Value, now[subject].Value
 		// The comparison of the states reports a patch only if both values are known and differ.
-		if !slices.Contains(p.PatchNames(), name) && (was == "" || is == "" || was == is) {
-			changes = append(changes, state.Change{Subject: on, Before: cmp.Or(was, "not in the plan"), After: cmp.Or(is, judge.PatchInstalled)})
+		isAlreadyReported := before != "" && after != "" && before != after
+		if isAlreadyReported || slices.Contains(p.PatchNames(), name) {
+			continue
 		}
+
+		changes = append(changes, state.Change{Subject: subject, Before: cmp.Or(before, "not in the plan"),
+			After: cmp.Or(after, judge.PatchInstalled)})
 	}
 
 	return changes
 }
 
 // newlyInstalled returns the installed patches that are new in the list of all patches. Without that list, it returns those that are
-// no longer pending.
-func newlyInstalled(c model.Cluster, p model.Plan, rs model.Results, now state.State) []string {
-	_, waitingRead := now[state.Subject{Kind: judge.SubjectCounted}]
-	if _, allRead := now[state.Subject{Kind: judge.SubjectListed}]; !allRead {
-		return slices.DeleteFunc(patchesOf(p.Before), func(name string) bool {
-			_, waits := now[judge.PatchOn(name, "")]
-			return waits || !waitingRead || p.Before[judge.PatchOn(name, "")].Value == judge.PatchInstalled
-		})
+// no longer waiting.
+func newlyInstalled(c model.Cluster, p model.Plan, rs model.Results, now state.State) (names []string) {
+	if _, hasListOfAll := now[state.Subject{Kind: judge.SubjectListed}]; !hasListOfAll {
+		return noLongerWaiting(p.Before, now)
 	}
 
-	return slices.DeleteFunc(patchesOf(now), func(name string) bool {
-		_, known := p.Before[judge.PatchOn(name, "")]
-		// A patch counts as new only if the list of all patches was read before the run too.
-		noEarlierList := p.Noted(judge.SubjectListed) == ""
-		return known || noEarlierList || now[judge.PatchOn(name, "")].Value == judge.PatchMissing ||
-			!forSomeNode(c, rs, name)
-	})
+	// A patch counts as new only if the list of all patches was read before the run too.
+	if p.Noted(judge.SubjectListed) == "" {
+		return nil
+	}
+
+	for _, name := range patchesOf(now) {
+		subject := judge.PatchOn(name, "")
+		_, wasKnown := p.Before[subject]
+		if wasKnown || now[subject].Value == judge.PatchMissing {
+			continue
+		}
+		if forSomeNode(c, rs, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// noLongerWaiting returns the patches that weren't installed before a run, and that have left the list of waiting patches. It returns
+// none if that list wasn't read after the run.
+func noLongerWaiting(before, now state.State) (names []string) {
+	// A state has this subject only if the list of waiting patches was read.
+	if _, hasList := now[state.Subject{Kind: judge.SubjectCounted}]; !hasList {
+		return nil
+	}
+
+	for _, name := range patchesOf(before) {
+		subject := judge.PatchOn(name, "")
+		_, isWaiting := now[subject]
+		if !isWaiting && before[subject].Value != judge.PatchInstalled {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // forSomeNode reports whether a patch may be on a node. kato also lists patches for roles that no node has.
 func forSomeNode(c model.Cluster, rs model.Results, name string) bool {
-	all, _ := judge.AllPatches(c, rs, judge.ReadingAfter)
-	pt, _ := all.Find(name)
-	return slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return judge.AppliesTo(c, pt, n.IP) })
+	list, _ := judge.AllPatches(c, rs, judge.ReadingAfter)
+	patch, _ := list.Find(name)
+	return slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return judge.AppliesTo(c, patch, n.IP) })
 }
 
-// patchAdvice says what to type if the patches aren't where they should be.
+// patchAdvice returns the advice for the case that a patch command didn't succeed: to check again, to restart roles, or to install what
+// is missing. now is the state after the run.
 func patchAdvice(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State,
-	seen probe.Restarts) model.Advice {
+	restarts probe.Restarts) model.Advice {
 	missing := missingPatches(now, p)
-	wrong := len(missing) > 0
-	old := slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool { return slices.Contains(seen.Renewed, on) })
-	switch {
-	// A patch's state is in doubt, or kato's lists are less complete than before, so a new list has to tell.
-	case wrong && !missing[0].Proven, len(now.Misses(desiredCompleteLists(p.Before, now))) > 0:
+	isPatchUnknown := len(missing) > 0 && !missing[0].Proven
+	listsAreShorter := len(now.Misses(desiredCompleteLists(p.Before, now))) > 0
+	if isPatchUnknown || listsAreShorter { // Only a new list can show how things stand.
 		return model.Advise("To check, type %s.", c.Command("patch", "status", "--all"))
-	// The patch is listed, but it is unknown whether the reinstall itself has happened.
-	case !wrong && r.Operation == opReinstallName && now[state.Subject{Kind: r.Operation}].Value == "":
-		return model.Advise("To check, type %s.", c.Command("logs", "kato"))
-	case !wrong && r.Operation != opReinstallName && len(old) > 0:
-		return restartAdvice("Their", c, old)
-	case r.Operation != opInstallName && !wrong:
-		return model.ReadOutput
-	case r.Operation == opRevertName || r.Operation == opResetName:
+	}
+
+	withOldCode := rolesWithout(p.Roles, restarts.Renewed)
+	if len(missing) == 0 {
+		isReinstall := r.Operation == opReinstallName
+		switch {
+		case isReinstall && now[state.Subject{Kind: r.Operation}].Value == "":
+			// The patch is listed, but it is unknown whether the reinstall itself happened.
+			return model.Advise("To check, type %s.", c.Command("logs", "kato"))
+		case !isReinstall && len(withOldCode) > 0:
+			return restartAdvice("Their", c, withOldCode)
+		case r.Operation != opInstallName:
+			return model.ReadOutput
+		}
+	}
+	if r.Operation == opRevertName || r.Operation == opResetName {
 		return model.ReadOutput
 	}
 
-	again := installAgain(r, c)
-	next := model.Offer("To install what is missing, type %s.", again)
-	if bug, is := knownBug(r, c, p, rs, now); is {
-		next = bug
+	advice := model.Offer("To install what is missing, type %s.", installAgain(r, c))
+	if workaround, found := knownBug(r, c, p, rs, now); found {
+		advice = workaround
 	}
 
-	installed := func(name string) bool {
+	isInstalled := func(name string) bool {
 		return now[judge.PatchOn(name, patchTarget(r, c))].Value == judge.PatchInstalled
 	}
-	if judge.StepFailed(p, rs) && slices.ContainsFunc(p.PatchNames(), installed) && len(old) > 0 {
-		next = next.And(restartAdvice("The others are in, but their", c, old))
+	failedHalfway := judge.StepFailed(p, rs) && slices.ContainsFunc(p.PatchNames(), isInstalled)
+	if failedHalfway && len(withOldCode) > 0 {
+		advice = advice.And(restartAdvice("The others are in, but their", c, withOldCode))
 	}
 
-	return next
+	return advice
 }
 
 // restartAdvice offers to restart roles that may run old code. whose begins the sentence, as in "Their".
-func restartAdvice(whose string, c model.Cluster, old []model.RoleOnNode) model.Advice {
-	return model.Offer(whose+" roles may still run the old code. To load the new code, type %s.", c.RoleCommands("restart", old)...)
+func restartAdvice(whose string, c model.Cluster, roles []model.RoleOnNode) model.Advice {
+	return model.Offer(whose+" roles may still run the old code. To load the new code, type %s.", c.RoleCommands("restart", roles)...)
 }
 
-// missingPatches returns the patches that aren't where they should be.
-func missingPatches(now state.State, p model.Plan) []state.Miss {
-	return slices.DeleteFunc(now.Misses(p.Desired), func(m state.Miss) bool { return m.Desired.Subject.Kind != model.SubjectPatch })
+// missingPatches returns the patches of a plan that aren't in their desired state. For a revert, those are the patches that remain.
+func missingPatches(now state.State, p model.Plan) (missing []state.Miss) {
+	for _, miss := range now.Misses(p.Desired) {
+		if miss.Desired.Subject.Kind == model.SubjectPatch {
+			missing = append(missing, miss)
+		}
+	}
+	return missing
 }
 
-// installAgain returns the command that continues an installation on the same
-// nodes. It is always `patch install`: kato does not reinstall a patch that
-// its record lacks.
+// installAgain returns the command that continues an installation on the same nodes. It is always `patch install`, because kato
+// doesn't reinstall a patch that its record lacks.
 func installAgain(r model.Request, c model.Cluster) model.Typed {
 	words := r.WithNode(append([]string{opInstallName}, r.Args...)...)
 	for _, flag := range []string{model.FlagLike, model.FlagTestedOn, model.FlagTestedFor} {
@@ -300,53 +357,69 @@ func installAgain(r model.Request, c model.Cluster) model.Typed {
 	return c.Command(words...)
 }
 
-// updateWording words the result of `patch update`. A changed list proves that it was fetched; otherwise kato's history decides.
+// updateWording returns the facts and the texts for the verdict on `patch update`.
 func updateWording(_ model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
-	fetched := patchOutcome(c, p, rs)
-	listed := patchesOf(now)
-	// A state has this subject only if the list of waiting patches was read.
-	_, read := p.Before[state.Subject{Kind: judge.SubjectCounted}]
-	changed := read && !slices.Equal(patchesOf(p.Before), listed)
-	switch {
-	case fetched.Value == probe.CommandDone, changed && fetched.Value != probe.CommandFailed:
-		fetched.Value, fetched.Unread = probe.CommandDone, ""
-	case fetched.Unread != "":
-		fetched.Unread = "it is unchanged, and " + fetched.Unread
-	}
-
+	fetched := fetchOutcome(c, p, rs, now)
 	waiting, err := probe.ReadPatches(c, rs, probe.PatchesAfterID)
 	if err != nil {
 		fetched = judge.FactOf("", err)
 	}
 
 	missing := waiting.Pending()
-	fresh := slices.DeleteFunc(patchNames(missing), func(name string) bool { return slices.Contains(patchesOf(p.Before), name) })
-	done := fmt.Sprintf("The list was fetched: %s missing, %d of them new", prose.CountIs(len(missing), "patch"), len(fresh))
-	end := judge.Wording{Done: done,
-		Report: patchTable(missing), Facts: state.State{{Kind: judge.SubjectFetched}: fetched}, Besides: unplannedPatches(c, p, rs, now),
-		Again: model.Advise("Check that the core reaches the patch server (a proxy may be needed), then try again.")}
+	knownBefore := patchesOf(p.Before)
+	newNames := slices.DeleteFunc(patchNames(missing), func(name string) bool { return slices.Contains(knownBefore, name) })
+	wording := judge.Wording{
+		Done:    fmt.Sprintf("The list was fetched: %s missing, %d of them new", prose.CountIs(len(missing), "patch"), len(newNames)),
+		Report:  patchTable(missing),
+		Facts:   state.State{{Kind: judge.SubjectFetched}: fetched},
+		Besides: unplannedPatches(c, p, rs, now),
+		Again:   model.Advise("Check that the core reaches the patch server (a proxy may be needed), then try again."),
+	}
 	if len(missing) > 0 {
-		end.Next = model.Offer("To install, type %s.", c.ScheduleOr(c.Command("patch", "install")))
+		wording.Next = model.Offer("To install, type %s.", c.ScheduleOr(c.Command("patch", "install")))
 	}
 
-	return end
+	return wording
 }
 
-// patchesOf returns the sorted names of the patches that a state has for the whole cluster.
+// fetchOutcome returns whether `patch update` fetched the list of patches. A changed list proves that, unless the command is known to
+// have failed. Otherwise kato's history decides.
+func fetchOutcome(c model.Cluster, p model.Plan, rs model.Results, now state.State) state.Fact {
+	fetched := patchOutcome(c, p, rs)
+	// A state has this subject only if the list of waiting patches was read.
+	_, hadList := p.Before[state.Subject{Kind: judge.SubjectCounted}]
+	listChanged := hadList && !slices.Equal(patchesOf(p.Before), patchesOf(now))
+	isProvenByList := listChanged && fetched.Value != probe.CommandFailed
+
+	switch {
+	case fetched.Value == probe.CommandDone, isProvenByList:
+		fetched.Value = probe.CommandDone
+		fetched.Unread = ""
+	case fetched.Unread != "":
+		fetched.Unread = "it is unchanged, and " + fetched.Unread
+	}
+	return fetched
+}
+
+// patchesOf returns the sorted names of the patches that a state contains for the whole cluster.
 func patchesOf(s state.State) (names []string) {
-	for on := range s {
-		if on.Kind == model.SubjectPatch && on.Node == "" {
-			names = append(names, on.Name)
+	for subject := range s {
+		if subject.Kind == model.SubjectPatch && subject.Node == "" {
+			names = append(names, subject.Name)
 		}
 	}
 	slices.Sort(names)
 	return names
 }
 
-// resetWording words the result of `patch reset`.
+// resetWording returns the texts for the verdict on `patch reset`.
 func resetWording(r model.Request, c model.Cluster, _ model.Plan, rs model.Results, _ state.State) judge.Wording {
 	after, _ := probe.ReadPatches(c, rs, probe.PatchesAfterID)
-	return judge.Wording{Done: "The record of installed patches is gone; kato offers " + prose.Count(len(after.Pending()), "patch"),
-		Report: patchTable(after.Pending()),
-		Next:   model.Offer("To install them again, type %s.", installAgain(r, c)), Again: model.ReadOutput}
+	offered := after.Pending()
+	return judge.Wording{
+		Done:   "The record of installed patches is gone; kato offers " + prose.Count(len(offered), "patch"),
+		Report: patchTable(offered),
+		Next:   model.Offer("To install them again, type %s.", installAgain(r, c)),
+		Again:  model.ReadOutput,
+	}
 }

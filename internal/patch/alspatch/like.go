@@ -11,58 +11,63 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// With --like, kato is called once for each patch that an earlier run has proved. Without a name, kato would also install a patch
+// With --like, kato is called once for each patch that an earlier run proved. Without a name, kato would also install a patch
 // that is published a moment before the call.
 
 var likeFlag = model.Flag{Name: model.FlagLike, Kind: model.KindRun, Label: "The same as run",
 	Help: "install exactly the patches that this successful run installed"}
 
-// chooseProved returns those of the missing patches that the run has proved, in kato's order. It stops the plan if kato doesn't
-// offer one of the proved patches.
+// chooseProved returns those of the missing patches that the run in --like proved, in kato's order. It stops the plan if kato doesn't
+// offer one of the proved patches, or if that run was on another release. target is the one node to patch, or "" for all.
 func chooseProved(p *model.Plan, c model.Cluster, lists patchLists, missing []kato.Patch, target string) (_ []kato.Patch, stop bool) {
 	if !checkRelease(p, c) {
 		return nil, true
 	}
 
-	var gone, absent, others []string
+	// needless gets a clause for each proved patch that isn't missing.
+	var notOffered, needless []string
 	proved := c.Like.Software()
-	for _, one := range proved {
-		_, waiting := lists.waiting.Find(one.Name)
-		if known, listed := lists.find(one.Name); !listed {
-			gone = append(gone, one.Name)
-		} else if !slices.Contains(patchNames(missing), one.Name) {
-			absent = append(absent, notMissing(c, known, target, waiting))
+	for _, software := range proved {
+		patch, listed := lists.find(software.Name)
+		if !listed {
+			notOffered = append(notOffered, software.Name)
+		} else if !slices.Contains(patchNames(missing), software.Name) {
+			_, isWaiting := lists.waiting.Find(software.Name)
+			needless = append(needless, notMissing(c, patch, target, isWaiting))
 		}
 	}
 
-	if len(gone) > 0 {
-		p.Findings.Stop("kato on @"+c.Name+" doesn't offer "+prose.List(gone)+", which run "+c.Like.Run+" installed",
+	if len(notOffered) > 0 {
+		p.Findings.Stop("kato on @"+c.Name+" doesn't offer "+prose.List(notOffered)+", which run "+c.Like.Run+" installed",
 			model.Offer("To fetch the current list of patches, type %s.", c.Command("patch", "update")))
 		return nil, true
 	}
 
-	chosen := slices.DeleteFunc(slices.Clone(missing), func(pt kato.Patch) bool {
-		other := !slices.Contains(proved, model.Software{Name: pt.Name})
-		if other {
-			others = append(others, pt.Name)
+	var chosen []kato.Patch
+	var others []string
+	for _, patch := range missing {
+		if slices.Contains(proved, model.Software{Name: patch.Name}) {
+			chosen = append(chosen, patch)
+		} else {
+			others = append(others, patch.Name)
 		}
-		return other
-	})
+	}
 
 	if len(others) > 0 {
 		p.Notes = append(p.Notes, "Not part of run "+c.Like.Run+", and still missing afterwards: "+prose.List(others))
 	}
 
 	if len(chosen) == 0 {
-		p.Nothing = prose.UpToThree(absent)
-	} else if len(absent) > 0 {
-		p.Findings.Add(model.Finding{Level: model.Warn, Key: "like-skipped", Volatile: true, Text: "Left out: " + prose.UpToThree(absent)})
+		p.Nothing = prose.UpToThree(needless)
+	} else if len(needless) > 0 {
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "like-skipped", Volatile: true, Text: "Left out: " + prose.UpToThree(needless)})
 	}
 
 	return chosen, false
 }
 
-// checkRelease stops a plan if the patches were proved on another release, because a patch of the same name has other code there.
+// checkRelease stops a plan, and returns false, if the patches of --like were proved on another release. A patch of the same name has
+// other code there. If either release is unknown, it only warns.
 func checkRelease(p *model.Plan, c model.Cluster) (ok bool) {
 	for version := range c.Like.Releases {
 		switch {
@@ -82,41 +87,51 @@ func checkRelease(p *model.Plan, c model.Cluster) (ok bool) {
 
 // isSameRelease compares two versions of kato without the numbers of their builds.
 func isSameRelease(a, b string) bool {
+	const releaseNumbers = 3 // The version 1.1.0.19 is build 19 of the release 1.1.0.
 	withoutBuild := func(version string) []string {
 		numbers := strings.Split(version, ".")
-		return numbers[:min(len(numbers), 3)]
+		return numbers[:min(len(numbers), releaseNumbers)]
 	}
 	return slices.Equal(withoutBuild(a), withoutBuild(b))
 }
 
-// goesOneByOne reports whether kato is called for each patch, and restarts roles each time. Otherwise one call covers all.
+// goesOneByOne reports whether kato is called for each patch, and restarts roles each time. Otherwise one call covers all patches.
 func goesOneByOne(c model.Cluster, p model.Plan) bool {
 	return c.Like != nil || c.Tested != nil || len(skipped.Of(p)[model.Unapproved]) > 0
 }
 
-// patchSteps returns the calls of kato on a node. The last has the key of id, and the keys of the others begin with that key.
+// patchSteps returns the steps that call kato on a node: one for each patch, or one for all. The last step has the key of id, and the
+// keys of the others begin with that key.
 func patchSteps(id model.StepID, node string, r model.Request, c model.Cluster, p model.Plan, patches []kato.Patch) (steps []model.Step) {
 	if !goesOneByOne(c, p) {
 		return []model.Step{id.Step(node, patchArgv(r, c))}
 	}
 
-	for i, pt := range patches {
-		own := model.StepID{Key: id.Key + ":" + pt.Name, Label: id.Label + " for " + pt.Name}
-		r.Args = []string{pt.Name}
+	for i, patch := range patches {
+		stepID := model.StepID{Key: id.Key + ":" + patch.Name, Label: id.Label + " for " + patch.Name}
 		if i == len(patches)-1 {
-			own.Key = id.Key
+			stepID.Key = id.Key
 		}
-		steps = append(steps, own.Step(node, patchArgv(r, c)))
+
+		r.Args = []string{patch.Name}
+		steps = append(steps, stepID.Step(node, patchArgv(r, c)))
 	}
 
 	return steps
 }
 
-// lastCall returns the result of the last of the calls of patchSteps that has begun, or else of the first.
+// lastCall returns the result of the last step from patchSteps that began, or the first result if none began. ran is false if none of
+// those steps has a result.
 func lastCall(rs model.Results, id model.StepID) (last model.Result, ran bool) {
-	for _, r := range rs {
-		if (r.Key == id.Key || strings.HasPrefix(r.Key, id.Key+":")) && (!ran || !r.NotBegun) {
-			last, ran = r, true
+	for _, result := range rs {
+		isCall := result.Key == id.Key || strings.HasPrefix(result.Key, id.Key+":")
+		if !isCall {
+			continue
+		}
+
+		if !ran || !result.NotBegun {
+			last = result
+			ran = true
 		}
 	}
 	return last, ran
@@ -124,17 +139,17 @@ func lastCall(rs model.Results, id model.StepID) (last model.Result, ran bool) {
 
 // warnOfRepeatedRestarts warns of the roles that several of the patches restart.
 func warnOfRepeatedRestarts(p *model.Plan, patches []kato.Patch) {
-	count := map[string]int{}
-	for _, pt := range patches {
-		for _, role := range pt.Roles {
-			count[role]++
+	patchesByRole := map[string]int{}
+	for _, patch := range patches {
+		for _, role := range patch.Roles {
+			patchesByRole[role]++
 		}
 	}
 
 	var roles []string
-	for _, on := range p.Roles {
-		if count[on.Role] > 1 {
-			roles = append(roles, on.Role)
+	for _, affected := range p.Roles {
+		if patchesByRole[affected.Role] > 1 {
+			roles = append(roles, affected.Role)
 		}
 	}
 
@@ -144,28 +159,32 @@ func warnOfRepeatedRestarts(p *model.Plan, patches []kato.Patch) {
 	}
 }
 
-// checkBetweenCalls says why the next call of kato must not follow yet, and whether waiting may help. The roles that ran before the
-// run have to run again.
+// checkBetweenCalls says why the next call of kato must not follow the step after yet, or returns "". waits is true if waiting may help.
+// The roles that were running before the run have to be running again.
 func checkBetweenCalls(c model.Cluster, p model.Plan, after model.Step, rs model.Results) (why string, waits bool) {
 	if after.Key == stepFirst.Key {
 		return checkFirstDEA(c, p, after, rs)
 	}
 
-	r, _ := rs.Find(after.ResultKey(), after.Node)
-	if said := kato.Complaint(r.Output); said != "" {
-		return said, false
+	result, _ := rs.Find(after.ResultKey(), after.Node)
+	if complaint := kato.Complaint(result.Output); complaint != "" {
+		return complaint, false
 	}
 
-	status, unread := probe.ReadStatus(c, rs, probe.RolesID)
-	if unread != nil {
-		return unread.Error(), true
+	status, err := probe.ReadStatus(c, rs, probe.RolesID)
+	if err != nil {
+		return err.Error(), true
 	}
 
-	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool {
-		was := p.Before[on.Subject()].Value
-		return was != "" && was != "running"
-	}))
+	// A role whose earlier state is unknown has to run too.
+	var mustRun []model.RoleOnNode
+	for _, role := range p.Roles {
+		if before := p.Before[role.Subject()].Value; before == "" || before == "running" {
+			mustRun = append(mustRun, role)
+		}
+	}
 
+	down, moving := probe.NotRunning(status, mustRun)
 	if len(down)+len(moving) == 0 {
 		return "", false
 	}

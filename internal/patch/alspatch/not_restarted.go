@@ -5,59 +5,75 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/kato"
 	"alsbot/internal/model"
 	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/planning/probe"
 )
 
-// notRestartedBy returns the roles that a patch run has changed without a restart, and those that it hasn't touched.
+// notRestartedBy returns the roles that a patch run changed without a restart, and the roles that it didn't touch.
 func notRestartedBy(r model.Request, c model.Cluster, p model.Plan, rs model.Results,
-	outcome model.Outcome) (model.RolePairs, model.RolePairs) {
+	outcome model.Outcome) (withOldCode, untouched model.RolePairs) {
 	return rolesWithOldCode(r, c, p, rs), untouchedRoles(c, p, rs, outcome)
 }
 
-// rolesWithOldCode returns the roles that kato has patched but not restarted. Roles that don't run are left out, because they load
-// the new code when they start.
+// rolesWithOldCode returns the roles that kato patched but didn't restart. Roles that don't run are left out, because they load
+// the new code when they start. What can't be read after the run doesn't clear a role.
 func rolesWithOldCode(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.RolePairs {
 	if _, ran := lastCall(rs, stepPatch); !ran {
 		return nil
 	}
 
-	seen := probe.RestartsOf(c, p, rs, p.Roles)
-	roles := p.Roles
-	shouldHaveRestarted := !r.Has(probe.FlagNoRestart) && (p.Effect != model.Restart || patchOutcome(c, p, rs).Value != probe.CommandFailed)
-	if shouldHaveRestarted { // Then only the roles whose processes are still the same can run old code.
-		roles = seen.Same
-		if len(roles) == 0 {
+	restarts := probe.RestartsOf(c, p, rs, p.Roles)
+	candidates := p.Roles
+	if shouldHaveRestarted(r, c, p, rs) { // Then only the roles whose processes are still the same can run old code.
+		candidates = restarts.Same
+		if len(candidates) == 0 {
 			return nil
 		}
 	}
 
-	after, unread := locatedPatches(c, rs, probe.PatchesAfterID, probe.PatchNodesAfterID)
-	where, _ := probe.ReadPatches(c, rs, probe.PatchNodesAfterID)
-	status, unseen := probe.ReadStatus(c, rs, probe.RolesAfterID)
-	claimed := slices.DeleteFunc(probe.RestartedRoles(c, p, rs, nil), func(on model.RoleOnNode) bool {
-		return slices.Contains(seen.Same, on)
-	})
-	restarted := append(claimed, seen.Renewed...)
-	return slices.DeleteFunc(slices.Clone(roles), func(on model.RoleOnNode) bool {
-		changed := func(name string) bool {
-			known, listed := where.Find(name)
-			pt, waits := after.Find(name)
-			if listed && !slices.Contains(known.Roles, on.Role) {
-				return false
-			}
-			pending := waits && pt.PendingOn(on.Node)
-			if p.Operation == opRevertName {
-				return pending
-			}
-			return !pending
+	// A restart in kato's output counts unless the role's processes are still the same.
+	restarted := rolesWithout(probe.RestartedRoles(c, p, rs, nil), restarts.Same)
+	restarted = append(restarted, restarts.Renewed...)
+
+	waiting, err := locatedPatches(c, rs, probe.PatchesAfterID, probe.PatchNodesAfterID)
+	knowsPatches := err == nil
+	byNode, _ := probe.ReadPatches(c, rs, probe.PatchNodesAfterID)
+	status, err := probe.ReadStatus(c, rs, probe.RolesAfterID)
+	knowsStatus := err == nil
+
+	hasNoOldCode := func(role model.RoleOnNode) bool {
+		condition := status.Of(role.Node, role.Role)
+		isDown := knowsStatus && !condition.Healthy() && !condition.Silent() // The roles of a silent node may be running.
+		isUnchanged := knowsPatches && !changedRole(p, role, waiting, byNode)
+		return slices.Contains(restarted, role) || isDown || isUnchanged
+	}
+	return slices.DeleteFunc(slices.Clone(candidates), hasNoOldCode)
+}
+
+// shouldHaveRestarted reports whether kato was to restart the affected roles, and didn't fail before it could.
+func shouldHaveRestarted(r model.Request, c model.Cluster, p model.Plan, rs model.Results) bool {
+	if r.Has(probe.FlagNoRestart) {
+		return false
+	}
+	return p.Effect != model.Restart || patchOutcome(c, p, rs).Value != probe.CommandFailed
+}
+
+// changedRole reports whether a run installed or reverted one of its patches for a role on a node. waiting is the list of waiting
+// patches after the run, and byNode the list that names the roles of all patches.
+func changedRole(p model.Plan, role model.RoleOnNode, waiting, byNode kato.PatchList) bool {
+	return slices.ContainsFunc(p.PatchNames(), func(name string) bool {
+		if patch, listed := byNode.Find(name); listed && !slices.Contains(patch.Roles, role.Role) {
+			return false
 		}
 
-		condition := status.Of(on.Node, on.Role)
-		notRunning := unseen == nil && !condition.Healthy() && !condition.Silent() // The roles of a silent node may be running.
-		unchanged := unread == nil && !slices.ContainsFunc(p.PatchNames(), changed)
-		return slices.Contains(restarted, on) || notRunning || unchanged
+		patch, isWaiting := waiting.Find(name)
+		isMissing := isWaiting && patch.PendingOn(role.Node)
+		if p.Operation == opRevertName {
+			return isMissing
+		}
+		return !isMissing
 	})
 }
 
@@ -68,41 +84,50 @@ func untouchedRoles(c model.Cluster, p model.Plan, rs model.Results, outcome mod
 		return nil
 	}
 
-	seen := probe.RestartsOf(c, p, rs, p.Roles)
-	claimed := probe.RestartedRoles(c, p, rs, nil)
-	status, unread := probe.ReadStatus(c, rs, probe.RolesAfterID)
-	done := patchOutcome(c, p, rs).Value == probe.CommandDone
-	return slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool {
-		restarted := done || slices.Contains(claimed, on) || slices.Contains(seen.Renewed, on)
-		return restarted && !slices.Contains(seen.Same, on) || unread == nil && status.Of(on.Node, on.Role) == "FATAL"
-	})
+	restarts := probe.RestartsOf(c, p, rs, p.Roles)
+	reportedByKato := probe.RestartedRoles(c, p, rs, nil)
+	commandSucceeded := patchOutcome(c, p, rs).Value == probe.CommandDone
+	status, err := probe.ReadStatus(c, rs, probe.RolesAfterID)
+	knowsStatus := err == nil
+
+	isRestartedOrFailed := func(role model.RoleOnNode) bool {
+		seemsRestarted := commandSucceeded || slices.Contains(reportedByKato, role) || slices.Contains(restarts.Renewed, role)
+		isRestarted := seemsRestarted && !slices.Contains(restarts.Same, role)
+		isFailed := knowsStatus && status.Of(role.Node, role.Role) == "FATAL"
+		return isRestarted || isFailed
+	}
+	return slices.DeleteFunc(slices.Clone(p.Roles), isRestartedOrFailed)
 }
 
-// OldCodeAfter updates the record of roles that run old code when a run has ended. It drops the roles that the run restarted, and
-// adds those that it patched without a restart.
+// OldCodeAfter returns the records of the roles that run old code, updated for a run that has ended. It drops the roles that the run
+// restarted, and adds those that it patched without a restart. before contains the records from before the run.
 func OldCodeAfter(c model.Cluster, before []model.OldCode, run string, started time.Time, p model.Plan,
-	v model.Verdict) (left []model.OldCode) {
-	patched := slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == stepPatch.Key })
-	restarted := p.Effect == model.Restart && !p.Action().Roles.OnlyStarts() && (patched || v.Outcome == model.Succeeded)
-	// A role leaves the earlier records if this run has restarted it, or gets a record of this run.
-	// The verdict's Untouched roles have missed their restart, and its Unturned roles were patched without one.
-	superseded := func(on model.RoleOnNode) bool {
-		renewed := restarted && slices.Contains(p.Roles, on) && !slices.Contains(v.Untouched, on)
-		return renewed || slices.Contains(v.Unturned, on)
+	v model.Verdict) (records []model.OldCode) {
+	isPatchRun := slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == stepPatch.Key })
+	plansRestarts := p.Effect == model.Restart && !p.Action().Roles.OnlyStarts()
+	// The verdict of a patch run says which roles missed their restart. Any other run has to succeed.
+	didRestart := plansRestarts && (isPatchRun || v.Outcome == model.Succeeded)
+
+	// A role leaves the earlier records if this run restarted it, or if it gets a record of this run.
+	// The verdict's Untouched roles missed their restart, and its Unturned roles were patched without a restart.
+	isSuperseded := func(role model.RoleOnNode) bool {
+		isRestarted := didRestart && slices.Contains(p.Roles, role) && !slices.Contains(v.Untouched, role)
+		return isRestarted || slices.Contains(v.Unturned, role)
 	}
 
-	for _, o := range before {
-		o = oldcode.Without(o, superseded)
-		// Roles that are away from kato's status may come back with the old code, so they keep a record alive.
-		if len(o.Roles)+len(o.Away) > 0 && o.Run != run {
-			left = append(left, o)
+	for _, record := range before {
+		record = oldcode.Without(record, isSuperseded)
+		// Roles that are missing from kato's status may come back with the old code, so they keep a record alive.
+		hasRoles := len(record.Roles) > 0 || len(record.Away) > 0
+		if hasRoles && record.Run != run {
+			records = append(records, record)
 		}
 	}
 
 	if len(v.Unturned) > 0 {
-		left = append(left, oldCodeOf(c, run, started, p, v.Unturned))
+		records = append(records, oldCodeOf(c, run, started, p, v.Unturned))
 	}
-	return left
+	return records
 }
 
 // Patches reports whether a step runs a patch command of kato.
@@ -110,56 +135,61 @@ func Patches(s model.Step) bool {
 	return s.ResultKey() == stepPatch.Key || strings.HasPrefix(s.ResultKey(), stepPatch.Key+":")
 }
 
-// OldCodeIfLost returns the roles that may run old code after a patch run without a verdict: all of its plan that were running.
+// OldCodeIfLost returns the record of the roles that may run old code after a patch run that ended without a verdict. These are all
+// roles of its plan, except for those that were stopped or had failed before the run.
 func OldCodeIfLost(c model.Cluster, run string, started time.Time, p model.Plan) model.OldCode {
-	running := slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool {
-		was := p.Before[on.Subject()].Value
-		return was == "stopped" || was == "FATAL"
-	})
-	old := oldCodeOf(c, run, started, p, running)
-	old.Unsure = true
-	return old
+	wasDown := func(role model.RoleOnNode) bool {
+		before := p.Before[role.Subject()].Value
+		return before == "stopped" || before == "FATAL"
+	}
+	running := slices.DeleteFunc(slices.Clone(p.Roles), wasDown)
+
+	record := oldCodeOf(c, run, started, p, running)
+	record.Unsure = true
+	return record
 }
 
-// oldCodeOf returns the record of roles that a run leaves with old code.
+// oldCodeOf returns the record of some roles that a run leaves with old code, with the processes that they had before the run.
 func oldCodeOf(c model.Cluster, run string, started time.Time, p model.Plan, roles model.RolePairs) model.OldCode {
-	// The record's time is by the node's clock, if the plan has noted that.
-	if at, err := time.Parse(time.RFC3339, p.Noted(probe.SubjectClock)); err == nil {
-		started = at
+	// The record's time is by the node's clock, if the plan recorded that clock.
+	if nodeTime, err := time.Parse(time.RFC3339, p.Noted(probe.SubjectClock)); err == nil {
+		started = nodeTime
 	}
-	old := model.OldCode{Run: run, Since: started, Roles: roles, Core: c.CoreIP(), Pending: p.Effect == model.Restart,
+
+	record := model.OldCode{Run: run, Since: started, Roles: roles, Core: c.CoreIP(), Pending: p.Effect == model.Restart,
 		What: p.Operation + " " + strings.Join(p.PatchNames(), " ")}
-	for _, on := range roles {
-		old = old.WithProcesses(on.Node, oldcode.OwnProcesses(probe.NotedProcesses(p, on.Node), on.Role))
+	for _, role := range roles {
+		processes := oldcode.OwnProcesses(probe.NotedProcesses(p, role.Node), role.Role)
+		record = record.WithProcesses(role.Node, processes)
 	}
-	return old
+	return record
 }
 
-// noteOldCode tells in the plan which roles of a node ("" for any) run old code and won't be restarted by it, and offers to restart
-// them.
+// noteOldCode adds a warning about the roles of the target node ("" for any) that run old code after an earlier run, and that the plan
+// won't restart. The warning offers to restart them.
 func noteOldCode(p *model.Plan, c model.Cluster, rs model.Results, target string) {
-	var said []string
-	var all []model.RoleOnNode
-	irrelevant := func(on model.RoleOnNode) bool {
-		n, _ := c.Node(on.Node)
-		otherNode := target != "" && on.Node != target
-		return otherNode || slices.Contains(p.Roles, on) || !slices.Contains(n.Roles, on.Role)
+	isIrrelevant := func(role model.RoleOnNode) bool {
+		node, _ := c.Node(role.Node)
+		isOnOtherNode := target != "" && role.Node != target
+		hasLeftNode := !slices.Contains(node.Roles, role.Role)
+		return isOnOtherNode || hasLeftNode || slices.Contains(p.Roles, role)
 	}
 
-	for _, o := range oldcode.Remaining(c, c.History.OldCode, rs) {
-		o = oldcode.Without(o, irrelevant)
-		if len(o.Roles) > 0 {
-			said = append(said, oldcode.Describe(o))
-			all = append(all, o.Roles...)
+	var clauses []string
+	var roles []model.RoleOnNode
+	for _, record := range oldcode.Remaining(c, c.History.OldCode, rs) {
+		record = oldcode.Without(record, isIrrelevant)
+		if len(record.Roles) > 0 {
+			clauses = append(clauses, oldcode.Describe(record))
+			roles = append(roles, record.Roles...)
 		}
 	}
-
-	if len(all) == 0 {
+	if len(roles) == 0 {
 		return
 	}
 
-	next := model.Offer("To restart them, type %s.", c.RoleCommands("restart", all)...)
-	text := strings.Join(said, ". Also, ")
-	p.Findings.Add(model.Finding{Level: model.Warn, Key: oldcode.FindingKey, Subjects: []string{model.AllRoleWords(all)},
-		Text: text, Fix: next})
+	fix := model.Offer("To restart them, type %s.", c.RoleCommands("restart", roles)...)
+	text := strings.Join(clauses, ". Also, ")
+	p.Findings.Add(model.Finding{Level: model.Warn, Key: oldcode.FindingKey, Subjects: []string{model.AllRoleWords(roles)},
+		Text: text, Fix: fix})
 }

@@ -25,20 +25,21 @@ const patchNameHelp = "the name of a patch, as `patch status` lists it"
 
 var stepPatch = model.StepID{Key: "patch", Label: "run kato patch"}
 
-var patchFlags = []model.Flag{
-	{Name: probe.FlagNoRestart, Help: "don't restart the roles; they run the old code until you restart them"},
-	{Name: probe.FlagOnlyThis, Label: "Run kato only on the chosen node, or else the core",
-		Help: "run kato on one node only: the core, or the node in --node"},
-	{Name: model.FlagNode, Kind: model.KindIP, Help: "only this node; kato reaches it from the core (ALS 1.1 and later)"},
-}
+var (
+	noRestartFlag    = model.Flag{Name: probe.FlagNoRestart, Help: "don't restart the roles; they run the old code until you restart them"}
+	onlyThisNodeFlag = model.Flag{Name: probe.FlagOnlyThis, Label: "Run kato only on the chosen node, or else the core",
+		Help: "run kato on one node only: the core, or the node in --node"}
+	nodeFlag = model.Flag{Name: model.FlagNode, Kind: model.KindIP, Help: "only this node; kato reaches it from the core (ALS 1.1 and later)"}
+
+	patchFlags = []model.Flag{noRestartFlag, onlyThisNodeFlag, nodeFlag}
+)
 
 // showsPatches names the commands that show the state after a patch run. They include `status`, because kato may have left roles
 // down.
 var showsPatches = model.FixedShows("patch status", "status")
 
-// restarts is the Effect of an operation that restarts roles unless
-// --no-restart is given.
-func restarts(r model.Request) model.Effect {
+// patchEffect is the Effect of an operation that restarts roles, unless --no-restart is given.
+func patchEffect(r model.Request) model.Effect {
 	if r.Has(probe.FlagNoRestart) {
 		return model.Change
 	}
@@ -49,7 +50,7 @@ func restarts(r model.Request) model.Effect {
 var Install = model.Operation{
 	Name:         "patch install",
 	HostsCommand: "os patch",
-	Also:         "install update", Family: familyPatch, Effect: restarts, Changes: model.ChangesPatches, Survey: true,
+	Also:         "install update", Family: familyPatch, Effect: patchEffect, Changes: model.ChangesPatches, Survey: true,
 	Summary: "install one patch or all missing patches, and restart the affected roles",
 	Listing: model.HelpListing{Topic: model.TopicPatch, Rank: 20, Text: "install, and restart roles"},
 	Detail: "With --no-restart, the roles keep running the old code until you restart them.\n" +
@@ -75,7 +76,7 @@ var Install = model.Operation{
 // Reinstall is `patch reinstall`. The list of patches is the same before and after, so a new entry in kato's history and the running
 // roles prove success.
 var Reinstall = model.Operation{
-	Name: opReinstallName, Family: familyPatch, Effect: restarts, Changes: model.ChangesPatches, Survey: true,
+	Name: opReinstallName, Family: familyPatch, Effect: patchEffect, Changes: model.ChangesPatches, Survey: true,
 	Summary:      "install a patch again, and restart the roles that it affects",
 	Listing:      model.HelpListing{Topic: model.TopicPatch, Rank: 40, Text: "install a patch again"},
 	Detail:       "`patch status --all` lists the installed patches. A reinstall doesn't change that list.",
@@ -93,7 +94,7 @@ var Reinstall = model.Operation{
 
 // Revert is `patch revert`. A new list of patches and the restarted roles prove success.
 var Revert = model.Operation{
-	Name: opRevertName, Also: "undo rollback uninstall", Family: familyPatch, Effect: restarts, Changes: model.ChangesPatches, Survey: true,
+	Name: opRevertName, Also: "undo rollback uninstall", Family: familyPatch, Effect: patchEffect, Changes: model.ChangesPatches, Survey: true,
 	// With --no-restart, the revert takes effect at the next restart, whoever requests that.
 	GuardedWith: probe.FlagNoRestart,
 	Summary:     "remove installed patches, and restart the roles that they affect",
@@ -106,7 +107,7 @@ var Revert = model.Operation{
 	Asks:    "Uninstall {patches} from {target}",
 	Params: []model.Param{{Name: "NAME", Kind: model.KindName, Optional: true,
 		Help: "the name of an installed patch; default: all installed patches"}},
-	Flags:        []model.Flag{patchFlags[0], patchFlags[2]},
+	Flags:        []model.Flag{noRestartFlag, nodeFlag},
 	Checks:       patchChecks,
 	Shows:        showsPatches,
 	Plan:         planPatch,
@@ -121,7 +122,7 @@ var Update = model.Operation{
 	Listing:      model.HelpListing{Topic: model.TopicPatch, Rank: 50, Text: "fetch the list of patches"},
 	Proof:        "the list of patches has changed, or if " + probe.NewEntryWords + ".",
 	Example:      "patch update @prod",
-	Flags:        patchFlags[1:],
+	Flags:        []model.Flag{onlyThisNodeFlag, nodeFlag},
 	Checks:       patchChecks,
 	Shows:        showsPatches,
 	Plan:         planUpdate,
@@ -140,7 +141,7 @@ var Reset = model.Operation{
 	Proof:        "a new `patch status` offers every recorded patch again.",
 	Example:      "patch reset @prod",
 	Asks:         "Erase the patch record of {target}",
-	Flags:        []model.Flag{patchFlags[2]},
+	Flags:        []model.Flag{nodeFlag},
 	Checks:       patchChecks,
 	Shows:        showsPatches,
 	Plan:         planReset,
@@ -148,12 +149,17 @@ var Reset = model.Operation{
 	NotRestarted: notRestartedBy,
 }
 
-// undoInstall returns the command that reverts an installed patch. kato reverts all patches or one, so an installation of
-// several has no such command. ALS 1.0 reverts nothing.
+// undoInstall returns the words of the command that reverts the patch of a plan, or nil. kato reverts either all patches or one, so an
+// installation of several has no such command. ALS 1.0 reverts nothing.
 func undoInstall(c model.Cluster, p model.Plan) []string {
 	i := slices.IndexFunc(p.Facts, func(f model.Fact) bool { return f.Key == "patches" })
-	if i < 0 || len(p.Facts[i].Items()) != 1 || c.Generation == model.ALS10 {
+	if i < 0 || c.Generation == model.ALS10 {
 		return nil
 	}
-	return append([]string{opRevertName}, p.Facts[i].Items()...)
+
+	names := p.Facts[i].Items()
+	if len(names) != 1 {
+		return nil
+	}
+	return []string{opRevertName, names[0]}
 }

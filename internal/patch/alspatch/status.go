@@ -37,44 +37,61 @@ var Status = model.Operation{
 // probeLocations has no second source, because `patch status` can do without the nodes of a patch.
 var probeLocations = model.StepID{Key: "patch-locations", Label: "see on which nodes the patches are"}
 
-// oldCodeChecks returns the probes that show whether the roles on record still run old code.
+// oldCodeChecks returns the probes that show whether the roles on record still run old code. If a record isn't sure that its patches
+// were installed, the list of patches by node is read too.
 func oldCodeChecks(_ model.Request, c model.Cluster) ([]model.Step, error) {
 	checks := oldcode.Probes(c)
-	if slices.ContainsFunc(c.History.OldCode, func(old model.OldCode) bool { return old.Unsure }) {
+	isAnyUnsure := slices.ContainsFunc(c.History.OldCode, func(old model.OldCode) bool { return old.Unsure })
+	if isAnyUnsure {
 		checks = append(checks, patchNodesProbe(c, probe.PatchNodesID)...)
 	}
 	return checks, nil
 }
 
-// partlyInstalled returns a sentence for each of the first patches that only some of their nodes have.
-func partlyInstalled(patches []kato.Patch) (text string) {
-	const mostNamed = 3
-	partly := slices.DeleteFunc(slices.Clone(patches), func(p kato.Patch) bool { return len(p.InstalledOn) == 0 })
-	if len(partly) > mostNamed {
+// partlyInstalled returns a sentence for each waiting patch that some nodes already have, or one sentence that counts them if they
+// are many. Each sentence begins with a space.
+func partlyInstalled(waiting []kato.Patch) (text string) {
+	const maxNamed = 3
+	const maxNameLength = 100
+	partly := installedSomewhere(waiting)
+	if len(partly) > maxNamed {
 		return fmt.Sprintf(" %d of them are already installed on some nodes.", len(partly))
 	}
-	for _, p := range partly {
-		text += fmt.Sprintf(" %s is installed on %s, and missing on %s.", printed.Printable(p.Name, 100), prose.UpToThree(p.InstalledOn),
-			prose.UpToThree(p.MissingOn))
+
+	for _, patch := range partly {
+		text += fmt.Sprintf(" %s is installed on %s, and missing on %s.", printed.Printable(patch.Name, maxNameLength),
+			prose.UpToThree(patch.InstalledOn), prose.UpToThree(patch.MissingOn))
 	}
 	return text
 }
 
+// installedSomewhere returns the patches that at least one node is known to have.
+func installedSomewhere(patches []kato.Patch) (installed []kato.Patch) {
+	for _, patch := range patches {
+		if len(patch.InstalledOn) > 0 {
+			installed = append(installed, patch)
+		}
+	}
+	return installed
+}
+
+// judgePatchStatus returns the verdict of `patch status`: which patches are waiting, a table of them, and the data for the cluster's
+// health. It also mentions roles that still run old code.
 func judgePatchStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	list, err := probe.PatchesIn(rs, probe.PatchesID)
 	if err != nil {
-		part := probe.PartialVerdict(err, prose.Count(len(list.Patches), "patch"), model.Verdict{Report: patchTable(list.Patches)})
+		partial := probe.PartialVerdict(err, prose.Count(len(list.Patches), "patch"), model.Verdict{Report: patchTable(list.Patches)})
 		// Advice that only says to read the output gets a likely cause added.
-		if part.Next.Generic {
-			part.Next = model.Advise("Read the output of this run. If kato couldn't fetch the list of patches, type %s.",
+		if partial.Next.Generic {
+			partial.Next = model.Advise("Read the output of this run. If kato couldn't fetch the list of patches, type %s.",
 				c.Command("patch", "update"))
 		}
-		return part
+		return partial
 	}
 
 	v := model.Verdict{Outcome: model.Succeeded, Summary: "No patches are waiting.", Whole: true}
-	if where, err := probe.ReadPatches(c, rs, probeLocations); err == nil {
-		list = withPartialNodes(list, where)
+	if byNode, err := probe.ReadPatches(c, rs, probeLocations); err == nil {
+		list = withPartialNodes(list, byNode)
 	}
 
 	pending := list.Pending()
@@ -98,51 +115,54 @@ func judgePatchStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	}
 
 	v.Report = patchTable(shown)
-	if m := list.Mismatch(); m != "" {
-		v.Summary += " " + m + "."
-		v.Report += "\n" + prose.Capitalized(m) + "; alsbot uses the list.\n"
+	if mismatch := list.Mismatch(); mismatch != "" {
+		v.Summary += " " + mismatch + "."
+		v.Report += "\n" + prose.Capitalized(mismatch) + "; alsbot uses the list.\n"
 	}
 
 	v.Data.Patches = judge.CountPatches(list)
 	v.Data.PatchInventory = judge.PatchInventory(list, kato.PatchList{})
 	v.Concern = v.Data.Patches.Urgent > 0 || list.Mismatch() != ""
-	if old, run := oldcode.Summary(c.History.OldCode); old != "" {
+
+	if oldCode, run := oldcode.Summary(c.History.OldCode); oldCode != "" {
 		v = v.WithAccount()
-		v.AddRemark(old, model.Advise("To see more of that, type %s.", model.Typed("run "+run)))
+		v.AddRemark(oldCode, model.Advise("To see more of that, type %s.", model.Typed("run "+run)))
 		return v.WithSummary()
 	}
 
 	return v
 }
 
-// withPartialNodes adds the nodes to those patches of a list that, according to a second list, only some of their nodes have.
-func withPartialNodes(list, where kato.PatchList) kato.PatchList {
-	where.Patches = slices.DeleteFunc(slices.Clone(where.Patches), func(p kato.Patch) bool { return len(p.InstalledOn) == 0 })
-	return withNodes(list, where)
+// withPartialNodes adds the nodes to those patches of a list that, according to the list byNode, only some of their nodes have.
+func withPartialNodes(list, byNode kato.PatchList) kato.PatchList {
+	byNode.Patches = installedSomewhere(byNode.Patches)
+	return withNodes(list, byNode)
 }
 
 // patchTable lists patches, with one line for each of their properties.
 func patchTable(patches []kato.Patch) string {
 	var b strings.Builder
-	for _, p := range patches {
-		fmt.Fprintf(&b, "%s: %s\n", p.Name, p.Description)
-		for _, kv := range [][2]string{{"severity", p.Severity}, {"roles affected", prose.List(p.Roles)}} {
-			if kv[1] != "" {
-				fmt.Fprintf(&b, "  %s: %s\n", kv[0], kv[1])
-			}
+	writeProperty := func(name, value string) {
+		if value != "" {
+			fmt.Fprintf(&b, "  %s: %s\n", name, value)
 		}
-		if p.Nodes {
-			fmt.Fprintf(&b, "  installed on: %s\n  missing on: %s\n", prose.ListOrNone(p.InstalledOn), prose.ListOrNone(p.MissingOn))
+	}
+
+	for _, patch := range patches {
+		fmt.Fprintf(&b, "%s: %s\n", patch.Name, patch.Description)
+		writeProperty("severity", patch.Severity)
+		writeProperty("roles affected", prose.List(patch.Roles))
+		if patch.Nodes {
+			fmt.Fprintf(&b, "  installed on: %s\n  missing on: %s\n", prose.ListOrNone(patch.InstalledOn), prose.ListOrNone(patch.MissingOn))
 		}
 	}
 
 	return b.String()
 }
 
-func patchNames(patches []kato.Patch) []string {
-	var out []string
-	for _, p := range patches {
-		out = append(out, p.Name)
+func patchNames(patches []kato.Patch) (names []string) {
+	for _, patch := range patches {
+		names = append(names, patch.Name)
 	}
-	return out
+	return names
 }

@@ -2,7 +2,6 @@ package alspatch
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
@@ -14,167 +13,239 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file keeps an installation to the patches that are tested, and to those of its first plan.
+// This file limits an installation to the patches that are tested, and to those of its first plan.
 
-// InventoryProbes returns the reads of a cluster that --tested-on names.
+// InventoryProbes returns the probes that read the patches of the cluster that --tested-on names.
 func InventoryProbes(c model.Cluster) []model.Step {
 	return append(patchNodesProbe(c, probe.PatchNodesID),
 		probe.Kato(c, probe.PatchesID, "patch", "status"), probe.Kato(c, probe.AllPatchesID, "patch", "status", "--all"))
 }
 
-// isBound reports whether an installation may have only the patches of its first plan. One that appears or passes later waits for
-// the next request.
+// isBound reports whether an installation may contain only the patches of its first plan. A patch that appears later, or passes its
+// test later, then waits for the next request.
 func isBound(r model.Request, c model.Cluster) bool {
-	return r.Operation == opInstallName && c.Like == nil && c.Planned != nil && len(c.Planned.Steps) > 0 && (c.Later || c.Tested != nil)
+	if r.Operation != opInstallName || c.Like != nil {
+		return false
+	}
+
+	hasEarlierPlan := c.Planned != nil && len(c.Planned.Steps) > 0
+	return hasEarlierPlan && (c.Later || c.Tested != nil)
 }
 
-// narrow returns those of the waiting patches that the run's first plan and --tested-on allow, and notes the others in the plan.
+// narrow returns those of the waiting patches that the run's first plan and --tested-on allow, and records the others in the plan as
+// left out. It refuses if a planned patch no longer counts as tested, unless the run was planned ahead, and so may drop patches.
 func narrow(p *model.Plan, r model.Request, c model.Cluster, waiting []kato.Patch) (chosen []kato.Patch, err error) {
 	bound := isBound(r, c)
-	if len(waiting) == 0 || c.Tested == nil && !bound {
+	isLimited := bound || c.Tested != nil
+	if len(waiting) == 0 || !isLimited {
 		return waiting, nil
 	}
 
-	out := skipped.List{}
-	var planned, failed []string
+	var planned []string
 	if bound {
 		planned = c.Planned.PatchNames()
 	}
 
+	omitted := skipped.List{}
+	var noLongerTested []string
 	for _, patch := range waiting {
-		why := trialOf(c, patch.Name, bound)
+		why := whyUntested(c, patch.Name, bound)
 		if bound && !slices.Contains(planned, patch.Name) {
-			why = cmp.Or(skipped.Of(*c.Planned).Why(patch.Name), why, model.Unapproved)
+			// A patch that the first plan left out keeps the reason that approvers saw.
+			earlierReason := skipped.Of(*c.Planned).Why(patch.Name)
+			why = cmp.Or(earlierReason, why, model.Unapproved)
 		} else if bound && why != "" {
-			failed = append(failed, patch.Name)
+			noLongerTested = append(noLongerTested, patch.Name)
 		}
 
 		if why == "" {
 			chosen = append(chosen, patch)
 		} else {
-			out.Add(why, patch.Name)
+			omitted.Add(why, patch.Name)
 		}
 	}
 
-	if len(failed) > 0 && !c.Later {
-		return nil, c.Tested.NoLonger(failed)
+	if len(noLongerTested) > 0 && !c.Later {
+		return nil, c.Tested.NoLonger(noLongerTested)
 	}
 
+	// A run for later also reports the planned patches that were installed or withdrawn since the request.
 	if c.Later && bound {
-		for _, name := range slices.Concat(skipped.Of(*c.Planned)[model.NotMissing], planned) {
+		reportedBefore := skipped.Of(*c.Planned)[model.NotMissing]
+		for _, name := range slices.Concat(reportedBefore, planned) {
 			if !slices.Contains(patchNames(waiting), name) {
-				out.Add(model.NotMissing, name)
+				omitted.Add(model.NotMissing, name)
 			}
 		}
 	}
 
-	if !bound && c.Tested.Known && !hasSameKato(c) {
+	if !bound && isTestedOnOtherKato(c) {
 		p.Findings.Warn("@"+c.Tested.On+" isn't known to have the same version of kato, so its patches don't count", model.Advice{})
 	}
+	omitted.Note(p, c, installer(r, c, omitted))
 
-	out.Note(p, c, installer(r, c, out))
-	switch {
-	case len(chosen) > 0:
-	case bound:
-		p.Nothing = skipped.NothingLeft
-	default:
-		p.Nothing = c.Tested.Nothing()
+	if len(chosen) == 0 {
+		if bound {
+			p.Nothing = skipped.NothingLeft
+		} else {
+			p.Nothing = c.Tested.Nothing()
+		}
 	}
-
 	return chosen, nil
 }
 
-// hasSameKato reports whether the cluster of --tested-on has this cluster's release. A patch of the same name has other code elsewhere.
-func hasSameKato(c model.Cluster) bool {
+// isTestedOnOtherKato reports whether the cluster of --tested-on was read, and isn't known to have this cluster's release of kato.
+// A patch of the same name has other code on another release.
+func isTestedOnOtherKato(c model.Cluster) bool {
+	if !c.Tested.Known {
+		return false
+	}
+
 	version := testedRelease(c.Tested)
-	return version != "" && isSameRelease(version, c.Version)
+	return version == "" || !isSameRelease(version, c.Version)
 }
 
-func testedRelease(t *model.Tested) string {
-	return cmp.Or(slices.Collect(maps.Keys(t.Releases))...)
+// testedRelease returns the version of kato on the cluster of --tested-on, or "" if it is unknown. For patches, that version is the
+// only key of Releases.
+func testedRelease(test *model.Tested) string {
+	for version := range test.Releases {
+		if version != "" {
+			return version
+		}
+	}
+	return ""
 }
 
-// trialOf returns why a patch isn't tested, or "". The first plan of a bound run has compared the releases.
-func trialOf(c model.Cluster, name string, bound bool) model.Omission {
-	switch t := c.Tested; {
-	case t == nil, bound && t.Releases == nil:
+// whyUntested returns why a patch doesn't count as tested, or "". bound is the result of isBound. The first plan of a bound run has
+// already compared the releases of kato.
+func whyUntested(c model.Cluster, name string, bound bool) model.Omission {
+	test := c.Tested
+	switch {
+	case test == nil:
 		return ""
-	case !bound && t.Known && !hasSameKato(c):
+	case bound && test.Releases == nil: // This plan keeps what the earlier plan decided.
+		return ""
+	case !bound && isTestedOnOtherKato(c):
 		return model.Untested
 	default:
-		return t.Explain(testedRelease(t), model.Software{Name: name})
+		return test.Explain(testedRelease(test), model.Software{Name: name})
 	}
 }
 
-// installer returns the commands that install patches which a request has left out. kato takes one name, or installs all.
-func installer(r model.Request, c model.Cluster, out skipped.List) skipped.Installer {
+// installer returns a function that makes the command to install some patches which a request left out. kato takes one name, or
+// installs all patches, so the command for several patches has no name.
+func installer(r model.Request, c model.Cluster, omitted skipped.List) skipped.Installer {
 	return func(names []string) model.Typed {
-		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return out.Why(name) == model.NotMissing })
+		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return omitted.Why(name) == model.NotMissing })
 		if len(names) == 0 {
 			return ""
 		}
 
-		again := model.Request{Operation: r.Operation, Cluster: c.Name, Flags: map[string][]string{}}
+		request := model.Request{Operation: r.Operation, Cluster: c.Name, Flags: map[string][]string{}}
 		for _, flag := range patchFlags {
 			if r.Has(flag.Name) {
-				again.Flags[flag.Name] = r.Flags[flag.Name]
+				request.Flags[flag.Name] = r.Flags[flag.Name]
 			}
 		}
 
-		if len(names) == 1 || len(out[model.Harmful]) > 0 {
-			again.Args = names[:1]
+		// A command without a name would also install the patches that are suspect on staging, so it then names only the first.
+		if len(names) == 1 || len(omitted[model.Harmful]) > 0 {
+			request.Args = names[:1]
 		}
-		return model.Typed(again.Command())
+		return model.Typed(request.Command())
 	}
 }
 
-// remarkOnOmitted repeats in a result what its plan has left out, because people may take the cluster for up to date.
-func remarkOnOmitted(end *judge.Wording, p model.Plan) {
-	for _, f := range p.Findings {
-		if skipped.IsKey(f.Key) {
-			end.More += " " + prose.Sentence(f.Text)
-			end.Next = end.Next.And(f.Fix)
-			end.Concern = true
+// remarkOnOmitted repeats in a result what its plan left out, because people may otherwise think that the cluster is up to date.
+func remarkOnOmitted(wording *judge.Wording, p model.Plan) {
+	for _, finding := range p.Findings {
+		if skipped.IsKey(finding.Key) {
+			wording.More += " " + prose.Sentence(finding.Text)
+			wording.Next = wording.Next.And(finding.Fix)
+			wording.Concern = true
 		}
 	}
 }
 
-// alignNarrowed lets an approval hold for a later plan that installs the same patches or fewer, and restarts no other roles.
+// alignNarrowed lets an approval hold for a later plan that installs the same patches or fewer, and restarts no other roles. It returns
+// the plan that approvers saw, with those parts of the later plan that may differ without a new approval.
 // If patches then go one by one and restart a role twice, the finding about that still ends the run.
 func alignNarrowed(shown, later model.Plan) model.Plan {
-	isOmission := func(f model.Fact) bool { return skipped.IsKey(f.Key) }
-	out := skipped.Of(later)
-	namesAllDrops := !slices.ContainsFunc(shown.PatchNames(), func(name string) bool {
-		return !slices.Contains(later.PatchNames(), name) && out.Why(name) == ""
-	})
-	follows := isOmission
-	if len(out) > 0 && namesAllDrops && staysWithin(shown, later) {
-		follows = func(f model.Fact) bool { return isOmission(f) || slices.Contains(factsOfPatches, f.Key) }
+	isNarrowed := explainsAllDrops(shown, later) && staysWithin(shown, later)
+	if isNarrowed {
 		shown.Steps = later.Steps
 		shown.Desired = later.Desired
 	}
 
-	shown.Facts = slices.Concat(slices.DeleteFunc(slices.Clone(shown.Facts), follows),
-		slices.DeleteFunc(slices.Clone(later.Facts), func(f model.Fact) bool { return !follows(f) }))
+	// The facts about what is left out may always differ.
+	mayDiffer := func(fact model.Fact) bool {
+		followsFromPatches := isNarrowed && slices.Contains(factsOfPatches, fact.Key)
+		return skipped.IsKey(fact.Key) || followsFromPatches
+	}
+
+	var facts []model.Fact
+	for _, fact := range shown.Facts {
+		if !mayDiffer(fact) {
+			facts = append(facts, fact)
+		}
+	}
+	for _, fact := range later.Facts {
+		if mayDiffer(fact) {
+			facts = append(facts, fact)
+		}
+	}
+
+	shown.Facts = facts
 	return shown
 }
 
-// factsOfPatches has the keys of the facts that follow from the list of patches.
-var factsOfPatches = []string{"patches", "nodes", "restarting-roles", "old-code-roles"}
-
-// staysWithin reports whether a later plan has no patch, node, role or other command that the shown one lacks.
-func staysWithin(shown, later model.Plan) bool {
-	others := func(p model.Plan) model.Plan {
-		callsKato := func(s model.Step) bool {
-			key, _, _ := strings.Cut(s.Key, ":")
-			return key == stepPatch.Key || key == stepFirst.Key
-		}
-		return model.Plan{Steps: slices.DeleteFunc(slices.Clone(p.Steps), callsKato)}
+// explainsAllDrops reports whether a later plan leaves something out, and gives a reason for each patch of the shown plan that it lacks.
+func explainsAllDrops(shown, later model.Plan) bool {
+	omitted := skipped.Of(later)
+	if len(omitted) == 0 {
+		return false
 	}
-	return model.SameCommands(others(shown), others(later)) && isSubset(later.Roles, shown.Roles) &&
-		isSubset(later.PatchNames(), shown.PatchNames()) && isSubset(later.FactByKey("nodes").Items(), shown.FactByKey("nodes").Items())
+
+	for _, name := range shown.PatchNames() {
+		isDropped := !slices.Contains(later.PatchNames(), name)
+		if isDropped && omitted.Why(name) == "" {
+			return false
+		}
+	}
+	return true
 }
 
-func isSubset[T comparable](some, all []T) bool {
-	return !slices.ContainsFunc(some, func(one T) bool { return !slices.Contains(all, one) })
+// factsOfPatches contains the keys of the facts that follow from the list of patches.
+var factsOfPatches = []string{"patches", "nodes", "restarting-roles", "old-code-roles"}
+
+// staysWithin reports whether a later plan has no patch, node or role that the shown plan lacks, and whether their commands are the
+// same apart from the calls of `kato patch`.
+func staysWithin(shown, later model.Plan) bool {
+	if !model.SameCommands(withoutPatchSteps(shown), withoutPatchSteps(later)) {
+		return false
+	}
+
+	hasNoNewRole := isSubset(later.Roles, shown.Roles)
+	hasNoNewPatch := isSubset(later.PatchNames(), shown.PatchNames())
+	hasNoNewNode := isSubset(later.FactByKey("nodes").Items(), shown.FactByKey("nodes").Items())
+	return hasNoNewRole && hasNoNewPatch && hasNoNewNode
+}
+
+// withoutPatchSteps returns a plan that contains only those steps of p that don't call `kato patch`.
+func withoutPatchSteps(p model.Plan) model.Plan {
+	callsKato := func(s model.Step) bool {
+		key, _, _ := strings.Cut(s.Key, ":")
+		return key == stepPatch.Key || key == stepFirst.Key
+	}
+	return model.Plan{Steps: slices.DeleteFunc(slices.Clone(p.Steps), callsKato)}
+}
+
+// isSubset reports whether set contains every element of subset.
+func isSubset[T comparable](subset, set []T) bool {
+	for _, element := range subset {
+		if !slices.Contains(set, element) {
+			return false
+		}
+	}
+	return true
 }
