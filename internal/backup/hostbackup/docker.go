@@ -73,7 +73,7 @@ func (d *dockerFacts) readDocker(key string, words [6]string) bool {
 	case "device":
 		isLocal := path.IsAbs(words[0]) && !strings.HasPrefix(words[0], "//")
 		lastVolume.isRemote = words[0] != "" && !isLocal
-		if isLocal && !ofSystem.MatchString(words[0]) {
+		if isLocal && !systemPath.MatchString(words[0]) {
 			lastVolume.directory = words[0]
 		}
 	case "owner":

@@ -53,7 +53,7 @@ func (l *listing) expect(work *model.SeriesWork, c model.Cluster, orphans []back
 		work.HasData = work.HasData && !accepted.IsEmpty
 	}
 
-	mayBeEmpty := l.followsServer(work.Part) || len(layout.Apart) > 0
+	mayBeEmpty := l.takesWhateverExists(work.Part) || len(layout.Apart) > 0
 	work.HasData = work.HasData && !mayBeEmpty
 	work.MinSize = archives.MinSize(c)
 }
@@ -177,8 +177,12 @@ func (l *listing) backsUp(name string) bool {
 // hasMoved reports whether a database of the last backup has appeared on another server of the host.
 func (l *listing) hasMoved(old source.Part) bool {
 	for _, work := range l.series {
+		if !l.continues(work.Part, old) {
+			continue
+		}
+
 		wasInLastBackup := slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Name() == work.Part.Name() })
-		if !wasInLastBackup && l.continues(work.Part, old) {
+		if !wasInLastBackup {
 			return true
 		}
 	}

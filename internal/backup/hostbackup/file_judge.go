@@ -187,7 +187,7 @@ func (s *fileSearch) succeed(v *model.Verdict, p model.Plan, seen map[string]str
 	a, _ := archives.Recorded(c, seen["backup"]) // The plan was made from this record.
 	size := prose.Size(prose.ParseBytes(seen["size"]))
 	if seen["type"] == "d" {
-		size = contents(source.Part{Kind: source.Paths}, seen) + ", " + size
+		size = describeCounts(source.Part{Kind: source.Paths}, seen) + ", " + size
 	}
 
 	into := p.FactByKey(factInto).Value

@@ -176,11 +176,10 @@ func (l *listing) addPaths(s source.Source) {
 	name := part.Name()
 	earlierPatterns, isDuplicate := l.excluded[name]
 
-	var patterns []string
-	for _, pattern := range s.Exclude {
-		if !isDuplicate || slices.Contains(earlierPatterns, pattern) {
-			patterns = append(patterns, pattern)
-		}
+	patterns := slices.Clone(s.Exclude)
+	if isDuplicate {
+		isOnlyInThisSource := func(pattern string) bool { return !slices.Contains(earlierPatterns, pattern) }
+		patterns = slices.DeleteFunc(patterns, isOnlyInThisSource)
 	}
 	l.excluded[name] = patterns
 
@@ -225,7 +224,7 @@ func (l *listing) hadDatabaseOn(srv server, s source.Source) bool {
 	return slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Database != "" && srv.Includes(p) && s.Covers(p) })
 }
 
-// addServer adds the databases that a source has on a running server, and that server's accounts.
+// addUndumpableServer adds the databases that a source has on a running server, and that server's accounts.
 func (l *listing) addServer(s source.Source, srv server) {
 	takesAll := len(s.Names) == 0
 	needsAccounts := takesAll

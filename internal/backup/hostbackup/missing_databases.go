@@ -128,8 +128,7 @@ func (rp *restorePlan) provide(transfers archives.Transfers) (paths []string, be
 		}
 	}
 
-	onHost := &target{host: rp.host}
-	onHost.requireSpace(&rp.plan, "the copies of the dumps in the login user's home", copiedBytes, rp.host.homeSpace)
+	rp.host.requireSpace(&rp.plan, "the copies of the dumps in the login user's home", copiedBytes, rp.host.homeSpace)
 	return paths, before, after
 }
 

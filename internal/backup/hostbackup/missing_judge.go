@@ -146,7 +146,7 @@ func outcomeOfEntry(c model.Cluster, index int, work model.SeriesWork, a backups
 	case len(takenPlaces(res)) > 0:
 		return "", blocker{why: "it has got files meanwhile"}
 	case hasTables:
-		return "restored, " + contents(work.Part, seen), blocker{}
+		return "restored, " + describeCounts(work.Part, seen), blocker{}
 	case seen["put"] == "":
 		return "", blocker{why: "nothing was there after it was loaded"}
 	}

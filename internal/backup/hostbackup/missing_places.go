@@ -316,7 +316,7 @@ func (rp *restorePlan) reserveSpace(pl placement) { rp.targets.free[pl.disk] -= 
 // unless the place has no files.
 func (rp *restorePlan) locate(saved savedPlace) (pl placement, isLocated bool) {
 	part := partWithPlaces(saved.backup, saved.Subtree)
-	if saved.Volume == nil && !ofAnonymousVolume.MatchString(saved.Path) {
+	if saved.Volume == nil && !anonymousVolumeDirectory.MatchString(saved.Path) {
 		if m := volumeDirectory.FindStringSubmatch(saved.Path); m != nil { // A source of paths names the directory of a volume.
 			saved.Volume = &source.Volume{Name: m[1]}
 		}
@@ -385,7 +385,7 @@ func (rp *restorePlan) locateAnonymous(pl placement) (_ placement, isLocated boo
 	neverRan := ctr.status == containerCreated
 	isAsNewAsContainer := !ctr.created.IsZero() && pl.volumeCreated >= ctr.created.Unix()
 	hasOnlyImageFiles := neverRan && isAsNewAsContainer && !pl.isFree()
-	if hasOnlyImageFiles && ofAnonymousVolume.MatchString(pl.target) {
+	if hasOnlyImageFiles && anonymousVolumeDirectory.MatchString(pl.target) {
 		volumeID := volumeDirectory.FindStringSubmatch(pl.target)[1]
 		pl.state = "empty"
 		pl.prelude = "fresh=" + ctr.name + ":" + volumeID

@@ -294,5 +294,5 @@ func judgeLoad(v *model.Verdict, c model.Cluster, _ model.Plan, work model.Serie
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: problem})
 	}
 
-	return contents(work.Part, seen), why
+	return describeCounts(work.Part, seen), why
 }

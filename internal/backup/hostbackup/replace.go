@@ -350,7 +350,7 @@ func (rp *replacer) mountsReplacedData(c container) bool {
 			continue
 		}
 
-		mayWriteBelow := mount.isWritable && !ofSystem.MatchString(mounted)
+		mayWriteBelow := mount.isWritable && !systemPath.MatchString(mounted)
 		changesMount := func(member placement) bool {
 			writesToMember := mayWriteBelow && source.IsWithin(member.target, mounted)
 			return source.IsWithin(mounted, member.target) || writesToMember

@@ -109,7 +109,7 @@ func (rep *replacement) choosePlaces(c model.Cluster) error {
 	}
 
 	for _, place := range places {
-		isSystemPath := source.IsWithin(place.Path, "/etc") || ofSystem.MatchString(place.Path)
+		isSystemPath := source.IsWithin(place.Path, "/etc") || systemPath.MatchString(place.Path)
 		switch {
 		case a.Source.Kind == source.Paths && isSystemPath:
 			return model.Refuse(model.Advise("To get its files in a new directory, type %s.", c.Command("restore", a.Run)).NeedingOtherWords(),

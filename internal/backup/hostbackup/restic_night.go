@@ -253,8 +253,7 @@ type resticRun struct {
 func judgeRepositories(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) map[string]*resticRun {
 	byHost := map[string]*resticRun{}
 	for _, work := range p.Series {
-		takesSnapshot := work.Part.Snapshot != nil && work.Blocker == ""
-		if takesSnapshot && byHost[work.Node] == nil {
+		if takesSnapshot(work) && byHost[work.Node] == nil {
 			repo := repository{c.Name, work.Node, work.Part.Snapshot.Repository}
 			byHost[work.Node] = repo.judge(v, c, p, rs)
 		}

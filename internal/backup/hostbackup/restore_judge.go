@@ -73,7 +73,7 @@ func verdictAfterSwitch(r model.Request, c model.Cluster, p model.Plan, rs model
 	countResult, _ := rs.Of(probeCount, work.Node)
 	counted := model.KeyValues(countResult.Output)
 	if countResult.OK() && counted["count"] != "" {
-		return verdictOnRestored(r, c, p, srv, what+": "+contents(work.Part, counted))
+		return verdictOnRestored(r, c, p, srv, what+": "+describeCounts(work.Part, counted))
 	}
 
 	v := model.Verdict{Outcome: model.Unconfirmed, Whole: true}

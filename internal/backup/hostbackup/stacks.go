@@ -146,7 +146,7 @@ func (f *facts) addFolder(s *stack, last source.Layout) {
 
 // isSystemOrShared reports whether a path belongs to the host's system, or is a directory of many applications.
 func isSystemOrShared(name string) bool {
-	return ofSystem.MatchString(name) || sharedDirectory.MatchString(name)
+	return systemPath.MatchString(name) || sharedDirectory.MatchString(name)
 }
 
 // absentFiles returns the files that a stack's command names, and that the host doesn't have. The folder's .env is optional.
@@ -185,7 +185,7 @@ func (f *facts) addMount(s *stack, place source.Subtree, target string) {
 	case named.isRemote:
 		s.leftOut.Add(source.Share, named.Name)
 		return
-	case ofAnonymousVolume.MatchString(place.Path):
+	case anonymousVolumeDirectory.MatchString(place.Path):
 		place.Volume = &source.Volume{Target: target}
 	case named.Name != "":
 		place.Volume = &named.Volume

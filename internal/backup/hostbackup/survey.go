@@ -1,7 +1,6 @@
 package hostbackup
 
 import (
-	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -23,25 +22,33 @@ var (
 	probeSurvey  = model.StepID{Key: "survey", Label: "look for data without a backup"}
 )
 
-// surveyLimit leaves room for the script's own limits, which lose less.
+// surveyLimit is longer than the script's own time limits, so that those take effect first. They lose less of the survey.
 const surveyLimit = 45 * time.Second
 
-// SurveyProbes returns the probes whose results ReadSurveys reads.
+// SurveyProbes returns the probes whose results ReadSurveys reads. terms contains the sources and the ignored data of each host.
+// A host whose data is all ignored gets no probe.
 func SurveyProbes(hosts []string, terms map[string]coverage.Terms) (probes []model.Step) {
 	for _, host := range hosts {
-		asked := slices.Concat(terms[host].Paths(), mailDirectories, systemMailboxes)
-		args := slices.Concat(strings.Fields(placeWords("path", asked)), keyed("root", coverage.Roots), []string{"services"})
-		for _, s := range terms[host].Sources { // A login takes time, and matters only if a source leaves out some databases.
-			if s.Container != "" && len(s.Names)+len(s.Exclude) > 0 {
+		if terms[host].IgnoresAll() {
+			continue
+		}
+
+		paths := slices.Concat(terms[host].Paths(), mailDirectories, systemMailboxes)
+		args := strings.Fields(placeWords("path", paths))
+		args = append(args, keyed("root", coverage.Roots)...)
+		args = append(args, "services")
+
+		// A login to a container takes time, and matters only if its source leaves out some databases.
+		for _, s := range terms[host].Sources {
+			selectsDatabases := len(s.Names) > 0 || len(s.Exclude) > 0
+			if s.Container != "" && selectsDatabases {
 				args = append(args, containerWord(s.Scope()))
 			}
 		}
 
 		step := probeSurvey.Probe(host, surveyScript.Command(prose.Unique(args)...)).Tolerated()
 		step.Limit = surveyLimit
-		if !terms[host].IgnoresAll() {
-			probes = append(probes, step)
-		}
+		probes = append(probes, step)
 	}
 
 	return probes
@@ -49,27 +56,28 @@ func SurveyProbes(hosts []string, terms map[string]coverage.Terms) (probes []mod
 
 // ReadSurveys returns the survey of each host that has a result.
 func ReadSurveys(rs model.Results) map[string]coverage.Survey {
-	all := map[string]coverage.Survey{}
+	surveys := map[string]coverage.Survey{}
 	for _, res := range rs {
 		if res.Key == probeSurvey.Key {
-			all[res.Node] = readSurvey(res)
+			surveys[res.Node] = readSurvey(res)
 		}
 	}
-	return all
+	return surveys
 }
 
+// readSurvey turns the result of survey.sh into a survey of the host's data. If the survey may lack anything, it says why.
 func readSurvey(res model.Result) coverage.Survey {
 	f := readFacts(res)
 	f.addServers()
 	f.addContainers()
 	f.addProcesses()
 	f.addFiles()
-	f.addStacks()
+	f.assignStacks()
 
 	switch {
 	case res.Unreachable:
 		return coverage.Unreachable
-	case res.Trouble == "" && res.Exit == killed:
+	case res.Trouble == "" && res.Exit == exitKilled:
 		f.WhyIncomplete = "a disk didn't answer in 10 s"
 	case !res.OK():
 		f.WhyIncomplete = blockerOf(res).why
@@ -84,24 +92,26 @@ func readSurvey(res model.Result) coverage.Survey {
 	return f.Survey
 }
 
-const killed = 137
+// exitKilled is the exit status of a command that SIGKILL ended, as the script's own time limit does.
+const exitKilled = 137
 
-// facts has the lines of survey.sh, and the survey that is made of them. A look at a host with stacks prints most of those lines too.
+// facts contains the lines of survey.sh, and the survey that is made of them. The inspection of a host for a backup of files prints
+// most of those lines too.
 type facts struct {
 	coverage.Survey
 	dockerFacts
-	host      host
-	stores    []serverStore // stores has an entry for each of the host's servers.
-	processes []process
-	projects  map[string]source.Project // projects has the files of each stack.
-	services  map[string]string         // services has the unit that works in a directory.
-	places    map[string]placeState     // places has the state of each path that the script has judged.
-	marked    []process                 // marked has the data directories that the script knows by the names of their files.
-	// isPlaced is true if a look has judged all places, and isComplete if the whole script has ended.
+	host            host
+	stores          []serverStore // stores has an entry for each of the host's servers, in the same order.
+	processes       []process
+	projects        map[string]source.Project // projects contains the files of each stack.
+	services        map[string]string         // services maps a directory to the systemd unit that works in it.
+	places          map[string]placeState     // places contains the state of each path that the script examined.
+	dataDirectories []process                 // dataDirectories contains those that the script recognized by the names of their files.
+	// isPlaced is true if an inspection examined all places, and isComplete if the whole script ran to its end.
 	isPlaced, isComplete bool
 }
 
-// placeState is what places.pl says of a path. An empty one has no data of its own, and a special one is a socket or a device.
+// placeState is what places.pl says of a path. An empty place has no data of its own, and a special one is a socket or a device.
 type placeState string
 
 const (
@@ -111,6 +121,7 @@ const (
 	placeSpecial placeState = "special"
 )
 
+// readFacts parses the output of a survey or of an inspection. It doesn't fill in the survey's items.
 func readFacts(res model.Result) *facts {
 	f := &facts{Links: map[string]string{}, networks: map[string]string{},
 		places: map[string]placeState{}, projects: map[string]source.Project{}, services: map[string]string{}}
@@ -120,7 +131,8 @@ func readFacts(res model.Result) *facts {
 	return f
 }
 
-// decodedWords returns the first words of a line's value. The Perl programs and Docker encode them as in the query of a URL.
+// decodedWords returns the first six words of a line's value, with "" for those that it lacks. The Perl programs and Docker encode
+// each word as in the query of a URL.
 func decodedWords(value string) (words [6]string) {
 	for i, word := range strings.SplitN(value, " ", len(words)) {
 		words[i], _ = url.QueryUnescape(strings.TrimSpace(word)) // Only the lines that host.read takes aren't encoded.
@@ -136,12 +148,13 @@ type serverStore struct {
 	hasEmptyDefault bool
 }
 
-// process is a database server at work. where is "host", "guest", or the name of a container after a slash.
+// process is a running database server. where is "host", "guest", or the name of a container after a slash.
 type process struct {
 	product, where, directory string
 	isReplica                 bool // The server is a member of a replica set of MongoDB.
 }
 
+// read adds one KEY=VALUE line of a script's output to the facts. A line about a server's store belongs to the last server before it.
 func (f *facts) read(line string) {
 	key, value, _ := strings.Cut(line, "=")
 	words := decodedWords(value)
@@ -162,31 +175,44 @@ func (f *facts) read(line string) {
 	case "count":
 		store.hasEmptyDefault = value == "0"
 	case "store":
-		f.marked = append(f.marked, process{product: words[1], directory: words[0]})
+		f.dataDirectories = append(f.dataDirectories, process{product: words[1], directory: words[0]})
 	case "stackfile":
-		p := f.projects[words[0]]
-		files := cmp.Or(map[string]*[]string{"compose": &p.Files, "env": &p.EnvFiles}[words[1]], &p.Further)
-		*files = append(*files, words[2])
-		f.projects[words[0]] = p
+		f.addStackFile(words[0], words[1], words[2])
 	case "service":
 		f.services[words[1]] = words[0]
 	case "placed":
 		f.isPlaced = true
 	case "process":
 		if product := productOfProcess[words[0]]; product != "" {
-			f.processes = append(f.processes, process{product, words[1], words[2], words[3] == "replica"})
+			f.processes = append(f.processes, process{product: product, where: words[1], directory: words[2], isReplica: words[3] == "replica"})
 		}
 	case "place":
-		f.places[words[0]] = placeState(words[2])
-		if words[0] != words[1] {
-			f.Links[words[0]] = words[1]
+		place, realPath := words[0], words[1]
+		f.places[place] = placeState(words[2])
+		if place != realPath {
+			f.Links[place] = realPath
 		}
 	case "complete":
 		f.isComplete = true
 	default:
 		f.host.read(line)
-		if len(f.host.servers) > len(f.stores) {
+		if len(f.host.servers) > len(f.stores) { // The line began a new server.
 			f.stores = append(f.stores, serverStore{})
 		}
 	}
+}
+
+// addStackFile records a file that Compose reads for a stack. role is "compose" for a Compose file, "env" for a file of variables,
+// and anything else for a further file.
+func (f *facts) addStackFile(stack, role, file string) {
+	project := f.projects[stack]
+	switch role {
+	case "compose":
+		project.Files = append(project.Files, file)
+	case "env":
+		project.EnvFiles = append(project.EnvFiles, file)
+	default:
+		project.Further = append(project.Further, file)
+	}
+	f.projects[stack] = project
 }

@@ -40,76 +40,106 @@ var productOfImage = map[string]string{
 var (
 	// usualDataTarget matches the directories in which the well-known images keep their data.
 	usualDataTarget = regexp.MustCompile(`^/(var/lib/(postgresql(/data)?|mysql)|data(/db|/configdb)?|bitnami/.*)$`)
-	// ofSystem matches the paths that containers mount to watch or to use their host.
-	ofSystem = regexp.MustCompile(`^/(var|var/lib|var/lib/docker(/volumes|/containers)?|usr|etc/(timezone|localtime|hosts|resolv\.conf))?$|` +
+	// systemPath matches the paths of the host's system, which containers mount to watch or to use their host.
+	systemPath = regexp.MustCompile(`^/(var|var/lib|var/lib/docker(/volumes|/containers)?|usr|etc/(timezone|localtime|hosts|resolv\.conf))?$|` +
 		`^/(proc|sys|dev|run|tmp|boot|snap|var/(log|cache|tmp)|(usr/)?(s?bin|lib(32|64|exec)?)|usr/(share|src))(/|$)`)
-	// tooOld matches the images of servers that no source can dump.
-	tooOld            = regexp.MustCompile(`(^|/)(mysql(-server)?:5|mariadb:(5|10\.[0-3]))\b`)
-	ofAnonymousVolume = regexp.MustCompile(`/[0-9a-f]{64}/_data$`)
+	// tooOldImage matches the images of servers that no source can dump.
+	tooOldImage = regexp.MustCompile(`(^|/)(mysql(-server)?:5|mariadb:(5|10\.[0-3]))\b`)
+	// anonymousVolumeDirectory matches the directory of a volume without a name.
+	anonymousVolumeDirectory = regexp.MustCompile(`/[0-9a-f]{64}/_data$`)
 )
 
-// addServers adds the databases of the servers that alsbot can reach with the host's own programs, and of the containers
-// that it has logged in to.
+// addServers adds to the survey the databases of the servers that alsbot can reach with the host's own programs, and of the containers
+// that it logged in to. A server whose databases couldn't be listed is added as a whole.
 func (f *facts) addServers() {
-	// pg_upgradecluster leaves a retired server beside the new one.
-	hasSuccessor := slices.ContainsFunc(f.host.serversOf(source.PostgreSQL, ""), func(s server) bool { return !s.retired })
-	for i, s := range f.host.servers {
+	hasPostgresInUse := slices.ContainsFunc(f.host.serversOf(source.PostgreSQL, ""), func(s server) bool { return !s.retired })
+	for i, srv := range f.host.servers {
 		store := f.stores[i]
 		directory := f.Real(store.directory)
-		f.addLive(directory)
-		isRunning := f.claimProcesses(s, directory)
-		item := coverage.Item{Kind: coverage.Database, Product: string(s.Kind), Server: s.Server}
-		if s.Container() != "" {
-			item.Server, item.Container = "", s.Container()
+		f.addLiveDirectory(directory)
+		isRunning := f.claimProcesses(srv, directory)
+
+		isSuperseded := srv.retired && hasPostgresInUse // pg_upgradecluster leaves a retired server beside the new one.
+		isStoppedAndEmpty := srv.blocker.isSet() && !isRunning && !store.hasDatabases
+		if isSuperseded || isStoppedAndEmpty {
+			continue
+		}
+
+		item := coverage.Item{Kind: coverage.Database, Product: string(srv.Kind), Server: srv.Server}
+		if srv.Container() != "" {
+			item.Server, item.Container = "", srv.Container()
 		}
 
 		switch {
-		case s.retired && hasSuccessor, s.blocker.isSet() && !isRunning && !store.hasDatabases:
-		case s.isOlderThan(s.Kind.Traits().Oldest):
+		case srv.isOlderThan(srv.Kind.Traits().Oldest):
 			f.Items = append(f.Items, coverage.Item{Kind: coverage.Server, Product: item.Product})
-		case s.blocker.isSet():
+		case srv.blocker.isSet():
 			item.IsLocked, item.IsStopped = isRunning, !isRunning
 			f.Items = append(f.Items, item)
 		default:
-			for _, name := range slices.Concat(s.databases, s.hiddenDatabases()) {
-				isUnused := name == "postgres" && store.hasEmptyDefault
-				if !isUnused && !restoreDatabaseName.MatchString(name) && !slices.Contains(s.closed, name) {
-					item.Database = strings.ToValidUTF8(name, "?")
-					f.Items = append(f.Items, item)
-				}
-			}
+			f.addDatabasesOf(srv, store, item)
 		}
 	}
 }
 
-// claimProcesses removes the processes of a server from the list, and reports whether it had any.
-func (f *facts) claimProcesses(s server, directory string) bool {
-	isGuessed := s.Server == "" && s.blocker.isSet() // MariaDB tells its directory only after a login.
-	before := len(f.processes)
-	f.processes = slices.DeleteFunc(f.processes, func(p process) bool {
-		isOwn := p.where == "host" && s.Kind.StandsFor(source.Kind(p.product)) && (isGuessed || p.directory == directory)
-		if isOwn {
-			f.addLive(p.directory)
+// addDatabasesOf adds an item for each database of a server that needs a backup. item describes the server, and is copied for each.
+func (f *facts) addDatabasesOf(srv server, store serverStore, item coverage.Item) {
+	for _, name := range slices.Concat(srv.databases, srv.hiddenDatabases()) {
+		isUnusedDefault := name == "postgres" && store.hasEmptyDefault
+		isFromRestore := restoreDatabaseName.MatchString(name)
+		isClosed := slices.Contains(srv.closed, name)
+		if isUnusedDefault || isFromRestore || isClosed {
+			continue
 		}
-		return isOwn
-	})
-	return len(f.processes) < before
+
+		item.Database = strings.ToValidUTF8(name, "?")
+		f.Items = append(f.Items, item)
+	}
 }
 
-func (f *facts) addLive(directory string) {
-	if path.IsAbs(directory) && !ofSystem.MatchString(directory) && !slices.Contains(f.Live, directory) {
+// claimProcesses removes the processes of one of the host's servers from the facts, so that they aren't added again as unknown servers.
+// directory is the server's data directory. It reports whether the server had any process.
+func (f *facts) claimProcesses(srv server, directory string) (isRunning bool) {
+	isDirectoryUnknown := srv.Server == "" && srv.blocker.isSet() // MariaDB reports its directory only after a login.
+
+	var others []process
+	for _, proc := range f.processes {
+		isOfKindOnHost := proc.where == "host" && srv.Kind.StandsFor(source.Kind(proc.product))
+		matchesDirectory := isDirectoryUnknown || proc.directory == directory
+		if isOfKindOnHost && matchesDirectory {
+			f.addLiveDirectory(proc.directory)
+			isRunning = true
+		} else {
+			others = append(others, proc)
+		}
+	}
+
+	f.processes = others
+	return isRunning
+}
+
+// addLiveDirectory records the data directory of a database server in the survey, once. A path of the system isn't recorded.
+func (f *facts) addLiveDirectory(directory string) {
+	if !path.IsAbs(directory) || systemPath.MatchString(directory) {
+		return
+	}
+	if !slices.Contains(f.Live, directory) {
 		f.Live = append(f.Live, directory)
 	}
 }
 
-// addServer adds a server that no source can dump, with the directories of the host that have its data.
-// Redis replaces its file in one step, so an archive can save it.
-func (f *facts) addServer(item coverage.Item, directories ...string) {
+// addUndumpableServer adds a server that no source can dump, with the directories of the host that contain its data.
+// Redis replaces its file in one step, so an archive can save it. Its item therefore gets the path, if the config can name that.
+func (f *facts) addUndumpableServer(item coverage.Item, directories ...string) {
 	item.Kind = coverage.Server
 	for _, directory := range directories {
 		if item.Product != coverage.Redis {
-			f.addLive(f.Real(directory))
-		} else if !ofSystem.MatchString(directory) && !ofAnonymousVolume.MatchString(directory) && isListable(directory) {
+			f.addLiveDirectory(f.Real(directory))
+			continue
+		}
+
+		isLastingDataPath := !systemPath.MatchString(directory) && !anonymousVolumeDirectory.MatchString(directory)
+		if isLastingDataPath && isListable(directory) {
 			item.Path, item.IsEmpty = directory, !f.hasData(directory)
 		}
 	}
@@ -119,114 +149,157 @@ func (f *facts) addServer(item coverage.Item, directories ...string) {
 	}
 }
 
-// addContainers adds the database servers in Docker's containers.
+// addContainers adds the database servers in Docker's containers, apart from the throw-away containers of rehearsals.
 func (f *facts) addContainers() {
 	if f.docker == dockerOff {
-		f.addServer(coverage.Item{Product: coverage.Docker})
+		f.addUndumpableServer(coverage.Item{Product: coverage.Docker})
 	}
 
 	for _, c := range f.containers {
-		servers := slices.DeleteFunc(slices.Clone(f.processes), func(p process) bool { return p.where != "/"+c.name })
-		if len(servers) == 0 && c.product() != "" {
-			servers = []process{{product: c.product()}}
+		if c.isOfRehearsal() {
+			continue
 		}
 
-		for _, p := range servers {
-			switch directories := c.dataOf(p); {
-			case strings.HasPrefix(c.name, rehearsalPrefix), p.where == "" && !slices.ContainsFunc(directories, f.isUsed):
-			case source.Kind(p.product).HasServers() && isLastingName(c.name) && !tooOld.MatchString(c.image):
-				f.addDatabasesIn(c.name, p, directories)
-			default:
-				f.addServer(coverage.Item{Product: p.product, Container: taskOfSwarm.ReplaceAllString(c.name, "")}, directories...)
+		for _, proc := range f.serversIn(c) {
+			directories := c.dataOf(proc)
+			isRunning := proc.where != ""
+			if !isRunning && !slices.ContainsFunc(directories, f.isUsed) {
+				continue
+			}
+
+			canBeDumped := source.Kind(proc.product).HasServers() && isLastingName(c.name) && !tooOldImage.MatchString(c.image)
+			if canBeDumped {
+				f.addDatabasesIn(c.name, proc, directories)
+			} else {
+				lastingName := taskOfSwarm.ReplaceAllString(c.name, "")
+				f.addUndumpableServer(coverage.Item{Product: proc.product, Container: lastingName}, directories...)
 			}
 		}
 	}
 }
 
-// addDatabasesIn adds a container's server as a whole, unless addServers has added its databases. Its dump covers its directories.
-func (f *facts) addDatabasesIn(container string, p process, directories []string) {
-	for _, directory := range directories {
-		f.addLive(f.Real(directory))
+func (c container) isOfRehearsal() bool { return strings.HasPrefix(c.name, rehearsalPrefix) }
+
+// serversIn returns the database servers that run in a container. If none runs and the container's image is that of a server,
+// it returns one process that has only a product.
+func (f *facts) serversIn(c container) (servers []process) {
+	for _, proc := range f.processes {
+		if proc.where == "/"+c.name {
+			servers = append(servers, proc)
+		}
 	}
-	asked := f.host.serversOf(source.Kind(p.product), container)
-	item := coverage.Item{Kind: coverage.Database, Product: p.product, Container: container, IsStopped: p.where == ""}
-	item.IsLocked = len(asked) > 0 && !item.IsStopped
-	if (len(asked) == 0 || asked[0].blocker.isSet()) && !slices.Contains(f.Items, item) {
+
+	if len(servers) == 0 && c.product() != "" {
+		return []process{{product: c.product()}}
+	}
+	return servers
+}
+
+// addDatabasesIn adds a container's server as a whole, unless addServers added its databases. directories contains the server's data
+// on the host. They need no backup of files, because the server's dump covers them.
+func (f *facts) addDatabasesIn(container string, proc process, directories []string) {
+	for _, directory := range directories {
+		f.addLiveDirectory(f.Real(directory))
+	}
+
+	servers := f.host.serversOf(source.Kind(proc.product), container)
+	triedLogin := len(servers) > 0
+	if triedLogin && !servers[0].blocker.isSet() {
+		return
+	}
+
+	item := coverage.Item{Kind: coverage.Database, Product: proc.product, Container: container, IsStopped: proc.where == ""}
+	item.IsLocked = triedLogin && !item.IsStopped
+	if !slices.Contains(f.Items, item) {
 		f.Items = append(f.Items, item)
 	}
 }
 
+// hasData reports whether the script found data at a path. A share isn't read, and counts as having data.
 func (f *facts) hasData(place string) bool {
 	return f.places[place] == placeData || f.places[place] == placeShare
 }
 
-// isUsed reports whether a place has data or a server's files. A container that only runs a client has neither.
+// isUsed reports whether a place contains data or a server's files. The place of a container that only runs a client has neither.
 func (f *facts) isUsed(place string) bool {
-	return f.hasData(place) || slices.ContainsFunc(f.marked, func(p process) bool { return source.IsWithin(p.directory, f.Real(place)) })
+	isWithinPlace := func(found process) bool { return source.IsWithin(found.directory, f.Real(place)) }
+	return f.hasData(place) || slices.ContainsFunc(f.dataDirectories, isWithinPlace)
 }
 
-// product returns what the name of the container's image stands for, or "".
+// product returns the database product that the name of the container's image stands for, or "".
 func (c container) product() string {
 	name, _, _ := strings.Cut(path.Base(c.image), ":")
 	name, _, _ = strings.Cut(name, "@")
 	return productOfImage[name]
 }
 
-// dataOf returns the directories of the host that have the data of a server in the container.
-func (c container) dataOf(p process) (directories []string) {
-	isKnown := p.directory != "" && p.product != coverage.MongoDB
-	if !isKnown {
-		for _, m := range c.mounts {
-			if m.isWritable && c.product() != "" && usualDataTarget.MatchString(m.target) {
-				directories = append(directories, m.source)
-			}
-		}
-		return directories
+// dataOf returns the directories of the host that contain the data of a server in the container.
+func (c container) dataOf(proc process) []string {
+	worksInDataDirectory := proc.directory != "" && proc.product != coverage.MongoDB
+	if !worksInDataDirectory {
+		return c.usualDataMounts()
 	}
 
-	switch m := c.mountOf(p.directory); {
-	case m.source == "":
+	switch mount := c.mountOf(proc.directory); {
+	case mount.source == "":
 		return nil
-	case c.product() == "": // In the image of an application, the mount may have other data too.
-		return []string{m.source + strings.TrimPrefix(p.directory, m.target)}
+	case c.product() == "": // In the image of an application, the mount may contain other data too.
+		return []string{mount.source + strings.TrimPrefix(proc.directory, mount.target)}
 	default:
-		return []string{m.source}
+		return []string{mount.source}
 	}
 }
 
-// mountOf returns the innermost writable mount that has a directory of the container, or the zero value.
+// usualDataMounts returns the directories of the host that are mounted where a well-known database image keeps its data.
+// It returns nil for a container of any other image.
+func (c container) usualDataMounts() (directories []string) {
+	if c.product() == "" {
+		return nil
+	}
+
+	for _, mount := range c.mounts {
+		if mount.isWritable && usualDataTarget.MatchString(mount.target) {
+			directories = append(directories, mount.source)
+		}
+	}
+	return directories
+}
+
+// mountOf returns the innermost writable mount that contains a directory of the container, or the zero value.
 func (c container) mountOf(directory string) (innermost containerMount) {
-	for _, m := range c.mounts {
-		if m.isWritable && source.IsWithin(directory, m.target) && len(m.target) > len(innermost.target) {
-			innermost = m
+	for _, mount := range c.mounts {
+		containsDirectory := mount.isWritable && source.IsWithin(directory, mount.target)
+		if containsDirectory && len(mount.target) > len(innermost.target) {
+			innermost = mount
 		}
 	}
 	return innermost
 }
 
-// addProcesses adds the servers that are left. All but MongoDB work in their data directory.
+// addProcesses adds the running servers that addServers and addContainers don't cover: those on the host that no source can dump,
+// and those in guests such as other container systems. All but MongoDB work in their data directory.
 func (f *facts) addProcesses() {
-	for _, p := range f.processes {
-		item := coverage.Item{Product: p.product}
+	for _, proc := range f.processes {
+		item := coverage.Item{Product: proc.product}
 		switch {
-		case strings.Contains(p.directory, "/.alsbot-"): // This is the server of a rehearsal.
-		case p.where == "guest" && f.docker != dockerSilent:
+		case strings.Contains(proc.directory, "/.alsbot-"): // This is the server of a rehearsal.
+		case proc.where == "guest" && f.docker != dockerSilent: // While Docker doesn't answer, its containers look like guests too.
 			item.IsGuest = true
-			f.addServer(item)
-		case p.where != "host":
-		case p.product == coverage.MongoDB:
-			f.addServer(item)
-		case p.product == coverage.Redis:
-			f.addServer(item, p.directory)
+			f.addUndumpableServer(item)
+		case proc.where != "host":
+		case proc.product == coverage.MongoDB:
+			f.addUndumpableServer(item)
+		case proc.product == coverage.Redis:
+			f.addUndumpableServer(item, proc.directory)
 		default:
-			item.Server = p.directory
-			f.addServer(item, p.directory)
+			item.Server = proc.directory
+			f.addUndumpableServer(item, proc.directory)
 		}
 	}
 }
 
-// ofSystemService matches the directories of services whose state a host can do without, or that are found in another way.
-var ofSystemService = regexp.MustCompile(`^/var/lib/(private/)?(` +
+// systemServiceDirectory matches the directories of services whose state a host can do without, or that the survey finds by other means.
+var systemServiceDirectory = regexp.MustCompile(`^/var/lib/(private/)?(` +
 	`alsbot|apt|dpkg|ucf|snapd?|flatpak|PackageKit|unattended-upgrades|update-.*|ubuntu-.*|landscape|cloud|systemd|dbus|polkit-1|fwupd|` +
 	`udisks2|upower|colord|AccountsService|[gl].*dm3?|bluetooth|alsa|boltd|tpm.*|NetworkManager|dhcp(cd5?)?|misc|chrony|ntp(sec)?|` +
 	`unbound|nfs|rpcbind|sss|sudo|logrotate|rsyslog|syslog-ng|fail2ban|crowdsec|clamav|spamassassin|amavis|rspamd|postgrey|postfix|` +
@@ -235,109 +308,137 @@ var ofSystemService = regexp.MustCompile(`^/var/lib/(private/)?(` +
 	`docker|containerd|containers|kubelet|lx[cd].*|incus.*|postgresql|mysql.*|redis|valkey|mongo(db)?)$|` +
 	`^/opt/(containerd|cni|aws|google|microsoft|digitalocean|datadog-.*|puppetlabs|CrowdStrike|Elastic|splunkforwarder)$|^/home/alsbot`)
 
-// mailDirectories have people's mail. Only cron and the system's programs write to systemMailboxes, so those don't count as data.
+// mailDirectories contain people's mail. Only cron and the system's programs write to systemMailboxes, so those don't count as data.
 var (
 	mailDirectories = []string{"/var/mail", "/var/vmail"}
 	systemMailboxes = []string{"/var/mail/root", "/var/mail/mail", "/var/mail/nobody", "/var/mail/www-data", "/var/mail/alsbot"}
 )
 
-// addFiles adds the places with data that are in a root, are a volume or a mount of a container, have mail, or belong to a stack or
-// a service.
+// addFiles adds the places with data that are in a root such as /var/www, are a volume or a mount of a container, contain mail,
+// or belong to a stack or a service.
 func (f *facts) addFiles() {
-	users := map[string][]string{}
-	found := map[string]coverage.Item{}
+	candidates := f.fileCandidates()
+	mountedBy := map[string][]string{}
 	for _, c := range f.containers {
-		hasServer := slices.ContainsFunc(f.processes, func(p process) bool { return p.where == "/"+c.name }) || c.product() != ""
-		for _, m := range c.mounts {
-			users[m.source] = append(users[m.source], c.name)
-			switch {
-			case m.isBind && (m.isWritable || !source.IsWithin(m.source, "/etc")):
-				found[m.source] = coverage.Item{}
-			case ofAnonymousVolume.MatchString(m.source) && !hasServer && !strings.HasPrefix(c.name, rehearsalPrefix):
-				found[m.source] = coverage.Item{Target: m.target, Container: c.name}
-			}
+		for _, mount := range c.mounts {
+			mountedBy[mount.source] = append(mountedBy[mount.source], c.name)
 		}
 	}
 
-	for _, s := range f.stacks(nil) {
-		for _, p := range s.places {
-			if p.Container == "" {
-				found[cmp.Or(p.Link, p.Path)] = coverage.Item{}
-			}
-		}
-	}
-
-	for _, place := range mailDirectories {
-		found[place] = coverage.Item{}
-	}
-
-	for place, unit := range f.services {
-		if !ofSystemService.MatchString(place) {
-			found[place] = coverage.Item{Service: unit}
-		}
-	}
-
-	for _, v := range f.volumes {
-		if !ofAnonymousVolume.MatchString(v.mountpoint) {
-			found[v.directory] = coverage.Item{Volume: v.Name}
-		}
-	}
-
-	isTaken := map[string]bool{}
+	hasItem := map[string]bool{}
 	for _, item := range f.Items {
-		isTaken[item.Path] = true
+		hasItem[item.Path] = true
 	}
 
 	for _, place := range slices.Sorted(maps.Keys(f.places)) {
-		item, isFound := found[place]
-		isInRoot := slices.ContainsFunc(coverage.Roots, func(root string) bool {
-			return source.IsWithin(place, root) || source.IsWithin(place, f.Real(root))
-		})
-		if !isInRoot && !isFound || ofSystem.MatchString(f.Real(place)) {
+		item, isCandidate := candidates[place]
+		mayHaveData := isCandidate || f.isInRoot(place)
+		if !mayHaveData || systemPath.MatchString(f.Real(place)) {
 			continue
 		}
 
-		f.addMarked(place, item.Volume)
+		f.addOrphanedDataDirectories(place, item.Volume)
 		item.Kind, item.Path = coverage.Files, place
 		item.IsShare = f.places[place] == placeShare
-		for !isListable(item.Path) {
+		for !isListable(item.Path) { // The nearest folder that the config can name stands for the place.
 			item.Path = path.Dir(item.Path)
 		}
-
-		if len(users[place]) == 1 {
-			item.Container = users[place][0]
+		if containers := mountedBy[place]; len(containers) == 1 {
+			item.Container = containers[0]
 		}
 
-		if f.hasData(place) && !isTaken[item.Path] {
-			isTaken[item.Path] = true
+		if f.hasData(place) && !hasItem[item.Path] {
+			hasItem[item.Path] = true
 			f.Items = append(f.Items, item)
 		}
 	}
 }
 
-// addStacks says of each item whether the backup of a stack would have it. An archive of a running MongoDB is no backup.
-func (f *facts) addStacks() {
-	all := f.stacks(nil)
+// isInRoot reports whether a path is within one of coverage.Roots, or within the directory that such a root links to.
+func (f *facts) isInRoot(place string) bool {
+	return slices.ContainsFunc(coverage.Roots, func(root string) bool {
+		return source.IsWithin(place, root) || source.IsWithin(place, f.Real(root))
+	})
+}
+
+// fileCandidates returns the paths that may contain data because of who uses them: containers, stacks, mail and services.
+// Each path has an item with what is known about its user. Of several users, the last one counts.
+func (f *facts) fileCandidates() map[string]coverage.Item {
+	candidates := map[string]coverage.Item{}
+	for _, c := range f.containers {
+		isApplication := len(f.serversIn(c)) == 0 && !c.isOfRehearsal()
+		for _, mount := range c.mounts {
+			isReadOnlyConfig := !mount.isWritable && source.IsWithin(mount.source, "/etc")
+			switch {
+			case mount.isBind && !isReadOnlyConfig:
+				candidates[mount.source] = coverage.Item{}
+			case isApplication && anonymousVolumeDirectory.MatchString(mount.source):
+				candidates[mount.source] = coverage.Item{Target: mount.target, Container: c.name}
+			}
+		}
+	}
+
+	for _, s := range f.stacks(nil) {
+		for _, place := range s.places {
+			if place.Container == "" {
+				candidates[cmp.Or(place.Link, place.Path)] = coverage.Item{}
+			}
+		}
+	}
+
+	for _, directory := range mailDirectories {
+		candidates[directory] = coverage.Item{}
+	}
+
+	for directory, unit := range f.services {
+		if !systemServiceDirectory.MatchString(directory) {
+			candidates[directory] = coverage.Item{Service: unit}
+		}
+	}
+
+	for _, v := range f.volumes {
+		if !anonymousVolumeDirectory.MatchString(v.mountpoint) {
+			candidates[v.directory] = coverage.Item{Volume: v.Name}
+		}
+	}
+
+	return candidates
+}
+
+// assignStacks sets the stack of each item that the backup of a stack would save. A running server without a dump gets no stack,
+// unless it is Redis: an archive of a running MongoDB is no backup.
+func (f *facts) assignStacks() {
+	stacks := f.stacks(nil)
 	for i, item := range f.Items {
-		c, _ := f.containerOf("", "", item.Container)
 		switch {
-		case item.IsShare:
+		case item.IsShare: // The backup of a stack leaves shares out.
 		case item.Kind == coverage.Files:
-			f.Items[i].Stack = stackOfPath(all, f.Real(item.Path))
+			f.Items[i].Stack = stackOfPath(stacks, f.Real(item.Path))
 		case item.Kind == coverage.Database, item.Product == coverage.Redis:
+			c, _ := f.containerOf("", "", item.Container)
 			f.Items[i].Stack = c.stack
-		case item.Container == "" && !slices.ContainsFunc(f.processes, func(p process) bool { return p.directory == item.Server }):
-			f.Items[i].Stack = stackOfPath(all, item.Server) // The data directory has no server.
+		case item.Container == "" && !f.hasProcessIn(item.Server): // This is a data directory without a running server.
+			f.Items[i].Stack = stackOfPath(stacks, item.Server)
 		}
 	}
 }
 
-// addMarked adds the data directories in a place whose server isn't known, as after `docker compose down`.
-func (f *facts) addMarked(place, volume string) {
-	for _, p := range f.marked {
-		isIn := func(directory string) bool { return source.IsWithin(p.directory, directory) }
-		if isIn(f.Real(place)) && !slices.ContainsFunc(f.Live, isIn) {
-			f.addServer(coverage.Item{Product: p.product, Server: p.directory, Volume: volume}, p.directory)
+// hasProcessIn reports whether a database server works in a directory.
+func (f *facts) hasProcessIn(directory string) bool {
+	return slices.ContainsFunc(f.processes, func(proc process) bool { return proc.directory == directory })
+}
+
+// addOrphanedDataDirectories adds the data directories within a place whose server isn't known, as after `docker compose down`.
+// volume is the name of the place's volume, or "".
+func (f *facts) addOrphanedDataDirectories(place, volume string) {
+	for _, found := range f.dataDirectories {
+		if !source.IsWithin(found.directory, f.Real(place)) {
+			continue
+		}
+
+		isOfKnownServer := slices.ContainsFunc(f.Live, func(live string) bool { return source.IsWithin(found.directory, live) })
+		if !isOfKnownServer {
+			f.addUndumpableServer(coverage.Item{Product: found.product, Server: found.directory, Volume: volume}, found.directory)
 		}
 	}
 }

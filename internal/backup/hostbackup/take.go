@@ -43,26 +43,36 @@ var Take = model.Operation{
 	LeavesPartialChange: model.NoStep, AlignPlan: withPresentSeries, Shows: model.FixedShows("backups"),
 }
 
-// withPresentSeries lets an approval or a planned time hold for the databases and hosts that there are at the start.
-// The facts still cover the config's sources.
+// withPresentSeries returns the plan that people saw, with the steps of a later plan between its own hooks. So an approval or a planned
+// time holds for the databases and hosts that exist at the start. The plan's facts still cover the config's sources.
+// A plan without that fact is about one backup, and stays as it is.
 func withPresentSeries(shown, later model.Plan) model.Plan {
 	if shown.FactByKey(factSources).Value == "" {
 		return shown
 	}
-	first := slices.IndexFunc(shown.Steps, func(s model.Step) bool { return !s.OfHook() })
-	hooks := slices.DeleteFunc(slices.Clone(shown.Steps), func(s model.Step) bool { return !s.OfHook() })
-	shown.Steps = slices.Insert(hooks, max(first, 0), slices.DeleteFunc(slices.Clone(later.Steps), model.Step.OfHook)...)
+
+	isWork := func(s model.Step) bool { return !s.OfHook() }
+	firstWork := max(slices.IndexFunc(shown.Steps, isWork), 0)
+	shownHooks := slices.DeleteFunc(slices.Clone(shown.Steps), isWork)
+	laterWork := slices.DeleteFunc(slices.Clone(later.Steps), model.Step.OfHook)
+	shown.Steps = slices.Insert(shownHooks, firstWork, laterWork...)
 	return shown
 }
 
-// NoteLateSeries adds to the plan of a run that has begun the series that only a later plan has. They fail, since they have no steps.
+// seriesKey identifies a series within a cluster.
+type seriesKey struct{ host, name string }
+
+func keyOfSeries(work model.SeriesWork) seriesKey { return seriesKey{work.Node, work.Part.Name()} }
+
+// NoteLateSeries adds to the plan of a run that has begun the series that only a later plan contains. They fail, since they have no steps.
 func NoteLateSeries(p *model.Plan, later model.Plan) {
-	planned := map[[2]string]bool{}
+	isPlanned := map[seriesKey]bool{}
 	for _, work := range p.Series {
-		planned[[2]string{work.Node, work.Part.Name()}] = true
+		isPlanned[keyOfSeries(work)] = true
 	}
+
 	for _, work := range later.Series {
-		if !planned[[2]string{work.Node, work.Part.Name()}] {
+		if !isPlanned[keyOfSeries(work)] {
 			work.Blocker = cmp.Or(work.Blocker, "it has appeared while the hooks ran")
 			p.Series = append(p.Series, work)
 		}
@@ -71,51 +81,71 @@ func NoteLateSeries(p *model.Plan, later model.Plan) {
 
 const factSources = "sources"
 
+// sourcesFact returns the fact that describes a cluster's sources. It makes an approval of a plan depend on those sources.
 func sourcesFact(c model.Cluster) model.Fact {
-	var all []string
+	var descriptions []string
 	for _, s := range c.Sources {
-		words := string(s.Kind) + " " + cmp.Or(strings.Join(s.Names, " "), "all") + " on " + cmp.Or(strings.Join(s.On, " "), "every host")
+		names := cmp.Or(strings.Join(s.Names, " "), "all")
+		hosts := cmp.Or(strings.Join(s.On, " "), "every host")
+		text := string(s.Kind) + " " + names + " on " + hosts
 		if s.Container != "" {
-			words += " in " + s.Container
+			text += " in " + s.Container
 		}
 		if s.SkipShares {
-			words += " without shares"
+			text += " without shares"
 		}
 		if s.Incremental {
-			words += " to " + s.Repository
+			text += " to " + s.Repository
 		}
 		if len(s.Exclude) > 0 {
-			words += " without " + strings.Join(s.Exclude, " ")
+			text += " without " + strings.Join(s.Exclude, " ")
 		}
 
-		all = append(all, words)
+		descriptions = append(descriptions, text)
 	}
 
-	return model.Fact{Key: factSources, Name: "sources", Value: strings.Join(all, "; ")}
+	return model.Fact{Key: factSources, Name: "sources", Value: strings.Join(descriptions, "; ")}
 }
 
-func sourcesOn(c model.Cluster, host string) []source.Source {
-	n, _ := c.Node(host)
-	return slices.DeleteFunc(slices.Clone(c.Sources), func(s source.Source) bool { return !s.IsOn(host, n.Roles) })
+// sourcesOn returns the sources of a cluster that apply to a host, by its name or its roles.
+func sourcesOn(c model.Cluster, host string) (sources []source.Source) {
+	node, _ := c.Node(host)
+	for _, s := range c.Sources {
+		if s.IsOn(host, node.Roles) {
+			sources = append(sources, s)
+		}
+	}
+	return sources
 }
 
-// HostsWithSources returns those of a request's hosts that have a source.
+// HostsWithSources returns those of a request's hosts that have a source. It refuses the request if there is no such host.
+// If the request names a host that the cluster doesn't list, that host may be returned together with the error.
 func HostsWithSources(r model.Request, c model.Cluster) ([]string, error) {
 	choice, err := roll.Choose(r, c)
 	hosts := slices.DeleteFunc(choice.Nodes, func(host string) bool { return len(sourcesOn(c, host)) == 0 })
-	if err == nil && len(hosts) == 0 {
-		err = model.Refuse(model.Advise("Choose another host, or add it to `on` in backup.sources."), "no host of this request has a source")
+	if err != nil {
+		return hosts, err
 	}
-	return hosts, err
+
+	if len(hosts) == 0 {
+		next := model.Advise("Choose another host, or add it to `on` in backup.sources.")
+		return hosts, model.Refuse(next, "no host of this request has a source")
+	}
+	return hosts, nil
 }
 
+// checksOfTake returns the probes whose results planTake reads: an inspection of each host.
 func checksOfTake(r model.Request, c model.Cluster) (probes []model.Step, err error) {
 	hosts, err := HostsWithSources(r, c)
+	if err != nil {
+		return nil, err
+	}
+
 	recorded := backupsByHost(c)
 	for _, host := range hosts {
 		probes = append(probes, newHostRun(c, host).inspectForBackup(c, recorded[host]))
 	}
-	return probes, err
+	return probes, nil
 }
 
 // backupsByHost returns the backups of each host, the newest first.
@@ -127,7 +157,7 @@ func backupsByHost(c model.Cluster) map[string][]backups.Archive {
 	return recorded
 }
 
-// scopesOf is scopesFor for some sources.
+// scopesOf returns the scopes whose servers an inspection has to list for some sources. named is the value of --server, or "".
 func scopesOf(sources []source.Source, named string) (scopes []source.Part) {
 	for _, s := range sources {
 		scopes = append(scopes, scopesFor(s.Scope(), named)...)
@@ -135,10 +165,12 @@ func scopesOf(sources []source.Source, named string) (scopes []source.Part) {
 	return scopes
 }
 
+// divideCluster is the advice for a cluster that has more series than one run backs up.
 func divideCluster(c model.Cluster) model.Advice {
 	return model.Advise("Exclude databases, or divide @%s into several clusters in the config.", c.Name)
 }
 
+// planTake plans `backup` on plain hosts: a step for each series of each host, and then a check of each repository that gets a snapshot.
 func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
 	hosts, err := HostsWithSources(r, c)
@@ -153,11 +185,11 @@ func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	var checks []model.Step
 
 	for _, name := range hosts {
-		found := listSeries(c, readHost(c, name, byNode[name]), recorded[name])
-		found.addTo(&p, c, orphans)
-		taken := slices.DeleteFunc(slices.Clone(found.series), func(work model.SeriesWork) bool { return !takesSnapshot(work) })
-		if r, _ := repositoryOn(c, name); len(taken) > 0 {
-			checks = append(checks, r.checkAndForget(c, len(taken)))
+		hostListing := listSeries(c, readHost(c, name, byNode[name]), recorded[name])
+		hostListing.addTo(&p, c, orphans)
+		if newSnapshots := hostListing.countSnapshots(); newSnapshots > 0 {
+			repo, _ := repositoryOn(c, name)
+			checks = append(checks, repo.checkAndForget(c, newSnapshots))
 		}
 		warnOfLeftSnapshots(&p, c, name, recorded[name])
 	}
@@ -176,13 +208,26 @@ func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	return p, nil
 }
 
+// takesSnapshot reports whether a planned series gets a new snapshot of restic.
 func takesSnapshot(work model.SeriesWork) bool {
 	return work.Part.Snapshot != nil && work.Blocker == ""
 }
 
+// countSnapshots returns how many of the host's series get a new snapshot. Call it after addTo.
+func (l *listing) countSnapshots() (count int) {
+	for _, work := range l.series {
+		if takesSnapshot(work) {
+			count++
+		}
+	}
+	return count
+}
+
+// findingBlocker is the key of the finding that warnOfBlockers adds.
 const findingBlocker = "obstacle"
 
-// warnOfBlockers tells approvers of the series for which a plan has no step. It stops a plan that has no step at all.
+// warnOfBlockers puts a warning first in a plan if any of its series have a blocker, and therefore no step. If the plan has no step at all,
+// the finding stops it. lead begins each sentence, such as "No backup of".
 func warnOfBlockers(p *model.Plan, lead string) {
 	var failed failures
 	var hosts []string
@@ -192,53 +237,31 @@ func warnOfBlockers(p *model.Plan, lead string) {
 			hosts = append(hosts, work.Node)
 		}
 	}
-
-	var v model.Verdict
-	failed.report(&v, lead)
 	if len(hosts) == 0 {
 		return
 	}
 
+	// The finding has the same words as the verdict will have.
+	var v model.Verdict
+	failed.report(&v, lead)
 	text := strings.TrimSuffix(v.WithSummary().Summary, ".")
-	f := model.Finding{Level: model.Warn, Key: findingBlocker, Volatile: true, Text: text, Fix: v.Next, Nodes: hosts}
+	finding := model.Finding{Level: model.Warn, Key: findingBlocker, Volatile: true, Text: text, Fix: v.Next, Nodes: hosts}
 	if len(p.Steps) == 0 {
-		f.Level = model.Stop
+		finding.Level = model.Stop
 	}
 
-	p.Findings = slices.Insert(p.Findings, 0, f)
+	p.Findings = slices.Insert(p.Findings, 0, finding)
 }
 
-// addTo adds a host's series and their steps to a plan. orphans is the result of orphansOf.
+// addTo adds a host's series, their steps and the remarks on them to a plan. orphans is the result of orphansOf.
 func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archive) {
 	var steps []model.Step
 	var parts []source.Part
-	for i, work := range l.series {
-		if work.Blocker != "" {
-			continue
+	for i := range l.series {
+		if work := &l.series[i]; work.Blocker == "" {
+			steps = append(steps, l.planSeries(work, c, orphans))
+			parts = append(parts, work.Part)
 		}
-		if r, _ := repositoryOn(c, l.hostRun.host); isIncremental(sourcesOn(c, l.hostRun.host), work.Part) {
-			l.series[i].Part.Snapshot = &source.Snapshot{Repository: r.address}
-		}
-
-		l.series[i].Path = path.Join(l.dir, FileName(l.hostRun.host, l.run, l.series[i].Part))
-		if l.mount != (backups.Mount{}) {
-			l.series[i].Mount = &l.mount
-		}
-
-		args := l.pauseOptions(work.Part, c)
-		if !work.Part.Kind.HasServers() {
-			args = append(args, l.planFiles(&l.series[i], c)...)
-		}
-
-		l.expect(&l.series[i], c, orphans)
-		if takesSnapshot(l.series[i]) {
-			steps = append(steps, l.takeSnapshot(l.series[i], c, args))
-		} else {
-			args = slices.Insert(args, 0, l.series[i].Path, strconv.FormatInt(cmp.Or(c.MaxSize, math.MaxInt64), 10))
-			steps = append(steps, l.act(stepOf("back up", work.Part), take, work.Part, args...))
-		}
-
-		parts = append(parts, work.Part)
 	}
 
 	if len(steps) > 0 {
@@ -249,13 +272,45 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archiv
 	p.Findings.Add(l.remarks...)
 }
 
+// planSeries returns the step that backs up one series. It also fills in the series' new file, and what that file is compared with.
+// orphans is the result of orphansOf.
+func (l *listing) planSeries(work *model.SeriesWork, c model.Cluster, orphans []backups.Archive) model.Step {
+	host := l.hostRun.host
+	if isIncremental(sourcesOn(c, host), work.Part) {
+		repo, _ := repositoryOn(c, host)
+		work.Part.Snapshot = &source.Snapshot{Repository: repo.address}
+	}
+
+	work.Path = path.Join(l.dir, FileName(host, l.run, work.Part))
+	if l.mount != (backups.Mount{}) {
+		work.Mount = &l.mount
+	}
+
+	args := l.pauseOptions(work.Part, c)
+	if !work.Part.Kind.HasServers() {
+		args = append(args, l.planFiles(work, c)...)
+	}
+	l.expect(work, c, orphans)
+
+	if takesSnapshot(*work) {
+		return l.takeSnapshot(*work, c, args)
+	}
+	maxSize := cmp.Or(c.MaxSize, math.MaxInt64)
+	args = slices.Insert(args, 0, work.Path, strconv.FormatInt(maxSize, 10))
+	return l.act(stepOf("back up", work.Part), take, work.Part, args...)
+}
+
 // isIncremental reports whether one of some sources sends the files of a part to restic.
 func isIncremental(sources []source.Source, part source.Part) bool {
-	return !part.Kind.HasServers() && slices.ContainsFunc(sources, func(s source.Source) bool { return s.Incremental && s.Covers(part) })
+	if part.Kind.HasServers() {
+		return false
+	}
+	return slices.ContainsFunc(sources, func(s source.Source) bool { return s.Incremental && s.Covers(part) })
 }
 
 // FileName returns the name of the file that a run makes on a host. The digest keeps apart the series that have the same slug.
 func FileName(host, run string, part source.Part) string {
-	const longest = 80
-	return fmt.Sprintf("%s-%s-%.8s-%s%s", host, archives.Slug(part.Name(), longest), model.DigestOf(part.Lasting()), run, part.Ending())
+	const maxSlugLength = 80
+	slug := archives.Slug(part.Name(), maxSlugLength)
+	return fmt.Sprintf("%s-%s-%.8s-%s%s", host, slug, model.DigestOf(part.Lasting()), run, part.Ending())
 }

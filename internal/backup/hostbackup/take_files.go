@@ -17,101 +17,130 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file plans one archive of files, and compares its places with those of the night before.
+// This file plans one archive of files, and compares its places with those of the previous backup.
 
-// ownDirectories returns where alsbot keeps backups, copies and snapshots on a host.
+// ownDirectories returns the absolute paths at which alsbot keeps backups, copies and snapshots on a host.
 func (h host) ownDirectories(c model.Cluster) []string {
-	own := []string{c.BackupDir}
-	for _, to := range c.CopyTo {
-		if h.isOwn {
-			own = append(own, strings.TrimSuffix(to.Dir, "/"))
+	directories := []string{c.BackupDir}
+	if h.isOwn {
+		for _, location := range c.CopyTo {
+			directories = append(directories, strings.TrimSuffix(location.Dir, "/"))
 		}
 	}
-	r, _ := repositoryOn(c, h.host)
-	own = append(own, source.LocalRepository(r.address))
-	return slices.DeleteFunc(own, func(dir string) bool { return !path.IsAbs(dir) })
+
+	repo, _ := repositoryOn(c, h.host)
+	directories = append(directories, source.LocalRepository(repo.address))
+	return slices.DeleteFunc(directories, func(dir string) bool { return !path.IsAbs(dir) })
 }
 
-// followsServer reports whether a part takes whatever its host has, without shares. No path of such a part has to have files.
-func (l *listing) followsServer(part source.Part) bool {
+// takesWhateverExists reports whether a part saves whatever its host has at its paths, without shares, as a stack does.
+// No path of such a part has to contain files.
+func (l *listing) takesWhateverExists(part source.Part) bool {
 	return part.Kind == source.Compose || l.skipsShares[part.Name()]
 }
 
-// planFiles returns the arguments of measure.sh for some files. It notes in the work what is left to other series.
+// planFiles returns the arguments of measure.sh for a series of files. It records in the series what its archive leaves out,
+// and which places of the last backup are watched for losses.
 func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []string) {
 	part := &work.Part
-	patterns := slices.Clone(l.excluded[part.Name()])
 	apart := l.apartFrom(*part)
-	for _, other := range apart {
-		part.Layout.Apart = prose.Unique(append(part.Layout.Apart, other.label()))
-		if other.owner.Kind.HasServers() {
-			patterns = append(patterns, source.Literal(other.path)+"/*")
-		} else {
-			patterns = append(patterns, source.Literal(other.path))
+	for _, claimed := range apart {
+		part.Layout.Apart = prose.Unique(append(part.Layout.Apart, claimed.label()))
+	}
+	part.Layout.Excluded = l.exclusionsOf(*part, apart, c)
+	work.Earlier = l.watchedPlaces(*part, apart)
+
+	if l.takesWhateverExists(*part) {
+		args = append(args, "--skip-shares")
+	}
+	for _, pattern := range part.Layout.Excluded {
+		args = append(args, "--exclude="+strings.TrimSuffix(pattern, "/"))
+	}
+	for _, place := range part.Layout.Places {
+		args = append(args, "--place="+place.Path)
+	}
+
+	args = slices.Concat(args, mountOptions(work.Earlier), l.otherPaths(*part), l.facts.startOptions(*part))
+	for _, configured := range part.Paths {
+		if slices.Contains(coverage.Roots, configured) { // Each child of a root such as /var/www becomes a place of its own.
+			args = append(args, "--divide="+configured)
 		}
 	}
 
-	if l.followsServer(*part) {
-		args = append(args, "--skip-shares")
+	return append(args, l.pathArgs(*part, apart, c)...)
+}
+
+// exclusionsOf returns all patterns that a part's archive leaves out: those of the config, the claims of other series in apart,
+// alsbot's own directories, and its secrets.
+func (l *listing) exclusionsOf(part source.Part, apart []claim, c model.Cluster) []string {
+	patterns := slices.Clone(l.excluded[part.Name()])
+	for _, claimed := range apart {
+		if claimed.owner.Kind.HasServers() { // A data directory itself stays in, for its owner and mode.
+			patterns = append(patterns, source.Literal(claimed.path)+"/*")
+		} else {
+			patterns = append(patterns, source.Literal(claimed.path))
+		}
+	}
+
+	if l.takesWhateverExists(part) {
 		for _, dir := range l.ownDirectories(c) {
-			if listed := nearest(part.Paths, dir); listed != "" && listed != dir && dir != c.BackupDir { // The script knows that one.
+			configured := nearest(part.Paths, dir)
+			isBelowPath := configured != "" && configured != dir
+			if isBelowPath && dir != c.BackupDir { // The script leaves the backup directory out by itself.
 				patterns = append(patterns, source.Literal(dir))
 			}
 		}
 	}
 
 	secrets := c.Secrets.On(l.isOwn)
-	patterns = append(patterns, secrets.Patterns(part.Paths)...)
-	part.Layout.Excluded = patterns
-	for _, pattern := range patterns {
-		args = append(args, "--exclude="+strings.TrimSuffix(pattern, "/"))
-	}
+	return append(patterns, secrets.Patterns(part.Paths)...)
+}
 
-	for _, p := range part.Layout.Places {
-		args = append(args, "--place="+p.Path)
-	}
+// pathArgs returns a part's paths as arguments of measure.sh, each after the options that apply only to that path.
+// apart contains the claims that the archive leaves out.
+func (l *listing) pathArgs(part source.Part, apart []claim, c model.Cluster) (args []string) {
+	secrets := c.Secrets.On(l.isOwn)
+	for _, configured := range part.Paths {
+		sharesWithOtherSeries := slices.ContainsFunc(apart, func(claimed claim) bool {
+			return source.IsWithin(claimed.path, l.facts.Real(configured))
+		})
+		mayBeEmpty := l.takesWhateverExists(part) || sharesWithOtherSeries
 
-	work.Earlier = l.watchedPlaces(*part, source.Source{Exclude: patterns}, apart)
-	args = slices.Concat(args, mountOptions(work.Earlier), l.otherPaths(*part), l.facts.startOptions(*part))
-	for _, listed := range part.Paths {
-		if slices.Contains(coverage.Roots, listed) {
-			args = append(args, "--divide="+listed)
-		}
-	}
-
-	for _, listed := range part.Paths {
-		mayBeHollow := slices.ContainsFunc(apart, func(c claim) bool { return source.IsWithin(c.path, l.facts.Real(listed)) })
 		switch {
-		case secrets.Has(listed):
+		case secrets.Has(configured):
 			args = append(args, "--secret")
-		case !l.followsServer(*part) && !mayBeHollow:
-			args = append(args, l.emptyPathOptions(listed)...)
+		case !mayBeEmpty:
+			args = append(args, l.emptyPathOptions(configured)...)
 		}
-		args = append(args, listed)
+		args = append(args, configured)
 	}
-
 	return args
 }
 
-// mountOptions returns the options that ask whether the disks of some earlier places are still mounted.
+// mountOptions returns the options that ask whether the disks of some earlier places are still mounted. earlier may be nil.
 // A mount point stays a place without its disk, so that the backup sees if the files have moved there.
 func mountOptions(earlier *source.Earlier) (options []string) {
-	for _, p := range cmp.Or(earlier, &source.Earlier{}).Places {
-		if p.Mount != "" {
-			options = append(options, "--mount="+p.Mount)
+	if earlier == nil {
+		return nil
+	}
+
+	for _, place := range earlier.Places {
+		if place.Mount != "" {
+			options = append(options, "--mount="+place.Mount)
 		}
-		if p.Mount == p.Path {
-			options = append(options, "--place="+p.Path)
+		if place.Mount == place.Path {
+			options = append(options, "--place="+place.Path)
 		}
 	}
 	return prose.Unique(options)
 }
 
-// otherPaths returns the options that name the paths of the host's other series. A link to one of those loses nothing.
+// otherPaths returns the options that name the paths of the host's other series, and the data directories of its dumped servers.
+// A link from a part's files to one of those loses no data.
 func (l *listing) otherPaths(part source.Part) (options []string) {
-	for _, c := range l.claims {
-		if c.owner.Kind.HasServers() {
-			options = append(options, "--dumped="+c.path)
+	for _, claimed := range l.claims {
+		if claimed.owner.Kind.HasServers() {
+			options = append(options, "--dumped="+claimed.path)
 		}
 	}
 
@@ -125,74 +154,129 @@ func (l *listing) otherPaths(part source.Part) (options []string) {
 	return options
 }
 
-// watchedPlaces returns the places of a series' last verified backup that the new one should have too. It returns nil if there are none.
-func (l *listing) watchedPlaces(part source.Part, today source.Source, apart []claim) *source.Earlier {
+// watchedPlaces returns the places of a series' last verified backup that the new backup should contain too, or nil if there are none.
+// The part's layout must already contain its exclusions. apart contains the claims that the new archive leaves out.
+func (l *listing) watchedPlaces(part source.Part, apart []claim) *source.Earlier {
 	i := slices.IndexFunc(l.verified, func(a backups.Archive) bool { return a.File == part.Name() })
 	if i < 0 {
 		return nil
 	}
+	last := l.verified[i]
 
-	last := l.verified[i].Source.Layout
-	places := slices.DeleteFunc(slices.Clone(last.Places), func(p source.Subtree) bool {
-		_, isPlanned := part.Layout.Find(p.Key())
-		hasLeftStack := part.Kind == source.Compose && !isPlanned && (p.Mount != p.Path || nearest(part.Paths, p.Path) == "")
-		hasMoved := slices.ContainsFunc(apart, func(c claim) bool {
-			return !slices.Contains(last.Apart, c.label()) && source.IsWithin(c.path, p.Path)
+	var places []source.Subtree
+	for _, place := range last.Source.Layout.Places {
+		isWatched := !place.Since.IsZero() || place.Mount != ""
+		if !isWatched || hasLeftStack(part, place) {
+			continue
+		}
+
+		hasMovedToOtherSeries := slices.ContainsFunc(apart, func(claimed claim) bool {
+			isNewClaim := !slices.Contains(last.Source.Layout.Apart, claimed.label())
+			return isNewClaim && source.IsWithin(claimed.path, place.Path)
 		})
-		isWatched := !p.Since.IsZero() || p.Mount != ""
-		return !isWatched || hasLeftStack || hasMoved || today.ExcludedBy(p.Path) != ""
-	})
+		isExcludedNow := source.Source{Exclude: part.Layout.Excluded}.ExcludedBy(place.Path) != ""
+		if !hasMovedToOtherSeries && !isExcludedNow {
+			places = append(places, place)
+		}
+	}
 
 	if len(places) == 0 {
 		return nil
 	}
-	return &source.Earlier{Backup: l.verified[i].Run, Places: places}
+	return &source.Earlier{Backup: last.Run, Places: places}
 }
 
-// readPlaces returns the places that take.sh has printed, with what the plan knows of them. divided has the roots whose children are places.
+// hasLeftStack reports whether a part is a stack that no longer uses a place of its last backup. A disk that was mounted within
+// the stack's paths still belongs to it, although the plan doesn't list that disk.
+func hasLeftStack(part source.Part, place source.Subtree) bool {
+	if part.Kind != source.Compose {
+		return false
+	}
+
+	_, isPlanned := part.Layout.Find(place.Key())
+	isDiskWithinStack := place.Mount == place.Path && nearest(part.Paths, place.Path) != ""
+	return !isPlanned && !isDiskWithinStack
+}
+
+// readPlaces returns the places that take.sh printed, with what the plan knows of them. divided contains the roots whose children
+// are places of their own.
 func readPlaces(work model.SeriesWork, output []byte, c model.Cluster) (places []source.Subtree, divided []string) {
-	links := map[string]string{}
+	configuredAs := map[string]string{} // This maps a real path to the path in the config that led to it.
 	isRead := map[string]bool{}
 	for _, line := range printed.Lines(output) {
 		key, value, _ := strings.Cut(line, "=")
-		words := strings.Split(value, " ")
-		if n, err := strconv.Atoi(words[0]); key == "top" && len(words) == 2 && err == nil && n >= 1 && n <= len(work.Part.Paths) {
-			links[fromHex(words[1])] = work.Part.Paths[n-1]
-		}
-		name, err := url.QueryUnescape(words[0])
-		if last := len(places) - 1; key == "others" && len(words) == 2 && last >= 0 && places[last].Path == name {
-			places[last].Others = prose.ParseBytes(words[1])
-		}
-		if key != "place" || len(words) < 5 || err != nil || !isListable(name) || isRead[name] {
-			continue
-		}
-		isRead[name] = true
+		switch words := strings.Split(value, " "); {
+		case key == "top" && len(words) == 2: // The words are the position of a configured path, counted from 1, and its real path in hex.
+			position, err := strconv.Atoi(words[0])
+			isValid := err == nil && 1 <= position && position <= len(work.Part.Paths)
+			if isValid {
+				configuredAs[fromHex(words[1])] = work.Part.Paths[position-1]
+			}
 
-		p := source.Subtree{Path: name}
-		if i := slices.IndexFunc(work.Part.Layout.Places, func(planned source.Subtree) bool { return planned.Path == name }); i >= 0 {
-			p = work.Part.Layout.Places[i]
-		} else if links[name] != name {
-			p.Link = links[name]
+		case key == "others" && len(words) == 2: // The words are the last place's path, and the number of its children that are no places.
+			name, _ := url.QueryUnescape(words[0]) // The script encoded it.
+			if last := len(places) - 1; last >= 0 && places[last].Path == name {
+				places[last].Others = prose.ParseBytes(words[1])
+			}
+
+		case key == "place" && len(words) >= minPlaceWords:
+			name, err := url.QueryUnescape(words[0])
+			if err != nil || !isListable(name) || isRead[name] {
+				continue
+			}
+			isRead[name] = true
+
+			place := withMeasurements(plannedPlace(work.Part, name, configuredAs[name]), words)
+			isWatchedForLoss := work.Part.Kind == source.Compose || nearest(divided, name) != ""
+			if place.HasFiles && isWatchedForLoss {
+				place.Since = c.PlannedAt()
+			}
+			if words[1] == "divided" {
+				divided = append(divided, name)
+			}
+			places = append(places, place)
 		}
-		p.IsFile = words[1] == "f" || words[1] == "l"
-		p.Files, p.Bytes = prose.ParseBytes(words[2]), prose.ParseBytes(words[3])
-		p.HasFiles = p.Files > 0
-		if p.Mount, _ = url.QueryUnescape(words[4]); p.Mount == "/" { // The script has encoded it.
-			p.Mount = ""
-		}
-		p.Inode = strings.Join(words[5:], "")
-		if p.HasFiles && (work.Part.Kind == source.Compose || nearest(divided, name) != "") {
-			p.Since = c.PlannedAt()
-		}
-		if words[1] == "divided" {
-			divided = append(divided, name)
-		}
-		places = append(places, p)
 	}
+
 	return places, divided
 }
 
-// readParents returns the folders above the places of a new archive. A container knows its users by number.
+// plannedPlace returns the place that a part's plan has at a real path, or else a new place. configured is the path in the config that
+// led to that real path, or "".
+func plannedPlace(part source.Part, realPath, configured string) source.Subtree {
+	for _, planned := range part.Layout.Places {
+		if planned.Path == realPath {
+			return planned
+		}
+	}
+
+	place := source.Subtree{Path: realPath}
+	if configured != realPath {
+		place.Link = configured
+	}
+	return place
+}
+
+// minPlaceWords is how many words a line `place=` of take.sh has at least: PATH TYPE FILES BYTES MOUNT. The inode may follow.
+const minPlaceWords = 5
+
+// withMeasurements returns a place with what take.sh measured of it. words contains PATH TYPE FILES BYTES MOUNT, and maybe the inode.
+func withMeasurements(place source.Subtree, words []string) source.Subtree {
+	place.IsFile = words[1] == "f" || words[1] == "l"
+	place.Files = prose.ParseBytes(words[2])
+	place.Bytes = prose.ParseBytes(words[3])
+	place.HasFiles = place.Files > 0
+	place.Inode = strings.Join(words[minPlaceWords:], "")
+
+	place.Mount, _ = url.QueryUnescape(words[4]) // The script encoded it.
+	if place.Mount == "/" {
+		place.Mount = ""
+	}
+	return place
+}
+
+// readParents returns the folders above the places of a new archive. For a stack, it leaves out the names of their owners,
+// because a container knows its users by number.
 func readParents(res model.Result, kind source.Kind) (parents []source.Folder) {
 	for _, value := range valuesOf(res, "parent") {
 		words := decodedWords(value)
@@ -205,7 +289,7 @@ func readParents(res model.Result, kind source.Kind) (parents []source.Folder) {
 	return parents
 }
 
-// readUsers returns the owners of a new archive's files.
+// readUsers returns the owners of a new archive's files. A stack has none, because a container knows its users by number.
 func readUsers(res model.Result, kind source.Kind) (users []source.User) {
 	if kind == source.Compose {
 		return nil
@@ -218,7 +302,8 @@ func readUsers(res model.Result, kind source.Kind) (users []source.User) {
 	return users[:min(len(users), source.MaxUsers)]
 }
 
-// describePlaces gives a new archive its layout. It reports whether the loss of whole places explains why the archive is too small.
+// describePlaces sets the layout of a new archive, with the places that it lost since the last verified backup.
+// It reports whether the loss of whole places explains why the archive is too small.
 func describePlaces(a *backups.Archive, work model.SeriesWork, res model.Result, c model.Cluster) (isExplained bool) {
 	layout := a.Source.Layout
 	var divided []string
@@ -231,22 +316,41 @@ func describePlaces(a *backups.Archive, work model.SeriesWork, res model.Result,
 		night.Unmounted = append(night.Unmounted, decodedWords(value)[0])
 	}
 
-	earlier := *cmp.Or(work.Earlier, &source.Earlier{})
-	earlier.Places = slices.DeleteFunc(slices.Clone(earlier.Places), func(p source.Subtree) bool {
-		if night.IsOfStack || nearest(divided, p.Path) != "" {
-			return false
+	// If the script couldn't examine any place, nothing counts as lost.
+	_, isUnsurveyed := a.Notes.Of(source.Unsurveyed)
+	sawNoPlaces := isUnsurveyed && len(layout.Places) == 0
+	var earlier source.Earlier
+	if work.Earlier != nil && !sawNoPlaces {
+		earlier.Backup = work.Earlier.Backup
+		for _, place := range work.Earlier.Places {
+			if canBeLost(place, night, divided, a.Notes) {
+				earlier.Places = append(earlier.Places, place)
+			}
 		}
-		// Outside of those, only a lost disk counts. A listed path that is absent or empty fails the series.
-		hasLostItsDisk := slices.Contains(night.Unmounted, p.Mount) || p.Lost != nil && p.Mount != ""
-		return !hasLostItsDisk || nearest(a.Notes.AbsentPaths(), cmp.Or(p.Link, p.Path)) != ""
-	})
-	if _, isBlind := a.Notes.Of(source.Unsurveyed); isBlind && len(layout.Places) == 0 {
-		earlier.Places = nil
 	}
-
 	layout, change := layout.After(earlier, night)
+
+	// The smaller size is explained if the remaining places are still large enough, compared with their own earlier size.
 	c.History.Sizes = []int64{change.Before}
 	layout.BeginsAnew = night.HasShrunk && change.HasDepartures && change.Now >= archives.MinSize(c)
-	a.Source.Layout, a.Notes = layout, a.Notes.WithLosses(layout)
+
+	a.Source.Layout = layout
+	a.Notes = a.Notes.WithLosses(layout)
 	return layout.BeginsAnew
+}
+
+// canBeLost reports whether a place of the last backup is checked for a loss in a new archive. That holds for the places of a stack, and
+// for those within the divided roots. notes contains the new archive's notes.
+func canBeLost(place source.Subtree, night source.Night, divided []string, notes source.Notes) bool {
+	if night.IsOfStack || nearest(divided, place.Path) != "" {
+		return true
+	}
+
+	// Elsewhere, only a lost disk counts. A configured path that is absent or empty fails the series instead.
+	isDiskLostNow := slices.Contains(night.Unmounted, place.Mount)
+	wasDiskLostBefore := place.Lost != nil && place.Mount != ""
+	if !isDiskLostNow && !wasDiskLostBefore {
+		return false
+	}
+	return nearest(notes.AbsentPaths(), cmp.Or(place.Link, place.Path)) == ""
 }

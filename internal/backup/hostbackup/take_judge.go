@@ -15,19 +15,21 @@ import (
 	"alsbot/internal/text/prose"
 )
 
+// judgeTake gives the verdict of `backup` on plain hosts, with a row for each series. The verdict also contains the records of the new
+// backups, and the changes to the records of earlier snapshots.
 func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	rows := [][]string{{"HOST", "WHAT", "RESULT"}}
 	byNode := rs.ByNode()
-	nights := judgeRepositories(&v, c, p, rs)
+	resticRuns := judgeRepositories(&v, c, p, rs)
 
-	var failed, lacking failures
+	var failed, lackingPaths failures
 	var made, verified []backups.Archive
 	for _, work := range p.Series {
-		a, seen, why := newBackup(work, byNode[work.Node], c, nights[work.Node])
+		a, seen, why := newBackup(work, byNode[work.Node], c, resticRuns[work.Node])
 		result := backups.Failed
 		if a.Verdict != "" {
-			result = describe(a, seen)
+			result = describeNewBackup(a, seen)
 			remarkOnLosses(&v, work, a)
 			made = append(made, a)
 		}
@@ -35,14 +37,14 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 
 		switch lost := lostPaths(a); {
 		case lost.isSet():
-			lacking.add(work, lost)
+			lackingPaths.add(work, lost)
 		case why.isSet():
 			failed.add(work, why)
 		case !a.IsIncomplete():
 			verified = append(verified, a)
 		}
 		if work.Part.Snapshot != nil && !why.isSet() {
-			nights[work.Node].warnIfUnchecked(&v)
+			resticRuns[work.Node].warnIfUnchecked(&v)
 		}
 	}
 
@@ -52,24 +54,24 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	}
 
 	// The advice of a failure comes first, then that of a gap, and then that of a remark.
-	ofRemarks := v.Next
+	adviceOfRemarks := v.Next
 	v.Next = model.Advice{}
 	failed.report(&v, "No backup of")
-	lacking.report(&v, "Incomplete backup of")
+	lackingPaths.report(&v, "Incomplete backup of")
 
-	var noted noteWriter
+	var writer noteWriter
 	for _, a := range made {
-		lead := "backup of " + a.Series() + ": "
-		noted.writeResult(&v, lead, slices.DeleteFunc(slices.Clone(a.Notes), failsSeries))
+		otherNotes := slices.DeleteFunc(slices.Clone(a.Notes), failsSeries) // The failures above already report the notes that are removed.
+		writer.writeResult(&v, "backup of "+a.Series()+": ", otherNotes)
 
 		a.Notes = a.Notes.ForRecord(maxRecorded)
 		v.Archives = append(v.Archives, a)
 	}
-	v.Next = v.Next.And(howToAccept(c, made)).Or(ofRemarks)
+	v.Next = v.Next.And(howToAccept(c, made)).Or(adviceOfRemarks)
 
 	repeatFindings(&v, p)
 	noteSweeps(&v, rs)
-	return withTable(v, rows, failed.details()+noted.details.String())
+	return withTable(v, rows, failed.details()+writer.details.String())
 }
 
 // countVerified sums up the backups of a run that are verified and complete.
@@ -84,7 +86,7 @@ func countVerified(verified []backups.Archive, planned int) string {
 		prose.NameOrCount(prose.Unique(hosts), "host"), prose.Size(bytes))
 }
 
-// repeatFindings adds to the result of a backup what its plan has found out about the series.
+// repeatFindings adds to the verdict of a backup what its plan found out about the series.
 func repeatFindings(v *model.Verdict, p model.Plan) {
 	for _, f := range p.Findings {
 		switch f.Key {
@@ -98,20 +100,30 @@ func repeatFindings(v *model.Verdict, p model.Plan) {
 	}
 }
 
-// remarkOnLosses names the places that need a person since tonight. They fail no backup.
+// remarkOnLosses adds a remark that names the places which a new verified backup lost since the last one, and which need a person's
+// attention. They fail no backup. A disk that is no longer mounted has a note of its own, and isn't named here.
 func remarkOnLosses(v *model.Verdict, work model.SeriesWork, a backups.Archive) {
+	if a.Verdict != backups.Verified {
+		return
+	}
+
 	var names []string
-	for _, p := range a.Source.Layout.Lost() {
-		if p.Lost.NeedsYou && !p.Lost.IsUnmounted && p.Lost.Backup == work.Earlier.Backup && a.Verdict == backups.Verified {
-			names = append(names, p.Name())
+	for _, place := range a.Source.Layout.Lost() {
+		if !place.Lost.NeedsYou || place.Lost.IsUnmounted {
+			continue
+		}
+		isNewLoss := place.Lost.Backup == work.Earlier.Backup
+		if isNewLoss {
+			names = append(names, place.Name())
 		}
 	}
+
 	if len(names) > 0 {
 		v.Account.Remarks = append(v.Account.Remarks, "Gone or empty on "+work.Node+": "+prose.UpToThree(names)+". Older backups have the files")
 	}
 }
 
-// maxRecorded is how many subjects of a note the record of a backup has.
+// maxRecorded is how many subjects of a note the record of a backup keeps.
 const maxRecorded = 10
 
 // failsSeries reports whether a note is the reason for which a series fails.
@@ -119,7 +131,8 @@ func failsSeries(n source.Note) bool {
 	return n.Kind == source.Stalled || n.Kind == source.NoPath || n.Kind == source.Emptied
 }
 
-// lostPaths says which of its paths a new archive lacks. An archive that has lost all files is suspect instead.
+// lostPaths says which of its configured paths a new archive lacks, because they are absent or became empty. It returns the zero value
+// if there are none. An archive that lost all its files is reported as suspect instead.
 func lostPaths(a backups.Archive) (lost blocker) {
 	var clauses []string
 	if absent, ok := a.Notes.Of(source.NoPath); ok {
@@ -127,7 +140,8 @@ func lostPaths(a backups.Archive) (lost blocker) {
 		lost.fix = adviseOnLostPath(a.Node, absent.Subjects[0])
 	}
 
-	if emptied, ok := a.Notes.Of(source.Emptied); ok && (!isEmpty(a) || a.Verdict == backups.Verified) {
+	isSuspectAsEmpty := isEmpty(a) && a.Verdict != backups.Verified
+	if emptied, ok := a.Notes.Of(source.Emptied); ok && !isSuspectAsEmpty {
 		clauses = append(clauses, "a path has become empty: "+emptied.Names())
 		lost.fix = lost.fix.Or(adviceOn(emptied))
 	}
@@ -142,8 +156,8 @@ func lostPaths(a backups.Archive) (lost blocker) {
 	return lost
 }
 
-// howToAccept names the commands that accept those of a run's new files that have only shrunk, or else those that have gaps.
-// They get no button, because lost data looks the same.
+// howToAccept advises the commands that accept those of a run's new backups that only shrank, or else those that have gaps.
+// The commands get no button, because an accidental loss of data looks the same as an intended one.
 func howToAccept(c model.Cluster, made []backups.Archive) model.Advice {
 	var shrunk, incomplete []model.Typed
 	for _, a := range made {
@@ -152,7 +166,7 @@ func howToAccept(c model.Cluster, made []backups.Archive) model.Advice {
 		_, isEmptied := a.Notes.Of(source.Emptied)
 
 		switch {
-		case lacksPath:
+		case lacksPath: // An absent path can't be accepted. It has to be restored, or removed from the config.
 		case isEmptied, a.OnlySmall:
 			shrunk = append(shrunk, command)
 		case a.IsIncomplete() && slices.ContainsFunc(a.Notes.Gaps(), source.Note.CanBeAccepted):
@@ -169,15 +183,16 @@ func howToAccept(c model.Cluster, made []backups.Archive) model.Advice {
 	return model.Advice{}
 }
 
-// newBackup returns the record of a series' new file, what its step has printed, and why the series has failed. A suspect file
-// fails its series too. Without a file, the record has no verdict. Only a snapshot needs the night of its host.
-func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, n *resticRun) (backups.Archive, map[string]string, blocker) {
+// newBackup returns the record of a series' new file, the keys and values that its step printed, and a blocker if the series failed.
+// A suspect file fails its series too. Without a file, the record has no verdict. rs contains the results of the series' host.
+// restic is the outcome for that host's repository, and may be nil unless the series takes a snapshot.
+func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, restic *resticRun) (backups.Archive, map[string]string, blocker) {
 	seen, why := outcomeOf(c, work, rs)
-	a, isWhole := recordOf(work, seen)
-	switch {
-	case why.isSet():
+	if why.isSet() {
 		return backups.Archive{}, seen, why
-	case !isWhole:
+	}
+	a, isComplete := recordOf(work, seen)
+	if !isComplete {
 		return backups.Archive{}, seen, blocker{why: "the host's answer couldn't be read"}
 	}
 
@@ -189,17 +204,20 @@ func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, n *rest
 	}
 
 	if work.Part.Snapshot != nil {
-		why = n.complete(&a, seen, c)
-		work = n.withMinSize(work)
+		why = restic.complete(&a, seen, c)
+		work = restic.withMinSize(work)
 	}
-	if !work.Part.Kind.HasServers() && describePlaces(&a, work, res, c) {
-		work.MinSize = 0
+	if !work.Part.Kind.HasServers() {
+		isSmallSizeExplained := describePlaces(&a, work, res, c)
+		if isSmallSizeExplained {
+			work.MinSize = 0
+		}
 	}
+
 	if !why.isSet() {
 		why = whySuspect(work, a)
-		if count := readRowCount(seen["contents"]); !why.isSet() && !count.created.IsZero() && count.lacksMostOf(work.Rows, work.RowsAt) {
-			why = blocker{fmt.Sprintf("the file is suspect, because the database was made anew, and has %s where the last backup has %d",
-				prose.Count(int(count.rows), "row"), work.Rows), bringBack}
+		if !why.isSet() {
+			why = whyMadeAnew(work, readRowCount(seen["contents"]))
 		}
 		a.OnlySmall = why.isSet()
 	}
@@ -207,6 +225,16 @@ func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, n *rest
 		a.Verdict = backups.Suspect
 	}
 	return a, seen, why
+}
+
+// whyMadeAnew returns a blocker if a database is known to have been created after its last backup, and lacks most of that backup's rows.
+// Otherwise it returns the zero value. count is what the new backup counted.
+func whyMadeAnew(work model.SeriesWork, count rowCount) blocker {
+	if count.created.IsZero() || !count.lacksMostOf(work.Rows, work.RowsAt) {
+		return blocker{}
+	}
+	return blocker{fmt.Sprintf("the file is suspect, because the database was made anew, and has %s where the last backup has %d",
+		prose.Count(int(count.rows), "row"), work.Rows), bringBack}
 }
 
 // addNotes gives a new backup the notes of its plan and of its step, and marks the gaps that are intended.
@@ -217,6 +245,7 @@ func addNotes(a *backups.Archive, work model.SeriesWork, res model.Result, c mod
 			a.Notes.Add(planned.Kind, subject)
 		}
 	}
+
 	noteListedPaths(&a.Notes, work.Part.Paths, res)
 	readReplication(res.Output).addTo(&a.Notes)
 	noteLiveServers(a, work, res, c)
@@ -232,36 +261,42 @@ func termsOn(c model.Cluster, host string) coverage.Terms {
 	return coverage.Terms{Ignore: coverage.Patterns(c.Ignore, host)}
 }
 
-// recordOf returns the record of a new file, and whether take.sh has printed all that belongs to it.
+// recordOf returns the record of a new file as verified, and whether take.sh printed all that the record needs.
+// seen contains the keys and values that the script printed.
 func recordOf(work model.SeriesWork, seen map[string]string) (backups.Archive, bool) {
 	count, err := strconv.Atoi(seen["count"])
 	a := backups.Archive{File: work.Part.Name(), Source: &work.Part, Node: work.Node, Path: work.Path, Mount: work.Mount,
 		Size: prose.ParseBytes(seen["size"]), Unpacked: prose.ParseBytes(seen["unpacked"]), SHA256: seen["sha256"], Files: strconv.Itoa(count),
 		Rows: readRowCount(seen["contents"]).forRecord(), Verdict: backups.Verified}
+
+	hasFile := err == nil && a.Size > 0 && model.SHA256Pattern.MatchString(a.SHA256)
+	if work.Part.Snapshot == nil {
+		return a, hasFile
+	}
 	hasSnapshot := model.SHA256Pattern.MatchString(seen["snapshot"]) && model.SHA256Pattern.MatchString(seen["repository"])
-	return a, err == nil && a.Size > 0 && model.SHA256Pattern.MatchString(a.SHA256) && (work.Part.Snapshot == nil || hasSnapshot)
+	return a, hasFile && hasSnapshot
 }
 
-// isEmpty reports whether a backup has no tables, accounts or files.
+// isEmpty reports whether a backup contains no tables, accounts or files.
 func isEmpty(a backups.Archive) bool { return a.Files == "0" }
 
 var bringBack = model.Advise("If data is missing, bring it back, and back up again.")
 
-// whySuspect says why a whole file is suspect.
+// whySuspect says why a file that was written completely is suspect: it is empty or too small. Otherwise it returns the zero value.
 func whySuspect(work model.SeriesWork, a backups.Archive) blocker {
 	if isEmpty(a) && work.HasData {
 		return blocker{"the file is suspect, because it has no " + a.Source.Unit() + "s", bringBack}
 	}
-	if size, least := archives.DataSize(a), work.MinSize; size < least {
-		return blocker{fmt.Sprintf("the file is suspect, because it has %s, and the minimum is %s", prose.Size(size), prose.Size(least)),
+	if size, minimum := archives.DataSize(a), work.MinSize; size < minimum {
+		return blocker{fmt.Sprintf("the file is suspect, because it has %s, and the minimum is %s", prose.Size(size), prose.Size(minimum)),
 			bringBack}
 	}
 	return blocker{}
 }
 
-// describe returns the result of a new file in a table.
-func describe(a backups.Archive, seen map[string]string) string {
-	words := a.Word() + ", " + contents(*a.Source, seen) + ", " + prose.Size(archives.DataSize(a))
+// describeNewBackup returns the result of a new backup for the verdict's table. seen contains the keys and values that its step printed.
+func describeNewBackup(a backups.Archive, seen map[string]string) string {
+	words := a.Word() + ", " + describeCounts(*a.Source, seen) + ", " + prose.Size(archives.DataSize(a))
 	if archives.SnapshotOf(a) != nil {
 		words += " in restic"
 	}
@@ -278,8 +313,8 @@ func describe(a backups.Archive, seen map[string]string) string {
 	return words
 }
 
-// contents says what a script has counted, such as "12 tables, 5000 rows".
-func contents(part source.Part, seen map[string]string) string {
+// describeCounts says what a script counted in a part, such as "12 tables, 5000 rows". seen contains the script's keys and values.
+func describeCounts(part source.Part, seen map[string]string) string {
 	words := prose.Count(int(prose.ParseBytes(seen["count"])), part.Unit())
 	if seen["rows"] != "" {
 		words += ", " + prose.Count(int(prose.ParseBytes(seen["rows"])), "row")
@@ -287,14 +322,16 @@ func contents(part source.Part, seen map[string]string) string {
 	return words
 }
 
-// Lacking returns the hosts on which a backup has left a series without a verified file, or without one of its paths.
+// Lacking returns the hosts on which a backup run left a series without a verified file, or without one of its paths.
+// p and v are that run's plan and verdict.
 func Lacking(p model.Plan, v model.Verdict) (hosts []string) {
-	verified := map[[2]string]bool{}
+	isSaved := map[seriesKey]bool{}
 	for _, a := range v.Archives {
-		verified[[2]string{a.Node, a.File}] = a.Verdict == backups.Verified && !slices.ContainsFunc(a.Notes, failsSeries)
+		isSaved[seriesKey{a.Node, a.File}] = a.Verdict == backups.Verified && !slices.ContainsFunc(a.Notes, failsSeries)
 	}
+
 	for _, work := range p.Series {
-		if !verified[[2]string{work.Node, work.Part.Name()}] {
+		if !isSaved[keyOfSeries(work)] {
 			hosts = append(hosts, work.Node)
 		}
 	}

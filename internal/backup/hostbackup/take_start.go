@@ -1,7 +1,6 @@
 package hostbackup
 
 import (
-	"slices"
 	"strings"
 
 	"alsbot/internal/model"
@@ -12,10 +11,14 @@ import (
 
 // This file records at each backup how a stack was started, and whether its files are enough to do that again.
 
-// startOptions returns the options with which a backup runs start.pl. There are none for a stack that doesn't run or lacks a file.
+// startOptions returns the options with which a stack's backup runs start.pl, which finds out how the stack was started.
+// There are none for any other part, or for a stack that doesn't run or lacks one of its Compose files.
 func (f *facts) startOptions(part source.Part) (options []string) {
+	if part.Kind != source.Compose {
+		return nil
+	}
 	project := part.Layout.Project
-	if part.Kind != source.Compose || len(project.Files) == 0 || len(f.absentFiles(project)) > 0 {
+	if len(project.Files) == 0 || len(f.absentFiles(project)) > 0 {
 		return nil
 	}
 
@@ -38,57 +41,86 @@ func (f *facts) startOptions(part source.Part) (options []string) {
 	return options
 }
 
-// noteStart gives a stack's new backup what start.pl has printed.
-// A difference without an unset variable is an edit that nobody has applied yet, and the backup has that edit.
-func noteStart(a *backups.Archive, res model.Result) {
-	start := a.Source.Layout.Project.Start
-	profiles := map[string][]string{}
-	var unset []string
-	var isRead, differs bool
-	var status string
+// startReport is what start.pl printed about how a stack was started.
+type startReport struct {
+	// isRead is true if the script found the user, the home and the directory that fit best. Each is "" if it doesn't matter.
+	isRead                bool
+	user, home, directory string
+	profiles              map[string][]string // profiles contains the services of each profile.
+	// unset names the variables that the files use and that have no value.
+	unset []string
+	// differs is true if the files describe other containers than those that run.
+	differs bool
+	// refusalStatus is the exit status of Compose if it failed, and otherwise "".
+	refusalStatus string
+}
 
-	for _, line := range printed.Lines(res.Output) {
+func readStartReport(output []byte) startReport {
+	report := startReport{profiles: map[string][]string{}}
+	for _, line := range printed.Lines(output) {
 		key, value, _ := strings.Cut(line, "=")
 		switch words := decodedWords(value); key {
 		case "started":
-			start.User, start.Home = undashed(words[0]), undashed(words[1])
-			start.Directory = undashed(words[2])
-			isRead = true
+			report.user, report.home = undashed(words[0]), undashed(words[1])
+			report.directory = undashed(words[2])
+			report.isRead = true
 		case "refused":
-			status = words[0]
+			report.refusalStatus = words[0]
 		case "differs":
-			differs = true
+			report.differs = true
 		case "unset":
-			unset = append(unset, words[0])
+			report.unset = append(report.unset, words[0])
 		case "profile":
-			profiles[words[0]] = append(profiles[words[0]], words[1])
+			report.profiles[words[0]] = append(report.profiles[words[0]], words[1])
+		}
+	}
+	return report
+}
+
+// suspectVariables returns the unset variables that may keep the stack's files from starting it as it ran.
+// start.pl tried the likely values of HOME, USER and PWD, so those are to blame only if no other variable is.
+func (s startReport) suspectVariables() []string {
+	var others []string
+	for _, name := range s.unset {
+		if name != "HOME" && name != "USER" && name != "PWD" {
+			others = append(others, name)
 		}
 	}
 
-	if isRead {
-		a.Source.Layout.Project.Start = start.WithProfiles(profiles)
+	if len(others) == 0 && s.isRead {
+		return s.unset
+	}
+	return others
+}
+
+// noteStart records in a stack's new backup how the stack was started, and adds a note if its files aren't enough to do that again.
+// res is the result of the backup's step.
+func noteStart(a *backups.Archive, res model.Result) {
+	report := readStartReport(res.Output)
+	if report.isRead {
+		start := a.Source.Layout.Project.Start
+		start.User, start.Home = report.user, report.home
+		start.Directory = report.directory
+		a.Source.Layout.Project.Start = start.WithProfiles(report.profiles)
 	}
 
-	// start.pl has tried the likely values of these. They are to blame only if no other variable is.
-	ofCaller := func(name string) bool { return name == "HOME" || name == "USER" || name == "PWD" }
-	if others := slices.DeleteFunc(slices.Clone(unset), ofCaller); len(others) > 0 || !isRead {
-		unset = others
-	}
+	const commandNotFound = "127"
+	isRefused := report.refusalStatus != ""
+	refusedFiles := isRefused && report.refusalStatus != commandNotFound
 
-	const noProgram = "127"
-	isRefused := status != ""
-	hasRefusedFiles := isRefused && status != noProgram
-	switch {
-	case len(unset) > 0 && (differs || hasRefusedFiles):
-		for _, name := range unset {
+	// A difference without an unset variable is an edit that nobody applied yet. The backup contains that edit, so it needs no note.
+	cannotReproduce := report.differs || refusedFiles
+	switch variables := report.suspectVariables(); {
+	case len(variables) > 0 && cannotReproduce:
+		for _, name := range variables {
 			a.Notes.Add(source.NoVariable, name)
 		}
 	case isRefused:
-		a.Notes.Add(source.Uncomposed, "status "+status)
+		a.Notes.Add(source.Uncomposed, "status "+report.refusalStatus)
 	}
 }
 
-// undashed returns a word of a script, in which a dash stands for nothing.
+// undashed returns a word that a script printed, or "" if that word is a dash, which stands for an empty value.
 func undashed(word string) string {
 	if word == "-" {
 		return ""

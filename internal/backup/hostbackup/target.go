@@ -1,9 +1,7 @@
 package hostbackup
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"alsbot/internal/backup/archives"
@@ -15,83 +13,128 @@ import (
 
 // This file finds the backup that a request names, and the host and the server that it goes to.
 
-// AccountsOf returns the backups of the accounts that may go with a database, the better one first. That is the one of the same
-// run, or else the newest older one, or else the oldest newer one. If it has no copy, the best one with a copy follows.
-func AccountsOf(all []backups.Archive, database backups.Archive) (found []backups.Archive) {
-	rank := func(a backups.Archive) (int, time.Duration) {
-		switch distance := database.Taken().Sub(a.Taken()); {
-		case a.Of == database.Of:
-			return 0, 0
-		case distance >= 0:
-			return 1, distance
-		default:
-			return 2, -distance
-		}
-	}
-
-	isBetter := func(a, b backups.Archive) bool {
-		groupA, distanceA := rank(a)
-		groupB, distanceB := rank(b)
-		return cmp.Or(cmp.Compare(groupA, groupB), cmp.Compare(distanceA, distanceB)) < 0
-	}
-
-	var best, copied *backups.Archive
-	for i := range all {
-		a := &all[i]
-		isOfServer := a.Node == database.Node && a.Cluster == database.Cluster && a.Source != nil && a.Source.Accounts &&
-			a.Source.Kind == database.Source.Kind && a.Source.Includes(*database.Source)
-		if !isOfServer || a.Node == archives.UnknownHost || database.Source.Database == "" || !a.Good() {
+// AccountsOf returns up to two of the recorded backups of the accounts that may go with a database's backup. The first is the best one:
+// that of the same run, or else the newest older one, or else the oldest newer one. If it has no copy, the best one with a copy follows.
+func AccountsOf(recorded []backups.Archive, database backups.Archive) (accounts []backups.Archive) {
+	var best, bestCopied *backups.Archive
+	for i := range recorded {
+		a := &recorded[i]
+		if !hasAccountsFor(a, &database) {
 			continue
 		}
-		if best == nil || isBetter(*a, *best) {
+
+		beats := func(rival *backups.Archive) bool { return rival == nil || fitsBetter(*a, *rival, database) }
+		if beats(best) {
 			best = a
 		}
-		if len(a.GoodCopies()) > 0 && (copied == nil || isBetter(*a, *copied)) {
-			copied = a
+		if len(a.GoodCopies()) > 0 && beats(bestCopied) {
+			bestCopied = a
 		}
 	}
 
-	for _, a := range slices.Compact([]*backups.Archive{best, copied}) {
-		if a != nil {
-			found = append(found, *a)
-		}
+	if best != nil {
+		accounts = append(accounts, *best)
 	}
-
-	return found
+	if bestCopied != nil && bestCopied != best {
+		accounts = append(accounts, *bestCopied)
+	}
+	return accounts
 }
 
-// namedBackup returns the backup that a request names by its ID, and the host that it goes to.
-func namedBackup(r model.Request, c model.Cluster) (a backups.Archive, host string, err error) {
-	if a, err = archives.Recorded(c, r.Arg(0)); err == nil && !r.Has(flagUndo) {
-		a, err = archives.Usable(c, a.Run)
+// hasAccountsFor reports whether a backup is a good one of the accounts of the server that a database's backup came from.
+func hasAccountsFor(a, database *backups.Archive) bool {
+	isOfSameHost := a.Node == database.Node && a.Cluster == database.Cluster && a.Node != archives.UnknownHost
+	isOfAccounts := a.Source != nil && a.Source.Accounts
+	if !isOfSameHost || !isOfAccounts {
+		return false
 	}
 
-	host = r.Flag(model.FlagNode)
-	switch {
-	case err != nil:
-	case a.Source == nil:
-		err = model.Refuse(model.Advise("Restore it with the command that it is meant for."), "`%s` has made backup %s, which is of no source",
-			a.Operation, a.Run)
-	case !archives.IsOf(a, r.Flag(archives.FlagOf)):
-		err = model.Refuse(archives.SeeBackups(c), "backup %s is of %s, not of %s", a.Run, a.File, r.Flag(archives.FlagOf))
-	case host != "":
-		err = c.RequireNode(host)
-	case a.Cluster != c.Name || archives.HasLeft(c, a):
-		err = model.Refuse(model.Advise("Choose a host with --node: %s.", prose.List(c.NodeNames())),
+	isOfSameServer := a.Source.Kind == database.Source.Kind && a.Source.Includes(*database.Source)
+	return isOfSameServer && database.Source.Database != "" && a.Good()
+}
+
+// fitsBetter reports whether the accounts in backup a fit a database's backup better than those in backup b.
+// Those of the same run fit best, then older ones, and then newer ones. Within each group, the nearer in time is better.
+func fitsBetter(a, b, database backups.Archive) bool {
+	const (
+		sameRun = iota
+		older
+		newer
+	)
+	rank := func(accounts backups.Archive) (group int, distance time.Duration) {
+		switch age := database.Taken().Sub(accounts.Taken()); {
+		case accounts.Of == database.Of:
+			return sameRun, 0
+		case age >= 0:
+			return older, age
+		default:
+			return newer, -age
+		}
+	}
+
+	groupA, distanceA := rank(a)
+	groupB, distanceB := rank(b)
+	if groupA != groupB {
+		return groupA < groupB
+	}
+	return distanceA < distanceB
+}
+
+// namedBackup returns the backup that a request names by its ID, and the host that it goes to: the host of --node, or else its own.
+// The backup is of a source. It is also usable, unless the request is an undo, which doesn't load it.
+func namedBackup(r model.Request, c model.Cluster) (a backups.Archive, host string, err error) {
+	a, err = archives.Recorded(c, r.Arg(0))
+	if err != nil {
+		return backups.Archive{}, "", err
+	}
+	if !r.Has(flagUndo) {
+		a, err = archives.Usable(c, a.Run)
+		if err != nil {
+			return backups.Archive{}, "", err
+		}
+	}
+
+	if a.Source == nil {
+		return backups.Archive{}, "", model.Refuse(model.Advise("Restore it with the command that it is meant for."),
+			"`%s` has made backup %s, which is of no source", a.Operation, a.Run)
+	}
+	if name := r.Flag(archives.FlagOf); !archives.IsOf(a, name) {
+		return backups.Archive{}, "", model.Refuse(archives.SeeBackups(c), "backup %s is of %s, not of %s", a.Run, a.File, name)
+	}
+
+	host, err = destinationOf(r, c, a)
+	if err != nil {
+		return backups.Archive{}, "", err
+	}
+	return a, host, nil
+}
+
+// destinationOf returns the host that a backup goes to: the host of a request's --node, or else the backup's own.
+// It refuses the request if that host isn't in the cluster.
+func destinationOf(r model.Request, c model.Cluster, a backups.Archive) (string, error) {
+	if host := r.Flag(model.FlagNode); host != "" {
+		return host, c.RequireNode(host)
+	}
+
+	if a.Cluster != c.Name || archives.HasLeft(c, a) {
+		return "", model.Refuse(model.Advise("Choose a host with --node: %s.", prose.List(c.NodeNames())),
 			"backup %s is from %s, which isn't a host of @%s", a.Run, archives.HostOf(c, a), c.Name)
 	}
-
-	return a, cmp.Or(host, a.Node), err
+	return a.Node, nil
 }
 
-// transfersOf returns the supply of a backup to a host, followed by the backups of the accounts that may go with it.
+// transfersOf returns the transfer of a backup to a host, followed by the transfers of the accounts that may go with it.
+// A restore with --beside loads no accounts.
 func transfersOf(r model.Request, c model.Cluster, a backups.Archive, host string) archives.Transfers {
-	if r.Has(flagBeside) {
-		return archives.NewTransfers(c, host, a)
+	needed := []backups.Archive{a}
+	if !r.Has(flagBeside) {
+		needed = append(needed, AccountsOf(c.History.Archives, a)...)
 	}
-	return archives.NewTransfers(c, host, append([]backups.Archive{a}, AccountsOf(c.History.Archives, a)...)...)
+	return archives.NewTransfers(c, host, needed...)
 }
 
+// inspectTarget returns the probes for the restore or rehearsal of one backup. They inspect the host that it goes to, and check that
+// its files or its repository are available.
 func inspectTarget(r model.Request, c model.Cluster) ([]model.Step, error) {
 	a, host, err := namedBackup(r, c)
 	if err != nil {
@@ -104,8 +147,9 @@ func inspectTarget(r model.Request, c model.Cluster) ([]model.Step, error) {
 	}
 
 	if !r.Has(flagUndo) {
-		needed := transfersOf(r, c, a, host)
-		for _, probe := range append(needed.Probes(), needed[1:].OriginProbes(c)...) {
+		transfers := transfersOf(r, c, a, host)
+		accountTransfers := transfers[1:]
+		for _, probe := range append(transfers.Probes(), accountTransfers.OriginProbes(c)...) {
 			probes = append(probes, probe.Tolerated())
 		}
 	}
@@ -113,38 +157,40 @@ func inspectTarget(r model.Request, c model.Cluster) ([]model.Step, error) {
 	return probes, nil
 }
 
-// target is where one backup goes.
+// target is the host and the server that one backup goes to.
 type target struct {
 	host
 	backup backups.Archive
 	server server
 	part   source.Part // part is the backup's part on the chosen server.
 
-	// The method supply sets the remaining fields.
-	file, accounts backups.Archive // These have the paths on the host. Without a backup of the accounts, that path is "".
-	before, after  []model.Step
-	copied         int64 // copied is the size of the copies that have to come to the host.
+	// planTransfers sets the remaining fields.
+	file, accounts backups.Archive // These have their paths on the host. Without a backup of the accounts, that path is "".
+	before, after  []model.Step    // These steps bring the files to the host, and remove them afterwards.
+	copied         int64           // copied is the size of the copies that have to come to the host.
 }
 
-// findTarget reads the results of inspectTarget. If the backup can't go there, it stops the plan.
+// findTarget returns the target of a request's backup, from the results of inspectTarget. If the backup can't go there, it stops the plan.
 func findTarget(p *model.Plan, r model.Request, c model.Cluster, rs model.Results) (*target, error) {
-	a, name, err := namedBackup(r, c)
+	a, hostName, err := namedBackup(r, c)
 	if err != nil {
 		return nil, err
 	}
 
-	t := &target{host: readHost(c, name, rs), backup: a, part: *a.Source}
-	var why blocker
-	if t.server, why = t.serverFor(t.part, r.Flag(flagServer)); why.isSet() {
-		p.Findings.StopAt(name, why.why, why.fix)
+	h := readHost(c, hostName, rs)
+	srv, why := h.serverFor(*a.Source, r.Flag(flagServer))
+	if why.isSet() {
+		p.Findings.StopAt(hostName, why.why, why.fix)
 	}
+	p.Facts = []model.Fact{{Key: "node", Name: "host", Value: hostName}}
 
-	t.part.Server = t.server.Server
-	p.Facts = []model.Fact{{Key: "node", Name: "host", Value: name}}
+	t := &target{host: h, backup: a, server: srv, part: *a.Source}
+	t.part.Server = srv.Server
 	return t, nil
 }
 
-// planTransfers plans how the files come to the host. Of the accounts, it takes the best backup that can come.
+// planTransfers plans how the backup's files come to the host, and stops the plan if they can't.
+// Of the backups of the accounts, it takes the best one that is available.
 func (t *target) planTransfers(p *model.Plan, r model.Request, c model.Cluster, rs model.Results) {
 	if a := t.backup; archives.HasSnapshot(a) { // restic brings the files.
 		p.Facts = append(p.Facts, archives.Facts(a, c)...)
@@ -155,64 +201,75 @@ func (t *target) planTransfers(p *model.Plan, r model.Request, c model.Cluster, 
 		return
 	}
 
-	needed := transfersOf(r, c, t.backup, t.hostRun.host)
-	if i := slices.IndexFunc(needed[1:], func(one archives.Delivery) bool { return one.CanCome(c, rs) }); i >= 0 {
-		needed = archives.Transfers{needed[0], needed[1+i]}
-	} else {
-		needed = needed[:1]
+	candidates := transfersOf(r, c, t.backup, t.hostRun.host)
+	transfers := archives.Transfers{candidates[0]}
+	for _, accounts := range candidates[1:] {
+		if accounts.CanCome(c, rs) {
+			transfers = append(transfers, accounts)
+			break
+		}
 	}
 
 	var paths []string
-	paths, t.before, t.after = needed.Provide(p, c, rs)
+	paths, t.before, t.after = transfers.Provide(p, c, rs)
 	t.file = t.backup
 	t.file.Path = paths[0]
-	accounts := t.part.Kind.Traits().Account + "s"
 
+	accountsNoun := t.part.Kind.Traits().Account + "s"
+	needsAccounts := t.part.Database != "" && !r.Has(flagBeside) && t.server.hasAccounts()
 	switch {
-	case len(needed) > 1:
-		t.accounts = needed[1].Archive
+	case len(transfers) > 1:
+		t.accounts = transfers[1].Archive
 		t.accounts.Path = paths[1]
 		p.Facts = append(p.Facts, model.Fact{Key: "accounts", Name: "accounts from backup", Value: t.accounts.Run})
 		if t.accounts.Of != t.backup.Of {
 			p.Findings.Add(model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{"other-accounts"},
-				Text: "The " + accounts + " of that backup are missing, so those of " + c.FormatTime(t.accounts.Taken()) + " take their place"})
+				Text: "The " + accountsNoun + " of that backup are missing, so those of " + c.FormatTime(t.accounts.Taken()) + " take their place"})
 		}
-	case t.part.Database != "" && !r.Has(flagBeside) && t.server.hasAccounts():
-		p.Findings.Warn("The server's "+accounts+" have no backup within reach, so those that the database needs must exist", model.Advice{})
+	case needsAccounts:
+		p.Findings.Warn("The server's "+accountsNoun+" have no backup within reach, so those that the database needs must exist", model.Advice{})
 	}
 
-	for _, s := range t.before {
-		if s.Load != nil {
-			t.copied += s.Load.Size
+	for _, step := range t.before {
+		if step.Load != nil {
+			t.copied += step.Load.Size
 		}
 	}
 
 	t.requireSpace(p, "a copy in the login user's home", t.copied, t.homeSpace)
 }
 
-// findingSpace is the key of the findings about too little room.
+// findingSpace is the key of the findings about too little free space.
 const findingSpace = "free-space"
 
-func (t *target) requireSpace(p *model.Plan, what string, needed, space int64) {
-	if needed > space {
+// requireSpace stops a plan if something needs more bytes on the host than are free. what names it in the message.
+func (h host) requireSpace(p *model.Plan, what string, needed, free int64) {
+	if needed > free {
 		p.Findings.Add(model.Finding{Level: model.Stop, Key: findingSpace, Volatile: true, Fix: makeSpace,
-			Text: fmt.Sprintf("%s has room for %s, and %s needs %s", t.hostRun.host, prose.Size(space), what, prose.Size(needed))})
+			Text: fmt.Sprintf("%s has room for %s, and %s needs %s", h.host, prose.Size(free), what, prose.Size(needed))})
 	}
 }
 
-// unpackedSize returns how many bytes a backup takes when it is restored. 1.3.0 has recorded the holes of sparse files too, so an
-// archive is limited to what gzip can make of its size.
+// unpackedSize returns how many bytes a backup takes when it is restored. Version 1.3.0 counted the holes of sparse files too,
+// so the recorded size of an archive is limited to what gzip can unpack from its file, plus a block for each file.
 func unpackedSize(a backups.Archive) int64 {
-	const bestRatio, block = 1100, 4096
+	const (
+		maxGzipRatio = 1100
+		blockSize    = 4096
+	)
 	if archives.SnapshotOf(a) != nil {
 		return a.Unpacked
 	}
-	if files := prose.ParseBytes(a.Files); !a.Source.Kind.HasServers() && a.Unpacked/bestRatio > a.Size+files*block/bestRatio {
-		return a.Size*bestRatio + files*block
+
+	blocks := prose.ParseBytes(a.Files) * blockSize
+	exceedsPossibleSize := a.Unpacked/maxGzipRatio > a.Size+blocks/maxGzipRatio
+	if !a.Source.Kind.HasServers() && exceedsPossibleSize {
+		return a.Size*maxGzipRatio + blocks
 	}
 	return max(a.Unpacked, a.Size)
 }
 
+// isStopped reports whether any of a plan's findings stops it.
 func isStopped(p model.Plan) bool {
 	_, stopped := p.Stopped()
 	return stopped

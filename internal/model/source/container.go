@@ -21,7 +21,7 @@ func ServerIn(container string) string {
 	return containerPrefix + container
 }
 
-// Container returns the name of the container that has the part's server, or "".
+// Container returns the name of the container in which the part's server runs, or "".
 func (p Part) Container() string {
 	if name, found := strings.CutPrefix(p.Server, containerPrefix); found {
 		return name
