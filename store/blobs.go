@@ -80,11 +80,11 @@ func (d *blobDir) WriteBlob(ctx context.Context, name string, offset int64, p []
 	}
 
 	err = d.writeAndSync(path, offset, p)
-	if full(err) && d.freeSpace() {
+	if isDiskFull(err) && d.freeSpace() {
 		err = d.writeAndSync(path, offset, p)
 	}
 
-	if full(err) {
+	if isDiskFull(err) {
 		return fmt.Errorf("writing output %s: %w (%w): make room on the disk of %s", name, ErrFull, err, d.dir)
 	}
 	if err != nil {

@@ -31,13 +31,13 @@ type settings struct {
 	slow       func(commit time.Duration)
 	committed  func(commit time.Duration)
 	ballast    int64
-	check      string // check is one of the constants everything and sparingly.
+	check      string // check is fullCheck or recordsCheck.
 	lost       func(output string)
 	primary    Primary // primary is nil unless the store is a mirror.
 }
 
 func newSettings(opts []Option) settings {
-	set := settings{ordered: map[string]bool{}, ballast: 64 << 20, check: everything}
+	set := settings{ordered: map[string]bool{}, ballast: 64 << 20, check: fullCheck}
 	for _, o := range opts {
 		o(&set)
 	}
@@ -92,7 +92,7 @@ func Ballast(bytes int64) Option {
 
 // LowMemory makes OpenBolt check only the records of the file, which needs little memory. Use it only for a copy that is discarded.
 func LowMemory() Option {
-	return func(s *settings) { s.check = sparingly }
+	return func(s *settings) { s.check = recordsCheck }
 }
 
 // boltStore keeps everything in one bbolt file, and blobs in files beside it:
@@ -172,7 +172,7 @@ func openBolt(path string, set settings) (_ *boltStore, err error) {
 func prepare(path string, set settings) error {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		if err := replaceLost(path, set.lost); err != nil {
+		if err := handleMissingFile(path, set.lost); err != nil {
 			return err
 		}
 		return create(path, set)
@@ -253,7 +253,7 @@ func (s *boltStore) View(ctx context.Context, fn func(Tx) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if err := s.set.current(); err != nil {
+	if err := s.set.checkCurrent(); err != nil {
 		return err
 	}
 
@@ -352,7 +352,7 @@ func (s *boltStore) closeDB() error {
 	if s.faulted.Load() {
 		return s.file.Close()
 	}
-	return errors.Join(s.inPlace(), s.db.Close())
+	return errors.Join(s.checkNotReplaced(), s.db.Close())
 }
 
 // syncPath makes the content of a file durable, or the names in a directory.

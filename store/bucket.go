@@ -14,6 +14,7 @@ func (b Bucket[T]) Get(tx Tx, key string) (none T, _ bool, _ error) {
 	if err != nil || raw == nil {
 		return none, false, err
 	}
+
 	var v T
 	if err := decode(raw, &v); err != nil {
 		return v, false, fmt.Errorf("reading %s/%s from the store: %w", b.Name, key, err)
@@ -21,10 +22,11 @@ func (b Bucket[T]) Get(tx Tx, key string) (none T, _ bool, _ error) {
 	return v, true, nil
 }
 
-// decode is json.Unmarshal, which would scan the text twice before it hands it to a type that reads itself.
+// decode is json.Unmarshal with a shortcut for types that parse themselves. json.Unmarshal would scan the text twice before it calls
+// their UnmarshalJSON.
 func decode(raw []byte, v any) error {
-	if own, ok := v.(json.Unmarshaler); ok {
-		return own.UnmarshalJSON(raw)
+	if unmarshaler, ok := v.(json.Unmarshaler); ok {
+		return unmarshaler.UnmarshalJSON(raw)
 	}
 	return json.Unmarshal(raw, v)
 }
@@ -50,11 +52,11 @@ type Range struct {
 
 // Scan calls fn for each value in the range until fn returns false.
 func (b Bucket[T]) Scan(tx Tx, r Range, fn func(key string, v T) bool) error {
-	var bad error
+	var decodeErr error
 	err := tx.Scan(b.Name, r.Prefix, r.From, r.Reverse, func(key string, raw []byte) bool {
 		var v T
-		if bad = decode(raw, &v); bad != nil {
-			bad = fmt.Errorf("reading %s/%s from the store: %w", b.Name, key, bad)
+		if err := decode(raw, &v); err != nil {
+			decodeErr = fmt.Errorf("reading %s/%s from the store: %w", b.Name, key, err)
 			return false
 		}
 		return fn(key, v)
@@ -63,19 +65,21 @@ func (b Bucket[T]) Scan(tx Tx, r Range, fn func(key string, v T) bool) error {
 		return err
 	}
 
-	return bad
+	return decodeErr
 }
 
-// DeleteFunc removes the values in the range for which gone returns true: up to most of them, or
-// all if most is 0.
-func (b Bucket[T]) DeleteFunc(tx Tx, r Range, most int, gone func(key string, v T) bool) error {
+// DeleteFunc removes the values in the range for which shouldDelete returns true. It removes at most limit values, or all of them if
+// limit is 0.
+func (b Bucket[T]) DeleteFunc(tx Tx, r Range, limit int, shouldDelete func(key string, v T) bool) error {
+	// The keys are collected first, because a transaction refuses writes during a scan.
 	var keys []string
-	if err := b.Scan(tx, r, func(key string, v T) bool {
-		if gone(key, v) {
+	err := b.Scan(tx, r, func(key string, v T) bool {
+		if shouldDelete(key, v) {
 			keys = append(keys, key)
 		}
-		return most == 0 || len(keys) < most
-	}); err != nil {
+		return limit == 0 || len(keys) < limit
+	})
+	if err != nil {
 		return err
 	}
 

@@ -7,21 +7,23 @@ import (
 	"os"
 )
 
-// Copy writes the database at path to w, and leaves it as it is, whatever its schema. Like OpenBolt, it
-// first checks the file, and returns ErrHeld if another process has it.
-func Copy(path string, w io.Writer) error { return copyChecked(path, everything, w) }
+// Copy writes the database at path to w, and leaves the file unchanged, whatever its schema. Like OpenBolt, it first checks the file,
+// and returns ErrHeld if another process has it open.
+func Copy(path string, w io.Writer) error { return copyChecked(path, fullCheck, w) }
 
 // CopySparingly is Copy with the check of LowMemory.
-func CopySparingly(path string, w io.Writer) error { return copyChecked(path, sparingly, w) }
+func CopySparingly(path string, w io.Writer) error { return copyChecked(path, recordsCheck, w) }
 
-func copyChecked(path, how string, w io.Writer) error {
-	if err := copyFile(path, how, w); err != nil {
+// copyChecked is copyFile with the store's path in its error.
+func copyChecked(path, mode string, w io.Writer) error {
+	if err := copyFile(path, mode, w); err != nil {
 		return fmt.Errorf("copying the store %s: %w", path, err)
 	}
 	return nil
 }
 
-func copyFile(path, how string, w io.Writer) (err error) {
+// copyFile locks the database at path, checks it, and writes it to w. mode is fullCheck or recordsCheck.
+func copyFile(path, mode string, w io.Writer) (err error) {
 	lock, err := acquire(path+".lock", lockWait)
 	if err != nil {
 		return err
@@ -34,7 +36,7 @@ func copyFile(path, how string, w io.Writer) (err error) {
 	}
 	defer f.Close() //nolint:errcheck // it was only read
 
-	if err := check(path, how); err != nil {
+	if err := check(path, mode); err != nil {
 		return err
 	}
 

@@ -25,6 +25,7 @@ func allocate(f *os.File, size int64) error {
 	return ignoringEINTR(func() error { return unix.Fallocate(int(f.Fd()), 0, 0, size) })
 }
 
+// ignoringEINTR repeats a system call for as long as a signal interrupts it.
 func ignoringEINTR(call func() error) error {
 	for {
 		if err := call(); !errors.Is(err, unix.EINTR) {

@@ -18,6 +18,7 @@ func allocate(f *os.File, size int64) error {
 	return nil
 }
 
+// readWhole is the flag of mmap that maps all pages at once. Only Linux has such a flag.
 const readWhole = 0
 
 // releaseMapped leaves it to the system when mapped pages leave the process.

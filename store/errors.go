@@ -5,13 +5,11 @@ import (
 	"fmt"
 )
 
-// These are the ways in which a whole store can fail. The errors that wrap
-// them are sentences for people and say what to do next.
+// These are the errors with which a whole store can fail. The errors that wrap them are sentences for people, and say what to do next.
 var (
 	// ErrHeld means that another process has the database open.
 	ErrHeld = errors.New("already in use")
-	// ErrDamaged means that the file isn't a sound database. The store left it
-	// as it was.
+	// ErrDamaged means that the file isn't an intact database. The store left the file unchanged.
 	ErrDamaged = errors.New("the file is damaged")
 	// ErrMoved means that the records were copied to another store, which must
 	// be the only one in use.
@@ -30,8 +28,7 @@ var (
 	// ErrUnavailable means that the store is remote and can't be reached. The error's text says whether the outcome is unknown. A
 	// write that was refused never takes effect later.
 	ErrUnavailable = errors.New("the store can't be reached")
-	// ErrLost means that another process may have taken over the store. This
-	// one must end.
+	// ErrLost means that another process may have taken over the store. This process must end.
 	ErrLost = errors.New("this process no longer holds the store")
 	// ErrTooLong means that a value exceeds the limit of a transaction. The
 	// store wrote nothing of the transaction, and a retry can't succeed.
@@ -43,7 +40,7 @@ var (
 // PanicError is the error of an Update whose fn panicked.
 type PanicError struct {
 	Value any
-	Stack []byte // for the log
+	Stack []byte // Stack is for the log.
 }
 
 func (e *PanicError) Error() string {

@@ -22,7 +22,7 @@ type Primary interface {
 	Current() error
 	// Ready is Store.Ready.
 	Ready() error
-	// Lose says that the mirror no longer has what the truth has.
+	// Lose reports that the mirror may no longer contain all records of the primary.
 	Lose(why error)
 	// Close gives the right to change the records back.
 	Close() error
@@ -38,10 +38,9 @@ type Change struct {
 // record names a key.
 type record struct{ bucket, key string }
 
-// OpenMirror opens a store whose records are kept in truth and whose blobs are
-// kept in output. It reads from a copy at path, which must be the caller's alone:
-// OpenMirror replaces it, and Close removes it. Truth and output are closed with
-// the store, or if OpenMirror fails.
+// OpenMirror opens a store whose records are kept in primary, and whose blobs are kept in output. The store reads from a local copy at
+// path, which no other process may use: OpenMirror replaces that file, and Close removes it. primary and output are closed with the
+// store, or at once if OpenMirror fails.
 func OpenMirror(path string, primary Primary, output Output, opts ...Option) (Store, error) {
 	set := newSettings(opts)
 	set.primary = primary
@@ -52,12 +51,13 @@ func OpenMirror(path string, primary Primary, output Output, opts ...Option) (St
 	return s, nil
 }
 
+// openMirror creates the local copy at path, and loads the primary's records into it. After an error, the copy is removed.
 func openMirror(path string, set settings, output Output) (_ *boltStore, err error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // A killed process may have left a file.
 		return nil, err
 	}
 
-	db, file, err := openFile(path, true)
+	db, file, err := openFile(path, temporaryFile)
 	if err != nil {
 		return nil, err
 	}
@@ -80,19 +80,43 @@ func openMirror(path string, set settings, output Output) (_ *boltStore, err err
 // what is uncommitted in memory.
 const loadBatch = 10_000
 
-// load copies the truth into an empty file and brings both to this program's
-// schema.
+// denseFill is how full bbolt makes the pages of a bucket whose keys arrive in order. No later key has to fit in between them.
+const denseFill = 0.95
+
+// load copies the primary's records into an empty file, and brings both to this program's schema.
 func load(db *bolt.DB, set settings) error {
-	tx, err := db.Begin(true)
+	count, err := copyRecords(db, set.primary)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = tx.Rollback() }() // has no effect after a commit
+	if count > 0 {
+		return migrate(db, set)
+	}
 
-	n := 0
-	err = set.primary.Load(func(bucket, key string, value []byte) error {
-		n++
-		if n%loadBatch == 0 {
+	return db.Update(func(btx *bolt.Tx) error {
+		t := newTx(btx, set)
+		if err := t.setSchema(len(set.migrations)); err != nil {
+			return err
+		}
+		if set.unmigrated != nil { // The caller only reads, and must not write a schema into an empty primary.
+			return nil
+		}
+		return t.publish(set.primary)
+	})
+}
+
+// copyRecords writes all records of primary into db, in transactions of loadBatch records, and returns their number.
+func copyRecords(db *bolt.DB, primary Primary) (int, error) {
+	tx, err := db.Begin(true)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { _ = tx.Rollback() }() // A rollback has no effect after a commit.
+
+	count := 0
+	err = primary.Load(func(bucket, key string, value []byte) error {
+		count++
+		if count%loadBatch == 0 {
 			if err := tx.Commit(); err != nil {
 				return err
 			}
@@ -108,37 +132,28 @@ func load(db *bolt.DB, set settings) error {
 			return err
 		}
 
-		b.FillPercent = 0.95 // The keys arrive in order, so pages can be filled.
+		b.FillPercent = denseFill
 		return b.Put([]byte(key), value)
 	})
 	if err != nil {
-		return err
-	}
-	if err := tx.Commit(); err != nil {
-		return err
-	}
-	if n > 0 {
-		return migrate(db, set)
+		return 0, err
 	}
 
-	return db.Update(func(btx *bolt.Tx) error {
-		t := newTx(btx, set)
-		// A reader must not write a schema into an empty truth.
-		if err := t.setSchema(len(set.migrations)); err != nil || set.unmigrated != nil {
-			return err
-		}
-		return t.publish(set.primary)
-	})
+	if err := tx.Commit(); err != nil {
+		return 0, err
+	}
+	return count, nil
 }
 
-// current returns an error if another process may have changed the records.
-func (s settings) current() error {
+// checkCurrent returns an error if the store is a mirror, and another process may have changed the primary's records.
+func (s settings) checkCurrent() error {
 	if s.primary == nil {
 		return nil
 	}
 	return s.primary.Current()
 }
 
+// newTx wraps a writable bbolt transaction. In a mirror, the transaction also tracks its changes for publish.
 func newTx(tx *bolt.Tx, set settings) *boltTx {
 	t := &boltTx{tx: tx, ordered: set.ordered}
 	if set.primary != nil {
@@ -147,19 +162,20 @@ func newTx(tx *bolt.Tx, set settings) *boltTx {
 	return t
 }
 
-// remember keeps what a key has before its first change.
-func (t *boltTx) remember(bucket, key string, b *bolt.Bucket) {
+// saveOldValue keeps the value that a key of the bucket b has before its first change. Only a mirror needs that, for publish.
+func (t *boltTx) saveOldValue(bucket, key string, b *bolt.Bucket) {
 	if t.before == nil {
 		return
 	}
+
 	r := record{bucket, key}
 	if _, known := t.before[r]; !known {
 		t.before[r] = bytes.Clone(b.Get([]byte(key)))
 	}
 }
 
-// publish has the truth commit what the transaction has changed. Only then may
-// the transaction itself be committed.
+// publish commits the transaction's changes in the primary. The transaction itself may be committed only after that has succeeded.
+// Without a primary, publish does nothing.
 func (t *boltTx) publish(primary Primary) error {
 	if primary == nil {
 		return nil
@@ -167,10 +183,10 @@ func (t *boltTx) publish(primary Primary) error {
 
 	changes := make([]Change, 0, len(t.before))
 	for r, old := range t.before {
-		now := t.tx.Bucket([]byte(r.bucket)).Get([]byte(r.key))
-		createdOrDeleted := (old == nil) != (now == nil) // bytes.Equal can't tell a missing value from an empty one.
-		if createdOrDeleted || !bytes.Equal(old, now) {
-			changes = append(changes, Change{r.bucket, r.key, old, now})
+		current := t.tx.Bucket([]byte(r.bucket)).Get([]byte(r.key))
+		createdOrDeleted := (old == nil) != (current == nil) // bytes.Equal treats a missing value like an empty value.
+		if createdOrDeleted || !bytes.Equal(old, current) {
+			changes = append(changes, Change{Bucket: r.bucket, Key: r.key, Old: old, New: current})
 		}
 	}
 
@@ -180,10 +196,11 @@ func (t *boltTx) publish(primary Primary) error {
 	return primary.Commit(changes)
 }
 
-// fell handles a write error of the mirror's own file. The mirror may now lack committed records, so fell marks the
+// failMirror handles a write error of the mirror's own file. The mirror may now lack committed records, so fell marks the
 // writer as broken and gives up the store.
-func (w *writer) fell(err error) error {
-	err = fmt.Errorf("%w: alsbot can't use its copy of the store, %s (%v): restart alsbot, which loads it again", ErrBroken, w.db.Path(), err) //nolint:errorlint // a full disk here isn't a full store
+func (w *writer) failMirror(err error) error {
+	const format = "%w: alsbot can't use its copy of the store, %s (%v): restart alsbot, which loads it again"
+	err = fmt.Errorf(format, ErrBroken, w.db.Path(), err) //nolint:errorlint // a full disk here isn't a full store
 	w.broken.Store(&err)
 	w.set.primary.Lose(err)
 	return err

@@ -30,6 +30,7 @@ func checkRecords(tx *bolt.Tx) error {
 			if bytes.Compare(last, k) >= 0 {
 				return fmt.Errorf("key %q in bucket %q is out of order", k, name)
 			}
+
 			last = k
 			unreleased += len(k) + len(v)
 			if unreleased >= releaseEvery {

@@ -31,7 +31,7 @@ func TestTheSparingCheckDoesNotHoldTheFile(t *testing.T) {
 		t.Skip("the peak of this process's memory can't be reset:", err)
 	}
 	before := peakMemory(t)
-	if r := readFile(path, sparingly); r.Damage != "" {
+	if r := readFile(path, recordsCheck); r.Damage != "" {
 		t.Fatal(r.Damage)
 	}
 	if grown := peakMemory(t) - before; grown > 32*mib {

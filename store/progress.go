@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// This file tells a slow disk from a damaged file. A reader that loops uses the processor, and one that waits for the disk doesn't.
-// So the time on the clock never ends in a verdict.
+// This file distinguishes a slow disk from a damaged file. A reader that loops uses the processor, and a reader that waits for the disk
+// doesn't. So only processor time and memory can show damage, and the time on the clock never does.
 
 var (
 	// workPerGiB is how much processor time a check may use. It needs about a second.
@@ -28,12 +28,17 @@ var (
 	logEvery = 10 * time.Second
 )
 
-func workLimit(size int64) time.Duration { return time.Duration(1+size>>30) * workPerGiB }
+// workLimit returns how much processor time the check of a file of size bytes may use: workPerGiB, and the same again for each whole GiB.
+func workLimit(size int64) time.Duration {
+	wholeGiB := size >> 30
+	return time.Duration(1+wholeGiB) * workPerGiB
+}
 
-const goesRound = "reading it goes round in a circle"
+// endlessLoop describes the damage of a file whose check exceeds its limit of processor time or memory.
+const endlessLoop = "reading it goes round in a circle"
 
-// limitWork ends this process if it loops. The kernel counts its processor time. A loop that allocates could reach the service's limit of
-// memory first, so it gets its verdict at a size that no sound file needs.
+// limitWork makes this child process end if it loops while it reads the file at path. The kernel enforces a limit of processor time.
+// A loop that allocates could reach the service's memory limit first, so the heap is limited too, to a size that no intact file needs.
 func limitWork(path, bucket string) {
 	info, err := os.Stat(path) //nolint:gosec // The path of the store comes from the config.
 	if err != nil {
@@ -42,38 +47,42 @@ func limitWork(path, bucket string) {
 
 	seconds := uint64(workLimit(info.Size()).Seconds())
 	_ = syscall.Setrlimit(syscall.RLIMIT_CPU, &syscall.Rlimit{Cur: seconds, Max: seconds}) // A lower limit may be set already.
-	most := leastHeap + info.Size()/8
-	if bucket != everything && bucket != sparingly { // The records of one bucket are copied into the answer.
-		most += 8 * info.Size()
+
+	maxHeap := leastHeap + info.Size()/8
+	if !isCheck(bucket) { // The records of one bucket are copied into the answer.
+		maxHeap += 8 * info.Size()
 	}
 
-	debug.SetMemoryLimit(2 * most)
-	watchHeap(uint64(most))
+	debug.SetMemoryLimit(2 * maxHeap)
+	watchHeap(uint64(maxHeap))
 }
 
-// watchHeap looks at the heap after each collection. With a timer, Go would no longer notice that the reader waits for itself.
-func watchHeap(most uint64) {
-	runtime.AddCleanup(new([64]byte), func(most uint64) {
+// watchHeap ends the child process with the verdict "damaged" if the live heap exceeds maxHeap bytes after a garbage collection.
+// It uses no timer, because a running timer would keep Go from detecting that the reader is in a deadlock.
+func watchHeap(maxHeap uint64) {
+	// The new object is garbage at once, so its clean-up runs after the next collection.
+	runtime.AddCleanup(new([64]byte), func(maxHeap uint64) {
 		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-		if metrics.Read(live); live[0].Value.Uint64() > most {
-			answer(reading{Damage: goesRound})
+		metrics.Read(live)
+		if live[0].Value.Uint64() > maxHeap {
+			exitWith(childResult{Damage: endlessLoop})
 		}
-		watchHeap(most)
-	}, most)
+		watchHeap(maxHeap)
+	}, maxHeap)
 }
 
 // The child prints these marks before its answer. They are blanks, which the parent's JSON parser skips.
 const (
-	readPiece = " "
-	readAllOf = "\t"
+	pieceMark = " "  // The child has read one more piece of the file.
+	endMark   = "\t" // The child has read the whole file.
 	pieceSize = 1 << 20
 )
 
-// toParent gets the marks of progress. Only the child has a parent to tell.
+// toParent receives the marks of progress. They are discarded unless this process is the child.
 var toParent = io.Discard
 
-// readAhead reads a file in order, which brings it into the system's cache. bbolt turns reading ahead off: after a reboot, each page
-// would be a wait for the disk.
+// readAhead reads a file in order, which brings it into the system's cache, and reports the progress to the parent. bbolt turns the
+// system's read-ahead off, so after a reboot it would wait for the disk at each page.
 func readAhead(path string) error {
 	f, err := os.Open(path) //nolint:gosec // The path of the store comes from the config.
 	if err != nil {
@@ -81,17 +90,21 @@ func readAhead(path string) error {
 	}
 	defer f.Close() //nolint:errcheck // Closing a file that was opened for reading loses no data.
 
-	for piece := make([]byte, pieceSize); ; _, _ = io.WriteString(toParent, readPiece) {
-		if _, err := f.Read(piece); errors.Is(err, io.EOF) {
-			_, _ = io.WriteString(toParent, readAllOf) // A parent that is gone needs no mark.
+	piece := make([]byte, pieceSize)
+	for {
+		_, err := f.Read(piece)
+		if errors.Is(err, io.EOF) {
+			_, _ = io.WriteString(toParent, endMark) // A parent that is gone needs no mark.
 			return nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
+		_, _ = io.WriteString(toParent, pieceMark)
 	}
 }
 
-// progress takes the output of the child.
+// progress collects the child's stdout, and follows the marks of progress in it.
 type progress struct {
 	text    bytes.Buffer
 	path    string
@@ -101,17 +114,22 @@ type progress struct {
 	stalled *time.Timer
 }
 
+// newProgress returns the collector for the check of a file of size bytes. It calls stop if the child reports nothing for stallLimit.
 func newProgress(path string, size int64, stop func(error)) *progress {
-	return &progress{path: path, size: size, logged: time.Now(), stalled: time.AfterFunc(stallLimit, func() {
+	stalled := time.AfterFunc(stallLimit, func() {
 		stop(fmt.Errorf("its disk has delivered nothing for %v. That says nothing about its records, so keep the file, and check the disk",
 			stallLimit))
-	})}
+	})
+	return &progress{path: path, size: size, logged: time.Now(), stalled: stalled}
 }
 
+// Write collects more output, and counts the pieces that the child has read. While the child still reads the file, each call restarts
+// the timer for a stalled disk, and the progress is logged now and then.
 func (p *progress) Write(more []byte) (int, error) {
 	p.text.Write(more)
-	marks := bytes.TrimPrefix(p.text.Bytes(), []byte(saysReading))
-	rest := bytes.TrimLeft(marks[min(p.pieces, len(marks)):], readPiece)
+
+	marks := bytes.TrimPrefix(p.text.Bytes(), []byte(childGreeting))
+	rest := bytes.TrimLeft(marks[min(p.pieces, len(marks)):], pieceMark)
 	p.pieces = len(marks) - len(rest)
 	if len(rest) > 0 { // The whole file is read, so the disk can no longer stall the check.
 		p.stalled.Stop()
@@ -121,8 +139,9 @@ func (p *progress) Write(more []byte) (int, error) {
 	p.stalled.Reset(stallLimit)
 	if time.Since(p.logged) >= logEvery {
 		p.logged = time.Now()
-		slog.Info("the disk is slow, and the check of the store goes on", "path", p.path,
-			"percent", min(100, 100*int64(p.pieces)*pieceSize/max(p.size, 1)))
+		bytesRead := int64(p.pieces) * pieceSize
+		percent := min(100, 100*bytesRead/max(p.size, 1))
+		slog.Info("the disk is slow, and the check of the store goes on", "path", p.path, "percent", percent)
 	}
 
 	return len(more), nil

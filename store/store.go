@@ -36,9 +36,8 @@ type Store interface {
 	// Snapshot writes a consistent copy of the database while updates go on. w
 	// may be slow. The copy doesn't contain blobs.
 	Snapshot(ctx context.Context, w io.Writer) error
-	// Ready returns nil while there is room for new work. Otherwise it returns
-	// ErrFull, ErrBroken or ErrClosed, wrapped. After ErrFull, updates for
-	// work in progress may still succeed.
+	// Ready returns nil while there is free space for new work. Otherwise it returns ErrFull, ErrBroken or ErrClosed, wrapped.
+	// After ErrFull, updates for work in progress may still succeed.
 	Ready() error
 	// Blobs stores long output.
 	Blobs
@@ -79,7 +78,7 @@ type Output interface {
 type Tx interface {
 	Get(bucket, key string) ([]byte, error) // Get returns nil, nil for a missing key.
 	Put(bucket, key string, value []byte) error
-	Delete(bucket, key string) error // a missing key is no error
+	Delete(bucket, key string) error // A missing key is no error.
 	// Scan calls fn for the keys that begin with prefix until fn returns
 	// false. The order is byte order, or with reverse from the last key to the
 	// first. If from isn't empty, Scan starts at that key or, if it is

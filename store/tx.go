@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"strings"
 
 	bolt "go.etcd.io/bbolt"
 )
@@ -25,20 +26,22 @@ type boltTx struct {
 	tx       *bolt.Tx
 	ordered  map[string]bool
 	changed  map[string]bool   // changed marks the buckets that were written. It is nil until the first write.
-	before   map[record][]byte // before has the old values of the written keys. It is nil without a Primary.
-	writes   int
-	scanning int
+	before   map[record][]byte // before contains the old values of the written keys. It is nil without a Primary.
+	writes   int               // writes counts the changes so far.
+	scanning int               // scanning counts the scans in progress.
 	ended    bool
 }
 
 // end makes later calls return an error. bbolt would fault on them.
 func (t *boltTx) end() { t.ended = true }
 
+// Get returns a copy of the value at key, or nil if the key doesn't exist.
 func (t *boltTx) Get(bucket, key string) ([]byte, error) {
-	b, err := t.reading(bucket, key)
+	b, err := t.bucketToRead(bucket, key)
 	if err != nil || b == nil {
 		return nil, err
 	}
+
 	v := b.Get([]byte(key))
 	if v == nil {
 		return nil, nil
@@ -46,11 +49,12 @@ func (t *boltTx) Get(bucket, key string) ([]byte, error) {
 	return copied(v), nil
 }
 
+// Put stores a copy of value at key, and creates the bucket if necessary.
 func (t *boltTx) Put(bucket, key string, value []byte) error {
 	if len(value) > MaxValue {
 		return fmt.Errorf("writing %s/%s: %w: it has %d bytes, the limit is %d", bucket, key, ErrTooLong, len(value), MaxValue)
 	}
-	if err := t.writing(bucket, key); err != nil {
+	if err := t.checkWritable(bucket, key); err != nil {
 		return err
 	}
 
@@ -59,15 +63,16 @@ func (t *boltTx) Put(bucket, key string, value []byte) error {
 		return fmt.Errorf("making bucket %s: %w", bucket, err)
 	}
 
-	t.note(bucket, key, b)
+	t.beforeWrite(bucket, key, b)
 	if err := b.Put([]byte(key), copied(value)); err != nil {
 		return fmt.Errorf("writing %s/%s: %w", bucket, key, err)
 	}
 	return nil
 }
 
+// Delete removes a key. Deleting a missing key is no error, and doesn't count as a write.
 func (t *boltTx) Delete(bucket, key string) error {
-	if err := t.writing(bucket, key); err != nil {
+	if err := t.checkWritable(bucket, key); err != nil {
 		return err
 	}
 
@@ -76,15 +81,17 @@ func (t *boltTx) Delete(bucket, key string) error {
 		return nil
 	}
 
-	t.note(bucket, key, b)
+	t.beforeWrite(bucket, key, b)
 	if err := b.Delete([]byte(key)); err != nil {
 		return fmt.Errorf("deleting %s/%s: %w", bucket, key, err)
 	}
 	return nil
 }
 
+// Scan calls fn for each key that begins with prefix, in byte order or reversed, until fn returns false. If from isn't empty, the scan
+// starts at that key, or at the next key in its direction.
 func (t *boltTx) Scan(bucket, prefix, from string, reverse bool, fn func(key string, value []byte) bool) error {
-	b, err := t.reading(bucket, "k") // any valid key will do
+	b, err := t.bucketToRead(bucket, "k") // A scan has no key to check, so any valid key will do.
 	if err != nil || b == nil {
 		return err
 	}
@@ -93,12 +100,16 @@ func (t *boltTx) Scan(bucket, prefix, from string, reverse bool, fn func(key str
 	defer func() { t.scanning-- }()
 
 	c := b.Cursor()
-	first, next := ascending(c, prefix, from), c.Next
+	var k, v []byte
+	next := c.Next
 	if reverse {
-		first, next = descending(c, prefix, from), c.Prev
+		k, v = seekLast(c, prefix, from)
+		next = c.Prev
+	} else {
+		k, v = c.Seek([]byte(max(prefix, from)))
 	}
 
-	for k, v := first(); k != nil && bytes.HasPrefix(k, []byte(prefix)); k, v = next() {
+	for ; k != nil && bytes.HasPrefix(k, []byte(prefix)); k, v = next() {
 		if !fn(string(k), copied(v)) {
 			return nil
 		}
@@ -107,40 +118,33 @@ func (t *boltTx) Scan(bucket, prefix, from string, reverse bool, fn func(key str
 	return nil
 }
 
-type seek func() (key, value []byte)
-
-// ascending returns a seek to the first key of the range, going up.
-func ascending(c *bolt.Cursor, prefix, from string) seek {
-	return func() ([]byte, []byte) { return c.Seek([]byte(max(prefix, from))) }
-}
-
-// descending returns a seek to the first key of the range, going down.
-func descending(c *bolt.Cursor, prefix, from string) seek {
-	return func() ([]byte, []byte) {
-		end, exclusive := after(prefix), true
-		if from != "" && (end == "" || from < end) {
-			end, exclusive = from, false
-		}
-
-		if end == "" {
-			return c.Last()
-		}
-
-		k, v := c.Seek([]byte(end))
-		switch {
-		case k == nil:
-			return c.Last()
-		case !exclusive && string(k) == end:
-			return k, v
-		}
-
-		return c.Prev()
+// seekLast moves c to the record at which a reverse scan starts: the last key that isn't behind the keys with prefix, nor behind from,
+// if from is set. The caller must check that this key has the prefix.
+func seekLast(c *bolt.Cursor, prefix, from string) (key, value []byte) {
+	end := prefixEnd(prefix)
+	startsAtFrom := from != "" && (end == "" || from < end)
+	if startsAtFrom {
+		end = from
 	}
+
+	if end == "" {
+		return c.Last()
+	}
+
+	k, v := c.Seek([]byte(end))
+	switch {
+	case k == nil: // All keys come before end.
+		return c.Last()
+	case startsAtFrom && string(k) == from:
+		return k, v
+	}
+
+	return c.Prev()
 }
 
-// after returns the first string behind all strings that begin with prefix; ""
-// means the end of the bucket.
-func after(prefix string) string {
+// prefixEnd returns the smallest string that sorts after all strings that begin with prefix. If there is no such string, it returns "",
+// which stands for the end of the bucket.
+func prefixEnd(prefix string) string {
 	for last := len(prefix) - 1; last >= 0; last-- {
 		if prefix[last] < 0xff {
 			return prefix[:last] + string([]byte{prefix[last] + 1})
@@ -149,8 +153,8 @@ func after(prefix string) string {
 	return ""
 }
 
-// reading returns the bucket, or nil if it doesn't exist.
-func (t *boltTx) reading(bucket, key string) (*bolt.Bucket, error) {
+// bucketToRead returns the bucket, or nil if it doesn't exist. It fails if a name is invalid, or if the transaction has ended.
+func (t *boltTx) bucketToRead(bucket, key string) (*bolt.Bucket, error) {
 	if err := checkNames(bucket, key); err != nil {
 		return nil, err
 	}
@@ -160,8 +164,8 @@ func (t *boltTx) reading(bucket, key string) (*bolt.Bucket, error) {
 	return t.tx.Bucket([]byte(bucket)), nil
 }
 
-// writing returns an error if the transaction may not write this key now.
-func (t *boltTx) writing(bucket, key string) error {
+// checkWritable returns an error if the transaction may not write this key now.
+func (t *boltTx) checkWritable(bucket, key string) error {
 	if err := checkNames(bucket, key); err != nil {
 		return err
 	}
@@ -178,22 +182,26 @@ func (t *boltTx) writing(bucket, key string) error {
 	return nil
 }
 
-// note records that the transaction is about to change a key.
-func (t *boltTx) note(bucket, key string, b *bolt.Bucket) {
-	t.remember(bucket, key, b)
+// beforeWrite records that the transaction is about to change a key of the bucket b.
+func (t *boltTx) beforeWrite(bucket, key string, b *bolt.Bucket) {
+	t.saveOldValue(bucket, key, b)
+
 	if t.changed == nil {
 		t.changed = map[string]bool{}
 	}
 	t.changed[bucket] = true
 	t.writes++
+
 	if t.ordered[bucket] {
-		b.FillPercent = 0.95
+		b.FillPercent = denseFill
 	}
 }
 
+// checkNames returns an error if the name of the bucket or the key is invalid. Names that begin with NUL are reserved for the store.
 func checkNames(bucket, key string) error {
+	isReserved := strings.HasPrefix(bucket, "\x00")
 	switch {
-	case bucket == "" || bucket[0] == 0 || len(bucket) > maxKey:
+	case bucket == "", isReserved, len(bucket) > maxKey:
 		return fmt.Errorf("%q isn't a name for a bucket: 1 to %d bytes, no NUL in front", bucket, maxKey)
 	case key == "":
 		return fmt.Errorf("an empty key in bucket %s", bucket)
@@ -203,6 +211,5 @@ func checkNames(bucket, key string) error {
 	return nil
 }
 
-// copied returns a copy that is never nil, because an empty value isn't a
-// missing one.
+// copied returns a copy of v that is never nil, because an empty value must differ from a missing value.
 func copied(v []byte) []byte { return append([]byte{}, v...) }

@@ -40,20 +40,21 @@ type writer struct {
 	wake   chan struct{} // wake holds one token while there may be work.
 	done   chan struct{}
 
-	broken  atomic.Pointer[error]
-	faulted atomic.Bool // bbolt has panicked, and may hold its locks
-	slow    time.Time   // slow is the last report of a slow commit. Only the writing goroutine uses it.
+	broken         atomic.Pointer[error]
+	faulted        atomic.Bool // faulted is true if bbolt panicked, and may still hold its locks.
+	lastSlowReport time.Time   // lastSlowReport is when a slow commit was last reported. Only the writing goroutine uses it.
 }
 
-// call is one Update. Its caller may leave until the writer has claimed it.
+// call is one Update. Its caller may give up until the writer has claimed the call.
 type call struct {
 	fn      func(Tx) error
 	claimed atomic.Bool // Either the writer claims the call, or its caller does when it gives up.
 	err     error
-	out     bool // out is true once fn has failed, so that it isn't run again.
+	failed  bool // failed is true once fn has failed, so that it isn't run again.
 	done    chan struct{}
 }
 
+// newWriter starts the goroutine that runs the updates. It calls notify after each commit, with the buckets that changed.
 func newWriter(db *bolt.DB, file *os.File, set settings, b *ballast, notify func(map[string]bool)) *writer {
 	w := &writer{db: db, path: db.Path(), file: file, set: set, ballast: b, notify: notify,
 		wake: make(chan struct{}, 1), done: make(chan struct{})}
@@ -61,13 +62,15 @@ func newWriter(db *bolt.DB, file *os.File, set settings, b *ballast, notify func
 	return w
 }
 
+// Update queues fn for the writer's goroutine, and waits until fn's transaction is committed or has failed. The end of ctx cancels the
+// update only while it still waits in the queue.
 func (w *writer) Update(ctx context.Context, fn func(Tx) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 
 	c := &call{fn: fn, done: make(chan struct{})}
-	if err := w.add(c); err != nil {
+	if err := w.enqueue(c); err != nil {
 		return err
 	}
 
@@ -78,12 +81,13 @@ func (w *writer) Update(ctx context.Context, fn func(Tx) error) error {
 		if c.claimed.CompareAndSwap(false, true) {
 			return ctx.Err()
 		}
-		<-c.done // The writer has claimed the call, so only its result is true.
+		<-c.done // The writer has claimed the call and may commit it, so the caller needs the real result.
 		return c.err
 	}
 }
 
-func (w *writer) add(c *call) error {
+// enqueue queues a call and wakes the writer's goroutine. It returns ErrClosed after stop.
+func (w *writer) enqueue(c *call) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.closed {
@@ -94,6 +98,7 @@ func (w *writer) add(c *call) error {
 	return nil
 }
 
+// signal wakes the writer's goroutine. It never blocks.
 func (w *writer) signal() {
 	select {
 	case w.wake <- struct{}{}:
@@ -110,29 +115,26 @@ func (w *writer) stop() {
 	<-w.done
 }
 
+// run is the writer's goroutine. It commits the queued calls whenever it is woken, until the writer is stopped.
 func (w *writer) run() {
 	for range w.wake {
-		for {
-			group, closed := w.take()
-			if len(group) > 0 {
-				w.commitGroup(group)
-				// Callers that were just released and write again at once
-				// belong to the next group, not to the one after it.
-				runtime.Gosched()
-				continue
-			}
+		group, closed := w.take()
+		for len(group) > 0 {
+			w.commitGroup(group)
+			// Let the callers that were just released queue their next updates, so that those join the next group.
+			runtime.Gosched()
+			group, closed = w.take()
+		}
 
-			if closed {
-				close(w.done)
-				return
-			}
-
-			break
+		if closed {
+			close(w.done)
+			return
 		}
 	}
 }
 
-// take returns the queued calls whose callers still wait.
+// take removes up to maxGroup calls from the queue, and claims and returns those whose callers still wait. closed is true if the writer
+// was stopped, and the queue is now empty.
 func (w *writer) take() (group []*call, closed bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -147,7 +149,7 @@ func (w *writer) take() (group []*call, closed bool) {
 	w.queue = w.queue[n:]
 	if len(w.queue) == 0 {
 		w.queue = nil
-	} else if len(group) == 0 {
+	} else if len(group) == 0 { // All these callers gave up, and run must come back for the rest of the queue.
 		w.signal()
 	}
 
@@ -158,11 +160,10 @@ func (w *writer) take() (group []*call, closed bool) {
 // goroutine, as a test's FailNow does.
 var errExited = errors.New("an update of the store has ended its goroutine")
 
-// commitGroup writes a group and then releases its callers. It releases no one
-// earlier: fn's error may depend on what another call of the group has
-// written, and that becomes true only with the commit.
+// commitGroup writes a group and then releases its callers. It releases no caller earlier, because the error of one fn may depend on
+// what another call of the group wrote, which becomes true only with the commit. On a full disk, it frees the ballast and tries again.
 func (w *writer) commitGroup(group []*call) {
-	err := errExited
+	err := errExited // This value remains only if a fn ends the goroutine.
 	defer func() {
 		for _, c := range group {
 			if err != nil {
@@ -170,14 +171,14 @@ func (w *writer) commitGroup(group []*call) {
 			}
 			close(c.done)
 		}
-		if errors.Is(err, errExited) {
+		if errors.Is(err, errExited) { // Replace the goroutine that is ending.
 			w.signal()
 			go w.run()
 		}
 	}()
 
 	err = w.write(group)
-	if full(err) && w.ballast.release() {
+	if isDiskFull(err) && w.ballast.release() {
 		err = w.write(group)
 	}
 	if err != nil {
@@ -197,20 +198,20 @@ func (w *writer) write(group []*call) error {
 
 	for _, c := range group {
 		c.err = nil
-		c.out = false
+		c.failed = false
 	}
 
 	for {
-		again, err := w.attempt(group)
-		if err != nil || !again {
+		retry, err := w.attempt(group)
+		if err != nil || !retry {
 			return err
 		}
 	}
 }
 
-// attempt runs a group's calls in one transaction and commits it. If a call fails after it has written, attempt rolls
-// back and returns again as true.
-func (w *writer) attempt(group []*call) (again bool, err error) {
+// attempt runs a group's calls in one transaction and commits it. It skips the calls that failed in an earlier attempt. If a call fails
+// after it has written, attempt rolls back and returns retry as true.
+func (w *writer) attempt(group []*call) (retry bool, err error) {
 	defer func() {
 		if v := recover(); v != nil { // This is a panic of bbolt itself. guarded catches those of fn.
 			w.faulted.Store(true)
@@ -218,7 +219,10 @@ func (w *writer) attempt(group []*call) (again bool, err error) {
 		}
 	}()
 
-	if err := errors.Join(w.inPlace(), w.set.current()); err != nil {
+	if err := w.checkNotReplaced(); err != nil {
+		return false, err
+	}
+	if err := w.set.checkCurrent(); err != nil {
 		return false, err
 	}
 
@@ -226,19 +230,20 @@ func (w *writer) attempt(group []*call) (again bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	defer func() { _ = btx.Rollback() }() // has no effect after a commit
+	defer func() { _ = btx.Rollback() }() // A rollback has no effect after a commit.
 
 	tx := newTx(btx, w.set)
 	defer tx.end()
 
 	for _, c := range group {
-		if c.out {
+		if c.failed {
 			continue
 		}
-		before := tx.writes
+
+		writesBefore := tx.writes
 		if c.err = guarded(c.fn, tx); c.err != nil {
-			c.out = true
-			if tx.writes > before {
+			c.failed = true
+			if tx.writes > writesBefore {
 				return true, nil
 			}
 		}
@@ -257,32 +262,42 @@ func (w *writer) attempt(group []*call) (again bool, err error) {
 		return false, err
 	}
 
-	w.timed(time.Since(began))
+	w.reportCommit(time.Since(began))
 	crashpoint.Point(crashpoint.AfterCommit)
 	w.notify(tx.changed)
 	return false, nil
 }
 
-// inPlace returns ErrReplaced if the open file was removed or replaced. bbolt would keep writing to it, and the writes would be
+// checkNotReplaced returns ErrReplaced if the open file was removed or replaced. bbolt would keep writing to it, and the writes would be
 // lost. A mirror is temporary, and isn't checked.
-func (w *writer) inPlace() error {
-	named, _ := os.Stat(w.path) // A missing file is equal to no other file.
-	open, _ := w.file.Stat()
-	if w.set.primary != nil || os.SameFile(named, open) {
+func (w *writer) checkNotReplaced() error {
+	if w.set.primary != nil {
+		return nil
+	}
+
+	atPath, _ := os.Stat(w.path) // A missing file is equal to no other file.
+	opened, _ := w.file.Stat()
+	if os.SameFile(atPath, opened) {
 		return nil
 	}
 	return fmt.Errorf("%w: %s was removed or replaced. To save the data that alsbot still has, run `alsbot snapshot FILE`. "+
 		"Then stop alsbot, put the right store in place, and start it", ErrReplaced, w.path)
 }
 
-// timed reports a commit, and once more if it was slow.
-func (w *writer) timed(commit time.Duration) {
+// reportCommit passes the duration of a commit to the callbacks of the options Committed and Slow.
+func (w *writer) reportCommit(commit time.Duration) {
 	if w.set.committed != nil {
 		w.set.committed(commit)
 	}
-	const slow, again = time.Second / 4, 10 * time.Minute
-	if commit > slow && w.set.slow != nil && (w.slow.IsZero() || time.Since(w.slow) > again) {
-		w.slow = time.Now()
+
+	const slowCommit = time.Second / 4
+	if commit <= slowCommit || w.set.slow == nil {
+		return
+	}
+
+	const reportInterval = 10 * time.Minute
+	if w.lastSlowReport.IsZero() || time.Since(w.lastSlowReport) > reportInterval {
+		w.lastSlowReport = time.Now()
 		w.set.slow(commit)
 	}
 }
@@ -297,9 +312,8 @@ func guarded(fn func(Tx) error, tx Tx) (err error) {
 	return fn(tx)
 }
 
-// explain turns a commit error into a sentence. Only a full disk is known to
-// leave the database unchanged. After any other error the state on disk is
-// unknown, so the writer writes nothing more.
+// explain turns the error of a commit into a message for people. Only a full disk is known to leave the database unchanged. After any
+// other error of the disk, the state of the file is unknown, so explain marks the writer as broken, and it writes nothing more.
 func (w *writer) explain(err error) error {
 	for _, known := range []error{ErrBroken, ErrReplaced, ErrFull, ErrUnavailable, ErrLost} {
 		if errors.Is(err, known) {
@@ -308,9 +322,9 @@ func (w *writer) explain(err error) error {
 	}
 
 	if w.set.primary != nil {
-		return w.fell(err)
+		return w.failMirror(err)
 	}
-	if full(err) {
+	if isDiskFull(err) {
 		return fmt.Errorf("%w, nothing was written (%w): make room on the disk of %s", ErrFull, err, w.path)
 	}
 
@@ -319,9 +333,8 @@ func (w *writer) explain(err error) error {
 	return err
 }
 
-// Ready returns nil while there is room for new work. It also checks whether
-// there is room again: while alsbot accepts no work, there may be no write
-// that would notice.
+// Ready returns nil while the store can take new work. It also checks whether a full disk has free space again, because while alsbot
+// accepts no work, there may be no write that would notice.
 func (w *writer) Ready() error {
 	w.mu.Lock()
 	closed := w.closed
@@ -332,7 +345,7 @@ func (w *writer) Ready() error {
 	if err := w.broken.Load(); err != nil {
 		return *err
 	}
-	if err := w.inPlace(); err != nil {
+	if err := w.checkNotReplaced(); err != nil {
 		return err
 	}
 	if w.set.primary != nil {
@@ -346,14 +359,13 @@ func (w *writer) Ready() error {
 	return nil
 }
 
-// full reports whether err means that the disk is full. bbolt keeps only the
-// text of some errors.
-func full(err error) bool {
+// isDiskFull reports whether err means that the disk is full. It also compares texts, because bbolt keeps only the text of some errors.
+func isDiskFull(err error) bool {
 	if err == nil {
 		return false
 	}
-	for _, e := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG} {
-		if errors.Is(err, e) || strings.HasSuffix(err.Error(), e.Error()) {
+	for _, errno := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG} {
+		if errors.Is(err, errno) || strings.HasSuffix(err.Error(), errno.Error()) {
 			return true
 		}
 	}
