@@ -16,20 +16,20 @@ import (
 	"alsbot/store"
 )
 
-// What is coming is one list. The gate says when each entry is due, whether it will start, and in which order.
-// Home, the daily report, `approvals` and `schedule list` only print the list.
+// This file makes the one list of what is coming. The gate says when each entry is due, whether it will start, and in which order.
+// Slack's Home tab, the daily report, `approvals` and `schedule list` only print the list.
 
 // slotsAhead is how many times of a skipped schedule are tried to find its next run.
 const slotsAhead = 50
 
-// comingEntry is an event with what decides its position in the list.
+// comingEntry is an event, together with what decides its position in the list.
 type comingEntry struct {
 	report.Event
 	position gate.Position
 	inQueue  int // the position in its queue
 }
 
-// rank orders the entries that are in a queue by their position there, and before all others.
+// rank returns a sort key that orders the entries in a queue by their position there, and before all other entries.
 func (e comingEntry) rank() int {
 	if e.InQueue {
 		return e.inQueue
@@ -64,6 +64,7 @@ func (q *Manager) Coming(tx store.Tx, shown func(cluster string) bool) ([]report
 	slices.SortStableFunc(entries, func(a, b comingEntry) int {
 		return cmp.Or(cmp.Compare(a.rank(), b.rank()), gate.Compare(a.position, b.position))
 	})
+
 	var events []report.Event
 	for _, e := range entries {
 		events = append(events, e.Event)
@@ -74,94 +75,120 @@ func (q *Manager) Coming(tx store.Tx, shown func(cluster string) bool) ([]report
 
 // comingRuns returns the runs that wait for their time, their window or their turn.
 func (q *Manager) comingRuns(tx store.Tx, shown func(cluster string) bool) (entries []comingEntry, err error) {
-	queues := map[string][]string{}
-	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued || s == runs.Awaiting }, func(r runs.Run) error {
-		c, ok := q.Config.Cluster(r.Request.Cluster) // The cluster may have another name by now.
-		if !ok || !shown(c.Name) || !r.IsComing() {
+	queues := map[string][]string{} // This caches the IDs in each queue, by the queue's name.
+	isWaiting := func(s runs.State) bool { return s == runs.Queued || s == runs.Awaiting }
+	err = runs.EachActive(tx, isWaiting, func(r runs.Run) error {
+		c, isConfigured := q.Config.Cluster(r.Request.Cluster) // The cluster may have another name by now.
+		isShown := isConfigured && shown(c.Name)
+		if !isShown || !r.IsComing() {
 			return nil
 		}
 
-		e, err := q.forecastEntry(tx, r)
+		entry, err := q.forecastEntry(tx, r)
 		if err != nil {
 			return err
 		}
 
-		e.What = r.BriefWithoutTime()
-		e.Run = r.ID
-		e.By = r.By.Name()
-		e.Cluster = c.Name
+		entry.What = r.BriefWithoutTime()
+		entry.Run = r.ID
+		entry.By = r.By.Name()
+		entry.Cluster = c.Name
+
 		name := runs.QueueOf(r.Request)
-		if _, read := queues[name]; !read {
-			queues[name], err = runs.Queue(tx, name)
+		if _, isCached := queues[name]; !isCached {
+			if queues[name], err = runs.Queue(tx, name); err != nil {
+				return err
+			}
 		}
 
 		if i := slices.Index(queues[name], r.ID); i >= 0 {
-			e.InQueue = true
-			e.inQueue = i
+			entry.InQueue = true
+			entry.inQueue = i
 		}
 
-		entries = append(entries, e)
-		return err
+		entries = append(entries, entry)
+		return nil
 	})
 
 	return entries, err
 }
 
-// comingSchedule returns the next time of a schedule. waiting has the events of the runs that wait, by ID.
+// comingSchedule returns the entry for the next time of a schedule. If that time will be skipped, the entry also says when the schedule
+// resumes. waiting contains the events of the waiting runs, by ID.
 func (q *Manager) comingSchedule(tx store.Tx, s config.Schedule, waiting map[string]report.Event) (comingEntry, error) {
 	times, err := timetable.Parse(s.Cron, s.Timezone)
 	if err != nil {
 		return comingEntry{}, err
 	}
 
-	st, _, err := runs.Schedules.Get(tx, s.Key())
+	stored, _, err := runs.Schedules.Get(tx, s.Key())
 	if err != nil {
 		return comingEntry{}, err
 	}
 
+	lastRun := waiting[stored.Run]
 	slot := times.Next(time.Now())
-	e, err := q.forecastSlot(tx, s, slot, waiting[st.Run])
-	if err == nil && st.AskedFor.Equal(slot) {
-		err = e.followRequest(tx, st.Request)
+	entry, err := q.forecastSlot(tx, s, slot, lastRun)
+	if err != nil {
+		return comingEntry{}, err
 	}
 
-	e.What = s.Name + ": " + s.Command
-	e.Command = s.Command
-	e.Schedule = s.Name
-	e.Cluster = s.Cluster
-	e.Group = s.Group
-	if st.Paused != nil {
-		e.Paused = true
-		e.Frozen = ""
-		e.Skipped = "paused by " + st.Paused.By.Name()
-		return e, err
+	if stored.AskedFor.Equal(slot) {
+		if err := entry.followRequest(tx, stored.Request); err != nil {
+			return comingEntry{}, err
+		}
 	}
 
-	for i := 0; i < slotsAhead && err == nil && e.Skipped != "" && e.Resumes.IsZero(); i++ {
+	entry.What = s.Name + ": " + s.Command
+	entry.Command = s.Command
+	entry.Schedule = s.Name
+	entry.Cluster = s.Cluster
+	entry.Group = s.Group
+
+	if stored.Paused != nil {
+		entry.Paused = true
+		entry.Frozen = ""
+		entry.Skipped = "paused by " + stored.Paused.By.Name()
+		return entry, nil
+	}
+	if entry.Skipped == "" {
+		return entry, nil
+	}
+
+	// Find the first later slot that won't be skipped.
+	for i := 0; i < slotsAhead && entry.Resumes.IsZero(); i++ {
 		slot = times.Next(slot)
 		if slot.IsZero() {
 			break
 		}
-		var later comingEntry
-		later, err = q.forecastSlot(tx, s, slot, waiting[st.Run])
+
+		later, err := q.forecastSlot(tx, s, slot, lastRun)
+		if err != nil {
+			return comingEntry{}, err
+		}
 		if later.Skipped == "" {
-			e.Resumes = later.At
+			entry.Resumes = later.At
 		}
 	}
 
-	return e, err
+	return entry, nil
 }
 
-// followRequest corrects the forecast of a slot by what has become of its request.
+// followRequest corrects the forecast of a slot by the state of the run that was requested for it. id is that run's ID, or "" if the
+// request was withdrawn.
 func (e *comingEntry) followRequest(tx store.Tx, id string) error {
 	if id == "" {
 		e.Skipped = "its request was withdrawn"
 		return nil
 	}
 
-	r, kept, err := runs.Head(tx, id)
+	r, exists, err := runs.Head(tx, id)
+	if err != nil {
+		return err
+	}
+
 	switch {
-	case !kept:
+	case !exists:
 		e.Skipped = "its request has ended"
 	case r.State == runs.Succeeded:
 		e.Skipped = "there was nothing to do"
@@ -170,36 +197,43 @@ func (e *comingEntry) followRequest(tx store.Tx, id string) error {
 	}
 
 	e.Asks = r.State != runs.Queued
-	return err
+	return nil
 }
 
-// forecastSlot says what will become of one slot of a schedule. last is the schedule's last run, if that run still waits.
-func (q *Manager) forecastSlot(tx store.Tx, s config.Schedule, slot time.Time, last report.Event) (comingEntry, error) {
-	r, bad := q.Rules.RequestFor(s, slot)
+// forecastSlot says what will become of one slot of a schedule. lastRun is the event of the schedule's last run, if that run still waits.
+func (q *Manager) forecastSlot(tx store.Tx, s config.Schedule, slot time.Time, lastRun report.Event) (comingEntry, error) {
+	r, refusal := q.Rules.RequestFor(s, slot)
 	r.Asked = slot.UTC()
-	if bad != nil {
-		return comingEntry{At: slot, Skipped: bad.Error(), position: q.Position(r)}, nil
+	if refusal != nil { // The refusal is the forecast, and no failure of forecasting.
+		return comingEntry{At: slot, Skipped: refusal.Error(), position: q.Position(r)}, nil
 	}
 
-	e, err := q.forecastEntry(tx, r)
-	e.At = e.At.In(slot.Location())
-	if e.Skipped == "" && last.At.After(slot) { // A schedule has one open run at most.
-		e.Skipped = fmt.Sprintf("its last run, %s, will still be waiting", last.Run)
+	entry, err := q.forecastEntry(tx, r)
+	if err != nil {
+		return comingEntry{}, err
 	}
 
-	return e, err
+	entry.At = entry.At.In(slot.Location())
+	if entry.Skipped == "" && lastRun.At.After(slot) { // A schedule has one open run at most.
+		entry.Skipped = fmt.Sprintf("its last run, %s, will still be waiting", lastRun.Run)
+	}
+	return entry, nil
 }
 
 // forecastEntry asks the gate when a run is due and whether it will start then.
-func (q *Manager) forecastEntry(tx store.Tx, r runs.Run) (e comingEntry, err error) {
-	ans, err := q.Forecast(tx, r)
-	e.position = q.Position(r)
-	e.At = ans.Until
-	e.Asks = ans.Asks
-	if ans.Ends() {
-		e.Skipped = ans.Why
-		e.Frozen = ans.Frozen
-		e.Freeze = ans.Freeze
+func (q *Manager) forecastEntry(tx store.Tx, r runs.Run) (entry comingEntry, err error) {
+	answer, err := q.Forecast(tx, r)
+	if err != nil {
+		return comingEntry{}, err
 	}
-	return e, err
+
+	entry.position = q.Position(r)
+	entry.At = answer.Until
+	entry.Asks = answer.Asks
+	if answer.Ends() {
+		entry.Skipped = answer.Why
+		entry.Frozen = answer.Frozen
+		entry.Freeze = answer.Freeze
+	}
+	return entry, nil
 }

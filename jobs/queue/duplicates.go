@@ -2,8 +2,6 @@ package queue
 
 import (
 	"cmp"
-	"errors"
-	"slices"
 	"time"
 
 	"alsbot/internal/gate"
@@ -15,20 +13,31 @@ import (
 
 // Two runs are duplicates if they do the same work, or restore the same data. The first one to start ends the other.
 
-// isDuplicate reports whether another run makes a run needless. Runs for two different times are not duplicates.
+// isDuplicate reports whether the run other makes the run r needless. Runs for two different times are not duplicates.
 func (q *Manager) isDuplicate(other, r runs.Run) bool {
-	otherTime := cmp.Or(gate.TimeOf(other), other.Slot)
-	twoTimes := !gate.TimeOf(r).IsZero() && !otherTime.IsZero() && !otherTime.Equal(gate.TimeOf(r))
-	if !mayBeDuplicate(other, r) || twoTimes || r.Effect != model.Destroy && q.triedEarlier(other, r) {
+	if !mayBeDuplicate(other, r) {
 		return false
 	}
-	first := work.Of(other.Request, other.Cluster, other.Plan)
-	second := work.Of(r.Request, r.Cluster, r.Plan)
-	return first.Same(second) || first.Displaces(second)
+
+	ownTime := gate.TimeOf(r)
+	otherTime := cmp.Or(gate.TimeOf(other), other.Slot)
+	bothHaveTimes := !ownTime.IsZero() && !otherTime.IsZero()
+	if bothHaveTimes && !otherTime.Equal(ownTime) {
+		return false
+	}
+
+	// After an earlier attempt that didn't do the work, the run is still needed. A run that destroys data gets no such second try.
+	if r.Effect != model.Destroy && q.triedEarlier(other, r) {
+		return false
+	}
+
+	otherWork := work.Of(other.Request, other.Cluster, other.Plan)
+	ownWork := work.Of(r.Request, r.Cluster, r.Plan)
+	return otherWork.Same(ownWork) || otherWork.Displaces(ownWork)
 }
 
-// triedEarlier reports whether a run is for a later time than another one that hasn't done the work: it has failed, was
-// cancelled, or is still running.
+// triedEarlier reports whether the run other started before the run r is due, and hasn't done the work: it failed, was cancelled, or is
+// still running.
 func (q *Manager) triedEarlier(other, r runs.Run) bool {
 	due := gate.StartsAt(r, r.Asked, q.Rules.GatePolicy(r))
 	if other.Started.IsZero() || !other.Started.Before(due) {
@@ -37,12 +46,13 @@ func (q *Manager) triedEarlier(other, r runs.Run) bool {
 	return other.State == runs.Failed || other.State == runs.Cancelled || other.State == runs.Running
 }
 
-// mayBeDuplicate is the part of isDuplicate for which the head of a record is enough.
+// mayBeDuplicate is the part of isDuplicate that needs only the head of a record, which is much cheaper to read than the whole run.
 func mayBeDuplicate(other, r runs.Run) bool {
-	return other.ID != r.ID && other.Request.Cluster == r.Request.Cluster && work.VerbOf(other.Request) == work.VerbOf(r.Request)
+	isOtherRunOnCluster := other.ID != r.ID && other.Request.Cluster == r.Request.Cluster
+	return isOtherRunOnCluster && work.VerbOf(other.Request) == work.VerbOf(r.Request)
 }
 
-// begunDuplicate returns a duplicate that has begun since a run was requested; nil if there is none.
+// begunDuplicate returns a duplicate that has begun since a run was requested, or nil.
 func (q *Manager) begunDuplicate(tx store.Tx, r runs.Run) (*runs.Run, error) {
 	ids, err := runs.BegunSince(tx, r.Asked)
 	if err != nil {
@@ -69,37 +79,66 @@ func (q *Manager) begunDuplicate(tx store.Tx, r runs.Run) (*runs.Run, error) {
 	return nil, nil
 }
 
-// withoutNeedless removes from the heads of some runs those that are void because a duplicate has done their work. Such an end is no
+// withoutNeedless returns the heads of some runs without those that are void because a duplicate did their work. Such an end is no
 // failure, and must not keep the runs behind it from starting.
-func (q *Manager) withoutNeedless(tx store.Tx, heads []runs.Run) (_ []runs.Run, err error) {
-	rest := slices.DeleteFunc(heads, func(head runs.Run) bool {
-		if head.State != runs.Void {
-			return false
+func (q *Manager) withoutNeedless(tx store.Tx, heads []runs.Run) ([]runs.Run, error) {
+	var rest []runs.Run
+	for _, head := range heads {
+		wasNeedless, err := q.isVoidedByDuplicate(tx, head)
+		if err != nil {
+			return nil, err
 		}
-		r, _, unread := runs.Get(tx, head.ID)
-		if r.IsSequence() { // The head stands in for a member that was never requested.
-			return false
+		if !wasNeedless {
+			rest = append(rest, head)
 		}
-		duplicate, unknown := q.begunDuplicate(tx, r)
-		err = errors.Join(err, unread, unknown)
-		return duplicate != nil && !duplicate.Started.After(r.Ended) && gate.WatchesForDuplicates(r, q.Rules.GatePolicy(r))
-	})
+	}
 
-	return rest, err
+	return rest, nil
 }
 
-// queuedDuplicate returns a duplicate that is queued before a run and is going to start; nil if there is none.
+// isVoidedByDuplicate reports whether a run is void, and a duplicate had begun by the time when the run ended.
+func (q *Manager) isVoidedByDuplicate(tx store.Tx, head runs.Run) (bool, error) {
+	if head.State != runs.Void {
+		return false, nil
+	}
+
+	r, _, err := runs.Get(tx, head.ID)
+	if err != nil {
+		return false, err
+	}
+	if r.IsSequence() { // The head stands in for a member that was never requested.
+		return false, nil
+	}
+
+	duplicate, err := q.begunDuplicate(tx, r)
+	if err != nil || duplicate == nil {
+		return false, err
+	}
+	return !duplicate.Started.After(r.Ended) && gate.WatchesForDuplicates(r, q.Rules.GatePolicy(r)), nil
+}
+
+// queuedDuplicate returns the first duplicate that is queued before a run and is going to start, or nil.
 func (q *Manager) queuedDuplicate(tx store.Tx, r runs.Run, now time.Time) (duplicate *runs.Run, err error) {
-	own := q.Position(r)
+	ownPosition := q.Position(r)
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(other runs.Run) error {
-		if duplicate != nil || !q.isDuplicate(other, r) || other.Plan.Nothing != "" || gate.Compare(q.Position(other), own) >= 0 {
+		if duplicate != nil || !q.isDuplicate(other, r) {
 			return nil
 		}
-		f, err := q.factsOf(tx, other, gate.Forecast, now)
-		if ans := gate.Decide(other, now, f); !ans.Ends() && !ans.Asks {
+
+		hasWork := other.Plan.Nothing == ""
+		if !hasWork || gate.Compare(q.Position(other), ownPosition) >= 0 {
+			return nil
+		}
+
+		facts, err := q.factsOf(tx, other, gate.Forecast, now)
+		if err != nil {
+			return err
+		}
+
+		if answer := gate.Decide(other, now, facts); !answer.Ends() && !answer.Asks {
 			duplicate = &other
 		}
-		return err
+		return nil
 	})
 
 	return duplicate, err

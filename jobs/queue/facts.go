@@ -3,7 +3,6 @@ package queue
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -36,74 +35,111 @@ func MomentOf(r runs.Run, a runs.Approval) gate.Moment {
 // AskGate asks the gate about a run, with the stored facts and those that the caller has just found.
 func (q *Manager) AskGate(tx store.Tx, r runs.Run, moment gate.Moment, found gate.Found) (gate.Answer, error) {
 	now := time.Now()
-	f, err := q.factsOf(tx, r, moment, now)
-	f.Found = found
-	if err == nil && moment == gate.Forecast && f.Duplicate == nil && watchesForDuplicates(r, f.Policy) {
-		f.Duplicate, err = q.queuedDuplicate(tx, r, now)
-	}
+	facts, err := q.factsOf(tx, r, moment, now)
 	if err != nil {
 		return gate.Answer{}, err
 	}
-	return gate.Decide(r, now, f), nil
+	facts.Found = found
+
+	// A forecast also counts a duplicate that hasn't begun yet, but will begin first.
+	if moment == gate.Forecast && facts.Duplicate == nil && watchesForDuplicates(r, facts.Policy) {
+		if facts.Duplicate, err = q.queuedDuplicate(tx, r, now); err != nil {
+			return gate.Answer{}, err
+		}
+	}
+
+	return gate.Decide(r, now, facts), nil
 }
 
 // watchesForDuplicates reports whether a run still waits, and has to end if a duplicate, a run that does the same, begins first.
 func watchesForDuplicates(r runs.Run, p gate.Policy) bool {
-	return (r.State == runs.Awaiting || r.State == runs.Queued) && gate.WatchesForDuplicates(r, p)
+	isWaiting := r.State == runs.Awaiting || r.State == runs.Queued
+	return isWaiting && gate.WatchesForDuplicates(r, p)
 }
 
-// factsOf returns the facts that are on record about a run.
-func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.Time) (gate.Facts, error) {
-	f := gate.Facts{Moment: moment}
-	var policyErr, approvalErr, freezesErr, queueErr, duplicateErr, nightErr, askErr error
-	f.Policy, policyErr = q.policyOf(tx, r)
-	f.Ask, askErr = q.askFacts(tx, r)
-	if r.State != runs.Planned {
-		f.Approval, _, approvalErr = runs.GetApproval(tx, r.ID)
+// factsOf returns the stored facts about a run that the gate needs at a moment of the run's life.
+func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.Time) (facts gate.Facts, err error) {
+	facts.Moment = moment
+	if facts.Policy, err = q.policyOf(tx, r); err != nil {
+		return facts, err
+	}
+	if facts.Ask, err = q.askFacts(tx, r); err != nil {
+		return facts, err
 	}
 
-	startsAt := gate.StartsAt(r, now, f.Policy)
+	if r.State != runs.Planned {
+		if facts.Approval, _, err = runs.GetApproval(tx, r.ID); err != nil {
+			return facts, err
+		}
+	}
+
+	startsAt := gate.StartsAt(r, now, facts.Policy)
 	if !policy.ReadOnly(r) {
-		f.Freezes, freezesErr = q.freezesAt(tx, f.Cluster, startsAt)
+		if facts.Freezes, err = q.freezesAt(tx, facts.Cluster, startsAt); err != nil {
+			return facts, err
+		}
 	}
 
 	if !r.Queued.IsZero() && r.State != runs.Running {
-		f.Queue, queueErr = queueFacts(tx, r)
-		if queueErr == nil && f.Queue.Free {
-			f.Queue.Neighbour, _, queueErr = q.neighbourAtWork(tx, r)
-			f.Queue.Free = f.Queue.Neighbour == ""
-		}
-		if queueErr == nil {
-			f.Queue.Ahead, queueErr = q.withoutNeedless(tx, f.Queue.Ahead)
+		if facts.Queue, err = q.waitingFacts(tx, r); err != nil {
+			return facts, err
 		}
 	}
 
-	if moment&(gate.Planning|gate.Queued|gate.Forecast) != 0 || (gate.IsEarly(r) && r.State == runs.Awaiting) {
-		f.Night, nightErr = q.nightOf(tx, r)
+	const momentsWithNight = gate.Planning | gate.Queued | gate.Forecast
+	isEarlyRequest := gate.IsEarly(r) && r.State == runs.Awaiting
+	if moment&momentsWithNight != 0 || isEarlyRequest {
+		if facts.Night, err = q.nightOf(tx, r); err != nil {
+			return facts, err
+		}
 	}
 
-	// The search for a duplicate reads the audit log since the request, so a run for later is spared it until it is due.
-	if watchesForDuplicates(r, f.Policy) && (moment != gate.Queued || !startsAt.After(now)) {
-		f.Duplicate, duplicateErr = q.begunDuplicate(tx, r)
+	// The search for a duplicate reads the audit log since the request, so a queued run skips the search until it is due.
+	isQueuedForLater := moment == gate.Queued && startsAt.After(now)
+	if watchesForDuplicates(r, facts.Policy) && !isQueuedForLater {
+		if facts.Duplicate, err = q.begunDuplicate(tx, r); err != nil {
+			return facts, err
+		}
 	}
-	if f.Duplicate != nil {
-		f.Duplicate = new(q.AsSeenOn(r.Request.Cluster, *f.Duplicate))
+	if facts.Duplicate != nil {
+		facts.Duplicate = new(q.AsSeenOn(r.Request.Cluster, *facts.Duplicate))
 	}
 
-	for i, other := range f.Queue.Ahead {
-		f.Queue.Ahead[i] = q.AsSeenOn(r.Request.Cluster, other)
-	}
-
-	return f, errors.Join(policyErr, approvalErr, freezesErr, queueErr, duplicateErr, nightErr, askErr)
+	return facts, nil
 }
 
-// ConsultGate is AskGate in its own read-only transaction.
-func (q *Manager) ConsultGate(ctx context.Context, r runs.Run, moment gate.Moment, found gate.Found) (ans gate.Answer, err error) {
+// waitingFacts returns queueFacts for a waiting run, completed with a run of another queue that blocks it. Of the runs ahead, it omits
+// the needless ones, and hides the commands that the run's viewers may not read.
+func (q *Manager) waitingFacts(tx store.Tx, r runs.Run) (gate.Queue, error) {
+	facts, err := queueFacts(tx, r)
+	if err != nil {
+		return facts, err
+	}
+
+	if facts.Free {
+		if facts.Neighbour, _, err = q.neighbourAtWork(tx, r); err != nil {
+			return facts, err
+		}
+		facts.Free = facts.Neighbour == ""
+	}
+
+	if facts.Ahead, err = q.withoutNeedless(tx, facts.Ahead); err != nil {
+		return facts, err
+	}
+	for i, other := range facts.Ahead {
+		facts.Ahead[i] = q.AsSeenOn(r.Request.Cluster, other)
+	}
+
+	return facts, nil
+}
+
+// ConsultGate is like AskGate, in its own read-only transaction.
+func (q *Manager) ConsultGate(ctx context.Context, r runs.Run, moment gate.Moment, found gate.Found) (answer gate.Answer, err error) {
 	err = q.Store.View(ctx, func(tx store.Tx) error {
-		ans, err = q.AskGate(tx, r, moment, found)
+		answer, err = q.AskGate(tx, r, moment, found)
 		return err
 	})
-	return ans, err
+	return answer, err
 }
 
 // Forecast says when a run is due, and whether it will start then if nothing changes. The run need not be on record.
@@ -117,39 +153,55 @@ func (q *Manager) Position(r runs.Run) gate.Position {
 }
 
 // freezesAt returns the freezes that hold on the machines of a cluster at a time.
-func (q *Manager) freezesAt(tx store.Tx, c config.Cluster, at time.Time) (all []gate.Freeze, err error) {
-	freezes, err := report.FreezesOn(tx, q.Config, c, at)
-	for _, f := range freezes {
-		frozen := cmp.Or(f.Through, c.Name)
-		f.Through = "" // The clause begins with that cluster.
-		all = append(all, gate.Freeze{Cluster: frozen, Says: "@" + frozen + " is " + f.String(), Terms: f.String(),
+func (q *Manager) freezesAt(tx store.Tx, c config.Cluster, at time.Time) ([]gate.Freeze, error) {
+	stored, err := report.FreezesOn(tx, q.Config, c, at)
+	if err != nil {
+		return nil, err
+	}
+
+	var freezes []gate.Freeze
+	for _, f := range stored {
+		frozen := cmp.Or(f.Through, c.Name) // Through is another frozen cluster that shares a machine with c.
+		f.Through = ""                      // The clause begins with that cluster, so String must not name it again.
+		freezes = append(freezes, gate.Freeze{Cluster: frozen, Says: "@" + frozen + " is " + f.String(), Terms: f.String(),
 			AllowsBackups: f.Backups})
 	}
-	return all, err
+	return freezes, nil
 }
 
 // queueFacts returns the gate's facts about a run's position in its queue.
-func queueFacts(tx store.Tx, r runs.Run) (q gate.Queue, err error) {
-	if q.Joined, err = runs.Enqueued(tx, &r); !q.Joined || err != nil {
-		return q, err
+func queueFacts(tx store.Tx, r runs.Run) (facts gate.Queue, err error) {
+	if facts.Joined, err = runs.Enqueued(tx, &r); err != nil || !facts.Joined {
+		return facts, err
 	}
 
 	ids, err := runs.Queue(tx, runs.QueueOf(r.Request))
-	q.Behind = len(ids) - 1 - slices.Index(ids, r.ID)
-	var acquireErr, turnErr, changeErr error
-	q.Free, acquireErr = runs.TryAcquire(tx, &r)
-	if q.Free {
-		q.MissedTurn, turnErr = runs.MissedTurn(tx, &r)
-		q.LastChange, changeErr = runs.LastChange(tx, r.Request.Cluster)
+	if err != nil {
+		return facts, err
 	}
+	facts.Behind = len(ids) - 1 - slices.Index(ids, r.ID)
 
-	for _, id := range r.Ahead {
-		other, ok, unread := runs.Head(tx, id)
-		err = errors.Join(err, unread)
-		if ok {
-			q.Ahead = append(q.Ahead, other)
+	if facts.Free, err = runs.TryAcquire(tx, &r); err != nil {
+		return facts, err
+	}
+	if facts.Free {
+		if facts.MissedTurn, err = runs.MissedTurn(tx, &r); err != nil {
+			return facts, err
+		}
+		if facts.LastChange, err = runs.LastChange(tx, r.Request.Cluster); err != nil {
+			return facts, err
 		}
 	}
 
-	return q, errors.Join(err, acquireErr, turnErr, changeErr)
+	for _, id := range r.Ahead {
+		other, exists, err := runs.Head(tx, id)
+		if err != nil {
+			return facts, err
+		}
+		if exists {
+			facts.Ahead = append(facts.Ahead, other)
+		}
+	}
+
+	return facts, nil
 }

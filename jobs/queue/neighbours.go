@@ -13,27 +13,41 @@ import (
 	"alsbot/store"
 )
 
-// This file keeps a roll and a restart of its `on` host apart. That host may belong to another cluster, with another queue.
+// This file keeps a roll apart from a restart of its delegate, the host that a step of the roll names with `on`. That host may belong to
+// another cluster, with another queue. A run of such a queue is called a neighbour.
 
 // hasDelegates reports whether the roll of any cluster has a step with `on`.
 func (q *Manager) hasDelegates() bool {
-	return slices.ContainsFunc(q.Config.Clusters, func(c config.Cluster) bool {
-		return slices.ContainsFunc(slices.Concat(c.Roll.Drain, c.Roll.Healthy, c.Roll.Undrain), func(s config.Step) bool { return s.On != "" })
-	})
+	isDelegated := func(s config.Step) bool { return s.On != "" }
+	for _, c := range q.Config.Clusters {
+		steps := slices.Concat(c.Roll.Drain, c.Roll.Healthy, c.Roll.Undrain)
+		if slices.ContainsFunc(steps, isDelegated) {
+			return true
+		}
+	}
+	return false
 }
 
-// neighbourAtWork returns a running run that restarts a host which a run's roll needs, or the other way round, or that reboots the
-// alsbot host. id is "" if there is none. why is a clause for people.
+// neighbourAtWork returns a running run that keeps the run r from starting. Either it reboots the alsbot host, or one of the two runs
+// restarts a host that the other's roll needs. id is "" if there is no such run. why is a clause for people.
 func (q *Manager) neighbourAtWork(tx store.Tx, r runs.Run) (id, why string, err error) {
-	if id, _, err := q.RebootingSelf(tx); id != "" || err != nil {
-		return id, "it reboots the alsbot host", err
+	rebooting, _, err := q.RebootingSelf(tx)
+	if err != nil {
+		return "", "", err
 	}
+	if rebooting != "" {
+		return rebooting, "it reboots the alsbot host", nil
+	}
+
 	if r.Plan == nil || !q.hasDelegates() {
 		return "", "", nil
 	}
 
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(other runs.Run) error {
-		if other.Plan != nil && (q.disturbs(other, r) || q.disturbs(r, other)) {
+		if other.Plan == nil {
+			return nil
+		}
+		if q.disturbs(other, r) || q.disturbs(r, other) {
 			id = other.ID
 		}
 		return nil
@@ -42,28 +56,32 @@ func (q *Manager) neighbourAtWork(tx store.Tx, r runs.Run) (id, why string, err 
 	return id, "one of the two restarts a host that the other needs", err
 }
 
-// disturbs reports whether a run may restart a host of its own on which the roll of another cluster runs steps.
+// disturbs reports whether the run restart may restart one of its own hosts on which the run rolling, of another cluster, runs steps
+// of its roll. Both runs must have plans.
 func (q *Manager) disturbs(restart, rolling runs.Run) bool {
-	if rolling.Plan.Roll == nil || (restart.Effect != model.Restart && restart.Effect != model.Destroy) {
+	mayRestartHosts := restart.Effect == model.Restart || restart.Effect == model.Destroy
+	if rolling.Plan.Roll == nil || !mayRestartHosts {
 		return false
 	}
 
 	ids := q.Config.Machines().IDs()
-	needed := map[machine.ID]bool{}
-	for _, t := range slices.Concat(rolling.Cluster.Roll.Drain, rolling.Cluster.Roll.Healthy, rolling.Cluster.Roll.Undrain) {
-		host, cluster, _ := strings.Cut(t.On, "@")
+	isNeeded := map[machine.ID]bool{}
+	tasks := rolling.Cluster.Roll
+	for _, task := range slices.Concat(tasks.Drain, tasks.Healthy, tasks.Undrain) {
+		host, cluster, _ := strings.Cut(task.On, "@")
 		if id, isElsewhere := ids[machine.Name{Cluster: cluster, Node: host}]; isElsewhere {
-			needed[id] = true
+			isNeeded[id] = true
 		}
 	}
 
 	return slices.ContainsFunc(restart.Plan.Steps, func(s model.Step) bool {
-		isForOthers := s.Turn.Node != "" && s.Turn.Phase != turn.Work
-		return !isForOthers && needed[ids[machine.Name{Cluster: restart.Request.Cluster, Node: s.Node}]]
+		isAroundWork := s.Turn.Node != "" && s.Turn.Phase != turn.Work // Such a step of a turn, like a drain, restarts nothing.
+		id := ids[machine.Name{Cluster: restart.Request.Cluster, Node: s.Node}]
+		return !isAroundWork && isNeeded[id]
 	})
 }
 
-// WakeNeighbours makes the runs of all queues ask the gate again, if one may have waited for a run of another queue.
+// WakeNeighbours makes the runs of all queues ask the gate again, if the config allows that a run waits for a run of another queue.
 func (q *Manager) WakeNeighbours(ctx context.Context) {
 	if !q.hasDelegates() && !q.mayRebootSelf() {
 		return

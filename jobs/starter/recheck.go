@@ -30,11 +30,12 @@ import (
 	"alsbot/store"
 )
 
-// ReplanAfterUpdate plans a run again that an earlier version of alsbot has planned and that hasn't started. It reports whether it
-// did. The request continues with the new plan. If that plan does something else, approvers are asked again and told why.
+// ReplanAfterUpdate plans a waiting run again if an earlier version of alsbot planned it, and reports whether it did. The request
+// continues with the new plan. If that plan does something else, the approvers are asked again, and see the reason.
 func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r runs.Run) (made bool, err error) {
-	open := r.State == runs.Awaiting || r.State == runs.Queued
-	if !open || r.Plan == nil || r.Plan.Version == rc.Planner.Version {
+	isWaiting := r.State == runs.Awaiting || r.State == runs.Queued
+	hasOldPlan := r.Plan != nil && r.Plan.Version != rc.Planner.Version
+	if !isWaiting || !hasOldPlan {
 		return false, nil
 	}
 
@@ -43,43 +44,47 @@ func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r 
 		return false, ctx.Err()
 	}
 
-	// Keep the old plan. The check before the start handles these cases.
-	if plan.Nothing != "" || r.Plan.Nothing != "" || planner.IsStopped(plan) {
+	// Keep the old plan if either plan has no work, or if the new one is stopped. The check before the start handles these cases.
+	lacksWork := plan.Nothing != "" || r.Plan.Nothing != ""
+	if lacksWork || planner.IsStopped(plan) {
 		cluster = r.Cluster
 		plan = *r.Plan
 		plan.Version = rc.Planner.Version
 	}
 
-	diff := r.Operation().Differences(*r.Plan, plan)
-	_, err = rc.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
-		if now.State != r.State || now.Digest != r.Digest {
+	differences := r.Operation().Differences(*r.Plan, plan)
+	_, err = rc.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, stored *runs.Run) error {
+		if stored.State != r.State || stored.Digest != r.Digest {
 			return runs.ErrUnchanged
 		}
 
-		AdoptPlan(now, &gate.Replan{Cluster: cluster, Plan: plan})
-		a, asked, err := runs.GetApproval(tx, r.ID)
-		if err != nil || !asked {
+		AdoptPlan(stored, &gate.Replan{Cluster: cluster, Plan: plan})
+
+		approval, wasRequested, err := runs.GetApproval(tx, r.ID)
+		if err != nil || !wasRequested {
 			return err
 		}
 
-		a.Same = ""
-		a.Digest = now.Digest
-		if len(diff) == 0 {
-			a.Same = r.Digest // Buttons in Slack still carry the old digest.
-		} else {
-			// The request in Slack, and the file in its thread, still show the earlier plan.
-			a.Outdated = true
-			a.Filed = false
+		approval.Digest = stored.Digest
+		if len(differences) == 0 {
+			approval.Same = r.Digest // Buttons in Slack still carry the old digest.
+			return runs.PutApproval(tx, approval)
 		}
 
-		// No approval is lost, and approvers see the present plan.
-		if len(diff) == 0 || len(a.Votes) == 0 && model.SameCommands(*r.Plan, plan) {
-			return runs.PutApproval(tx, a)
+		// The request in Slack, and the file in its thread, still show the earlier plan.
+		approval.Same = ""
+		approval.Outdated = true
+		approval.Filed = false
+		if len(approval.Votes) == 0 && model.SameCommands(*r.Plan, plan) { // No approval is lost, and approvers will see the present plan.
+			return runs.PutApproval(tx, approval)
 		}
 
-		now.Changed = "alsbot was updated: " + strings.Join(diff, "; ")
-		a.Votes = nil
-		return errors.Join(rc.Rules.RequestMore(tx, now, a), runs.Post(tx, runs.Outgoing{Kind: runs.PostReminder, Run: r.ID}))
+		stored.Changed = "alsbot was updated: " + strings.Join(differences, "; ")
+		approval.Votes = nil
+		if err := rc.Rules.RequestMore(tx, stored, approval); err != nil {
+			return err
+		}
+		return runs.Post(tx, runs.Outgoing{Kind: runs.PostReminder, Run: r.ID})
 	})
 
 	return true, err
@@ -96,43 +101,50 @@ type Rechecker struct {
 	Planner  *planner.Planner
 }
 
-// Decide asks the gate, makes each lookup or reading that the gate wants, and asks again. The error is driver.ErrInterrupted if a
-// person has cancelled or ended the run in the meantime.
+// Decide asks the gate, makes each lookup of rights or reading of the cluster that the gate requires, and asks again. It returns the
+// gate's last answer, and found with the new facts. The error is driver.ErrInterrupted if a person cancelled or ended the run meanwhile.
 func (rc *Rechecker) Decide(ctx context.Context, d *driver.Driver, r runs.Run, moment gate.Moment, found gate.Found) (gate.Answer,
 	gate.Found, error) {
 	for {
-		ans, err := rc.Queues.ConsultGate(ctx, r, moment, found)
+		answer, err := rc.Queues.ConsultGate(ctx, r, moment, found)
+		if err != nil {
+			return answer, found, err
+		}
+
 		switch {
-		case err != nil:
-		case ans.For == gate.Lookup && rc.readingFollows(ctx, r, moment, found):
+		case answer.For == gate.Lookup && rc.readingFollows(ctx, r, moment, found):
 			found, err = rc.lookUpAndRead(ctx, d, r)
-		case ans.For == gate.Lookup:
+		case answer.For == gate.Lookup:
 			found.Rights, err = rc.lookUp(ctx, r)
-		case ans.For == gate.Read:
+		case answer.For == gate.Read:
 			found.Reading, err = rc.read(ctx, d, r)
 		default:
-			return ans, found, nil
+			return answer, found, nil
 		}
 		if err != nil {
-			return ans, found, err
+			return answer, found, err
 		}
 	}
 }
 
-// readingFollows reports whether the gate will want a reading if everybody has their access. It is false while Slack doesn't answer,
-// so that the cluster isn't read at each attempt.
+// readingFollows reports whether the gate will require a reading of the cluster if everybody still has their access. It is false while
+// Slack doesn't answer, so that the cluster isn't read at each attempt.
 func (rc *Rechecker) readingFollows(ctx context.Context, r runs.Run, moment gate.Moment, found gate.Found) bool {
-	found.Rights = &gate.Rights{}
-	ans, err := rc.Queues.ConsultGate(ctx, r, moment, found)
+	found.Rights = &gate.Rights{} // The zero value means that everybody has their access.
+	answer, err := rc.Queues.ConsultGate(ctx, r, moment, found)
+	if err != nil {
+		return false
+	}
+
 	slackAnswers := r.Unsure.IsZero()
-	return err == nil && ans.For == gate.Read && slackAnswers
+	return answer.For == gate.Read && slackAnswers
 }
 
 // lookUpAndRead looks up rights while it reads the cluster. It returns no reading if somebody may lack access, or if Slack took
 // longer than the cluster: the reading has to be the last thing before a start.
 func (rc *Rechecker) lookUpAndRead(ctx context.Context, d *driver.Driver, r runs.Run) (found gate.Found, err error) {
-	reading, cancel := context.WithCancel(ctx)
-	defer cancel()
+	readCtx, cancelRead := context.WithCancel(ctx)
+	defer cancelRead()
 
 	var allowed atomic.Bool
 	var g errgroup.Group
@@ -141,53 +153,64 @@ func (rc *Rechecker) lookUpAndRead(ctx context.Context, d *driver.Driver, r runs
 		if err == nil && *found.Rights == (gate.Rights{}) {
 			allowed.Store(true)
 		} else {
-			cancel()
+			cancelRead()
 		}
 		return err
 	})
 
-	now, unread := rc.read(reading, d, r)
-	newest := allowed.Load()
-	if err := g.Wait(); err != nil || !newest {
+	reading, readErr := rc.read(readCtx, d, r)
+	wasAllowedFirst := allowed.Load()
+	if err := g.Wait(); err != nil {
 		return found, err
 	}
+	if !wasAllowedFirst { // The reading is dropped, together with its error.
+		return found, nil
+	}
 
-	found.Reading = now
-	return found, unread
+	found.Reading = reading
+	return found, readErr
 }
 
 // lookUp asks Slack whether the requester and the approvers still have their access. It uses no cache, and asks about all of them
-// at once.
+// at once. It returns the first lost access, or else the first failed lookup, or else empty Rights.
 func (rc *Rechecker) lookUp(ctx context.Context, r runs.Run) (*gate.Rights, error) {
-	_, a, err := rc.Ledger.Load(ctx, r.ID)
+	_, approval, err := rc.Ledger.Load(ctx, r.ID)
 	if err != nil {
 		return nil, err
 	}
 
 	checks := []func() gate.Rights{func() gate.Rights { return rc.stillHas(ctx, r, r.By, reply.Operator) }}
-	if a != nil {
-		for _, vote := range a.Votes {
+	if approval != nil {
+		for _, vote := range approval.Votes {
 			checks = append(checks, func() gate.Rights { return rc.stillHas(ctx, r, vote.By, reply.Approver) })
 		}
 	}
 
 	checks = append(checks, func() gate.Rights { return rc.mayStillRequest(ctx, r) })
-	found := make([]gate.Rights, len(checks))
+
+	results := make([]gate.Rights, len(checks))
 	var g errgroup.Group
 	for i, check := range checks {
-		g.Go(func() error { found[i] = check(); return ctx.Err() })
+		g.Go(func() error {
+			results[i] = check()
+			return ctx.Err()
+		})
 	}
-
 	if g.Wait() != nil {
 		return nil, driver.ErrInterrupted
 	}
-	if i := slices.IndexFunc(found, func(one gate.Rights) bool { return one.Lost != "" }); i >= 0 {
-		return &found[i], nil
+
+	for _, rights := range results {
+		if rights.Lost != "" {
+			return &rights, nil
+		}
 	}
 
-	if i := slices.IndexFunc(found, func(one gate.Rights) bool { return one.Unknown != "" }); i >= 0 {
-		rc.Log.Warn("looking up rights", "run", r.ID, "error", found[i].Unknown)
-		return &found[i], nil
+	for _, rights := range results {
+		if rights.Unknown != "" {
+			rc.Log.Warn("looking up rights", "run", r.ID, "error", rights.Unknown)
+			return &rights, nil
+		}
 	}
 
 	return &gate.Rights{}, nil
@@ -198,6 +221,7 @@ func (rc *Rechecker) stillHas(ctx context.Context, r runs.Run, person runs.Princ
 	if why := rc.Rights.OwnVote(person, r); role == reply.Approver && why != "" {
 		return gate.Rights{Lost: why}
 	}
+
 	switch ok, err := rc.Rights.May(ctx, person, role, r.Request.Cluster, access.Fresh); {
 	case err != nil:
 		return gate.Rights{Unknown: fmt.Sprintf("alsbot couldn't look up the access of %s in Slack (%v)", person.Name(), err)}
@@ -219,23 +243,24 @@ func (rc *Rechecker) mayStillRequest(ctx context.Context, r runs.Run) gate.Right
 	return gate.Rights{}
 }
 
-// read plans a run again. It returns an error only if the failure says nothing about the cluster.
+// read plans a run again, and returns the result for the gate. A failure to plan is part of that result. read returns an error only if
+// the failure says nothing about the cluster.
 func (rc *Rechecker) read(ctx context.Context, d *driver.Driver, r runs.Run) (*gate.Replan, error) {
-	plan := rc.Planner.BuildForApprovers
+	build := rc.Planner.BuildForApprovers
 	if r.State == runs.Running { // A rejection of a later request changes nothing for a run whose hooks have run.
-		plan = rc.Planner.BuildUntilCancelled
+		build = rc.Planner.BuildUntilCancelled
 	}
 
-	cluster, now, err := plan(ctx, d, r)
+	cluster, newPlan, err := build(ctx, d, r)
 	if errors.Is(err, driver.ErrInterrupted) || driver.WaitsForStore(err) {
 		return nil, err
 	}
 
 	if r.State == runs.Running {
-		now = withScriptsOf(*r.Plan, now)
+		newPlan = withScriptsOf(*r.Plan, newPlan)
 	}
 
-	reading := Reading(r, cluster, now, err)
+	reading := Reading(r, cluster, newPlan, err)
 	if moved := rc.movedNode(r, cluster.HostChanges); reading.NoContact != "" && moved != "" {
 		// Contact at the new address would end the run too.
 		reading.Failed = "the config has changed: " + moved
@@ -245,70 +270,96 @@ func (rc *Rechecker) read(ctx context.Context, d *driver.Driver, r runs.Run) (*g
 	return reading, nil
 }
 
-// movedNode says how the config now reaches a node of a run's plan otherwise than the plan says; "" if it doesn't.
-// It ignores the hosts that the run has dropped.
+// movedNode checks whether the config now reaches a node of a run's plan differently than the plan says. It returns the first
+// difference as a clause, or "". It ignores the hosts that the run has dropped.
 func (rc *Rechecker) movedNode(r runs.Run, dropped turn.HostChanges) string {
 	c := rc.Rules.GatePolicy(r).Cluster
 	for _, planned := range r.Plan.Targets {
-		t, err := reach.Target(c, r.Cluster.Nodes, planned.Node)
-		if moved := r.Plan.Moved(reach.TargetOf(planned.Node, t)); err == nil && moved != "" && !dropped.Has(planned.Node) {
+		target, err := reach.Target(c, r.Cluster.Nodes, planned.Node)
+		if err != nil || dropped.Has(planned.Node) {
+			continue
+		}
+		if moved := r.Plan.Moved(reach.TargetOf(planned.Node, target)); moved != "" {
 			return moved
 		}
 	}
 	return ""
 }
 
-// Reading puts the result of planning a run into the gate's terms.
+// Reading puts the result of planning a run into the gate's terms. err is the error of planning, or nil.
 func Reading(r runs.Run, cluster model.Cluster, plan model.Plan, err error) *gate.Replan {
-	out := &gate.Replan{Cluster: cluster, Plan: plan}
-	var refusal *model.Refusal
-	var away *reach.UnreachableError
-	var node *executor.Error
-
-	switch {
-	case err == nil && suspect.Stops(plan): // A dead victim is no reason to wait.
-	case err == nil && r.Plan == nil && gate.IsAskedAhead(r) && cluster.Tested != nil && cluster.Tested.Suspended && !planner.IsStopped(plan):
-		out.NoContact, out.CanGoOn = cluster.Tested.Blocker(), plan.Nothing == ""
-	case err == nil:
-		out.NoContact, out.CoreDown = missingNodes(r, plan)
-		out.CanGoOn = leavesOutMore(r, plan) && !planner.IsStopped(plan)
-		if r.Plan == nil && gate.IsAskedAhead(r) && out.NoContact == "" {
-			out.NoContact, out.SkipsDead = unreadBeforeAsking(cluster, plan)
-			out.CanGoOn = !planner.IsStopped(plan) && (cluster.Tested == nil || cluster.Tested.Known)
-		}
-		if out.NoContact != "" && cluster.IsHosts() && len(plan.Unreached) == len(cluster.Nodes) {
-			out.NoContact = "@" + cluster.Name + " is unreachable"
-			out.CoreDown = true
-		}
-	case errors.As(err, &refusal):
-		out.Failed = refusal.Text
-	case errors.As(err, &away):
-		out.Failed = away.Sentence
-		out.NoContact = away.Sentence
-		out.CoreDown = true
-	default:
-		out.Failed = "alsbot couldn't check the cluster again: " + err.Error()
-		if errors.As(err, &node) && (node.Kind == executor.Unreachable || node.Kind == executor.Interrupted) {
-			out.NoContact = reach.NodeName(node) + " doesn't answer"
-		}
+	reading := &gate.Replan{Cluster: cluster, Plan: plan}
+	if err != nil {
+		notePlanningError(reading, err)
+	} else {
+		noteReasonToWait(reading, r)
 	}
-
-	return out
+	return reading
 }
 
-// missingNodes names a node that didn't answer the checks of a plan, if that may be why the plan stops or differs from the run's
-// plan. It ignores nodes that didn't answer for the run's plan either, and those that the run does without.
-func missingNodes(r runs.Run, plan model.Plan) (says string, core bool) {
-	missing := plan.Unreached
-	if r.Plan != nil {
-		missing = slices.DeleteFunc(slices.Clone(missing), func(node string) bool {
-			isExcluded := plan.Roll != nil && (slices.Contains(plan.Roll.Skipped, node) || plan.Roll.HostChanges.Has(node))
-			return slices.Contains(r.Plan.Unreached, node) || isExcluded && !planner.IsStopped(plan) && !leavesOutMore(r, plan)
-		})
+// notePlanningError notes in a reading why planning failed, and whether the cause is a node that doesn't answer.
+func notePlanningError(reading *gate.Replan, err error) {
+	if refusal, ok := errors.AsType[*model.Refusal](err); ok {
+		reading.Failed = refusal.Text
+		return
 	}
 
+	if unreachable, ok := errors.AsType[*reach.UnreachableError](err); ok {
+		reading.Failed = unreachable.Sentence
+		reading.NoContact = unreachable.Sentence
+		reading.CoreDown = true
+		return
+	}
+
+	reading.Failed = "alsbot couldn't check the cluster again: " + err.Error()
+	nodeErr, ok := errors.AsType[*executor.Error](err)
+	if !ok {
+		return
+	}
+	if nodeErr.Kind == executor.Unreachable || nodeErr.Kind == executor.Interrupted {
+		reading.NoContact = reach.NodeName(nodeErr) + " doesn't answer"
+	}
+}
+
+// noteReasonToWait notes in a reading whether its plan may get better by waiting (NoContact), and whether the run could go on without
+// what is missing (CanGoOn).
+func noteReasonToWait(reading *gate.Replan, r runs.Run) {
+	cluster, plan := reading.Cluster, reading.Plan
+	if suspect.Stops(plan) { // A failed host that is down is no reason to wait.
+		return
+	}
+
+	isStopped := planner.IsStopped(plan)
+	isBeforeAsking := r.Plan == nil && gate.IsAskedAhead(r) // This is the first plan of a schedule with `ask`.
+	stagingIsBroken := cluster.Tested != nil && cluster.Tested.Suspended
+	if isBeforeAsking && stagingIsBroken && !isStopped {
+		reading.NoContact = cluster.Tested.Blocker()
+		reading.CanGoOn = plan.Nothing == ""
+		return
+	}
+
+	reading.NoContact, reading.CoreDown = missingNodes(r, plan)
+	reading.CanGoOn = leavesOutMore(r, plan) && !isStopped
+	if isBeforeAsking && reading.NoContact == "" {
+		reading.NoContact, reading.SkipsDead = unreadBeforeAsking(cluster, plan)
+		testsAreKnown := cluster.Tested == nil || cluster.Tested.Known
+		reading.CanGoOn = !isStopped && testsAreKnown
+	}
+
+	noHostAnswers := cluster.IsHosts() && len(plan.Unreached) == len(cluster.Nodes)
+	if reading.NoContact != "" && noHostAnswers {
+		reading.NoContact = "@" + cluster.Name + " is unreachable"
+		reading.CoreDown = true
+	}
+}
+
+// missingNodes returns a clause about a node that didn't answer the checks of a new plan, if that may be why the plan stops or differs
+// from the run's plan. Otherwise it returns "". isCore is true if the core didn't answer.
+func missingNodes(r runs.Run, plan model.Plan) (clause string, isCore bool) {
+	missing := newlyUnreached(r, plan)
 	hasChanged := r.Plan != nil && len(r.Operation().Differences(*r.Plan, plan)) > 0
 	differs := planner.IsStopped(plan) || leavesOutMore(r, plan) || hasChanged
+
 	switch {
 	case !differs || len(missing) == 0:
 		return "", false
@@ -318,13 +369,39 @@ func missingNodes(r runs.Run, plan model.Plan) (says string, core bool) {
 	return missing[0] + " is unreachable", false
 }
 
-// unreadBeforeAsking says what a schedule's first plan couldn't read, and would have to leave out for the whole week; "" if nothing.
-// skipsDead is true if that is a dead host, and the plan has work for the others.
-func unreadBeforeAsking(c model.Cluster, plan model.Plan) (says string, skipsDead bool) {
-	missing := slices.DeleteFunc(slices.Clone(plan.Unreached), func(node string) bool {
-		return plan.Roll == nil || !slices.Contains(plan.Roll.LeftOut, node) || slices.Contains(plan.Roll.Skipped, node)
-	})
+// newlyUnreached returns the nodes that didn't answer the checks of a new plan. It omits the nodes that didn't answer for the run's plan
+// either, and those that the run can do without.
+func newlyUnreached(r runs.Run, plan model.Plan) (nodes []string) {
+	if r.Plan == nil {
+		return plan.Unreached
+	}
+
+	for _, node := range plan.Unreached {
+		isExcluded := false
+		if plan.Roll != nil {
+			isExcluded = slices.Contains(plan.Roll.Skipped, node) || plan.Roll.HostChanges.Has(node)
+		}
+
+		isDispensable := isExcluded && !planner.IsStopped(plan) && !leavesOutMore(r, plan)
+		if !isDispensable && !slices.Contains(r.Plan.Unreached, node) {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// unreadBeforeAsking returns a clause about what a schedule's first plan couldn't read, and would have to leave out until the schedule's
+// next time. It returns "" if there is nothing. skipsDead is true if that is a dead host, and the plan has work for the other hosts.
+func unreadBeforeAsking(c model.Cluster, plan model.Plan) (clause string, skipsDead bool) {
+	var missing []string
+	for _, node := range plan.Unreached {
+		isLeftOut := plan.Roll != nil && slices.Contains(plan.Roll.LeftOut, node)
+		if isLeftOut && !slices.Contains(plan.Roll.Skipped, node) {
+			missing = append(missing, node)
+		}
+	}
 	missing = append(missing, plan.Roll.SkippedAs(turn.Down)...)
+
 	switch {
 	case len(skipped.Of(plan)[model.Unread]) > 0:
 		return "alsbot can't confirm the tests on @" + c.Tested.On, false
@@ -335,31 +412,31 @@ func unreadBeforeAsking(c model.Cluster, plan model.Plan) (says string, skipsDea
 	return osupdates.Unanswered(plan), false
 }
 
-// leavesOutMore reports whether a new plan leaves out a host that the run's plan has.
+// leavesOutMore reports whether a new plan leaves out a host that the run's plan includes.
 func leavesOutMore(r runs.Run, plan model.Plan) bool {
 	return r.Plan != nil && len(model.NewlyLeftOut(*r.Plan, plan)) > 0
 }
 
 // AdoptPlan gives a run the plan of a new reading, if there is one. That plan must do the same as the run's plan. The run is then
 // judged against the last probes before its start.
-func AdoptPlan(r *runs.Run, now *gate.Replan) {
-	if now == nil {
+func AdoptPlan(r *runs.Run, reading *gate.Replan) {
+	if reading == nil {
 		return
 	}
 
 	// A backup may find other databases after its hooks, and the steps of a run that has begun are fixed.
-	onSameNode := func(own runs.StepRecord, s model.Step) bool { return own.Step.Node == s.Node }
-	if len(r.Steps) > 0 && !slices.EqualFunc(r.Steps, now.Plan.Steps, onSameNode) {
-		hostbackup.NoteLateSeries(r.Plan, now.Plan)
+	onSameNode := func(record runs.StepRecord, s model.Step) bool { return record.Step.Node == s.Node }
+	if len(r.Steps) > 0 && !slices.EqualFunc(r.Steps, reading.Plan.Steps, onSameNode) {
+		hostbackup.NoteLateSeries(r.Plan, reading.Plan)
 		return
 	}
 
-	r.Cluster = now.Cluster
-	r.Plan = &now.Plan
-	r.Digest = now.Plan.Digest()
+	r.Cluster = reading.Cluster
+	r.Plan = &reading.Plan
+	r.Digest = reading.Plan.Digest()
 	for i := range r.Steps {
 		if !r.Steps[i].Sent {
-			r.Steps[i].Step = now.Plan.Steps[i]
+			r.Steps[i].Step = reading.Plan.Steps[i]
 		}
 	}
 }

@@ -8,45 +8,56 @@ import (
 	"alsbot/internal/nodescript"
 )
 
-// withScriptsOf gives a new plan the texts of alsbot's scripts with which its run has started. A run is planned again after its hooks,
-// and an update of alsbot in the meantime is no change of the cluster.
-func withScriptsOf(started, now model.Plan) model.Plan {
-	now.Steps = withTextsOf(started.Steps, now.Steps)
-	now.Health = withTextsOf(started.Health, now.Health)
-	return now
+// withScriptsOf returns a new plan with the texts of alsbot's scripts that the started plan of its run contains. A run is planned again
+// after its hooks, and an update of alsbot in the meantime is no change of the cluster.
+func withScriptsOf(started, replanned model.Plan) model.Plan {
+	replanned.Steps = withTextsOf(started.Steps, replanned.Steps)
+	replanned.Health = withTextsOf(started.Health, replanned.Health)
+	return replanned
 }
 
-func withTextsOf(started, now []model.Step) []model.Step {
-	texts := map[use]string{}
+// These are the positions in the argv of a step that runs a script.
+const (
+	scriptTextArg  = 2
+	scriptNameArg  = 3
+	firstScriptArg = 4
+)
+
+// withTextsOf returns a copy of the replanned steps. Each step that runs one of alsbot's scripts gets the script's text from the
+// matching started step.
+func withTextsOf(started, replanned []model.Step) []model.Step {
+	texts := map[scriptUse]string{}
 	for _, s := range started {
 		if text, isScript := s.Script(); isScript {
-			texts[useOf(s)] = text
+			texts[scriptUseOf(s)] = text
 		}
 	}
 
-	now = slices.Clone(now)
-	for i, s := range now {
+	steps := slices.Clone(replanned)
+	for i, s := range steps {
 		if !nodescript.IsOwn(s.Argv) {
 			continue
 		}
-		if text, found := texts[useOf(s)]; found {
-			now[i].Argv = slices.Clone(s.Argv)
-			now[i].Argv[2] = text
+		if text, found := texts[scriptUseOf(s)]; found {
+			steps[i].Argv = slices.Clone(s.Argv)
+			steps[i].Argv[scriptTextArg] = text
 		}
 	}
 
-	return now
+	return steps
 }
 
-// use identifies a script in a plan. It has the names of the options, because an earlier text may not know a new one.
-type use struct{ step, node, script, options string }
+// scriptUse identifies one use of a script in a plan. It includes the names of the options, because an earlier text of the script may
+// not know a new option.
+type scriptUse struct{ step, node, script, options string }
 
-func useOf(s model.Step) use {
-	u := use{step: s.ResultKey(), node: s.Node, script: s.Argv[3]}
-	for _, arg := range s.Argv[4:] {
+// scriptUseOf returns the identity of a step's script. The step must run a script.
+func scriptUseOf(s model.Step) scriptUse {
+	use := scriptUse{step: s.ResultKey(), node: s.Node, script: s.Argv[scriptNameArg]}
+	for _, arg := range s.Argv[firstScriptArg:] {
 		if name, _, _ := strings.Cut(arg, "="); strings.HasPrefix(name, "--") {
-			u.options += name
+			use.options += name
 		}
 	}
-	return u
+	return use
 }

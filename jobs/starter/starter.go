@@ -50,12 +50,16 @@ type Starter struct {
 func (s *Starter) Proceed(ctx context.Context, d *driver.Driver, r runs.Run, moment gate.Moment) (time.Duration, error) {
 	found := gate.Found{Rights: d.Rights}
 	d.Rights = nil
-	ans, found, err := s.Recheck.Decide(ctx, d, r, moment, found)
+	answer, found, err := s.Recheck.Decide(ctx, d, r, moment, found)
 	if errors.Is(err, driver.ErrInterrupted) { // The run is cancelled, or the next start of alsbot asks again.
 		return 0, nil
 	}
+	if err != nil {
+		return 0, err
+	}
 
-	if err == nil && ans.For == gate.Place {
+	// Before the run joins its queue, the slots that passed while alsbot was down get their runs, which may come first.
+	if answer.For == gate.Place {
 		select {
 		case <-s.CaughtUp:
 		case <-ctx.Done():
@@ -63,53 +67,60 @@ func (s *Starter) Proceed(ctx context.Context, d *driver.Driver, r runs.Run, mom
 		}
 	}
 
-	if err == nil {
-		err = s.Apply(ctx, r, moment, found)
+	if err := s.Apply(ctx, r, moment, found); err != nil {
+		return 0, err
 	}
 
 	switch {
-	case err != nil:
-		return 0, err
-	case ans.Starts() && moment == gate.Approved:
-		d.Rights = found.Rights // If the run's turn has come already, they are fresh enough for its start.
+	case answer.Starts() && moment == gate.Approved:
+		d.Rights = found.Rights // If the run's turn has come already, these rights are fresh enough for its start.
 		s.Queues.WakeNight(ctx, r)
-	case ans.For == gate.Turn:
+	case answer.For == gate.Turn:
 		err = s.showWait(ctx, d)
-	case ans.For == gate.Others:
+	case answer.For == gate.Others:
 		err = s.showWait(ctx, d)
 		s.Queues.Wake(ctx, runs.QueueOf(r.Request))
-	case ans.For == gate.Window || ans.For == gate.Name || ans.For == gate.Approval:
+	case answer.For == gate.Window, answer.For == gate.Name, answer.For == gate.Approval:
 		s.Queues.Wake(ctx, runs.QueueOf(r.Request)) // The run may have left its queue just now.
 	}
 
-	return PauseFor(ans, r), err
+	return PauseFor(answer, r), err
 }
 
 // PauseFor returns how long a driver sleeps after an answer of the gate.
-func PauseFor(ans gate.Answer, r runs.Run) (pause time.Duration) {
-	switch ans.For {
+func PauseFor(answer gate.Answer, r runs.Run) (pause time.Duration) {
+	switch answer.For {
 	case gate.Time, gate.Window:
-		pause = min(time.Until(ans.Until), maxWaitForStart)
+		pause = min(time.Until(answer.Until), maxWaitForStart)
 	case gate.Turn, gate.Others, gate.Name:
 		pause = driver.MaxSleep
 	case gate.Slack:
 		pause = slackRetry
 	case gate.Contact:
-		pause = contactRetry
-		if r.NoContact != nil && isYetToAsk(r) { // Each try reads all hosts, and nobody waits for it.
-			pause = min(max(time.Minute, time.Since(r.NoContact.Since)), askRetry)
-		} else if r.NoContact != nil {
-			pause = min(max(pause, time.Since(r.NoContact.Since)/8), driver.MaxSleep)
-		}
-		pause = min(pause, time.Until(ans.Until))
+		pause = min(contactPause(r), time.Until(answer.Until))
 	default:
 		return 0
 	}
 
-	if ans.Deadline.IsZero() {
+	if answer.Deadline.IsZero() {
 		return pause
 	}
-	return min(pause, time.Until(ans.Deadline))
+	return min(pause, time.Until(answer.Deadline))
+}
+
+// contactPause returns how long a run waits before it tries an unreachable node again. The pause grows with the outage.
+func contactPause(r runs.Run) time.Duration {
+	if r.NoContact == nil {
+		return contactRetry
+	}
+
+	outage := time.Since(r.NoContact.Since)
+	if isYetToAsk(r) { // Each try reads all hosts, and nobody is waiting for the result.
+		return min(max(time.Minute, outage), askRetry)
+	}
+
+	const outageDivisor = 8 // The pause is an eighth of the outage so far.
+	return min(max(contactRetry, outage/outageDivisor), driver.MaxSleep)
 }
 
 // isYetToAsk reports whether a run is the request of a schedule with `ask` that approvers haven't seen.
@@ -117,42 +128,45 @@ func isYetToAsk(r runs.Run) bool { return r.State == runs.Planned && gate.IsAske
 
 // showWait requests an update of a run's message if the run now waits for something else.
 func (s *Starter) showWait(ctx context.Context, d *driver.Driver) error {
-	waits, err := s.Queues.Waiting(ctx, d.Run)
-	if waits != d.WaitsFor {
-		d.WaitsFor = waits
+	waitsFor, err := s.Queues.Waiting(ctx, d.Run)
+	if waitsFor != d.WaitsFor {
+		d.WaitsFor = waitsFor
 		s.Signal(d.Run)
 	}
 	return err
 }
 
-// Apply asks the gate and stores the result in one transaction, so that no freeze, cancel or other run can come in between.
+// Apply asks the gate and stores the result in one transaction, so that no freeze, cancel or other run can come in between. seen is the
+// run as the caller read it. Apply does nothing if the stored run has moved on since.
 func (s *Starter) Apply(ctx context.Context, seen runs.Run, moment gate.Moment, found gate.Found) error {
 	_, err := s.Ledger.Transition(ctx, seen.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
-		a, _, err := runs.GetApproval(tx, r.ID)
+		approval, _, err := runs.GetApproval(tx, r.ID)
 		if err != nil {
 			return err
 		}
-		if r.State != seen.State || r.Digest != seen.Digest || queue.MomentOf(*r, a) != moment {
+
+		hasChanged := r.State != seen.State || r.Digest != seen.Digest
+		if hasChanged || queue.MomentOf(*r, approval) != moment {
 			return runs.ErrUnchanged
 		}
 
-		ans, err := s.Queues.AskGate(tx, *r, moment, found)
-		switch {
-		case err != nil:
+		answer, err := s.Queues.AskGate(tx, *r, moment, found)
+		if err != nil {
 			return err
-		case ans.Ends():
-			return endUnstarted(tx, r, ans)
-		case !ans.Starts():
-			return s.handleWait(tx, r, a, ans, found)
+		}
+
+		switch {
+		case answer.Ends():
+			return endUnstarted(tx, r, answer)
+		case !answer.Starts():
+			return s.handleWait(tx, r, approval, answer, found)
 		case moment == gate.Approved:
-			return s.closeRequest(tx, r, a, found)
-		case moment == gate.Queued && r.Plan.Nothing != "": // The runs ahead have left the queue without changing anything.
+			return s.closeRequest(tx, r, approval, found)
+		case moment == gate.Queued && r.Plan.Nothing != "": // The runs ahead left the queue without changing anything.
 			queue.EndWithNothingToDo(r)
 			return nil
 		case moment == gate.Queued:
-			AdoptPlan(r, found.Reading)
-			queue.MarkRunning(r)
-			return errors.Join(s.Rules.AnnounceBreakGlass(tx, r), appowners.NotifyOwners(s.Config)(tx, r))
+			return s.start(tx, r, found.Reading)
 		}
 
 		return runs.ErrUnchanged
@@ -161,84 +175,127 @@ func (s *Starter) Apply(ctx context.Context, seen runs.Run, moment gate.Moment, 
 	return err
 }
 
-// endUnstarted ends a run that has sent nothing, in the state and with the reason that the gate has given.
-func endUnstarted(tx store.Tx, r *runs.Run, ans gate.Answer) error {
+// start puts a run into the state Running, with the plan of the last reading, and notifies those who must know of its start.
+func (s *Starter) start(tx store.Tx, r *runs.Run, reading *gate.Replan) error {
+	AdoptPlan(r, reading)
+	queue.MarkRunning(r)
+
+	if err := s.Rules.AnnounceBreakGlass(tx, r); err != nil {
+		return err
+	}
+	return appowners.NotifyOwners(s.Config)(tx, r)
+}
+
+// endUnstarted ends a run that has sent nothing, in the state and with the reason that the gate gave.
+func endUnstarted(tx store.Tx, r *runs.Run, answer gate.Answer) error {
 	r.Unstall()
 	end := runs.Invalidate
-	if ans.State == runs.Expired {
+	if answer.State == runs.Expired {
 		end = runs.Expire
 	}
 
-	err := end(tx, r, ans.Why)
-	if ops.InstallsSoftware(r.Request) && !r.At.IsZero() && !r.At.After(time.Now()) && r.Sequence == nil { // A retry keeps the time.
+	if err := end(tx, r, answer.Why); err != nil {
+		return err
+	}
+
+	// A retry would keep the time that has passed, so the offer is the command without a time.
+	timeHasPassed := !r.At.IsZero() && !r.At.After(time.Now())
+	if ops.InstallsSoftware(r.Request) && timeHasPassed && r.Sequence == nil {
 		r.Next = model.Offer("To request it for now, type %s.", model.Typed(r.Request.Plain().Command()))
 	}
 
-	if ans.LeavesDown != "" {
-		r.Trouble += ". " + ans.LeavesDown
+	if answer.LeavesDown != "" {
+		r.Trouble += ". " + answer.LeavesDown
 		r.Cause = cause.Cause{Code: cause.LeftDown}
-		unfreeze, resume := model.Typed("unfreeze @"+ans.Frozen), model.Typed(r.BriefWithoutTime())
+		unfreeze := model.Typed("unfreeze @" + answer.Frozen)
+		resume := model.Typed(r.BriefWithoutTime())
 		r.Next = model.Advise("To bring it back, type %s, and then %s.", unfreeze, resume).WithOffers(unfreeze, resume)
 	}
 
-	if ans.State == runs.Cancelled {
+	if answer.State == runs.Cancelled {
 		r.State = runs.Cancelled
 		r.Cancel = &runs.Vote{By: runs.System, At: time.Now().UTC().Round(0)}
 	}
 
-	return err
+	return nil
 }
 
-// closeRequest queues a run that has its approvals. It gets its present plan in the same transaction: otherwise the
-// check before its start would compare with an older plan than was approved.
-func (s *Starter) closeRequest(tx store.Tx, r *runs.Run, a runs.Approval, found gate.Found) error {
-	// A run without work, or with a host that may be back by its time, gets its new plan when it is due.
-	mayRecover := found.Reading != nil && (found.Reading.CanGoOn && s.Rules.StartsIn(*r) > 0 || found.Reading.Plan.Nothing != "")
-	r.Waited = r.Waited || mayRecover
-	if r.Plan.Nothing == "" && !mayRecover {
+// closeRequest queues a run that has its approvals. The run gets its present plan in the same transaction. Otherwise the check before
+// its start would compare with an older plan than the approved one.
+func (s *Starter) closeRequest(tx store.Tx, r *runs.Run, approval runs.Approval, found gate.Found) error {
+	// A run without work, or with a host that may be back by the run's time, gets its new plan only when it is due.
+	replansWhenDue := false
+	if reading := found.Reading; reading != nil {
+		hostMayReturn := reading.CanGoOn && s.Rules.StartsIn(*r) > 0
+		replansWhenDue = hostMayReturn || reading.Plan.Nothing != ""
+	}
+
+	r.Waited = r.Waited || replansWhenDue
+	if r.Plan.Nothing == "" && !replansWhenDue {
 		AdoptPlan(r, found.Reading)
 	}
-	a.State = runs.ApprovalGiven
-	return errors.Join(s.Queues.Enqueue(tx, r), runs.PutApproval(tx, a))
+
+	if err := s.Queues.Enqueue(tx, r); err != nil {
+		return err
+	}
+
+	approval.State = runs.ApprovalGiven
+	return runs.PutApproval(tx, approval)
 }
 
 // handleWait records what a run waits for, and does what alsbot can do about it.
-func (s *Starter) handleWait(tx store.Tx, r *runs.Run, a runs.Approval, ans gate.Answer, found gate.Found) error {
-	switch ans.For {
+func (s *Starter) handleWait(tx store.Tx, r *runs.Run, approval runs.Approval, answer gate.Answer, found gate.Found) error {
+	switch answer.For {
 	case gate.Place:
 		return s.Queues.Join(tx, r)
 	case gate.Time, gate.Window, gate.Name:
 		return waitOutsideQueue(tx, r)
 	case gate.Others:
-		return hold(tx, r)
+		return waitForNight(tx, r)
 	case gate.Turn:
-		if ans.Behind != "" && !r.At.IsZero() && !slices.Contains(r.Ahead, ans.Behind) { // Lateness counts from the neighbour's end.
-			r.Ahead = append(r.Ahead, ans.Behind)
-		} else if r.Waited { // The wait is already on record.
-			return runs.ErrUnchanged
-		}
-		r.Waited = true
-		return updateMessage(tx, r)
+		return waitInQueue(tx, r, answer)
 	case gate.Slack, gate.Contact:
-		return stall(tx, r, ans, found.Reading)
+		return stall(tx, r, answer, found.Reading)
 	case gate.NewPlan:
-		return s.replan(tx, r, ans, found.Reading)
+		return s.replan(tx, r, answer, found.Reading)
 	case gate.Approval:
-		if r.State == runs.Awaiting && a.State == runs.ApprovalWaiting {
-			return runs.ErrUnchanged
-		}
-		if r.State == runs.Queued { // The config asked for less when the run was queued.
-			AdoptPlan(r, found.Reading)
-		}
-		if a.Run == "" { // The run has no request for approval yet.
-			return s.Rules.RequestApproval(tx, r)
-		}
-		return s.Rules.RequestMore(tx, r, a)
-	default: // The facts have changed since the driver asked, and it asks again.
+		return s.askApprovers(tx, r, approval, found.Reading)
+	default: // The facts have changed since the driver asked, and the driver asks again.
 		return runs.ErrUnchanged
 	}
 }
 
+// waitInQueue records that a run waits for its turn, and updates the run's message.
+func waitInQueue(tx store.Tx, r *runs.Run, answer gate.Answer) error {
+	// A run with a time notes the run of another queue that it waits for, because its lateness counts from the end of that run.
+	waitsForNeighbour := answer.Behind != "" && !r.At.IsZero()
+	if waitsForNeighbour && !slices.Contains(r.Ahead, answer.Behind) {
+		r.Ahead = append(r.Ahead, answer.Behind)
+	} else if r.Waited { // The wait is already recorded.
+		return runs.ErrUnchanged
+	}
+
+	r.Waited = true
+	return updateMessage(tx, r)
+}
+
+// askApprovers requests the approvals that a run still lacks, unless that request is open already.
+func (s *Starter) askApprovers(tx store.Tx, r *runs.Run, approval runs.Approval, reading *gate.Replan) error {
+	if r.State == runs.Awaiting && approval.State == runs.ApprovalWaiting {
+		return runs.ErrUnchanged
+	}
+
+	if r.State == runs.Queued { // The config demanded fewer approvals when the run was queued.
+		AdoptPlan(r, reading)
+	}
+
+	if approval.Run == "" { // The run has no request for approval yet.
+		return s.Rules.RequestApproval(tx, r)
+	}
+	return s.Rules.RequestMore(tx, r, approval)
+}
+
+// updateMessage adds the update of a run's message to the outbox.
 func updateMessage(tx store.Tx, r *runs.Run) error {
 	return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID})
 }
@@ -246,70 +303,81 @@ func updateMessage(tx store.Tx, r *runs.Run) error {
 // waitOutsideQueue takes a run out of its queue if it can't start for a long time: the next window may open in a week,
 // and backups would wait behind the run.
 func waitOutsideQueue(tx store.Tx, r *runs.Run) error {
-	in, err := runs.Enqueued(tx, r)
+	isInQueue, err := runs.Enqueued(tx, r)
 	if err != nil {
 		return err
 	}
-	if r.Waited && !in { // The run already waits outside.
+	if r.Waited && !isInQueue { // The run already waits outside.
 		return runs.ErrUnchanged
 	}
-	r.Unstall()
-	return errors.Join(queue.Leave(tx, r), updateMessage(tx, r))
+
+	return leaveQueue(tx, r)
 }
 
-// hold keeps a run outside its queue while it waits for others of its night.
-func hold(tx store.Tx, r *runs.Run) error {
+// waitForNight keeps a run outside its queue while it waits for other runs of its night, which are planned for the same time.
+func waitForNight(tx store.Tx, r *runs.Run) error {
 	if !r.Held.IsZero() { // Held keeps the time of the first such wait.
 		return waitOutsideQueue(tx, r)
 	}
+
 	r.Held = time.Now().UTC().Round(0)
-	r.Unstall()
-	return errors.Join(queue.Leave(tx, r), updateMessage(tx, r))
+	return leaveQueue(tx, r)
 }
 
-// stall records since when a run has waited for Slack or for a node, and updates the run's message.
-func stall(tx store.Tx, r *runs.Run, ans gate.Answer, reading *gate.Replan) error {
+// leaveQueue lets a run wait outside its queue, and updates the run's message.
+func leaveQueue(tx store.Tx, r *runs.Run) error {
+	r.Unstall()
+	if err := queue.Leave(tx, r); err != nil {
+		return err
+	}
+	return updateMessage(tx, r)
+}
+
+// stall records since when a run has waited for Slack or for a node, and updates the run's message. reading may be nil.
+func stall(tx store.Tx, r *runs.Run, answer gate.Answer, reading *gate.Replan) error {
 	now := time.Now().UTC().Round(0)
-	alreadyRecorded := ans.For == gate.Slack && !r.Unsure.IsZero() || ans.For == gate.Contact && r.NoContact != nil
-	if alreadyRecorded {
+	alreadyWaitsForSlack := answer.For == gate.Slack && !r.Unsure.IsZero()
+	alreadyWaitsForNode := answer.For == gate.Contact && r.NoContact != nil
+	if alreadyWaitsForSlack || alreadyWaitsForNode {
 		return runs.ErrUnchanged
 	}
 
 	r.Unstall()
-	until := ans.Until
-	words := "%s. alsbot keeps trying. The run will start once there is contact, or end at %s"
+	until := answer.Until
+	format := "%s. alsbot keeps trying. The run will start once there is contact, or end at %s"
 	if isYetToAsk(*r) {
-		words = "%s. alsbot tries again at least each hour until %s, and then asks for approval"
+		format = "%s. alsbot tries again at least each hour until %s, and then asks for approval"
 		if reading != nil && reading.SkipsDead {
-			words += " for the other hosts"
+			format += " for the other hosts"
 		}
 	}
 
-	if ans.For == gate.Slack {
+	if answer.For == gate.Slack {
 		r.Unsure = now
 		until = now.Add(gate.StartBy)
-		words = "%s. The run will start once that works, or expire at %s"
+		format = "%s. The run will start once that works, or expire at %s"
 	} else {
-		r.NoContact = &runs.LostContact{Since: now, Cause: ans.Why}
+		r.NoContact = &runs.LostContact{Since: now, Cause: answer.Why}
 	}
 
-	if !ans.Deadline.IsZero() && ans.Deadline.Before(until) {
-		until = ans.Deadline
+	if !answer.Deadline.IsZero() && answer.Deadline.Before(until) {
+		until = answer.Deadline
 	}
 
-	r.Remark = fmt.Sprintf(words, ans.Why, until.UTC().Format("15:04 MST"))
+	r.Remark = fmt.Sprintf(format, answer.Why, until.UTC().Format("15:04 MST"))
 	return updateMessage(tx, r)
 }
 
 // replan replaces the plan of a run with a different one. The run keeps its position in the queue.
-func (s *Starter) replan(tx store.Tx, r *runs.Run, ans gate.Answer, now *gate.Replan) error {
-	if r.Plan.Nothing != "" { // A form has shown no steps that the new plan could differ from.
+func (s *Starter) replan(tx store.Tx, r *runs.Run, answer gate.Answer, reading *gate.Replan) error {
+	if r.Plan.Nothing != "" { // A form showed no steps that the new plan could differ from.
 		r.Shown = ""
 	}
-	r.Cluster = now.Cluster
-	r.Plan = &now.Plan
-	r.Digest = now.Plan.Digest()
+
+	r.Cluster = reading.Cluster
+	r.Plan = &reading.Plan
+	r.Digest = reading.Plan.Digest()
 	r.Waited = false
-	r.Changed = ans.Why
+	r.Changed = answer.Why
 	return s.Queues.Route(tx, r)
 }

@@ -4,14 +4,14 @@
 // data, and then simply fails. A reboot is ordered once, and only a new boot ID proves it. Success is judged by the cluster's state, and
 // not by an exit status. If that state can't be read, the run is unconfirmed.
 //
-// The steps of a read run in parallel. A change runs only its downloads, its backups and the turns of a roll in parallel. Each host at
-// work has a lane, which is a copy of the run with only its own steps (lanes.go). The budget isn't stored: a step is on record before it
-// is sent, so after a crash the steps say which turns have begun.
+// The steps of a read run in parallel. A change runs only its downloads, its backups and the turns of a roll in parallel. Each host that
+// is being worked on has a lane, which is a copy of the run with only that host's steps (lanes.go). The budget isn't stored: a step is
+// recorded before it is sent, so after a crash the steps say which turns have begun.
 //
 // No approval depends on a baseline or a guard. A baseline is stored with the step that takes it, and is in the machine's record from the
-// first change until the host passes. If a later look finds a loss, that host's comparison fails after all (relapse.go). A plan only
-// notes the names of the services that run, for waiting.go. A step with a Guard gets a look at its host just before it is sent, and that
-// look can only leave something out.
+// first change until the host passes. If a later inspection finds a loss, that host's comparison fails after all (relapse.go). A plan
+// only notes the names of the services that run, for waiting.go. If a step has a Guard, its host is inspected just before the step is
+// sent, and that inspection can only leave something out.
 package worker
 
 import (
@@ -46,28 +46,32 @@ import (
 // before the archive exists. It records nothing.
 func (w *Worker) Written(ctx context.Context, id string) (int64, error) {
 	r, _, err := w.Ledger.Load(ctx, id)
-	i := r.InFlight()
-	if err != nil || r.State != runs.Running || i < 0 {
+	if err != nil {
 		return 0, err
 	}
 
-	probe, writes := r.Steps[i].Step.SizeProbe()
+	i := r.InFlight()
+	if r.State != runs.Running || i < 0 {
+		return 0, nil
+	}
+
+	sizeProbe, writes := r.Steps[i].Step.SizeProbe()
 	if !writes {
 		return 0, nil
 	}
 
-	seen, err := w.Prober.Probe(ctx, r.Cluster, []model.Step{probe})
+	seen, err := w.Prober.Probe(ctx, r.Cluster, []model.Step{sizeProbe})
 	if err != nil || !seen[0].OK() {
 		return 0, err
 	}
 
 	output := strings.TrimSpace(string(seen[0].Output))
-	// A login script may print lines before the size.
-	bytes, err := strconv.ParseInt(output[strings.LastIndexByte(output, '\n')+1:], 10, 64)
+	lastLine := output[strings.LastIndexByte(output, '\n')+1:] // A login script may print lines before the size.
+	size, err := strconv.ParseInt(lastLine, 10, 64)
 	if err != nil {
 		return 0, fmt.Errorf("reading the size of the archive of run %s: %w", id, err)
 	}
-	return bytes, nil
+	return size, nil
 }
 
 // Worker runs the steps of runs on their nodes and judges the result.
@@ -97,10 +101,13 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 	if err != nil {
 		return planner.FailRun(ctx, w.Ledger, r.ID, err)
 	}
+
 	prepareResumedSteps(&r)
 	resetCopyReadings(&r)
+
 	ahead := new(readAhead)
 	defer ahead.end()
+
 	for first := 0; first < len(r.Steps); {
 		end := endOfPart(&r, first)
 		lost, err := w.runPart(ctx, d, op, &r, span{first, end}, ahead)
@@ -118,6 +125,7 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 		}
 		first = end
 	}
+
 	return w.judge(ctx, d, op, r, ahead)
 }
 
@@ -129,7 +137,11 @@ func endOfPart(r *runs.Run, first int) int {
 	}
 
 	end := first + 1
-	for isTurn(r, first) && end < len(r.Steps) && isTurn(r, end) {
+	if !isTurn(r, first) {
+		return end
+	}
+
+	for end < len(r.Steps) && isTurn(r, end) {
 		end++
 	}
 	return end
@@ -139,7 +151,8 @@ func endOfPart(r *runs.Run, first int) int {
 func (w *Worker) runPart(ctx context.Context, d *driver.Driver, op model.Operation, r *runs.Run, part span,
 	ahead *readAhead) (lost *lostStep, err error) {
 	first, end := part.first, part.end
-	if !isTurn(r, first) && !isDownload(r, first) {
+	isSingleStep := !isTurn(r, first) && !isDownload(r, first)
+	if isSingleStep {
 		if !r.Steps[first].Ended.IsZero() || !isLeft(r.Steps[first], r.Skips(first)) {
 			return nil, nil
 		}
@@ -150,7 +163,8 @@ func (w *Worker) runPart(ctx context.Context, d *driver.Driver, op model.Operati
 	}
 
 	untouched := !slices.ContainsFunc(r.Steps[first:end], func(s runs.StepRecord) bool { return s.Sent || !s.Ended.IsZero() })
-	if untouched && !r.Skips(first) { // If the first step is withheld, it has failed, and that keeps all others from beginning.
+	if untouched && !r.Skips(first) {
+		// The answer isn't needed here. A first step that is withheld counts as failed, which keeps all other steps from beginning.
 		if _, err := w.mayBegin(ctx, d, op, r, first); err != nil {
 			return nil, err
 		}
@@ -165,12 +179,13 @@ func (w *Worker) runPart(ctx context.Context, d *driver.Driver, op model.Operati
 	return lost, cmp.Or(err, w.refresh(ctx, r))
 }
 
-// isLeft reports whether a step has yet to be run. A command that may be running is followed to its end even if it is skipped.
+// isLeft reports whether a step still has to be run. A command that may be running is followed to its end even if its step is skipped.
 func isLeft(s runs.StepRecord, skipped bool) bool {
 	return s.Ended.IsZero() && (!skipped || s.InFlight())
 }
 
-// carryOut runs step i, which may begin. It returns the step if its outcome is unknown.
+// carryOut runs step i, which must be allowed to begin, together with the following steps that may run in parallel with it. It returns
+// the step if its outcome is unknown.
 func (w *Worker) carryOut(ctx context.Context, d *driver.Driver, r *runs.Run, i int) (lost *lostStep, err error) {
 	s := &r.Steps[i]
 	// Some commands end with figures that come from the results of earlier steps. A command that was sent must stay as it is.
@@ -199,21 +214,22 @@ func (w *Worker) carryOut(ctx context.Context, d *driver.Driver, r *runs.Run, i 
 	return nil, w.refresh(ctx, r)
 }
 
-// refresh gives a run what others may have stored since it was read. It returns driver.ErrEnded if the run has ended.
+// refresh copies into r what others may have stored since r was read, above all a cancel. It returns driver.ErrEnded if the run has
+// ended.
 func (w *Worker) refresh(ctx context.Context, r *runs.Run) error {
-	now, err := w.Ledger.LoadOutline(ctx, r.ID)
+	stored, err := w.Ledger.LoadOutline(ctx, r.ID)
 	if err != nil {
 		return err
 	}
-	if now.State.Final() {
+	if stored.State.Final() {
 		return driver.ErrEnded
 	}
 
-	r.Cancel = now.Cancel
-	r.Remark = now.Remark
-	r.Unresponsive = now.Unresponsive
-	r.Troubled = now.Troubled
-	r.Cluster.OS.NeverReboot = now.Cluster.OS.NeverReboot
+	r.Cancel = stored.Cancel
+	r.Remark = stored.Remark
+	r.Unresponsive = stored.Unresponsive
+	r.Troubled = stored.Troubled
+	r.Cluster.OS.NeverReboot = stored.Cluster.OS.NeverReboot
 	return nil
 }
 
@@ -223,6 +239,7 @@ func (w *Worker) markLost(ctx context.Context, run runs.Run, lost lostStep) erro
 		if r.State.Final() {
 			return runs.ErrUnchanged
 		}
+
 		step := slices.IndexFunc(r.Steps, func(s runs.StepRecord) bool { return s.ID == lost.id })
 		r.Lose(step, lost.exit.Why)
 		r.Steps[step].Over = lost.exit.Over
@@ -230,6 +247,7 @@ func (w *Worker) markLost(ctx context.Context, run runs.Run, lost lostStep) erro
 	})
 }
 
+// restoredSince reports whether the store was restored from a snapshot after a time. Steps may then have run without a record.
 func (w *Worker) restoredSince(ctx context.Context, since time.Time) (restored bool, err error) {
 	err = w.Store.View(ctx, func(tx store.Tx) error {
 		restored, err = auditlog.RestoredSince(tx, since)
@@ -246,6 +264,7 @@ func (w *Worker) Collect(ctx context.Context, r *runs.Run, i int, t executor.Tar
 	if err := recorder.loadEarlierOutput(); err != nil {
 		return executor.Exit{}, err
 	}
+
 	exit, err := w.Runner.Run(ctx, t, executor.Command{ID: s.ID, Argv: s.Step.Command(), Offset: s.Size, Started: true}, recorder)
 	if exit.State == executor.Finished {
 		s.Exit = &exit.Status
