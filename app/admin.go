@@ -24,9 +24,8 @@ import (
 	"alsbot/store"
 )
 
-// admin serves health and metrics over TCP, which reveal nothing about runs.
-// It serves the local command line over a socket that only the bot's own user
-// and root can open.
+// admin serves two kinds of requests. Over TCP, it serves health and metrics, which reveal nothing about runs.
+// Over a Unix socket, which only the bot's own user and root can open, it serves the local command line.
 type admin struct {
 	app     *App
 	metrics *metrics.Set
@@ -38,18 +37,24 @@ func newAdmin(a *App, m *metrics.Set) *admin {
 	return &admin{app: a, metrics: m, cleaner: mask.NewCleaner(a.cfg.Secrets()...)}
 }
 
-// stopWait is how long requests in progress may take when alsbot stops.
-const stopWait = 2 * time.Second
+const (
+	// stopWait is how long requests in progress may take when alsbot stops.
+	stopWait = 2 * time.Second
 
+	// maxRequestBytes limits the body of a request from the command line.
+	maxRequestBytes = 64 << 10
+)
+
+// run serves requests until ctx ends. Once it listens, it notifies systemd that alsbot is ready.
 func (ad *admin) run(ctx context.Context) error {
-	return listen(ctx, ad.app.cfg.Admin, ad.health(), ad.local(), func(ctx context.Context) error {
+	return listen(ctx, ad.app.cfg.Admin, ad.healthHandler(), ad.localHandler(), func(ctx context.Context) error {
 		return notifySystemd(ctx, ad.app.log, ad.app.readsStore)
 	})
 }
 
-// listen serves health and local until ctx ends. It calls then once the command
-// line can reach alsbot.
-func listen(ctx context.Context, cfg config.Admin, health, local http.Handler, then func(context.Context) error) error {
+// listen serves health on the TCP address of cfg and local on its socket, until ctx ends. Each is left out if cfg doesn't set it.
+// listen calls whenListening once the command line can reach alsbot.
+func listen(ctx context.Context, cfg config.Admin, health, local http.Handler, whenListening func(context.Context) error) error {
 	g, gctx := errgroup.WithContext(ctx)
 	if addr := cfg.Listen; addr != "" {
 		l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", addr)
@@ -67,14 +72,14 @@ func listen(ctx context.Context, cfg config.Admin, health, local http.Handler, t
 		g.Go(func() error { return serve(gctx, l, local) })
 	}
 
-	g.Go(func() error { return then(gctx) })
+	g.Go(func() error { return whenListening(gctx) })
 	return g.Wait()
 }
 
-// listenSocket replaces a socket that an earlier bot left. The store's lock
-// has already ruled out that another bot of this installation is alive.
+// listenSocket listens on a Unix socket, and replaces the socket file that an earlier bot left at path. That is safe, because
+// the store's lock already ruled out that another bot of this installation is alive.
 func listenSocket(ctx context.Context, path string) (net.Listener, error) {
-	if err := notASocket(path); err != nil {
+	if err := checkSocketPath(path); err != nil {
 		return nil, err
 	}
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -82,24 +87,24 @@ func listenSocket(ctx context.Context, path string) (net.Listener, error) {
 	}
 
 	// The socket gets the mode 0600, so that only the bot's user and root can open it.
-	old := unix.Umask(0o177)
+	previousMask := unix.Umask(0o177)
 	l, err := (&net.ListenConfig{}).Listen(ctx, "unix", path)
-	unix.Umask(old)
+	unix.Umask(previousMask)
 	if err != nil {
 		return nil, fmt.Errorf("listening on the socket %s (admin.socket): %w", path, err)
 	}
 	return l, nil
 }
 
-// notASocket returns an error if a file of another kind has the socket's path.
-func notASocket(path string) error {
+// checkSocketPath returns an error if a file exists at path and isn't a socket.
+func checkSocketPath(path string) error {
 	if info, err := os.Lstat(path); err == nil && info.Mode().Type() != os.ModeSocket {
 		return fmt.Errorf("admin.socket: %s exists but isn't a socket: set another path, or move that file away", path)
 	}
 	return nil
 }
 
-// AtSocket returns a client of the bot that listens on a socket, whatever the host of its URLs.
+// AtSocket returns an HTTP client that sends every request to the bot's Unix socket at path. It ignores the host in URLs.
 func AtSocket(path string) *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -108,19 +113,24 @@ func AtSocket(path string) *http.Client {
 	}}
 }
 
+// serve answers HTTP requests on l until ctx ends. Requests in progress then get stopWait to finish.
 func serve(ctx context.Context, l net.Listener, h http.Handler) error {
 	srv := &http.Server{
-		Handler: h, ReadHeaderTimeout: 5 * time.Second, MaxHeaderBytes: 16 << 10,
-		ConnContext: withPeer,
-		BaseContext: func(net.Listener) context.Context { return ctx },
+		Handler:           h,
+		ReadHeaderTimeout: 5 * time.Second,
+		MaxHeaderBytes:    16 << 10,
+		ConnContext:       withPeer,
+		BaseContext:       func(net.Listener) context.Context { return ctx },
 	}
+
 	stopped := make(chan error, 1)
 	go func() {
 		<-ctx.Done()
-		sctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopWait)
+		stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopWait)
 		defer cancel()
-		stopped <- srv.Shutdown(sctx)
+		stopped <- srv.Shutdown(stopCtx)
 	}()
+
 	if err := srv.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
@@ -128,67 +138,45 @@ func serve(ctx context.Context, l net.Listener, h http.Handler) error {
 	return <-stopped
 }
 
-// health returns the handler for requests from outside the host.
-func (ad *admin) health() http.Handler {
+// healthHandler returns the handler for requests from outside the host.
+func (ad *admin) healthHandler() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { say(w, http.StatusOK, "ok\n") })
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { respondText(w, http.StatusOK, "ok\n") })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
+		// The answer lists every reason why alsbot isn't ready.
 		if err := errors.Join(ad.app.store.Ready(), ad.app.chat.Ready()); err != nil {
-			say(w, http.StatusServiceUnavailable, err.Error()+"\n")
+			respondText(w, http.StatusServiceUnavailable, err.Error()+"\n")
 			return
 		}
-		say(w, http.StatusOK, "ready\n")
+		respondText(w, http.StatusOK, "ready\n")
 	})
 
 	mux.Handle("GET /metrics", ad.metrics.Handler())
 	return mux
 }
 
-// local returns the handler for the command line's requests over the socket.
-func (ad *admin) local() http.Handler {
-	e := ad.app.engine
+// localHandler returns the handler for the command line's requests over the socket.
+func (ad *admin) localHandler() http.Handler {
+	engine := ad.app.engine
 	mux := http.NewServeMux()
-	mux.HandleFunc("POST /ask", func(w http.ResponseWriter, r *http.Request) {
-		var q struct{ Key, Text string }
-		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 64<<10)).Decode(&q); err != nil {
-			say(w, http.StatusBadRequest, "reading the request: "+err.Error()+"\n")
-			return
-		}
-		ans, err := e.Ask(r.Context(), reply.Ask{Key: "local/" + q.Key, By: peer(r), Text: q.Text})
-		respond(w, ans, err)
-	})
-
+	mux.HandleFunc("POST /ask", ad.ask)
 	mux.HandleFunc("POST /propose", ad.propose)
 	mux.HandleFunc("GET /runs", ad.listRuns)
-	mux.HandleFunc("GET /runs/{id}", func(w http.ResponseWriter, r *http.Request) {
-		run, approval, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
-		// Anyone with the response URL can answer as alsbot, so the caller doesn't get it.
-		run.Origin.ResponseURL = ""
-		run.Approvers = approval.Approvers()
-		if err == nil && run.Request.Has(model.FlagBreakGlass) {
-			err = ad.app.store.View(r.Context(), func(tx store.Tx) (err error) {
-				run.Next, err = report.NextWithReview(tx, ad.app.cfg, run)
-				return err
-			})
-		}
-
-		respond(w, withoutScriptsIfHuge(ad.masked(run), r.URL.Query().Has("brief")), err)
-	})
-
+	mux.HandleFunc("GET /runs/{id}", ad.getRun)
 	mux.HandleFunc("GET /runs/{id}/output", ad.output)
 	mux.HandleFunc("GET /runs/{id}/written", func(w http.ResponseWriter, r *http.Request) {
-		bytes, err := e.Written(r.Context(), r.PathValue("id"))
+		bytes, err := engine.Written(r.Context(), r.PathValue("id"))
 		respond(w, bytes, err)
 	})
 
 	mux.HandleFunc("GET /runs/{id}/promotion", func(w http.ResponseWriter, r *http.Request) {
 		run, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
-		respond(w, e.Promotion(r.Context(), run), err)
+		respond(w, engine.Promotion(r.Context(), run), err)
 	})
 
 	mux.HandleFunc("GET /known", func(w http.ResponseWriter, r *http.Request) {
-		f, err := e.Form(r.Context(), peer(r), model.Request{Cluster: r.URL.Query().Get("cluster")}, "")
-		respond(w, f.Names, err)
+		form, err := engine.Form(r.Context(), peer(r), model.Request{Cluster: r.URL.Query().Get("cluster")}, "")
+		respond(w, form.Names, err)
 	})
 
 	mux.HandleFunc("GET /cores", func(w http.ResponseWriter, r *http.Request) {
@@ -206,7 +194,7 @@ func (ad *admin) local() http.Handler {
 		respond(w, id, err)
 	})
 
-	mux.HandleFunc("POST /reload", reloading(ad.reload))
+	mux.HandleFunc("POST /reload", reloadHandler(ad.reload))
 	mux.HandleFunc("GET /snapshot", ad.snapshot)
 	mux.HandleFunc("POST /snapshots", ad.takeSnapshots)
 	mux.HandleFunc("GET /watch", ad.watch)
@@ -214,8 +202,8 @@ func (ad *admin) local() http.Handler {
 	mux.HandleFunc("GET /nagios", ad.nagios)
 	mux.HandleFunc("GET /doctor", ad.doctor)
 	mux.HandleFunc("GET /reconcile", func(w http.ResponseWriter, r *http.Request) {
-		found, err := ad.app.housekeeper.Reconcile(r.Context())
-		respond(w, found, err)
+		result, err := ad.app.housekeeper.Reconcile(r.Context())
+		respond(w, result, err)
 	})
 
 	mux.Handle("GET /metrics", ad.metrics.Handler())
@@ -224,8 +212,45 @@ func (ad *admin) local() http.Handler {
 	return onlyOwnRelease(mux)
 }
 
-// reloading answers with the mistakes that keep alsbot from reloading its config.
-func reloading(reload func() error) http.HandlerFunc {
+// ask passes a command that was typed on the command line to the engine, and responds with the engine's answer.
+func (ad *admin) ask(w http.ResponseWriter, r *http.Request) {
+	var command struct{ Key, Text string }
+	if !decodeBody(w, r, &command) {
+		return
+	}
+
+	answer, err := ad.app.engine.Ask(r.Context(), reply.Ask{Key: "local/" + command.Key, By: peer(r), Text: command.Text})
+	respond(w, answer, err)
+}
+
+// getRun responds with one run and its approvers. Secrets are masked.
+func (ad *admin) getRun(w http.ResponseWriter, r *http.Request) {
+	run, approval, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
+	if err != nil {
+		respond(w, nil, err)
+		return
+	}
+
+	// Anyone with the response URL can answer as alsbot, so the caller doesn't get it.
+	run.Origin.ResponseURL = ""
+	run.Approvers = approval.Approvers()
+
+	if run.Request.Has(model.FlagBreakGlass) {
+		err := ad.app.store.View(r.Context(), func(tx store.Tx) (err error) {
+			run.Next, err = report.NextWithReview(tx, ad.app.cfg, run)
+			return err
+		})
+		if err != nil {
+			respond(w, nil, err)
+			return
+		}
+	}
+
+	respond(w, withoutScriptsIfHuge(ad.masked(run), r.URL.Query().Has("brief")), nil)
+}
+
+// reloadHandler returns a handler that calls reload. It responds with the mistakes that prevent the reload, or "" after a success.
+func reloadHandler(reload func() error) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		mistakes := ""
 		if err := reload(); err != nil {
@@ -235,27 +260,57 @@ func reloading(reload func() error) http.HandlerFunc {
 	}
 }
 
+// listRuns responds with the runs that match the query, and their approvers. The parameter n limits their number.
 func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
-	q := r.URL.Query()
-	n, err := strconv.Atoi(q.Get("n"))
-	if err != nil || n < 1 {
-		n = 20
+	const defaultLimit = 20
+	query := r.URL.Query()
+	limit, err := strconv.Atoi(query.Get("n"))
+	if err != nil || limit < 1 {
+		limit = defaultLimit
 	}
 
-	req := model.Request{Operation: "runs", Args: q["state"], Flags: q, Cluster: q.Get("cluster")}
-	found, err := ad.app.engine.FindRuns(r.Context(), peer(r), req, n)
-	// The cluster was given by its former name, and its runs have moved to the present name.
-	if c, ok := ad.app.cfg.Cluster(req.Cluster); ok && c.Name != req.Cluster && len(found.Runs) == 0 && err == nil {
-		req.Cluster = c.Name
-		found, err = ad.app.engine.FindRuns(r.Context(), peer(r), req, n)
+	req := model.Request{Operation: "runs", Args: query["state"], Flags: query, Cluster: query.Get("cluster")}
+	matches, err := ad.findRuns(r.Context(), peer(r), req, limit)
+	if err != nil {
+		respond(w, nil, err)
+		return
 	}
 
-	for i := range found.Runs {
-		found.Runs[i] = withoutScriptsIfHuge(ad.masked(found.Runs[i]), q.Has("brief"))
-		found.Runs[i].Origin.ResponseURL = "" // Anyone with this URL can answer as alsbot.
+	for i := range matches {
+		matches[i] = withoutScriptsIfHuge(ad.masked(matches[i]), query.Has("brief"))
+		matches[i].Origin.ResponseURL = "" // Anyone with this URL can answer as alsbot.
 	}
 
-	respond(w, found.Runs, errors.Join(err, ad.addApprovers(r.Context(), found.Runs)))
+	err = ad.addApprovers(r.Context(), matches)
+	respond(w, matches, err)
+}
+
+// findRuns returns up to limit runs that match req. If req uses a cluster's former name and nothing matches, findRuns tries
+// the present name, because the runs move to that name.
+func (ad *admin) findRuns(ctx context.Context, by runs.Principal, req model.Request, limit int) ([]runs.Run, error) {
+	list, err := ad.app.engine.FindRuns(ctx, by, req, limit)
+	if err != nil {
+		return nil, err
+	}
+
+	cluster, isKnown := ad.app.cfg.Cluster(req.Cluster)
+	isFormerName := isKnown && cluster.Name != req.Cluster
+	if !isFormerName || len(list.Runs) > 0 {
+		return list.Runs, nil
+	}
+
+	req.Cluster = cluster.Name
+	list, err = ad.app.engine.FindRuns(ctx, by, req, limit)
+	return list.Runs, err
+}
+
+// decodeBody reads the JSON body of a request into v. If that fails, it responds with the error and returns false.
+func decodeBody(w http.ResponseWriter, r *http.Request, v any) bool {
+	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxRequestBytes)).Decode(v); err != nil {
+		respondText(w, http.StatusBadRequest, "reading the request: "+err.Error()+"\n")
+		return false
+	}
+	return true
 }
 
 // respond answers with v as JSON or, if err isn't nil, with the error's text and a fitting HTTP status.
@@ -263,39 +318,45 @@ func respond(w http.ResponseWriter, v any, err error) {
 	if errors.Is(err, context.Canceled) {
 		panic(http.ErrAbortHandler) // The bot is stopping or the client is gone, so there is no answer.
 	}
+
 	if err != nil {
-		if nf, ok := errors.AsType[*runs.NotFoundError](err); ok { // The command line adds its own advice.
-			say(w, http.StatusNotFound, fmt.Sprintf("there is no run %q\n", nf.ID))
+		if notFound, ok := errors.AsType[*runs.NotFoundError](err); ok { // The command line adds its own advice.
+			respondText(w, http.StatusNotFound, fmt.Sprintf("there is no run %q\n", notFound.ID))
 			return
 		}
+
 		code := http.StatusInternalServerError
 		if errors.As(err, new(*model.Refusal)) {
 			code = http.StatusBadRequest
 		}
-		say(w, code, err.Error()+"\n")
+		respondText(w, code, err.Error()+"\n")
 		return
 	}
 
 	w.Header().Set("Content-Type", "application/json")
 	if err := json.NewEncoder(w).Encode(v); err != nil {
-		panic(http.ErrAbortHandler) // the client is gone
+		panic(http.ErrAbortHandler) // The client is gone.
 	}
 }
 
-// say answers with plain text.
-func say(w http.ResponseWriter, code int, text string) {
+// respondText answers with plain text.
+func respondText(w http.ResponseWriter, code int, text string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.WriteHeader(code)
-	_, _ = w.Write([]byte(text)) // the client may be gone
+	_, _ = w.Write([]byte(text)) // The client may be gone.
 }
 
-// maxHostsWithScripts is the largest roll that is sent with the text of its scripts, which each host's steps repeat.
+// maxHostsWithScripts is the number of hosts up to which a run is sent with the text of its scripts. The steps of each host
+// repeat that text.
 const maxHostsWithScripts = 400
 
-// withoutScriptsIfHuge returns a very large roll with "" in place of each script's text. A caller that prints no scripts sets brief,
-// and gets every run of so many hosts in that form. It changes the run's plan.
+// withoutScriptsIfHuge replaces the text of each script by "" if the run is a roll of more than maxHostsWithScripts hosts.
+// A caller that prints no scripts sets brief, which does the same to runs that aren't rolls. The steps of r are changed in place.
 func withoutScriptsIfHuge(r runs.Run, brief bool) runs.Run {
-	if r.Plan == nil || r.Plan.Roll == nil && !brief {
+	if r.Plan == nil {
+		return r
+	}
+	if r.Plan.Roll == nil && !brief {
 		return r
 	}
 
@@ -308,19 +369,19 @@ func withoutScriptsIfHuge(r runs.Run, brief bool) runs.Run {
 		return r
 	}
 
-	drop := func(s *model.Step) {
+	dropScript := func(s *model.Step) {
 		if s.IsScript() {
-			s.Argv[2] = ""
+			s.Argv[2] = "" // A script's command is `sh -c TEXT NAME ARG…`.
 		}
 	}
 
 	for i := range r.Steps {
-		drop(&r.Steps[i].Step)
+		dropScript(&r.Steps[i].Step)
 	}
 
 	for _, steps := range [][]model.Step{r.Plan.Steps, r.Plan.Verify} {
 		for i := range steps {
-			drop(&steps[i])
+			dropScript(&steps[i])
 		}
 	}
 

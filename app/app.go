@@ -1,7 +1,7 @@
 // Package app builds the parts of alsbot in one straight function, runs them
 // as one group and stops them in reverse.
 //
-// Without Slack, the outbox is still written. The type noSlack takes the bot's place, and empties it into the log.
+// Without Slack, the outbox is still written. The type noSlack then replaces the bot, and moves the outbox's rows to the log.
 package app
 
 import (
@@ -51,7 +51,7 @@ type App struct {
 	offline     bool     // An offline App opens no socket: see InProcess.
 }
 
-// Start is what a start depends on besides the config.
+// Start contains what a start of alsbot needs besides the config.
 type Start struct {
 	// Reload makes alsbot start again with a changed config. It returns the errors
 	// that prevent the reload.
@@ -66,20 +66,22 @@ type Start struct {
 	replica *replica // StandBy sets replica for the engine etcd.
 }
 
-// New builds the parts and opens the store. It doesn't listen yet. Its errors
-// are for people; callers can match store.ErrHeld, store.ErrDamaged and
-// *config.Error.
-func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
+// New builds the parts of alsbot and opens the store. It doesn't listen yet. Its errors
+// are written for people. Callers can match store.ErrHeld, store.ErrDamaged and *config.Error.
+func New(cfg *config.Config, log *slog.Logger, start Start) (_ *App, err error) {
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, how.replica.close())
+			err = errors.Join(err, start.replica.close())
 		}
 	}()
 
+	// Warnings and errors also go to recent, from which `alsbot doctor` reads them.
 	recent := &recentLog{}
-	log = slog.New(slog.NewMultiHandler(log.Handler(), slog.NewTextHandler(recent, &slog.HandlerOptions{Level: slog.LevelWarn})))
-	m := metrics.New()
-	st, lost, err := how.openStore(cfg, m, log)
+	recentHandler := slog.NewTextHandler(recent, &slog.HandlerOptions{Level: slog.LevelWarn})
+	log = slog.New(slog.NewMultiHandler(log.Handler(), recentHandler))
+
+	metricSet := metrics.New()
+	st, lost, err := start.openStore(cfg, metricSet, log)
 	if err != nil {
 		return nil, err
 	}
@@ -103,22 +105,31 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 
 	exec := executor.New(log)
 	var nodes executor.Runner = exec
-	if in := how.InProcess; in != nil {
-		nodes = in.Nodes
-		client.Measure(func(http.RoundTripper) http.RoundTripper { return in.Slack })
+	if inProcess := start.InProcess; inProcess != nil {
+		nodes = inProcess.Nodes
+		client.Measure(func(http.RoundTripper) http.RoundTripper { return inProcess.Slack })
 	}
 
-	client.Measure(m.TimeSlack)
+	client.Measure(metricSet.TimeSlack)
 	if exec.Owner, err = runs.Installation(context.Background(), st); err != nil {
 		return nil, err
 	}
 
-	a := &App{cfg: cfg, log: log, store: st, exec: exec, head: headOf(cfg), recent: recent, replica: how.replica,
-		offline: how.InProcess != nil, ledger: runs.NewLedger(st, append(housekeeping.Hooks(cfg), notify.Ended(cfg))...)}
+	a := &App{
+		cfg:     cfg,
+		log:     log,
+		store:   st,
+		exec:    exec,
+		head:    headOf(cfg),
+		recent:  recent,
+		replica: start.replica,
+		offline: start.InProcess != nil,
+		ledger:  runs.NewLedger(st, append(housekeeping.Hooks(cfg), notify.Ended(cfg))...),
+	}
 	a.engine, err = jobs.New(jobs.Options{
 		Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Directory: client, Log: log, Version: Version(),
 		Ended: func(ctx context.Context, r runs.Run) {
-			m.Ended(r)
+			metricSet.Ended(r)
 			a.housekeeper.Ended(ctx, r)
 		},
 	})
@@ -133,12 +144,15 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 		a.chat = &noSlack{store: st, ledger: a.ledger, log: log, clean: client.Cleaner.Line, logged: map[uint64]bool{}}
 	}
 
-	a.notifier = notify.New(notify.Options{Config: cfg, Store: st, Log: log, Clean: client.Cleaner.Line, Away: a.chat.Away,
-		CleanLines: func(text string) string { return mask.NewCleaner(cfg.Secrets()...).Text(text) }})
-	m.Watch(cfg, st, a.chat.Ready, exec.Connections)
-	a.admin = newAdmin(a, m)
-	a.admin.reload = how.Reload
-	if how.Reload == nil {
+	a.notifier = notify.New(notify.Options{
+		Config: cfg, Store: st, Log: log, Clean: client.Cleaner.Line, Away: a.chat.Away,
+		CleanLines: func(text string) string { return mask.NewCleaner(cfg.Secrets()...).Text(text) },
+	})
+	metricSet.Watch(cfg, st, a.chat.Ready, exec.Connections)
+
+	a.admin = newAdmin(a, metricSet)
+	a.admin.reload = start.Reload
+	if start.Reload == nil {
 		a.admin.reload = func() error { return errors.New("this alsbot can't reload its config: restart it") }
 	}
 
@@ -146,30 +160,32 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 }
 
 // openStore opens the store with callbacks that log migrations and slow commits. lost is true if the store's file was missing.
-func (how *Start) openStore(cfg *config.Config, m *metrics.Set, log *slog.Logger) (st store.Store, lost bool, err error) {
-	opts := []store.Option{store.Committed(m.Committed),
-		store.Lost(func(output string) {
-			lost = true
-			log.Warn("the store's file is missing, so alsbot starts with an empty one and keeps the output of earlier runs", "output", output)
-		}), store.Migrated(func(from, to int) {
-			log.Info("the store was brought to the schema of this version", "from", from, "to", to)
-		}), store.Slow(func(commit time.Duration) {
-			advice := "the disk of the store is slow, which delays every answer: check what else uses it, or put store.path on a local disk"
-			if cfg.Store.Engine == "etcd" {
-				advice = "etcd is slow, which delays every answer: check its members' disks, and the network between them"
-			}
-			log.Warn(advice, "commit", commit.Round(time.Millisecond), "path", cfg.Store.Path)
-		})}
+func (start *Start) openStore(cfg *config.Config, m *metrics.Set, log *slog.Logger) (st store.Store, lost bool, err error) {
+	onLost := func(output string) {
+		lost = true
+		log.Warn("the store's file is missing, so alsbot starts with an empty one and keeps the output of earlier runs", "output", output)
+	}
+	onMigrated := func(from, to int) {
+		log.Info("the store was brought to the schema of this version", "from", from, "to", to)
+	}
+	onSlow := func(commit time.Duration) {
+		advice := "the disk of the store is slow, which delays every answer: check what else uses it, or put store.path on a local disk"
+		if cfg.Store.Engine == "etcd" {
+			advice = "etcd is slow, which delays every answer: check its members' disks, and the network between them"
+		}
+		log.Warn(advice, "commit", commit.Round(time.Millisecond), "path", cfg.Store.Path)
+	}
 
-	if how.InProcess != nil {
+	opts := []store.Option{store.Committed(m.Committed), store.Lost(onLost), store.Migrated(onMigrated), store.Slow(onSlow)}
+	if start.InProcess != nil {
 		opts = append(opts, store.Ballast(0)) // A test keeps its store in memory, so it reserves no space for a full disk.
 	}
 
-	st, err = how.replica.open(cfg, opts...)
+	st, err = start.replica.open(cfg, opts...)
 	return st, lost, err
 }
 
-// botService gives the Slack bot the engine, which decides on requests, and the ledger, which has the records of runs.
+// botService gives the Slack bot the engine, which decides on requests, and the ledger, which contains the records of runs.
 type botService struct {
 	*jobs.Engine
 	*runs.Ledger
@@ -194,34 +210,37 @@ func OpenStore(cfg *config.Config, opts ...store.Option) (store.Store, error) {
 	if cfg.Store.Engine == "etcd" {
 		return openIdle(cfg, opts)
 	}
+
 	if err := checkStoreDir(cfg); err != nil {
 		return nil, err
 	}
+
 	st, err := store.OpenBolt(cfg.Store.Path, opts...)
-	return st, ownership(err, cfg.Store.Path, os.Getuid())
+	return st, withOwnershipAdvice(err, cfg.Store.Path, os.Getuid())
 }
 
-// ownership adds advice to a permission error. Most often someone has used the
-// store as root, so its files belong to root.
-func ownership(err error, path string, uid int) error {
+// withOwnershipAdvice adds advice to a permission error of the store at path, and returns other errors unchanged. uid is the user
+// of this process. The usual cause is that someone used the store as root, so its files belong to root.
+func withOwnershipAdvice(err error, path string, uid int) error {
 	if !errors.Is(err, os.ErrPermission) {
 		return err
 	}
-	me := userName(uid)
+	currentUser := userName(uid)
 	return fmt.Errorf("%w. This ran as %s. If that is the bot's user, run `chown -R %s: %s*` as root. If not, run this as the bot's user",
-		err, me, strings.TrimPrefix(me, "uid "), shell.Quote(path))
+		err, currentUser, strings.TrimPrefix(currentUser, "uid "), shell.Quote(path))
 }
 
-// Run works until ctx ends or a part fails. Commands on nodes go on after Run
-// returns; the next start attaches to them.
+// Run runs all parts of alsbot until ctx ends or a part fails, and then closes the App. Commands on nodes continue after Run
+// returns, and the next start attaches to them.
 func (a *App) Run(ctx context.Context) error {
 	if err := a.logStart(ctx); err != nil {
 		return errors.Join(err, a.Close())
 	}
 
 	a.noteStart(ctx)
+
 	g, gctx := errgroup.WithContext(ctx)
-	part := func(name string, run func(context.Context) error) {
+	startPart := func(name string, run func(context.Context) error) {
 		g.Go(func() error {
 			if err := run(gctx); err != nil && gctx.Err() == nil {
 				return fmt.Errorf("%s: %w", name, err)
@@ -231,18 +250,20 @@ func (a *App) Run(ctx context.Context) error {
 	}
 
 	if a.offline {
-		part("slack", a.chat.RunWithoutListening)
+		startPart("slack", a.chat.RunWithoutListening)
 	} else {
-		part("admin", a.admin.run)
-		part("slack", a.chat.Run)
+		startPart("admin", a.admin.run)
+		startPart("slack", a.chat.Run)
 	}
 
-	part("jobs", a.engine.Run)
-	part("upkeep", a.housekeeper.Run)
-	part("notify", a.notifier.Run)
-	part("store", a.replica.follow)
-	part("head", func(ctx context.Context) error { return a.head.Follow(ctx, a.store, a.headTrouble) })
-	err := a.ended(ctx, gctx, g.Wait)
+	startPart("jobs", a.engine.Run)
+	startPart("upkeep", a.housekeeper.Run)
+	startPart("notify", a.notifier.Run)
+	startPart("store", a.replica.follow)
+	startPart("head", func(ctx context.Context) error { return a.head.Follow(ctx, a.store, a.headTrouble) })
+
+	err := a.waitForParts(ctx, gctx, g.Wait)
+
 	a.noteStop(context.Cause(ctx), err)
 	if err := a.head.Keep(context.Background(), a.store); err != nil {
 		a.headTrouble(err)
@@ -254,14 +275,16 @@ func (a *App) Run(ctx context.Context) error {
 // stopLimit is how long the parts may take to stop. systemd waits a little longer.
 const stopLimit = 8 * time.Second
 
-// ended waits for the parts, and returns the error that ended them. After stopLimit it abandons a part that hangs, for example on a
-// disk that doesn't answer. That is safe, because every part survives a crash.
-func (a *App) ended(ctx, parts context.Context, wait func() error) error {
-	over := make(chan error, 1)
-	go func() { over <- wait() }()
-	<-parts.Done()
+// waitForParts calls wait, which returns the error that ended the parts. partsCtx ends when the parts must stop, and ctx is its
+// parent. After stopLimit, waitForParts abandons a part that hangs, for example on a disk that doesn't answer. That is safe,
+// because every part survives a crash.
+func (a *App) waitForParts(ctx, partsCtx context.Context, wait func() error) error {
+	stopped := make(chan error, 1)
+	go func() { stopped <- wait() }()
+
+	<-partsCtx.Done()
 	select {
-	case err := <-over:
+	case err := <-stopped:
 		return err
 	case <-time.After(stopLimit):
 	}
@@ -270,19 +293,19 @@ func (a *App) ended(ctx, parts context.Context, wait func() error) error {
 	if ctx.Err() != nil {
 		return nil
 	}
-	return context.Cause(parts)
+	return context.Cause(partsCtx)
 }
 
-// logStart logs the start and how many runs alsbot takes up again.
+// logStart logs the start, with the number of open runs that alsbot resumes.
 func (a *App) logStart(ctx context.Context) error {
-	var open map[runs.State]int
+	var openRuns map[runs.State]int
 	err := a.store.View(ctx, func(tx store.Tx) (err error) {
-		open, err = runs.Open(tx)
+		openRuns, err = runs.Open(tx)
 		return err
 	})
 	if err != nil {
 		if ctx.Err() != nil {
-			return nil // alsbot is already stopping
+			return nil // alsbot is already stopping.
 		}
 		return fmt.Errorf("counting the runs that are under way: %w", err)
 	}
@@ -292,12 +315,12 @@ func (a *App) logStart(ctx context.Context) error {
 		mode = "none"
 	}
 
-	line := []any{"version", Version(), "clusters", len(a.cfg.Clusters), "schedules", len(a.cfg.Schedules), "slack", mode}
+	attrs := []any{"version", Version(), "clusters", len(a.cfg.Clusters), "schedules", len(a.cfg.Schedules), "slack", mode}
 	for _, s := range []runs.State{runs.Running, runs.Queued, runs.Awaiting, runs.Planned} {
-		line = append(line, string(s), open[s])
+		attrs = append(attrs, string(s), openRuns[s])
 	}
 
-	a.log.Info("alsbot is starting", line...)
+	a.log.Info("alsbot is starting", attrs...)
 	return nil
 }
 

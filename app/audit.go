@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -15,41 +14,49 @@ import (
 	"alsbot/store"
 )
 
-// LocalUser is whoever runs this program on the alsbot host.
+// LocalUser returns the user who runs this program on the alsbot host.
 func LocalUser() runs.Principal {
 	return runs.Principal{Source: runs.FromLocal, ID: userName(os.Getuid())}
 }
 
-// noteStart records the start and the config's digest in the audit log. A failure is only logged, so that a full store doesn't stop
-// the work in progress.
+// noteStart logs the config's broken schedules, and records the start and the config in the audit log. A failure is only logged,
+// so that a full store doesn't stop the work in progress.
 func (a *App) noteStart(ctx context.Context) {
-	for _, b := range a.cfg.Broken {
-		a.log.Error(b.Says())
+	for _, broken := range a.cfg.Broken {
+		a.log.Error(broken.Says())
 	}
 
-	digest, err := a.cfg.Digest()
-	if err == nil {
-		err = a.note(ctx, auditlog.Entry{By: runs.System, Action: "started",
-			Detail: fmt.Sprintf("version %s, config sha256 %s", Version(), digest)})
-	}
-	err = errors.Join(err, a.noteConfig(ctx))
+	// The two records are independent, so each is tried.
+	err := errors.Join(a.noteVersionAndDigest(ctx), a.noteConfig(ctx))
 	if err != nil && ctx.Err() == nil {
 		a.log.Error("noting the start in the audit log", "error", err)
 	}
 }
 
+// noteVersionAndDigest appends the entry "started" to the audit log, with alsbot's version and the digest of its config.
+func (a *App) noteVersionAndDigest(ctx context.Context) error {
+	digest, err := a.cfg.Digest()
+	if err != nil {
+		return err
+	}
+
+	detail := fmt.Sprintf("version %s, config sha256 %s", Version(), digest)
+	return a.note(ctx, auditlog.Entry{By: runs.System, Action: "started", Detail: detail})
+}
+
 // noteStop records the stop in the audit log, with the refusals that were not counted there yet. cause is why the
-// context ended, and why is the error of a part that failed, or nil.
-func (a *App) noteStop(cause, why error) {
+// context ended, and partErr is the error of a part that failed, or nil.
+func (a *App) noteStop(cause, partErr error) {
 	ctx := context.Background()
 	detail := "told to stop"
 	switch {
-	case why != nil:
-		detail = "after an error: " + why.Error()
+	case partErr != nil:
+		detail = "after an error: " + partErr.Error()
 	case errors.Is(cause, ErrReload):
 		detail = "to reload its config"
 	}
 
+	// The stop is recorded even if the refusals can't be.
 	const evenIfNotDue = true
 	err := errors.Join(
 		a.ledger.FlushRefusals(ctx, evenIfNotDue),
@@ -60,11 +67,14 @@ func (a *App) noteStop(cause, why error) {
 	}
 }
 
-func (a *App) note(ctx context.Context, en auditlog.Entry) error { return NoteIn(ctx, a.store, en) }
+// note appends an entry to the audit log.
+func (a *App) note(ctx context.Context, entry auditlog.Entry) error {
+	return NoteIn(ctx, a.store, entry)
+}
 
 // NoteIn appends an entry to the audit log of a store.
-func NoteIn(ctx context.Context, st store.Store, en auditlog.Entry) error {
-	return st.Update(ctx, func(tx store.Tx) error { return auditlog.Note(tx, en) })
+func NoteIn(ctx context.Context, st store.Store, entry auditlog.Entry) error {
+	return st.Update(ctx, func(tx store.Tx) error { return auditlog.Note(tx, entry) })
 }
 
 // SnapshotEntry returns the audit entry for taking a snapshot. The snapshot contains its own entry.
@@ -72,19 +82,20 @@ func SnapshotEntry(by runs.Principal, file string) auditlog.Entry {
 	return auditlog.Entry{By: by, Action: auditlog.ActionSnapshot, Detail: file}
 }
 
-// auditRoutes answers the command line about the audit log.
+// auditRoutes registers the handlers that answer the command line about the audit log.
 func (ad *admin) auditRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /audit", func(w http.ResponseWriter, r *http.Request) {
 		var head auditlog.AuditHead
 		if text := r.URL.Query().Get("head"); text != "" {
 			var err error
 			if head, err = auditlog.ParseHead(text); err != nil {
-				say(w, http.StatusBadRequest, err.Error()+"\n")
+				respondText(w, http.StatusBadRequest, err.Error()+"\n")
 				return
 			}
 		}
-		found, err := VerifyAudit(r.Context(), ad.app.cfg, ad.app.store, head)
-		respond(w, found, err)
+
+		verified, err := VerifyAudit(r.Context(), ad.app.cfg, ad.app.store, head)
+		respond(w, verified, err)
 	})
 
 	mux.HandleFunc("GET /audit/export", func(w http.ResponseWriter, r *http.Request) {
@@ -96,16 +107,15 @@ func (ad *admin) auditRoutes(mux *http.ServeMux) {
 
 	mux.HandleFunc("POST /changes", ad.listChanges)
 	mux.HandleFunc("POST /audit/trusted", func(w http.ResponseWriter, r *http.Request) {
-		var t trust.Addition
-		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 64<<10)).Decode(&t); err != nil {
-			say(w, http.StatusBadRequest, "reading the request: "+err.Error()+"\n")
+		var addition trust.Addition
+		if !decodeBody(w, r, &addition) {
 			return
 		}
-		respond(w, true, ad.app.note(r.Context(), t.Entry(peer(r))))
+		respond(w, true, ad.app.note(r.Context(), addition.Entry(peer(r))))
 	})
 }
 
-// snapshot sends a copy of the store. It sends the copy even if the audit log can't record that, as on a full disk.
+// snapshot sends a copy of the store. It sends the copy even if the audit log can't record the request, as on a full disk.
 func (ad *admin) snapshot(w http.ResponseWriter, r *http.Request) {
 	if err := ad.app.note(r.Context(), SnapshotEntry(peer(r), r.URL.Query().Get("file"))); err != nil {
 		ad.app.log.Error("noting a snapshot in the audit log", "error", err)
@@ -116,14 +126,16 @@ func (ad *admin) snapshot(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// takeSnapshots writes a snapshot to the locations of store.snapshots now.
+// takeSnapshots writes a snapshot to the locations of store.snapshots now. If only some locations fail, the response is
+// a success that contains the error's text.
 func (ad *admin) takeSnapshots(w http.ResponseWriter, r *http.Request) {
-	to := ad.app.cfg.Store.Snapshots.To
-	if len(to) == 0 {
-		say(w, http.StatusBadRequest, "the running alsbot has no store.snapshots: run `alsbot reload`\n")
+	locations := ad.app.cfg.Store.Snapshots.To
+	if len(locations) == 0 {
+		respondText(w, http.StatusBadRequest, "the running alsbot has no store.snapshots: run `alsbot reload`\n")
 		return
 	}
-	taken, err := snapshots.Take(r.Context(), ad.app.cfg, ad.app.store, peer(r), to)
+
+	taken, err := snapshots.Take(r.Context(), ad.app.cfg, ad.app.store, peer(r), locations)
 	if err != nil && len(taken.Places) == 0 {
 		respond(w, nil, err)
 		return

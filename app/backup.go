@@ -19,115 +19,133 @@ import (
 	"alsbot/store"
 )
 
-// FindBackup returns the record of a backup. cluster may be "", unless the ID is `latest`.
-func FindBackup(ctx context.Context, st store.Store, id, cluster string) (found runs.Backup, err error) {
+// FindBackup returns the record of a backup that has an archive. id is a run's ID or "latest". cluster may be "", unless id is "latest".
+func FindBackup(ctx context.Context, st store.Store, id, cluster string) (backup runs.Backup, err error) {
 	err = st.View(ctx, func(tx store.Tx) (err error) {
-		if id == "latest" {
-			found, _, err = runs.LastBackup(tx, cluster)
-			found.Members = nil // The list of the archive's files is large.
-			return err
-		}
-
-		// No cluster is left out, so this also finds the backups of a cluster that was removed from the config.
-		const exceptNoCluster = ""
-		list, err := runs.BackupsElsewhere(tx, exceptNoCluster, []string{id})
-		for _, b := range list {
-			// Former is the name that the cluster had when the backup was made.
-			if cluster == "" || b.Cluster == cluster || b.Former == cluster {
-				found = b
-			}
-		}
-
+		backup, err = readBackup(tx, id, cluster)
 		return err
 	})
-	if err == nil && found.Run == "" {
-		err = fmt.Errorf("there is no backup %s. To see which there are, type `alsbot do backups`", id)
-	}
-	if err == nil && archives.SnapshotOf(found) != nil {
-		err = fmt.Errorf("backup %s is in restic, and has no archive. %s", id, archives.RestoreByHand(found).Text)
+	if err != nil {
+		return backup, err
 	}
 
-	return found, err
+	if backup.Run == "" {
+		return backup, fmt.Errorf("there is no backup %s. To see which there are, type `alsbot do backups`", id)
+	}
+	if archives.SnapshotOf(backup) != nil {
+		return backup, fmt.Errorf("backup %s is in restic, and has no archive. %s", id, archives.RestoreByHand(backup).Text)
+	}
+	return backup, nil
+}
+
+// readBackup returns the backup with this ID, or the cluster's last backup if id is "latest". If cluster is "", a backup of any
+// cluster matches the ID. The result is the zero value if no backup matches.
+func readBackup(tx store.Tx, id, cluster string) (runs.Backup, error) {
+	if id == "latest" {
+		latest, _, err := runs.LastBackup(tx, cluster)
+		latest.Members = nil // The list of the archive's files is large.
+		return latest, err
+	}
+
+	// No cluster is left out, so this also finds the backups of a cluster that was removed from the config.
+	const exceptNoCluster = ""
+	candidates, err := runs.BackupsElsewhere(tx, exceptNoCluster, []string{id})
+	if err != nil {
+		return runs.Backup{}, err
+	}
+
+	var match runs.Backup
+	for _, backup := range candidates {
+		// Former is the name that the cluster had when the backup was made.
+		if cluster == "" || backup.Cluster == cluster || backup.Former == cluster {
+			match = backup
+		}
+	}
+	return match, nil
 }
 
 // WriteBackup writes the content of a backup's best copy, and records the reader in the audit log. The caller must compare the
 // content with the recorded SHA-256. A copy that differs is marked as altered, so the next call uses another copy.
-func WriteBackup(ctx context.Context, st store.Store, cfg *config.Config, by runs.Principal, b runs.Backup, to io.Writer) error {
-	cluster, ok := cfg.Cluster(b.Cluster)
+func WriteBackup(ctx context.Context, st store.Store, cfg *config.Config, by runs.Principal, backup runs.Backup, to io.Writer) error {
+	cluster, ok := cfg.Cluster(backup.Cluster)
 	if !ok {
-		cluster.Name = b.Cluster // The cluster was removed from the config, but its copies still exist.
+		cluster.Name = backup.Cluster // The cluster was removed from the config, but its copies still exist.
 	}
 
-	r, c, err := copies.Best(ctx, cfg, cluster, b)
+	content, best, err := copies.Best(ctx, cfg, cluster, backup)
 	if err != nil {
 		return err
 	}
-	defer r.Close()
+	defer content.Close()
 
-	if err := NoteIn(ctx, st, auditlog.Entry{By: by, Action: "backup read", Run: b.Run, Cluster: b.Cluster, Detail: c.Place}); err != nil {
+	entry := auditlog.Entry{By: by, Action: "backup read", Run: backup.Run, Cluster: backup.Cluster, Detail: best.Place}
+	if err := NoteIn(ctx, st, entry); err != nil {
 		return err
 	}
 
 	sum := sha256.New()
-	_, err = io.Copy(io.MultiWriter(to, sum), r)
+	_, err = io.Copy(io.MultiWriter(to, sum), content)
 	now := time.Now().UTC().Round(0)
-	found := backups.Copy{Place: c.Place, SeenAt: now}
+	inspected := backups.Copy{Place: best.Place, SeenAt: now}
 
 	switch {
 	case errors.Is(err, copies.ErrDamaged):
-		found.Seen = backups.Damaged
+		inspected.Seen = backups.Damaged
 	case err != nil:
-		return fmt.Errorf("reading %s: %w", c.Place, err)
-	case hex.EncodeToString(sum.Sum(nil)) == b.SHA256:
+		return fmt.Errorf("reading %s: %w", best.Place, err)
+	case hex.EncodeToString(sum.Sum(nil)) == backup.SHA256:
 		return nil
 	default:
-		found.Seen = backups.Altered
+		inspected.Seen = backups.Altered
 	}
 
-	return errors.Join(err, st.Update(ctx, func(tx store.Tx) error {
-		return runs.RecordBackupReadings(tx, b.Cluster, []runs.Backup{{Run: b.Run, Copies: []backups.Copy{found}}}, now)
-	}))
+	// The copy is damaged or altered. That is recorded, and the error of a damaged copy is still returned.
+	readings := []runs.Backup{{Run: backup.Run, Copies: []backups.Copy{inspected}}}
+	recordErr := st.Update(ctx, func(tx store.Tx) error {
+		return runs.RecordBackupReadings(tx, backup.Cluster, readings, now)
+	})
+	return errors.Join(err, recordErr)
 }
 
-// backupRoutes answers the command line about backups.
+// backupRoutes registers the handlers that send the record or the archive of a backup to the command line.
 func (ad *admin) backupRoutes(mux *http.ServeMux) {
 	find := func(r *http.Request) (runs.Backup, error) {
 		return FindBackup(r.Context(), ad.app.store, r.PathValue("id"), r.URL.Query().Get("cluster"))
 	}
 	mux.HandleFunc("GET /backups/{id}", func(w http.ResponseWriter, r *http.Request) {
-		b, err := find(r)
-		respond(w, b, err)
+		backup, err := find(r)
+		respond(w, backup, err)
 	})
 
 	mux.HandleFunc("GET /backups/{id}/archive", func(w http.ResponseWriter, r *http.Request) {
-		b, err := find(r)
+		backup, err := find(r)
 		if err != nil {
 			respond(w, nil, err)
 			return
 		}
 
-		out := &begun{Writer: w}
-		if err = WriteBackup(r.Context(), ad.app.store, ad.app.cfg, peer(r), b, out); err == nil {
+		out := &trackingWriter{Writer: w}
+		if err = WriteBackup(r.Context(), ad.app.store, ad.app.cfg, peer(r), backup, out); err == nil {
 			return
 		}
 
-		if !out.yes { // Nothing was sent yet, so the error can still be the answer.
+		if !out.hasWritten { // Nothing was sent yet, so the error can still be the answer.
 			respond(w, nil, err)
 			return
 		}
 
-		ad.app.log.Error("sending a backup to the command line", "run", b.Run, "error", err)
-		panic(http.ErrAbortHandler) // a partial archive must not look complete
+		ad.app.log.Error("sending a backup to the command line", "run", backup.Run, "error", err)
+		panic(http.ErrAbortHandler) // A partial archive must not look complete.
 	})
 }
 
-// begun notices whether something was written.
-type begun struct {
+// trackingWriter remembers whether Write was called.
+type trackingWriter struct {
 	io.Writer
-	yes bool
+	hasWritten bool
 }
 
-func (b *begun) Write(p []byte) (int, error) {
-	b.yes = true
-	return b.Writer.Write(p)
+func (t *trackingWriter) Write(p []byte) (int, error) {
+	t.hasWritten = true
+	return t.Writer.Write(p)
 }

@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
 
 	"alsbot/internal/config"
@@ -14,32 +13,34 @@ import (
 )
 
 // Changes returns the list of changes that a request asks for. It checks no access, because it serves the alsbot host. It masks the
-// secrets that cfg has.
+// secrets of cfg.
 func Changes(ctx context.Context, cfg *config.Config, st store.Store, req model.Request) (changes.Report, error) {
-	var q changes.Query
+	var query changes.Query
 	err := st.View(ctx, func(tx store.Tx) error {
-		clusters, known, err := changes.Named(tx, cfg, req.Cluster)
-		if err == nil && !known {
-			err = &model.Refusal{Text: "There is no cluster or group " + model.Code(req.Cluster),
+		clusters, isKnown, err := changes.Named(tx, cfg, req.Cluster)
+		if err != nil {
+			return err
+		}
+		if !isKnown {
+			return &model.Refusal{Text: "There is no cluster or group " + model.Code(req.Cluster),
 				Next: model.Advise("Name one of the config, or none for the changes of all")}
 		}
-		if err == nil {
-			q, err = changes.NewQuery(tx, cfg, req, clusters)
-		}
+
+		query, err = changes.NewQuery(tx, cfg, req, clusters)
 		return err
 	})
 	if err != nil {
 		return changes.Report{}, err
 	}
 
-	return changes.Source{Config: cfg, Store: st, Clean: mask.NewCleaner(cfg.Secrets()...).Line}.Find(ctx, q)
+	source := changes.Source{Config: cfg, Store: st, Clean: mask.NewCleaner(cfg.Secrets()...).Line}
+	return source.Find(ctx, query)
 }
 
 // listChanges answers `alsbot changes`.
 func (ad *admin) listChanges(w http.ResponseWriter, r *http.Request) {
 	var req model.Request
-	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 64<<10)).Decode(&req); err != nil {
-		say(w, http.StatusBadRequest, "reading the request: "+err.Error()+"\n")
+	if !decodeBody(w, r, &req) {
 		return
 	}
 
@@ -56,15 +57,15 @@ func (ad *admin) listChanges(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// addApprovers adds the approvers to runs that the command line gets.
-func (ad *admin) addApprovers(ctx context.Context, list []runs.Run) error {
+// addApprovers sets the field Approvers of each run, from the run's approval in the store.
+func (ad *admin) addApprovers(ctx context.Context, listedRuns []runs.Run) error {
 	return ad.app.store.View(ctx, func(tx store.Tx) error {
-		for i := range list {
-			approval, _, err := runs.GetApproval(tx, list[i].ID)
-			list[i].Approvers = approval.Approvers()
+		for i := range listedRuns {
+			approval, _, err := runs.GetApproval(tx, listedRuns[i].ID)
 			if err != nil {
 				return err
 			}
+			listedRuns[i].Approvers = approval.Approvers()
 		}
 		return nil
 	})

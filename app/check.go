@@ -43,96 +43,113 @@ type Checked struct {
 	Text   string `json:"text"`
 }
 
-// serviceUser is the user whom the packages make for the service.
+// serviceUser is the user that alsbot's packages create for the service.
 const serviceUser = "alsbot"
 
-// asService reports whether this host has the service's user, and this runs as that user or as root.
+// asService reports whether the service's user exists on this host, and this process runs as that user or as root.
 func asService() bool {
-	u, err := user.Lookup(serviceUser)
-	return err == nil && (os.Getuid() == 0 || u.Uid == strconv.Itoa(os.Getuid()))
+	account, err := user.Lookup(serviceUser)
+	if err != nil {
+		return false
+	}
+	return os.Getuid() == 0 || account.Uid == strconv.Itoa(os.Getuid())
 }
 
-// Check reports what is right and wrong with a config. With connect, it also checks Slack and every node that the config names. It
-// returns false if a check is bad. Warnings don't count.
-func Check(ctx context.Context, cfg *config.Config, connect bool, tell func(Checked)) bool {
-	return CheckWithProgress(ctx, cfg, connect, tell, func(int, int) {})
+// Check passes to onResult what is right and wrong with a config. With connect, it also checks Slack and every node that the config
+// names. It returns false if a result is "bad". Warnings don't count.
+func Check(ctx context.Context, cfg *config.Config, connect bool, onResult func(Checked)) bool {
+	return CheckWithProgress(ctx, cfg, connect, onResult, func(int, int) {})
 }
 
-// CheckWithProgress is Check, and reports to progress how many of the nodes that are known so far have been checked. Calls of
-// progress don't overlap each other, but may overlap those of tell.
-func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, tell func(Checked), progress func(done, all int)) bool {
-	c := &checker{print: tell, good: true}
-	c.say("ok", "config", "%s, %s", count(len(cfg.Clusters), "cluster"), count(len(cfg.SchedulesAsWritten()), "schedule"))
-	for _, w := range cfg.Warnings {
-		c.say("warn", "config", "%s", w)
-	}
-
-	if !cfg.HasSlack() {
-		c.say("ok", "slack", noSlackNote)
-	}
-
-	tokens, ids := cfg.Placeholders()
-	for _, key := range tokens {
-		c.bad("config", fmt.Errorf("%s: still has the example's value. Replace it with your own from https://api.slack.com/apps", key))
-	}
-
-	if len(ids) > 0 {
-		c.say("warn", "config", "%s: too short for Slack IDs. Replace those of the example with yours", strings.Join(ids, ", "))
-	}
-	if me := OwnAccount(); cfg.AnyApproval() && len(cfg.Admin.Users) > 0 && cfg.Admin.Users[me] == "" {
-		c.say("warn", "config", "admin.users: doesn't list %s, your account on this host: on the command line, you can't request what needs approval", me)
-	}
-	if asService() && os.Getuid() == 0 {
-		c.say("warn", "config", "this check runs as root, so it can't tell whether the service's user %s can read the files: "+
-			"to check as that user, run `runuser -u %s -- alsbot check`", serviceUser, serviceUser)
-	}
-
-	c.store(ctx, cfg, connect)
-	c.snapshots(ctx, cfg, connect)
-	c.encryption(ctx, cfg)
+// CheckWithProgress works like Check. It also reports to progress how many nodes were checked, and how many are known so far.
+// Calls of progress don't overlap each other, but may overlap the calls of onResult.
+func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, onResult func(Checked), progress func(done, total int)) bool {
+	c := &checker{print: onResult, passed: true}
+	c.checkConfig(cfg)
+	c.checkStore(ctx, cfg, connect)
+	c.checkSnapshotLocations(ctx, cfg, connect)
+	c.checkEncryption(ctx, cfg)
 	for _, warning := range offsite.UnitWarnings(ctx, cfg) {
-		c.say("warn", "service", "%s", warning)
+		c.report("warn", "service", "%s", warning)
 	}
 
 	for _, cl := range cfg.Clusters {
-		hint := ""
-		if cl.Zone == "UTC" { // the default
-			hint = "; to change that, set zone"
-		}
-
-		c.say("ok", "clusters "+cl.Name, "people read and type times in %s%s", cl.Zone, hint)
+		c.reportZone(cl)
 		c.keys(ctx, cl)
-		if _, err := os.ReadFile(cl.KnownHosts); errors.Is(err, os.ErrPermission) {
-			c.say("warn", "clusters "+cl.Name, "known_hosts: %v. Let the user who runs alsbot read it", err)
-		}
-
-		for _, l := range executor.UnreadLines(cl.KnownHosts) {
-			c.say("warn", "clusters "+cl.Name, "known_hosts: %s", trust.IgnoredLine(cl.KnownHosts, l))
-		}
-
-		c.fetch(ctx, cfg, cl, connect)
+		c.checkKnownHosts(cl)
+		c.checkCopyLocations(ctx, cfg, cl, connect)
 	}
 
-	for _, n := range cfg.Notify {
-		m, _, _ := n.Mail() // Loading the config has checked the URL.
-		if _, err := m.CAs(); err != nil {
-			c.bad("notify "+n.Name, err)
+	for _, target := range cfg.Notify {
+		mail, _, _ := target.Mail() // The URL was checked when the config was loaded.
+		if _, err := mail.CAs(); err != nil {
+			c.fail("notify "+target.Name, err)
 		}
 	}
 
 	c.schedules(cfg)
-	c.unscheduled(cfg)
+	c.warnAboutMissingSchedules(cfg)
 	c.people(cfg)
 	c.freezes(cfg)
 	if connect {
-		c.connect(ctx, cfg, &nodeCount{show: progress})
+		c.checkConnections(ctx, cfg, &nodeCount{show: progress})
 	}
 
-	return c.good
+	return c.passed
 }
 
-// connect checks Slack and all clusters at once, and reports the results in the order of the config.
-func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCount) {
+// checkConfig reports the config's size and warnings, the values that are left from the example, and problems with the account
+// that runs the check.
+func (c *checker) checkConfig(cfg *config.Config) {
+	c.report("ok", "config", "%s, %s", pluralize(len(cfg.Clusters), "cluster"), pluralize(len(cfg.SchedulesAsWritten()), "schedule"))
+	for _, warning := range cfg.Warnings {
+		c.report("warn", "config", "%s", warning)
+	}
+	if !cfg.HasSlack() {
+		c.report("ok", "slack", noSlackNote)
+	}
+
+	tokens, ids := cfg.Placeholders()
+	for _, key := range tokens {
+		c.fail("config", fmt.Errorf("%s: still has the example's value. Replace it with your own from https://api.slack.com/apps", key))
+	}
+	if len(ids) > 0 {
+		c.report("warn", "config", "%s: too short for Slack IDs. Replace those of the example with yours", strings.Join(ids, ", "))
+	}
+
+	account := OwnAccount()
+	isUnlisted := len(cfg.Admin.Users) > 0 && cfg.Admin.Users[account] == ""
+	if cfg.AnyApproval() && isUnlisted {
+		c.report("warn", "config",
+			"admin.users: doesn't list %s, your account on this host: on the command line, you can't request what needs approval", account)
+	}
+	if asService() && os.Getuid() == 0 {
+		c.report("warn", "config", "this check runs as root, so it can't tell whether the service's user %s can read the files: "+
+			"to check as that user, run `runuser -u %s -- alsbot check`", serviceUser, serviceUser)
+	}
+}
+
+// reportZone reports the time zone of a cluster. If that is the default, it also says how to change it.
+func (c *checker) reportZone(cl config.Cluster) {
+	hint := ""
+	if cl.Zone == "UTC" {
+		hint = "; to change that, set zone"
+	}
+	c.report("ok", "clusters "+cl.Name, "people read and type times in %s%s", cl.Zone, hint)
+}
+
+// checkKnownHosts warns if a cluster's known_hosts file may not be read, and about each of its lines that alsbot ignores.
+func (c *checker) checkKnownHosts(cl config.Cluster) {
+	if _, err := os.ReadFile(cl.KnownHosts); errors.Is(err, os.ErrPermission) {
+		c.report("warn", "clusters "+cl.Name, "known_hosts: %v. Let the user who runs alsbot read it", err)
+	}
+	for _, line := range executor.UnreadLines(cl.KnownHosts) {
+		c.report("warn", "clusters "+cl.Name, "known_hosts: %s", trust.IgnoredLine(cl.KnownHosts, line))
+	}
+}
+
+// checkConnections checks Slack and all clusters in parallel, and reports the results in the order of the config.
+func (c *checker) checkConnections(ctx context.Context, cfg *config.Config, progress *nodeCount) {
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // the process ends here
 
@@ -140,209 +157,230 @@ func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCo
 	for i, cl := range cfg.Clusters {
 		results[i] = make(chan findings, 1)
 		go func() {
-			var found findings
-			found.checker().cluster(ctx, cfg, directread.Reader{Exec: exec, Cluster: cl}, count)
-			results[i] <- found
+			var collected findings
+			collected.checker().checkCluster(ctx, cfg, directread.Reader{Exec: exec, Cluster: cl}, progress)
+			results[i] <- collected
 		}()
 	}
 
 	if cfg.HasSlack() {
-		c.slack(ctx, cfg)
+		c.checkSlack(ctx, cfg)
 	}
 
-	for _, found := range results {
-		c.printAll(<-found)
+	for _, result := range results {
+		c.printAll(<-result)
 	}
 }
 
 // CheckNotify sends a test message to every notify target, and reports each result. It returns true if all targets accepted the
 // message.
-func CheckNotify(ctx context.Context, cfg *config.Config, tell func(Checked)) bool {
-	c := &checker{print: tell, good: true}
+func CheckNotify(ctx context.Context, cfg *config.Config, onResult func(Checked)) bool {
+	c := &checker{print: onResult, passed: true}
 	notify.Try(ctx, cfg, "Test: `alsbot check --notify` was run on the alsbot host", func(target string, err error) {
 		if err != nil {
-			c.bad("notify "+target, err)
+			c.fail("notify "+target, err)
 			return
 		}
-		c.say("ok", "notify "+target, "accepted a test message")
+		c.report("ok", "notify "+target, "accepted a test message")
 	})
-	return c.good
+	return c.passed
 }
 
+// checker runs the checks of `alsbot check`, and passes their results to print.
 type checker struct {
-	print func(Checked)
-	good  bool
-	// faults has the results that wait for forecast.
+	print  func(Checked)
+	passed bool // passed becomes false with the first result "bad".
+	// faults contains the results that reportFaults prints later, with the schedules that they affect.
 	faults []fault
 }
 
-func (c *checker) say(verdict, what, format string, args ...any) {
+// report prints one result. verdict is "ok", "warn" or "bad", and what names the subject of the check.
+func (c *checker) report(verdict, what, format string, args ...any) {
 	c.print(Checked{Result: verdict, What: what, Text: fmt.Sprintf(format, args...)})
 }
 
-func (c *checker) bad(what string, err error) {
-	c.good = false
-	c.say("bad", what, "%v", err)
+// fail prints err as a result "bad", which makes the whole check fail.
+func (c *checker) fail(what string, err error) {
+	c.passed = false
+	c.report("bad", what, "%v", err)
 }
 
-func count(n int, one string) string {
+// pluralize returns a number with its noun, such as "1 day" or "2 days".
+func pluralize(n int, noun string) string {
 	if n == 1 {
-		return "1 " + one
+		return "1 " + noun
 	}
-	return fmt.Sprintf("%d %ss", n, one)
+	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// store prints the schema of the store's file if it exists and no bot uses it.
-// A running bot has already brought the file to its own schema.
-func (c *checker) store(ctx context.Context, cfg *config.Config, connect bool) {
+// checkStore reports the schema of the store's file, if the file exists and no bot uses it. A running bot has already migrated
+// the file to its own schema. A store in etcd is checked only with connect.
+func (c *checker) checkStore(ctx context.Context, cfg *config.Config, connect bool) {
 	if err := checkStoreDir(cfg); err != nil {
-		c.bad("config", err)
+		c.fail("config", err)
 		return
 	}
 
 	if cfg.Store.Engine == "etcd" {
 		if connect {
-			c.etcd(ctx, cfg)
+			c.checkEtcd(ctx, cfg)
 		}
 		return
 	}
 
-	n, err := store.Schema(ctx, cfg.Store.Path)
+	schema, err := store.Schema(ctx, cfg.Store.Path)
 	switch {
 	case errors.Is(err, os.ErrNotExist), errors.Is(err, store.ErrHeld): // There is no store yet, or a bot has it open.
 	case errors.Is(err, store.ErrDamaged):
-		c.bad("store", fmt.Errorf("%w. To see how to restore a snapshot, run `alsbot serve`", err))
+		c.fail("store", fmt.Errorf("%w. To see how to restore a snapshot, run `alsbot serve`", err))
 	case err != nil:
-		c.say("warn", "store", "%v", err)
-	case n > Schema():
-		c.bad("store", fmt.Errorf("schema %d, but this alsbot supports only up to %d: start the newer alsbot, or restore an older snapshot", n, Schema()))
-	case n < Schema():
-		c.say("ok", "store", "schema %d; the next start brings it to %d", n, Schema())
+		c.report("warn", "store", "%v", err)
+	case schema > Schema():
+		c.fail("store", fmt.Errorf("schema %d, but this alsbot supports only up to %d: start the newer alsbot, or restore an older snapshot",
+			schema, Schema()))
+	case schema < Schema():
+		c.report("ok", "store", "schema %d; the next start brings it to %d", schema, Schema())
 	default:
-		c.say("ok", "store", "schema %d; `alsbot serve` will check the file for damage", n)
+		c.report("ok", "store", "schema %d; `alsbot serve` will check the file for damage", schema)
 	}
 }
 
-// etcd joins the replicas for a moment, which writes below the prefix.
-func (c *checker) etcd(ctx context.Context, cfg *config.Config) {
-	s, err := join(ctx, cfg)
-	if err == nil {
-		err = s.Close()
-	}
+// checkEtcd checks that alsbot can write to etcd and to store.output.url. It joins the replicas for a moment, which writes a key
+// below the prefix.
+func (c *checker) checkEtcd(ctx context.Context, cfg *config.Config) {
+	session, err := join(ctx, cfg)
 	if err != nil {
-		c.bad("store", err)
+		c.fail("store", err)
+		return
+	}
+	if err := session.Close(); err != nil {
+		c.fail("store", err)
 		return
 	}
 
-	c.say("ok", "store", "etcd answers, and alsbot may write to %s", cfg.Store.Etcd.Prefix)
-	if url := cfg.Store.Output.URL; url != "" {
-		if err := tryPlace(ctx, cfg, url); err != nil {
-			c.bad("store", fmt.Errorf("store.output.url: alsbot can't write to %s: %w", url, err))
+	c.report("ok", "store", "etcd answers, and alsbot may write to %s", cfg.Store.Etcd.Prefix)
+	if location := cfg.Store.Output.URL; location != "" {
+		if err := tryWriting(ctx, cfg, location); err != nil {
+			c.fail("store", fmt.Errorf("store.output.url: alsbot can't write to %s: %w", location, err))
 		}
 	}
 }
 
-// fetch checks whether alsbot can write copies of archives. A bucket is asked
-// only with connect.
-func (c *checker) fetch(ctx context.Context, cfg *config.Config, cl config.Cluster, connect bool) {
-	for _, where := range cl.Backup.Fetch {
-		if _, _, remote := config.Bucket(where); remote && !connect {
+// checkCopyLocations checks that alsbot can write copies of a cluster's archives to each location of backup.fetch.
+// A bucket is checked only with connect.
+func (c *checker) checkCopyLocations(ctx context.Context, cfg *config.Config, cl config.Cluster, connect bool) {
+	for _, location := range cl.Backup.Fetch {
+		if _, _, remote := config.Bucket(location); remote && !connect {
 			continue
 		}
-		c.location(ctx, cfg, "clusters "+cl.Name, "backup.fetch", where)
+		c.checkLocation(ctx, cfg, "clusters "+cl.Name, "backup.fetch", location)
 	}
 }
 
-// snapshots checks whether alsbot can write snapshots of its store, and notes a config that has copies and no snapshots.
-func (c *checker) snapshots(ctx context.Context, cfg *config.Config, connect bool) {
+// checkSnapshotLocations checks that alsbot can write snapshots of its store. A bucket is checked only with connect.
+// It warns if the config has copies of backups, but no snapshots.
+func (c *checker) checkSnapshotLocations(ctx context.Context, cfg *config.Config, connect bool) {
 	hasCopies := slices.ContainsFunc(cfg.Clusters, func(cl config.Cluster) bool { return len(cl.Backup.Fetch) > 0 })
 	if hasCopies && len(cfg.Store.Snapshots.To) == 0 {
-		c.say("warn", "store", "backups have copies, but alsbot's runs and audit log would be lost with this machine: "+
+		c.report("warn", "store", "backups have copies, but alsbot's runs and audit log would be lost with this machine: "+
 			"set store.snapshots, as docs/recovery.md describes")
 	}
 
-	for _, where := range cfg.Store.Snapshots.To {
-		if _, _, remote := config.Bucket(where); remote && !connect {
+	for _, location := range cfg.Store.Snapshots.To {
+		if _, _, remote := config.Bucket(location); remote && !connect {
 			continue
 		}
-		c.location(ctx, cfg, "store", "store.snapshots.to", where)
+		c.checkLocation(ctx, cfg, "store", "store.snapshots.to", location)
 	}
 }
 
-// location checks a location of copies or snapshots, which a key of the config names.
-func (c *checker) location(ctx context.Context, cfg *config.Config, what, key, where string) {
-	var unmounted error
-	place, err := offsite.Open(cfg, where)
+// checkLocation checks that alsbot can write to a location of copies or snapshots, and that the location is mounted.
+// key is the config key that names the location.
+func (c *checker) checkLocation(ctx context.Context, cfg *config.Config, what, key, location string) {
+	var mountErr error
+	place, err := offsite.Open(cfg, location)
 	if err == nil {
 		err = place.Try(ctx)
-		unmounted = place.CheckMount(ctx)
+		mountErr = place.CheckMount(ctx)
 	}
 
 	switch {
 	case errors.Is(err, copies.ErrUndeletable):
-		c.say("warn", what, "%s: %s", key, offsite.Undeletable(where, err))
+		c.report("warn", what, "%s: %s", key, offsite.Undeletable(location, err))
 	case err != nil:
-		c.bad(what, fmt.Errorf("%s: alsbot can't write to %s: %w", key, where, cmp.Or(unmounted, err)))
-	case unmounted != nil:
-		c.say("warn", what, "%s: %v", key, unmounted)
+		// A missing mount explains the failure better than the error of the write.
+		c.fail(what, fmt.Errorf("%s: alsbot can't write to %s: %w", key, location, cmp.Or(mountErr, err)))
+	case mountErr != nil:
+		c.report("warn", what, "%s: %v", key, mountErr)
 	}
 }
 
-// tryPlace checks that alsbot can write to a directory or bucket. It removes its file, if it may.
-func tryPlace(ctx context.Context, cfg *config.Config, where string) error {
-	place, err := copies.At(cfg, where)
+// tryWriting checks that alsbot can write to a directory or bucket. It removes the test file, if it has the permission.
+func tryWriting(ctx context.Context, cfg *config.Config, location string) error {
+	place, err := copies.At(cfg, location)
 	if err != nil {
 		return err
 	}
 	return place.Try(ctx)
 }
 
-func (c *checker) slack(ctx context.Context, cfg *config.Config) {
+// checkSlack connects to Slack, and reports what the client finds out about the config's Slack settings.
+func (c *checker) checkSlack(ctx context.Context, cfg *config.Config) {
 	client, err := slackapi.Dial(cfg.Slack, slog.New(slog.DiscardHandler))
 	if err != nil {
-		c.bad("slack", err)
+		c.fail("slack", err)
 		return
 	}
 
-	running := c.running(ctx, cfg)
-	for _, f := range client.Check(ctx, cfg, running) {
+	running := c.botMayBeRunning(ctx, cfg)
+	for _, finding := range client.Check(ctx, cfg, running) {
 		switch {
-		case f.Err != nil:
-			c.bad(f.What, f.Err)
-		case f.Warn:
-			c.say("warn", f.What, "%s", f.Text)
+		case finding.Err != nil:
+			c.fail(finding.What, finding.Err)
+		case finding.Warn:
+			c.report("warn", finding.What, "%s", finding.Text)
 		default:
-			c.say("ok", f.What, "%s", f.Text)
+			c.report("ok", finding.What, "%s", finding.Text)
 		}
 	}
 }
 
-// ownAnswer is how long the running bot may take to say how it is.
-const ownAnswer = 5 * time.Second
+// socketTimeout is how long a check waits for an answer of the running bot.
+const socketTimeout = 5 * time.Second
 
-// running reports whether a bot with this config may be running. If that bot says that it isn't ready, running passes on the reason
-// as a warning.
-func (c *checker) running(ctx context.Context, cfg *config.Config) bool {
-	ctx, cancel := context.WithTimeout(ctx, ownAnswer)
+// botMayBeRunning reports whether a bot with this config may be running. If that can't be found out, it returns true.
+// If the bot answers that it isn't ready, the reason is reported as a warning.
+func (c *checker) botMayBeRunning(ctx context.Context, cfg *config.Config) bool {
+	ctx, cancel := context.WithTimeout(ctx, socketTimeout)
 	defer cancel()
 
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://alsbot/watch?cluster="+url.QueryEscape(cfg.Clusters[0].Name), nil)
+	watchURL := "http://alsbot/watch?cluster=" + url.QueryEscape(cfg.Clusters[0].Name)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, watchURL, nil)
 	if err != nil {
 		return true
 	}
 
 	resp, err := AtSocket(cfg.Admin.Socket).Do(req)
-	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
-		return cfg.Store.Engine == "etcd" // another replica may serve
+	if isNobodyListening(err) {
+		return cfg.Store.Engine == "etcd" // Another replica may be serving.
 	}
 	if err != nil {
 		return true
 	}
 	defer resp.Body.Close()
 
-	var seen report.Cluster
-	if resp.StatusCode == http.StatusOK && json.NewDecoder(resp.Body).Decode(&seen) == nil && seen.NotReady != "" {
-		c.say("warn", "the running alsbot", "%s", seen.NotReady)
+	if resp.StatusCode != http.StatusOK {
+		return true
+	}
+
+	var status report.Cluster
+	if err := json.NewDecoder(resp.Body).Decode(&status); err == nil && status.NotReady != "" {
+		c.report("warn", "the running alsbot", "%s", status.NotReady)
 	}
 	return true
+}
+
+// isNobodyListening reports whether a request to the bot's socket failed because no process listens there.
+func isNobodyListening(err error) bool {
+	return errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED)
 }

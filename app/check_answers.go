@@ -16,11 +16,11 @@ import (
 	"alsbot/internal/text/printed"
 )
 
-// KatoAnswers is the end of the What of the check that says which of kato's answers alsbot understands.
+// KatoAnswers is the suffix of Checked.What in the results that say which of kato's answers alsbot understands.
 const KatoAnswers = " kato"
 
-// answers says which of a cluster's answers alsbot understands, and warns of each other one.
-func (c *checker) answers(cluster model.Cluster, results model.Results) {
+// checkKatoAnswers reports which answers of a cluster's kato alsbot understands, and warns about the other answers.
+func (c *checker) checkKatoAnswers(cluster model.Cluster, results model.Results) {
 	what := "@" + cluster.Name + KatoAnswers
 	answers := probe.CheckAnswers(cluster, results)
 	var understood []string
@@ -31,69 +31,74 @@ func (c *checker) answers(cluster model.Cluster, results model.Results) {
 	}
 
 	if len(understood) > 0 {
-		c.say("ok", what, "understood: %s", strings.Join(understood, ", "))
+		c.report("ok", what, "understood: %s", strings.Join(understood, ", "))
 	}
 
 	for _, a := range answers {
 		if a.Problem != "" && a.Consequence != "" {
-			c.say("warn", what, "not understood: %s. %s", strings.TrimPrefix(a.Source, "kato "), a.Consequence)
+			c.report("warn", what, "not understood: %s. %s", strings.TrimPrefix(a.Source, "kato "), a.Consequence)
 		}
 	}
 
 	if len(understood) < len(answers) {
-		c.say("warn", what, "to have alsbot learn these answers, run `alsbot doctor` and attach its file to a bug report")
+		c.report("warn", what, "to have alsbot learn these answers, run `alsbot doctor` and attach its file to a bug report")
 	}
 }
 
 const (
-	answersLimit = time.Minute // All answers of one cluster may take this long.
-	answerLines  = 60          // A report shows this many lines of an answer.
-	answerWidth  = 400         // A report shows this many bytes of a line.
+	answersTimeout = time.Minute // All answers of one cluster may take this long.
+	maxAnswerLines = 60          // A report shows this many lines of an answer.
+	maxAnswerWidth = 400         // A report shows this many bytes of a line.
 )
 
-// unreadAnswers asks the core of every cluster, and returns the answers that alsbot doesn't understand. Secrets are masked before
-// an answer is shortened, because half a secret wouldn't be recognized.
-func unreadAnswers(ctx context.Context, cfg *config.Config) string {
+// describeUnparsedAnswers asks kato on the core of every ALS cluster, and returns the answers that alsbot doesn't understand,
+// as text for the report of `alsbot doctor`.
+func describeUnparsedAnswers(ctx context.Context, cfg *config.Config) string {
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // only reads were sent
 
-	ctx, cancel := context.WithTimeout(ctx, answersLimit)
+	ctx, cancel := context.WithTimeout(ctx, answersTimeout)
 	defer cancel()
 
 	texts := make([]string, len(cfg.Clusters))
-	var clusters sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, cl := range cfg.Clusters {
 		if !cl.IsHosts() {
-			clusters.Go(func() { texts[i] = unreadAnswersOf(ctx, exec, cfg, cl) })
+			wg.Go(func() { texts[i] = describeUnparsedAnswersOf(ctx, exec, cfg, cl) })
 		}
 	}
 
-	clusters.Wait()
+	wg.Wait()
 	return strings.Join(texts, "")
 }
 
-func unreadAnswersOf(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster) string {
-	r := directread.Reader{Exec: exec, Cluster: cl}
-	seen, err := r.Survey(ctx)
-	if !seen.Answered {
+// describeUnparsedAnswersOf asks kato on one cluster, and quotes the beginning of each answer that alsbot doesn't understand.
+func describeUnparsedAnswersOf(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster) string {
+	reader := directread.Reader{Exec: exec, Cluster: cl}
+	survey, err := reader.Survey(ctx)
+	if !survey.Answered {
 		return fmt.Sprintf("@%s couldn't be asked: %v\n", cl.Name, err)
 	}
 
-	answers := r.Answers(ctx, seen.Cluster)
+	answers := reader.Answers(ctx, survey.Cluster)
 	var b strings.Builder
-	for _, a := range answers {
-		if a.Problem == "" {
+	for _, answer := range answers {
+		if answer.Problem == "" {
 			continue
 		}
 
-		fmt.Fprintf(&b, "@%s, %s: %s\n", cl.Name, a.Source, a.Problem)
-		lines := strings.Split(masked(strings.Join(printed.Lines(a.Output), "\n"), cfg.Secrets()...), "\n")
-		for _, line := range lines[:min(len(lines), answerLines)] {
-			fmt.Fprintf(&b, "  | %s\n", strings.ToValidUTF8(line[:min(len(line), answerWidth)], ""))
+		fmt.Fprintf(&b, "@%s, %s: %s\n", cl.Name, answer.Source, answer.Problem)
+
+		// Secrets are masked before the answer is shortened, because half a secret wouldn't be recognized.
+		output := strings.Join(printed.Lines(answer.Output), "\n")
+		lines := strings.Split(masked(output, cfg.Secrets()...), "\n")
+		for _, line := range lines[:min(len(lines), maxAnswerLines)] {
+			shortened := line[:min(len(line), maxAnswerWidth)]
+			fmt.Fprintf(&b, "  | %s\n", strings.ToValidUTF8(shortened, ""))
 		}
 
-		if more := len(lines) - answerLines; more > 0 {
-			fmt.Fprintf(&b, "  and %s more\n", count(more, "line"))
+		if more := len(lines) - maxAnswerLines; more > 0 {
+			fmt.Fprintf(&b, "  and %s more\n", pluralize(more, "line"))
 		}
 	}
 

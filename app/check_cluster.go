@@ -24,25 +24,29 @@ import (
 // node's cron lines and certificates disagree with the times that people see.
 const maxSkew = 30 * time.Second
 
-func (c *checker) cluster(ctx context.Context, cfg *config.Config, r directread.Reader, count *nodeCount) {
-	if r.Cluster.IsHosts() {
-		c.hosts(ctx, cfg, r, count)
+// checkCluster connects to the nodes of a cluster, and checks that they offer what alsbot's commands need.
+func (c *checker) checkCluster(ctx context.Context, cfg *config.Config, reader directread.Reader, progress *nodeCount) {
+	if reader.Cluster.IsHosts() {
+		c.hosts(ctx, cfg, reader, progress)
 		return
 	}
 
-	seen, err := r.Survey(ctx)
-	for _, w := range seen.Warnings {
-		c.say("warn", "@"+r.Cluster.Name, "%v", w)
+	survey, err := reader.Survey(ctx)
+	for _, w := range survey.Warnings {
+		c.report("warn", "@"+reader.Cluster.Name, "%v", w)
 	}
-	defer c.forecast(cfg, r.Cluster, seen.Cluster)
+
+	// Faults are reported last, because a schedule can depend on the faults of all nodes.
+	defer c.reportFaults(cfg, reader.Cluster, survey.Cluster)
 	if err != nil {
-		c.lacks(noCore, "@"+r.Cluster.Name, err.Error(), model.Core)
+		c.addFault(noCore, "@"+reader.Cluster.Name, err.Error(), model.Core)
 		return
 	}
 
-	cluster := seen.Cluster
-	c.say("ok", "@"+r.Cluster.Name, "kato %s, generation %s, %d nodes", cluster.Version, cluster.Generation, len(cluster.Nodes))
-	cluster.OS = model.OS{Exclude: r.Cluster.OS.Exclude, NeverReboot: r.Cluster.OS.NeverReboot}
+	cluster := survey.Cluster
+	c.report("ok", "@"+reader.Cluster.Name, "kato %s, generation %s, %d nodes", cluster.Version, cluster.Generation, len(cluster.Nodes))
+
+	cluster.OS = model.OS{Exclude: reader.Cluster.OS.Exclude, NeverReboot: reader.Cluster.OS.NeverReboot}
 	probes := append(probe.AnswerProbes(cluster), osupdates.ExclusionProbes(cluster)...)
 	for _, need := range ops.Preconditions(cluster) {
 		probes = append(probes, need.Probes(cluster)...)
@@ -50,115 +54,121 @@ func (c *checker) cluster(ctx context.Context, cfg *config.Config, r directread.
 
 	var results model.Results
 	var logins findings
-	for _, n := range readNodes(ctx, r, cluster, probes, count) {
-		results = append(results, n.results...)
-		logins = append(logins, n.login...)
-		c.faults = append(c.faults, n.faults...)
+	for _, reading := range readNodes(ctx, reader, cluster, probes, progress) {
+		results = append(results, reading.results...)
+		logins = append(logins, reading.login...)
+		c.faults = append(c.faults, reading.faults...)
 	}
 
-	c.answers(cluster, results)
+	c.checkKatoAnswers(cluster, results)
 	c.printAll(logins)
-	c.preconditions(cluster, results)
-	c.exclusions(cluster, results)
-	c.backupDirectory(ctx, r, cluster)
-	c.freeSpace(ctx, r, cluster)
+	c.checkPreconditions(cluster, results)
+	c.checkExclusions(cluster, results)
+	c.checkBackupDirectory(ctx, reader, cluster)
+	c.freeSpace(ctx, reader, cluster)
 }
 
-// exclusions warns of the patterns of os.exclude that protect no package.
-func (c *checker) exclusions(cluster model.Cluster, rs model.Results) {
-	c.warnOf(cluster, osupdates.ExclusionFindings(cluster, rs))
+// checkExclusions warns about the patterns of os.exclude that protect no package.
+func (c *checker) checkExclusions(cluster model.Cluster, rs model.Results) {
+	c.warnAbout(cluster, osupdates.ExclusionFindings(cluster, rs))
 }
 
-func (c *checker) warnOf(cluster model.Cluster, found []model.Finding) {
-	for _, f := range found {
-		c.say("warn", "@"+cluster.Name, "%s", findingText(f))
+// warnAbout reports each finding as a warning about the cluster.
+func (c *checker) warnAbout(cluster model.Cluster, warnings []model.Finding) {
+	for _, f := range warnings {
+		c.report("warn", "@"+cluster.Name, "%s", findingText(f))
 	}
 }
 
-// backupDirectory looks for the directory in which exports go, on the node that makes them.
-func (c *checker) backupDirectory(ctx context.Context, r directread.Reader, cluster model.Cluster) {
-	cl := r.Cluster
+// checkBackupDirectory checks that backup.directory is writable on the node that makes the exports.
+func (c *checker) checkBackupDirectory(ctx context.Context, reader directread.Reader, cluster model.Cluster) {
+	cl := reader.Cluster
 	if cl.Backup.Directory == "" {
 		return
 	}
 
 	// The node with the role filesystem makes the exports. Without such a node, the core does.
-	on := model.Core
+	exportNode := model.Core
 	if n, ok := cluster.NodeWith("filesystem"); ok {
-		on = n.IP
+		exportNode = n.IP
 	}
 
-	probe := model.Step{Node: on, Argv: []string{"sh", "-c", `cd -- "$1" 2>/dev/null && test -w .`, "alsbot-look", cl.Backup.Directory}}
-	_, status, err := r.Read(ctx, cluster.Nodes, probe)
+	step := model.Step{Node: exportNode, Argv: []string{"sh", "-c", `cd -- "$1" 2>/dev/null && test -w .`, "alsbot-look", cl.Backup.Directory}}
+	_, status, err := reader.Read(ctx, cluster.Nodes, step)
 	switch {
-	case err != nil: // The check of the node has already reported the error.
+	case err != nil: // The check of the node already reported the error.
 	case status == 0:
-		c.say("ok", "@"+cl.Name, "backup.directory: %s on %s can be written to", cl.Backup.Directory, on)
+		c.report("ok", "@"+cl.Name, "backup.directory: %s on %s can be written to", cl.Backup.Directory, exportNode)
 	default:
 		text := fmt.Sprintf("backup.directory: %s on %s isn't a directory that %s can write to. Mount or create it, because exports go there",
-			cl.Backup.Directory, on, cl.User)
-		c.lacks(noDirectory, "@"+cl.Name, text, archives.ExportNode(model.Request{}, cluster))
+			cl.Backup.Directory, exportNode, cl.User)
+		c.addFault(noDirectory, "@"+cl.Name, text, archives.ExportNode(model.Request{}, cluster))
 	}
 }
 
-// node checks the login and the clock of one node, and how fast it answers once alsbot is connected. name is the
+// checkNode checks the login and the clock of one node, and how fast the node answers once alsbot is connected. name is the
 // address of an ALS node, or the name of a plain host.
-func (c *checker) node(ctx context.Context, r directread.Reader, nodes []kato.Node, name string) {
-	what := "@" + r.Cluster.Name + " " + name
-	probe := model.Step{Node: name, Argv: []string{"sh", "-c", "id -un; date +%s"}}
-	if _, _, err := r.Read(ctx, nodes, probe); err != nil {
-		_, mapped := r.Cluster.Addresses[name]
-		if !mapped && !r.Cluster.IsHosts() && errors.Is(err, syscall.ECONNREFUSED) {
+func (c *checker) checkNode(ctx context.Context, reader directread.Reader, nodes []kato.Node, name string) {
+	what := "@" + reader.Cluster.Name + " " + name
+	step := model.Step{Node: name, Argv: []string{"sh", "-c", "id -un; date +%s"}}
+
+	// The first read opens the connection, so that the second read measures only the answer.
+	if _, _, err := reader.Read(ctx, nodes, step); err != nil {
+		_, isMapped := reader.Cluster.Addresses[name]
+		usesKatoAddress := !isMapped && !reader.Cluster.IsHosts()
+		if usesKatoAddress && errors.Is(err, syscall.ECONNREFUSED) {
 			err = fmt.Errorf("%w. If its SSH has another address or port, set clusters[].addresses", err)
 		}
-		c.lacks(noContact, what, err.Error(), name)
+		c.addFault(noContact, what, err.Error(), name)
 		return
 	}
 
-	asked := time.Now()
-	out, status, err := r.Read(ctx, nodes, probe)
-	took := time.Since(asked)
+	sentAt := time.Now()
+	out, status, err := reader.Read(ctx, nodes, step)
+	took := time.Since(sentAt)
 	if err != nil {
-		c.bad(what, err)
+		c.fail(what, err)
 		return
 	}
 
 	lines := strings.FieldsFunc(string(out), func(r rune) bool { return r == '\n' || r == '\r' }) // A login name may have a space.
 	if status != 0 || len(lines) < 2 {
-		c.bad(what, fmt.Errorf("the login works, but its shell doesn't: exit %d, %q", status, out))
+		c.fail(what, fmt.Errorf("the login works, but its shell doesn't: exit %d, %q", status, out))
 		return
 	}
 
-	lines = lines[len(lines)-2:]
-	at, err := strconv.ParseInt(lines[1], 10, 64)
+	// The shell may print other lines first, so only the last two count.
+	loginName, clock := lines[len(lines)-2], lines[len(lines)-1]
+	nodeSeconds, err := strconv.ParseInt(clock, 10, 64)
 	if err != nil {
-		c.bad(what, fmt.Errorf("its clock can't be read: `date +%%s` printed %q", lines[1]))
+		c.fail(what, fmt.Errorf("its clock can't be read: `date +%%s` printed %q", clock))
 		return
 	}
 
-	skew := time.Unix(at, 0).Sub(asked).Truncate(time.Second)
-	c.say("ok", what, "logs in, commands run as %s, answers in %s, clock off by %s", lines[0], took.Round(time.Millisecond), skew)
+	skew := time.Unix(nodeSeconds, 0).Sub(sentAt).Truncate(time.Second)
+	c.report("ok", what, "logs in, commands run as %s, answers in %s, clock off by %s", loginName, took.Round(time.Millisecond), skew)
 	if skew.Abs() > maxSkew {
-		c.say("warn", what, "its clock and that of this host differ by %s: find out which is wrong, and set up NTP there", skew.Abs())
+		c.report("warn", what, "its clock and that of this host differ by %s: find out which is wrong, and set up NTP there", skew.Abs())
 	}
 }
 
-// preconditions judges the checks that several operations share. An unmet one is
-// a warning: the operations that need it refuse.
-func (c *checker) preconditions(cluster model.Cluster, rs model.Results) {
+// checkPreconditions reports the preconditions that several operations share. An unmet precondition is only
+// a warning, because the operations that need it refuse to run.
+func (c *checker) checkPreconditions(cluster model.Cluster, rs model.Results) {
 	for _, need := range ops.Preconditions(cluster) {
 		what := "@" + cluster.Name + " " + need.Node
-		switch f, amiss := need.Finding(cluster, rs); {
-		case amiss && f.Key == precheck.SudoAsksNothing.Key:
+		finding, isUnmet := need.Finding(cluster, rs)
+		switch {
+		case isUnmet && finding.Key == precheck.SudoAsksNothing.Key:
 			node := need.Node
 			if node == model.Core {
 				node = cluster.CoreIP()
 			}
-			c.lacks(noSudo, what, findingText(f), node)
-		case amiss:
-			c.say("warn", what, "%s", findingText(f))
+			c.addFault(noSudo, what, findingText(finding), node)
+		case isUnmet:
+			c.report("warn", what, "%s", findingText(finding))
 		default:
-			c.say("ok", what, "%s", precheck.Clause(need.Check))
+			c.report("ok", what, "%s", precheck.Clause(need.Check))
 		}
 	}
 }

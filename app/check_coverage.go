@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"slices"
 
 	"alsbot/app/directread"
 	"alsbot/internal/backup/hostbackup"
@@ -15,48 +14,61 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file names what the config leaves unprotected on plain hosts. All of it is warnings.
+// This file warns about what the config leaves unprotected on plain hosts.
 
-// unprotected names the data that no source covers, on the hosts that have answered.
-func (c *checker) unprotected(ctx context.Context, cfg *config.Config, r directread.Reader, reached model.Cluster) {
-	if !configured.HaveSources(r.Cluster) {
+// warnAboutUnprotectedData warns about data that no backup source covers. reached contains the hosts that can be inspected.
+func (c *checker) warnAboutUnprotectedData(ctx context.Context, cfg *config.Config, reader directread.Reader, reached model.Cluster) {
+	if !configured.HaveSources(reader.Cluster) {
 		return
 	}
 
-	terms := configured.Terms(cfg, r.Cluster)
-	results, _ := r.Probe(ctx, reached, hostbackup.SurveyProbes(reached.NodeNames(), terms)) // Each result has its own error.
-	found := coverage.OfCluster(r.Cluster.HostNames(), hostbackup.ReadSurveys(results), terms)
-	sentences := found.Sentences()
-	if last := len(found.Finds) - 1; last >= 0 {
-		sentences[last] += " " + found.HowToIgnore()
+	terms := configured.Terms(cfg, reader.Cluster)
+	results, _ := reader.Probe(ctx, reached, hostbackup.SurveyProbes(reached.NodeNames(), terms)) // Each result has its own error.
+	uncovered := coverage.OfCluster(reader.Cluster.HostNames(), hostbackup.ReadSurveys(results), terms)
+
+	sentences := uncovered.Sentences()
+	if last := len(uncovered.Finds) - 1; last >= 0 {
+		sentences[last] += " " + uncovered.HowToIgnore()
 	}
 
 	for _, sentence := range sentences {
-		c.say("warn", "@"+reached.Name, "%s", sentence)
+		c.report("warn", "@"+reached.Name, "%s", sentence)
 	}
 }
 
-// unscheduled names the hosts that no schedule patches, and the clusters with sources that no schedule backs up.
-func (c *checker) unscheduled(cfg *config.Config) {
+// warnAboutMissingSchedules warns about the hosts that no schedule patches, and about the clusters with sources that no schedule
+// backs up.
+func (c *checker) warnAboutMissingSchedules(cfg *config.Config) {
 	machines := cfg.Machines()
 	ids := machines.IDs()
+
+	// A machine can belong to several clusters, and a schedule on any of them counts. A schedule that names packages doesn't count.
 	isPatched := map[machine.ID]bool{}
-	for _, in := range cfg.Clusters {
-		for _, s := range configured.Schedules(cfg, in, osupdates.Patch.Name) {
-			for _, host := range s.Hosts(in) {
-				id := ids[machine.Name{Cluster: in.Name, Node: host}]
-				isPatched[id] = isPatched[id] || len(s.Request.Args) == 0
+	for _, cl := range cfg.Clusters {
+		for _, s := range configured.Schedules(cfg, cl, osupdates.Patch.Name) {
+			patchesEverything := len(s.Request.Args) == 0
+			for _, host := range s.Hosts(cl) {
+				id := ids[machine.Name{Cluster: cl.Name, Node: host}]
+				isPatched[id] = isPatched[id] || patchesEverything
 			}
 		}
 	}
 
-	for _, in := range cfg.Clusters {
-		if missing := configured.MissingBackupSchedule(cfg, in); !missing.Empty() {
-			c.say("warn", "clusters "+in.Name, "%s", missing)
+	for _, cl := range cfg.Clusters {
+		if missing := configured.MissingBackupSchedule(cfg, cl); !missing.Empty() {
+			c.report("warn", "clusters "+cl.Name, "%s", missing)
 		}
-		left := slices.DeleteFunc(in.HostNames(), func(host string) bool { return isPatched[ids[machine.Name{Cluster: in.Name, Node: host}]] })
-		if len(left) > 0 {
-			c.say("warn", "clusters "+in.Name, "no schedule patches %s: to add one with `os patch`, see docs/patch-week.md", prose.List(left))
+
+		var unpatched []string
+		for _, host := range cl.HostNames() {
+			id := ids[machine.Name{Cluster: cl.Name, Node: host}]
+			if !isPatched[id] {
+				unpatched = append(unpatched, host)
+			}
+		}
+		if len(unpatched) > 0 {
+			c.report("warn", "clusters "+cl.Name, "no schedule patches %s: to add one with `os patch`, see docs/patch-week.md",
+				prose.List(unpatched))
 		}
 	}
 }

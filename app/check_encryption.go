@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"syscall"
 
 	"alsbot/internal/config"
 	"alsbot/internal/health/problem"
@@ -17,31 +16,32 @@ import (
 	"alsbot/store"
 )
 
-// encryption checks that the config has chosen about the encryption of each location. Without that choice, the check fails unless the
-// store records plain files there.
-func (c *checker) encryption(ctx context.Context, cfg *config.Config) {
+// checkEncryption checks that the config says for each location whether its files are encrypted. A location without that choice
+// fails the check, unless the store records that it already contains plain files.
+func (c *checker) checkEncryption(ctx context.Context, cfg *config.Config) {
 	if cfg.Admin.KeysUnsaved {
-		c.say("warn", "keys", "nobody has confirmed that the key of the copies is saved elsewhere. %s", problem.SaveKeys)
+		c.report("warn", "keys", "nobody has confirmed that the key of the copies is saved elsewhere. %s", problem.SaveKeys)
 	}
 	if len(cfg.Undecided()) == 0 {
 		return
 	}
 
 	plain, err := plainFilesOnRecord(ctx, cfg)
-	for _, u := range plain.Decide(cfg) {
+	for _, undecided := range plain.Decide(cfg) {
 		what := "store"
-		if !u.IsForSnapshots() {
-			what = "clusters " + prose.List(u.Clusters)
+		if !undecided.IsForSnapshots() {
+			what = "clusters " + prose.List(undecided.Clusters)
 		}
 
-		fix := backups.ChooseEncryption(u.Section())
+		fix := backups.ChooseEncryption(undecided.Section())
 		switch {
-		case err != nil: // The service decides by its store, so nothing leaks if this guess is too kind.
-			c.say("warn", what, "the config hasn't chosen whether to encrypt the %s in %s. %s", u.Files(), u.Location, fix)
-		case u.GetsPlain:
-			c.say("warn", what, "%s, so whoever can read them has your hosts' passwords and keys. %s", u, fix)
+		case err != nil:
+			// The store can't be read, so this is only a warning. Nothing leaks, because the service decides by its store.
+			c.report("warn", what, "the config hasn't chosen whether to encrypt the %s in %s. %s", undecided.Files(), undecided.Location, fix)
+		case undecided.GetsPlain:
+			c.report("warn", what, "%s, so whoever can read them has your hosts' passwords and keys. %s", undecided, fix)
 		default:
-			c.bad(what, fmt.Errorf("%s. %s", u, fix))
+			c.fail(what, fmt.Errorf("%s. %s", undecided, fix))
 		}
 	}
 }
@@ -49,14 +49,15 @@ func (c *checker) encryption(ctx context.Context, cfg *config.Config) {
 // plainFilesOnRecord asks the running bot where it has written plain files. If no bot runs, it reads a copy of the store.
 func plainFilesOnRecord(ctx context.Context, cfg *config.Config) (plainfiles.Locations, error) {
 	plain, err := askForPlainFiles(ctx, cfg.Admin.Socket)
-	isRunning := !errors.Is(err, os.ErrNotExist) && !errors.Is(err, syscall.ECONNREFUSED)
-	if isRunning || cfg.Store.Engine == "etcd" {
+	mayBeRunning := !isNobodyListening(err)
+	if mayBeRunning || cfg.Store.Engine == "etcd" {
 		return plain, err
 	}
 
 	if _, err := os.Stat(cfg.Store.Path); errors.Is(err, os.ErrNotExist) {
 		return plainfiles.Locations{}, nil
 	}
+
 	st, err := OpenLowMemoryCopy(cfg)
 	if err != nil {
 		return plainfiles.Locations{}, err
@@ -65,9 +66,11 @@ func plainFilesOnRecord(ctx context.Context, cfg *config.Config) (plainfiles.Loc
 	return plain, errors.Join(err, st.Close())
 }
 
+// askForPlainFiles asks the bot that listens on socket which locations contain unencrypted files.
 func askForPlainFiles(ctx context.Context, socket string) (plain plainfiles.Locations, err error) {
-	ctx, cancel := context.WithTimeout(ctx, ownAnswer)
+	ctx, cancel := context.WithTimeout(ctx, socketTimeout)
 	defer cancel()
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://alsbot/plain", nil)
 	if err != nil {
 		return plain, err
@@ -86,6 +89,7 @@ func askForPlainFiles(ctx context.Context, socket string) (plain plainfiles.Loca
 	return plain, err
 }
 
+// readPlainFiles reads from the store which locations contain unencrypted files of the config's clusters.
 func readPlainFiles(ctx context.Context, cfg *config.Config, st store.Store) (plain plainfiles.Locations, err error) {
 	var clusters []string
 	for _, cl := range cfg.Clusters {

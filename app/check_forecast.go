@@ -17,40 +17,42 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file says which schedules will fail because of what `check --connect` has found. If in doubt, it names no schedule.
+// This file predicts which schedules will fail because of what `check --connect` found. If that is uncertain, it names no schedule.
 
-// lack is something that schedules need, and that a node doesn't have.
-type lack int
+// faultCause is something that schedules need, and that a node lacks.
+type cause int
 
 const (
-	noCore      lack = iota // The core of an ALS cluster doesn't answer.
-	noContact               // alsbot can't log in.
-	noSudo                  // sudo is missing, or asks for a password.
-	noApt                   // The host isn't Debian or Ubuntu.
-	noSource                // A source of a plain host can't be backed up.
-	noDirectory             // An export can't write to backup.directory.
+	noCore      cause = iota // The core of an ALS cluster doesn't answer.
+	noContact                // alsbot can't log in.
+	noSudo                   // sudo is missing, or asks for a password.
+	noApt                    // The host isn't Debian or Ubuntu.
+	noSource                 // A source of a plain host can't be backed up.
+	noDirectory              // An export can't write to backup.directory.
 )
 
 // fault is a result that may make schedules fail.
 type fault struct {
 	Checked
-	lack  lack
+	cause cause
 	nodes []string
 }
 
-// lacks keeps a result for forecast, which reports it. Whether a roll fails depends on the faults of all its nodes.
-func (c *checker) lacks(l lack, what, text string, nodes ...string) {
+// addFault keeps a result, which reportFaults prints later. The delay is needed, because whether a roll fails depends on the faults
+// of all its nodes. A node that doesn't answer makes the check fail, and other causes are warnings.
+func (c *checker) addFault(cause cause, what, text string, nodes ...string) {
 	result := "warn"
-	if l == noCore || l == noContact {
+	if cause == noCore || cause == noContact {
 		result = "bad"
-		c.good = false
+		c.passed = false
 	}
-	c.faults = append(c.faults, fault{Checked{Result: result, What: what, Text: text}, l, nodes})
+	c.faults = append(c.faults, fault{Checked{Result: result, What: what, Text: text}, cause, nodes})
 }
 
+// findingText returns the text of a finding, followed by its fix.
 func findingText(f model.Finding) string { return strings.TrimSpace(f.Text + ". " + f.Fix.Text) }
 
-// willFail returns the first words of a line about some schedules with a common cause.
+// willFail returns the beginning of a sentence which says that the named schedules will fail. names must not be empty.
 func willFail(names []string) string {
 	text := "Schedule " + names[0] + " will fail"
 	if len(names) > 1 {
@@ -59,109 +61,133 @@ func willFail(names []string) string {
 	return text
 }
 
-// forecast reports each fault of a cluster once, after the names of the schedules that it makes fail.
-func (c *checker) forecast(cfg *config.Config, in config.Cluster, cluster model.Cluster) {
-	routines := knownSchedulesOf(cfg, in, cluster)
-	for i := range routines {
-		routines[i].judge(c.faults)
+// reportFaults prints each fault of a cluster once, after the names of the schedules that the fault makes fail.
+func (c *checker) reportFaults(cfg *config.Config, cl config.Cluster, cluster model.Cluster) {
+	schedules := knownSchedulesOf(cfg, cl, cluster)
+	for i := range schedules {
+		schedules[i].applyFaults(c.faults)
 	}
 
 	for _, f := range c.faults {
-		var names []string
-		for _, r := range routines {
-			if r.fails && len(r.harmedBy(f)) > 0 {
-				names = append(names, r.Name)
+		var failing []string
+		for _, s := range schedules {
+			if s.fails && len(s.nodesBlockedBy(f)) > 0 {
+				failing = append(failing, s.Name)
 			}
 		}
-		if len(names) > 0 {
-			f.Text = willFail(names) + ": " + f.Text
+		if len(failing) > 0 {
+			f.Text = willFail(failing) + ": " + f.Text
 		}
 		c.print(f.Checked)
 	}
 
-	for i, r := range routines {
-		if at := slices.IndexFunc(routines[:i], r.isStoppedBy); at >= 0 && !r.fails {
-			where := "@" + in.Name
-			if in.IsHosts() {
-				where = prose.NameOrCount(r.among(routines[at].unfit), "host")
-			}
-			c.say("warn", "@"+in.Name, "%s whenever it has work on %s: it needs the backup that schedule %s takes just before it. "+
-				"Fix that backup", willFail([]string{r.Name}), where, routines[at].Name)
+	c.warnAboutDependentSchedules(cl, schedules)
+}
+
+// warnAboutDependentSchedules warns about each schedule that would work, but needs a backup that an earlier schedule fails to take.
+func (c *checker) warnAboutDependentSchedules(cl config.Cluster, schedules []knownSchedule) {
+	for i, s := range schedules {
+		blockerIndex := slices.IndexFunc(schedules[:i], s.isStoppedBy)
+		if blockerIndex < 0 || s.fails {
+			continue
 		}
+
+		blocker := schedules[blockerIndex]
+		where := "@" + cl.Name
+		if cl.IsHosts() {
+			where = prose.NameOrCount(s.ownNodesAmong(blocker.blocked), "host")
+		}
+		c.report("warn", "@"+cl.Name, "%s whenever it has work on %s: it needs the backup that schedule %s takes just before it. "+
+			"Fix that backup", willFail([]string{s.Name}), where, blocker.Name)
 	}
 }
 
 // knownSchedule is a schedule of a built-in command whose needs are known.
 type knownSchedule struct {
 	configured.Schedule
-	nodes    []string // nodes has the nodes that it works on.
-	budget   int      // The command does without some of its nodes, if they are fewer than this.
+	nodes    []string // nodes are the nodes that the schedule works on.
+	budget   int      // The command can leave nodes out, if their number is less than budget.
 	hasHooks bool     // A hook runs first, and may create a path or mount a directory.
 
-	unfit   []string // unfit has those of the nodes that lack something which it needs.
-	skipped []string // skipped has the nodes that are down, and that it does without in any case.
+	// applyFaults sets the following fields.
+	blocked []string // blocked are the nodes that lack something which the command needs.
+	skipped []string // skipped are the nodes that are down, and that the command leaves out in any case.
 	fails   bool
 }
 
 const patchInstall = "patch install"
 
-// knownSchedulesOf returns the routines of a cluster in the order of the config, which is also their order at a common time.
-func knownSchedulesOf(cfg *config.Config, in config.Cluster, cluster model.Cluster) (routines []knownSchedule) {
+// knownSchedulesOf returns the schedules of a cluster whose needs are known. They are in the order of the config, which is also
+// the order in which they run if they are due at the same time.
+func knownSchedulesOf(cfg *config.Config, cl config.Cluster, cluster model.Cluster) (schedules []knownSchedule) {
 	operations := []string{backup.ExportCluster.Name, backup.ExportNode.Name, patchInstall, "patch status"}
-	if in.IsHosts() {
+	if cl.IsHosts() {
 		operations = []string{archives.TakeSources}
 	}
 	operations = append(operations, osupdates.Patch.Name, osupdates.Reboot.Name, osupdates.Status.Name)
 
-	for _, s := range configured.Schedules(cfg, in, operations...) {
-		r := knownSchedule{Schedule: s, budget: 1}
-		r.hasHooks = slices.ContainsFunc(cfg.Hooks, func(h config.Hook) bool {
-			return r.is(h.Around) && h.AppliesTo(in.Name) && len(h.Before) > 0
+	for _, s := range configured.Schedules(cfg, cl, operations...) {
+		known := knownSchedule{Schedule: s, budget: 1}
+		known.hasHooks = slices.ContainsFunc(cfg.Hooks, func(h config.Hook) bool {
+			return known.runsAnyOf(h.Around) && h.AppliesTo(cl.Name) && len(h.Before) > 0
 		})
+
 		switch {
-		case r.is(archives.TakeSources):
-			r.nodes, _ = hostbackup.HostsWithSources(s.Request, cluster) // A wrong choice has no nodes.
-		case r.exports():
-			r.nodes = []string{archives.ExportNode(s.Request, cluster)}
-		case r.rolls(), r.is(osupdates.Status.Name):
+		case known.runsAnyOf(archives.TakeSources):
+			known.nodes, _ = hostbackup.HostsWithSources(s.Request, cluster) // An invalid choice of hosts gives no nodes.
+		case known.isExport():
+			known.nodes = []string{archives.ExportNode(s.Request, cluster)}
+		case known.isRoll(), known.runsAnyOf(osupdates.Status.Name):
 			choice, _ := roll.Choose(s.Request, cluster)
-			r.nodes = choice.Nodes
+			known.nodes = choice.Nodes
 		}
-		if r.rolls() {
-			r.budget = in.Budget()
+		if known.isRoll() {
+			known.budget = cl.Budget()
 		}
-		routines = append(routines, r)
+
+		schedules = append(schedules, known)
 	}
-	return routines
+
+	return schedules
 }
 
-func (r knownSchedule) is(operations ...string) bool {
-	return slices.Contains(operations, r.Request.Operation)
+// runsAnyOf reports whether the schedule's command is one of the operations.
+func (s knownSchedule) runsAnyOf(operations ...string) bool {
+	return slices.Contains(operations, s.Request.Operation)
 }
 
-func (r knownSchedule) exports() bool { return r.is(backup.ExportCluster.Name, backup.ExportNode.Name) }
-
-func (r knownSchedule) rolls() bool { return r.is(osupdates.Patch.Name, osupdates.Reboot.Name) }
-
-// among returns those of some nodes that the routine works on.
-func (r knownSchedule) among(nodes []string) []string {
-	return slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !slices.Contains(r.nodes, node) })
+func (s knownSchedule) isExport() bool {
+	return s.runsAnyOf(backup.ExportCluster.Name, backup.ExportNode.Name)
 }
 
-// harmedBy returns the nodes on which a fault keeps the routine from its work.
-func (r knownSchedule) harmedBy(f fault) []string {
+func (s knownSchedule) isRoll() bool { return s.runsAnyOf(osupdates.Patch.Name, osupdates.Reboot.Name) }
+
+// ownNodesAmong returns those of the given nodes that the schedule works on.
+func (s knownSchedule) ownNodesAmong(nodes []string) []string {
+	var ownNodes []string
+	for _, node := range nodes {
+		if slices.Contains(s.nodes, node) {
+			ownNodes = append(ownNodes, node)
+		}
+	}
+	return ownNodes
+}
+
+// nodesBlockedBy returns the nodes on which a fault prevents the schedule's work.
+func (s knownSchedule) nodesBlockedBy(f fault) []string {
 	var matters bool
-	switch f.lack {
+	switch f.cause {
 	case noContact:
-		matters = !r.rolls() || r.Ask == 0 // With `ask`, a roll requests approval without the hosts that are down.
+		matters = !s.isRoll() || s.Ask == 0 // With `ask`, a roll requests approval without the hosts that are down.
 	case noSudo:
-		matters = !r.exports()
+		matters = !s.isExport()
 	case noApt:
-		matters = r.rolls() || r.is(osupdates.Status.Name)
+		matters = s.isRoll() || s.runsAnyOf(osupdates.Status.Name)
 	case noSource:
-		matters = r.is(archives.TakeSources) && !r.hasHooks
+		matters = s.runsAnyOf(archives.TakeSources) && !s.hasHooks
 	case noDirectory:
-		matters = r.exports() && !r.hasHooks && len(r.Request.Args) == 0
+		usesDefaultDirectory := len(s.Request.Args) == 0
+		matters = s.isExport() && usesDefaultDirectory && !s.hasHooks
 	default: // Without the core, nothing can be planned.
 		return f.nodes
 	}
@@ -169,39 +195,70 @@ func (r knownSchedule) harmedBy(f fault) []string {
 	if !matters {
 		return nil
 	}
-	return r.among(f.nodes)
+	return s.ownNodesAmong(f.nodes)
 }
 
-func (r *knownSchedule) judge(faults []fault) {
+// applyFaults works out which of the schedule's nodes are blocked or skipped, and whether the schedule will fail.
+func (s *knownSchedule) applyFaults(faults []fault) {
 	for _, f := range faults {
-		r.unfit = append(r.unfit, r.harmedBy(f)...)
-		if f.lack == noContact && len(r.harmedBy(f)) == 0 {
-			r.skipped = append(r.skipped, f.nodes...)
+		blocked := s.nodesBlockedBy(f)
+		s.blocked = append(s.blocked, blocked...)
+		if f.cause == noContact && len(blocked) == 0 {
+			s.skipped = append(s.skipped, f.nodes...)
 		}
 	}
-	r.unfit = prose.Unique(r.unfit)
-	r.fails = r.needsSomeOf(r.unfit)
+
+	s.blocked = prose.Unique(s.blocked)
+	s.fails = s.cannotLeaveOut(s.blocked)
 }
 
-// needsSomeOf reports whether the routine can't leave all of some nodes out. For a roll, that is the rule of roll.Choice.Fit.
-func (r knownSchedule) needsSomeOf(nodes []string) bool {
+// cannotLeaveOut reports whether the schedule fails without these nodes, because they use up its budget or are all of its nodes.
+// For a roll, that is the rule of roll.Choice.Fit.
+func (s knownSchedule) cannotLeaveOut(nodes []string) bool {
 	n := len(prose.Unique(nodes))
-	return n > 0 && n >= min(r.budget, len(r.nodes))
+	return n > 0 && n >= min(s.budget, len(s.nodes))
 }
 
-// isStoppedBy reports whether the gate will end the routine's next run, because an earlier routine fails to take its backup.
-func (r knownSchedule) isStoppedBy(earlier knownSchedule) bool {
-	if !earlier.fails || !r.rolls() && !r.is(patchInstall) {
+// isStoppedBy reports whether the gate will end the schedule's next run, because an earlier schedule, which is due at the same time,
+// fails to take the backup that the run needs.
+func (s knownSchedule) isStoppedBy(earlier knownSchedule) bool {
+	if !earlier.fails || !s.needsBackupOf(earlier) {
 		return false
 	}
-	lacking := slices.DeleteFunc(r.among(earlier.unfit), func(node string) bool { return slices.Contains(r.skipped, node) })
-	isNeeded := earlier.exports() || earlier.is(archives.TakeSources) && len(lacking) > 0 && r.needsSomeOf(append(lacking, r.unfit...))
-	next := r.next(time.Now())
-	return isNeeded && !next.IsZero() && earlier.next(next.Add(-time.Second)).Equal(next)
+
+	next := s.nextTime(time.Now())
+	if next.IsZero() {
+		return false
+	}
+	return earlier.nextTime(next.Add(-time.Second)).Equal(next)
 }
 
-func (r knownSchedule) next(after time.Time) time.Time {
-	times, err := timetable.Parse(r.Cron, r.Timezone)
+// needsBackupOf reports whether the schedule can't run without the backup that the failing schedule should take.
+func (s knownSchedule) needsBackupOf(failing knownSchedule) bool {
+	changesNodes := s.isRoll() || s.runsAnyOf(patchInstall)
+	if !changesNodes {
+		return false
+	}
+	if failing.isExport() {
+		return true
+	}
+	if !failing.runsAnyOf(archives.TakeSources) {
+		return false
+	}
+
+	// A roll of plain hosts can leave out some hosts that have no backup.
+	var withoutBackup []string
+	for _, node := range s.ownNodesAmong(failing.blocked) {
+		if !slices.Contains(s.skipped, node) {
+			withoutBackup = append(withoutBackup, node)
+		}
+	}
+	return len(withoutBackup) > 0 && s.cannotLeaveOut(append(withoutBackup, s.blocked...))
+}
+
+// nextTime returns the schedule's first time after the given time. It returns the zero time if the cron expression is invalid.
+func (s knownSchedule) nextTime(after time.Time) time.Time {
+	times, err := timetable.Parse(s.Cron, s.Timezone)
 	if err != nil {
 		return time.Time{}
 	}

@@ -23,7 +23,7 @@ func (c *checker) freezes(cfg *config.Config) {
 
 		begin, end := f.Next(now)
 		if end.IsZero() {
-			c.say("ok", what, "from %s to %s, which is over", f.From, f.To)
+			c.report("ok", what, "from %s to %s, which is over", f.From, f.To)
 			continue
 		}
 
@@ -42,14 +42,14 @@ func (c *checker) freezes(cfg *config.Config) {
 			backups = "backups go on"
 		}
 
-		span := fmt.Sprintf("from %s to %s (%s)", begin.Format(form), end.Add(-time.Second).Format(form), count(days, "day"))
+		span := fmt.Sprintf("from %s to %s (%s)", begin.Format(form), end.Add(-time.Second).Format(form), pluralize(days, "day"))
 		if f.Yearly() {
 			span += " and every year"
 		}
-		c.say("ok", what, "%s, %s, on %s; %s", holds, span, on, backups)
+		c.report("ok", what, "%s, %s, on %s; %s", holds, span, on, backups)
 
 		if days >= mostOfAYear {
-			c.say("warn", what, "this freezes most of the year. Check that `from` (%s) is the first day and `to` (%s) is the last", f.From, f.To)
+			c.report("warn", what, "this freezes most of the year. Check that `from` (%s) is the first day and `to` (%s) is the last", f.From, f.To)
 		}
 	}
 }

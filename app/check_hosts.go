@@ -23,12 +23,12 @@ func (c *checker) hosts(ctx context.Context, cfg *config.Config, r directread.Re
 	progress.add(0, len(names))
 	fanout.Each(names, func(name string) string { return name }, func(i int, name string) {
 		one := found[i].checker()
-		one.good = true
-		one.node(ctx, r, nil, name)
-		if one.good {
+		one.passed = true
+		one.checkNode(ctx, r, nil, name)
+		if one.passed {
 			one.hostNeeds(ctx, r, name)
 		}
-		reached[i] = one.good
+		reached[i] = one.passed
 		faults[i] = one.faults
 		progress.add(1, 0)
 	})
@@ -47,24 +47,24 @@ func (c *checker) hosts(ctx context.Context, cfg *config.Config, r directread.Re
 		if reached[i] {
 			cluster.Nodes = append(cluster.Nodes, host)
 		}
-		if reached[i] && !slices.ContainsFunc(faults[i], func(f fault) bool { return f.lack == noSudo }) {
+		if reached[i] && !slices.ContainsFunc(faults[i], func(f fault) bool { return f.cause == noSudo }) {
 			withSudo.Nodes = append(withSudo.Nodes, host)
 		}
 	}
 
 	results, _ := r.Probe(ctx, cluster, osupdates.ExclusionProbes(cluster)) // Each result has its own error.
-	c.exclusions(cluster, results)
+	c.checkExclusions(cluster, results)
 	c.unreadServers(ctx, r, withSudo)
 	c.freeSpace(ctx, r, cluster)
 	results, _ = r.Probe(ctx, withSudo, hostbackup.SourceProbes(withSudo))
 	blockers, remarks := hostbackup.SourceFindings(all, results)
-	c.warnOf(cluster, remarks)
+	c.warnAbout(cluster, remarks)
 	for _, f := range blockers {
-		c.lacks(noSource, "@"+cluster.Name, findingText(f), f.Nodes...)
+		c.addFault(noSource, "@"+cluster.Name, findingText(f), f.Nodes...)
 	}
 
-	c.forecast(cfg, r.Cluster, all)
-	c.unprotected(ctx, cfg, r, withSudo)
+	c.reportFaults(cfg, r.Cluster, all)
+	c.warnAboutUnprotectedData(ctx, cfg, r, withSudo)
 }
 
 // hostNeeds checks sudo and apt on a host. Procedures work without them, so a lack is a warning.
@@ -73,22 +73,22 @@ func (c *checker) hostNeeds(ctx context.Context, r directread.Reader, name strin
 	has, err := r.Needs(ctx, name)
 	switch {
 	case err != nil:
-		c.bad(what, err)
+		c.fail(what, err)
 		return
 	case !has.HasAnswered:
-		c.say("warn", what, "sudo and apt couldn't be checked: its shell printed %q", has.Output)
+		c.report("warn", what, "sudo and apt couldn't be checked: its shell printed %q", has.Output)
 		return
 	case has.HasRoot:
-		c.say("ok", what, "sudo asks for no password")
+		c.report("ok", what, "sudo asks for no password")
 	default:
-		c.lacks(noSudo, what, "sudo is missing or asks for a password, so alsbot can't back up, patch or reboot it: "+
+		c.addFault(noSudo, what, "sudo is missing or asks for a password, so alsbot can't back up, patch or reboot it: "+
 			"add a file to /etc/sudoers.d there that gives the login ALL with the tag NOPASSWD", name)
 	}
 
 	if has.HasApt {
-		c.say("ok", what, "has apt")
+		c.report("ok", what, "has apt")
 	} else {
-		c.lacks(noApt, what, name+" has no apt, so its updates are unknown: `os status` and `os patch` need Debian or Ubuntu. "+
+		c.addFault(noApt, what, name+" has no apt, so its updates are unknown: `os status` and `os patch` need Debian or Ubuntu. "+
 			"Leave it out with `--skip "+name+"`", name)
 	}
 }

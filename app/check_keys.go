@@ -51,27 +51,27 @@ func keysOnly(file string, identities *config.Identities) executor.Target {
 // login can prove it. --connect tries that login. A DSA key is known never to work.
 func (c *checker) key(ctx context.Context, what string, keys executor.Target) {
 	if err := canOpenKey(keys.IdentityFile); err != nil {
-		c.bad(what, fmt.Errorf("identity_file: %w", err))
+		c.fail(what, fmt.Errorf("identity_file: %w", err))
 		return
 	}
 
 	login, err := keys.Login(ctx)
 	switch {
 	case err != nil && keys.IdentityFile == "", errors.Is(err, executor.ErrDSAKey):
-		c.bad(what, err)
+		c.fail(what, err)
 	case err != nil:
-		c.say("warn", what, "%v", err)
+		c.report("warn", what, "%v", err)
 	case len(login.Warnings) == 0:
-		c.say("ok", what, "logs in with %s", login.Keys)
+		c.report("ok", what, "logs in with %s", login.Keys)
 	}
 
 	for _, w := range login.Warnings {
-		c.say("warn", what, "%s", w)
+		c.report("warn", what, "%s", w)
 	}
 
 	ofLogin := func(dir string) bool { return strings.HasPrefix(login.Agent, dir) }
 	if asService() && slices.ContainsFunc([]string{"/tmp/", "/run/user/"}, ofLogin) {
-		c.say("warn", what, "the service can't use the SSH agent at %s, which belongs to a login session. "+
+		c.report("warn", what, "the service can't use the SSH agent at %s, which belongs to a login session. "+
 			"Give the service an agent of its own, as docs/ssh.md shows", login.Agent)
 	}
 }

@@ -16,11 +16,11 @@ import (
 // people reports both.
 func (c *checker) people(cfg *config.Config) {
 	for _, w := range approvalWarnings(cfg) {
-		c.say("warn", "approval", "%s", w)
+		c.report("warn", "approval", "%s", w)
 	}
 
 	if cfg.HasSlack() && !cfg.AnyApproval() && len(cfg.Approval.Effects) == 0 && len(cfg.Access.Approver) > 0 {
-		c.say("warn", "approval", "approval.effects is empty, so every operator in Slack can patch and restore without approval. "+
+		c.report("warn", "approval", "approval.effects is empty, so every operator in Slack can patch and restore without approval. "+
 			"If it is left from the time without Slack, remove it")
 	}
 
@@ -30,7 +30,7 @@ func (c *checker) people(cfg *config.Config) {
 		if cfg.HasSlack() {
 			fix = "Set `channel` for the cluster or the schedule"
 		}
-		c.say("warn", "notify", "Nobody is notified if schedule %s fails. %s", anyOf(names), fix)
+		c.report("warn", "notify", "Nobody is notified if schedule %s fails. %s", anyOf(names), fix)
 	}
 }
 

@@ -28,7 +28,7 @@ func readNodes(ctx context.Context, r directread.Reader, cluster model.Cluster, 
 	fanout.Each(readings, func(n *nodeReading) string { return n.node }, func(_ int, n *nodeReading) {
 		if n.ip != "" { // The login is checked alone, because it measures the node's clock and speed.
 			one := n.login.checker()
-			one.node(ctx, r, cluster.Nodes, n.ip)
+			one.checkNode(ctx, r, cluster.Nodes, n.ip)
 			n.faults = one.faults
 		}
 		n.results, _ = r.Probe(ctx, cluster, n.probes) // Each result has its own error.
@@ -70,7 +70,7 @@ func (f *findings) checker() *checker {
 // printAll reports results that were collected earlier.
 func (c *checker) printAll(found findings) {
 	for _, f := range found {
-		c.good = c.good && f.Result != "bad"
+		c.passed = c.passed && f.Result != "bad"
 		c.print(f)
 	}
 }

@@ -16,7 +16,7 @@ import (
 // time zone of its clusters.
 func (c *checker) schedules(cfg *config.Config) {
 	for _, b := range cfg.Broken {
-		c.bad("schedules "+b.Name, errors.New(b.String()))
+		c.fail("schedules "+b.Name, errors.New(b.String()))
 	}
 
 	for _, entry := range cfg.SchedulesAsWritten() {
@@ -27,27 +27,27 @@ func (c *checker) schedules(cfg *config.Config) {
 		told := map[string]bool{}
 		for _, s := range members {
 			if !told[s.Timezone] {
-				c.say("ok", what, "`%s` runs next on %s, %s time%s", command, strings.Join(schedule.NextTimes(s, time.Now(), 3), ", "),
+				c.report("ok", what, "`%s` runs next on %s, %s time%s", command, strings.Join(schedule.NextTimes(s, time.Now(), 3), ", "),
 					s.Timezone, membersIn(members, s.Timezone))
 			}
 			told[s.Timezone] = true
 		}
 
 		if entry.Ask > 0 {
-			c.say("ok", what, "asks for approval %s before each time", prose.Duration(entry.Ask))
+			c.report("ok", what, "asks for approval %s before each time", prose.Duration(entry.Ask))
 		}
 		if entry.Ask > 0 && entry.CatchUp > 0 {
-			c.say("warn", what, "`catch_up` has no effect with `ask`, because an approval is for its time. Remove the key")
+			c.report("warn", what, "`catch_up` has no effect with `ask`, because an approval is for its time. Remove the key")
 		}
 
 		if entry.TakesOneAtATime() && !members[0].IsMember() {
-			c.say("warn", what, "`one_at_a_time` has no effect, because `%s` doesn't run on each cluster of a group. Remove the key", command)
+			c.report("warn", what, "`one_at_a_time` has no effect, because `%s` doesn't run on each cluster of a group. Remove the key", command)
 		}
 		if entry.TakesOneAtATime() && len(members) > 1 {
-			c.say("ok", what, "takes one cluster at a time, and stops at the first that doesn't succeed")
+			c.report("ok", what, "takes one cluster at a time, and stops at the first that doesn't succeed")
 		}
 		if entry.OneAtATime == nil && jobs.InterruptsSeveral(cfg, members) {
-			c.say("warn", what, "`%s` can restart services, and the zones or windows of its %d clusters differ, so none waits for another. "+
+			c.report("warn", what, "`%s` can restart services, and the zones or windows of its %d clusters differ, so none waits for another. "+
 				"To stop at the first failure, set `one_at_a_time: true`. To end this warning, set it to `false`", command, len(members))
 		}
 	}

@@ -26,7 +26,7 @@ func (c *checker) unreadServers(ctx context.Context, r directread.Reader, cluste
 	results, _ := r.Probe(ctx, cluster, probes) // The check of each host has reported its errors.
 	for _, result := range results {
 		if f, found := roll.UnreadServersFinding(cluster, result.Node, roll.ObservationIn(result)); found {
-			c.say("warn", "@"+cluster.Name+" "+result.Node, "%s", findingText(f))
+			c.report("warn", "@"+cluster.Name+" "+result.Node, "%s", findingText(f))
 		}
 	}
 }

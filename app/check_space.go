@@ -39,7 +39,7 @@ func (c *checker) freeSpace(ctx context.Context, r directread.Reader, cluster mo
 		}
 	}
 
-	c.warnOf(cluster, capacity.Findings(r.Cluster.Backup, nodes, directories))
+	c.warnAbout(cluster, capacity.Findings(r.Cluster.Backup, nodes, directories))
 }
 
 // backupDisks reads the disks of the nodes that make backups. Other checks report a node that doesn't answer.

@@ -46,7 +46,7 @@ func Doctor(ctx context.Context, p DoctorInput, connect bool) string {
 	var checked strings.Builder
 	Check(ctx, p.Config, connect, PrintChecks(&checked))
 	r.section("Check", checked.String(), nil)
-	if answers := unreadAnswers(ctx, p.Config); answers != "" { // Plain hosts have no kato.
+	if answers := describeUnparsedAnswers(ctx, p.Config); answers != "" { // Plain hosts have no kato.
 		r.section("Answers of kato that alsbot doesn't understand", answers, nil)
 	}
 
@@ -168,5 +168,5 @@ func (ad *admin) doctor(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		facts += err.Error() + "\n"
 	}
-	say(w, http.StatusOK, masked(facts+ad.app.recent.String(), ad.app.cfg.Secrets()...))
+	respondText(w, http.StatusOK, masked(facts+ad.app.recent.String(), ad.app.cfg.Secrets()...))
 }

@@ -4,7 +4,7 @@ import "github.com/prometheus/client_golang/prometheus"
 
 // Ownership lets tests call ownership directly: as root, they meet no
 // permission error.
-var Ownership = ownership
+var Ownership = withOwnershipAdvice
 
 // VersionOf lets tests be several programs.
 var VersionOf = versionOf

@@ -36,7 +36,7 @@ func (s *standby) passOn(ctx context.Context, cfg *config.Config) error {
 func (s *standby) forward() http.Handler {
 	refuse := func(w http.ResponseWriter, _ *http.Request, err error) {
 		s.log.Warn("passing a request of Slack's on to the replica that serves", "error", err)
-		say(w, http.StatusServiceUnavailable, *s.state.Load()+"\n")
+		respondText(w, http.StatusServiceUnavailable, *s.state.Load()+"\n")
 	}
 
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -26,5 +26,5 @@ type Parts struct {
 
 // Parts returns the parts that take requests.
 func (a *App) Parts() Parts {
-	return Parts{Deliveries: a.bot.Deliveries(), Local: a.admin.local(), Engine: a.engine, Ledger: a.ledger}
+	return Parts{Deliveries: a.bot.Deliveries(), Local: a.admin.localHandler(), Engine: a.engine, Ledger: a.ledger}
 }

@@ -12,7 +12,7 @@ import (
 func (ad *admin) propose(w http.ResponseWriter, r *http.Request) {
 	var p reply.Proposal
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 64<<10)).Decode(&p); err != nil {
-		say(w, http.StatusBadRequest, "reading the request: "+err.Error()+"\n")
+		respondText(w, http.StatusBadRequest, "reading the request: "+err.Error()+"\n")
 		return
 	}
 

@@ -17,7 +17,7 @@ import (
 // WriteRecords writes a snapshot of the store that the config names, with the schema that the store has.
 func WriteRecords(ctx context.Context, cfg *config.Config, w io.Writer) error {
 	if cfg.Store.Engine != "etcd" {
-		return ownership(store.Copy(cfg.Store.Path, w), cfg.Store.Path, os.Getuid())
+		return withOwnershipAdvice(store.Copy(cfg.Store.Path, w), cfg.Store.Path, os.Getuid())
 	}
 	st, _, err := openUnmigrated(cfg)
 	if err != nil {
@@ -38,7 +38,7 @@ func OpenLowMemoryCopy(cfg *config.Config) (store.Store, error) {
 		return OpenCopy(cfg)
 	}
 	return openTemporary(func(w io.Writer) error {
-		return ownership(store.CopySparingly(cfg.Store.Path, w), cfg.Store.Path, os.Getuid())
+		return withOwnershipAdvice(store.CopySparingly(cfg.Store.Path, w), cfg.Store.Path, os.Getuid())
 	}, store.LowMemory())
 }
 

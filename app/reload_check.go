@@ -65,7 +65,7 @@ func (s restart) checkStore(ctx context.Context) error {
 
 	// A head file with damaged content (ErrHead) doesn't stop a start, but a file that can't be opened does.
 	if _, err := headOf(s.next).Read(); err != nil && !errors.Is(err, auditlog.ErrHead) {
-		return fmt.Errorf("store.path: %w", ownership(err, next.Path, os.Getuid()))
+		return fmt.Errorf("store.path: %w", withOwnershipAdvice(err, next.Path, os.Getuid()))
 	}
 	if s.serving == nil {
 		return s.checkNamesInEtcd(ctx)
@@ -101,7 +101,7 @@ func (s restart) checkStoreFiles() error {
 // usableIfThere checks that this process may read and write a file of the store at path.
 func usableIfThere(file, path string) error {
 	if err := unix.Access(file, unix.R_OK|unix.W_OK); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return ownership(fmt.Errorf("store.path: alsbot can't open %s again: %w", file, err), path, os.Getuid())
+		return withOwnershipAdvice(fmt.Errorf("store.path: alsbot can't open %s again: %w", file, err), path, os.Getuid())
 	}
 	return nil
 }

@@ -127,7 +127,7 @@ func (s restart) checkSocket(ctx context.Context) error {
 	}
 
 	if !strings.HasPrefix(path, "@") { // An abstract socket has no file.
-		if err := errors.Join(writableDirectory("admin.socket", filepath.Dir(path)), notASocket(path)); err != nil {
+		if err := errors.Join(writableDirectory("admin.socket", filepath.Dir(path)), checkSocketPath(path)); err != nil {
 			return err
 		}
 	}

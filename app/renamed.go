@@ -92,16 +92,16 @@ func moveRecords(tx store.Tx, cfg *config.Config) ([]string, error) {
 // CheckNames reports the records that would stay behind under former cluster names, or pass to another cluster. It returns true if
 // there are none. cores is the result of runs.Cores.
 func CheckNames(cfg *config.Config, cores map[string][]string, tell func(Checked)) bool {
-	c := &checker{print: tell, good: true}
+	c := &checker{print: tell, passed: true}
 	_, problems := clusteridentity.Renames(cfg, cores)
 	for _, p := range problems {
-		c.bad("config", errors.New(p.String()))
+		c.fail("config", errors.New(p.String()))
 	}
 	left := clusteridentity.UndeclaredRenames(cfg, cores)
 	for _, name := range slices.Sorted(maps.Keys(left)) {
-		c.bad("clusters "+left[name], errors.New(clusteridentity.RenameAdvice(name, left[name])))
+		c.fail("clusters "+left[name], errors.New(clusteridentity.RenameAdvice(name, left[name])))
 	}
-	return c.good
+	return c.passed
 }
 
 // namesFit checks a config that is to replace the running config. It returns an error if more records would stay behind under a

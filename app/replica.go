@@ -72,7 +72,7 @@ func (how *Start) StandBy(ctx context.Context, cfg *config.Config, log *slog.Log
 
 	lock, err := store.Lock(cfg.Store.Path)
 	if err != nil {
-		return ownership(err, cfg.Store.Path, os.Getuid())
+		return withOwnershipAdvice(err, cfg.Store.Path, os.Getuid())
 	}
 
 	r := &replica{lock: lock}
@@ -168,13 +168,13 @@ func standsBy(holder etcd.Replica) string {
 // deployments that wait for a new version, not for load balancers.
 func (s *standby) health() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { say(w, http.StatusOK, "ok\n") })
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { respondText(w, http.StatusOK, "ok\n") })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
 		code := http.StatusServiceUnavailable
 		if r.URL.Query().Get("standby") == "ok" {
 			code = http.StatusOK
 		}
-		say(w, code, *s.state.Load()+"\n")
+		respondText(w, code, *s.state.Load()+"\n")
 	})
 	return mux
 }
@@ -182,9 +182,9 @@ func (s *standby) health() http.Handler {
 // local answers the command line.
 func (s *standby) local() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("POST /reload", reloading(s.reload))
+	mux.HandleFunc("POST /reload", reloadHandler(s.reload))
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
-		say(w, http.StatusServiceUnavailable, *s.state.Load()+". To see all replicas, run `alsbot replicas`\n")
+		respondText(w, http.StatusServiceUnavailable, *s.state.Load()+". To see all replicas, run `alsbot replicas`\n")
 	})
 	return mux
 }

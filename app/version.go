@@ -65,7 +65,7 @@ func onlyOwnRelease(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		theirs, _, _ := strings.Cut(r.Header.Get(VersionHeader), "+")
 		if theirs != "" && theirs != own {
-			say(w, http.StatusConflict, fmt.Sprintf("the running alsbot is version %s, but this command is version %s\n", own, theirs))
+			respondText(w, http.StatusConflict, fmt.Sprintf("the running alsbot is version %s, but this command is version %s\n", own, theirs))
 			return
 		}
 
