@@ -14,17 +14,17 @@ import (
 
 // Pool holds the driver of each open run.
 type Pool struct {
-	mu    sync.Mutex
-	byRun map[string]*Driver
-	start func(*Driver) // starts a driver's goroutine; nil before Open and after Close
-	shut  bool
+	mu     sync.Mutex
+	byRun  map[string]*Driver
+	start  func(*Driver) // starts a driver's goroutine; nil before Open and after Close
+	closed bool
 }
 
 // NewPool returns a pool that starts no driver until Open is called.
 func NewPool() *Pool { return &Pool{byRun: map[string]*Driver{}} }
 
-// Open ends the wait of a new pool: from now on, the pool starts a driver for each run that has something to do. It calls start for
-// that, which must run the driver in a new goroutine.
+// Open lets the pool start drivers. From now on, Kick calls start for each run that has no driver yet. start must run the driver in
+// a new goroutine.
 func (p *Pool) Open(start func(*Driver)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -35,7 +35,7 @@ func (p *Pool) Open(start func(*Driver)) {
 func (p *Pool) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.shut = true
+	p.closed = true
 	p.start = nil
 }
 
@@ -43,7 +43,7 @@ func (p *Pool) Close() {
 func (p *Pool) Closed() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.shut
+	return p.closed
 }
 
 // Kick wakes a run's driver, or starts one.
@@ -83,11 +83,12 @@ type Driver struct {
 	StoreChecked bool   // the store wasn't restored since the run was requested
 	LastError    string // the last error that the driver has logged
 	WaitsFor     string // what the queued run waited for last
-	// Rights is what the check after the run's approval has found, for the next question to the gate only.
+	// Rights is what the check after the run's approval found. It is valid for the next question to the gate only.
 	Rights *gate.Rights
 }
 
-// Branch returns a driver for another goroutine that works on the same run. Kick wakes only d, so the caller passes that on.
+// Branch returns a driver for another goroutine that works on the same run. Kick wakes only d, so the caller must pass each kick on with
+// Nudge.
 func (d *Driver) Branch() *Driver { return &Driver{Run: d.Run, Wake: make(chan struct{}, 1)} }
 
 // Nudge wakes the driver, now or when it next sleeps.
@@ -98,26 +99,30 @@ func (d *Driver) Nudge() {
 	}
 }
 
-// Sleep waits until the driver is woken, t has passed or ctx ends. Timers don't notice when the clock is set, so a long sleep
+// Sleep waits until the driver is woken, the duration has passed or ctx ends. Timers don't notice when the clock is set, so a long sleep
 // checks the clock every MaxSleep.
-func (d *Driver) Sleep(ctx context.Context, t time.Duration) {
-	for until := time.Now().Round(0).Add(t); ; t = time.Until(until) {
+func (d *Driver) Sleep(ctx context.Context, duration time.Duration) {
+	until := time.Now().Round(0).Add(duration)
+	remaining := duration
+	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-d.Wake:
 			return
-		case <-time.After(min(t, MaxSleep)):
+		case <-time.After(min(remaining, MaxSleep)):
 		}
-		if t <= MaxSleep {
+
+		if remaining <= MaxSleep {
 			return
 		}
+		remaining = time.Until(until)
 	}
 }
 
 // CancelOnDecision returns a context for probing a run's cluster, so that a node that hangs can't delay a cancel. The context ends
-// with the cause ErrCancelled or ErrEnded as soon as a person has cancelled or ended the run. The caller must call stop. A kick
-// that arrived in the meantime then wakes the driver again.
+// with the cause ErrCancelled or ErrEnded as soon as a person cancels or ends the run. A cancel that r already contains is ignored.
+// The caller must call stop. A kick that arrived in the meantime then wakes the driver again.
 func (d *Driver) CancelOnDecision(ctx context.Context, ledger *runs.Ledger, r runs.Run) (probing context.Context, stop func()) {
 	probing, cancel := context.WithCancelCause(ctx)
 	done := make(chan struct{})
@@ -130,12 +135,8 @@ func (d *Driver) CancelOnDecision(ctx context.Context, ledger *runs.Ledger, r ru
 			case <-probing.Done():
 			case <-d.Wake:
 				woken = true
-				switch now, err := ledger.LoadOutline(probing, r.ID); {
-				case err != nil:
-				case now.State.Final():
-					cancel(ErrEnded)
-				case now.Cancel != nil && r.Cancel == nil:
-					cancel(ErrCancelled)
+				if decision := decisionOn(probing, ledger, r); decision != nil {
+					cancel(decision)
 				}
 			}
 		}
@@ -151,6 +152,20 @@ func (d *Driver) CancelOnDecision(ctx context.Context, ledger *runs.Ledger, r ru
 	}
 }
 
+// decisionOn returns ErrEnded if a run has ended, and ErrCancelled if it was cancelled since r was read. Otherwise it returns nil, also
+// if the store can't be read.
+func decisionOn(ctx context.Context, ledger *runs.Ledger, r runs.Run) error {
+	switch stored, err := ledger.LoadOutline(ctx, r.ID); {
+	case err != nil:
+		return nil
+	case stored.State.Final():
+		return ErrEnded
+	case stored.Cancel != nil && r.Cancel == nil:
+		return ErrCancelled
+	}
+	return nil
+}
+
 // MaxSleep is the longest time that a driver sleeps without checking the clock, which may have been set.
 const MaxSleep = time.Minute
 
@@ -163,8 +178,8 @@ func WaitsForStore(err error) bool {
 // ErrInterrupted says that probing ended early, because a person cancelled or ended the run, or because alsbot is stopping.
 var ErrInterrupted = errors.New("the run was decided about meanwhile")
 
-// ErrCancelled says that a person has cancelled the run.
+// ErrCancelled says that a person cancelled the run.
 var ErrCancelled = errors.New("cancelled")
 
-// ErrEnded says that the store already has the end of the run.
+// ErrEnded says that the end of the run is already stored.
 var ErrEnded = errors.New("the run has ended meanwhile")

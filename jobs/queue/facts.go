@@ -89,7 +89,7 @@ func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.
 	const momentsWithNight = gate.Planning | gate.Queued | gate.Forecast
 	isEarlyRequest := gate.IsEarly(r) && r.State == runs.Awaiting
 	if moment&momentsWithNight != 0 || isEarlyRequest {
-		if facts.Night, err = q.nightOf(tx, r); err != nil {
+		if facts.Night, err = q.nightFacts(tx, r); err != nil {
 			return facts, err
 		}
 	}

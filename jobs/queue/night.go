@@ -20,8 +20,8 @@ import (
 	"alsbot/store"
 )
 
-// nightOf returns the gate's facts about a run's night: the runs that are planned for the same time, and have to keep their order.
-func (q *Manager) nightOf(tx store.Tx, r runs.Run) (night gate.Night, err error) {
+// nightFacts returns the gate's facts about a run's night. A night is the runs that are planned for the same time, and keep their order.
+func (q *Manager) nightFacts(tx store.Tx, r runs.Run) (night gate.Night, err error) {
 	if runs.NightOf(r).IsZero() {
 		return night, nil
 	}
@@ -49,7 +49,7 @@ func (q *Manager) nightOf(tx store.Tx, r runs.Run) (night gate.Night, err error)
 			Run:      other,
 			Backup:   q.Rules.TakesBackup(other),
 			IsUndone: resumes(r.Request, other.Request),
-			Lacking:  lacking(other),
+			Lacking:  hostsLackingBackup(other),
 			Pending:  q.isPending(tx, other, r, queued),
 			Delayed:  delayed,
 		})
@@ -59,116 +59,158 @@ func (q *Manager) nightOf(tx store.Tx, r runs.Run) (night gate.Night, err error)
 		return night, err
 	}
 
-	night.Leaders, err = q.leadersOf(tx, r)
+	if night.Leaders, err = q.leadersOf(tx, r); err != nil {
+		return night, err
+	}
+
 	if q.Rules.GatePolicy(r).Resumes {
 		night = night.ForResuming(time.Now())
 	}
-	return night, err
+	return night, nil
 }
 
-// policyOf returns what the config says about a run, and whether it ends a night that has begun.
+// policyOf returns what the config says about a run. For a run that brings service back, it also notes whether the run ends a night
+// that has already begun. With an error, the policy lacks only that note.
 func (q *Manager) policyOf(tx store.Tx, r runs.Run) (gate.Policy, error) {
 	p := q.Rules.GatePolicy(r)
-	if !p.Resumes || len(p.Cluster.Windows) == 0 || runs.NightOf(r).IsZero() {
+	hasWindows := len(p.Cluster.Windows) > 0
+	hasNight := !runs.NightOf(r).IsZero()
+	if !p.Resumes || !hasWindows || !hasNight {
 		return p, nil
 	}
+
 	earlier, _, err := q.othersInNight(tx, r)
+	if err != nil {
+		return p, err
+	}
+
 	p.EndsNight = slices.ContainsFunc(earlier, func(other runs.Run) bool { return !other.Started.IsZero() })
-	return p, err
+	return p, nil
 }
 
-// isDue reports whether a queued run belongs in its queue now. The gate's own question about that run reports a failed read.
+// isDue reports whether a queued run belongs in its queue now.
 func (q *Manager) isDue(tx store.Tx, r runs.Run) bool {
-	p, _ := q.policyOf(tx, r)
+	p, _ := q.policyOf(tx, r) // A failed read is reported when the run's own driver asks the gate.
 	return gate.IsDue(r, time.Now(), p)
 }
 
-// lacking returns the hosts on which a failed backup of sources has left a series without a verified file.
-func lacking(r runs.Run) []string {
-	if r.State != runs.Failed || r.Request.Operation != archives.TakeSources || r.Verdict == nil {
+// hostsLackingBackup returns the hosts on which a failed backup of sources left a series without a verified file.
+func hostsLackingBackup(r runs.Run) []string {
+	isFailedBackup := r.State == runs.Failed && r.Request.Operation == archives.TakeSources
+	if !isFailedBackup || r.Verdict == nil {
 		return nil
 	}
 	return hostbackup.Lacking(*r.Plan, *r.Verdict)
 }
 
-// Unprotected returns the hosts that a run has to leave out, because their backups have failed in its night.
+// Unprotected returns the hosts that a disruptive run has to leave out, because their backups failed in its night.
 func (q *Manager) Unprotected(tx store.Tx, r runs.Run) ([]string, error) {
 	c, _ := q.Config.Cluster(r.Request.Cluster)
-	if len(c.Backup.Sources) == 0 || r.Effect == model.Read || r.Effect == model.Change || q.Rules.GatePolicy(r).Resumes {
+	isHarmless := r.Effect == model.Read || r.Effect == model.Change
+	if len(c.Backup.Sources) == 0 || isHarmless || q.Rules.GatePolicy(r).Resumes {
 		return nil, nil
 	}
-	night, err := q.nightOf(tx, r)
-	return night.Unprotected(r), err
+
+	night, err := q.nightFacts(tx, r)
+	if err != nil {
+		return nil, err
+	}
+	return night.Unprotected(r), nil
 }
 
 // stuckAfter is how long a cluster stays stopped or in maintenance while an earlier cluster of its group is unreachable in mid-run.
 const stuckAfter = 30 * time.Minute
 
-// isDelayed reports whether a run waits for its window, or for an earlier cluster that has long been unreachable.
+// isDelayed reports whether a run's time has come, but the run waits for its window, or for an earlier cluster of its sequence that has
+// long been unreachable.
 func (q *Manager) isDelayed(tx store.Tx, r runs.Run) (bool, error) {
 	now := time.Now()
-	sequence := r.ID
 	switch {
 	case r.State.Final(), r.State == runs.Running, now.Before(runs.NightOf(r)):
 		return false, nil
 	case !q.isDue(tx, r):
 		return true, nil
 	case r.Sequence != nil:
-		sequence = r.Sequence.Run
-	case !isStandIn(r):
-		return false, nil
+		return isStuck(tx, r.Sequence.Run, now)
+	case isStandIn(r): // A stand-in has the ID of its sequence.
+		return isStuck(tx, r.ID, now)
 	}
+	return false, nil
+}
 
-	seq, _, err := runs.Get(tx, sequence)
-	if err != nil || seq.Turn() == len(seq.Members) || seq.Members[seq.Turn()].State != runs.Running {
+// isStuck reports whether the running member of a sequence has had no contact with its node for longer than stuckAfter.
+func isStuck(tx store.Tx, sequenceID string, now time.Time) (bool, error) {
+	sequence, _, err := runs.Get(tx, sequenceID)
+	if err != nil {
 		return false, err
 	}
 
-	atWork, _, err := runs.Head(tx, seq.Members[seq.Turn()].Run)
-	return !atWork.Unresponsive.IsZero() && now.Sub(atWork.Unresponsive) > stuckAfter, err
+	current := sequence.Turn()
+	if current == len(sequence.Members) || sequence.Members[current].State != runs.Running {
+		return false, nil
+	}
+
+	running, _, err := runs.Head(tx, sequence.Members[current].Run)
+	if err != nil {
+		return false, err
+	}
+	return !running.Unresponsive.IsZero() && now.Sub(running.Unresponsive) > stuckAfter, nil
 }
 
-// isStandIn reports whether a run comes from unrequestedMember.
+// isStandIn reports whether a run only stands in for a member that its sequence hasn't requested yet. See unrequestedMember.
 func isStandIn(r runs.Run) bool { return r.Text == "" }
 
-// laterFacts says how the commands stand that come after a run in its night. A schedule is independent of the later
-// ones, unless those need approval.
-func (q *Manager) laterFacts(tx store.Tx, r runs.Run, later []runs.Run) (facts []gate.Later, err error) {
-	if !r.Slot.IsZero() {
-		later = slices.DeleteFunc(later, func(other runs.Run) bool { return !gate.IsAskedAhead(other) })
-	}
-
+// laterFacts returns the gate's facts about the runs that come after the run r in its night. A scheduled run is independent of the later
+// runs, except those that were requested ahead for approval.
+func (q *Manager) laterFacts(tx store.Tx, r runs.Run, later []runs.Run) ([]gate.Later, error) {
+	isScheduled := !r.Slot.IsZero()
+	var facts []gate.Later
 	for _, other := range later {
-		a, _, unread := runs.GetApproval(tx, other.ID)
-		err = errors.Join(err, unread)
-		willAsk := other.State == runs.Planned && !isStandIn(other) && q.Rules.NeedsApproval(other)
-		l := gate.Later{Run: other, Undecided: willAsk || other.State == runs.Awaiting, Resumes: resumes(other.Request, r.Request)}
-		l.Unapproved = len(a.Votes) < a.Quorum
-
-		switch {
-		case len(a.Votes) > 0 && a.State == runs.ApprovalGiven:
-			l.Decided = a.Votes[len(a.Votes)-1].At
-		case other.Ended.Before(a.Expires):
-			l.Decided = other.Ended
-		case other.State.Final():
-			l.Decided = a.Expires
+		if isScheduled && !gate.IsAskedAhead(other) {
+			continue
 		}
 
-		facts = append(facts, l)
+		approval, _, err := runs.GetApproval(tx, other.ID)
+		if err != nil {
+			return nil, err
+		}
+
+		willAsk := other.State == runs.Planned && !isStandIn(other) && q.Rules.NeedsApproval(other)
+		facts = append(facts, gate.Later{
+			Run:        other,
+			Undecided:  willAsk || other.State == runs.Awaiting,
+			Unapproved: len(approval.Votes) < approval.Quorum,
+			Decided:    decidedAt(other, approval),
+			Resumes:    resumes(other.Request, r.Request),
+		})
 	}
 
-	return facts, err
+	return facts, nil
 }
 
-// resumes reports whether a request starts a role that an earlier one stops, or ends the maintenance that it begins.
+// decidedAt returns when a run's request for approval was closed: by its last vote, by the run's end, or by its expiry.
+// It returns the zero time if the request is still open, or if the run had none.
+func decidedAt(r runs.Run, approval runs.Approval) time.Time {
+	switch {
+	case len(approval.Votes) > 0 && approval.State == runs.ApprovalGiven:
+		return approval.Votes[len(approval.Votes)-1].At
+	case r.Ended.Before(approval.Expires):
+		return r.Ended
+	case r.State.Final():
+		return approval.Expires
+	}
+	return time.Time{}
+}
+
+// resumes reports whether a later request starts a role that an earlier request stops, or ends the maintenance that the earlier begins.
 func resumes(later, earlier model.Request) bool {
-	undo, do := later.Action(), earlier.Action()
-	if do.Maintenance != "" {
-		return do.Maintenance == "on" && undo.Maintenance == "off"
+	laterAction, earlierAction := later.Action(), earlier.Action()
+	if earlierAction.Maintenance != "" {
+		return earlierAction.Maintenance == "on" && laterAction.Maintenance == "off"
 	}
 
 	sameRoles := work.OfRequest(later).Overlaps(work.OfRequest(earlier))
-	return do.Roles == model.StopsRoles && undo.Roles == model.StartsRoles && sameRoles
+	return earlierAction.Roles == model.StopsRoles && laterAction.Roles == model.StartsRoles && sameRoles
 }
 
 // othersInNight returns the runs that come before and after a run in its night and in its queue, in their order.
@@ -178,9 +220,10 @@ func (q *Manager) othersInNight(tx store.Tx, r runs.Run) (earlier, later []runs.
 		return nil, nil, err
 	}
 
-	all := []runs.Run{r}
+	night := []runs.Run{r}
 	for _, id := range ids {
-		if id == r.ID || r.Sequence != nil && id == r.Sequence.Run {
+		isOwnSequence := r.Sequence != nil && id == r.Sequence.Run
+		if id == r.ID || isOwnSequence {
 			continue
 		}
 
@@ -194,34 +237,44 @@ func (q *Manager) othersInNight(tx store.Tx, r runs.Run) (earlier, later []runs.
 		}
 
 		sameKind := other.Slot.IsZero() == r.Slot.IsZero() // Both runs come from schedules, or neither does.
-		if found && sameKind && runs.QueueOf(other.Request) == runs.QueueOf(r.Request) {
-			all = append(all, other)
+		sameQueue := found && runs.QueueOf(other.Request) == runs.QueueOf(r.Request)
+		if sameQueue && sameKind {
+			night = append(night, other)
 		}
 	}
 
-	all = withoutRetried(all, r.ID)
-	slices.SortFunc(all, q.compareInNight)
-	q.moveRetypedBackups(all)
-	own := slices.IndexFunc(all, func(one runs.Run) bool { return one.ID == r.ID })
-	return all[:own], all[own+1:], nil
+	night = withoutRetried(night, r.ID)
+	slices.SortFunc(night, q.compareInNight)
+	q.moveRetypedBackups(night)
+
+	i := slices.IndexFunc(night, func(other runs.Run) bool { return other.ID == r.ID })
+	return night[:i], night[i+1:], nil
 }
 
-// moveRetypedBackups gives a backup the position of one that had ended without starting when it was typed.
+// moveRetypedBackups reorders a sorted night in place. If somebody typed a backup again after an earlier one had ended without
+// starting, the new backup moves to just behind the earlier one, and so takes its position.
 func (q *Manager) moveRetypedBackups(night []runs.Run) {
-	replaced := map[string]bool{}
-	for i, again := range night {
-		at := slices.IndexFunc(night[:i], func(old runs.Run) bool {
-			wasDropped := old.State.Final() && old.Started.IsZero() && !old.Ended.After(gate.PlannedAt(again))
-			return wasDropped && !replaced[old.ID] && old.Request.Operation == again.Request.Operation
+	isReplaced := map[string]bool{}
+	for i, retyped := range night {
+		oldIndex := slices.IndexFunc(night[:i], func(old runs.Run) bool {
+			wasDropped := old.State.Final() && old.Started.IsZero() && !old.Ended.After(gate.PlannedAt(retyped))
+			return wasDropped && !isReplaced[old.ID] && old.Request.Operation == retyped.Request.Operation
 		})
-		if at >= 0 && again.Slot.IsZero() && q.Rules.TakesBackup(again) {
-			replaced[night[at].ID] = true
-			copy(night[at+2:], night[at+1:i])
-			night[at+1] = again
+		if oldIndex < 0 {
+			continue
+		}
+
+		isTypedBackup := retyped.Slot.IsZero() && q.Rules.TakesBackup(retyped)
+		if isTypedBackup {
+			isReplaced[night[oldIndex].ID] = true
+			newIndex := oldIndex + 1
+			copy(night[newIndex+1:], night[newIndex:i]) // The runs in between move back by one.
+			night[newIndex] = retyped
 		}
 	}
 }
 
+// compareInNight orders two runs of a night as the gate does, by when they were planned and by the order of their schedules.
 func (q *Manager) compareInNight(a, b runs.Run) int {
 	position := func(r runs.Run) gate.Position {
 		return gate.Position{Asked: gate.PlannedAt(r), Schedule: q.Rules.ScheduleOf(r), ID: r.ID}
@@ -229,7 +282,8 @@ func (q *Manager) compareInNight(a, b runs.Run) int {
 	return gate.Compare(position(a), position(b))
 }
 
-// unrequestedMember returns a stand-in for the run that a sequence hasn't requested on a cluster. ok is false if that run exists.
+// unrequestedMember returns a stand-in for the run that a sequence hasn't requested on a cluster yet. ok is false if that run exists,
+// or if the cluster isn't in the sequence.
 func (q *Manager) unrequestedMember(seq runs.Run, cluster string) (standIn runs.Run, ok bool) {
 	i := slices.IndexFunc(seq.Members, func(m runs.Member) bool { return m.Cluster == cluster })
 	if i < 0 || seq.Members[i].Run != "" {
@@ -242,8 +296,10 @@ func (q *Manager) unrequestedMember(seq runs.Run, cluster string) (standIn runs.
 		req = seq.Request
 	}
 
-	req.Cluster, req.Group = cluster, ""
+	req.Cluster = cluster
+	req.Group = ""
 	standIn = runs.Run{ID: seq.ID, Request: req, Effect: seq.Effect, By: seq.By, Asked: seq.Asked, Ended: seq.Ended, State: runs.Planned}
+
 	switch {
 	case seq.State == runs.Cancelled:
 		standIn.State = runs.Cancelled
@@ -254,7 +310,7 @@ func (q *Manager) unrequestedMember(seq runs.Run, cluster string) (standIn runs.
 	return standIn, true
 }
 
-// isPending reports whether a run has to wait outside its queue for an earlier run of its night. queued has the IDs in that queue.
+// isPending reports whether the run r has to wait outside its queue for an earlier run of its night. queued lists the IDs in that queue.
 func (q *Manager) isPending(tx store.Tx, earlier, r runs.Run, queued []string) bool {
 	if earlier.State.Final() || !q.isDue(tx, earlier) { // A run that waits for its window delays no other run.
 		return false
@@ -266,12 +322,13 @@ func (q *Manager) isPending(tx store.Tx, earlier, r runs.Run, queued []string) b
 		return !earlierInQueue || earlierPosition > ownPosition
 	}
 
-	// A queued run that never had to wait for others of its night (Held) joins the queue together with this one.
+	// A queued run that never had to wait for others of its night (Held) joins the queue together with r.
 	joinTogether := earlier.State == runs.Queued && earlier.Held.IsZero()
 	return !earlierInQueue && !joinTogether
 }
 
-// scheduleMembers returns the members of a run's schedule if that schedule takes one cluster at a time, and otherwise nil.
+// scheduleMembers returns the entry for each cluster of a run's schedule, if that schedule takes one cluster at a time. Otherwise it
+// returns nil.
 func (q *Manager) scheduleMembers(r runs.Run) (members []config.Schedule) {
 	if !q.Rules.TakesOneAtATime(r) {
 		return nil
@@ -284,7 +341,7 @@ func (q *Manager) scheduleMembers(r runs.Run) (members []config.Schedule) {
 	return members
 }
 
-// leadersOf says how a run's command stands on the clusters that come before the run's cluster.
+// leadersOf returns the state of a run's command on the clusters that come before the run's cluster. The gate calls those leaders.
 func (q *Manager) leadersOf(tx store.Tx, r runs.Run) (leaders []gate.Leader, err error) {
 	if gate.IsEarly(r) {
 		leader, err := leaderIn(tx, *r.Sequence)
@@ -305,26 +362,40 @@ func (q *Manager) leadersOf(tx store.Tx, r runs.Run) (leaders []gate.Leader, err
 	return leaders, nil
 }
 
-// leaderIn says how a sequence stands on all clusters before a place. The sequence's record decides, so that a run starts only
-// when its sequence has moved on to it.
-func leaderIn(tx store.Tx, place runs.Position) (gate.Leader, error) {
-	seq, found, err := runs.Get(tx, place.Run)
-	own := place.Nth - 1
-	switch turn := seq.Turn(); {
-	case err != nil:
+// leaderIn returns the state of a sequence on all clusters before a position, as one leader. The sequence's record decides, so that
+// a run starts only when its sequence has moved on to it.
+func leaderIn(tx store.Tx, position runs.Position) (gate.Leader, error) {
+	sequence, found, err := runs.Get(tx, position.Run)
+	if err != nil {
 		return gate.Leader{}, err
-	case !found, seq.State.Final(), turn < own && seq.Members[turn].State.Final() && seq.Members[turn].State != "":
-		return gate.Leader{Bad: "run " + place.Run + " has stopped before this cluster"}, nil
-	case turn < own, seq.Cancel != nil: // A sequence that is cancelled cancels this run too.
+	}
+
+	ownIndex := position.Nth - 1
+	current := sequence.Turn()
+	isAtEarlierCluster := current < ownIndex
+
+	hasStopped := !found || sequence.State.Final()
+	if !hasStopped && isAtEarlierCluster { // The current member hasn't done its work, so its end stops the sequence.
+		state := sequence.Members[current].State
+		hasStopped = state != "" && state.Final()
+	}
+
+	switch {
+	case hasStopped:
+		return gate.Leader{Bad: "run " + position.Run + " has stopped before this cluster"}, nil
+	case isAtEarlierCluster, sequence.Cancel != nil: // A sequence that is cancelled cancels this run too.
 		return gate.Leader{Open: true}, nil
 	}
 
-	before, _, err := runs.Get(tx, seq.Members[own-1].Run)
-	return succeeded(before), err
+	previous, _, err := runs.Get(tx, sequence.Members[ownIndex-1].Run)
+	if err != nil {
+		return gate.Leader{}, err
+	}
+	return successfulLeader(previous), nil
 }
 
-// leaderAt says how one time of a schedule stands on one cluster. The text names no cluster, because the readers of a later
-// cluster's channel may not be allowed to see it.
+// leaderAt returns the state of one time of a schedule on one cluster. Its text names no cluster, because the readers of a later
+// cluster's channel may not be allowed to see that name.
 func leaderAt(tx store.Tx, s config.Schedule, at time.Time) (gate.Leader, error) {
 	record, _, err := runs.Schedules.Get(tx, s.Key())
 	if err != nil {
@@ -357,11 +428,11 @@ func leaderAt(tx store.Tx, s config.Schedule, at time.Time) (gate.Leader, error)
 		return gate.Leader{Bad: fmt.Sprintf("run %s on a cluster before this one %s", r.ID, statewords.Of(r.State).Ended)}, nil
 	}
 
-	return succeeded(r), nil
+	return successfulLeader(r), nil
 }
 
-// succeeded returns the leader whose run has succeeded.
-func succeeded(r runs.Run) gate.Leader {
+// successfulLeader returns the leader for a run that succeeded, with the time at which the run's work was over.
+func successfulLeader(r runs.Run) gate.Leader {
 	if n := len(r.Steps); n > 0 && r.Steps[n-1].Late { // The command ended on its node while alsbot was away.
 		return gate.Leader{Ended: r.Steps[n-1].Ended}
 	}
@@ -381,20 +452,22 @@ func (q *Manager) WakeNight(ctx context.Context, moved runs.Run) {
 	}
 
 	var waiting []string
-	err := q.Store.View(ctx, func(tx store.Tx) (err error) {
+	err := q.Store.View(ctx, func(tx store.Tx) (errs error) {
+		// A record that can't be read must not keep the other runs from being woken.
 		for _, cluster := range clusters {
-			ids, unread := runs.OfNight(tx, cluster, night)
-			err = errors.Join(err, unread)
+			ids, err := runs.OfNight(tx, cluster, night)
+			errs = errors.Join(errs, err)
 			for _, id := range ids {
-				state, _, unread := runs.ActiveState(tx, id)
-				err = errors.Join(err, unread)
-				if (state == runs.Queued || state == runs.Awaiting) && id != moved.ID {
+				state, _, err := runs.ActiveState(tx, id)
+				errs = errors.Join(errs, err)
+				isWaiting := state == runs.Queued || state == runs.Awaiting
+				if isWaiting && id != moved.ID {
 					waiting = append(waiting, id)
 				}
 			}
 		}
 
-		return err
+		return errs
 	})
 	if err != nil && ctx.Err() == nil {
 		q.Log.Error("reading the runs of a night", "run", moved.ID, "error", err)

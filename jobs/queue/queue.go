@@ -4,7 +4,6 @@ package queue
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -38,6 +37,7 @@ func (q *Manager) Create(tx store.Tx, r *runs.Run) error {
 	if err := q.askAgain(tx, r); err != nil {
 		return err
 	}
+
 	q.Rules.KeepRules(r)
 	if !policy.ReadOnly(*r) && gate.HoldsPlace(*r, time.Now(), q.Rules.GatePolicy(*r)) {
 		if err := q.Join(tx, r); err != nil {
@@ -47,7 +47,7 @@ func (q *Manager) Create(tx store.Tx, r *runs.Run) error {
 	return runs.Create(tx, r)
 }
 
-// JoinIfDue gives a run that has just got its last approval its position, unless it waits for its time or its window. Otherwise a
+// JoinIfDue puts a run that just got its last approval into its queue, unless the run waits for its time or its window. Otherwise a
 // run that is approved later, and checked more quickly, would overtake it.
 func (q *Manager) JoinIfDue(tx store.Tx, r *runs.Run) error {
 	if !q.isDue(tx, *r) {
@@ -61,25 +61,32 @@ func (q *Manager) JoinIfDue(tx store.Tx, r *runs.Run) error {
 func (q *Manager) Enqueue(tx store.Tx, r *runs.Run) error {
 	r.State = runs.Queued
 	r.Unstall()
-	if q.Rules.StartsIn(*r) > 0 {
-		return errors.Join(Leave(tx, r), appowners.NotifyOwners(q.Config)(tx, r))
+	if q.Rules.StartsIn(*r) <= 0 {
+		return q.Join(tx, r)
 	}
-	return q.Join(tx, r)
+
+	if err := Leave(tx, r); err != nil {
+		return err
+	}
+	return appowners.NotifyOwners(q.Config)(tx, r)
 }
 
 // Leave takes a queued run out of its queue, to wait outside. The run will be planned again before it starts.
 func Leave(tx store.Tx, r *runs.Run) error {
-	err := runs.Dequeue(tx, r)
+	if err := runs.Dequeue(tx, r); err != nil {
+		return err
+	}
+
 	r.Queued = time.Now().UTC().Round(0)
 	r.Waited = true
 	r.Ahead = nil
-	return err
+	return nil
 }
 
 // Join puts a due run into its queue, unless it is already there. Other runs that have become due join with it, all in the gate's
 // order, so the order doesn't depend on which driver wakes first.
 func (q *Manager) Join(tx store.Tx, r *runs.Run) error {
-	if in, err := runs.Enqueued(tx, r); in || err != nil {
+	if isInQueue, err := runs.Enqueued(tx, r); isInQueue || err != nil {
 		return err
 	}
 
@@ -90,129 +97,166 @@ func (q *Manager) Join(tx store.Tx, r *runs.Run) error {
 
 	due = append(due, r)
 	positions := map[string]gate.Position{}
-	for _, one := range due {
-		positions[one.ID] = q.Position(*one)
+	for _, dueRun := range due {
+		positions[dueRun.ID] = q.Position(*dueRun)
 	}
-
 	slices.SortFunc(due, func(a, b *runs.Run) int { return gate.Compare(positions[a.ID], positions[b.ID]) })
-	for _, one := range due {
-		if one != r {
-			err = errors.Join(err, q.joinUnlessHeld(tx, one))
+
+	for _, dueRun := range due {
+		if dueRun != r {
+			if err := q.joinUnlessHeld(tx, dueRun); err != nil {
+				return err
+			}
 			continue
 		}
+
+		if err := runs.Enqueue(tx, r); err != nil {
+			return err
+		}
+
 		// After a stop of alsbot, other schedules may still have times to catch up on that come before the later runs.
-		err = errors.Join(err, runs.Enqueue(tx, r))
-		if r.State == runs.Planned && !r.Slot.IsZero() {
+		isNewScheduledRun := r.State == runs.Planned && !r.Slot.IsZero()
+		if isNewScheduledRun {
 			break
 		}
 	}
 
-	return err
+	return nil
 }
 
 // joinUnlessHeld puts a stored run into its queue, unless the run has to wait outside for others of its night.
 func (q *Manager) joinUnlessHeld(tx store.Tx, r *runs.Run) error {
-	night, err := q.nightOf(tx, *r)
+	night, err := q.nightFacts(tx, *r)
 	if err != nil || night.WaitsFor() != "" {
 		return err
 	}
 	return runs.EnqueueStored(tx, r)
 }
 
-// otherDueRuns returns the other runs that are due and have yet to join their queue, on a run's cluster and on those that
+// otherDueRuns returns the other runs that are due and haven't joined their queue yet, on a run's cluster and on the clusters that
 // shared machines link with it.
 func (q *Manager) otherDueRuns(tx store.Tx, r runs.Run) (due []*runs.Run, err error) {
-	own, _ := q.Config.Cluster(r.Request.Cluster)
+	ownCluster, _ := q.Config.Cluster(r.Request.Cluster)
 	machines := q.Config.Machines()
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(other runs.Run) error {
 		c, _ := q.Config.Cluster(other.Request.Cluster)
-		isLinked := machines.Circle(c.Name) == machines.Circle(own.Name)
+		isLinked := machines.Circle(c.Name) == machines.Circle(ownCluster.Name)
 		if other.ID == r.ID || !isLinked || !q.isDue(tx, other) {
 			return nil
 		}
-		in, err := runs.Enqueued(tx, &other)
-		if !in {
+
+		isInQueue, err := runs.Enqueued(tx, &other)
+		if err != nil {
+			return err
+		}
+		if !isInQueue {
 			due = append(due, &other)
 		}
-		return err
+		return nil
 	})
 
 	return due, err
 }
 
-// Waiting says what a queued run waits for. Of a request for approval, it says in which freeze it would start.
-// Otherwise it returns "".
-func (q *Manager) Waiting(ctx context.Context, id string) (says string, err error) {
+// Waiting returns the text that says what a queued run waits for. For a run that awaits approval, the text names the freeze in which
+// the run would start, if there is one. For any other run it is "".
+func (q *Manager) Waiting(ctx context.Context, id string) (text string, err error) {
 	r, _, err := q.Ledger.Load(ctx, id)
-	if err != nil || r.State != runs.Queued && r.State != runs.Awaiting {
+	if err != nil {
 		return "", err
 	}
+	if r.State != runs.Queued && r.State != runs.Awaiting {
+		return "", nil
+	}
+
 	err = q.Store.View(ctx, func(tx store.Tx) error {
-		says, err = q.waiting(tx, r)
+		text, err = q.describeWait(tx, r)
 		return err
 	})
-	return says, err
+	return text, err
 }
 
-// waiting is Waiting for a run that is queued or awaits approval, within a transaction.
-func (q *Manager) waiting(tx store.Tx, r runs.Run) (string, error) {
-	switch ans, err := q.Forecast(tx, r); {
-	case err != nil:
+// describeWait returns the text of Waiting for a run that is queued or awaits approval, within a transaction.
+func (q *Manager) describeWait(tx store.Tx, r runs.Run) (string, error) {
+	answer, err := q.Forecast(tx, r)
+	if err != nil {
 		return "", err
-	case ans.Rule == gate.NotFrozen:
-		return "won't start while " + ans.Why, nil
-	case r.State == runs.Awaiting:
-		return "", nil
-	case ans.Rule == gate.SameName:
-		c, _ := q.Config.Cluster(r.Request.Cluster)
-		return "waiting: " + clusteridentity.RenameAdvice(r.Request.Cluster, c.Name), nil
-	case ans.Ends():
-		return "won't start: " + ans.Why, nil
-	case ans.For == gate.Time && gate.IsEarly(r):
-		return "waiting for its time, and for the clusters before it", nil
-	case ans.For == gate.Time:
-		return "starts" + q.Rules.StartClause(r) + ", if the cluster is still as planned", nil
-	case ans.For == gate.Window:
-		return "waiting for its window, which opens at " + policy.FormatOpening(ans.Until), nil
 	}
 
-	night, err := q.nightOf(tx, r)
-	if others := night.WaitsFor(); others != "" || err != nil {
-		return "waiting for " + others, err
+	switch {
+	case answer.Rule == gate.NotFrozen:
+		return "won't start while " + answer.Why, nil
+	case r.State == runs.Awaiting:
+		return "", nil
+	case answer.Rule == gate.SameName:
+		c, _ := q.Config.Cluster(r.Request.Cluster)
+		return "waiting: " + clusteridentity.RenameAdvice(r.Request.Cluster, c.Name), nil
+	case answer.Ends():
+		return "won't start: " + answer.Why, nil
+	case answer.For == gate.Time && gate.IsEarly(r):
+		return "waiting for its time, and for the clusters before it", nil
+	case answer.For == gate.Time:
+		return "starts" + q.Rules.StartClause(r) + ", if the cluster is still as planned", nil
+	case answer.For == gate.Window:
+		return "waiting for its window, which opens at " + policy.FormatOpening(answer.Until), nil
 	}
-	if other, why, err := q.neighbourAtWork(tx, r); other != "" || err != nil {
-		return "waiting for run " + other + ", because " + why, err
+
+	night, err := q.nightFacts(tx, r)
+	if err != nil {
+		return "", err
 	}
+	if others := night.WaitsFor(); others != "" {
+		return "waiting for " + others, nil
+	}
+
+	neighbour, why, err := q.neighbourAtWork(tx, r)
+	if err != nil {
+		return "", err
+	}
+	if neighbour != "" {
+		return "waiting for run " + neighbour + ", because " + why, nil
+	}
+
 	return q.describePosition(tx, r)
 }
 
-// describePosition says what is ahead of a run in its queue.
+// describePosition returns the text that says what is ahead of a run in its queue.
 func (q *Manager) describePosition(tx store.Tx, r runs.Run) (string, error) {
 	name := runs.QueueOf(r.Request)
-	lost, err := runs.LostRuns(tx, name) // They block the queue wherever they stand: the clock may have been set back.
-	if len(lost) > 0 {
-		return "the " + BlockedText(r.Request.Cluster, lost[0]), err
+	lost, err := runs.LostRuns(tx, name)
+	if err != nil {
+		return "", err
+	}
+	if len(lost) > 0 { // A lost run blocks the queue wherever it stands, because the clock may have been set back.
+		return "the " + BlockedText(r.Request.Cluster, lost[0]), nil
 	}
 
-	ids, unread := runs.Queue(tx, name)
-	i := slices.Index(ids, r.ID)
-	err = errors.Join(err, unread)
-	if i <= 0 || err != nil {
-		return "next in the queue", err
+	ids, err := runs.Queue(tx, name)
+	if err != nil {
+		return "", err
+	}
+
+	position := slices.Index(ids, r.ID)
+	if position <= 0 {
+		return "next in the queue", nil
 	}
 
 	first, _, err := runs.Head(tx, ids[0])
+	if err != nil {
+		return "", err
+	}
+
 	first = q.AsSeenOn(r.Request.Cluster, first)
-	says := fmt.Sprintf("number %d in the @%s queue, behind run %s (%s)", i, r.Request.Cluster, ids[0], first.BriefWithoutTime())
+	text := fmt.Sprintf("number %d in the @%s queue, behind run %s (%s)", position, r.Request.Cluster, ids[0], first.BriefWithoutTime())
 	if first.State == runs.Running && !first.Unresponsive.IsZero() {
-		says += fmt.Sprintf(". No contact with its node since %s: to see what you can do, type `run %s`",
+		text += fmt.Sprintf(". No contact with its node since %s: to see what you can do, type `run %s`",
 			first.Unresponsive.UTC().Format(reply.TimeLayout), ids[0])
 	}
 
-	return says, err
+	return text, nil
 }
 
-// AsSeenOn returns a run of a shared queue without its command, unless the viewers of a cluster may read that.
+// AsSeenOn returns a run of a shared queue as the viewers of a cluster may see it. If they may not see its cluster, its command is hidden.
 func (q *Manager) AsSeenOn(cluster string, other runs.Run) runs.Run {
 	if !audience.OfCluster(q.Config, cluster).MaySee(other.Request.Cluster) {
 		other.Request = model.Request{Operation: "a command of another cluster"}

@@ -3,7 +3,6 @@ package queue
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -23,11 +22,11 @@ import (
 // Route decides where a run with a new plan goes: to its end, to the approvers, into the queue or, for a read, to its steps.
 func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 	r.Unstall()
-	if f, stop := r.Plan.Stopped(); stop {
+	if finding, isStopped := r.Plan.Stopped(); isStopped {
 		r.State = runs.Failed
-		r.Cause = probe.CauseOf(f)
-		r.Trouble = f.Text
-		r.Next = f.Fix
+		r.Cause = probe.CauseOf(finding)
+		r.Trouble = finding.Text
+		r.Next = finding.Fix
 		return nil
 	}
 
@@ -42,34 +41,34 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 		return nil
 	}
 
-	a, _, err := runs.GetApproval(tx, r.ID)
+	approval, _, err := runs.GetApproval(tx, r.ID)
 	if err != nil {
 		return err
 	}
 
-	asks := q.Rules.NeedsApproval(*r) && a.State != runs.ApprovalGiven
+	needsApproval := q.Rules.NeedsApproval(*r) && approval.State != runs.ApprovalGiven
 	if r.Plan.Nothing != "" {
-		night, err := q.nightOf(tx, *r)
+		keepsWaiting, err := q.keepsWaitingForWork(tx, *r)
 		if err != nil {
 			return err
 		}
-
-		workLater, err := mayHaveWorkLater(tx, *r)
-		if err != nil || !workLater && !night.HasOpenEarlier() && (!gate.IsEarly(*r) || night.WaitsFor() == "") {
+		if !keepsWaiting {
 			EndWithNothingToDo(r)
-			return err
+			return nil
 		}
 
 		// Approvers can't judge a plan without steps, unless the command only brings service back.
 		// For any other command they are asked when it is due and has something to do.
-		asks = asks && q.Rules.GatePolicy(*r).Resumes
+		needsApproval = needsApproval && q.Rules.GatePolicy(*r).Resumes
 	}
 
-	switch {
-	case asks:
+	if needsApproval {
 		return q.Rules.RequestApproval(tx, r)
-	// Shown is the digest of the plan that a form or a terminal has shown to the requester.
-	case r.Shown != "" && r.Shown != r.Digest && r.Plan.Nothing == "":
+	}
+
+	// Shown is the digest of the plan that a form or a terminal showed to the requester.
+	differsFromShown := r.Shown != "" && r.Shown != r.Digest
+	if differsFromShown && r.Plan.Nothing == "" {
 		return runs.Invalidate(tx, r, "the cluster has changed since you saw the plan")
 	}
 
@@ -91,57 +90,89 @@ func (q *Manager) routeRead(r *runs.Run) {
 	}
 }
 
+// keepsWaitingForWork reports whether a run whose plan has no work stays open. It does if its time or its turn is still to come, or if
+// it has to wait for other runs of its night.
+func (q *Manager) keepsWaitingForWork(tx store.Tx, r runs.Run) (bool, error) {
+	night, err := q.nightFacts(tx, r)
+	if err != nil {
+		return false, err
+	}
+
+	workLater, err := mayHaveWorkLater(tx, r)
+	if err != nil {
+		return false, err
+	}
+
+	waitsInSequence := gate.IsEarly(r) && night.WaitsFor() != ""
+	return workLater || night.HasOpenEarlier() || waitsInSequence, nil
+}
+
 // mayHaveWorkLater reports whether a run that has nothing to do now may have something to do at its turn, as `maintenance off` has
 // behind `maintenance on`. It is false behind a lost run, which may block the queue for days.
 func mayHaveWorkLater(tx store.Tx, r runs.Run) (bool, error) {
 	if time.Now().Before(gate.TimeOf(r)) {
 		return true, nil
 	}
-	q, err := queueFacts(tx, r)
-	lost, unread := runs.LostRuns(tx, runs.QueueOf(r.Request))
+
+	facts, err := queueFacts(tx, r)
+	if err != nil {
+		return false, err
+	}
+	lost, err := runs.LostRuns(tx, runs.QueueOf(r.Request))
+	if err != nil {
+		return false, err
+	}
+
 	// Another run may still change the cluster, or has changed it since this plan was made.
-	return q.Joined && len(lost) == 0 && (!q.Free || q.LastChange != r.Cluster.Changed), errors.Join(err, unread)
+	clusterMayDiffer := !facts.Free || facts.LastChange != r.Cluster.Changed
+	return facts.Joined && len(lost) == 0 && clusterMayDiffer, nil
 }
 
 // EndWithNothingToDo lets a run succeed whose plan has no work.
 func EndWithNothingToDo(r *runs.Run) {
-	v := WithWorstFinding(model.Verdict{Outcome: model.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true,
+	verdict := WithWorstFinding(model.Verdict{Outcome: model.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true,
 		Next: r.Plan.Next}, *r.Plan)
 	r.Next = r.Plan.Next
 	if skipped.Waits(*r.Plan) {
-		v = installedNothing(*r.Plan)
-		r.Next = v.Next
+		verdict = installedNothing(*r.Plan)
+		r.Next = verdict.Next
 	}
-	v.Data.Maintenance = r.Request.Action().Maintenance // The checks found this mode.
+
+	verdict.Data.Maintenance = r.Request.Action().Maintenance // The checks found this mode.
 	r.State = runs.Succeeded
-	r.Verdict = &v
+	r.Verdict = &verdict
 }
 
-// installedNothing returns the verdict of a plan that has no work although updates wait. It has the reason and the command for each.
+// installedNothing returns the verdict of a plan that has no work although updates are waiting. The verdict gives the reason why
+// updates were skipped, and the command that helps.
 func installedNothing(p model.Plan) model.Verdict {
-	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Concern: true}
+	verdict := model.Verdict{Outcome: model.Succeeded, Whole: true, Concern: true}
 	sentences := []string{"Nothing was installed, although updates are waiting.", prose.Sentence(p.Nothing)}
 	for i, f := range p.WorstFirst() {
-		onlyWaits := skipped.IsKey(f.Key) && skipped.Of(p).OnlyAwaitsTests() || f.Key == suspect.FindingHeldBack
+		// An update that only waits for its tests, or that is held back as suspect, is no cause for a warning.
+		awaitsTests := skipped.IsKey(f.Key) && skipped.Of(p).OnlyAwaitsTests()
+		onlyWaits := awaitsTests || f.Key == suspect.FindingHeldBack
 		if f.Level == model.Warn && !onlyWaits {
-			v.Warnings = append(v.Warnings, f.Text)
+			verdict.Warnings = append(verdict.Warnings, f.Text)
 		}
-		if i == 0 || skipped.IsKey(f.Key) || f.Key == osupdates.FindingOldCode {
+
+		isWorst := i == 0
+		if isWorst || skipped.IsKey(f.Key) || f.Key == osupdates.FindingOldCode {
 			sentences = append(sentences, prose.Sentence(f.Text))
-			v.Said = append(v.Said, f.Text)
-			v.Next = v.Next.And(f.Fix)
+			verdict.Said = append(verdict.Said, f.Text)
+			verdict.Next = verdict.Next.And(f.Fix)
 		}
 	}
 
-	v.Summary = strings.Join(sentences, " ")
-	v.Next = v.Next.Or(p.Next)
-	return v
+	verdict.Summary = strings.Join(sentences, " ")
+	verdict.Next = verdict.Next.Or(p.Next)
+	return verdict
 }
 
 // WithWorstFinding adds the worst finding of the plan to a successful verdict, for example that the list of nodes was unreadable.
 func WithWorstFinding(v model.Verdict, p model.Plan) model.Verdict {
-	if found := p.WorstFirst(); v.Outcome == model.Succeeded && len(found) > 0 {
-		return v.WithFinding(found[0])
+	if findings := p.WorstFirst(); v.Outcome == model.Succeeded && len(findings) > 0 {
+		return v.WithFinding(findings[0])
 	}
 	return v
 }
@@ -172,15 +203,18 @@ func (q *Manager) Admit(ctx context.Context, r *runs.Run) error {
 	if err := cmp.Or(q.Rules.CheckApprovable(*r), q.Rules.CheckGlassNeeded(*r), q.Rules.SetStart(r)); err != nil {
 		return err
 	}
-	if policy.ReadOnly(*r) && !r.Request.Has(model.FlagAt) && !r.Request.Has(model.FlagBreakGlass) {
+
+	hasGateFlag := r.Request.Has(model.FlagAt) || r.Request.Has(model.FlagBreakGlass)
+	if policy.ReadOnly(*r) && !hasGateFlag {
 		return nil
 	}
 
-	switch ans, err := q.ConsultGate(ctx, *r, gate.Request, gate.Found{}); {
-	case err != nil:
+	answer, err := q.ConsultGate(ctx, *r, gate.Request, gate.Found{})
+	if err != nil {
 		return err
-	case ans.Ends():
-		return q.Rules.Refusal(*r, ans)
+	}
+	if answer.Ends() {
+		return q.Rules.Refusal(*r, answer)
 	}
 
 	return policy.CheckGlassRequest(*r)

@@ -6,23 +6,23 @@ import (
 	"alsbot/internal/health/report"
 )
 
-// hostAttempts has the result of the last call to each host of a cluster, by the host's address.
+// hostAttempts contains the result of the last call to each host of a cluster, by the host's address.
 type hostAttempts map[string]report.Contact
 
-// add notes a call to one host, and returns what follows for the whole cluster. The cluster is reached if that host has answered,
-// and unreachable if the last call to every host has failed. In all other cases known is false.
-func (last hostAttempts) add(c config.Cluster, t executor.Target, attempt report.Contact) (cluster report.Contact, known bool) {
-	last[t.Addr] = attempt
+// add notes a call to one host, and returns what follows for the whole cluster. The cluster is reached if that host answered, and
+// unreachable if the last call to every host failed. In all other cases known is false.
+func (attempts hostAttempts) add(c config.Cluster, t executor.Target, attempt report.Contact) (cluster report.Contact, known bool) {
+	attempts[t.Addr] = attempt
 	if !attempt.Lost() {
 		return attempt, true
 	}
 
-	cluster = last[c.Hosts[0].Address]
+	cluster = attempts[c.Hosts[0].Address]
 	for _, h := range c.Hosts {
-		if !last[h.Address].Lost() {
+		if !attempts[h.Address].Lost() {
 			return report.Contact{}, false
 		}
-		cluster.Login = cluster.Login && last[h.Address].Login
+		cluster.Login = cluster.Login && attempts[h.Address].Login
 	}
 
 	if len(c.Hosts) > 1 {

@@ -2,6 +2,7 @@ package reach
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"alsbot/executor"
@@ -35,7 +36,7 @@ func AsUnreachable(cfg *config.Config, cluster string, t executor.Target, err er
 	return err
 }
 
-// NextStep returns the advice for a run that has failed with this error.
+// NextStep returns the advice for a run that failed with this error.
 func (u *UnreachableError) NextStep(run string) model.Advice {
 	fix := u.Fix
 	fix.Text = strings.ToUpper(fix.Text[:1]) + fix.Text[1:] // SplitAdvice gives every unreachable node a fix.
@@ -45,13 +46,13 @@ func (u *UnreachableError) NextStep(run string) model.Advice {
 // Explain splits an error into what happened and how to fix it. It leaves out the node, because the caller shows the step and the
 // node.
 func Explain(err error) (what string, fix model.Advice) {
-	var refused *model.Refusal
-	var node *executor.Error
+	var refusal *model.Refusal
+	var nodeErr *executor.Error
 	switch {
-	case errors.As(err, &refused):
-		return refused.Text, refused.Next
-	case errors.As(err, &node):
-		bare, fix := SplitAdvice(node)
+	case errors.As(err, &refusal):
+		return refusal.Text, refusal.Next
+	case errors.As(err, &nodeErr):
+		bare, fix := SplitAdvice(nodeErr)
 		bare.Node = ""
 		return bare.Error(), fix
 	case errors.Is(err, store.ErrTooLong):
@@ -65,11 +66,20 @@ func Explain(err error) (what string, fix model.Advice) {
 func SplitAdvice(err *executor.Error) (bare executor.Error, fix model.Advice) {
 	bare = *err
 	fix = model.Advice{Text: err.Next, Commands: err.Commands}
-	bare.Next, bare.Commands = "", nil
-	if fix.Empty() && (err.Kind == executor.Unreachable || err.Kind == executor.Interrupted) {
+	bare.Next = ""
+	bare.Commands = nil
+
+	isContactError := err.Kind == executor.Unreachable || err.Kind == executor.Interrupted
+	if fix.Empty() && isContactError {
 		fix = model.Advise("check that the node is up and reachable")
 	}
 	return bare, fix
+}
+
+// hasKind reports whether err is an error of the executor, of one of some kinds.
+func hasKind(err error, kinds ...executor.Kind) bool {
+	nodeErr, ok := errors.AsType[*executor.Error](err)
+	return ok && slices.Contains(kinds, nodeErr.Kind)
 }
 
 // NodeName returns the node of an executor's error as people know it, without its cluster.

@@ -2,7 +2,6 @@ package reach
 
 import (
 	"context"
-	"errors"
 
 	"alsbot/executor"
 	"alsbot/executor/fanout"
@@ -14,12 +13,7 @@ import (
 func Foreign(ctx context.Context, p *Prober, c model.Cluster, nodes []string) (foreign []string) {
 	isForeign := make([]bool, len(nodes))
 	fanout.Each(nodes, func(node string) string { return node }, func(i int, node string) {
-		t, err := p.Target(c, node)
-		if err == nil {
-			_, err = p.exec.List(ctx, t)
-		}
-		var refusal *executor.Error
-		isForeign[i] = errors.As(err, &refusal) && refusal.Kind == executor.Foreign
+		isForeign[i] = p.hasForeignRunsDir(ctx, c, node)
 	})
 
 	for i, node := range nodes {
@@ -29,4 +23,15 @@ func Foreign(ctx context.Context, p *Prober, c model.Cluster, nodes []string) (f
 	}
 
 	return foreign
+}
+
+// hasForeignRunsDir reports whether a node answers that its runs_dir belongs to another installation. Any other failure gives false.
+func (p *Prober) hasForeignRunsDir(ctx context.Context, c model.Cluster, node string) bool {
+	target, err := p.Target(c, node)
+	if err != nil {
+		return false
+	}
+
+	_, err = p.exec.List(ctx, target)
+	return hasKind(err, executor.Foreign)
 }

@@ -27,28 +27,34 @@ func checkNode(c config.Cluster, node string) error {
 
 // BelongsTo reports whether the config counts a host among the machines of a cluster.
 func BelongsTo(c config.Cluster, host string) bool {
-	entries := slices.Concat([]string{c.Core}, c.Nodes, slices.Collect(maps.Keys(c.Addresses)), slices.Collect(maps.Values(c.Addresses)))
+	entries := append([]string{c.Core}, c.Nodes...)
+	entries = slices.AppendSeq(entries, maps.Keys(c.Addresses))
+	entries = slices.AppendSeq(entries, maps.Values(c.Addresses))
 	for _, h := range c.Hosts {
 		entries = append(entries, h.Address)
 	}
-	for i, entry := range entries {
+
+	for i, entry := range entries { // Drop the ports.
 		if name, _, err := net.SplitHostPort(entry); err == nil {
 			entries[i] = name
 		}
 	}
+
 	return containsHost(entries, host)
 }
 
-// containsHost reports whether a list of hosts and networks includes a host.
+// containsHost reports whether a list of hosts and networks includes a host. Two hosts are the same if they have the same name, or
+// share an IP address.
 func containsHost(entries []string, host string) bool {
-	plain := func(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
-	at := addressesOf(host)
+	normalized := func(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
+	hostAddresses := addressesOf(host)
+	isOfHost := func(ip netip.Addr) bool { return slices.Contains(hostAddresses, ip) }
+
 	return slices.ContainsFunc(entries, func(entry string) bool {
 		if network, err := netip.ParsePrefix(entry); err == nil {
-			return slices.ContainsFunc(at, network.Contains)
+			return slices.ContainsFunc(hostAddresses, network.Contains)
 		}
-		return plain(entry) == plain(host) ||
-			slices.ContainsFunc(addressesOf(entry), func(ip netip.Addr) bool { return slices.Contains(at, ip) })
+		return normalized(entry) == normalized(host) || slices.ContainsFunc(addressesOf(entry), isOfHost)
 	})
 }
 
@@ -60,11 +66,13 @@ func addressesOf(host string) []netip.Addr {
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{ip.Unmap()}
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), lookupLimit)
 	defer cancel()
-	found, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // If the lookup fails, callers compare the names only.
-	for i := range found {
-		found[i] = found[i].Unmap()
+
+	addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // If the lookup fails, callers compare the names only.
+	for i := range addresses {
+		addresses[i] = addresses[i].Unmap()
 	}
-	return found
+	return addresses
 }

@@ -2,10 +2,10 @@
 package reach
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -39,43 +39,48 @@ func NewProber(cfg *config.Config, exec executor.Runner) *Prober {
 }
 
 // Probe runs read-only steps and returns their results in the order of the steps. The steps run together, within the limits of
-// package fanout, and steps marked Last run after all others.
-// An unreachable node is an error, unless the step tolerates failure. If an answer is unreadable, the results
-// of its second sources are appended.
+// package fanout. Steps marked Last run after the others, and those that are also VeryLast run after those.
+// An unreachable node is an error, unless the step tolerates failure. If an answer is unreadable, the results of its second sources,
+// which are alternative probes, are appended. With an error, Probe returns the results that it has so far.
 func (p *Prober) Probe(ctx context.Context, cluster model.Cluster, steps []model.Step) (model.Results, error) {
+	isOrdinary := func(s model.Step) bool { return !s.Last }
+	isLast := func(s model.Step) bool { return s.Last && !s.VeryLast }
+	isVeryLast := func(s model.Step) bool { return s.Last && s.VeryLast }
+
 	results := make(model.Results, len(steps))
-	read := func(which func(model.Step) bool) error { return p.round(ctx, cluster, steps, which, results) }
-	err := read(func(s model.Step) bool { return !s.Last })
-	if err != nil {
+	if err := p.round(ctx, cluster, steps, isOrdinary, results); err != nil {
 		return results, err
 	}
 
 	second := p.SecondSources(ctx, cluster, steps, results)
-	if err = read(func(s model.Step) bool { return s.Last && !s.VeryLast }); err == nil {
-		err = read(func(s model.Step) bool { return s.Last && s.VeryLast })
+	if err := p.round(ctx, cluster, steps, isLast, results); err != nil {
+		return append(results, second...), err
 	}
+
+	err := p.round(ctx, cluster, steps, isVeryLast, results)
 	return append(results, second...), err
 }
 
-// round runs the chosen steps together, and puts each result at the index of its step. The first failure that isn't tolerated ends
-// the other steps, and is returned.
+// round runs the steps that which selects together, and puts each result into results, at the index of its step. The first failure that
+// isn't tolerated ends the other steps, and is returned.
 func (p *Prober) round(ctx context.Context, c model.Cluster, steps []model.Step, which func(model.Step) bool, results model.Results) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	var first sync.Once
+	var once sync.Once
 	var failure error
 	fanout.Each(steps, func(s model.Step) string { return c.StepNode(s.Node) }, func(i int, s model.Step) {
 		if !which(s) {
 			return
 		}
-		r, err := p.probe(ctx, c, s)
+
+		result, err := p.probe(ctx, c, s)
 		if err != nil && !s.Tolerate {
-			first.Do(func() { failure = err })
+			once.Do(func() { failure = err })
 			cancel()
 			return
 		}
-		results[i] = r
+		results[i] = result
 	})
 
 	return failure
@@ -83,82 +88,85 @@ func (p *Prober) round(ctx context.Context, c model.Cluster, steps []model.Step,
 
 // SecondSources runs the alternative probes that the cluster offers for results that are unreadable.
 func (p *Prober) SecondSources(ctx context.Context, cluster model.Cluster, steps []model.Step, results model.Results) model.Results {
-	more := probe.SecondSources(cluster, steps, results)
-	if len(more) == 0 {
+	alternatives := probe.SecondSources(cluster, steps, results)
+	if len(alternatives) == 0 {
 		return nil
 	}
-	second, _ := p.Probe(ctx, cluster, more) // These probes tolerate every failure, and their results say what went wrong.
+	second, _ := p.Probe(ctx, cluster, alternatives) // These probes tolerate every failure, and their results say what went wrong.
 	return second
 }
 
-// probe runs one read-only step over a plain exec, and repeats it once if the connection breaks.
+// probe runs one read-only step as a plain SSH command, and repeats it once if the connection breaks. With an error, the result
+// describes that error too.
 func (p *Prober) probe(ctx context.Context, cluster model.Cluster, s model.Step) (model.Result, error) {
-	limit := s.Limit
-	if limit == 0 {
-		limit = ProbeLimit
-	}
-
-	res := s.Result()
-	t, err := p.Target(cluster, s.Node)
+	limit := cmp.Or(s.Limit, ProbeLimit)
+	result := s.Result()
+	target, err := p.Target(cluster, s.Node)
 	if err != nil {
-		res.Trouble = err.Error()
-		return res, err
+		result.Trouble = err.Error()
+		return result, err
 	}
 
-	sctx, cancel := context.WithTimeout(ctx, limit)
+	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 
-	read := func() (err error) {
-		res.Began = time.Now().UTC().Round(0)
-		out := &Tail{Keep: MaxResultSize, Limit: MaxReadSize}
-		if s.Secret == "" {
-			res.Exit, err = p.exec.Exec(sctx, t, s.Command(), out)
-		} else {
-			res.Exit, err = p.exec.Feed(sctx, t, s.Command(), strings.NewReader(p.cfg.Secret(s.Secret).Reveal()+"\n"), out)
-		}
-		res.Output = out.Bytes()
-		res.Cut = out.Truncated()
-		return err
+	err = p.runOnce(limited, target, s, &result)
+	if hasKind(err, executor.Interrupted) && limited.Err() == nil {
+		err = p.runOnce(limited, target, s, &result)
 	}
 
-	err = read()
-	var broken *executor.Error
-	if errors.As(err, &broken) && broken.Kind == executor.Interrupted && sctx.Err() == nil {
-		err = read()
-	}
+	p.contacts.Record(ctx, cluster.Name, target, err)
 
-	p.contacts.Record(ctx, cluster.Name, t, err)
-	if err != nil && sctx.Err() != nil && ctx.Err() == nil {
-		err = TooSlow(limit, res.Output)
+	timedOut := limited.Err() != nil && ctx.Err() == nil
+	if err != nil && timedOut {
+		err = TooSlow(limit, result.Output)
 	}
 	if errors.Is(context.Cause(ctx), driver.ErrCancelled) {
 		err = errors.New("the run was cancelled before this check ended")
 	}
-
 	if err == nil {
-		return res, nil
+		return result, nil
 	}
 
-	res.Trouble, res.Fix = Explain(err)
-	res.Unreachable = errors.As(err, &broken) && broken.Kind == executor.Unreachable
-	if errors.As(err, &broken) && slices.Contains([]executor.Kind{executor.HostKey, executor.Denied, executor.Setup}, broken.Kind) {
-		res.Cause = cause.NoLogin
-	}
-	if slow, ok := errors.AsType[*model.Refusal](err); ok {
-		err = model.Unanswered(model.Refusal{Text: fmt.Sprintf("%s on %s: %s", s.Name, t.Name, slow.Text), Next: slow.Next})
+	result.Trouble, result.Fix = Explain(err)
+	result.Unreachable = hasKind(err, executor.Unreachable)
+	if hasKind(err, executor.HostKey, executor.Denied, executor.Setup) {
+		result.Cause = cause.NoLogin
 	}
 
-	return res, AsUnreachable(p.cfg, cluster.Name, t, err)
+	if refusal, ok := errors.AsType[*model.Refusal](err); ok { // The error stands alone, so it has to name the step and the node.
+		err = model.Unanswered(model.Refusal{Text: fmt.Sprintf("%s on %s: %s", s.Name, target.Name, refusal.Text), Next: refusal.Next})
+	}
+	return result, AsUnreachable(p.cfg, cluster.Name, target, err)
 }
 
-// Nodes asks a cluster for its nodes.
+// runOnce runs the command of a step on a target, and fills in the result's start, exit status and output. If the step has a secret,
+// the command gets it as a line of input.
+func (p *Prober) runOnce(ctx context.Context, target executor.Target, s model.Step, result *model.Result) (err error) {
+	result.Began = time.Now().UTC().Round(0)
+	out := &Tail{Keep: MaxResultSize, Limit: MaxReadSize}
+	if s.Secret == "" {
+		result.Exit, err = p.exec.Exec(ctx, target, s.Command(), out)
+	} else {
+		input := strings.NewReader(p.cfg.Secret(s.Secret).Reveal() + "\n")
+		result.Exit, err = p.exec.Feed(ctx, target, s.Command(), input, out)
+	}
+
+	// The output is kept after an error too, because it may show the prompt at which the command waited.
+	result.Output = out.Bytes()
+	result.Cut = out.Truncated()
+	return err
+}
+
+// Nodes returns the nodes of a cluster. It asks the core of an ALS cluster, and takes plain hosts from the config.
 func (p *Prober) Nodes(ctx context.Context, c config.Cluster) ([]kato.Node, error) {
 	if c.IsHosts() {
 		return Hosts(c), nil
 	}
 
 	generation := ConfiguredGeneration(c)
-	seen, err := p.Probe(ctx, model.Cluster{Name: c.Name, Host: CoreHost(c), Kato: c.Kato, Generation: generation}, probe.SurveySteps(c.Kato))
+	cluster := model.Cluster{Name: c.Name, Host: CoreHost(c), Kato: c.Kato, Generation: generation}
+	seen, err := p.Probe(ctx, cluster, probe.SurveySteps(c.Kato))
 	if err != nil {
 		return nil, err
 	}
@@ -169,7 +177,7 @@ func (p *Prober) Nodes(ctx context.Context, c config.Cluster) ([]kato.Node, erro
 		return nodes, nil
 	}
 
-	for _, f := range findings {
+	for _, f := range findings { // The person gets all reasons why no node was found.
 		err = errors.Join(err, errors.New(f.Text))
 	}
 
@@ -185,9 +193,9 @@ func AtPrompt(out []byte) bool {
 // TooSlow returns the error for a command that didn't end within its limit. If the output ends in a prompt, the error names the
 // prompt.
 func TooSlow(limit time.Duration, out []byte) error {
-	if q, ok := kato.Prompt(out); ok {
+	if prompt, ok := kato.Prompt(out); ok {
 		return model.Unanswered(model.Refusal{
-			Text: fmt.Sprintf("it waited at a prompt (%s), and alsbot never answers prompts", q),
+			Text: fmt.Sprintf("it waited at a prompt (%s), and alsbot never answers prompts", prompt),
 			Next: model.Advise("Set up what it asks for (passwordless sudo or SSH keys between the nodes), then try again"),
 		})
 	}

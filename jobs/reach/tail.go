@@ -13,9 +13,9 @@ import (
 const MaxReadSize = 64 << 20
 
 // TooMuchOutput returns the error for a command that printed more than alsbot keeps.
-func TooMuchOutput(most int64) error {
+func TooMuchOutput(limit int64) error {
 	return model.Unanswered(model.Refusal{
-		Text: fmt.Sprintf("it printed more than the %s that alsbot keeps", humanize.IBytes(uint64(most))),
+		Text: fmt.Sprintf("it printed more than the %s that alsbot keeps", humanize.IBytes(uint64(limit))),
 		Next: model.Advise("Find out on the node what prints so much"),
 	})
 }
@@ -37,8 +37,9 @@ func (t *Tail) Write(p []byte) (int, error) {
 	if t.Limit > 0 && t.total > t.Limit {
 		return 0, TooMuchOutput(t.Limit)
 	}
+
 	t.buf = append(t.buf, p[max(0, len(p)-t.Keep):]...)
-	if len(t.buf) > 2*t.Keep {
+	if len(t.buf) > 2*t.Keep { // The buffer is trimmed only now and then, so that a small write doesn't move all kept bytes.
 		t.buf = append(t.buf[:0], t.buf[len(t.buf)-t.Keep:]...)
 	}
 	return len(p), nil

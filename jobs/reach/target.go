@@ -15,13 +15,15 @@ import (
 	"alsbot/internal/model"
 )
 
-// Target returns how a node of a cluster is reached. It looks the cluster up in the config, and calls the function Target.
-// The node may be a host of another cluster, as model.OfCluster names it.
+// Target returns how a node of a cluster is reached. It finds the cluster in the config, and calls the function Target.
+// The node may be a host of another cluster, in the form host@cluster that model.OfCluster gives it.
 func (p *Prober) Target(cluster model.Cluster, node string) (executor.Target, error) {
-	if host, other, foreign := strings.Cut(node, "@"); foreign && runsStepsOn(cluster.Roll, node) {
-		cluster = model.Cluster{Name: other}
+	host, otherCluster, isOfOtherCluster := strings.Cut(node, "@")
+	if isOfOtherCluster && runsStepsOn(cluster.Roll, node) {
+		cluster = model.Cluster{Name: otherCluster}
 		node = host
 	}
+
 	c, ok := p.cfg.Cluster(cluster.Name)
 	if !ok {
 		return executor.Target{}, fmt.Errorf("cluster @%s is no longer in alsbot's config", cluster.Name)
@@ -31,13 +33,13 @@ func (p *Prober) Target(cluster model.Cluster, node string) (executor.Target, er
 
 // runsStepsOn reports whether the config has chosen a host for steps of a roll. No other name may lead to another cluster.
 func runsStepsOn(roll model.Roll, host string) bool {
-	return slices.ContainsFunc(slices.Concat(roll.Drain, roll.Healthy, roll.Undrain), func(t model.Task) bool { return t.On == host })
+	tasks := slices.Concat(roll.Drain, roll.Healthy, roll.Undrain)
+	return slices.ContainsFunc(tasks, func(t model.Task) bool { return t.On == host })
 }
 
-// Target returns how a node of a configured cluster is reached. Everything that
-// alsbot dials goes through here. The core is dialled at its own address;
-// another node at the address configured for it, else at its IP on the core's
-// port. A node that the config doesn't allow is an error, of type *model.Refusal.
+// Target returns how a node of a configured cluster is reached. Everything that alsbot dials goes through here. The core is dialed at
+// its own address. Another node is dialed at the address that the config gives it, or else at its IP address on the core's port.
+// nodes are the cluster's nodes as far as they are known. A node that the config doesn't allow is an error, of type *model.Refusal.
 func Target(c config.Cluster, nodes []kato.Node, node string) (executor.Target, error) {
 	if c.IsHosts() {
 		return hostTarget(c, node)
@@ -49,9 +51,10 @@ func Target(c config.Cluster, nodes []kato.Node, node string) (executor.Target, 
 	}
 
 	t := CoreTarget(c)
-	host := CoreHost(c)
+	coreHost := CoreHost(c)
 	t.Name = node + " (@" + c.Name + ")"
-	if node == model.Core || node == host || kato.IsLoopback(node) || node == model.CoreOf(nodes, host) {
+	namesCore := node == model.Core || node == coreHost || kato.IsLoopback(node)
+	if namesCore || node == model.CoreOf(nodes, coreHost) {
 		return t, nil
 	}
 
@@ -67,30 +70,31 @@ func CoreTarget(c config.Cluster) executor.Target {
 	return targetAt(c, config.Host{Address: c.Core})
 }
 
-// targetAt returns how a machine is reached. What the host leaves open comes from its cluster.
+// targetAt returns how a machine is reached. The settings that the host or a bastion leaves open come from the cluster.
 func targetAt(c config.Cluster, h config.Host) executor.Target {
-	keysOf := func(file string, own *config.Identities) (string, *executor.Identities) {
-		if file == "" && own == nil {
+	keysOf := func(file string, identities *config.Identities) (string, *executor.Identities) {
+		if file == "" && identities == nil {
 			return c.IdentityFile, (*executor.Identities)(c.Identities)
 		}
-		return file, (*executor.Identities)(own)
+		return file, (*executor.Identities)(identities)
 	}
 
 	viaFiles := make([]string, len(c.Bastions))
 	viaIdentities := make([]*executor.Identities, len(c.Bastions))
-	for i, b := range c.Bastions {
-		viaFiles[i], viaIdentities[i] = keysOf(b.IdentityFile, b.Identities)
+	for i, bastion := range c.Bastions {
+		viaFiles[i], viaIdentities[i] = keysOf(bastion.IdentityFile, bastion.Identities)
 	}
 
 	file, identities := keysOf(h.IdentityFile, h.Identities)
-	return executor.Target{
+	target := executor.Target{
 		Addr: h.Address, User: cmp.Or(h.User, c.User), IdentityFile: file, KnownHosts: c.KnownHosts,
 		Via: c.Via, RunAs: c.RunAs, Legacy: c.LegacySSH, RunsDir: c.RunsDir,
-	}.Through(viaFiles...).Offering(identities, viaIdentities...).InCluster(c.Name)
+	}
+	return target.Through(viaFiles...).Offering(identities, viaIdentities...).InCluster(c.Name)
 }
 
-// CoreHost returns the name by which kato may know a cluster's core: that of the node whose
-// configured address is the core's, else the core's host.
+// CoreHost returns the name by which kato may know a cluster's core. That is the name of the node whose configured address is the
+// core's address, or else the host part of the core's address.
 func CoreHost(c config.Cluster) string {
 	for _, node := range slices.Sorted(maps.Keys(c.Addresses)) {
 		if c.Addresses[node] == c.Core {
@@ -103,44 +107,44 @@ func CoreHost(c config.Cluster) string {
 
 // Machines merges the nodes that alsbot dials at the same address, so that nothing runs twice on one machine. It returns a warning
 // for each merged node, and the findings of ForeignNodes.
-func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found []model.Finding) {
-	at := map[string]int{} // the index in machines, by address
-	for _, n := range nodes {
-		t, _ := Target(c, nodes, n.IP)
-		i, twice := at[t.Addr]
-		if !twice {
-			at[t.Addr] = len(machines)
-			machines = append(machines, n)
+func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, findings []model.Finding) {
+	indexByAddress := map[string]int{} // The values are indexes into machines.
+	for _, node := range nodes {
+		target, _ := Target(c, nodes, node.IP) // ForeignNodes reports a node that the config doesn't allow.
+		i, isDuplicate := indexByAddress[target.Addr]
+		if !isDuplicate {
+			indexByAddress[target.Addr] = len(machines)
+			machines = append(machines, node)
 			continue
 		}
 
 		kept := machines[i]
-		other := n
-		if other.IP == model.CoreOf(nodes, CoreHost(c)) {
+		other := node
+		if other.IP == model.CoreOf(nodes, CoreHost(c)) { // The core keeps its name.
 			kept, other = other, kept
 		}
 
 		machines[i] = kept.Merge(other)
-		found = append(found, model.Finding{Level: model.Warn, Key: "one-machine", Subjects: []string{kept.IP, other.IP},
+		findings = append(findings, model.Finding{Level: model.Warn, Key: "one-machine", Subjects: []string{kept.IP, other.IP},
 			Text: fmt.Sprintf("alsbot reaches %s and %s at the same address, so they count as one node, %[1]s", kept.IP, other.IP),
 			Fix:  model.Advise("If they are two nodes, correct %s of the cluster in alsbot's config.", model.Typed("addresses"))})
 	}
 
-	return machines, append(found, ForeignNodes(c, nodes)...)
+	return machines, append(findings, ForeignNodes(c, nodes)...)
 }
 
 // ForeignNodes returns a stopping finding for each node that the config doesn't allow. The core of a cloned cluster still lists the
 // nodes of the original.
-func ForeignNodes(c config.Cluster, nodes []kato.Node) (found []model.Finding) {
-	for _, n := range nodes {
+func ForeignNodes(c config.Cluster, nodes []kato.Node) (findings []model.Finding) {
+	for _, node := range nodes {
 		var refusal *model.Refusal
-		if _, err := Target(c, nodes, n.IP); errors.As(err, &refusal) {
-			found = append(found, model.Finding{
-				Level: model.Stop, Key: "foreign-node", Subjects: []string{n.IP}, Text: refusal.Text, Fix: refusal.Next,
+		if _, err := Target(c, nodes, node.IP); errors.As(err, &refusal) {
+			findings = append(findings, model.Finding{
+				Level: model.Stop, Key: "foreign-node", Subjects: []string{node.IP}, Text: refusal.Text, Fix: refusal.Next,
 			})
 		}
 	}
-	return found
+	return findings
 }
 
 // TargetOf returns the machine and the account that a target leads to.
