@@ -58,15 +58,13 @@ func ReadNights(tx store.Tx, cluster string, now time.Time) (Nights, error) {
 		signs[night] = betterSign(signs[night], signOf(backup))
 		return true
 	})
-	if err != nil {
-		return nil, err
-	}
 
+	// After an error, the nights that were read so far are still returned, so that a screen can show them.
 	nights := Nights{}
 	for key, signs := range signsBySeries {
 		nights[key] = strings.Join(signs, "")
 	}
-	return nights, nil
+	return nights, err
 }
 
 // signsByRank contains the signs, the best first. The best backup of a night gives the night its sign.

@@ -1,8 +1,8 @@
-// Package series says which series of backups a cluster has, and how each stands. Nothing else judges that. A series is one database
-// or the paths of one source on one host, what one step of a procedure or hook produces there, or the exports of an ALS cluster.
+// Package series says which series of backups a cluster has, and in which state each is. Nothing else judges that. A series is one
+// database or the paths of one source on one host, what one step of a procedure or hook produces there, or the exports of an ALS cluster.
 //
-// Standing gives each series its faults, and screens only word those. Health reads only the few records that package backupstore has
-// indexed, so a new fault may need a new role in its choice.go.
+// Overview gives each series its faults, and screens only describe those. Health reads only the few records that package backupstore
+// has indexed, so a new fault may need a new role in that package's choice.go.
 package series
 
 import (
@@ -30,19 +30,19 @@ type State struct {
 	// Last is the state of the newest backup, such as verified, failed or missing, and Run is its run. Both are "" without any.
 	Last string `json:"last,omitempty"`
 	Run  string `json:"run,omitempty"`
-	// Trouble and Fix are those of the newest backup, if that couldn't be tried.
+	// Trouble and Fix are those of the newest backup, if that backup couldn't even be tried.
 	Trouble, Fix string `json:"-"`
-	// LastAt is when the newest backup has ended.
+	// LastAt is when the newest backup ended.
 	LastAt time.Time `json:"last_at,omitzero"`
 	// Due is the time from which the series is overdue. It is zero if nobody expects a new backup.
 	Due time.Time `json:"due,omitzero"`
-	// Unrestorable is the ID of a backup that has failed its rehearsal, until it or a newer one passes.
+	// Unrestorable is the ID of a backup that failed its rehearsal. It stays set until that backup or a newer one passes.
 	Unrestorable string `json:"unrestorable,omitempty"`
-	// Rehearsed is when a backup of the series has last passed a rehearsal.
+	// Rehearsed is when a backup of the series last passed a rehearsal.
 	Rehearsed time.Time `json:"rehearsed,omitzero"`
-	// Extent follows that time in a sentence, if the rehearsal hasn't read all data.
+	// Extent contains words that follow the time Rehearsed in a sentence, if the rehearsal didn't read all data.
 	Extent string `json:"extent,omitempty"`
-	// Locations says how the series stands in each location of copies.
+	// Locations contains the state of the series' copies in each location.
 	Locations []Location `json:"locations,omitempty"`
 }
 
@@ -59,113 +59,137 @@ func (s State) IsWhole() bool { return s.Host == "" }
 // IsOverdue reports whether the series should have a newer backup by now.
 func (s State) IsOverdue(now time.Time) bool { return !s.Due.IsZero() && now.After(s.Due) }
 
-// HasFailed reports whether the newest backup has failed or is suspect.
+// HasFailed reports whether the newest backup failed or is suspect.
 func (s State) HasFailed() bool { return s.Last == backups.Failed || s.Last == backups.Suspect }
 
-// Read returns the series that a cluster's config has now. all has the result of backupstore.Current.
-func Read(tx store.Tx, cfg *config.Config, in config.Cluster, all []backups.Archive, now time.Time) ([]State, error) {
+// Read returns the state of each series that a cluster's config has now. current is the result of backupstore.Current.
+func Read(tx store.Tx, cfg *config.Config, in config.Cluster, current []backups.Archive, now time.Time) ([]State, error) {
 	makers := makersOf(cfg, in)
 	if len(makers) == 0 && !configured.HaveSources(in) {
 		return nil, nil
 	}
 
-	// A time in the future comes from a wrong clock.
-	isLeftOut := func(a backups.Archive) bool { return a.File == "" || a.At.After(now.Add(time.Minute)) }
-	if slices.ContainsFunc(all, isLeftOut) {
-		all = slices.DeleteFunc(slices.Clone(all), isLeftOut)
-	}
-
 	schedules, err := schedulesOf(tx, cfg, in)
-	positions := map[string][]int{} // A record is large, so each series only lists where its records are.
-	lastRun := map[string]time.Time{}
-	for i, a := range all {
-		name := a.Series()
-		positions[name] = append(positions[name], i)
-		lastRun[commandOf(a)] = a.At
+	if err != nil {
+		return nil, err
 	}
 
-	present := ofSources(in, all)
+	files := producedFiles(current, now)
+	indexesBySeries := map[string][]int{} // A record is large, so each series only lists where its records are.
+	lastRunByCommand := map[string]time.Time{}
+	for i, file := range files {
+		name := file.Series()
+		indexesBySeries[name] = append(indexesBySeries[name], i)
+		lastRunByCommand[commandOf(file)] = file.At
+	}
+
+	// Each sample is a backup of one series, or a stand-in for such a backup.
+	samples := samplesOfSources(in, files)
 	for _, m := range makers {
-		present = append(present, m.series(in, all, schedules)...)
+		samples = append(samples, m.series(in, files, schedules)...)
 	}
 
-	states := slices.Grow([]State(nil), len(present))
-	listed := map[string]bool{}
+	states := slices.Grow([]State(nil), len(samples))
+	isListed := map[string]bool{}
 	var records []backups.Archive
-	for _, one := range present {
-		name := one.Series()
-		if listed[name] {
+	for _, sample := range samples {
+		name := sample.Series()
+		if isListed[name] {
 			continue
 		}
+		isListed[name] = true
 
-		listed[name] = true
 		records = records[:0]
-		for _, i := range positions[name] {
-			records = append(records, all[i])
+		for _, i := range indexesBySeries[name] {
+			records = append(records, files[i])
 		}
 
-		s := stateOf(one, records)
-		s.Due = dueBy(schedules, one, s.Good, records, lastRun[commandOf(one)], in.Backup.MaxAge)
-		s.Locations = Locate(records, in.Backup.Fetch)
-		if one.Source != nil || slices.ContainsFunc(makers, func(m maker) bool { return m.operation == one.Operation && m.onlyBacksUp }) {
-			s.Command = commandOf(one)
+		state := stateOf(sample, records)
+		state.Due = dueBy(schedules, sample, state.Good, records, lastRunByCommand[commandOf(sample)], in.Backup.MaxAge)
+		state.Locations = Locate(records, in.Backup.Fetch)
+		if commandOnlyBacksUp(sample, makers) {
+			state.Command = commandOf(sample)
 		}
-
-		states = append(states, s)
+		states = append(states, state)
 	}
 
-	return states, err
+	return states, nil
 }
 
-// commandOf returns the command that has made a file, without flags.
+// producedFiles returns the records of the files that sources, procedures and hooks made. It omits the archives of kato,
+// and the records with a time in the future, which comes from a wrong clock. It doesn't change its argument.
+func producedFiles(records []backups.Archive, now time.Time) []backups.Archive {
+	isLeftOut := func(a backups.Archive) bool { return a.File == "" || a.At.After(now.Add(time.Minute)) }
+	if !slices.ContainsFunc(records, isLeftOut) {
+		return records // Records are large, so they are copied only if necessary.
+	}
+	return slices.DeleteFunc(slices.Clone(records), isLeftOut)
+}
+
+// commandOnlyBacksUp reports whether the command that makes a backup does nothing else, so that screens may offer to run it again.
+func commandOnlyBacksUp(backup backups.Archive, makers []maker) bool {
+	if backup.Source != nil {
+		return true
+	}
+	return slices.ContainsFunc(makers, func(m maker) bool { return m.operation == backup.Operation && m.onlyBacksUp })
+}
+
+// commandOf returns the command that made a file, without flags.
 func commandOf(a backups.Archive) string { return strings.TrimSpace(a.Operation + " " + a.Contents) }
 
-// stateOf sums up the records of a series. one is any backup of the series, or stands for one.
-func stateOf(one backups.Archive, records []backups.Archive) State {
-	s := State{Host: one.Node, Name: one.File}
-	if one.Source == nil {
-		s.Name = commandOf(one) + " (" + one.File + ")"
+// stateOf sums up the records of a series, which are sorted oldest first. sample is any backup of the series, or a stand-in for one.
+func stateOf(sample backups.Archive, records []backups.Archive) State {
+	state := State{Host: sample.Node, Name: sample.File}
+	if sample.Source == nil {
+		state.Name = commandOf(sample) + " (" + sample.File + ")"
 	}
 
-	for _, a := range records {
-		s.Last, s.Run = a.Word(), a.Of
-		s.LastAt = a.At
-		s.Trouble, s.Fix = a.Trouble, a.Fix
-		if a.Good() {
-			a.Core = nil
-			s.Good, s.Last = &a, a.Verdict
+	for _, backup := range records {
+		state.Last, state.Run = backup.Word(), backup.Of
+		state.LastAt = backup.At
+		state.Trouble, state.Fix = backup.Trouble, backup.Fix
+		if backup.Good() {
+			backup.Core = nil
+			state.Good, state.Last = &backup, backup.Verdict
 		}
 
-		if a.FailedRehearsal() {
-			s.Unrestorable = a.Run
-		} else if !a.Restored.IsZero() {
-			s.Unrestorable = ""
+		if backup.FailedRehearsal() {
+			state.Unrestorable = backup.Run
+		} else if !backup.Restored.IsZero() {
+			state.Unrestorable = ""
 		}
 
-		if a.Restored.After(s.Rehearsed) {
-			s.Rehearsed, s.Extent = a.Restored, archives.WhatWasRead(a)
+		if backup.Restored.After(state.Rehearsed) {
+			state.Rehearsed, state.Extent = backup.Restored, archives.WhatWasRead(backup)
 		}
 	}
 
-	return s
+	return state
 }
 
-// ofSources returns a stand-in for a backup of each series of a cluster's sources.
-func ofSources(in config.Cluster, all []backups.Archive) (present []backups.Archive) {
-	last := map[string][]source.Part{}
-	for _, a := range archives.LastRound(all) {
-		last[a.Node] = append(last[a.Node], *a.Source)
+// samplesOfSources returns a stand-in for a backup of each series of a cluster's sources.
+// Which databases a source has on a host is known from that host's last backup.
+func samplesOfSources(in config.Cluster, records []backups.Archive) (samples []backups.Archive) {
+	lastPartsByHost := map[string][]source.Part{}
+	for _, backup := range archives.LastRound(records) {
+		lastPartsByHost[backup.Node] = append(lastPartsByHost[backup.Node], *backup.Source)
 	}
 
 	sources := configured.Sources(in)
-	for _, h := range in.Hosts {
-		own := slices.DeleteFunc(slices.Clone(sources), func(s source.Source) bool { return !s.IsOn(h.Name, h.Roles) })
-		parts := source.Present(own, last[h.Name])
-		present = slices.Grow(present, len(parts))
+	for _, host := range in.Hosts {
+		var onHost []source.Source
+		for _, s := range sources {
+			if s.IsOn(host.Name, host.Roles) {
+				onHost = append(onHost, s)
+			}
+		}
+
+		parts := source.Present(onHost, lastPartsByHost[host.Name])
+		samples = slices.Grow(samples, len(parts))
 		for _, part := range parts {
-			present = append(present, backups.Archive{Operation: archives.TakeSources, Node: h.Name, File: part.Name(), Source: &part})
+			samples = append(samples, backups.Archive{Operation: archives.TakeSources, Node: host.Name, File: part.Name(), Source: &part})
 		}
 	}
 
-	return present
+	return samples
 }

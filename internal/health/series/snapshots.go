@@ -12,60 +12,65 @@ import (
 	"alsbot/store"
 )
 
-// snapshotLimit is how old the newest snapshot of alsbot's store may be. It allows a daily one the usual margin.
+// snapshotLimit is how old the newest snapshot of alsbot's store may be. It allows a daily snapshot the usual margin.
 const snapshotLimit = 24*time.Hour + margin
 
-// Snapshots is how the snapshots of alsbot's store stand.
+// Snapshots is the state of the snapshots of alsbot's store.
 type Snapshots struct {
 	Overview
-	why string // why is the reason for which a location has failed.
+	why string // why is the reason why the first failing location failed.
 }
 
-// ReadSnapshots returns the standing of the snapshots. It has one series, or none if the config wants no snapshots.
+// ReadSnapshots returns the state of the snapshots of alsbot's store. It has one series, or none if the config has no snapshots.
+// The series counts as failed only if all its locations fail.
 func ReadSnapshots(tx store.Tx, cfg *config.Config, now time.Time) (Snapshots, error) {
-	all := Snapshots{Now: now, Limit: snapshotLimit}
+	snapshots := Snapshots{Now: now, Limit: snapshotLimit}
 	if len(cfg.Store.Snapshots.To) == 0 {
-		return all, nil
+		return snapshots, nil
 	}
 
+	// The series is returned together with any error, because the metrics report it even if its record can't be read.
 	status, err := snapshotstore.Get(tx)
-	s := State{Name: "alsbot's store", Last: backups.Failed, Due: cmp.Or(status.Since, now).Add(margin)}
-	for _, where := range cfg.Store.Snapshots.To {
-		l := status.Locations[where]
-		s.Locations = append(s.Locations, Location{Place: where, Newest: l.Good, Missing: l.Failing})
-		all.why = cmp.Or(all.why, l.Why)
-		if l.Failing.IsZero() {
-			s.Last = backups.Verified
+
+	state := State{Name: "alsbot's store", Last: backups.Failed, Due: cmp.Or(status.Since, now).Add(margin)}
+	for _, place := range cfg.Store.Snapshots.To {
+		location := status.Locations[place]
+		state.Locations = append(state.Locations, Location{Place: place, Newest: location.Good, Missing: location.Failing})
+		snapshots.why = cmp.Or(snapshots.why, location.Why)
+		if location.Failing.IsZero() {
+			state.Last = backups.Verified
 		}
-		if !l.Good.IsZero() && (s.Good == nil || l.Good.After(s.Good.At)) {
-			s.Good = &backups.Archive{At: l.Good, Size: l.Size, Verdict: backups.Verified}
-			s.Due = l.Good.Add(snapshotLimit)
+
+		isNewest := state.Good == nil || location.Good.After(state.Good.At)
+		if !location.Good.IsZero() && isNewest {
+			state.Good = &backups.Archive{At: location.Good, Size: location.Size, Verdict: backups.Verified}
+			state.Due = location.Good.Add(snapshotLimit)
 		}
 	}
 
-	all.Series = []State{s}
-	return all, err
+	snapshots.Series = []State{state}
+	return snapshots, err
 }
 
 // Trouble says, as a clause, what is wrong with the snapshots; "" if nothing.
 func (s Snapshots) Trouble() string {
-	fault, found := s.Worst()
+	fault, affected := s.Worst()
 	if fault == Fine {
 		return ""
 	}
 
-	last := "there is no good one"
-	if good := found[0].Good; good != nil {
-		last = "the last good one is " + prose.Age(s.Now, good.At) + " old"
+	lastGood := "there is no good one"
+	if good := affected[0].Good; good != nil {
+		lastGood = "the last good one is " + prose.Age(s.Now, good.At) + " old"
 	}
 
 	switch fault {
 	case Failed:
-		return fmt.Sprintf("the snapshot of its store has failed, and %s (%s)", last, s.why)
+		return fmt.Sprintf("the snapshot of its store has failed, and %s (%s)", lastGood, s.why)
 	case Uncopied:
-		return fmt.Sprintf("the snapshot of its store is missing in %s (%s)", found[0].Behind(s.Now)[0].Place, s.why)
+		return fmt.Sprintf("the snapshot of its store is missing in %s (%s)", affected[0].Behind(s.Now)[0].Place, s.why)
 	default:
-		return "the snapshot of its store is overdue, and " + last
+		return "the snapshot of its store is overdue, and " + lastGood
 	}
 }
 
@@ -83,6 +88,10 @@ func (s Snapshots) Words() string {
 	if good == nil {
 		return ""
 	}
+
+	// Looking copiesWithin ahead also counts the locations that began to fail only recently.
+	state := s.Series[0]
+	working := len(state.Locations) - len(state.Behind(s.Now.Add(copiesWithin)))
 	return fmt.Sprintf("%s old, %s, read back in %d of %s", prose.Age(s.Now, good.At), prose.Size(good.Size),
-		len(s.Series[0].Locations)-len(s.Series[0].Behind(s.Now.Add(copiesWithin))), prose.Count(len(s.Series[0].Locations), "location"))
+		working, prose.Count(len(state.Locations), "location"))
 }

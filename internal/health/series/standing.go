@@ -9,13 +9,13 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Fault is one way in which a series can be in trouble. The values are in the order in which a screen with little room names them.
+// Fault is one thing that can be wrong with a series. The values are in the order in which a screen with little space names them.
 type Fault int
 
 // The faults. The zero value is none.
 const (
 	Fine        Fault = iota
-	Failed            // The newest backup has failed.
+	Failed            // The newest backup failed.
 	Suspect           // The newest backup is suspect.
 	Unloadable        // The newest backup didn't load in its rehearsal.
 	OutOfReach        // restic couldn't open the repository of the last good backup.
@@ -27,7 +27,7 @@ const (
 	Unrehearsed       // Rehearsals have stopped.
 )
 
-// Faults has all faults, in their order.
+// Faults contains all faults, in their order.
 var Faults = []Fault{Failed, Suspect, Unloadable, OutOfReach, None, Overdue, Incomplete, Uncopied, Unproven, Unrehearsed}
 
 // String returns the fault as a word for tables.
@@ -39,7 +39,7 @@ func (f Fault) String() string {
 // rehearsedWithin is the longest normal time between two rehearsals, which are usually monthly.
 const rehearsedWithin = 40 * 24 * time.Hour
 
-// Overview is how the backups of a cluster stand at one time.
+// Overview is the state of all backup series of a cluster at one time.
 type Overview struct {
 	Series []State
 	Now    time.Time
@@ -50,7 +50,7 @@ type Overview struct {
 }
 
 // Has reports whether a series has a fault.
-func (st Overview) Has(s State, f Fault) bool {
+func (o Overview) Has(s State, f Fault) bool {
 	switch f {
 	case Failed:
 		return s.Last == backups.Failed
@@ -61,67 +61,77 @@ func (st Overview) Has(s State, f Fault) bool {
 	case OutOfReach:
 		return s.Good != nil && s.Good.IsInUnreachableRepository()
 	case None:
-		return st.Lacks && s.Good == nil
+		return o.Lacks && s.Good == nil
 	case Overdue:
-		return s.IsOverdue(st.Now)
+		return s.IsOverdue(o.Now)
 	case Incomplete:
 		return s.Good != nil && s.Last == backups.Verified && s.Good.IsIncomplete()
-	case Uncopied: // A file that somebody has once produced by hand needs no copy.
-		return s.Good != nil && (!s.Due.IsZero() || s.Good.Source != nil) && len(s.Behind(st.Now)) > 0
+	case Uncopied:
+		return s.needsCopies() && len(s.Behind(o.Now)) > 0
 	case Unproven:
 		return s.Unrestorable != "" && s.Last == backups.Verified
 	case Unrehearsed:
-		return s.Unrestorable == "" && !s.Rehearsed.IsZero() && st.Now.Sub(s.Rehearsed) > rehearsedWithin
+		passedLastRehearsal := s.Unrestorable == "" && !s.Rehearsed.IsZero()
+		return passedLastRehearsal && o.Now.Sub(s.Rehearsed) > rehearsedWithin
 	case Fine:
 	}
 
 	return false
 }
 
-// With returns the series that have one of some faults. Of overdue series, the one that is overdue longest comes first.
-func (st Overview) With(faults ...Fault) (found []State) {
-	for _, s := range st.Series {
-		if slices.ContainsFunc(faults, func(f Fault) bool { return st.Has(s, f) }) {
-			found = append(found, s)
+// needsCopies reports whether the series has a good backup that should have copies.
+// A file that somebody once produced by hand needs none: it has no due time, and belongs to no source.
+func (s State) needsCopies() bool {
+	if s.Good == nil {
+		return false
+	}
+	return !s.Due.IsZero() || s.Good.Source != nil
+}
+
+// With returns the series that have one of some faults. If Overdue is the only fault given, the series that is overdue longest comes first.
+func (o Overview) With(faults ...Fault) (affected []State) {
+	for _, s := range o.Series {
+		if o.hasAny(s, faults...) {
+			affected = append(affected, s)
 		}
 	}
 	if slices.Equal(faults, []Fault{Overdue}) {
-		slices.SortStableFunc(found, func(a, b State) int { return a.Due.Compare(b.Due) })
+		slices.SortStableFunc(affected, func(a, b State) int { return a.Due.Compare(b.Due) })
 	}
-	return found
+	return affected
 }
 
-// Worst returns the first of Faults that a series has, and the series that have it.
-func (st Overview) Worst() (Fault, []State) {
+// Worst returns the first of Faults that any series has, and the series that have that fault. It returns Fine if no series has one.
+func (o Overview) Worst() (Fault, []State) {
 	for _, f := range Faults {
-		if found := st.With(f); len(found) > 0 {
-			return f, found
+		if affected := o.With(f); len(affected) > 0 {
+			return f, affected
 		}
 	}
 	return Fine, nil
 }
 
-// IsCritical reports whether an overdue series has no good backup, or one of twice the age that is allowed.
-func (st Overview) IsCritical(s State) bool {
-	return s.Good == nil || st.Now.Sub(s.Good.At) > 2*st.Limit
+// IsCritical reports whether an overdue series has no good backup, or only one that is more than twice as old as allowed.
+func (o Overview) IsCritical(s State) bool {
+	return s.Good == nil || o.Now.Sub(s.Good.At) > 2*o.Limit
 }
 
 // Verified returns the series whose newest backup is verified, complete, within reach, and not overdue.
-func (st Overview) Verified() (verified []State) {
-	for _, s := range st.Series {
-		isRecent := s.Last == backups.Verified && s.Good != nil && !s.IsOverdue(st.Now)
-		if isRecent && !st.Has(s, OutOfReach) && !st.Has(s, Incomplete) {
+func (o Overview) Verified() (verified []State) {
+	for _, s := range o.Series {
+		isRecent := s.Last == backups.Verified && s.Good != nil && !s.IsOverdue(o.Now)
+		if isRecent && !o.Has(s, OutOfReach) && !o.Has(s, Incomplete) {
 			verified = append(verified, s)
 		}
 	}
 	return verified
 }
 
-// Copies returns the lowest number of copies that the last good backup of a series has.
-func (st Overview) Copies() int {
+// Copies returns the lowest number of copies that the last good backup of any series has. It ignores the series that need no copies.
+func (o Overview) Copies() int {
 	var counts []int
-	for _, s := range st.Series {
-		if s.Good != nil && (!s.Due.IsZero() || s.Good.Source != nil) {
+	for _, s := range o.Series {
+		if s.needsCopies() {
 			counts = append(counts, s.Copies())
 		}
 	}
@@ -131,24 +141,32 @@ func (st Overview) Copies() int {
 	return slices.Min(counts)
 }
 
-// WithWatch returns the series of plain hosts, of which one at least has a due time. Without any schedule, backups may come from
-// cron or from people, and the newest one is due by the limit.
-func WithWatch(all []State, newest *backups.Archive, limit time.Duration) []State {
-	i := slices.IndexFunc(all, func(s State) bool { return s.Good != nil && newest != nil && s.Good.Run == newest.Run })
-	if i >= 0 && limit > 0 && !slices.ContainsFunc(all, func(s State) bool { return !s.Due.IsZero() }) {
-		all = slices.Clone(all)
-		all[i].Due = newest.At.Add(limit)
+// WithWatch returns the series of plain hosts, and gives one of them a due time if none has one. Without any schedule, backups may come
+// from cron or from people, so the series of the newest backup is due when that backup is limit old. newest may be nil.
+// The argument isn't changed.
+func WithWatch(states []State, newest *backups.Archive, limit time.Duration) []State {
+	hasDueTime := slices.ContainsFunc(states, func(s State) bool { return !s.Due.IsZero() })
+	if hasDueTime || newest == nil || limit <= 0 {
+		return states
 	}
-	return all
+
+	i := slices.IndexFunc(states, func(s State) bool { return s.Good != nil && s.Good.Run == newest.Run })
+	if i < 0 {
+		return states
+	}
+
+	states = slices.Clone(states)
+	states[i].Due = newest.At.Add(limit)
+	return states
 }
 
 // Lateness says, as a clause, how overdue a series is.
-func (st Overview) Lateness(s State) string {
+func (o Overview) Lateness(s State) string {
 	if s.Good == nil {
 		return s.String() + " has no backup"
 	}
-	return fmt.Sprintf("the last backup of %s is %s old, the limit is %s", s, prose.Age(st.Now, s.Good.At), prose.Duration(st.Limit))
+	return fmt.Sprintf("the last backup of %s is %s old, the limit is %s", s, prose.Age(o.Now, s.Good.At), prose.Duration(o.Limit))
 }
 
 // StandsAlone reports whether a series is "the backup" of its cluster, so that texts needn't name it.
-func (st Overview) StandsAlone(s State) bool { return s.IsWhole() || len(st.Series) == 1 }
+func (o Overview) StandsAlone(s State) bool { return s.IsWhole() || len(o.Series) == 1 }

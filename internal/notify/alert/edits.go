@@ -13,21 +13,23 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file keeps the messages in Slack true. One message of each alert follows its problems, until they call for nobody any more.
+// This file keeps the messages in Slack up to date. One message of each alert follows the alert's problems:
+// it is edited whenever they change, until they need nobody any more.
 
-// These sentences take the place of a message that needs no further edit, so they stay true for good.
+// These sentences replace the text of a message that needs no further edit, so they have to stay true for good.
 const (
 	solved   = "Solved."
 	planned  = "A schedule or a request took this over."
 	replaced = "A newer message took this over."
 )
 
-// postAndFollow posts a message, which follows the alert's problems from now on.
+// postAndFollow posts a message of an alert, and remembers it as the message that later passes edit when the alert's problems change.
 func (f *follower) postAndFollow(a *problemstore.Alert, m Message) (err error) {
 	m.ID = a.ID
 	if a.Posted > 0 {
 		m.ID += "#" + strconv.Itoa(a.Posted)
 	}
+
 	a.Posted++
 	f.changed[a] = true
 
@@ -36,11 +38,13 @@ func (f *follower) postAndFollow(a *problemstore.Alert, m Message) (err error) {
 			return err
 		}
 	}
-	return f.post(m, m.End != "")
+
+	announcesEnd := m.End != ""
+	return f.post(m, announcesEnd)
 }
 
-// edit changes the messages whose problems have changed.
-func (f *follower) edit() error {
+// editMessages edits the message of each alert whose problems changed.
+func (f *follower) editMessages() error {
 	for _, a := range f.alerts {
 		if a.Shown == nil {
 			continue
@@ -50,14 +54,15 @@ func (f *follower) edit() error {
 		if err := json.Unmarshal(a.Shown, &shown); err != nil {
 			return err
 		}
-		if err := f.editOne(a, shown); err != nil {
+		if err := f.updateMessage(a, shown); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (f *follower) editOne(a *problemstore.Alert, shown Message) error {
+// updateMessage brings the message that follows an alert up to date. shown is that message as Slack has it now.
+func (f *follower) updateMessage(a *problemstore.Alert, shown Message) error {
 	if shown.Left != "" {
 		return f.editEnd(a, shown)
 	}
@@ -66,7 +71,7 @@ func (f *follower) editOne(a *problemstore.Alert, shown Message) error {
 	}
 
 	list := f.problemsOf(a)
-	if len(list.All) == 0 { // A run is at work, or no check has confirmed the end yet.
+	if len(list.All) == 0 { // A run is in progress, or no check has confirmed the end yet.
 		return nil
 	}
 
@@ -76,43 +81,47 @@ func (f *follower) editOne(a *problemstore.Alert, shown Message) error {
 	}
 	m.ID = shown.ID
 	m.Opens, m.Mention = shown.Opens, shown.Mention
-	return f.change(a, m)
+	return f.postEdit(a, m)
 }
 
-// editEnd takes what an outage has left behind out of the message about its end, once that is over too.
+// editEnd updates a message about the end of an outage that also names a problem which the outage left behind.
+// Once that problem is over too, the message stops naming it, and needs no further edit.
 func (f *follower) editEnd(a *problemstore.Alert, shown Message) error {
-	lasts := slices.ContainsFunc(f.List.Needy().All, func(p problem.Problem) bool { return p.Subject == shown.Left })
-	if lasts || f.IsAtWork {
+	stillLasts := slices.ContainsFunc(f.List.Needy().All, func(p problem.Problem) bool { return p.Subject == shown.Left })
+	if stillLasts || f.IsAtWork {
 		return nil
 	}
 
-	err := f.change(a, Message{ID: shown.ID, Thread: a.Thread, Icon: model.IconGood, Text: shown.End})
+	if err := f.postEdit(a, Message{ID: shown.ID, Thread: a.Thread, Icon: model.IconGood, Text: shown.End}); err != nil {
+		return err
+	}
 	a.Shown = nil
-	return err
+	return nil
 }
 
-// editReleased says what has become of the problems that have left an alert without a message about their end.
+// editReleased updates the message of an alert whose problems all left it without a message about their end.
+// The message then says what became of them: a newer alert has them, or they are muted, on plan, or solved.
 func (f *follower) editReleased(a *problemstore.Alert, shown Message) error {
-	rest := f.List.Where(func(p problem.Problem) bool { return p.Kind != problem.IdleMute && slices.Contains(a.About, p.Subject) })
-	hasNewAlert := slices.ContainsFunc(a.About, func(subject string) bool { return f.holding[subject] != nil })
-	known := rest.At(problem.Known).All
+	remaining := f.List.Where(func(p problem.Problem) bool { return p.Kind != problem.IdleMute && slices.Contains(a.About, p.Subject) })
+	hasNewAlert := slices.ContainsFunc(a.About, func(subject string) bool { return f.alertOf[subject] != nil })
+	muted := remaining.At(problem.Known).All
 
 	switch {
 	case hasNewAlert:
-		return f.close(a, problem.Noted.Icon(), replaced)
-	case len(known) > 0:
-		return f.change(a, struck(shown, model.IconKnown, prose.Sentence(rest.KnownUntil(known[0]))))
-	case len(rest.Needy().All) > 0 || !f.mayEnd(problem.Kind(a.Kind)): // A later pass will tell.
+		return f.closeMessage(a, problem.Noted.Icon(), replaced)
+	case len(muted) > 0: // The message stays open, because the mute may end or change.
+		return f.postEdit(a, withReplacedText(shown, model.IconKnown, prose.Sentence(remaining.KnownUntil(muted[0]))))
+	case len(remaining.Needy().All) > 0 || !f.mayEnd(problem.Kind(a.Kind)): // A later pass will decide.
 		return nil
-	case len(rest.All) > 0:
-		return f.close(a, problem.OnPlan.Icon(), planned)
+	case len(remaining.All) > 0:
+		return f.closeMessage(a, problem.OnPlan.Icon(), planned)
 	default:
-		return f.close(a, model.IconGood, solved)
+		return f.closeMessage(a, model.IconGood, solved)
 	}
 }
 
-// close edits the message that follows an alert for the last time, if there is one.
-func (f *follower) close(a *problemstore.Alert, icon, text string) error {
+// closeMessage gives the message that follows an alert its final icon and text. It does nothing if the alert has no such message.
+func (f *follower) closeMessage(a *problemstore.Alert, icon, text string) error {
 	if a.Shown == nil {
 		return nil
 	}
@@ -121,25 +130,33 @@ func (f *follower) close(a *problemstore.Alert, icon, text string) error {
 	if err := json.Unmarshal(a.Shown, &shown); err != nil {
 		return err
 	}
+	if err := f.postEdit(a, withReplacedText(shown, icon, text)); err != nil {
+		return err
+	}
 
-	err := f.change(a, struck(shown, icon, text))
 	a.Shown = nil
-	return err
+	return nil
 }
 
-// struck returns a message without its buttons and mentions, in which a new text takes the place of the problems.
-func struck(shown Message, icon, text string) Message {
+// withReplacedText returns a message with a new icon and text, and without its buttons and mentions. Was keeps its original text.
+func withReplacedText(shown Message, icon, text string) Message {
 	return Message{ID: shown.ID, Thread: shown.Thread, Icon: icon, Text: text, Was: cmp.Or(shown.Was, shown.Text)}
 }
 
-// change edits the message that follows an alert, unless it says the same already.
-func (f *follower) change(a *problemstore.Alert, m Message) error {
+// postEdit replaces the message that follows an alert by m, unless that message already says the same.
+func (f *follower) postEdit(a *problemstore.Alert, m Message) error {
 	encoded, err := json.Marshal(m)
-	if err != nil || bytes.Equal(encoded, a.Shown) {
+	if err != nil {
 		return err
 	}
-	a.Shown, f.changed[a] = encoded, true
+	if bytes.Equal(encoded, a.Shown) {
+		return nil
+	}
 
+	a.Shown = encoded
+	f.changed[a] = true
+
+	const isSolved = false
 	m.IsEdit = true
-	return f.post(m, false)
+	return f.post(m, isSolved)
 }

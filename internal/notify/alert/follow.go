@@ -1,13 +1,12 @@
-// Package alert tells people of problems. It compares a cluster's list with what they have been told, and decides about the message,
-// its thread, its mention, and the mails and webhooks that get it. One cause makes one message, which follows its
-// problems, and one more when they end.
+// Package alert notifies people of problems. It compares a cluster's list with what they were already notified of, and decides about
+// the message, its thread, its mention, and the mails and webhooks that get it. One cause makes one message, which is edited as its
+// problems change, and one more message when they end.
 //
 // A pass writes its alerts in one transaction with their messages, so a restart or another replica neither repeats nor loses one.
 package alert
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -21,7 +20,8 @@ import (
 )
 
 const (
-	// A problem that is back within returnsWithin continues its thread. It is news again once it has lasted for lastingReturn.
+	// A problem that comes back within returnsWithin continues its thread.
+	// It gets a new message in the channel once it has lasted for lastingReturn.
 	returnsWithin = time.Hour
 	lastingReturn = 15 * time.Minute
 	// keptFor is how long an alert is kept after its end. A schedule that works again in the next night still finds its thread.
@@ -36,15 +36,15 @@ type Pass struct {
 	List   problem.List
 	// Check is set if the pass follows a periodic check. No other pass begins or ends an alert about what is down.
 	Check *Check
-	// IsAtWork is true while a run is at work on a machine. That hides problems, so no alert ends.
+	// IsAtWork is true while a run is in progress on a machine. Such a run hides problems, so no alert ends.
 	IsAtWork bool
-	// Keeps is a kind whose alert stays open, although the list lacks it.
+	// Keeps is a kind whose alert stays open, although the list lacks its problem.
 	Keeps problem.Kind
 	// Reminds is true if no daily report covers the cluster.
 	Reminds bool
 	// Within is the alert of another cluster that explains all new problems, if any.
 	Within *problemstore.Alert
-	// IsMakingUp is true if alsbot is about to make up a backup that a problem has cost.
+	// IsMakingUp is true if alsbot is about to catch up on a backup that was missed because of a problem.
 	IsMakingUp bool
 	// BeginsNothing is true for a pass that only brings the open alerts up to date.
 	BeginsNothing bool
@@ -54,56 +54,70 @@ type Pass struct {
 type Check struct {
 	// IsRead is true if the check could read the roles or hosts.
 	IsRead bool
-	// Confirms reports whether the check before has found a problem too, and no run explains it.
+	// Confirms reports whether the previous check found a problem too, and no run explains the problem.
 	Confirms func(problem.Problem) bool
-	// IsReported reports whether the message of a failed run has named it.
+	// IsReported reports whether the message of a failed run already named a problem.
 	IsReported func(problem.Problem) bool
 }
 
-// follower makes one pass.
+// follower carries out one pass.
 type follower struct {
 	Pass
 	tx      store.Tx
 	cluster string
 	now     time.Time
 	alerts  []*problemstore.Alert
-	// holding has the open alert of each subject, and changed the alerts that have to be written.
-	holding map[string]*problemstore.Alert
+	// alertOf contains the open alert of each subject, and changed contains the alerts that have to be written.
+	alertOf map[string]*problemstore.Alert
 	changed map[*problemstore.Alert]bool
-	// present has the problems that are worth telling, by their subjects.
+	// present contains the problems that people should be notified of, by their subjects.
 	present map[string]problem.Problem
 }
 
-func newFollower(tx store.Tx, p Pass) (*follower, error) {
-	f := &follower{Pass: p, tx: tx, cluster: p.List.Facts.Cluster, now: p.List.Facts.Now.UTC().Round(0),
-		holding: map[string]*problemstore.Alert{}, changed: map[*problemstore.Alert]bool{}, present: map[string]problem.Problem{}}
-	all, err := problemstore.Alerts(tx, f.cluster)
-	for i := range all {
-		f.alerts = append(f.alerts, &all[i])
-		for subject := range all[i].Open {
-			f.holding[subject] = &all[i]
+// newFollower reads the alerts of the cluster of a pass's list, and indexes them and the list's problems by their subjects.
+func newFollower(tx store.Tx, pass Pass) (*follower, error) {
+	f := &follower{
+		Pass:    pass,
+		tx:      tx,
+		cluster: pass.List.Facts.Cluster,
+		now:     pass.List.Facts.Now.UTC().Round(0),
+		alertOf: map[string]*problemstore.Alert{},
+		changed: map[*problemstore.Alert]bool{},
+		present: map[string]problem.Problem{},
+	}
+
+	stored, err := problemstore.Alerts(tx, f.cluster)
+	if err != nil {
+		return nil, err
+	}
+	for i := range stored {
+		a := &stored[i]
+		f.alerts = append(f.alerts, a)
+		for subject := range a.Open {
+			f.alertOf[subject] = a
 		}
 	}
 
-	for _, one := range slices.Backward(p.List.All) { // Of several problems with one subject, the worst counts.
-		if one.ShouldNotify() {
-			f.present[one.Subject] = one
+	// Of several problems with one subject, the worst counts. It comes first in the list, so it is stored last.
+	for _, p := range slices.Backward(pass.List.All) {
+		if p.ShouldNotify() {
+			f.present[p.Subject] = p
 		}
 	}
 
-	return f, err
+	return f, nil
 }
 
-// Follow tells people what has begun, changed and ended since the last pass.
+// Follow notifies people of the problems that began, changed or ended since the last pass.
 func Follow(tx store.Tx, p Pass) error {
 	f, err := newFollower(tx, p)
 	if err != nil {
 		return err
 	}
 
-	steps := []func() error{f.end, f.begin, f.remind, f.edit, f.endMutes, f.save}
+	steps := []func() error{f.endAlerts, f.beginAlerts, f.remind, f.editMessages, f.endMutes, f.save}
 	if p.BeginsNothing {
-		steps = []func() error{f.end, f.edit, f.save}
+		steps = []func() error{f.endAlerts, f.editMessages, f.save}
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {
@@ -113,12 +127,14 @@ func Follow(tx store.Tx, p Pass) error {
 	return nil
 }
 
-// endMutes ends the mutes that were meant for one outage, once that is over.
+// endMutes deletes each mute that was meant for one outage, once that outage is over, and records this in the audit log.
 func (f *follower) endMutes() error {
 	for _, p := range f.List.All {
-		// Without periodic checks, the list has to do.
-		isOver := f.mayEnd(problem.Kind(p.Mute.Kind)) || f.Config.Watch.Every == 0
-		if p.Kind != problem.IdleMute || !p.Mute.EndsWhenSolved || !isOver {
+		// A mute appears in the list as IdleMute if its subject has no problem any more.
+		isSolvedMute := p.Kind == problem.IdleMute && p.Mute.EndsWhenSolved
+		// Without periodic checks, nothing could confirm the end, so the list has to be enough.
+		isConfirmed := f.mayEnd(problem.Kind(p.Mute.Kind)) || f.Config.Watch.Every == 0
+		if !isSolvedMute || !isConfirmed {
 			continue
 		}
 
@@ -133,263 +149,378 @@ func (f *follower) endMutes() error {
 	return nil
 }
 
-// end takes the problems that are gone or muted out of their alerts, and announces the alerts that are over.
-func (f *follower) end() (err error) {
-	muted := map[string]bool{}
+// endAlerts takes the problems that are gone or muted out of their alerts, and announces the alerts that are over.
+func (f *follower) endAlerts() error {
+	isMuted := map[string]bool{}
 	for _, p := range f.List.At(problem.Known).All {
-		muted[p.Subject] = true
+		isMuted[p.Subject] = true
 	}
 
-	var over []*problemstore.Alert
+	var ended []*problemstore.Alert
 	for _, a := range f.alerts {
-		hasEnded, wasMuted := false, false
-		for subject := range a.Open {
-			switch _, lasts := f.present[subject]; {
-			case muted[subject]:
-				wasMuted = true
-				f.release(subject)
-			case !lasts && f.mayEnd(problem.Kind(a.Kind)):
-				hasEnded = true
-				f.release(subject)
-				a.Gone = with(a.Gone, subject, f.now)
-			}
-		}
-
-		if wasMuted && a.IsOpen() {
+		hasSolved, hasMuted := f.releaseFinished(a, isMuted)
+		if hasMuted && a.IsOpen() { // The later message about the end must not claim that the muted problems are solved.
 			a.Over = cmp.Or(problem.Over(f.problemsOf(a).All), a.Over)
 		}
-		if hasEnded && !wasMuted && !a.IsOpen() && a.Over != "" {
-			over = append(over, a)
+
+		isSolved := hasSolved && !hasMuted && !a.IsOpen()
+		if isSolved && a.Over != "" {
+			ended = append(ended, a)
 		}
 	}
 
-	for _, a := range over {
-		err = errors.Join(err, f.postEnd(a))
+	// The ends are posted only now, because their texts depend on the other alerts that remain open.
+	for _, a := range ended {
+		if err := f.postEnd(a); err != nil {
+			return err
+		}
 	}
-
-	return err
+	return nil
 }
 
+// releaseFinished takes the subjects that are muted or solved out of an alert. The results say whether it found any of each sort.
+func (f *follower) releaseFinished(a *problemstore.Alert, isMuted map[string]bool) (hasSolved, hasMuted bool) {
+	for subject := range a.Open {
+		_, isPresent := f.present[subject]
+		switch {
+		case isMuted[subject]:
+			hasMuted = true
+			f.release(subject)
+		case !isPresent && f.mayEnd(problem.Kind(a.Kind)):
+			hasSolved = true
+			f.release(subject)
+			a.Gone = withEntry(a.Gone, subject, f.now)
+		}
+	}
+	return hasSolved, hasMuted
+}
+
+// mayEnd reports whether this pass may conclude that a problem of a kind is solved, if the list no longer contains the problem.
+// Only a periodic check can show the end of an outage, and a run in progress hides problems.
 func (f *follower) mayEnd(kind problem.Kind) bool {
-	switch {
-	case kind == problem.Unreachable:
+	if kind == problem.Unreachable {
 		return f.Check != nil
-	case kind.Delivery() == problem.ByCheck && (f.Check == nil || !f.Check.IsRead):
+	}
+
+	wereRolesRead := f.Check != nil && f.Check.IsRead
+	if kind.Delivery() == problem.ByCheck && !wereRolesRead {
 		return false
 	}
 	return !f.IsAtWork && kind != f.Keeps
 }
 
-// release takes a subject out of its alert.
+// release takes a subject out of its alert, if it has one.
 func (f *follower) release(subject string) {
-	if a := f.holding[subject]; a != nil {
+	if a := f.alertOf[subject]; a != nil {
 		delete(a.Open, subject)
-		delete(f.holding, subject)
+		delete(f.alertOf, subject)
 		f.changed[a] = true
 	}
 }
 
+// problemsOf returns the problems of the list that belong to an alert, and that people should be notified of.
 func (f *follower) problemsOf(a *problemstore.Alert) problem.List {
-	return f.List.Where(func(p problem.Problem) bool { return f.holding[p.Subject] == a && p.ShouldNotify() })
+	return f.List.Where(func(p problem.Problem) bool { return f.alertOf[p.Subject] == a && p.ShouldNotify() })
 }
 
-// route says how people hear of a new problem. Problems with the same way share an alert.
+// route says how people are notified of a new problem. Problems with the same route share an alert.
 type route struct {
 	voice problemstore.Voice
-	// behind is the alert whose thread goes on.
-	behind   *problemstore.Alert
+	// parent is the alert whose thread the new alert continues, or nil.
+	parent *problemstore.Alert
+	// isReturn is true if the problem came back soon after its end.
 	isReturn bool
 	group    problem.Kind
 }
 
-// begin announces the problems that are new, or have got worse. The urgent ones come first, because they may explain the others.
-func (f *follower) begin() error {
-	return errors.Join(f.beginAll(f.List.At(problem.Urgent)),
-		f.beginAll(f.List.Where(func(p problem.Problem) bool { return p.Level != problem.Urgent && p.Follows == "" })),
-		f.beginAll(f.List.Where(func(p problem.Problem) bool { return p.Level != problem.Urgent && p.Follows != "" })))
+// beginAlerts announces the problems that are new, or that got worse. The urgent ones come first, because they may explain the others.
+// Consequences come last, so that they can join the threads of their causes.
+func (f *follower) beginAlerts() error {
+	urgent := f.List.At(problem.Urgent)
+	independent := f.List.Where(func(p problem.Problem) bool { return p.Level != problem.Urgent && p.Follows == "" })
+	consequences := f.List.Where(func(p problem.Problem) bool { return p.Level != problem.Urgent && p.Follows != "" })
+
+	for _, list := range []problem.List{urgent, independent, consequences} {
+		if err := f.beginAlertsFor(list); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-func (f *follower) beginAll(list problem.List) (err error) {
-	var order []route
-	batches := map[route][]problem.Problem{}
+// beginAlertsFor opens and announces alerts for those problems of a list that need an announcement now: one alert for each route.
+func (f *follower) beginAlertsFor(list problem.List) error {
+	var routes []route
+	problemsByRoute := map[route][]problem.Problem{}
 	for _, p := range list.All {
-		if !p.ShouldNotify() || !f.shouldNotify(p) {
+		if !p.ShouldNotify() || !f.needsAnnouncement(p) {
 			continue
 		}
 
-		w, isDue := f.routeOf(p)
+		r, isDue := f.routeOf(p)
 		if !isDue {
 			continue
 		}
-		if batches[w] == nil {
-			order = append(order, w)
+		if problemsByRoute[r] == nil {
+			routes = append(routes, r)
 		}
-
-		batches[w] = append(batches[w], p)
+		problemsByRoute[r] = append(problemsByRoute[r], p)
 	}
 
-	for _, w := range order {
-		list.All = batches[w]
-		a := f.open(w, list.All)
-		if a.HasThread() {
-			err = errors.Join(err, f.postBeginning(a, list))
-		} else if a.Voice == problemstore.ByRun {
-			err = errors.Join(err, f.notifyBesideRun(a, list))
+	for _, r := range routes {
+		list.All = problemsByRoute[r]
+		if err := f.announce(f.openAlert(r, list.All), list); err != nil {
+			return err
 		}
 	}
-
-	return err
+	return nil
 }
 
-// shouldNotify reports whether people have yet to hear of a problem as it is now.
-func (f *follower) shouldNotify(p problem.Problem) bool {
-	isOfCheck := p.Kind.Delivery() == problem.ByCheck
-	if p.IsEarly || isOfCheck && (f.Check == nil || !f.Check.Confirms(p)) {
+// announce notifies people of a new alert about the problems of a list. If a run already reported them, only the targets that
+// didn't get the run's message are notified. If the answer to a read showed them, nobody is.
+func (f *follower) announce(a *problemstore.Alert, list problem.List) error {
+	switch {
+	case a.HasThread():
+		return f.postBeginning(a, list)
+	case a.Voice == problemstore.ByRun:
+		return f.notifyBesideRun(a, list)
+	default:
+		return nil
+	}
+}
+
+// needsAnnouncement reports whether a problem needs a new alert: it has none, it got worse, or its present alert is too quiet for it now.
+// An early problem waits, and so does an outage until a second periodic check confirms it.
+func (f *follower) needsAnnouncement(p problem.Problem) bool {
+	if p.IsEarly {
 		return false
 	}
+	if p.Kind.Delivery() == problem.ByCheck {
+		isConfirmed := f.Check != nil && f.Check.Confirms(p)
+		if !isConfirmed {
+			return false
+		}
+	}
 
-	switch a := f.holding[p.Subject]; {
+	a := f.alertOf[p.Subject]
+	switch {
 	case a == nil, p.Stage > a.Open[p.Subject]:
 		return true
-	case a.Voice == problemstore.ByRun:
+	case a.Voice == problemstore.ByRun: // Announce it once neither a run nor a cause accounts for it any more.
 		return !f.isReported(f.present[p.Subject]) && p.Follows == ""
-	case !a.Returned.IsZero():
+	case !a.Returned.IsZero(): // The problem came back, and so far only its old thread says so.
 		return f.now.Sub(a.Returned) >= lastingReturn
-	default: // Something is still down, although its cause has ended.
-		return a.Voice == problemstore.InThread && p.Level == problem.Urgent && p.Follows == ""
+	default: // Something may still be down, although the cause in whose thread it was announced has ended.
+		isUrgentWithoutCause := p.Level == problem.Urgent && p.Follows == ""
+		return a.Voice == problemstore.InThread && isUrgentWithoutCause
 	}
 }
 
+// isReported reports whether the message of a run or a schedule already notified people of a problem.
+// For a kind that periodic checks find, f.Check must not be nil.
 func (f *follower) isReported(p problem.Problem) bool {
-	return p.Reported || followsFailure(p) || p.Kind.Delivery() == problem.ByRun || p.Kind.Delivery() == problem.ByCheck && f.Check.IsReported(p)
+	if p.Reported || followsFailure(p) {
+		return true
+	}
+
+	switch p.Kind.Delivery() {
+	case problem.ByRun:
+		return true
+	case problem.ByCheck:
+		return f.Check.IsReported(p)
+	default:
+		return false
+	}
 }
 
-// followsFailure reports whether a backup is overdue because its last run has failed, for a reason that only that run has told.
+// followsFailure reports whether a backup is overdue because its last run failed, for a reason that only that run's message states.
 func followsFailure(p problem.Problem) bool {
 	return p.Kind == problem.BackupOverdue && p.Run != "" && p.Follows == ""
 }
 
-// routeOf says how people hear of a problem that is news. isDue is false if it has to wait for its cause.
-func (f *follower) routeOf(p problem.Problem) (w route, isDue bool) {
-	w = route{voice: problemstore.Aloud, group: p.Kind.Group()}
-	switch {
-	case p.Level == problem.Urgent && p.Kind != problem.Unreachable && p.Kind != problem.SilentNode:
-		w.group = problem.RoleDown
-	case p.Kind.Part() == problem.OfPatches && p.Level.NeedsPerson():
-		w.group = problem.Updates
-	}
+// routeOf decides how people are notified of a problem that needs an announcement. By default, it gets a message in the channel.
+// isDue is false if the problem has to wait because of its cause.
+func (f *follower) routeOf(p problem.Problem) (r route, isDue bool) {
+	r = route{voice: problemstore.Aloud, group: alertGroupOf(p)}
 
 	cause, hasCause := f.present[p.Follows]
-	told := f.holding[p.Follows]
-	isAway := cause.Kind == problem.Unreachable || cause.Kind == problem.HostDown
+	causeAlert := f.alertOf[p.Follows]
+	isCauseUnreachable := cause.Kind == problem.Unreachable || cause.Kind == problem.HostDown
+	isCauseUnannounced := hasCause && causeAlert == nil
+	causeHasThread := hasCause && causeAlert != nil && causeAlert.HasThread()
 	earlier := f.endedLately(p.Subject)
 
 	switch {
 	case f.isReported(p):
-		w.voice, w.group = problemstore.ByRun, p.Kind.Group()
-	case isAway && p.Kind != problem.BackupOverdue: // Nobody can tell whether it is still true.
-		return w, false
-	case hasCause && told == nil && p.Level != problem.Urgent && f.Check != nil:
-		return w, false
-	case f.holding[p.Subject] != nil: // People have heard of it, and it has got worse.
-	case hasCause && told != nil && told.HasThread() && p.Level >= cause.Level:
-		w.voice, w.behind = problemstore.InThread, told
+		r.voice, r.group = problemstore.ByRun, p.Kind.Group()
+	case isCauseUnreachable && p.Kind != problem.BackupOverdue: // Nobody knows whether the problem still exists.
+		return r, false
+	case isCauseUnannounced && p.Level != problem.Urgent && f.Check != nil: // A later check may announce the cause first.
+		return r, false
+	case f.alertOf[p.Subject] != nil:
+		// People were already notified of the problem, and it got worse. It gets a new message in the channel.
+	case causeHasThread && p.Level >= cause.Level: // The problem is no more urgent than its cause.
+		r.voice, r.parent = problemstore.InThread, causeAlert
 	case earlier != nil && earlier.HasThread():
-		w.voice = problemstore.InThread
-		w.behind = earlier
-		w.isReturn = true
+		r.voice = problemstore.InThread
+		r.parent = earlier
+		r.isReturn = true
 	case earlier != nil && earlier.Voice == problemstore.ByRead:
-		w.voice = problemstore.ByRead
+		r.voice = problemstore.ByRead
 	case f.Within != nil && p.Kind != problem.TokenRefused:
-		w.voice, w.behind = problemstore.InThread, f.Within
+		r.voice, r.parent = problemstore.InThread, f.Within
 	}
 
-	return w, true
+	return r, true
 }
 
-// endedLately returns the alert in which a subject has just ended, or nil.
+// alertGroupOf returns a kind that is the same for all problems that may share an alert. All urgent problems share one,
+// except for lost contact and an unresponsive node. So do all problems of patches and updates that need a person.
+func alertGroupOf(p problem.Problem) problem.Kind {
+	needsOwnAlert := p.Kind == problem.Unreachable || p.Kind == problem.SilentNode
+	switch {
+	case p.Level == problem.Urgent && !needsOwnAlert:
+		return problem.RoleDown
+	case p.Kind.Part() == problem.OfPatches && p.Level.NeedsPerson():
+		return problem.Updates
+	default:
+		return p.Kind.Group()
+	}
+}
+
+// endedLately returns the newest alert in which a subject ended within the last returnsWithin, or nil.
 func (f *follower) endedLately(subject string) *problemstore.Alert {
 	for _, a := range slices.Backward(f.alerts) {
-		if at, has := a.Gone[subject]; has && f.now.Sub(at).Abs() < returnsWithin {
+		if endedAt, ok := a.Gone[subject]; ok && f.now.Sub(endedAt).Abs() < returnsWithin {
 			return a
 		}
 	}
 	return nil
 }
 
-// open makes the alert of some problems.
-func (f *follower) open(w route, all []problem.Problem) *problemstore.Alert {
-	a := &problemstore.Alert{Voice: w.voice, Kind: string(all[0].Kind), Open: map[string]int{}, Since: f.now, Notified: f.now,
-		Over: problem.Over(all)}
-	a.ID = runs.TimeKey(f.now) + "-" + runs.NewID(f.cluster+"/"+all[0].Subject+"/"+string(w.voice))
-	a.Thread = a.ID
-	if w.behind != nil {
-		a.Thread, a.Informed = w.behind.Thread, w.behind.Informed
+// openAlert creates the alert of some problems, and takes their subjects out of any earlier alerts. It posts nothing.
+// There has to be at least one problem, and the first gives the alert its kind.
+func (f *follower) openAlert(r route, problems []problem.Problem) *problemstore.Alert {
+	first := problems[0]
+	id := runs.TimeKey(f.now) + "-" + runs.NewID(f.cluster+"/"+first.Subject+"/"+string(r.voice))
+	a := &problemstore.Alert{
+		ID:       id,
+		Thread:   id,
+		Voice:    r.voice,
+		Kind:     string(first.Kind),
+		Open:     map[string]int{},
+		Since:    f.now,
+		Notified: f.now,
+		Over:     problem.Over(problems),
 	}
-	if w.isReturn {
+	if r.parent != nil {
+		a.Thread, a.Informed = r.parent.Thread, r.parent.Informed
+	}
+	if r.isReturn {
 		a.Returned = f.now
 	}
 
-	for _, p := range all {
-		if f.holding[p.Subject] != a {
+	for _, p := range problems {
+		if f.alertOf[p.Subject] != a { // Several of the problems may have the same subject.
 			f.release(p.Subject)
 		}
-		a.Open[p.Subject], f.holding[p.Subject] = max(a.Open[p.Subject], p.Stage), a
+		f.alertOf[p.Subject] = a
+		a.Open[p.Subject] = max(a.Open[p.Subject], p.Stage)
+
 		if !p.Since.IsZero() && p.Since.Before(a.Since) {
 			a.Since = p.Since
 		}
 	}
 
 	a.About = slices.Sorted(maps.Keys(a.Open))
-	f.alerts, f.changed[a] = append(f.alerts, a), true
+	f.alerts = append(f.alerts, a)
+	f.changed[a] = true
 	return a
 }
 
-// remind repeats once a day what a daily report would have listed. A time in the future comes from a wrong clock.
-func (f *follower) remind() (err error) {
+// remind repeats once a day the open problems that a daily report would have listed. It does nothing if such a report covers the cluster.
+func (f *follower) remind() error {
+	if !f.Reminds {
+		return nil
+	}
+
 	for _, a := range f.alerts {
-		isRecent := !a.Notified.After(f.now.Add(time.Minute)) && f.now.Sub(a.Notified) < remindEvery
-		if !f.Reminds || !a.IsOpen() || isRecent {
+		isInFuture := a.Notified.After(f.now.Add(time.Minute)) // Such a time comes from a wrong clock, and must not delay reminders.
+		isRecent := !isInFuture && f.now.Sub(a.Notified) < remindEvery
+		if !a.IsOpen() || isRecent {
 			continue
 		}
 
-		list := f.problemsOf(a).Where(func(p problem.Problem) bool {
-			return p.Kind.IsReminded() && (f.List.Facts.Contact.Clause == "" || p.Follows == "" || p.Kind == problem.BackupOverdue)
-		})
+		list := f.problemsOf(a).Where(f.deservesReminder)
 		if len(list.All) == 0 {
 			continue
 		}
+
 		if a.Since.After(f.now) {
 			a.Since = f.now
 		}
-
-		a.Notified, f.changed[a] = f.now, true
-		err = errors.Join(err, f.postAgain(a, list))
+		a.Notified = f.now
+		f.changed[a] = true
+		if err := f.postReminder(a, list); err != nil {
+			return err
+		}
 	}
 
-	return err
+	return nil
 }
 
-// save writes the alerts that have changed, and forgets those that have long been over.
-func (f *follower) save() (err error) {
+// deservesReminder reports whether a daily reminder mentions a problem. While the cluster is unreachable,
+// it omits the consequences of that, apart from overdue backups.
+func (f *follower) deservesReminder(p problem.Problem) bool {
+	if !p.Kind.IsReminded() {
+		return false
+	}
+
+	followsLostContact := f.List.Facts.Contact.Clause != "" && p.Follows != ""
+	return !followsLostContact || p.Kind == problem.BackupOverdue
+}
+
+// save writes the alerts that changed, and deletes those that have long been over.
+func (f *follower) save() error {
 	for _, a := range f.alerts {
-		last := slices.MaxFunc(append(slices.Collect(maps.Values(a.Gone)), a.Notified), time.Time.Compare)
-		kept := keptFor
-		if !a.HasThread() {
-			kept = returnsWithin
-		}
-
-		switch key := f.cluster + "/" + a.ID; {
-		case !a.IsOpen() && a.Shown == nil && f.now.Sub(last).Abs() > kept:
-			err = errors.Join(err, problemstore.AlertsBucket.Delete(f.tx, key))
+		key := f.cluster + "/" + a.ID
+		switch {
+		case f.isExpired(a):
+			if err := problemstore.AlertsBucket.Delete(f.tx, key); err != nil {
+				return err
+			}
 		case f.changed[a]:
-			err = errors.Join(err, problemstore.AlertsBucket.Put(f.tx, key, *a))
+			if err := problemstore.AlertsBucket.Put(f.tx, key, *a); err != nil {
+				return err
+			}
 		}
 	}
-	return err
+	return nil
 }
 
-func with[V any](m map[string]V, key string, value V) map[string]V {
+// isExpired reports whether an alert can be deleted: it is over, its message needs no further edit, and its last event is old enough.
+// An alert without a thread is needed only to recognize a problem that comes back, so it expires sooner.
+func (f *follower) isExpired(a *problemstore.Alert) bool {
+	if a.IsOpen() || a.Shown != nil {
+		return false
+	}
+
+	lastEvent := a.Notified
+	for _, endedAt := range a.Gone {
+		if endedAt.After(lastEvent) {
+			lastEvent = endedAt
+		}
+	}
+
+	retention := keptFor
+	if !a.HasThread() {
+		retention = returnsWithin
+	}
+	return f.now.Sub(lastEvent).Abs() > retention
+}
+
+// withEntry sets a key of a map, and returns the map. It creates the map if m is nil.
+func withEntry[V any](m map[string]V, key string, value V) map[string]V {
 	if m == nil {
 		m = map[string]V{}
 	}

@@ -2,7 +2,6 @@ package alert
 
 import (
 	"encoding/json"
-	"errors"
 	"slices"
 	"strings"
 
@@ -15,16 +14,16 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file words the messages of alerts, and sends them.
+// This file writes the messages of alerts, and sends them.
 
 // PostAlert is the kind of the outbox's rows whose Text is a Message in JSON.
 const PostAlert runs.Kind = "alert"
 
 // Message is one message of an alert, or a new form of it.
 type Message struct {
-	// ID identifies the message. That of an alert's first one is the alert's own.
+	// ID identifies the message. The first message of an alert has the alert's own ID.
 	ID string `json:"id,omitempty"`
-	// IsEdit is true if the message with that ID has been posted, and is to be changed.
+	// IsEdit is true if the message with that ID was already posted, and is to be changed.
 	IsEdit bool `json:"edit,omitempty"`
 	// Thread identifies the alert's thread. Opens is true for its first message, and IsLoud for a reply that the channel shows too.
 	Thread string `json:"thread"`
@@ -32,22 +31,23 @@ type Message struct {
 	IsLoud bool   `json:"loud,omitempty"`
 
 	Icon string `json:"icon"`
-	// Text has the sentences about the problem, and ByHand says what to do outside alsbot.
+	// Text contains the sentences about the problem, and ByHand says what to do outside alsbot.
 	Text   string `json:"text"`
 	ByHand string `json:"by_hand,omitempty"`
-	// Was has the sentences that Text has replaced, because they call for nobody any more.
+	// Was contains the sentences that Text replaced, because they no longer need anybody.
 	Was string `json:"was,omitempty"`
-	// Steps has the commands that help, the best first, and Mute is the command that mutes the problems.
+	// Steps contains the commands that help, the best first, and Mute is the command that mutes the problems.
 	Steps []model.Typed `json:"steps,omitempty"`
 	Mute  model.Typed   `json:"mute,omitempty"`
 	// MutesUntilSolved is true if that mute ends with the outage.
 	MutesUntilSolved bool `json:"mutes_until_solved,omitempty"`
-	// Mention has the IDs of people and groups in Slack.
+	// Mention contains the IDs of people and groups in Slack.
 	Mention []string `json:"mention,omitempty"`
 
 	// IsReminder is true if the text ends with the time since which the problems have lasted.
 	IsReminder bool `json:"reminder,omitempty"`
-	// Left is the subject that the message about an end names as left behind, and End is its text without that.
+	// A message about an end may name a problem that the outage left behind. Left is that problem's subject,
+	// and End is the message's text without the sentence about it.
 	Left string `json:"left,omitempty"`
 	End  string `json:"end,omitempty"`
 }
@@ -58,7 +58,7 @@ func MessageIn(row runs.Outgoing) (m Message, err error) {
 	return m, err
 }
 
-// String returns the message without buttons and without its icon, as a mail or the log has it.
+// String returns the message without buttons and without its icon, as a mail or the log shows it.
 func (m Message) String() string {
 	if len(m.Steps) == 0 {
 		return m.Text
@@ -69,19 +69,20 @@ func (m Message) String() string {
 const (
 	// muteFor is how long the button mutes a problem that is no outage.
 	muteFor = "14d"
-	// A button mutes at most maxMuted subjects. The alert about more leads to their list.
+	// A button mutes at most maxMuted subjects. An alert with more subjects offers the command that lists them instead.
 	maxMuted = 10
 	maxText  = 700
 )
 
-func (f *follower) where() string {
+// clusterLabel returns the name by which messages refer to the pass's cluster, or to alsbot itself.
+func (f *follower) clusterLabel() string {
 	if f.cluster == problemstore.Itself {
 		return "alsbot itself"
 	}
 	return "@" + f.cluster
 }
 
-// messageOf words the problems of an alert.
+// messageOf returns the message that describes an alert's problems. list contains those problems, and must not be empty.
 func (f *follower) messageOf(a *problemstore.Alert, list problem.List) Message {
 	lines := list.Lines()
 	first := lines[0]
@@ -90,10 +91,14 @@ func (f *follower) messageOf(a *problemstore.Alert, list problem.List) Message {
 		clauses = append(clauses, line.Text)
 	}
 
-	m := Message{Thread: a.Thread, Icon: min(first.Level, problem.NeedsYou).Icon(), ByHand: first.ByHand,
-		Text: f.where() + ": " + printed.Within(problem.Some(clauses), maxText) + "."}
+	m := Message{
+		Thread: a.Thread,
+		Icon:   min(first.Level, problem.NeedsYou).Icon(), // An alert always has at least the icon of a warning.
+		Text:   f.clusterLabel() + ": " + printed.Within(problem.Some(clauses), maxText) + ".",
+		ByHand: first.ByHand,
+	}
 	if first.Kind == problem.Unreachable {
-		m.Text = f.where() + " is " + first.Brief + "."
+		m.Text = f.clusterLabel() + " is " + first.Brief + "."
 	}
 	m.Text = strings.TrimSpace(m.Text + " " + first.Cause)
 
@@ -106,7 +111,8 @@ func (f *follower) messageOf(a *problemstore.Alert, list problem.List) Message {
 	return m
 }
 
-// offerMute gives a message the command that mutes its problems. The mute of an outage ends with it, so that the next one calls again.
+// offerMute gives a message the command that mutes its problems.
+// The mute of an outage ends with that outage, so that people are notified of the next one.
 func (f *follower) offerMute(m *Message, list problem.List) {
 	var subjects []string
 	for _, p := range list.All {
@@ -116,31 +122,36 @@ func (f *follower) offerMute(m *Message, list problem.List) {
 	}
 	subjects = prose.Unique(subjects)
 
-	in := model.Cluster{Name: f.cluster}
-	if len(subjects) > maxMuted {
-		m.Steps = append(m.Steps, in.Command("problems"))
-	}
-	if len(subjects) == 0 || len(subjects) > maxMuted {
+	if len(subjects) == 0 {
 		return
 	}
 
-	end := []string{"--for", muteFor}
-	if m.MutesUntilSolved = list.All[0].Level == problem.Urgent; m.MutesUntilSolved {
-		end = []string{"--until-solved"}
+	cluster := model.Cluster{Name: f.cluster}
+	if len(subjects) > maxMuted {
+		m.Steps = append(m.Steps, cluster.Command("problems"))
+		return
 	}
 
-	words := slices.Concat([]string{"mute"}, subjects, end)
-	m.Mute = in.Command(words...)
-	if f.cluster == problemstore.Itself {
+	m.MutesUntilSolved = list.All[0].Level == problem.Urgent
+	flags := []string{"--for", muteFor}
+	if m.MutesUntilSolved {
+		flags = []string{"--until-solved"}
+	}
+
+	words := slices.Concat([]string{"mute"}, subjects, flags)
+	m.Mute = cluster.Command(words...)
+	if f.cluster == problemstore.Itself { // The problems of alsbot itself belong to no cluster.
 		m.Mute = model.Typed(strings.Join(words, " "))
 	}
 }
 
+// postBeginning posts the first message of an alert, and sends it by mail and to webhooks.
+// It mentions people only if the message opens a thread, and the problem is urgent.
 func (f *follower) postBeginning(a *problemstore.Alert, list problem.List) error {
 	m := f.messageOf(a, list)
 	m.Opens = a.Voice == problemstore.Aloud
 	if m.Opens && list.All[0].Level == problem.Urgent {
-		m.Mention = f.called()
+		m.Mention = f.mentions()
 	}
 
 	if err := f.postAndFollow(a, m); err != nil {
@@ -149,7 +160,7 @@ func (f *follower) postBeginning(a *problemstore.Alert, list problem.List) error
 	return f.notify(a, list, m)
 }
 
-// reminderOf is messageOf for problems of which people have heard before.
+// reminderOf is like messageOf, for problems that people were already notified of. The text also says since when they have lasted.
 func (f *follower) reminderOf(a *problemstore.Alert, list problem.List) Message {
 	m := f.messageOf(a, list)
 	m.IsLoud, m.IsReminder = true, true
@@ -157,8 +168,10 @@ func (f *follower) reminderOf(a *problemstore.Alert, list problem.List) Message 
 	return m
 }
 
-func (f *follower) postAgain(a *problemstore.Alert, list problem.List) error {
-	if err := f.close(a, problem.Noted.Icon(), replaced); err != nil {
+// postReminder posts a reminder of an alert, which takes over from the alert's previous message.
+// It also sends the reminder to the targets that got the alert.
+func (f *follower) postReminder(a *problemstore.Alert, list problem.List) error {
+	if err := f.closeMessage(a, problem.Noted.Icon(), replaced); err != nil {
 		return err
 	}
 
@@ -169,62 +182,82 @@ func (f *follower) postAgain(a *problemstore.Alert, list problem.List) error {
 	return f.send(m, a.Sent)
 }
 
-// postEnd says that an alert is over.
+// postEnd announces that an alert is over: to the targets that got the alert, and in its thread if it has one.
 func (f *follower) postEnd(a *problemstore.Alert) error {
 	m := f.endOf(a)
-	if err := f.send(m, a.Sent); err != nil || !a.HasThread() {
+	if err := f.send(m, a.Sent); err != nil {
 		return err
+	}
+	if !a.HasThread() {
+		return nil
 	}
 
-	if err := f.close(a, model.IconGood, solved); err != nil {
+	if err := f.closeMessage(a, model.IconGood, solved); err != nil {
 		return err
 	}
-	if m.Left != "" {
+	if m.Left != "" { // This message needs an edit when the problem that it names is over too.
 		return f.postAndFollow(a, m)
 	}
-	return f.post(m, true)
+
+	const isSolved = true
+	return f.post(m, isSolved)
 }
 
-// endOf words the end of an alert. It names what its cause has left behind, unless alsbot is about to make that up.
+// endOf returns the message about the end of an alert. The message names the first problem that the alert's cause left behind,
+// unless it is only a quiet reply in a thread, or alsbot is about to catch up on the missed backup.
 func (f *follower) endOf(a *problemstore.Alert) Message {
-	m := Message{Thread: a.Thread, IsLoud: a.Voice == problemstore.Aloud, Icon: model.IconGood}
-	kind := problem.Kind(a.Kind)
-	wasOutage := kind.Delivery() == problem.ByCheck
-	lasted := " after " + prose.Duration(max(f.now.Sub(a.Since), 0))
+	m := Message{Thread: a.Thread, IsLoud: a.Voice == problemstore.Aloud, Icon: model.IconGood, Text: f.describeEnd(a)}
 
-	switch {
-	case kind == problem.Unreachable:
-		m.Text = f.where() + " is reachable again" + lasted + "."
-	case wasOutage && len(f.List.At(problem.Urgent).All) == 0:
-		m.Text = f.where() + " has recovered" + lasted + ": " + a.Over + "."
-	case f.cluster == problemstore.Itself:
-		m.Text = "Solved: " + a.Over + "."
-	default:
-		m.Text = "Solved on " + f.where() + ": " + a.Over + "."
-	}
-
-	left := f.List.Needy().Where(func(p problem.Problem) bool {
-		other := f.holding[p.Subject]
-		isInThread := other != nil && other.Thread == a.Thread
-		isLeftByRun := wasOutage && (p.Kind == problem.Drained || p.Kind == problem.Unfinished)
-		return isInThread || isLeftByRun
-	}).Lines()
-	isHeardAlone := m.IsLoud || !a.HasThread()
-	if len(left) == 0 || !isHeardAlone || f.IsMakingUp {
+	leftBehind := f.leftBehindBy(a).Lines()
+	isQuietReply := a.HasThread() && !m.IsLoud
+	if len(leftBehind) == 0 || isQuietReply || f.IsMakingUp {
 		return m
 	}
 
-	m.Left, m.End = left[0].Subject, m.Text
+	first := leftBehind[0]
+	m.Left, m.End = first.Subject, m.Text
 	m.Icon = model.IconWarn
-	m.Text += " But " + printed.Within(left[0].Text, maxText) + "."
-	if left[0].Next != "" {
-		m.Steps = []model.Typed{left[0].Next}
+	m.Text += " But " + printed.Within(first.Text, maxText) + "."
+	if first.Next != "" {
+		m.Steps = []model.Typed{first.Next}
 	}
 	return m
 }
 
-// called returns whom an urgent alert mentions.
-func (f *follower) called() []string {
+// describeEnd returns the sentence that says that an alert is over. It claims a recovery only if no urgent problem remains.
+func (f *follower) describeEnd(a *problemstore.Alert) string {
+	duration := " after " + prose.Duration(max(f.now.Sub(a.Since), 0))
+	switch {
+	case problem.Kind(a.Kind) == problem.Unreachable:
+		return f.clusterLabel() + " is reachable again" + duration + "."
+	case isOutage(a) && len(f.List.At(problem.Urgent).All) == 0:
+		return f.clusterLabel() + " has recovered" + duration + ": " + a.Over + "."
+	case f.cluster == problemstore.Itself:
+		return "Solved: " + a.Over + "."
+	default:
+		return "Solved on " + f.clusterLabel() + ": " + a.Over + "."
+	}
+}
+
+// isOutage reports whether an alert is about something that a periodic check found down.
+func isOutage(a *problemstore.Alert) bool { return problem.Kind(a.Kind).Delivery() == problem.ByCheck }
+
+// leftBehindBy returns the problems that still need a person after an alert ended: those that were announced in the same thread,
+// and after an outage also the drained hosts and the unfinished changes.
+func (f *follower) leftBehindBy(a *problemstore.Alert) problem.List {
+	return f.List.Needy().Where(func(p problem.Problem) bool {
+		if other := f.alertOf[p.Subject]; other != nil && other.Thread == a.Thread {
+			return true
+		}
+
+		isLeftByRun := p.Kind == problem.Drained || p.Kind == problem.Unfinished
+		return isOutage(a) && isLeftByRun
+	})
+}
+
+// mentions returns whom an urgent alert mentions: those that watch.mention names, or else the approvers, or else the operators.
+// An alert about a staging cluster mentions nobody.
+func (f *follower) mentions() []string {
 	c, _ := f.Config.Cluster(f.cluster)
 	access := c.AccessOf(f.Config.Access)
 	switch {
@@ -239,17 +272,29 @@ func (f *follower) called() []string {
 	return access.Operator
 }
 
-// post puts a message into the outbox: for the cluster's channel, or for every channel if it is about alsbot itself.
-// Without Slack, the outbox leads into the log.
+// post puts a message into the outbox: for the cluster's channel, or once for every channel if it is about alsbot itself.
+// Without Slack, the outbox leads into the log. isSolved is true for a message that announces the end of an alert.
 func (f *follower) post(m Message, isSolved bool) error {
 	text, err := json.Marshal(m)
-	var channels []string
+	if err != nil {
+		return err
+	}
+
+	isAboutAlsbot := f.cluster == problemstore.Itself
+	isPostedTo := map[string]bool{}
 	for _, c := range f.Config.Clusters {
-		isMeant := c.Name == f.cluster || f.cluster == problemstore.Itself && !slices.Contains(channels, c.Channel)
-		if isMeant && (c.Channel != "" || !f.Config.HasSlack()) {
-			channels = append(channels, c.Channel)
-			err = errors.Join(err, runs.Post(f.tx, runs.Outgoing{Kind: PostAlert, Cluster: c.Name, Text: string(text), Solved: isSolved}))
+		isFurtherChannel := isAboutAlsbot && !isPostedTo[c.Channel]
+		isAddressed := c.Name == f.cluster || isFurtherChannel
+		lacksChannel := f.Config.HasSlack() && c.Channel == ""
+		if !isAddressed || lacksChannel {
+			continue
+		}
+
+		isPostedTo[c.Channel] = true
+		row := runs.Outgoing{Kind: PostAlert, Cluster: c.Name, Text: string(text), Solved: isSolved}
+		if err := runs.Post(f.tx, row); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }

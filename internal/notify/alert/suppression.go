@@ -7,29 +7,42 @@ import (
 	"alsbot/store"
 )
 
-// This file says how much people hear of a scheduled run whose failure is no news. Package housekeeping decides that when the run ends.
+// This file says how far people are notified of a scheduled run whose failure they already know of, or needn't know of.
+// Package housekeeping decides that when the run ends.
 
-// SuppressionOf returns why people hear little or nothing of a run. The run that ends a schedule's failures is as quiet as the first of them.
-func SuppressionOf(tx store.Tx, r runs.Run) (h problemstore.Suppression, isSuppressed bool, err error) {
+// SuppressionOf returns why people get little or no notification of a run. Only runs that no person requested can be suppressed.
+// The run that ends a schedule's failures is as quiet as the first of those failures.
+func SuppressionOf(tx store.Tx, r runs.Run) (suppression problemstore.Suppression, isSuppressed bool, err error) {
 	isUnattended := r.By.Source == runs.FromSchedule || r.By == runs.System
 	if r.ID == "" || !isUnattended {
-		return h, false, nil
+		return suppression, false, nil
 	}
 
+	suppression, isSuppressed, err = problemstore.Suppressions.Get(tx, r.ID)
+	if err != nil || isSuppressed {
+		return suppression, isSuppressed, err
+	}
+
+	// r.Series is the first of the failed runs before this one. A run that failed itself doesn't inherit that run's suppression.
 	hasEndedBadly := r.State.Final() && r.State != runs.Succeeded
-	h, isSuppressed, err = problemstore.Suppressions.Get(tx, r.ID)
-	if isSuppressed || err != nil || r.Series == "" || hasEndedBadly {
-		return h, isSuppressed, err
+	if r.Series == "" || hasEndedBadly {
+		return suppression, false, nil
 	}
 	return problemstore.Suppressions.Get(tx, r.Series)
 }
 
-// IsCatchUp reports whether a run is a further try of a scheduled time.
+// IsCatchUp reports whether a run is a further try for a scheduled time, whose first run failed.
 func IsCatchUp(tx store.Tx, cfg *config.Config, r runs.Run) (bool, error) {
-	if r.By.Source != runs.FromSchedule || r.Slot.IsZero() || r.Series == "" {
+	isForSlot := r.By.Source == runs.FromSchedule && !r.Slot.IsZero()
+	if !isForSlot || r.Series == "" {
 		return false, nil
 	}
-	key := cfg.ScheduleKey(r.By.ID, r.Request.Cluster)
-	slot, _, err := runs.LastSlot(tx, key)
-	return slot.Run != "" && slot.Run != r.ID && slot.At.Equal(r.Slot), err
+
+	slot, _, err := runs.LastSlot(tx, cfg.ScheduleKey(r.By.ID, r.Request.Cluster))
+	if err != nil {
+		return false, err
+	}
+
+	hasOtherRun := slot.Run != "" && slot.Run != r.ID
+	return hasOtherRun && slot.At.Equal(r.Slot), nil
 }

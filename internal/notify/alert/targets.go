@@ -12,7 +12,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file decides which targets of notify hear of an alert. Mail and webhooks follow the channel.
+// This file decides which targets of the config's notify section get an alert. Mail and webhooks follow the channel.
 
 // IsMail reports whether a target of notify gets mail.
 func IsMail(cfg *config.Config, target string) bool {
@@ -22,12 +22,12 @@ func IsMail(cfg *config.Config, target string) bool {
 	})
 }
 
-// targetsOf returns the targets that get the events of some problems.
-func (f *follower) targetsOf(all []problem.Problem) (targets []string) {
+// targetsOf returns the names of the targets of notify that get the events of some problems, each once.
+func (f *follower) targetsOf(problems []problem.Problem) (targets []string) {
 	var events []string
-	for _, p := range all {
+	for _, p := range problems {
 		events = append(events, p.Kind.Event())
-		if p.Kind == problem.TokenRefused { // This alert takes the place of the notifier's message about Slack.
+		if p.Kind == problem.TokenRefused { // This alert replaces the notifier's message that Slack is away.
 			events = append(events, config.OnSlackAway)
 		}
 	}
@@ -36,21 +36,28 @@ func (f *follower) targetsOf(all []problem.Problem) (targets []string) {
 		targets = append(targets, f.Config.Notified(event, f.cluster)...)
 	}
 
-	if slices.Contains(events, problem.EventProblem) { // Whoever has the daily report mailed also gets the problems without an event.
-		isWebhook := func(target string) bool { return !IsMail(f.Config, target) }
-		targets = append(targets, slices.DeleteFunc(f.Config.Notified(config.OnDaily, f.cluster), isWebhook)...)
+	// Whoever gets the daily report by mail also gets the problems that have no event of their own.
+	if slices.Contains(events, problem.EventProblem) {
+		for _, target := range f.Config.Notified(config.OnDaily, f.cluster) {
+			if IsMail(f.Config, target) {
+				targets = append(targets, target)
+			}
+		}
 	}
+
 	return prose.Unique(targets)
 }
 
-// notify sends the beginning of an alert. A target that has heard of the thread's cause is left out.
+// notify sends the first message of an alert by mail and to webhooks, and records in the alert who got it.
+// It omits the targets that were already notified of the thread's cause.
 func (f *follower) notify(a *problemstore.Alert, list problem.List, m Message) error {
-	a.Sent = slices.DeleteFunc(f.targetsOf(list.All), func(target string) bool { return slices.Contains(a.Informed, target) })
+	isInformed := func(target string) bool { return slices.Contains(a.Informed, target) }
+	a.Sent = slices.DeleteFunc(f.targetsOf(list.All), isInformed)
 	a.Informed = slices.Concat(a.Informed, a.Sent)
 	return f.send(m, a.Sent)
 }
 
-// notifyBesideRun sends problems that a run has reported to the targets that don't hear of such runs.
+// notifyBesideRun sends problems that a run reported to those targets of notify that aren't notified of such runs.
 func (f *follower) notifyBesideRun(a *problemstore.Alert, list problem.List) error {
 	kind := list.All[0].Kind
 	if event := kind.ReportedAs(); event != "" {
@@ -60,13 +67,14 @@ func (f *follower) notifyBesideRun(a *problemstore.Alert, list problem.List) err
 		return err
 	}
 
-	if kind.Delivery() == problem.ByCheck { // No target hears of a successful repair otherwise.
+	// All targets get the end of an outage, because none would be notified of a successful repair otherwise.
+	if kind.Delivery() == problem.ByCheck {
 		a.Sent = f.targetsOf(list.All)
 	}
 	return nil
 }
 
-// send sends a message to those of some targets that the config still has.
+// send sends a message by mail and to webhooks, with advice as its detail. It skips the targets that the config no longer has.
 func (f *follower) send(m Message, targets []string) error {
 	var details []string
 	if m.ByHand != "" {
@@ -75,12 +83,21 @@ func (f *follower) send(m Message, targets []string) error {
 	if m.Mute != "" {
 		details = append(details, model.Advise("If you know of this and it can wait, type %s.", m.Mute).Text)
 	}
-	if !f.Config.HasSlack() && (m.Mute != "" || len(m.Steps) > 0) {
+
+	hasCommand := m.Mute != "" || len(m.Steps) > 0
+	if hasCommand && !f.Config.HasSlack() {
 		details = append(details, "To run a command of this notice, put `alsbot` before it on the alsbot host.")
 	}
 
 	const anyEvent = ""
-	configured := f.Config.Notified(anyEvent, f.cluster)
-	targets = slices.DeleteFunc(slices.Clone(targets), func(target string) bool { return !slices.Contains(configured, target) })
-	return runs.Notify(f.tx, runs.Notification{Cluster: f.cluster, Text: m.String(), Detail: strings.Join(details, "\n\n")}, targets...)
+	inConfig := f.Config.Notified(anyEvent, f.cluster)
+	var recipients []string
+	for _, target := range targets {
+		if slices.Contains(inConfig, target) {
+			recipients = append(recipients, target)
+		}
+	}
+
+	notification := runs.Notification{Cluster: f.cluster, Text: m.String(), Detail: strings.Join(details, "\n\n")}
+	return runs.Notify(f.tx, notification, recipients...)
 }

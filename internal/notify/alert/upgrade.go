@@ -17,7 +17,8 @@ import (
 // This file migrates the alerts and mutes of 1.6.0. That needs the config and the list of problems, so it can't be done when the store
 // is opened. An alert of that release has no About, and a mute has no Kind.
 
-// Upgrade migrates a cluster's alerts, and the mutes of the problems in its list. It reports whether the list is out of date now.
+// Upgrade migrates a cluster's alerts from alsbot 1.6.0, and the mutes of the problems in its list.
+// It reports whether it changed any, so that the list is out of date now.
 func Upgrade(tx store.Tx, cfg *config.Config, list problem.List) (hasChanged bool, err error) {
 	f, err := newFollower(tx, Pass{Config: cfg, List: list})
 	if err != nil {
@@ -36,28 +37,35 @@ func Upgrade(tx store.Tx, cfg *config.Config, list problem.List) (hasChanged boo
 		return false, err
 	}
 
-	hasMoved, err := f.upgradeMutes()
-	return hasChanged || hasMoved, err
+	hasMovedMutes, err := f.upgradeMutes()
+	if err != nil {
+		return false, err
+	}
+	return hasChanged || hasMovedMutes, nil
 }
 
+// upgradeAlert migrates an open alert of alsbot 1.6.0. It renames the subjects that changed since then,
+// and fills in what that release didn't store.
 func (f *follower) upgradeAlert(a *problemstore.Alert) (err error) {
 	for subject, stage := range maps.Clone(a.Open) {
 		for _, p := range f.renamedFrom(subject) {
 			delete(a.Open, subject)
 			a.Open[p.Subject] = stage
-			if p.Kind == problem.LeakingPin { // It has had a message of its own.
+			if p.Kind == problem.LeakingPin { // Such a pin already had a message of its own.
 				a.Voice = problemstore.ByRead
 			}
 		}
 	}
+
 	a.About = slices.Sorted(maps.Keys(a.Open))
 	f.changed[a] = true
 
-	// Webhooks have had these events from elsewhere, and wait for their ends.
+	// In 1.6.0, webhooks got these events without an alert, and they still wait for their ends.
 	if event := problem.Kind(a.Kind).Event(); event != problem.EventProblem {
 		isMail := func(target string) bool { return IsMail(f.Config, target) }
 		webhooks := slices.DeleteFunc(f.Config.Notified(event, f.cluster), isMail)
-		a.Sent, a.Informed = prose.Unique(slices.Concat(a.Sent, webhooks)), slices.Concat(a.Informed, webhooks)
+		a.Sent = prose.Unique(slices.Concat(a.Sent, webhooks))
+		a.Informed = slices.Concat(a.Informed, webhooks)
 	}
 
 	if a.Voice == problemstore.Aloud && f.Config.HasSlack() { // Only the first message of a thread can be found again.
@@ -67,18 +75,20 @@ func (f *follower) upgradeAlert(a *problemstore.Alert) (err error) {
 	return err
 }
 
+// upgradeMutes moves each mute of alsbot 1.6.0 to the new subjects of its problems. It reports whether it moved any.
 func (f *follower) upgradeMutes() (hasMoved bool, err error) {
-	for subject, m := range f.List.Facts.Mutes {
-		if m.Kind != "" {
+	for subject, mute := range f.List.Facts.Mutes {
+		if mute.Kind != "" { // A later release wrote this mute.
 			continue
 		}
 
 		for _, p := range f.renamedFrom(subject) {
-			m.Kind, hasMoved = string(p.Kind), true
+			mute.Kind = string(p.Kind)
+			hasMoved = true
 			if err := problemstore.DeleteMute(f.tx, f.cluster, subject); err != nil {
 				return false, err
 			}
-			if err := problemstore.PutMute(f.tx, f.cluster, p.Subject, m, f.now); err != nil {
+			if err := problemstore.PutMute(f.tx, f.cluster, p.Subject, mute, f.now); err != nil {
 				return false, err
 			}
 		}
@@ -86,27 +96,37 @@ func (f *follower) upgradeMutes() (hasMoved bool, err error) {
 	return hasMoved, nil
 }
 
-// untypableIn160 matches what that release has left out of a subject.
+// untypableIn160 matches the characters that alsbot 1.6.0 left out of a subject.
 var untypableIn160 = regexp.MustCompile(`[^A-Za-z0-9._/@-]+`)
 
-// renamedFrom returns the problems that had a subject in 1.6.0, and have another one now.
+// renamedFrom returns the problems that had the given subject in alsbot 1.6.0, and have another one now.
+// It returns none if a problem still has that subject.
 func (f *follower) renamedFrom(subject string) []problem.Problem {
-	const maxName = 120
-
 	isInUse := func(p problem.Problem) bool { return p.Subject == subject && p.Kind != problem.IdleMute }
 	if slices.ContainsFunc(f.List.All, isInUse) {
 		return nil
 	}
 
-	return f.List.Where(func(p problem.Problem) bool {
-		switch p.Kind {
-		case problem.HostDown: // A node of ALS had a problem for each of its roles.
-			return !f.List.Facts.IsHosts() && strings.HasPrefix(subject, problem.SubjectOf(problem.RoleDown, p.Host, "")+":")
-		case problem.LeakingPin:
-			return subject == problem.SubjectOf(problem.Unfinished, p.Host, p.Run)
-		default:
-			name := strings.Trim(untypableIn160.ReplaceAllString(p.Name, "-"), "-")
-			return p.Name != "" && subject == strings.TrimSuffix(problem.SubjectOf(p.Kind, p.Host, "")+":"+name[:min(len(name), maxName)], ":")
-		}
-	}).All
+	return f.List.Where(func(p problem.Problem) bool { return f.hadSubjectIn160(p, subject) }).All
+}
+
+// hadSubjectIn160 reports whether alsbot 1.6.0 would have given a problem the given subject.
+func (f *follower) hadSubjectIn160(p problem.Problem, subject string) bool {
+	const maxName = 120
+
+	switch {
+	case p.Kind == problem.HostDown: // A node of ALS had a problem for each of its roles.
+		rolePrefix := problem.SubjectOf(problem.RoleDown, p.Host, "") + ":"
+		return !f.List.Facts.IsHosts() && strings.HasPrefix(subject, rolePrefix)
+	case p.Kind == problem.LeakingPin: // Such a pin counted as an unfinished change.
+		return subject == problem.SubjectOf(problem.Unfinished, p.Host, p.Run)
+	case p.Name == "":
+		return false
+	}
+
+	// The name was cut, and had hyphens in place of all characters that couldn't be typed.
+	name := strings.Trim(untypableIn160.ReplaceAllString(p.Name, "-"), "-")
+	name = name[:min(len(name), maxName)]
+	oldSubject := strings.TrimSuffix(problem.SubjectOf(p.Kind, p.Host, "")+":"+name, ":")
+	return subject == oldSubject
 }
