@@ -105,12 +105,12 @@ func containerTrouble(seen map[string]string) blocker {
 	return state.blocker(server, seen["why"])
 }
 
-// offerNeighbours lists the containers that run on the host, as a hint if the server's own container doesn't exist.
-func (s server) offerNeighbours() model.Advice {
-	if len(s.neighbours) == 0 {
+// offerNeighbors lists the containers that run on the host, as a hint if the server's own container doesn't exist.
+func (s server) offerNeighbors() model.Advice {
+	if len(s.neighbors) == 0 {
 		return model.Advice{}
 	}
-	return model.Advise("These containers run there: %s.", prose.List(slices.Sorted(slices.Values(s.neighbours))))
+	return model.Advise("These containers run there: %s.", prose.List(slices.Sorted(slices.Values(s.neighbors))))
 }
 
 var (

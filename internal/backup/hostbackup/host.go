@@ -51,11 +51,11 @@ type server struct {
 	version string
 	replication
 
-	// The remaining fields are for a server in a container. neighbours contains the running containers if the server's container is absent.
+	// The remaining fields are for a server in a container. neighbors contains the running containers if the server's container is absent.
 	// folders contains the folders of the server's data directory if the login is limited.
-	state               containerState
-	login               login
-	neighbours, folders []string
+	state              containerState
+	login              login
+	neighbors, folders []string
 }
 
 // readHost parses the result of a host's inspection. If the host can't be used, the returned host has a blocker.
@@ -147,7 +147,7 @@ func (s *server) read(line string) {
 		s.folders = append(s.folders, value)
 	case "neighbour":
 		if source.IsContainerName(value) {
-			s.neighbours = append(s.neighbours, value)
+			s.neighbors = append(s.neighbors, value)
 		}
 	case "note", "more":
 		addNote(&s.notes, line)

@@ -193,7 +193,7 @@ func (l *listing) addPaths(s source.Source) {
 func (l *listing) addDatabases(s source.Source, servers []server) {
 	whyMissing := blocker{"there is no such database", model.Advise("Correct its name in backup.sources, or restore it.")}
 	for _, srv := range servers {
-		srv.blocker.fix = srv.blocker.fix.And(srv.offerNeighbours())
+		srv.blocker.fix = srv.blocker.fix.And(srv.offerNeighbors())
 		if srv.state == containerAbsent {
 			srv.blocker.fix = srv.blocker.fix.And(adviseOnRetiredData(l.host.host, s.Container))
 		}
@@ -224,7 +224,7 @@ func (l *listing) hadDatabaseOn(srv server, s source.Source) bool {
 	return slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Database != "" && srv.Includes(p) && s.Covers(p) })
 }
 
-// addUndumpableServer adds the databases that a source has on a running server, and that server's accounts.
+// addServer adds the databases that a source has on a running server, and that server's accounts.
 func (l *listing) addServer(s source.Source, srv server) {
 	takesAll := len(s.Names) == 0
 	needsAccounts := takesAll

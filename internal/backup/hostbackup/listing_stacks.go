@@ -95,7 +95,7 @@ func keyed(key string, values []string) (words []string) {
 	return words
 }
 
-// assignStacks adds the series of the Compose stacks that some sources cover. Call it after all other sources.
+// addStacks adds the series of the Compose stacks that some sources cover. Call it after all other sources.
 // layouts contains the last layout of each stack. alsbotPaths contains alsbot's own directories and secrets, which no stack may save.
 func (l *listing) addStacks(sources []source.Source, layouts map[string]source.Layout, alsbotPaths []string) {
 	if why := l.stacksBlocker(); why.isSet() {

@@ -103,7 +103,7 @@ func containerWord(part source.Part) string {
 // keyRelease begins the keys of the steps that releases returns. The result of containerWord follows.
 const keyRelease = "source-release:"
 
-// releases returns a clean-up step for each container of some parts. It is needed because cancelling a run ends the programs on the host,
+// releases returns a clean-up step for each container of some parts. It is needed because canceling a run ends the programs on the host,
 // but none in a container.
 func (hr hostRun) releases(parts ...source.Part) (steps []model.Step) {
 	for _, part := range parts {

@@ -122,7 +122,7 @@ func (h host) checkContainer(part source.Part, name string, s server) blocker {
 	switch {
 	case s.state == containerAbsent:
 		return blocker{h.host + " has no container " + name,
-			model.Advise("Start its stack, or name another container with --server.").And(s.offerNeighbours())}
+			model.Advise("Start its stack, or name another container with --server.").And(s.offerNeighbors())}
 	case !s.blocker.isSet() && s.Kind != part.Kind:
 		return blocker{"the container " + name + " runs " + s.product() + ", and the backup is from " + part.Kind.Title(),
 			model.Advise("Name a container with %s with --server.", part.Kind.Title()).NeedingOtherWords()}

@@ -41,8 +41,9 @@ var (
 	// usualDataTarget matches the directories in which the well-known images keep their data.
 	usualDataTarget = regexp.MustCompile(`^/(var/lib/(postgresql(/data)?|mysql)|data(/db|/configdb)?|bitnami/.*)$`)
 	// systemPath matches the paths of the host's system, which containers mount to watch or to use their host.
-	systemPath = regexp.MustCompile(`^/(var|var/lib|var/lib/docker(/volumes|/containers)?|usr|etc/(timezone|localtime|hosts|resolv\.conf))?$|` +
-		`^/(proc|sys|dev|run|tmp|boot|snap|var/(log|cache|tmp)|(usr/)?(s?bin|lib(32|64|exec)?)|usr/(share|src))(/|$)`)
+	systemPath = regexp.MustCompile(
+		`^/(var|var/lib|var/lib/docker(/volumes|/containers)?|usr|etc/(timezone|localtime|hosts|resolv\.conf))?$|` +
+			`^/(proc|sys|dev|run|tmp|boot|snap|var/(log|cache|tmp)|(usr/)?(s?bin|lib(32|64|exec)?)|usr/(share|src))(/|$)`)
 	// tooOldImage matches the images of servers that no source can dump.
 	tooOldImage = regexp.MustCompile(`(^|/)(mysql(-server)?:5|mariadb:(5|10\.[0-3]))\b`)
 	// anonymousVolumeDirectory matches the directory of a volume without a name.

@@ -5,71 +5,76 @@ import (
 	"strings"
 )
 
-// This file says which gaps are intended. A series passes its accepted gaps on from each backup to the next, also through a night
-// that doesn't have them.
+// This file says which gaps are intended. A gap is a note that says that a backup lacks data. A series passes its accepted gaps on from
+// each backup to the next, also through a backup that doesn't have them.
 
-// AcceptedGaps has the gaps of a series that somebody has accepted. A note without subjects stands for every gap of its kind.
+// AcceptedGaps contains the gaps of a series that somebody accepted. A note without subjects stands for every gap of its kind.
 type AcceptedGaps Notes
 
-// With returns the accepted gaps after somebody has accepted further ones.
+// With returns the accepted gaps after somebody accepted further ones. The subjects of each kind are merged into one note.
 func (accepted AcceptedGaps) With(gaps Notes) AcceptedGaps {
-	all := slices.Clone(Notes(accepted))
-	for _, n := range gaps {
-		old, isKnown := all.Of(n.Kind)
+	notes := slices.Clone(Notes(accepted))
+	for _, gap := range gaps {
+		old, isKnown := notes.Of(gap.Kind)
 		wasWholeKind := isKnown && len(old.Subjects) == 0
 
-		merged := Note{Kind: n.Kind}
-		if !wasWholeKind && !n.IsAcceptedAsAKind() {
-			merged.Subjects = slices.Compact(slices.Sorted(slices.Values(slices.Concat(old.Subjects, n.Subjects))))
+		merged := Note{Kind: gap.Kind}
+		if !wasWholeKind && !gap.IsAcceptedAsAKind() {
+			subjects := slices.Concat(old.Subjects, gap.Subjects)
+			merged.Subjects = slices.Compact(slices.Sorted(slices.Values(subjects)))
 		}
 
-		all = slices.DeleteFunc(all, func(other Note) bool { return other.Kind == n.Kind })
-		all = append(all, merged)
+		notes = slices.DeleteFunc(notes, func(other Note) bool { return other.Kind == gap.Kind })
+		notes = append(notes, merged)
 	}
-	return AcceptedGaps(all)
+	return AcceptedGaps(notes)
 }
 
 // IsAcceptedAsAKind reports whether accepting the note covers all later notes of its kind, because it can't name all its subjects.
 func (n Note) IsAcceptedAsAKind() bool {
-	m, _ := n.Kind.meaning()
-	return m.varies || n.More > 0
+	row, _ := n.Kind.meaning()
+	return row.varies || n.More > 0
 }
 
-// CanBeAccepted reports whether AcceptedGaps can take a gap. The others are about whole paths, which have rules of their own.
+// CanBeAccepted reports whether a gap can become one of a series' AcceptedGaps. The gaps that can't are about whole paths or a stalled
+// replica, which have rules of their own.
 func (n Note) CanBeAccepted() bool {
 	return !slices.Contains([]NoteKind{Stalled, NoPath, Emptied, Unmounted, Unfinished}, n.Kind)
 }
 
-// MarkIntended returns the notes of a backup with IsIntended set. isIgnored reports whether the config leaves out a path on purpose.
-// Of a note that stays a gap, the subjects that aren't intended come first, so that a message names them.
-func (all Notes) MarkIntended(accepted AcceptedGaps, isIgnored func(path string) bool) Notes {
-	all = slices.Clone(all)
-	for i, n := range all {
-		if n.Kind.Class() != Gap || !n.CanBeAccepted() || n.IsIntended {
+// MarkIntended returns a copy of a backup's notes with IsIntended set. A gap is intended if each of its subjects was accepted, or is
+// a path that the config leaves out on purpose, which isIgnored reports. In a note that stays a gap, the subjects that aren't intended
+// come first, so that a message names them.
+func (notes Notes) MarkIntended(accepted AcceptedGaps, isIgnored func(path string) bool) Notes {
+	marked := slices.Clone(notes)
+	for i, note := range marked {
+		isAcceptableGap := note.Kind.Class() == Gap && note.CanBeAccepted()
+		if !isAcceptableGap || note.IsIntended {
 			continue
 		}
 
-		known, isKnown := Notes(accepted).Of(n.Kind)
-		if isKnown && len(known.Subjects) == 0 {
-			all[i].IsIntended = true
+		acceptedNote, isAccepted := Notes(accepted).Of(note.Kind)
+		if isAccepted && len(acceptedNote.Subjects) == 0 { // The whole kind is accepted.
+			marked[i].IsIntended = true
 			continue
 		}
 
-		var open, intended []string
-		for _, subject := range n.Subjects {
-			if slices.Contains(known.Subjects, subject) || slices.ContainsFunc(pathsIn(subject), isIgnored) {
+		var unintended, intended []string
+		for _, subject := range note.Subjects {
+			if slices.Contains(acceptedNote.Subjects, subject) || slices.ContainsFunc(pathsIn(subject), isIgnored) {
 				intended = append(intended, subject)
 			} else {
-				open = append(open, subject)
+				unintended = append(unintended, subject)
 			}
 		}
-		all[i].Subjects = slices.Concat(open, intended)
-		all[i].IsIntended = len(open) == 0 && n.More == 0
+		marked[i].Subjects = slices.Concat(unintended, intended)
+		marked[i].IsIntended = len(unintended) == 0 && note.More == 0
 	}
-	return all
+
+	return marked
 }
 
-// pathsIn returns the paths that a subject consists of. The scripts print a link with an arrow before its target.
+// pathsIn returns the paths in the subject of a note, or nil if that is no path. The scripts print a link as "LINK -> TARGET".
 func pathsIn(subject string) []string {
 	if !strings.HasPrefix(subject, "/") {
 		return nil

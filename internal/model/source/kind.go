@@ -9,7 +9,7 @@ const (
 	MariaDB    Kind = "mariadb"
 	MySQL      Kind = "mysql"
 	Paths      Kind = "paths"
-	// Compose stands for the stacks of Docker Compose. A part of this kind has the files of one stack.
+	// Compose stands for the stacks of Docker Compose. A part of this kind contains the files of one stack.
 	Compose Kind = "compose"
 )
 
@@ -23,12 +23,12 @@ type Traits struct {
 	Account, Unit string
 	// Ending and AccountsEnding are the ends of the names of those files.
 	Ending, AccountsEnding string
-	// Oldest is the first version that works. Tested has the versions that the tests cover, if others are in doubt.
+	// Oldest is the first version that works. Tested lists the versions that the tests cover, if it is uncertain whether others work.
 	Oldest string
 	Tested []string
-	// SwitchesInSteps is true if a switch can break off halfway.
+	// SwitchesInSteps is true if a restore replaces a database in several steps, so that it can break off halfway.
 	SwitchesInSteps bool
-	// Superuser names the account that a restore needs, and LoginVariable is where the clients look for a password.
+	// Superuser names the account that a restore needs. LoginVariable is the environment variable from which the clients read a password.
 	Superuser, LoginVariable string
 
 	// These are commands for people, with the placeholders {database}, {from} and {file}. <PROGRAM> runs a client against the server.
@@ -38,7 +38,7 @@ type Traits struct {
 	Promote, CopyTable, ReloadTable, Drop, Load string
 }
 
-// withoutDefiners prints a dump of MariaDB or MySQL so that its views, triggers and routines belong to whoever loads it.
+// withoutDefiners is a command that prints a dump of MariaDB or MySQL so that its views, triggers and routines belong to whoever loads it.
 const withoutDefiners = `sudo gzip -dc {file} | sed -E '/^(CREATE|\/\*!5)/s/DEFINER=[^ *]+//'`
 
 var kinds = map[Kind]Traits{
@@ -73,7 +73,7 @@ var kinds = map[Kind]Traits{
 	Compose: {Script: "paths", Unit: "file", Ending: ".tgz"},
 }
 
-// Traits returns the kind's row of the table. It is empty for an unknown kind.
+// Traits returns what alsbot knows of the kind. It is the zero value for an unknown kind.
 func (k Kind) Traits() Traits { return kinds[k] }
 
 // Title returns the name of a database server's product.
@@ -82,7 +82,11 @@ func (k Kind) Title() string { return kinds[k].Title }
 // HasServers reports whether the data of the kind is in database servers.
 func (k Kind) HasServers() bool { return k.Title() != "" }
 
-// StandsFor reports whether a source of this kind backs up a server of another kind.
+// StandsFor reports whether a source of this kind backs up data of another kind: of the same kind, or of a server with the same script,
+// as MariaDB and MySQL have.
 func (k Kind) StandsFor(other Kind) bool {
-	return k == other || k.HasServers() && kinds[k].Script == kinds[other].Script
+	if k == other {
+		return true
+	}
+	return k.HasServers() && kinds[k].Script == kinds[other].Script
 }

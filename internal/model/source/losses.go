@@ -5,99 +5,115 @@ import (
 	"time"
 )
 
-// This file follows the places of an archive from one night to the next.
+// This file follows the places of an archive from one backup to the next, and notices those that lost their files.
 
-// Earlier is what the last verified backup of a series has of the places that are watched for losses.
+// Earlier contains the ID of a series' last verified backup, and those of its places that are watched for losses.
 type Earlier struct {
 	Backup string    `json:"backup"`
 	Places []Subtree `json:"places"`
 }
 
-// Night is what a new backup has found beside its places.
+// Night is what a new backup found beside its places.
 type Night struct {
 	At time.Time
-	// HasShrunk is true if the new archive is so small that any loss needs a person.
+	// HasShrunk is true if the new archive is so small that any loss needs a person's attention.
 	HasShrunk bool
 	IsOfStack bool
-	// Unmounted has the mount points of earlier places at which nothing is mounted now.
+	// Unmounted contains the mount points of earlier places at which nothing is mounted now.
 	Unmounted []string
 }
 
-// settled is how long a folder must have had files before its loss needs a person.
-const settled = 7 * 24 * time.Hour
+// settlingTime is how long a folder must have had files before its loss needs a person's attention. Any other loss is remembered
+// for that long.
+const settlingTime = 7 * 24 * time.Hour
 
-// Change compares the places that an archive shares with the one before it.
+// Change compares the places that an archive shares with the archive before it.
 type Change struct {
-	// HasDepartures is true if a place with files has gone tonight. The bytes are those of the other places, then and now.
+	// HasDepartures is true if a place with files is gone since the earlier archive. Before and Now are the bytes of the other places,
+	// then and now.
 	HasDepartures bool
 	Before, Now   int64
 }
 
-// hasOutlasted reports whether a place still has its data. A few new files prove nothing in a folder that was made anew, or where
-// a disk has gone: an application writes those when it starts. Data that has moved off its disk is nearly all there.
-func (n Night) hasOutlasted(old, now Subtree) bool {
-	switch {
-	case !now.HasFiles:
+// hasKeptData reports whether a place still contains the data that it had in the earlier backup.
+// A few new files prove nothing in a folder that was made anew, or where a disk is gone: an application writes those when it starts.
+func (n Night) hasKeptData(old, now Subtree) bool {
+	if !now.HasFiles {
 		return false
-	case slices.Contains(n.Unmounted, old.Mount):
+	}
+
+	if slices.Contains(n.Unmounted, old.Mount) { // If the data was moved off its disk, at least nine tenths of it are there.
 		return 10*now.Files >= 9*old.Files && 10*now.Bytes >= 9*old.Bytes
-	case old.Inode != "" && old.Inode != now.Inode && !old.IsFile: // An editor saves a file as a new one.
+	}
+
+	hasNewInode := old.Inode != "" && old.Inode != now.Inode
+	if hasNewInode && !old.IsFile { // For a file, a new inode means nothing, because an editor saves a file as a new one.
 		return !old.IsMostlyMissingIn(now.Files, now.Bytes)
 	}
 	return true
 }
 
-// After returns a new archive's layout with what follows from the earlier one.
-// A single file that goes is an ordinary change, unless it is a stack's or a folder goes with it.
+// After compares a new archive's layout with the places of the earlier backup. It returns the layout with each place that lost its files
+// marked as Lost, including the earlier losses that still count. It also returns how the size of the other places changed.
 func (l Layout) After(earlier Earlier, night Night) (Layout, Change) {
 	l.Places = slices.Clone(l.Places)
-	index := map[string]int{}
-	for i, p := range l.Places {
-		index[p.Key()] = i
+	indexByKey := map[string]int{}
+	for i, place := range l.Places {
+		indexByKey[place.Key()] = i
 	}
 
 	var change Change
-	var lost, files []Subtree
+	var lost, lostSingleFiles []Subtree
 	for _, old := range earlier.Places {
-		i, exists := index[old.Key()]
-		isUnmounted := slices.Contains(night.Unmounted, old.Mount)
-		loss := Loss{At: night.At, Backup: earlier.Backup, IsUnmounted: isUnmounted}
-
-		switch {
-		case exists && night.hasOutlasted(old, l.Places[i]):
+		i, exists := indexByKey[old.Key()]
+		if exists && night.hasKeptData(old, l.Places[i]) {
 			if old.HasFiles && old.Lost == nil {
 				l.Places[i].Since = old.Since
-				change.Before, change.Now = change.Before+old.Bytes, change.Now+l.Places[i].Bytes
+				change.Before += old.Bytes
+				change.Now += l.Places[i].Bytes
 			}
-		case old.Lost != nil:
-			loss = *old.Lost
+			continue
+		}
+
+		isUnmounted := slices.Contains(night.Unmounted, old.Mount)
+		isSameDirectory := exists && old.Inode == l.Places[i].Inode && !isUnmounted
+		isSingleFile := old.IsFile && !night.IsOfStack && !isUnmounted
+		switch {
+		case old.Lost != nil: // The place is still lost.
+			loss := *old.Lost
 			loss.IsUnmounted = isUnmounted
 			old.Lost = &loss
-			if loss.NeedsYou || night.At.Sub(loss.At) < settled {
+			if loss.NeedsYou || night.At.Sub(loss.At) < settlingTime {
 				lost = append(lost, old)
 			}
-		case !old.HasFiles:
-		case night.IsOfStack && exists && old.Inode == l.Places[i].Inode && !isUnmounted: // An inbox has drained.
+		case !old.HasFiles: // The place had nothing to lose.
+		case night.IsOfStack && isSameDirectory: // The application emptied its folder, as it does with an inbox.
 			change.Before += old.Bytes
-		case old.IsFile && !night.IsOfStack && !isUnmounted:
-			old.Lost = &loss
-			files, change.HasDepartures = append(files, old), true
+		case isSingleFile:
+			old.Lost = &Loss{At: night.At, Backup: earlier.Backup}
+			lostSingleFiles = append(lostSingleFiles, old)
+			change.HasDepartures = true
 		default:
-			loss.NeedsYou = isUnmounted || night.HasShrunk || night.At.Sub(old.Since) >= settled
-			old.Lost = &loss
-			lost, change.HasDepartures = append(lost, old), true
+			wasSettled := night.At.Sub(old.Since) >= settlingTime
+			needsAttention := isUnmounted || night.HasShrunk || wasSettled
+			old.Lost = &Loss{At: night.At, Backup: earlier.Backup, NeedsYou: needsAttention, IsUnmounted: isUnmounted}
+			lost = append(lost, old)
+			change.HasDepartures = true
 		}
 	}
 
-	isNew := func(p Subtree) bool { return p.Lost.Backup == earlier.Backup }
-	if slices.ContainsFunc(lost, isNew) || !slices.ContainsFunc(l.Places, func(p Subtree) bool { return p.HasFiles }) {
-		lost = append(lost, files...)
+	// Outside of a stack, a single file that goes is an ordinary change, unless a folder goes with it or no files are left.
+	hasNewLoss := slices.ContainsFunc(lost, func(p Subtree) bool { return p.Lost.Backup == earlier.Backup })
+	hasAnyFiles := slices.ContainsFunc(l.Places, func(p Subtree) bool { return p.HasFiles })
+	if hasNewLoss || !hasAnyFiles {
+		lost = append(lost, lostSingleFiles...)
 	}
-	for _, p := range lost {
-		if i, exists := index[p.Key()]; exists {
-			l.Places[i] = p
+
+	for _, place := range lost {
+		if i, exists := indexByKey[place.Key()]; exists {
+			l.Places[i] = place
 		} else {
-			l.Places = append(l.Places, p)
+			l.Places = append(l.Places, place)
 		}
 	}
 	return l, change

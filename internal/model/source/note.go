@@ -1,68 +1,68 @@
 package source
 
-// This file has the kinds of notes, and the table that says which of them make a backup or a restore incomplete.
+// This file contains the kinds of notes, and the table that says which of them make a backup or a restore incomplete.
 
-// NoteKind says what a note is about. The scripts print these words, and the records of backups have them.
+// NoteKind says what a note is about. The scripts print these words, and the records of backups store them.
 type NoteKind string
 
 // The notes about a backup.
 const (
 	NoPath       NoteKind = "path"         // A path of the source didn't exist.
-	Secret       NoteKind = "secret"       // A path of the source is one of alsbot's own secrets, which no backup has.
-	Emptied      NoteKind = "emptied"      // A path had no files, and an earlier backup has some.
+	Secret       NoteKind = "secret"       // A path of the source is one of alsbot's own secrets, which no backup contains.
+	Emptied      NoteKind = "emptied"      // A path had no files, and an earlier backup contains some.
 	Empty        NoteKind = "empty"        // A path had no files, and nothing is wrong with that.
-	MayBeEmpty   NoteKind = "may-be-empty" // Somebody has accepted that a path is empty. Each backup passes this note on to the next.
-	Departed     NoteKind = "departed"     // A place that an earlier backup has is gone or empty. The layout has the details.
-	Unmounted    NoteKind = "unmounted"    // The disk of such a place is no longer mounted.
+	MayBeEmpty   NoteKind = "may-be-empty" // Somebody accepted that a path is empty. Each backup passes this note on to the next.
+	Departed     NoteKind = "departed"     // A place of an earlier backup is gone or empty. The layout contains the details.
+	Unmounted    NoteKind = "unmounted"    // The disk of a departed place is no longer mounted.
 	Unfinished   NoteKind = "unfinished"   // A restore had put only a part of a place's files back.
-	NoFolder     NoteKind = "folder"       // A stack's folder has other data too, so only the files that Compose reads are saved.
+	NoFolder     NoteKind = "folder"       // A stack's folder contains other data too, so only the files that Compose reads are saved.
 	NoProject    NoteKind = "project"      // A file that Compose reads for a stack isn't on the host.
-	NoVariable   NoteKind = "variable"     // A stack's containers were created with a variable that none of its files has.
+	NoVariable   NoteKind = "variable"     // A stack's containers were created with a variable that none of its files sets.
 	Uncomposed   NoteKind = "uncomposed"   // Compose couldn't read a stack's files.
 	Share        NoteKind = "share"        // A share is left out.
 	OfAlsbot     NoteKind = "own"          // A stack has something in a directory of backups or copies, which is left out.
 	OfSystem     NoteKind = "system"       // A stack mounts a socket or one of the system's own directories, which is left out.
-	LossAccepted NoteKind = "accepted"     // The series has ended on purpose. No record has this note: planning adds it.
+	LossAccepted NoteKind = "accepted"     // The series ended on purpose. No record stores this note: planning adds it.
 	Live         NoteKind = "live"         // The files of a running database server were read, without a dump and without a pause.
 	Paused       NoteKind = "paused"       // A container was paused while the files of its database server were copied.
 	Unlocked     NoteKind = "unlocked"     // A table without transactions was dumped without a lock.
-	Float        NoteKind = "float"        // A table's values of the type FLOAT have lost digits in the dump.
+	Float        NoteKind = "float"        // A table's values of the type FLOAT lost digits in the dump.
 	NoTable      NoteKind = "table"        // The server has a table whose rows the dump lacks.
-	NoRoutine    NoteKind = "routine"      // The login couldn't read a routine, so the dump has none.
-	Torn         NoteKind = "torn"         // A SQLite database has changed while it was read as a file.
-	Rewritten    NoteKind = "rewritten"    // A file has changed during each attempt to read it.
-	Changed      NoteKind = "changed"      // A file has only grown, or has vanished, while it was read.
+	NoRoutine    NoteKind = "routine"      // The login couldn't read a stored routine, so the dump contains none.
+	Torn         NoteKind = "torn"         // A SQLite database changed while it was read as a file.
+	Rewritten    NoteKind = "rewritten"    // A file changed during each attempt to read it.
+	Changed      NoteKind = "changed"      // A file only grew, or vanished, while it was read.
 	Stalled      NoteKind = "stalled"      // The server is a replica that received no data. The subject is the cause.
-	Link         NoteKind = "link"         // A link leads to something that no source has.
+	Link         NoteKind = "link"         // A link leads to something that no source saves.
 	NoAccount    NoteKind = "account"      // An account couldn't be read.
 	Inactive     NoteKind = "inactive"     // An account is left out, because the server itself ignores it.
-	Unsurveyed   NoteKind = "unsurveyed"   // The search for links and databases has failed.
+	Unsurveyed   NoteKind = "unsurveyed"   // The search for links and databases failed.
 	Uncompared   NoteKind = "uncompared"   // The server's list of tables couldn't be read.
 	Idle         NoteKind = "idle"         // A primary's subscription or source delivered no data.
 	ReadOnly     NoteKind = "read-only"    // The server is read-only, and the subject names what couldn't be read.
 	Behind       NoteKind = "behind"       // A replica was far behind its primary. The subject says how far.
 	OfExtension  NoteKind = "extension"    // An extension's table has rows that pg_dump doesn't save.
-	SameDisk     NoteKind = "same-disk"    // The repository is on the disk of the files that it has.
+	SameDisk     NoteKind = "same-disk"    // The repository is on the same disk as the files that it saves.
 	Unread       NoteKind = "unread"       // restic couldn't read a file.
 	History      NoteKind = "history"      // A system-versioned table has old rows that the dump lacks.
 )
 
 // The notes about an export of ALS.
 const (
-	NoPart    NoteKind = "part"       // An earlier version of kato has exported a part that this export lacks.
+	NoPart    NoteKind = "part"       // An earlier version of kato exported a part that this export lacks.
 	OtherNode NoteKind = "other-node" // Another node has the filesystem service too, and kato reads only its own node's files.
 	Readable  NoteKind = "readable"   // The archive's filesystem ignores file modes. The subject is the mode.
 	InMemory  NoteKind = "in-memory"  // The archive's filesystem is in memory, and the archive gets no copy.
 )
 
-// The notes about a restore or a rehearsal.
+// The notes about a restore or a rehearsal. The switch is the step that puts a loaded database in the place of the live one.
 const (
-	Broken     NoteKind = "broken"     // An object has failed the load.
-	Damaged    NoteKind = "damaged"    // A live table has kept the switch from beginning.
-	Outside    NoteKind = "outside"    // A live table has a directory of its own, which keeps the switch from beginning too.
-	Referrer   NoteKind = "referrer"   // A table of another database has a foreign key to a live table, which does the same.
-	Moved      NoteKind = "moved"      // A table has lost its own directory.
-	Aside      NoteKind = "aside"      // A switch was taken back, and this database has the tables that were live for a moment.
+	Broken     NoteKind = "broken"     // An object made the load fail.
+	Damaged    NoteKind = "damaged"    // A damaged live table kept the switch from beginning.
+	Outside    NoteKind = "outside"    // A live table has a directory of its own, which keeps the switch from beginning.
+	Referrer   NoteKind = "referrer"   // Another database has a foreign key to a live table, which keeps the switch from beginning.
+	Moved      NoteKind = "moved"      // A table lost its own directory.
+	Aside      NoteKind = "aside"      // A switch was taken back, and this database contains the tables that were live for a moment.
 	AppArmor   NoteKind = "apparmor"   // A profile may have kept the throw-away server from starting.
 	LeftOut    NoteKind = "left-out"   // An object didn't load, and the rest did.
 	Unfilled   NoteKind = "unfilled"   // A materialized view couldn't be filled.
@@ -72,8 +72,8 @@ const (
 	Tablespace NoteKind = "tablespace" // The server lacks one of these tablespaces.
 	Guessed    NoteKind = "guessed"    // A parent folder was created, and its backup has no owner and mode for it.
 	Unlinked   NoteKind = "unlinked"   // A path of the config was a link to a place, and no longer leads there.
-	NoUser     NoteKind = "no-user"    // The host lacks a user who has owned files.
-	Renumbered NoteKind = "renumbered" // Such a user has another number, and restic restores by number.
+	NoUser     NoteKind = "no-user"    // The host lacks a user who owned files.
+	Renumbered NoteKind = "renumbered" // A user who owned files has another number now, and restic restores by number.
 	TarWarning NoteKind = "tar"
 )
 
@@ -82,27 +82,27 @@ type Class int
 
 // The classes of notes, the lightest first. The zero value is no class, so that each row of the table has to state one.
 const (
-	Internal Class = iota + 1 // The note is a fact for the code, which words it by itself.
+	Internal Class = iota + 1 // The note is a fact for the code, which writes its own sentence about it.
 	Detail                    // The note is only in the run's report.
 	Remark                    // The note is in the summary.
 	Concern                   // No data is missing, but the note needs attention.
 	Gap                       // Data is missing or may be wrong, so the backup or the restore is incomplete.
 )
 
-// meaning is one row of the table.
+// meaning is one row of the table meanings. It says how serious a kind of note is, and how to describe it.
 type meaning struct {
 	kind  NoteKind
 	class Class
 	// words is a clause in which the subjects take the place of %s. fix says in whole sentences what to do.
 	words, fix string
-	// varies is true if the subject is another one each night, so that it can't be accepted by its name.
+	// varies is true if the subject differs from one backup to the next, so that it can't be accepted by its name.
 	varies bool
 }
 
 // PageOfDumps shows how to back up a server that no source reaches.
 const PageOfDumps = "docs/reference/host-backups.md#running-databases"
 
-// meanings has each kind of note, the worst first.
+// meanings has a row for each kind of note. The order is that of messages: the worst first.
 var meanings = []meaning{
 	{kind: Stalled, class: Gap, words: "it is from a replica that receives no data: %s",
 		fix: "Repair the replication, or back up the primary."},
@@ -167,7 +167,7 @@ var meanings = []meaning{
 	{kind: NoFolder, class: Remark, words: "it has only the stack's own files and mounts from %s"},
 	{kind: OfAlsbot, class: Remark, words: "it lacks all that is in %s, because alsbot keeps its own files there"},
 	{kind: Inactive, class: Remark, words: "it lacks these accounts, which the server itself ignores: %s"},
-	// A place that was deleted is a problem of its own. The backup has all that the host has.
+	// A place that was deleted is a problem of its own. The backup contains all that the host has.
 	{kind: Departed, class: Detail, words: "it lacks what earlier backups have: %s"},
 	// The search for data without a backup reports a share, and a mount of the host's own, if they have data.
 	{kind: Share, class: Detail, words: "these shares are left out: %s"},
@@ -205,11 +205,12 @@ var meanings = []meaning{
 	{kind: Created, class: Internal},
 }
 
-// meaning returns the kind's row, and its position in the table. A kind without a row is a gap, because nobody has called it harmless.
+// meaning returns the kind's row of the table meanings, and its position there. A kind without a row has the position -1.
+// It counts as a gap, because nobody declared it harmless.
 func (k NoteKind) meaning() (meaning, int) {
-	for i, m := range meanings {
-		if m.kind == k {
-			return m, i
+	for i, row := range meanings {
+		if row.kind == k {
+			return row, i
 		}
 	}
 	return meaning{kind: k, class: Gap, words: "it has a note that this version of alsbot doesn't know: %s"}, -1
@@ -217,9 +218,10 @@ func (k NoteKind) meaning() (meaning, int) {
 
 // Class says what a note of this kind means for the result.
 func (k NoteKind) Class() Class {
-	m, _ := k.meaning()
-	return m.class
+	row, _ := k.meaning()
+	return row.class
 }
 
-// IsExposure reports whether a note of this kind says that a backup is in an unsafe place. That is a problem, although the backup is whole.
+// IsExposure reports whether a note of this kind says that a backup is kept in an unsafe location. That is a problem, although the backup
+// is complete.
 func (k NoteKind) IsExposure() bool { return k == SameDisk || k == Readable || k == InMemory }

@@ -6,29 +6,31 @@ import (
 )
 
 // AbsentPaths returns the paths that a backup lacks, because they didn't exist, had become empty, or were only half restored.
-func (all Notes) AbsentPaths() []string {
-	absent, _ := all.Of(NoPath)
-	emptied, _ := all.Of(Emptied)
-	unfinished, _ := all.Of(Unfinished)
+func (notes Notes) AbsentPaths() []string {
+	absent, _ := notes.Of(NoPath)
+	emptied, _ := notes.Of(Emptied)
+	unfinished, _ := notes.Of(Unfinished)
 	return slices.Concat(absent.Subjects, emptied.Subjects, unfinished.Subjects)
 }
 
-// WithLosses returns a backup's notes with the places that its layout has lost.
-func (all Notes) WithLosses(l Layout) Notes {
-	all = slices.DeleteFunc(slices.Clone(all), func(n Note) bool { return n.Kind == Departed || n.Kind == Unmounted })
-	for _, p := range l.Lost() {
-		all.Add(Departed, cmp.Or(p.Link, p.Path))
-		if p.Lost.IsUnmounted {
-			all.Add(Unmounted, p.Mount)
+// WithLosses returns a copy of a backup's notes whose Departed and Unmounted notes name the places that its layout marks as lost.
+func (notes Notes) WithLosses(l Layout) Notes {
+	isAboutLoss := func(n Note) bool { return n.Kind == Departed || n.Kind == Unmounted }
+	updated := slices.DeleteFunc(slices.Clone(notes), isAboutLoss)
+	for _, place := range l.Lost() {
+		updated.Add(Departed, cmp.Or(place.Link, place.Path))
+		if place.Lost.IsUnmounted {
+			updated.Add(Unmounted, place.Mount)
 		}
 	}
-	return all
+	return updated
 }
 
-// AllowingEmpty returns a backup's notes after somebody has accepted that some paths are empty.
-func (all Notes) AllowingEmpty(paths []string) Notes {
-	emptied, _ := all.Of(Emptied)
-	changed := slices.DeleteFunc(slices.Clone(all), func(n Note) bool { return n.Kind == Emptied })
+// AllowingEmpty returns a copy of a backup's notes after somebody accepted that some paths are empty. Those paths move from the note
+// Emptied to the note MayBeEmpty.
+func (notes Notes) AllowingEmpty(paths []string) Notes {
+	emptied, _ := notes.Of(Emptied)
+	changed := slices.DeleteFunc(slices.Clone(notes), func(n Note) bool { return n.Kind == Emptied })
 	for _, subject := range emptied.Subjects {
 		if slices.Contains(paths, subject) {
 			changed.Add(MayBeEmpty, subject)
@@ -39,11 +41,13 @@ func (all Notes) AllowingEmpty(paths []string) Notes {
 	return changed
 }
 
-// ForRecord is Shortened, but keeps all subjects of gaps and of empty paths. Retention, later backups and `backups accept` read those.
-func (all Notes) ForRecord(most int) Notes {
-	short := all.Shortened(most)
-	for i, n := range all {
-		if n.Kind.Class() == Gap || n.Kind == Empty || n.Kind == MayBeEmpty {
+// ForRecord returns the notes for a backup's record. It is Shortened, but keeps all subjects of gaps and of empty paths,
+// because retention, later backups and `backups accept` read those.
+func (notes Notes) ForRecord(maxSubjects int) Notes {
+	short := notes.Shortened(maxSubjects)
+	for i, n := range notes {
+		isAboutEmptyPath := n.Kind == Empty || n.Kind == MayBeEmpty
+		if n.Kind.Class() == Gap || isAboutEmptyPath {
 			short[i] = n
 		}
 	}

@@ -5,19 +5,24 @@ import (
 	"strings"
 )
 
-// IsWithin reports whether a path is a directory itself, or is below it.
+// IsWithin reports whether a path is a directory itself, or is below it. It reports false if either is "".
 func IsWithin(path, directory string) bool {
-	return path != "" && directory != "" && strings.HasPrefix(path+"/", strings.TrimSuffix(directory, "/")+"/")
+	if path == "" || directory == "" {
+		return false
+	}
+	return strings.HasPrefix(path+"/", strings.TrimSuffix(directory, "/")+"/")
 }
 
-// wildcards turns a quoted pattern of tar into a regular expression. As in tar, a star also matches a slash.
+// wildcards turns a pattern of tar that has passed through regexp.QuoteMeta into a regular expression. The first line keeps the
+// characters that the pattern escapes, and the second translates its wildcards. As in tar, a star also matches a slash.
 var wildcards = strings.NewReplacer(`\\\*`, `\*`, `\\\?`, `\?`, `\\\[`, `\[`, `\\\\`, `\\`,
 	`\*`, ".*", `\?`, ".", `\[!`, "[^", `\[\^`, "[^", `\[`, "[", `\]`, "]")
 
-// ExpressionOf returns a pattern of exclude as a regular expression, which Go and Perl read alike. A pattern that ends in /* leaves
-// the folder itself in.
+// ExpressionOf returns an `exclude` pattern as a regular expression, which Go and Perl read alike. The expression matches the paths
+// that contain the pattern as whole components. A pattern that ends in /* leaves the folder itself in.
 func ExpressionOf(pattern string) string {
-	return "(^|/)" + wildcards.Replace(regexp.QuoteMeta(strings.TrimSuffix(pattern, "/"))) + "(/|$)"
+	quoted := regexp.QuoteMeta(strings.TrimSuffix(pattern, "/"))
+	return "(^|/)" + wildcards.Replace(quoted) + "(/|$)"
 }
 
 // ExcludedBy returns the pattern with which a source of paths leaves out a file, or "".
@@ -30,5 +35,5 @@ func (s Source) ExcludedBy(file string) string {
 	return ""
 }
 
-// Literal returns the pattern of exclude that matches only a name.
+// Literal returns the `exclude` pattern that matches exactly one name, by escaping that name's wildcards.
 var Literal = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace

@@ -18,10 +18,10 @@ const MaxCounted = 10000
 // Source is one entry of backup.sources.
 type Source struct {
 	Kind Kind `json:"kind"`
-	// Names has databases, paths or stacks. It is empty for all databases or stacks.
+	// Names contains databases, paths or stacks. It is empty for all databases or stacks.
 	Names   []string `json:"names,omitempty"`
 	Exclude []string `json:"exclude,omitempty"`
-	// On has hosts and role:NAME. It is empty for all hosts.
+	// On contains hosts and role:NAME. It is empty for all hosts.
 	On []string `json:"on,omitempty"`
 	// Container is the name of the container in which the server runs. It is empty for the host's own servers.
 	Container string `json:"container,omitempty"`
@@ -32,33 +32,43 @@ type Source struct {
 	Repository  string `json:"repository,omitempty"`
 }
 
-// IsOn reports whether a host with some roles has the source.
+// IsOn reports whether the source applies to a host with some roles.
 func (s Source) IsOn(host string, roles []string) bool {
-	return len(s.On) == 0 || slices.ContainsFunc(s.On, func(word string) bool {
+	if len(s.On) == 0 {
+		return true
+	}
+
+	return slices.ContainsFunc(s.On, func(word string) bool {
 		role, isRole := strings.CutPrefix(word, "role:")
-		return word == host || (isRole && slices.Contains(roles, role))
+		matchesRole := isRole && slices.Contains(roles, role)
+		return word == host || matchesRole
 	})
 }
 
-// Covers reports whether a part belongs to the source.
+// Covers reports whether a part belongs to the source. A source of stacks also covers the databases in those stacks.
 func (s Source) Covers(p Part) bool {
 	switch {
 	case s.Kind == Compose:
-		return s.HasStack(p.Stack) || p.Kind == Compose && p.Stack == ""
+		standsForAllStacks := p.Kind == Compose && p.Stack == ""
+		return standsForAllStacks || s.HasStack(p.Stack)
 	case !s.Kind.StandsFor(p.Kind), s.Container != p.Container():
 		return false
 	case !s.Kind.HasServers():
 		return slices.Equal(s.Names, p.Paths)
-	case p.Database == "":
+	case p.Database == "": // The part is a server's accounts, or stands for the whole server.
 		return true
 	}
 
 	isExcluded := slices.ContainsFunc(s.Exclude, func(pattern string) bool {
-		matches, _ := path.Match(pattern, p.Database) // The config has checked the pattern.
+		matches, _ := path.Match(pattern, p.Database) // The config checked the pattern.
 		return matches
 	})
+	return !isExcluded && s.selects(p.Database)
+}
 
-	return !isExcluded && (len(s.Names) == 0 || slices.Contains(s.Names, p.Database))
+// selects reports whether the source's Names include a database or a stack. A source without Names selects all of them.
+func (s Source) selects(name string) bool {
+	return len(s.Names) == 0 || slices.Contains(s.Names, name)
 }
 
 // Scope returns the part that stands for all data of the source.
@@ -69,8 +79,8 @@ func (s Source) Scope() Part {
 	return Part{Kind: s.Kind, Server: ServerIn(s.Container)}
 }
 
-// Named returns the parts that the config alone tells. They have a server only in a container. A stack may have retired, so only its
-// host can tell of it.
+// Named returns the parts of the source that are known from the config alone, without inspecting a host. Their Server is set only for
+// a container. A source of stacks has no such parts, because a stack may have been retired, and only its host can show that.
 func (s Source) Named() (parts []Part) {
 	switch {
 	case s.Kind == Compose:
@@ -78,6 +88,7 @@ func (s Source) Named() (parts []Part) {
 	case s.Kind == Paths, len(s.Names) == 0:
 		return []Part{s.Scope()}
 	}
+
 	for _, name := range s.Names {
 		parts = append(parts, Part{Kind: s.Kind, Server: ServerIn(s.Container), Database: name})
 	}
@@ -92,14 +103,14 @@ type Part struct {
 	Database string   `json:"database,omitempty"`
 	Accounts bool     `json:"accounts,omitempty"`
 	Paths    []string `json:"paths,omitempty"`
-	// Stack names the stack to which the part belongs. The paths of a stack may differ from night to night.
+	// Stack names the stack to which the part belongs. The paths of a stack may differ from one backup to the next.
 	Stack  string `json:"stack,omitempty"`
 	Layout Layout `json:"layout,omitzero"`
-	// Snapshot is set if restic has the files. A series may have both archives and snapshots.
+	// Snapshot is set if restic stores the files. A series may have both archives and snapshots.
 	Snapshot *Snapshot `json:"snapshot,omitempty"`
 }
 
-// Lasting returns the part without what may change within its series.
+// Lasting returns the part without the fields that may change from one backup of its series to the next. The rest identifies the series.
 func (p Part) Lasting() Part {
 	if p.Kind == Compose {
 		return Part{Kind: Compose, Stack: p.Stack}
@@ -109,15 +120,20 @@ func (p Part) Lasting() Part {
 	return p
 }
 
-// Includes reports whether another part is this one, or belongs to it. What this part leaves empty fits everything,
-// but a part without a server fits no container.
+// Includes reports whether another part is this one, or belongs to it. A server, database or stack that this part leaves empty matches
+// any, but a part without a server matches no container.
 func (p Part) Includes(other Part) bool {
-	fits := func(own, theirs string) bool { return own == "" || own == theirs }
+	matches := func(own, theirs string) bool { return own == "" || own == theirs }
 	if p.Kind == Compose {
-		return (other.Kind == Compose || other.Stack != "") && fits(p.Stack, other.Stack)
+		belongsToStack := other.Kind == Compose || other.Stack != ""
+		return belongsToStack && matches(p.Stack, other.Stack)
 	}
-	return p.Kind.StandsFor(other.Kind) && fits(p.Server, other.Server) && fits(p.Database, other.Database) &&
-		slices.Equal(p.Paths, other.Paths) && p.Container() == other.Container()
+	if !p.Kind.StandsFor(other.Kind) {
+		return false
+	}
+
+	matchesServer := matches(p.Server, other.Server) && p.Container() == other.Container()
+	return matchesServer && matches(p.Database, other.Database) && slices.Equal(p.Paths, other.Paths)
 }
 
 // Name returns the part's name for people. The backups of a series have the same name, so its form must never change.
@@ -134,8 +150,8 @@ func (p Part) Name() string {
 		return StackName(p.Stack)
 	case !p.Kind.HasServers():
 		var paths []string
-		for _, one := range p.Paths {
-			paths = append(paths, Quoted(one))
+		for _, name := range p.Paths {
+			paths = append(paths, Quoted(name))
 		}
 		return strings.Join(paths, " + ")
 	case p.Accounts:
@@ -176,12 +192,16 @@ func Quoted(name string) string {
 	return strings.ReplaceAll(strconv.Quote(name), "`", `\x60`)
 }
 
-// Present returns the parts that a host's sources have, as far as the parts of its last backup tell. What the config has gained
-// since then is added, as Named returns it.
-func Present(sources []Source, last []Part) []Part {
-	parts := slices.DeleteFunc(slices.Clone(last), func(p Part) bool {
-		return !slices.ContainsFunc(sources, func(s Source) bool { return s.Covers(p) })
-	})
+// Present returns the parts that a host's sources are believed to have now, without inspecting the host. last contains the parts of
+// its last backup. Those that a source still covers count, and so does what the config gained since then, as Named returns it.
+func Present(sources []Source, last []Part) (parts []Part) {
+	for _, part := range last {
+		isCovered := slices.ContainsFunc(sources, func(s Source) bool { return s.Covers(part) })
+		if isCovered {
+			parts = append(parts, part)
+		}
+	}
+
 	for _, s := range sources {
 		for _, named := range s.Named() {
 			if !slices.ContainsFunc(parts, named.Includes) {

@@ -12,18 +12,18 @@ import (
 type Project struct {
 	// Folder is the project's directory. It may be one that only a manager such as Portainer has.
 	Folder string `json:"folder,omitempty"`
-	// Files and EnvFiles are the arguments of -f and --env-file. Further has the other files that Compose reads.
+	// Files and EnvFiles are the arguments of -f and --env-file. Further contains the other files that Compose reads.
 	Files    []string `json:"files,omitempty"`
 	EnvFiles []string `json:"env_files,omitempty"`
 	Further  []string `json:"further,omitempty"`
-	// Networks has the networks that the stack uses and that no stack creates. After has the stacks whose networks it uses.
+	// Networks contains the networks that the stack uses and that no stack creates. After names the stacks whose networks it uses.
 	Networks []string `json:"networks,omitempty"`
 	After    []string `json:"after,omitempty"`
 	// IsDown is true if the stack had no container.
 	IsDown bool `json:"is_down,omitempty"`
 	// Start is how the stack ran when it last had a running container.
 	Start Start `json:"start,omitzero"`
-	// Servers has the database servers that have had a dump.
+	// Servers contains the stack's database servers that were dumped in this backup or an earlier one.
 	Servers []StackServer `json:"servers,omitempty"`
 }
 
@@ -36,7 +36,7 @@ type StackServer struct {
 	Service   string `json:"service"`
 	// Directory is the server's data directory on the host, if it has one.
 	Directory string `json:"directory,omitempty"`
-	// IsArchived is true if the server had no dump this time, so that the stack's archive has its files.
+	// IsArchived is true if the server had no dump this time, so that the stack's archive contains its files.
 	IsArchived bool `json:"is_archived,omitempty"`
 }
 
@@ -45,29 +45,33 @@ type Volume struct {
 	// Name is "" for an anonymous volume, which only its container and its Target identify.
 	Name   string `json:"name,omitempty"`
 	Target string `json:"target,omitempty"`
-	// Stack and Key are the labels by which Compose knows a volume that it has created.
+	// Stack and Key are the labels by which Compose knows a volume that it created.
 	Stack string `json:"stack,omitempty"`
 	Key   string `json:"key,omitempty"`
 }
 
-// StackName returns the name of a stack's series. As a pattern of exclude, that name leaves out the whole stack.
+// StackName returns the name of a stack's series. As an `exclude` pattern, that name leaves out the whole stack.
 func StackName(stack string) string { return "stack " + stack }
 
 // HasStack reports whether a source backs up a stack.
 func (s Source) HasStack(stack string) bool {
+	if s.Kind != Compose || stack == "" {
+		return false
+	}
+
 	isExcluded := slices.ContainsFunc(s.Exclude, func(pattern string) bool {
-		matches, _ := path.Match(pattern, StackName(stack)) // The config has checked the pattern.
+		matches, _ := path.Match(pattern, StackName(stack)) // The config checked the pattern.
 		return matches && IsStackPattern(pattern)
 	})
-	return s.Kind == Compose && stack != "" && !isExcluded && (len(s.Names) == 0 || slices.Contains(s.Names, stack))
+	return !isExcluded && s.selects(stack)
 }
 
 var stackPattern = regexp.MustCompile(`^stack [^/]+$`)
 
-// IsStackPattern reports whether a pattern of exclude is about whole stacks, and not about files.
+// IsStackPattern reports whether an `exclude` pattern is about whole stacks, and not about files.
 func IsStackPattern(pattern string) bool { return stackPattern.MatchString(pattern) }
 
-// Archives reports whether a stack's backup has the files of a container's database server in the place of a dump.
+// Archives reports whether a stack's backup contains the files of a container's database server in the place of a dump.
 func (p Part) Archives(container string) bool {
 	return slices.ContainsFunc(p.Layout.Project.Servers, func(s StackServer) bool { return s.Container == container && s.IsArchived })
 }

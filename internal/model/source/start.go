@@ -7,11 +7,11 @@ import (
 	"strconv"
 )
 
-// This file has the one command that starts a stack as it ran.
+// This file builds the command of Compose that starts a stack as it ran.
 
 // Start is what a stack's command needs beside its files.
 type Start struct {
-	// User, Home and Directory are set only if the files depend on who has started the stack, or from where.
+	// User, Home and Directory are set only if the files depend on who started the stack, or from where.
 	User      string `json:"user,omitempty"`
 	Home      string `json:"home,omitempty"`
 	Directory string `json:"directory,omitempty"`
@@ -21,32 +21,38 @@ type Start struct {
 	Running map[string]int `json:"running,omitempty"`
 }
 
-// WithProfiles returns the start with the profiles that its running services need. services has the services of each profile.
-// A profile whose services all run is preferred, because another one would start more.
+// WithProfiles returns the start with the Compose profiles that its running services need. services contains the services of each profile.
 func (s Start) WithProfiles(services map[string][]string) Start {
-	names := slices.Sorted(maps.Keys(services))
+	profiles := slices.Sorted(maps.Keys(services))
+	isCovered := map[string]bool{}
 	isStopped := func(service string) bool { return s.Running[service] == 0 }
+	needsProfile := func(service string) bool { return !isStopped(service) && !isCovered[service] }
 
 	s.Profiles = nil
-	isCovered := map[string]bool{}
-	for _, mayStartMore := range []bool{false, true} {
-		for _, name := range names {
-			isNeeded := slices.ContainsFunc(services[name], func(service string) bool { return !isStopped(service) && !isCovered[service] })
-			startsTooMuch := !mayStartMore && slices.ContainsFunc(services[name], isStopped)
-			if !isNeeded || startsTooMuch {
-				continue
-			}
-
-			s.Profiles = append(s.Profiles, name)
-			for _, service := range services[name] {
-				isCovered[service] = true
-			}
+	addIfNeeded := func(profile string) {
+		if !slices.ContainsFunc(services[profile], needsProfile) {
+			return
 		}
+		s.Profiles = append(s.Profiles, profile)
+		for _, service := range services[profile] {
+			isCovered[service] = true
+		}
+	}
+
+	// The profiles whose services all run come first, because any other profile would start more than was running.
+	for _, profile := range profiles {
+		if !slices.ContainsFunc(services[profile], isStopped) {
+			addIfNeeded(profile)
+		}
+	}
+	for _, profile := range profiles {
+		addIfNeeded(profile)
 	}
 	return s
 }
 
-// Options returns the options with which Compose finds a stack's files. The stack must have a Compose file.
+// Options returns the options with which Compose finds a stack's files. It leaves out those that only repeat Compose's defaults.
+// The stack must have a Compose file.
 func (p Project) Options(stack string) (words []string) {
 	if stack != path.Base(p.Folder) {
 		words = append(words, "-p", stack)
@@ -56,7 +62,8 @@ func (p Project) Options(stack string) (words []string) {
 	}
 
 	for _, file := range p.EnvFiles {
-		if file != path.Join(p.Folder, ".env") || len(p.EnvFiles) > 1 {
+		isDefault := file == path.Join(p.Folder, ".env") && len(p.EnvFiles) == 1
+		if !isDefault {
 			words = append(words, "--env-file", file)
 		}
 	}
@@ -68,8 +75,8 @@ func (p Project) Options(stack string) (words []string) {
 	return words
 }
 
-// Command returns the words with which root runs Compose for a stack. isStandalone is true if the host has only docker-compose.
-// With another user's home, Docker and Python would load that user's code, so further variables keep them to root's.
+// Command returns the words with which root runs Compose for a stack, ending with some arguments. isStandalone is true if the host has only
+// docker-compose. With another user's home, Docker and Python would load that user's code, so further variables make them use only root's.
 func (p Project) Command(stack string, isStandalone bool, arguments ...string) []string {
 	var words []string
 	if p.Start.Directory != "" {
@@ -98,7 +105,7 @@ func (p Project) Command(stack string, isStandalone bool, arguments ...string) [
 	return append(words, arguments...)
 }
 
-// Up returns the arguments of Command that give each service as many containers as it had, with some further options.
+// Up returns the arguments for Command that run `up` with some options, and give each service as many containers as it had.
 func (p Project) Up(options ...string) []string {
 	words := append([]string{"up"}, options...)
 	for _, service := range slices.Sorted(maps.Keys(p.Start.Running)) {
