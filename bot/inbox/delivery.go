@@ -10,8 +10,7 @@ import (
 	"alsbot/internal/runs"
 )
 
-// Delivery is one thing that a person has typed or pressed in Slack. It identifies people by ID only, because anybody can choose
-// any name.
+// Delivery is one thing that a person typed or pressed in Slack. It identifies people by ID only, because anybody can choose any name.
 type Delivery struct {
 	Kind        Kind
 	ID          string // the ID of a trigger, an event or an envelope; it stays the same if Slack repeats the delivery
@@ -25,7 +24,7 @@ type Delivery struct {
 	Thread      string
 	Command     string // the slash command, for KindCommand
 	Text        string // the text as the person typed it
-	encoded     string // the text as Slack has sent it, for KindCommand
+	encoded     string // the text as Slack sent it, for KindCommand
 	Trigger     string // lets the bot open a modal, within three seconds
 	Action      string // the action ID of the button, for KindPress
 	Value       string
@@ -44,12 +43,12 @@ type Delivery struct {
 	ShownPlan string // the plan that a form showed, as action.ShownPlan encodes it
 }
 
-// Kind says what a person has done.
+// Kind says what a person did.
 type Kind int
 
-// The kinds of deliveries.
+// These are the kinds of deliveries.
 const (
-	KindIgnored  Kind = iota // is only acknowledged
+	KindIgnored  Kind = iota // a delivery that is only acknowledged
 	KindCommand              // a slash command
 	KindMention              // a message that mentions the bot, or a direct message to it
 	KindPress                // a press of a button
@@ -62,8 +61,8 @@ const (
 // Key identifies the delivery. If Slack repeats a delivery, the key is the same.
 func (d Delivery) Key() string {
 	h := sha256.New()
-	for _, s := range []string{d.ID, d.Team, d.User, d.Channel, d.Command, d.Text, d.Action, d.Value} {
-		h.Write([]byte(s))
+	for _, field := range []string{d.ID, d.Team, d.User, d.Channel, d.Command, d.Text, d.Action, d.Value} {
+		h.Write([]byte(field))
 		h.Write([]byte{0})
 	}
 	return hex.EncodeToString(h.Sum(nil))
@@ -77,7 +76,7 @@ func (d Delivery) Principal() runs.Principal {
 // FormStep is what a person did with a form.
 type FormStep string
 
-// The steps of a form: it is opened, an input changes, the inputs are submitted, and the plan is confirmed.
+// These are the steps of a form: it is opened, an input changes, the inputs are submitted, and the plan is confirmed.
 const (
 	FormOpen   FormStep = "open"
 	FormChange FormStep = "change"

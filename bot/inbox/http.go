@@ -27,9 +27,9 @@ const (
 	writeTimeout   = 10 * time.Second
 )
 
-// listen serves what Slack delivers over HTTP, until ctx ends.
+// listen serves Slack's HTTP requests until ctx ends. Requests in progress then get a grace period to finish.
 func (l Listener) listen(ctx context.Context) error {
-	port, err := (&net.ListenConfig{}).Listen(ctx, "tcp", l.Config.HTTP.Listen)
+	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", l.Config.HTTP.Listen)
 	if err != nil {
 		return fmt.Errorf("listening for Slack on %s (http.listen): %w", l.Config.HTTP.Listen, err)
 	}
@@ -43,21 +43,23 @@ func (l Listener) listen(ctx context.Context) error {
 		ErrorLog:       slog.NewLogLogger(l.Log.Handler(), slog.LevelWarn),
 		BaseContext:    func(net.Listener) context.Context { return context.WithoutCancel(ctx) },
 	}
+
 	l.Health.Connected()
 	g, gctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		<-gctx.Done()
 		l.Health.Disconnected()
-		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace.Period)
+
+		graceCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace.Period)
 		defer cancel()
-		if err := server.Shutdown(last); err != nil {
+		if err := server.Shutdown(graceCtx); err != nil {
 			return server.Close()
 		}
 		return nil
 	})
 
 	g.Go(func() error {
-		if err := server.Serve(port); !errors.Is(err, http.ErrServerClosed) {
+		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 			return fmt.Errorf("listening for Slack on %s (http.listen): %w", l.Config.HTTP.Listen, err)
 		}
 		return nil
@@ -69,28 +71,32 @@ func (l Listener) listen(ctx context.Context) error {
 // Handler serves the three addresses that Slack calls in HTTP mode.
 func (l Listener) Handler() http.Handler {
 	mux := http.NewServeMux()
-	// Slack checks the certificate with a GET request, and wants status 200.
+	// Slack checks the certificate with a GET request, and expects status 200.
 	mux.HandleFunc("GET /slack/commands", func(http.ResponseWriter, *http.Request) {})
 	mux.HandleFunc("POST /slack/commands", l.signedOnly(parseHTTPCommand))
-	mux.HandleFunc("POST /slack/interactions", l.signedOnly(func(body []byte, fallbackID string) (Delivery, error) {
-		v, err := url.ParseQuery(string(body))
-		if err != nil {
-			return Delivery{}, errPayload
-		}
-		return parseInteraction([]byte(v.Get("payload")), fallbackID)
-	}))
-
+	mux.HandleFunc("POST /slack/interactions", l.signedOnly(parseHTTPInteraction))
 	mux.HandleFunc("POST /slack/events", l.events)
 	return mux
 }
 
-// signedOnly passes a body to parse only if Slack has signed it.
+// parseHTTPInteraction parses the body of an interaction in HTTP mode, which is a form with the JSON in its field "payload".
+func parseHTTPInteraction(body []byte, fallbackID string) (Delivery, error) {
+	form, err := url.ParseQuery(string(body))
+	if err != nil {
+		return Delivery{}, errPayload
+	}
+	return parseInteraction([]byte(form.Get("payload")), fallbackID)
+}
+
+// signedOnly returns a handler that parses and serves a request only if Slack signed it. parse gets the signature as fallbackID, which
+// identifies a delivery that has no ID of its own.
 func (l Listener) signedOnly(parse func(body []byte, fallbackID string) (Delivery, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		body, ok := l.signedBody(w, r)
 		if !ok {
 			return
 		}
+
 		d, err := parse(body, r.Header.Get(signatureHeader))
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
@@ -100,6 +106,7 @@ func (l Listener) signedOnly(parse func(body []byte, fallbackID string) (Deliver
 	}
 }
 
+// events handles a request of Slack's Events API. It answers the challenge with which Slack verifies the URL, and serves other events.
 func (l Listener) events(w http.ResponseWriter, r *http.Request) {
 	body, ok := l.signedBody(w, r)
 	if !ok {
@@ -128,9 +135,9 @@ const (
 // the request: the signature was wrong, or Slack was only checking the certificate.
 func (l Listener) signedBody(w http.ResponseWriter, r *http.Request) ([]byte, bool) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
-	var long *http.MaxBytesError
+	var tooLong *http.MaxBytesError
 	switch {
-	case errors.As(err, &long):
+	case errors.As(err, &tooLong):
 		http.Error(w, "the body is too long", http.StatusRequestEntityTooLarge)
 		return nil, false
 	case err != nil:
@@ -153,9 +160,11 @@ func (l Listener) signedBody(w http.ResponseWriter, r *http.Request) ([]byte, bo
 // isCertificateCheck reports whether Slack is only checking the TLS certificate. Slack expects status 200, and doesn't sign all
 // of these requests. They have no effect, so they need no signature.
 func isCertificateCheck(r *http.Request, body []byte) bool {
-	if !bytes.Contains(body, []byte("ssl_check")) || !strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
+	isForm := strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded")
+	if !isForm || !bytes.Contains(body, []byte("ssl_check")) {
 		return false
 	}
+
 	form, err := url.ParseQuery(string(body))
 	return err == nil && form.Get("ssl_check") != ""
 }
@@ -170,20 +179,25 @@ func checkSignature(h http.Header, body []byte, secret string) error {
 		return errors.New("the timestamp is not a number")
 	}
 
-	v, err := slack.NewSecretsVerifier(h, secret)
+	verifier, err := slack.NewSecretsVerifier(h, secret)
 	if err != nil {
 		return err
 	}
-	if _, err := v.Write(body); err != nil {
+	if _, err := verifier.Write(body); err != nil {
 		return err
 	}
-	return v.Ensure()
+	return verifier.Ensure()
 }
 
-// serve passes a delivery on, and answers the HTTP request with the acknowledgement.
+// serve passes a delivery to the bot, and answers the HTTP request with the bot's acknowledgment. The answer is status 503 if the bot
+// can't accept the delivery, or doesn't acknowledge it in time.
 func (l Listener) serve(ctx context.Context, w http.ResponseWriter, d Delivery) {
 	acked := make(chan json.RawMessage, 1)
-	if !l.Accept(ctx, d, func(payload json.RawMessage) bool { acked <- payload; return true }) {
+	acknowledge := func(payload json.RawMessage) bool {
+		acked <- payload
+		return true
+	}
+	if !l.Accept(ctx, d, acknowledge) {
 		http.Error(w, TextBusy, http.StatusServiceUnavailable)
 		return
 	}

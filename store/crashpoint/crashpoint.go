@@ -6,7 +6,7 @@
 // flushes nothing.
 package crashpoint
 
-// The places. Every run that changes something passes each of them.
+// These are the places. Every run that changes something passes each of them.
 const (
 	BeforeCommit = "before-commit" // store: everything is written, nothing is on disk
 	AfterCommit  = "after-commit"  // store: the commit is on disk, no caller knows

@@ -10,25 +10,29 @@ import (
 	"syscall"
 )
 
-var left atomic.Int64 // passes until the process dies; wanted sets it
+// passesLeft counts the passes until the process dies. The initializer of crashAt sets it.
+var passesLeft atomic.Int64
 
-// wanted is read before the program begins, and leaves the environment then: the config refuses a variable that is none of its keys.
-var wanted = func() string {
+// crashAt is the place that ALSBOT_CRASH names. It is read before main begins. The variable is then removed from the environment,
+// because the config refuses a variable that is none of its keys.
+var crashAt = func() string {
 	name, count, _ := strings.Cut(os.Getenv("ALSBOT_CRASH"), "#")
 	_ = os.Unsetenv("ALSBOT_CRASH") // The name is valid.
-	n, err := strconv.ParseInt(count, 10, 64)
+
+	passes, err := strconv.ParseInt(count, 10, 64)
 	if err != nil {
-		n = 1
+		passes = 1
 	}
-	left.Store(n)
+
+	passesLeft.Store(passes)
 	return name
 }()
 
 // Point kills the process if ALSBOT_CRASH names this place and this pass.
 func Point(name string) {
-	if name != wanted || left.Add(-1) != 0 {
+	if name != crashAt || passesLeft.Add(-1) != 0 {
 		return
 	}
 	_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
-	select {} // until the signal arrives
+	select {} // Wait for the signal.
 }

@@ -15,9 +15,8 @@ import (
 // maxBlob is how many bytes a blob in etcd can have.
 const maxBlob = 64 << 20
 
-// chunk is how many bytes of a blob one key holds. Whoever appends to a blob
-// writes its last chunk again.
-const chunk = 64 << 10
+// chunkSize is how many bytes of a blob one key contains. Appending to a blob rewrites its last chunk.
+const chunkSize = 64 << 10
 
 // blobs keeps output in etcd, each chunk compressed in a key of its own.
 type blobs struct {
@@ -25,9 +24,10 @@ type blobs struct {
 	closed atomic.Bool
 }
 
+// The errors are ignored because these options are valid.
 var (
-	packer, _   = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest)) // these options are valid
-	unpacker, _ = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(chunk))
+	compressor, _   = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest))
+	decompressor, _ = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(chunkSize))
 )
 
 func (b *blobs) MaxBlob() int64 { return maxBlob }
@@ -37,6 +37,7 @@ func (b *blobs) Close() error {
 	return nil
 }
 
+// check returns an error if ctx has ended, the blobs are closed, or name isn't a valid name for a blob.
 func (b *blobs) check(ctx context.Context, name string) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -47,14 +48,16 @@ func (b *blobs) check(ctx context.Context, name string) error {
 	return store.CheckBlobName(name)
 }
 
+// prefix returns the text with which the keys of a blob's chunks begin, without the final slash.
 func (b *blobs) prefix(name string) string { return b.s.cfg.Prefix + keyBlobs + name }
 
+// key returns the key of chunk i of a blob. It ends with the chunk's offset in bytes, padded so that the keys sort in order.
 func (b *blobs) key(name string, i int64) string {
-	return fmt.Sprintf("%s/%010d", b.prefix(name), i*chunk)
+	return fmt.Sprintf("%s/%010d", b.prefix(name), i*chunkSize)
 }
 
-// chunk returns chunk i of a blob, or nil if the blob is shorter.
-func (b *blobs) chunk(ctx context.Context, name string, i int64) ([]byte, error) {
+// readChunk returns chunk i of a blob, or nil if the blob is shorter.
+func (b *blobs) readChunk(ctx context.Context, name string, i int64) ([]byte, error) {
 	resp, err := b.s.get(ctx, b.key(name, i))
 	if err != nil {
 		return nil, fmt.Errorf("reading output %s: %w (%w)", name, store.ErrUnavailable, err)
@@ -63,13 +66,14 @@ func (b *blobs) chunk(ctx context.Context, name string, i int64) ([]byte, error)
 		return nil, nil
 	}
 
-	p, err := unpacker.DecodeAll(resp.Kvs[0].Value, nil)
+	p, err := decompressor.DecodeAll(resp.Kvs[0].Value, nil)
 	if err != nil {
 		return nil, fmt.Errorf("reading output %s: %w (%s: %w)", name, store.ErrDamaged, resp.Kvs[0].Key, err)
 	}
 	return p, nil
 }
 
+// BlobSize returns the length of a blob, or 0 if it doesn't exist. All chunks except the last are full, so only the last is read.
 func (b *blobs) BlobSize(ctx context.Context, name string) (int64, error) {
 	if err := b.check(ctx, name); err != nil {
 		return 0, err
@@ -83,10 +87,15 @@ func (b *blobs) BlobSize(ctx context.Context, name string) (int64, error) {
 		return 0, nil
 	}
 
-	last, err := b.chunk(ctx, name, resp.Count-1)
-	return (resp.Count-1)*chunk + int64(len(last)), err
+	fullChunks := resp.Count - 1
+	last, err := b.readChunk(ctx, name, fullChunks)
+	if err != nil {
+		return 0, err
+	}
+	return fullChunks*chunkSize + int64(len(last)), nil
 }
 
+// ReadBlob reads up to len(p) bytes at offset, chunk by chunk. It returns io.EOF only if there are no bytes at offset.
 func (b *blobs) ReadBlob(ctx context.Context, name string, offset int64, p []byte) (n int, err error) {
 	if err := b.check(ctx, name); err != nil {
 		return 0, err
@@ -96,15 +105,17 @@ func (b *blobs) ReadBlob(ctx context.Context, name string, offset int64, p []byt
 	}
 
 	for n < len(p) {
-		at := offset + int64(n)
-		c, err := b.chunk(ctx, name, at/chunk)
+		position := offset + int64(n)
+		chunk, err := b.readChunk(ctx, name, position/chunkSize)
 		if err != nil {
 			return n, err
 		}
-		if int64(len(c)) <= at%chunk {
+
+		start := position % chunkSize
+		if start >= int64(len(chunk)) { // The blob ends here.
 			break
 		}
-		n += copy(p[n:], c[at%chunk:])
+		n += copy(p[n:], chunk[start:])
 	}
 
 	if n == 0 && len(p) > 0 {
@@ -113,6 +124,8 @@ func (b *blobs) ReadBlob(ctx context.Context, name string, offset int64, p []byt
 	return n, nil
 }
 
+// WriteBlob writes p at offset, which must not lie beyond the blob's end. It rewrites each chunk that p touches, and needs several
+// requests for a long p.
 func (b *blobs) WriteBlob(ctx context.Context, name string, offset int64, p []byte) error {
 	size, err := b.BlobSize(ctx, name)
 	if err != nil {
@@ -122,27 +135,33 @@ func (b *blobs) WriteBlob(ctx context.Context, name string, offset int64, p []by
 		return fmt.Errorf("writing output %s: offset %d is not within its %d bytes", name, offset, size)
 	}
 	if offset+int64(len(p)) > maxBlob {
-		return fmt.Errorf("writing output %s: %w: etcd keeps at most %d bytes of each; to keep more, set store.output.url", name, store.ErrTooLong, maxBlob)
+		return fmt.Errorf("writing output %s: %w: etcd keeps at most %d bytes of each; to keep more, set store.output.url",
+			name, store.ErrTooLong, maxBlob)
 	}
 
+	const chunksPerRequest = maxBytes/chunkSize - 1
 	var ops []clientv3.Op
 	for len(p) > 0 {
-		i := offset / chunk
-		from := int(offset % chunk)
-		var c []byte
-		if i*chunk < size {
-			if c, err = b.chunk(ctx, name, i); err != nil {
+		index := offset / chunkSize
+		var chunk []byte
+		if index*chunkSize < size { // The chunk exists already, and its other bytes must be kept.
+			if chunk, err = b.readChunk(ctx, name, index); err != nil {
 				return err
 			}
 		}
 
-		n := min(len(p), chunk-from)
-		c = append(c, make([]byte, max(0, from+n-len(c)))...)
-		copy(c[from:], p[:n])
-		ops = append(ops, clientv3.OpPut(b.key(name, i), string(packer.EncodeAll(c, nil))))
+		start := int(offset % chunkSize)
+		n := min(len(p), chunkSize-start)
+		growth := max(0, start+n-len(chunk))
+		chunk = append(chunk, make([]byte, growth)...)
+		copy(chunk[start:], p[:n])
+
+		compressed := compressor.EncodeAll(chunk, nil)
+		ops = append(ops, clientv3.OpPut(b.key(name, index), string(compressed)))
 		offset += int64(n)
 		p = p[n:]
-		if len(ops) == maxBytes/chunk-1 || len(p) == 0 {
+
+		if len(ops) == chunksPerRequest || len(p) == 0 {
 			if err := b.write(ops); err != nil {
 				return fmt.Errorf("writing output %s: %w", name, err)
 			}
@@ -153,18 +172,21 @@ func (b *blobs) WriteBlob(ctx context.Context, name string, offset int64, p []by
 	return nil
 }
 
+// DeleteBlob deletes all chunks of a blob. A missing blob is no error.
 func (b *blobs) DeleteBlob(ctx context.Context, name string) error {
 	if err := b.check(ctx, name); err != nil {
 		return err
 	}
-	if err := b.write([]clientv3.Op{clientv3.OpDelete(b.prefix(name)+"/", clientv3.WithPrefix())}); err != nil {
+
+	deleteChunks := clientv3.OpDelete(b.prefix(name)+"/", clientv3.WithPrefix())
+	if err := b.write([]clientv3.Op{deleteChunks}); err != nil {
 		return fmt.Errorf("deleting output %s: %w", name, err)
 	}
 	return nil
 }
 
-// write shares the sequence of all writes, so that a late one can't bring back
-// what was deleted.
+// write sends ops as one transaction. It uses the same sequence numbers as the writes of records, so that a request that arrives late
+// can't bring back a deleted blob.
 func (b *blobs) write(ops []clientv3.Op) error {
 	b.s.mu.Lock()
 	defer b.s.mu.Unlock()

@@ -1,7 +1,6 @@
-// Package etcd keeps a store in etcd, for several replicas of one program: one
-// serves, and the others stand by. The serving replica holds a lock under a
-// lease. Every write is a transaction that counts only while it holds the lock,
-// so a replica that stood still changes nothing.
+// Package etcd keeps a store in etcd, for several replicas of one program: one replica serves, and the others stand by. The serving
+// replica holds a lock under a lease. Every write is a transaction that takes effect only while the replica holds the lock, so a
+// replica that was paused and lost the lock changes nothing.
 package etcd
 
 import (
@@ -35,29 +34,30 @@ const (
 	keyServing  = "serving"   // This key is the lock. It names the serving replica, under its lease.
 	keyReplicas = "replicas/" // Every replica has a key with its ID here, under its lease.
 	keyClusters = "clusters"  // This key names the clusters to which the records belong.
-	keySequence = "sequence"  // This key has the number of the last write.
+	keySequence = "sequence"  // This key contains the number of the last write.
 	keyJournal  = "journal"   // This key marks a large transaction: see journal.go.
 	keyData     = "data/"     // The records are at data/BUCKET/KEY.
 	keyBlobs    = "blobs/"    // The output is at blobs/NAME/OFFSET.
 )
 
-// patience is how long one request to etcd may take.
-const patience = 2 * time.Second
+// requestTimeout is how long one request to etcd may take.
+const requestTimeout = 2 * time.Second
 
+// dial returns a client for the configured endpoints. It uses TLS settings of its own only if cfg names a certificate or an authority.
 func dial(cfg Config) (*clientv3.Client, error) {
-	var secure *tls.Config
+	var tlsConfig *tls.Config
 	if cfg.CertFile != "" || cfg.CAFile != "" {
 		var err error
 		info := transport.TLSInfo{CertFile: cfg.CertFile, KeyFile: cfg.KeyFile, TrustedCAFile: cfg.CAFile}
-		if secure, err = info.ClientConfig(); err != nil {
+		if tlsConfig, err = info.ClientConfig(); err != nil {
 			return nil, fmt.Errorf("reading the certificates for etcd: %w", err)
 		}
 	}
 
 	client, err := clientv3.New(clientv3.Config{
-		Endpoints: cfg.Endpoints, Username: cfg.User, Password: cfg.Password, TLS: secure, Logger: zap.NewNop(),
+		Endpoints: cfg.Endpoints, Username: cfg.User, Password: cfg.Password, TLS: tlsConfig, Logger: zap.NewNop(),
 		// A member that went silent must not cost more than a lease.
-		DialTimeout: patience, DialKeepAliveTime: patience, DialKeepAliveTimeout: patience,
+		DialTimeout: requestTimeout, DialKeepAliveTime: requestTimeout, DialKeepAliveTimeout: requestTimeout,
 	})
 	if err != nil {
 		return nil, explain(err)
@@ -66,7 +66,7 @@ func dial(cfg Config) (*clientv3.Client, error) {
 	return client, nil
 }
 
-// explain adds to an error of etcd what to do about it.
+// explain wraps an error of etcd with advice on what to do about it.
 func explain(err error) error {
 	text := err.Error()
 	advice := "check store.etcd.endpoints, the network, and that most members of etcd run"
@@ -84,7 +84,7 @@ func explain(err error) error {
 	return fmt.Errorf("etcd: %w: %s", err, advice)
 }
 
-// keys names and reads what is below the prefix.
+// keys builds the names of the keys below the configured prefix, and reads them.
 type keys struct {
 	cfg    Config
 	client *clientv3.Client
@@ -94,17 +94,22 @@ type keys struct {
 // repeated, once for each further endpoint. The client sends its requests to the members in turn.
 func (k *keys) get(ctx context.Context, key string, opts ...clientv3.OpOption) (*clientv3.GetResponse, error) {
 	read := func(ctx context.Context) (*clientv3.GetResponse, error) { return k.client.Get(ctx, key, opts...) }
-	resp, err := within(ctx, read)
-	for tries := 1; tries < len(k.cfg.Endpoints) && errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil; tries++ {
-		resp, err = within(ctx, read)
+	resp, err := withTimeout(ctx, read)
+	for tries := 1; tries < len(k.cfg.Endpoints); tries++ {
+		memberTimedOut := errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil
+		if !memberTimedOut {
+			break
+		}
+		resp, err = withTimeout(ctx, read)
 	}
 	if err != nil {
 		return nil, explain(err)
 	}
+
 	return resp, nil
 }
 
-// value returns the value of a key; nil if there is none.
+// value returns the value of a key, or nil if the key doesn't exist.
 func (k *keys) value(ctx context.Context, key string) ([]byte, error) {
 	resp, err := k.get(ctx, key)
 	if err != nil || len(resp.Kvs) == 0 {
@@ -113,9 +118,9 @@ func (k *keys) value(ctx context.Context, key string) ([]byte, error) {
 	return resp.Kvs[0].Value, nil
 }
 
-// within runs fn with the time that one request may take.
-func within[T any](ctx context.Context, fn func(context.Context) (T, error)) (T, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// withTimeout runs fn with a context that ends after requestTimeout.
+func withTimeout[T any](ctx context.Context, fn func(context.Context) (T, error)) (T, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	return fn(ctx)
 }

@@ -17,5 +17,5 @@ func (s *Session) Pause() {
 func (s *Session) Resume() {
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop, s.done = stop, make(chan struct{})
-	go s.live(ctx)
+	go s.keepAlive(ctx)
 }

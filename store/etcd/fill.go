@@ -15,11 +15,10 @@ import (
 // ErrNotEmpty means that there are records that Fill would replace.
 var ErrNotEmpty = errors.New("the store in etcd has records already")
 
-// Fill writes the records of a snapshot into etcd, reads them back and compares
-// them. This replica must hold the lock. Fill first calls output, which copies
-// the output of commands. Records that are there already are an error
-// (ErrNotEmpty) or, with replace, removed. If Fill is cut off, nobody can open
-// what it leaves, and the next Fill replaces it.
+// Fill writes the records of a snapshot file into etcd, reads them back and compares them. It returns the number of records. This
+// replica must hold the lock. Before the records, Fill calls output, which copies the output of commands. If etcd contains a store
+// already, Fill returns ErrNotEmpty or, with replace, removes that store's records. If Fill is interrupted, nobody can open the
+// incomplete store, and the next Fill replaces it.
 func (s *Session) Fill(snapshot string, replace bool, output func(store.Output) error) (records int, err error) {
 	db, err := bolt.Open(snapshot, 0o600, &bolt.Options{ReadOnly: true})
 	if err != nil {
@@ -27,7 +26,7 @@ func (s *Session) Fill(snapshot string, replace bool, output func(store.Output) 
 	}
 	defer db.Close() //nolint:errcheck // it was only read from
 
-	if err := s.empty(replace); err != nil {
+	if err := s.deleteRecords(replace); err != nil {
 		return 0, err
 	}
 	if err := output(&blobs{s: s}); err != nil {
@@ -35,7 +34,7 @@ func (s *Session) Fill(snapshot string, replace bool, output func(store.Output) 
 	}
 
 	err = db.View(func(tx *bolt.Tx) error {
-		if records, err = s.fill(tx); err != nil {
+		if records, err = s.writeRecords(tx); err != nil {
 			return err
 		}
 		return s.compare(tx, records)
@@ -44,13 +43,12 @@ func (s *Session) Fill(snapshot string, replace bool, output func(store.Output) 
 	return records, err
 }
 
-// ownBuckets is how the names of the store's own buckets begin. The number of its
-// schema is there, without which no store can be opened: it is removed first and
-// written last.
+// ownBuckets is the prefix of the names of the store's internal buckets. They contain the schema number, without which no store can be
+// opened. So that number is removed first and written last.
 const ownBuckets = "\x00"
 
-// empty removes all records. Without replace, it returns ErrNotEmpty if etcd has a complete store.
-func (s *Session) empty(replace bool) error {
+// deleteRecords removes all records. Without replace, it returns ErrNotEmpty if etcd contains a complete store.
+func (s *Session) deleteRecords(replace bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -58,10 +56,8 @@ func (s *Session) empty(replace bool) error {
 		return err
 	}
 
-	own := s.ownKeys()
-	all := s.cfg.Prefix + keyData
-	if !replace {
-		resp, err := s.get(context.Background(), own, clientv3.WithPrefix(), clientv3.WithCountOnly())
+	if !replace { // Only a complete store has internal records, because they are written last.
+		resp, err := s.get(context.Background(), s.ownKeys(), clientv3.WithPrefix(), clientv3.WithCountOnly())
 		if err != nil {
 			return err
 		}
@@ -70,17 +66,17 @@ func (s *Session) empty(replace bool) error {
 		}
 	}
 
-	return s.write([]clientv3.Op{clientv3.OpDelete(all, clientv3.WithPrefix())})
+	return s.write([]clientv3.Op{clientv3.OpDelete(s.cfg.Prefix+keyData, clientv3.WithPrefix())})
 }
 
-// fill writes all records of a snapshot in batches, the store's own buckets last, and returns their number.
-func (s *Session) fill(tx *bolt.Tx) (records int, err error) {
-	var batch, own []store.Change
-	size := 0
+// writeRecords writes all records of a snapshot in batches, the store's internal buckets last, and returns their number.
+func (s *Session) writeRecords(tx *bolt.Tx) (records int, err error) {
+	var batch, internal []store.Change
+	batchBytes := 0
 	flush := func() error {
 		err := s.Commit(batch)
 		batch = batch[:0]
-		size = 0
+		batchBytes = 0
 		return err
 	}
 
@@ -89,44 +85,48 @@ func (s *Session) fill(tx *bolt.Tx) (records int, err error) {
 			records++
 			c := store.Change{Bucket: string(bucket), Key: string(key), New: value}
 			if bytes.HasPrefix(bucket, []byte(ownBuckets)) {
-				own = append(own, c)
+				internal = append(internal, c)
 				return nil
 			}
 
-			if len(batch) == maxOps || size+len(value) > maxBytes/2 {
+			if len(batch) == maxOps || batchBytes+len(value) > maxBytes/2 {
 				if err := flush(); err != nil {
 					return err
 				}
 			}
 
 			batch = append(batch, c)
-			size += len(key) + len(value)
+			batchBytes += len(key) + len(value)
 			return nil
 		})
 	})
-	if err == nil {
-		err = flush()
-	}
-	if err == nil {
-		err = s.Commit(own)
+	if err != nil {
+		return records, err
 	}
 
-	return records, err
+	if err := flush(); err != nil {
+		return records, err
+	}
+	return records, s.Commit(internal)
 }
 
-// compare returns an error unless etcd has the same records.
-func (s *Session) compare(tx *bolt.Tx, records int) error {
-	n := 0
+// compare reads all records from etcd, and returns ErrDamaged unless they are those of the snapshot tx. written is their expected number.
+func (s *Session) compare(tx *bolt.Tx, written int) error {
+	loaded := 0
 	err := s.Load(func(bucket, key string, value []byte) error {
-		n++
-		if b := tx.Bucket([]byte(bucket)); b == nil || !bytes.Equal(b.Get([]byte(key)), value) {
+		loaded++
+		b := tx.Bucket([]byte(bucket))
+		if b == nil || !bytes.Equal(b.Get([]byte(key)), value) {
 			return fmt.Errorf("%w: it isn't what was written", store.ErrDamaged)
 		}
 		return nil
 	})
-	if err == nil && n != records {
-		err = fmt.Errorf("%w: etcd returned %d records of %d", store.ErrDamaged, n, records)
+	if err != nil {
+		return err
 	}
 
-	return err
+	if loaded != written {
+		return fmt.Errorf("%w: etcd returned %d records of %d", store.ErrDamaged, loaded, written)
+	}
+	return nil
 }

@@ -14,99 +14,88 @@ import (
 	"alsbot/store"
 )
 
-// A transaction that is too large for one request goes through a journal: its
-// changes are written to journal/N in pieces, and the request that writes the
-// last piece also writes the key journal. With that the transaction counts.
-// Then the changes are made, and the journal is removed with the last of them.
-// Whoever takes over finishes a journal that counts, and removes one that
-// doesn't.
+// A transaction that is too large for one request goes through a journal. Its changes are written to journal/N in pieces, and the
+// request that writes the last piece also writes the key journal. That request commits the transaction. The changes are then applied,
+// and the request with the last of them removes the journal. A replica that takes over applies a committed journal, and removes an
+// incomplete journal.
 
-// maxPiece is how much of a journal one key holds.
+// maxPiece is how many bytes of a journal one key contains.
 const maxPiece = 1 << 20
 
-// journal commits a large transaction by writing it to the journal, and then applies it. The caller holds mu.
-func (s *Session) journal(todo []change) error {
-	var all bytes.Buffer
-	if err := gob.NewEncoder(&all).Encode(todo); err != nil {
+// commitByJournal commits a large transaction by writing it to the journal, and then applies it. The caller holds mu.
+func (s *Session) commitByJournal(changes []change) error {
+	var encoded bytes.Buffer
+	if err := gob.NewEncoder(&encoded).Encode(changes); err != nil {
 		return err
 	}
 
 	for n := 0; ; n++ {
-		ops := []clientv3.Op{clientv3.OpPut(s.pieceKey(n), string(all.Next(maxPiece)))}
-		last := all.Len() == 0
-		if last {
+		piece := encoded.Next(maxPiece)
+		ops := []clientv3.Op{clientv3.OpPut(s.pieceKey(n), string(piece))}
+		isLast := encoded.Len() == 0
+		if isLast {
 			ops = append(ops, clientv3.OpPut(s.cfg.Prefix+keyJournal, strconv.Itoa(n+1)))
 		}
 
 		err := s.write(ops)
 		switch {
-		case err != nil && last && errors.Is(err, errUnsure):
-			s.left = [][]clientv3.Op{{s.dropJournal()}}
+		case isLast && errors.Is(err, errUnsure):
+			// The journal may be committed, but the caller gets an error. So the journal must be removed before the next write.
+			s.pending = [][]clientv3.Op{{s.dropJournal()}}
 			return err
 		case err != nil: // The pieces so far aren't a valid journal, and the next journal overwrites them.
-			return s.refused(err)
-		case last:
-			s.left = s.pieces(todo)
-			_ = s.settle() // The transaction is committed. If applying it fails, that is retried before the next write.
+			return s.asNothingWritten(err)
+		case isLast:
+			s.pending = s.splitIntoRequests(changes)
+			_ = s.sendPending() // The transaction is committed. If applying it fails, that is retried before the next write.
 			return nil
 		}
 	}
 }
 
-// refused returns the error of a transaction that surely doesn't count, though
-// the outcome of one of its requests may be unknown.
-func (s *Session) refused(err error) error {
-	if t := s.trouble.Load(); t != nil && errors.Is(err, errUnsure) {
-		return t.err
+// asNothingWritten returns the error for a transaction that certainly isn't committed, although one of its requests failed with err.
+// If err says that the outcome is unknown, it is replaced by the error of the outage, which says that nothing was written.
+func (s *Session) asNothingWritten(err error) error {
+	if current := s.outage.Load(); current != nil && errors.Is(err, errUnsure) {
+		return current.err
 	}
 	return err
 }
 
+// pieceKey returns the key of piece n of the journal.
 func (k *keys) pieceKey(n int) string {
 	return fmt.Sprintf("%s%s/%06d", k.cfg.Prefix, keyJournal, n)
 }
 
+// dropJournal returns the operation that deletes the journal's mark and all its pieces.
 func (k *keys) dropJournal() clientv3.Op {
 	return clientv3.OpDelete(k.cfg.Prefix+keyJournal, clientv3.WithPrefix())
 }
 
-// pieces divides changes into requests. The last one removes the journal.
-func (k *keys) pieces(todo []change) (all [][]clientv3.Op) {
+// splitIntoRequests divides changes into requests that etcd accepts. The last request also removes the journal.
+func (k *keys) splitIntoRequests(changes []change) (requests [][]clientv3.Op) {
 	var ops []clientv3.Op
 	size := 0
-	for _, c := range todo {
-		more := len(c.Key) + len(c.Value)
-		if len(ops) == maxOps || size+more > maxBytes {
-			all = append(all, ops)
+	for _, c := range changes {
+		changeSize := len(c.Key) + len(c.Value)
+		if len(ops) == maxOps || size+changeSize > maxBytes {
+			requests = append(requests, ops)
 			ops = nil
 			size = 0
 		}
 		ops = append(ops, c.op())
-		size += more
+		size += changeSize
 	}
 
-	return append(all, append(ops, k.dropJournal()))
+	ops = append(ops, k.dropJournal())
+	return append(requests, ops)
 }
 
-// takeOver reads the sequence number, notes whose records these are and deals
-// with a journal. The caller holds mu.
+// takeOver prepares the first write of a replica that got the lock. It reads the sequence number, and records which clusters the store
+// belongs to. It then applies a committed journal of the previous holder, or removes an incomplete journal. The caller holds mu.
 func (s *Session) takeOver() error {
-	sequence := s.cfg.Prefix + keySequence
-	resp, err := within(context.Background(), func(ctx context.Context) (*clientv3.TxnResponse, error) {
-		return s.client.Txn(ctx).If(clientv3.Compare(clientv3.CreateRevision(sequence), "=", 0)).
-			Then(clientv3.OpPut(sequence, "0")).
-			Else(clientv3.OpGet(sequence)).Commit()
-	})
-	if err != nil {
-		return explain(err)
-	}
-
-	if !resp.Succeeded {
-		kv := resp.Responses[0].GetResponseRange().Kvs[0]
-		if s.sequence, err = strconv.ParseInt(string(kv.Value), 10, 64); err != nil {
-			return fmt.Errorf("%w: %s in etcd is %q", store.ErrDamaged, sequence, kv.Value)
-		}
-		s.tried = s.sequence
+	if err := s.loadSequence(); err != nil {
+		return err
 	}
 
 	clusters, err := json.Marshal(s.self.Clusters)
@@ -117,37 +106,66 @@ func (s *Session) takeOver() error {
 		return err
 	}
 
-	todo, err := s.readJournal()
+	changes, err := s.readJournal()
 	if err != nil {
 		return err
 	}
 
-	s.left = s.pieces(todo)
-	return s.settle()
+	s.pending = s.splitIntoRequests(changes)
+	return s.sendPending()
 }
 
-// readJournal returns the changes of a journal that counts, or none.
-func (s *Session) readJournal() (todo []change, err error) {
+// loadSequence reads the number of the last write from etcd. In a new store, it creates the sequence key instead. The caller holds mu.
+func (s *Session) loadSequence() error {
+	key := s.cfg.Prefix + keySequence
+	resp, err := withTimeout(context.Background(), func(ctx context.Context) (*clientv3.TxnResponse, error) {
+		isMissing := clientv3.Compare(clientv3.CreateRevision(key), "=", 0)
+		return s.client.Txn(ctx).If(isMissing).Then(clientv3.OpPut(key, "0")).Else(clientv3.OpGet(key)).Commit()
+	})
+	if err != nil {
+		return explain(err)
+	}
+	if resp.Succeeded { // The key was missing.
+		return nil
+	}
+
+	kv := resp.Responses[0].GetResponseRange().Kvs[0]
+	if s.sequence, err = strconv.ParseInt(string(kv.Value), 10, 64); err != nil {
+		return fmt.Errorf("%w: %s in etcd is %q", store.ErrDamaged, key, kv.Value)
+	}
+
+	s.tried = s.sequence
+	return nil
+}
+
+// readJournal returns the changes of a committed journal, or nil if there is no such journal.
+func (s *Session) readJournal() ([]change, error) {
 	mark, err := s.value(context.Background(), s.cfg.Prefix+keyJournal)
-	if mark == nil {
+	if err != nil || mark == nil {
 		return nil, err
 	}
 
-	n, err := strconv.Atoi(string(mark))
-	var all bytes.Buffer
-	for i := 0; i < n && err == nil; i++ {
+	damaged := func(cause error) error {
+		return fmt.Errorf("%w: the journal %s%s in etcd can't be read (%w)", store.ErrDamaged, s.cfg.Prefix, keyJournal, cause)
+	}
+
+	pieceCount, err := strconv.Atoi(string(mark))
+	if err != nil {
+		return nil, damaged(err)
+	}
+
+	var encoded bytes.Buffer
+	for i := range pieceCount {
 		piece, err := s.value(context.Background(), s.pieceKey(i))
 		if err != nil {
 			return nil, err
 		}
-		all.Write(piece)
+		encoded.Write(piece)
 	}
 
-	if err == nil {
-		err = gob.NewDecoder(&all).Decode(&todo)
+	var changes []change
+	if err := gob.NewDecoder(&encoded).Decode(&changes); err != nil {
+		return nil, damaged(err)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("%w: the journal %s%s in etcd can't be read (%w)", store.ErrDamaged, s.cfg.Prefix, keyJournal, err)
-	}
-	return todo, nil
+	return changes, nil
 }

@@ -12,8 +12,8 @@ import (
 	"alsbot/store"
 )
 
-// Open opens the store once Serve has returned. It reads from a copy at path.
-// Output goes to blobs in etcd unless output names another place.
+// Open opens the store, once Serve has returned. The store reads from a local copy at path. If output is nil, the output of commands
+// is kept in etcd too.
 func (s *Session) Open(path string, output store.Output, opts ...store.Option) (store.Store, error) {
 	if output == nil {
 		output = &blobs{s: s}
@@ -21,13 +21,14 @@ func (s *Session) Open(path string, output store.Output, opts ...store.Option) (
 	return store.OpenMirror(path, s, output, opts...)
 }
 
-// change is one record's change in etcd's own words.
+// change is the new state of one key in etcd: its value, or Absent if it is deleted. The journal stores changes in gob encoding.
 type change struct {
 	Key    string
 	Value  []byte
 	Absent bool
 }
 
+// op returns the operation that makes the change.
 func (c change) op() clientv3.Op {
 	if c.Absent {
 		return clientv3.OpDelete(c.Key)
@@ -35,16 +36,16 @@ func (c change) op() clientv3.Op {
 	return clientv3.OpPut(c.Key, string(c.Value))
 }
 
-// dataKey returns the key of a record. A bucket's name may have any byte.
+// dataKey returns the key of a record. The bucket's name is escaped, because it may contain any byte.
 func (k *keys) dataKey(bucket, key string) string {
 	return k.cfg.Prefix + keyData + url.PathEscape(bucket) + "/" + key
 }
 
-// ownKeys returns how the keys of the store's own buckets begin.
+// ownKeys returns the prefix of the keys of the store's internal buckets.
 func (k *keys) ownKeys() string { return k.cfg.Prefix + keyData + url.PathEscape(ownBuckets) }
 
-// Commit writes a transaction: in one request if it and what would take it back
-// fit in, and by the journal otherwise.
+// Commit writes a transaction. It uses one request if both the changes and their undoing fit into one, and the journal otherwise.
+// If the outcome of the request is unknown, Commit returns an error, and the changes are undone before the next write.
 func (s *Session) Commit(changes []store.Change) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -56,15 +57,16 @@ func (s *Session) Commit(changes []store.Change) error {
 	todo := make([]change, len(changes))
 	undo := make([]clientv3.Op, len(changes))
 	size := 0
+
 	for i, c := range changes {
 		key := s.dataKey(c.Bucket, c.Key)
-		todo[i] = change{key, c.New, c.New == nil}
-		undo[i] = change{key, c.Old, c.Old == nil}.op()
+		todo[i] = change{Key: key, Value: c.New, Absent: c.New == nil}
+		undo[i] = change{Key: key, Value: c.Old, Absent: c.Old == nil}.op()
 		size += len(key) + max(len(c.Old), len(c.New))
 	}
 
 	if len(todo) > maxOps || size > maxBytes {
-		return s.journal(todo)
+		return s.commitByJournal(todo)
 	}
 
 	ops := make([]clientv3.Op, len(todo))
@@ -74,25 +76,24 @@ func (s *Session) Commit(changes []store.Change) error {
 
 	err := s.write(ops)
 	if errors.Is(err, errUnsure) {
-		s.left = [][]clientv3.Op{undo}
+		s.pending = [][]clientv3.Op{undo}
 	}
 	return err
 }
 
-// prepare makes sure that nothing is left to write, and that etcd takes writes.
-// The caller holds mu.
+// prepare must precede a new write. It waits until etcd accepts writes, and sends the pending requests. The caller holds mu.
 func (s *Session) prepare() error {
-	if err := s.writable(); err != nil {
+	if err := s.awaitWritable(); err != nil {
 		return err
 	}
-	return s.settle()
+	return s.sendPending()
 }
 
-// loadPage is how many records Load asks for at once. Each may have 1 MiB.
+// loadPage is how many records Load asks for at once. Each may contain 1 MiB.
 const loadPage = 200
 
-// Load finishes what the last holder of the lock has left, and reads every
-// record. No one else writes: we have the lock.
+// Load finishes what the last holder of the lock left undone, and calls put for every record, in order. The records can't change
+// meanwhile, because this replica holds the lock.
 func (s *Session) Load(put func(bucket, key string, value []byte) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -109,18 +110,15 @@ func (s *Session) Load(put func(bucket, key string, value []byte) error) error {
 			return err
 		}
 
-		// The store's own keys sort first.
-		if from == prefix && len(resp.Kvs) > 0 && !strings.HasPrefix(string(resp.Kvs[0].Key), s.ownKeys()) {
+		// The store's internal keys sort first, and a copy writes them last. If they are missing, the copy is incomplete.
+		hasFirstRecord := from == prefix && len(resp.Kvs) > 0
+		if hasFirstRecord && !strings.HasPrefix(string(resp.Kvs[0].Key), s.ownKeys()) {
 			return fmt.Errorf("%w: a copy into it was cut off; run `alsbot store copy` again", store.ErrDamaged)
 		}
 
 		for _, kv := range resp.Kvs {
-			escaped, key, _ := strings.Cut(strings.TrimPrefix(string(kv.Key), prefix), "/")
-			bucket, err := url.PathUnescape(escaped)
-			if err == nil {
-				err = put(bucket, key, kv.Value)
-			}
-			if err != nil {
+			path := strings.TrimPrefix(string(kv.Key), prefix)
+			if err := putRecord(put, path, kv.Value); err != nil {
 				return fmt.Errorf("reading %q in etcd: %w", kv.Key, err)
 			}
 		}
@@ -129,6 +127,17 @@ func (s *Session) Load(put func(bucket, key string, value []byte) error) error {
 			return nil
 		}
 
-		from = string(resp.Kvs[len(resp.Kvs)-1].Key) + "\x00"
+		lastKey := resp.Kvs[len(resp.Kvs)-1].Key
+		from = string(lastKey) + "\x00" // This is the smallest key after lastKey.
 	}
+}
+
+// putRecord passes one record to put. path is the record's key in etcd below data/: the escaped bucket, a slash and the key.
+func putRecord(put func(bucket, key string, value []byte) error, path string, value []byte) error {
+	escaped, key, _ := strings.Cut(path, "/")
+	bucket, err := url.PathUnescape(escaped)
+	if err != nil {
+		return err
+	}
+	return put(bucket, key, value)
 }

@@ -13,35 +13,40 @@ import (
 	"alsbot/store"
 )
 
-// Serve waits until this replica has the lock. Meanwhile it calls told with the serving replica, or with the reason why that is
+// Serve waits until this replica holds the lock. Meanwhile it calls report with the serving replica, or with the reason why that is
 // unknown, whenever this may have changed. A replica that would migrate the store's schema first leaves the lock to older replicas.
 // It does so only for one lease, because they may be unable to serve.
-func (s *Session) Serve(ctx context.Context, told func(Replica, error)) error {
-	var left time.Time // left is the time since which the free lock has been left to older replicas.
+func (s *Session) Serve(ctx context.Context, report func(Replica, error)) error {
+	var yieldingSince time.Time // This is when the replica began to leave the free lock to older replicas.
 	for {
-		leave := s.olderThere(ctx) && (left.IsZero() || time.Since(left) < s.cfg.Lease)
-		holder, seen, err := s.acquire(ctx, leave)
+		yield := s.hasOlderReplica(ctx)
+		if !yieldingSince.IsZero() && time.Since(yieldingSince) >= s.cfg.Lease {
+			yield = false
+		}
+
+		holder, revision, err := s.acquire(ctx, yield)
 		switch {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case err != nil:
-			told(Replica{}, explain(err))
-			pause(ctx, patience/4)
-		case s.lock.Load() != 0:
+			report(Replica{}, explain(err))
+			pause(ctx, requestTimeout/4)
+		case s.holdsLock():
 			return s.checkOwner(ctx)
-		case holder.ID == "":
-			if left.IsZero() {
-				left = time.Now()
+		case holder.ID == "": // The lock is free, and this replica left it to others.
+			if yieldingSince.IsZero() {
+				yieldingSince = time.Now()
 			}
-			pause(ctx, patience/8)
+			pause(ctx, requestTimeout/8)
 		default:
-			left = time.Time{}
-			told(holder, nil)
-			s.waitForEnd(ctx, seen)
+			yieldingSince = time.Time{}
+			report(holder, nil)
+			s.waitForEnd(ctx, revision)
 		}
 	}
 }
 
+// pause waits for the duration d, or until ctx ends.
 func pause(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
@@ -49,36 +54,38 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// olderThere reports whether another replica is known that can serve only as long as this one doesn't change
-// the store's schema.
-func (s *Session) olderThere(ctx context.Context) bool {
-	raw, _ := s.value(ctx, s.dataKey(store.SchemaBucket, store.SchemaKey)) // acquire reports what is wrong with etcd
-	if schema, err := strconv.Atoi(string(raw)); err != nil || schema >= s.self.Schema {
+// hasOlderReplica reports whether this replica would migrate the store, while a replica with an older schema is registered. After the
+// migration, the older replica could no longer serve.
+func (s *Session) hasOlderReplica(ctx context.Context) bool {
+	raw, _ := s.value(ctx, s.dataKey(store.SchemaBucket, store.SchemaKey)) // acquire reports what is wrong with etcd.
+	schema, err := strconv.Atoi(string(raw))
+	if err != nil || schema >= s.self.Schema {
 		return false
 	}
-	all, _ := replicas(ctx, s.client, s.cfg.Prefix)
-	return slices.ContainsFunc(all, func(r Replica) bool { return r.Schema < s.self.Schema })
+
+	registered, _ := replicas(ctx, s.client, s.cfg.Prefix)
+	return slices.ContainsFunc(registered, func(r Replica) bool { return r.Schema < s.self.Schema })
 }
 
-// acquire takes the lock if it is free, unless this replica leaves it to others. Otherwise it
-// returns the holder, if there is one, and the revision at which it held the lock.
-func (s *Session) acquire(ctx context.Context, leave bool) (holder Replica, seen int64, err error) {
-	me, err := json.Marshal(s.self)
+// acquire takes the lock if it is free, unless yield is true. The caller learns from holdsLock whether this replica got the lock.
+// If the lock was taken already, acquire returns the holder, and the revision of etcd at which the holder had the lock.
+func (s *Session) acquire(ctx context.Context, yield bool) (holder Replica, revision int64, err error) {
+	selfJSON, err := json.Marshal(s.self)
 	if err != nil {
 		return holder, 0, err
 	}
 
 	key := s.cfg.Prefix + keyServing
 	lease := s.leaseID()
-	free := []clientv3.Cmp{clientv3.Compare(clientv3.CreateRevision(key), "=", 0)}
-	if leave {
+	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.CreateRevision(key), "=", 0)}
+	if yield {
 		// The comparisons contradict each other, so the lock isn't taken.
-		free = append(free, clientv3.Compare(clientv3.CreateRevision(key), ">", 0))
+		conditions = append(conditions, clientv3.Compare(clientv3.CreateRevision(key), ">", 0))
 	}
 
-	resp, err := within(ctx, func(ctx context.Context) (*clientv3.TxnResponse, error) {
-		return s.client.Txn(ctx).If(free...).
-			Then(clientv3.OpPut(key, string(me), clientv3.WithLease(lease))).
+	resp, err := withTimeout(ctx, func(ctx context.Context) (*clientv3.TxnResponse, error) {
+		return s.client.Txn(ctx).If(conditions...).
+			Then(clientv3.OpPut(key, string(selfJSON), clientv3.WithLease(lease))).
 			Else(clientv3.OpGet(key)).Commit()
 	})
 	if err != nil {
@@ -90,12 +97,12 @@ func (s *Session) acquire(ctx context.Context, leave bool) (holder Replica, seen
 		return holder, 0, nil
 	}
 
-	held := resp.Responses[0].GetResponseRange().Kvs
-	if len(held) == 0 {
+	lockEntries := resp.Responses[0].GetResponseRange().Kvs
+	if len(lockEntries) == 0 {
 		return holder, 0, nil
 	}
 
-	kv := held[0]
+	kv := lockEntries[0]
 	if err := json.Unmarshal(kv.Value, &holder); err != nil {
 		return holder, 0, fmt.Errorf("reading %s: %w", key, err)
 	}
@@ -106,18 +113,20 @@ func (s *Session) acquire(ctx context.Context, leave bool) (holder Replica, seen
 	return holder, resp.Header.Revision, nil
 }
 
-// waitForEnd returns when the holder may have given the lock up.
-func (s *Session) waitForEnd(ctx context.Context, seen int64) {
+// waitForEnd returns when the lock is deleted after the given revision of etcd, when the watch fails, or after one lease at the latest.
+func (s *Session) waitForEnd(ctx context.Context, revision int64) {
 	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), s.cfg.Lease)
 	defer cancel()
-	for resp := range s.client.Watch(ctx, s.cfg.Prefix+keyServing, clientv3.WithRev(seen+1), clientv3.WithFilterPut()) {
+
+	deletions := s.client.Watch(ctx, s.cfg.Prefix+keyServing, clientv3.WithRev(revision+1), clientv3.WithFilterPut())
+	for resp := range deletions {
 		if resp.Err() != nil || len(resp.Events) > 0 {
 			return
 		}
 	}
 }
 
-// Replicas returns the replicas that are there: the one that serves, then the others by age.
+// Replicas returns the registered replicas: first the replica that serves, then the others, the oldest first.
 func Replicas(ctx context.Context, cfg Config) ([]Replica, error) {
 	client, err := dial(cfg)
 	if err != nil {
@@ -127,9 +136,12 @@ func Replicas(ctx context.Context, cfg Config) ([]Replica, error) {
 	return replicas(ctx, client, cfg.Prefix)
 }
 
+// replicas is Replicas for an open client. It reads the lock and the replicas in one transaction, so that they are consistent.
 func replicas(ctx context.Context, client *clientv3.Client, prefix string) ([]Replica, error) {
-	resp, err := within(ctx, func(ctx context.Context) (*clientv3.TxnResponse, error) {
-		return client.Txn(ctx).Then(clientv3.OpGet(prefix+keyServing), clientv3.OpGet(prefix+keyReplicas, clientv3.WithPrefix())).Commit()
+	resp, err := withTimeout(ctx, func(ctx context.Context) (*clientv3.TxnResponse, error) {
+		getLock := clientv3.OpGet(prefix + keyServing)
+		getReplicas := clientv3.OpGet(prefix+keyReplicas, clientv3.WithPrefix())
+		return client.Txn(ctx).Then(getLock, getReplicas).Commit()
 	})
 	if err != nil {
 		return nil, explain(err)
@@ -145,6 +157,7 @@ func replicas(ctx context.Context, client *clientv3.Client, prefix string) ([]Re
 		if err := json.Unmarshal(kv.Value, &r); err != nil {
 			return nil, fmt.Errorf("reading %s in etcd: %w", kv.Key, err)
 		}
+
 		r.Serves = len(lock) > 0 && lock[0].Lease == kv.Lease
 		if r.Serves {
 			serving = append(serving, r)

@@ -20,138 +20,145 @@ import (
 const (
 	maxOps   = 100
 	maxBytes = 5 << 18 // 1.25 MiB is enough for the longest value.
-	tryFor   = patience / 3
 )
 
-// writer holds what the writes of a session share. Each write raises the
-// sequence key from the number that it expects there, so that a request that
-// arrives late, after its caller had given up, changes nothing.
+// attemptTimeout is how long one attempt of a write or a renewal may take, so that several attempts fit into requestTimeout.
+const attemptTimeout = requestTimeout / 3
+
+// writer holds the state that the writes of a session share. Each write raises the sequence key, on condition that the key still has
+// the expected number. So a request that arrives late, after its caller gave up, changes nothing.
 type writer struct {
 	mu       sync.Mutex
 	sequence int64 // sequence is the value of the sequence key, unless a write with an unknown outcome raised it.
 	tried    int64 // tried is the highest number that was sent.
-	// left has what must be written before anything else, one request each:
-	// the rest of a large transaction, or what takes a refused one back.
-	left [][]clientv3.Op
+	// pending contains the requests that must be written before anything else: the rest of a large transaction, or the undoing of a
+	// transaction whose outcome is unknown.
+	pending [][]clientv3.Op
 
-	trouble atomic.Pointer[trouble] // trouble says why nothing can be written now, or is nil.
+	outage atomic.Pointer[outage] // outage says why nothing can be written now, or is nil.
 }
 
-// trouble keeps a session from writing until recover has found that etcd takes
-// writes again.
-type trouble struct {
+// outage keeps a session from writing until tryToEndOutage finds that etcd accepts writes again.
+type outage struct {
 	err   error
 	since time.Time
 }
 
-// Ready returns nil while etcd takes writes. It overlooks a trouble that is
-// younger than patience, such as the choice of a new leader: writes wait as long.
+// Ready returns nil while etcd accepts writes. It ignores an outage that is younger than requestTimeout, such as the election of a new
+// leader, because writes wait that long.
 func (s *Session) Ready() error {
 	if err := s.Why(); err != nil {
 		return err
 	}
-	if t := s.trouble.Load(); t != nil && time.Since(t.since) > patience {
-		return t.err
+	if current := s.outage.Load(); current != nil && time.Since(current.since) > requestTimeout {
+		return current.err
 	}
 	return nil
 }
 
-// writable waits until etcd takes writes again. It returns an error if the trouble lasts longer than patience. The caller holds mu.
-func (s *Session) writable() error {
-	for s.trouble.Load() != nil {
+// awaitWritable waits for the end of an outage. It returns an error if the outage lasts longer than requestTimeout, or if the store is
+// lost. The caller holds mu, which is released during the wait.
+func (s *Session) awaitWritable() error {
+	for s.outage.Load() != nil {
 		if err := s.Ready(); err != nil {
 			return err
 		}
-		s.mu.Unlock() // recover needs it
-		time.Sleep(patience / 80)
+		s.mu.Unlock() // tryToEndOutage needs the mutex.
+		time.Sleep(requestTimeout / 80)
 		s.mu.Lock()
 	}
 	return s.Why()
 }
 
-// recover writes the pending requests in s.left, and clears s.trouble if etcd accepts them.
-func (s *Session) recover() {
+// tryToEndOutage sends the pending requests, and then an empty write, which tests etcd even if nothing is pending. The outage is over
+// only if both succeed.
+func (s *Session) tryToEndOutage() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := errors.Join(s.settle(), s.write(nil)); err == nil {
-		s.trouble.Store(nil)
+	if err := errors.Join(s.sendPending(), s.write(nil)); err == nil {
+		s.outage.Store(nil)
 	}
 }
 
-// settle sends the pending requests in s.left, in order. The caller holds mu.
-func (s *Session) settle() error {
-	for len(s.left) > 0 {
-		if err := s.write(s.left[0]); err != nil {
+// sendPending sends the requests in s.pending, in order, and keeps those that weren't written. The caller holds mu.
+func (s *Session) sendPending() error {
+	for len(s.pending) > 0 {
+		if err := s.write(s.pending[0]); err != nil {
 			return err
 		}
-		s.left = s.left[1:]
+		s.pending = s.pending[1:]
 	}
 	return nil
 }
 
-// errUnsure is wrapped by the error of a write that may count.
+// errUnsure is wrapped by the error of a write that may have taken effect.
 var errUnsure = errors.New("the outcome is unknown")
 
-// write sends operations as one transaction, which counts only while we hold the
-// lock. It repeats them until etcd has answered, for at most patience. If it
-// fails with errUnsure, the next write decides: either it finds that this one
-// counted, or it keeps it from ever counting. The caller holds mu.
+// write sends operations as one transaction, which takes effect only while this replica holds the lock. It repeats the request until
+// etcd answers, for at most requestTimeout. If it fails with errUnsure, the next write decides the outcome: that write either finds
+// that this one took effect, or keeps it from ever taking effect. The caller holds mu.
 func (s *Session) write(ops []clientv3.Op) error {
 	began := time.Now()
-	first := s.tried + 1 // This is the sequence number of the first attempt.
-	var unsure error     // This becomes errUnsure once an attempt has had an unknown outcome.
+	firstAttempt := s.tried + 1 // This is the sequence number of the first attempt.
+	var unsure error            // This becomes errUnsure once the outcome of an attempt is unknown.
 	for {
 		if err := s.Why(); err != nil {
 			return err
 		}
 
 		s.tried++
-		resp, err := s.try(ops)
+		resp, err := s.attempt(ops)
 		switch {
 		case err == nil && resp.Succeeded:
 			s.sequence = s.tried
 			return nil
-		case err == nil:
-			n, err := s.sequenceIn(resp)
+		case err == nil: // etcd answered, but the lock or the sequence number wasn't the expected one.
+			stored, err := s.sequenceIn(resp)
 			if err != nil {
 				s.Lose(err)
 				return err
 			}
-			s.sequence = n
-			if n >= first {
-				return nil // An earlier attempt of this write has succeeded.
+			s.sequence = stored
+			if stored >= firstAttempt {
+				return nil // An earlier attempt of this write succeeded.
 			}
-			continue // An earlier write with an unknown outcome has succeeded.
-		case definite(err):
-			return s.refuse(err, unsure, began)
+			continue // An earlier write with an unknown outcome succeeded.
+		case isFinalRefusal(err):
+			return s.beginOutage(err, unsure, began)
 		}
 
 		unsure = errUnsure
-		if time.Since(began) > patience {
-			return s.refuse(err, unsure, began)
+		if time.Since(began) > requestTimeout {
+			return s.beginOutage(err, unsure, began)
 		}
 
-		time.Sleep(patience / 40)
+		time.Sleep(requestTimeout / 40)
 	}
 }
 
-func (s *Session) try(ops []clientv3.Op) (*clientv3.TxnResponse, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), tryFor)
+// attempt sends ops once, in a transaction that also raises the sequence key to s.tried. The transaction requires that this replica
+// holds the lock, and that the sequence key contains s.sequence. If either is false, the response contains both keys instead.
+func (s *Session) attempt(ops []clientv3.Op) (*clientv3.TxnResponse, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), attemptTimeout)
 	defer cancel()
+
 	lock := s.cfg.Prefix + keyServing
 	sequence := s.cfg.Prefix + keySequence
+	lockIsOurs := clientv3.Compare(clientv3.CreateRevision(lock), "=", s.lock.Load())
+	sequenceIsUnchanged := clientv3.Compare(clientv3.Value(sequence), "=", decimal(s.sequence))
+	raiseSequence := clientv3.OpPut(sequence, decimal(s.tried))
+
 	return s.client.Txn(ctx).
-		If(clientv3.Compare(clientv3.CreateRevision(lock), "=", s.lock.Load()),
-			clientv3.Compare(clientv3.Value(sequence), "=", number(s.sequence))).
-		Then(append([]clientv3.Op{clientv3.OpPut(sequence, number(s.tried))}, ops...)...).
+		If(lockIsOurs, sequenceIsUnchanged).
+		Then(append([]clientv3.Op{raiseSequence}, ops...)...).
 		Else(clientv3.OpGet(lock), clientv3.OpGet(sequence)).
 		Commit()
 }
 
-func number(n int64) string { return strconv.FormatInt(n, 10) }
+func decimal(n int64) string { return strconv.FormatInt(n, 10) }
 
-// sequenceIn returns the sequence number that kept a write from counting, if it is
-// one of ours.
+// sequenceIn returns the sequence number in the response to an attempt whose conditions were false. It returns store.ErrLost unless
+// this replica still holds the lock, and the number comes from one of its own earlier attempts.
 func (s *Session) sequenceIn(resp *clientv3.TxnResponse) (int64, error) {
 	lock := resp.Responses[0].GetResponseRange()
 	sequence := resp.Responses[1].GetResponseRange()
@@ -160,17 +167,18 @@ func (s *Session) sequenceIn(resp *clientv3.TxnResponse) (int64, error) {
 	}
 
 	if len(sequence.Kvs) == 1 {
-		if n, err := strconv.ParseInt(string(sequence.Kvs[0].Value), 10, 64); err == nil && n > s.sequence && n <= s.tried {
-			return n, nil
+		stored, err := strconv.ParseInt(string(sequence.Kvs[0].Value), 10, 64)
+		isOurs := stored > s.sequence && stored <= s.tried
+		if err == nil && isOurs {
+			return stored, nil
 		}
 	}
 
 	return 0, fmt.Errorf("%w: something else changed %s%s in etcd", store.ErrLost, s.cfg.Prefix, keySequence)
 }
 
-// definite reports whether etcd has surely not done what it was asked for, and
-// won't do it if it is asked again.
-func definite(err error) bool {
+// isFinalRefusal reports whether err means that etcd certainly didn't perform the request, and would refuse a repetition too.
+func isFinalRefusal(err error) bool {
 	for _, known := range []error{
 		rpctypes.ErrNoSpace, rpctypes.ErrPermissionDenied, rpctypes.ErrAuthFailed, rpctypes.ErrTooManyOps, rpctypes.ErrRequestTooLarge,
 	} {
@@ -181,19 +189,19 @@ func definite(err error) bool {
 	return false
 }
 
-// refuse turns the error of a write into one for its callers. Until recover
-// ends the trouble, further writes get an answer at once.
-func (s *Session) refuse(err, unsure error, since time.Time) error {
+// beginOutage records that a write, which began at since, failed with err. It returns the error for the caller of that write. unsure is
+// errUnsure if the write may have taken effect, and nil otherwise. Further writes aren't sent until tryToEndOutage ends the outage.
+func (s *Session) beginOutage(err, unsure error, since time.Time) error {
 	kind := store.ErrUnavailable
 	if errors.Is(err, rpctypes.ErrNoSpace) {
 		kind = store.ErrFull
 	}
 
 	cause := explain(err)
-	t := &trouble{fmt.Errorf("%w, nothing was written: %w", kind, cause), since}
-	s.trouble.Store(t)
+	current := &outage{err: fmt.Errorf("%w, nothing was written: %w", kind, cause), since: since}
+	s.outage.Store(current)
 	if unsure != nil {
 		return fmt.Errorf("%w, %w: %w", kind, unsure, cause)
 	}
-	return t.err
+	return current.err
 }

@@ -170,7 +170,7 @@ func TestRefusedNeverCounts(t *testing.T) {
 					t.Errorf("the next one: %v", err)
 				}
 				etcd.set(nil)
-				for s.trouble.Load() != nil { // it ends by itself
+				for s.outage.Load() != nil { // it ends by itself
 					time.Sleep(10 * time.Millisecond)
 				}
 				if err := errors.Join(st.Ready(), st.Close()); err != nil {

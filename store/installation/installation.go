@@ -1,9 +1,8 @@
-// Package installation keeps the name by which nodes and locations know a store, and the names of the stores that it has succeeded.
+// Package installation keeps the name by which nodes and locations know a store, and the names of the lost stores that it replaces.
 package installation
 
 import (
 	"crypto/rand"
-	"errors"
 	"slices"
 	"strings"
 
@@ -20,61 +19,80 @@ var (
 // maxFormerly is how many lost installations a store remembers.
 const maxFormerly = 20
 
-// Identity is an installation with its past.
+// Identity is the name of an installation, with the names of the installations that it replaces.
 type Identity struct {
 	Name string `json:"installation"`
-	// Formerly has the lost installations from which `alsbot recover` has taken over, the oldest first.
+	// Formerly contains the lost installations from which `alsbot recover` took over, the oldest first.
 	Formerly []string `json:"formerly,omitempty"`
 }
 
-// Includes reports whether a name is that of the installation, or of one that it has succeeded.
+// Includes reports whether a name is that of the installation, or of a lost installation that it replaces.
 func (id Identity) Includes(name string) bool {
 	return name == id.Name || slices.Contains(id.Formerly, name)
 }
 
 // Get returns the store's identity. It has no name before the first Ensure.
-func Get(tx store.Tx) (id Identity, err error) {
-	var unread error
-	id.Name, _, err = names.Get(tx, "name")
-	id.Formerly, _, unread = lists.Get(tx, "formerly")
-	return id, errors.Join(err, unread)
+func Get(tx store.Tx) (Identity, error) {
+	name, _, err := names.Get(tx, "name")
+	if err != nil {
+		return Identity{}, err
+	}
+
+	formerly, _, err := lists.Get(tx, "formerly")
+	if err != nil {
+		return Identity{}, err
+	}
+	return Identity{Name: name, Formerly: formerly}, nil
 }
 
-// Ensure is Get, but gives the store a name if it has none.
+// Ensure returns the store's identity as Get does, but first gives the store a random name if it has none.
 func Ensure(tx store.Tx) (Identity, error) {
 	id, err := Get(tx)
-	if id.Name != "" || err != nil {
+	if err != nil || id.Name != "" {
 		return id, err
 	}
+
 	id.Name = strings.ToLower(rand.Text())
 	return id, names.Put(tx, "name", id.Name)
 }
 
-// Succeed records that the store carries on for some lost installations.
+// Succeed records that the store is the successor of some lost installations, and returns its new identity. Only the last maxFormerly
+// names are kept.
 func Succeed(tx store.Tx, lost []string) (Identity, error) {
 	id, err := Ensure(tx)
-	known := len(id.Formerly)
+	if err != nil {
+		return id, err
+	}
+
+	countBefore := len(id.Formerly)
 	for _, name := range lost {
 		if name != "" && !id.Includes(name) {
 			id.Formerly = append(id.Formerly, name)
 		}
 	}
-	if err != nil || len(id.Formerly) == known {
-		return id, err
+	if len(id.Formerly) == countBefore {
+		return id, nil
 	}
 
 	id.Formerly = id.Formerly[max(0, len(id.Formerly)-maxFormerly):]
 	return id, lists.Put(tx, "formerly", id.Formerly)
 }
 
-// Renew gives a store that comes from a snapshot a new name. Nodes can then refuse the alsbot that has written the snapshot.
-// It succeeds that one, and some others.
+// Renew gives a new name to a store that was restored from a snapshot, and records which snapshot that was. Nodes can then refuse the
+// alsbot that wrote the snapshot. The store becomes the successor of that installation, and of the installations in others.
 func Renew(tx store.Tx, snapshot string, others []string) error {
 	old, err := Get(tx)
-	if err = errors.Join(err, names.Delete(tx, "name"), names.Put(tx, "snapshot", snapshot)); err != nil {
+	if err != nil {
 		return err
 	}
-	_, err = Succeed(tx, append([]string{old.Name}, others...))
+	if err := names.Delete(tx, "name"); err != nil {
+		return err
+	}
+	if err := names.Put(tx, "snapshot", snapshot); err != nil {
+		return err
+	}
+
+	_, err = Succeed(tx, append([]string{old.Name}, others...)) // This also chooses the new name.
 	return err
 }
 
