@@ -2,8 +2,6 @@ package builtin
 
 import (
 	"context"
-	"errors"
-	"maps"
 	"slices"
 	"time"
 
@@ -19,85 +17,123 @@ import (
 // This file releases the suspect updates of a run that somebody acknowledges.
 
 const (
-	// failedHostTimeout is how long an acknowledgement waits for the reading of its victims. Afterwards, the next plan reads them.
+	// failedHostTimeout is how long an acknowledgement waits for the inspection of the run's failed hosts. If that takes longer, the next
+	// plan inspects them.
 	failedHostTimeout = 15 * time.Second
-	// answerTime is what remains for the answer, if that has a deadline.
+	// answerTime is the time that is reserved for sending the answer, if the answer has a deadline.
 	answerTime = 700 * time.Millisecond
 )
 
-// isOf returns a function that recognizes the items of a run, and of the runs that it continues.
-func isOf(tx store.Tx, r runs.Run) (func(machine.ClusterItem) bool, error) {
-	continued, err := runs.Continued(tx, r)
-	return func(item machine.ClusterItem) bool {
-		return r.State.Final() && (item.Run == r.ID || slices.ContainsFunc(continued, func(earlier runs.Run) bool { return earlier.ID == item.Run }))
-	}, err
+// suspectMatcher returns a function that reports whether an item belongs to a run, or to a run that it continues. No item matches while
+// the run hasn't ended.
+func suspectMatcher(tx store.Tx, r runs.Run) (func(machine.ClusterItem) bool, error) {
+	runIDs, err := idsWithContinued(tx, r)
+	if err != nil {
+		return nil, err
+	}
+	return func(item machine.ClusterItem) bool { return r.State.Final() && slices.Contains(runIDs, item.Run) }, nil
 }
 
-// suspectsOf returns the items about the suspect updates of a run.
+// suspectsOf returns the items about the suspect updates of a run, and of the runs that it continues.
 func suspectsOf(tx store.Tx, r runs.Run) ([]machine.ClusterItem, error) {
-	isOwn, err := isOf(tx, r)
-	all, unread := machinestore.Suspects(tx)
-	items := slices.Concat(slices.Collect(maps.Values(all))...)
-	return slices.DeleteFunc(items, func(item machine.ClusterItem) bool { return !isOwn(item) }), errors.Join(err, unread)
+	belongsToRun, err := suspectMatcher(tx, r)
+	if err != nil {
+		return nil, err
+	}
+	itemsByCluster, err := machinestore.Suspects(tx)
+	if err != nil {
+		return nil, err
+	}
+
+	var suspects []machine.ClusterItem
+	for _, items := range itemsByCluster {
+		for _, item := range items {
+			if belongsToRun(item) {
+				suspects = append(suspects, item)
+			}
+		}
+	}
+	return suspects, nil
 }
 
-// acceptSuspects releases a run's suspect ALS patches, and returns a sentence about them with a blank in front. It only marks its
-// package versions, because their victims have to be read first. People must acknowledge a lost run to unblock its queue, so that
-// alone marks none.
+// acceptSuspects releases a run's suspect ALS patches, and returns a sentence about them with a leading space. It only marks the run's
+// suspect package versions as accepted, because their failed hosts have to be inspected first. hadAny is true if the run had suspect
+// updates of either kind.
 func acceptSuspects(tx store.Tx, r *runs.Run) (hadAny bool, sentence string, err error) {
-	isOwn, err := isOf(tx, *r)
+	belongsToRun, err := suspectMatcher(tx, *r)
+	if err != nil {
+		return false, "", err
+	}
+
 	var patches []string
 	var accepted failedhost.Acknowledged
-	err = errors.Join(err, machinestore.ReviseSuspects(tx, func(_ string, item *machine.ClusterItem) {
-		switch {
-		case !isOwn(*item):
+	err = machinestore.ReviseSuspects(tx, func(_ string, item *machine.ClusterItem) {
+		if !belongsToRun(*item) {
 			return
-		case item.IsAboutPackages():
+		}
+		hadAny = true
+		if item.IsAboutPackages() {
 			accepted = append(accepted, item.Run)
-		default:
+		} else {
 			patches = append(patches, item.Subjects...)
 			item.Subjects = nil
 		}
-		hadAny = true
-	}))
+	})
+	if err != nil {
+		return false, "", err
+	}
 
-	if r.State != runs.Lost || r.Settled != nil {
-		err = errors.Join(err, machinestore.ApplyEverywhere(tx, accepted))
+	// People must acknowledge a lost run to unblock its queue, so the first acknowledgement accepts no package version.
+	if !awaitsAcknowledgement(*r) {
+		if err := machinestore.ApplyEverywhere(tx, accepted); err != nil {
+			return false, "", err
+		}
 	}
 
 	if len(patches) > 0 {
 		slices.Sort(patches)
 		sentence = " It no longer keeps schedules from installing " + prose.Series(slices.Compact(patches)) + "."
 	}
-
-	return hadAny, sentence, err
+	return hadAny, sentence, nil
 }
 
-// settleSuspects reads the victims of a run that was just acknowledged. It returns sentences, each with a blank in front, that say
-// what has become of the versions in before.
+// settleSuspects inspects the failed hosts of a run that was just acknowledged, which may release its suspect versions. It returns
+// sentences, each with a leading space, that say what became of those versions. r and before are the run and its suspect items as they
+// were before the acknowledgement.
 func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.ClusterItem) (sentences string, err error) {
-	patience := failedHostTimeout
-	if deadline, isLimited := ctx.Deadline(); isLimited {
-		patience = min(patience, time.Until(deadline)-answerTime)
+	timeout := failedHostTimeout
+	if deadline, hasDeadline := ctx.Deadline(); hasDeadline {
+		timeout = min(timeout, time.Until(deadline)-answerTime)
 	}
-
-	reading, stop := context.WithTimeout(ctx, patience)
+	inspectCtx, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
 
-	if err := c.ReviewSuspects(reading, runs.Run{Asked: time.Now(), Request: r.Request}); err != nil && reading.Err() == nil {
+	// A timeout is no error, because the next plan inspects the hosts.
+	err = c.ReviewSuspects(inspectCtx, runs.Run{Asked: time.Now(), Request: r.Request})
+	if err != nil && inspectCtx.Err() == nil {
 		return "", err
 	}
 
 	var after []machine.ClusterItem
-	var ways map[string]machine.RollbackPlan
+	var rollbackPlans map[string]machine.RollbackPlan
 	err = c.Store.View(ctx, func(tx store.Tx) (err error) {
-		if after, err = suspectsOf(tx, r); err == nil {
-			ways, err = machinestore.RollbackPlans(tx, r.Request.Cluster)
+		if after, err = suspectsOf(tx, r); err != nil {
+			return err
 		}
+		rollbackPlans, err = machinestore.RollbackPlans(tx, r.Request.Cluster)
 		return err
 	})
+	if err != nil {
+		return "", err
+	}
 
-	var released, waiting, staying, oldCode []string
+	return describeRelease(r, before, after) + rollbackAdvice(after, rollbackPlans), nil
+}
+
+// describeRelease returns sentences, each with a leading space, that say which suspect versions of a run were released and which are
+// still held back. before and after are the run's suspect items before and after its acknowledgement.
+func describeRelease(r runs.Run, before, after []machine.ClusterItem) (sentences string) {
+	var oldCode, waiting, staying []string
 	for _, item := range after {
 		switch {
 		case item.IsAboutOldCode():
@@ -108,40 +144,49 @@ func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.C
 			staying = append(staying, item.Subjects...)
 		}
 	}
+	stillHeld := slices.Concat(waiting, staying, oldCode)
 
+	var released []string
 	canUndo := false
 	for _, item := range before {
-		item.Release(func(version string) bool {
-			return slices.Contains(slices.Concat(waiting, staying, oldCode), version)
-		})
-		released = append(released, item.Subjects...)
-		canUndo = canUndo || len(item.Subjects) > 0 && len(item.Blame.Kept) > 0
+		for _, version := range item.Subjects {
+			if !slices.Contains(stillHeld, version) {
+				released = append(released, version)
+				canUndo = canUndo || len(item.Blame.Kept) > 0
+			}
+		}
 	}
 
-	say := func(versions []string, beginning, end string) {
+	addSentence := func(versions []string, beginning, end string) {
 		if len(versions) > 0 {
 			sentences += " " + beginning + prose.UpToThree(prose.Unique(versions)) + end
 		}
 	}
 
-	say(released, "All other hosts may now get ", ".")
+	addSentence(released, "All other hosts may now get ", ".")
 	if canUndo {
 		sentences += " If that was a mistake, `os undo " + r.ID + "` takes the update back and holds it back again."
 	}
 
-	say(oldCode, "Runs still hold back ", ", and leave out the restarts that have failed. Only a typed `restart` overrides that.")
-	say(waiting, "Once alsbot has read the host, it releases ", ", except for what was downgraded or excluded there.")
-	if r.State == runs.Lost && r.Settled == nil {
-		say(staying, "Runs hold ", " back until the host is healthy, or until you acknowledge this run again.")
+	addSentence(oldCode, "Runs still hold back ", ", and leave out the restarts that have failed. Only a typed `restart` overrides that.")
+	addSentence(waiting, "Once alsbot has read the host, it releases ", ", except for what was downgraded or excluded there.")
+	if awaitsAcknowledgement(r) {
+		addSentence(staying, "Runs hold ", " back until the host is healthy, or until you acknowledge this run again.")
 	} else {
-		say(staying, "Runs still hold back what was undone, downgraded or excluded: ", ".")
+		addSentence(staying, "Runs still hold back what was undone, downgraded or excluded: ", ".")
 	}
+	return sentences
+}
 
-	for _, item := range after {
-		if w, isOut := ways[item.FailedHost]; isOut && w.CanUndo && !item.Blame.Accepted {
-			return sentences + " " + failedhost.Advice(w, model.Advice{}).Text, err
+// rollbackAdvice returns the next step, with a leading space, for the first failed host whose update can be undone and wasn't accepted.
+// It returns "" if there is no such host. plansByHost contains the rollback plans of the hosts that are out of service.
+func rollbackAdvice(suspects []machine.ClusterItem, plansByHost map[string]machine.RollbackPlan) string {
+	for _, item := range suspects {
+		plan, isOutOfService := plansByHost[item.FailedHost]
+		canUndo := isOutOfService && plan.CanUndo
+		if canUndo && !item.Blame.Accepted {
+			return " " + failedhost.Advice(plan, model.Advice{}).Text
 		}
 	}
-
-	return sentences, err
+	return ""
 }

@@ -26,133 +26,141 @@ var approvalsCommand = definition{reply: call.listApprovals, effect: model.Read,
 	Example: "approvals",
 }}
 
+// listApprovals answers `approvals`: it lists the runs that wait for their start time, and then the requests that wait for a decision.
 func (c call) listApprovals(ctx context.Context) (reply.Answer, error) {
-	seen, err := c.clusters(ctx)
+	visible, err := c.clusters(ctx)
 	if err != nil {
 		return reply.Answer{}, err
 	}
 
-	t := newTable("RUN", "APPROVED", "EXPIRES", "BY", "COMMAND")
-	n := 0
+	requests := newTable("RUN", "APPROVED", "EXPIRES", "BY", "COMMAND")
+	count := 0
 	var coming []report.Event
 	var channels []string
-	err = c.Store.View(ctx, func(tx store.Tx) error {
-		if coming, err = c.Queues.Coming(tx, seen.Has); err != nil {
+	err = c.Store.View(ctx, func(tx store.Tx) (err error) {
+		if coming, err = c.Queues.Coming(tx, visible.Has); err != nil {
 			return err
 		}
 
-		return runs.EachActive(tx, func(s runs.State) bool { return s == runs.Awaiting }, func(r runs.Run) error {
-			a, ok, err := runs.GetApproval(tx, r.ID)
-			if err != nil || !ok || a.State != runs.ApprovalWaiting || !seen.Has(r.Request.Cluster) {
+		isAwaiting := func(state runs.State) bool { return state == runs.Awaiting }
+		return runs.EachActive(tx, isAwaiting, func(r runs.Run) error {
+			approval, exists, err := runs.GetApproval(tx, r.ID)
+			if err != nil {
 				return err
 			}
-			n++
-			if at := c.approvalsChannel(r, a); at != "" && !slices.Contains(channels, at) {
-				channels = append(channels, at)
+			needsDecision := exists && approval.State == runs.ApprovalWaiting
+			if !needsDecision || !visible.Has(r.Request.Cluster) {
+				return nil
 			}
-			t.row(r.ID, fmt.Sprintf("%d of %d", len(a.Votes), a.Quorum), a.Expires.UTC().Format(reply.TimeLayout), r.By.Name(), r.Text)
+
+			count++
+			if channel := c.approvalsChannel(r, approval); channel != "" && !slices.Contains(channels, channel) {
+				channels = append(channels, channel)
+			}
+			votes := fmt.Sprintf("%d of %d", len(approval.Votes), approval.Quorum)
+			requests.row(r.ID, votes, approval.Expires.UTC().Format(reply.TimeLayout), r.By.Name(), r.Text)
 			return nil
 		})
 	})
-
-	later := waitingRuns(coming)
-	if n == 0 {
-		if later != "" {
-			later += "To withdraw one, type `cancel ID`.\n"
-		}
-		return reply.Answer{Text: later + "Nothing is waiting for approval on " + c.scope(seen) +
-			". To see the last runs, type `runs`."}, err
+	if err != nil {
+		return reply.Answer{}, err
 	}
 
-	text := later + prose.Count(n, "request") + " to decide on. To see one, type `run ID`; to withdraw it, `cancel ID`. " +
+	text := waitingRuns(coming)
+	if count == 0 {
+		if text != "" {
+			text += "To withdraw one, type `cancel ID`.\n"
+		}
+		text += "Nothing is waiting for approval on " + c.scope(visible) + ". To see the last runs, type `runs`."
+		return reply.Answer{Text: text}, nil
+	}
+
+	text += prose.Count(count, "request") + " to decide on. To see one, type `run ID`; to withdraw it, `cancel ID`. " +
 		"Approve or reject with its buttons"
 	if len(channels) > 0 {
 		text += ", in:"
 	}
 
-	ans := t.answer(text)
+	ans := requests.answer(text)
 	ans.Channels = channels
-	return ans, err
+	return ans, nil
 }
 
-// waitingRuns returns a line for each run in a list of what is coming.
+// waitingRuns returns a line for each coming event that is a run. The line says when the run will start, or why it won't.
 func waitingRuns(coming []report.Event) string {
-	var b strings.Builder
+	var lines strings.Builder
 	reasons := report.Reasons{}
-	for _, e := range coming {
-		if e.Run == "" {
+	for _, event := range coming {
+		if event.Run == "" {
 			continue
 		}
 
-		will := "Will start"
-		at := when.Full(e.At.UTC())
+		forecast := "Will start"
+		at := when.Full(event.At.UTC())
 		why := ""
-		if e.InQueue {
+		if event.InQueue {
 			at = "in the queue"
 		}
-		if e.Asks {
-			will = "Will need approval"
+		if event.Asks {
+			forecast = "Will need approval"
 		}
 
-		if e.Skipped != "" {
-			will = "Won't start"
-			why = ": " + reasons.Of(e)
+		if event.Skipped != "" {
+			forecast = "Won't start"
+			why = ": " + reasons.Of(event)
 		}
 
-		fmt.Fprintf(&b, "%s: `%s`, %s (%s, run %s)%s\n", will, e.What, at, e.By, e.Run, why)
+		fmt.Fprintf(&lines, "%s: `%s`, %s (%s, run %s)%s\n", forecast, event.What, at, event.By, event.Run, why)
 	}
 
-	return b.String()
+	return lines.String()
 }
 
-// approvalsChannel returns the channel in which a run's approval request is, or will be.
-func (h *Handler) approvalsChannel(r runs.Run, a runs.Approval) string {
-	c, _ := h.Config.Cluster(r.Request.Cluster)
-	return cmp.Or(a.Channel, c.Approvals, c.Channel, r.Origin.Channel)
+// approvalsChannel returns the channel that contains a run's approval request, or that will get it.
+func (h *Handler) approvalsChannel(r runs.Run, approval runs.Approval) string {
+	cluster, _ := h.Config.Cluster(r.Request.Cluster)
+	return cmp.Or(approval.Channel, cluster.Approvals, cluster.Channel, r.Origin.Channel)
 }
 
-// byButton begins the answer to a typed decision. Decisions need the buttons, because a person who presses one has the plan in
-// front of them.
-const byButton = "Nothing changed: you can't approve or reject by typing. Use the buttons on the approval request, which shows the plan."
+// useButtons begins the answer to a typed decision. Decisions need the buttons, because a person who presses a button has the plan
+// in front of them.
+const useButtons = "Nothing changed: you can't approve or reject by typing. Use the buttons on the approval request, which shows the plan."
 
-// TypedDecision answers a decision on a run that was typed like a command. It
-// says where the run's request is and who may press. ok is false for any other
-// text.
+// TypedDecision answers a decision on a run that was typed like a command, such as `approve k3v9t2`. The answer says where the run's
+// approval request is and who may press its buttons. ok is false for any other text.
 func (h *Handler) TypedDecision(ctx context.Context, by runs.Principal, text string) (ans reply.Answer, ok bool, err error) {
 	words := decisionWords(text)
 	if words == nil {
 		return ans, false, nil
 	}
 	if len(words) == 1 {
-		return reply.Answer{Bad: true, Text: byButton + " To find open requests, type `approvals`."}, true, nil
+		return reply.Answer{Bad: true, Text: useButtons + " To find open requests, type `approvals`."}, true, nil
 	}
 
-	r, a, err := h.VisibleRun(ctx, by, strings.ToLower(words[1]))
+	r, approval, err := h.VisibleRun(ctx, by, strings.ToLower(words[1]))
 	if err != nil {
-		var unknown *runs.NotFoundError
-		isUnknown := errors.As(err, &unknown)
+		_, isUnknown := errors.AsType[*runs.NotFoundError](err)
 		ans, err = reply.Refused(err)
 		if isUnknown {
-			ans.Text = byButton + " Also, " + ans.Text + "."
+			ans.Text = useButtons + " Also, " + ans.Text + "."
 		}
 		return ans, true, err
 	}
 
-	if r.State != runs.Awaiting || a == nil || a.State != runs.ApprovalWaiting {
-		now := string(r.State)
+	needsDecision := r.State == runs.Awaiting && approval != nil && approval.State == runs.ApprovalWaiting
+	if !needsDecision {
+		state := string(r.State)
 		if r.State == runs.Awaiting {
-			now = "approved, and alsbot is checking the cluster again"
+			state = "approved, and alsbot is checking the cluster again"
 		}
-		return reply.Answer{Bad: true,
-				Text: fmt.Sprintf("Run %s isn't waiting for approval: it is %s. To see it, type `run %s`.", r.ID, now, r.ID)},
-			true, nil
+		why := fmt.Sprintf("Run %s isn't waiting for approval: it is %s. To see it, type `run %s`.", r.ID, state, r.ID)
+		return reply.Answer{Bad: true, Text: why}, true, nil
 	}
 
-	return h.whereToApprove(r, *a), true, nil
+	return h.whereToApprove(r, *approval), true, nil
 }
 
-// decisionWords returns the words of a decision that was typed like a command,
-// nil for any other text.
+// decisionWords returns the words of a decision that was typed like a command. It returns nil for any other text.
 func decisionWords(text string) []string {
 	words := strings.Fields(strings.ReplaceAll(text, "`", " "))
 	if len(words) == 0 || !slices.Contains([]string{"approve", "reject", "deny"}, strings.ToLower(words[0])) {
@@ -161,25 +169,25 @@ func decisionWords(text string) []string {
 	return words
 }
 
-// whereToApprove says where a request waits, and for whom.
-func (h *Handler) whereToApprove(r runs.Run, a runs.Approval) reply.Answer {
+// whereToApprove returns the answer that says how many approvals a run still needs, from whom, and in which channel.
+func (h *Handler) whereToApprove(r runs.Run, approval runs.Approval) reply.Answer {
 	rules := policy.Rules{Config: h.Config}
-	other := " other than the requester"
+	restriction := " other than the requester"
 	if rules.ApprovalFor(r).Self {
-		other = ""
+		restriction = ""
 	}
 
 	needs := "1 approval"
-	if n := rules.Quorum(r, a) - len(a.Votes); n > 1 {
-		needs = fmt.Sprintf("%d approvals", n)
+	if missing := rules.Quorum(r, approval) - len(approval.Votes); missing > 1 {
+		needs = fmt.Sprintf("%d approvals", missing)
 	}
 
-	ans := reply.Answer{Bad: true, Text: fmt.Sprintf("%s Run %s (%s) still needs %s from approvers on @%s%s.", byButton, r.ID,
-		r.Brief(), needs,
-		r.Request.Cluster, other)}
-	if at := h.approvalsChannel(r, a); at != "" {
+	text := fmt.Sprintf("%s Run %s (%s) still needs %s from approvers on @%s%s.",
+		useButtons, r.ID, r.Brief(), needs, r.Request.Cluster, restriction)
+	ans := reply.Answer{Bad: true, Text: text}
+	if channel := h.approvalsChannel(r, approval); channel != "" {
 		ans.Text += " Its request is in:"
-		ans.Channels = []string{at}
+		ans.Channels = []string{channel}
 	}
 
 	return ans

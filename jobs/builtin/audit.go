@@ -31,74 +31,80 @@ var auditCommand = definition{reply: call.showAudit, effect: model.Read, op: mod
 }}
 
 const (
-	maxAuditSearched = 20_000 // entries that are looked through for a list
+	maxAuditSearched = 20_000 // entries that are searched for a list
 	maxEntriesOfRun  = 40     // entries of one run that are shown
-	detailListed     = 120    // characters of an entry's detail in a list
-	detailOfRun      = 400
+	maxDetailInList  = 120    // characters of an entry's detail in a list
+	maxDetailOfRun   = 400    // characters of an entry's detail among the entries of one run
 )
 
+// showAudit answers `audit`: it shows the entries of the named run, or else the newest entries that the person may see.
 func (c call) showAudit(ctx context.Context) (reply.Answer, error) {
-	seen, err := c.auditScope(ctx)
+	scope, err := c.auditScope(ctx)
 	if err != nil {
 		return reply.Answer{}, err
 	}
 	if id := c.req.Arg(0); id != "" {
-		return c.auditOf(ctx, seen, id)
+		return c.auditOf(ctx, scope, id)
 	}
 
-	var list []auditlog.Entry
+	var entries []auditlog.Entry
 	var head auditlog.Entry
-	more := false
+	hasMore := false
 	err = c.Store.View(ctx, func(tx store.Tx) (err error) {
 		if head, err = auditlog.LastEntry(tx); err != nil {
 			return err
 		}
-		return auditlog.EachEntry(tx, func(en auditlog.Entry) bool {
-			if (seen.shows(c.clusterOf(tx, en)) || seen.showsGroupRun(tx, en)) && !en.OfRenaming() {
-				list = append(list, en)
+		return auditlog.EachEntry(tx, func(entry auditlog.Entry) bool {
+			isVisible := scope.shows(c.clusterOf(tx, entry)) || scope.showsGroupRun(tx, entry)
+			if isVisible && !entry.OfRenaming() {
+				entries = append(entries, entry)
 			}
-			more = len(list) == maxRows || head.Seq-en.Seq >= maxAuditSearched
-			return !more
+			hasMore = len(entries) == maxRows || head.Seq-entry.Seq >= maxAuditSearched
+			return !hasMore
 		})
 	})
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	if len(list) == 0 && more {
+
+	if len(entries) == 0 && hasMore {
 		return reply.Answer{Text: "No recent entry of the audit log is one that you can see. " +
 			"To print the whole log, run `alsbot audit export --format jsonl` on the alsbot host."}, nil
 	}
-	if len(list) == 0 {
+	if len(entries) == 0 {
 		return reply.Answer{Text: "The audit log has no entries that you can see yet. " +
 			"To see which clusters you operate, type `whoami`."}, nil
 	}
 
 	text := fmt.Sprintf("Newest entries first. For all of one run, type `audit RUN`. The log's head is `%s`.", head.Head())
-	if more {
+	if hasMore {
 		text += " To print the whole log, run `alsbot audit export --format jsonl` on the alsbot host."
 	}
-	return entryTable(list, detailListed).answer(text), nil
+	return entryTable(entries, maxDetailInList).answer(text), nil
 }
 
-// auditOf shows the entries of one run, also of one that retention has removed.
-func (h *Handler) auditOf(ctx context.Context, seen auditScope, id string) (reply.Answer, error) {
-	var list []auditlog.Entry
-	older := false
-	ofGroup := false
+// auditOf shows the audit entries of one run, even if retention removed the run's record.
+func (h *Handler) auditOf(ctx context.Context, scope auditScope, id string) (reply.Answer, error) {
+	var entries []auditlog.Entry
+	hasOlder := false
+	isVisibleGroupRun := false
 	cluster := ""
 	err := h.Store.View(ctx, func(tx store.Tx) (err error) {
-		list, older, err = auditlog.EntriesOf(tx, id, maxEntriesOfRun)
-		for _, en := range list {
-			cluster = cmp.Or(cluster, h.clusterOf(tx, en))
-			ofGroup = ofGroup || seen.showsGroupRun(tx, en)
+		if entries, hasOlder, err = auditlog.EntriesOf(tx, id, maxEntriesOfRun); err != nil {
+			return err
 		}
-		return err
+		for _, entry := range entries {
+			cluster = cmp.Or(cluster, h.clusterOf(tx, entry))
+			isVisibleGroupRun = isVisibleGroupRun || scope.showsGroupRun(tx, entry)
+		}
+		return nil
 	})
 	if err != nil {
 		return reply.Answer{}, err
 	}
 
-	if len(list) == 0 || !seen.shows(cluster) && !ofGroup {
+	isVisible := scope.shows(cluster) || isVisibleGroupRun
+	if len(entries) == 0 || !isVisible {
 		return reply.Answer{}, &model.Refusal{
 			Text: fmt.Sprintf("The audit log has no run %s on a cluster that you operate", model.Code(id)),
 			Next: model.Advise("To see the last runs, type %s; to see your access, %s", model.Typed("runs"), model.Typed("whoami")),
@@ -106,35 +112,41 @@ func (h *Handler) auditOf(ctx context.Context, seen auditScope, id string) (repl
 	}
 
 	text := ""
-	if older {
+	if hasOlder {
 		text = fmt.Sprintf("The newest %d entries of run %s.", maxEntriesOfRun, id)
 	}
-	return entryTable(list, detailOfRun).answer(text), nil
+	return entryTable(entries, maxDetailOfRun).answer(text), nil
 }
 
 // auditScope is what a person may see of the audit log.
 type auditScope struct {
-	operates map[string]bool
-	all      bool // the person operates every cluster
+	operates    map[string]bool
+	operatesAll bool // the person operates every cluster
 }
 
-// shows reports whether an entry about a cluster, "" for none, is shown.
-func (s auditScope) shows(cluster string) bool { return s.operates[cluster] || s.all }
+// shows reports whether the person may see the entries about a cluster. cluster is "" for entries that belong to no cluster.
+func (s auditScope) shows(cluster string) bool { return s.operates[cluster] || s.operatesAll }
 
-// showsGroupRun reports whether an entry belongs to a run on a group, all of whose members are shown.
-func (s auditScope) showsGroupRun(tx store.Tx, en auditlog.Entry) bool {
-	if en.Cluster != "" || en.Run == "" {
+// showsGroupRun reports whether an entry belongs to a run on a group, and the person may see the entries of all its members.
+func (s auditScope) showsGroupRun(tx store.Tx, entry auditlog.Entry) bool {
+	if entry.Cluster != "" || entry.Run == "" {
 		return false
 	}
-	r, _, _ := runs.Head(tx, en.Run) // Without the run's record, only operators of all clusters see the entry.
-	return len(r.Members) > 0 && !slices.ContainsFunc(r.Members, func(m runs.Member) bool { return !s.shows(m.Cluster) })
+
+	r, _, _ := runs.Head(tx, entry.Run) // Without the run's record, only operators of all clusters see the entry.
+	for _, member := range r.Members {
+		if !s.shows(member.Cluster) {
+			return false
+		}
+	}
+	return len(r.Members) > 0
 }
 
-// auditScope refuses a person who operates no cluster, or not the one that
-// they name, or whose rights cannot be looked up.
+// auditScope returns what the person may see of the audit log. It returns an error if they operate no cluster, or not the cluster that
+// the call names, or if their rights cannot be looked up.
 func (c call) auditScope(ctx context.Context) (auditScope, error) {
-	if only := c.req.Cluster; only != "" {
-		return auditScope{operates: map[string]bool{only: true}}, c.Rights.RequireRole(ctx, c.By, reply.Operator, only)
+	if cluster := c.req.Cluster; cluster != "" {
+		return auditScope{operates: map[string]bool{cluster: true}}, c.Rights.RequireRole(ctx, c.By, reply.Operator, cluster)
 	}
 
 	operated, err := c.Rights.ClustersWithRole(ctx, c.By, reply.Operator)
@@ -143,42 +155,44 @@ func (c call) auditScope(ctx context.Context) (auditScope, error) {
 	}
 
 	if members, isGroup := c.Config.Group(c.req.Group); isGroup && c.req.Group != config.GroupAll {
-		operated = slices.DeleteFunc(operated, func(cl config.Cluster) bool { return !access.Clusters(members).Has(cl.Name) })
+		isOutsideGroup := func(cluster config.Cluster) bool { return !access.Clusters(members).Has(cluster.Name) }
+		operated = slices.DeleteFunc(operated, isOutsideGroup)
 	}
 
-	s := auditScope{operates: map[string]bool{}, all: len(operated) == len(c.Config.Clusters)}
-	for _, cl := range operated {
-		s.operates[cl.Name] = true
+	scope := auditScope{operates: map[string]bool{}, operatesAll: len(operated) == len(c.Config.Clusters)}
+	for _, cluster := range operated {
+		scope.operates[cluster.Name] = true
 	}
 
-	if len(s.operates) == 0 && len(c.Config.Clusters) > 0 {
-		return s, access.MissingRole(reply.Operator, c.req.Group)
+	if len(scope.operates) == 0 && len(c.Config.Clusters) > 0 {
+		return scope, access.MissingRole(reply.Operator, c.req.Group)
 	}
-	return s, nil
+	return scope, nil
 }
 
-// clusterOf returns the cluster of an entry, which may have got another name since. An entry of an
-// earlier version names only its run.
-func (h *Handler) clusterOf(tx store.Tx, en auditlog.Entry) string {
-	if c, ok := h.Config.Cluster(en.Cluster); ok {
-		return c.Name
+// clusterOf returns the present name of an entry's cluster, which may have been renamed since. An entry that an earlier version of
+// alsbot wrote names only its run, so the run's record gives the cluster.
+func (h *Handler) clusterOf(tx store.Tx, entry auditlog.Entry) string {
+	if cluster, ok := h.Config.Cluster(entry.Cluster); ok {
+		return cluster.Name
 	}
-	if en.Cluster != "" || en.Run == "" {
-		return en.Cluster
+	if entry.Cluster != "" || entry.Run == "" {
+		return entry.Cluster
 	}
-	r, _, _ := runs.Get(tx, en.Run) // Without the run's record, only operators of all clusters see the entry.
+	r, _, _ := runs.Get(tx, entry.Run) // Without the run's record, only operators of all clusters see the entry.
 	return r.Request.Cluster
 }
 
-func entryTable(list []auditlog.Entry, detail int) *table {
+// entryTable returns a table with a row for each audit entry. A detail of more than maxDetail characters is cut.
+func entryTable(entries []auditlog.Entry, maxDetail int) *table {
 	t := newTable("ENTRY", "AT", "BY", "WHAT", "RUN", "DETAIL")
-	for _, en := range list {
-		text := reply.OneLine(en.Detail)
-		if r := []rune(text); len(r) > detail {
-			text = string(r[:detail-1]) + "…"
+	for _, entry := range entries {
+		detail := reply.OneLine(entry.Detail)
+		if runes := []rune(detail); len(runes) > maxDetail {
+			detail = string(runes[:maxDetail-1]) + "…"
 		}
-		t.row(strconv.FormatUint(en.Seq, 10), en.At.UTC().Format(reply.TimeLayout), reply.OneLine(en.By.Name()),
-			strings.ReplaceAll(en.Action, "_", " "), en.Run, text)
+		t.row(strconv.FormatUint(entry.Seq, 10), entry.At.UTC().Format(reply.TimeLayout), reply.OneLine(entry.By.Name()),
+			strings.ReplaceAll(entry.Action, "_", " "), entry.Run, detail)
 	}
 	return t
 }

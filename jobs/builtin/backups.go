@@ -26,7 +26,8 @@ var acceptCommand = definition{reply: call.acceptBackup, effect: model.Change, o
 	Summary: "accept a backup that is smaller or incomplete, or data that is gone",
 	Listing: model.HelpListing{Topic: model.TopicBackup, Rank: 110, Text: "accept a smaller backup"},
 	Detail: "Only an approver can accept a backup. Without Slack, an operator can. The audit log records who has accepted it.\n" +
-		"A suspect backup can be accepted if its small size, or a path that has become empty, is all that is wrong. It then counts as verified. " +
+		"A suspect backup can be accepted if its small size, or a path that has become empty, is all that is wrong. " +
+		"It then counts as verified. " +
 		"alsbot copies it, applies retention, and compares the size of later backups with it. The file keeps its name. " +
 		"For files, that size stays normal, and a path that has become empty may be empty from then on.\n" +
 		"For an incomplete backup, this says that its gaps are intended. Later backups of its series may have the same gaps, but no others.\n" +
@@ -35,8 +36,8 @@ var acceptCommand = definition{reply: call.acceptBackup, effect: model.Change, o
 	Params:  []model.Param{{Name: "ID", Kind: model.KindName, Help: "the ID of a suspect or incomplete backup, as `backups` shows it"}},
 }}
 
-// acceptBackup makes a verified backup of one that is suspect only because of its size. It also lets its emptied paths be empty,
-// and accepts its gaps.
+// acceptBackup answers `backups accept`. A backup that is suspect only because of its size becomes verified. Paths that became empty in
+// the backup may be empty from then on, and its gaps count as intended. For the last backup of data that vanished, see acceptLoss.
 func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 	id := c.req.Arg(0)
 	if c.req.Group != "" {
@@ -45,104 +46,131 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 	}
 
 	maker, err := c.makerOf(ctx, id)
-	role := reply.Approver
-	if !c.Config.HasSlack() { // Nobody is an approver then, and a backup of data that has shrunk would fail for ever.
-		role = reply.Operator
-	}
-	if err == nil {
-		err = c.Rights.RequireRole(ctx, c.By, role, maker.Request.Cluster)
-	}
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	if ans, err := c.acceptLoss(ctx, maker.Request.Cluster, id); ans.Text != "" || err != nil {
+	cluster := maker.Request.Cluster
+
+	role := reply.Approver
+	if !c.Config.HasSlack() { // Nobody is an approver then, and a backup of data that shrank would fail for ever.
+		role = reply.Operator
+	}
+	if err := c.Rights.RequireRole(ctx, c.By, role, cluster); err != nil {
+		return reply.Answer{}, err
+	}
+
+	if ans, err := c.acceptLoss(ctx, cluster, id); ans.Text != "" || err != nil {
 		return ans, err
 	}
 
-	var b runs.Backup
-	var emptied source.Note
-	var gaps source.Notes
-	var counted followup.Backups // A backup that was verified before has had its copies and its retention.
-	cluster := maker.Request.Cluster
-	_, err = c.Ledger.Transition(ctx, maker.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
-		if b, err = c.acceptable(tx, cluster, id); err != nil {
+	var accepted acceptance
+	var followUp followup.Backups // It stays empty for a backup that was verified before, whose copies and retention are done.
+	_, err = c.Ledger.Transition(ctx, maker.ID, c.By, func(tx store.Tx, r *runs.Run) error {
+		backup, err := c.acceptable(tx, cluster, id)
+		if err != nil {
 			return err
 		}
 
-		emptied, _ = b.Notes.Of(source.Emptied)
-		gaps = acceptableGaps(b)
-		if b.Verdict != backups.Verified {
-			b.Verdict = backups.Verified
-			b.AcceptedBy = c.By.Name()
-			counted = followup.Accepted(r, id)
+		accepted.emptied, _ = backup.Notes.Of(source.Emptied)
+		accepted.gaps = acceptableGaps(backup)
+		if backup.Verdict != backups.Verified {
+			backup.Verdict = backups.Verified
+			backup.AcceptedBy = c.By.Name()
+			followUp = followup.Accepted(r, id)
 		}
-
-		if err := runs.UpdateBackups(tx, cluster, func(old runs.Backup) (runs.Backup, bool) {
-			if old.Run == id {
-				old.Verdict = b.Verdict
-				old.AcceptedBy = b.AcceptedBy
-			} else if old.Series() != b.Series() || old.At.Before(b.At) || old.Verdict != backups.Verified {
-				return old, false
-			}
-			old.AcceptedGaps = old.AcceptedGaps.With(gaps)
-			old.Notes = old.Notes.AllowingEmpty(emptied.Subjects).MarkIntended(old.AcceptedGaps, coverage.Terms{}.IgnoresPath)
-			return old, true
-		}); err != nil {
+		accepted.backup = backup
+		if err := runs.UpdateBackups(tx, cluster, accepted.applyTo); err != nil {
 			return err
 		}
 
-		if b.File == "" { // The run was an export, and this archive was its only result.
+		if backup.File == "" { // The run was an export, and this archive was its only result.
 			r.Next = model.Advise("%s has accepted this backup, so it counts. To see it, type %s.", c.By.Name(),
 				model.Typed("backups @"+cluster))
 		}
 
-		detail := fmt.Sprintf("backup %s, %s", id, prose.Size(archives.DataSize(b)))
-		if len(emptied.Subjects) > 0 {
-			detail += ", with no files in " + emptied.Names()
+		if err := runs.Record(tx, c.By, "backup_accepted", r.ID, accepted.auditDetail(c.req.Reason)); err != nil {
+			return err
 		}
-
-		for _, gap := range gaps {
-			detail += "; " + gap.String()
+		if err := followUp.Create(tx, c.Config); err != nil {
+			return err
 		}
-
-		if c.req.Reason != "" {
-			detail += ": " + c.req.Reason
-		}
-
-		return errors.Join(runs.Record(tx, c.By, "backup_accepted", r.ID, detail), counted.Create(tx, c.Config),
-			runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}))
+		return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID})
 	})
 	if err != nil {
 		return reply.Answer{}, err
 	}
 
-	counted.Kick(c.Kick)
+	followUp.Kick(c.Kick)
 	text := fmt.Sprintf("%s has accepted backup %s of @%s.", c.By.Name(), id, cluster)
-	if len(emptied.Subjects) > 0 {
-		text += " From now on, " + emptied.Names() + " may be empty on " + b.Node + "."
-	}
-	if b.AcceptedBy != "" {
-		text += " Later backups are compared with its size, " + prose.Size(archives.DataSize(b)) + "."
-	}
-
-	for _, gap := range gaps {
-		text += " This gap is intended from now on: " + gap.String() + "."
-		if gap.IsAcceptedAsAKind() {
-			text += " That covers all gaps of this kind in " + b.Series() + "."
-		}
-	}
-
-	return reply.Answer{Public: true, Text: text}, nil
+	return reply.Answer{Public: true, Text: text + accepted.describeConsequences()}, nil
 }
 
-// acceptableGaps returns the gaps that accepting a backup settles. Accepting the size of a suspect backup settles none, because its
-// result hasn't asked about them.
-func acceptableGaps(b runs.Backup) (gaps source.Notes) {
-	if !b.IsIncomplete() {
+// acceptance is what a person accepts with `backups accept`.
+type acceptance struct {
+	backup  runs.Backup  // the accepted backup, with its new verdict
+	emptied source.Note  // the paths that may be empty from now on
+	gaps    source.Notes // the gaps that are intended from now on
+}
+
+// applyTo returns a stored backup with the acceptance applied, and reports whether the acceptance concerns that backup. It concerns the
+// accepted backup itself, and the verified backups of the same series that aren't older.
+func (a acceptance) applyTo(stored runs.Backup) (runs.Backup, bool) {
+	isAccepted := stored.Run == a.backup.Run
+	isLaterInSeries := stored.Series() == a.backup.Series() && !stored.At.Before(a.backup.At)
+	switch {
+	case isAccepted:
+		stored.Verdict = a.backup.Verdict
+		stored.AcceptedBy = a.backup.AcceptedBy
+	case !isLaterInSeries || stored.Verdict != backups.Verified:
+		return stored, false
+	}
+
+	stored.AcceptedGaps = stored.AcceptedGaps.With(a.gaps)
+	stored.Notes = stored.Notes.AllowingEmpty(a.emptied.Subjects).MarkIntended(stored.AcceptedGaps, coverage.Terms{}.IgnoresPath)
+	return stored, true
+}
+
+// auditDetail describes the acceptance for the audit log. reason is the reason that the person gave, or "".
+func (a acceptance) auditDetail(reason string) string {
+	detail := fmt.Sprintf("backup %s, %s", a.backup.Run, prose.Size(archives.DataSize(a.backup)))
+	if len(a.emptied.Subjects) > 0 {
+		detail += ", with no files in " + a.emptied.Names()
+	}
+	for _, gap := range a.gaps {
+		detail += "; " + gap.String()
+	}
+	if reason != "" {
+		detail += ": " + reason
+	}
+	return detail
+}
+
+// describeConsequences returns sentences, each with a leading space, that say what the acceptance means for later backups.
+func (a acceptance) describeConsequences() (text string) {
+	if len(a.emptied.Subjects) > 0 {
+		text += " From now on, " + a.emptied.Names() + " may be empty on " + a.backup.Node + "."
+	}
+	if a.backup.AcceptedBy != "" {
+		text += " Later backups are compared with its size, " + prose.Size(archives.DataSize(a.backup)) + "."
+	}
+
+	for _, gap := range a.gaps {
+		text += " This gap is intended from now on: " + gap.String() + "."
+		if gap.IsAcceptedAsAKind() {
+			text += " That covers all gaps of this kind in " + a.backup.Series() + "."
+		}
+	}
+	return text
+}
+
+// acceptableGaps returns the gaps that count as intended once a backup is accepted. Accepting the size of a suspect backup accepts no
+// gap, because the result of that backup didn't ask the person about its gaps.
+func acceptableGaps(backup runs.Backup) (gaps source.Notes) {
+	if !backup.IsIncomplete() {
 		return nil
 	}
 
-	for _, gap := range b.Notes.Gaps() {
+	for _, gap := range backup.Notes.Gaps() {
 		if gap.CanBeAccepted() {
 			gaps = append(gaps, gap)
 		}
@@ -150,23 +178,27 @@ func acceptableGaps(b runs.Backup) (gaps source.Notes) {
 	return gaps
 }
 
-// makerOf returns the run that made a backup. People who may not see its cluster are told that there is no such backup.
+// makerOf returns the run that made a backup. For people who may not see its cluster, the error says that there is no such backup.
 func (c call) makerOf(ctx context.Context, id string) (r runs.Run, err error) {
-	var found []runs.Backup
+	var matches []runs.Backup
 	if err := c.Store.View(ctx, func(tx store.Tx) (err error) {
 		const exceptNoCluster = "" // The search covers the backups of all clusters.
-		found, err = runs.BackupsElsewhere(tx, exceptNoCluster, []string{id})
+		matches, err = runs.BackupsElsewhere(tx, exceptNoCluster, []string{id})
 		return err
 	}); err != nil {
 		return r, err
 	}
 
 	unknown := noSuchBackup(id)
-	if len(found) == 0 || c.req.Cluster != "" && c.req.Cluster != found[0].Cluster {
+	if len(matches) == 0 {
+		return r, unknown
+	}
+	backup := matches[0]
+	if c.req.Cluster != "" && c.req.Cluster != backup.Cluster {
 		return r, unknown
 	}
 
-	makerID := cmp.Or(found[0].Of, id) // An archive has the ID of its run. The file of a hook or a procedure names its run in Of.
+	makerID := cmp.Or(backup.Of, id) // An archive has the ID of its run. The file of a hook or a procedure names its run in Of.
 	r, _, err = c.VisibleRun(ctx, c.By, makerID)
 	if _, ok := errors.AsType[*runs.NotFoundError](err); ok {
 		return r, unknown
@@ -180,51 +212,60 @@ func noSuchBackup(id string) error {
 }
 
 // acceptable returns a backup of a cluster, or the refusal that says why nobody can accept it now.
-func (c call) acceptable(tx store.Tx, cluster, id string) (b runs.Backup, err error) {
-	all, err := runs.Backups(tx, cluster)
-	i := slices.IndexFunc(all, func(b runs.Backup) bool { return b.Run == id })
-	if err != nil || i < 0 {
-		return b, cmp.Or(err, noSuchBackup(id))
+func (c call) acceptable(tx store.Tx, cluster, id string) (backup runs.Backup, err error) {
+	stored, err := runs.Backups(tx, cluster)
+	if err != nil {
+		return backup, err
 	}
-	b = all[i]
-	if _, isEmptied := b.Notes.Of(source.Emptied); isEmptied && b.Verdict == backups.Verified {
-		return b, nil
+	i := slices.IndexFunc(stored, func(candidate runs.Backup) bool { return candidate.Run == id })
+	if i < 0 {
+		return backup, noSuchBackup(id)
 	}
-	if len(acceptableGaps(b)) > 0 {
-		return b, nil
+	backup = stored[i]
+
+	// Emptied paths and gaps can be accepted without the checks below, which are about accepting a size.
+	if _, isEmptied := backup.Notes.Of(source.Emptied); isEmptied && backup.Verdict == backups.Verified {
+		return backup, nil
+	}
+	if len(acceptableGaps(backup)) > 0 {
+		return backup, nil
 	}
 
-	later := slices.IndexFunc(all, func(o runs.Backup) bool {
-		return o.Series() == b.Series() && o.Good() && o.At.After(b.At) && !o.At.After(time.Now())
+	later := slices.IndexFunc(stored, func(other runs.Backup) bool {
+		isLater := other.At.After(backup.At) && !other.At.After(time.Now())
+		return isLater && other.Series() == backup.Series() && other.Good()
 	})
-	// Retention follows, which a freeze may forbid.
+
+	// Retention follows an acceptance, and a freeze may forbid retention.
 	prune, err := c.Queues.Forecast(tx, runs.Run{By: c.By, Effect: model.Change, State: runs.Planned,
 		Request: model.Request{Operation: "backups prune", Cluster: cluster}})
+	if err != nil {
+		return backup, err
+	}
+
 	var why string
 	next := model.Advise("To see the backups, type %s", model.Typed("backups @"+cluster))
 	switch {
-	case err != nil:
-		return b, err
-	case b.IsIncomplete():
-		gap := b.Notes.Gaps()[0]
+	case backup.IsIncomplete():
+		gap := backup.Notes.Gaps()[0]
 		why = "this gap of backup " + id + " can't be accepted: " + gap.String()
 		next = model.Advice{Text: gap.Advice()}
-	case b.AcceptedBy != "":
-		why = b.AcceptedBy + " has already accepted backup " + id
-	case b.Verdict == backups.Verified:
+	case backup.AcceptedBy != "":
+		why = backup.AcceptedBy + " has already accepted backup " + id
+	case backup.Verdict == backups.Verified:
 		why = "backup " + id + " is already verified"
-	case !b.OnlySmall:
+	case !backup.OnlySmall:
 		why = "only a backup whose sole doubt is its size can be accepted"
-		next = model.Advise("To see what is wrong with this one, type %s", model.Typed("run "+cmp.Or(b.Of, id)))
-	case !slices.ContainsFunc(b.Places(), backups.Copy.Good):
+		next = model.Advise("To see what is wrong with this one, type %s", model.Typed("run "+cmp.Or(backup.Of, id)))
+	case !slices.ContainsFunc(backup.Places(), backups.Copy.Good):
 		why = "the file of backup " + id + " is gone or has changed"
 	case later >= 0:
-		why = "a later backup, " + all[later].Run + ", is verified"
+		why = "a later backup, " + stored[later].Run + ", is verified"
 	case prune.Ends():
 		why = prune.Why
 		next = model.Advise("Accept the backup after the freeze")
 	default:
-		return b, nil
+		return backup, nil
 	}
-	return b, &model.Refusal{Text: "Nothing changed: " + why, Next: next}
+	return backup, &model.Refusal{Text: "Nothing changed: " + why, Next: next}
 }

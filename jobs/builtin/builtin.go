@@ -27,25 +27,26 @@ func (h *Handler) RecordRefused(ctx context.Context, a reply.Ask, req model.Requ
 	if !ans.Bad {
 		return
 	}
-
-	about := ""
-	switch words := decisionWords(a.Text); {
-	case len(words) > 1:
-		about = strings.ToLower(words[1])
-	case words == nil && req.Operation == "":
+	decision := decisionWords(a.Text)
+	isTypingMistake := decision == nil && req.Operation == ""
+	if isTypingMistake {
 		return
 	}
 
+	// If the text names a run, the entry belongs to that run and its cluster.
+	runID := ""
+	if len(decision) > 1 {
+		runID = strings.ToLower(decision[1])
+	}
 	if op, ok := h.Commands.Find(req.Operation); ok && op.Builtin {
-		about = req.Arg(0)
+		runID = req.Arg(0)
 	}
 
-	f := runs.Refusal{By: a.By, Cluster: req.Cluster, What: reply.OneLine(a.Text), Why: ans.Text}
-	if r, _, err := h.Ledger.Load(ctx, about); err == nil {
-		f.Run, f.Cluster = r.ID, r.Request.Cluster
+	refusal := runs.Refusal{By: a.By, Cluster: req.Cluster, What: reply.OneLine(a.Text), Why: ans.Text}
+	if r, _, err := h.Ledger.Load(ctx, runID); err == nil {
+		refusal.Run, refusal.Cluster = r.ID, r.Request.Cluster
 	}
-
-	access.RecordRefusal(ctx, h.Ledger, h.Log, f)
+	access.RecordRefusal(ctx, h.Ledger, h.Log, refusal)
 }
 
 // Handler answers the built-in commands from the store and the config.
@@ -59,22 +60,22 @@ type Handler struct {
 	Queues   *queue.Manager
 	Outputs  *output.Reader
 	Kick     func(run string) // wakes the driver of a run
-	// ReviewSuspects reads the victims of suspect updates, as Planner.ReviewSuspects does.
+	// ReviewSuspects inspects the hosts that failed with suspect updates, as Planner.ReviewSuspects does.
 	ReviewSuspects func(context.Context, runs.Run) error
 
 	listings sharedRead[[]listedCluster] // The health of a cluster is computed from its recent runs, which takes milliseconds.
 	notables sharedRead[notable]         // After a bad night, the first line of `runs` counts hundreds of runs.
 }
 
-// definition is a built-in command: its grammar, its help and its answer. reply answers at once, and instead returns another
-// command to request in its place. A command with neither becomes a run.
+// definition is a built-in command: its grammar, its help and its answer. The function reply answers at once. The function instead
+// returns another command, which is requested in place of this one. A command with neither function becomes a run.
 type definition struct {
 	op      model.Operation
 	onHosts model.Operation // onHosts is set if the help differs for plain hosts.
 	effect  model.Effect
 	reply   func(call, context.Context) (reply.Answer, error)
 	instead func(call, context.Context) (command string, err error)
-	// takesRemoved is true for a command that may name a cluster which has left the config. It calls resolve itself.
+	// takesRemoved is true for a command that may name a cluster which was removed from the config. Such a command calls resolve itself.
 	takesRemoved bool
 }
 
@@ -96,36 +97,37 @@ var definitions = []definition{
 // Operations lists the operations of als and the built-in commands, in the order of help.
 var Operations = catalogue(definitions)
 
-func catalogue(own []definition) model.Catalogue {
-	var all model.Catalogue
+// catalogue returns the operations on clusters, followed by the given built-in commands.
+func catalogue(builtins []definition) model.Catalogue {
+	var commands model.Catalogue
 	for _, op := range ops.Operations {
-		all = append(all, op.WithCommonFlags())
+		commands = append(commands, op.WithCommonFlags())
 	}
 
-	for _, b := range own {
-		if _, known := all.Find(b.op.Name); known {
+	for _, def := range builtins {
+		if _, known := commands.Find(def.op.Name); known {
 			continue // The parser defines this command itself.
 		}
-		op := b.completed(b.op)
-		if b.onHosts.Name != "" {
-			op = model.Both(op, b.completed(b.onHosts))
+		op := def.completed(def.op)
+		if def.onHosts.Name != "" {
+			op = model.Both(op, def.completed(def.onHosts))
 		}
-		all = append(all, op)
+		commands = append(commands, op)
 	}
 
-	return all
+	return commands
 }
 
-// completed returns a form of the command with the fields that follow from its definition.
-func (b definition) completed(op model.Operation) model.Operation {
+// completed returns op, which is one form of the command, with the fields that follow from the command's definition.
+func (d definition) completed(op model.Operation) model.Operation {
 	op.Family = model.FamilyBuiltin
-	op.Builtin = b.reply != nil || b.instead != nil
-	op.Effect = model.FixedEffect(b.effect)
+	op.Builtin = d.reply != nil || d.instead != nil
+	op.Effect = model.FixedEffect(d.effect)
 	return op
 }
 
-// storedAnswer is the answer to a delivery, so the same delivery gets the same
-// answer and has no second effect.
+// storedAnswer is the answer to one delivery of a command. If the delivery is repeated, it gets the same answer and has no second
+// effect.
 type storedAnswer struct {
 	At     time.Time    `json:"at"`
 	Answer reply.Answer `json:"answer"`
@@ -137,15 +139,16 @@ var storedAnswers = store.Bucket[storedAnswer]{Name: "deliveries"} // by the key
 // answer, so that a repeated delivery has no second effect.
 func (h *Handler) Answer(ctx context.Context, a reply.Ask, req model.Request) (ans reply.Answer, instead string, err error) {
 	command := h.find(req.Operation)
-	changes := command.effect != model.Read
-	if changes {
-		var done storedAnswer
-		var again bool
-		if err := h.Store.View(ctx, func(tx store.Tx) (err error) {
-			done, again, err = storedAnswers.Get(tx, a.Key)
+	isChange := command.effect != model.Read
+	if isChange {
+		var stored storedAnswer
+		var isRepeated bool
+		err := h.Store.View(ctx, func(tx store.Tx) (err error) {
+			stored, isRepeated, err = storedAnswers.Get(tx, a.Key)
 			return err
-		}); err != nil || again {
-			return done.Answer, "", err
+		})
+		if err != nil || isRepeated {
+			return stored.Answer, "", err
 		}
 	}
 
@@ -155,7 +158,8 @@ func (h *Handler) Answer(ctx context.Context, a reply.Ask, req model.Request) (a
 		return ans, "", err
 	}
 
-	if ans.Bad || !changes || instead != "" {
+	madeChange := isChange && !ans.Bad && instead == ""
+	if !madeChange {
 		return ans, instead, nil
 	}
 
@@ -166,7 +170,7 @@ func (h *Handler) Answer(ctx context.Context, a reply.Ask, req model.Request) (a
 
 // find returns the definition of a built-in command. The name must be one that the parser has accepted.
 func (h *Handler) find(name string) definition {
-	i := slices.IndexFunc(definitions, func(c definition) bool { return c.op.Name == name })
+	i := slices.IndexFunc(definitions, func(def definition) bool { return def.op.Name == name })
 	return definitions[i]
 }
 
@@ -187,14 +191,14 @@ func (h *Handler) call(ctx context.Context, command definition, c call) (ans rep
 	return ans, "", err
 }
 
-// insteadOf returns a request as the command to request in place of the call. A reason that was typed with the call replaces the
-// request's.
+// insteadOf returns the text of req, as the command to request in place of the call. A reason that was typed with the call replaces the
+// reason of req.
 func (c call) insteadOf(req model.Request) string {
 	req.Reason = cmp.Or(c.req.Reason, req.Reason)
 	return req.Command()
 }
 
-// ForgetAnswers removes stored answers that are older than limit. It removes no more than most.
+// ForgetAnswers removes the stored answers from before limit. most is the largest number of answers that one call removes.
 func ForgetAnswers(tx store.Tx, limit time.Time, most int) error {
-	return storedAnswers.DeleteFunc(tx, store.Range{}, most, func(_ string, d storedAnswer) bool { return d.At.Before(limit) })
+	return storedAnswers.DeleteFunc(tx, store.Range{}, most, func(_ string, stored storedAnswer) bool { return stored.At.Before(limit) })
 }

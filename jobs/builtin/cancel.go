@@ -3,7 +3,6 @@ package builtin
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"time"
@@ -47,8 +46,11 @@ var retryCommand = definition{instead: call.retry, effect: model.Change, op: mod
 // a change needs an operator, even for its requester, who may have lost that role.
 func (c call) runToEnd(ctx context.Context) (runs.Run, error) {
 	r, _, err := c.namedRun(ctx)
-	if err != nil || c.Rights.SamePerson(c.By, r.By) && policy.ReadOnly(r) {
+	if err != nil {
 		return r, err
+	}
+	if c.Rights.SamePerson(c.By, r.By) && policy.ReadOnly(r) {
+		return r, nil
 	}
 	return r, c.Rights.RequireRole(ctx, c.By, reply.Operator, r.Request.Cluster)
 }
@@ -64,25 +66,46 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 			Next: model.Advise("Wait for it to end, or type %s.", model.Typed("cancel "+r.ID))}
 	}
 
-	// The flags that say how a run starts, such as --at, are repeated only while its time is still to come.
-	req := r.Request.Plain()
-	hadItsTurn := hasUsedItsTime(r) || !r.Started.IsZero() || r.State == runs.Failed && !r.Queued.IsZero() && r.Ended.After(r.At)
-	if time.Now().Before(r.At) {
-		req = r.Request
-	} else if at := gate.TimeOf(r); time.Now().Before(at) {
-		req.Flags = map[string][]string{model.FlagAt: {when.Full(at)}}
-		maps.Copy(req.Flags, r.Request.Flags)
-	} else if !at.IsZero() && time.Since(at) > time.Hour && !hadItsTurn {
-		// A change that was planned for the night, and never had its turn, must not start by day unnoticed.
-		req.Reason = ""
-		return "", &model.Refusal{Text: "Run " + r.ID + " was meant for " + cmp.Or(r.Request.Flag(model.FlagAt), when.Full(at)),
-			Next: model.Offer("To start it now, type %s. For another time, add --at.", model.Typed(req.Command()))}
+	req, err := requestToRepeat(r)
+	if err != nil {
+		return "", err
 	}
-
 	if r.By.Source != runs.FromSchedule && !c.Rights.SamePerson(c.By, r.By) {
 		req.Reason = "" // Don't reuse another person's reason.
 	}
 	return c.insteadOf(req), nil
+}
+
+// requestToRepeat returns the request that a retry of an ended run makes. The flags that say how a run starts, such as --at, are repeated
+// only while the run's start time is still to come. It refuses a run that missed its start time by more than an hour.
+func requestToRepeat(r runs.Run) (model.Request, error) {
+	if time.Now().Before(r.At) {
+		return r.Request, nil
+	}
+
+	req := r.Request.Plain()
+	at := gate.TimeOf(r)
+	if time.Now().Before(at) { // The start time is that of the run's sequence.
+		req.Flags = map[string][]string{model.FlagAt: {when.Full(at)}}
+		maps.Copy(req.Flags, r.Request.Flags)
+		return req, nil
+	}
+
+	// A change that was planned for the night, and never had its turn, must not start by day unnoticed.
+	isLongPast := !at.IsZero() && time.Since(at) > time.Hour
+	if isLongPast && !hadItsTurn(r) {
+		req.Reason = ""
+		return model.Request{}, &model.Refusal{Text: "Run " + r.ID + " was meant for " + cmp.Or(r.Request.Flag(model.FlagAt), when.Full(at)),
+			Next: model.Offer("To start it now, type %s. For another time, add --at.", model.Typed(req.Command()))}
+	}
+	return req, nil
+}
+
+// hadItsTurn reports whether a run got its chance to start: it started, or it failed in the queue after its start time.
+func hadItsTurn(r runs.Run) bool {
+	hasStarted := hasUsedItsTime(r) || !r.Started.IsZero()
+	failedAfterItsTime := r.State == runs.Failed && !r.Queued.IsZero() && r.Ended.After(r.At)
+	return hasStarted || failedAfterItsTime
 }
 
 // cancel ends a run: at once if it hasn't started, and otherwise by ending its commands on the nodes.
@@ -90,6 +113,7 @@ func (c call) cancel(ctx context.Context) (reply.Answer, error) {
 	if r, _, err := c.namedRun(ctx); err == nil && r.IsSequence() {
 		return c.cancelSequence(ctx, r)
 	}
+
 	r, err := c.runToEnd(ctx)
 	if err != nil {
 		return reply.Answer{}, err
@@ -97,61 +121,77 @@ func (c call) cancel(ctx context.Context) (reply.Answer, error) {
 	return c.cancelStored(ctx, r.ID, runs.Vote{By: c.By, At: time.Now().UTC().Round(0)})
 }
 
-// cancelStored cancels the run with an ID, and wakes its driver. The caller has checked the person's access.
-func (h *Handler) cancelStored(ctx context.Context, id string, d runs.Vote) (ans reply.Answer, err error) {
-	_, err = h.Ledger.Transition(ctx, id, d.By, func(tx store.Tx, r *runs.Run) (err error) {
-		ans, err = cancelRun(tx, r, &d)
+// cancelStored cancels the run with the given ID, and wakes its driver. vote says who cancels and when. The caller has checked the
+// person's access.
+func (h *Handler) cancelStored(ctx context.Context, id string, vote runs.Vote) (ans reply.Answer, err error) {
+	_, err = h.Ledger.Transition(ctx, id, vote.By, func(tx store.Tx, r *runs.Run) (err error) {
+		ans, err = cancelRun(tx, r, &vote)
 		return err
 	})
-	if err == nil {
-		h.Kick(id)
+	if err != nil {
+		return ans, err
 	}
-	return ans, err
+
+	h.Kick(id)
+	return ans, nil
 }
 
 // cancelRun ends a run that hasn't started, and asks a running one to stop. If there is nothing to cancel, the error is
 // runs.ErrUnchanged and the answer says why.
-func cancelRun(tx store.Tx, r *runs.Run, d *runs.Vote) (reply.Answer, error) {
+func cancelRun(tx store.Tx, r *runs.Run, vote *runs.Vote) (reply.Answer, error) {
 	switch {
 	case r.State == runs.Lost:
-		return reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing was cancelled: the outcome of run %s is unknown, "+
-			"and its command may still run on the node. To see what you can do, type `run %s`.", r.ID, r.ID)}, runs.ErrUnchanged
+		text := fmt.Sprintf("Nothing was cancelled: the outcome of run %s is unknown, "+
+			"and its command may still run on the node. To see what you can do, type `run %s`.", r.ID, r.ID)
+		return reply.Answer{Bad: true, Text: text}, runs.ErrUnchanged
 	case r.State.Final():
-		return reply.Answer{Bad: true,
-				Text: fmt.Sprintf("Run %s has already ended (%s). To see the result, type `run %s`.", r.ID, r.State, r.ID)},
-			runs.ErrUnchanged
+		text := fmt.Sprintf("Run %s has already ended (%s). To see the result, type `run %s`.", r.ID, r.State, r.ID)
+		return reply.Answer{Bad: true, Text: text}, runs.ErrUnchanged
 	case r.Cancel != nil:
-		return reply.Answer{Text: fmt.Sprintf("Run %s is already being cancelled. To see why it hasn't ended, type `run %s`.", r.ID,
-				r.ID)},
-			runs.ErrUnchanged
+		text := fmt.Sprintf("Run %s is already being cancelled. To see why it hasn't ended, type `run %s`.", r.ID, r.ID)
+		return reply.Answer{Text: text}, runs.ErrUnchanged
 	case r.State == runs.Running:
-		ans := reply.Answer{Text: fmt.Sprintf("Stopping run %s. Its command has %s to end; clean-up steps still run.", r.ID,
-			worker.CancelGrace)}
-		verifying := r.Verifying()
-		r.Cancel = d
+		return cancelRunning(tx, r, vote)
+	}
+	return cancelUnstarted(tx, r, vote)
+}
 
-		if verifying {
-			ans.Text = fmt.Sprintf("Stopping run %s. Its steps have ended and aren't undone; alsbot only stops verifying them.", r.ID)
-		} else if i := r.InFlight(); i >= 0 && r.Steps[i].Step.Finishes {
-			ans.Text = fmt.Sprintf("Stopping run %s after its present step, because an interruption would damage the node.", r.ID)
-		} else if !r.Unresponsive.IsZero() {
-			ans.Text += " Its node is unreachable: alsbot will stop it once the node is back."
-		}
+// cancelRunning records that a running run has to stop. The run's driver then stops it. The answer says when that will happen.
+func cancelRunning(tx store.Tx, r *runs.Run, vote *runs.Vote) (reply.Answer, error) {
+	wasVerifying := r.Verifying()
+	r.Cancel = vote
 
-		return ans, errors.Join(runs.Record(tx, d.By, "cancel", r.ID, ""), runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}))
+	text := fmt.Sprintf("Stopping run %s. Its command has %s to end; clean-up steps still run.", r.ID, worker.CancelGrace)
+	current := r.InFlight()
+	stepMustFinish := current >= 0 && r.Steps[current].Step.Finishes
+	switch {
+	case wasVerifying:
+		text = fmt.Sprintf("Stopping run %s. Its steps have ended and aren't undone; alsbot only stops verifying them.", r.ID)
+	case stepMustFinish:
+		text = fmt.Sprintf("Stopping run %s after its present step, because an interruption would damage the node.", r.ID)
+	case !r.Unresponsive.IsZero():
+		text += " Its node is unreachable: alsbot will stop it once the node is back."
 	}
 
+	if err := runs.Record(tx, vote.By, "cancel", r.ID, ""); err != nil {
+		return reply.Answer{}, err
+	}
+	return reply.Answer{Text: text}, runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID})
+}
+
+// cancelUnstarted ends a run that hasn't started, and voids its approval request if it has one.
+func cancelUnstarted(tx store.Tx, r *runs.Run, vote *runs.Vote) (reply.Answer, error) {
 	ans := reply.Answer{Text: fmt.Sprintf("Run %s is cancelled. Nothing ran.", r.ID)}
 	r.State = runs.Cancelled
-	r.Cancel = d
-	r.Trouble = "cancelled by " + d.By.Name()
-	a, ok, err := runs.GetApproval(tx, r.ID)
-	if err != nil || !ok {
+	r.Cancel = vote
+	r.Trouble = "cancelled by " + vote.By.Name()
+
+	approval, exists, err := runs.GetApproval(tx, r.ID)
+	if err != nil || !exists {
 		return ans, err
 	}
-
-	a.State = runs.ApprovalVoid
-	a.Why = "the request was cancelled"
-	a.Closed = d
-	return ans, runs.PutApproval(tx, a)
+	approval.State = runs.ApprovalVoid
+	approval.Why = "the request was cancelled"
+	approval.Closed = vote
+	return ans, runs.PutApproval(tx, approval)
 }

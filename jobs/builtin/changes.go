@@ -3,11 +3,9 @@ package builtin
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"slices"
 	"time"
 
-	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/present/changes"
 	"alsbot/internal/runs"
@@ -35,10 +33,11 @@ var changesCommand = definition{reply: call.orderChanges, effect: model.Read, ta
 	},
 }}
 
-// maxOrders is how many reports one person may wait for. Each reads the whole audit log.
+// maxOrders is how many lists of changes one person may wait for. Making a list reads the whole audit log.
 const maxOrders = 3
 
-// orderChanges checks the request, and puts it into the outbox. Reading the audit log may take longer than Slack waits for an answer.
+// orderChanges answers `changes`. It checks the request and puts it into the outbox, because reading the audit log may take longer than
+// Slack waits for an answer.
 func (c call) orderChanges(ctx context.Context) (ans reply.Answer, err error) {
 	if c.By.Source == runs.FromLocal { // The command line fetches the list itself.
 		return reply.Answer{Changes: &c.req}, nil
@@ -48,55 +47,64 @@ func (c call) orderChanges(ctx context.Context) (ans reply.Answer, err error) {
 			Next: model.Advise("On the alsbot host, run `alsbot changes`")}
 	}
 
-	reads, err := c.readableClusters(ctx)
+	readable, err := c.readableClusters(ctx)
 	if err != nil {
 		return ans, err
 	}
 
-	clusters, err := c.auditedClusters(ctx, reads)
+	clusters, err := c.auditedClusters(ctx, readable)
 	if err != nil {
 		return ans, err
 	}
 
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
-		if done, again, err := storedAnswers.Get(tx, c.Key); again || err != nil {
-			ans = done.Answer
+		stored, isRepeated, err := storedAnswers.Get(tx, c.Key)
+		if err != nil || isRepeated {
+			ans = stored.Answer
 			return err
 		}
 
-		q, err := changes.NewQuery(tx, c.Config, c.req, clusters)
+		query, err := changes.NewQuery(tx, c.Config, c.req, clusters)
 		if err != nil {
 			return err
 		}
-
-		if !c.isEveryCluster(reads) {
-			q.Sharing = slices.DeleteFunc(q.Sharing, func(name string) bool { return !reads.Has(name) })
+		if !c.isEveryCluster(readable) {
+			query.Sharing = slices.DeleteFunc(query.Sharing, func(name string) bool { return !readable.Has(name) })
+		}
+		if err := c.addOrder(tx, query); err != nil {
+			return err
 		}
 
-		ans = reply.Answer{Text: "Reading the changes " + changes.Header{Since: q.Since, Until: q.Until, Zone: q.Zone}.Period() +
-			". The summary and the CSV file will come as a direct message."}
-		return errors.Join(c.addOrder(tx, q), storedAnswers.Put(tx, c.Key, storedAnswer{At: time.Now(), Answer: ans}))
+		period := changes.Header{Since: query.Since, Until: query.Until, Zone: query.Zone}.Period()
+		ans = reply.Answer{Text: "Reading the changes " + period + ". The summary and the CSV file will come as a direct message."}
+		return storedAnswers.Put(tx, c.Key, storedAnswer{At: time.Now(), Answer: ans})
 	})
 
 	return ans, err
 }
 
 // addOrder puts a person's order for a list of changes into the outbox. It refuses a person who already waits for too many lists.
-func (c call) addOrder(tx store.Tx, q changes.Query) error {
+func (c call) addOrder(tx store.Tx, query changes.Query) error {
 	waiting := 0
 	err := runs.EachUnsent(tx, runs.PostChanges, func(row runs.Outgoing) {
-		if o := (changes.PendingQuery{}); json.Unmarshal([]byte(row.Text), &o) == nil && o.By.ID == c.By.ID {
+		var pending changes.PendingQuery
+		if err := json.Unmarshal([]byte(row.Text), &pending); err == nil && pending.By.ID == c.By.ID {
 			waiting++
 		}
 	})
-
+	if err != nil {
+		return err
+	}
 	if waiting >= maxOrders {
 		return &model.Refusal{Text: "alsbot is still working on " + prose.Count(waiting, "list") + " of changes for you",
 			Next: model.Advise("Ask again when they have arrived")}
 	}
 
-	order, bad := json.Marshal(changes.PendingQuery{By: c.By, Query: q})
-	return errors.Join(err, bad, runs.Post(tx, runs.Outgoing{Kind: runs.PostChanges, Origin: c.Origin, Text: string(order)}))
+	order, err := json.Marshal(changes.PendingQuery{By: c.By, Query: query})
+	if err != nil {
+		return err
+	}
+	return runs.Post(tx, runs.Outgoing{Kind: runs.PostChanges, Origin: c.Origin, Text: string(order)})
 }
 
 // readableClusters returns the clusters that the person approves or operates.
@@ -106,40 +114,53 @@ func (c call) readableClusters(ctx context.Context) (access.Clusters, error) {
 		return nil, err
 	}
 	approved, err := c.Rights.ClustersWithRole(ctx, c.By, reply.Approver)
-	return slices.Concat(operated, approved), err
+	if err != nil {
+		return nil, err
+	}
+	return slices.Concat(operated, approved), nil
 }
 
-func (c call) isEveryCluster(some access.Clusters) bool {
-	return len(some) > 0 && !slices.ContainsFunc(c.Config.Clusters, func(cl config.Cluster) bool { return !some.Has(cl.Name) })
+// isEveryCluster reports whether a list isn't empty and contains every cluster of the config.
+func (c call) isEveryCluster(clusters access.Clusters) bool {
+	for _, configured := range c.Config.Clusters {
+		if !clusters.Has(configured.Name) {
+			return false
+		}
+	}
+	return len(clusters) > 0
 }
 
-// auditedClusters returns the clusters that the call means, as far as the person approves or operates them. Only somebody who does so
-// on every cluster gets removed clusters too, whose own access is no longer known. nil stands for all, including those.
-func (c call) auditedClusters(ctx context.Context, reads access.Clusters) (names []string, err error) {
-	if c.isEveryCluster(reads) {
-		known := false
-		if err := c.Store.View(ctx, func(tx store.Tx) (err error) {
-			names, known, err = changes.Named(tx, c.Config, c.req.Cluster)
+// auditedClusters returns the names of the clusters that the call means, as far as they are in readable, the clusters that the person
+// approves or operates. Only a person who may read every cluster also gets removed clusters, whose access rules are no longer known.
+// A nil result stands for all clusters, including the removed ones.
+func (c call) auditedClusters(ctx context.Context, readable access.Clusters) (names []string, err error) {
+	if c.isEveryCluster(readable) {
+		var named []string
+		isKnown := false
+		err := c.Store.View(ctx, func(tx store.Tx) (err error) {
+			named, isKnown, err = changes.Named(tx, c.Config, c.req.Cluster)
 			return err
-		}); known || err != nil {
-			return names, err
+		})
+		if err != nil || isKnown {
+			return named, err
 		}
 	}
 
 	if c.req, err = c.resolve(ctx); err != nil {
 		return nil, err
 	}
-
 	meant, err := c.clusters(ctx)
-	names = nil
-	for _, cl := range meant {
-		if reads.Has(cl.Name) {
-			names = append(names, cl.Name)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, cluster := range meant {
+		if readable.Has(cluster.Name) {
+			names = append(names, cluster.Name)
 		}
 	}
-
-	if err == nil && names == nil {
-		err = access.MissingRole(reply.Approver+" or "+reply.Operator, c.named())
+	if names == nil {
+		return nil, access.MissingRole(reply.Approver+" or "+reply.Operator, c.named())
 	}
-	return names, err
+	return names, nil
 }
