@@ -1,7 +1,6 @@
 package machinestore
 
 import (
-	"errors"
 	"strings"
 	"time"
 
@@ -10,11 +9,11 @@ import (
 	"alsbot/store"
 )
 
-// Stays has when each name began and ceased to stand for a machine. The key is cluster/node. The records outlive the machines,
-// as the audit log does. A name that has been there since its cluster was new has no entry until it ends.
+// Stays records when each name began and ceased to stand for a machine. The key is cluster/node. The records outlive the machines,
+// as the audit log does. A name that has existed since its cluster was new gets its first record when it ends.
 var Stays = store.Bucket[[]Stay]{Name: clusterkeys.MachineStays}
 
-// Stay is the time in which a machine had a name. A time is zero if the stay has no such limit.
+// Stay is the period in which a machine had a name. From or Until is zero if the period has no such limit.
 type Stay struct {
 	ID    machine.ID `json:"id"`
 	From  time.Time  `json:"from,omitzero"`
@@ -23,61 +22,102 @@ type Stay struct {
 
 // Covers reports whether a time lies in the stay.
 func (s Stay) Covers(at time.Time) bool {
-	return !at.Before(s.From) && (s.Until.IsZero() || !at.After(s.Until))
+	endedEarlier := !s.Until.IsZero() && at.After(s.Until)
+	return !at.Before(s.From) && !endedEarlier
 }
 
-// recordStays records the difference between the names that were registered, and those of a config.
-func recordStays(tx store.Tx, before map[string]machine.ID, config map[machine.Name]machine.ID) (err error) {
+// recordStays records the difference between the registered names, which are given by key, and those of a config. It ends the stay of
+// each name that is gone or stands for another machine now, and begins a stay for each new name in a cluster that existed before.
+func recordStays(tx store.Tx, registered map[string]machine.ID, config map[machine.Name]machine.ID) error {
 	now := time.Now().UTC().Round(0)
-	known := map[string]bool{}
-	for key, id := range before {
+	isKnownCluster := map[string]bool{}
+	for key, id := range registered {
 		if strings.HasPrefix(string(id), provisional) {
 			continue
 		}
-		known[nameOf(key).Cluster] = true
-		if config[nameOf(key)] != id {
-			stays, unread := withOpenStay(tx, key, id)
-			stays[len(stays)-1].Until = now
-			err = errors.Join(err, unread, Stays.Put(tx, key, stays))
+
+		name := nameOf(key)
+		isKnownCluster[name.Cluster] = true
+		if config[name] == id {
+			continue
+		}
+		if err := endStay(tx, key, id, now); err != nil {
+			return err
 		}
 	}
 
 	for name, id := range config {
-		if key := keyOf(name); known[name.Cluster] && before[key] != id {
-			stays, _, unread := Stays.Get(tx, key)
-			err = errors.Join(err, unread, Stays.Put(tx, key, append(stays, Stay{ID: id, From: now})))
+		key := keyOf(name)
+		if !isKnownCluster[name.Cluster] || registered[key] == id {
+			continue
+		}
+		if err := beginStay(tx, key, id, now); err != nil {
+			return err
 		}
 	}
 
-	return err
+	return nil
 }
 
-// withOpenStay returns the stays of a registered name. The last one is that of its present machine.
+// endStay records that the name with this key ceased to stand for a machine at a time.
+func endStay(tx store.Tx, key string, id machine.ID, at time.Time) error {
+	stays, err := withOpenStay(tx, key, id)
+	if err != nil {
+		return err
+	}
+	stays[len(stays)-1].Until = at
+	return Stays.Put(tx, key, stays)
+}
+
+// beginStay records that the name with this key began to stand for a machine at a time.
+func beginStay(tx store.Tx, key string, id machine.ID, at time.Time) error {
+	stays, _, err := Stays.Get(tx, key)
+	if err != nil {
+		return err
+	}
+	return Stays.Put(tx, key, append(stays, Stay{ID: id, From: at}))
+}
+
+// withOpenStay returns the stays of a registered name, whose present machine has the given ID. The last stay is the open one of that
+// machine. If the store contains no open stay, withOpenStay adds it to the result.
 func withOpenStay(tx store.Tx, key string, id machine.ID) ([]Stay, error) {
 	stays, _, err := Stays.Get(tx, key)
+	if err != nil {
+		return nil, err
+	}
+
 	if len(stays) == 0 {
-		return []Stay{{ID: id}}, err
+		return []Stay{{ID: id}}, nil
 	}
 	if ended := stays[len(stays)-1].Until; !ended.IsZero() {
 		stays = append(stays, Stay{ID: id, From: ended})
 	}
-	return stays, err
+	return stays, nil
 }
 
 // AllStays returns the stays of all names, past and present.
 func AllStays(tx store.Tx) (map[machine.Name][]Stay, error) {
-	all := map[machine.Name][]Stay{}
 	registered, err := idsOf(tx, "")
-	err = errors.Join(err, Stays.Scan(tx, store.Range{}, func(key string, stays []Stay) bool {
-		all[nameOf(key)] = stays
-		return true
-	}))
-
-	for key, id := range registered {
-		stays, unread := withOpenStay(tx, key, id)
-		all[nameOf(key)] = stays
-		err = errors.Join(err, unread)
+	if err != nil {
+		return nil, err
 	}
 
-	return all, err
+	staysOf := map[machine.Name][]Stay{}
+	if err := Stays.Scan(tx, store.Range{}, func(key string, stays []Stay) bool {
+		staysOf[nameOf(key)] = stays
+		return true
+	}); err != nil {
+		return nil, err
+	}
+
+	// The present stay of a registered name may not be stored.
+	for key, id := range registered {
+		stays, err := withOpenStay(tx, key, id)
+		if err != nil {
+			return nil, err
+		}
+		staysOf[nameOf(key)] = stays
+	}
+
+	return staysOf, nil
 }

@@ -1,7 +1,6 @@
 package machinestore
 
 import (
-	"errors"
 	"reflect"
 	"slices"
 
@@ -11,105 +10,131 @@ import (
 	"alsbot/store"
 )
 
-// This file keeps the items about suspect updates. They belong to the cluster of their victim.
+// This file keeps the items about suspect updates. Each belongs to the cluster of the host that failed with the update.
 
 // Suspects returns the items about suspect updates, by cluster.
 func Suspects(tx store.Tx) (map[string][]machine.ClusterItem, error) {
-	all := map[string][]machine.ClusterItem{}
-	return all, ClusterItems.Scan(tx, store.Range{}, func(cluster string, items []machine.ClusterItem) bool {
+	itemsOf := map[string][]machine.ClusterItem{}
+	err := ClusterItems.Scan(tx, store.Range{}, func(cluster string, items []machine.ClusterItem) bool {
 		for _, item := range items {
 			if item.Kind == machine.Suspect {
-				all[cluster] = append(all[cluster], item)
+				itemsOf[cluster] = append(itemsOf[cluster], item)
 			}
 		}
 		return true
 	})
+	return itemsOf, err
 }
 
 // SuspectsOf returns one cluster's items about suspect updates, the oldest first.
 func SuspectsOf(tx store.Tx, cluster string) (failedhost.State, error) {
 	items, _, err := ClusterItems.Get(tx, cluster)
-	return slices.DeleteFunc(items, func(item machine.ClusterItem) bool { return item.Kind != machine.Suspect }), err
+	if err != nil {
+		return nil, err
+	}
+
+	isOfOtherKind := func(item machine.ClusterItem) bool { return item.Kind != machine.Suspect }
+	return slices.DeleteFunc(items, isOfOtherKind), nil
 }
 
-// HasSuspects reports whether updates are still suspect because of a run.
+// HasSuspects reports whether updates are still suspect because a run failed with them, or because it installed them.
 func HasSuspects(tx store.Tx, run string) (bool, error) {
-	all, err := Suspects(tx)
-	for _, items := range all {
-		if slices.ContainsFunc(items, func(item machine.ClusterItem) bool { return item.Run == run || item.Blame.From == run }) {
-			return true, err
+	itemsOf, err := Suspects(tx)
+	if err != nil {
+		return false, err
+	}
+
+	for _, items := range itemsOf {
+		for _, item := range items {
+			if item.Run == run || item.Blame.From == run {
+				return true, nil
+			}
 		}
 	}
-	return false, err
+	return false, nil
 }
 
-// Apply records an event of a repair for one cluster.
-func Apply(tx store.Tx, cluster string, e failedhost.Event) error {
-	return update(tx, cluster, func(s failedhost.State) failedhost.State { return failedhost.Apply(s, e) })
+// Apply changes one cluster's items about suspect updates by an event, such as a failure or an undo.
+func Apply(tx store.Tx, cluster string, event failedhost.Event) error {
+	return updateSuspects(tx, cluster, func(state failedhost.State) failedhost.State { return failedhost.Apply(state, event) })
 }
 
-// ApplyEverywhere records an event for all clusters.
-func ApplyEverywhere(tx store.Tx, e failedhost.Event) error {
-	all, err := Suspects(tx)
-	for cluster := range all {
-		err = errors.Join(err, Apply(tx, cluster, e))
-	}
-	return err
-}
-
-// update replaces a cluster's items about suspect updates. It writes nothing if they stay the same.
-func update(tx store.Tx, cluster string, change func(failedhost.State) failedhost.State) error {
-	all, _, err := ClusterItems.Get(tx, cluster)
-	isOfOtherKind := func(item machine.ClusterItem) bool { return item.Kind != machine.Suspect }
-	before := failedhost.State(slices.DeleteFunc(slices.Clone(all), isOfOtherKind))
-	after := change(slices.Clone(before))
-	if err != nil || reflect.DeepEqual(after, before) {
+// ApplyEverywhere applies an event to every cluster that has items about suspect updates.
+func ApplyEverywhere(tx store.Tx, event failedhost.Event) error {
+	itemsOf, err := Suspects(tx)
+	if err != nil {
 		return err
 	}
-	others := slices.DeleteFunc(all, func(item machine.ClusterItem) bool { return item.Kind == machine.Suspect })
+
+	for cluster := range itemsOf {
+		if err := Apply(tx, cluster, event); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// updateSuspects replaces a cluster's items about suspect updates by what change returns. It writes nothing if they stay the same.
+func updateSuspects(tx store.Tx, cluster string, change func(failedhost.State) failedhost.State) error {
+	before, err := SuspectsOf(tx, cluster)
+	if err != nil {
+		return err
+	}
+
+	after := change(slices.Clone(before))
+	if reflect.DeepEqual(after, before) {
+		return nil
+	}
+
+	// The same record contains the cluster's items of other kinds, which stay.
+	items, _, err := ClusterItems.Get(tx, cluster)
+	if err != nil {
+		return err
+	}
+	others := slices.DeleteFunc(items, func(item machine.ClusterItem) bool { return item.Kind == machine.Suspect })
 	return ClusterItems.Put(tx, cluster, append(others, after...))
 }
 
-// ReviseSuspects changes the items about suspect updates, and closes those that have no version left. revise must replace a slice
-// and not edit it.
+// ReviseSuspects lets revise change each item about suspect updates, in all clusters, and closes the items that have no version left.
+// A change is detected by comparing with a shallow copy, so revise must replace a slice and not edit it.
 func ReviseSuspects(tx store.Tx, revise func(cluster string, item *machine.ClusterItem)) error {
-	all, err := Suspects(tx)
-	for cluster := range all {
-		err = errors.Join(err, update(tx, cluster, func(s failedhost.State) failedhost.State {
-			for i := range s {
-				revise(cluster, &s[i])
-			}
-			return slices.DeleteFunc(s, func(item machine.ClusterItem) bool { return len(item.Subjects) == 0 })
-		}))
+	itemsOf, err := Suspects(tx)
+	if err != nil {
+		return err
 	}
-	return err
+
+	for cluster := range itemsOf {
+		if err := updateSuspects(tx, cluster, func(items failedhost.State) failedhost.State {
+			for i := range items {
+				revise(cluster, &items[i])
+			}
+			return slices.DeleteFunc(items, func(item machine.ClusterItem) bool { return len(item.Subjects) == 0 })
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// Current returns some items of a cluster with only the versions that a host has or is offered. The others stay held back, because
-// a mirror may offer them again, but nobody is warned of them.
+// Current returns some of a cluster's items about suspect updates, each with only the versions that a host has or is offered. It drops
+// an item without such a version. The other versions stay held back, because a mirror may offer them again, but nobody is warned of them.
 func Current(tx store.Tx, cluster string, items []machine.ClusterItem) (current []machine.ClusterItem, err error) {
-	var seen map[string]bool
+	var seen map[string]bool // Filling it reads all machines, so that happens only when it is needed.
 	for _, item := range items {
-		onFailedHost := item.OnFailedHost()
-		if item.Machine != "" {
-			_, isListed, unread := lookUp(tx, machine.Name{Cluster: cluster, Node: item.FailedHost})
-			err = errors.Join(err, unread)
-			if !isListed { // The victim has left the config.
-				onFailedHost = nil
-			}
+		onFailedHost, err := versionsOnFailedHost(tx, cluster, item)
+		if err != nil {
+			return nil, err
 		}
 
 		if len(onFailedHost) < len(item.Subjects) {
 			if seen == nil {
-				seen = map[string]bool{}
-				err = errors.Join(err, addSeen(tx, seen))
+				if seen, err = suspectsInReadings(tx); err != nil {
+					return nil, err
+				}
 			}
-			failedHost, unread := Get(tx, machine.Name{Cluster: cluster, Node: item.FailedHost})
-			err = errors.Join(err, unread)
-			mayBeOffered := !failedHost.Updates.At.IsZero() && failedHost.Updates.At.Before(item.Blame.WithdrawnAt)
-			item = failedhost.Only(item, func(version string) bool {
-				return seen[version] || slices.Contains(onFailedHost, version) || mayBeOffered && slices.Contains(item.Blame.Withdrawn, version)
-			})
+			if item, err = withCurrentVersions(tx, cluster, item, onFailedHost, seen); err != nil {
+				return nil, err
+			}
 		}
 
 		if len(item.Subjects) > 0 {
@@ -117,79 +142,136 @@ func Current(tx store.Tx, cluster string, items []machine.ClusterItem) (current 
 		}
 	}
 
-	return current, err
+	return current, nil
 }
 
-// addSeen adds the suspect versions in the last reading of each machine.
-func addSeen(tx store.Tx, seen map[string]bool) error {
-	return states.Scan(tx, store.Range{}, func(_ string, s machine.State) bool {
-		for _, version := range s.Updates.Suspects {
+// versionsOnFailedHost returns the versions of an item that its failed host still has. It returns none if that host was removed from
+// the config.
+func versionsOnFailedHost(tx store.Tx, cluster string, item machine.ClusterItem) ([]string, error) {
+	if item.Machine == "" { // Machine is set only while the config lacks the host's machine.
+		return item.OnFailedHost(), nil
+	}
+
+	_, isListed, err := lookUp(tx, machine.Name{Cluster: cluster, Node: item.FailedHost})
+	if err != nil || !isListed {
+		return nil, err
+	}
+	return item.OnFailedHost(), nil
+}
+
+// withCurrentVersions returns an item with only the versions that are on its failed host, that were seen in the last reading of any
+// machine, or that may be offered to the failed host again.
+func withCurrentVersions(tx store.Tx, cluster string, item machine.ClusterItem, onFailedHost []string,
+	seen map[string]bool) (machine.ClusterItem, error) {
+	state, err := Get(tx, machine.Name{Cluster: cluster, Node: item.FailedHost})
+	if err != nil {
+		return item, err
+	}
+
+	// A reading from before a version was withdrawn can't show whether the host is offered that version again.
+	isReadingStale := !state.Updates.At.IsZero() && state.Updates.At.Before(item.Blame.WithdrawnAt)
+	return failedhost.Only(item, func(version string) bool {
+		mayBeOffered := isReadingStale && slices.Contains(item.Blame.Withdrawn, version)
+		return seen[version] || slices.Contains(onFailedHost, version) || mayBeOffered
+	}), nil
+}
+
+// suspectsInReadings returns the set of suspect versions that occur in the last reading of any machine. The set is never nil.
+func suspectsInReadings(tx store.Tx) (map[string]bool, error) {
+	seen := map[string]bool{}
+	err := states.Scan(tx, store.Range{}, func(_ string, state machine.State) bool {
+		for _, version := range state.Updates.Suspects {
 			seen[version] = true
 		}
 		return true
 	})
+	return seen, err
 }
 
-// RollbackPlans returns the way back of each victim of a cluster that is out of service, by the victim's name as steps have it.
+// RollbackPlans returns the rollback plan of each failed host of a cluster that is out of service. The keys are the hosts' names as
+// steps use them.
 func RollbackPlans(tx store.Tx, cluster string) (map[string]machine.RollbackPlan, error) {
 	cases, err := SuspectsOf(tx, cluster)
-	offered := map[string][]string{}
-	ways := cases.RollbackPlans(cluster, func(host string) bool {
-		s, unread := Get(tx, machine.Name{Cluster: cluster, Node: host})
-		err = errors.Join(err, unread)
-		offered[host] = s.Updates.Offers.Versions()
-		return s.Left.IsOut()
-	})
-
-	for host, w := range ways {
-		ways[host] = cases.WithOffers(w, offered[host])
+	if err != nil {
+		return nil, err
 	}
 
-	return ways, err
+	var readErr error
+	offeredTo := map[string][]string{}
+	isOutOfService := func(host string) bool {
+		state, err := Get(tx, machine.Name{Cluster: cluster, Node: host})
+		if err != nil {
+			readErr = err
+			return false
+		}
+		offeredTo[host] = state.Updates.Offers.Versions()
+		return state.Left.IsOut()
+	}
+
+	plans := cases.RollbackPlans(cluster, isOutOfService)
+	if readErr != nil {
+		return nil, readErr
+	}
+
+	for host, plan := range plans {
+		plans[host] = cases.WithOffers(plan, offeredTo[host])
+	}
+	return plans, nil
 }
 
-// followFailedHosts gives each item about packages the present name of its machine, also in another cluster. before has the IDs of the
-// earlier config by their keys. If the machine has left, the item keeps the name, because the address may have changed.
-func followFailedHosts(tx store.Tx, before map[string]machine.ID, config map[machine.Name]machine.ID) error {
-	moved := map[string][]machine.ClusterItem{}
-	err := ReviseSuspects(tx, func(cluster string, item *machine.ClusterItem) {
-		name := machine.Name{Cluster: cluster, Node: item.FailedHost}
-		if id, wasListed := before[keyOf(name)]; wasListed && item.IsAboutPackages() {
+// followFailedHosts gives each item about suspect packages the name that its failed host has in a new config, and moves the item if
+// the host is in another cluster now. registered contains the IDs of the earlier config by their keys. If the new config lacks the
+// machine, the item keeps the name, because only the address may have changed. It then keeps the machine's ID in Machine too.
+func followFailedHosts(tx store.Tx, registered map[string]machine.ID, config map[machine.Name]machine.ID) error {
+	movedTo := map[string][]machine.ClusterItem{}
+	if err := ReviseSuspects(tx, func(cluster string, item *machine.ClusterItem) {
+		oldName := machine.Name{Cluster: cluster, Node: item.FailedHost}
+		if id, wasListed := registered[keyOf(oldName)]; wasListed && item.IsAboutPackages() {
 			item.Machine = id
 		}
 
-		if item.Machine == "" || config[name] == item.Machine {
+		if item.Machine == "" || config[oldName] == item.Machine { // There is nothing to follow.
 			item.Machine = ""
 			return
 		}
 
-		now, isListed := nameFor(item.Machine, cluster, config)
+		newName, isListed := nameFor(item.Machine, cluster, config)
 		if !isListed {
 			return
 		}
 
-		item.FailedHost, item.Machine = now.Node, ""
-		if now.Cluster != cluster {
-			moved[now.Cluster] = append(moved[now.Cluster], *item)
-			item.Subjects = nil
+		item.FailedHost = newName.Node
+		item.Machine = ""
+		if newName.Cluster != cluster {
+			movedTo[newName.Cluster] = append(movedTo[newName.Cluster], *item)
+			item.Subjects = nil // ReviseSuspects closes an item without versions.
 		}
-	})
-
-	for cluster, items := range moved {
-		err = errors.Join(err, UpdateCluster(tx, cluster, func(machine.ClusterItem) bool { return false }, items...))
+	}); err != nil {
+		return err
 	}
 
-	return err
+	closeNone := func(machine.ClusterItem) bool { return false }
+	for cluster, items := range movedTo {
+		if err := UpdateCluster(tx, cluster, closeNone, items...); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
-// nameFor returns a name of a plain host, in a certain cluster if it has one there.
+// nameFor returns a name that a config gives to a machine as a plain host. It prefers a name in the given cluster, and otherwise
+// takes the first name in alphabetical order.
 func nameFor(id machine.ID, cluster string, config map[machine.Name]machine.ID) (best machine.Name, found bool) {
-	for name, other := range config {
-		switch {
-		case other != id || name.Node == kato.Core:
-		case name.Cluster == cluster:
+	for name, otherID := range config {
+		if otherID != id || name.Node == kato.Core {
+			continue
+		}
+
+		if name.Cluster == cluster {
 			return name, true
-		case !found || keyOf(name) < keyOf(best):
+		}
+		if !found || keyOf(name) < keyOf(best) {
 			best, found = name, true
 		}
 	}

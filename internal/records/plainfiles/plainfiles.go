@@ -1,6 +1,6 @@
-// Package plainfiles decides what a location gets while the config hasn't chosen about encryption. Plain files never begin without
-// that choice. Where they have begun, they go on: to stop them would lose backups, and nobody would have saved a key that alsbot had
-// made by itself.
+// Package plainfiles decides what a location gets while the config doesn't say whether to encrypt. alsbot never begins to write plain
+// files without that choice. A location that already gets plain files continues to get them: stopping would lose backups, and nobody
+// would have saved a key that alsbot made by itself.
 package plainfiles
 
 import (
@@ -17,36 +17,28 @@ import (
 // Undecided is a location that waits for a choice about encryption.
 type Undecided struct {
 	config.Undecided
-	// GetsPlain is true if plain files go on there. Otherwise the location gets no files.
+	// GetsPlain is true if the location continues to get plain files. Otherwise it gets no files.
 	GetsPlain bool
 }
 
-// Locations has the locations whose newest recorded file is plain. It is what the store knows, whatever the config says.
+// Locations contains the locations whose newest recorded file is plain. It is what the store knows, whatever the config says.
 type Locations struct {
-	// Copies has the locations of each cluster.
+	// Copies contains the locations of the copies of backups, by cluster.
 	Copies    map[string][]string `json:"copies"`
 	Snapshots []string            `json:"snapshots"`
 }
 
-// Read returns those locations for some clusters, and for the snapshots.
+// Read returns the locations whose newest recorded file is plain, for the copies of some clusters and for the snapshots.
 func Read(tx store.Tx, clusters []string) (Locations, error) {
 	plain := Locations{Copies: map[string][]string{}}
 	for _, cluster := range clusters {
-		newest := map[string]backups.Copy{}
-		err := backupstore.Scan(tx, store.Range{Prefix: cluster + "/"}, backupstore.WithCopies, func(_ string, a backups.Archive) bool {
-			for _, one := range a.Copies {
-				if !one.At.Before(newest[one.Dir()].At) {
-					newest[one.Dir()] = one
-				}
-			}
-			return true
-		})
+		newestIn, err := newestCopies(tx, cluster)
 		if err != nil {
 			return Locations{}, err
 		}
 
-		for location, one := range newest {
-			if !one.Encrypted {
+		for location, newest := range newestIn {
+			if !newest.Encrypted {
 				plain.Copies[cluster] = append(plain.Copies[cluster], location)
 			}
 		}
@@ -56,6 +48,7 @@ func Read(tx store.Tx, clusters []string) (Locations, error) {
 	if err != nil {
 		return Locations{}, err
 	}
+
 	for location, last := range status.Locations {
 		if !last.Good.IsZero() && !last.Encrypted {
 			plain.Snapshots = append(plain.Snapshots, location)
@@ -64,16 +57,33 @@ func Read(tx store.Tx, clusters []string) (Locations, error) {
 	return plain, nil
 }
 
-// Decide says what each undecided location of a config gets.
-func (plain Locations) Decide(cfg *config.Config) (all []Undecided) {
-	for _, u := range cfg.Undecided() {
-		getsPlain := u.IsForSnapshots() && slices.Contains(plain.Snapshots, u.Location)
-		for _, cluster := range u.Clusters {
-			getsPlain = getsPlain || slices.Contains(plain.Copies[cluster], u.Location)
+// newestCopies returns the newest recorded copy of a cluster's backups in each location.
+func newestCopies(tx store.Tx, cluster string) (map[string]backups.Copy, error) {
+	newestIn := map[string]backups.Copy{}
+	err := backupstore.Scan(tx, store.Range{Prefix: cluster + "/"}, backupstore.WithCopies, func(_ string, backup backups.Archive) bool {
+		for _, backupCopy := range backup.Copies {
+			location := backupCopy.Dir()
+			if !backupCopy.At.Before(newestIn[location].At) {
+				newestIn[location] = backupCopy
+			}
 		}
-		all = append(all, Undecided{u, getsPlain})
+		return true
+	})
+	return newestIn, err
+}
+
+// Decide returns each location of a config that waits for a choice about encryption, and whether it continues to get plain files.
+func (plain Locations) Decide(cfg *config.Config) (decided []Undecided) {
+	for _, undecided := range cfg.Undecided() {
+		getsPlain := undecided.IsForSnapshots() && slices.Contains(plain.Snapshots, undecided.Location)
+		for _, cluster := range undecided.Clusters {
+			if slices.Contains(plain.Copies[cluster], undecided.Location) {
+				getsPlain = true
+			}
+		}
+		decided = append(decided, Undecided{Undecided: undecided, GetsPlain: getsPlain})
 	}
-	return all
+	return decided
 }
 
 // ReadUndecided returns the locations of a config that wait for a choice about encryption.
@@ -87,6 +97,7 @@ func ReadUndecided(tx store.Tx, cfg *config.Config) ([]Undecided, error) {
 	for _, u := range undecided {
 		clusters = prose.Unique(append(clusters, u.Clusters...))
 	}
+
 	plain, err := Read(tx, clusters)
 	if err != nil {
 		return nil, err
@@ -110,6 +121,8 @@ func ClosedToSnapshots(tx store.Tx, cfg *config.Config) ([]string, error) {
 	return closedAmong(tx, cfg, cfg.Store.Snapshots.To, Undecided.IsForSnapshots)
 }
 
+// closedAmong returns those of some locations that get no files, because they don't continue to get plain ones. applies selects the
+// kind of file: copies or snapshots.
 func closedAmong(tx store.Tx, cfg *config.Config, locations []string, applies func(Undecided) bool) (closed []string, err error) {
 	undecided, err := ReadUndecided(tx, cfg)
 	if err != nil {
@@ -117,8 +130,10 @@ func closedAmong(tx store.Tx, cfg *config.Config, locations []string, applies fu
 	}
 
 	for _, location := range locations {
-		isOpen := slices.ContainsFunc(undecided, func(u Undecided) bool { return u.Location == location && u.GetsPlain && applies(u) })
-		if !isOpen {
+		getsPlain := slices.ContainsFunc(undecided, func(u Undecided) bool {
+			return applies(u) && u.Location == location && u.GetsPlain
+		})
+		if !getsPlain {
 			closed = append(closed, location)
 		}
 	}
@@ -144,6 +159,7 @@ func (u Undecided) Section() string {
 // String says in a clause what happens at the location.
 func (u Undecided) String() string { return u.clause(u.Files()) }
 
+// clause says what happens at the location to the named kind of files, such as "copies and snapshots".
 func (u Undecided) clause(files string) string {
 	if u.GetsPlain {
 		return "the " + files + " in " + u.Location + " aren't encrypted"
@@ -151,11 +167,11 @@ func (u Undecided) clause(files string) string {
 	return "no " + files + " go to " + u.Location + " until the config chooses whether to encrypt them"
 }
 
-// Clauses says what happens at some locations. Copies and snapshots that fare alike share a clause.
-func Clauses(all []Undecided) (clauses []string) {
-	for _, u := range all {
+// Clauses says what happens at some locations. Copies and snapshots that are treated alike in one location share a clause.
+func Clauses(locations []Undecided) (clauses []string) {
+	for _, u := range locations {
 		var files []string
-		for _, other := range all {
+		for _, other := range locations {
 			if other.Location == u.Location && other.GetsPlain == u.GetsPlain {
 				files = append(files, other.Files())
 			}

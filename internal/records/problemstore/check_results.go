@@ -2,7 +2,6 @@ package problemstore
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"time"
 
@@ -16,9 +15,9 @@ import (
 	"alsbot/store"
 )
 
-// CheckResults is what the last check of a cluster has found wrong.
+// CheckResults is what the last check of a cluster found wrong.
 type CheckResults struct {
-	// At is the check that has last changed the list.
+	// At is the time of the last check that changed the list.
 	At  time.Time             `json:"at"`
 	All []machine.CheckResult `json:"all,omitempty"`
 }
@@ -26,16 +25,19 @@ type CheckResults struct {
 var checkResults = store.Bucket[CheckResults]{Name: clusterkeys.CheckResults}
 
 const (
-	// A disk is full from baseline.NearlyFull on, and stays so down to stillFull. So one that hovers at the limit is one problem.
+	// A disk is full from baseline.NearlyFull percent on, and stays full until it falls below stillFull percent. So a disk that
+	// hovers at the limit is one problem.
 	stillFull = 93
-	// These limits keep the record of a large cluster small. Only the first sightings keep their causes.
-	maxCheckResults, maxCauses = 2500, 50
+
+	// These limits keep the record of a large cluster small. Only the first maxCauses check results keep their causes.
+	maxCheckResults = 2500
+	maxCauses       = 50
 )
 
-// CheckResultsOf returns the sightings of a cluster.
+// CheckResultsOf returns what the last check of a cluster found wrong.
 func CheckResultsOf(tx store.Tx, cluster string) (CheckResults, error) {
-	s, _, err := checkResults.Get(tx, cluster)
-	return s, err
+	results, _, err := checkResults.Get(tx, cluster)
+	return results, err
 }
 
 // Check is one check of a cluster.
@@ -47,104 +49,160 @@ type Check struct {
 	IsBackingUp func() bool
 }
 
-// See records a check, unless a newer one is on record. If nothing has changed, it writes nothing.
+// See records the results of a check, unless a newer check is on record. If nothing changed, it writes nothing.
 func See(tx store.Tx, c Check) error {
-	before, err := CheckResultsOf(tx, c.Cluster)
-	all, unread := c.After(tx, before.All)
-	if err = errors.Join(err, unread); err != nil || machine.IsNewer(before.At, c.At, time.Now()) || slices.Equal(all, before.All) {
+	stored, err := CheckResultsOf(tx, c.Cluster)
+	if err != nil {
 		return err
 	}
-	return checkResults.Put(tx, c.Cluster, CheckResults{At: c.At, All: all})
+
+	results, err := c.After(tx, stored.All)
+	if err != nil {
+		return err
+	}
+
+	isStale := machine.IsNewer(stored.At, c.At, time.Now())
+	if isStale || slices.Equal(results, stored.All) {
+		return nil
+	}
+	return checkResults.Put(tx, c.Cluster, CheckResults{At: c.At, All: results})
 }
 
-// SeeUnreadable records that a cluster's roles couldn't be read. The other sightings stay.
+// SeeUnreadable records that a cluster's roles couldn't be read, unless that is on record already. The other check results stay.
 func SeeUnreadable(tx store.Tx, cluster, why string, at time.Time) error {
-	s, err := CheckResultsOf(tx, cluster)
-	if err != nil || slices.ContainsFunc(s.All, func(one machine.CheckResult) bool { return one.What == machine.Unreadable }) {
+	stored, err := CheckResultsOf(tx, cluster)
+	if err != nil {
 		return err
 	}
-	s.All = append(s.All, machine.CheckResult{What: machine.Unreadable, Cause: why, Since: at})
-	return checkResults.Put(tx, cluster, s)
+
+	isRecorded := slices.ContainsFunc(stored.All, func(result machine.CheckResult) bool { return result.What == machine.Unreadable })
+	if isRecorded {
+		return nil
+	}
+
+	stored.All = append(stored.All, machine.CheckResult{What: machine.Unreadable, Cause: why, Since: at})
+	return checkResults.Put(tx, cluster, stored)
 }
 
+// checkResultKey identifies the same problem from one check to the next.
 type checkResultKey struct {
 	what       machine.CheckResultKind
 	host, name string
 }
 
-func keyOf(s machine.CheckResult) checkResultKey { return checkResultKey{s.What, s.Host, s.Name} }
+func keyOf(result machine.CheckResult) checkResultKey {
+	return checkResultKey{what: result.What, host: result.Host, name: result.Name}
+}
 
-// After returns the sightings that the check leaves. A host that couldn't be read keeps what was seen on it.
+// After returns a cluster's check results after this check, given those from before it. A problem that continues keeps its beginning.
+// A host that couldn't be read keeps its earlier results. A host that is only rebooting is no problem.
 func (c Check) After(tx store.Tx, before []machine.CheckResult) ([]machine.CheckResult, error) {
 	earlier := map[checkResultKey]machine.CheckResult{}
-	for _, s := range before {
-		earlier[keyOf(s)] = s
+	for _, result := range before {
+		earlier[keyOf(result)] = result
 	}
 
 	disks, err := c.fullDisks(tx, earlier)
-	all := slices.DeleteFunc(slices.Concat(c.Found, disks), func(s machine.CheckResult) bool { return s.What == machine.Rebooting })
-	for i, s := range all {
-		old, isOld := earlier[keyOf(s)]
-		all[i].Since, all[i].Again = cmp.Or(old.Since, c.At), isOld && (old.Again || old.Since.Before(c.At))
-		if i >= maxCauses && s.What != machine.RoleDown {
-			all[i].Cause = ""
+	if err != nil {
+		return nil, err
+	}
+
+	results := slices.Concat(c.Found, disks)
+	results = slices.DeleteFunc(results, func(result machine.CheckResult) bool { return result.What == machine.Rebooting })
+	for i := range results {
+		result := &results[i]
+		old, continues := earlier[keyOf(*result)]
+		result.Since = cmp.Or(old.Since, c.At)
+
+		wasSeenEarlier := old.Again || old.Since.Before(c.At)
+		result.Again = continues && wasSeenEarlier
+
+		if i >= maxCauses && result.What != machine.RoleDown {
+			result.Cause = ""
 		}
 	}
 
-	for _, s := range before {
-		if !s.IsOutage() && slices.Contains(c.Unread, s.Host) && (s.What != machine.FullDisk || c.Disks[s.Host] == nil) {
-			all = append(all, s)
+	for _, old := range before {
+		if c.leavesUnknown(old) {
+			results = append(results, old)
 		}
 	}
 
-	return all[:min(len(all), maxCheckResults)], err
+	return results[:min(len(results), maxCheckResults)], nil
 }
 
+// leavesUnknown reports whether the check couldn't see if an earlier result still holds, because it couldn't read that host. The check
+// always sees whether a host has an outage, and it may have read the disks of a host whose services it couldn't read.
+func (c Check) leavesUnknown(old machine.CheckResult) bool {
+	if old.IsOutage() || !slices.Contains(c.Unread, old.Host) {
+		return false
+	}
+
+	wasDiskRead := old.What == machine.FullDisk && c.Disks[old.Host] != nil
+	return !wasDiskRead
+}
+
+// fullDisks returns a result for each disk that is nearly full, or lacks the free space for its next backups, sorted by host and mount
+// point. earlier contains the results of the check before. While a backup is running, no further disk is reported as full.
 func (c Check) fullDisks(tx store.Tx, earlier map[checkResultKey]machine.CheckResult) (full []machine.CheckResult, err error) {
 	if len(c.Disks) == 0 {
 		return nil, nil
 	}
 
-	needs, err := backupSizes(tx, c.Cluster)
+	sizes, err := backupSizes(tx, c.Cluster)
+	if err != nil {
+		return nil, err
+	}
+
 	for host, disks := range c.Disks {
-		for _, d := range disks {
-			s := machine.CheckResult{What: machine.FullDisk, Host: host, Name: d.Point, Percent: d.Percent}
-			need, hasBackups := needs[keyOf(s)]
-			s.HasBackups, s.LacksSpace = hasBackups, hasBackups && need > d.SpaceForBackups()
-			_, wasFull := earlier[keyOf(s)]
-			if s.LacksSpace || d.Percent >= baseline.NearlyFull || wasFull && d.Percent >= stillFull {
-				full = append(full, s)
+		for _, disk := range disks {
+			result := machine.CheckResult{What: machine.FullDisk, Host: host, Name: disk.Point, Percent: disk.Percent}
+			neededBytes, hasBackups := sizes[keyOf(result)]
+			result.HasBackups = hasBackups
+			result.LacksSpace = hasBackups && neededBytes > disk.SpaceForBackups()
+
+			_, wasFull := earlier[keyOf(result)]
+			isStillFull := wasFull && disk.Percent >= stillFull
+			if result.LacksSpace || disk.Percent >= baseline.NearlyFull || isStillFull {
+				full = append(full, result)
 			}
 		}
 	}
 
-	isNew := func(s machine.CheckResult) bool { return earlier[keyOf(s)].What == "" }
-	if slices.ContainsFunc(full, isNew) && c.IsBackingUp() {
+	isNew := func(result machine.CheckResult) bool { return earlier[keyOf(result)].What == "" }
+	if slices.ContainsFunc(full, isNew) && c.IsBackingUp() { // A backup may fill a disk for a while.
 		full = slices.DeleteFunc(full, isNew)
 	}
 
 	slices.SortFunc(full, func(a, b machine.CheckResult) int {
 		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Name, b.Name))
 	})
-	return full, err
+	return full, nil
 }
 
-// backupSizes returns how many bytes the last good backups of the present series take on each disk.
+// backupSizes returns how many bytes the last good backups of the present series take on each disk. Each key is that of the disk's
+// check result.
 func backupSizes(tx store.Tx, cluster string) (map[checkResultKey]int64, error) {
-	all, err := backupstore.Current(tx, cluster, time.Now())
-	last := map[string]backups.Archive{}
-	for _, a := range all {
-		if a.Verdict == backups.Verified {
-			last[a.Series()] = a
+	records, err := backupstore.Current(tx, cluster, time.Now())
+	if err != nil {
+		return nil, err
+	}
+
+	lastVerified := map[string]backups.Archive{} // The key is the series.
+	for _, backup := range records {
+		if backup.Verdict == backups.Verified {
+			lastVerified[backup.Series()] = backup
 		}
 	}
 
 	sizes := map[checkResultKey]int64{}
-	for _, a := range archives.LastRound(all) {
-		if mount := cmp.Or(a.Mount, last[a.Series()].Mount); mount != nil {
-			sizes[checkResultKey{machine.FullDisk, a.Node, mount.Point}] += last[a.Series()].Size
+	for _, backup := range archives.LastRound(records) {
+		verified := lastVerified[backup.Series()]
+		if mount := cmp.Or(backup.Mount, verified.Mount); mount != nil {
+			disk := checkResultKey{what: machine.FullDisk, host: backup.Node, name: mount.Point}
+			sizes[disk] += verified.Size
 		}
 	}
 
-	return sizes, err
+	return sizes, nil
 }

@@ -1,7 +1,6 @@
 package problemstore
 
 import (
-	"errors"
 	"strings"
 	"time"
 
@@ -9,36 +8,39 @@ import (
 	"alsbot/store"
 )
 
-// Mute makes a problem known until a time.
+// Mute says that people know of a problem, and want no notifications about it until a time.
 type Mute struct {
 	Until time.Time `json:"until"`
 	By    string    `json:"by"`
-	// Kind is that of the muted problem. 1.6.0 didn't store it.
+	// Kind is the kind of the muted problem. Release 1.6.0 didn't store it.
 	Kind string `json:"kind,omitempty"`
-	// EndsWhenSolved is true if the mute ends earlier, with its problem.
+	// EndsWhenSolved is true if the mute also ends when its problem ends.
 	EndsWhenSolved bool `json:"ends_when_solved,omitempty"`
 }
 
-// MutesBucket has the key cluster/subject.
+// MutesBucket holds the mutes. The key is cluster/subject.
 var MutesBucket = store.Bucket[Mute]{Name: clusterkeys.Mutes}
 
-// Mutes returns the mutes of a cluster that hold at a time, by their subjects.
+// Mutes returns the mutes of a cluster that are in force at a time, by their subjects.
 func Mutes(tx store.Tx, cluster string, now time.Time) (map[string]Mute, error) {
-	all := map[string]Mute{}
-	return all, MutesBucket.Scan(tx, store.Range{Prefix: cluster + "/"}, func(key string, m Mute) bool {
-		if m.Until.After(now) {
-			all[strings.TrimPrefix(key, cluster+"/")] = m
+	mutes := map[string]Mute{}
+	err := MutesBucket.Scan(tx, store.Range{Prefix: cluster + "/"}, func(key string, mute Mute) bool {
+		if mute.Until.After(now) {
+			mutes[strings.TrimPrefix(key, cluster+"/")] = mute
 		}
 		return true
 	})
+	return mutes, err
 }
 
-// PutMute adds or replaces the mute of a subject, and forgets the cluster's mutes that have ended.
-func PutMute(tx store.Tx, cluster, subject string, m Mute, now time.Time) error {
+// PutMute adds or replaces the mute of a subject, and deletes the cluster's mutes that already ended.
+func PutMute(tx store.Tx, cluster, subject string, mute Mute, now time.Time) error {
 	const noLimit = 0
 	hasEnded := func(_ string, old Mute) bool { return !old.Until.After(now) }
-	return errors.Join(MutesBucket.DeleteFunc(tx, store.Range{Prefix: cluster + "/"}, noLimit, hasEnded),
-		MutesBucket.Put(tx, cluster+"/"+subject, m))
+	if err := MutesBucket.DeleteFunc(tx, store.Range{Prefix: cluster + "/"}, noLimit, hasEnded); err != nil {
+		return err
+	}
+	return MutesBucket.Put(tx, cluster+"/"+subject, mute)
 }
 
 // DeleteMute ends the mute of a subject.

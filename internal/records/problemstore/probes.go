@@ -8,7 +8,7 @@ import (
 	"alsbot/store"
 )
 
-// Probe names something that alsbot looks for once an hour, and that no other record has. Its value is stored.
+// Probe names something that alsbot checks once an hour, and that no other record contains. Its value is stored.
 type Probe string
 
 // The probes.
@@ -17,7 +17,7 @@ const (
 	MaintenanceLeft Probe = "maintenance" // Maintenance mode is on, and no run needs it.
 )
 
-// Finding is what a probe has found. The zero value is nothing.
+// Finding is what a probe found. The zero value means that it found nothing.
 type Finding struct {
 	Text  string      `json:"text"`
 	Next  model.Typed `json:"do,omitempty"`
@@ -26,29 +26,32 @@ type Finding struct {
 
 var findings = store.Bucket[Finding]{Name: clusterkeys.Watches} // The key is cluster/probe.
 
-// FindingOf returns what a probe has last found on a cluster.
+// FindingOf returns what a probe last found on a cluster.
 func FindingOf(tx store.Tx, cluster string, p Probe) (Finding, error) {
-	found, _, err := findings.Get(tx, cluster+"/"+string(p))
-	return found, err
+	finding, _, err := findings.Get(tx, cluster+"/"+string(p))
+	return finding, err
 }
 
-// NoteFinding records what a probe has found. A finding that lasts keeps its beginning, unless a wrong clock has put that into the future.
-func NoteFinding(tx store.Tx, cluster string, p Probe, found Finding) error {
+// NoteFinding records what a probe found, or deletes the record if it found nothing. A finding that lasts keeps its beginning, unless
+// a wrong clock put that beginning into the future.
+func NoteFinding(tx store.Tx, cluster string, p Probe, finding Finding) error {
 	before, err := FindingOf(tx, cluster, p)
 	if err != nil {
 		return err
 	}
 
-	if before.Text != "" && !before.Since.After(found.Since) {
-		found.Since = before.Since
+	if before.Text != "" && !before.Since.After(finding.Since) {
+		finding.Since = before.Since
 	}
 
-	switch key := cluster + "/" + string(p); {
-	case found.Text == "" && before.Text == "", found == before:
+	foundNothingAgain := finding.Text == "" && before.Text == ""
+	if foundNothingAgain || finding == before {
 		return nil
-	case found.Text == "":
-		return findings.Delete(tx, key)
-	default:
-		return findings.Put(tx, key, found)
 	}
+
+	key := cluster + "/" + string(p)
+	if finding.Text == "" {
+		return findings.Delete(tx, key)
+	}
+	return findings.Put(tx, key, finding)
 }

@@ -1,5 +1,5 @@
-// Package problemstore keeps what the list of problems needs beside the other records: what checks have sighted, what people have muted,
-// and what they have been told.
+// Package problemstore keeps what the list of problems needs beside the other records: what checks found, what people muted, and what
+// people were notified of.
 package problemstore
 
 import (
@@ -12,19 +12,19 @@ import (
 // Itself takes the place of a cluster's name for the problems of alsbot itself.
 const Itself = ""
 
-// Backups has the facts about a cluster's backups that their own records lack.
+// Backups contains the facts about a cluster's backups that their own records lack.
 type Backups struct {
-	// Began is when alsbot first followed the cluster's problems. What was quiet by then stays quiet.
+	// Began is when alsbot first tracked the cluster's problems. What wasn't reported by then stays unreported.
 	Began time.Time `json:"began,omitzero"`
-	// Ended has the last backup of each series whose end needs nobody, by the series' name.
+	// Ended contains the last backup of each series that ended and needs nobody's attention, by the series' name.
 	Ended map[string]string `json:"ended,omitempty"`
-	// Rehearsals has the last rehearsal that has failed, by the name of its series. The name "" stands for all series.
+	// Rehearsals contains the last rehearsal that failed, by the name of its series. The name "" stands for all series.
 	Rehearsals map[string]Failure `json:"rehearsals,omitempty"`
-	// ExposedIfOwn has the hosts that have their only copies on the disk of their data, if alsbot runs on them.
+	// ExposedIfOwn contains the hosts that have their only copies on the same disk as their data, if alsbot runs on them.
 	ExposedIfOwn []string `json:"exposed_if_own,omitempty"`
 }
 
-// Failure is a run that has failed.
+// Failure is a run that failed.
 type Failure struct {
 	Run string    `json:"run"`
 	At  time.Time `json:"at"`
@@ -35,29 +35,29 @@ var backupFacts = store.Bucket[Backups]{Name: clusterkeys.BackupFacts}
 
 // BackupsOf returns the facts about a cluster's backups.
 func BackupsOf(tx store.Tx, cluster string) (Backups, error) {
-	b, _, err := backupFacts.Get(tx, cluster)
-	return b, err
+	facts, _, err := backupFacts.Get(tx, cluster)
+	return facts, err
 }
 
-// UpdateBackups changes those facts. The maps that change gets aren't nil.
+// UpdateBackups changes the facts about a cluster's backups. The maps that change gets aren't nil.
 func UpdateBackups(tx store.Tx, cluster string, change func(*Backups)) error {
-	b, err := BackupsOf(tx, cluster)
+	facts, err := BackupsOf(tx, cluster)
 	if err != nil {
 		return err
 	}
 
-	if b.Ended == nil {
-		b.Ended = map[string]string{}
+	if facts.Ended == nil {
+		facts.Ended = map[string]string{}
 	}
-	if b.Rehearsals == nil {
-		b.Rehearsals = map[string]Failure{}
+	if facts.Rehearsals == nil {
+		facts.Rehearsals = map[string]Failure{}
 	}
 
-	change(&b)
-	return backupFacts.Put(tx, cluster, b)
+	change(&facts)
+	return backupFacts.Put(tx, cluster, facts)
 }
 
-// Outage is the time from the first message that a target of notify has missed to the next message that it gets.
+// Outage is the time from the first message that a notification target missed to the next message that it gets.
 type Outage struct {
 	Since    time.Time `json:"since"`
 	Notified time.Time `json:"told"`
@@ -65,14 +65,17 @@ type Outage struct {
 	Why      string    `json:"why,omitempty"`
 }
 
-// Outages has the name of a target or of one of its recipients as its key.
+// Outages holds the present outages. The key is the name of a target, or of one of its recipients.
 var Outages = store.Bucket[Outage]{Name: "notify.outages"}
 
-// RefusedTokens has a row for each token that Slack refuses, under its key in the config. Why is Slack's code for the error.
+// RefusedTokens contains a row for each token that Slack refuses, under its key in the config. Why is Slack's code for the error.
 var RefusedTokens = store.Bucket[Outage]{Name: "slack.refused"}
 
-// IsTokenRefused reports whether that bucket has a row.
+// IsTokenRefused reports whether Slack refuses any of alsbot's tokens, according to RefusedTokens.
 func IsTokenRefused(tx store.Tx) (isRefused bool, err error) {
-	err = RefusedTokens.Scan(tx, store.Range{}, func(string, Outage) bool { isRefused = true; return false })
+	err = RefusedTokens.Scan(tx, store.Range{}, func(string, Outage) bool {
+		isRefused = true
+		return false
+	})
 	return isRefused, err
 }

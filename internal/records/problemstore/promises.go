@@ -8,23 +8,29 @@ import (
 	"alsbot/store"
 )
 
-// promises has, by cluster, the time that a daily report has named for each fix that still waits. Package forecast makes the inner keys.
+// promises contains, by cluster, the time that a daily report promised for each security fix that still waits. Package forecast makes
+// the inner keys.
 var promises = store.Bucket[map[string]time.Time]{Name: clusterkeys.Promises}
 
-// PromisesOf returns the promises about a cluster's fixes.
+// PromisesOf returns the times that daily reports promised for a cluster's waiting fixes.
 func PromisesOf(tx store.Tx, cluster string) (map[string]time.Time, error) {
-	all, _, err := promises.Get(tx, cluster)
-	return all, err
+	promised, _, err := promises.Get(tx, cluster)
+	return promised, err
 }
 
-// PutPromises replaces the promises about a cluster's fixes.
-func PutPromises(tx store.Tx, cluster string, all map[string]time.Time) error {
+// PutPromises replaces the promised times of a cluster's waiting fixes. If nothing changed, it writes nothing.
+func PutPromises(tx store.Tx, cluster string, promised map[string]time.Time) error {
 	before, err := PromisesOf(tx, cluster)
-	switch {
-	case err != nil || maps.EqualFunc(before, all, time.Time.Equal):
+	if err != nil {
 		return err
-	case len(all) == 0:
-		return promises.Delete(tx, cluster)
 	}
-	return promises.Put(tx, cluster, all)
+
+	switch {
+	case maps.EqualFunc(before, promised, time.Time.Equal):
+		return nil
+	case len(promised) == 0:
+		return promises.Delete(tx, cluster)
+	default:
+		return promises.Put(tx, cluster, promised)
+	}
 }

@@ -10,49 +10,77 @@ import (
 
 // This file converts between what a run reports of a node's operating system, and the readings in the machine's state.
 
-// SeeNode records what a read has found on one node. It leaves alone each subject that has a newer reading.
-// rebooted is true if the run that reads has just rebooted the node.
-func SeeNode(s *machine.State, n model.OSNode, read Event, rebooted bool) {
+// SeeNode records in a machine's state what a read found on its node. It leaves alone each subject that has a newer reading.
+// read identifies the reading, and rebooted is true if the same run just rebooted the node.
+func SeeNode(state *machine.State, node model.OSNode, read Event, rebooted bool) {
 	now := time.Now()
-	if !machine.IsNewer(s.Reboot.At, read.At, now) {
-		need := n.RebootNeed()
+
+	if !machine.IsNewer(state.Reboot.At, read.At, now) {
+		need := node.RebootNeed()
 		need.Rebooted = rebooted
-		s.SeeReboot(need, read.At)
-		if n.Pins != nil {
-			s.SeePins(n.Pins, n.PinStamp, read.At, now)
+		state.SeeReboot(need, read.At)
+		if node.Pins != nil {
+			state.SeePins(node.Pins, node.PinStamp, read.At, now)
 		}
-		if n.Processes != nil {
-			s.SeeProcesses(*n.Processes, n.OldCodeUnknown, read.At)
+		if node.Processes != nil {
+			state.SeeProcesses(*node.Processes, node.OldCodeUnknown, read.At)
 		}
 	}
 
-	if !n.Unlisted && !machine.IsNewer(s.Updates.At, read.At, now) {
-		s.SeeUpdates(UpdatesOf(n, read), n.Fixes)
+	if !node.Unlisted && !machine.IsNewer(state.Updates.At, read.At, now) {
+		state.SeeUpdates(UpdatesOf(node, read), node.Fixes)
 	}
 }
 
-// UpdatesOf returns a node's updates as its machine keeps them.
-func UpdatesOf(n model.OSNode, read Event) machine.UpdateReading {
+// UpdatesOf converts what a run read of a node's updates to the form in which a machine's state keeps them.
+func UpdatesOf(node model.OSNode, read Event) machine.UpdateReading {
 	return machine.UpdateReading{
-		Run: read.Run, At: read.At, Unknown: n.Unknown, Release: n.Release, Unsupported: n.Unsupported, ListsAge: n.ListsAge,
-		SupportEnd: n.SupportEnd,
+		Run:         read.Run,
+		At:          read.At,
+		Unknown:     node.Unknown,
+		Release:     node.Release,
+		Unsupported: node.Unsupported,
+		ListsAge:    node.ListsAge,
+		SupportEnd:  node.SupportEnd,
 		UpdateList: machine.UpdateList{
-			Security: n.Security, Other: n.Other, Held: n.Held, HeldSecurity: n.HeldSecurity, Unread: n.Unread, Names: n.Names,
-			Unsorted: n.Unsorted, Unrefreshed: n.Unrefreshed, Packages: n.SecurityNames, Pending: n.Fixes.Pending, Suspects: n.Suspects,
-			SuspectSecurity: n.SuspectSecurity,
+			Security:        node.Security,
+			Other:           node.Other,
+			Held:            node.Held,
+			HeldSecurity:    node.HeldSecurity,
+			Unread:          node.Unread,
+			Names:           node.Names,
+			Unsorted:        node.Unsorted,
+			Unrefreshed:     node.Unrefreshed,
+			Packages:        node.SecurityNames,
+			Pending:         node.Fixes.Pending,
+			Suspects:        node.Suspects,
+			SuspectSecurity: node.SuspectSecurity,
 		},
 	}
 }
 
-// NodeOf returns the readings of a machine as a run would report them.
-func NodeOf(name string, s machine.State) model.OSNode {
-	first := func(names []string) []string { return names[:min(len(names), model.MaxOSNames)] }
-	u := s.Updates
+// NodeOf returns the readings of a machine as a run would report them, with at most model.MaxOSNames names in each list.
+func NodeOf(name string, state machine.State) model.OSNode {
+	shorten := func(names []string) []string { return names[:min(len(names), model.MaxOSNames)] }
+	updates := state.Updates
 	return model.OSNode{
-		Node: name, Unknown: u.Unknown, Release: u.Release, Unsupported: u.Unsupported, ListsAge: u.ListsAge,
-		Security: u.Security, Other: u.Other, Held: u.Held, HeldSecurity: u.HeldSecurity, Unread: u.Unread, Names: first(u.Names),
-		Unsorted: u.Unsorted, Unrefreshed: u.Unrefreshed, SuspectSecurity: u.SuspectSecurity,
-		Reboot:  cmp.Or(model.RebootNeed(s.Reboot.Need), model.RebootNotNeeded),
-		OldCode: first(s.Processes.Old), OldCodeUnknown: s.Processes.Unknown, Fixes: machine.FixReading{Unrated: u.Unrated},
+		Node:            name,
+		Unknown:         updates.Unknown,
+		Release:         updates.Release,
+		Unsupported:     updates.Unsupported,
+		ListsAge:        updates.ListsAge,
+		Security:        updates.Security,
+		Other:           updates.Other,
+		Held:            updates.Held,
+		HeldSecurity:    updates.HeldSecurity,
+		Unread:          updates.Unread,
+		Names:           shorten(updates.Names),
+		Unsorted:        updates.Unsorted,
+		Unrefreshed:     updates.Unrefreshed,
+		SuspectSecurity: updates.SuspectSecurity,
+		Reboot:          cmp.Or(model.RebootNeed(state.Reboot.Need), model.RebootNotNeeded),
+		OldCode:         shorten(state.Processes.Old),
+		OldCodeUnknown:  state.Processes.Unknown,
+		Fixes:           machine.FixReading{Unrated: updates.Unrated},
 	}
 }

@@ -4,7 +4,6 @@ package readings
 
 import (
 	"cmp"
-	"errors"
 	"strings"
 	"time"
 
@@ -15,17 +14,17 @@ import (
 	"alsbot/store"
 )
 
-// Bucket has the readings of clusters. The key is cluster/subject.
+// Bucket contains the readings of clusters. The key is cluster/subject.
 var Bucket = store.Bucket[Reading]{Name: clusterkeys.Readings}
 
 // These subjects come in addition to model.SubjectRoles and model.SubjectPatches.
 const (
 	Mode model.Subject = "maintenance"
-	// OS has no data, because the machines have those. It only says whether the last attempt has failed as a whole.
+	// The reading of OS contains no data, because the machines' states do. It only says whether the last attempt failed as a whole.
 	OS model.Subject = "os"
 )
 
-// shownBy has the subject of each command whose failure makes a reading unknown.
+// shownBy maps each command whose failure makes a reading unknown to the subject of that reading.
 var shownBy = map[string]model.Subject{
 	"status": model.SubjectRoles, "patch status": model.SubjectPatches, "maintenance status": Mode, "os status": OS,
 }
@@ -39,33 +38,38 @@ type Event struct {
 	At  time.Time `json:"at,omitzero"`
 }
 
-// Seen is what one read has found. Its At is the read's beginning, because the cluster may change while a slow node answers.
+// Seen is what one read found. Its At is the read's beginning, because the cluster may change while a slow node answers.
 type Seen struct {
 	Event
 	Summary string     `json:"summary,omitempty"`
 	Data    model.Data `json:"data,omitzero"`
-	// Includes is a change that had ended before the read, whatever the clocks say.
+	// Includes is the ID of a change that had ended before the read, whatever the clocks say.
 	Includes string `json:"includes,omitempty"`
 }
 
-// Reading is what was last seen of one subject on a cluster, and what has happened since.
+// Reading is what was last seen of one subject on a cluster, and what happened since.
 type Reading struct {
 	Seen
-	Core    []string `json:"core,omitempty"`   // Core has the marks of the machines that had the cluster's name.
-	Failure Event    `json:"failure,omitzero"` // Failure is the last attempt that has failed.
+	Core    []string `json:"core,omitempty"`   // Core contains the marks of the machines that had the cluster's name.
+	Failure Event    `json:"failure,omitzero"` // Failure is the last attempt to read that failed.
 	Change  Event    `json:"change,omitzero"`  // Change is the last act of the last run that may have changed the subject.
 }
 
-// OutdatedBy returns a run that may have changed the subject after the reading, or "".
+// OutdatedBy returns the ID of a run that may have changed the subject after the reading, or "".
 func (r Reading) OutdatedBy() string {
-	readForItsPlan := r.Change.Run == r.Run
-	if r.Change.Run != r.Includes && (readForItsPlan || r.Change.At.After(r.At)) {
+	if r.Change.Run == r.Includes {
+		return ""
+	}
+
+	// If the run that made the change also made the reading, and the reading doesn't include it, the run read for its plan.
+	wasReadForPlan := r.Change.Run == r.Run
+	if wasReadForPlan || r.Change.At.After(r.At) {
 		return r.Change.Run
 	}
 	return ""
 }
 
-// Failed returns the attempt that has failed after the reading, or the zero Event.
+// Failed returns the attempt to read that failed after the reading, or the zero Event.
 func (r Reading) Failed(now time.Time) Event {
 	if machine.IsNewer(r.Failure.At, r.At, now) {
 		return r.Failure
@@ -79,90 +83,117 @@ type Cluster struct {
 	Core []string // If Core is empty, any reading under the name counts.
 }
 
-// Get returns the reading of a subject. It is the zero value if there is none.
-func (c Cluster) Get(tx store.Tx, of model.Subject) (Reading, error) {
-	r, _, err := Bucket.Get(tx, c.Name+"/"+string(of))
-	if !machine.ShareMark(r.Core, c.Core) {
+// Get returns the reading of a subject. It is the zero value if there is none, or if the stored reading is of other machines.
+func (c Cluster) Get(tx store.Tx, subject model.Subject) (Reading, error) {
+	reading, _, err := Bucket.Get(tx, c.Name+"/"+string(subject))
+	if err != nil {
 		return Reading{}, err
 	}
-	return r, err
-}
-
-func (c Cluster) put(tx store.Tx, of model.Subject, r Reading) error {
-	if len(c.Core) > 0 {
-		r.Core = c.Core
+	if !machine.ShareMark(reading.Core, c.Core) {
+		return Reading{}, nil
 	}
-	return Bucket.Put(tx, c.Name+"/"+string(of), r)
+	return reading, nil
 }
 
-// See records the roles, the patches and the maintenance mode that a read has found. A count's own time goes before seen.At.
-func (c Cluster) See(tx store.Tx, seen Seen) (err error) {
-	see := func(of model.Subject, at time.Time, summary string) {
-		one := seen
-		one.At = cmp.Or(at, seen.At)
-		one.Summary = cmp.Or(summary, seen.Summary)
-		one.Data.OS = nil // The machines have this, and the open items are derived.
-		one.Data.OpenItems = nil
-		err = errors.Join(err, c.SeeSubject(tx, of, one))
+// put stores the reading of a subject, with the marks of the cluster's machines if they are known.
+func (c Cluster) put(tx store.Tx, subject model.Subject, reading Reading) error {
+	if len(c.Core) > 0 {
+		reading.Core = c.Core
+	}
+	return Bucket.Put(tx, c.Name+"/"+string(subject), reading)
+}
+
+// See records the roles, the patches and the maintenance mode that a read found, each as far as seen.Data contains it. If the data of
+// a subject has its own time, that time replaces seen.At.
+func (c Cluster) See(tx store.Tx, seen Seen) error {
+	seeSubject := func(subject model.Subject, at time.Time, summary string) error {
+		ofSubject := seen
+		ofSubject.At = cmp.Or(at, seen.At)
+		ofSubject.Summary = cmp.Or(summary, seen.Summary)
+		ofSubject.Data.OS = nil        // The states of the machines contain this.
+		ofSubject.Data.OpenItems = nil // These are derived from other records.
+		return c.SeeSubject(tx, subject, ofSubject)
 	}
 
 	if roles := seen.Data.Roles; roles != nil {
-		see(model.SubjectRoles, roles.At, roles.Text)
+		if err := seeSubject(model.SubjectRoles, roles.At, roles.Text); err != nil {
+			return err
+		}
 	}
+
 	if patches := seen.Data.Patches; patches != nil {
-		see(model.SubjectPatches, patches.At, seen.Summary)
-	}
-	if seen.Data.Maintenance != "" {
-		see(Mode, seen.At, seen.Summary)
+		if err := seeSubject(model.SubjectPatches, patches.At, seen.Summary); err != nil {
+			return err
+		}
 	}
 
-	return err
-}
-
-// SeeSubject records a read of one subject, unless a newer one is on record.
-func (c Cluster) SeeSubject(tx store.Tx, of model.Subject, seen Seen) error {
-	r, err := c.Get(tx, of)
-	if now := time.Now(); err != nil || machine.IsNewer(r.At, seen.At, now) || !machine.IsPlausible(seen.At, now) {
-		return err
-	}
-	r.Seen = seen
-	if r.Change.Run == seen.Includes {
-		r.Change.At = time.Time{} // All later reads include the change too, even if a wrong clock has dated it.
-	}
-	return c.put(tx, of, r)
-}
-
-// SeeFallen records that roles have failed which a run had seen running.
-func (c Cluster) SeeFallen(tx store.Tx, check Event, text string) error {
-	return c.See(tx, Seen{Event: check, Includes: check.Run, Data: model.Data{Roles: &model.RoleCount{Down: 1, Text: text, At: check.At}}})
-}
-
-// Fail records a failed attempt to read what a command shows. Most commands show no subject, and change nothing here.
-func (c Cluster) Fail(tx store.Tx, command string, attempt Event) error {
-	of, shows := shownBy[command]
-	if !shows {
+	if seen.Data.Maintenance == "" {
 		return nil
 	}
-	r, err := c.Get(tx, of)
-	if err != nil || machine.IsNewer(r.Failure.At, attempt.At, time.Now()) {
-		return err
-	}
-	r.Failure = attempt
-	return c.put(tx, of, r)
+	return seeSubject(Mode, seen.At, seen.Summary)
 }
 
-// Outdate records that a run may have changed a subject.
-func (c Cluster) Outdate(tx store.Tx, of model.Subject, change Event) error {
-	r, err := c.Get(tx, of)
-	if err != nil || machine.IsNewer(r.Change.At, change.At, time.Now()) {
+// SeeSubject records a read of one subject, unless a newer read is on record, or a wrong clock dated this read in the future.
+func (c Cluster) SeeSubject(tx store.Tx, subject model.Subject, seen Seen) error {
+	reading, err := c.Get(tx, subject)
+	if err != nil {
 		return err
 	}
-	r.Change = change
-	return c.put(tx, of, r)
+
+	now := time.Now()
+	if machine.IsNewer(reading.At, seen.At, now) || !machine.IsPlausible(seen.At, now) {
+		return nil
+	}
+
+	reading.Seen = seen
+	if reading.Change.Run == seen.Includes {
+		reading.Change.At = time.Time{} // All later reads include the change too, even if a wrong clock dated it in the future.
+	}
+	return c.put(tx, subject, reading)
 }
 
-// ChangesMode reports whether a run that has sent a step may have switched maintenance mode. kato itself turns the mode on
-// while it replaces data.
+// SeeFallen records that a later check found roles down which a run had seen running. check names that run and the time of the check,
+// and text describes the roles.
+func (c Cluster) SeeFallen(tx store.Tx, check Event, text string) error {
+	roles := &model.RoleCount{Down: 1, Text: text, At: check.At}
+	return c.See(tx, Seen{Event: check, Includes: check.Run, Data: model.Data{Roles: roles}})
+}
+
+// Fail records a failed attempt to read the subject that a command shows. Most commands show no subject, and change nothing here.
+func (c Cluster) Fail(tx store.Tx, command string, attempt Event) error {
+	subject, showsSubject := shownBy[command]
+	if !showsSubject {
+		return nil
+	}
+
+	reading, err := c.Get(tx, subject)
+	if err != nil {
+		return err
+	}
+	if machine.IsNewer(reading.Failure.At, attempt.At, time.Now()) {
+		return nil
+	}
+
+	reading.Failure = attempt
+	return c.put(tx, subject, reading)
+}
+
+// Outdate records that a run may have changed a subject, unless a newer change is on record.
+func (c Cluster) Outdate(tx store.Tx, subject model.Subject, change Event) error {
+	reading, err := c.Get(tx, subject)
+	if err != nil {
+		return err
+	}
+	if machine.IsNewer(reading.Change.At, change.At, time.Now()) {
+		return nil
+	}
+
+	reading.Change = change
+	return c.put(tx, subject, reading)
+}
+
+// ChangesMode reports whether a run with this effect may have switched maintenance mode by sending a step. kato itself turns the mode
+// on while it replaces data.
 func ChangesMode(effect model.Effect, sent model.Step) bool {
 	_, switches := probe.SetsMaintenance(sent)
 	return switches || effect == model.Destroy

@@ -1,4 +1,4 @@
-// Package snapshotstore keeps how the snapshots of alsbot's own store have gone.
+// Package snapshotstore keeps the results of the snapshots of alsbot's own store.
 package snapshotstore
 
 import (
@@ -11,11 +11,11 @@ import (
 type Status struct {
 	// Since is when alsbot began its first snapshot.
 	Since time.Time `json:"since"`
-	// Locations has an entry for each location that alsbot has tried.
+	// Locations contains an entry for each location that alsbot tried.
 	Locations map[string]Location `json:"locations"`
 }
 
-// Location is how the snapshots in one location have gone.
+// Location contains the results of the snapshots in one location.
 type Location struct {
 	// Good is the time of the newest snapshot that was read back there. Size is its size, and Empty is true if it has no runs.
 	Good  time.Time `json:"good,omitzero"`
@@ -23,23 +23,23 @@ type Location struct {
 	Empty bool      `json:"empty,omitempty"`
 	// Encrypted is true if that snapshot is encrypted.
 	Encrypted bool `json:"encrypted,omitempty"`
-	// Point is where the filesystem of a directory was mounted then; "" if that was /.
+	// Point is where the filesystem of a directory was mounted at that time, or "" if it was mounted at /.
 	Point string `json:"point,omitempty"`
-	// Failing is the time of the first attempt that has failed since, and Why the reason for the last one.
+	// Failing is the time of the first attempt that failed after Good, and Why is the reason why the last attempt failed.
 	Failing time.Time `json:"failing,omitzero"`
 	Why     string    `json:"why,omitempty"`
 }
 
 var bucket = store.Bucket[Status]{Name: "snapshots"}
 
-// Get returns the record. Its map is never nil.
+// Get returns the status of the snapshots. Its map Locations is never nil.
 func Get(tx store.Tx) (Status, error) {
-	s, _, err := bucket.Get(tx, "status")
-	if s.Locations == nil {
-		s.Locations = map[string]Location{}
+	status, _, err := bucket.Get(tx, "status")
+	if status.Locations == nil {
+		status.Locations = map[string]Location{}
 	}
-	return s, err
+	return status, err
 }
 
-// Put stores the record.
-func Put(tx store.Tx, s Status) error { return bucket.Put(tx, "status", s) }
+// Put stores the status of the snapshots.
+func Put(tx store.Tx, status Status) error { return bucket.Put(tx, "status", status) }

@@ -14,29 +14,39 @@ import (
 	"alsbot/store"
 )
 
-// surveys has the key cluster/host.
+// surveys holds the last survey of each host. The key is cluster/host.
 var surveys = store.Bucket[coverage.Survey]{Name: clusterkeys.Surveys}
 
-// Record stores a new survey of a host. If nothing has changed, it writes nothing.
-func Record(tx store.Tx, cluster, host string, s coverage.Survey, t coverage.Terms, at time.Time) error {
-	earlier, _, _ := surveys.Get(tx, cluster+"/"+host) // The new survey replaces one that can't be read.
-	s = s.After(earlier, t, at.UTC().Round(0))
-	before, _ := json.Marshal(earlier) // A survey has only texts and times.
-	if after, _ := json.Marshal(s); bytes.Equal(before, after) {
+// Record stores a new survey of a host that was made at a time, merged with the earlier survey. If nothing changed, it writes nothing.
+func Record(tx store.Tx, cluster, host string, survey coverage.Survey, terms coverage.Terms, at time.Time) error {
+	key := cluster + "/" + host
+	earlier, _, _ := surveys.Get(tx, key) // The new survey replaces one that can't be read.
+	survey = survey.After(earlier, terms, at.UTC().Round(0))
+
+	// Encoding can't fail, because a survey contains only texts and times.
+	before, _ := json.Marshal(earlier)
+	after, _ := json.Marshal(survey)
+	if bytes.Equal(before, after) {
 		return nil
 	}
-	return surveys.Put(tx, cluster+"/"+host, s)
+	return surveys.Put(tx, key, survey)
 }
 
-// Read compares the stored surveys of a cluster with the present config. Without sources, nothing is reported.
-func Read(tx store.Tx, cfg *config.Config, in config.Cluster) (coverage.Cluster, error) {
-	if !configured.HaveSources(in) {
+// Read compares the stored surveys of a cluster with the present config, to find the data that has no backup. It reports nothing for
+// a cluster that has no sources of backups.
+func Read(tx store.Tx, cfg *config.Config, cluster config.Cluster) (coverage.Cluster, error) {
+	if !configured.HaveSources(cluster) {
 		return coverage.Cluster{}, nil
 	}
-	all := map[string]coverage.Survey{}
-	err := surveys.Scan(tx, store.Range{Prefix: in.Name + "/"}, func(key string, s coverage.Survey) bool {
-		all[strings.TrimPrefix(key, in.Name+"/")] = s
+
+	prefix := cluster.Name + "/"
+	surveyOf := map[string]coverage.Survey{}
+	if err := surveys.Scan(tx, store.Range{Prefix: prefix}, func(key string, survey coverage.Survey) bool {
+		surveyOf[strings.TrimPrefix(key, prefix)] = survey
 		return true
-	})
-	return coverage.OfCluster(in.HostNames(), all, configured.Terms(cfg, in)), err
+	}); err != nil {
+		return coverage.Cluster{}, err
+	}
+
+	return coverage.OfCluster(cluster.HostNames(), surveyOf, configured.Terms(cfg, cluster)), nil
 }

@@ -1,7 +1,6 @@
 package versionage
 
 import (
-	"errors"
 	"slices"
 	"time"
 
@@ -12,72 +11,101 @@ import (
 	"alsbot/store"
 )
 
-// Benches returns the nodes of a cluster, and what the store knows of each one's machine. items has the cluster's open items.
+// Benches returns the nodes of a cluster, and for each node, at the same index, what the store knows of its machine. items contains
+// the cluster's open items.
 func Benches(tx store.Tx, c config.Cluster, kind Kind, items []machine.ShownItem) ([]Node, []Bench, error) {
 	nodes, err := Get(tx, c.Name, kind)
-	benches := make([]Bench, len(nodes))
-	for i, n := range nodes {
-		state, unread := machinestore.Get(tx, machine.Name{Cluster: c.Name, Node: n.Name})
-		err = errors.Join(err, unread)
-		isOut := slices.ContainsFunc(items, func(item machine.ShownItem) bool {
-			return (item.Node == n.Name || kind == Patches) && item.OutOfService() && !item.AtWork
-		})
-		benches[i] = Bench{Name: n.Name, State: state, Ignore: c.Roll.Ignore, IsOut: isOut}
+	if err != nil {
+		return nil, nil, err
 	}
 
-	return nodes, benches, err
+	benches := make([]Bench, len(nodes))
+	for i, node := range nodes {
+		state, err := machinestore.Get(tx, machine.Name{Cluster: c.Name, Node: node.Name})
+		if err != nil {
+			return nil, nil, err
+		}
+
+		isOut := slices.ContainsFunc(items, func(item machine.ShownItem) bool {
+			concernsNode := item.Node == node.Name || kind == Patches // For patches, the core stands for the whole cluster.
+			return concernsNode && item.OutOfService() && !item.AtWork
+		})
+		benches[i] = Bench{Name: node.Name, State: state, Ignore: c.Roll.Ignore, IsOut: isOut}
+	}
+
+	return nodes, benches, nil
 }
 
-// Staging has the nodes of a cluster that --tested-on names, a bench for each of them, and the versions that are suspect there.
+// Staging contains the nodes of a cluster that --tested-on names, a bench for each of them, and the versions that are suspect there.
 type Staging struct {
 	Nodes    []Node
 	Benches  []Bench
 	Suspects map[string]bool
 }
 
-// StagingOf reads a Staging. items has the cluster's open items.
-func StagingOf(tx store.Tx, c config.Cluster, kind Kind, items []machine.ShownItem) (s Staging, err error) {
-	s.Nodes, s.Benches, err = Benches(tx, c, kind, items)
-	suspects, unread := Suspects(tx, c.Name)
-	s.Suspects = suspects
-	return s, errors.Join(err, unread)
+// StagingOf reads what the store knows of a cluster on which updates are tested. items contains the cluster's open items.
+func StagingOf(tx store.Tx, c config.Cluster, kind Kind, items []machine.ShownItem) (Staging, error) {
+	nodes, benches, err := Benches(tx, c, kind, items)
+	if err != nil {
+		return Staging{}, err
+	}
+
+	suspects, err := Suspects(tx, c.Name)
+	if err != nil {
+		return Staging{}, err
+	}
+	return Staging{Nodes: nodes, Benches: benches, Suspects: suspects}, nil
 }
 
-// AddTrials fills in how the software of staging will stand at a time. Only the nodes that counts accepts can pass a version.
-func (s Staging) AddTrials(t *model.Tested, at time.Time, counts func(node string) bool) {
-	t.Partial = len(s.Nodes) == model.MaxWitnesses
-	t.Silent = len(s.Nodes) == 0
-	t.Releases = map[string]model.Trials{}
-	t.Troubles = nil
+// AddTrials fills into tested how each version on staging will stand at a time, by the release of the operating system. A version can
+// pass its test only on a node for which counts is true.
+func (s Staging) AddTrials(tested *model.Tested, at time.Time, counts func(node string) bool) {
+	tested.Partial = len(s.Nodes) == model.MaxWitnesses // The cluster may have further nodes, which aren't recorded.
+	tested.Silent = len(s.Nodes) == 0
+	tested.Releases = map[string]model.Trials{}
+	tested.Troubles = nil
 
-	for i, n := range s.Nodes {
+	for i, node := range s.Nodes {
 		bench := s.Benches[i]
-		bench.Roles = t.Roles
-		t.Troubles = append(t.Troubles, bench.Troubles()...)
-		if _, known := t.Releases[n.Release]; !known {
-			t.Releases[n.Release] = model.Trials{Best: map[model.Software]model.Trial{}, Has: map[string]bool{}}
+		bench.Roles = tested.Roles
+		tested.Troubles = append(tested.Troubles, bench.Troubles()...)
+
+		trials, isKnown := tested.Releases[node.Release]
+		if !isKnown {
+			trials = model.Trials{Best: map[model.Software]model.Trial{}, Has: map[string]bool{}}
+			tested.Releases[node.Release] = trials
 		}
 
-		trials := t.Releases[n.Release]
-		t.Partial = t.Partial || len(n.Stays) == 0
-		if !counts(n.Name) {
-			t.Silent = true
+		if len(node.Stays) == 0 { // The node's software was never read.
+			tested.Partial = true
+		}
+		if !counts(node.Name) {
+			tested.Silent = true
 			continue
 		}
 
-		t.Known = true
-		for one, stay := range n.Stays {
-			trials.Has[one.Name] = trials.Has[one.Name] || stay.Until.IsZero()
-			trial := bench.Try(one, stay, at, t.For)
-			if s.Suspects[one.String()] {
-				trial.Why = model.Harmful
-			}
-			if best, known := trials.Best[one]; !known || trial.IsBetter(best) {
-				trials.Best[one] = trial
-			}
+		tested.Known = true
+		s.addTrialsOfNode(trials, node, bench, at, tested.For)
+	}
+}
+
+// addTrialsOfNode adds the versions of one node to trials, which keeps the best trial of each version over all nodes. enough is how
+// long a version has to work in order to pass.
+func (s Staging) addTrialsOfNode(trials model.Trials, node Node, bench Bench, at time.Time, enough time.Duration) {
+	for software, stay := range node.Stays {
+		isInstalled := stay.Until.IsZero()
+		trials.Has[software.Name] = trials.Has[software.Name] || isInstalled
+
+		trial := bench.Try(software, stay, at, enough)
+		if s.Suspects[software.String()] {
+			trial.Why = model.Harmful
+		}
+
+		if best, isKnown := trials.Best[software]; !isKnown || trial.IsBetter(best) {
+			trials.Best[software] = trial
 		}
 	}
 }
 
-// AnyNode lets AddTrials count all that the store knows.
+// AnyNode is the argument of AddTrials that lets every node count.
 func AnyNode(string) bool { return true }

@@ -9,56 +9,69 @@ import (
 	"alsbot/internal/model"
 )
 
-// record is the stored form of a cluster's nodes. Nodes have mostly the same versions since the same readings, so they share them.
+// record is the stored form of a cluster's nodes. Most nodes have had the same versions since the same readings, so the versions are
+// stored once, in batches.
 type record struct {
 	Nodes   []Node  `json:"nodes"`
 	Batches []batch `json:"batches,omitempty"`
 }
 
-// batch has the versions that have the same times on the same nodes.
+// batch contains the versions that have the same stay on the same nodes.
 type batch struct {
 	Stay
-	On       []int    `json:"on"` // On has indexes of record.Nodes.
+	On       []int    `json:"on"` // On contains indexes of record.Nodes.
 	Versions []string `json:"versions"`
 }
 
+// compare orders two stays by all their times. It returns 0 only if they are equal.
 func (s Stay) compare(other Stay) int {
 	return cmp.Or(s.Since.Compare(other.Since), s.Until.Compare(other.Until), s.After.Compare(other.After),
 		s.Away.From.Compare(other.Away.From), s.Away.Until.Compare(other.Away.Until))
 }
 
-// pack returns the same record for the same nodes, so that a reading without news writes nothing.
+// pack converts nodes to their stored form. The same nodes always give the same record, so that a reading without a change writes
+// nothing.
 func pack(nodes []Node) (r record) {
-	type dated struct {
+	type versionStay struct {
 		version string
 		Stay
 	}
-	on := map[dated][]int{}
 
-	for i, n := range nodes {
-		for one, stay := range n.Stays {
-			key := dated{one.String(), stay}
-			on[key] = append(on[key], i)
+	nodesWith := map[versionStay][]int{} // The values are indexes of nodes.
+	for i, node := range nodes {
+		for software, stay := range node.Stays {
+			key := versionStay{software.String(), stay}
+			nodesWith[key] = append(nodesWith[key], i)
 		}
-		n.Stays = nil
-		r.Nodes = append(r.Nodes, n)
+		node.Stays = nil
+		r.Nodes = append(r.Nodes, node)
 	}
 
-	inOrder := func(a, b dated) int {
-		return cmp.Or(a.compare(b.Stay), slices.Compare(on[a], on[b]), cmp.Compare(a.version, b.version))
+	// In this order, the versions that share a batch follow each other.
+	inOrder := func(a, b versionStay) int {
+		return cmp.Or(a.compare(b.Stay), slices.Compare(nodesWith[a], nodesWith[b]), cmp.Compare(a.version, b.version))
 	}
-	for _, d := range slices.SortedFunc(maps.Keys(on), inOrder) {
-		if last := len(r.Batches) - 1; last < 0 || r.Batches[last].compare(d.Stay) != 0 || !slices.Equal(r.Batches[last].On, on[d]) {
-			r.Batches = append(r.Batches, batch{Stay: d.Stay, On: on[d]})
-		}
-		last := &r.Batches[len(r.Batches)-1]
-		last.Versions = append(last.Versions, d.version)
+	for _, key := range slices.SortedFunc(maps.Keys(nodesWith), inOrder) {
+		r.addVersion(key.version, key.Stay, nodesWith[key])
 	}
 
 	return r
 }
 
-func (r record) unpack() []Node {
+// addVersion adds a version to the last batch if that batch has the same stay on the same nodes, and otherwise to a new batch.
+func (r *record) addVersion(version string, stay Stay, nodes []int) {
+	if len(r.Batches) > 0 {
+		last := &r.Batches[len(r.Batches)-1]
+		if last.compare(stay) == 0 && slices.Equal(last.On, nodes) {
+			last.Versions = append(last.Versions, version)
+			return
+		}
+	}
+	r.Batches = append(r.Batches, batch{Stay: stay, On: nodes, Versions: []string{version}})
+}
+
+// unpack returns the nodes of a record, each with the stays of its versions. It is the reverse of pack.
+func (r *record) unpack() []Node {
 	nodes := slices.Clone(r.Nodes)
 	for i := range nodes {
 		nodes[i].Stays = map[model.Software]Stay{}

@@ -18,31 +18,33 @@ type Bench struct {
 	Name   string
 	State  machine.State
 	Ignore baseline.Patterns
-	// IsOut is true if a run has left the machine drained or half changed.
+	// IsOut is true if a run left the machine drained or half changed.
 	IsOut bool
-	// Roles has the roles that each ALS patch restarts. Every role counts against software that has no entry.
+	// Roles contains the roles that each ALS patch restarts. If software has no entry, a failure of any role counts against it.
 	Roles map[string][]string
 }
 
-// repeatedAt is the number of the spell from which a service that keeps failing during a test counts against any version.
+// repeatedAt is how often a service must fail during a test before its failure counts against any version, related or not.
 // alsbot doesn't see all that a service loads, such as the modules of an interpreter.
 const repeatedAt = 3
 
-// setback is a spell that matters to a version.
+// setback is a period of trouble on a machine that matters to the test of a version.
 type setback struct {
 	machine.Spell
 	service    string // service is "" for a failed check or a role.
-	isOwn      bool   // The service owns or loads the version, or nobody knows.
-	isRepeated bool
+	isOwn      bool   // isOwn is true if the service owns or loads the version, or if nobody knows.
+	isRepeated bool   // isRepeated is true if the same trouble occurred at least repeatedAt times during the test.
 }
 
-// Try returns how a version stands at a time, which may lie ahead. It passes if it has worked for long enough by then.
-// A fault of a service that owns or loads it sets its time back to zero, unless an undo has ended that fault.
-// During any other fault or outage, its time stands still.
-func (b Bench) Try(one model.Software, stay Stay, at time.Time, enough time.Duration) model.Trial {
-	setbacks := b.setbacks(one, stay)
-	broken := model.Trial{Node: b.Name}
+// Try returns how the test of a version on this machine stands at a time, which may be in the future. The version passes if it has
+// worked for the duration enough by then. A fault of a service that owns or loads the version sets its time back to zero, unless an
+// undo ended that fault. During any other fault or outage, the version's time stands still.
+func (b Bench) Try(software model.Software, stay Stay, at time.Time, enough time.Duration) model.Trial {
+	setbacks := b.setbacks(software, stay)
 	now := time.Now()
+
+	// If the machine is broken now, the setbacks and the state are changed as if the trouble ended at this moment.
+	broken := model.Trial{Node: b.Name}
 	if b.IsOut && stay.Until.IsZero() {
 		broken.Why = model.Broken
 		b.State.NoteUndo(now) // b is a copy, which shows what an undo at this moment would leave.
@@ -51,123 +53,173 @@ func (b Bench) Try(one model.Software, stay Stay, at time.Time, enough time.Dura
 
 	for i, s := range setbacks {
 		if s.Lasts() {
-			broken.Why, broken.Service = model.Broken, cmp.Or(broken.Service, s.service)
+			broken.Why = model.Broken
+			broken.Service = cmp.Or(broken.Service, s.service)
 			setbacks[i].Until = now
 		}
 	}
 
+	trial := b.trialAfter(stay, setbacks, at, enough)
 	if broken.Why == "" {
-		return b.count(stay, setbacks, at, enough)
+		return trial
 	}
 
-	broken.Suspended = b.count(stay, setbacks, at, enough).Why == ""
+	// The test is only suspended if the version would pass once the trouble is over.
+	broken.Suspended = trial.Why == ""
 	return broken
 }
 
-// count returns how a version stands after setbacks that have all ended.
-func (b Bench) count(stay Stay, setbacks []setback, at time.Time, enough time.Duration) model.Trial {
-	trial := model.Trial{Node: b.Name, Since: stay.Since}
-	at = cmp.Or(stay.Until, at)
+// trialAfter returns how the test of a version stands at a time, after setbacks that have all ended. The result's Why is empty if the
+// version has worked for the duration enough.
+func (b Bench) trialAfter(stay Stay, setbacks []setback, at time.Time, enough time.Duration) model.Trial {
+	at = cmp.Or(stay.Until, at) // The test of a version ends when it is replaced.
+
+	// away contains the periods in which the version wasn't seen running. In paused, the setbacks are added to those.
 	away := slices.Concat(b.State.Absences, b.State.Undone, machine.Absences{stay.Away})
-	idle := slices.Clone(away)
+	paused := slices.Clone(away)
 	for _, s := range setbacks {
-		idle = append(idle, s.Spell)
+		paused = append(paused, s.Spell)
 	}
 
-	var lastFailed, setBackBy string
+	trial := model.Trial{Node: b.Name, Since: stay.Since}
+	var lastFailedService, resettingService string
 	for _, s := range setbacks {
 		if !s.Until.After(trial.Since) {
 			continue
 		}
-		lastFailed = cmp.Or(s.service, lastFailed)
-		if !b.State.WasUndone(s.Spell) && (s.isOwn || s.isRepeated && idle.Outside(trial.Since, s.From) < enough) {
+		lastFailedService = cmp.Or(s.service, lastFailedService)
+
+		// A repeated fault of an unrelated service resets only a test that hadn't passed yet.
+		isRepeatedDuringTest := s.isRepeated && paused.Outside(trial.Since, s.From) < enough
+		countsAgainstVersion := s.isOwn || isRepeatedDuringTest
+		if countsAgainstVersion && !b.State.WasUndone(s.Spell) {
 			trial.Since = s.Until
-			setBackBy = s.service
+			resettingService = s.service
 		}
 	}
 
-	blamed := cmp.Or(setBackBy, lastFailed)
-	switch {
-	case stay.Since.IsZero():
+	if stay.Since.IsZero() {
 		trial.Why = model.NotRunning
-	case !trial.Since.After(at) && idle.Outside(trial.Since, at) >= enough:
+		return trial
+	}
+
+	hasPassed := !trial.Since.After(at) && paused.Outside(trial.Since, at) >= enough
+	if hasPassed {
+		return trial
+	}
+
+	blamed := cmp.Or(resettingService, lastFailedService)
+	switch {
 	case b.State.Absences.Lasts():
 		trial.Why = model.Unread
-	case blamed != "" && away.Outside(stay.Since, at) >= enough:
-		trial.Why, trial.Service = model.Interrupted, blamed
+	case blamed != "" && away.Outside(stay.Since, at) >= enough: // Without the setbacks, the version would have passed.
+		trial.Why = model.Interrupted
+		trial.Service = blamed
 	default:
 		trial.Why = model.TooNew
 	}
-
 	return trial
 }
 
-// setbacks returns the spells that matter to a version, the oldest first. Trouble that is older than the version matters only if it is
-// the version's own, and trouble after its replacement doesn't.
-func (b Bench) setbacks(one model.Software, stay Stay) (all []setback) {
+// setbacks returns the periods of trouble that matter to a version, the oldest first: failed checks, roles that were down, and faults
+// of services. A fault that is older than the version matters only if the service owns or loads the version.
+func (b Bench) setbacks(software model.Software, stay Stay) (setbacks []setback) {
+	const own, unrelated = true, false
 	add := func(service string, isOwn bool, spells ...machine.Spell) {
-		count := 0
-		for _, spell := range spells {
-			if spell.From.IsZero() || !stay.Until.IsZero() && !spell.From.Before(stay.Until) {
-				continue
-			}
-			if spell.From.After(stay.Since) && !b.State.WasUndone(spell) {
-				count++
-			}
-			all = append(all, setback{Spell: spell, service: baseline.Called(service), isOwn: isOwn, isRepeated: count >= repeatedAt})
-		}
+		setbacks = append(setbacks, b.setbacksFrom(spells, stay, service, isOwn)...)
 	}
 
-	add("", false, b.State.UnhealthyBefore.With(b.State.Unhealthy)...)
+	add("", unrelated, b.State.UnhealthyBefore.With(b.State.Unhealthy)...)
+
+	restarted := b.Roles[software.Name]
+	concernsAllRoles := len(restarted) == 0 || slices.Contains(restarted, "all")
 	for role, spell := range b.State.RolesDown {
-		if own := b.Roles[one.Name]; len(own) == 0 || slices.Contains(own, role) || slices.Contains(own, "all") {
-			add("", true, spell)
+		if concernsAllRoles || slices.Contains(restarted, role) {
+			add("", own, spell)
 		}
 	}
 
-	came := cmp.Or(stay.After, stay.Since) // Release 1.3.0 has stored only Since.
+	arrived := cmp.Or(stay.After, stay.Since) // Release 1.3.0 stored only Since.
+	isOlderThanVersion := func(spell machine.Spell) bool { return !spell.From.After(arrived) }
 	for service, fault := range b.State.Services.Faults {
-		switch {
-		case b.State.Services.Ignores(service, b.Ignore):
-		case concerns(service, fault, one):
-			add(service, true, fault.Confirmed()...)
-		case fault.First.After(came):
-			add(service, false, slices.DeleteFunc(fault.Confirmed(), func(s machine.Spell) bool { return !s.From.After(came) })...)
+		if b.State.Services.Ignores(service, b.Ignore) {
+			continue
+		}
+
+		if mayUse(service, fault, software) {
+			add(service, own, fault.Confirmed()...)
+		} else if fault.First.After(arrived) {
+			add(service, unrelated, slices.DeleteFunc(fault.Confirmed(), isOlderThanVersion)...)
 		}
 	}
 
-	slices.SortFunc(all, func(a, b setback) int { return cmp.Or(a.From.Compare(b.From), cmp.Compare(a.service, b.service)) })
-	return all
+	slices.SortFunc(setbacks, func(a, b setback) int { return cmp.Or(a.From.Compare(b.From), cmp.Compare(a.service, b.service)) })
+	return setbacks
 }
 
-// Troubles names what keeps the machine from testing now. The names are only for comparing two readings.
-func (b Bench) Troubles() (found []string) {
-	lasts := map[string]bool{"/out": b.IsOut, "/unwell": b.State.Unhealthy.Lasts(), "/absent": b.State.Absences.Lasts()}
-	for service, fault := range b.State.Services.Faults {
-		_, isRestless := b.State.Services.Restless[service]
-		hasFailed := !isRestless || slices.Contains(b.State.Services.Failed, service)
-		lasts[service] = fault.Lasts() && hasFailed && !b.State.Services.Ignores(service, b.Ignore)
+// setbacksFrom converts the spells of one kind of trouble, the oldest first, to setbacks for the stay of a version. It leaves out the
+// spells that began after the version was replaced. service is "" if the trouble is no service's.
+func (b Bench) setbacksFrom(spells []machine.Spell, stay Stay, service string, isOwn bool) (setbacks []setback) {
+	numDuringTest := 0
+	for _, spell := range spells {
+		beganAfterStay := !stay.Until.IsZero() && !spell.From.Before(stay.Until)
+		if spell.From.IsZero() || beganAfterStay {
+			continue
+		}
+
+		if spell.From.After(stay.Since) && !b.State.WasUndone(spell) {
+			numDuringTest++
+		}
+		isRepeated := numDuringTest >= repeatedAt
+		setbacks = append(setbacks, setback{Spell: spell, service: baseline.Called(service), isOwn: isOwn, isRepeated: isRepeated})
+	}
+	return setbacks
+}
+
+// Troubles names what keeps the machine from testing now, in no particular order. The names are only for comparing two readings.
+func (b Bench) Troubles() (troubles []string) {
+	add := func(name string) { troubles = append(troubles, b.Name+" "+name) }
+	if b.IsOut {
+		add("/out")
+	}
+	if b.State.Unhealthy.Lasts() {
+		add("/unwell")
+	}
+	if b.State.Absences.Lasts() {
+		add("/absent")
 	}
 
-	for trouble, isThere := range lasts {
-		if isThere {
-			found = append(found, b.Name+" "+trouble)
+	services := b.State.Services
+	for service, fault := range services.Faults {
+		// A service that keeps restarting counts only while it is failed.
+		_, isRestless := services.Restless[service]
+		hasFailed := !isRestless || slices.Contains(services.Failed, service)
+		if fault.Lasts() && hasFailed && !services.Ignores(service, b.Ignore) {
+			add(service)
 		}
 	}
 
-	return found
+	return troubles
 }
 
-// concerns reports whether a service may own or load a package. A container has its own files.
-func concerns(service string, fault machine.Fault, one model.Software) bool {
-	name, _, _ := strings.Cut(one.Name, ":")
-	return !baseline.IsContainer(service) && (!fault.NeedsAreKnown || slices.Contains(fault.Needs, name))
+// mayUse reports whether a faulty service may own or load a package. If the service's packages are unknown, it may use any package.
+// A container uses none, because it has its own files.
+func mayUse(service string, fault machine.Fault, software model.Software) bool {
+	if baseline.IsContainer(service) {
+		return false
+	}
+
+	name, _, _ := strings.Cut(software.Name, ":") // The architecture may follow a colon.
+	return !fault.NeedsAreKnown || slices.Contains(fault.Needs, name)
 }
 
-// Faulty returns the services that have had a fault since a time, and whose packages matter.
+// Faulty returns the sorted services that had a fault since a time, and whose packages therefore matter to the tests. It leaves out
+// containers and ignored services.
 func (b Bench) Faulty(since time.Time) (services []string) {
 	for service, fault := range b.State.Services.Faults {
-		if (fault.Lasts() || fault.Until.After(since)) && !baseline.IsContainer(service) && !b.State.Services.Ignores(service, b.Ignore) {
+		hadFault := fault.Lasts() || fault.Until.After(since)
+		isExempt := baseline.IsContainer(service) || b.State.Services.Ignores(service, b.Ignore)
+		if hadFault && !isExempt {
 			services = append(services, service)
 		}
 	}

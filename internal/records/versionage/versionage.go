@@ -1,8 +1,8 @@
 // Package versionage keeps since when each package version or patch has been running on the nodes of a cluster, and says for how long it
-// was seen working there. A version's time begins with the first reading that finds it at work on a node whose turn has ended well.
+// was seen working there. A version's time begins with the first reading that finds it running on a node whose turn ended well.
 //
-// That time is computed, and never counted up. The store has when each version came, and each machine's outages and faults. Try derives
-// the rest, for the present or for a run's time.
+// That time is computed, and never counted up. The store contains when each version arrived, and each machine's outages and faults. Try
+// derives the rest, for the present or for a run's time.
 //
 // An ALS patch counts only when all nodes that need it have it. If staging doesn't answer at a run's start, the time that was seen until
 // its last answer decides.
@@ -10,7 +10,6 @@ package versionage
 
 import (
 	"cmp"
-	"errors"
 	"reflect"
 	"regexp"
 	"slices"
@@ -29,7 +28,7 @@ var records = store.Bucket[record]{Name: clusterkeys.Running} // The key is clus
 // Kind chooses one of the two records of a cluster.
 type Kind string
 
-// The kinds. Patches belong to an ALS cluster as a whole, and its core stands for it.
+// The kinds. Patches belong to an ALS cluster as a whole, for which its core stands.
 const (
 	Packages Kind = "packages"
 	Patches  Kind = "patches"
@@ -40,150 +39,211 @@ type Node struct {
 	Name    string     `json:"name"`
 	ID      machine.ID `json:"id"`
 	Release string     `json:"release,omitempty"`
-	// LastFault is when the newest fault of a service had begun, as far as that was known at the node's last reading.
+	// LastFault is when the newest fault of a service began, as far as that was known at the node's last reading.
 	LastFault time.Time `json:"last_fault,omitzero"`
-	// Stays has all that is installed, and what was replaced in the last month.
+	// Stays contains every version that is installed, and those that were replaced in the last month.
 	Stays map[model.Software]Stay `json:"-"`
 }
 
-// Stay is the time of a version on a node.
+// Stay is the period that a version spent on a node.
 type Stay struct {
-	// Since is zero for what doesn't run yet, and Until for what is still installed.
+	// Since is zero for a version that doesn't run yet, and Until is zero for a version that is still installed.
 	Since time.Time `json:"since,omitzero"`
 	Until time.Time `json:"until,omitzero"`
-	// After is a time at which the node didn't have the version yet. The version hasn't caused the faults that had begun by then.
+	// After is a time at which the node didn't have the version yet. The version didn't cause the faults that began by then.
 	After time.Time `json:"after,omitzero"`
-	// Away is the time in which newer versions had its place, before they were taken back.
+	// Away is the period in which newer versions replaced this version, before they were undone.
 	Away machine.Spell `json:"away,omitzero"`
 }
 
-// Installation is what a run has just installed. The zero value belongs to any other reading.
+// Installation is what a run just installed, and when it began to. It is the zero value for a reading that follows no installation.
 type Installation struct {
 	Versions []model.Software
 	Began    time.Time
 }
 
-var ofKernel = regexp.MustCompile(`^(linux|proxmox-kernel|pve-kernel)-.*\d\.\d`)
+// kernelPackage matches the name of a package that belongs to one version of the kernel.
+var kernelPackage = regexp.MustCompile(`^(linux|proxmox-kernel|pve-kernel)-.*\d\.\d`)
 
-// memory is how long a replaced version is remembered. That is as long as a request may wait for its time.
-const memory = 32 * 24 * time.Hour
+// rememberFor is how long a replaced version is remembered. That is as long as a request may wait for its time.
+const rememberFor = 32 * 24 * time.Hour
 
 // Get returns the nodes of a cluster, as they were last read.
 func Get(tx store.Tx, cluster string, kind Kind) ([]Node, error) {
-	r, _, err := records.Get(tx, cluster+"/"+string(kind))
-	return r.unpack(), err
+	stored, _, err := records.Get(tx, cluster+"/"+string(kind))
+	if err != nil {
+		return nil, err
+	}
+	return stored.unpack(), nil
 }
 
-// Forget removes one record of a cluster.
+// Forget removes a cluster's record of one kind.
 func Forget(tx store.Tx, cluster string, kind Kind) error {
 	return records.Delete(tx, cluster+"/"+string(kind))
 }
 
-// See records a reading. A witness that wasn't read keeps its times, and a node that is no witness any more loses them.
-func See(tx store.Tx, cluster string, kind Kind, witnesses []model.Witness, by Installation) error {
-	stored, _, err := records.Get(tx, cluster+"/"+string(kind))
-	suspects, unread := Suspects(tx, cluster)
-	err = errors.Join(err, unread)
+// See records a reading of the software on a cluster. witnesses are the nodes whose software is tracked. A witness that wasn't read
+// keeps its times, and a node that is no witness any more loses them. installation is what the reading's run just installed.
+func See(tx store.Tx, cluster string, kind Kind, witnesses []model.Witness, installation Installation) error {
+	key := cluster + "/" + string(kind)
+	stored, _, err := records.Get(tx, key)
+	if err != nil {
+		return err
+	}
+	suspects, err := Suspects(tx, cluster)
+	if err != nil {
+		return err
+	}
+
 	before := stored.unpack()
 	var after []Node
+	for _, witness := range witnesses {
+		name := machine.Name{Cluster: cluster, Node: witness.Node}
+		id, err := machinestore.IDOf(tx, name)
+		if err != nil {
+			return err
+		}
+		state, err := machinestore.Get(tx, name)
+		if err != nil {
+			return err
+		}
 
-	for _, w := range witnesses {
-		name := machine.Name{Cluster: cluster, Node: w.Node}
-		id, unknown := machinestore.IDOf(tx, name)
-		state, unread := machinestore.Get(tx, name)
-		err = errors.Join(err, unknown, unread)
-		settled := !state.Left.IsOut()
+		// The time of a version doesn't start while a run's work on the machine is unfinished.
+		isSettled := !state.Left.IsOut()
 		if kind == Patches {
-			settled, unread = isSettled(tx, cluster)
-			err = errors.Join(err, unread)
+			if isSettled, err = isClusterSettled(tx, cluster); err != nil {
+				return err
+			}
 		}
 
-		n := Node{ID: id}
-		if i := slices.IndexFunc(before, func(old Node) bool { return old.ID == id }); i >= 0 {
-			n = before[i]
+		node := nodeWithID(before, id)
+		node.Name = witness.Node
+		if witness.Runs != nil { // The witness was read.
+			mayCount := func(software model.Software) bool { return isSettled && !suspects[software.String()] }
+			node.see(witness, installation, mayCount)
+			node.LastFault = state.Services.LastFault()
 		}
-
-		n.Name = w.Node
-		if w.Runs != nil {
-			n.see(w, by, func(one model.Software) bool { return settled && !suspects[one.String()] })
-			n.LastFault = state.Services.LastFault()
-		}
-
-		after = append(after, n)
+		after = append(after, node)
 	}
 
-	if packed := pack(after); err == nil && !reflect.DeepEqual(packed, stored) {
-		return records.Put(tx, cluster+"/"+string(kind), packed)
+	packed := pack(after)
+	if reflect.DeepEqual(packed, stored) {
+		return nil
 	}
-	return err
+	return records.Put(tx, key, packed)
 }
 
-// see gives a node the software of a reading, and starts the time of what runs now and may count.
-func (n *Node) see(w model.Witness, by Installation, mayCount func(model.Software) bool) {
+// nodeWithID returns the node of a machine, or a new node for that machine if the list contains none.
+func nodeWithID(nodes []Node, id machine.ID) Node {
+	for _, node := range nodes {
+		if node.ID == id {
+			return node
+		}
+	}
+	return Node{ID: id}
+}
+
+// see replaces a node's software by that of a reading. It starts the time of each version that runs now, and for which mayCount is
+// true. installation is what the reading's run just installed.
+func (n *Node) see(witness model.Witness, installation Installation, mayCount func(model.Software) bool) {
 	now := time.Now().UTC().Round(0)
-	if n.Release != w.Release {
+	if n.Release != witness.Release { // Tests on another release of the operating system don't count.
 		n.Stays = nil
 	}
 
 	stays := map[model.Software]Stay{}
-	installed := map[string]string{}
-	for one, runs := range w.Runs {
-		installed[one.Name] = one.Version
-		stay, known := n.Stays[one]
-		if !stay.Until.IsZero() && runs {
-			stay.Away = machine.Spell{From: cmp.Or(stay.Away.From, stay.Until), Until: now}
-			stay.Until = time.Time{}
-		}
+	installed := map[string]string{} // This contains each package's version by its name.
+	for software, isRunning := range witness.Runs {
+		installed[software.Name] = software.Version
 
-		if !known || !stay.Until.IsZero() || !machine.IsPlausible(stay.Since, now) {
-			stay = Stay{After: cmp.Or(n.LastFault, machine.LongAgo)}
-			if slices.Contains(by.Versions, one) {
-				stay.After = by.Began
-			}
-		}
-
-		if stay.Since.IsZero() && runs && mayCount(one) {
+		stay := n.stayOfInstalled(software, isRunning, installation, now)
+		if stay.Since.IsZero() && isRunning && mayCount(software) {
 			stay.Since = now
 		}
-
-		stays[one] = stay
+		stays[software] = stay
 	}
 
-	for one, stay := range n.Stays {
-		// What is gone was taken back, and so was a version with an older one in its place. Only old kernels just go.
-		has, isInstalled := installed[one.Name]
-		wasReplaced := isInstalled && apt.CompareVersions(has, one.Version) > 0 || !isInstalled && ofKernel.MatchString(one.Name)
-		if slices.Contains(by.Versions, model.Software{Name: one.Name, Version: has}) {
-			stay.Until = cmp.Or(stay.Until, by.Began)
+	// A version that an upgrade replaced is remembered for a while, because its test still counts.
+	for software, stay := range n.Stays {
+		if !wasUpgraded(software, installed) || stay.Since.IsZero() {
+			continue
+		}
+
+		successor := model.Software{Name: software.Name, Version: installed[software.Name]}
+		if slices.Contains(installation.Versions, successor) {
+			stay.Until = cmp.Or(stay.Until, installation.Began)
 		}
 		stay.Until = cmp.Or(stay.Until, now)
-		if wasReplaced && !stay.Since.IsZero() && now.Sub(stay.Until) < memory {
-			stays[one] = stay
+
+		if now.Sub(stay.Until) < rememberFor {
+			stays[software] = stay
 		}
 	}
 
-	n.Release, n.Stays = w.Release, stays
+	n.Release = witness.Release
+	n.Stays = stays
 }
 
-// isSettled reports whether runs have left nothing undone that keeps the new patches of an ALS cluster from their work.
-func isSettled(tx store.Tx, cluster string) (bool, error) {
-	all, err := machinestore.States(tx, cluster)
-	for _, s := range all {
-		if s.Left.IsOut() || s.Left.Has(machine.OldCode) {
-			return false, err
+// stayOfInstalled returns the stay of a version that a reading found installed on the node. It continues the version's earlier stay if
+// it can, and otherwise returns a new stay whose time hasn't started.
+func (n *Node) stayOfInstalled(software model.Software, isRunning bool, installation Installation, now time.Time) Stay {
+	stay, isKnown := n.Stays[software]
+
+	// A replaced version that runs again was brought back by an undo. Its stay continues after a gap.
+	if !stay.Until.IsZero() && isRunning {
+		stay.Away = machine.Spell{From: cmp.Or(stay.Away.From, stay.Until), Until: now}
+		stay.Until = time.Time{}
+	}
+
+	continues := isKnown && stay.Until.IsZero() && machine.IsPlausible(stay.Since, now)
+	if continues {
+		return stay
+	}
+
+	if slices.Contains(installation.Versions, software) {
+		return Stay{After: installation.Began}
+	}
+	return Stay{After: cmp.Or(n.LastFault, machine.LongAgo)}
+}
+
+// wasUpgraded reports whether a version left a node because a newer one replaced it. installed contains the node's present version of
+// each package. A package that is gone, or has an older version now, was undone. Only the packages of old kernels simply go.
+func wasUpgraded(software model.Software, installed map[string]string) bool {
+	version, isInstalled := installed[software.Name]
+	if !isInstalled {
+		return kernelPackage.MatchString(software.Name)
+	}
+	return apt.CompareVersions(version, software.Version) > 0
+}
+
+// isClusterSettled reports whether the new patches of an ALS cluster can be working: no run left one of its machines out of service,
+// or with roles that run old code.
+func isClusterSettled(tx store.Tx, cluster string) (bool, error) {
+	machines, err := machinestore.States(tx, cluster)
+	if err != nil {
+		return false, err
+	}
+
+	for _, state := range machines {
+		if state.Left.IsOut() || state.Left.Has(machine.OldCode) {
+			return false, nil
 		}
 	}
-	return true, err
+	return true, nil
 }
 
-// Suspects returns the versions and patches with which a machine of a cluster has failed, as model.Software writes them.
+// Suspects returns the set of versions and patches with which a machine of a cluster failed, as model.Software writes them.
 func Suspects(tx store.Tx, cluster string) (map[string]bool, error) {
-	all, err := machinestore.Suspects(tx)
-	found := map[string]bool{}
-	for _, item := range all[cluster] {
+	itemsOf, err := machinestore.Suspects(tx)
+	if err != nil {
+		return nil, err
+	}
+
+	suspects := map[string]bool{}
+	for _, item := range itemsOf[cluster] {
 		for _, version := range item.Subjects {
-			found[version] = true
+			suspects[version] = true
 		}
 	}
-	return found, err
+	return suspects, nil
 }
