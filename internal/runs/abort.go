@@ -142,7 +142,7 @@ func (r *Run) abort(tx store.Tx, why string, fix model.Advice) error {
 	return nil
 }
 
-// adviseSmallerRequest tells the user how to word the request so that the run's record fits into the store.
+// adviseSmallerRequest returns advice on how to narrow the request, so that the run's record fits into the store.
 func (r *Run) adviseSmallerRequest() model.Advice {
 	if r.Request.Cluster == "" { // The run is on a group, or on all clusters.
 		return model.Advise("Request it for fewer clusters at a time. To see the clusters, type %s.", model.Typed("clusters"))

@@ -82,8 +82,8 @@ func AddContinued(tx store.Tx, r Run, h *model.History) error {
 	return nil
 }
 
-// addProgress tells a retry how far the last roll before it got, so that the retry skips the turns that are done. isOtherRetry is
-// true if that roll is another retry of the same run, and not a run that the retry names.
+// addProgress records in left how far the last roll before a retry got, so that the retry skips the turns that are done.
+// isOtherRetry is true if that roll is another retry of the same run, and not a run that the retry names.
 func addProgress(left *turn.Left, last Run, isOtherRetry bool) {
 	progress := last.RollProgress()
 	hasTurnsLeft := slices.ContainsFunc(progress, func(p turn.Progress) bool { return p.State != turn.Done })

@@ -66,7 +66,8 @@ func (h AuditHead) Next(key string, raw []byte) (Entry, error) {
 		return entry, fmt.Errorf("audit entry %d is missing: entry %d stands in its place", seq, entry.Seq)
 	}
 	if entry.Prev != h.Hash {
-		return entry, fmt.Errorf("audit entry %d (%s) does not follow from entry %d: one of the two was changed", seq, Describe(entry), seq-1)
+		return entry, fmt.Errorf("audit entry %d (%s) does not follow from entry %d: one of the two was changed",
+			seq, Describe(entry), seq-1)
 	}
 
 	// The hash covers the stored bytes with an empty Hash.
