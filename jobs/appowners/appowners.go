@@ -1,8 +1,7 @@
-// Package appowners tells the owners of a cluster's apps when maintenance begins and ends, and what it means for their apps.
+// Package appowners notifies the owners of a cluster's apps when maintenance begins and ends, and explains what it means for their apps.
 package appowners
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,11 +20,11 @@ import (
 	"alsbot/store"
 )
 
-// ownersWait has the clusters whose app owners were told of an outage that outlasts its run, and wait to hear that it is over.
+// ownersWait contains the clusters whose app owners were notified of an outage that outlasts its run. They wait for its end.
 var ownersWait = store.Bucket[time.Time]{Name: clusterkeys.OwnersWaiting} // cluster → since when
 
-// NotifyOwners returns the hook that tells the owners of a cluster's apps what a run means for them. Its messages name no nodes or
-// commands. They are sent when a run is queued for later, when it starts, and when it ends.
+// NotifyOwners returns the hook that notifies the owners of a cluster's apps of what a run means for them. The messages mention no nodes
+// or commands. They are sent when a run is queued for later, when it starts, and when it ends.
 func NotifyOwners(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) (err error) {
 		channels := cfg.OwnersOf(r.Request.Cluster)
@@ -35,34 +34,42 @@ func NotifyOwners(cfg *config.Config) runs.EndHook {
 
 		text := announcement(cfg, *r)
 		if r.State.Final() {
-			text, err = closingMessage(tx, *r)
+			if text, err = closingMessage(tx, *r); err != nil {
+				return err
+			}
 		}
-
 		if text == "" {
-			return err
+			return nil
 		}
 
 		r.Announced = true
 		for _, channel := range channels {
 			row := runs.Outgoing{Kind: runs.PostChannel, Cluster: r.Request.Cluster, Origin: runs.Origin{Channel: channel}, Text: text}
-			err = errors.Join(err, runs.Post(tx, row))
+			if err := runs.Post(tx, row); err != nil {
+				return err
+			}
 		}
 
-		return err
+		return nil
 	}
 }
 
 // announcement returns the message for owners about a run that is queued for later or starts now. It returns "" if the run doesn't
 // affect apps.
 func announcement(cfg *config.Config, r runs.Run) string {
+	disruption := impact.DisruptionOf(*r.Plan)
+	if disruption.What == "" || disruption.Ends { // The run doesn't affect apps, or it ends an outage.
+		return ""
+	}
+
 	c, _ := cfg.Cluster(r.Request.Cluster)
-	switch d := impact.DisruptionOf(*r.Plan); {
-	case d.What == "" || d.Ends: // The run doesn't affect apps, or it ends an outage.
-	case r.State == runs.Queued:
-		at := gate.StartsAt(r, time.Now(), policy.Rules{Config: cfg}.GatePolicy(r)).In(c.Now().Location())
-		return fmt.Sprintf("🕒 Maintenance of @%s on %s: %s. %s", c.Name, when.Full(at), d.What, d.Lasts)
-	case r.State == runs.Running:
-		return fmt.Sprintf("▶️ Maintenance of @%s begins now: %s. %s", c.Name, d.What, d.Lasts)
+	switch r.State {
+	case runs.Queued:
+		gatePolicy := policy.Rules{Config: cfg}.GatePolicy(r)
+		start := gate.StartsAt(r, time.Now(), gatePolicy).In(c.Now().Location())
+		return fmt.Sprintf("🕒 Maintenance of @%s on %s: %s. %s", c.Name, when.Full(start), disruption.What, disruption.Lasts)
+	case runs.Running:
+		return fmt.Sprintf("▶️ Maintenance of @%s begins now: %s. %s", c.Name, disruption.What, disruption.Lasts)
 	}
 	return ""
 }
@@ -71,28 +78,34 @@ func announcement(cfg *config.Config, r runs.Run) string {
 // maintenance to end.
 func closingMessage(tx store.Tx, r runs.Run) (text string, err error) {
 	cluster := r.Request.Cluster
-	d := impact.DisruptionOf(*r.Plan)
-	_, waiting, err := ownersWait.Get(tx, cluster)
-	noticed := !r.Started.IsZero() && (r.Announced || d.Ends && d.What != "") // The run has started, and owners know or feel it.
-	endsAwaitedOutage := d.Ends && waiting
-
-	switch {
-	case err != nil:
-		return "", err
-	case r.Announced && r.Started.IsZero():
-		return calledOff(cluster, d), nil
-	case d.Ends && r.State != runs.Succeeded: // The outage goes on, as owners were last told.
-		return "", nil
-	case !noticed && !endsAwaitedOutage:
-		return "", nil
-	}
-
-	apps, err := appsOf(tx, cluster)
+	disruption := impact.DisruptionOf(*r.Plan)
+	_, ownersAreWaiting, err := ownersWait.Get(tx, cluster)
 	if err != nil {
 		return "", err
 	}
 
-	text, over := apps.after(r, d)
+	hasStarted := !r.Started.IsZero()
+	if r.Announced && !hasStarted {
+		return calledOff(cluster, disruption), nil
+	}
+	if disruption.Ends && r.State != runs.Succeeded { // The outage goes on, as the last message to the owners said.
+		return "", nil
+	}
+
+	// Owners notice a run that was announced, and also a run that brings their apps back.
+	restoresApps := disruption.Ends && disruption.What != ""
+	noticed := hasStarted && (r.Announced || restoresApps)
+	endsAwaitedOutage := disruption.Ends && ownersAreWaiting
+	if !noticed && !endsAwaitedOutage {
+		return "", nil
+	}
+
+	health, err := readAppHealth(tx, cluster)
+	if err != nil {
+		return "", err
+	}
+
+	text, over := health.describeAfter(r, disruption)
 	if over {
 		return text, ownersWait.Delete(tx, cluster)
 	}
@@ -103,7 +116,7 @@ func closingMessage(tx store.Tx, r runs.Run) (text string, err error) {
 	return text, ownersWait.Put(tx, cluster, r.Ended.UTC().Round(0))
 }
 
-// calledOff says that an announced run won't start. A run that was planned again may no longer mean anything for apps.
+// calledOff returns the message that an announced run won't start. A run that was planned again may no longer affect apps.
 func calledOff(cluster string, d impact.Disruption) string {
 	text := "🚫 Maintenance of @" + cluster + " is called off."
 	if d.What != "" {
@@ -112,57 +125,66 @@ func calledOff(cluster string, d impact.Disruption) string {
 	return text
 }
 
-// apps is what a cluster's health means for its apps.
-type apps struct {
-	lack []string // clauses that say what doesn't work, as far as the newest readings tell
-	read bool     // the reading of the roles is current
+// appHealth is what a cluster's health means for its apps.
+type appHealth struct {
+	outages         []string // clauses that say what doesn't work, according to the newest readings
+	rolesAreCurrent bool     // the reading of the roles is current
 }
 
-// appsOf reads from the store what doesn't work for the apps of a cluster.
-func appsOf(tx store.Tx, cluster string) (a apps, err error) {
+// readAppHealth reads from the store what doesn't work for the apps of a cluster.
+func readAppHealth(tx store.Tx, cluster string) (appHealth, error) {
 	now := time.Now()
 	c := report.Cluster{Name: cluster}
-	err = c.AddReadings(tx)
-	a.read = c.Health(now).Roles.Why == ""
+	if err := c.AddReadings(tx); err != nil {
+		return appHealth{}, err
+	}
+
+	health := appHealth{rolesAreCurrent: c.Health(now).Roles.Why == ""}
 	if c.Roles != nil && c.Roles.Data.Roles.Outage != "" {
-		a.lack = append(a.lack, c.Roles.Data.Roles.Outage)
+		health.outages = append(health.outages, c.Roles.Data.Roles.Outage)
 	}
 	if c.Mode != nil && c.Mode.Data.Maintenance == "on" {
-		a.lack = append(a.lack, "no one can deploy or change apps")
+		health.outages = append(health.outages, "no one can deploy or change apps")
 	}
 
-	unfinished, unread := runs.Unfinished(tx, cluster, now)
-	if slices.ContainsFunc(unfinished, func(r runs.Run) bool { return r.Effect == model.Destroy }) {
-		a.lack = append(a.lack, "apps may lack some of their data")
+	unfinished, err := runs.Unfinished(tx, cluster, now)
+	if err != nil {
+		return appHealth{}, err
 	}
-	return a, errors.Join(err, unread)
+
+	destroysData := func(r runs.Run) bool { return r.Effect == model.Destroy }
+	if slices.ContainsFunc(unfinished, destroysData) {
+		health.outages = append(health.outages, "apps may lack some of their data")
+	}
+	return health, nil
 }
 
-// after says how apps are after a run that has ended, and whether the maintenance is over.
-func (a apps) after(r runs.Run, d impact.Disruption) (text string, over bool) {
-	on := "@" + r.Request.Cluster
-	lack := strings.Join(a.lack, ", and ")
+// describeAfter returns the message that says how the apps are after a run ended, or "" if the last message still holds. over is true
+// if the maintenance is over.
+func (h appHealth) describeAfter(r runs.Run, disruption impact.Disruption) (text string, over bool) {
+	cluster := "@" + r.Request.Cluster
+	outages := strings.Join(h.outages, ", and ")
 	running := ""
-	if a.read {
+	if h.rolesAreCurrent {
 		running = " Everything that apps need is running."
 	}
 
 	switch {
-	case r.State == runs.Cancelled && lack != "":
-		return fmt.Sprintf("🚫 Maintenance of %s was cancelled half-way. Until further notice, %s.", on, lack), false
-	case r.State == runs.Cancelled && a.read:
-		return fmt.Sprintf("🚫 Maintenance of %s was cancelled.%s", on, running), true
+	case r.State == runs.Cancelled && outages != "":
+		return fmt.Sprintf("🚫 Maintenance of %s was cancelled half-way. Until further notice, %s.", cluster, outages), false
+	case r.State == runs.Cancelled && h.rolesAreCurrent:
+		return fmt.Sprintf("🚫 Maintenance of %s was cancelled.%s", cluster, running), true
 	case r.State == runs.Cancelled:
-		return fmt.Sprintf("🚫 Maintenance of %s was cancelled half-way, and apps may still be affected.", on), false
+		return fmt.Sprintf("🚫 Maintenance of %s was cancelled half-way, and apps may still be affected.", cluster), false
 	case r.State != runs.Succeeded:
-		return "⚠️ Maintenance of " + on + " didn't go as planned, and apps may still be affected. Its operators have been told.", false
-	case d.Stays: // The outage is meant to outlast the run.
+		return "⚠️ Maintenance of " + cluster + " didn't go as planned, and apps may still be affected. Its operators have been told.", false
+	case disruption.Stays: // The outage is meant to outlast the run.
 		return "", false
-	case lack != "":
-		return fmt.Sprintf("⚠️ A part of the maintenance of %s is done. Until further notice, %s.", on, lack), false
-	case d.Ends:
-		return fmt.Sprintf("✅ %s was under maintenance, and this is over.%s", on, running), true
+	case outages != "":
+		return fmt.Sprintf("⚠️ A part of the maintenance of %s is done. Until further notice, %s.", cluster, outages), false
+	case disruption.Ends:
+		return fmt.Sprintf("✅ %s was under maintenance, and this is over.%s", cluster, running), true
 	}
 
-	return fmt.Sprintf("✅ Maintenance of %s is over.%s It took %s.", on, running, prose.Duration(r.Ended.Sub(r.Started))), true
+	return fmt.Sprintf("✅ Maintenance of %s is over.%s It took %s.", cluster, running, prose.Duration(r.Ended.Sub(r.Started))), true
 }

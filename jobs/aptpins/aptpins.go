@@ -1,8 +1,8 @@
 // Package aptpins makes alsbot's file of apt pins on each plain host follow the list of held versions, in both directions.
 //
 // A pass compares the list with each machine's record, and calls only the hosts where the two differ. So a pass may be repeated or
-// interrupted at any time. There is one just before a run's end changes the list, one after each check of a cluster, and one in the
-// background whenever the list has changed.
+// interrupted at any time. A pass is made just before a run's end changes the list, after each check of a cluster, and in the
+// background whenever the list changed.
 //
 // Only a host's owner writes its pins. A host whose runs_dir belongs to another installation is never called.
 package aptpins
@@ -25,11 +25,11 @@ import (
 )
 
 const (
-	// patience is how long a result waits for the pins. The background does what is left.
-	patience = time.Minute
-	// The background tries silent hosts again at the first interval while a version is held, and otherwise at the second.
-	whileHeld = 5 * time.Minute
-	whileIdle = time.Hour
+	// briefPassLimit is how long a result waits for the pins. The passes in the background do what is left.
+	briefPassLimit = time.Minute
+	// The background calls silent hosts again at the first interval while a version is held, and otherwise at the second.
+	retryWhileHeld = 5 * time.Minute
+	retryWhileIdle = time.Hour
 )
 
 // Keeper writes and lifts the pins.
@@ -39,7 +39,7 @@ type Keeper struct {
 	planner *planner.Planner
 	prober  *reach.Prober
 	log     *slog.Logger
-	// busy lets one pass at a time work on each cluster.
+	// busy contains a lock for each cluster of plain hosts, which lets one pass at a time work on the cluster.
 	busy map[string]chan struct{}
 	wake chan struct{}
 }
@@ -60,10 +60,10 @@ func New(p *planner.Planner, prober *reach.Prober, log *slog.Logger) *Keeper {
 func (k *Keeper) Run(ctx context.Context) {
 	changed := k.st.Watch(ctx, machinestore.ClusterItems.Name)
 	for ctx.Err() == nil && len(k.busy) > 0 {
-		k.follow(ctx, pass{retries: true})
-		pause := whileHeld
-		if held, err := k.held(ctx); err == nil && len(held) == 0 {
-			pause = whileIdle
+		k.makePass(ctx, pass{retries: true})
+		pause := retryWhileHeld
+		if held, err := k.readHeldCases(ctx); err == nil && len(held) == 0 {
+			pause = retryWhileIdle
 		}
 
 		select {
@@ -75,33 +75,38 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 }
 
-func (k *Keeper) held(ctx context.Context) (all cases, err error) {
+// readHeldCases reads the list of held versions from the store.
+func (k *Keeper) readHeldCases(ctx context.Context) (held cases, err error) {
 	err = k.st.View(ctx, func(tx store.Tx) (err error) {
-		all, err = machinestore.Suspects(tx)
+		held, err = machinestore.Suspects(tx)
 		return err
 	})
-	return all, err
+	return held, err
 }
 
-// ReviewSuspects is that of the planner, and also lifts the pins of what it releases.
+// ReviewSuspects calls the planner's ReviewSuspects, and then lifts the pins of the versions that it released, even after an error.
 func (k *Keeper) ReviewSuspects(ctx context.Context, r runs.Run) error {
 	err := k.planner.ReviewSuspects(ctx, r)
-	k.followBriefly(ctx, pass{})
+	k.makeBriefPass(ctx, pass{})
 	return err
 }
 
-// followBriefly is follow for a caller whom somebody is waiting for.
-func (k *Keeper) followBriefly(ctx context.Context, p pass) (wasDue bool) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// makeBriefPass is makePass with a time limit, for a caller whom somebody is waiting for.
+func (k *Keeper) makeBriefPass(ctx context.Context, p pass) (wasDue bool) {
+	ctx, cancel := context.WithTimeout(ctx, briefPassLimit)
 	defer cancel()
-	return k.follow(ctx, p)
+	return k.makePass(ctx, p)
 }
 
-// follow makes a pass, and reports whether a host was due. A failure is only logged, because the next pass finds the same work.
-func (k *Keeper) follow(ctx context.Context, p pass) (wasDue bool) {
-	var all sync.WaitGroup
-	complain := func(cluster string, err error) {
-		if err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrUnavailable) {
+// makePass updates the pins of all hosts that are due, and reports whether any host was due. The clusters are handled concurrently.
+// A failure is only logged, because the next pass finds the same work.
+func (k *Keeper) makePass(ctx context.Context, p pass) (wasDue bool) {
+	var wg sync.WaitGroup
+	logFailure := func(cluster string, err error) {
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		if !errors.Is(err, store.ErrUnavailable) {
 			k.log.Error("pinning the versions that are held back", "cluster", cluster, "error", err)
 		}
 	}
@@ -113,13 +118,13 @@ func (k *Keeper) follow(ctx context.Context, p pass) (wasDue bool) {
 
 	for _, cluster := range clusters {
 		due, err := k.dueOn(ctx, cluster, p)
-		complain(cluster, err)
+		logFailure(cluster, err)
 		if len(due) > 0 {
 			wasDue = true
-			all.Go(func() { complain(cluster, k.followOn(ctx, cluster, p)) })
+			wg.Go(func() { logFailure(cluster, k.makePassOn(ctx, cluster, p)) })
 		}
 	}
 
-	all.Wait()
+	wg.Wait()
 	return wasDue
 }

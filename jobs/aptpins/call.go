@@ -26,140 +26,198 @@ import (
 var stepPin = model.StepID{Key: "os-pin", Label: "pin the held versions out"}
 
 const (
-	// callLimit leaves the time to refresh a host's package lists.
+	// callLimit leaves enough time to refresh a host's package lists.
 	callLimit = 2 * time.Minute
 	// hostsPerCommit keeps a transaction small.
 	hostsPerCommit = 20
 )
 
-// followOn makes a pass over one cluster. It decides anew once it is alone there.
-func (k *Keeper) followOn(ctx context.Context, cluster string, p pass) error {
+// makePassOn makes a pass over one cluster. It waits until no other pass works on the cluster, and then decides again which hosts are
+// due, because that other pass may have done the work.
+func (k *Keeper) makePassOn(ctx context.Context, cluster string, p pass) error {
 	select {
 	case k.busy[cluster] <- struct{}{}:
 		defer func() { <-k.busy[cluster] }()
 	case <-ctx.Done():
 		return nil
 	}
+
 	due, err := k.dueOn(ctx, cluster, p)
 	if err != nil {
 		return err
 	}
+
 	c := model.Cluster{Name: cluster, Kind: model.HostsCluster}
-	var nodes []string
-	for _, h := range due {
-		nodes = append(nodes, h.names[0].Node)
-	}
-	foreign := reach.Foreign(ctx, k.prober, c, nodes)
-	due = slices.DeleteFunc(due, func(h host) bool { return slices.Contains(foreign, h.names[0].Node) })
+	due = k.dropForeignHosts(ctx, c, due)
 	steps, err := k.stepsFor(ctx, due)
 	if err != nil {
 		return err
 	}
+
 	results, err := k.prober.Probe(ctx, c, steps)
+	if err != nil {
+		return err
+	}
+
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) { // The answers that came in time still count.
 		ctx = context.WithoutCancel(ctx)
 	}
+	return k.recordAnswers(ctx, p, due, results)
+}
 
-	for first := 0; first < len(due) && err == nil; first += hostsPerCommit {
-		err = k.st.Update(ctx, func(tx store.Tx) error {
-			for i := first; i < min(len(due), first+hostsPerCommit); i++ {
-				if err := record(tx, p, due[i], apt.Read(results[i])); err != nil {
+// dropForeignHosts removes the hosts that belong to another installation of alsbot. It changes its argument.
+func (k *Keeper) dropForeignHosts(ctx context.Context, c model.Cluster, hosts []host) []host {
+	var nodes []string
+	for _, h := range hosts {
+		nodes = append(nodes, h.names[0].Node)
+	}
+
+	foreign := reach.Foreign(ctx, k.prober, c, nodes)
+	return slices.DeleteFunc(hosts, func(h host) bool { return slices.Contains(foreign, h.names[0].Node) })
+}
+
+// recordAnswers stores the answers of the hosts, a few in each transaction. results[i] is the answer of hosts[i].
+func (k *Keeper) recordAnswers(ctx context.Context, p pass, hosts []host, results model.Results) error {
+	for first := 0; first < len(hosts); first += hostsPerCommit {
+		end := min(len(hosts), first+hostsPerCommit)
+		err := k.st.Update(ctx, func(tx store.Tx) error {
+			for i := first; i < end; i++ {
+				if err := recordAnswer(tx, p, hosts[i], apt.Read(results[i])); err != nil {
 					return err
 				}
 			}
 			return nil
 		})
+		if err != nil {
+			return err
+		}
 	}
-	return err
+
+	return nil
 }
 
-// stepsFor returns the call of each host.
+// stepsFor returns for each host, in the same order, the step that writes its pins.
 func (k *Keeper) stepsFor(ctx context.Context, due []host) (steps []model.Step, err error) {
-	plans := map[string]runs.Run{}
-	holds := map[string]apt.Hold{}
+	// Many hosts have the same holds, so each run is read once, and each hold is made once.
+	runsByID := map[string]runs.Run{}
+	holdsByKey := map[string]apt.Hold{}
+
 	for _, h := range due {
-		var own []apt.Hold
+		var holds []apt.Hold
 		for _, version := range slices.Sorted(maps.Keys(h.holds)) {
-			c := h.holds[version]
-			id := c.InstalledBy()
-			if _, isRead := plans[id]; !isRead {
-				err = errors.Join(err, k.st.View(ctx, func(tx store.Tx) (err error) {
-					plans[id], _, err = runs.Get(tx, id)
-					return err
-				}))
+			item := h.holds[version]
+			runID := item.InstalledBy()
+			if _, isRead := runsByID[runID]; !isRead {
+				if runsByID[runID], err = k.readRun(ctx, runID); err != nil {
+					return nil, err
+				}
 			}
 
-			if _, isKnown := holds[id+version]; !isKnown {
-				holds[id+version] = holdOf(version, *c, plans[id])
+			key := runID + version
+			if _, isKnown := holdsByKey[key]; !isKnown {
+				holdsByKey[key] = holdOf(version, *item, runsByID[runID])
 			}
-
-			own = append(own, holds[id+version])
+			holds = append(holds, holdsByKey[key])
 		}
 
-		steps = append(steps, stepPin.Probe(h.names[0].Node, apt.PinCommand(own, h.onlyAdds)).Tolerated().WithLimit(callLimit))
+		command := apt.PinCommand(holds, h.onlyAdds)
+		steps = append(steps, stepPin.Probe(h.names[0].Node, command).Tolerated().WithLimit(callLimit))
 	}
 
-	return steps, err
+	return steps, nil
 }
 
-// holdOf returns a held version with the one that its victim had before. r has installed or undone it, and is empty if it isn't kept.
-func holdOf(version string, c machine.ClusterItem, r runs.Run) apt.Hold {
-	name, bad, _ := strings.Cut(version, " ")
-	bare, _, _ := strings.Cut(name, ":")
-	h := apt.Hold{Name: name, Version: bad, Source: cmp.Or(c.Blame.Sources[name], bare)}
+// readRun returns the run with an ID, or an empty run if the store no longer contains it.
+func (k *Keeper) readRun(ctx context.Context, id string) (r runs.Run, err error) {
+	err = k.st.View(ctx, func(tx store.Tx) (err error) {
+		r, _, err = runs.Get(tx, id)
+		return err
+	})
+	return r, err
+}
+
+// holdOf returns the hold for a held version, which is written "NAME VERSION", with the good version that the failed host had before.
+// r is the run that installed or undid the version. If r is empty, because it is no longer stored, the hold lacks the good version.
+func holdOf(version string, item machine.ClusterItem, r runs.Run) apt.Hold {
+	name, badVersion, _ := strings.Cut(version, " ")
+	nameWithoutArch, _, _ := strings.Cut(name, ":")
+	hold := apt.Hold{Name: name, Version: badVersion, Source: cmp.Or(item.Blame.Sources[name], nameWithoutArch)}
 	if r.Plan == nil {
-		return h
+		return hold
 	}
 
-	for _, p := range osupdates.UpdatesOf(r.Cluster, *r.Plan).On(c.FailedHost) {
-		switch {
-		case p.Name == name && p.New == bad:
-			h.Old, h.Source = p.Old, cmp.Or(p.Span.Source, h.Source)
-		case p.Name == name && p.Old == bad:
-			h.Old = p.New
+	for _, update := range osupdates.UpdatesOf(r.Cluster, *r.Plan).On(item.FailedHost) {
+		if update.Name != name {
+			continue
+		}
+
+		switch badVersion {
+		case update.New: // The run installed the bad version.
+			hold.Old = update.Old
+			hold.Source = cmp.Or(update.Span.Source, hold.Source)
+		case update.Old: // The run undid it.
+			hold.Old = update.New
 		}
 	}
 
-	return h
+	return hold
 }
 
-// record stores a host's answer with its entries in the audit log.
-func record(tx store.Tx, p pass, h host, read apt.Output) error {
+// recordAnswer stores a host's answer to the step that writes its pins, and audits the pins that were added or lifted.
+func recordAnswer(tx store.Tx, p pass, h host, answer apt.Output) error {
 	name := h.names[0]
 	before, err := machinestore.Get(tx, name)
-	now, facts := before.Pinning, read.Pins
-	now.Holds, now.Run = h.keys, p.ending.ID
-	now.Silent = len(read.Problems) > 0
-	if now.Silent {
-		if len(h.keys) == 0 {
-			now.Leak = machine.Leak{}
+	if err != nil {
+		return err
+	}
+
+	if len(answer.Problems) > 0 { // Without a usable answer, the record keeps the pins of the attempt before.
+		pinning := before.Pinning
+		pinning.Holds = h.keys
+		pinning.Run = p.ending.ID
+		pinning.Silent = true
+		if len(h.keys) == 0 { // Nothing is held, so nothing can leak.
+			pinning.Leak = machine.Leak{}
 		}
-		return errors.Join(err, machinestore.Update(tx, name, func(s *machine.State) { s.Pinning = now }))
+		return machinestore.Update(tx, name, func(s *machine.State) { s.Pinning = pinning })
 	}
 
-	now = machine.Pinning{At: time.Now().UTC().Round(0), Holds: h.keys, Run: p.ending.ID, OnlyAdded: h.onlyAdds,
-		Versions: facts.Versions, Stamp: facts.Stamp, Has: facts.Has, Leak: facts.Leak}
-	if now.Leak.Lasts() {
-		now.Leak.Since = cmp.Or(before.Pinning.Leak.Since, now.At)
+	pins := answer.Pins
+	pinning := machine.Pinning{At: time.Now().UTC().Round(0), Holds: h.keys, Run: p.ending.ID, OnlyAdded: h.onlyAdds,
+		Versions: pins.Versions, Stamp: pins.Stamp, Has: pins.Has, Leak: pins.Leak}
+	if pinning.Leak.Lasts() {
+		pinning.Leak.Since = cmp.Or(before.Pinning.Leak.Since, pinning.At)
 	}
 
-	note := func(action string, versions []string) error {
-		if len(versions) == 0 {
-			return nil
-		}
-		return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: action, Cluster: name.Cluster,
-			Detail: name.Node + ": " + prose.JoinAll(versions)})
+	if err := auditPins(tx, name, "pinned", without(pinning.Versions, before.Pinning.Versions)); err != nil {
+		return err
+	}
+	pinnedBefore := prose.Unique(slices.Concat(before.Pinning.Versions, before.Pins))
+	if err := auditPins(tx, name, "unpinned", without(pinnedBefore, pinning.Versions)); err != nil {
+		return err
 	}
 
-	return errors.Join(err,
-		note("pinned", without(now.Versions, before.Pinning.Versions)),
-		note("unpinned", without(prose.Unique(slices.Concat(before.Pinning.Versions, before.Pins)), now.Versions)),
-		machinestore.Update(tx, name, func(s *machine.State) {
-			s.Pinning = now
-			s.Pins, s.PinStamp = now.Versions, now.Stamp
-		}))
+	return machinestore.Update(tx, name, func(s *machine.State) {
+		s.Pinning = pinning
+		s.Pins, s.PinStamp = pinning.Versions, pinning.Stamp
+	})
 }
 
-func without(list, unwanted []string) []string {
-	return slices.DeleteFunc(slices.Clone(list), func(one string) bool { return slices.Contains(unwanted, one) })
+// auditPins writes to the audit log that versions were pinned or unpinned on a host, unless there are no versions.
+func auditPins(tx store.Tx, name machine.Name, action string, versions []string) error {
+	if len(versions) == 0 {
+		return nil
+	}
+	return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: action, Cluster: name.Cluster,
+		Detail: name.Node + ": " + prose.JoinAll(versions)})
+}
+
+// without returns the versions that aren't among the unwanted versions.
+func without(versions, unwanted []string) (rest []string) {
+	for _, version := range versions {
+		if !slices.Contains(unwanted, version) {
+			rest = append(rest, version)
+		}
+	}
+	return rest
 }

@@ -1,5 +1,5 @@
-// Package changelogs tells operations what the changelogs of their updates name. It takes the answers from the store, and has one
-// node download each changelog that the store lacks. A download belongs to no run, so its failure fails nothing.
+// Package changelogs gives operations the fixes that the changelogs of their updates list. It takes them from the store, and makes one
+// node download each changelog that the store lacks. A download belongs to no run, so a failed download makes no run fail.
 //
 // An operation says which changelogs it needs, and finds them in its cluster's History. No digest covers a changelog, because it may
 // arrive at any moment.
@@ -7,7 +7,6 @@ package changelogs
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"sync"
 	"time"
@@ -23,14 +22,14 @@ import (
 )
 
 const (
-	// patience is how long a request waits for changelogs. Those that come later count from the next reading.
-	patience = 30 * time.Second
-	// downloadLimit leaves a slow mirror the time for a kernel.
+	// waitLimit is how long a request waits for changelogs. Those that come later count from the next reading.
+	waitLimit = 30 * time.Second
+	// downloadLimit leaves a slow mirror enough time for a kernel.
 	downloadLimit = 15 * time.Minute
 	// retryAfter is how long reads leave a failed download alone. A request tries it again at once.
 	retryAfter = 15 * time.Minute
-	// atOnce is how many downloads a node runs together. The script's check of the free space relies on this number.
-	atOnce = 4
+	// downloadsPerNode is how many downloads a node runs at once. The script's check of the free space relies on this number.
+	downloadsPerNode = 4
 )
 
 var stepRead = model.StepID{Key: "os-changelog", Label: "read a changelog"}
@@ -43,11 +42,11 @@ type Library struct {
 	wake   chan struct{}
 
 	mu      sync.Mutex
-	open    map[changelog.Span]*download // open has the downloads that wait or run.
-	ordered []*download                  // ordered has the downloads that Run hasn't taken yet.
+	open    map[changelog.Span]*download // open contains the downloads that wait or run.
+	ordered []*download                  // ordered contains the downloads that Run hasn't taken yet.
 }
 
-// download is one attempt to read a span.
+// download is one attempt to read the changelog of a span of versions.
 type download struct {
 	order    changelog.Ordering
 	cluster  model.Cluster
@@ -55,7 +54,7 @@ type download struct {
 	done     chan struct{}
 }
 
-// node returns the node that downloads. Each attempt has another one, in case the failure was that node's.
+// node returns the node that downloads. Each attempt uses the next node, in case the last node caused the failure.
 func (d *download) node() string { return d.order.Nodes[d.failures%len(d.order.Nodes)] }
 
 // New returns a library that downloads nothing until Run is called.
@@ -63,8 +62,9 @@ func New(st store.Store, prober *reach.Prober, log *slog.Logger) *Library {
 	return &Library{store: st, prober: prober, log: log, wake: make(chan struct{}, 1), open: map[changelog.Span]*download{}}
 }
 
-// Consult puts into a cluster's history what an operation needs to know about the updates in some results: what their changelogs
-// name, and since when each machine's fixes have been waiting. If waiting ends, it no longer waits for downloads.
+// Consult puts into a cluster's history what an operation needs to know about the updates in the results rs: the fixes that their
+// changelogs list, and since when each machine's fixes have been waiting. It orders the download of missing changelogs, and waits
+// for them if the operation asks for that. When the context waiting ends, Consult goes on without the downloads.
 func (l *Library) Consult(ctx, waiting context.Context, op model.Operation, r model.Request, c *model.Cluster, rs model.Results) error {
 	if op.Changelogs == nil {
 		return nil
@@ -77,10 +77,9 @@ func (l *Library) Consult(ctx, waiting context.Context, op model.Operation, r mo
 
 	var started []*download
 	for _, order := range needs.Orders {
-		known := c.History.Changelogs[order.Span]
-		mayPass := known.Failures > 0 && (needs.Wait || time.Since(known.Read) > retryAfter)
-		if known.Read.IsZero() || mayPass || known.IsOutdated() && known.Failures == 0 {
-			started = append(started, l.order(order, *c, known.Failures))
+		stored := c.History.Changelogs[order.Span]
+		if needsDownload(stored, needs.Wait) {
+			started = append(started, l.order(order, *c, stored.Failures))
 		}
 	}
 
@@ -88,7 +87,7 @@ func (l *Library) Consult(ctx, waiting context.Context, op model.Operation, r mo
 		return nil
 	}
 
-	waiting, cancel := context.WithTimeout(waiting, patience)
+	waiting, cancel := context.WithTimeout(waiting, waitLimit)
 	defer cancel()
 
 	for _, d := range started {
@@ -101,25 +100,45 @@ func (l *Library) Consult(ctx, waiting context.Context, op model.Operation, r mo
 	return l.load(ctx, needs.Orders, c)
 }
 
-// load reads the store's answers into a cluster's history.
+// needsDownload reports whether a changelog has to be downloaded, given what the store contains of it. A failed download is repeated
+// after retryAfter, or at once if a request is waiting for it.
+func needsDownload(stored changelog.Fixes, requestIsWaiting bool) bool {
+	if stored.Read.IsZero() {
+		return true
+	}
+	if stored.Failures > 0 {
+		return requestIsWaiting || time.Since(stored.Read) > retryAfter
+	}
+	return stored.IsOutdated()
+}
+
+// load reads into a cluster's history the stored changelogs of the orders, and the waiting fixes of each machine.
 func (l *Library) load(ctx context.Context, orders []changelog.Ordering, c *model.Cluster) error {
 	c.History.Changelogs = map[changelog.Span]changelog.Fixes{}
 	c.History.Clocks = map[string][]machine.Fix{}
 	return l.store.View(ctx, func(tx store.Tx) error {
 		records, err := machinestore.Of(tx, c.Name)
+		if err != nil {
+			return err
+		}
 		for node, record := range records {
 			c.History.Clocks[node] = record.Fixes
 		}
+
 		for _, order := range orders {
-			fixes, unread := changelogstore.Get(tx, order.Span)
+			fixes, err := changelogstore.Get(tx, order.Span)
+			if err != nil {
+				return err
+			}
 			c.History.Changelogs[order.Span] = fixes
-			err = errors.Join(err, unread)
 		}
-		return err
+
+		return nil
 	})
 }
 
-// order returns the download of a span, and orders one unless it is open already.
+// order hands the download of a changelog to Run, and returns it. If the same changelog is already waiting or being downloaded, order
+// returns that download. failures is the number of earlier attempts that failed.
 func (l *Library) order(order changelog.Ordering, c model.Cluster, failures int) *download {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -139,12 +158,12 @@ func (l *Library) order(order changelog.Ordering, c model.Cluster, failures int)
 	return d
 }
 
-// Run carries out the downloads until ctx ends. The next reading orders again what is lost then.
+// Run carries out the downloads until ctx ends. Downloads that are lost at that moment are ordered again by the next reading.
 func (l *Library) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
 
-	turns := map[machine.Name]chan struct{}{}
+	semaphores := map[machine.Name]chan struct{}{}
 	for {
 		select {
 		case <-ctx.Done():
@@ -159,17 +178,17 @@ func (l *Library) Run(ctx context.Context) error {
 
 		for _, d := range ordered {
 			node := machine.Name{Cluster: d.cluster.Name, Node: d.node()}
-			if turns[node] == nil {
-				turns[node] = make(chan struct{}, atOnce)
+			if semaphores[node] == nil {
+				semaphores[node] = make(chan struct{}, downloadsPerNode)
 			}
-			turn := turns[node]
-			running.Go(func() { l.carryOut(ctx, d, turn) })
+			semaphore := semaphores[node]
+			running.Go(func() { l.carryOut(ctx, d, semaphore) })
 		}
 	}
 }
 
-// carryOut reads a span when its node has room, and stores the result.
-func (l *Library) carryOut(ctx context.Context, d *download, turn chan struct{}) {
+// carryOut downloads a changelog as soon as the semaphore of its node allows it, and then marks the download as done.
+func (l *Library) carryOut(ctx context.Context, d *download, semaphore chan struct{}) {
 	defer func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -178,36 +197,41 @@ func (l *Library) carryOut(ctx context.Context, d *download, turn chan struct{})
 	}()
 
 	select {
-	case turn <- struct{}{}:
-		defer func() { <-turn }()
+	case semaphore <- struct{}{}:
+		defer func() { <-semaphore }()
 	case <-ctx.Done():
 		return
 	}
 
-	if err := l.read(ctx, d); err != nil && ctx.Err() == nil {
+	if err := l.downloadAndStore(ctx, d); err != nil && ctx.Err() == nil {
 		l.log.Warn("a changelog couldn't be stored", "source", d.order.Source, "error", err)
 	}
 }
 
-func (l *Library) read(ctx context.Context, d *download) error {
+// downloadAndStore downloads a changelog and stores its fixes. A failed download is no error: the failure is stored instead.
+func (l *Library) downloadAndStore(ctx context.Context, d *download) error {
 	var stored changelog.Fixes
 	err := l.store.View(ctx, func(tx store.Tx) (err error) {
 		stored, err = changelogstore.Get(tx, d.order.Span)
 		return err
 	})
-
-	// Another download of the span may have ended between the caller's look at the store and its order.
-	if err != nil || !stored.Read.IsZero() && stored.Failures == 0 && !stored.IsOutdated() {
+	if err != nil {
 		return err
 	}
 
+	// Another download of the same changelog may have ended after the caller read the store.
+	isUpToDate := !stored.Read.IsZero() && stored.Failures == 0 && !stored.IsOutdated()
+	if isUpToDate {
+		return nil
+	}
+
 	step := stepRead.Probe(d.node(), apt.ChangelogCommand(d.order)).Tolerated().WithLimit(downloadLimit)
-	seen, _ := l.prober.Probe(ctx, d.cluster, []model.Step{step}) // The result of a tolerated step has its failure.
+	results, _ := l.prober.Probe(ctx, d.cluster, []model.Step{step}) // The result of a tolerated step contains its failure.
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 
-	fixes := apt.ReadChangelog(d.order, seen[0], time.Now().UTC().Round(0))
+	fixes := apt.ReadChangelog(d.order, results[0], time.Now().UTC().Round(0))
 	if fixes.Failures > 0 {
 		fixes.Failures += d.failures
 		l.log.Info("a changelog couldn't be read", "source", d.order.Source, "cluster", d.cluster.Name, "node", d.node(),

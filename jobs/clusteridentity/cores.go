@@ -4,7 +4,6 @@ package clusteridentity
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,16 +19,21 @@ import (
 	"alsbot/store"
 )
 
-// RecordCore stores the marks of a cluster's core, and returns what runs.Core has of them.
+// RecordCore stores the marks of a cluster's core, if they changed. It returns the part of them that runs.Core returns.
 func RecordCore(ctx context.Context, st store.Store, c config.Cluster) ([]string, error) {
-	now := marksOf(c)
-	core, _ := runs.SplitMarks(now)
-	var before []string
-	err := st.View(ctx, func(tx store.Tx) (err error) { before, err = runs.Marks(tx, c.Name); return err })
-	if err != nil || slices.Equal(before, now) {
-		return core, err
+	marks := marksOf(c)
+	coreMarks, _ := runs.SplitMarks(marks)
+
+	var stored []string
+	err := st.View(ctx, func(tx store.Tx) (err error) {
+		stored, err = runs.Marks(tx, c.Name)
+		return err
+	})
+	if err != nil || slices.Equal(stored, marks) {
+		return coreMarks, err
 	}
-	return core, st.Update(ctx, func(tx store.Tx) error { return putMarks(tx, c.Name, now) })
+
+	return coreMarks, st.Update(ctx, func(tx store.Tx) error { return putMarks(tx, c.Name, marks) })
 }
 
 // marksOf returns the marks by which a core is recognized: its address first, then its host keys.
@@ -39,70 +43,94 @@ func marksOf(c config.Cluster) (marks []string) {
 		for _, h := range c.Hosts {
 			marks = append(marks, runs.HostMark(h.Endpoint(), c.Via))
 		}
-		first, _ := reach.Target(c, nil, c.Hosts[0].Name) // The name is the config's own.
+		first, _ := reach.Target(c, nil, c.Hosts[0].Name) // This can't fail, because the name comes from the config.
 		return append(marks, executor.OwnKeys(first)...)
 	}
-	return append([]string{strings.TrimSpace(c.Core + " " + c.Via)}, executor.OwnKeys(reach.CoreTarget(c))...)
+
+	address := strings.TrimSpace(c.Core + " " + c.Via)
+	return append([]string{address}, executor.OwnKeys(reach.CoreTarget(c))...)
 }
 
 // putMarks stores the marks of a core. A new address without a known host key is added to the old marks, because it may be another
 // address of the same machine.
-func putMarks(tx store.Tx, cluster string, now []string) error {
-	// The address is the first mark, so a list of one mark has no host key.
-	before, err := runs.Marks(tx, cluster)
-	if err != nil || slices.Equal(before, now) || len(now) == 1 && slices.Contains(before, now[0]) {
+func putMarks(tx store.Tx, cluster string, marks []string) error {
+	stored, err := runs.Marks(tx, cluster)
+	if err != nil {
 		return err
 	}
-	if len(now) == 1 {
-		now = append(before, now[0])
+	if slices.Equal(stored, marks) {
+		return nil
 	}
-	return runs.SetCore(tx, cluster, now)
+
+	hasOnlyAddress := len(marks) == 1 // The address is the first mark.
+	if hasOnlyAddress {
+		if slices.Contains(stored, marks[0]) {
+			return nil
+		}
+		marks = append(stored, marks[0])
+	}
+
+	return runs.SetCore(tx, cluster, marks)
 }
 
-// Listed returns the cluster that the config lists under a name, as its `name` or in `formerly`. Config.Cluster also knows the
-// renames without `formerly`, so that runs at work can be followed to their end. Nothing new may start under such a name.
+// Listed returns the cluster that the config lists under a name, as its `name` or in `formerly`. Config.Cluster also accepts names that
+// were replaced without `formerly`, so that running runs can be followed to their end. Nothing new may start under such a name.
 func Listed(cfg *config.Config, name string) (config.Cluster, bool) {
 	c, known := cfg.Cluster(name)
-	if !known || c.Name != name && c.Formerly != name {
+	isListed := c.Name == name || c.Formerly == name
+	if !known || !isListed {
 		return config.Cluster{}, false
 	}
 	return c, true
 }
 
-// UndeclaredRenames finds clusters that the config has renamed without `formerly`. It maps their stored names to their present
-// names. cores comes from runs.Cores. A rename gives exactly the same machines a name that is new. A cluster that was removed or
-// split isn't renamed, whichever clusters have its machines now.
+// UndeclaredRenames finds clusters that the config renamed without `formerly`. It maps their stored names to their present names.
+// cores comes from runs.Cores. A rename gives exactly the same machines a new name. A cluster that was removed or split doesn't count
+// as renamed, whichever clusters contain its machines now.
 func UndeclaredRenames(cfg *config.Config, cores map[string][]string) map[string]string {
-	machines := cfg.Machines()
 	present := map[string]string{}
 	for former, marks := range cores {
 		if _, known := cfg.Cluster(former); known {
 			continue
 		}
-
-		ids := machine.Marked(marks)
-		wasHosts := slices.ContainsFunc(marks, runs.IsHostMark)
-		if wasHosts { // A cluster that has all these hosts has the first.
-			ids = ids[:1]
-		}
-
-		for _, id := range ids {
-			for _, name := range machines.Names(id) {
-				c, _ := cfg.Cluster(name.Cluster)
-				isNew := cores[c.Name] == nil || slices.Contains(marks, successorMark(c.Name))
-				isSame := c.IsHosts() == wasHosts && (!wasHosts || machines.Set(c.Name) == machine.SetOf(machine.Marked(marks)))
-				if isNew && isSame && present[former] == "" {
-					present[former] = c.Name
-				}
-			}
+		if successor, found := findSuccessor(cfg, cores, marks); found {
+			present[former] = successor
 		}
 	}
 
 	return present
 }
 
-// successorMark is added to the marks of a name that was replaced without `formerly`. Once the new name is on record too, nothing
-// else tells that rename from the removal of a second name.
+// findSuccessor returns the name of the first configured cluster that is new and consists of the same machines as a former cluster.
+// marks contains the stored marks of the former cluster, and cores those of all clusters.
+func findSuccessor(cfg *config.Config, cores map[string][]string, marks []string) (successor string, found bool) {
+	machines := cfg.Machines()
+	ids := machine.Marked(marks)
+	wasHosts := slices.ContainsFunc(marks, runs.IsHostMark)
+	if wasHosts { // A cluster that contains all these hosts contains the first, so it is enough to search from there.
+		ids = ids[:1]
+	}
+
+	for _, id := range ids {
+		for _, name := range machines.Names(id) {
+			c, _ := cfg.Cluster(name.Cluster)
+			isNew := cores[c.Name] == nil || slices.Contains(marks, successorMark(c.Name))
+			if !isNew || c.IsHosts() != wasHosts {
+				continue
+			}
+
+			hasSameMachines := !wasHosts || machines.Set(c.Name) == machine.SetOf(machine.Marked(marks))
+			if hasSameMachines {
+				return c.Name, true
+			}
+		}
+	}
+
+	return "", false
+}
+
+// successorMark returns the mark that is added to the marks of a name that was replaced without `formerly`. Once the new name is
+// stored too, nothing else distinguishes that rename from the removal of a second name.
 func successorMark(present string) string { return "now @" + present }
 
 // Register stores which machine each name of a whole config stands for, and the address and the host keys of each cluster's core.
@@ -111,38 +139,62 @@ func Register(ctx context.Context, st store.Store, cfg *config.Config, now time.
 	ids := cfg.Machines().IDs()
 	registerClusters := registration(cfg.Clusters, now)
 	listed := *cfg
-	listed.Renamed(nil)
+	listed.Renamed(nil) // This copy knows only the names that the config lists.
+
 	return st.Update(ctx, func(tx store.Tx) error {
 		cores, err := runs.Cores(tx)
+		if err != nil {
+			return err
+		}
+
 		for former, present := range UndeclaredRenames(&listed, cores) {
-			if cores[present] == nil {
-				err = errors.Join(err, runs.SetCore(tx, former, append(cores[former], successorMark(present))))
+			if cores[present] != nil {
+				continue
+			}
+			if err := runs.SetCore(tx, former, append(cores[former], successorMark(present))); err != nil {
+				return err
 			}
 		}
-		return errors.Join(err, machinestore.Register(tx, ids), registerClusters(tx))
+
+		if err := machinestore.Register(tx, ids); err != nil {
+			return err
+		}
+		return registerClusters(tx)
 	})
 }
 
-// RenameAdvice explains a rename that UndeclaredRenames has found, and which line the config lacks.
+// RenameAdvice explains a rename that UndeclaredRenames found, and which line the config lacks.
 func RenameAdvice(former, present string) string {
 	return fmt.Sprintf("@%s is now @%s in the config, and its runs, queue and backups stay behind. To take them along, add `formerly: "+
 		"%s` below `name: %s`", former, present, former, present)
 }
 
-// registration reads the host keys of some clusters, and returns the transaction that stores them.
-func registration(seen []config.Cluster, now time.Time) func(store.Tx) error {
+// registration reads the marks of some clusters now, and returns a function that stores them in a transaction. For a new cluster,
+// that function also stores now as the time at which alsbot first saw it.
+func registration(clusters []config.Cluster, now time.Time) func(store.Tx) error {
 	var marks [][]string
-	for _, c := range seen {
+	for _, c := range clusters {
 		marks = append(marks, marksOf(c))
 	}
 
-	return func(tx store.Tx) (err error) {
-		for i, c := range seen {
-			err = errors.Join(err, putMarks(tx, c.Name, marks[i]))
-			if _, known, bad := report.Met.Get(tx, c.Name); !known {
-				err = errors.Join(err, bad, report.Met.Put(tx, c.Name, now.UTC().Round(0)))
+	return func(tx store.Tx) error {
+		for i, c := range clusters {
+			if err := putMarks(tx, c.Name, marks[i]); err != nil {
+				return err
+			}
+
+			_, known, err := report.Met.Get(tx, c.Name)
+			if err != nil {
+				return err
+			}
+			if known {
+				continue
+			}
+			if err := report.Met.Put(tx, c.Name, now.UTC().Round(0)); err != nil {
+				return err
 			}
 		}
-		return err
+
+		return nil
 	}
 }

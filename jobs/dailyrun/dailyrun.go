@@ -1,4 +1,4 @@
-// Package dailyrun gathers and sends the daily report, which package daily words.
+// Package dailyrun gathers the facts for the daily report and sends it. Package daily writes its text.
 // The report is a run without a plan or steps: it reads each cluster that its requester may
 // see once, and takes the rest from the store.
 package dailyrun
@@ -56,31 +56,19 @@ type Reporter struct {
 
 // Write makes the daily report and ends its run.
 func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) error {
-	seen, err := rp.clustersOf(ctx, r)
+	clusters, err := rp.clustersOf(ctx, r)
 	if err != nil {
 		return planner.FailRun(ctx, rp.Ledger, r.ID, err)
 	}
 
 	began := time.Now().UTC().Round(0)
-	day, ours, err := rp.recorded(ctx, r, seen)
+	day, ourCommands, err := rp.recorded(ctx, r, clusters)
 	if err != nil {
 		return err
 	}
 
 	probing, stop := d.CancelOnDecision(ctx, rp.Ledger, r)
-	limited, cancel := context.WithTimeout(probing, readLimit)
-	g := errgroup.Group{}
-	g.SetLimit(clustersAtOnce)
-	silent := make([][]string, len(seen))
-	for i := range seen {
-		g.Go(func() error {
-			silent[i] = rp.readCluster(limited, r, &day.Clusters[i], ours[seen[i].Name], day.From)
-			return nil
-		})
-	}
-
-	_ = g.Wait() // Failed reads are listed in the report.
-	cancel()
+	silent := rp.readClusters(probing, r, clusters, day, ourCommands)
 	err = rp.survey(ctx, probing, day, silent)
 	interrupted := probing.Err() != nil
 	stop()
@@ -90,7 +78,7 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 	if err != nil {
 		return err
 	}
-	if err := rp.addHealth(ctx, seen, &day, began); err != nil {
+	if err := rp.addHealth(ctx, clusters, &day, began); err != nil {
 		return err
 	}
 
@@ -100,15 +88,16 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 	}
 
 	details := day.Text()
-	var whole []runs.StepRecord
-	verdict.Whole = (r.Private || r.By.Source == runs.FromLocal) && len(details) < maxInlineDetails
+	var steps []runs.StepRecord
+	answerIsPrivate := r.Private || r.By.Source == runs.FromLocal
+	verdict.Whole = answerIsPrivate && len(details) < maxInlineDetails
 	if verdict.Whole {
 		verdict.Report = details
-	} else if whole, err = rp.storeDetails(ctx, r.ID, details); err != nil {
+	} else if steps, err = rp.storeDetails(ctx, r.ID, details); err != nil {
 		return err
 	}
 
-	notified, err := rp.notificationsOf(ctx, r, seen, day)
+	notifications, err := rp.notificationsOf(ctx, r, clusters, day)
 	if err != nil {
 		return err
 	}
@@ -117,28 +106,56 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 		if r.State != runs.Planned {
 			return runs.ErrUnchanged
 		}
+
 		r.State = runs.Succeeded
 		r.Started = began
 		r.Verdict = &verdict
 		r.Next = verdict.Next
-		r.Steps = whole
-		return errors.Join(notePromises(tx, day), notified.add(tx))
+		r.Steps = steps
+
+		if err := notePromises(tx, day); err != nil {
+			return err
+		}
+		return notifications.add(tx)
 	})
 
 	return err
 }
 
-// notePromises records the days that a report names for the fixes that wait.
-func notePromises(tx store.Tx, day daily.Report) (err error) {
-	for _, c := range day.Clusters {
-		isInDoubt := c.Forecast != nil && c.Health(day.To).List.Facts.UpdatesUnknown
-		err = errors.Join(err, problemstore.PutPromises(tx, c.Name, forecast.Promises(c.Forecast, isInDoubt)))
+// readClusters reads the state of the clusters into day.Clusters, which is in the same order, within readLimit. It returns the
+// unreachable hosts of each cluster. ourCommands contains what alsbot itself sent to each cluster.
+func (rp *Reporter) readClusters(ctx context.Context, r runs.Run, clusters access.Clusters, day daily.Report,
+	ourCommands map[string][]report.Ran) (silent [][]string) {
+	ctx, cancel := context.WithTimeout(ctx, readLimit)
+	defer cancel()
+
+	var g errgroup.Group
+	g.SetLimit(clustersAtOnce)
+	silent = make([][]string, len(clusters))
+	for i, c := range clusters {
+		g.Go(func() error {
+			silent[i] = rp.readCluster(ctx, r, &day.Clusters[i], ourCommands[c.Name], day.From)
+			return nil
+		})
 	}
-	return err
+
+	_ = g.Wait() // Failed reads are listed in the report.
+	return silent
 }
 
-// survey looks for data without a backup. It follows the reads, so that it takes none of their time.
-// silent has the hosts of each cluster that those reads couldn't reach.
+// notePromises records the days on which, according to a report, the waiting fixes will be installed.
+func notePromises(tx store.Tx, day daily.Report) error {
+	for _, c := range day.Clusters {
+		updatesUnknown := c.Forecast != nil && c.Health(day.To).List.Facts.UpdatesUnknown
+		if err := problemstore.PutPromises(tx, c.Name, forecast.Promises(c.Forecast, updatesUnknown)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// survey searches the clusters for data without a backup. It comes after the report's reads, so that it takes none of their time.
+// silent contains the hosts of each cluster that those reads couldn't reach. The context probing also ends if the run is cancelled.
 func (rp *Reporter) survey(ctx, probing context.Context, day daily.Report, silent [][]string) error {
 	g := errgroup.Group{}
 	g.SetLimit(clustersAtOnce)
@@ -148,41 +165,57 @@ func (rp *Reporter) survey(ctx, probing context.Context, day daily.Report, silen
 	return g.Wait()
 }
 
-// clustersOf returns the clusters that a report covers. The report on a group has only the run's members, because they decide who
+// clustersOf returns the clusters that a report covers. The report on a group covers only the run's members, because they decide who
 // may read it.
 func (rp *Reporter) clustersOf(ctx context.Context, r runs.Run) (access.Clusters, error) {
-	seen, err := rp.Rights.Meant(ctx, r.By, r.Request)
-	return slices.DeleteFunc(seen, func(c config.Cluster) bool {
-		return r.OnGroup() && !slices.ContainsFunc(r.Members, func(m runs.Member) bool { return m.Cluster == c.Name })
-	}), err
+	clusters, err := rp.Rights.Meant(ctx, r.By, r.Request)
+	if err != nil {
+		return nil, err
+	}
+	if !r.OnGroup() {
+		return clusters, nil
+	}
+
+	isMember := map[string]bool{}
+	for _, member := range r.Members {
+		isMember[member.Cluster] = true
+	}
+	return slices.DeleteFunc(clusters, func(c config.Cluster) bool { return !isMember[c.Name] }), nil
 }
 
-// storeDetails stores the details of the report as the run's output, which is posted in the thread.
-func (rp *Reporter) storeDetails(ctx context.Context, run, text string) ([]runs.StepRecord, error) {
-	id := run + "-1"
+// storeDetails stores the details of the report as the run's output, which is posted in the thread. Output belongs to a step, so it
+// returns the record of a step that never ran.
+func (rp *Reporter) storeDetails(ctx context.Context, runID, text string) ([]runs.StepRecord, error) {
+	id := runID + "-1"
 	now := time.Now().UTC().Round(0)
-	done := 0
+	if err := rp.Store.WriteBlob(ctx, id, 0, []byte(text)); err != nil {
+		return nil, err
+	}
+
+	exitCode := 0
 	step := model.Step{Key: "report", Name: "write the report", Node: model.Here, Repeatable: true}
-	return []runs.StepRecord{{Step: step, ID: id, Blob: id, Size: int64(len(text)), Exit: &done, Started: now, Ended: now}},
-		rp.Store.WriteBlob(ctx, id, 0, []byte(text))
+	return []runs.StepRecord{{Step: step, ID: id, Blob: id, Size: int64(len(text)), Exit: &exitCode, Started: now, Ended: now}}, nil
 }
 
-// addHealth completes the report from the store, where the reads have recorded what they found. Another run may have read a cluster
-// in the meantime.
-func (rp *Reporter) addHealth(ctx context.Context, seen access.Clusters, day *daily.Report, began time.Time) error {
+// addHealth completes the report from the store, where the report's reads recorded what they found. Another run may have read a cluster
+// in the meantime. began is when the report's reads began.
+func (rp *Reporter) addHealth(ctx context.Context, clusters access.Clusters, day *daily.Report, began time.Time) error {
 	return rp.Store.View(ctx, func(tx store.Tx) (err error) {
-		all, err := report.ReadAll(tx, rp.Config, seen, day.To)
+		stored, err := report.ReadAll(tx, rp.Config, clusters, day.To)
 		if err != nil {
 			return err
 		}
 
-		for i := range seen {
+		for i := range clusters {
 			c := &day.Clusters[i]
-			c.Cluster = all[i]
-			own := c.Roles
+			c.Cluster = stored[i]
+			ownRoles := c.Roles
 			c.Roles, c.Patches = c.SeenSince(began)
-			if own != nil && c.Roles != nil && own.At.Equal(c.Roles.At) { // The store doesn't keep which hosts have passed.
-				c.Roles = own
+
+			// The store doesn't keep which hosts were healthy, so the report prefers its own copy of the same reading.
+			isSameReading := ownRoles != nil && c.Roles != nil && ownRoles.At.Equal(c.Roles.At)
+			if isSameReading {
+				c.Roles = ownRoles
 			}
 		}
 
@@ -200,42 +233,45 @@ func commandsFor(c config.Cluster) []string {
 
 // reading is the result of one of the commands.
 type reading struct {
-	verdict model.Verdict
-	history daily.Day // what noteOthers has found
-	silent  []string  // the nodes that are unreachable
-	err     error
-	final   bool // the error says that the core is unreachable or the time is up, which holds for all reads of the cluster
+	verdict    model.Verdict
+	history    daily.Day // what noteOthers found
+	silent     []string  // the nodes that are unreachable
+	err        error
+	affectsAll bool // err says that the core is unreachable or the time is up, which applies to all reads of the cluster
 }
 
 // readCluster reads the state of a cluster into c. It lists failed reads in c.Unread, and returns the nodes that are unreachable.
+// ours contains the commands that alsbot itself sent to the cluster, and since is the start of the report's period.
 func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *daily.Day, ours []report.Ran, since time.Time) (silent []string) {
-	explained := false
-	in, _ := rp.Config.Cluster(c.Name)
-	commands := commandsFor(in)
-	for i, one := range rp.readTogether(ctx, r, c.Name, commands, ours, since) {
-		silent = append(silent, one.silent...)
-		if one.err != nil {
-			if !explained || !one.final {
-				why, _ := reach.Explain(one.err)
+	outageIsListed := false // An error that affects all reads is listed only once.
+	configured, _ := rp.Config.Cluster(c.Name)
+	commands := commandsFor(configured)
+	for i, result := range rp.readTogether(ctx, r, c.Name, commands, ours, since) {
+		silent = append(silent, result.silent...)
+		if result.err != nil {
+			if !outageIsListed || !result.affectsAll {
+				why, _ := reach.Explain(result.err)
 				c.Unread = append(c.Unread, fmt.Sprintf("`%s` couldn't be read: %s", commands[i], why))
 			}
-			explained = explained || one.final
+			outageIsListed = outageIsListed || result.affectsAll
 			continue
 		}
 
-		v := one.verdict
-		c.Unread = append(c.Unread, one.history.Unread...)
-		c.Others = append(c.Others, one.history.Others...)
-		c.Roles = cmp.Or(c.Roles, v.Data.Roles)
-		c.Maintenance = cmp.Or(c.Maintenance, v.Data.Maintenance)
-		if why := v.Data.Unseen; why != "" && !explained {
+		verdict := result.verdict
+		c.Unread = append(c.Unread, result.history.Unread...)
+		c.Others = append(c.Others, result.history.Others...)
+		c.Roles = cmp.Or(c.Roles, verdict.Data.Roles)
+		c.Maintenance = cmp.Or(c.Maintenance, verdict.Data.Maintenance)
+		if why := verdict.Data.Unseen; why != "" && !outageIsListed {
 			c.Unread = append(c.Unread, "its last verified backup can't be seen: "+why)
 		}
 
-		// A warning of `status` is listed here unless the cluster's health has its cause: roles that are down, or an open item.
-		isDown := v.Data.Roles != nil && v.Data.Roles.Down > 0
-		if commands[i] == "status" && v.Concern && !isDown && len(v.Data.OpenItems) == 0 {
-			c.Unread = append(c.Unread, strings.TrimSuffix(v.Summary, "."))
+		// A warning of `status` is listed here unless the cluster's health shows its cause: roles that are down, or an open item.
+		hasRolesDown := verdict.Data.Roles != nil && verdict.Data.Roles.Down > 0
+		healthShowsCause := hasRolesDown || len(verdict.Data.OpenItems) > 0
+		statusWarns := commands[i] == "status" && verdict.Concern
+		if statusWarns && !healthShowsCause {
+			c.Unread = append(c.Unread, strings.TrimSuffix(verdict.Summary, "."))
 		}
 	}
 
@@ -245,72 +281,82 @@ func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *daily.Day, o
 // readTogether runs all commands on a cluster at once, and returns their results in the order of the commands.
 func (rp *Reporter) readTogether(ctx context.Context, r runs.Run, cluster string, commands []string, ours []report.Ran,
 	since time.Time) []reading {
-	all := make([]reading, len(commands))
+	results := make([]reading, len(commands))
 	var g errgroup.Group
 	for i, command := range commands {
 		g.Go(func() error {
-			got, err := rp.Reader.Read(ctx, r, model.Request{Operation: command, Cluster: cluster})
-			v := got.Verdict
-			if err == nil && command == "history" && v.Table != nil { // Without a table, the history is empty or in an unknown layout.
-				all[i].history.Name = cluster
-				err = rp.noteOthers(ctx, &all[i].history, got.Results[0].Output, ours, since)
+			answer, err := rp.Reader.Read(ctx, r, model.Request{Operation: command, Cluster: cluster})
+			result := &results[i]
+
+			// Without a table, the history is empty or in an unknown layout.
+			hasHistory := command == "history" && answer.Verdict.Table != nil
+			if err == nil && hasHistory {
+				result.history.Name = cluster
+				err = rp.noteOthers(ctx, &result.history, answer.Results[0].Output, ours, since)
 			}
 
-			all[i].verdict = v
-			all[i].silent = got.Results.Unreached()
-			all[i].err = err
-			all[i].final = ctx.Err() != nil || errors.As(err, new(*reach.UnreachableError))
+			result.verdict = answer.Verdict
+			result.silent = answer.Results.Unreached()
+			result.err = err
+			result.affectsAll = ctx.Err() != nil || errors.As(err, new(*reach.UnreachableError))
 			return nil
 		})
 	}
 
 	_ = g.Wait() // Each reading has its own error.
-	return all
+	return results
 }
 
 const (
-	clockLimit  = 5 * time.Second  // how long a node may take to tell its time
+	clockLimit  = 5 * time.Second  // how long a node may take to report its time
 	clocksApart = 10 * time.Minute // the difference from which the report calls a clock wrong
 )
 
-// noteOthers adds to c the commands in kato's history that alsbot doesn't seem to have sent.
+// noteOthers adds to c the commands in kato's history that alsbot doesn't seem to have sent since a time. ours contains those that it
+// did send. The entries are matched by time, so noteOthers allows for wrong clocks of nodes, and lists them in c.Unread.
 func (rp *Reporter) noteOthers(ctx context.Context, c *daily.Day, history []byte, ours []report.Ran, since time.Time) error {
-	all, err := kato.ReadHistory(history)
+	actions, err := kato.ReadHistory(history)
 	if err != nil {
 		return err
 	}
 
 	// Ignoring clock differences gives the most candidates.
-	some := report.ByOthers(all, ours, since, func(string) time.Duration { return 0 })
-	if len(some) == 0 {
+	candidates := report.ByOthers(actions, ours, since, func(string) time.Duration { return 0 })
+	if len(candidates) == 0 {
 		return nil
 	}
 
+	clocks := clockProbes(candidates)
+	results, _ := rp.Prober.Probe(ctx, model.Cluster{Name: c.Name}, clocks) // An unreadable clock counts as correct.
+	offsets := map[string]time.Duration{}
+	now := time.Now()
+	for _, clock := range clocks {
+		if at := probe.ReadClock(results, clock.Node); !at.IsZero() {
+			offsets[clock.Node] = at.Sub(now).Abs()
+		}
+		if offset := offsets[clock.Node]; offset > clocksApart {
+			c.Unread = append(c.Unread, fmt.Sprintf("the clock of %s is %s off", clock.Node, prose.Duration(offset.Round(time.Minute))))
+		}
+	}
+
+	// Either the core or the node may have dated an entry.
+	offsetOf := func(node string) time.Duration { return max(offsets[model.Core], offsets[node]) }
+	c.Others = report.ByOthers(actions, ours, since, offsetOf)
+	return nil
+}
+
+// clockProbes returns the steps that read the clock of the core, and of each node that appears in some entries of kato's history.
+func clockProbes(actions []kato.Action) []model.Step {
 	clocks := []model.Step{probe.Clock(model.Core)}
-	for _, a := range some {
-		if a.Node != "" && !slices.ContainsFunc(clocks, func(s model.Step) bool { return s.Node == a.Node }) {
-			clocks = append(clocks, probe.Clock(a.Node))
+	for _, action := range actions {
+		hasProbe := slices.ContainsFunc(clocks, func(s model.Step) bool { return s.Node == action.Node })
+		if action.Node != "" && !hasProbe {
+			clocks = append(clocks, probe.Clock(action.Node))
 		}
 	}
 
 	for i := range clocks {
 		clocks[i].Limit = clockLimit
 	}
-
-	seen, _ := rp.Prober.Probe(ctx, model.Cluster{Name: c.Name}, clocks) // An unreadable clock counts as correct.
-	off := map[string]time.Duration{}
-	now := time.Now()
-	for _, clock := range clocks {
-		if at := probe.ReadClock(seen, clock.Node); !at.IsZero() {
-			off[clock.Node] = at.Sub(now).Abs()
-		}
-		if off[clock.Node] > clocksApart {
-			c.Unread = append(c.Unread,
-				fmt.Sprintf("the clock of %s is %s off", clock.Node, prose.Duration(off[clock.Node].Round(time.Minute))))
-		}
-	}
-
-	apart := func(node string) time.Duration { return max(off[model.Core], off[node]) } // The core or the node may have dated the entry.
-	c.Others = report.ByOthers(all, ours, since, apart)
-	return nil
+	return clocks
 }

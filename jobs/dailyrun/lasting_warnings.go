@@ -11,33 +11,37 @@ import (
 	"alsbot/internal/runs"
 )
 
-// lastingWarnings finds the warnings that last until a person acts. It has the newest success of each command, whoever has requested it, so a
-// command that somebody types after the cure ends the warning.
+// lastingWarnings finds the warnings that last until a person acts. It contains the newest success of each command, whoever requested it.
+// So a warning ends when somebody types the command after the fix.
 type lastingWarnings map[string]success
 
+// success is a run that succeeded.
 type success struct {
-	ended    time.Time
-	notified report.Run
+	ended time.Time
+	entry report.Run // entry is the run as the report shows it. Its Why is the lasting warning, or "".
 }
 
-func (u lastingWarnings) note(r runs.Run) {
+// note remembers a run if it is the newest success of its command.
+func (w lastingWarnings) note(r runs.Run) {
 	if r.State != runs.Succeeded || r.Verdict == nil || r.Request.Dry {
 		return
 	}
+
 	key := fmt.Sprint(r.Request.Cluster, " ", r.Request.Operation, " ", work.OfRequest(r.Request).Extent())
-	if r.Ended.After(u[key].ended) {
-		told := report.RunOf(r)
-		told.By = "@" + r.Request.Cluster
-		told.Why = r.Verdict.Lasting
-		u[key] = success{r.Ended, told}
+	if r.Ended.After(w[key].ended) {
+		entry := report.RunOf(r)
+		entry.By = "@" + r.Request.Cluster
+		entry.Why = r.Verdict.Lasting
+		w[key] = success{ended: r.Ended, entry: entry}
 	}
 }
 
-func (u lastingWarnings) warnings() (all []report.Run) {
-	for _, key := range slices.Sorted(maps.Keys(u)) {
-		if u[key].notified.Why != "" {
-			all = append(all, u[key].notified)
+// warnings returns the newest successes that have a lasting warning, sorted by cluster and command.
+func (w lastingWarnings) warnings() (entries []report.Run) {
+	for _, key := range slices.Sorted(maps.Keys(w)) {
+		if entry := w[key].entry; entry.Why != "" {
+			entries = append(entries, entry)
 		}
 	}
-	return all
+	return entries
 }
