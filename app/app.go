@@ -260,13 +260,13 @@ func (a *App) Run(ctx context.Context) error {
 	startPart("upkeep", a.housekeeper.Run)
 	startPart("notify", a.notifier.Run)
 	startPart("store", a.replica.follow)
-	startPart("head", func(ctx context.Context) error { return a.head.Follow(ctx, a.store, a.headTrouble) })
+	startPart("head", func(ctx context.Context) error { return a.head.Follow(ctx, a.store, a.logHeadFileState) })
 
 	err := a.waitForParts(ctx, gctx, g.Wait)
 
 	a.noteStop(context.Cause(ctx), err)
 	if err := a.head.Keep(context.Background(), a.store); err != nil {
-		a.headTrouble(err)
+		a.logHeadFileState(err)
 	}
 
 	return errors.Join(err, a.Close())

@@ -75,7 +75,7 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, on
 
 	for _, cl := range cfg.Clusters {
 		c.reportZone(cl)
-		c.keys(ctx, cl)
+		c.checkKeys(ctx, cl)
 		c.checkKnownHosts(cl)
 		c.checkCopyLocations(ctx, cfg, cl, connect)
 	}
@@ -87,10 +87,10 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, on
 		}
 	}
 
-	c.schedules(cfg)
+	c.checkSchedules(cfg)
 	c.warnAboutMissingSchedules(cfg)
-	c.people(cfg)
-	c.freezes(cfg)
+	c.checkApproversAndAlerts(cfg)
+	c.checkFreezes(cfg)
 	if connect {
 		c.checkConnections(ctx, cfg, &nodeCount{show: progress})
 	}

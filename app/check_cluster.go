@@ -27,7 +27,7 @@ const maxSkew = 30 * time.Second
 // checkCluster connects to the nodes of a cluster, and checks that they offer what alsbot's commands need.
 func (c *checker) checkCluster(ctx context.Context, cfg *config.Config, reader directread.Reader, progress *nodeCount) {
 	if reader.Cluster.IsHosts() {
-		c.hosts(ctx, cfg, reader, progress)
+		c.checkHosts(ctx, cfg, reader, progress)
 		return
 	}
 
@@ -65,7 +65,7 @@ func (c *checker) checkCluster(ctx context.Context, cfg *config.Config, reader d
 	c.checkPreconditions(cluster, results)
 	c.checkExclusions(cluster, results)
 	c.checkBackupDirectory(ctx, reader, cluster)
-	c.freeSpace(ctx, reader, cluster)
+	c.checkFreeSpace(ctx, reader, cluster)
 }
 
 // checkExclusions warns about the patterns of os.exclude that protect no package.

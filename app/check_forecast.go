@@ -20,27 +20,27 @@ import (
 // This file predicts which schedules will fail because of what `check --connect` found. If that is uncertain, it names no schedule.
 
 // faultCause is something that schedules need, and that a node lacks.
-type cause int
+type faultCause int
 
 const (
-	noCore      cause = iota // The core of an ALS cluster doesn't answer.
-	noContact                // alsbot can't log in.
-	noSudo                   // sudo is missing, or asks for a password.
-	noApt                    // The host isn't Debian or Ubuntu.
-	noSource                 // A source of a plain host can't be backed up.
-	noDirectory              // An export can't write to backup.directory.
+	noCore      faultCause = iota // The core of an ALS cluster doesn't answer.
+	noContact                     // alsbot can't log in.
+	noSudo                        // sudo is missing, or asks for a password.
+	noApt                         // The host isn't Debian or Ubuntu.
+	noSource                      // A source of a plain host can't be backed up.
+	noDirectory                   // An export can't write to backup.directory.
 )
 
 // fault is a result that may make schedules fail.
 type fault struct {
 	Checked
-	cause cause
+	cause faultCause
 	nodes []string
 }
 
 // addFault keeps a result, which reportFaults prints later. The delay is needed, because whether a roll fails depends on the faults
 // of all its nodes. A node that doesn't answer makes the check fail, and other causes are warnings.
-func (c *checker) addFault(cause cause, what, text string, nodes ...string) {
+func (c *checker) addFault(cause faultCause, what, text string, nodes ...string) {
 	result := "warn"
 	if cause == noCore || cause == noContact {
 		result = "bad"

@@ -2,54 +2,60 @@ package app
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"alsbot/internal/config"
 )
 
-// mostOfAYear is the number of days from which a freeze is more likely a mistake, such as a first and a last day that are swapped.
+// mostOfAYear is the length, in days, from which a freeze is probably a mistake, such as a first and a last day that are swapped.
 const mostOfAYear = 183
 
-// freezes prints the days of each freeze of the config: the present ones, or else the next.
-func (c *checker) freezes(cfg *config.Config) {
-	for _, f := range cfg.Freezes {
-		what := "freezes " + f.Reason
+// checkFreezes reports the days of each freeze of the config: its current period, or else its next period.
+func (c *checker) checkFreezes(cfg *config.Config) {
+	for _, freeze := range cfg.Freezes {
+		what := "freezes " + freeze.Reason
+
+		// The days are counted in the time zone of the first cluster that the freeze covers.
 		now := time.Now().UTC()
-		if i := slices.IndexFunc(cfg.Clusters, func(cl config.Cluster) bool { return f.Covers(cl.Name) }); i >= 0 {
-			now = cfg.Clusters[i].Now()
+		for _, cl := range cfg.Clusters {
+			if freeze.Covers(cl.Name) {
+				now = cl.Now()
+				break
+			}
 		}
 
-		begin, end := f.Next(now)
+		begin, end := freeze.Next(now)
 		if end.IsZero() {
-			c.report("ok", what, "from %s to %s, which is over", f.From, f.To)
+			c.report("ok", what, "from %s to %s, which is over", freeze.From, freeze.To)
 			continue
 		}
 
-		const day, form = 24 * time.Hour, "Mon 2 Jan 2006"
-		days := int(end.Sub(begin).Round(day) / day)
-		holds := "holds now"
-		on := "all clusters"
-		backups := "backups stop too"
+		status := "holds now"
 		if now.Before(begin) {
-			holds = "holds next"
+			status = "holds next"
 		}
-		if len(f.Clusters) > 0 {
-			on = "@" + strings.Join(f.Clusters, ", @")
+		scope := "all clusters"
+		if len(freeze.Clusters) > 0 {
+			scope = "@" + strings.Join(freeze.Clusters, ", @")
 		}
-		if f.AllowsBackups() {
-			backups = "backups go on"
+		backupsNote := "backups stop too"
+		if freeze.AllowsBackups() {
+			backupsNote = "backups go on"
 		}
 
-		span := fmt.Sprintf("from %s to %s (%s)", begin.Format(form), end.Add(-time.Second).Format(form), pluralize(days, "day"))
-		if f.Yearly() {
+		const day, layout = 24 * time.Hour, "Mon 2 Jan 2006"
+		days := int(end.Sub(begin).Round(day) / day)
+		lastDay := end.Add(-time.Second)
+		span := fmt.Sprintf("from %s to %s (%s)", begin.Format(layout), lastDay.Format(layout), pluralize(days, "day"))
+		if freeze.Yearly() {
 			span += " and every year"
 		}
-		c.report("ok", what, "%s, %s, on %s; %s", holds, span, on, backups)
+		c.report("ok", what, "%s, %s, on %s; %s", status, span, scope, backupsNote)
 
 		if days >= mostOfAYear {
-			c.report("warn", what, "this freezes most of the year. Check that `from` (%s) is the first day and `to` (%s) is the last", f.From, f.To)
+			c.report("warn", what, "this freezes most of the year. Check that `from` (%s) is the first day and `to` (%s) is the last",
+				freeze.From, freeze.To)
 		}
 	}
 }

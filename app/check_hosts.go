@@ -14,78 +14,98 @@ import (
 	"alsbot/internal/patch/osupdates"
 )
 
-// hosts checks every host of a cluster of plain hosts. No host waits for another.
-func (c *checker) hosts(ctx context.Context, cfg *config.Config, r directread.Reader, progress *nodeCount) {
-	names := r.Cluster.HostNames()
-	found := make([]findings, len(names))
-	faults := make([][]fault, len(names))
-	reached := make([]bool, len(names))
-	progress.add(0, len(names))
-	fanout.Each(names, func(name string) string { return name }, func(i int, name string) {
-		one := found[i].checker()
-		one.passed = true
-		one.checkNode(ctx, r, nil, name)
-		if one.passed {
-			one.hostNeeds(ctx, r, name)
-		}
-		reached[i] = one.passed
-		faults[i] = one.faults
-		progress.add(1, 0)
-	})
+// checkHosts checks a cluster of plain hosts: first each host by itself, and then the exclusions, web servers, disks and backup
+// sources of the hosts that passed.
+func (c *checker) checkHosts(ctx context.Context, cfg *config.Config, reader directread.Reader, progress *nodeCount) {
+	base := model.Cluster{Name: reader.Cluster.Name, Kind: model.HostsCluster}
+	base.OS = model.OS{Exclude: reader.Cluster.OS.Exclude, NeverReboot: reader.Cluster.OS.NeverReboot}
+	base.Sources = configured.Sources(reader.Cluster)
+	base.BackupDir = reader.Cluster.Backup.Directory
 
-	cluster := model.Cluster{Name: r.Cluster.Name, Kind: model.HostsCluster}
-	cluster.OS = model.OS{Exclude: r.Cluster.OS.Exclude, NeverReboot: r.Cluster.OS.NeverReboot}
-	cluster.Sources = configured.Sources(r.Cluster)
-	cluster.BackupDir = r.Cluster.Backup.Directory
-	all, withSudo := cluster, cluster
+	// The three clusters differ only in their hosts.
+	everyHost := base
+	reached := base
+	withSudo := base
+	for i, check := range checkEachHost(ctx, reader, progress) {
+		c.printAll(check.findings)
+		c.faults = append(c.faults, check.faults...)
 
-	for i, name := range names {
-		c.printAll(found[i])
-		c.faults = append(c.faults, faults[i]...)
-		host := kato.Node{IP: name, Roles: r.Cluster.Hosts[i].Roles}
-		all.Nodes = append(all.Nodes, host)
-		if reached[i] {
-			cluster.Nodes = append(cluster.Nodes, host)
+		host := kato.Node{IP: reader.Cluster.Hosts[i].Name, Roles: reader.Cluster.Hosts[i].Roles}
+		everyHost.Nodes = append(everyHost.Nodes, host)
+		if !check.passed {
+			continue
 		}
-		if reached[i] && !slices.ContainsFunc(faults[i], func(f fault) bool { return f.cause == noSudo }) {
+		reached.Nodes = append(reached.Nodes, host)
+
+		lacksSudo := slices.ContainsFunc(check.faults, func(f fault) bool { return f.cause == noSudo })
+		if !lacksSudo {
 			withSudo.Nodes = append(withSudo.Nodes, host)
 		}
 	}
 
-	results, _ := r.Probe(ctx, cluster, osupdates.ExclusionProbes(cluster)) // Each result has its own error.
-	c.checkExclusions(cluster, results)
-	c.unreadServers(ctx, r, withSudo)
-	c.freeSpace(ctx, r, cluster)
-	results, _ = r.Probe(ctx, withSudo, hostbackup.SourceProbes(withSudo))
-	blockers, remarks := hostbackup.SourceFindings(all, results)
-	c.warnAbout(cluster, remarks)
-	for _, f := range blockers {
-		c.addFault(noSource, "@"+cluster.Name, findingText(f), f.Nodes...)
+	results, _ := reader.Probe(ctx, reached, osupdates.ExclusionProbes(reached)) // Each result has its own error.
+	c.checkExclusions(reached, results)
+	c.warnAboutUnreadWebServers(ctx, reader, withSudo)
+	c.checkFreeSpace(ctx, reader, reached)
+
+	results, _ = reader.Probe(ctx, withSudo, hostbackup.SourceProbes(withSudo))
+	blockers, remarks := hostbackup.SourceFindings(everyHost, results)
+	c.warnAbout(reached, remarks)
+	for _, blocker := range blockers {
+		c.addFault(noSource, "@"+reached.Name, findingText(blocker), blocker.Nodes...)
 	}
 
-	c.reportFaults(cfg, r.Cluster, all)
-	c.warnAboutUnprotectedData(ctx, cfg, r, withSudo)
+	c.reportFaults(cfg, reader.Cluster, everyHost)
+	c.warnAboutUnprotectedData(ctx, cfg, reader, withSudo)
 }
 
-// hostNeeds checks sudo and apt on a host. Procedures work without them, so a lack is a warning.
-func (c *checker) hostNeeds(ctx context.Context, r directread.Reader, name string) {
-	what := "@" + r.Cluster.Name + " " + name
-	has, err := r.Needs(ctx, name)
+// hostCheck contains the results of checking one plain host by itself.
+type hostCheck struct {
+	findings findings
+	faults   []fault
+	passed   bool // passed is true if alsbot can log in and run commands.
+}
+
+// checkEachHost checks the login, sudo and apt of all hosts in parallel. The results are in the order of the config.
+func checkEachHost(ctx context.Context, reader directread.Reader, progress *nodeCount) []hostCheck {
+	names := reader.Cluster.HostNames()
+	checks := make([]hostCheck, len(names))
+	progress.addNodes(len(names))
+
+	fanout.Each(names, func(name string) string { return name }, func(i int, name string) {
+		hostChecker := checks[i].findings.checker()
+		hostChecker.passed = true
+		hostChecker.checkNode(ctx, reader, nil, name)
+		if hostChecker.passed {
+			hostChecker.checkSudoAndApt(ctx, reader, name)
+		}
+
+		checks[i].passed = hostChecker.passed
+		checks[i].faults = hostChecker.faults
+		progress.finishNode()
+	})
+	return checks
+}
+
+// checkSudoAndApt checks that a host has sudo and apt. Procedures work without them, so a missing tool is only a warning.
+func (c *checker) checkSudoAndApt(ctx context.Context, reader directread.Reader, name string) {
+	what := "@" + reader.Cluster.Name + " " + name
+	needs, err := reader.Needs(ctx, name)
 	switch {
 	case err != nil:
 		c.fail(what, err)
 		return
-	case !has.HasAnswered:
-		c.report("warn", what, "sudo and apt couldn't be checked: its shell printed %q", has.Output)
+	case !needs.HasAnswered:
+		c.report("warn", what, "sudo and apt couldn't be checked: its shell printed %q", needs.Output)
 		return
-	case has.HasRoot:
+	case needs.HasRoot:
 		c.report("ok", what, "sudo asks for no password")
 	default:
 		c.addFault(noSudo, what, "sudo is missing or asks for a password, so alsbot can't back up, patch or reboot it: "+
 			"add a file to /etc/sudoers.d there that gives the login ALL with the tag NOPASSWD", name)
 	}
 
-	if has.HasApt {
+	if needs.HasApt {
 		c.report("ok", what, "has apt")
 	} else {
 		c.addFault(noApt, what, name+" has no apt, so its updates are unknown: `os status` and `os patch` need Debian or Ubuntu. "+

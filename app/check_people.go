@@ -11,15 +11,17 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file warns of a config with which nobody can approve a repair, or nobody hears of a failure.
+// This file warns about a config with which nobody can approve a repair, or nobody is notified of a failure.
 
-// people reports both.
-func (c *checker) people(cfg *config.Config) {
+// checkApproversAndAlerts warns about work that nobody can approve or that needs no approval, and about failures that nobody would see.
+func (c *checker) checkApproversAndAlerts(cfg *config.Config) {
 	for _, w := range approvalWarnings(cfg) {
 		c.report("warn", "approval", "%s", w)
 	}
 
-	if cfg.HasSlack() && !cfg.AnyApproval() && len(cfg.Approval.Effects) == 0 && len(cfg.Access.Approver) > 0 {
+	approvalIsOff := !cfg.AnyApproval() && len(cfg.Approval.Effects) == 0
+	hasSlackApprovers := cfg.HasSlack() && len(cfg.Access.Approver) > 0
+	if approvalIsOff && hasSlackApprovers {
 		c.report("warn", "approval", "approval.effects is empty, so every operator in Slack can patch and restore without approval. "+
 			"If it is left from the time without Slack, remove it")
 	}
@@ -30,43 +32,50 @@ func (c *checker) people(cfg *config.Config) {
 		if cfg.HasSlack() {
 			fix = "Set `channel` for the cluster or the schedule"
 		}
-		c.report("warn", "notify", "Nobody is notified if schedule %s fails. %s", anyOf(names), fix)
+		c.report("warn", "notify", "Nobody is notified if schedule %s fails. %s", joinWithOr(names), fix)
 	}
 }
 
-// unmonitoredSchedules names the schedules whose failures go to no channel, no notify target and no monitor.
+// unmonitoredSchedules returns the names of the schedules whose failures reach no channel, daily report, monitor or notify target.
 func unmonitoredSchedules(cfg *config.Config) (names []string) {
 	for _, s := range cfg.Schedules {
-		in, _ := cfg.Cluster(s.Cluster)
-		hasChannel := cfg.HasSlack() && (s.Channel != "" || in.Channel != "")
-		if !hasChannel && !s.Daily() && s.Ping == "" && len(cfg.Notified("failed", s.Cluster)) == 0 {
+		cl, _ := cfg.Cluster(s.Cluster)
+		hasChannel := cfg.HasSlack() && (s.Channel != "" || cl.Channel != "")
+		hasNotifyTarget := len(cfg.Notified("failed", s.Cluster)) > 0
+		isMonitored := hasChannel || s.Daily() || s.Ping != "" || hasNotifyTarget
+		if !isMonitored {
 			names = append(names, s.Name)
 		}
 	}
 	return prose.Unique(names)
 }
 
-// approvalWarnings says what nobody can approve. Clusters with the same cause and the same fix share a warning.
+// approvalWarnings returns warnings about the work that nobody can approve. Clusters with the same cause and the same fix share
+// a warning.
 func approvalWarnings(cfg *config.Config) (warnings []string) {
-	type problem struct{ lead, why, fix string }
-	var problems []problem
-	clusters := map[problem][]string{}
-	for _, in := range cfg.Clusters {
-		why, fix := configured.Unapprovable(cfg, in)
-		guarded := guardedWork(cfg.ApprovalOf(in.Name), in)
-		p := problem{"Nobody can approve " + anyOf(guarded), why, fix.Text}
-		if asking := askingInVain(cfg, in); len(asking) > 0 {
-			p.lead = willFail(asking) + ": nobody can approve " + anyOf(append([]string{"a request of `ask`"}, guarded...))
-			p.fix += " Without approvers, also remove `ask`."
-		} else if why == "" || len(guarded) == 0 {
+	type approvalProblem struct{ lead, why, fix string }
+	var problems []approvalProblem
+	clusters := map[approvalProblem][]string{}
+	for _, cl := range cfg.Clusters {
+		why, fix := configured.Unapprovable(cfg, cl)
+		guarded := guardedWork(cfg.ApprovalOf(cl.Name), cl)
+		asking := askingWithoutApprover(cfg, cl)
+		hasUnapprovableWork := why != "" && len(guarded) > 0
+		if !hasUnapprovableWork && len(asking) == 0 {
 			continue
+		}
+
+		p := approvalProblem{lead: "Nobody can approve " + joinWithOr(guarded), why: why, fix: fix.Text}
+		if len(asking) > 0 {
+			work := append([]string{"a request of `ask`"}, guarded...)
+			p.lead = willFail(asking) + ": nobody can approve " + joinWithOr(work)
+			p.fix += " Without approvers, also remove `ask`."
 		}
 
 		if clusters[p] == nil {
 			problems = append(problems, p)
 		}
-
-		clusters[p] = append(clusters[p], "@"+in.Name)
+		clusters[p] = append(clusters[p], "@"+cl.Name)
 	}
 
 	for _, p := range problems {
@@ -76,17 +85,19 @@ func approvalWarnings(cfg *config.Config) (warnings []string) {
 	return warnings
 }
 
-// guardedWork names the work that needs approval on a cluster, and that --break-glass can't start either.
-func guardedWork(rules config.Approval, in config.Cluster) (work []string) {
+// guardedWork returns examples, such as "a restart", of the work that needs approval on a cluster, even with --break-glass.
+func guardedWork(rules config.Approval, cl config.Cluster) (work []string) {
 	examples := map[model.Effect][]string{
 		model.Read: {"a read"}, model.Change: {"a backup by hand"}, model.Restart: {"a restart"}, model.Destroy: {"a restore"},
 	}
-	if in.IsHosts() {
+	if cl.IsHosts() {
 		examples[model.Restart] = []string{"an undo", "a restart"}
 	}
 
 	for _, effect := range model.Effects {
-		if slices.Contains(rules.Effects, string(effect)) && !slices.Contains(rules.BreakGlass, string(effect)) {
+		needsApproval := slices.Contains(rules.Effects, string(effect))
+		allowsBreakGlass := slices.Contains(rules.BreakGlass, string(effect))
+		if needsApproval && !allowsBreakGlass {
 			work = append(work, examples[effect]...)
 		}
 	}
@@ -94,18 +105,22 @@ func guardedWork(rules config.Approval, in config.Cluster) (work []string) {
 	return work
 }
 
-// askingInVain names the schedules with `ask` of a cluster that has no approver.
-func askingInVain(cfg *config.Config, in config.Cluster) (names []string) {
+// askingWithoutApprover returns the names of a cluster's schedules that use `ask`, if the cluster has no approver.
+func askingWithoutApprover(cfg *config.Config, cl config.Cluster) (names []string) {
+	if len(cl.AccessOf(cfg.Access).Approver) > 0 {
+		return nil
+	}
+
 	for _, s := range cfg.Schedules {
-		if s.Ask > 0 && s.Cluster == in.Name && len(in.AccessOf(cfg.Access).Approver) == 0 {
+		if s.Ask > 0 && s.Cluster == cl.Name {
 			names = append(names, s.Name)
 		}
 	}
 	return names
 }
 
-// anyOf joins words as in "a, b or c".
-func anyOf(words []string) string {
+// joinWithOr joins words as in "a, b or c".
+func joinWithOr(words []string) string {
 	if last := len(words) - 1; last > 0 {
 		return strings.Join(words[:last], ", ") + " or " + words[last]
 	}

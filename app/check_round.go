@@ -10,10 +10,10 @@ import (
 	"alsbot/internal/model"
 )
 
-// nodeReading is what `check` asks of one node, and what it has found there.
+// nodeReading contains the probes that `check` runs on one node, and what it found there.
 type nodeReading struct {
-	node    string // the node as steps name it
-	ip      string // empty for a core that kato's list lacks
+	node    string // node is the name that steps use for the node.
+	ip      string // ip is "" for a core that kato's list of nodes lacks.
 	probes  []model.Step
 	login   findings
 	faults  []fault
@@ -22,37 +22,41 @@ type nodeReading struct {
 
 // readNodes checks the login of every node and then runs the node's probes. No node waits for another. The readings are in the
 // order of the nodes.
-func readNodes(ctx context.Context, r directread.Reader, cluster model.Cluster, probes []model.Step, count *nodeCount) []*nodeReading {
+func readNodes(ctx context.Context, reader directread.Reader, cluster model.Cluster, probes []model.Step,
+	progress *nodeCount) []*nodeReading {
 	readings := probesByNode(cluster, probes)
-	count.add(0, len(readings))
-	fanout.Each(readings, func(n *nodeReading) string { return n.node }, func(_ int, n *nodeReading) {
-		if n.ip != "" { // The login is checked alone, because it measures the node's clock and speed.
-			one := n.login.checker()
-			one.checkNode(ctx, r, cluster.Nodes, n.ip)
-			n.faults = one.faults
+	progress.addNodes(len(readings))
+	fanout.Each(readings, func(reading *nodeReading) string { return reading.node }, func(_ int, reading *nodeReading) {
+		if reading.ip != "" { // The login is checked before the probes start, because it measures the node's clock and speed.
+			nodeChecker := reading.login.checker()
+			nodeChecker.checkNode(ctx, reader, cluster.Nodes, reading.ip)
+			reading.faults = nodeChecker.faults
 		}
-		n.results, _ = r.Probe(ctx, cluster, n.probes) // Each result has its own error.
-		count.add(1, 0)
+		reading.results, _ = reader.Probe(ctx, cluster, reading.probes) // Each result has its own error.
+		progress.finishNode()
 	})
 
 	return readings
 }
 
-// probesByNode returns a reading for each node, with each of its probes once.
+// probesByNode returns an empty reading for each node, with the probes for that node. A duplicate probe is left out.
 func probesByNode(cluster model.Cluster, probes []model.Step) (readings []*nodeReading) {
 	for _, n := range cluster.Nodes {
 		readings = append(readings, &nodeReading{node: cluster.StepNode(n.IP), ip: n.IP})
 	}
 
-	for _, s := range probes {
-		node := cluster.StepNode(s.Node)
-		i := slices.IndexFunc(readings, func(n *nodeReading) bool { return n.node == node })
+	for _, step := range probes {
+		node := cluster.StepNode(step.Node)
+		i := slices.IndexFunc(readings, func(reading *nodeReading) bool { return reading.node == node })
 		if i < 0 {
 			i = len(readings)
 			readings = append(readings, &nodeReading{node: node})
 		}
-		if n := readings[i]; !slices.ContainsFunc(n.probes, func(had model.Step) bool { return had.ResultKey() == s.ResultKey() }) {
-			n.probes = append(n.probes, s)
+
+		reading := readings[i]
+		isDuplicate := slices.ContainsFunc(reading.probes, func(other model.Step) bool { return other.ResultKey() == step.ResultKey() })
+		if !isDuplicate {
+			reading.probes = append(reading.probes, step)
 		}
 	}
 
@@ -68,24 +72,34 @@ func (f *findings) checker() *checker {
 }
 
 // printAll reports results that were collected earlier.
-func (c *checker) printAll(found findings) {
-	for _, f := range found {
-		c.passed = c.passed && f.Result != "bad"
-		c.print(f)
+func (c *checker) printAll(results findings) {
+	for _, result := range results {
+		if result.Result == "bad" {
+			c.passed = false
+		}
+		c.print(result)
 	}
 }
 
-// nodeCount counts the nodes of all clusters, and those that have been checked.
+// nodeCount counts the nodes of all clusters, and how many of them were checked. It calls show after each change.
 type nodeCount struct {
-	mu        sync.Mutex
-	done, all int
-	show      func(done, all int)
+	mu          sync.Mutex
+	done, total int
+	show        func(done, total int)
 }
 
-func (n *nodeCount) add(done, all int) {
+// addNodes adds nodes that remain to be checked.
+func (n *nodeCount) addNodes(count int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.done += done
-	n.all += all
-	n.show(n.done, n.all)
+	n.total += count
+	n.show(n.done, n.total)
+}
+
+// finishNode counts one node as checked.
+func (n *nodeCount) finishNode() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.done++
+	n.show(n.done, n.total)
 }

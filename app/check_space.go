@@ -12,12 +12,12 @@ import (
 	"alsbot/internal/model"
 )
 
-// freeSpace warns if retention won't fit on the nodes of a cluster, or in its directories of copies.
-func (c *checker) freeSpace(ctx context.Context, r directread.Reader, cluster model.Cluster) {
-	cluster.BackupDir = r.Cluster.Backup.Directory
-	nodes := backupDisks(ctx, r, cluster)
+// checkFreeSpace warns if the backups that retention keeps won't fit on the nodes of a cluster, or in its directories of copies.
+func (c *checker) checkFreeSpace(ctx context.Context, reader directread.Reader, cluster model.Cluster) {
+	cluster.BackupDir = reader.Cluster.Backup.Directory
+	nodeDisks := backupDisks(ctx, reader, cluster)
 	var series []capacity.Series
-	for _, d := range nodes {
+	for _, d := range nodeDisks {
 		series = append(series, d.Series...)
 	}
 
@@ -26,51 +26,55 @@ func (c *checker) freeSpace(ctx context.Context, r directread.Reader, cluster mo
 	}
 
 	var directories []capacity.Disk
-	for _, where := range r.Cluster.Backup.Fetch {
-		space, isKnown := offsite.SpaceOf(ctx, where)
-		d := capacity.Disk{Name: where, UsableSpace: space.Free - backup.ReservedSpace, Series: series}
-		for name, size := range space.Files {
-			if strings.HasPrefix(name, "alsbot-backup-"+cluster.Name+"-") || strings.HasPrefix(name, "helion-export-"+cluster.Name+"-") {
-				d.UsableSpace += size
-			}
-		}
-		if isKnown {
-			directories = append(directories, d)
-		}
-	}
-
-	c.warnAbout(cluster, capacity.Findings(r.Cluster.Backup, nodes, directories))
-}
-
-// backupDisks reads the disks of the nodes that make backups. Other checks report a node that doesn't answer.
-func backupDisks(ctx context.Context, r directread.Reader, cluster model.Cluster) (disks []capacity.Disk) {
-	var probes, weighings []model.Step
-	if !cluster.IsHosts() {
-		probes = append(probes, capacity.SpaceProbe(cluster, archives.ExportNode(model.Request{}, cluster)))
-	} else if len(cluster.Sources) > 0 {
-		for _, host := range cluster.NodeNames() {
-			probes = append(probes, capacity.SpaceProbe(cluster, host))
-		}
-	}
-
-	results, _ := r.Probe(ctx, cluster, probes)
-	index := map[string]int{}
-	for _, res := range results {
-		d, isKnown := capacity.ReadSpace(cluster, res)
+	for _, location := range reader.Cluster.Backup.Fetch {
+		space, isKnown := offsite.SpaceOf(ctx, location)
 		if !isKnown {
 			continue
 		}
-		index[res.Node] = len(disks)
-		disks = append(disks, d)
-		if len(d.Series) == 0 {
-			weighings = append(weighings, capacity.WeighProbes(cluster, res.Node)...)
+
+		// The space that the cluster's present copies take is available for its future copies.
+		disk := capacity.Disk{Name: location, UsableSpace: space.Free - backup.ReservedSpace, Series: series}
+		for name, size := range space.Files {
+			if strings.HasPrefix(name, "alsbot-backup-"+cluster.Name+"-") || strings.HasPrefix(name, "helion-export-"+cluster.Name+"-") {
+				disk.UsableSpace += size
+			}
+		}
+		directories = append(directories, disk)
+	}
+
+	c.warnAbout(cluster, capacity.Findings(reader.Cluster.Backup, nodeDisks, directories))
+}
+
+// backupDisks returns the free space and the backup series of each node that makes backups. It leaves out a node that doesn't answer,
+// which other checks report.
+func backupDisks(ctx context.Context, reader directread.Reader, cluster model.Cluster) (disks []capacity.Disk) {
+	var spaceProbes, sizeProbes []model.Step
+	if !cluster.IsHosts() {
+		spaceProbes = append(spaceProbes, capacity.SpaceProbe(cluster, archives.ExportNode(model.Request{}, cluster)))
+	} else if len(cluster.Sources) > 0 {
+		for _, host := range cluster.NodeNames() {
+			spaceProbes = append(spaceProbes, capacity.SpaceProbe(cluster, host))
 		}
 	}
 
-	results, _ = r.Probe(ctx, cluster, weighings)
+	results, _ := reader.Probe(ctx, cluster, spaceProbes)
+	diskIndex := map[string]int{}
 	for _, res := range results {
-		d := &disks[index[res.Node]]
-		d.Series = append(d.Series, capacity.ReadWeight(res))
+		disk, isKnown := capacity.ReadSpace(cluster, res)
+		if !isKnown {
+			continue
+		}
+		diskIndex[res.Node] = len(disks)
+		disks = append(disks, disk)
+		if len(disk.Series) == 0 { // The node has no backups yet, so their size is estimated from its data.
+			sizeProbes = append(sizeProbes, capacity.WeighProbes(cluster, res.Node)...)
+		}
+	}
+
+	results, _ = reader.Probe(ctx, cluster, sizeProbes)
+	for _, res := range results {
+		disk := &disks[diskIndex[res.Node]]
+		disk.Series = append(disk.Series, capacity.ReadWeight(res))
 	}
 
 	return disks

@@ -19,7 +19,7 @@ import (
 	"alsbot/store/etcd"
 )
 
-// Copied counts what CopyStore has copied.
+// Copied counts what CopyStore copied.
 type Copied struct {
 	Records int   `json:"records"` // Records is 0 if the target is a file, which is copied as a whole.
 	Outputs int   `json:"outputs"`
@@ -30,87 +30,104 @@ type Copied struct {
 }
 
 // CopyStore copies a store into another store. The target must be empty, unless replace is true. Each store is written "bolt:PATH"
-// or "etcd:", which cfg describes, and neither may be in use. The copy keeps the source's schema, and is read back and compared.
-// Output that the source lacks, as a snapshot does, stays untouched in the target.
-func CopyStore(ctx context.Context, cfg *config.Config, from, to string, replace bool, w io.Writer) (n Copied, err error) {
-	source, err := atStore(cfg, from)
+// or "etcd:", which means the etcd of cfg. Neither store may be in use. The copy keeps the source's schema, and is read back and
+// compared. Output that the source lacks, as a snapshot does, stays untouched in the target. w receives every copied byte, to
+// show progress.
+func CopyStore(ctx context.Context, cfg *config.Config, from, to string, replace bool, w io.Writer) (Copied, error) {
+	source, err := configWithStore(cfg, from)
 	if err != nil {
-		return n, err
+		return Copied{}, err
 	}
-
-	target, err := atStore(cfg, to)
+	target, err := configWithStore(cfg, to)
 	if err != nil {
-		return n, err
+		return Copied{}, err
 	}
-	if source.Store.Engine == target.Store.Engine && (source.Store.Engine == "etcd" || source.Store.Path == target.Store.Path) {
-		return n, fmt.Errorf("%s and %s are the same store", from, to)
+	if sameStore(source.Store, target.Store) {
+		return Copied{}, fmt.Errorf("%s and %s are the same store", from, to)
 	}
 
 	if source.Store.Engine == "bolt" {
 		if _, err := os.Stat(source.Store.Path); err != nil { // OpenStore would create a missing file.
-			return n, err
+			return Copied{}, err
 		}
 	}
-
 	st, _, err := openUnmigrated(source, store.Ballast(0)) // The source is only read, so it reserves no space for a full disk.
 	if err != nil {
-		return n, err
+		return Copied{}, err
 	}
 
 	c := storeCopy{ctx: ctx, from: st, progress: w, replace: replace}
-	c.blobs, err = blobNames(ctx, st)
-	switch {
-	case err != nil:
-	case target.Store.Engine == "etcd":
-		err = c.intoEtcd(target)
-	default:
-		err = c.intoFile(target.Store.Path)
+	if err := errors.Join(c.into(target), st.Close()); err != nil {
+		return c.Copied, err
 	}
 
-	err = errors.Join(err, st.Close())
-	if err == nil && source.Store.Engine == "bolt" && sameFile(source.Store.Path, cfg.Store.Path) {
-		// To the nodes both are the same installation: only one of them may start.
-		c.Moved = store.MovedPath(source.Store.Path)
-		err = os.Rename(source.Store.Path, c.Moved)
+	isLiveStore := source.Store.Engine == "bolt" && sameFile(source.Store.Path, cfg.Store.Path)
+	if !isLiveStore {
+		return c.Copied, nil
 	}
 
-	return c.Copied, err
+	// To the nodes, both stores are the same installation, so only one may start. The source is renamed to ensure that.
+	c.Moved = store.MovedPath(source.Store.Path)
+	return c.Copied, os.Rename(source.Store.Path, c.Moved)
 }
 
+// sameStore reports whether two settings that come from one config name the same store. A config has only one etcd.
+func sameStore(a, b config.Store) bool {
+	if a.Engine != b.Engine {
+		return false
+	}
+	return a.Engine == "etcd" || a.Path == b.Path
+}
+
+// sameFile reports whether two paths lead to the same existing file.
 func sameFile(a, b string) bool {
-	one, _ := os.Stat(a) // A missing file is equal to no other file.
-	other, _ := os.Stat(b)
-	return os.SameFile(one, other)
+	infoA, _ := os.Stat(a) // A missing file is equal to no other file.
+	infoB, _ := os.Stat(b)
+	return os.SameFile(infoA, infoB)
 }
 
-// atStore returns cfg with another store.
-func atStore(cfg *config.Config, where string) (*config.Config, error) {
+// configWithStore returns a copy of cfg that uses the store named by where, which is "bolt:PATH" or "etcd:".
+func configWithStore(cfg *config.Config, where string) (*config.Config, error) {
 	engine, path, _ := strings.Cut(where, ":")
-	c := *cfg
-	c.Store.Engine = engine
+	changed := *cfg
+	changed.Store.Engine = engine
 	switch {
 	case engine == "bolt" && path != "":
-		c.Store.Path = path
+		changed.Store.Path = path
 	case engine != "etcd" || path != "":
 		return nil, fmt.Errorf("%q isn't a store: write bolt:PATH, or etcd: for the one in the config", where)
 	case len(cfg.Store.Etcd.Endpoints) == 0:
 		return nil, errors.New("store.etcd.endpoints is empty: say in the config where etcd is")
 	}
 
-	return &c, nil
+	return &changed, nil
 }
 
+// storeCopy is one call of CopyStore in progress.
 type storeCopy struct {
 	Copied
-	ctx      context.Context
-	from     store.Store
-	blobs    []string  // blobs has the names of the outputs to copy.
-	progress io.Writer // progress receives every copied byte, to show progress.
-	replace  bool
+	ctx         context.Context
+	from        store.Store
+	outputNames []string  // outputNames contains the names of the outputs to copy.
+	progress    io.Writer // progress receives every copied byte, to show progress.
+	replace     bool
 }
 
-// snapshot writes the records into a new file.
-func (c *storeCopy) snapshot(path string) error {
+// into copies the records and the outputs into the store that target names.
+func (c *storeCopy) into(target *config.Config) (err error) {
+	c.outputNames, err = blobNames(c.ctx, c.from)
+	if err != nil {
+		return err
+	}
+
+	if target.Store.Engine == "etcd" {
+		return c.intoEtcd(target)
+	}
+	return c.intoFile(target.Store.Path)
+}
+
+// writeRecords writes a snapshot of the source's records into a new file.
+func (c *storeCopy) writeRecords(path string) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
@@ -118,6 +135,7 @@ func (c *storeCopy) snapshot(path string) error {
 	return errors.Join(c.from.Snapshot(c.ctx, io.MultiWriter(f, c.progress)), f.Sync(), f.Close())
 }
 
+// intoFile copies the store into a bolt file. The file appears at path only after everything else was copied.
 func (c *storeCopy) intoFile(path string) error {
 	if _, err := os.Stat(path); err == nil && !c.replace {
 		return fmt.Errorf("there is a store at %s already: name another file, or add --replace", path)
@@ -134,24 +152,25 @@ func (c *storeCopy) intoFile(path string) error {
 		return err
 	}
 
-	part := path + ".copy"
-	defer os.Remove(part) //nolint:errcheck // it is gone after a success
+	partialPath := path + ".copy"
+	defer os.Remove(partialPath) //nolint:errcheck // the file is gone after a success
 
-	if err := errors.Join(c.outputs(output), output.Close()); err != nil {
+	if err := errors.Join(c.copyOutputs(output), output.Close()); err != nil {
 		return err
 	}
-	if err := c.snapshot(part); err != nil {
+	if err := c.writeRecords(partialPath); err != nil {
 		return err
 	}
-	return os.Rename(part, path)
+	return os.Rename(partialPath, path)
 }
 
+// intoEtcd copies the store into the etcd of cfg. The outputs go to store.output.url if that is set, and otherwise into etcd too.
 func (c *storeCopy) intoEtcd(cfg *config.Config) (err error) {
-	s, err := takeIdle(cfg)
+	session, err := takeIdle(cfg)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, s.Close()) }()
+	defer func() { err = errors.Join(err, session.Close()) }()
 
 	dir, err := os.MkdirTemp("", "alsbot-store-")
 	if err != nil {
@@ -160,17 +179,17 @@ func (c *storeCopy) intoEtcd(cfg *config.Config) (err error) {
 	defer os.RemoveAll(dir) //nolint:errcheck // it is a temporary directory
 
 	file := filepath.Join(dir, "records")
-	if err := c.snapshot(file); err != nil {
+	if err := c.writeRecords(file); err != nil {
 		return err
 	}
 
-	c.Records, err = s.Fill(file, c.replace, func(output store.Output) error {
+	c.Records, err = session.Fill(file, c.replace, func(output store.Output) error {
 		if url := cfg.Store.Output.URL; url != "" {
 			if output, err = copies.OpenOutput(cfg.S3, url); err != nil {
 				return fmt.Errorf("store.output.url: %w", err)
 			}
 		}
-		return errors.Join(c.outputs(output), output.Close())
+		return errors.Join(c.copyOutputs(output), output.Close())
 	})
 	if errors.Is(err, etcd.ErrNotEmpty) {
 		err = fmt.Errorf("%w: to remove them, add --replace", err)
@@ -180,8 +199,8 @@ func (c *storeCopy) intoEtcd(cfg *config.Config) (err error) {
 }
 
 // blobNames returns the names of the outputs of all runs. It reads them from a copy, which has this version's schema.
-func blobNames(ctx context.Context, of store.Store) (names []string, err error) {
-	st, err := openTemporary(func(w io.Writer) error { return of.Snapshot(ctx, w) })
+func blobNames(ctx context.Context, source store.Store) (names []string, err error) {
+	st, err := openTemporary(func(w io.Writer) error { return source.Snapshot(ctx, w) })
 	if err != nil {
 		return nil, err
 	}
@@ -201,38 +220,40 @@ func blobNames(ctx context.Context, of store.Store) (names []string, err error) 
 	return names, errors.Join(err, st.Close())
 }
 
-// outputs copies what the commands of all runs have printed.
-func (c *storeCopy) outputs(to store.Output) error {
-	for _, name := range c.blobs {
-		if err := c.output(to, name); err != nil {
+// copyOutputs copies what the commands of all runs printed.
+func (c *storeCopy) copyOutputs(to store.Output) error {
+	for _, name := range c.outputNames {
+		if err := c.copyOutput(to, name); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// output copies one output in pieces, and reads each piece back to compare it.
-func (c *storeCopy) output(to store.Output, name string) error {
+// copyOutput copies one output in pieces, and reads each piece back to compare it.
+func (c *storeCopy) copyOutput(to store.Output, name string) error {
 	size, err := c.from.BlobSize(c.ctx, name)
 	if err != nil || size == 0 {
 		return err
 	}
-	if most := to.MaxBlob(); size > most {
-		return fmt.Errorf("output %s has %s, and etcd keeps at most %s: set store.output.url", name, humanize.IBytes(uint64(size)), humanize.IBytes(uint64(most)))
+	if limit := to.MaxBlob(); size > limit {
+		return fmt.Errorf("output %s has %s, and etcd keeps at most %s: set store.output.url",
+			name, humanize.IBytes(uint64(size)), humanize.IBytes(uint64(limit)))
 	}
 
-	piece := make([]byte, 1<<20)
-	readBack := make([]byte, 1<<20)
-	for at := int64(0); at < size; {
-		n, err := c.from.ReadBlob(c.ctx, name, at, piece)
+	const pieceSize = 1 << 20
+	piece := make([]byte, pieceSize)
+	readBack := make([]byte, pieceSize)
+	for offset := int64(0); offset < size; {
+		n, err := c.from.ReadBlob(c.ctx, name, offset, piece)
 		if err != nil {
 			return err
 		}
-		if err := to.WriteBlob(c.ctx, name, at, piece[:n]); err != nil {
+		if err := to.WriteBlob(c.ctx, name, offset, piece[:n]); err != nil {
 			return err
 		}
 
-		read, err := to.ReadBlob(c.ctx, name, at, readBack[:n])
+		read, err := to.ReadBlob(c.ctx, name, offset, readBack[:n])
 		if err != nil {
 			return err
 		}
@@ -241,7 +262,7 @@ func (c *storeCopy) output(to store.Output, name string) error {
 		}
 
 		_, _ = c.progress.Write(piece[:n]) // The writer only counts bytes, and can't fail.
-		at += int64(n)
+		offset += int64(n)
 	}
 
 	c.Outputs++

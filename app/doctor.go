@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -29,57 +30,62 @@ type DoctorInput struct {
 	Ask func(ctx context.Context, path string) (string, error)
 }
 
-// Doctor returns a report for people who look for a mistake in alsbot or its
-// setup. It masks secrets, says what it leaves out, and changes no record. It
-// asks each cluster's core for kato's answers, and with connect also Slack and every node.
-func Doctor(ctx context.Context, p DoctorInput, connect bool) string {
-	r := &sections{}
-	r.WriteString("A report of `alsbot doctor`. Secrets are masked; hosts, channels and people are not: read it before you share it.\n")
-	r.section("Versions", versions(), nil)
-	if p.Config == nil {
-		r.section("Config, and all that depends on it", "", p.Unread)
-		return masked(r.String())
+// Doctor returns a report for people who search for a mistake in alsbot or its setup. It masks secrets, says what it leaves out,
+// and changes no record. It asks each cluster's core for kato's answers. With connect, it also checks Slack and every node.
+func Doctor(ctx context.Context, input DoctorInput, connect bool) string {
+	doc := &sections{}
+	doc.WriteString("A report of `alsbot doctor`. Secrets are masked; hosts, channels and people are not: read it before you share it.\n")
+	doc.add("Versions", versions(), nil)
+	if input.Config == nil {
+		doc.add("Config, and all that depends on it", "", input.Unread)
+		return masked(doc.String())
 	}
 
-	text, err := p.Config.Masked()
-	r.section("Config: "+p.Config.Path, text, err)
+	text, err := input.Config.Masked()
+	doc.add("Config: "+input.Config.Path, text, err)
+
 	var checked strings.Builder
-	Check(ctx, p.Config, connect, PrintChecks(&checked))
-	r.section("Check", checked.String(), nil)
-	if answers := describeUnparsedAnswers(ctx, p.Config); answers != "" { // Plain hosts have no kato.
-		r.section("Answers of kato that alsbot doesn't understand", answers, nil)
+	Check(ctx, input.Config, connect, PrintChecks(&checked))
+	doc.add("Check", checked.String(), nil)
+	if answers := describeUnparsedAnswers(ctx, input.Config); answers != "" { // Plain hosts have no kato.
+		doc.add("Answers of kato that alsbot doesn't understand", answers, nil)
 	}
 
-	text, err = storeFiles(p.Config.Store.Path)
-	r.section("Files of the store", text, err)
-	figures, err := p.Ask(ctx, "/metrics")
+	text, err = describeStoreFiles(input.Config.Store.Path)
+	doc.add("Files of the store", text, err)
+
+	metricsText, err := input.Ask(ctx, "/metrics")
 	if err == nil {
-		r.section("Metrics of the running bot", brief(figures), nil)
-		text, err = p.Ask(ctx, "/doctor")
-		r.section("Records, and last warnings and errors, of the running bot", text, err)
-		return masked(r.String(), p.Config.Secrets()...)
+		doc.add("Metrics of the running bot", filterMetrics(metricsText), nil)
+		text, err = input.Ask(ctx, "/doctor")
+		doc.add("Records, and last warnings and errors, of the running bot", text, err)
+		return masked(doc.String(), input.Config.Secrets()...)
 	}
 
-	r.section("Last warnings and errors of the running bot", "", fmt.Errorf("%w. The log may have them: `journalctl -u alsbot -n 100`", err))
-	text, err = stored(ctx, p.Config)
-	r.section("Metrics and records from the store", text, err)
-	return masked(r.String(), p.Config.Secrets()...)
+	// No bot answers, so the store is read directly.
+	doc.add("Last warnings and errors of the running bot", "", fmt.Errorf("%w. The log may have them: `journalctl -u alsbot -n 100`", err))
+	text, err = describeIdleStore(ctx, input.Config)
+	doc.add("Metrics and records from the store", text, err)
+	return masked(doc.String(), input.Config.Secrets()...)
 }
 
+// masked returns text without the given secrets, and without the credentials in URLs.
 func masked(text string, secrets ...config.Secret) string {
 	return config.MaskURLs(mask.NewCleaner(secrets...).Text(text))
 }
 
+// sections builds a text that consists of titled sections.
 type sections struct{ strings.Builder }
 
-// section adds a section. err says why it isn't there, or isn't whole.
-func (r *sections) section(title, text string, err error) {
+// add appends a section. If err isn't nil, it explains why the section's text is missing or incomplete.
+func (s *sections) add(title, text string, err error) {
 	if err != nil {
 		text += "left out: " + err.Error()
 	}
-	fmt.Fprintf(&r.Builder, "\n== %s ==\n%s\n", title, strings.TrimRight(text, "\n"))
+	fmt.Fprintf(&s.Builder, "\n== %s ==\n%s\n", title, strings.TrimRight(text, "\n"))
 }
 
+// versions describes the versions of alsbot, Go and the kernel, the current user and the time.
 func versions() string {
 	var u unix.Utsname
 	_ = unix.Uname(&u) // After an error, the kernel's name is empty.
@@ -88,45 +94,52 @@ func versions() string {
 		unix.ByteSliceToString(u.Release[:]), userName(os.Getuid()), time.Now().Format(time.RFC3339))
 }
 
-// storeFiles lists the store's file, the files beside it, and the free space on their disk.
-func storeFiles(path string) (string, error) {
+// describeStoreFiles lists the store's file, the files beside it, and the free space on their disk. After an error, it still
+// returns everything that it could read.
+func describeStoreFiles(path string) (string, error) {
 	var out strings.Builder
 	names, err := filepath.Glob(path + "*")
+	errs := []error{err}
 	for _, name := range names {
-		info, bad := os.Stat(name)
-		err = errors.Join(err, bad)
-		if bad == nil {
-			fmt.Fprintf(&out, "%s %12d %s %s\n", info.Mode(), info.Size(), info.ModTime().UTC().Format(time.RFC3339), name)
+		info, err := os.Stat(name)
+		if err != nil {
+			errs = append(errs, err)
+			continue
 		}
+		fmt.Fprintf(&out, "%s %12d %s %s\n", info.Mode(), info.Size(), info.ModTime().UTC().Format(time.RFC3339), name)
 	}
 
 	var disk unix.Statfs_t
-	if bad := unix.Statfs(filepath.Dir(path), &disk); bad != nil {
-		return out.String(), errors.Join(err, fmt.Errorf("the room on its disk: %w", bad))
+	if err := unix.Statfs(filepath.Dir(path), &disk); err != nil {
+		errs = append(errs, fmt.Errorf("the room on its disk: %w", err))
+	} else {
+		freeBytes := disk.Bavail * uint64(disk.Bsize)
+		fmt.Fprintf(&out, "%d MiB free on its disk\n", freeBytes>>20)
 	}
-
-	fmt.Fprintf(&out, "%d MiB free on its disk\n", disk.Bavail*uint64(disk.Bsize)>>20)
-	return out.String(), err
+	return out.String(), errors.Join(errs...)
 }
 
-// brief keeps only alsbot's and the process's metrics, without the buckets of histograms.
-func brief(figures string) string {
+// filterMetrics keeps only the metrics of alsbot and of its process, without the buckets of histograms.
+func filterMetrics(metricsText string) string {
 	var b strings.Builder
-	for line := range strings.Lines(figures) {
-		ours := strings.HasPrefix(line, "alsbot_") || strings.HasPrefix(line, "process_") || strings.HasPrefix(line, "go_goroutines")
-		if ours && !strings.Contains(line, "_bucket{") {
+	for line := range strings.Lines(metricsText) {
+		isRelevant := strings.HasPrefix(line, "alsbot_") || strings.HasPrefix(line, "process_") || strings.HasPrefix(line, "go_goroutines")
+		if isRelevant && !strings.Contains(line, "_bucket{") {
 			b.WriteString(line)
 		}
 	}
 	return b.String()
 }
 
-// stored reads the store while no bot runs. It refuses a store of another schema, because opening would migrate it.
-func stored(ctx context.Context, cfg *config.Config) (text string, err error) {
-	if n, err := store.Schema(ctx, cfg.Store.Path); err != nil {
+// describeIdleStore returns the metrics and the record counts of the store while no bot runs. It refuses a store of another schema,
+// because opening would migrate it.
+func describeIdleStore(ctx context.Context, cfg *config.Config) (text string, err error) {
+	schema, err := store.Schema(ctx, cfg.Store.Path)
+	if err != nil {
 		return "", err
-	} else if n != Schema() {
-		return "", fmt.Errorf("the store has schema %d, and this alsbot would bring it to %d", n, Schema())
+	}
+	if schema != Schema() {
+		return "", fmt.Errorf("the store has schema %d, and this alsbot would bring it to %d", schema, Schema())
 	}
 
 	st, _, err := OpenToRead(ctx, cfg)
@@ -135,36 +148,42 @@ func stored(ctx context.Context, cfg *config.Config) (text string, err error) {
 	}
 	defer func() { err = errors.Join(err, st.Close()) }()
 
-	figures, err := metrics.FromStore(cfg, st)
-	facts, bad := records(ctx, st)
-	return brief(figures) + facts, errors.Join(err, bad)
+	// The report shows as much of a damaged store as can be read, so both parts are tried.
+	metricsText, metricsErr := metrics.FromStore(cfg, st)
+	recordsText, recordsErr := describeRecords(ctx, st)
+	return filterMetrics(metricsText) + recordsText, errors.Join(metricsErr, recordsErr)
 }
 
-// records counts the records, and lists the last starts and stops of alsbot, with
-// why it stopped.
-func records(ctx context.Context, st store.Store) (string, error) {
-	const most, searched = 20, 100_000 // Both limits count audit entries.
+// describeRecords returns the number of records, and the last starts and stops of alsbot with their reasons. After an error, it still
+// returns everything that it could read.
+func describeRecords(ctx context.Context, st store.Store) (string, error) {
 	var b strings.Builder
 	err := st.View(ctx, func(tx store.Tx) error {
-		counts, err := runs.Counts(tx)
+		counts, countErr := runs.Counts(tx)
 		fmt.Fprintln(&b, counts)
-		var found, read int
-		return errors.Join(err, auditlog.EachEntry(tx, func(en auditlog.Entry) bool {
-			if en.By == runs.System && (en.Action == "started" || en.Action == "stopped") {
-				fmt.Fprintf(&b, "%s %s: %s\n", en.At.UTC().Format(time.RFC3339), en.Action, en.Detail)
-				found++
-			}
-			read++
-			return found < most && read < searched
-		}))
+		return errors.Join(countErr, writeStartsAndStops(&b, tx))
 	})
-
 	return b.String(), err
 }
 
-// doctor tells `alsbot doctor` what only the running bot knows.
+// writeStartsAndStops writes a line for each of the last starts and stops of alsbot in the audit log.
+func writeStartsAndStops(w io.Writer, tx store.Tx) error {
+	const maxListed, maxSearched = 20, 100_000 // Both limits count audit entries.
+	var listed, searched int
+	return auditlog.EachEntry(tx, func(entry auditlog.Entry) bool {
+		isStartOrStop := entry.Action == "started" || entry.Action == "stopped"
+		if entry.By == runs.System && isStartOrStop {
+			fmt.Fprintf(w, "%s %s: %s\n", entry.At.UTC().Format(time.RFC3339), entry.Action, entry.Detail)
+			listed++
+		}
+		searched++
+		return listed < maxListed && searched < maxSearched
+	})
+}
+
+// doctor sends `alsbot doctor` what only the running bot can provide: its record counts, and its recent warnings and errors.
 func (ad *admin) doctor(w http.ResponseWriter, r *http.Request) {
-	facts, err := records(r.Context(), ad.app.store)
+	facts, err := describeRecords(r.Context(), ad.app.store)
 	if err != nil {
 		facts += err.Error() + "\n"
 	}

@@ -17,11 +17,11 @@ import (
 // In HTTP mode, a load balancer may send Slack's requests to any replica. A replica on standby forwards them unchanged, and the
 // serving replica checks Slack's signature.
 
-// hop marks a request that a replica has passed on, so that two of them never pass it back and forth.
-const hop = "X-Alsbot-Hop"
+// hopHeader marks a request that a replica forwarded, so that two replicas never send it back and forth.
+const hopHeader = "X-Alsbot-Hop"
 
-// passOn listens for Slack, if Slack calls alsbot, until ctx ends.
-func (s *standby) passOn(ctx context.Context, cfg *config.Config) error {
+// forwardSlackRequests listens for Slack's requests and forwards them, until ctx ends. In socket mode, it only waits.
+func (s *standby) forwardSlackRequests(ctx context.Context, cfg *config.Config) error {
 	if cfg.Slack.Mode != "http" {
 		<-ctx.Done()
 		return nil
@@ -30,49 +30,62 @@ func (s *standby) passOn(ctx context.Context, cfg *config.Config) error {
 	if err != nil {
 		return fmt.Errorf("listening for Slack on %s (http.listen): %w", cfg.HTTP.Listen, err)
 	}
-	return serve(ctx, l, s.forward())
+	return serve(ctx, l, s.forwardHandler())
 }
 
-func (s *standby) forward() http.Handler {
+// forwardHandler returns a handler that forwards each request to the serving replica. If that isn't possible, it responds with 503.
+func (s *standby) forwardHandler() http.Handler {
 	refuse := func(w http.ResponseWriter, _ *http.Request, err error) {
 		s.log.Warn("passing a request of Slack's on to the replica that serves", "error", err)
 		respondText(w, http.StatusServiceUnavailable, *s.state.Load()+"\n")
 	}
 
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		to := s.serving.Load()
-		switch {
-		// A request with the header hop comes from another replica, and isn't passed on again.
-		case to == nil || r.Header.Get(hop) != "":
+		serving := s.serving.Load()
+		wasForwarded := r.Header.Get(hopHeader) != ""
+		if serving == nil || wasForwarded {
 			refuse(w, r, errors.New("no replica serves yet"))
 			return
-		case !reachable(to):
-			refuse(w, r, fmt.Errorf("%s takes Slack's requests only from its own host: set http.listen there to an address that the other replicas reach", to.Host))
+		}
+		if !isReachable(serving) {
+			refuse(w, r, fmt.Errorf("%s takes Slack's requests only from its own host: "+
+				"set http.listen there to an address that the other replicas reach", serving.Host))
 			return
 		}
 
-		(&httputil.ReverseProxy{ErrorHandler: refuse, Rewrite: func(p *httputil.ProxyRequest) {
-			p.SetURL(&url.URL{Scheme: "http", Host: to.HTTP})
-			p.Out.Header.Set(hop, "1")
-		}}).ServeHTTP(w, r)
+		proxy := &httputil.ReverseProxy{
+			ErrorHandler: refuse,
+			Rewrite: func(p *httputil.ProxyRequest) {
+				p.SetURL(&url.URL{Scheme: "http", Host: serving.HTTP})
+				p.Out.Header.Set(hopHeader, "1")
+			},
+		}
+		proxy.ServeHTTP(w, r)
 	})
 }
 
-// reachable reports whether this host can send Slack's requests to a replica.
-func reachable(r *etcd.Replica) bool {
-	here, _ := os.Hostname()
+// isReachable reports whether this host can send Slack's requests to a replica. A replica that listens on a loopback address is
+// reachable only from its own host.
+func isReachable(r *etcd.Replica) bool {
 	host, _, err := net.SplitHostPort(r.HTTP)
-	return err == nil && (r.Host == here || host != "localhost" && !net.ParseIP(host).IsLoopback())
+	if err != nil {
+		return false
+	}
+
+	thisHost, _ := os.Hostname()
+	isLoopback := host == "localhost" || net.ParseIP(host).IsLoopback()
+	return r.Host == thisHost || !isLoopback
 }
 
-// reachedAt returns the address to which other replicas forward Slack's requests. If this replica listens on every address, that is
-// the local address of its route to etcd.
-func reachedAt(ctx context.Context, cfg *config.Config) string {
+// advertisedAddress returns the address to which other replicas forward Slack's requests, or "" in socket mode. If this replica
+// listens on every address, the result is the local address of its route to etcd, or else its host name.
+func advertisedAddress(ctx context.Context, cfg *config.Config) string {
 	host, port, err := net.SplitHostPort(cfg.HTTP.Listen)
 	if cfg.Slack.Mode != "http" || err != nil {
 		return ""
 	}
-	if ip := net.ParseIP(host); host != "" && (ip == nil || !ip.IsUnspecified()) {
+	listensEverywhere := host == "" || net.ParseIP(host).IsUnspecified()
+	if !listensEverywhere {
 		return cfg.HTTP.Listen
 	}
 
@@ -82,15 +95,15 @@ func reachedAt(ctx context.Context, cfg *config.Config) string {
 			continue
 		}
 
-		c, err := (&net.Dialer{}).DialContext(ctx, "udp", u.Host) // Dialing UDP sends no packet.
+		conn, err := (&net.Dialer{}).DialContext(ctx, "udp", u.Host) // Dialing UDP sends no packet.
 		if err != nil {
 			continue
 		}
 
-		from, _ := c.LocalAddr().(*net.UDPAddr)
-		_ = c.Close()
-		if from != nil && !from.IP.IsLoopback() {
-			return net.JoinHostPort(from.IP.String(), port)
+		local, _ := conn.LocalAddr().(*net.UDPAddr)
+		_ = conn.Close()
+		if local != nil && !local.IP.IsLoopback() {
+			return net.JoinHostPort(local.IP.String(), port)
 		}
 	}
 

@@ -14,6 +14,7 @@ import (
 	"alsbot/store"
 )
 
+// headOf returns the file beside the store that identifies the last entry of the audit log.
 func headOf(cfg *config.Config) auditlog.HeadFile { return changes.HeadFile(cfg) }
 
 // noteRestored reports in the log, the audit log and the channels if the store isn't the one that alsbot last used. lost is true if
@@ -21,6 +22,7 @@ func headOf(cfg *config.Config) auditlog.HeadFile { return changes.HeadFile(cfg)
 func noteRestored(cfg *config.Config, st store.Store, lost bool, log *slog.Logger) error {
 	head := headOf(cfg)
 	ctx := context.Background()
+
 	// The error wraps ErrHead if the audit log lacks the entry that the head file names.
 	err := head.Check(ctx, st)
 	if lost && err == nil {
@@ -35,7 +37,8 @@ func noteRestored(cfg *config.Config, st store.Store, lost bool, log *slog.Logge
 		text := "⚠️ alsbot's store was missing, so alsbot started with an empty one. It knows no earlier runs, requests or backups. " +
 			"To get them back, stop alsbot and run `alsbot recover`."
 		if !last.IsZero() {
-			text = fmt.Sprintf("⚠️ alsbot's store was restored, as of %s. Changes that hadn't begun then need a new approval. Schedules are as they were: to check, type `schedule list`.",
+			text = fmt.Sprintf("⚠️ alsbot's store was restored, as of %s. Changes that hadn't begun then need a new approval. "+
+				"Schedules are as they were: to check, type `schedule list`.",
 				last.UTC().Format("2006-01-02 15:04 MST"))
 		}
 		log.Warn(text, "why", err)
@@ -43,11 +46,12 @@ func noteRestored(cfg *config.Config, st store.Store, lost bool, log *slog.Logge
 	})
 }
 
-// VerifyAudit checks the audit log against the records, the head given and
-// the head kept beside the store.
+// VerifyAudit checks the audit log against the records, against the given head, and against the head file beside the store.
+// The error contains the failures of all three checks.
 func VerifyAudit(ctx context.Context, cfg *config.Config, st store.Store, head auditlog.AuditHead) (runs.Verified, error) {
-	found, err := runs.VerifyAudit(ctx, st, head)
-	return found, errors.Join(err, headOf(cfg).Check(ctx, st))
+	verified, err := runs.VerifyAudit(ctx, st, head)
+	headFileErr := headOf(cfg).Check(ctx, st)
+	return verified, errors.Join(err, headFileErr)
 }
 
 // KeepHead updates the head file after the store was written without the bot. A store that doesn't match the file is left for the
@@ -60,8 +64,8 @@ func KeepHead(cfg *config.Config, st store.Store) error {
 	return err
 }
 
-// headTrouble logs that the head file can't be written or, if err is nil, that it can be written again.
-func (a *App) headTrouble(err error) {
+// logHeadFileState logs that the head file can't be written or, if err is nil, that it can be written again.
+func (a *App) logHeadFileState(err error) {
 	if err != nil {
 		a.log.Error("the head of the audit log beside the store lags behind", "error", err)
 		return

@@ -1,16 +1,19 @@
 package app
 
 import (
+	"context"
 	"io"
 	"net/http"
+	"net/url"
 
 	"alsbot/internal/ops/logs"
 	"alsbot/internal/runs"
 )
 
-// This file masks what the command line gets of a run, because cron mails it, and people paste it. A procedure's output stays as it is:
-// it is the team's own, and programs read it.
+// This file masks the secrets in what the command line receives about a run, because cron mails that text, and people paste it.
+// The output of a procedure isn't masked, because it is the team's own, and programs read it.
 
+// masked returns the run with its secrets masked. The run of a procedure stays as it is.
 func (ad *admin) masked(r runs.Run) runs.Run {
 	if ad.app.cfg.HasProcedure(r.Request.Operation) {
 		return r
@@ -18,7 +21,8 @@ func (ad *admin) masked(r runs.Run) runs.Run {
 	return ad.cleaner.Run(r)
 }
 
-// output sends what the steps of a run have printed. Only `alsbot output` into a pipe gets each byte, and never that of a log.
+// output sends what the steps of a run printed, with secrets masked. Two outputs aren't masked: that of a procedure, and the raw
+// output that `alsbot output` writes into a pipe. The output of `logs` never counts as raw.
 func (ad *admin) output(w http.ResponseWriter, r *http.Request) {
 	run, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
 	if err != nil {
@@ -28,26 +32,33 @@ func (ad *admin) output(w http.ResponseWriter, r *http.Request) {
 
 	query := r.URL.Query()
 	isRaw := len(query) == 0 && run.Request.Operation != logs.Logs.Name
-	var to io.Writer = w
+	var out io.Writer = w
 	masking := ad.cleaner.SecretsWriter(w)
 	if !isRaw && !ad.app.cfg.HasProcedure(run.Request.Operation) {
-		to = masking
+		out = masking
 	}
 
-	switch {
-	case query.Has("plain"):
-		err = ad.app.engine.WritePlainOutput(r.Context(), run.ID, to)
-	case query.Has("failed"):
-		err = ad.app.engine.WriteFailedOutput(r.Context(), run.ID, to)
-	default:
-		withoutLabels := !query.Has("marked")
-		err = ad.app.engine.WriteOutput(r.Context(), run.ID, to, withoutLabels)
-	}
-	if err == nil {
-		err = masking.Close()
-	}
-	if err != nil {
+	abort := func(err error) {
 		ad.app.log.Error("sending output to the command line", "run", run.ID, "error", err)
 		panic(http.ErrAbortHandler) // A partial output must not look complete.
+	}
+	if err := ad.writeOutput(r.Context(), run.ID, query, out); err != nil {
+		abort(err)
+	}
+	if err := masking.Close(); err != nil {
+		abort(err)
+	}
+}
+
+// writeOutput writes the output of a run, in the form that the query asks for.
+func (ad *admin) writeOutput(ctx context.Context, runID string, query url.Values, out io.Writer) error {
+	switch {
+	case query.Has("plain"):
+		return ad.app.engine.WritePlainOutput(ctx, runID, out)
+	case query.Has("failed"):
+		return ad.app.engine.WriteFailedOutput(ctx, runID, out)
+	default:
+		withoutLabels := !query.Has("marked")
+		return ad.app.engine.WriteOutput(ctx, runID, out, withoutLabels)
 	}
 }

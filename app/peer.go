@@ -19,17 +19,17 @@ import (
 	"alsbot/internal/runs"
 )
 
-// peerKey is the key under which a request's context has the name of the person at the other end of the socket.
+// peerKey is the key under which a request's context contains the name of the person at the other end of the socket.
 type peerKey struct{}
 
-// withPeer adds the person at the other end of a socket to ctx.
+// withPeer adds the name of the person at the other end of a Unix socket to ctx. For other connections, it returns ctx unchanged.
 func withPeer(ctx context.Context, c net.Conn) context.Context {
-	uc, ok := c.(*net.UnixConn)
+	unixConn, ok := c.(*net.UnixConn)
 	if !ok {
 		return ctx
 	}
 
-	raw, err := uc.SyscallConn()
+	raw, err := unixConn.SyscallConn()
 	if err != nil {
 		return ctx
 	}
@@ -48,8 +48,8 @@ func withPeer(ctx context.Context, c net.Conn) context.Context {
 // account returns the name of the person behind a process. That is the login user, whom sudo and su don't change. Without a login,
 // as in a service, it is the process's own user. If the login can't be read, it is runs.UnknownAccount, because the process's user
 // may be root for anyone.
-func account(proc string, pid int32, uid uint32) string {
-	login, err := loginUID(proc, pid, uid)
+func account(procDir string, pid int32, uid uint32) string {
+	login, err := loginUID(procDir, pid, uid)
 	switch {
 	case errors.Is(err, errNoAudit):
 		return userName(int(uid))
@@ -73,13 +73,13 @@ const noLogin = math.MaxUint32
 // errNoAudit reports a kernel that keeps no login UIDs.
 var errNoAudit = errors.New("this kernel keeps no login UIDs")
 
-// loginUID reads the login UID of a process of user uid.
-func loginUID(proc string, pid int32, uid uint32) (uint32, error) {
-	if _, err := os.Stat(proc + "/self/loginuid"); errors.Is(err, fs.ErrNotExist) {
+// loginUID reads the login UID of a process that belongs to the user uid. procDir is where procfs is mounted.
+func loginUID(procDir string, pid int32, uid uint32) (uint32, error) {
+	if _, err := os.Stat(procDir + "/self/loginuid"); errors.Is(err, fs.ErrNotExist) {
 		return 0, errNoAudit
 	}
 
-	dir := fmt.Sprintf("%s/%d", proc, pid)
+	dir := fmt.Sprintf("%s/%d", procDir, pid)
 	text, err := os.ReadFile(dir + "/loginuid")
 	if err != nil {
 		return 0, err
@@ -90,7 +90,7 @@ func loginUID(proc string, pid int32, uid uint32) (uint32, error) {
 	if err != nil {
 		return 0, err
 	}
-	if st, ok := info.Sys().(*syscall.Stat_t); !ok || st.Uid != uid {
+	if stat, ok := info.Sys().(*syscall.Stat_t); !ok || stat.Uid != uid {
 		return 0, fmt.Errorf("process %d is not user %d's", pid, uid)
 	}
 
@@ -98,7 +98,7 @@ func loginUID(proc string, pid int32, uid uint32) (uint32, error) {
 	return uint32(n), err
 }
 
-// userName returns the name of a user of this host.
+// userName returns the name of a user of this host, or "uid N" if the user has no name.
 func userName(uid int) string {
 	if u, err := user.LookupId(strconv.Itoa(uid)); err == nil {
 		return u.Username
@@ -106,6 +106,7 @@ func userName(uid int) string {
 	return "uid " + strconv.Itoa(uid)
 }
 
+// peer returns the person who sent a request over the socket.
 func peer(r *http.Request) runs.Principal {
 	name, _ := r.Context().Value(peerKey{}).(string)
 	return runs.Principal{Source: runs.FromLocal, ID: name}

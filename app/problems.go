@@ -17,77 +17,82 @@ import (
 
 // This file answers the programs that ask for the list of problems, or for a view of it.
 
-// lists returns the problems of one cluster. Without a name, it returns those of all clusters and of alsbot itself.
-func (ad *admin) lists(ctx context.Context, name string) (lists []problem.List, err error) {
+// problemLists returns the problems of the named cluster. If name is "", it returns those of all clusters and of alsbot itself.
+func (ad *admin) problemLists(ctx context.Context, name string) (lists []problem.List, err error) {
 	cfg := ad.app.cfg
 	clusters := cfg.Clusters
 	if name != "" {
-		one, err := ClusterNamed(cfg, name)
+		cluster, err := ClusterNamed(cfg, name)
 		if err != nil {
 			return nil, err
 		}
-		clusters = []config.Cluster{one}
+		clusters = []config.Cluster{cluster}
 	}
 
+	includesAlsbot := name == ""
 	err = ad.app.store.View(ctx, func(tx store.Tx) (err error) {
-		lists, err = report.Lists(tx, cfg, clusters, name == "")
+		lists, err = report.Lists(tx, cfg, clusters, includesAlsbot)
 		return err
 	})
 	return lists, err
 }
 
+// problems responds with the current problems, for `alsbot problems`.
 func (ad *admin) problems(w http.ResponseWriter, r *http.Request) {
-	lists, err := ad.lists(r.Context(), r.URL.Query().Get("cluster"))
+	lists, err := ad.problemLists(r.Context(), r.URL.Query().Get("cluster"))
 	respond(w, problem.Entries(lists...), err)
 }
 
+// nagios responds with the result of the Nagios check that the query names.
 func (ad *admin) nagios(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	if query.Get("check") == monitor.CheckHealth {
-		lists, err := ad.lists(r.Context(), query.Get("cluster"))
+		lists, err := ad.problemLists(r.Context(), query.Get("cluster"))
 		respond(w, nagios.Health(lists...), err)
 		return
 	}
 
-	f, err := ad.checkPart(r.Context(), query.Get("check"), query.Get("cluster"))
-	respond(w, f, err)
+	finding, err := ad.checkPart(r.Context(), query.Get("check"), query.Get("cluster"))
+	respond(w, finding, err)
 }
 
-// checkPart makes a check of Nagios on one cluster. It takes no group, because one cluster's alarm would hide the next one's.
-func (ad *admin) checkPart(ctx context.Context, check, name string) (f nagios.Finding, err error) {
+// checkPart runs a Nagios check on the named cluster. name may be "" if the config has only one cluster. A group is refused, because
+// one cluster's alarm would hide the alarm of the next.
+func (ad *admin) checkPart(ctx context.Context, check, name string) (finding nagios.Finding, err error) {
 	cfg := ad.app.cfg
 	if name == "" && len(cfg.Clusters) != 1 {
-		return f, fmt.Errorf("say which of the %d clusters with --cluster NAME", len(cfg.Clusters))
+		return finding, fmt.Errorf("say which of the %d clusters with --cluster NAME", len(cfg.Clusters))
 	}
 
-	in, err := ClusterNamed(cfg, cmp.Or(name, cfg.Clusters[0].Name))
+	cl, err := ClusterNamed(cfg, cmp.Or(name, cfg.Clusters[0].Name))
 	if err != nil {
-		return f, err
+		return finding, err
 	}
-	known, err := ad.app.engine.Watched(ctx, in.Name)
+	status, err := ad.app.engine.Watched(ctx, cl.Name)
 	if err != nil {
-		return f, err
+		return finding, err
 	}
 
-	health := known.Health(in.Now())
+	health := status.Health(cl.Now())
 	switch check {
 	case monitor.CheckBackup:
-		return nagios.Backup(known, health), nil
+		return nagios.Backup(status, health), nil
 	case monitor.CheckPatches:
-		return nagios.Patches(known, health), nil
+		return nagios.Patches(status, health), nil
 	case monitor.CheckRoles:
-		return nagios.Roles(known, health), nil
+		return nagios.Roles(status, health), nil
 	}
 
-	var own problem.List
+	// The remaining check is about alsbot itself.
+	var ownProblems problem.List
 	err = ad.app.store.View(ctx, func(tx store.Tx) (err error) {
-		own, err = problem.ReadOwn(tx, cfg, in.Now())
+		ownProblems, err = problem.ReadOwn(tx, cfg, cl.Now())
 		return err
 	})
-	return nagios.Own(health.List, own, ad.whyNotReady()), err
+	return nagios.Own(health.List, ownProblems, ad.whyNotReady()), err
 }
 
-// whyNotReady says why alsbot can't take commands or post messages, or returns "".
+// whyNotReady returns every reason why alsbot can't take commands or post messages, or "" if there is none.
 func (ad *admin) whyNotReady() string {
 	if err := errors.Join(ad.app.store.Ready(), ad.app.chat.Ready(), ad.app.chat.Posts()); err != nil {
 		return err.Error()
@@ -95,9 +100,9 @@ func (ad *admin) whyNotReady() string {
 	return ""
 }
 
-// watch tells `alsbot check` and `alsbot setup` what is known of one cluster.
+// watch responds with what is known about one cluster, for `alsbot check` and `alsbot setup`.
 func (ad *admin) watch(w http.ResponseWriter, r *http.Request) {
-	seen, err := ad.app.engine.Watched(r.Context(), r.URL.Query().Get("cluster"))
-	seen.NotReady = ad.whyNotReady()
-	respond(w, seen, err)
+	status, err := ad.app.engine.Watched(r.Context(), r.URL.Query().Get("cluster"))
+	status.NotReady = ad.whyNotReady()
+	respond(w, status, err)
 }

@@ -1,30 +1,36 @@
 package app
 
 import (
-	"encoding/json"
 	"errors"
 	"net/http"
 
 	"alsbot/jobs/reply"
 )
 
-// propose is POST /ask for the short form of the command line. Its answer may have a Question in the place of a run.
+// propose works like ask, but for the short form of the command line. If the command needs the person's consent, the response
+// contains a Question instead of a run. The command line then sends the command again, with the plan that it showed.
 func (ad *admin) propose(w http.ResponseWriter, r *http.Request) {
-	var p reply.Proposal
-	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 64<<10)).Decode(&p); err != nil {
-		respondText(w, http.StatusBadRequest, "reading the request: "+err.Error()+"\n")
+	var proposal reply.Proposal
+	if !decodeBody(w, r, &proposal) {
 		return
 	}
 
-	ask := reply.Ask{Key: "local/" + p.Key, By: peer(r), Text: p.Text, Shown: reply.ShownPlan{At: p.At, Digest: p.Digest}}
-	ask.NeedsConsent = p.At.IsZero()
-	answer, err := ad.app.engine.Ask(r.Context(), ask)
-	question, isAsked := errors.AsType[*reply.Question](err)
-	if isAsked {
-		err = nil
+	answer, err := ad.app.engine.Ask(r.Context(), reply.Ask{
+		Key:          "local/" + proposal.Key,
+		By:           peer(r),
+		Text:         proposal.Text,
+		Shown:        reply.ShownPlan{At: proposal.At, Digest: proposal.Digest},
+		NeedsConsent: proposal.At.IsZero(),
+	})
+	question, isQuestion := errors.AsType[*reply.Question](err)
+	if err != nil && !isQuestion {
+		respond(w, nil, err)
+		return
 	}
-	respond(w, struct {
+
+	type response struct {
 		reply.Answer
 		Question *reply.Question `json:",omitempty"`
-	}{answer, question}, err)
+	}
+	respond(w, response{answer, question}, nil)
 }

@@ -11,10 +11,10 @@ import (
 	"alsbot/store"
 )
 
-// The functions of this file read the store while no bot has it. None of them migrates it, so the version that wrote the
-// store can still start with it.
+// The functions of this file read the store while no bot uses it. None of them migrates the store, so the version that wrote it
+// can still start with it.
 
-// WriteRecords writes a snapshot of the store that the config names, with the schema that the store has.
+// WriteRecords writes a snapshot of the store that the config names. The snapshot keeps the store's schema.
 func WriteRecords(ctx context.Context, cfg *config.Config, w io.Writer) error {
 	if cfg.Store.Engine != "etcd" {
 		return withOwnershipAdvice(store.Copy(cfg.Store.Path, w), cfg.Store.Path, os.Getuid())
@@ -26,8 +26,8 @@ func WriteRecords(ctx context.Context, cfg *config.Config, w io.Writer) error {
 	return errors.Join(st.Snapshot(ctx, w), st.Close())
 }
 
-// OpenCopy opens a copy of the store that the config names, for as long as no bot has it. The store
-// stays as it is, also if another version wrote it.
+// OpenCopy opens a temporary copy of the store that the config names. It fails while a bot uses the store. The store itself
+// stays as it is, even if another version of alsbot wrote it.
 func OpenCopy(cfg *config.Config) (store.Store, error) {
 	return openTemporary(func(w io.Writer) error { return WriteRecords(context.Background(), cfg, w) })
 }
@@ -42,27 +42,31 @@ func OpenLowMemoryCopy(cfg *config.Config) (store.Store, error) {
 	}, store.LowMemory())
 }
 
-// OpenToRead opens the store that the config names if it has this version's schema. Otherwise it opens a copy, and what the
-// caller writes there is discarded.
+// OpenToRead opens the store that the config names, if the store has this version's schema. Otherwise it opens a temporary copy and
+// sets copied. What the caller writes to a copy is discarded.
 func OpenToRead(ctx context.Context, cfg *config.Config) (_ store.Store, copied bool, err error) {
 	st, otherSchema, err := openUnmigrated(cfg)
 	if err != nil || !otherSchema {
 		return st, false, err
 	}
-	temporary, err := openTemporary(func(w io.Writer) error { return errors.Join(st.Snapshot(ctx, w), st.Close()) })
+
+	temporary, err := openTemporary(func(w io.Writer) error {
+		return errors.Join(st.Snapshot(ctx, w), st.Close())
+	})
 	if err != nil {
 		_ = st.Close() // The store is still open if the copy failed early. A second Close does nothing.
 	}
 	return temporary, true, err
 }
 
-// openUnmigrated opens the store with the schema that it has, and reports whether that is another one than this version's.
+// openUnmigrated opens the store without migrating it, and reports whether its schema differs from that of this version.
 func openUnmigrated(cfg *config.Config, opts ...store.Option) (st store.Store, otherSchema bool, err error) {
-	st, err = OpenStore(cfg, append(opts, store.Unmigrated(func(int) { otherSchema = true }))...)
+	unmigrated := store.Unmigrated(func(int) { otherSchema = true })
+	st, err = OpenStore(cfg, append(opts, unmigrated)...)
 	return st, otherSchema, err
 }
 
-// openTemporary opens the snapshot that write produces, migrated to this version's schema. Close removes it.
+// openTemporary opens the snapshot that write produces, migrated to this version's schema. Closing the store removes its files.
 func openTemporary(write func(io.Writer) error, opts ...store.Option) (_ store.Store, err error) {
 	dir, err := os.MkdirTemp("", "alsbot-store-")
 	if err != nil {
@@ -74,10 +78,10 @@ func openTemporary(write func(io.Writer) error, opts ...store.Option) (_ store.S
 		}
 	}()
 
-	own := &config.Config{}
-	own.Store.Engine = "bolt"
-	own.Store.Path = filepath.Join(dir, "records")
-	f, err := os.OpenFile(own.Store.Path, os.O_CREATE|os.O_WRONLY, 0o600)
+	cfg := &config.Config{}
+	cfg.Store.Engine = "bolt"
+	cfg.Store.Path = filepath.Join(dir, "records")
+	f, err := os.OpenFile(cfg.Store.Path, os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +89,7 @@ func openTemporary(write func(io.Writer) error, opts ...store.Option) (_ store.S
 		return nil, err
 	}
 
-	st, err := OpenStore(own, append(opts, store.Ballast(0))...) // A temporary copy reserves no space for a full disk.
+	st, err := OpenStore(cfg, append(opts, store.Ballast(0))...) // A temporary copy reserves no space for a full disk.
 	if err != nil {
 		return nil, err
 	}

@@ -13,15 +13,18 @@ type recentLog struct {
 }
 
 const (
-	recentLines = 50
-	recentLine  = 8 << 10 // This many bytes are enough for a stack trace.
+	maxRecentLines     = 50
+	maxRecentLineBytes = 8 << 10 // This many bytes are enough for a stack trace.
 )
 
+// Write keeps one line, shortened if necessary, and drops the oldest line if the log is full.
 func (l *recentLog) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	text := strings.TrimSuffix(string(line[:min(len(line), recentLine)]), "\n") + "\n"
-	dropped := max(len(l.lines)-recentLines+1, 0)
+
+	shortened := string(line[:min(len(line), maxRecentLineBytes)])
+	text := strings.TrimSuffix(shortened, "\n") + "\n"
+	dropped := max(len(l.lines)-maxRecentLines+1, 0)
 	l.lines = append(l.lines[dropped:], text)
 	return len(line), nil
 }

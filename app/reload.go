@@ -14,7 +14,7 @@ import (
 	"alsbot/internal/config"
 )
 
-// ErrReload is why a bot's context ends if it is to start again at once.
+// ErrReload is the cause with which a bot's context ends if the bot is to start again at once.
 var ErrReload = errors.New("the config is reloaded")
 
 // Reloader applies a changed config by restarting the bot within its process. A start resumes every run, and nothing of the old
@@ -22,26 +22,30 @@ var ErrReload = errors.New("the config is reloaded")
 type Reloader struct {
 	Load func() (*config.Config, error)
 	Log  *slog.Logger
-	// Running is the config that this process was started with. Reload refuses one with another store.
+	// Running is the config that this process was started with. Reload refuses a config that names another store.
 	Running *config.Config
 
-	alone  sync.Mutex // alone serializes checks, which would otherwise find each other's test of a port.
-	stop   context.CancelCauseFunc
-	wanted atomic.Bool
-	serves atomic.Pointer[App]
+	reloadMu    sync.Mutex // reloadMu serializes reloads. Otherwise, one reload could find a port in use because another is testing it.
+	stop        context.CancelCauseFunc
+	isReloading atomic.Bool
+	serving     atomic.Pointer[App]
 }
 
-// Serves tells Reload which bot is running. Reload checks a changed config against that bot's records.
-func (r *Reloader) Serves(a *App) { r.serves.Store(a) }
+// Serves records which bot is running. Reload checks a changed config against that bot's records.
+func (r *Reloader) Serves(a *App) { r.serving.Store(a) }
 
-// Run runs a bot, and starts the program again when Reload has ended the bot's
-// context. It returns if the bot ended otherwise, or the program can't be started.
+// Run calls bot. If Reload ended the bot's context, Run then starts the program again. It returns if the bot ended for another
+// reason, or if the program can't be started.
 func (r *Reloader) Run(ctx context.Context, bot func(context.Context) error) error {
-	within, stop := context.WithCancelCause(ctx)
+	botCtx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	r.stop = stop
-	if err := bot(within); err != nil || !r.wanted.Load() || ctx.Err() != nil {
+
+	if err := bot(botCtx); err != nil {
 		return err
+	}
+	if !r.isReloading.Load() || ctx.Err() != nil {
+		return nil
 	}
 	return startAgain()
 }
@@ -55,15 +59,22 @@ func (r *Reloader) Changed(cfg *config.Config) bool {
 	return changed
 }
 
+// changed loads the config file again, and reports whether it differs from cfg.
 func (r *Reloader) changed(cfg *config.Config) (bool, error) {
-	now, err := r.Load()
+	loaded, err := r.Load()
 	if err != nil {
 		return false, err
 	}
-	one, err := cfg.Digest()
-	other, err2 := now.Digest()
-	err = errors.Join(err, err2)
-	return err == nil && one != other, err
+
+	oldDigest, err := cfg.Digest()
+	if err != nil {
+		return false, err
+	}
+	newDigest, err := loaded.Digest()
+	if err != nil {
+		return false, err
+	}
+	return oldDigest != newDigest, nil
 }
 
 // secretCheckInterval is how often alsbot checks whether a secret's file has changed.
@@ -72,7 +83,7 @@ const secretCheckInterval = 5 * time.Second
 // TakeUpSecrets reloads the config whenever a file with one of its secrets changes, until ctx ends. If the rest of the config has
 // changed too, it doesn't reload, because the person who edits the config decides when that applies.
 func (r *Reloader) TakeUpSecrets(ctx context.Context, cfg *config.Config) {
-	var last, done uint64 // These identify the secrets that the previous check saw, and those that were last acted on.
+	var previous, handled uint64 // These identify the secrets that the previous check saw, and those that were last acted on.
 	tick := time.Tick(secretCheckInterval)
 	for {
 		select {
@@ -81,20 +92,27 @@ func (r *Reloader) TakeUpSecrets(ctx context.Context, cfg *config.Config) {
 		case <-tick:
 		}
 
-		// NewSecrets returns 0 if the files are unchanged, or if one can't be read.
-		now := cfg.NewSecrets()
-		if now != 0 && now == last && now != done { // The files were the same twice, so they are completely written.
-			done = now
-			if edited, err := r.changed(cfg); err == nil && edited {
-				r.Log.Warn("the file of a secret has changed, and so has the config: to use both, run `alsbot reload`")
-			} else if err := r.Reload(); err == nil { // Reload logs what is wrong.
-				return
-			} else if errors.As(err, new(etcdError)) {
-				done = 0 // Try again later: etcd may be back, or may know the new password.
-			}
+		// NewSecrets returns 0 if the files are unchanged, or if a file can't be read.
+		current := cfg.NewSecrets()
+		isComplete := current != 0 && current == previous // Files that were the same twice are completely written.
+		previous = current
+		if !isComplete || current == handled {
+			continue
+		}
+		handled = current
+
+		if isEdited, err := r.changed(cfg); err == nil && isEdited {
+			r.Log.Warn("the file of a secret has changed, and so has the config: to use both, run `alsbot reload`")
+			continue
 		}
 
-		last = now
+		err := r.Reload() // Reload logs its errors.
+		if err == nil {
+			return
+		}
+		if errors.As(err, new(etcdError)) {
+			handled = 0 // Try again later: etcd may be back, or may know the new password.
+		}
 	}
 }
 
@@ -102,37 +120,41 @@ func (r *Reloader) TakeUpSecrets(ctx context.Context, cfg *config.Config) {
 // the reason, and the bot continues with its present config. Only the function that Run calls, and what that
 // function starts, may call Reload.
 func (r *Reloader) Reload() error {
-	r.alone.Lock()
-	defer r.alone.Unlock()
+	r.reloadMu.Lock()
+	defer r.reloadMu.Unlock()
 
 	cfg, err := r.Load()
-	why := "the config has mistakes"
-	if err == nil {
-		s := restart{running: r.Running, serving: r.serves.Load(), next: cfg}
-		if s.serving != nil {
-			s.running = s.serving.cfg
-		}
-		why = "a start with this config would fail or lose records"
-		err = s.check(context.Background())
-	}
 	if err != nil {
-		err = fmt.Errorf("%s, so alsbot keeps using the previous one: %w", why, err)
-		r.Log.Error("not reloaded", "error", err)
-		return err
+		return r.refuse("the config has mistakes", err)
+	}
+
+	planned := restart{running: r.Running, serving: r.serving.Load(), next: cfg}
+	if planned.serving != nil {
+		planned.running = planned.serving.cfg
+	}
+	if err := planned.check(context.Background()); err != nil {
+		return r.refuse("a start with this config would fail or lose records", err)
 	}
 
 	r.Log.Info("alsbot reloads its config")
-	r.wanted.Store(true)
+	r.isReloading.Store(true)
 	r.stop(ErrReload)
 	return nil
 }
 
-// startAgain starts the program anew, also if it was replaced by another version. It
-// returns only after an error.
+// refuse logs and returns the error of a reload that doesn't take place.
+func (r *Reloader) refuse(why string, cause error) error {
+	err := fmt.Errorf("%s, so alsbot keeps using the previous one: %w", why, cause)
+	r.Log.Error("not reloaded", "error", err)
+	return err
+}
+
+// startAgain replaces this process by a new start of the program, which may be another version by now. It returns only after an error.
 func startAgain() error {
 	program, err := ownProgram()
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("starting %s again: %w", program, syscall.Exec(program, os.Args, os.Environ())) //nolint:gosec // it is this program, as it was called
+	err = syscall.Exec(program, os.Args, os.Environ()) //nolint:gosec // it is this program, as it was called
+	return fmt.Errorf("starting %s again: %w", program, err)
 }

@@ -17,7 +17,7 @@ import (
 	"alsbot/store"
 )
 
-// restart is a start with the config next, as seen from the process that still runs.
+// restart is a planned start with the config next. The process that still runs checks it before it stops.
 type restart struct {
 	running *config.Config // running is nil if the running config isn't known.
 	serving *App           // serving is nil in a replica on standby.
@@ -27,10 +27,11 @@ type restart struct {
 // check returns every error that would make the start fail or open another store. It changes nothing.
 func (s restart) check(ctx context.Context) error {
 	_, err := slackapi.Dial(s.next.Slack, slog.New(slog.DiscardHandler))
-	return errors.Join(err, checkProgram(), s.checkPorts(ctx), s.checkSocket(ctx), s.checkStore(ctx))
+	return errors.Join(err, checkExecutable(), s.checkPorts(ctx), s.checkSocket(ctx), s.checkStore(ctx))
 }
 
-func checkProgram() error {
+// checkExecutable checks that this process may execute its program's file again.
+func checkExecutable() error {
 	program, err := ownProgram()
 	if err != nil {
 		return err
@@ -47,15 +48,15 @@ func (s restart) checkStore(ctx context.Context) error {
 		return err
 	}
 
-	now, next := s.running.Store, s.next.Store
+	current, next := s.running.Store, s.next.Store
 	var err error
 	switch {
-	case now.Engine != next.Engine:
-		return anotherStore("store.engine", now.Engine, "stop alsbot, run `alsbot store copy`, and start it")
+	case current.Engine != next.Engine:
+		return anotherStoreError("store.engine", current.Engine, "stop alsbot, run `alsbot store copy`, and start it")
 	case next.Engine == "etcd":
 		err = errors.Join(s.checkEtcd(ctx), s.checkReplicaFiles())
-	case !samePlace(now.Path, next.Path):
-		return anotherStore("store.path", now.Path, "stop alsbot, move "+now.Path+"* there, and start it")
+	case !samePath(current.Path, next.Path):
+		return anotherStoreError("store.path", current.Path, "stop alsbot, move "+current.Path+"* there, and start it")
 	default:
 		err = s.checkStoreFiles()
 	}
@@ -73,47 +74,54 @@ func (s restart) checkStore(ctx context.Context) error {
 	return s.serving.namesFit(s.next)
 }
 
-// anotherStore returns the error for a config key that now names another store. move says how to move the store.
-func anotherStore(key, present, move string) error {
+// anotherStoreError returns the error for a config key that now names another store. present is the key's value in the running config.
+func anotherStoreError(key, present, howToMove string) error {
 	return fmt.Errorf("%s: names another store, which doesn't have the present runs, requests and backups. Set it back to %s. "+
-		"To move the store, %s", key, present, move)
+		"To move the store, %s", key, present, howToMove)
 }
 
-// samePlace reports whether two paths are one name in one directory. A link to the file isn't enough: the
+// samePath reports whether two paths are the same name in the same directory. A link to the file isn't enough, because the
 // files beside it count too.
-func samePlace(a, b string) bool {
-	one, err := os.Stat(filepath.Dir(a))
-	other, err2 := os.Stat(filepath.Dir(b))
-	return a == b || err == nil && err2 == nil && os.SameFile(one, other) && filepath.Base(a) == filepath.Base(b)
+func samePath(a, b string) bool {
+	if a == b {
+		return true
+	}
+	return filepath.Base(a) == filepath.Base(b) && sameFile(filepath.Dir(a), filepath.Dir(b))
 }
 
-// checkStoreFiles checks that the files of engine bolt can be opened again.
+// checkStoreFiles checks that the files of the engine bolt can be opened again. The error names every file that can't.
 func (s restart) checkStoreFiles() error {
 	if s.serving != nil {
 		if err := s.serving.store.Ready(); errors.Is(err, store.ErrReplaced) {
 			return fmt.Errorf("store.path: %w", err)
 		}
 	}
+
 	path := s.next.Store.Path
-	return errors.Join(usableIfThere(path, path), usableIfThere(path+".lock", path), usableIfThere(path+".output", path))
+	return errors.Join(
+		checkAccessIfExists(path, path),
+		checkAccessIfExists(path+".lock", path),
+		checkAccessIfExists(path+".output", path),
+	)
 }
 
-// usableIfThere checks that this process may read and write a file of the store at path.
-func usableIfThere(file, path string) error {
+// checkAccessIfExists checks that this process may read and write a file of the store at storePath. A missing file is no error.
+func checkAccessIfExists(file, storePath string) error {
 	if err := unix.Access(file, unix.R_OK|unix.W_OK); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return withOwnershipAdvice(fmt.Errorf("store.path: alsbot can't open %s again: %w", file, err), path, os.Getuid())
+		return withOwnershipAdvice(fmt.Errorf("store.path: alsbot can't open %s again: %w", file, err), storePath, os.Getuid())
 	}
 	return nil
 }
 
-// writableDirectory checks that this process may create files in a directory, which the config names at key.
-func writableDirectory(key, dir string) error {
+// checkWritableDirectory checks that this process may create files in a directory. key is the config key that names the directory.
+func checkWritableDirectory(key, dir string) error {
 	info, err := os.Stat(dir)
-	if errors.Is(err, os.ErrNotExist) || err == nil && !info.IsDir() {
+	isOtherFile := err == nil && !info.IsDir()
+	if errors.Is(err, os.ErrNotExist) || isOtherFile {
 		return fmt.Errorf("%s: there is no directory %s: create it, and make the bot's user its owner", key, dir)
 	}
 
-	if err == nil {
+	if err == nil { // An error of Stat and an error of Access get the same advice.
 		err = unix.Access(dir, unix.W_OK|unix.X_OK)
 	}
 	if err != nil {

@@ -33,9 +33,9 @@ func (s restart) checkEtcd(ctx context.Context) error {
 		if !there && s.hasJoined(ctx) {
 			const move = "take a snapshot, stop all replicas, and restore it there as docs/replicas.md says"
 			if now.Prefix != next.Prefix {
-				return anotherStore("store.etcd.prefix", now.Prefix, move)
+				return anotherStoreError("store.etcd.prefix", now.Prefix, move)
 			}
-			return anotherStore("store.etcd.endpoints", strings.Join(now.Endpoints, ", "), move)
+			return anotherStoreError("store.etcd.endpoints", strings.Join(now.Endpoints, ", "), move)
 		}
 	}
 
@@ -68,9 +68,9 @@ func listsThisProcess(ctx context.Context, cfg *config.Config) (bool, error) {
 // checkReplicaFiles checks what a replica needs outside etcd: a place for its copy of the records, and one for output.
 func (s restart) checkReplicaFiles() error {
 	path := s.next.Store.Path
-	err := errors.Join(writableDirectory("store.path", filepath.Dir(path)), usableIfThere(path+".lock", path))
+	err := errors.Join(checkWritableDirectory("store.path", filepath.Dir(path)), checkAccessIfExists(path+".lock", path))
 	// A new path must not be locked by another process. This process holds the lock of the present path itself.
-	if _, missing := os.Lstat(path + ".lock"); err == nil && missing == nil && !samePlace(s.running.Store.Path, path) {
+	if _, missing := os.Lstat(path + ".lock"); err == nil && missing == nil && !samePath(s.running.Store.Path, path) {
 		if lock, held := store.Lock(path); held != nil {
 			err = fmt.Errorf("store.path: %w", held)
 		} else {
@@ -86,7 +86,7 @@ func (s restart) checkReplicaFiles() error {
 	if _, missing := os.Stat(output); errors.Is(missing, os.ErrNotExist) { // The start creates a missing directory.
 		output = filepath.Dir(output)
 	}
-	return errors.Join(err, writableDirectory("store.output.url", output))
+	return errors.Join(err, checkWritableDirectory("store.output.url", output))
 }
 
 // checkNamesInEtcd checks the clusters' names against the records in etcd. A mismatch would stop a standby replica when it takes over.

@@ -127,12 +127,12 @@ func (s restart) checkSocket(ctx context.Context) error {
 	}
 
 	if !strings.HasPrefix(path, "@") { // An abstract socket has no file.
-		if err := errors.Join(writableDirectory("admin.socket", filepath.Dir(path)), checkSocketPath(path)); err != nil {
+		if err := errors.Join(checkWritableDirectory("admin.socket", filepath.Dir(path)), checkSocketPath(path)); err != nil {
 			return err
 		}
 	}
 
-	if s.running != nil && samePlace(s.running.Admin.Socket, path) {
+	if s.running != nil && samePath(s.running.Admin.Socket, path) {
 		return nil
 	}
 

@@ -46,7 +46,7 @@ func Replicas(ctx context.Context, cfg *config.Config) ([]etcd.Replica, error) {
 }
 
 func join(ctx context.Context, cfg *config.Config) (*etcd.Session, error) {
-	self := etcd.Replica{Version: Version(), Schema: Schema(), HTTP: reachedAt(ctx, cfg)}
+	self := etcd.Replica{Version: Version(), Schema: Schema(), HTTP: advertisedAddress(ctx, cfg)}
 	for _, c := range cfg.Clusters {
 		self.Clusters = append(self.Clusters, c.Core)
 	}
@@ -85,7 +85,7 @@ func (how *Start) StandBy(ctx context.Context, cfg *config.Config, log *slog.Log
 	go func() {
 		answered <- listen(waiting, cfg.Admin, s.health(), s.local(), func(ctx context.Context) error {
 			g, ctx := errgroup.WithContext(ctx)
-			g.Go(func() error { return s.passOn(ctx, cfg) })
+			g.Go(func() error { return s.forwardSlackRequests(ctx, cfg) })
 			g.Go(func() error { return notifySystemd(ctx, log, func(context.Context) {}) })
 			return g.Wait()
 		})
