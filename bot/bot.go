@@ -10,9 +10,9 @@
 //   - setupchat is the connection during `alsbot setup`.
 //   - slackapi calls Slack and classifies its errors.
 //   - view renders messages, modals and the Home tab.
-//   - label words the buttons that stand for commands.
+//   - label writes the labels of the buttons that stand for commands.
 //   - action has the IDs of buttons and modals, and the commands behind the buttons.
-//   - phrase cuts text to the room that Slack has for it.
+//   - phrase cuts text to the lengths that Slack allows.
 //   - grace lets goroutines wait and finish their work during a shutdown.
 package bot
 
@@ -58,8 +58,8 @@ type Bot struct {
 	filter   senderFilter
 	threads  threads
 	homes    homeTabs
-	commands pool
-	others   pool
+	commands pool // handles slash commands
+	others   pool // handles all other deliveries
 }
 
 // services holds what the handlers of this package share.
@@ -121,8 +121,14 @@ func (b *Bot) sender() *outbox.Sender {
 // run runs the parts of the bot. receive is the part that takes Slack's deliveries.
 func (b *Bot) run(ctx context.Context, receive func(context.Context) error) error {
 	g, gctx := errgroup.WithContext(ctx)
-	g.Go(func() error { b.client.Identify(gctx, b.timing.RetryFirst, b.health.SetIdentityError); return nil })
-	g.Go(func() error { b.followTokens(gctx); return nil })
+	g.Go(func() error {
+		b.client.Identify(gctx, b.timing.RetryFirst, b.health.SetIdentityError)
+		return nil
+	})
+	g.Go(func() error {
+		b.followTokens(gctx)
+		return nil
+	})
 	g.Go(func() error { return b.commands.run(gctx) })
 	g.Go(func() error { return b.others.run(gctx) })
 	g.Go(func() error { return b.sender().Run(gctx) })
@@ -134,9 +140,10 @@ func (b *Bot) run(ctx context.Context, receive func(context.Context) error) erro
 // Ready returns nil if Slack can reach the bot, and otherwise the reason why it can't.
 func (b *Bot) Ready() error { return cmp.Or(b.health.Ready(), b.client.Outages.Refusal()) }
 
-// Posts returns an error if people would miss messages and take the silence for good news. That is the case if Slack hasn't
-// answered yet, if another program uses the same Slack app, or if a cluster's channel has refused the last message.
-func (b *Bot) Posts() (bad error) {
+// Posts returns nil if the bot's messages reach people. Otherwise people would miss messages and assume that all is fine, and
+// Posts returns the reasons: Slack hasn't answered yet, the app is installed for a whole organization, another program uses the
+// same Slack app, or a cluster's channel refused the last message.
+func (b *Bot) Posts() error {
 	if !b.client.HasIdentity() {
 		return errors.New("Slack hasn't answered alsbot yet, so alsbot refuses all commands") //nolint:staticcheck // a name begins it
 	}
@@ -144,19 +151,20 @@ func (b *Bot) Posts() (bad error) {
 		return slackapi.ErrOrgWide
 	}
 
+	var problems error // The admin sees all of them at once.
 	if warning := b.client.SharedAppWarning(); warning != "" {
-		bad = errors.New(warning)
+		problems = errors.New(warning)
 	}
 
 	for _, c := range b.cfg.Clusters {
 		for _, channel := range b.cfg.ChannelsOf(c) {
-			if closed := b.client.Closed(channel); closed != "" {
-				bad = errors.Join(bad, fmt.Errorf("@%s's %s", c.Name, closed))
+			if reason := b.client.Closed(channel); reason != "" {
+				problems = errors.Join(problems, fmt.Errorf("@%s's %s", c.Name, reason))
 			}
 		}
 	}
 
-	return bad
+	return problems
 }
 
 // Away reports whether Slack is known to be unreachable. It also reports true until Slack has answered once, because alsbot may

@@ -2,7 +2,6 @@ package bot
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"strconv"
 	"strings"
@@ -19,8 +18,8 @@ import (
 // it, because the engine recognizes a repeated command.
 type dedup struct {
 	mu    sync.Mutex
-	seen  map[string]time.Time
-	swept time.Time
+	seen  map[string]time.Time // when each key last counted as new
+	swept time.Time            // when old keys were last deleted
 }
 
 const (
@@ -36,8 +35,12 @@ var mentions = store.Bucket[bool]{Name: "mentions"}
 func (f *senderFilter) isNew(ctx context.Context, d inbox.Delivery) bool {
 	switch d.Kind {
 	case inbox.KindPress:
-		if action.StartsRun(d.Action) && !f.dedup.firstWithin(doubleClick, strings.Join([]string{d.User, d.Action, d.Value}, " "), time.Now()) {
-			return false
+		if action.StartsRun(d.Action) {
+			clickKey := strings.Join([]string{d.User, d.Action, d.Value}, " ")
+			isDoubleClick := !f.dedup.firstWithin(doubleClick, clickKey, time.Now())
+			if isDoubleClick {
+				return false
+			}
 		}
 		return f.dedup.firstTime(d.Key(), time.Now())
 	case inbox.KindMention:
@@ -54,6 +57,8 @@ func (f *senderFilter) isNew(ctx context.Context, d inbox.Delivery) bool {
 // firstTime reports whether a key is new, and remembers it.
 func (d *dedup) firstTime(key string, now time.Time) bool { return d.firstWithin(dedupFor, key, now) }
 
+// firstWithin reports whether a key is new, and remembers a new key. A key that was remembered at least limit ago counts as new
+// again. limit must not exceed dedupFor, because older keys are deleted.
 func (d *dedup) firstWithin(limit time.Duration, key string, now time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -78,51 +83,61 @@ func (d *dedup) firstWithin(limit time.Duration, key string, now time.Time) bool
 // mentionSeen reports whether a mention was answered before. Slack repeats a mention for minutes, even after a restart of alsbot.
 // If the store fails, the mention counts as new, so that the person gets an answer.
 func (f *senderFilter) mentionSeen(ctx context.Context, d inbox.Delivery) (known bool) {
-	if err := f.st.View(ctx, func(tx store.Tx) (err error) {
+	err := f.st.View(ctx, func(tx store.Tx) (err error) {
 		_, known, err = mentions.Get(tx, mentionKey(d))
 		return err
-	}); err != nil {
+	})
+	if err != nil {
 		f.log.Error("looking up a mention", "error", err)
 	}
+
 	return known
 }
 
-// recordMention records a mention after the engine has accepted it. Recording it earlier could lose it in a crash: Slack would
+// recordMention records a mention after the engine accepted it. Recording it earlier could lose it in a crash: Slack would
 // deliver it again, but it would count as answered.
 func (f *senderFilter) recordMention(ctx context.Context, d inbox.Delivery) {
-	if err := f.st.Update(ctx, func(tx store.Tx) error {
+	err := f.st.Update(ctx, func(tx store.Tx) error {
 		if err := deleteOldMentions(tx, time.Now().Add(-mentionsKeptFor)); err != nil {
 			return err
 		}
 		return mentions.Put(tx, mentionKey(d), true)
-	}); err != nil {
+	})
+	if err != nil {
 		f.log.Error("noting a mention", "error", err)
 	}
 }
 
 // mentionKey returns the mention's key in the store, which sorts by time.
-func mentionKey(d inbox.Delivery) string { return phrase.Shorten(d.TS, 20) + " " + d.Key() }
+func mentionKey(d inbox.Delivery) string {
+	const maxTimestampLength = 20
+	return phrase.Shorten(d.TS, maxTimestampLength) + " " + d.Key()
+}
 
 // deleteOldMentions deletes up to 20 mentions that were written before a time.
 func deleteOldMentions(tx store.Tx, before time.Time) error {
-	var old []string
-	limit := before.Unix()
-	if err := mentions.Scan(tx, store.Range{}, func(key string, _ bool) bool {
-		if unixSeconds(key) >= limit {
+	const maxDeleted = 20
+
+	var oldKeys []string
+	cutoff := before.Unix()
+	err := mentions.Scan(tx, store.Range{}, func(key string, _ bool) bool {
+		if unixSeconds(key) >= cutoff { // The keys are sorted by time, so the remaining mentions are newer.
 			return false
 		}
-		old = append(old, key)
-		return len(old) < 20
-	}); err != nil {
+		oldKeys = append(oldKeys, key)
+		return len(oldKeys) < maxDeleted
+	})
+	if err != nil {
 		return err
 	}
 
-	var err error
-	for _, key := range old {
-		err = errors.Join(err, mentions.Delete(tx, key))
+	for _, key := range oldKeys {
+		if err := mentions.Delete(tx, key); err != nil {
+			return err
+		}
 	}
 
-	return err
+	return nil
 }
 
 // unixSeconds returns the whole seconds of a Slack timestamp.

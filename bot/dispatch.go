@@ -23,15 +23,15 @@ import (
 )
 
 const (
-	ackTooLate    = 2900 * time.Millisecond // After this time, Slack may have told the person that the command failed.
+	ackTooLate    = 2900 * time.Millisecond // After this time, Slack may have shown the person that the command failed.
 	pressAckAfter = 800 * time.Millisecond  // A press that takes longer is acknowledged before it is handled.
 	pressLimit    = 15 * time.Second
 	replyLimit    = time.Minute
 	personLimit   = time.Second // Looking up the sender of a delivery may take this long.
 )
 
-// handle carries out one delivery and acknowledges it. Socket Mode and HTTP
-// both call it.
+// handle carries out one delivery and acknowledges it, whether it arrived over Socket Mode or HTTP. It first filters out
+// messages without a command, repeated deliveries and refused senders.
 func (b *Bot) handle(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -45,14 +45,14 @@ func (b *Bot) handle(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		return
 	}
 
-	plainText := b.filter.isMentionWithoutCommand(ctx, d)
-	if plainText && (!d.Direct || d.User == b.client.BotUser()) {
-		b.hint(ctx, d, ack)
-		return
-	}
-
-	if plainText {
-		d.Text = "help" // The text is not a command, so it is neither run nor recorded.
+	hasNoCommand := b.filter.isMentionWithoutCommand(ctx, d)
+	if hasNoCommand {
+		isDirectFromPerson := d.Direct && d.User != b.client.BotUser()
+		if !isDirectFromPerson {
+			b.hint(ctx, d, ack)
+			return
+		}
+		d.Text = "help" // The text of the direct message is not a command, so it is neither run nor recorded.
 	}
 
 	if d.Kind == inbox.KindIgnored || !b.filter.isNew(ctx, d) {
@@ -60,12 +60,12 @@ func (b *Bot) handle(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		return
 	}
 
-	if no, refused := b.filter.refuseSender(ctx, d); refused {
-		if no.Text == "" {
+	if refusal, refused := b.filter.refuseSender(ctx, d); refused {
+		if refusal.Text == "" { // The sender is above a rate limit, and was warned a moment ago.
 			ack(nil)
 			return
 		}
-		b.answerPrivately(ctx, d, ack, b.filter.auditRefusal(ctx, d, no))
+		b.answerPrivately(ctx, d, ack, b.filter.auditRefusal(ctx, d, refusal))
 		return
 	}
 
@@ -78,7 +78,7 @@ func (b *Bot) handle(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		ack(nil)
 		b.homes.openHome(ctx, d)
 	case inbox.KindMention:
-		b.mention(ctx, d, ack, plainText)
+		b.mention(ctx, d, ack, hasNoCommand)
 	case inbox.KindDecision:
 		b.submitDecision(ctx, d, ack)
 	case inbox.KindPress:
@@ -94,71 +94,80 @@ func (b *Bot) command(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		return
 	}
 
-	a := b.ask(ctx, d, d.Text)
-	if a.Form != nil || strings.TrimSpace(d.Text) == "" {
-		b.openFormFor(d, ack, a)
+	answer := b.ask(ctx, d, d.Text)
+	if answer.Form != nil || strings.TrimSpace(d.Text) == "" {
+		b.openFormFor(d, ack, answer)
 		return
 	}
 
-	if a.Follows && !b.Away() { // While Slack accepts no messages, this answer is the only sign that the command has arrived.
+	// No answer is needed if the run's own message follows. But while Slack accepts no messages, the answer is the only sign that
+	// the command arrived.
+	if answer.Follows && !b.Away() {
 		ack(nil)
 		return
 	}
 
-	if refusal := b.client.Outages.Refusal(); refusal != nil && !a.Bad {
-		a.Small = strings.TrimSpace(a.Small + " Messages wait: " + refusal.Error() + ".")
+	if refusal := b.client.Outages.Refusal(); refusal != nil && !answer.Bad {
+		answer.Small = strings.TrimSpace(answer.Small + " Messages wait: " + refusal.Error() + ".")
 	}
 
-	b.answer(ctx, d, ack, a)
+	b.answer(ctx, d, ack, answer)
 }
 
-// mention answers a message that begins with the bot's mention, in the message's thread. plainText marks a direct message without
-// a command. Its answer is the help, which goes into a thread only if the message was written in one.
-func (b *Bot) mention(ctx context.Context, d inbox.Delivery, ack inbox.Ack, plainText bool) {
+// mention answers a message that begins with the bot's mention, in the message's thread. hasNoCommand marks a direct message
+// without a command. Its answer is the help, which goes into a thread only if the message was written in a thread.
+func (b *Bot) mention(ctx context.Context, d inbox.Delivery, ack inbox.Ack, hasNoCommand bool) {
 	text := b.threads.expandCommand(ctx, d)
-	a, late := b.threads.refuseLate(d, text)
+	answer, late := b.threads.refuseLate(d, text)
 	if !late {
-		a = b.ask(ctx, d, text)
+		answer = b.ask(ctx, d, text)
 	}
-	if plainText && !a.Bad {
-		a.Text = fmt.Sprintf(textTypeCommands, b.cfg.Slack.Command) + a.Text
+	if hasNoCommand && !answer.Bad {
+		answer.Text = fmt.Sprintf(textTypeCommands, b.cfg.Slack.Command) + answer.Text
 	}
 
 	// A message that is in no thread has its own timestamp as its thread.
-	if plainText && d.Thread == d.TS {
+	if hasNoCommand && d.Thread == d.TS {
 		d.Thread = ""
 	}
 
 	ack(nil) // The acknowledgement of an event can't carry an answer.
 	b.filter.recordMention(ctx, d)
-	b.reply(ctx, d, a)
+	b.reply(ctx, d, answer)
 }
 
 // openFormFor opens a form for an incomplete command. It acknowledges the command at once and opens the form in the background,
-// so that other commands don't wait.
-func (b *Bot) openFormFor(d inbox.Delivery, ack inbox.Ack, a reply.Answer) {
+// so that other commands don't wait. answer is the engine's answer to the command, and contains what the person typed so far.
+func (b *Bot) openFormFor(d inbox.Delivery, ack inbox.Ack, answer reply.Answer) {
 	req := model.Request{}
-	if a.Form != nil {
-		req = *a.Form
+	if answer.Form != nil {
+		req = *answer.Form
 	}
-	// Slack opens a modal only for a trigger. Without one, or if the pool is full, the person gets the answer as text.
-	if d.Trigger == "" || !b.others.submit(func(ctx context.Context) { b.offerForm(ctx, d, req, a) }) {
-		b.answer(context.Background(), d, ack, a)
+
+	// Slack opens a modal only for a trigger.
+	openForm := func(ctx context.Context) { b.offerForm(ctx, d, req, answer) }
+	if d.Trigger != "" && b.others.submit(openForm) {
+		ack(nil)
 		return
 	}
-	ack(nil)
+
+	// There is no trigger, or the pool is full, so the person gets the answer as text.
+	b.answer(context.Background(), d, ack, answer)
 }
 
-// hint explains how to give a command, to a person who has mentioned the bot without one. People also just talk about alsbot, so
-// each person gets at most one hint in ten minutes.
+// hint explains how to give a command, to a person who mentioned the bot without a command. People also just talk about alsbot,
+// so each person gets at most one hint in ten minutes.
 func (b *Bot) hint(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
-	if d.User != b.client.BotUser() && b.filter.dedup.firstTime("hint "+d.User, time.Now()) {
-		if _, refused := b.filter.refuseSender(ctx, d); !refused {
-			b.answerPrivately(ctx, d, ack, reply.Answer{Text: fmt.Sprintf(textNoCommand, b.cfg.Slack.Command)})
-			return
-		}
+	if d.User == b.client.BotUser() || !b.filter.dedup.firstTime("hint "+d.User, time.Now()) {
+		ack(nil)
+		return
 	}
-	ack(nil)
+	if _, refused := b.filter.refuseSender(ctx, d); refused {
+		ack(nil)
+		return
+	}
+
+	b.answerPrivately(ctx, d, ack, reply.Answer{Text: fmt.Sprintf(textNoCommand, b.cfg.Slack.Command)})
 }
 
 // ask passes a command to the engine. If the engine fails, the answer says so.
@@ -175,24 +184,28 @@ func (s *services) ask(ctx context.Context, d inbox.Delivery, text string) reply
 		origin.ResponseURL = d.ResponseURL
 	}
 
-	a, err := s.engine.Ask(ctx, reply.Ask{
+	answer, err := s.engine.Ask(ctx, reply.Ask{
 		Key: d.Key(), By: d.Principal(), Text: text, Origin: origin, Shown: action.ParseShown(d.ShownPlan),
 		Offered: strings.HasPrefix(d.Action, action.OfferPrefix),
 	})
 	if err != nil {
 		return s.failure(d, err)
 	}
-	return a
+	return answer
 }
 
 // failure turns an error into an answer. An internal error is logged under a random ID, and the answer gives only that ID.
 func (s *services) failure(d inbox.Delivery, err error) reply.Answer {
-	if errors.As(err, new(*model.Refusal)) || isUnknownRun(err) {
+	_, isRefusal := errors.AsType[*model.Refusal](err)
+	if isRefusal || isUnknownRun(err) {
 		return reply.Answer{Bad: true, Text: err.Error()}
 	}
-	id := strings.ToLower(rand.Text()[:8])
+
+	const idLength = 8
+	id := strings.ToLower(rand.Text()[:idLength])
 	d.Logger(s.log).Error("answering a delivery", "id", id, "channel", d.Channel,
 		"text", s.render.Cleaner.Line(d.Text), "action", d.Action, "error", err)
+
 	if errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrLost) {
 		return reply.Answer{Bad: true, Text: textNoStore(id)}
 	}
@@ -227,23 +240,29 @@ func (b *Bot) answerPrivately(ctx context.Context, d inbox.Delivery, ack inbox.A
 	b.answer(ctx, d, ack, a)
 }
 
-// ackPayload renders an answer so that it fits into an acknowledgement.
+// ackPayload renders an answer so that it fits into an acknowledgement. It halves the length of the text until the payload is small
+// enough, or the text is too short to cut further.
 func (b *Bot) ackPayload(a reply.Answer) (json.RawMessage, error) {
-	as := slack.ResponseTypeEphemeral
+	const minLength = 200
+
+	responseType := slack.ResponseTypeEphemeral
 	if a.Public {
-		as = slack.ResponseTypeInChannel
+		responseType = slack.ResponseTypeInChannel
 	}
-	for most := view.MaxMessage; ; most /= 2 {
-		payload, err := json.Marshal(slackapi.Response(b.render.AnswerInAck(a, most), as))
-		if err != nil || len(payload) <= slackapi.MaxAck || most < 200 {
-			return payload, err
+
+	for maxLength := view.MaxMessage; ; maxLength /= 2 {
+		payload, err := json.Marshal(slackapi.Response(b.render.AnswerInAck(a, maxLength), responseType))
+		if err != nil {
+			return nil, err
+		}
+		if len(payload) <= slackapi.MaxAck || maxLength < minLength {
+			return payload, nil
 		}
 	}
 }
 
-// reply sends an answer after the acknowledgement: to the response URL, into
-// the thread of a mention, or privately in the channel. If that fails, or there
-// is no channel, the answer is a direct message.
+// reply sends an answer after the acknowledgement: to the response URL, into the thread of a mention, privately in the channel, or
+// in a modal over the Home tab. If that fails, or none of them exists, the answer is sent as a direct message.
 func (b *Bot) reply(ctx context.Context, d inbox.Delivery, a reply.Answer) {
 	if a.Private && d.Kind == inbox.KindMention {
 		d.Kind = inbox.KindPress // The answer to a press is shown only to the person who pressed.
@@ -257,28 +276,35 @@ func (b *Bot) reply(ctx context.Context, d inbox.Delivery, a reply.Answer) {
 	ctx, cancel := context.WithTimeout(ctx, replyLimit)
 	defer cancel()
 
-	m := b.render.Answer(a, view.MaxMessage)
+	message := b.render.Answer(a, view.MaxMessage)
 	err := errors.New("there is no way to answer")
 	switch {
 	case d.ResponseURL != "":
-		err = b.client.Respond(ctx, d.ResponseURL, m)
+		err = b.client.Respond(ctx, d.ResponseURL, message)
 	case d.Kind == inbox.KindMention:
-		_, err = b.client.Post(ctx, slackapi.MessageRef{Channel: d.Channel, TS: d.Thread}, m)
+		_, err = b.client.Post(ctx, slackapi.MessageRef{Channel: d.Channel, TS: d.Thread}, message)
 	case d.Channel != "":
-		err = b.client.PostEphemeral(ctx, d.Channel, d.User, m)
-	case d.OnHome && b.client.OpenView(ctx, d.Trigger, b.render.Note("alsbot", a.Text)) == nil:
-		return
+		err = b.client.PostEphemeral(ctx, d.Channel, d.User, message)
+	case d.OnHome:
+		if b.client.OpenView(ctx, d.Trigger, b.render.Note("alsbot", a.Text)) == nil {
+			return
+		}
 	}
+
 	if err != nil && d.User != "" {
 		if d.Channel != "" {
 			d.Logger(b.log).Warn("an answer can't be shown where it was asked for; sending a direct message", "channel", d.Channel, "error", err)
 		}
-		err = b.client.PostDirect(ctx, d.User, m)
+		err = b.client.PostDirect(ctx, d.User, message)
 	}
+
 	if err != nil {
 		d.Logger(b.log).Warn("answering", "channel", d.Channel, "error", err, "answer", b.render.Cleaner.Line(a.Text))
 	}
 }
 
 // isUnknownRun reports whether err says that the store has no such run.
-func isUnknownRun(err error) bool { return errors.As(err, new(*runs.NotFoundError)) }
+func isUnknownRun(err error) bool {
+	_, ok := errors.AsType[*runs.NotFoundError](err)
+	return ok
+}

@@ -41,16 +41,17 @@ func (f *senderFilter) isMentionWithoutCommand(ctx context.Context, d inbox.Deli
 }
 
 // refuseSender refuses a delivery from a person outside the bot's workspace, or from a person who presses or mentions too often.
-// If the answer has no text, the person was told a moment ago and gets no answer.
-func (f *senderFilter) refuseSender(ctx context.Context, d inbox.Delivery) (no reply.Answer, refused bool) {
+// If the refusal has no text, the person was warned a moment ago and gets no answer.
+func (f *senderFilter) refuseSender(ctx context.Context, d inbox.Delivery) (refusal reply.Answer, refused bool) {
 	if !f.client.AwaitIdentity(ctx) {
 		return f.unanswered(textNotIdentified), true
 	}
-	if no, tooMany := f.limitSender(d); tooMany {
-		return no, true
+	if refusal, tooMany := f.limitSender(d); tooMany {
+		return refusal, true
 	}
 
-	if !f.client.IsOwnWorkspace(d.Team, d.Enterprise) && !f.client.IsOwnWorkspace(d.InstalledIn, "") {
+	isOwnWorkspace := f.client.IsOwnWorkspace(d.Team, d.Enterprise) || f.client.IsOwnWorkspace(d.InstalledIn, "")
+	if !isOwnWorkspace {
 		d.Logger(f.log).Warn("a delivery from another workspace", "team", d.Team)
 		if f.client.IsOrgWide() {
 			return reply.Answer{Bad: true, Text: "Nothing changed: " + slackapi.ErrOrgWide.Error()}, true
@@ -64,12 +65,12 @@ func (f *senderFilter) refuseSender(ctx context.Context, d inbox.Delivery) (no r
 	ctx, cancel := context.WithTimeout(ctx, personLimit)
 	defer cancel()
 
-	stranger, err := f.client.IsStranger(ctx, d.User, d.UserTeams)
+	isStranger, err := f.client.IsStranger(ctx, d.User, d.UserTeams)
 	switch {
 	case err != nil:
 		d.Logger(f.log).Warn("looking up the workspace of a person", "error", err)
 		return f.unanswered(textPersonUnknown), true
-	case stranger:
+	case isStranger:
 		d.Logger(f.log).Warn("a delivery from a person of another organization", "teams", d.UserTeams)
 		return reply.Answer{Bad: true, Text: textStranger}, true
 	}
@@ -77,7 +78,8 @@ func (f *senderFilter) refuseSender(ctx context.Context, d inbox.Delivery) (no r
 	return reply.Answer{}, false
 }
 
-// unanswered refuses a delivery because Slack hasn't answered. The text is for a fault that may pass.
+// unanswered returns the refusal of a delivery whose sender can't be checked, because Slack didn't answer. text describes a temporary
+// fault. If Slack refuses the bot's token, the refusal says that instead.
 func (f *senderFilter) unanswered(text string) reply.Answer {
 	if refusal := f.client.Outages.Refusal(); refusal != nil {
 		text = "Nothing started: " + refusal.Error() + "."
@@ -86,84 +88,87 @@ func (f *senderFilter) unanswered(text string) reply.Answer {
 }
 
 // auditRefusal puts a refusal that never reached the engine into the audit log, and returns it.
-func (f *senderFilter) auditRefusal(ctx context.Context, d inbox.Delivery, no reply.Answer) reply.Answer {
+func (f *senderFilter) auditRefusal(ctx context.Context, d inbox.Delivery, refusal reply.Answer) reply.Answer {
 	what := d.Text
 	if d.Action != "" {
 		what = d.Action + " " + d.Value
 	}
-	if err := f.engine.Refused(ctx, runs.Refusal{By: d.Principal(), What: what, Why: no.Text}); err != nil && ctx.Err() == nil {
+
+	err := f.engine.Refused(ctx, runs.Refusal{By: d.Principal(), What: what, Why: refusal.Text})
+	if err != nil && ctx.Err() == nil {
 		d.Logger(f.log).Error("recording a refusal in the audit log", "error", err)
 	}
-	return no
+
+	return refusal
 }
 
-// limitSender refuses a person who has pressed buttons or mentioned the bot too often. Slash commands have no limit, because
-// their answers travel in the acknowledgement and need no call of Slack.
-func (f *senderFilter) limitSender(d inbox.Delivery) (no reply.Answer, tooMany bool) {
+// limitSender refuses a person who pressed buttons or mentioned the bot too often. The refusal is empty if the person was warned
+// a moment ago. Slash commands have no limit, because their answers travel in the acknowledgement and need no call of Slack.
+func (f *senderFilter) limitSender(d inbox.Delivery) (refusal reply.Answer, tooMany bool) {
 	limits := &f.presses
-	words := textTooMany
+	warning := textTooMany
 	switch d.Kind {
-	case inbox.KindPress, inbox.KindDecision, inbox.KindForm, inbox.KindHome:
+	case inbox.KindPress, inbox.KindDecision, inbox.KindForm, inbox.KindHome: // These kinds count as presses.
 	case inbox.KindMention:
 		limits = &f.mentions
-		words = textTooManyMentions
+		warning = textTooManyMentions
 	case inbox.KindSuggest:
 		limits = &f.typing
 	case inbox.KindCommand, inbox.KindIgnored:
 		return reply.Answer{}, false
 	}
 
-	ok, tell := limits.allow(d.User, time.Now())
+	ok, shouldWarn := limits.allow(d.User, time.Now())
 	if ok {
 		return reply.Answer{}, false
 	}
 
 	d.Logger(f.log).Warn("a person presses buttons or mentions alsbot too often")
-	if tell {
-		no = reply.Answer{Bad: true, Text: words}
+	if shouldWarn {
+		refusal = reply.Answer{Bad: true, Text: warning}
 	}
-	return no, true
+	return refusal, true
 }
 
 const (
 	pressEvery = 3 * time.Second  // A person may press this often on average.
 	pressBurst = 20               // A person may press this many times at once.
-	warnEvery  = 10 * time.Second // A person above the limit is told so at most this often.
+	warnEvery  = 10 * time.Second // A person above the limit is warned at most this often.
 )
 
 // userLimits is a rate limit for each person. Anybody can press a button or mention the bot, and each time alsbot calls Slack.
 // One person must not use up the calls that Slack allows for the whole workspace.
 type userLimits struct {
 	mu     sync.Mutex
-	people map[string]*userLimit // has one entry for each person who has ever pressed
+	people map[string]*userLimit // contains an entry for each person who ever pressed
 }
 
 type userLimit struct {
 	limiter *rate.Limiter
-	warned  time.Time // when the person was last told about the limit
+	warned  time.Time // when the person was last warned about the limit
 }
 
-// allow reports whether a person may press now. If not, tell reports whether to say so, which happens only once in warnEvery.
-func (l *userLimits) allow(user string, now time.Time) (ok, tell bool) {
+// allow reports whether a person may press now. If not, shouldWarn is true at most once in warnEvery.
+func (l *userLimits) allow(user string, now time.Time) (ok, shouldWarn bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	p := l.people[user]
-	if p == nil {
+	person := l.people[user]
+	if person == nil {
 		if l.people == nil {
 			l.people = make(map[string]*userLimit)
 		}
-		p = &userLimit{limiter: rate.NewLimiter(rate.Every(pressEvery), pressBurst)}
-		l.people[user] = p
+		person = &userLimit{limiter: rate.NewLimiter(rate.Every(pressEvery), pressBurst)}
+		l.people[user] = person
 	}
 
-	if p.limiter.AllowN(now, 1) {
+	if person.limiter.AllowN(now, 1) {
 		return true, false
 	}
 
-	tell = now.Sub(p.warned) >= warnEvery
-	if tell {
-		p.warned = now
+	shouldWarn = now.Sub(person.warned) >= warnEvery
+	if shouldWarn {
+		person.warned = now
 	}
-	return false, tell
+	return false, shouldWarn
 }

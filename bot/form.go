@@ -21,6 +21,9 @@ import (
 // viewDelay is how long Slack may take to show the modal that came with an acknowledgement. An earlier update would be lost.
 const viewDelay = 500 * time.Millisecond
 
+// anyViewHash makes Slack replace a modal whatever the modal shows now.
+const anyViewHash = ""
+
 // form handles what a person did with a form. A form is opened by the slash command alone, by an incomplete command, by a
 // shortcut or by a button. A submitted form becomes the text of a command, which is checked, answered and recorded as if the
 // person had typed it.
@@ -40,20 +43,26 @@ func (b *Bot) form(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	}
 }
 
-// offerForm opens a form that is filled in with req. If that fails, the person gets the answer instead.
-func (b *Bot) offerForm(ctx context.Context, d inbox.Delivery, req model.Request, instead reply.Answer) {
-	f, err := b.engine.Form(ctx, d.Principal(), req, d.Channel)
-	if no, ok := errors.AsType[*model.Refusal](err); ok {
-		b.reply(ctx, d, reply.Answer{Bad: true, Text: no.Error()})
+// offerForm opens a form that is filled in with req. If the engine refuses the form, the person gets that refusal. If anything
+// else fails, the person gets fallback.
+func (b *Bot) offerForm(ctx context.Context, d inbox.Delivery, req model.Request, fallback reply.Answer) {
+	fail := func(err error) {
+		d.Logger(b.log).Warn("opening a form", "error", err)
+		b.reply(ctx, d, fallback)
+	}
+
+	form, err := b.engine.Form(ctx, d.Principal(), req, d.Channel)
+	if refusal, ok := errors.AsType[*model.Refusal](err); ok {
+		b.reply(ctx, d, reply.Answer{Bad: true, Text: refusal.Error()})
+		return
+	}
+	if err != nil {
+		fail(err)
 		return
 	}
 
-	if err == nil {
-		err = b.showModal(ctx, d, b.render.Form(f, d.Channel))
-	}
-	if err != nil {
-		d.Logger(b.log).Warn("opening a form", "error", err)
-		b.reply(ctx, d, instead)
+	if err := b.showModal(ctx, d, b.render.Form(form, d.Channel)); err != nil {
+		fail(err)
 	}
 }
 
@@ -77,27 +86,34 @@ func (b *Bot) formPrefill(ctx context.Context, d inbox.Delivery) model.Request {
 	return req
 }
 
-// rebuildForm renders a form again after the person has chosen something. If they have chosen again meanwhile, Slack refuses this
-// update, and the later one counts.
+// rebuildForm renders a form again after the person chose something. If they chose again meanwhile, Slack refuses this update with
+// a hash conflict. That is no fault, because the later choice causes its own update.
 func (b *Bot) rebuildForm(ctx context.Context, d inbox.Delivery) {
-	f, err := b.engine.Form(ctx, d.Principal(), view.FormRequest(d.Inputs, b.engine.Commands()), d.Channel)
-	if err == nil {
-		err = b.client.UpdateView(ctx, d.ViewID, d.ViewHash, b.render.WithInputs(d.Inputs).Form(f, d.Channel))
-	}
+	err := b.updateForm(ctx, d)
 	if err != nil && slackapi.Classify(err).Code != "hash_conflict" {
 		d.Logger(b.log).Warn("building a form again", "error", err)
 	}
 }
 
-// suggest returns the options of a long list that match what a person types.
+// updateForm replaces an open form by the form that fits the person's current inputs.
+func (b *Bot) updateForm(ctx context.Context, d inbox.Delivery) error {
+	form, err := b.engine.Form(ctx, d.Principal(), view.FormRequest(d.Inputs, b.engine.Commands()), d.Channel)
+	if err != nil {
+		return err
+	}
+
+	return b.client.UpdateView(ctx, d.ViewID, d.ViewHash, b.render.WithInputs(d.Inputs).Form(form, d.Channel))
+}
+
+// suggest returns the options of a long list that match what a person types. A refused sender gets an empty list.
 func (b *Bot) suggest(ctx context.Context, d inbox.Delivery) json.RawMessage {
 	options := []*slack.OptionBlockObject{}
 	if _, refused := b.filter.refuseSender(ctx, d); !refused {
-		f, err := b.engine.Form(ctx, d.Principal(), view.FormRequest(d.Inputs, b.engine.Commands()), d.Channel)
+		form, err := b.engine.Form(ctx, d.Principal(), view.FormRequest(d.Inputs, b.engine.Commands()), d.Channel)
 		if err != nil {
 			d.Logger(b.log).Warn("suggesting options", "error", err)
 		}
-		options = b.render.MatchingOptions(f, d.Action, d.Text)
+		options = b.render.MatchingOptions(form, d.Action, d.Text)
 	}
 	return toJSON(map[string]any{"options": options})
 }
@@ -109,8 +125,8 @@ func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	if err != nil {
 		why := err.Error()
 		// Leave out the advice on how to type the command, which is useless in a form.
-		if no := (*model.Refusal)(nil); errors.As(err, &no) && no.Lacks {
-			why = prose.Sentence(no.Text)
+		if refusal, ok := errors.AsType[*model.Refusal](err); ok && refusal.Lacks {
+			why = prose.Sentence(refusal.Text)
 		}
 		ack(toJSON(slack.NewErrorsViewSubmissionResponse(view.FormErrors(d.Inputs, why))))
 		return
@@ -124,26 +140,33 @@ func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		return
 	}
 
-	wait := b.render.PlanPending()
-	if !ack(toJSON(slack.NewUpdateViewSubmissionResponse(&wait))) {
+	// Planning may take longer than Slack waits for the acknowledgement, so the modal first says that the plan is being made.
+	pending := b.render.PlanPending()
+	if !ack(toJSON(slack.NewUpdateViewSubmissionResponse(&pending))) {
 		return
 	}
 
 	grace.Sleep(ctx, viewDelay)
-	var view slack.ModalViewRequest
-	if p, err := b.engine.Preview(ctx, d.Principal(), typed, d.Channel); err != nil {
-		view = b.render.PlanFailed(b.failure(d, err).Text)
+	b.showPlan(ctx, d, typed)
+}
+
+// showPlan plans a command, and replaces the content of the delivery's modal by the plan, or by the reason why there is no plan.
+func (b *Bot) showPlan(ctx context.Context, d inbox.Delivery, command string) {
+	var modal slack.ModalViewRequest
+	preview, err := b.engine.Preview(ctx, d.Principal(), command, d.Channel)
+	if err != nil {
+		modal = b.render.PlanFailed(b.failure(d, err).Text)
 	} else {
-		view = b.render.WithPromotion(b.engine.Promotion(ctx, p.Run)).Preview(p, d.Channel)
+		modal = b.render.WithPromotion(b.engine.Promotion(ctx, preview.Run)).Preview(preview, d.Channel)
 	}
 
-	const anyVersion = "" // Without a hash, the modal is replaced whatever it shows now.
-	if err := b.client.UpdateView(ctx, d.ViewID, anyVersion, view); err != nil {
+	if err := b.client.UpdateView(ctx, d.ViewID, anyViewHash, modal); err != nil {
 		d.Logger(b.log).Warn("showing a plan in a form", "error", err)
 		b.reply(ctx, d, reply.Answer{Bad: true, Text: textNoPlan})
 	}
 }
 
+// toJSON encodes a payload for Slack. It returns nil if that fails.
 func toJSON(v any) json.RawMessage {
 	raw, err := json.Marshal(v)
 	// Encoding the types of slack-go doesn't fail.
@@ -154,9 +177,9 @@ func toJSON(v any) json.RawMessage {
 }
 
 // showModal opens a modal in answer to a delivery. If a button in another modal was pressed, the new modal goes on top of it.
-func (b *Bot) showModal(ctx context.Context, d inbox.Delivery, v slack.ModalViewRequest) error {
+func (b *Bot) showModal(ctx context.Context, d inbox.Delivery, modal slack.ModalViewRequest) error {
 	if d.ViewID != "" && d.Kind != inbox.KindForm {
-		return b.client.PushView(ctx, d.Trigger, v)
+		return b.client.PushView(ctx, d.Trigger, modal)
 	}
-	return b.client.OpenView(ctx, d.Trigger, v)
+	return b.client.OpenView(ctx, d.Trigger, modal)
 }

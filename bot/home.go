@@ -34,7 +34,7 @@ const (
 	maxOpenHomes     = 50
 )
 
-// homeTabs keeps the Home tabs up to date that people have opened recently.
+// homeTabs keeps the recently opened Home tabs up to date.
 type homeTabs struct {
 	*services
 	mu   sync.Mutex
@@ -47,28 +47,27 @@ type homeTab struct {
 	shown  [sha256.Size]byte // the hash of the content that was published last
 }
 
-// openHome publishes a person's Home tab and keeps it up to date for a while. If the person has chosen a cluster in the tab's
-// menu, the delivery's value names that cluster.
+// openHome publishes a person's Home tab and keeps it up to date for a while. If the person chose a cluster in the tab's menu, the
+// delivery's value names that cluster.
 func (hs *homeTabs) openHome(ctx context.Context, d inbox.Delivery) {
 	hs.mu.Lock()
 	if hs.open == nil {
 		hs.open = map[string]homeTab{}
 	}
 
-	maps.DeleteFunc(hs.open, func(_ string, h homeTab) bool { return time.Since(h.opened) > homeRefreshFor })
+	maps.DeleteFunc(hs.open, func(_ string, tab homeTab) bool { return time.Since(tab.opened) > homeRefreshFor })
 	if _, known := hs.open[d.User]; known || len(hs.open) < maxOpenHomes {
 		hs.open[d.User] = homeTab{opened: time.Now(), chosen: d.Value}
 	}
-
 	hs.mu.Unlock()
+
 	var nothingShown [sha256.Size]byte // No content has this hash, so the tab is published in any case.
 	hs.publishHome(ctx, d, nothingShown)
 }
 
-// refreshHomes publishes the open Home tabs whose content has changed, until ctx
-// ends.
+// refreshHomes publishes the open Home tabs whose content changed, until ctx ends.
 func (hs *homeTabs) refreshHomes(ctx context.Context) error {
-	changed := hs.engine.OutboxChanged(ctx)
+	outboxRows := hs.engine.OutboxChanged(ctx)
 	schedules := hs.st.Watch(ctx, runs.Schedules.Name)
 	contacts := hs.st.Watch(ctx, report.ContactsBucket)
 	readings := hs.st.Watch(ctx, report.ReadingsBucket)
@@ -77,7 +76,7 @@ func (hs *homeTabs) refreshHomes(ctx context.Context) error {
 
 	for {
 		select {
-		case <-changed:
+		case <-outboxRows:
 		case <-mutes:
 		case <-changelogs:
 		case <-schedules:
@@ -94,38 +93,40 @@ func (hs *homeTabs) refreshHomes(ctx context.Context) error {
 		hs.mu.Lock()
 		open := maps.Clone(hs.open)
 		hs.mu.Unlock()
-		for user, h := range open {
-			if time.Since(h.opened) < homeRefreshFor {
-				hs.publishHome(ctx, inbox.Delivery{User: user}, h.shown)
+
+		for user, tab := range open {
+			if time.Since(tab.opened) < homeRefreshFor {
+				hs.publishHome(ctx, inbox.Delivery{User: user}, tab.shown)
 			}
 		}
 	}
 }
 
-// publishHome publishes a person's Home tab, unless the hash of its content equals shown.
+// publishHome publishes a person's Home tab, unless its content is unchanged. shown is the hash of what the tab shows now.
 func (hs *homeTabs) publishHome(ctx context.Context, d inbox.Delivery, shown [sha256.Size]byte) {
-	h, err := hs.engine.Home(ctx, d.Principal())
-	var no *model.Refusal
-	var view slack.HomeTabViewRequest
+	home, err := hs.engine.Home(ctx, d.Principal())
+	refusal, isRefused := errors.AsType[*model.Refusal](err)
+
+	var page slack.HomeTabViewRequest
 	switch {
-	case errors.As(err, &no):
-		view = hs.render.HomeRefused(no.Error())
+	case isRefused:
+		page = hs.render.HomeRefused(refusal.Error())
 	case err != nil:
 		d.Logger(hs.log).Error("making a Home tab", "error", err)
 		return
 	default:
 		hs.mu.Lock()
-		h.Chosen = cmp.Or(d.Value, hs.open[d.User].chosen)
+		home.Chosen = cmp.Or(d.Value, hs.open[d.User].chosen)
 		hs.mu.Unlock()
-		view = hs.render.Home(h, time.Now())
+		page = hs.render.Home(home, time.Now())
 	}
 
-	hash := sha256.Sum256(toJSON(view))
+	hash := sha256.Sum256(toJSON(page))
 	if hash == shown {
 		return
 	}
 
-	if err := hs.client.PublishHome(ctx, d.User, hs.render.WithTimestamp(view, time.Now())); err != nil {
+	if err := hs.client.PublishHome(ctx, d.User, hs.render.WithTimestamp(page, time.Now())); err != nil {
 		d.Logger(hs.log).Warn("publishing a Home tab", "error", err)
 		return
 	}
@@ -133,24 +134,26 @@ func (hs *homeTabs) publishHome(ctx context.Context, d inbox.Delivery, shown [sh
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 
-	if h, ok := hs.open[d.User]; ok {
-		h.shown = hash
-		hs.open[d.User] = h
+	if tab, ok := hs.open[d.User]; ok {
+		tab.shown = hash
+		hs.open[d.User] = tab
 	}
 }
 
-// pressHome handles a button on the Home tab that is about a cluster or a schedule.
+// pressHome handles a button on the Home tab that is about a cluster or a schedule. value is the name of the cluster or schedule.
+// "Run now" adds a digest of the schedule's command, so that a schedule that changed since the tab was shown doesn't run.
 func (b *Bot) pressHome(ctx context.Context, d inbox.Delivery, value string) (reply.Answer, error) {
-	name, shown, hasDigest := strings.Cut(value, " ")
+	name, digest, hasDigest := strings.Cut(value, " ")
 	needsDigest := d.Action == action.RunNow
-	if name == "" || strings.ContainsAny(name, "\t\n") || hasDigest != needsDigest {
+	isValidName := name != "" && !strings.ContainsAny(name, "\t\n")
+	if !isValidName || hasDigest != needsDigest {
 		return reply.Answer{}, errUnknownButton
 	}
 
-	isShown := func(s config.Schedule) bool {
-		return s.Name == name && action.CommandDigest(schedule.CommandOf(s)) == shown
+	isShownSchedule := func(s config.Schedule) bool {
+		return s.Name == name && action.CommandDigest(schedule.CommandOf(s)) == digest
 	}
-	if needsDigest && !slices.ContainsFunc(b.cfg.SchedulesAsWritten(), isShown) {
+	if needsDigest && !slices.ContainsFunc(b.cfg.SchedulesAsWritten(), isShownSchedule) {
 		return reply.Answer{Bad: true, Text: fmt.Sprintf(textOldSchedule, name)}, nil
 	}
 
@@ -160,42 +163,51 @@ func (b *Bot) pressHome(ctx context.Context, d inbox.Delivery, value string) (re
 // renderRequest renders an approval request for a person who may see its cluster. If the plan is too long for the message and its
 // file isn't posted yet, the request has no Approve button here either.
 func (b *Bot) renderRequest(ctx context.Context, d inbox.Delivery, run string) (view.Message, error) {
-	r, a, err := b.engine.Visible(ctx, d.Principal(), run)
+	r, approval, err := b.engine.Visible(ctx, d.Principal(), run)
 	switch {
 	case err != nil:
 		return view.Message{}, err
-	case a == nil:
+	case approval == nil:
 		return view.Message{}, &model.Refusal{Text: "this run needs no approval"}
-	case !a.Filed: // The whole plan isn't a file in the request's thread.
-		a.Unshown = cmp.Or(a.Unshown, b.render.WhyPlanIsIncomplete(r))
+	case !approval.Filed: // The file with the whole plan is not in the request's thread.
+		approval.Unshown = cmp.Or(approval.Unshown, b.render.WhyPlanIsIncomplete(r))
 	}
 
 	frozen, err := b.engine.Waiting(ctx, r.ID)
-	return b.render.WithPromotion(b.engine.Promotion(ctx, r)).WithFreeze(frozen).Approval(r, *a), err
+	if err != nil {
+		return view.Message{}, err
+	}
+
+	return b.render.WithPromotion(b.engine.Promotion(ctx, r)).WithFreeze(frozen).Approval(r, *approval), nil
 }
 
 // review shows an approval request, or its outcome, in a modal.
 func (b *Bot) review(ctx context.Context, d inbox.Delivery, run string) (reply.Answer, error) {
-	m, err := b.renderRequest(ctx, d, run)
+	request, err := b.renderRequest(ctx, d, run)
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	modal := view.Review(m, run)
+
+	modal := view.Review(request, run)
 	if err := b.client.OpenView(ctx, d.Trigger, modal); err != nil {
 		d.Logger(b.log).Warn("showing a request", "run", run, "error", err)
 		return reply.Answer{Bad: true, Text: textNoForm}, nil
 	}
+
 	return reply.Answer{}, nil
 }
 
 // refreshReview updates the modal of an approval request after a press in it.
 func (b *Bot) refreshReview(ctx context.Context, d inbox.Delivery, run string) {
-	m, err := b.renderRequest(ctx, d, run)
-	if err == nil {
-		const anyVersion = "" // Without a hash, the modal is replaced whatever it shows now.
-		err = b.client.UpdateView(ctx, d.ViewID, anyVersion, view.Review(m, run))
-	}
+	warn := func(err error) { d.Logger(b.log).Warn("showing a request again", "run", run, "error", err) }
+
+	request, err := b.renderRequest(ctx, d, run)
 	if err != nil {
-		d.Logger(b.log).Warn("showing a request again", "run", run, "error", err)
+		warn(err)
+		return
+	}
+
+	if err := b.client.UpdateView(ctx, d.ViewID, anyViewHash, view.Review(request, run)); err != nil {
+		warn(err)
 	}
 }

@@ -14,19 +14,24 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// press carries out a press of a button and sends the answer to the person who
-// pressed. It acknowledges within a second, even if looking up rights takes
-// longer.
+// press carries out a press of a button and sends the answer to the person who pressed. It acknowledges within a second, even if
+// looking up rights takes longer.
 func (b *Bot) press(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
-	defer time.AfterFunc(pressAckAfter, func() { ack(nil) }).Stop()
-	a, err := b.runButton(ctx, d)
+	ackTimer := time.AfterFunc(pressAckAfter, func() { ack(nil) })
+	defer ackTimer.Stop()
+
+	answer, err := b.runButton(ctx, d)
 	if err != nil {
-		a = b.failure(d, err)
+		answer = b.failure(d, err)
 	}
-	if a.Follows && d.Channel != "" && !d.OnHome && !b.Away() { // An answer could arrive below the run's own message.
-		a = reply.Answer{}
+
+	// If the run's own message follows in the channel, send no answer. The answer could arrive below that message.
+	pressedInChannel := d.Channel != "" && !d.OnHome
+	if answer.Follows && pressedInChannel && !b.Away() {
+		answer = reply.Answer{}
 	}
-	b.answer(ctx, d, ack, a)
+
+	b.answer(ctx, d, ack, answer)
 }
 
 var errUnknownButton = &model.Refusal{Text: textUnknownButton}
@@ -36,11 +41,15 @@ func (b *Bot) runButton(ctx context.Context, d inbox.Delivery) (reply.Answer, er
 	ctx, cancel := context.WithTimeout(ctx, pressLimit)
 	defer cancel()
 
-	run, rest, _ := strings.Cut(d.Value, " ")
+	// The value is the ID of a run, or action.NoRun, and then an argument whose meaning depends on the button.
+	run, argument, _ := strings.Cut(d.Value, " ")
+	if run == "" {
+		return reply.Answer{}, errUnknownButton
+	}
+
 	switch {
-	case run == "":
 	case d.Action == action.Approve, d.Action == action.Reject, d.Action == action.Comment:
-		return b.pressDecision(ctx, d, run, rest)
+		return b.pressDecision(ctx, d, run, argument)
 	case d.Action == action.Share:
 		return b.share(ctx, d, run)
 	case d.Action == action.Review:
@@ -48,46 +57,54 @@ func (b *Bot) runButton(ctx context.Context, d inbox.Delivery) (reply.Answer, er
 	case action.IsRunButton(d.Action):
 		return b.ask(ctx, d, d.Action+" "+run), nil
 	case strings.HasPrefix(d.Action, action.OfferPrefix):
-		return b.acceptOffer(ctx, d, run, rest)
+		return b.acceptOffer(ctx, d, run, argument)
 	case strings.HasPrefix(d.Action, action.StepPrefix):
-		return b.ask(ctx, d, rest), nil
+		return b.ask(ctx, d, argument), nil
 	case strings.HasPrefix(d.Action, action.ChoicePrefix):
-		return b.acceptChoice(ctx, d, rest)
+		return b.acceptChoice(ctx, d, argument)
 	case action.IsHomeButton(d.Action):
-		return b.pressHome(ctx, d, rest)
+		return b.pressHome(ctx, d, argument)
 	}
 
 	return reply.Answer{}, errUnknownButton
 }
 
-// acceptOffer requests a command that a run has suggested, in the name of the person who pressed its button.
-func (b *Bot) acceptOffer(ctx context.Context, d inbox.Delivery, run, which string) (reply.Answer, error) {
+// acceptOffer requests a command that a run suggested, in the name of the person who pressed its button. indexText is the position
+// of the command among the run's offers, from 0.
+func (b *Bot) acceptOffer(ctx context.Context, d inbox.Delivery, run, indexText string) (reply.Answer, error) {
 	r, _, err := b.engine.Load(ctx, run)
-	if err != nil && !isUnknownRun(err) {
+	if err != nil && !isUnknownRun(err) { // An unknown run has no offers, so its button is refused below.
 		return reply.Answer{}, err
 	}
 
-	n, err := strconv.Atoi(which)
+	index, err := strconv.Atoi(indexText)
+	if err != nil {
+		return reply.Answer{}, errUnknownButton
+	}
 	offers := r.Offers()
-	if err != nil || n < 0 || n >= len(offers) {
+	if index < 0 || index >= len(offers) {
 		return reply.Answer{}, errUnknownButton
 	}
 
-	a := b.ask(ctx, d, offers[n])
-	// Name the command, because the person hasn't typed it and may now have to.
-	if a.Bad {
-		a.Text = "`" + offers[n] + "`: " + a.Text
+	answer := b.ask(ctx, d, offers[index])
+	// A refusal quotes the command, because the person didn't type it and may now have to.
+	if answer.Bad {
+		answer.Text = "`" + offers[index] + "`: " + answer.Text
 	}
 
-	return a, nil
+	return answer, nil
 }
 
 // acceptChoice runs the built-in command of a button. It refuses if a procedure in the config has since taken the command's name.
 func (b *Bot) acceptChoice(ctx context.Context, d inbox.Delivery, command string) (reply.Answer, error) {
 	req, err := grammar.Parse(command, b.engine.Commands())
-	if op, known := b.engine.Commands().Find(req.Operation); err != nil || !known || !op.Builtin {
+	if err != nil {
 		return reply.Answer{}, errUnknownButton
 	}
+	if op, known := b.engine.Commands().Find(req.Operation); !known || !op.Builtin {
+		return reply.Answer{}, errUnknownButton
+	}
+
 	return b.ask(ctx, d, command), nil
 }
 
@@ -99,9 +116,10 @@ func (b *Bot) share(ctx context.Context, d inbox.Delivery, run string) (reply.An
 		return reply.Answer{}, err
 	}
 
-	ch, err := b.client.ChannelInfo(ctx, r.Origin.Channel)
+	channel, err := b.client.ChannelInfo(ctx, r.Origin.Channel)
 	lacksPermission := slackapi.Classify(err).Code == "missing_scope"
-	if !lacksPermission && (err != nil || ch.IsExtShared || ch.IsPendingExtShared) {
+	mayBeExternal := err != nil || channel.IsExtShared || channel.IsPendingExtShared
+	if mayBeExternal && !lacksPermission {
 		b.log.Warn("a result is not shared", "run", run, "channel", r.Origin.Channel, "error", err)
 		return reply.Answer{Bad: true, Text: textNotShared}, nil
 	}

@@ -1,18 +1,28 @@
 package bot
 
 import (
-	"slices"
 	"strings"
 
 	"alsbot/bot/setupchat"
-	"alsbot/internal/model"
 )
 
-// isForSetup reports whether a text is the line that `alsbot setup` asks for. A procedure that begins with the same word wins.
+// isForSetup reports whether a text is the line that `alsbot setup` asks for. If the name of a procedure begins with the same word,
+// the text is taken for that procedure instead.
 func (s *services) isForSetup(text string) bool {
-	begins := func(text string) bool {
-		words := strings.Fields(text)
-		return len(words) > 0 && strings.EqualFold(words[0], setupchat.Verb)
+	if !beginsWithSetupVerb(text) {
+		return false
 	}
-	return begins(text) && !slices.ContainsFunc(s.engine.Commands(), func(op model.Operation) bool { return begins(op.Name) })
+
+	for _, op := range s.engine.Commands() {
+		if beginsWithSetupVerb(op.Name) {
+			return false
+		}
+	}
+
+	return true
+}
+
+func beginsWithSetupVerb(text string) bool {
+	words := strings.Fields(text)
+	return len(words) > 0 && strings.EqualFold(words[0], setupchat.Verb)
 }

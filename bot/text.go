@@ -30,13 +30,13 @@ const (
 // textTypeCommands goes above the help that answers plain text in the Messages tab.
 const textTypeCommands = "Nothing started. Begin a command with `%[1]s`, as in `%[1]s status`.\n"
 
-// textInternalError is the answer if alsbot itself has failed. id finds the error in the log.
+// textInternalError is the answer if alsbot itself failed. id identifies the error in the log.
 func textInternalError(id string) string {
 	return "alsbot had an internal error and can't tell whether it accepted this. To check, type `runs`, then try again. " +
 		"If it keeps failing, give your alsbot admin this number: " + id + "."
 }
 
-// textNoStore is the answer if etcd didn't answer in time. id finds the error in the log.
+// textNoStore is the answer if etcd didn't answer in time. id identifies the error in the log.
 func textNoStore(id string) string {
 	return "alsbot's store, etcd, didn't answer, so alsbot can't tell whether it accepted this. Runs in progress continue. " +
 		"In a minute, type `runs` to check, then try again. In alsbot's log, this has the number " + id + "."

@@ -2,7 +2,6 @@ package bot
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -28,41 +27,59 @@ var threadCommands = map[string]string{
 // expandCommand returns the command that a mention stands for. A single word such as "retry" in the thread of a run applies to
 // that run, unless it would change something and the thread has other runs that could be meant.
 func (t threads) expandCommand(ctx context.Context, d inbox.Delivery) string {
-	command, short := threadCommands[strings.ToLower(strings.TrimSpace(d.Text))]
-	if !short {
+	command, isShorthand := threadCommands[strings.ToLower(strings.TrimSpace(d.Text))]
+	if !isShorthand {
 		return d.Text
 	}
+
 	op, _ := t.engine.Commands().Find(strings.TrimSpace(command))
-	changes := op.Effect(model.Request{}) != model.Read
-	if run := t.runAt(ctx, d, d.Thread); run != "" && (!changes || !t.hasOtherRuns(ctx, d)) {
-		return command + t.latestRun(ctx, d, run)
+	isChange := op.Effect(model.Request{}) != model.Read
+	run := t.runAt(ctx, d, d.Thread)
+	if run == "" {
+		return d.Text
 	}
-	return d.Text
+	if isChange && t.hasOtherRuns(ctx, d) {
+		return d.Text
+	}
+
+	return command + t.latestRun(ctx, d, run)
 }
 
-// hasOtherRuns reports whether a run's thread has other runs that a person might want to cancel or retry.
-func (t threads) hasOtherRuns(ctx context.Context, d inbox.Delivery) (others bool) {
-	if err := t.st.View(ctx, func(tx store.Tx) error {
-		var bad error
-		err := outbox.EachMessage(tx, func(id string, at slackapi.MessageRef) bool {
+// hasOtherRuns reports whether the thread of a mention contains other runs that "cancel" or "retry" could mean: runs in progress, or
+// changes. If the store fails, it reports true, so that no wrong run is chosen.
+func (t threads) hasOtherRuns(ctx context.Context, d inbox.Delivery) bool {
+	var hasOthers bool
+	err := t.st.View(ctx, func(tx store.Tx) error {
+		var getErr error
+		err := outbox.EachMessage(tx, func(id string, message slackapi.MessageRef) bool {
 			// A reply is newer than the first message of its thread, so older messages needn't be read.
-			if at.Channel != d.Channel || at.TS <= d.Thread {
+			if message.Channel != d.Channel || message.TS <= d.Thread {
 				return true
 			}
-			var r runs.Run
-			r, _, bad = runs.Get(tx, id)
-			isChange := r.Effect != model.Read && !r.Request.Dry
-			others = r.Origin.Thread == d.Thread && (!r.State.Final() || isChange)
-			return bad == nil && !others
-		})
 
-		return errors.Join(err, bad)
-	}); err != nil {
+			var r runs.Run
+			r, _, getErr = runs.Get(tx, id)
+			if getErr != nil {
+				return false
+			}
+
+			isChange := r.Effect != model.Read && !r.Request.Dry
+			couldBeMeant := !r.State.Final() || isChange
+			hasOthers = r.Origin.Thread == d.Thread && couldBeMeant
+			return !hasOthers
+		})
+		if err != nil {
+			return err
+		}
+
+		return getErr
+	})
+	if err != nil {
 		d.Logger(t.log).Error("looking up the runs of a thread", "error", err)
 		return true
 	}
 
-	return others
+	return hasOthers
 }
 
 // maxMentionAge is the age above which a mention may no longer change anything. Slack retries a delivery for minutes, and after
@@ -70,50 +87,66 @@ func (t threads) hasOtherRuns(ctx context.Context, d inbox.Delivery) (others boo
 const maxMentionAge = 10 * time.Minute
 
 // refuseLate refuses a change whose mention is older than maxMentionAge. Reads and dry runs do no harm, and are allowed.
-func (t threads) refuseLate(d inbox.Delivery, command string) (no reply.Answer, late bool) {
+func (t threads) refuseLate(d inbox.Delivery, command string) (refusal reply.Answer, late bool) {
 	written := time.Unix(unixSeconds(d.TS), 0)
+	if d.TS == "" || time.Since(written) < maxMentionAge {
+		return reply.Answer{}, false
+	}
+
 	req, err := grammar.ParseForAnyKind(command, t.engine.Commands())
-	if err != nil || d.TS == "" || time.Since(written) < maxMentionAge {
-		return no, false
+	if err != nil { // The engine explains the mistake.
+		return reply.Answer{}, false
 	}
-	if op, _ := t.engine.Commands().Find(req.Operation); req.Dry || op.Effect(req) == model.Read {
-		return no, false
+	op, _ := t.engine.Commands().Find(req.Operation)
+	if req.Dry || op.Effect(req) == model.Read {
+		return reply.Answer{}, false
 	}
+
 	return reply.Answer{Bad: true, Text: fmt.Sprintf(textLateMention, written.UTC().Format("2006-01-02 15:04 MST"))}, true
 }
 
-// latestRun returns the newest run in the thread that run has started. Consecutive failures of a schedule share one thread.
-func (t threads) latestRun(ctx context.Context, d inbox.Delivery, run string) string {
-	last := run
-	if err := t.st.View(ctx, func(tx store.Tx) error {
-		first, _, err := runs.Get(tx, run)
-		if err != nil || first.By.Source != runs.FromSchedule {
+// latestRun returns the ID of the newest run in the thread that begins with the message of firstRun. That is firstRun itself, unless
+// a schedule started it: consecutive failures of a schedule share one thread.
+func (t threads) latestRun(ctx context.Context, d inbox.Delivery, firstRun string) string {
+	latestID := firstRun
+	err := t.st.View(ctx, func(tx store.Tx) error {
+		first, _, err := runs.Get(tx, firstRun)
+		if err != nil {
 			return err
 		}
+		if first.By.Source != runs.FromSchedule {
+			return nil
+		}
 
-		s, _, err := runs.Schedules.Get(tx, t.cfg.ScheduleKey(first.By.ID, first.Request.Cluster))
-		if err != nil || s.Run == "" {
+		scheduleState, _, err := runs.Schedules.Get(tx, t.cfg.ScheduleKey(first.By.ID, first.Request.Cluster))
+		if err != nil {
 			return err
 		}
-
-		newest, ok, err := runs.Get(tx, s.Run)
-		if ok && newest.Series == run {
-			last = newest.ID
+		if scheduleState.Run == "" {
+			return nil
 		}
-		return err
-	}); err != nil {
-		d.Logger(t.log).Error("looking up the last run of a thread", "run", run, "error", err)
+
+		newest, ok, err := runs.Get(tx, scheduleState.Run)
+		if err != nil {
+			return err
+		}
+		if ok && newest.Series == firstRun {
+			latestID = newest.ID
+		}
+		return nil
+	})
+	if err != nil {
+		d.Logger(t.log).Error("looking up the last run of a thread", "run", firstRun, "error", err)
 	}
 
-	return last
+	return latestID
 }
 
-// runAt returns the run whose message has this timestamp in the delivery's channel, or
-// "".
+// runAt returns the ID of the run whose message has the timestamp ts in the delivery's channel, or "".
 func (t threads) runAt(ctx context.Context, d inbox.Delivery, ts string) (run string) {
 	err := t.st.View(ctx, func(tx store.Tx) error {
-		return outbox.EachMessage(tx, func(id string, at slackapi.MessageRef) bool {
-			if at.Channel == d.Channel && at.TS == ts {
+		return outbox.EachMessage(tx, func(id string, message slackapi.MessageRef) bool {
+			if message.Channel == d.Channel && message.TS == ts {
 				run = id
 			}
 			return run == ""

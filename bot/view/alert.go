@@ -16,7 +16,7 @@ const (
 	buttonMute = "Mute…"
 	muteTitle  = "Mute for 14 days?"
 	muteText   = "The daily report then lists this as known. Nobody is called for it, and monitoring is quiet about it. To end that, type unmute."
-	// The mute of an outage ends with it.
+	// These texts are for the mute of an outage, which ends when the outage ends.
 	muteOutageTitle = "Mute this outage?"
 	muteOutageText  = "Nobody is called for it, and monitoring is quiet about it. The mute ends with this outage, or after 14 days. " +
 		"The next outage calls again."
@@ -25,7 +25,8 @@ const (
 	maxStepValue = 1990
 )
 
-// Alert renders a message about a cluster's problems. asOf ends the text of one that comes late, and is empty otherwise.
+// Alert renders a message about a cluster's problems. If the message is posted late, asOf says how old its facts are, and is
+// appended to the text. Otherwise asOf is empty.
 func (rd Renderer) Alert(m alert.Message, cluster, asOf string) Message {
 	card := rd.newCard()
 	first, rest := phrase.FirstSentence(m.Text)
@@ -41,24 +42,22 @@ func (rd Renderer) Alert(m alert.Message, cluster, asOf string) Message {
 	}
 
 	var buttons []slack.BlockElement
+	statusCommand := model.Cluster{Name: cluster}.Command("status")
 	for i, step := range m.Steps {
-		words := label.Button{Command: string(step), Here: cluster, SaysWhen: true}
-		if step == (model.Cluster{Name: cluster}).Command("status") {
-			words.Words = buttonCheckAgain
+		if len(step) > maxStepValue {
+			continue
 		}
-		if len(step) <= maxStepValue {
-			buttons = append(buttons, button(action.StepPrefix+strconv.Itoa(i), action.NoRun+" "+string(step), card.labelFor(words), i == 0))
-		}
-	}
 
-	if m.Mute != "" && len(m.Mute) <= maxStepValue {
-		mute := button(action.ChoicePrefix+"mute", action.NoRun+" "+string(m.Mute), buttonMute, false)
-		title, text := muteTitle, muteText
-		if m.MutesUntilSolved {
-			title, text = muteOutageTitle, muteOutageText
+		caption := label.Button{Command: string(step), Here: cluster, SaysWhen: true}
+		if step == statusCommand {
+			caption.Words = buttonCheckAgain
 		}
-		mute.Confirm = slack.NewConfirmationBlockObject(plainText(title, 100), plainText(text, 300), plainText(muteYes, 30), plainText(wordNotNow, 30))
-		buttons = append(buttons, mute)
+		isPrimary := i == 0
+		value := action.NoRun + " " + string(step)
+		buttons = append(buttons, button(action.StepPrefix+strconv.Itoa(i), value, card.labelFor(caption), isPrimary))
+	}
+	if m.Mute != "" && len(m.Mute) <= maxStepValue {
+		buttons = append(buttons, muteButton(m))
 	}
 
 	if len(m.Steps) > 0 {
@@ -68,4 +67,17 @@ func (rd Renderer) Alert(m alert.Message, cluster, asOf string) Message {
 		card.add(slack.NewActionBlock("steps", buttons...))
 	}
 	return card.finish(m.Icon + " " + phrase.Shorten(m.Text, maxLine))
+}
+
+// muteButton returns the button that mutes the problems of an alert. It asks for a confirmation, which says how long the mute lasts.
+func muteButton(m alert.Message) slack.BlockElement {
+	title, text := muteTitle, muteText
+	if m.MutesUntilSolved {
+		title, text = muteOutageTitle, muteOutageText
+	}
+
+	mute := button(action.ChoicePrefix+"mute", action.NoRun+" "+string(m.Mute), buttonMute, false)
+	mute.Confirm = slack.NewConfirmationBlockObject(
+		plainText(title, 100), plainText(text, 300), plainText(muteYes, 30), plainText(wordNotNow, 30))
+	return mute
 }
