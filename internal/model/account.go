@@ -7,14 +7,14 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// VerdictContent is the content of a verdict as data. Judges and Conclude add to it, and WithSummary turns it into a summary. A failure
-// has three parts: what is wrong now, what was and wasn't touched, and one next step, which is Verdict.Next. All texts are
-// clauses or whole sentences.
+// VerdictContent is the content of a verdict as data, which Verdict.Account holds. The code that judges a run adds to it, and
+// WithSummary turns it into a summary. A failure has three parts: what is wrong now, what was and wasn't touched, and one next step,
+// which is Verdict.Next. All texts are clauses or whole sentences.
 type VerdictContent struct {
-	Result  string   // what a run has done or found, if nothing is wrong
-	Wrong   []string // the worst first
+	Result  string   // what the run did or found, if nothing is wrong
+	Wrong   []string // the problems, the worst first
 	Claimed bool     // kato reported success, although Wrong[0] is proven
-	Touched []string
+	Touched []string // what the run did and didn't change
 	Cause   string   // how the failed step ended
 	Log     string   // the last error in the log of a role that went down
 	Remarks []string // what else people should know, whatever the outcome
@@ -23,31 +23,26 @@ type VerdictContent struct {
 	IsIncomplete bool
 }
 
-// MaxProblems is how many problems a summary names. The verdict's report has a table of more.
+// MaxProblems is how many problems a summary names. If there are more, the verdict's report contains a table of them.
 const MaxProblems = 3
 
-// WithSummary returns the verdict with the summary of its account.
+// WithSummary returns the verdict with a Summary that is written from its Account. Empty and repeated sentences are left out.
 func (v Verdict) WithSummary() Verdict {
-	a := v.Account
-	wrong := slices.Clone(a.Wrong[:min(len(a.Wrong), MaxProblems)])
-	switch {
-	case len(wrong) == 0:
-		wrong = []string{a.Result}
-	case a.IsIncomplete:
-	// Unseen means that the run waits for a node that can't be asked, so nothing is proven yet.
-	case v.Outcome == Unconfirmed, v.Outcome == Waiting && v.Unseen:
-		wrong[0] = "Not confirmed: " + prose.Uncapitalized(wrong[0])
-	case a.Claimed:
-		wrong[0] = "kato reported success, but " + prose.Uncapitalized(wrong[0])
-	}
+	account := v.Account
+	texts := slices.Concat(v.openingTexts(), account.Touched, []string{account.Cause, account.Log}, account.Remarks)
 
 	var sentences []string
-	for _, text := range slices.Concat(wrong, a.Touched, []string{a.Cause, a.Log}, a.Remarks) {
+	for _, text := range texts {
 		text = strings.TrimSpace(text)
-		if text != "" && !strings.ContainsAny(text[len(text)-1:], ".?!") {
+		if text == "" {
+			continue
+		}
+
+		endsWithPunctuation := strings.ContainsAny(text[len(text)-1:], ".?!")
+		if !endsWithPunctuation {
 			text += "."
 		}
-		if text != "" && !slices.Contains(sentences, text) {
+		if !slices.Contains(sentences, text) {
 			sentences = append(sentences, text)
 		}
 	}
@@ -56,7 +51,28 @@ func (v Verdict) WithSummary() Verdict {
 	return v
 }
 
-// WithAccount returns the verdict with an account, if its judge has only written a summary.
+// openingTexts returns the texts with which the summary begins: the worst problems, or the result if nothing is wrong.
+func (v Verdict) openingTexts() []string {
+	account := v.Account
+	if len(account.Wrong) == 0 {
+		return []string{account.Result}
+	}
+
+	problems := slices.Clone(account.Wrong[:min(len(account.Wrong), MaxProblems)])
+	// While the run waits for a node that can't be asked, nothing is proven yet.
+	waitsForUnreachableNode := v.Outcome == Waiting && v.Unseen
+	switch {
+	case account.IsIncomplete: // The problem is certain, so it needs no prefix although the outcome is Unconfirmed.
+	case v.Outcome == Unconfirmed || waitsForUnreachableNode:
+		problems[0] = "Not confirmed: " + prose.Uncapitalized(problems[0])
+	case account.Claimed:
+		problems[0] = "kato reported success, but " + prose.Uncapitalized(problems[0])
+	}
+	return problems
+}
+
+// WithAccount returns the verdict with its Summary as Account.Result, if the operation wrote neither a result nor a problem there.
+// A later call of WithSummary then keeps that text.
 func (v Verdict) WithAccount() Verdict {
 	if v.Account.Result == "" && len(v.Account.Wrong) == 0 {
 		v.Account.Result = v.Summary
@@ -64,25 +80,29 @@ func (v Verdict) WithAccount() Verdict {
 	return v
 }
 
-// ReportGap says that the result of a run lacks something. A run that has succeeded becomes unconfirmed, and the first gap gives it its
-// next step.
+// ReportGap records that the result of a run lacks something, and marks the verdict as a Concern. The first gap turns a successful
+// run into an unconfirmed one, and puts its fix before the verdict's other next steps.
 func (v *Verdict) ReportGap(what string, fix Advice) {
 	if v.Outcome == Succeeded {
-		v.Outcome, v.Next = Unconfirmed, fix.And(v.Next)
+		v.Outcome = Unconfirmed
+		v.Next = fix.And(v.Next)
 		v.Account.IsIncomplete = true
 		v.Account.Touched = slices.Insert(v.Account.Touched, 0, v.Account.Result)
 	}
+
 	v.Concern = true
 	v.Account.Wrong = append(v.Account.Wrong, prose.Capitalized(what))
 }
 
-// AddRemark adds something that people should know to the account, and marks the verdict as a Concern.
+// AddRemark adds something that people should know to the verdict's Account and Warnings, and marks the verdict as a Concern.
+// The advice next is added only if the run succeeded.
 func (v *Verdict) AddRemark(text string, next Advice) {
 	v.Warnings = append(v.Warnings, text)
 	v.RemarkOnWaiting(text, next)
 }
 
-// RemarkOnWaiting is AddRemark for updates that a later run may install. The cluster's health decides whether they need a person.
+// RemarkOnWaiting is like AddRemark, but adds nothing to Warnings. Use it for a remark about updates that a later run may install:
+// the cluster's health then decides whether the updates need a person.
 func (v *Verdict) RemarkOnWaiting(text string, next Advice) {
 	v.Account.Remarks = append(v.Account.Remarks, text)
 	v.Concern = true
@@ -91,14 +111,17 @@ func (v *Verdict) RemarkOnWaiting(text string, next Advice) {
 	}
 }
 
-// WithFinding returns a successful verdict with a warning of the checks added to its summary.
+// WithFinding returns a successful verdict with a warning of the plan's checks added to its summary, and to its screen if it has one.
 func (v Verdict) WithFinding(f Finding) Verdict {
 	if v.Screen != nil && !slices.Contains(v.Said, f.Text) {
 		v.Screen = append(slices.Clip(v.Screen), Line{Icon: IconWarn, Text: prose.Sentence(f.Text)})
 	}
-	v.Account = VerdictContent{Result: v.Summary}
+
 	v.Said = append(v.Said, f.Text)
 	v.Next = f.Fix.Or(v.Next)
+
+	// A temporary Account appends the warning to the summary.
+	v.Account = VerdictContent{Result: v.Summary}
 	v.AddRemark(prose.Capitalized(f.Text), Advice{})
 	v = v.WithSummary()
 	v.Account = VerdictContent{}

@@ -1,7 +1,7 @@
 package model
 
-// This file says what the operations of ALS do to roles, patches and the maintenance mode. It is a table by name, because the code
-// that all operations share has to know that of a stored plan, and can't import the catalogue.
+// This file says what the operations of ALS do to roles, patches and the maintenance mode. It is a table by operation name, because
+// the code that all operations share needs the action of a stored plan, and can't import the catalogue.
 
 // RoleAction is what an operation does to the roles that its request names.
 type RoleAction string
@@ -52,10 +52,10 @@ var actionByOperation = map[string]Action{
 	"maintenance off": {Maintenance: "off"},
 }
 
-// ActionOf returns the action of the operation with a name, as ALS has it.
+// ActionOf returns what the ALS operation with this name does. It returns the zero Action for an operation that isn't in the table.
 func ActionOf(operation string) Action { return actionByOperation[operation] }
 
-// Action returns the action of a request on ALS. A procedure that has taken the name of an operation has none.
+// Action returns what a request does to an ALS cluster. It returns the zero Action for a procedure, even one with an operation's name.
 func (r Request) Action() Action {
 	if r.Definition != "" {
 		return Action{}
@@ -63,7 +63,7 @@ func (r Request) Action() Action {
 	return ActionOf(r.Operation)
 }
 
-// Action returns the action of a plan. A plan for plain hosts has none.
+// Action returns what a plan does to an ALS cluster. It returns the zero Action for a plan for plain hosts.
 func (p Plan) Action() Action {
 	if p.ClusterKind() == HostsCluster {
 		return Action{}

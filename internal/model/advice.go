@@ -9,10 +9,10 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Advice is what a person can do next. It has a text for people, and the commands of that text as data, so that no code has to
+// Advice is what a person can do next. It contains a text for people, and the commands of that text as data, so that no code has to
 // parse the text.
 type Advice struct {
-	Text string `json:"text,omitempty"` // for people; it has the commands in back-ticks
+	Text string `json:"text,omitempty"` // for people, with the commands in back-ticks
 	// Commands are the commands in Text, without back-ticks. They are for alsbot or for a node's shell.
 	Commands []string `json:"commands,omitempty"`
 	// Offers are commands of Commands that get a button: at most MaxOffers. The offers of a run are complete commands,
@@ -23,20 +23,20 @@ type Advice struct {
 	Reword bool `json:"reword,omitempty"`
 	// Undo is true if the offers only undo the run.
 	Undo bool `json:"undo,omitempty"`
-	// Generic is true if nothing better was known than to read the output. Text
-	// begins with that advice then; Specific is the rest.
+	// Generic is true if no better advice was known than to read the output. Text then begins with the sentence of ReadOutput, and
+	// Specific returns the rest.
 	Generic bool `json:"generic,omitempty"`
 	// Buttons is set if the advice has a shorter form for a place with buttons.
 	Buttons *Buttons `json:"buttons,omitempty"`
 }
 
-// Buttons has a label for each offer of an advice, and what is left to say beside those buttons.
+// Buttons contains a label for each offer of an advice, and the text that is still needed beside those buttons.
 type Buttons struct {
 	Labels []string `json:"labels,omitempty"`
 	Text   string   `json:"text,omitempty"`
 }
 
-// and joins the short forms of two advices. The result is nil unless both have one.
+// and joins the short forms of two advices. It returns nil unless both advices have a short form.
 func (b *Buttons) and(next *Buttons) *Buttons {
 	if b == nil || next == nil {
 		return nil
@@ -44,8 +44,7 @@ func (b *Buttons) and(next *Buttons) *Buttons {
 	return &Buttons{Labels: slices.Concat(b.Labels, next.Labels), Text: strings.TrimSpace(b.Text + " " + next.Text)}
 }
 
-// MaxOffers limits the commands that an advice offers. If there are more, Text
-// names them all.
+// MaxOffers limits the commands that get a button. If an advice has more commands, only its Text names them all.
 const MaxOffers = 3
 
 // onlyOffers matches a sentence that does nothing but offer a command, as in "To install, type `patch install`."
@@ -64,43 +63,43 @@ func (a Advice) Besides(buttoned []string) string {
 	return a.Text
 }
 
-// Typed is a command as a person types it. In a text it stands in back-ticks.
+// Typed is a command as a person types it. It is printed in back-ticks.
 type Typed string
 
 func (c Typed) String() string { return "`" + string(c) + "`" }
 
-// Advise returns an advice. Of the arguments, a Typed, each Typed of a list
-// and the commands of another Advice become commands of this one. All others
-// are text and nothing more, also if they contain back-ticks.
+// Advise formats an advice as fmt.Sprintf does. It collects Commands from the arguments of type Typed, []Typed and Advice.
+// All other arguments are only text, even if they contain back-ticks.
 func Advise(format string, args ...any) Advice {
 	var a Advice
-	words := make([]any, len(args))
+	formatArgs := make([]any, len(args))
 	for i, arg := range args {
-		words[i] = arg
+		formatArgs[i] = arg
 		switch arg := arg.(type) {
 		case Typed:
 			a.Commands = append(a.Commands, string(arg))
 		case []Typed:
-			a.Commands = append(a.Commands, plain(arg[:min(len(arg), prose.MaxListed)])...)
-			words[i] = listCommands(arg)
+			listed := arg[:min(len(arg), prose.MaxListed)]
+			a.Commands = append(a.Commands, commandStrings(listed)...)
+			formatArgs[i] = listCommands(arg)
 		case Advice:
 			a.Commands = append(a.Commands, arg.Commands...)
 		}
 	}
 
-	a.Text = fmt.Sprintf(format, words...)
+	a.Text = fmt.Sprintf(format, formatArgs...)
 	return a
 }
 
-// Offer returns an advice to continue with certain commands, which are offered.
-// words says what to do; its %s becomes the commands.
-func Offer(words string, commands ...Typed) Advice {
-	return Advise(words, commands).WithOffers(commands...)
+// Offer returns an advice to continue with certain commands, which get buttons.
+// format says what to do, and its %s is replaced by the list of commands.
+func Offer(format string, commands ...Typed) Advice {
+	return Advise(format, commands).WithOffers(commands...)
 }
 
-// WithOffers returns the advice with those of its commands that get a button.
+// WithOffers returns the advice with these commands as its Offers, which get a button. Only the first MaxOffers are kept.
 func (a Advice) WithOffers(commands ...Typed) Advice {
-	a.Offers = plain(commands[:min(len(commands), MaxOffers)])
+	a.Offers = commandStrings(commands[:min(len(commands), MaxOffers)])
 	return a
 }
 
@@ -116,7 +115,7 @@ func (a Advice) String() string { return a.Text }
 // Empty reports whether there is nothing to do, or nothing is known.
 func (a Advice) Empty() bool { return a.Text == "" }
 
-// Or returns the advice, or the other one if it is empty.
+// Or returns a, or other if a is empty.
 func (a Advice) Or(other Advice) Advice {
 	if a.Empty() {
 		return other
@@ -165,25 +164,27 @@ func (a Advice) AsSentence() Advice {
 	return a
 }
 
-// Ended returns the advice with a full stop at its end, so that a sentence can follow.
+// Ended returns the advice with a period at its end, so that a sentence can follow. An empty text and a question stay as they are.
 func (a Advice) Ended() Advice {
-	if a.Text != "" && !strings.HasSuffix(a.Text, ".") && !strings.HasSuffix(a.Text, "?") {
+	isEnded := strings.HasSuffix(a.Text, ".") || strings.HasSuffix(a.Text, "?")
+	if a.Text != "" && !isEnded {
 		a.Text += "."
 	}
 	return a
 }
 
-// Filled returns the advice with its placeholders filled in.
-func (a Advice) Filled(places *strings.Replacer) Advice {
-	a.Text = places.Replace(a.Text)
+// Filled returns a copy of the advice in which the placeholders of Text and Commands are replaced.
+func (a Advice) Filled(placeholders *strings.Replacer) Advice {
+	a.Text = placeholders.Replace(a.Text)
 	a.Commands = slices.Clone(a.Commands)
 	for i, command := range a.Commands {
-		a.Commands[i] = places.Replace(command)
+		a.Commands[i] = placeholders.Replace(command)
 	}
 	return a
 }
 
-func plain(commands []Typed) []string {
+// commandStrings returns commands as strings without back-ticks. It returns nil if there are none.
+func commandStrings(commands []Typed) []string {
 	var out []string
 	for _, c := range commands {
 		out = append(out, string(c))
@@ -191,11 +192,11 @@ func plain(commands []Typed) []string {
 	return out
 }
 
-// listCommands lists commands in a sentence.
+// listCommands lists commands for a sentence, each in back-ticks.
 func listCommands(commands []Typed) string {
-	out := make([]string, len(commands))
+	quoted := make([]string, len(commands))
 	for i, c := range commands {
-		out[i] = c.String()
+		quoted[i] = c.String()
 	}
-	return prose.List(out)
+	return prose.List(quoted)
 }

@@ -5,17 +5,17 @@ import (
 	"alsbot/internal/machine/baseline"
 )
 
-// CheckResults is what one `status` has seen of a cluster's machines, beside their open items.
+// CheckResults is what one `status` found on a cluster's machines, besides their open items.
 type CheckResults struct {
 	Found []machine.CheckResult
-	// Disks has the disks of each plain host that has listed them.
+	// Disks contains the disks of each plain host that listed its disks.
 	Disks map[string][]baseline.Disk
-	// Unread has the hosts whose services are unknown.
+	// Unread contains the hosts whose services are unknown.
 	Unread []string
 }
 
-// CheckResults returns what a `status` that has just run has seen. ok is false for all other data.
-func (d Data) CheckResults() (s CheckResults, ok bool) {
+// CheckResults returns the check results of a `status` that just ran. They aren't stored, so ok is false for all other data.
+func (d Data) CheckResults() (results CheckResults, ok bool) {
 	if d.Roles == nil || d.Roles.CheckResults == nil {
 		return CheckResults{}, false
 	}

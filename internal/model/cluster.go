@@ -27,7 +27,7 @@ const (
 // Core names the cluster's core where its IP does not matter, or is not known.
 const Core = kato.Core
 
-// Here is the Node of a step that alsbot does itself: see Step.Copy.
+// Here is the Node of a step that alsbot performs on its own host. See Step.Copy.
 const Here = "alsbot's host"
 
 // Cluster is what alsbot knows of a cluster when it plans an operation.
@@ -37,34 +37,34 @@ type Cluster struct {
 	Host       string         `json:"host,omitempty"`       // the core's host, as configured
 	Core       []string       `json:"core,omitempty"`       // the core's address and host keys
 	Generation Generation     `json:"generation,omitempty"` // "" before a survey unless configured
-	Version    string         `json:"version,omitempty"`    // The text is what kato prints.
+	Version    string         `json:"version,omitempty"`    // as kato prints it
 	Nodes      []kato.Node    `json:"nodes,omitempty"`      // empty without a survey
 	BackupDir  string         `json:"backup_dir,omitempty"` // "" is the login user's home
 	Keep       backups.Keep   `json:"keep,omitzero"`        // what retention keeps
 	MaxSize    int64          `json:"max_size,omitempty"`   // of an archive, in bytes; 0 is no limit
 	Scratch    bool           `json:"scratch,omitempty"`    // The cluster holds nothing of value.
 	Zone       string         `json:"zone,omitempty"`       // time zone of the times that people read; "" is UTC
-	Band       float64        `json:"band,omitempty"`       // part of the usual size below which an archive is suspect; 0 is a half
+	Band       float64        `json:"band,omitempty"`       // an archive below this fraction of the usual size is suspect; 0 means a half
 	CopyTo     []CopyLocation `json:"copy_to,omitempty"`    // where copies of archives go
 	Recipients []string       `json:"recipients,omitempty"` // age recipients of copies; empty without encryption
 
 	// Kind is empty for ALS. Plain hosts have no core. Their Nodes come from the config, in its order and without a survey,
-	// and the field IP has the host's name.
+	// and the field IP contains the host's name.
 	Kind ClusterKind `json:"kind,omitempty"`
 	Roll Roll        `json:"roll,omitzero"`
 	OS   OS          `json:"os,omitzero"`
-	// Sources has the cluster's backup.sources, for an operation on backups.
+	// Sources is the cluster's backup.sources. It is set for an operation on backups.
 	Sources []source.Source `json:"sources,omitempty"`
-	// Ignore has its backup.ignore, and MaxPause its backup.max_pause, for the same operations.
+	// Ignore is backup.ignore, and MaxPause is backup.max_pause. They are set for the same operations.
 	Ignore   []string      `json:"ignore,omitempty"`
 	MaxPause time.Duration `json:"max_pause,omitempty"`
-	// Secrets has alsbot's own secrets, which stay out of every backup of files.
+	// Secrets contains alsbot's own secrets, which stay out of every backup of files.
 	Secrets source.Secrets `json:"-"`
-	// Unprotected has the hosts whose backup has failed earlier in the run's night.
+	// Unprotected contains the hosts whose backup failed earlier in the run's night. A disruptive run leaves them out.
 	Unprotected []string `json:"-"`
 	// OwnBootID is the boot ID of the alsbot host, or "" if it can't be read. Only os.reboot_self lets a node with that ID reboot.
 	OwnBootID string `json:"own_boot_id,omitempty"`
-	// SystemdBootID counts like OwnBootID. The two differ if alsbot runs in a container.
+	// SystemdBootID is treated like OwnBootID. The two differ if alsbot runs in a container.
 	SystemdBootID string `json:"systemd_boot_id,omitempty"`
 
 	// KeepOnHost is backup.keep_on_host, or 0.
@@ -78,72 +78,70 @@ type Cluster struct {
 	Config string `json:"config,omitempty"`
 	Socket string `json:"socket,omitempty"`
 
-	// Agent is what `monitor newrelic install` installs, for an operation that
-	// asks for it.
+	// Agent is what `monitor newrelic install` installs. It is set only for an operation that asks for it.
 	Agent Agent `json:"agent,omitzero"`
 
-	// Busy names a run of alsbot that is, or may be, at work on the cluster; ""
-	// is none. Whatever is planned in the meantime waits for it and is planned
-	// again.
+	// Busy is the ID of a run that is, or may be, working on the cluster, or "" if there is none. A run that is planned in the
+	// meantime waits for that run, and is then planned again.
 	Busy string `json:"busy,omitempty"`
 
-	// Changed names the run of alsbot that was the last to change the cluster
-	// before it was read; "" is none. A plan is valid only until another run changes the cluster.
+	// Changed is the ID of the last run that changed the cluster before it was read, or "" if there is none. A plan is valid only
+	// until another run changes the cluster.
 	Changed string `json:"changed,omitempty"`
 
-	// Run and Asked make names unique. They stay the same when a request is
+	// Run is the run's ID, and Asked is the time of its request. They make names unique, and stay the same when the request is
 	// planned again.
 	Run   string    `json:"run"`
 	Asked time.Time `json:"asked"`
-	// Starts is when the run starts, as far as that is known when it is planned; zero stands for Asked. Archives are named by it.
+	// Starts is when the run starts, as far as that is known at planning; zero stands for Asked. Archives are named after this time.
 	Starts time.Time `json:"starts,omitzero"`
 	// Scheduled is true if a schedule requested the run.
 	Scheduled bool `json:"scheduled,omitempty"`
-	// Unattended is true if a sequence has requested the run by itself, after an earlier cluster.
+	// Unattended is true if a sequence requested the run by itself, after an earlier cluster.
 	Unattended bool `json:"-"`
-	// PatchedBy names the schedule that patches the cluster, if a read should offer it in the place of the bare command.
+	// PatchedBy names the schedule that patches the cluster, if a read should offer that schedule instead of the bare command.
 	PatchedBy string `json:"patched_by,omitempty"`
 	// Later is true if the run was planned ahead of its start. Its first plan is an upper bound then, from which updates may be dropped.
 	Later bool `json:"later,omitempty"`
 	// AskedAhead is true if a schedule with `ask` requested the run.
 	AskedAhead bool `json:"-"`
-	// HostChanges has the plain hosts that have changed in the config since the first plan of a roll for later.
+	// HostChanges contains the plain hosts that changed in the config since the first plan of a roll that was planned ahead.
 	HostChanges turn.HostChanges `json:"host_changes,omitzero"`
-	// Renewed is true if an earlier alsbot has planned the request, so that approvers are asked again if it does more now.
+	// Renewed is true if another version of alsbot planned the request. Approvers are then asked again if the new plan does more.
 	Renewed bool `json:"-"`
-	// ForeignDrains has the runs that have drained machines of this cluster in a way that this run's undrain steps don't undo.
+	// ForeignDrains contains the runs of other clusters that drained hosts of this one. This run's undrain steps don't undo those drains.
 	ForeignDrains []string `json:"foreign_drains,omitempty"`
-	// Now is when it is planned, which may be days later; zero stands for Asked.
+	// Now is the time of planning, which may be days after the request; zero stands for Asked.
 	Now time.Time `json:"now,omitzero"`
-	// Planned is the plan that the run already has, if it is planned again; else nil. It is no part of a record.
+	// Planned is the run's previous plan if the run is planned again, and otherwise nil. It isn't stored.
 	Planned *Plan `json:"-"`
-	// Like is what the run that --like names has proved; nil without that flag.
+	// Like is the proof of the run that --like names; nil without that flag.
 	Like *Proof `json:"like,omitempty"`
-	// Tested is what the cluster that --tested-on names has run; nil without that flag.
+	// Tested describes the versions that were tested on the cluster that --tested-on names; nil without that flag.
 	Tested *Tested `json:"tested,omitempty"`
-	// Suspects has the suspect versions, for an operation on the packages of the operating system.
+	// Suspects contains the suspect versions. It is set for an operation on the packages of the operating system.
 	Suspects Suspects `json:"suspects,omitzero"`
-	// Undoable is what the run that `os undo` names has installed. It is read for each plan, and is no part of a record.
+	// Undoable is what was installed by the run that `os undo` names. It is read for each plan, and isn't stored.
 	Undoable Undoable `json:"-"`
-	// InList is true if the summary of a read stands behind the cluster's name in a list, without its report.
+	// InList is true if the summary of a read is shown after the cluster's name in a list, without its report.
 	InList bool `json:"-"`
-	// Covered has the nodes on which the run's sequence has already done the same work, through another cluster.
+	// Covered contains the nodes on which the run's sequence already did the same work, through another cluster.
 	Covered []string `json:"covered,omitempty"`
 	// History is what the store knows of this operation on this cluster.
 	History History `json:"history"`
 
-	// Stage is nil for a run whose answer offers no fix to a person.
+	// Stage says which versions the cluster's staging runs. It is nil for a run whose answer offers no fix to a person.
 	Stage *Stage `json:"-"`
 	// SelfReboot is os.reboot_self. It isn't stored, because the present config decides.
 	SelfReboot SelfReboot `json:"-"`
 }
 
-const clockForm = "2006-01-02 15:04 MST"
+const timeLayout = "2006-01-02 15:04 MST"
 
-// FormatTime returns a time as the cluster's people read it.
-func (c Cluster) FormatTime(t time.Time) string { return t.In(c.location()).Format(clockForm) }
+// FormatTime formats a time for people, in the cluster's time zone.
+func (c Cluster) FormatTime(t time.Time) string { return t.In(c.location()).Format(timeLayout) }
 
-// location returns the cluster's time zone.
+// location returns the cluster's time zone, or UTC if this host doesn't know that zone.
 func (c Cluster) location() *time.Location {
 	zone, err := time.LoadLocation(c.Zone)
 	if err != nil { // The record may come from a host that knew more zones.
@@ -162,13 +160,13 @@ func (c Cluster) PlannedAt() time.Time {
 
 // NodesWith returns the nodes that have a role, in the cluster's order.
 func (c Cluster) NodesWith(role string) []kato.Node {
-	var out []kato.Node
+	var nodes []kato.Node
 	for _, n := range c.Nodes {
 		if slices.Contains(n.Roles, role) {
-			out = append(out, n)
+			nodes = append(nodes, n)
 		}
 	}
-	return out
+	return nodes
 }
 
 // NodeWith returns the first node that has a role.
@@ -189,7 +187,7 @@ func (c Cluster) Node(name string) (kato.Node, bool) {
 	return kato.Node{}, false
 }
 
-// RequireNode refuses a node that the cluster does not have.
+// RequireNode returns a refusal if the cluster has no node with this name. It accepts "", and any name if the nodes are unknown.
 func (c Cluster) RequireNode(name string) error {
 	if name == "" || !c.HasNodeList() {
 		return nil
@@ -200,12 +198,13 @@ func (c Cluster) RequireNode(name string) error {
 	return nil
 }
 
-// RequireListedNode refuses a node unless the cluster has listed it. Use it where alsbot itself logs in to the node. RequireNode
-// is enough where the address is only passed to kato.
+// RequireListedNode is like RequireNode, but also returns a refusal if the cluster's nodes are unknown. Use it where alsbot itself
+// logs in to the node. RequireNode is enough where the address is only passed to kato.
 func (c Cluster) RequireListedNode(name string) error {
 	if !c.HasNodeList() {
-		return Unanswered(*Refuse(Advise("Type %s to see why.", c.Command("nodes")),
-			"alsbot couldn't read which nodes @%s has, so it works only on the core", c.Name))
+		refusal := Refuse(Advise("Type %s to see why.", c.Command("nodes")),
+			"alsbot couldn't read which nodes @%s has, so it works only on the core", c.Name)
+		return Unanswered(*refusal)
 	}
 	return c.RequireNode(name)
 }
@@ -225,18 +224,20 @@ func (c Cluster) CoreIP() string {
 // the role primary, then one with a loopback address, then the only node. It returns Core if there is none. A configured
 // loopback host is the end of a tunnel, and is ignored.
 func CoreOf(nodes []kato.Node, host string) string {
-	named := func(n kato.Node) bool { return !kato.IsLoopback(host) && kato.SameName(n.IP, host) }
-	own := func(n kato.Node) bool { return kato.IsLoopback(n.IP) }
-	primary := func(n kato.Node) bool { return slices.Contains(n.Roles, "primary") }
-	for _, is := range []func(kato.Node) bool{named, primary, own, func(kato.Node) bool { return len(nodes) == 1 }} {
-		if i := slices.IndexFunc(nodes, is); i >= 0 {
+	isConfiguredHost := func(n kato.Node) bool { return !kato.IsLoopback(host) && kato.SameName(n.IP, host) }
+	isPrimary := func(n kato.Node) bool { return slices.Contains(n.Roles, "primary") }
+	isLoopback := func(n kato.Node) bool { return kato.IsLoopback(n.IP) }
+	isOnlyNode := func(kato.Node) bool { return len(nodes) == 1 }
+
+	for _, matches := range []func(kato.Node) bool{isConfiguredHost, isPrimary, isLoopback, isOnlyNode} {
+		if i := slices.IndexFunc(nodes, matches); i >= 0 {
 			return nodes[i].IP
 		}
 	}
 	return Core
 }
 
-// CanonicalName returns the one name that alsbot uses for a node that kato knows under several.
+// CanonicalName returns the one name that alsbot uses for a node that kato knows under several names. A loopback address means the core.
 func (c Cluster) CanonicalName(name string) string {
 	for _, n := range c.Nodes {
 		if slices.Contains(n.Also, name) {
@@ -259,13 +260,16 @@ func (c Cluster) Micro() bool {
 // the step uses the connection in the config. It is never a loopback address,
 // which would be the alsbot host.
 func (c Cluster) StepNode(name string) string {
-	if !c.IsHosts() && (name == c.CoreIP() || kato.IsLoopback(name)) {
+	if c.IsHosts() {
+		return name
+	}
+	if name == c.CoreIP() || kato.IsLoopback(name) {
 		return Core
 	}
 	return name
 }
 
-// KatoArgv returns a kato command line.
+// KatoArgv returns the command line that runs the cluster's kato with these arguments.
 func (c Cluster) KatoArgv(args ...string) []string {
 	path := c.Kato
 	if path == "" {
@@ -288,20 +292,21 @@ func (c Cluster) KatoName() string {
 	return strings.TrimSpace("kato " + c.Version + " (" + string(c.Generation) + ")")
 }
 
-// Command returns a whole command, with the cluster.
+// Command joins words to a command for alsbot that a person can type, and appends the cluster as @name.
 func (c Cluster) Command(words ...string) Typed {
 	words = slices.Clone(words)
 	for i, word := range words {
-		if unitPattern.MatchString(word) { // A message would mask the end of a name such as vault@token:a.
+		// Without NoLabel, the masking of secrets in messages would hide the end of a unit name such as vault@token:a.
+		if unitPattern.MatchString(word) {
 			words[i] = shell.NoLabel(word)
 		}
 	}
 
-	s := strings.Join(words, " ")
+	command := strings.Join(words, " ")
 	if c.Name != "" {
-		s += " @" + c.Name
+		command += " @" + c.Name
 	}
-	return Typed(s)
+	return Typed(command)
 }
 
 // Readability says whether alsbot can read the output of one command or file on a cluster's core.
@@ -309,7 +314,7 @@ type Readability struct {
 	Source string // a command, or a file
 	// Problem says why alsbot can't read the answer; "" if it can.
 	Problem string
-	// Consequence says, as a sentence, what follows if alsbot can't read it.
+	// Consequence says, as a sentence, what follows if alsbot can't read the answer.
 	Consequence string
 	Output      []byte
 }
@@ -324,7 +329,7 @@ func (c Cluster) TitleTime(t time.Time) string {
 
 // Agent is the monitoring agent that the config describes.
 type Agent struct {
-	Key     bool     `json:"key"` // whether the config has a licence key; the key itself is never here
+	Key     bool     `json:"key"` // whether the config has a license key; the key itself is never here
 	Package string   `json:"package,omitempty"`
 	Source  string   `json:"source,omitempty"`
 	Install []string `json:"install,omitempty"` // commands, run as root
@@ -333,8 +338,8 @@ type Agent struct {
 	Process string   `json:"process,omitempty"`
 }
 
-// NamedNode returns the node that a request is about. It must name one if there are
-// several.
+// NamedNode returns the node that a request is about: the one that --node names, or else the cluster's only node. It returns a
+// refusal if the cluster has several nodes and the request names none.
 func (r Request) NamedNode(c Cluster) (string, error) {
 	switch {
 	case r.Has(FlagNode):
@@ -352,7 +357,7 @@ func (r Request) NamedNode(c Cluster) (string, error) {
 	return c.CoreIP(), nil
 }
 
-// AskForNode advises a request that lacks --node. A few nodes get a button each.
+// AskForNode returns the advice for a request that lacks --node. If there are only a few nodes, each gets a button.
 func AskForNode(r Request, nodes []string) Advice {
 	if len(nodes) > MaxOffers {
 		return Advise("Add --node, with one of %s.", prose.List(nodes)).NeedingOtherWords()
@@ -360,10 +365,10 @@ func AskForNode(r Request, nodes []string) Advice {
 
 	var commands []Typed
 	for _, node := range nodes {
-		there := r
-		there.Flags = map[string][]string{FlagNode: {node}}
-		maps.Copy(there.Flags, r.Flags)
-		commands = append(commands, Typed(there.Command()))
+		withNode := r
+		withNode.Flags = map[string][]string{FlagNode: {node}}
+		maps.Copy(withNode.Flags, r.Flags)
+		commands = append(commands, Typed(withNode.Command()))
 	}
 
 	return Offer("To choose one, type %s.", commands...).NeedingOtherWords()

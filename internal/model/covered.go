@@ -6,18 +6,18 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Covers reports whether the run's sequence has already done its work on a node, through another cluster.
+// Covers reports whether the run's sequence already did its work on a node, through another cluster.
 func (c Cluster) Covers(node string) bool { return slices.Contains(c.Covered, c.StepNode(node)) }
 
 const factCovered = "covered"
 
-// CoveredFact tells approvers which nodes a plan leaves out, because its sequence has done them.
+// CoveredFact returns the fact that shows approvers which nodes a plan leaves out, because an earlier cluster covered them.
 func (c Cluster) CoveredFact() Fact {
 	return Fact{Key: factCovered, Name: "done with an earlier cluster", Value: c.coveredNames()}
 }
 
-// AllCovered is the reason why a plan has nothing to do, if its sequence has done all its nodes.
-// It doesn't say that they were changed, because a rule may have spared one of them.
+// AllCovered returns the reason why a plan has nothing to do, if earlier clusters of its sequence covered all its nodes.
+// The text doesn't say that the nodes were changed, because a rule may have excluded one of them.
 func (c Cluster) AllCovered() string {
 	return "an earlier cluster of the group has covered " + c.coveredNames()
 }

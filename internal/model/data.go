@@ -18,9 +18,9 @@ type Data struct {
 	Maintenance string      `json:"maintenance,omitempty"` // "on" or "off"
 	Version     string      `json:"version,omitempty"`     // kato's version
 	Files       string      `json:"files,omitempty"`       // the number of files in an archive
-	// OpenItems has what the machines still need, the most urgent first. `status` and `nodes` set it.
+	// OpenItems contains what the machines still need, the most urgent first. `status` and `nodes` set it.
 	OpenItems []machine.ShownItem `json:"open_items,omitempty"`
-	// Night has the facts of a daily report.
+	// Night contains the facts of a daily report.
 	Night  json.RawMessage `json:"night,omitempty"`
 	Unseen string          `json:"unseen,omitempty"` // why the last verified backup couldn't be seen
 	// PatchInventory and PackageInventory are large, so they have one record for each cluster and aren't stored with a run.
@@ -36,20 +36,20 @@ type RoleCount struct {
 	Brief string `json:"brief,omitempty"`
 	// Outage says, as a clause, what the owners of apps notice of those roles; "" if nothing.
 	Outage string `json:"outage,omitempty"`
-	// WhyUncertain says, as a clause, why the count may not show how the cluster is; "" if there is no such reason.
+	// WhyUncertain says, as a clause, why the count may not show the cluster's real state; "" if there is no such reason.
 	WhyUncertain string `json:"doubt,omitempty"`
-	// Healthy has the plain hosts that answer and pass their checks, whatever their records say. It isn't stored.
-	// As a pointer, it keeps counts comparable.
+	// Healthy contains the plain hosts that answer and pass their checks, whatever their records say. It isn't stored.
+	// It is a pointer so that two counts can be compared with ==.
 	Healthy *[]string `json:"-"`
-	// Services has the services of the plain hosts whose systemd has answered. It isn't stored either.
+	// Services contains the services of the plain hosts whose systemd answered. It isn't stored.
 	Services *map[string]baseline.Services `json:"-"`
-	// At is when alsbot began to read them; the zero time if an earlier version did.
+	// At is when alsbot began to read the roles. It is zero in records of earlier versions.
 	At time.Time `json:"at,omitzero"`
-	// Running has the roles that run, if others don't. It isn't stored. As a pointer, it keeps counts comparable.
+	// Running contains the roles that run, if others don't. It isn't stored, and is a pointer for the same reason as Healthy.
 	Running *RolePairs `json:"-"`
-	// NotRunning has the roles that are down on some node. It isn't stored either.
+	// NotRunning contains the roles that are down on some node. It isn't stored.
 	NotRunning *[]string `json:"-"`
-	// CheckResults isn't stored either. Only the count of a `status` that has just run has it.
+	// CheckResults is set only in the count of a `status` that just ran. It isn't stored.
 	CheckResults *CheckResults `json:"-"`
 }
 
@@ -57,11 +57,10 @@ type RoleCount struct {
 type PatchCount struct {
 	Waiting int `json:"waiting"`
 	Urgent  int `json:"urgent"` // of these, the patches that are not Mild
-	// Severities counts those of each severity. The severities that kato uses
-	// are there even when no patch has them.
+	// Severities counts the waiting patches of each severity. The severities that kato uses are keys even when no patch has them.
 	Severities map[string]int `json:"severities"`
 	Names      []string       `json:"names,omitempty"` // at most 100
-	// Mild has those of Names that can wait.
+	// Mild contains the patches of Names that can wait.
 	Mild []string `json:"mild,omitempty"`
 	// WhyUncertain says, as a clause, that kato's own count differs from its list; "" if it
 	// doesn't.

@@ -7,11 +7,11 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// OSReading is what a run has read of the operating system's updates.
+// OSReading is what a run read of the operating system's updates.
 type OSReading struct {
-	// Earlier has, by release, the package versions that the runs before a retry were to install, and that a node has.
+	// Earlier contains, by release, the package versions that the runs before a retry were to install, and that are installed on a node.
 	Earlier map[string][]Software `json:"earlier,omitempty"`
-	// Nodes has the nodes that the run was about, in the cluster's order.
+	// Nodes contains the nodes that the run was about, in the cluster's order.
 	Nodes []OSNode `json:"nodes"`
 	// Partial is true if the run was only about some nodes. An earlier reading still holds for the other nodes.
 	Partial bool      `json:"partial,omitempty"`
@@ -31,7 +31,7 @@ type OSNode struct {
 	Security int `json:"security"`
 	Other    int `json:"other"`
 	// SuspectSecurity counts the security updates that stay out because they, or versions that they need, are suspect or were undone.
-	// Nobody has chosen to go without them, so monitoring counts them as missing.
+	// Nobody chose to go without them, so monitoring counts them as missing.
 	SuspectSecurity int `json:"suspect_security,omitempty"`
 	// Held counts the remaining updates that are held back, and HeldSecurity the security updates among them.
 	Held         int `json:"held,omitempty"`
@@ -40,47 +40,47 @@ type OSNode struct {
 	Unread int `json:"unread,omitempty"`
 	// Unsorted names the archives without a security suite from which updates are waiting. Other counts those updates.
 	Unsorted []string `json:"unsorted,omitempty"`
-	// Unrefreshed names the sources that couldn't be refreshed. The counts lack what is new there.
+	// Unrefreshed names the package sources that couldn't be refreshed. The counts lack the new updates of those sources.
 	Unrefreshed []string `json:"unrefreshed,omitempty"`
-	// Names has the packages of the first MaxOSNames security updates. Those of SuspectSecurity come last.
+	// Names contains the packages of the first MaxOSNames security updates. The packages that SuspectSecurity counts come last.
 	Names  []string   `json:"names,omitempty"`
 	Reboot RebootNeed `json:"reboot"`
-	// OldCode has the first MaxOSNames services and processes that run files which an update has replaced.
+	// OldCode contains the first MaxOSNames services and processes that run files which an update replaced.
 	OldCode []string `json:"old_code,omitempty"`
 	// OldCodeUnknown says, as a clause, why OldCode may be incomplete.
 	OldCodeUnknown string `json:"old_code_unknown,omitempty"`
-	// Newer has the packages that a run was to install, and that the node had in a newer version by then.
+	// Newer contains the packages that a run was to install, and that the node had in a newer version by then.
 	Newer []string `json:"newer,omitempty"`
 	// ListsAge is how old the package lists were when they were read.
 	ListsAge time.Duration `json:"lists_age,omitempty"`
 
-	// The other fields go into the machine's record, and aren't stored with a run. SecurityNames has the packages of all security
-	// updates, also of those that are held back.
+	// The other fields go into the machine's record, and aren't stored with a run. SecurityNames contains the packages of all security
+	// updates, including the updates that are held back.
 	SecurityNames  []string `json:"-"`
 	RebootFor      []string `json:"-"`
 	RebootBlockers []string `json:"-"`
 	BootID         string   `json:"-"`
-	// RebootRepeated is true if the run has rebooted the node for the reason that it still gives.
+	// RebootRepeated is true if the run rebooted the node, and the node still asks for a reboot for the same reason.
 	RebootRepeated bool `json:"-"`
-	// Purged has the packages of old kernels that the run has removed. It is nil if no purge has run on the node.
+	// Purged contains the packages of old kernels that the run removed. It is nil if no purge ran on the node.
 	Purged []string `json:"-"`
-	// Unlisted is true if the run hasn't asked for the node's updates.
+	// Unlisted is true if the run didn't ask for the node's updates.
 	Unlisted bool `json:"-"`
 	// Processes is nil if the node's processes weren't read.
 	Processes *machine.Processes `json:"-"`
 	Fixes     machine.FixReading `json:"-"`
-	// Changed has the planned packages that the run has installed on the node. It is nil if the run can't tell.
+	// Changed contains the planned packages that the run installed on the node. It is nil if that is unknown.
 	Changed []string `json:"-"`
-	// Untouched has the planned packages that an installation is known to have left as they were.
+	// Untouched contains the planned packages that an installation is known to have left as they were.
 	Untouched []string `json:"-"`
-	// Suspects has the suspect versions that the node has or is offered, and SuspectsInstalled those that it has.
+	// Suspects contains the suspect versions that are installed on the node or offered to it, and SuspectsInstalled the installed ones.
 	Suspects          []string `json:"-"`
 	SuspectsInstalled []string `json:"-"`
-	// Pins has the versions in alsbot's file of pins. It is nil if the node wasn't read.
+	// Pins contains the versions in alsbot's file of pins. It is nil if the node wasn't read.
 	Pins []string `json:"-"`
-	// PinStamp changes with what those pins depend on.
+	// PinStamp changes whenever something changes that the pins depend on.
 	PinStamp string `json:"-"`
-	// Blame is set if the node has failed after it got packages.
+	// Blame is set if the node failed after it got packages.
 	Blame *machine.Blame `json:"-"`
 	// SupportEnd is when the node's release gets its last updates.
 	SupportEnd time.Time `json:"-"`
@@ -88,11 +88,12 @@ type OSNode struct {
 	LacksLists bool `json:"-"`
 }
 
-// WithSuspectsHeld returns a node as screens for people count it: its suspect security updates are among those that are held back.
+// WithSuspectsHeld returns the node as screens for people count it: its suspect security updates count as held back.
 func (n OSNode) WithSuspectsHeld() OSNode {
 	if n.SuspectSecurity == 0 {
 		return n
 	}
+
 	n.Security = max(n.Security-n.SuspectSecurity, 0)
 	n.Held += n.SuspectSecurity
 	n.HeldSecurity += n.SuspectSecurity
@@ -101,43 +102,49 @@ func (n OSNode) WithSuspectsHeld() OSNode {
 	return n
 }
 
-// CVEReading says how far the fix of one CVE has come on each node.
+// CVEReading contains the state of one CVE's fix on each node.
 type CVEReading struct {
 	ID string `json:"id"`
 	// Nodes is left out in a cluster's row of a read on a group, which keeps only Counts.
 	Nodes  map[FixState][]string `json:"nodes,omitempty"`
 	Counts map[FixState]int      `json:"counts"`
-	// RunsIn has the source packages whose fix runs. Another package may have the same flaw, and no fix.
+	// RunsIn contains the source packages whose fix runs. Another package may have the same flaw, and no fix.
 	RunsIn []string `json:"runs_in,omitempty"`
 }
 
 // FixStates lists the states of a fix, the worst first.
 var FixStates = []FixState{FixWaiting, FixInstalled, FixUnsure, FixUnknown, FixUnnamed, FixRuns}
 
-// Clause says on which nodes a fix has the state.
-func (s FixState) Clause(nodes string) string {
-	return map[FixState]string{
-		FixWaiting:   "the fix is waiting on ",
-		FixInstalled: "the fix is installed and doesn't run yet on ",
-		FixUnsure:    "the fix is installed and may not run yet on ",
-		FixUnknown:   "the answer is unknown on ",
-		FixUnnamed:   "no changelog names this ID on ",
-		FixRuns:      "the fix runs on ",
-	}[s] + nodes
+// fixClauses contains the beginning of the clause for each state. The names of nodes follow it.
+var fixClauses = map[FixState]string{
+	FixWaiting:   "the fix is waiting on ",
+	FixInstalled: "the fix is installed and doesn't run yet on ",
+	FixUnsure:    "the fix is installed and may not run yet on ",
+	FixUnknown:   "the answer is unknown on ",
+	FixUnnamed:   "no changelog names this ID on ",
+	FixRuns:      "the fix runs on ",
 }
 
-// Sentences says how far the fix has come, the worst first. nodes names the nodes that have a state.
-func (r CVEReading) Sentences(nodes func(FixState) string) (sentences []string) {
+// Clause returns a clause that says that the fix is in state s on these nodes.
+func (s FixState) Clause(nodes string) string { return fixClauses[s] + nodes }
+
+// Sentences returns a sentence for each state of the fix that some node is in, the worst state first. nodesIn returns the words for
+// the nodes that are in a state.
+func (r CVEReading) Sentences(nodesIn func(FixState) string) (sentences []string) {
 	for _, state := range FixStates {
-		switch {
-		case r.Counts[state] == 0:
-		case len(sentences) == 0:
-			sentences = append(sentences, r.ID+": "+state.Clause(nodes(state)))
-		default:
-			sentences = append(sentences, prose.Capitalized(state.Clause(nodes(state))))
+		if r.Counts[state] == 0 {
+			continue
+		}
+
+		clause := state.Clause(nodesIn(state))
+		if len(sentences) == 0 {
+			sentences = append(sentences, r.ID+": "+clause)
+		} else {
+			sentences = append(sentences, prose.Capitalized(clause))
 		}
 	}
 
+	// FixRuns is the last of FixStates, so the last sentence is about it.
 	if len(r.RunsIn) > 0 && r.Counts[FixRuns] > 0 {
 		sentences[len(sentences)-1] += ", in " + prose.Series(r.RunsIn)
 		sentences = append(sentences, "Other packages may be affected too")
@@ -146,7 +153,7 @@ func (r CVEReading) Sentences(nodes func(FixState) string) (sentences []string) 
 	return sentences
 }
 
-// FixState is how far the fix of a CVE has come on a node.
+// FixState says whether the fix of a CVE is waiting, installed or running on a node.
 type FixState string
 
 // The states of a fix.
@@ -159,10 +166,16 @@ const (
 	FixUnknown   FixState = "unknown"
 )
 
-// RebootNeed returns what the node has said about a reboot, for its record.
+// RebootNeed returns what the node reported about a reboot, in the form of the machine's record.
 func (n OSNode) RebootNeed() machine.RebootNeed {
-	return machine.RebootNeed{Needed: n.Reboot == RebootNeeded, NotNeeded: n.Reboot == RebootNotNeeded, Reason: n.RebootFor, BootID: n.BootID,
-		Blockers: n.RebootBlockers, Repeated: n.RebootRepeated}
+	return machine.RebootNeed{
+		Needed:    n.Reboot == RebootNeeded,
+		NotNeeded: n.Reboot == RebootNotNeeded,
+		Reason:    n.RebootFor,
+		BootID:    n.BootID,
+		Blockers:  n.RebootBlockers,
+		Repeated:  n.RebootRepeated,
+	}
 }
 
 // MaxOSNames limits OSNode.Names, because a reading is stored with each run.

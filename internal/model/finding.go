@@ -25,35 +25,33 @@ type Finding struct {
 	// key, the text is the key.
 	Key      string   `json:"key,omitempty"`
 	Subjects []string `json:"subjects,omitempty"`
-	// Volatile is true of what changes by itself, such as free space. Approvals
-	// don't depend on it unless it becomes a Stop.
+	// Volatile marks a finding about something that changes by itself, such as free space. Approvals ignore it unless it becomes a Stop.
 	Volatile bool `json:"volatile,omitempty"`
-	// Stops is true if the plan's Impact says the same, so that requests don't repeat it.
+	// Stops is true if the plan's Impact already says the same, so that a request for approval doesn't repeat the finding.
 	Stops bool `json:"stops,omitempty"`
-	// Nodes has the nodes that the finding is about, if Subjects doesn't name them. No approval depends on it.
+	// Nodes contains the nodes that the finding is about, if Subjects doesn't name them. No approval depends on it.
 	Nodes []string `json:"-"`
 }
 
-// Findings are what the checks of a plan have found.
+// Findings are what the checks of a plan found.
 type Findings []Finding
 
 // WorstFirst returns the plan's findings, those that stop it first, otherwise
 // in their order.
 func (p Plan) WorstFirst() []Finding {
-	found := slices.Clone(p.Findings)
-	slices.SortStableFunc(found, func(a, b Finding) int { return a.Level.weight() - b.Level.weight() })
-	return found
+	findings := slices.Clone(p.Findings)
+	slices.SortStableFunc(findings, func(a, b Finding) int { return a.Level.sortOrder() - b.Level.sortOrder() })
+	return findings
 }
 
-// Warnings returns what approvers have to know besides the Impact, the worst first.
+// Warnings returns the findings that approvers have to know besides the plan's Impact, the worst first.
 func (p Plan) Warnings() []Finding {
 	// Stops marks a finding that only repeats what the Impact says. It has nothing to do with the level Stop.
 	return slices.DeleteFunc(p.WorstFirst(), func(f Finding) bool { return f.Stops })
 }
 
-// weight sorts levels, the worst first. A level that this version doesn't know
-// comes first.
-func (l Level) weight() int {
+// sortOrder returns a lower number for a worse level. A level that this version doesn't know counts as the worst.
+func (l Level) sortOrder() int {
 	switch l {
 	case Stop:
 		return 1
@@ -65,21 +63,21 @@ func (l Level) weight() int {
 }
 
 // Add appends findings.
-func (all *Findings) Add(more ...Finding) { *all = append(*all, more...) }
+func (fs *Findings) Add(more ...Finding) { *fs = append(*fs, more...) }
 
 // Stop adds a finding that stops the plan.
-func (all *Findings) Stop(text string, fix Advice) {
-	all.Add(Finding{Level: Stop, Text: text, Fix: fix})
+func (fs *Findings) Stop(text string, fix Advice) {
+	fs.Add(Finding{Level: Stop, Text: text, Fix: fix})
 }
 
 // StopAt adds a finding about one node that stops the plan.
-func (all *Findings) StopAt(node, text string, fix Advice) {
-	all.Add(Finding{Level: Stop, Text: text, Fix: fix, Nodes: []string{node}})
+func (fs *Findings) StopAt(node, text string, fix Advice) {
+	fs.Add(Finding{Level: Stop, Text: text, Fix: fix, Nodes: []string{node}})
 }
 
 // Warn adds a warning for the approvers.
-func (all *Findings) Warn(text string, fix Advice) {
-	all.Add(Finding{Level: Warn, Text: text, Fix: fix})
+func (fs *Findings) Warn(text string, fix Advice) {
+	fs.Add(Finding{Level: Warn, Text: text, Fix: fix})
 }
 
 // key returns what identifies the kind of a finding.
@@ -95,13 +93,16 @@ func (p Plan) Stopped() (Finding, bool) {
 	return Finding{}, false
 }
 
-// IsSeen reports whether a person sees a warning about a subject before the run starts. People see only the first plan of their
-// own request, so a later plan must have had the warning before.
+// IsSeen reports whether a person sees the warning with this key and subject before the run starts. People see only the first plan of
+// their own request. So a warning in a later plan counts as seen only if the previous plan contained it too.
 func (c Cluster) IsSeen(key, subject string) bool {
 	if c.Scheduled || c.Unattended {
 		return false
 	}
-	return c.Planned == nil || slices.ContainsFunc(c.Planned.Findings, func(f Finding) bool {
+	if c.Planned == nil { // This is the first plan.
+		return true
+	}
+	return slices.ContainsFunc(c.Planned.Findings, func(f Finding) bool {
 		return f.Key == key && slices.Contains(f.Subjects, subject)
 	})
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// FlagNode names the node that a request is about. Several families take it.
+// FlagNode names the node that a request is about. Several families of operations take it.
 const FlagNode = "node"
 
 // FlagSkip names the plain hosts that a request leaves out.
@@ -28,7 +28,7 @@ var CommonFlags = []Flag{
 		Help: "in an emergency, start without approval and notify everybody; works only if approval.break_glass in the config allows it"},
 }
 
-// WithCommonFlags returns the operation with the flags of every change, if it is one.
+// WithCommonFlags returns the operation with CommonFlags added, unless it is built in or only reads.
 func (op Operation) WithCommonFlags() Operation {
 	if !op.Builtin && op.Effect(Request{Operation: op.Name}) != Read {
 		op.Flags = slices.Concat(op.Flags, CommonFlags)
@@ -36,7 +36,7 @@ func (op Operation) WithCommonFlags() Operation {
 	return op
 }
 
-// Plain returns the request without the flags that say how it starts.
+// Plain returns the request without CommonFlags, which only say how its run starts.
 func (r Request) Plain() Request {
 	r.Flags = maps.Clone(r.Flags)
 	for _, f := range CommonFlags {
@@ -56,8 +56,7 @@ func (r Request) WithNode(argv ...string) []string {
 	return argv
 }
 
-// RequireFlags refuses the first of these flags that a request has and the cluster's
-// kato doesn't.
+// RequireFlags returns a refusal for the first of these flags that the request uses and the cluster's kato doesn't support.
 func (c Cluster) RequireFlags(r Request, flags []Flag) error {
 	for _, f := range flags {
 		if r.Has(f.Name) && !c.HasFlag(f) {
@@ -67,15 +66,17 @@ func (c Cluster) RequireFlags(r Request, flags []Flag) error {
 	return nil
 }
 
-// HasFlag reports whether the cluster's kato has a flag.
+// HasFlag reports whether the cluster's kato supports a flag. It compares versions of Stackato, so it translates ALS versions first.
 func (c Cluster) HasFlag(f Flag) bool {
 	version := c.Version
 	switch {
 	case c.Generation == ALS10:
 		version = "3.0"
-	case version == "" || IsALSVersion(version): // since ALS 1.1
+	case version == "" || IsALSVersion(version): // ALS 1.1 or later
 		version = "3.4.2"
 	}
-	// Since is the first version of Stackato that has the flag, or "" if all have it.
-	return version >= f.Since // no part of these has two digits
+
+	// Since is the first version of Stackato that supports the flag, or "" if all do.
+	// Comparing strings is enough, because no part of these versions has two digits.
+	return version >= f.Since
 }

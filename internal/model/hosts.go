@@ -27,7 +27,7 @@ const FewHosts = 10
 // hosts that are alike.
 func (c Cluster) IsLarge() bool { return c.IsHosts() && len(c.Nodes) > FewHosts }
 
-// Kinds says which kinds of cluster have an operation.
+// Kinds says which kinds of cluster an operation is available on.
 type Kinds int
 
 // The values of Operation.Kinds.
@@ -37,7 +37,7 @@ const (
 	OnBoth
 )
 
-// Has reports whether clusters of a kind have the operation.
+// Has reports whether k includes a kind of cluster.
 func (k Kinds) Has(kind ClusterKind) bool {
 	switch k {
 	case OnBoth:
@@ -49,8 +49,8 @@ func (k Kinds) Has(kind ClusterKind) bool {
 	}
 }
 
-// Roll has the config's tasks around the work on each node of a roll. A task runs on the node whose turn it is, unless its On names
-// a host. A host of another cluster is written as OfCluster returns it.
+// Roll contains the config's tasks around the work on each node of a roll. A task runs on the node whose turn it is, unless Task.On
+// names a host. A host of another cluster is written as OfCluster returns it.
 type Roll struct {
 	Drain   []Task        `json:"drain,omitempty"`
 	Healthy []Task        `json:"healthy,omitempty"` // These tasks only read.
@@ -61,25 +61,26 @@ type Roll struct {
 	// Ignore and Observe are the config's settings for the comparison of a plain host with its baseline.
 	Ignore  []string      `json:"ignore,omitempty"`
 	Observe time.Duration `json:"observe,omitempty"`
-	// Addresses has each plain host's address, without its port. Only planning needs it, so it is no part of a record.
+	// Addresses contains each plain host's address, without its port. Only planning needs it, so it isn't stored.
 	Addresses map[string]string `json:"-"`
 }
 
 // OfCluster returns the Node of a step that runs on a host of another cluster. No host has an @ in its name.
 func OfCluster(host, cluster string) string { return host + "@" + cluster }
 
-// OS has the config's limits on changes to the operating system.
+// OS contains the config's limits on changes to the operating system.
 type OS struct {
-	Exclude     []string `json:"exclude,omitempty"`      // Exclude has patterns of package names, as path.Match reads them.
-	NeverReboot []string `json:"never_reboot,omitempty"` // NeverReboot has nodes, as kato.Node.Name names them.
-	// ExcludeOn has further patterns for the nodes that other clusters list too. Its keys are the nodes as steps name them.
+	Exclude     []string `json:"exclude,omitempty"`      // patterns of package names, as path.Match reads them
+	NeverReboot []string `json:"never_reboot,omitempty"` // nodes, as kato.Node.Name names them
+	// ExcludeOn contains further patterns for the nodes that other clusters list too. Its keys are the nodes as steps name them.
 	ExcludeOn map[string][]string `json:"exclude_on,omitempty"`
-	// NeverRestart has patterns of the units that alsbot doesn't restart. NeverRestartOn has further ones, as ExcludeOn does.
+	// NeverRestart contains patterns of the units that alsbot doesn't restart. NeverRestartOn adds patterns by node, as ExcludeOn does.
 	NeverRestart   []string            `json:"never_restart,omitempty"`
 	NeverRestartOn map[string][]string `json:"never_restart_on,omitempty"`
 	// NoChangelogs is true if os.changelogs is off.
 	NoChangelogs bool `json:"no_changelogs,omitempty"`
-	// RemoveOldKernels is os.remove_old_kernels. KeepKernelsOn has the nodes, as steps name them, that a cluster without it lists too.
+	// RemoveOldKernels is os.remove_old_kernels. KeepKernelsOn contains the nodes, as steps name them, that also belong to a cluster
+	// without that setting.
 	RemoveOldKernels bool     `json:"remove_old_kernels,omitempty"`
 	KeepKernelsOn    []string `json:"keep_kernels_on,omitempty"`
 	// UndoWithin is os.undo_within. It is 0 if no old packages are kept.
@@ -88,7 +89,7 @@ type OS struct {
 	UndoesFailures bool `json:"undoes_failures,omitempty"`
 }
 
-// CheckPassed is the state of a check that has passed, in the table of `status` on plain hosts. The columns of that table are
+// CheckPassed is the state of a check that passed, in the table of `status` on plain hosts. The columns of that table are
 // host, check and state.
 const CheckPassed = "ok"
 
@@ -97,11 +98,15 @@ const CheckRebooting = "rebooting"
 
 // IsHostName reports whether a step's node is a plain host. The nodes of ALS have addresses, not names.
 func IsHostName(node string) bool {
-	return node != "" && node != Core && node != Here && !kato.IsIP(node) && !kato.IsLoopback(node)
+	if node == "" || node == Core || node == Here {
+		return false
+	}
+	isAddress := kato.IsIP(node) || kato.IsLoopback(node)
+	return !isAddress
 }
 
-// ClusterKind returns the kind of cluster that the plan's steps are for. A roll of ALS may drain its nodes on a host of another
-// cluster, whose name then has an @.
+// ClusterKind returns the kind of cluster that the plan's steps are for. Steps on a host of another cluster, whose name contains
+// an @, don't count, because a roll of ALS may drain its nodes from such a host.
 func (p Plan) ClusterKind() ClusterKind {
 	isOnPlainHost := func(s Step) bool { return IsHostName(s.Node) && !strings.Contains(s.Node, "@") }
 	if slices.ContainsFunc(p.Steps, isOnPlainHost) {

@@ -14,12 +14,11 @@ import (
 // Impact is what an approver has to know first: what stops, for whom, on which nodes, and how long it took last time. It is
 // derived from the plan, and is not part of the digest.
 type Impact struct {
-	// Stops are the roles that stop or restart. Known is false if roles stop and
-	// the plan can't tell which.
+	// Stops are the roles that stop or restart. Known is false if roles stop and the plan doesn't know which ones.
 	Stops []Outage
 	Known bool
 	Nodes []string // the nodes that are worked on, in words
-	Last  string   // a sentence
+	Last  string   // a sentence about how long the work took last time
 	// Else is what stops besides roles, in words; "nothing" if that is all.
 	Else string
 }
@@ -38,61 +37,70 @@ type Outage struct {
 	For   string   // what stops working, and for whom; "" if that isn't known
 }
 
-// LastDurationNote returns the plan's note on how long it took last time, "" if it
-// has none.
+// LastDurationNote returns the note that DurationNote wrote into the plan, or "" if the plan has no such note.
 func (p Plan) LastDurationNote() string {
-	i := slices.IndexFunc(p.Notes, func(n string) bool { return strings.HasPrefix(n, tookBefore) && strings.HasSuffix(n, tookAfter) })
-	if i < 0 {
-		return ""
+	for _, note := range p.Notes {
+		if strings.HasPrefix(note, durationNotePrefix) && strings.HasSuffix(note, durationNoteSuffix) {
+			return note
+		}
 	}
-	return p.Notes[i]
+	return ""
 }
 
 const (
-	tookBefore = "It took "
-	tookAfter  = " last time."
+	durationNotePrefix = "It took "
+	durationNoteSuffix = " last time."
 )
 
-// DurationNote returns the note on how long the same work took last time. Call it after the plan's steps, wants, roles and
-// SubjectBytes are set, because Scope depends on them.
+// DurationNote returns the note on how long the same work took last time, or nil if that is unknown. Call it after the plan's steps,
+// desired states, roles and SubjectBytes are set, because Scope depends on them.
 func (p Plan) DurationNote(c Cluster) []string {
-	last := c.History.Took[p.Scope()]
+	lastDuration := c.History.Took[p.Scope()]
 	// The extent is "" for kato's own work.
 	if c.History.Took == nil && p.extent() == "" {
-		last = c.History.Last // The first releases stored one duration for each command, without a scope.
+		lastDuration = c.History.Last // The first releases stored one duration for each command, without a scope.
 	}
 
-	// A procedure's plan may still have the nodes that its retry will leave out.
+	// A run that continues a roll gets no note: a procedure's plan may still contain the nodes that its retry will leave out.
 	continuesRoll := len(c.History.Rolls.Nodes) > 0
-	if last <= 0 || continuesRoll {
+	if lastDuration <= 0 || continuesRoll {
 		return nil
 	}
-	return []string{tookBefore + prose.Duration(last) + tookAfter}
+	return []string{durationNotePrefix + prose.Duration(lastDuration) + durationNoteSuffix}
 }
 
-// Scope identifies what a plan changes, as far as its duration depends on that.
+// Scope returns a short digest of what a plan changes, as far as its duration depends on that: roles, patches, amount of data and
+// extent. Plans with the same scope should take about equally long.
 func (p Plan) Scope() string {
-	magnitude := bits.Len64(uint64(max(prose.ParseBytes(p.Noted(SubjectBytes)), 0))) / 2
+	const digestLength = 12
+
+	// Only the order of magnitude of the size counts, in steps of a factor of four.
+	size := max(prose.ParseBytes(p.Noted(SubjectBytes)), 0)
+	magnitude := bits.Len64(uint64(size)) / 2
+
 	parts := []string{AllRoleWords(p.Roles), strings.Join(p.PatchNames(), " "), strconv.Itoa(magnitude)}
 	if extent := p.extent(); extent != "" {
 		parts = append(parts, extent)
 	}
-	return DigestOf(parts)[:12]
+	return DigestOf(parts)[:digestLength]
 }
 
-// extent counts the nodes, packages and reboots of a plan. It returns "" for kato's work, which roles, patches and sizes describe.
-// It ignores the steps around the work, such as hooks and drains, because they may be added after DurationNote is called.
+// extent returns the numbers of a plan's nodes, packages and reboots as one string, for Scope. It returns "" for kato's work, which
+// roles, patches and sizes describe. It ignores the steps around the work, such as hooks and drains, because they may be added after
+// DurationNote is called.
 func (p Plan) extent() string {
 	exports := slices.ContainsFunc(p.Steps, func(s Step) bool { return s.ResultKey() == StepExport.Key })
-	if p.Roll == nil && (len(p.Roles) > 0 || len(p.PatchNames()) > 0 || exports) {
+	isKatoWork := len(p.Roles) > 0 || len(p.PatchNames()) > 0 || exports
+	if p.Roll == nil && isKatoWork {
 		return ""
 	}
 
 	nodes := map[string]bool{}
 	var packageWords, reboots int
 	for _, s := range p.Steps {
-		aroundTurn := s.Turn.Phase != "" && s.Turn.Phase != turn.Work
-		if aroundTurn || s.Repeatable || s.Always || s.OfHook() || s.Key == StepPrepare.Key {
+		isAroundTurn := s.Turn.Phase != "" && s.Turn.Phase != turn.Work
+		isAuxiliary := s.Repeatable || s.Always || s.OfHook() || s.Key == StepPrepare.Key
+		if isAroundTurn || isAuxiliary {
 			continue
 		}
 
