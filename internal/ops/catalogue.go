@@ -1,5 +1,5 @@
-// Package ops has the catalogue of all operations, on ALS and Stackato clusters and on plain hosts, and answers the questions that
-// need the catalogue. It is pure: it uses no network, no clock and no store.
+// Package ops contains the catalogue of all operations, on ALS and Stackato clusters and on plain hosts, and answers the questions
+// that need the catalogue. It is pure: it uses no network, no clock and no store.
 //
 // The operations' shared types are in internal/model, and each family of operations has a package of its own: in internal/backup,
 // in internal/patch, or below this one.
@@ -22,8 +22,8 @@ import (
 	"alsbot/internal/patch/osupdates"
 )
 
-// Operations is everything that can be asked, in the order of help. The list
-// is written out; a test finds an operation that is declared and not listed.
+// Operations lists everything that people can request, in the order in which help shows it. The list is maintained by hand.
+// A test fails if an operation is declared and not listed.
 var Operations = model.Catalogue{
 	alspatch.Status,
 	alspatch.Install,
@@ -84,14 +84,15 @@ var Operations = model.Catalogue{
 	PlanCommand,
 }
 
-// Lookup returns the operation with a name, as a kind of cluster has it. For a procedure or a command of alsbot itself, it returns
-// the zero Operation, whose fields all mean "nothing special".
+// Lookup returns the named operation in the form that it has on a kind of cluster. For a procedure or a command of alsbot itself,
+// it returns the zero Operation, whose fields all mean "nothing special".
 func Lookup(kind model.ClusterKind, name string) model.Operation {
 	op, _ := Operations.Find(name)
 	return op.OnKind(kind)
 }
 
-// OperationOn is Lookup for a request. A procedure that has taken the name of an operation has none of that operation's traits.
+// OperationOn returns the operation of a request in the form that it has on a kind of cluster. For a procedure of the config, it
+// returns the zero Operation, even if the procedure has the name of a built-in operation.
 func OperationOn(kind model.ClusterKind, r model.Request) model.Operation {
 	if r.Definition != "" {
 		return model.Operation{}
@@ -99,5 +100,6 @@ func OperationOn(kind model.ClusterKind, r model.Request) model.Operation {
 	return Lookup(kind, r.Operation)
 }
 
-// OperationOf is OperationOn for traits that both kinds of cluster share, or that only ALS has.
+// OperationOf returns the operation of a request in its form for ALS, or the zero Operation for a procedure. Use it to read
+// properties that both kinds of cluster share, or that only ALS has.
 func OperationOf(r model.Request) model.Operation { return OperationOn(model.ALSCluster, r) }

@@ -12,14 +12,13 @@ import (
 // BacksUp reports whether a request only makes or maintains backups.
 func BacksUp(r model.Request) bool { return OperationOf(r).Purpose.OnlyHandlesBackups() }
 
-// TakesBackup reports whether a request only takes backups.
+// TakesBackup reports whether a request only takes backups. It is false for a procedure of the config, whatever its name.
 func TakesBackup(r model.Request) bool {
 	return r.Definition == "" && slices.Contains([]string{archives.TakeSources, "export cluster", "export node"}, r.Operation)
 }
 
-// Preconditions returns every check on every node where it applies: those that
-// `alsbot check --connect` makes. They only warn, since no operation waits for
-// them. Disk and memory are those that an upgrade needs.
+// Preconditions returns the checks that `alsbot check --connect` makes, each on every node where it applies. The checks only warn,
+// because no operation depends on them. They ask for as much free disk space and memory as an upgrade needs.
 func Preconditions(c model.Cluster) []precheck.Need {
 	needs := []precheck.Need{
 		{Check: precheck.FilesystemNode, Node: model.Core, Warn: true},

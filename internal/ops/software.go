@@ -7,8 +7,8 @@ import (
 	"alsbot/internal/planning/judge"
 )
 
-// SoftwareOf returns the patches or package versions that a plan installs, installs again, reverts or forgets, sorted. It returns nil
-// for a plan that is about none. Only the run's result says whether the plan came true.
+// SoftwareOf returns the patches or package versions that a plan installs, reinstalls, reverts or forgets, sorted. It returns nil
+// for a plan that changes no software. Only the run's result says whether the plan was carried out.
 func SoftwareOf(p model.Plan) (list []model.Software) {
 	if p.Operation == osupdates.Patch.Name {
 		return osupdates.PlannedPackages(p)
@@ -19,7 +19,7 @@ func SoftwareOf(p model.Plan) (list []model.Software) {
 	return model.SortedSoftware(list)
 }
 
-// UnplannedPatches returns the patches that were installed during a run although its plan didn't have them, sorted.
+// UnplannedPatches returns the patches that were installed during a run although its plan didn't contain them, sorted.
 func UnplannedPatches(v model.Verdict) (list []model.Software) {
 	for _, change := range v.Found.Besides {
 		if change.Subject.Kind == model.SubjectPatch && change.After == judge.PatchInstalled {
@@ -29,21 +29,26 @@ func UnplannedPatches(v model.Verdict) (list []model.Software) {
 	return model.SortedSoftware(list)
 }
 
-// ProofOf returns what a run has proved, given its cluster, plan and verdict. Only `patch install` and `os patch` prove anything, and
-// only if they have succeeded. ok is false for all other runs, and for a run that has installed nothing. The caller sets Run.
+// ProofOf returns the patches or package versions that a run installed and verified. Only a successful `patch install` or `os patch`
+// has such a proof. ok is false for all other runs, and for a run that installed nothing. The caller sets proof.Run.
 func ProofOf(c model.Cluster, p model.Plan, v model.Verdict) (proof model.Proof, ok bool) {
+	if v.Outcome != model.Succeeded || len(p.Steps) == 0 {
+		return model.Proof{}, false
+	}
+
 	switch {
-	case v.Outcome != model.Succeeded || len(p.Steps) == 0:
 	case p.Operation == alspatch.Install.Name:
 		proof.Releases = map[string][]model.Software{c.Version: SoftwareOf(p)}
 	case p.Operation == osupdates.Patch.Name && v.Data.OS != nil:
 		proof.Releases = osupdates.ProvedPackages(p, *v.Data.OS)
 	}
+
 	return proof, len(proof.Software()) > 0
 }
 
-// InstallsSoftware reports whether a request is `patch install` or `os patch`, which take --like. A procedure of that name isn't.
+// InstallsSoftware reports whether a request is `patch install` or `os patch`, which take --like. It is false for a procedure of the
+// config, whatever its name.
 func InstallsSoftware(r model.Request) bool {
-	// Only the request for a procedure of the config has a Definition.
-	return r.Definition == "" && (r.Operation == alspatch.Install.Name || r.Operation == osupdates.Patch.Name)
+	isProcedure := r.Definition != ""
+	return !isProcedure && (r.Operation == alspatch.Install.Name || r.Operation == osupdates.Patch.Name)
 }

@@ -37,6 +37,8 @@ func Procedure(p config.Procedure) procedure.Procedure {
 	return out
 }
 
+// parameter converts a procedure's parameter of the config to the type that operations use. A parameter with `values` takes one of
+// those names, and a parameter with `files` takes the ID of a backup.
 func parameter(p config.Param) model.Param {
 	out := model.Param{Name: p.Name, Kind: model.ValueKind(p.Kind), OneOf: p.Values, Pattern: p.Pattern, Files: p.Files, Help: p.Help}
 	if len(p.Values) > 0 {
@@ -50,25 +52,25 @@ func parameter(p config.Param) model.Param {
 	return out
 }
 
-// Task converts a step. secret is the path of its secret in the config.
+// Task converts a step of the config to the type that operations use. secret is the path of the step's secret in the config.
 func Task(s config.Step, secret string) model.Task {
 	return model.Task{Name: s.Name, On: s.On, Run: s.Run, Limit: s.Limit, Always: s.Always, Tolerate: s.Tolerate, Secret: secret,
 		Produces: s.Produces, Reboots: s.Reboots, Expect: model.Expect{Exit: s.Expect.Exit, Match: s.Expect.Match}, Patience: s.Patience}
 }
 
 // Sources converts a cluster's backup.sources. It sorts the paths, so that their order in the config doesn't begin a new series.
-func Sources(c config.Cluster) (all []source.Source) {
+func Sources(c config.Cluster) (sources []source.Source) {
 	for _, s := range c.Backup.Sources {
-		one := s.Resolved()
-		if one.Incremental {
-			one.Repository = source.WithoutLogin(c.Backup.Restic.Repository)
+		resolved := s.Resolved()
+		if resolved.Incremental {
+			resolved.Repository = source.WithoutLogin(c.Backup.Restic.Repository)
 		}
-		all = append(all, one)
+		sources = append(sources, resolved)
 	}
-	return all
+	return sources
 }
 
-// HaveSources reports whether any of some clusters has backup.sources.
+// HaveSources reports whether at least one of the clusters has backup.sources.
 func HaveSources(clusters ...config.Cluster) bool {
 	for i := range clusters { // A config.Cluster is too large to copy.
 		if len(clusters[i].Backup.Sources) > 0 {

@@ -9,44 +9,51 @@ import (
 	"alsbot/internal/model/source"
 )
 
-// Terms returns what the config says of the data on each host of a cluster. A machine that is in several clusters has the sources
-// of them all.
-func Terms(cfg *config.Config, in config.Cluster) map[string]coverage.Terms {
+// Terms returns, by the name of each host of a cluster, which of its data the config backs up or ignores. A machine that is in
+// several clusters gets the terms of all these clusters.
+func Terms(cfg *config.Config, cluster config.Cluster) map[string]coverage.Terms {
 	byName := map[machine.Name]coverage.Terms{}
-	for _, c := range withSharing(cfg, in) {
+	for _, c := range withSharing(cfg, cluster) {
 		sources := Sources(c)
-		own := slices.Concat([]string{c.Backup.Directory}, c.Backup.Fetch, cfg.Store.Snapshots.To)
-		for _, h := range c.Hosts {
-			t := coverage.Terms{Own: own, Ignore: coverage.Patterns(c.Backup.Ignore, h.Name)}
-			t.Sources = slices.DeleteFunc(slices.Clone(sources), func(s source.Source) bool { return !s.IsOn(h.Name, h.Roles) })
-			if dir := source.LocalRepository(source.Source{Repository: c.Backup.Restic.Repository}.RepositoryOn(h.Name)); dir != "" {
-				t.Own = append(slices.Clip(own), dir)
+		backupDirs := slices.Concat([]string{c.Backup.Directory}, c.Backup.Fetch, cfg.Store.Snapshots.To)
+		for _, host := range c.Hosts {
+			terms := coverage.Terms{Own: backupDirs, Ignore: coverage.Patterns(c.Backup.Ignore, host.Name)}
+			for _, s := range sources {
+				if s.IsOn(host.Name, host.Roles) {
+					terms.Sources = append(terms.Sources, s)
+				}
 			}
-			byName[machine.Name{Cluster: c.Name, Node: h.Name}] = t
+
+			repository := source.Source{Repository: c.Backup.Restic.Repository}.RepositoryOn(host.Name)
+			if dir := source.LocalRepository(repository); dir != "" {
+				terms.Own = append(slices.Clip(backupDirs), dir)
+			}
+
+			byName[machine.Name{Cluster: c.Name, Node: host.Name}] = terms
 		}
 	}
 
-	all := map[string]coverage.Terms{}
+	byHost := map[string]coverage.Terms{}
 	machines := cfg.Machines()
-	for _, host := range machines.Of(in.Name) {
-		var t coverage.Terms
+	for _, host := range machines.Of(cluster.Name) {
+		var merged coverage.Terms
 		for _, name := range machines.Names(host.ID) {
-			t.Sources = append(t.Sources, byName[name].Sources...)
-			t.Ignore = append(t.Ignore, byName[name].Ignore...)
-			t.Own = append(t.Own, byName[name].Own...)
+			merged.Sources = append(merged.Sources, byName[name].Sources...)
+			merged.Ignore = append(merged.Ignore, byName[name].Ignore...)
+			merged.Own = append(merged.Own, byName[name].Own...)
 		}
-		all[host.Node] = t
+		byHost[host.Node] = merged
 	}
 
-	return all
+	return byHost
 }
 
-// withSharing returns a cluster and those that share a machine with it.
-func withSharing(cfg *config.Config, in config.Cluster) []config.Cluster {
-	all := []config.Cluster{in}
-	for _, name := range cfg.Machines().Sharing(in.Name) {
+// withSharing returns a cluster, followed by the clusters that share a machine with it.
+func withSharing(cfg *config.Config, cluster config.Cluster) []config.Cluster {
+	clusters := []config.Cluster{cluster}
+	for _, name := range cfg.Machines().Sharing(cluster.Name) {
 		other, _ := cfg.Cluster(name)
-		all = append(all, other)
+		clusters = append(clusters, other)
 	}
-	return all
+	return clusters
 }

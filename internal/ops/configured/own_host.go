@@ -5,25 +5,29 @@ import (
 	"alsbot/internal/model"
 )
 
-// SelfReboot returns a cluster's os.reboot_self. A machine with several names needs the key in each of their clusters.
-func SelfReboot(cfg *config.Config, c config.Cluster) (s model.SelfReboot) {
+// SelfReboot returns on which nodes of a cluster os.reboot_self applies. A machine that is in several clusters needs the key in each
+// of these clusters.
+func SelfReboot(cfg *config.Config, c config.Cluster) model.SelfReboot {
 	if !c.OS.RebootSelf {
-		return s
+		return model.SelfReboot{}
 	}
 
-	s.IsSet = true
+	setting := model.SelfReboot{IsSet: true}
 	machines := cfg.Machines()
-	for _, own := range machines.Of(c.Name) {
-		for _, name := range machines.Names(own.ID) {
-			switch other, _ := cfg.Cluster(name.Cluster); {
-			case other.OS.RebootSelf:
-			case !c.IsHosts() && !other.IsHosts(): // Two names for one core have all their nodes in common.
-				return model.SelfReboot{}
-			default:
-				s.Except = append(s.Except, own.Node)
+	for _, host := range machines.Of(c.Name) {
+		for _, name := range machines.Names(host.ID) {
+			other, _ := cfg.Cluster(name.Cluster)
+			if other.OS.RebootSelf {
+				continue
 			}
+
+			// Two ALS clusters with the same core have all their nodes in common, so the key applies to no node.
+			if !c.IsHosts() && !other.IsHosts() {
+				return model.SelfReboot{}
+			}
+			setting.Except = append(setting.Except, host.Node)
 		}
 	}
 
-	return s
+	return setting
 }

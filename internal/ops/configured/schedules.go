@@ -21,17 +21,18 @@ type Schedule struct {
 }
 
 // Hosts returns the plain hosts that the schedule works on. A schedule that names an unknown host works on none.
-func (s Schedule) Hosts(in config.Cluster) []string {
+func (s Schedule) Hosts(cluster config.Cluster) []string {
 	c := model.Cluster{Kind: model.HostsCluster}
-	for _, h := range in.Hosts {
+	for _, h := range cluster.Hosts {
 		c.Nodes = append(c.Nodes, kato.Node{IP: h.Name, Roles: h.Roles})
 	}
 	choice, _ := roll.Choose(s.Request, c)
 	return choice.Nodes
 }
 
-// Schedules returns the schedules of a cluster that run one of some built-in operations.
-func Schedules(cfg *config.Config, c config.Cluster, operations ...string) (found []Schedule) {
+// Schedules returns the schedules of a cluster that run one of the named built-in operations. It leaves out schedules that only
+// plan, and operations that a procedure replaces on the cluster.
+func Schedules(cfg *config.Config, c config.Cluster, operations ...string) (schedules []Schedule) {
 	var catalogue model.Catalogue
 	for _, name := range operations {
 		replaces := func(p config.Procedure) bool {
@@ -43,19 +44,27 @@ func Schedules(cfg *config.Config, c config.Cluster, operations ...string) (foun
 	}
 
 	for i := range cfg.Schedules {
-		if s := &cfg.Schedules[i]; s.Cluster == c.Name {
-			if r, err := grammar.Parse(s.Command, catalogue); err == nil && !r.Dry && slices.Contains(operations, r.Operation) {
-				r.Cluster = c.Name
-				found = append(found, Schedule{*s, r})
-			}
+		s := &cfg.Schedules[i]
+		if s.Cluster != c.Name {
+			continue
+		}
+
+		req, err := grammar.Parse(s.Command, catalogue)
+		if err != nil { // The catalogue contains only the named operations, so other commands don't parse.
+			continue
+		}
+		if !req.Dry && slices.Contains(operations, req.Operation) {
+			req.Cluster = c.Name
+			schedules = append(schedules, Schedule{*s, req})
 		}
 	}
 
-	return found
+	return schedules
 }
 
-// PatchSchedule returns a schedule that installs whatever waits on all machines of a cluster. Without one, the result has no name.
-// Reads offer that schedule, because the bare command would install what the team's routine hasn't tested.
+// PatchSchedule returns the first schedule that installs the pending patches or updates on all machines of a cluster, or the zero
+// Schedule. Commands that only read offer this schedule, because the bare command would install what the schedule's staging test
+// didn't cover.
 func PatchSchedule(cfg *config.Config, c config.Cluster) Schedule {
 	name := "patch install"
 	if c.IsHosts() {
@@ -81,35 +90,49 @@ func MissingBackupSchedule(cfg *config.Config, c config.Cluster) model.Advice {
 // IsStaging reports whether a cluster has no backups, and a schedule names it in --tested-on.
 func IsStaging(cfg *config.Config, c config.Cluster) bool {
 	isBackedUp := HaveSources(c) || len(Schedules(cfg, c, "export cluster")) > 0
-	return !isBackedUp && slices.ContainsFunc(cfg.Clusters, func(other config.Cluster) bool {
-		return slices.ContainsFunc(Schedules(cfg, other, "os patch", "patch install"), func(s Schedule) bool {
-			tester, _ := cfg.Cluster(s.Request.Flag(model.FlagTestedOn))
-			return tester.Name == c.Name
-		})
-	})
+	if isBackedUp {
+		return false
+	}
+
+	for _, other := range cfg.Clusters {
+		for _, s := range Schedules(cfg, other, "os patch", "patch install") {
+			staging, _ := cfg.Cluster(s.Request.Flag(model.FlagTestedOn))
+			if staging.Name == c.Name {
+				return true
+			}
+		}
+	}
+
+	return false
 }
 
-// Stages returns the stage of each cluster. Its Test has only the terms of the first schedule of `os patch` with --tested-on.
+// Stages returns, by the name of a cluster, its place between staging and production. Only the cluster's first schedule of `os patch`
+// with --tested-on counts. Stage.Test contains only the flags of that schedule, and no results.
 func Stages(cfg *config.Config) map[string]model.Stage {
 	stages := map[string]model.Stage{}
 	for _, c := range cfg.Clusters {
-		all := Schedules(cfg, c, "os patch")
-		i := slices.IndexFunc(all, func(s Schedule) bool { return s.Request.Has(model.FlagTestedOn) })
+		schedules := Schedules(cfg, c, "os patch")
+		i := slices.IndexFunc(schedules, func(s Schedule) bool { return s.Request.Has(model.FlagTestedOn) })
 		if i < 0 {
 			continue
 		}
 
-		r := all[i].Request
-		staging, _ := cfg.Cluster(r.Flag(model.FlagTestedOn))
-		own, other := stages[c.Name], stages[staging.Name]
-		own.Test = &model.Tested{On: staging.Name, WithUntestable: r.Has(model.FlagWithUntestable)}
-		own.Test.For, _ = span.ParseDuration(r.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
-		if len(all) == 1 {                                                // Otherwise another schedule may do the rest.
-			own.Limits = r.FlagsAmong(model.FlagNode, model.FlagSkip, "no-reboot")
+		req := schedules[i].Request
+		staging, _ := cfg.Cluster(req.Flag(model.FlagTestedOn))
+
+		stage := stages[c.Name]
+		stage.Test = &model.Tested{On: staging.Name, WithUntestable: req.Has(model.FlagWithUntestable)}
+		stage.Test.For, _ = span.ParseDuration(req.Flag(model.FlagTestedFor)) // Without the flag, any duration is enough.
+
+		// With several schedules, another schedule may do what these flags leave out.
+		if len(schedules) == 1 {
+			stage.Limits = req.FlagsAmong(model.FlagNode, model.FlagSkip, "no-reboot")
 		}
 
-		other.IsStaging = true
-		stages[staging.Name], stages[c.Name] = other, own
+		stagingStage := stages[staging.Name]
+		stagingStage.IsStaging = true
+		stages[staging.Name] = stagingStage
+		stages[c.Name] = stage
 	}
 
 	return stages

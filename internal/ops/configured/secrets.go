@@ -9,17 +9,19 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Secrets returns where the alsbot host has the secrets of a config. The store counts too, because it has output that isn't masked.
-func Secrets(cfg *config.Config) (s source.Secrets) {
+// Secrets returns the locations of a config's secrets on the alsbot host. The store and the files that are named after it count too,
+// because the store contains output that isn't masked.
+func Secrets(cfg *config.Config) (secrets source.Secrets) {
 	for _, file := range cfg.SecretFiles() {
-		s.Paths = prose.Unique(append(s.Paths, ownhost.PathsOf(file)...))
+		secrets.Paths = prose.Unique(append(secrets.Paths, ownhost.PathsOf(file)...))
 	}
 
 	if store, err := filepath.Abs(cfg.Store.Path); err == nil && cfg.Store.Path != "" {
 		for _, path := range ownhost.PathsOf(store) {
-			s.Paths = append(s.Paths, path)
-			s.Names = append(s.Names, source.Literal(path)+".*")
+			secrets.Paths = append(secrets.Paths, path)
+			secrets.Names = append(secrets.Names, source.Literal(path)+".*")
 		}
 	}
-	return s
+
+	return secrets
 }

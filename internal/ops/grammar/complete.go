@@ -7,67 +7,68 @@ import (
 	"alsbot/internal/model"
 )
 
-// Suggestion is one way to continue a command.
+// Suggestion is a possible continuation of a command.
 type Suggestion struct {
 	Text string // the suggested word, or the whole command with it
 	Help string
 }
 
-// CompleteWord suggests the next word of a command, as a shell does. typed has the complete words, and last is the beginning of
-// the next one. values returns the known values of a kind, which CompleteWord filters.
+// CompleteWord suggests the next word of a command, as a shell does. typed contains the complete words, and last is the beginning of
+// the next word. values returns all known values of a kind, and CompleteWord keeps those that begin with last.
 func CompleteWord(typed []string, last string, c model.Catalogue, values func(model.ValueKind, model.Named) []Suggestion) []Suggestion {
-	w := completion{last: last, values: values}
+	comp := completion{last: last, values: values}
 	if strings.HasPrefix(last, "@") {
-		w.addValues("@", model.KindName, model.NamesCluster)
-		return w.suggestions
+		comp.addValues("@", model.KindName, model.NamesCluster)
+		return comp.suggestions
 	}
 
 	words := commandWords(typed)
 	if len(words) > 0 {
-		if op, ok := aliased(c, words[0]); ok {
+		if op, ok := findByAlias(c, words[0]); ok {
 			words = append(strings.Fields(op.Name), words[1:]...)
 		}
 	}
 
-	w.addVerbs(c, words)
+	comp.addVerbs(c, words)
 	op, ok := operationTyped(words, c)
 	if !ok || typed[0] == "help" {
-		return w.suggestions
+		return comp.suggestions
 	}
 
 	rest := words[len(strings.Fields(op.Name)):]
-	if f, ok := valueMissing(op, rest); ok {
-		w.addFlagValues("", f)
-		return w.suggestions
+	if f, ok := flagAwaitingValue(op, rest); ok {
+		comp.addFlagValues("", f)
+		return comp.suggestions
 	}
 
 	if name, _, ok := strings.Cut(last, "="); ok {
 		if f, err := findFlag(op, name); err == nil {
-			w.addFlagValues(name+"=", f)
+			comp.addFlagValues(name+"=", f)
 		}
-		return w.suggestions
+		return comp.suggestions
 	}
 
 	if strings.HasPrefix(last, "-") {
-		w.addFlags(op, rest)
-		return w.suggestions
+		comp.addFlags(op, rest)
+		return comp.suggestions
 	}
 
-	if p, ok := nextParam(op, rest); ok && p.OneOf == nil {
-		w.addValues("", p.Kind, p.Names)
+	param, ok := nextParam(op, rest)
+	if ok && param.OneOf == nil {
+		comp.addValues("", param.Kind, param.Names)
 	} else {
-		for _, v := range p.OneOf {
-			w.add(v, p.Help)
+		for _, choice := range param.OneOf {
+			comp.add(choice, param.Help)
 		}
 	}
 
 	hasCluster := slices.ContainsFunc(typed, func(t string) bool { return strings.HasPrefix(t, "@") })
 	// The operation's example shows whether it takes a cluster.
 	if !hasCluster && strings.Contains(op.Example, "@") {
-		w.addValues("@", model.KindName, model.NamesCluster)
+		comp.addValues("@", model.KindName, model.NamesCluster)
 	}
 
-	return w.suggestions
+	return comp.suggestions
 }
 
 // completion collects the suggestions for the word that is being typed.
@@ -77,33 +78,36 @@ type completion struct {
 	suggestions []Suggestion
 }
 
-func (w *completion) add(word, help string) {
+// add suggests a word if it begins with what was typed, and wasn't suggested before.
+func (comp *completion) add(word, help string) {
 	same := func(s Suggestion) bool { return s.Text == word }
-	if strings.HasPrefix(word, w.last) && !slices.ContainsFunc(w.suggestions, same) {
-		w.suggestions = append(w.suggestions, Suggestion{Text: word, Help: help})
+	if strings.HasPrefix(word, comp.last) && !slices.ContainsFunc(comp.suggestions, same) {
+		comp.suggestions = append(comp.suggestions, Suggestion{Text: word, Help: help})
 	}
 }
 
-func (w *completion) addValues(before string, kind model.ValueKind, names model.Named) {
-	for _, v := range w.values(kind, names) {
-		w.add(before+v.Text, v.Help)
+// addValues suggests the known values of a kind, each after a prefix such as "@" or "--node=".
+func (comp *completion) addValues(prefix string, kind model.ValueKind, names model.Named) {
+	for _, v := range comp.values(kind, names) {
+		comp.add(prefix+v.Text, v.Help)
 	}
 }
 
-func (w *completion) addFlagValues(before string, f model.Flag) {
+// addFlagValues suggests the known values of a flag, each after a prefix, which is "" or the flag with its "=".
+func (comp *completion) addFlagValues(prefix string, f model.Flag) {
 	names := model.Named("")
 	if f.Name == flagCluster {
 		names = model.NamesCluster
 	}
-	w.addValues(before, f.Kind, names)
+	comp.addValues(prefix, f.Kind, names)
 }
 
-// addVerbs adds the next word of each operation whose name begins with the
-// words before it.
-func (w *completion) addVerbs(c model.Catalogue, words []string) {
+// addVerbs suggests the next word of each operation whose name begins with the given words. For the first word of a command, it also
+// suggests the aliases.
+func (comp *completion) addVerbs(c model.Catalogue, words []string) {
 	for _, op := range c {
 		if len(words) == 0 && op.Alias != "" {
-			w.add(op.Alias, op.Summary)
+			comp.add(op.Alias, op.Summary)
 		}
 
 		name := strings.Fields(op.Name)
@@ -112,28 +116,37 @@ func (w *completion) addVerbs(c model.Catalogue, words []string) {
 		}
 
 		help := op.Summary
-		if len(name) > len(words)+1 { // the first of a family
+		if len(name) > len(words)+1 { // More words follow, so the operation is only an example of its family.
 			help = op.Name + ", …"
 		}
 
-		w.add(name[len(words)], help)
+		comp.add(name[len(words)], help)
 	}
 }
 
-func (w *completion) addFlags(op model.Operation, rest []string) {
+// addFlags suggests the flags of an operation, and --reason for a change. rest contains the words that were typed after the operation's
+// name. A flag among them is suggested again only if it may be repeated.
+func (comp *completion) addFlags(op model.Operation, rest []string) {
 	flags := slices.Clone(op.Flags)
-	if op.Effect(model.Request{Operation: op.Name}) != model.Read {
+	if !onlyReads(op) {
 		flags = append(flags, model.Flag{Name: model.FlagReason, Help: "why, for the approvers and the record"})
 	}
+
+	isTyped := map[string]bool{}
+	for _, text := range rest {
+		name, _, _ := strings.Cut(text, "=")
+		isTyped[name] = true
+	}
+
 	for _, f := range flags {
-		if f.Repeat || !slices.ContainsFunc(rest, func(r string) bool { name, _, _ := strings.Cut(r, "="); return name == "--"+f.Name }) {
-			w.add("--"+f.Name, f.Help)
+		if f.Repeat || !isTyped["--"+f.Name] {
+			comp.add("--"+f.Name, f.Help)
 		}
 	}
 }
 
-// valueMissing returns the flag that the next word is the value of.
-func valueMissing(op model.Operation, rest []string) (model.Flag, bool) {
+// flagAwaitingValue returns the flag that is the last word of rest, if that flag takes a value. The next word is then its value.
+func flagAwaitingValue(op model.Operation, rest []string) (model.Flag, bool) {
 	if len(rest) == 0 || !strings.HasPrefix(rest[len(rest)-1], "--") {
 		return model.Flag{}, false
 	}
@@ -141,44 +154,60 @@ func valueMissing(op model.Operation, rest []string) (model.Flag, bool) {
 	return f, err == nil && f.Kind != ""
 }
 
-// nextParam returns the parameter that the next word is an argument of.
+// nextParam returns the parameter that the next argument belongs to. rest contains the words that were typed after the operation's name.
 func nextParam(op model.Operation, rest []string) (model.Param, bool) {
-	n := 0
+	position := 0
 	for i, word := range rest {
-		if _, value := valueMissing(op, rest[:i]); !value && !strings.HasPrefix(word, "-") {
-			n++
+		_, isFlagValue := flagAwaitingValue(op, rest[:i])
+		if !isFlagValue && !strings.HasPrefix(word, "-") {
+			position++
 		}
 	}
 
 	if last := len(op.Params) - 1; last >= 0 && op.Params[last].Many {
-		n = min(n, last)
+		position = min(position, last)
 	}
-	if n >= len(op.Params) {
+	if position >= len(op.Params) {
 		return model.Param{}, false
 	}
-	return op.Params[n], true
+	return op.Params[position], true
 }
 
-// commandWords returns the complete words that name an operation and its flags:
-// no cluster, and neither plan nor help in front of another command.
+// commandWords returns the typed words that name an operation and its flags. It leaves out each @cluster, and a `plan` or `help` in
+// front of another command.
 func commandWords(typed []string) []string {
-	words := slices.DeleteFunc(slices.Clone(typed), func(w string) bool { return strings.HasPrefix(w, "@") })
-	for _, before := range []string{"plan", "help"} {
-		if len(words) > 0 && words[0] == before {
+	var words []string
+	for _, text := range typed {
+		if !strings.HasPrefix(text, "@") {
+			words = append(words, text)
+		}
+	}
+
+	for _, prefix := range []string{"plan", "help"} {
+		if len(words) > 0 && words[0] == prefix {
 			words = words[1:]
 		}
 	}
+
 	return words
 }
 
-// operationTyped returns the operation whose name the words begin with.
+// operationTyped returns the operation whose name the words begin with. The longest name wins.
 func operationTyped(words []string, c model.Catalogue) (model.Operation, bool) {
-	for n := min(len(words), 4); n > 0; n-- {
+	const maxWordsInName = 4
+	for n := min(len(words), maxWordsInName); n > 0; n-- {
 		name := strings.ToLower(strings.Join(words[:n], " "))
-		// On plain hosts, another name of the same length also counts, such as `patch install` for `os patch`.
-		if op, ok := Meant(c, name); ok && (op.Name == name || c.IsForHosts() && n == len(strings.Fields(op.Name))) {
+		op, ok := Meant(c, name)
+		if !ok {
+			continue
+		}
+
+		// On plain hosts, another name with as many words also counts, such as `patch install` for `os patch`.
+		isOtherNameOnHosts := c.IsForHosts() && n == len(strings.Fields(op.Name))
+		if op.Name == name || isOtherNameOnHosts {
 			return op, true
 		}
 	}
+
 	return model.Operation{}, false
 }

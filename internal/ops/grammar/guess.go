@@ -12,43 +12,49 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Guess is the command that a text probably means, although it is none.
+// Guess is the command that a text probably means, although the text is no valid command.
 type Guess struct {
 	// Command only reads, and uses every word that has a meaning, so it may run at once.
-	// It is "" if the text gets the Refusal instead, which offers what helps.
+	// It is "" if the text is answered with Refusal instead, which offers a command that helps.
 	Command string
 	Refusal *model.Refusal
 }
 
-// Surroundings has the names that a guess may contain.
+// Surroundings contains the names that a guess may use.
 type Surroundings struct {
 	Hosts, Schedules []string
-	// Clusters has the ALS clusters.
+	// Clusters contains the ALS clusters.
 	Clusters []string
-	// Knows reports whether the cluster has a service, a waiting package or a database with a name. It may be nil.
+	// Knows reports whether the cluster has a service, a pending package or a database with a name. It may be nil.
 	Knows func(name string) bool
 	// LastUpdate returns the ID of the run that an undo takes back, or "". It may be nil.
 	LastUpdate func() string
 }
 
-// GuessFrom returns what a text means that Parse has refused. It finds nothing if the text may be meant for a procedure, or if the
-// refusal of the command with which it begins says more.
+// GuessFrom guesses what a person meant by a text that Parse refused. It returns false if the text may be meant for a procedure, or
+// if the text begins with a command whose own refusal helps more than a guess.
 func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool) {
-	var p parser
+	p := parser{catalogue: c}
 	words, err := split(WithoutApostrophes(text))
-	p.catalogue = c
-	if g, found := p.guessMove(words, around); found {
-		return g, true
-	}
 
-	if err == nil {
-		words, err = p.takeClusters(words)
+	// A move comes first, because it names two clusters, which takeClusters refuses.
+	if guess, found := p.guessMove(words, around); found {
+		return guess, true
 	}
-	if err != nil || len(words) == 0 || hasLostName(words) {
+	if err != nil {
 		return Guess{}, false
 	}
 
-	if p.req.Dry = strings.EqualFold(words[0].text, ops.PlanCommand.Name) && len(words) > 1; p.req.Dry {
+	words, err = p.takeClusters(words)
+	if err != nil {
+		return Guess{}, false
+	}
+	if len(words) == 0 || hasLostName(words) {
+		return Guess{}, false
+	}
+
+	p.req.Dry = strings.EqualFold(words[0].text, ops.PlanCommand.Name) && len(words) > 1
+	if p.req.Dry {
 		words = words[1:]
 	}
 
@@ -58,64 +64,77 @@ func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool
 		}
 	}
 
-	g, found := p.guess(words, around)
-	if asksHelp(words) && (!isAmong(words[0].text, "df du free") ||
-		strings.Contains(text, "--help")) { // In `df -h`, the option asks for no help.
+	// In `df -h`, the option doesn't ask for help.
+	isOptionOfTool := isAmong(words[0].text, "df du free") && !strings.Contains(text, "--help")
+	if asksHelp(words) && !isOptionOfTool {
 		return p.guessTopic(words, around)
 	}
-	return g, found
+
+	return p.guess(words, around)
 }
 
-// guessTopic returns the help on the command that some words mean.
+// guessTopic guesses which command some words ask for help on, and returns the `help` command for it.
 func (p *parser) guessTopic(words []word, around Surroundings) (Guess, bool) {
 	s := readSentence(words, around)
-	topic := model.Request{Operation: ops.HelpCommand.Name, Cluster: p.req.Cluster}
-	w, found := s.synonym(p.catalogue)
-	op, _, _ := findByName(p.catalogue, asWords(w.commandIn(p.catalogue)))
-	topic.Args = strings.Fields(op.Name)
-	unused := s.besides(strings.Join([]string{fillers, doing, machines, updating, backingUp, w.words, w.answers, showing}, " "))
-
-	switch {
-	case !found && len(s.besides(fillers)) > 0:
+	syn, found := s.firstSynonym(p.catalogue)
+	if !found && len(s.besides(fillers)) > 0 {
 		return Guess{}, false
-	case w.advice != "" && onlyReads(op): // alsbot has no command for the wish.
-		return p.fulfil(w, s, words, around)
-	case len(unused) > 0 && (w.names == nowhere || onlyReads(op)):
-		return refused(model.Offer("The nearest is %s.", model.Typed(topic.Command())), "There is no help on %q", s.spelled(unused[0]))
 	}
 
-	return Guess{Command: topic.Command()}, true
+	// A synonym with advice and a command that only reads stands for something that alsbot can't do. The advice explains that.
+	op, _, _ := findByName(p.catalogue, asWords(syn.commandIn(p.catalogue)))
+	if syn.advice != "" && onlyReads(op) {
+		return p.applySynonym(syn, s, words, around)
+	}
+
+	help := model.Request{Operation: ops.HelpCommand.Name, Cluster: p.req.Cluster, Args: strings.Fields(op.Name)}
+	known := []string{fillers, doing, machines, updating, backingUp, syn.words, syn.answers, showing}
+	unused := s.besides(strings.Join(known, " "))
+
+	// For a change that takes names, the unused words may be those names.
+	if len(unused) > 0 && (syn.names == nowhere || onlyReads(op)) {
+		return refused(model.Offer("The nearest is %s.", model.Typed(help.Command())), "There is no help on %q", s.spelled(unused[0]))
+	}
+
+	return Guess{Command: help.Command()}, true
 }
 
-// IsMisread reports whether a request has words in the place of an ID or a topic, as `run backup` has. It could only fail.
+// IsMisread reports whether Parse accepted a text as the request r, but took ordinary words for an ID or a help topic, as in
+// `run backup`. Such a request could only fail.
 func IsMisread(text string, r model.Request, c model.Catalogue) bool {
 	op, _ := c.Find(r.Operation)
 	switch {
-	case op.Name == ops.HelpCommand.Name && len(r.Args) == 0: // Parse makes this of any unknown command with -h or --help.
+	case op.Name == ops.HelpCommand.Name && len(r.Args) == 0: // Parse returns a bare `help` for any unknown command with -h or --help.
 		words := LooseWords(text)
-		return len(words) > 1 && words[0] != ops.HelpCommand.Name && !strings.ContainsAny(words[0], "@-")
+		if len(words) <= 1 {
+			return false
+		}
+		return words[0] != ops.HelpCommand.Name && !strings.ContainsAny(words[0], "@-")
 	case op.Definition != "" || len(r.Args) == 0:
 		return false
 	case op.Name == ops.HelpCommand.Name:
-		_, unknown := Help(c, strings.Join(r.Args, " "))
-		return unknown != nil
+		_, err := Help(c, strings.Join(r.Args, " "))
+		return err != nil
 	}
 
-	takesID := op.Name == "run" || op.Alias == "restore" && op.NeedsSources && len(r.Flags) == 0
-	return takesID && r.Arg(0) != model.Latest && !model.IDPattern.MatchString(r.Arg(0))
+	isBareRestoreOnHosts := op.Alias == "restore" && op.NeedsSources && len(r.Flags) == 0
+	takesID := op.Name == "run" || isBareRestoreOnHosts
+	return takesID && !isLatestOrID(r.Arg(0))
 }
 
+// asWords splits a text at its blanks into unquoted words.
 func asWords(text string) (words []word) {
-	for _, one := range strings.Fields(text) {
-		words = append(words, word{text: one})
+	for _, field := range strings.Fields(text) {
+		words = append(words, word{text: field})
 	}
 	return words
 }
 
-// apostrophe matches one within a word, as in "what's". Parse takes it for a quotation mark.
+// apostrophe matches an apostrophe within a word, as in "what's". Parse takes it for a quotation mark.
 var apostrophe = regexp.MustCompile(`(\pL)['’](\pL)`)
 
-// WithoutApostrophes returns a text that can be split into words. The values of flags stay as they are.
+// WithoutApostrophes removes the apostrophes within words, so that the text can be split without an error about an open quotation.
+// Everything from the first flag on stays as it is.
 func WithoutApostrophes(text string) string {
 	beforeFlags, _, _ := strings.Cut(text, " --")
 	return apostrophe.ReplaceAllString(beforeFlags, "$1$2") + text[len(beforeFlags):]
@@ -129,107 +148,158 @@ func LooseWords(text string) (words []string) {
 	return words
 }
 
-// guess applies the first wish that fits some words.
+// guess guesses which command some words mean. It tries the plural of the first word, then a bare ID of a run, and then the table of
+// synonyms. words must not be empty.
 func (p *parser) guess(words []word, around Surroundings) (Guess, bool) {
 	if p.mayMeanProcedure(words) {
 		return Guess{}, false
 	}
 
+	// For example, `backup verify` means `backups verify`.
 	plural := slices.Concat([]word{{text: words[0].text + "s"}}, words[1:])
-	if op, _, found := findByName(p.catalogue, plural); found && strings.Contains(op.Name, " ") && op.Definition == "" {
+	op, _, found := findByName(p.catalogue, plural)
+	isBuiltInSubcommand := found && strings.Contains(op.Name, " ") && op.Definition == ""
+	if isBuiltInSubcommand {
 		return refused(p.corrections("Did you mean %s?", []string{op.Name}, plural), "There is no command %q", firstTwo(words))
 	}
 
 	s := readSentence(words, around)
 	if len(s.words) == 0 && s.runID != "" {
-		return p.fulfil(synonym{onHosts: "run", onALS: "run", names: asArgument}, s, words, around)
+		showRun := synonym{onHosts: "run", onALS: "run", names: asArgument}
+		return p.applySynonym(showRun, s, words, around)
 	}
-	if w, found := s.synonym(p.catalogue); found {
-		return p.fulfil(w, s, words, around)
+	if syn, found := s.firstSynonym(p.catalogue); found {
+		return p.applySynonym(syn, s, words, around)
 	}
+
 	return Guess{}, false
 }
 
-// synonym returns the first wish that fits the sentence, and that a catalogue has a command for.
-func (s sentence) synonym(c model.Catalogue) (synonym, bool) {
-	for _, w := range synonyms {
-		lacksOne := slices.ContainsFunc(strings.Split(w.words, " + "), func(list string) bool { return !s.has(list) })
-		// `disable nginx` and `continue RUN` are about no schedule, and `list users` is about no host.
-		isAboutOther := w.names == asSchedule && !s.has(timers+" "+schedule) && (s.has(named) || s.runID != "") ||
-			w.words == listing && s.has(named)
-		// `install pending updates` has the words of a question, and is none.
-		op, _, _ := findByName(c, asWords(w.commandIn(c)))
-		if !lacksOne && !isAboutOther && op.Name != "" && (w.advice != "" || s.order() == "" || !onlyReads(op)) {
-			return w, true
+// firstSynonym returns the first synonym of the table that matches the sentence, and whose command is in the catalogue.
+func (s sentence) firstSynonym(c model.Catalogue) (synonym, bool) {
+	for _, syn := range synonyms {
+		if !s.matches(syn) {
+			continue
 		}
+
+		op, _, _ := findByName(c, asWords(syn.commandIn(c)))
+		if op.Name == "" {
+			continue
+		}
+
+		// `install pending updates` contains the words of a question, but asks for a change. A command that only reads is no answer.
+		onlyAnswersQuestion := syn.advice == "" && onlyReads(op)
+		if onlyAnswersQuestion && s.order() != "" {
+			continue
+		}
+
+		return syn, true
 	}
 
 	return synonym{}, false
 }
 
+// matches reports whether the sentence contains a word of each of a synonym's lists, and isn't about something else.
+func (s sentence) matches(syn synonym) bool {
+	for list := range strings.SplitSeq(syn.words, " + ") {
+		if !s.has(list) {
+			return false
+		}
+	}
+
+	// `disable nginx` and `continue RUN` aren't about a schedule.
+	lacksSchedule := syn.names == asSchedule && !s.has(timers+" "+schedule)
+	if lacksSchedule && (s.has(named) || s.runID != "") {
+		return false
+	}
+
+	// `list users` isn't about hosts.
+	listsSomethingElse := syn.words == listing && s.has(named)
+	return !listsSomethingElse
+}
+
+// onlyReads reports whether an operation without flags changes nothing.
 func onlyReads(op model.Operation) bool {
 	return op.Effect(model.Request{Operation: op.Name}) == model.Read
 }
 
+// refused returns a guess that runs nothing, and answers with a refusal and the advice next. The second result is always true.
 func refused(next model.Advice, format string, args ...any) (Guess, bool) {
 	return Guess{Refusal: &model.Refusal{Text: fmt.Sprintf(format, args...), Next: next}}, true
 }
 
-func (w synonym) commandIn(c model.Catalogue) string {
+// commandIn returns the synonym's command for the catalogue's kind of cluster, or "" if it has none there.
+func (syn synonym) commandIn(c model.Catalogue) string {
 	if c.IsForHosts() {
-		return w.onHosts
+		return syn.onHosts
 	}
-	return w.onALS
+	return syn.onALS
 }
 
-// mayMeanProcedure reports whether some words begin like the name of a procedure, which no guess may take the place of.
+// mayMeanProcedure reports whether some words begin with the name of a procedure, or with something similar to that name.
+// No guess may take the place of a procedure.
 func (p *parser) mayMeanProcedure(words []word) bool {
-	meant := slices.Concat(meantCommands(p.catalogue, firstTwo(words)), meantCommands(p.catalogue, words[0].text))
+	similar := slices.Concat(meantCommands(p.catalogue, firstTwo(words)), meantCommands(p.catalogue, words[0].text))
 	return slices.ContainsFunc(p.catalogue, func(op model.Operation) bool {
-		return op.Definition != "" && (slices.Contains(meant, op.Name) || begins(words, op.Name))
+		isProcedure := op.Definition != ""
+		return isProcedure && (slices.Contains(similar, op.Name) || beginsWithName(words, op.Name))
 	})
 }
 
-func begins(words []word, name string) bool {
+func beginsWithName(words []word, name string) bool {
 	_, found := cutWords(words, strings.Fields(name))
 	return found
 }
 
-// fulfil makes the command of a wish from a sentence. That runs only if it reads, and no word is left over.
-func (p *parser) fulfil(w synonym, s sentence, typed []word, around Surroundings) (Guess, bool) {
-	op, rest, found := findByName(p.catalogue, asWords(w.commandIn(p.catalogue)))
-	if !found || op.Definition != "" { // A procedure may have replaced the operation, and no guess may lead to that.
+// applySynonym builds the command of a synonym from the sentence s, which was read from the words typed. The command runs at once only
+// if it changes nothing, and no word is left over. Otherwise the guess is a refusal that names the command.
+func (p *parser) applySynonym(syn synonym, s sentence, typed []word, around Surroundings) (Guess, bool) {
+	op, rest, found := findByName(p.catalogue, asWords(syn.commandIn(p.catalogue)))
+	if !found || op.Definition != "" { // A procedure may have replaced the operation, and no guess may lead to a procedure.
 		return Guess{}, false
 	}
 
-	names, unused := w.divide(s, onlyReads(op))
-	if p.saysMore(typed, op, s, names) || w.names == asSeries && s.runID != "" { // No guess puts another backup in the place of an ID.
+	reads := onlyReads(op)
+	names, unused := syn.leftoverWords(s, reads)
+	namesOneBackup := syn.names == asSeries && s.runID != "" // No guess may put another backup in the place of a typed ID.
+	if p.refusalHelpsMore(typed, op, s, names) || namesOneBackup {
 		return Guess{}, false
 	}
 
-	flags, foreign, isDry := flagsFor(op, s.flags)
-	isDry = isDry || p.req.Dry
-	if isDry && op.Builtin { // The button would do what was only to be tried.
-		foreign = append(foreign, ops.PlanCommand.Name)
+	flags, foreignFlags, asksForPlan := flagsFor(op, s.flags)
+	isDry := asksForPlan || p.req.Dry
+	if isDry && op.Builtin { // Such a command has no plan, so its button would do what the person only wanted to try.
+		foreignFlags = append(foreignFlags, ops.PlanCommand.Name)
 	}
 
-	whole := parser{catalogue: p.catalogue, req: model.Request{Operation: op.Name, Cluster: p.req.Cluster, Dry: isDry && !op.Builtin}}
-	arguments, unplaced := w.arguments(op, s, names, around)
-	err := whole.rest(op, slices.Concat(rest, arguments, flags))
-	no, _ := errors.AsType[*model.Refusal](err)
-	if err != nil && (no == nil || !no.Lacks) || op.Name == "cancel" && len(unplaced) > 0 { // `stop nginx` is about no run.
+	// Parse the guessed command. A missing argument is tolerated, because the command can still be offered.
+	guessed := parser{catalogue: p.catalogue, req: model.Request{Operation: op.Name, Cluster: p.req.Cluster, Dry: isDry && !op.Builtin}}
+	arguments, unplaced := syn.arguments(op, s, names, around)
+	err := guessed.rest(op, slices.Concat(rest, arguments, flags))
+	if err != nil && !lacksArgument(err) {
+		return Guess{}, false
+	}
+	if op.Name == "cancel" && len(unplaced) > 0 { // `stop nginx` isn't about a run.
 		return Guess{}, false
 	}
 
-	unused = slices.Concat(unplaced, unused, s.lost, foreign)
-	isSure := !slices.ContainsFunc(names, func(name string) bool { return !s.isName(name, w.names, around) })
-	if err == nil && len(unused) == 0 && isSure && (whole.req.Dry && !w.doesMore && !s.has(negations) || onlyReads(op) && w.advice == "") {
-		return Guess{Command: whole.req.Command()}, true
+	unused = slices.Concat(unplaced, unused, s.lost, foreignFlags)
+	hasUnsureName := slices.ContainsFunc(names, func(name string) bool { return !s.isName(name, syn.names, around) })
+	isUnderstood := err == nil && len(unused) == 0 && !hasUnsureName
+	isExactPlan := guessed.req.Dry && !syn.doesMore && !s.has(negations)
+	isPlainRead := reads && syn.advice == ""
+	if isUnderstood && (isExactPlan || isPlainRead) {
+		return Guess{Command: guessed.req.Command()}, true
 	}
 
-	next := w.offer(s, whole.req, onlyReads(op) || whole.req.Dry, len(unused) == 0 || w.names == harmless && len(unused) == len(names))
+	changesNothing := reads || guessed.req.Dry
+	ignoresOnlyHarmlessNames := syn.names == harmless && len(unused) == len(names)
+	fits := len(unused) == 0 || ignoresOnlyHarmlessNames
+	next := syn.offer(s, guessed.req, changesNothing, fits)
+
+	adviceExplainsAll := syn.advice != "" && reads
 	switch {
-	case len(unused) == 0 || w.advice != "" && onlyReads(op):
+	case len(unused) == 0 || adviceExplainsAll:
 		return refused(next, "Nothing started")
 	case slices.Contains(s.hosts, unused[0]):
 		return refused(next, "Nothing started, because alsbot can't limit that to %s", unused[0])
@@ -238,52 +308,67 @@ func (p *parser) fulfil(w synonym, s sentence, typed []word, around Surroundings
 	return refused(next, "Nothing started, because alsbot would have to ignore %q", s.spelled(unused[0]))
 }
 
-// divide returns the words that the wish doesn't account for: those that may be names, and those that ask for something else.
-func (w synonym) divide(s sentence, reads bool) (names, unused []string) {
-	used := []string{w.words, w.answers, idle, showing}
+// lacksArgument reports whether an error of the parser says that a command lacks an argument.
+func lacksArgument(err error) bool {
+	refusal, _ := errors.AsType[*model.Refusal](err)
+	return refusal != nil && refusal.Lacks
+}
+
+// leftoverWords returns the words of a sentence that the synonym doesn't account for. names may name a package, a service or a database.
+// unused asks for something that the command doesn't do, such as a time or an exception. reads is true if the command only reads.
+func (syn synonym) leftoverWords(s sentence, reads bool) (names, unused []string) {
+	accounted := []string{syn.words, syn.answers, idle, showing}
 	if !reads {
-		used = []string{w.words, w.answers, fillers, doing, "last latest only", exceptions, fixes, machines, updating, backingUp}
+		accounted = []string{syn.words, syn.answers, fillers, doing, "last latest only", exceptions, fixes, machines, updating, backingUp}
 	}
 
-	for _, text := range s.besides(strings.Join(used, " ")) {
-		isOther := isAmong(text, later+" "+earlier+" "+negations) || clockTime.MatchString(text) || reads && isAmong(text, vocabulary())
-		switch {
-		case w.names == asSchedule && !isAmong(text, negations):
-		case isOther:
+	for _, text := range s.besides(strings.Join(accounted, " ")) {
+		// For a command on a schedule, only a negation matters.
+		if syn.names == asSchedule && !isAmong(text, negations) {
+			continue
+		}
+
+		isTimeOrNegation := isAmong(text, later+" "+earlier+" "+negations) || clockTime.MatchString(text)
+		isOtherTopic := reads && isAmong(text, vocabulary())
+		if isTimeOrNegation || isOtherTopic {
 			unused = append(unused, text)
-		default:
+		} else {
 			names = append(names, text)
 		}
 	}
 
-	if w.names == asArgument && s.has(cron) && !slices.Contains(names, cron) {
+	// "cron" is a word of the table, but as an argument it names the service.
+	namesCron := syn.names == asArgument && s.has(cron)
+	if namesCron && !slices.Contains(names, cron) {
 		names = append(names, cron)
 	}
 
-	// In `patch the db server`, a word that is a filler elsewhere names some hosts.
+	// In `patch the db server`, a word that is a filler elsewhere limits a change to some hosts.
 	i := slices.IndexFunc(s.words, func(text string) bool { return isAmong(text, databases) })
-	if i >= 0 && !reads && w.names != asSeries && w.names != harmless {
+	limitMatters := !reads && syn.names != asSeries && syn.names != harmless
+	if i >= 0 && limitMatters {
 		unused = append(unused, s.words[i])
 	}
+
 	return names, unused
 }
 
-// flagsFor returns the typed flags that an operation has, with their values, and the names of the others. isDry is true if one asks for
-// a plan, as it does in other tools.
+// flagsFor sorts the typed flags. flags contains those that the operation takes, and foreign contains the others, each followed by its
+// values. isDry is true if a flag asks for a plan, as --dry-run does in other tools. Such a flag is in neither list.
 func flagsFor(op model.Operation, typed []word) (flags []word, foreign []string, isDry bool) {
-	keeps := true
+	isKnownFlag := true // A value goes where the flag before it went.
 	for _, w := range typed {
-		isForPlan := false
+		asksForPlan := false
 		if name, _, _ := strings.Cut(w.text, "="); strings.HasPrefix(name, "--") && !w.quoted {
-			_, unknown := findFlag(op, name)
-			keeps = unknown == nil
-			isForPlan = isAmong(name, "--dry-run --dryrun --simulate --check --plan --noop")
+			_, err := findFlag(op, name)
+			isKnownFlag = err == nil
+			asksForPlan = isAmong(name, "--dry-run --dryrun --simulate --check --plan --noop")
 		}
 
 		switch {
-		case keeps:
+		case isKnownFlag:
 			flags = append(flags, w)
-		case isForPlan:
+		case asksForPlan:
 			isDry = true
 		default:
 			foreign = append(foreign, w.text)
@@ -293,65 +378,88 @@ func flagsFor(op model.Operation, typed []word) (flags []word, foreign []string,
 	return flags, foreign, isDry
 }
 
-// saysMore reports whether the words begin with a command whose own refusal is of more use than the guess op with some names.
-func (p *parser) saysMore(typed []word, op model.Operation, s sentence, names []string) bool {
-	own, _, found := findByName(p.catalogue, typed)
-	// A word that the table doesn't know may be a slip in a command's name, as in `pathc status`.
-	isSlip := func(other model.Operation) bool {
-		return strings.Contains(other.Name, " ") && prose.Nearest(firstTwo(typed), []string{other.Name}) != nil
-	}
-	beginsUnknown := slices.ContainsFunc(typed[:min(2, len(typed))], func(w word) bool { return slices.Contains(names, strings.ToLower(w.text)) })
-	if !found && beginsUnknown && slices.ContainsFunc(slices.Concat(p.catalogue, ops.Operations), isSlip) {
+// refusalHelpsMore reports whether the typed words begin with a real or mistyped command, whose own refusal helps more than guessing
+// the operation guessed. s is the sentence of those words, and names contains its words that the table of synonyms doesn't know.
+func (p *parser) refusalHelpsMore(typed []word, guessed model.Operation, s sentence, names []string) bool {
+	typedOp, _, found := findByName(p.catalogue, typed)
+	if !found && p.resemblesCommand(typed, names) {
 		return true
 	}
 
-	// A command of the other kind of cluster is no guess if it has several words, or a first word that the table doesn't know.
-	first := strings.ToLower(typed[0].text)
-	beginsSo := func(other model.Operation) bool { return strings.HasPrefix(other.Name+" ", first+" ") }
-	if !found && slices.Contains(names, first) && slices.ContainsFunc(ops.Operations, beginsSo) {
-		return true
-	}
-	if other, _, exists := findByName(ops.Operations, typed); exists && strings.Contains(other.Name, " ") && other.Name != own.Name {
+	// Make no guess for a command of several words that only the other kind of cluster has.
+	other, _, exists := findByName(ops.Operations, typed)
+	isForOtherKind := exists && other.Name != typedOp.Name
+	if isForOtherKind && strings.Contains(other.Name, " ") {
 		return true
 	}
 	if !found {
 		return false
 	}
-	if len(s.flags) > 0 || own.Name != op.Name && strings.Contains(own.Name, " ") { // Somebody who types that knows the command.
+
+	// Somebody who types flags, or a name of several words, knows the command.
+	isOtherCommand := typedOp.Name != guessed.Name
+	isOtherSubcommand := isOtherCommand && strings.Contains(typedOp.Name, " ")
+	if len(s.flags) > 0 || isOtherSubcommand {
+		return true
+	}
+	if isOtherCommand {
+		return len(names) > 0
+	}
+
+	// If the command's first argument has fixed choices, a further word is probably a wrong choice.
+	hasChoices := len(typedOp.Params) > 0 && len(typedOp.Params[0].OneOf) > 0
+	if !hasChoices {
+		return false
+	}
+	accounted := []string{typedOp.Name, fillers, asking, earlier}
+	return len(s.besides(strings.Join(accounted, " "))) > 0
+}
+
+// resemblesCommand reports whether the typed words, which name no command of the catalogue, begin with a mistyped command, or with
+// the first word of any built-in operation. Only the words in names, which the table of synonyms doesn't know, count for that.
+func (p *parser) resemblesCommand(typed []word, names []string) bool {
+	// An unknown word may be a typo in a command's name, as in `pathc status`.
+	isUnknown := func(w word) bool { return slices.Contains(names, strings.ToLower(w.text)) }
+	isMistyped := func(op model.Operation) bool {
+		return strings.Contains(op.Name, " ") && prose.Nearest(firstTwo(typed), []string{op.Name}) != nil
+	}
+	beginsUnknown := slices.ContainsFunc(typed[:min(2, len(typed))], isUnknown)
+	if beginsUnknown && slices.ContainsFunc(slices.Concat(p.catalogue, ops.Operations), isMistyped) {
 		return true
 	}
 
-	hasOwnChoices := len(own.Params) > 0 && len(own.Params[0].OneOf) > 0
-	if hasOwnChoices && own.Name == op.Name {
-		return len(s.besides(strings.Join([]string{own.Name, fillers, asking, earlier}, " "))) > 0
-	}
-	return len(names) > 0 && own.Name != op.Name
+	// An unknown first word may begin a command of the other kind of cluster.
+	first := strings.ToLower(typed[0].text)
+	hasSameFirstWord := func(op model.Operation) bool { return strings.HasPrefix(op.Name+" ", first+" ") }
+	return slices.Contains(names, first) && slices.ContainsFunc(ops.Operations, hasSameFirstWord)
 }
 
-// arguments returns the words that give a command its names and hosts, and those that have no place there.
-func (w synonym) arguments(op model.Operation, s sentence, names []string, around Surroundings) (words []word, unplaced []string) {
+// arguments returns the arguments and flags that pass names, and the sentence's run, schedule and hosts, to the synonym's operation op.
+// unplaced contains the names, the run and the hosts that op has no place for.
+func (syn synonym) arguments(op model.Operation, s sentence, names []string, around Surroundings) (words []word, unplaced []string) {
 	add := func(texts ...string) {
 		for _, text := range texts {
 			words = append(words, word{text: text})
 		}
 	}
 
-	takes := func(flag string) bool {
-		return slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Name == flag })
-	}
 	isUndo := op.Name == "os undo"
-	takesRun := isUndo || op.Builtin && len(op.Params) > 0 && op.Params[0].Name == "ID"
-	if s.runID == "" && isUndo && around.LastUpdate != nil {
+	takesID := op.Builtin && len(op.Params) > 0 && op.Params[0].Name == "ID"
+	takesRun := isUndo || takesID
+	undoesLastUpdate := isUndo && s.runID == ""
+	if undoesLastUpdate && around.LastUpdate != nil {
 		s.runID = around.LastUpdate()
 	}
 
+	namesFile := takesFlag(op, flagFile) && onlyPath(names) != ""
+	namesSeries := takesFlag(op, "of") && len(names) == 1
 	switch {
 	case takesRun && s.runID != "":
 		add(s.runID)
 		add(names...)
 	case takesRun:
 		unplaced = names
-	case w.names == asArgument:
+	case syn.names == asArgument:
 		for _, name := range names {
 			if cveID.MatchString(name) {
 				add(strings.ToUpper(name))
@@ -359,11 +467,11 @@ func (w synonym) arguments(op model.Operation, s sentence, names []string, aroun
 				add(s.spelled(name))
 			}
 		}
-	case w.names == asSeries && takes(flagFile) && onlyPath(names) != "":
+	case syn.names == asSeries && namesFile:
 		add("--"+flagFile, s.spelled(onlyPath(names)))
-	case w.names == asSeries && len(names) == 1 && takes("of"):
+	case syn.names == asSeries && namesSeries:
 		add("--of", s.spelled(names[0]))
-	case w.names == asSchedule && s.schedule != "":
+	case syn.names == asSchedule && s.schedule != "":
 		add(s.schedule)
 	default:
 		unplaced = names
@@ -378,7 +486,7 @@ func (w synonym) arguments(op model.Operation, s sentence, names []string, aroun
 		hostsFlag = model.FlagSkip
 	}
 
-	if len(s.hosts) > 0 && takes(hostsFlag) {
+	if len(s.hosts) > 0 && takesFlag(op, hostsFlag) {
 		add("--"+hostsFlag, strings.Join(s.hosts, ","))
 	} else {
 		unplaced = append(unplaced, s.hosts...)
@@ -387,44 +495,60 @@ func (w synonym) arguments(op model.Operation, s sentence, names []string, aroun
 	return words, unplaced
 }
 
-// offer returns the advice that names the command of a wish. It has a button only if the command does no more than was typed.
-func (w synonym) offer(s sentence, req model.Request, reads, fits bool) model.Advice {
-	command := model.Typed(req.Command())
-	advice := w.advice
-	if advice == "" && fits {
-		advice = "Did you mean %s?"
-	} else if advice == "" {
-		advice = "The nearest is %s."
+// offer returns the advice that names req, the command that was guessed from a sentence. fits is true if the command accounts for all
+// words that matter. The command gets a button only if it changes nothing, or does no more than was typed.
+func (syn synonym) offer(s sentence, req model.Request, changesNothing, fits bool) model.Advice {
+	var format string
+	switch {
+	case syn.advice != "":
+		format = syn.advice
+	case fits:
+		format = "Did you mean %s?"
+	default:
+		format = "The nearest is %s."
 	}
 
-	next := model.Advise(advice, command)
-	isLater := s.has(later) || slices.ContainsFunc(s.words, clockTime.MatchString)
+	command := model.Typed(req.Command())
+	next := model.Advise(format, command)
+
+	wantsOlderBackup := syn.names == asSeries && s.has(earlier)
+	isForLater := s.has(later) || slices.ContainsFunc(s.words, clockTime.MatchString)
+	doesOnlyWhatWasTyped := fits && !syn.doesMore && !s.has(negations)
 	switch {
-	case reads:
-		next = next.WithOffers(command)
-	case w.names == asSeries && s.has(earlier) && req.Has(flagFile):
-		list := model.Request{Operation: "backups", Cluster: req.Cluster, Flags: map[string][]string{"of": req.Flags[flagFile]}}
-		next = model.Offer("To choose a backup, type %s.", model.Typed(list.Command())).
-			And(model.Advise("Then put its ID in the place of latest in %s.", command))
-	case w.names == asSeries && s.has(earlier):
-		list := model.Request{Operation: "backups", Cluster: req.Cluster, Flags: req.Flags}
-		if strings.HasPrefix(req.Flag("of"), "/") { // The path may be that of one file in a backup.
-			delete(list.Flags, "of")
-		}
-		if len(list.Flags) == 0 {
-			list.Flags = map[string][]string{"all": {""}}
-		}
-		next = model.Offer("To choose a backup, type %s. Then type `restore ID`.", model.Typed(list.Command()))
-	case isLater && w.names != asSchedule:
-		next = next.And(model.Advise("For a later time, add --at and the time."))
-	case fits && !w.doesMore && !s.has(negations):
-		next = next.WithOffers(command)
+	case changesNothing:
+		return next.WithOffers(command)
+	case wantsOlderBackup:
+		return adviseOnOlderBackup(req, command)
+	case isForLater && syn.names != asSchedule:
+		return next.And(model.Advise("For a later time, add --at and the time."))
+	case doesOnlyWhatWasTyped:
+		return next.WithOffers(command)
 	}
 
 	return next
 }
 
-// asRefusal returns a guess for callers that run nothing on a guess, such as the check of a schedule.
+// adviseOnOlderBackup offers the list of backups to a person who wants an older backup than the latest, which the guessed request
+// would use. command is that request as text. It may remove --of from the flags of req.
+func adviseOnOlderBackup(req model.Request, command model.Typed) model.Advice {
+	if req.Has(flagFile) {
+		list := model.Request{Operation: "backups", Cluster: req.Cluster, Flags: map[string][]string{"of": req.Flags[flagFile]}}
+		return model.Offer("To choose a backup, type %s.", model.Typed(list.Command())).
+			And(model.Advise("Then put its ID in the place of latest in %s.", command))
+	}
+
+	list := model.Request{Operation: "backups", Cluster: req.Cluster, Flags: req.Flags}
+	if strings.HasPrefix(req.Flag("of"), "/") { // The path may be that of one file in a backup.
+		delete(list.Flags, "of")
+	}
+	if len(list.Flags) == 0 {
+		list.Flags = map[string][]string{"all": {""}}
+	}
+
+	return model.Offer("To choose a backup, type %s. Then type `restore ID`.", model.Typed(list.Command()))
+}
+
+// asRefusal turns a guess into a refusal of the typed command, for callers that run nothing on a guess, such as the check of a schedule.
 func (g Guess) asRefusal(typed string) error {
 	if g.Refusal != nil {
 		return model.Refuse(g.Refusal.Next, "there is no command %q", typed)
@@ -432,7 +556,7 @@ func (g Guess) asRefusal(typed string) error {
 	return model.Refuse(model.Offer("Did you mean %s?", model.Typed(g.Command)), "there is no command %q", typed)
 }
 
-// MayMean reports whether the bot would have an idea of a text that is no command, on either kind of cluster.
+// MayMean reports whether GuessFrom has a guess for a text that is no command, on either kind of cluster.
 func MayMean(text string, c model.Catalogue) bool {
 	_, onALS := GuessFrom(text, c, Surroundings{})
 	_, onHosts := GuessFrom(text, c.For(model.HostsCluster), Surroundings{})

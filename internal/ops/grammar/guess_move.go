@@ -8,48 +8,59 @@ import (
 	"alsbot/internal/model"
 )
 
-// guessMove answers the wish to move an ALS cluster, which is the only one with two clusters.
+// guessMove recognizes a request to move an ALS cluster, such as `migrate from old to new`, and answers with the command for that.
+// No other guess names two clusters.
 func (p *parser) guessMove(words []word, around Surroundings) (Guess, bool) {
 	if _, _, isCommand := findByName(p.catalogue, words); isCommand {
 		return Guess{}, false
 	}
 
-	var from, to, before string
-	var unmarked, others []string
+	// Sort the words. A cluster is unmarked if no word such as "from" or "to" precedes it.
+	var from, to, previous string
+	var unmarkedClusters, otherWords []string
 	for _, w := range words {
 		text := strings.Trim(strings.ToLower(w.text), "@-"+punctuation)
 		switch {
 		case !slices.Contains(around.Clusters, text):
-			others = append(others, text)
-		case before == "from" && from == "":
+			otherWords = append(otherWords, text)
+		case previous == "from" && from == "":
 			from = text
-		case isAmong(before, "to into onto") && to == "":
+		case isAmong(previous, "to into onto") && to == "":
 			to = text
 		default:
-			unmarked = append(unmarked, text)
+			unmarkedClusters = append(unmarkedClusters, text)
 		}
 
-		before = text
+		previous = text
 	}
 
-	hasDirection := from+to != "" // The order of two names is too little for a button that wipes one of them.
-	for _, end := range []*string{&from, &to} {
-		if *end == "" && len(unmarked) > 0 {
-			*end, unmarked = unmarked[0], unmarked[1:]
-		}
+	// The order of two names alone isn't enough for a button that wipes one of the clusters.
+	hasDirection := from != "" || to != ""
+	if from == "" && len(unmarkedClusters) > 0 {
+		from, unmarkedClusters = unmarkedClusters[0], unmarkedClusters[1:]
+	}
+	if to == "" && len(unmarkedClusters) > 0 {
+		to, unmarkedClusters = unmarkedClusters[0], unmarkedClusters[1:]
 	}
 
-	s := sentence{words: others}
 	const moving = "migrate migration move clone copy"
+	s := sentence{words: otherWords}
 	hasBoth := from != "" && to != "" && from != to
-	if !s.has(moving) || !hasBoth && (p.catalogue.IsForHosts() || !s.has("migrate migration cluster")) ||
-		p.mayMeanProcedure(words) || hasLostName(words) {
+	speaksOfALSCluster := !p.catalogue.IsForHosts() && s.has("migrate migration cluster")
+	isMove := s.has(moving) && (hasBoth || speaksOfALSCluster)
+	if !isMove {
+		return Guess{}, false
+	}
+	if p.mayMeanProcedure(words) || hasLostName(words) {
 		return Guess{}, false
 	}
 
 	command := model.Typed("import cluster latest --from " + cmp.Or(from, "OLD") + " @" + cmp.Or(to, "NEW"))
-	next := model.Advise("A move wipes the new cluster, and restores the old one's last backup there. Take that backup, and then type %s.", command)
-	if hasBoth && hasDirection && len(unmarked)+len(s.besides(idle+" from into onto cluster "+moving)) == 0 {
+	next := model.Advise(
+		"A move wipes the new cluster, and restores the old one's last backup there. Take that backup, and then type %s.", command)
+
+	usesAllWords := len(unmarkedClusters) == 0 && len(s.besides(idle+" from into onto cluster "+moving)) == 0
+	if hasBoth && hasDirection && usesAllWords {
 		next = next.WithOffers(command)
 	}
 

@@ -14,34 +14,35 @@ import (
 func Usage(op model.Operation) string {
 	parts := []string{op.Name}
 	for _, p := range op.Params {
-		w := p.Name
+		part := p.Name
 		if p.Many {
-			w += "…"
+			part += "…"
 		}
 		if p.Optional {
-			w = "[" + w + "]"
+			part = "[" + part + "]"
 		}
-		parts = append(parts, w)
+		parts = append(parts, part)
 	}
 
 	for _, f := range op.Flags {
-		w := flagWords(f)
+		part := flagWords(f)
 		if !f.Required {
-			w = "[" + w + "]"
+			part = "[" + part + "]"
 		}
 		if f.Group != "" {
-			w = "[--" + f.Group + " …]"
+			part = "[--" + f.Group + " …]"
 		}
 
 		// The flags that every change takes are left out, and a group of flags is shown once.
-		if !f.Common && !slices.Contains(parts, w) {
-			parts = append(parts, w)
+		if !f.Common && !slices.Contains(parts, part) {
+			parts = append(parts, part)
 		}
 	}
 
 	return strings.Join(parts, " ")
 }
 
+// flagWords returns a flag as the usage line shows it, such as "--all" or "--node HOST".
 func flagWords(f model.Flag) string {
 	if f.Kind == "" {
 		return "--" + f.Name
@@ -49,6 +50,7 @@ func flagWords(f model.Flag) string {
 	return "--" + f.Name + " " + placeholder(f.Kind)
 }
 
+// placeholder returns the word that stands for a value of a kind in a usage line.
 func placeholder(k model.ValueKind) string {
 	switch k {
 	case model.KindIP:
@@ -82,9 +84,8 @@ func placeholder(k model.ValueKind) string {
 	}
 }
 
-// Help returns the help for a topic as plain text: for "" all commands, for a
-// command its details, for the first word of several commands all of them. An
-// unknown topic is a *Refusal.
+// Help returns the help for a topic as plain text. For "", it lists all commands. For a command, it gives the details. For a first
+// word or a family, it lists the commands that belong to it. For an unknown topic, the error is a *model.Refusal.
 func Help(c model.Catalogue, topic string) (string, error) {
 	topic = strings.TrimPrefix(strings.ToLower(strings.Join(strings.Fields(topic), " ")), "kato ")
 	if topic == "" || AsksForAll(c, topic) {
@@ -96,7 +97,7 @@ func Help(c model.Catalogue, topic string) (string, error) {
 	if op, ok := Meant(c, topic); ok && c.IsForHosts() {
 		return describe(op), nil
 	}
-	if op, ok := aliased(c, topic); ok {
+	if op, ok := findByAlias(c, topic); ok {
 		return describe(op), nil
 	}
 
@@ -110,15 +111,16 @@ func Help(c model.Catalogue, topic string) (string, error) {
 	if b.Len() > 0 {
 		return b.String(), nil
 	}
-	return "", model.Refuse(suggestHelp(c, topic).Or(model.Advise("To see all commands, type %s.", model.Typed("help"))),
-		"there is no command %q", topic)
+
+	advice := suggestHelp(c, topic).Or(model.Advise("To see all commands, type %s.", model.Typed("help")))
+	return "", model.Refuse(advice, "there is no command %q", topic)
 }
 
 // ExampleLabel begins the line of a command's help that has an example to copy.
 const ExampleLabel = "Example: "
 
-// wrap breaks a list into lines, after commas.
-func wrap(list string, width int) []string {
+// wrapList breaks a comma-separated list into lines of at most width bytes. It never breaks within an item.
+func wrapList(list string, width int) []string {
 	var lines []string
 	line := ""
 	for _, item := range strings.SplitAfter(list, ", ") {
@@ -150,28 +152,14 @@ func describe(op model.Operation) string {
 		fmt.Fprintf(&b, "  %-20s %s\n", p.Name, p.Help)
 	}
 
-	groups := map[string]bool{}
+	isGroupShown := map[string]bool{}
 	for _, f := range op.Flags {
-		if f.Group == "" {
+		switch {
+		case f.Group == "":
 			fmt.Fprintf(&b, "  %-20s %s\n", flagWords(f), f.Help)
-			continue
-		}
-
-		if groups[f.Group] {
-			continue
-		}
-
-		groups[f.Group] = true
-		var names []string
-		for _, g := range op.Flags {
-			if g.Group == f.Group {
-				names = append(names, "--"+g.Name)
-			}
-		}
-
-		fmt.Fprintf(&b, "  %s: %s\n", f.Group, f.Help)
-		for _, line := range wrap(strings.Join(names, ", "), 90) {
-			b.WriteString("      " + line + "\n")
+		case !isGroupShown[f.Group]:
+			isGroupShown[f.Group] = true
+			b.WriteString(describeFlagGroup(op, f))
 		}
 	}
 
@@ -181,6 +169,26 @@ func describe(op model.Operation) string {
 	}
 	if op.Proof != "" {
 		b.WriteString("\nProof: the run succeeds if " + op.Proof + "\n")
+	}
+
+	return b.String()
+}
+
+// describeFlagGroup returns the help for a group of an operation's flags: the help text of the group's first flag, and then the names
+// of all flags in the group.
+func describeFlagGroup(op model.Operation, first model.Flag) string {
+	var names []string
+	for _, f := range op.Flags {
+		if f.Group == first.Group {
+			names = append(names, "--"+f.Name)
+		}
+	}
+
+	const width = 90
+	var b strings.Builder
+	fmt.Fprintf(&b, "  %s: %s\n", first.Group, first.Help)
+	for _, line := range wrapList(strings.Join(names, ", "), width) {
+		b.WriteString("      " + line + "\n")
 	}
 
 	return b.String()

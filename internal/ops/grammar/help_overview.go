@@ -18,7 +18,7 @@ type HelpGroup struct {
 // HelpLine is a command, and what it does in a few words.
 type HelpLine struct{ Name, Does string }
 
-// topics has the headings of the overview in their order: the most frequent work comes first.
+// topics contains the headings of the overview in their order: the most frequent work comes first.
 var topics = []model.Topic{
 	model.TopicCheck, model.TopicPatch, model.TopicBackup, model.TopicStartStop,
 	model.TopicRuns, model.TopicSchedules, model.TopicSetup, model.TopicHelp,
@@ -28,6 +28,7 @@ var topics = []model.Topic{
 func Overview(c model.Catalogue) (groups []HelpGroup) {
 	ranked := slices.Clone(c)
 	slices.SortStableFunc(ranked, func(a, b model.Operation) int { return cmp.Compare(a.Listing.Rank, b.Listing.Rank) })
+
 	for _, topic := range topics {
 		group := HelpGroup{Title: string(topic)}
 		for _, op := range ranked {
@@ -38,16 +39,18 @@ func Overview(c model.Catalogue) (groups []HelpGroup) {
 		groups = append(groups, group)
 	}
 
-	own := HelpGroup{Title: ownTitle}
+	procedures := HelpGroup{Title: proceduresTitle}
 	for _, op := range c {
 		if !slices.Contains(topics, op.Listing.Topic) {
-			own.Commands = append(own.Commands, HelpLine{op.Name, op.Summary})
+			procedures.Commands = append(procedures.Commands, HelpLine{op.Name, op.Summary})
 		}
 	}
 
-	return slices.DeleteFunc(append(groups, own), func(g HelpGroup) bool { return len(g.Commands) == 0 })
+	groups = append(groups, procedures)
+	return slices.DeleteFunc(groups, func(g HelpGroup) bool { return len(g.Commands) == 0 })
 }
 
+// helpLine returns an operation's line in the overview, which mentions its alias if it has one.
 func helpLine(op model.Operation) HelpLine {
 	if op.Alias != "" {
 		return HelpLine{op.Name, op.Listing.Text + " (or: " + op.Alias + ")"}
@@ -63,6 +66,7 @@ func overview(c model.Catalogue) string {
 		for _, line := range g.Commands {
 			width = max(width, len(line.Name))
 		}
+
 		b.WriteString(g.Title + "\n")
 		for _, line := range g.Commands {
 			fmt.Fprintf(&b, "  %-*s  %s\n", width, line.Name, line.Does)
@@ -79,13 +83,13 @@ func overview(c model.Catalogue) string {
 // TopicAll is the topic of help that lists all commands.
 const TopicAll = "all"
 
-// AsksForAll reports whether a topic is TopicAll. A procedure with that name wins.
+// AsksForAll reports whether a help topic asks for all commands. If a procedure is called "all", the topic means that procedure.
 func AsksForAll(c model.Catalogue, topic string) bool {
 	_, isTaken := c.Find(TopicAll)
 	return strings.EqualFold(topic, TopicAll) && !isTaken
 }
 
-// everyDay has the ten commands that people use, as ALS and as plain hosts have them.
+// everyDay contains the ten most used commands, each in its form for ALS and for plain hosts.
 var everyDay = []struct{ onALS, onHosts HelpLine }{
 	{HelpLine{"status", "which roles are running"}, HelpLine{"status", "how the hosts are"}},
 	{HelpLine{"problems", "what needs you"}, HelpLine{"problems", "what needs you"}},
@@ -99,20 +103,31 @@ var everyDay = []struct{ onALS, onHosts HelpLine }{
 	{HelpLine{"runs", "what has run, and what waits"}, HelpLine{"runs", "what has run, and what waits"}},
 }
 
-// EveryDay returns those of the ten most used commands that a catalogue has, and then its procedures.
+// EveryDay returns the short help: a group without a title, with those of the ten most used commands that the catalogue contains,
+// and then a group with the catalogue's procedures, if there are any.
 func EveryDay(c model.Catalogue) []HelpGroup {
-	var most HelpGroup
-	for _, both := range everyDay {
-		line := both.onALS
+	var mostUsed HelpGroup
+	for _, forms := range everyDay {
+		line := forms.onALS
 		if c.IsForHosts() {
-			line = both.onHosts
+			line = forms.onHosts
 		}
-		if op, _, err := (&parser{catalogue: c}).operation(asWords(line.Name)); err == nil && op.Definition == "" {
-			most.Commands = append(most.Commands, line)
+
+		p := parser{catalogue: c}
+		op, _, err := p.operation(asWords(line.Name))
+		if err == nil && op.Definition == "" { // A procedure of that name is listed with the procedures.
+			mostUsed.Commands = append(mostUsed.Commands, line)
 		}
 	}
 
-	return append([]HelpGroup{most}, slices.DeleteFunc(Overview(c), func(g HelpGroup) bool { return g.Title != ownTitle })...)
+	groups := []HelpGroup{mostUsed}
+	for _, group := range Overview(c) {
+		if group.Title == proceduresTitle {
+			groups = append(groups, group)
+		}
+	}
+
+	return groups
 }
 
-const ownTitle = "Your team's procedures"
+const proceduresTitle = "Your team's procedures"

@@ -9,18 +9,22 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has what the parser needs because the kind of a cluster decides which commands it has.
+// This file contains the parts of the parser that depend on the kind of a cluster, which decides what commands the cluster has.
 
 // NamedCluster returns the cluster that a command names, or "". It reads nothing else, so it needs no catalogue.
 func NamedCluster(text string) string {
 	var p parser
 	words, _ := split(text) // Parse reports the mistakes.
 	words, _ = p.takeClusters(words)
+
 	for i, w := range words {
-		if name, ok := strings.CutPrefix(w.text, "--"+flagCluster+"="); ok && !w.quoted {
+		if w.quoted {
+			continue
+		}
+		if name, ok := strings.CutPrefix(w.text, "--"+flagCluster+"="); ok {
 			return name
 		}
-		if w.text == "--"+flagCluster && !w.quoted && i+1 < len(words) {
+		if w.text == "--"+flagCluster && i+1 < len(words) {
 			return words[i+1].text
 		}
 	}
@@ -28,48 +32,61 @@ func NamedCluster(text string) string {
 	return p.req.Cluster
 }
 
-// ParseForAnyKind is Parse for callers that don't know the cluster. It accepts a command that is right for one kind of cluster.
+// ParseForAnyKind is Parse for callers that don't know the cluster. It accepts a command that is valid on either kind of cluster.
+// If the command is valid on neither, it returns the error for the catalogue c.
 func ParseForAnyKind(text string, c model.Catalogue) (model.Request, error) {
 	req, err := Parse(text, c)
 	if err == nil {
 		return req, nil
 	}
-	if onHosts, bad := Parse(text, c.For(model.HostsCluster)); bad == nil {
+	if onHosts, hostsErr := Parse(text, c.For(model.HostsCluster)); hostsErr == nil {
 		return onHosts, nil
 	}
 	return req, err
 }
 
+// isOnAllHosts reports whether every cluster of plain hosts has an operation, even a cluster without backup.sources.
 func isOnAllHosts(op model.Operation) bool {
 	return op.AvailableOn(model.HostsCluster) && !op.NeedsSources
 }
 
-// absentOnHosts refuses a command of alsbot that plain hosts don't have, and names their commands. It returns nil for other words.
+// absentOnHosts returns a refusal if the words begin with a built-in command that the catalogue of plain hosts lacks. The refusal
+// lists the commands that plain hosts have. It returns nil for other words, and on ALS.
 func (p *parser) absentOnHosts(words []word) error {
 	if !p.catalogue.IsForHosts() {
 		return nil
 	}
+
 	everything := parser{catalogue: ops.Operations}
 	op, _, err := everything.operation(words)
 	if err != nil || isOnAllHosts(op) {
 		return nil //nolint:nilerr // The caller refuses words that are no command at all.
 	}
+
 	return p.refuseOnHosts(op, words[0].text)
 }
 
-// absentSubcommand refuses a command that plain hosts don't have, if its name begins with that of a command that they have:
-// `backups put` isn't `backups` with an argument. It returns nil for other words.
+// absentSubcommand returns a refusal if the name of op and the next word together name a command that plain hosts don't have.
+// For example, `backups put` isn't `backups` with an argument. It returns nil for other words, and on ALS.
 func (p *parser) absentSubcommand(op model.Operation, rest []word) error {
-	// The next word can't be part of a longer name if the command takes arguments, or is a procedure, which has a Definition.
-	if len(rest) == 0 || len(op.Params) > 0 || op.Definition != "" || !p.catalogue.IsForHosts() {
+	if len(rest) == 0 || !p.catalogue.IsForHosts() {
 		return nil
 	}
-	if longer, ok := ops.Operations.Find(op.Name + " " + strings.ToLower(rest[0].text)); ok && !isOnAllHosts(longer) {
+
+	// The next word can't be part of a longer name if the command takes arguments, or is a procedure.
+	isProcedure := op.Definition != ""
+	if len(op.Params) > 0 || isProcedure {
+		return nil
+	}
+
+	longer, ok := ops.Operations.Find(op.Name + " " + strings.ToLower(rest[0].text))
+	if ok && !isOnAllHosts(longer) {
 		return p.refuseOnHosts(longer, op.Name)
 	}
 	return nil
 }
 
+// addSources is the advice for a command that needs backup.sources, on a cluster that has none.
 var addSources = model.Advise("To set up backups, add the three lines below to the cluster in the config, and run `alsbot reload`.\n" +
 	"    backup:\n      sources:\n        - {paths: [/etc]}\n" +
 	"For databases, add a line with {postgresql: all}, {mariadb: all} or {mysql: all}. " +
@@ -83,19 +100,20 @@ func (p *parser) refuseOnHosts(op model.Operation, typed string) error {
 	if isRoleCommand { // The advice then speaks of services first, so "they" would be unclear.
 		nextSubject = subject
 	}
-	help := model.Cluster{Name: p.req.Cluster}.Command("help")
 	if p.req.Cluster != "" {
 		subject = "@" + p.req.Cluster + " has"
 		nextSubject = "It has"
 	}
 	next := nextSubject + " %s. To see all commands, type %s."
 
-	isForBackups := op.Name == "export cluster" || op.Name == "import cluster" || op.NeedsSources
-	hasSources := slices.ContainsFunc(p.catalogue, func(own model.Operation) bool { return own.NeedsSources })
+	isALSBackup := op.Name == "export cluster" || op.Name == "import cluster"
+	isForBackups := isALSBackup || op.NeedsSources
+	hasSources := slices.ContainsFunc(p.catalogue, func(other model.Operation) bool { return other.NeedsSources })
+	isTypedByName := strings.HasPrefix(op.Name, strings.ToLower(typed)+" ") // It is false for an alias, such as `backup`.
 	switch {
 	case isForBackups && hasSources:
 		next = "To take a backup, type `backup`. To restore one, type `restore`. " + next
-	case isForBackups && !op.NeedsSources && strings.HasPrefix(op.Name, strings.ToLower(typed)+" "):
+	case isALSBackup && !op.NeedsSources && isTypedByName:
 		next = "To take a backup, run a procedure with a step that `produces` a file, or set backup.sources in the config. " + next
 	case isForBackups:
 		return model.Refuse(addSources, "%s no backup.sources, so alsbot doesn't know what to back up", subject)
@@ -106,17 +124,20 @@ func (p *parser) refuseOnHosts(op model.Operation, typed string) error {
 			"`restart UNIT` restarts a service, or starts one that has failed. " + next
 	}
 
+	help := model.Cluster{Name: p.req.Cluster}.Command("help")
 	return model.Refuse(model.Advise(next, prose.JoinAll(p.mainCommands()), help), "%s no command `%s`", subject, op.Name)
 }
 
 // maxMainCommands keeps a refusal short on a cluster with many procedures.
 const maxMainCommands = 12
 
-// mainCommands returns the names of the commands that run on the request's cluster, without those that only look after backups.
+// mainCommands returns the first few commands that run on the request's cluster, each in backticks. It leaves out the commands of
+// alsbot itself, and the subcommands of `backups`.
 func (p *parser) mainCommands() (names []string) {
 	for _, op := range p.catalogue {
-		elsewhere := len(op.Clusters) > 0 && p.req.Cluster != "" && !slices.Contains(op.Clusters, p.req.Cluster)
-		if op.Family != model.FamilyBuiltin && !elsewhere && !strings.HasPrefix(op.Name, "backups ") {
+		isForOtherClusters := len(op.Clusters) > 0 && p.req.Cluster != "" && !slices.Contains(op.Clusters, p.req.Cluster)
+		isMinor := op.Family == model.FamilyBuiltin || strings.HasPrefix(op.Name, "backups ")
+		if !isForOtherClusters && !isMinor {
 			names = append(names, "`"+op.Name+"`")
 		}
 	}

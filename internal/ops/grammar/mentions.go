@@ -6,12 +6,15 @@ import (
 	"alsbot/internal/model"
 )
 
-// hasLostName reports whether Slack has turned a word into a mention that may have been a cluster's name. A guess without that word
+// hasLostName reports whether Slack turned a word into a mention that may have been a cluster's name. A guess without that word
 // would be about another cluster.
 func hasLostName(words []word) bool {
 	for i, w := range words {
-		isPerson := i > 0 && strings.TrimPrefix(words[i-1].text, "--") == "by"
-		if !w.quoted && !isPerson && model.CheckMention(w.text) != nil {
+		isPerson := i > 0 && strings.TrimPrefix(words[i-1].text, "--") == "by" // After --by, a mention is expected.
+		if w.quoted || isPerson {
+			continue
+		}
+		if model.CheckMention(w.text) != nil {
 			return true
 		}
 	}

@@ -149,7 +149,7 @@ func (p *parser) operation(words []word) (model.Operation, []word, error) {
 	if op, rest, ok := findByName(p.catalogue, words); ok {
 		return op, rest, p.absentSubcommand(op, rest)
 	}
-	if op, ok := byAlias(p.catalogue, words); ok {
+	if op, ok := matchAlias(p.catalogue, words); ok {
 		return op, words[1:], nil
 	}
 	if ours, ok := fromShell(p.catalogue, words); ok {
