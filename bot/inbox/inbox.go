@@ -19,7 +19,7 @@ type Listener struct {
 	Config *config.Config
 	Client *slackapi.Client
 	Log    *slog.Logger
-	Health *slackapi.Health // is told whether Slack can reach the bot
+	Health *slackapi.Health // records whether Slack can reach the bot
 	Timing Timing
 
 	// Accept takes a delivery and has to acknowledge it. It must not block. It returns false if it is too busy.
@@ -35,7 +35,7 @@ func (l Listener) Run(ctx context.Context) error {
 	return l.connect(ctx)
 }
 
-// Timing has the waits of Socket Mode. Tests shorten them.
+// Timing contains the waits of Socket Mode. Tests shorten them.
 type Timing struct {
 	IdleTimeout    time.Duration // A socket that is silent for longer is half-open, because Slack pings more often.
 	RenewalOverlap time.Duration // A socket that Slack renews stays open this long beside its successor.

@@ -19,22 +19,29 @@ var errPayload = errors.New("this isn't a Slack payload")
 // parseHTTPCommand parses the body of a slash command. fallbackID identifies the
 // delivery if the payload has no trigger.
 func parseHTTPCommand(body []byte, fallbackID string) (Delivery, error) {
-	v, err := url.ParseQuery(string(body))
+	form, err := url.ParseQuery(string(body))
 	if err != nil {
 		return Delivery{}, errPayload
 	}
-	return newCommand(v.Get, fallbackID)
+	return newCommand(form.Get, fallbackID)
 }
 
-// parseSocketCommand parses a slash command from Socket Mode. It has the same fields as over HTTP, but as JSON.
+// parseSocketCommand parses a slash command from Socket Mode. It contains the same fields as over HTTP, but as JSON.
 func parseSocketCommand(raw []byte, fallbackID string) (Delivery, error) {
-	var m map[string]any
-	if json.Unmarshal(raw, &m) != nil {
+	var fields map[string]any
+	if json.Unmarshal(raw, &fields) != nil {
 		return Delivery{}, errPayload
 	}
-	return newCommand(func(key string) string { s, _ := m[key].(string); return s }, fallbackID)
+
+	get := func(key string) string {
+		text, _ := fields[key].(string)
+		return text
+	}
+	return newCommand(get, fallbackID)
 }
 
+// newCommand builds the delivery of a slash command. get returns a field of the payload, or "". fallbackID identifies the delivery if
+// the payload has no trigger. A payload without a user or a command is an error.
 func newCommand(get func(string) string, fallbackID string) (Delivery, error) {
 	d := Delivery{
 		Kind: KindCommand, ID: cmp.Or(get("trigger_id"), fallbackID), Team: get("team_id"), Enterprise: get("enterprise_id"),
@@ -48,10 +55,13 @@ func newCommand(get func(string) string, fallbackID string) (Delivery, error) {
 }
 
 type (
+	// ref names a workspace or a channel in a payload.
 	ref struct {
 		ID           string `json:"id"`
 		EnterpriseID string `json:"enterprise_id"`
 	}
+
+	// interaction is Slack's payload for a press, a shortcut, or an input in a modal.
 	interaction struct {
 		Type      string `json:"type"`
 		TriggerID string `json:"trigger_id"`
@@ -89,7 +99,7 @@ type (
 	}
 )
 
-// input is what a person has entered in one element of a modal.
+// input is what a person entered in one element of a modal.
 type input struct {
 	Value   string   `json:"value"`
 	Option  option   `json:"selected_option"`
@@ -100,18 +110,21 @@ type option struct {
 	Value string `json:"value"`
 }
 
+// values returns the typed text and the chosen options of the element, without empty values.
 func (i input) values() []string {
-	var all []string
-	for _, v := range append([]option{{i.Value}, i.Option}, i.Options...) {
-		if v.Value != "" {
-			all = append(all, v.Value)
+	candidates := append([]option{{Value: i.Value}, i.Option}, i.Options...)
+
+	var values []string
+	for _, candidate := range candidates {
+		if candidate.Value != "" {
+			values = append(values, candidate.Value)
 		}
 	}
-	return all
+	return values
 }
 
 // parseInteraction parses a press of a button, the use of a shortcut, or an input in a modal. Other interactions give a delivery
-// of KindIgnored.
+// of KindIgnored. fallbackID identifies the delivery if the payload has no ID of its own.
 func parseInteraction(raw []byte, fallbackID string) (Delivery, error) {
 	var in interaction
 	if json.Unmarshal(raw, &in) != nil || in.Type == "" {
@@ -123,20 +136,34 @@ func parseInteraction(raw []byte, fallbackID string) (Delivery, error) {
 		Team: cmp.Or(in.Team.ID, in.User.TeamID), Enterprise: in.Team.EnterpriseID, User: in.User.ID, UserTeams: []string{in.User.TeamID},
 		Channel: cmp.Or(in.Channel.ID, in.Container.ChannelID), ViewID: in.View.ID, ViewHash: in.View.Hash, Inputs: action.Inputs{},
 	}
+
 	for block, elements := range in.View.State.Values {
-		for _, e := range elements {
-			d.Inputs[block] = append(d.Inputs[block], e.values()...)
+		for _, element := range elements {
+			d.Inputs[block] = append(d.Inputs[block], element.values()...)
 		}
 	}
 
+	in.readAction(&d, fallbackID)
+	if d.Kind != KindIgnored && d.User == "" {
+		return Delivery{}, errPayload
+	}
+	return d, nil
+}
+
+// readAction sets the kind of the delivery d according to what the person did, with the fields that belong to that kind.
+// It leaves KindIgnored for an interaction that alsbot doesn't handle.
+func (in interaction) readAction(d *Delivery, fallbackID string) {
+	isCommandShortcut := in.Type == "shortcut" && in.Callback == action.ShortcutCommand
+	isAgainShortcut := in.Type == "message_action" && in.Callback == action.ShortcutAgain
 	pressed := in.Type == "block_actions" && len(in.Actions) > 0
 	callback := in.View.Callback
+
 	switch {
-	case in.Type == "shortcut" && in.Callback == action.ShortcutCommand, in.Type == "message_action" && in.Callback == action.ShortcutAgain:
+	case isCommandShortcut, isAgainShortcut:
 		d.Kind = KindForm
 		d.Step = FormOpen
 		d.TS = in.Message.TS
-	case pressed && strings.HasPrefix(in.Actions[0].ActionID+"-", action.FormPrefix+"-"):
+	case pressed && opensForm(in.Actions[0].ActionID):
 		d.Kind = KindForm
 		d.Step = FormOpen
 		_, d.Text, _ = strings.Cut(in.Actions[0].Value, " ")
@@ -144,15 +171,15 @@ func parseInteraction(raw []byte, fallbackID string) (Delivery, error) {
 		d.Kind = KindHome
 		d.Value = in.Actions[0].Option.Value
 	case callback == action.CallbackForm, callback == action.CallbackSend:
-		in.readForm(&d)
+		in.readForm(d)
 	case in.Type == "view_submission" && decisionButtons[callback] != "":
-		// The modal's metadata has the value of the pressed button, a blank, and the channel.
-		at := max(strings.LastIndex(in.View.Private, " "), 0)
+		// The modal's metadata contains the value of the pressed button, a space, and the channel.
+		lastSpace := max(strings.LastIndex(in.View.Private, " "), 0)
 		d.Kind = KindDecision
 		d.Action = decisionButtons[callback]
 		d.Text = d.Inputs.First(action.InputReason)
-		d.Value = in.View.Private[:at]
-		d.Channel = strings.TrimSpace(in.View.Private[at:])
+		d.Value = in.View.Private[:lastSpace]
+		d.Channel = strings.TrimSpace(in.View.Private[lastSpace:])
 	case pressed:
 		d.Kind = KindPress
 		d.ID = cmp.Or(in.TriggerID, fallbackID)
@@ -160,15 +187,15 @@ func parseInteraction(raw []byte, fallbackID string) (Delivery, error) {
 		d.Value = in.Actions[0].Value
 		d.OnHome = in.View.Type == "home"
 	}
-
-	if d.Kind != KindIgnored && d.User == "" {
-		return Delivery{}, errPayload
-	}
-	return d, nil
 }
 
-// readForm fills in what a person did with a form. The form's metadata has the channel where it was opened. Once a plan is shown,
-// the metadata also has that plan's digest and the command.
+// opensForm reports whether a button with this action ID opens a form. The ID is action.FormPrefix, alone or followed by a dash and more.
+func opensForm(actionID string) bool {
+	return actionID == action.FormPrefix || strings.HasPrefix(actionID, action.FormPrefix+"-")
+}
+
+// readForm fills in what a person did with a form. The form's metadata contains the channel where it was opened. Once a plan is shown,
+// the metadata also contains that plan's digest and the command.
 func (in interaction) readForm(d *Delivery) {
 	d.Channel, d.Text, _ = strings.Cut(in.View.Private, " ")
 	switch in.Type + " " + in.View.Callback {
@@ -192,6 +219,7 @@ func (in interaction) readForm(d *Delivery) {
 	}
 }
 
+// event is Slack's payload for a message or the opening of the Home tab, and for the verification of the URL.
 type event struct {
 	Type      string `json:"type"`
 	Challenge string `json:"challenge"`
@@ -230,11 +258,17 @@ func (e event) installedIn() string {
 	return cmp.Or(e.Authorizations[0].TeamID, e.TeamID)
 }
 
-// userTeams returns the workspaces that an event names as its author's. They prove nothing in another workspace's channel, and a reply
-// that is also sent to the channel may name none.
+// userTeams returns the workspaces that an event names as its author's. If they don't prove where the author belongs, it adds
+// slackapi.UnknownTeam.
 func (e event) userTeams() []string {
 	teams := []string{e.Event.UserTeam, e.Event.SourceTeam, e.Event.Team}
-	if e.installedIn() != e.TeamID || e.WithOutsiders && cmp.Or(teams...) == "" {
+
+	// In another workspace's channel, the named workspaces prove nothing.
+	inForeignChannel := e.installedIn() != e.TeamID
+	// A reply that is also sent to the channel may name no workspace.
+	namesNoTeam := cmp.Or(teams...) == ""
+	mayBeOutsider := e.WithOutsiders && namesNoTeam
+	if inForeignChannel || mayBeOutsider {
 		return append(teams, slackapi.UnknownTeam)
 	}
 	return teams
@@ -252,41 +286,50 @@ func parseEvent(raw []byte) (d Delivery, challenge string, err error) {
 		return Delivery{}, e.Challenge, nil
 	}
 
-	m := e.Event
-	if e.Type == "event_callback" && m.Type == "app_home_opened" && m.Tab == "home" && m.User != "" {
-		return Delivery{Kind: KindHome, ID: e.EventID, Team: e.TeamID, InstalledIn: e.installedIn(), User: m.User,
+	inner := e.Event
+	isCallback := e.Type == "event_callback"
+	opensHomeTab := inner.Type == "app_home_opened" && inner.Tab == "home"
+	if isCallback && opensHomeTab && inner.User != "" {
+		return Delivery{Kind: KindHome, ID: e.EventID, Team: e.TeamID, InstalledIn: e.installedIn(), User: inner.User,
 			UserTeams: e.userTeams()}, "", nil
 	}
 
-	direct := m.Type == "message" && m.ChannelType == "im"
-	toBot := e.Type == "event_callback" && (m.Type == "app_mention" || direct)
-	fromProgram := m.BotID != "" || m.AppID != ""
-
-	// A thread_broadcast is a reply with "Also send to channel".
-	justTyped := (m.Subtype == "" || m.Subtype == "thread_broadcast") && len(m.Edited) == 0 && len(m.Files) == 0
-	if !toBot || fromProgram || !justTyped || m.User == "" || m.Channel == "" {
+	direct := inner.Type == "message" && inner.ChannelType == "im"
+	toBot := isCallback && (inner.Type == "app_mention" || direct)
+	fromPerson := inner.BotID == "" && inner.AppID == "" && inner.User != ""
+	if !toBot || !fromPerson || inner.Channel == "" {
 		return Delivery{}, "", nil
 	}
 
-	mentioned, rest := splitMention(m.Text)
+	// A thread_broadcast is a reply with "Also send to channel".
+	isPlainMessage := inner.Subtype == "" || inner.Subtype == "thread_broadcast"
+	justTyped := isPlainMessage && len(inner.Edited) == 0 && len(inner.Files) == 0
+	if !justTyped {
+		return Delivery{}, "", nil
+	}
+
+	mentioned, rest := splitMention(inner.Text)
 	// If Slack reports a message twice, the event IDs differ. The channel and the timestamp stay the same, so they are the ID.
 	return Delivery{
-		Kind: KindMention, ID: m.Channel + " " + m.TS, Team: e.TeamID, User: m.User, Channel: m.Channel,
+		Kind: KindMention, ID: inner.Channel + " " + inner.TS, Team: e.TeamID, User: inner.User, Channel: inner.Channel,
 		InstalledIn: e.installedIn(), UserTeams: e.userTeams(), Mentioned: mentioned, Direct: direct,
-		TS: m.TS, Thread: cmp.Or(m.ThreadTS, m.TS), Text: unescape(rest),
+		TS: inner.TS, Thread: cmp.Or(inner.ThreadTS, inner.TS), Text: unescape(rest),
 	}, "", nil
 }
 
-// splitMention returns the user with whose mention a message begins, and the text after the mention. Only blanks may come before
-// the mention. A message that begins with anything else, such as a quote or code, talks about a command and gives none.
+// splitMention returns the user with whose mention a message begins, and the text after the mention. Only spaces may come before
+// the mention. A message that begins with anything else, such as a quote or code, only talks about a command. For such a message,
+// user is "" and rest is the whole text.
 func splitMention(text string) (user, rest string) {
-	rest, first := strings.CutPrefix(strings.TrimSpace(text), "<@")
-	who, rest, ok := strings.Cut(rest, ">")
-	user, _, _ = strings.Cut(who, "|")
-	if !first || !ok || user == "" {
+	rest, beginsWithMention := strings.CutPrefix(strings.TrimSpace(text), "<@")
+	idAndLabel, rest, isClosed := strings.Cut(rest, ">")
+	user, _, _ = strings.Cut(idAndLabel, "|")
+	if !beginsWithMention || !isClosed || user == "" {
 		return "", text
 	}
-	return user, strings.TrimLeftFunc(rest, func(r rune) bool { return r == ':' || r == ',' || unicode.IsSpace(r) })
+
+	isSeparator := func(r rune) bool { return r == ':' || r == ',' || unicode.IsSpace(r) }
+	return user, strings.TrimLeftFunc(rest, isSeparator)
 }
 
 // decisionButtons maps the callback ID of a decision's modal to the button that the modal confirms.
@@ -301,28 +344,31 @@ var unescaper = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&")
 // unescape turns text that Slack delivers back into what the person typed. A mention of a person stays encoded: its label is the
 // user name, but people see and type the display name, which anybody can choose. The label must not pass for a cluster's name.
 func unescape(s string) string {
-	s = reference.ReplaceAllStringFunc(s, func(m string) string {
-		part := reference.FindStringSubmatch(m)
-		sign := part[1]
-		id := part[2]
-		label := part[3]
-
-		switch sign {
-		case "@":
-			return m
-		case "#":
-			return sign + cmp.Or(label, id)
-		case "!":
-			if label == "" && strings.HasPrefix(id, "subteam^") { // The typed name is lost, and the parser says what to type instead.
-				return m
-			}
-			return cmp.Or(label, "@"+id)
-		}
-
-		return cmp.Or(label, strings.TrimPrefix(id, "mailto:"))
-	})
-
+	s = reference.ReplaceAllStringFunc(s, typedForm)
 	return strings.TrimSpace(unescaper.Replace(s))
+}
+
+// typedForm returns what a person typed to get one of Slack's references, such as "#ops" for <#C1|ops>. A mention of a person, and
+// a mention of a user group without a label, are returned unchanged.
+func typedForm(encoded string) string {
+	part := reference.FindStringSubmatch(encoded)
+	sign := part[1]
+	id := part[2]
+	label := part[3]
+
+	switch sign {
+	case "@":
+		return encoded
+	case "#":
+		return sign + cmp.Or(label, id)
+	case "!":
+		if label == "" && strings.HasPrefix(id, "subteam^") { // The typed name is lost, and the parser says what to type instead.
+			return encoded
+		}
+		return cmp.Or(label, "@"+id)
+	}
+
+	return cmp.Or(label, strings.TrimPrefix(id, "mailto:"))
 }
 
 // mention matches a reference to a user or a user group.
@@ -330,8 +376,9 @@ var mention = regexp.MustCompile(`<(?:@([UW][A-Z0-9]+)|!subteam\^(S[A-Z0-9]+))(?
 
 // CutMentions returns the IDs of the users and user groups that a slash command mentions, and the rest of its text.
 func (d Delivery) CutMentions() (ids []string, rest string) {
-	for _, m := range mention.FindAllStringSubmatch(d.encoded, -1) {
-		ids = append(ids, cmp.Or(m[1], m[2]))
+	for _, match := range mention.FindAllStringSubmatch(d.encoded, -1) {
+		userID, groupID := match[1], match[2]
+		ids = append(ids, cmp.Or(userID, groupID))
 	}
 	return ids, unescape(mention.ReplaceAllString(d.encoded, " "))
 }

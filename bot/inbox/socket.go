@@ -40,49 +40,52 @@ func (l Listener) connect(ctx context.Context) error {
 	return g.Wait()
 }
 
-// keepConnected opens one socket after another. If Slack announces the end of a socket, the next one is opened before that end.
-// The first socket that fails is replaced at once, because people are typing. If further sockets fail early, the pauses grow.
-// A pause after a failed renewal ends with the socket that was to be renewed.
+// keepConnected opens one socket after another until ctx ends, and runs serve for each. If Slack announces the end of a socket, the next
+// socket is opened before that end. The first socket that fails is replaced at once, because people are typing. If further sockets fail
+// early, the pauses grow. A pause after a failed renewal ends early if the socket that was to be renewed ends.
 func (l Listener) keepConnected(ctx context.Context, serve func(*socket, context.Context) error) {
-	var all sync.WaitGroup
-	defer all.Wait()
+	var running sync.WaitGroup
+	defer running.Wait()
 
-	retire := func() {} // This function closes the previous socket.
-	inUse := ctx        // This context ends with the socket that Slack has greeted last.
+	closePrevious := func() {} // This closes the socket that Slack greeted last.
+	greetedCtx := ctx          // This ends with the socket that Slack greeted last. Without such a socket, it is ctx.
 	wait := time.Duration(0)
+
 	for {
 		began := time.Now()
-		if inUse.Err() != nil {
-			inUse = ctx
+		if greetedCtx.Err() != nil {
+			greetedCtx = ctx
 		}
 
-		pausing := ctx
-		life, end := context.WithCancel(ctx)
+		socketCtx, closeSocket := context.WithCancel(ctx)
 		s := &socket{Listener: l, stop: ctx.Done(), hello: make(chan time.Duration), leaving: make(chan error, 1)}
-		all.Go(func() {
-			why := serve(s, life)
-			end()
+		running.Go(func() {
+			why := serve(s, socketCtx)
+			closeSocket()
 			s.requestSuccessor(why)
 		})
 
+		pauseCtx := ctx
 		var err error
 		select {
-		case recount := <-s.hello:
+		case untilRecount := <-s.hello:
 			// Slack may deliver to the previous socket until it closes that socket.
-			time.AfterFunc(l.Timing.RenewalOverlap, retire)
-			retire = end
-			inUse = life
+			time.AfterFunc(l.Timing.RenewalOverlap, closePrevious)
+			closePrevious = closeSocket
+			greetedCtx = socketCtx
+
 			select {
 			case err = <-s.leaving:
-			case <-time.After(recount):
+			case <-time.After(untilRecount):
 				// Open a new socket, because only Slack's greeting says how many sockets the app has.
 			}
-		case err = <-s.leaving:
-			pausing = inUse
+		case err = <-s.leaving: // The socket failed before Slack greeted it.
+			pauseCtx = greetedCtx
 			if ctx.Err() == nil {
 				l.Client.Outages.Failed(err)
 			}
 		}
+
 		if err != nil {
 			l.Health.SetConnectionError(err)
 		}
@@ -90,7 +93,7 @@ func (l Listener) keepConnected(ctx context.Context, serve func(*socket, context
 			wait = 0
 		}
 
-		if !pauseAfter(ctx, pausing, err, wait) {
+		if !pauseAfter(ctx, pauseCtx, err, wait) {
 			return
 		}
 
@@ -98,16 +101,18 @@ func (l Listener) keepConnected(ctx context.Context, serve func(*socket, context
 	}
 }
 
-// pauseAfter waits after a socket has failed, and reports whether ctx is still going. If the error doesn't determine the wait, it is
-// a random time between half of rest and rest. Only that wait ends early with pausing, which is ctx or derives from it.
-func pauseAfter(ctx, pausing context.Context, err error, rest time.Duration) bool {
-	switch t := slackapi.Classify(err); {
-	case t.Class == slackapi.RateLimited:
-		grace.Sleep(ctx, t.RetryAfter)
+// pauseAfter waits after a socket ended with err, and reports whether ctx is still alive. A rate limit or a permanent error determines
+// the pause. Otherwise the pause is a random time between wait/2 and wait. Only that random pause ends early when pauseCtx ends, which
+// is ctx or derives from it.
+func pauseAfter(ctx, pauseCtx context.Context, err error, wait time.Duration) bool {
+	failure := slackapi.Classify(err)
+	switch {
+	case failure.Class == slackapi.RateLimited:
+		grace.Sleep(ctx, failure.RetryAfter)
 	case slackapi.IsPermanent(err):
 		grace.Sleep(ctx, refusedPause)
-	case rest > 0:
-		grace.Sleep(pausing, rest/2+rand.N(rest/2+1)) //nolint:gosec // spreads tries, keeps no secret
+	case wait > 0:
+		grace.Sleep(pauseCtx, wait/2+rand.N(wait/2+1)) //nolint:gosec // spreads tries, keeps no secret
 	}
 	return ctx.Err() == nil
 }
@@ -118,13 +123,13 @@ type socket struct {
 	Listener
 	stop    <-chan struct{}    // is closed when alsbot stops
 	hello   chan time.Duration // gets a value at Slack's greeting: the time until the sockets should be counted again
-	leaving chan error         // gets the reason why the socket has ended, or nil if Slack has announced its end
+	leaving chan error         // gets the reason why the socket ended, or nil if Slack announced its end
 	conn    *websocket.Conn
 	writing sync.Mutex
 	unacked atomic.Int64 // the number of deliveries that aren't acknowledged yet
 }
 
-// requestSuccessor tells keepConnected to open the next socket.
+// requestSuccessor asks keepConnected to open the next socket. It never blocks: a request is dropped while an earlier one waits.
 func (s *socket) requestSuccessor(why error) {
 	select {
 	case s.leaving <- why:
@@ -138,22 +143,18 @@ func (s *socket) serve(ctx context.Context) error {
 	s.Client.Sockets.AddOpening(1)
 	defer s.Client.Sockets.AddOpening(-1)
 
-	opening, cancel := context.WithTimeout(ctx, slackapi.CallLimit)
+	openCtx, cancel := context.WithTimeout(ctx, slackapi.CallLimit)
 	defer cancel()
 
 	var err error
-	if s.conn, err = s.Client.OpenSocket(opening); err != nil {
+	if s.conn, err = s.Client.OpenSocket(openCtx); err != nil {
 		return fmt.Errorf("connecting to Slack: %w", slackapi.Explain(err))
 	}
 	defer s.conn.Close() //nolint:errcheck // nothing is left to send
 	defer slackapi.SendClose(s.conn)
-	defer context.AfterFunc(ctx, func() {
-		for until := time.Now().Add(grace.Period); s.unacked.Load() > 0 && time.Now().Before(until); {
-			time.Sleep(10 * time.Millisecond)
-		}
-		slackapi.SendClose(s.conn)
-		time.AfterFunc(closeLimit, func() { _ = s.conn.Close() })
-	})()
+
+	stopWatching := context.AfterFunc(ctx, s.closeAfterAcks)
+	defer stopWatching()
 
 	err = s.read(ctx)
 	if ctx.Err() == nil {
@@ -162,51 +163,70 @@ func (s *socket) serve(ctx context.Context) error {
 	return fmt.Errorf("the socket to Slack was closed: %w", err)
 }
 
-// read handles what Slack sends until the socket ends or falls silent.
+// closeAfterAcks closes the socket once all accepted deliveries are acknowledged, or the grace period is over. It sends a close frame
+// first, and gives Slack closeLimit to answer it.
+func (s *socket) closeAfterAcks() {
+	deadline := time.Now().Add(grace.Period)
+	for s.unacked.Load() > 0 && time.Now().Before(deadline) {
+		time.Sleep(10 * time.Millisecond)
+	}
+
+	slackapi.SendClose(s.conn)
+	time.AfterFunc(closeLimit, func() { _ = s.conn.Close() })
+}
+
+// read handles what Slack sends until the socket ends or falls silent. From Slack's greeting until read returns, the socket counts as
+// connected.
 func (s *socket) read(ctx context.Context) error {
 	// If setting the deadline fails, the next read fails too.
-	alive := func() { _ = s.conn.SetReadDeadline(time.Now().Add(s.Timing.IdleTimeout)) }
+	extendDeadline := func() { _ = s.conn.SetReadDeadline(time.Now().Add(s.Timing.IdleTimeout)) }
 	pong := s.conn.PingHandler()
-	s.conn.SetPingHandler(func(data string) error { alive(); return pong(data) })
+	s.conn.SetPingHandler(func(data string) error {
+		extendDeadline()
+		return pong(data)
+	})
 	s.conn.SetReadLimit(maxFrame)
 
-	for greeted := false; ; {
-		alive()
+	greeted := false
+	for {
+		extendDeadline()
 		_, raw, err := s.conn.ReadMessage()
 		if err != nil {
 			return err
 		}
 
-		var e slackapi.Envelope
-		err = json.Unmarshal(raw, &e)
-		s.Log.Debug("a message on a socket", "type", e.Type, "envelope", e.ID, "error", err)
+		var envelope slackapi.Envelope
+		err = json.Unmarshal(raw, &envelope)
+		s.Log.Debug("a message on a socket", "type", envelope.Type, "envelope", envelope.ID, "error", err)
+
 		switch {
-		case e.Type == "hello" && !greeted:
+		case envelope.Type == "hello" && !greeted:
 			greeted = true
 			s.Health.Connected()
 			defer s.Health.Disconnected()
 			s.Client.Sockets.AddGreeted(1)
 			defer s.Client.Sockets.AddGreeted(-1)
+
 			s.Client.Outages.Recovered()
-			s.Log.Info("connected to Slack", "sockets", e.Sockets)
-			s.hello <- s.Client.Sockets.Compare(e.Sockets, s.Timing.StaleSockets, s.Log)
-		case e.Type == "disconnect" && e.Reason == "link_disabled":
+			s.Log.Info("connected to Slack", "sockets", envelope.Sockets)
+			s.hello <- s.Client.Sockets.Compare(envelope.Sockets, s.Timing.StaleSockets, s.Log)
+		case envelope.Type == "disconnect" && envelope.Reason == "link_disabled":
 			// Nothing arrives on this socket any more. The next request for a socket will return the reason.
 			return errors.New("Slack has disabled it") //nolint:staticcheck // a name begins it
-		case e.Type == "disconnect" && !greeted:
-			return errors.New(slackapi.Advice(e.Reason))
-		case e.Type == "disconnect":
-			s.Log.Info("Slack renews a socket", "reason", e.Reason)
+		case envelope.Type == "disconnect" && !greeted:
+			return errors.New(slackapi.Advice(envelope.Reason))
+		case envelope.Type == "disconnect":
+			s.Log.Info("Slack renews a socket", "reason", envelope.Reason)
 			s.requestSuccessor(nil)
-		case e.ID != "":
-			s.deliver(ctx, e)
+		case envelope.ID != "":
+			s.deliver(ctx, envelope)
 		}
 	}
 }
 
-// deliver parses an envelope and passes it to Accept, which acknowledges it on this socket. Without an acknowledgement, Slack
-// delivers a mention again, and tells a person who pressed a button that the press had no effect.
-func (s *socket) deliver(ctx context.Context, e slackapi.Envelope) {
+// deliver parses an envelope and passes it to Accept, which acknowledges it on this socket. Without an acknowledgment, Slack delivers
+// a mention again, and shows a person who pressed a button that the press had no effect. Once alsbot stops, deliver does nothing.
+func (s *socket) deliver(ctx context.Context, envelope slackapi.Envelope) {
 	select {
 	case <-s.stop:
 		return
@@ -215,39 +235,52 @@ func (s *socket) deliver(ctx context.Context, e slackapi.Envelope) {
 
 	var d Delivery
 	var err error
-	switch e.Type {
+	switch envelope.Type {
 	case "slash_commands":
-		d, err = parseSocketCommand(e.Payload, e.ID)
+		d, err = parseSocketCommand(envelope.Payload, envelope.ID)
 	case "interactive":
-		d, err = parseInteraction(e.Payload, e.ID)
+		d, err = parseInteraction(envelope.Payload, envelope.ID)
 	case "events_api":
-		d, _, err = parseEvent(e.Payload)
+		d, _, err = parseEvent(envelope.Payload)
 	}
-	if err != nil {
-		s.Log.Warn("an envelope that cannot be read", "type", e.Type, "envelope", e.ID, "error", err)
+	if err != nil { // The empty delivery is of KindIgnored, so the envelope is still acknowledged.
+		s.Log.Warn("an envelope that cannot be read", "type", envelope.Type, "envelope", envelope.ID, "error", err)
+	}
+
+	acknowledge := func(payload json.RawMessage) bool {
+		defer s.unacked.Add(-1)
+		return s.ack(envelope, payload)
 	}
 
 	s.unacked.Add(1)
-	if !s.Accept(ctx, d, func(payload json.RawMessage) bool { defer s.unacked.Add(-1); return s.ack(e, payload) }) {
+	if !s.Accept(ctx, d, acknowledge) {
 		s.unacked.Add(-1)
 	}
 }
 
-// ack acknowledges an envelope and reports whether Slack got the payload.
-func (s *socket) ack(e slackapi.Envelope, payload json.RawMessage) bool {
-	answer := map[string]any{"envelope_id": e.ID}
-	if len(payload) > 0 && e.Answerable {
+// ack acknowledges an envelope and reports whether Slack got the payload. The payload is left out if the envelope accepts none.
+func (s *socket) ack(envelope slackapi.Envelope, payload json.RawMessage) bool {
+	answer := map[string]any{"envelope_id": envelope.ID}
+	if len(payload) > 0 && envelope.Answerable {
 		answer["payload"] = payload
 	}
 
 	s.writing.Lock()
 	defer s.writing.Unlock()
 
-	if err := errors.Join(s.conn.SetWriteDeadline(time.Now().Add(writeTimeout)), s.conn.WriteJSON(answer)); err != nil {
-		s.Log.Warn("acknowledging an envelope", "envelope", e.ID, "error", err)
+	if err := s.writeJSON(answer); err != nil {
+		s.Log.Warn("acknowledging an envelope", "envelope", envelope.ID, "error", err)
 		_ = s.conn.Close() // After a failed write, the connection is unusable.
 		return false
 	}
 
-	return len(payload) == 0 || e.Answerable
+	return len(payload) == 0 || envelope.Answerable
+}
+
+// writeJSON sends one message within writeTimeout. The caller holds s.writing.
+func (s *socket) writeJSON(message any) error {
+	if err := s.conn.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
+		return err
+	}
+	return s.conn.WriteJSON(message)
 }

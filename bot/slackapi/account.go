@@ -12,7 +12,7 @@ import (
 	"alsbot/jobs/access"
 )
 
-// Account is a user as an admin needs to see one.
+// Account describes a Slack user for an admin.
 type Account struct {
 	access.Person
 	// Label is safe for a terminal. It begins with the user name or the ID, because only those are unique.
@@ -23,39 +23,48 @@ type Account struct {
 // labelMarks removes the signs with which a name could pass for a list of several people.
 var labelMarks = strings.NewReplacer("(", "", ")", "", "@", "", ",", "")
 
-// Account asks Slack about a user.
+// Account asks Slack about a user, without the cache. A user whom Slack doesn't know counts as a stranger, and a missing scope gives
+// the standing access.NotLookedUp. Neither is an error.
 func (c *Client) Account(ctx context.Context, user string) (Account, error) {
-	a := Account{Label: user}
+	account := Account{Label: user}
 	if c.self.Load() == nil {
 		if err := c.AuthTest(ctx); err != nil {
-			return a, err
+			return account, err
 		}
 	}
 
-	u, err := c.retrying.GetUserInfoContext(ctx, user)
+	info, err := c.retrying.GetUserInfoContext(ctx, user)
 	c.Outages.tried(botToken, err)
-	switch code := Classify(err).Code; {
+
+	code := Classify(err).Code
+	switch {
 	case err == nil:
-		a.Person = access.Person{Name: userHandle(u.Name), Standing: standing(*u, *c.self.Load())}
-		a.Label = label(*u)
+		account.Person = access.Person{Name: userHandle(info.Name), Standing: standing(*info, *c.self.Load())}
+		account.Label = label(*info)
 	case code == "missing_scope":
-		a.Standing = access.NotLookedUp
+		account.Standing = access.NotLookedUp
 	case code == "user_not_found", code == "user_not_visible":
-		a.Standing, a.isUnknown = access.Stranger, true
+		account.Standing = access.Stranger
+		account.isUnknown = true
 	default:
-		return a, fmt.Errorf("looking up user %s: %w", user, Explain(err))
+		return account, fmt.Errorf("looking up user %s: %w", user, Explain(err))
 	}
 
-	return a, nil
+	return account, nil
 }
 
+// label returns a text such as "@ann (Ann Lee)" that is safe to print. It begins with the ID if the user name isn't a valid handle.
 func label(u slack.User) string {
 	unique := u.ID
 	if userHandle(u.Name) != "" {
 		unique = "@" + u.Name
 	}
-	if full := labelMarks.Replace(printed.Printable(cmp.Or(u.RealName, u.Profile.RealName), 40)); full != "" && full != u.Name {
-		return unique + " (" + full + ")"
+
+	const maxNameLength = 40
+	realName := cmp.Or(u.RealName, u.Profile.RealName)
+	realName = labelMarks.Replace(printed.Printable(realName, maxNameLength))
+	if realName != "" && realName != u.Name {
+		return unique + " (" + realName + ")"
 	}
 	return unique
 }
@@ -88,9 +97,9 @@ func IsGroup(id string) bool { return strings.HasPrefix(id, "S") }
 // GroupLabel returns the handle of a user group with its @, or the ID if Slack doesn't list the group.
 func (c *Client) GroupLabel(ctx context.Context, id string) string {
 	groups, _ := c.retrying.GetUserGroupsContext(ctx) // The ID identifies the group too.
-	for _, g := range groups {
-		if g.ID == id && userHandle(g.Handle) != "" {
-			return "@" + g.Handle
+	for _, group := range groups {
+		if group.ID == id && userHandle(group.Handle) != "" {
+			return "@" + group.Handle
 		}
 	}
 	return id

@@ -37,7 +37,7 @@ type cache[T any] struct {
 	known   map[string]cacheEntry[T]
 }
 
-// cacheEntry is what Slack has said about an ID.
+// cacheEntry is Slack's answer about an ID, with the time at which alsbot asked.
 type cacheEntry[T any] struct {
 	value T
 	at    time.Time
@@ -45,49 +45,56 @@ type cacheEntry[T any] struct {
 
 // get returns what Slack says about an ID. If Slack doesn't answer, it returns an error and never an expired value. If one caller
 // gives up, the shared call continues for the others.
-func (l *cache[T]) get(ctx context.Context, id string, f access.Freshness) (T, error) {
-	l.mu.Lock()
-	last, ok := l.known[id]
-	l.mu.Unlock()
-	if ok && f == access.Cached && time.Since(last.at) < cacheAge {
+func (c *cache[T]) get(ctx context.Context, id string, freshness access.Freshness) (T, error) {
+	c.mu.Lock()
+	last, ok := c.known[id]
+	c.mu.Unlock()
+
+	mayUseCache := ok && freshness == access.Cached
+	if mayUseCache && time.Since(last.at) < cacheAge {
 		return last.value, nil
 	}
 
 	// Fresh answers are needed for people who have rights. They get their own calls, so that other look-ups don't delay them.
-	answer := l.flights.DoChan(fmt.Sprint(f, id), func() (any, error) {
-		if f == access.Cached && !l.limit.Allow() {
+	answer := c.flights.DoChan(fmt.Sprint(freshness, id), func() (any, error) {
+		if freshness == access.Cached && !c.limit.Allow() {
 			return nil, errTooMany
 		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), CallLimit)
 		defer cancel()
-		return l.fetchAndStore(ctx, id)
+		return c.fetchAndStore(ctx, id)
 	})
 
 	var none T
 	select {
-	case a := <-answer:
-		if a.Err != nil {
-			return none, a.Err
+	case result := <-answer:
+		if result.Err != nil {
+			return none, result.Err
 		}
-		v, _ := a.Val.(T)
+		v, _ := result.Val.(T)
 		return v, nil
 	case <-ctx.Done():
 		return none, fmt.Errorf("looking up %s: %w", id, ctx.Err())
 	}
 }
 
-func (l *cache[T]) fetchAndStore(ctx context.Context, id string) (T, error) {
+// fetchAndStore asks Slack about an ID, and caches the answer unless the answer to a later request is cached already.
+func (c *cache[T]) fetchAndStore(ctx context.Context, id string) (T, error) {
 	asked := time.Now()
-	value, err := l.fetch(ctx, id)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-
-	if l.known == nil {
-		l.known = make(map[string]cacheEntry[T])
-	}
-	if err == nil && !asked.Before(l.known[id].at) {
-		l.known[id] = cacheEntry[T]{value, asked}
+	value, err := c.fetch(ctx, id)
+	if err != nil {
+		return value, err
 	}
 
-	return value, err
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if c.known == nil {
+		c.known = make(map[string]cacheEntry[T])
+	}
+	if !asked.Before(c.known[id].at) {
+		c.known[id] = cacheEntry[T]{value: value, at: asked}
+	}
+
+	return value, nil
 }

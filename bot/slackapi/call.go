@@ -9,7 +9,7 @@ import (
 	"alsbot/store/crashpoint"
 )
 
-// The methods of Slack, each of which has its own rate limit.
+// These are the methods of Slack, each of which has its own rate limit.
 const (
 	MethodPost       = "chat.postMessage"
 	MethodUpdate     = "chat.update"
@@ -34,11 +34,12 @@ func (c *Client) call(ctx context.Context, method string, limit time.Duration, f
 	crashpoint.Point(crashpoint.BeforePost)
 	err := fn(ctx)
 	crashpoint.Point(crashpoint.AfterPost)
+
 	if method != methodRespond { // A response URL needs no token.
 		c.Outages.tried(botToken, err)
 	}
-	if t := Classify(err); t.Class == RateLimited {
-		c.limits.set(method, t.RetryAfter)
+	if failure := Classify(err); failure.Class == RateLimited {
+		c.limits.set(method, failure.RetryAfter)
 	}
 
 	return err
@@ -53,21 +54,21 @@ type rateLimits struct {
 	until map[string]time.Time
 }
 
-// set forbids a method for d.
-func (p *rateLimits) set(method string, d time.Duration) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.until == nil {
-		p.until = make(map[string]time.Time)
+// set forbids a method for the duration d from now. It never shortens an earlier ban.
+func (r *rateLimits) set(method string, d time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.until == nil {
+		r.until = make(map[string]time.Time)
 	}
-	if t := time.Now().Add(d); t.After(p.until[method]) {
-		p.until[method] = t
+	if end := time.Now().Add(d); end.After(r.until[method]) {
+		r.until[method] = end
 	}
 }
 
 // remaining returns how long a method is still forbidden.
-func (p *rateLimits) remaining(method string) time.Duration {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return max(time.Until(p.until[method]), 0)
+func (r *rateLimits) remaining(method string) time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return max(time.Until(r.until[method]), 0)
 }

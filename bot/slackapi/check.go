@@ -36,186 +36,196 @@ func (c *Client) Check(ctx context.Context, cfg *config.Config, running bool) []
 	}
 
 	took := time.Since(asked).Round(time.Millisecond)
-	found := []CheckResult{{What: "slack", Text: fmt.Sprintf("%s in workspace %s, answered in %s", self.User, self.Team, took)}}
-	found = append(found, checkScopes(self.Header.Get("X-OAuth-Scopes")))
+	results := []CheckResult{{What: "slack", Text: fmt.Sprintf("%s in workspace %s, answered in %s", self.User, self.Team, took)}}
+	results = append(results, checkScopes(self.Header.Get("X-OAuth-Scopes")))
 	if cfg.Slack.Mode != "http" {
-		found = append(found, c.checkAppToken(ctx, running))
+		results = append(results, c.checkAppToken(ctx, running))
 	}
 
 	groups, members := c.checkGroups(ctx, cfg)
 	channels := c.checkChannels(ctx, cfg)
 	people, refused := c.checkPeople(ctx, cfg, members) // These many calls come last, so that they can't make another check time out.
-	return slices.Concat(found, groups, people, checkQuorums(cfg, members, refused), channels)
+	return slices.Concat(results, groups, people, checkQuorums(cfg, members, refused), channels)
 }
 
-// checkScopes compares the scopes that Slack has granted with those that alsbot
-// needs.
+// checkScopes compares the scopes that Slack granted with those that alsbot needs. header is the value of X-OAuth-Scopes.
 func checkScopes(header string) CheckResult {
-	f := CheckResult{What: "slack permissions"}
+	result := CheckResult{What: "slack permissions"}
 	if header == "" {
-		f.Warn = true
-		f.Text = "Slack didn't list the app's permissions. Compare them with those in `alsbot manifest`"
-		return f
+		result.Warn = true
+		result.Text = "Slack didn't list the app's permissions. Compare them with those in `alsbot manifest`"
+		return result
 	}
 
 	var granted, missing, recommended, optional []string
-	for s := range strings.SplitSeq(header, ",") {
-		granted = append(granted, strings.TrimSpace(s))
+	for name := range strings.SplitSeq(header, ",") {
+		granted = append(granted, strings.TrimSpace(name))
 	}
 
-	for _, s := range requiredScopes {
+	for _, scope := range requiredScopes {
 		switch {
-		case slices.Contains(granted, s.name):
-		case s.without != "": // alsbot can run without this scope, though less well.
-			recommended = append(recommended, fmt.Sprintf("%s (without it, %s)", s.name, s.without))
+		case slices.Contains(granted, scope.name):
+		case scope.without != "": // alsbot can run without this scope, though less well.
+			recommended = append(recommended, fmt.Sprintf("%s (without it, %s)", scope.name, scope.without))
 		default:
-			missing = append(missing, fmt.Sprintf("%s (%s)", s.name, s.purpose))
+			missing = append(missing, fmt.Sprintf("%s (%s)", scope.name, scope.purpose))
 		}
 	}
 
-	for _, s := range optionalScopes {
-		if !slices.Contains(granted, s.name) {
-			optional = append(optional, fmt.Sprintf("%s (for %s)", s.name, s.purpose))
+	for _, scope := range optionalScopes {
+		if !slices.Contains(granted, scope.name) {
+			optional = append(optional, fmt.Sprintf("%s (for %s)", scope.name, scope.purpose))
 		}
 	}
 
-	const add = "missing: %s. Add them under the app's OAuth & Permissions, then reinstall the app"
+	const missingFormat = "missing: %s. Add them under the app's OAuth & Permissions, then reinstall the app"
 	if len(missing) > 0 {
-		f.Err = fmt.Errorf(add, strings.Join(append(missing, recommended...), ", "))
-		return f
+		result.Err = fmt.Errorf(missingFormat, strings.Join(append(missing, recommended...), ", "))
+		return result
 	}
 
 	if len(recommended) > 0 {
-		f.Warn = true
-		f.Text = fmt.Sprintf(add, strings.Join(recommended, ", "))
-		return f
+		result.Warn = true
+		result.Text = fmt.Sprintf(missingFormat, strings.Join(recommended, ", "))
+		return result
 	}
 
-	f.Text = "all required ones granted"
+	result.Text = "all required ones granted"
 	if len(optional) > 0 {
-		f.Text += "; optional ones not granted: " + strings.Join(optional, ", ")
+		result.Text += "; optional ones not granted: " + strings.Join(optional, ", ")
 	}
-	return f
+	return result
 }
 
-// checkGroups looks up every user group that the config gives rights to. members has those that Slack has answered for.
-func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) (found []CheckResult, members map[string][]string) {
+// checkGroups looks up every user group that the config gives rights to. members contains the users of each group that Slack
+// answered for, by the group's ID.
+func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) (results []CheckResult, members map[string][]string) {
 	members = map[string][]string{}
 	for _, id := range grantsOf(cfg).ids {
 		if !IsGroup(id) {
 			continue
 		}
 
-		f := CheckResult{What: "slack group " + id}
+		result := CheckResult{What: "slack group " + id}
 		users, err := c.fetchMembers(ctx, id)
 		switch {
 		case err != nil:
-			f.Err = err
+			result.Err = err
 		case len(users) == 0:
 			members[id] = nil
-			f.Err = errors.New("has no members, so it gives no one access")
+			result.Err = errors.New("has no members, so it gives no one access")
 		default:
-			f.Text = prose.Count(len(users), "member")
+			result.Text = prose.Count(len(users), "member")
 			members[id] = users
 		}
 
-		found = append(found, f)
+		results = append(results, result)
 	}
 
-	return found, members
+	return results, members
 }
 
-// checkChannels checks that the bot is a member of every configured channel.
+// checkChannels checks that the bot is a member of every configured channel. Each channel is checked once, for its first use.
 func (c *Client) checkChannels(ctx context.Context, cfg *config.Config) []CheckResult {
-	var found []CheckResult
+	var results []CheckResult
 	var seen []string
-	check := func(id, of string) {
+	check := func(id, usedBy string) {
 		if id != "" && !slices.Contains(seen, id) {
 			seen = append(seen, id)
-			found = append(found, c.checkChannel(ctx, of, id))
+			results = append(results, c.checkChannel(ctx, usedBy, id))
 		}
 	}
 
-	for _, cl := range cfg.Clusters {
-		check(cl.Channel, "@"+cl.Name)
-		check(cl.Approvals, "@"+cl.Name)
+	for _, cluster := range cfg.Clusters {
+		check(cluster.Channel, "@"+cluster.Name)
+		check(cluster.Approvals, "@"+cluster.Name)
 	}
 
-	for _, s := range cfg.Schedules {
-		check(s.Channel, "schedule "+s.Name)
+	for _, schedule := range cfg.Schedules {
+		check(schedule.Channel, "schedule "+schedule.Name)
 	}
 
-	return found
+	return results
 }
 
-func (c *Client) checkChannel(ctx context.Context, of, id string) CheckResult {
-	f := CheckResult{What: fmt.Sprintf("slack channel %s of %s", id, of)}
+// checkChannel checks that the bot can post in the channel id. usedBy names the cluster or schedule that uses the channel.
+func (c *Client) checkChannel(ctx context.Context, usedBy, id string) CheckResult {
+	result := CheckResult{What: fmt.Sprintf("slack channel %s of %s", id, usedBy)}
 	info, err := c.ChannelInfo(ctx, id)
-	switch t := Classify(err); {
-	case t.Code == "missing_scope":
-		f.Warn = true
-		f.Text = "not checked: without the scopes channels:read and groups:read, alsbot can't tell whether it is a member. " +
+
+	code := Classify(err).Code
+	switch {
+	case code == "missing_scope":
+		result.Warn = true
+		result.Text = "not checked: without the scopes channels:read and groups:read, alsbot can't tell whether it is a member. " +
 			"To make sure: /invite @alsbot"
-	case t.Code == "channel_not_found":
-		f.Err = errors.New("alsbot can't see it. Check the ID. If the channel is private, invite the bot: /invite @alsbot")
+	case code == "channel_not_found":
+		result.Err = errors.New("alsbot can't see it. Check the ID. If the channel is private, invite the bot: /invite @alsbot")
 	case err != nil:
-		f.Err = Explain(err)
+		result.Err = Explain(err)
 	case info.IsArchived:
-		f.Err = errors.New("is archived: name another one in the config")
+		result.Err = errors.New("is archived: name another one in the config")
 	case !info.IsMember:
-		f.Err = fmt.Errorf("alsbot isn't in #%s. Invite it there: /invite @alsbot", info.Name)
+		result.Err = fmt.Errorf("alsbot isn't in #%s. Invite it there: /invite @alsbot", info.Name)
 	case info.IsExtShared || info.IsPendingExtShared:
-		f.Warn = true
-		f.Text = "#" + info.Name + " is shared with another organization (Slack Connect): " +
+		result.Warn = true
+		result.Text = "#" + info.Name + " is shared with another organization (Slack Connect): " +
 			"its people read everything that alsbot posts there"
 	default:
-		f.Text = "#" + info.Name
+		result.Text = "#" + info.Name
 	}
 
-	return f
+	return result
 }
 
 // checkAppToken requests a socket. If no bot with this config is running, it also opens the socket, because Slack's greeting
 // shows whether another program uses the app.
 func (c *Client) checkAppToken(ctx context.Context, running bool) CheckResult {
-	f := CheckResult{What: "slack socket mode", Text: "Slack accepts the app token"}
-	url, err := c.requestSocket(ctx)
-	if errors.Is(err, errSocketModeOff) {
-		f.Err = err
-	} else if err != nil {
-		f.Err = fmt.Errorf("slack.app_token: %w. It must begin with xapp- and have connections:write", Explain(err))
-	}
-	if err != nil || running {
-		return f
+	result := CheckResult{What: "slack socket mode", Text: "Slack accepts the app token"}
+	address, err := c.requestSocket(ctx)
+	switch {
+	case errors.Is(err, errSocketModeOff):
+		result.Err = err
+		return result
+	case err != nil:
+		result.Err = fmt.Errorf("slack.app_token: %w. It must begin with xapp- and have connections:write", Explain(err))
+		return result
+	case running:
+		return result
 	}
 
-	hello, err := c.readGreeting(ctx, url)
+	hello, err := c.readGreeting(ctx, address)
 	switch {
 	case err != nil:
-		f.Err = fmt.Errorf("opening a socket to Slack: %w. Check that this host reaches wss-primary.slack.com", err)
+		result.Err = fmt.Errorf("opening a socket to Slack: %w. Check that this host reaches wss-primary.slack.com", err)
 	case hello.Sockets > 1:
-		f.Warn = true
-		f.Text = sharedAppWarning
+		result.Warn = true
+		result.Text = sharedAppWarning
 	default:
-		f.Text += ", and no other program uses the app"
+		result.Text += ", and no other program uses the app"
 	}
 
-	return f
+	return result
 }
 
-// readGreeting opens a socket, returns Slack's greeting, and closes the socket.
-func (c *Client) readGreeting(ctx context.Context, url string) (Envelope, error) {
-	conn, err := c.route.dialSocket(ctx, url)
+// readGreeting opens a socket, returns Slack's greeting, and closes the socket. If Slack sends another message first, that message is
+// returned with the error, because it may give the reason.
+func (c *Client) readGreeting(ctx context.Context, address string) (Envelope, error) {
+	conn, err := c.route.dialSocket(ctx, address)
 	if err != nil {
 		return Envelope{}, err
 	}
 	defer conn.Close() //nolint:errcheck // the greeting is there
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	stopWatching := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stopWatching()
 	defer SendClose(conn)
 
 	var hello Envelope
-	if err = conn.ReadJSON(&hello); err == nil && hello.Type != "hello" {
-		err = errors.New("Slack sent no greeting") //nolint:staticcheck // a name begins it
+	if err := conn.ReadJSON(&hello); err != nil {
+		return hello, err
 	}
-	return hello, err
+	if hello.Type != "hello" {
+		return hello, errors.New("Slack sent no greeting") //nolint:staticcheck // a name begins it
+	}
+	return hello, nil
 }

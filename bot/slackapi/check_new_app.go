@@ -20,7 +20,7 @@ const (
 	adviceForApp = "Under Basic Information at https://api.slack.com/apps, create an App-Level Token with the scope connections:write"
 )
 
-// NewApp is what CheckNewApp has learned.
+// NewApp is what CheckNewApp learned about a Slack app.
 type NewApp struct {
 	Workspace      string
 	PostsUninvited bool // The bot may post in public channels of which it is no member.
@@ -43,10 +43,12 @@ func (c *Client) CheckNewApp(ctx context.Context, cfg config.Slack) (NewApp, err
 	}
 
 	scopes := self.Header.Get("X-OAuth-Scopes")
-	if f := checkScopes(scopes); f.Err != nil {
-		return NewApp{}, fmt.Errorf("scopes of the Slack app are %w", f.Err)
-	} else if f.Warn && scopes != "" {
-		return NewApp{}, fmt.Errorf("scopes of the Slack app are %s", f.Text)
+	scopeCheck := checkScopes(scopes)
+	if scopeCheck.Err != nil {
+		return NewApp{}, fmt.Errorf("scopes of the Slack app are %w", scopeCheck.Err)
+	}
+	if scopeCheck.Warn && scopes != "" { // A missing recommended scope is an error here, but a missing list of scopes isn't.
+		return NewApp{}, fmt.Errorf("scopes of the Slack app are %s", scopeCheck.Text)
 	}
 
 	bot, err := c.retrying.GetBotInfoContext(ctx, slack.GetBotInfoParameters{Bot: self.BotID})
@@ -55,6 +57,7 @@ func (c *Client) CheckNewApp(ctx context.Context, cfg config.Slack) (NewApp, err
 	}
 
 	app := NewApp{Workspace: printed.Printable(self.Team, 80), PostsUninvited: strings.Contains(scopes, "chat:write.public")}
+
 	err = c.checkNewSocket(ctx, bot.AppID)
 	if errors.Is(err, errAppInUse) && grace.Sleep(ctx, time.Second) { // Slack may still count a socket that was closed a moment ago.
 		err = c.checkNewSocket(ctx, bot.AppID)
@@ -63,17 +66,18 @@ func (c *Client) CheckNewApp(ctx context.Context, cfg config.Slack) (NewApp, err
 	return app, err
 }
 
-// checkTokenKinds runs before anything is sent, because a person may have pasted some other secret.
+// checkTokenKinds returns an error unless the two texts look like a bot token and an app token. It runs before anything is sent,
+// because a person may have pasted some other secret.
 func checkTokenKinds(bot, app string) error {
-	isOdd := func(r rune) bool { return r <= ' ' || r > '~' }
+	isNotInToken := func(r rune) bool { return r <= ' ' || r > '~' }
 	switch {
 	case strings.HasPrefix(bot, "xapp-") && strings.HasPrefix(app, "xoxb-"):
 		return errors.New("the two tokens are swapped. The bot token begins with xoxb-, and the app token with xapp-")
 	case strings.HasPrefix(bot, "xoxp-"):
 		return errors.New("alsbot got a user token in the place of the bot token, which begins with xoxb-. " + adviceForBot)
-	case !strings.HasPrefix(bot, "xoxb-") || strings.ContainsFunc(bot, isOdd):
+	case !strings.HasPrefix(bot, "xoxb-") || strings.ContainsFunc(bot, isNotInToken):
 		return errors.New("the bot token must be one word that begins with xoxb-. " + adviceForBot)
-	case !strings.HasPrefix(app, "xapp-") || strings.ContainsFunc(app, isOdd):
+	case !strings.HasPrefix(app, "xapp-") || strings.ContainsFunc(app, isNotInToken):
 		return errors.New("the app token must be one word that begins with xapp-. " + adviceForApp)
 	}
 
@@ -83,23 +87,25 @@ func checkTokenKinds(bot, app string) error {
 var errAppInUse = errors.New("another program, such as a running alsbot, is connected with this Slack app, and would take the code. " +
 	"Stop that program, or create another app. If a program was killed a moment ago, try again in 2 minutes")
 
-// checkNewSocket checks that the app token opens the only socket of the app with this ID.
-func (c *Client) checkNewSocket(ctx context.Context, app string) error {
+// checkNewSocket checks that the app token belongs to the app with the ID appID, and that no other program has a socket of that app.
+func (c *Client) checkNewSocket(ctx context.Context, appID string) error {
 	address, err := c.requestSocket(ctx)
 	if err != nil {
 		return c.explainToken(err, "app token", adviceForApp)
 	}
 
 	hello, err := c.readGreeting(ctx, address)
+	appsAreKnown := appID != "" && hello.Connection.App != ""
+
 	switch {
 	case hello.Reason == "too_many_websockets":
 		return errAppInUse
 	case err != nil:
 		return fmt.Errorf("alsbot can't open a socket to Slack: %s. Check that this host reaches wss-primary.slack.com",
 			c.Cleaner.Line(err.Error()))
-	case app != "" && hello.Connection.App != "" && app != hello.Connection.App:
+	case appsAreKnown && appID != hello.Connection.App:
 		return fmt.Errorf("the tokens belong to two Slack apps: the bot token to %s, and the app token to %s. Copy both from the same app",
-			printed.Printable(app, 20), printed.Printable(hello.Connection.App, 20))
+			printed.Printable(appID, 20), printed.Printable(hello.Connection.App, 20))
 	case hello.Sockets > 1:
 		return errAppInUse
 	}
@@ -107,17 +113,18 @@ func (c *Client) checkNewSocket(ctx context.Context, app string) error {
 	return nil
 }
 
-// explainToken explains the failure of a call with one of the tokens. get says where a person gets a new one.
-func (c *Client) explainToken(err error, token, get string) error {
-	switch t := Classify(err); {
+// explainToken explains the failure of a call with one of the tokens. token names it, and howToGet says where to get a new token.
+func (c *Client) explainToken(err error, token, howToGet string) error {
+	failure := Classify(err)
+	switch {
 	case errors.Is(err, errSocketModeOff):
 		return errors.New("the Slack app has Socket Mode off. Turn it on under Socket Mode at https://api.slack.com/apps")
-	case t.Code == "missing_scope":
-		return fmt.Errorf("the %s lacks a scope. %s", token, get)
-	case t.Code == "accesslimited":
-		return errors.New(Advice(t.Code))
-	case t.Scope() == ScopeApp:
-		return fmt.Errorf("the %s is incomplete or was revoked: Slack says %s. %s", token, t.Code, get)
+	case failure.Code == "missing_scope":
+		return fmt.Errorf("the %s lacks a scope. %s", token, howToGet)
+	case failure.Code == "accesslimited":
+		return errors.New(Advice(failure.Code))
+	case failure.Scope() == ScopeApp:
+		return fmt.Errorf("the %s is incomplete or was revoked: Slack says %s. %s", token, failure.Code, howToGet)
 	case IsPermanent(err):
 		return fmt.Errorf("the %s doesn't work: %s", token, c.Cleaner.Line(Explain(err).Error()))
 	case IsUnreachable(err):

@@ -14,12 +14,13 @@ import (
 // maxChecked is how many people a check looks up, unless the config itself lists more. The running bot shares Slack's rate limit.
 const maxChecked = 40
 
-// grants has the IDs of users and user groups, each with the places that list it.
+// grants contains the IDs of users and user groups, in order, each with the places in the config that list it.
 type grants struct {
 	ids    []string
 	places map[string][]string
 }
 
+// add records that a place lists these IDs. It skips "*", which stands for everybody.
 func (g *grants) add(place string, ids ...string) {
 	for _, id := range ids {
 		if id == "*" || slices.Contains(g.places[id], place) {
@@ -32,20 +33,31 @@ func (g *grants) add(place string, ids ...string) {
 	}
 }
 
+// users returns the IDs that aren't those of user groups, in order.
+func (g *grants) users() []string {
+	var users []string
+	for _, id := range g.ids {
+		if !IsGroup(id) {
+			users = append(users, id)
+		}
+	}
+	return users
+}
+
 // grantsOf returns everybody whom a config lists, the approvers first.
 func grantsOf(cfg *config.Config) grants {
 	g := grants{places: map[string][]string{}}
 	addLists := func(key string, list func(config.Access) []string) {
 		g.add(key, list(cfg.Access)...)
-		for _, cl := range cfg.Clusters {
-			g.add(key+" of @"+cl.Name, list(cl.Access)...)
+		for _, cluster := range cfg.Clusters {
+			g.add(key+" of @"+cluster.Name, list(cluster.Access)...)
 		}
 	}
 
 	addLists("access.approver", func(a config.Access) []string { return a.Approver })
 	addLists("access.operator", func(a config.Access) []string { return a.Operator })
-	for _, p := range cfg.Procedures {
-		g.add("`who` of the procedure "+p.Name, p.Who...)
+	for _, procedure := range cfg.Procedures {
+		g.add("`who` of the procedure "+procedure.Name, procedure.Who...)
 	}
 
 	for _, login := range slices.Sorted(maps.Keys(cfg.Admin.Users)) {
@@ -56,43 +68,47 @@ func grantsOf(cfg *config.Config) grants {
 	return g
 }
 
-// checkPeople warns of the listed people whom alsbot would refuse, and returns their IDs. members has the config's user groups.
-// Its findings are warnings, because alsbot still works for everybody else.
-func (c *Client) checkPeople(ctx context.Context, cfg *config.Config, members map[string][]string) (found []CheckResult, refused []string) {
+// checkPeople warns of the listed people whom alsbot would refuse, and returns their IDs. members contains the users of the config's
+// user groups. The results are only warnings, because alsbot still works for everybody else.
+func (c *Client) checkPeople(
+	ctx context.Context, cfg *config.Config, members map[string][]string,
+) (results []CheckResult, refused []string) {
 	const what = "slack people"
-	g := grantsOf(cfg)
-	users := func() []string { return slices.DeleteFunc(slices.Clone(g.ids), IsGroup) }
-	most := max(len(users()), maxChecked)
-	for _, id := range slices.Clone(g.ids) {
-		g.add("the user group "+id, members[id]...)
+	granted := grantsOf(cfg)
+	limit := max(len(granted.users()), maxChecked)
+
+	// The members of groups come last, so that the limit leaves out none of the users whom the config itself lists.
+	for _, id := range slices.Clone(granted.ids) {
+		granted.add("the user group "+id, members[id]...)
 	}
 
-	all := users()
-	for i, id := range all[:min(most, len(all))] {
-		a, err := c.Account(ctx, id)
+	users := granted.users()
+	toCheck := users[:min(limit, len(users))]
+	for i, id := range toCheck {
+		account, err := c.Account(ctx, id)
 		switch {
 		case err != nil:
-			text := fmt.Sprintf("%d of %d not checked: %v", len(all)-i, len(all), err)
+			text := fmt.Sprintf("%d of %d not checked: %v", len(users)-i, len(users), err)
 			if !IsPermanent(err) {
 				text += ". Try again in a minute"
 			}
-			return append(found, CheckResult{What: what, Warn: true, Text: text}), refused
-		case a.Standing == access.NotLookedUp: // checkScopes warns of the missing scope.
-			return found, refused
-		case !a.Standing.Counts():
+			return append(results, CheckResult{What: what, Warn: true, Text: text}), refused
+		case account.Standing == access.NotLookedUp: // checkScopes warns of the missing scope.
+			return results, refused
+		case !account.Standing.Counts():
 			refused = append(refused, id)
-			text := fmt.Sprintf("%s, and so has no access. Replace or remove the entry in %s", a.Describe(), prose.Series(g.places[id]))
-			found = append(found, CheckResult{What: "slack user " + id, Warn: true, Text: text})
+			text := fmt.Sprintf("%s, and so has no access. Replace or remove the entry in %s", account.Describe(), prose.Series(granted.places[id]))
+			results = append(results, CheckResult{What: "slack user " + id, Warn: true, Text: text})
 		}
 	}
 
-	if good := min(most, len(all)) - len(refused); good > 0 {
-		text := prose.Count(good, "full member")
-		if len(all) > most {
-			text += fmt.Sprintf("; %d more in large user groups weren't looked up", len(all)-most)
+	if fullMembers := len(toCheck) - len(refused); fullMembers > 0 {
+		text := prose.Count(fullMembers, "full member")
+		if len(users) > limit {
+			text += fmt.Sprintf("; %d more in large user groups weren't looked up", len(users)-limit)
 		}
-		found = append(found, CheckResult{What: what, Text: text})
+		results = append(results, CheckResult{What: what, Text: text})
 	}
 
-	return found, refused
+	return results, refused
 }

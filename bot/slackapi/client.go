@@ -40,7 +40,7 @@ type Client struct {
 	classicUntil   atomic.Int64 // Until this time, in Unix nanoseconds, messages are sent with classic blocks.
 }
 
-// The time limits of calls.
+// These are the time limits of calls.
 const (
 	CallLimit   = 20 * time.Second // for one call of the Web API
 	uploadLimit = 10 * time.Minute // for one upload
@@ -51,34 +51,43 @@ const (
 // sends.
 func Dial(cfg config.Slack, log *slog.Logger, secrets ...config.Secret) (*Client, error) {
 	base, err := url.Parse(cfg.APIURL)
-	if err != nil || base.Host == "" || (base.Scheme != "https" && base.Scheme != "http") {
+	if err != nil || !isWebAddress(base) {
 		return nil, fmt.Errorf("slack.api_url %q isn't an http or https address; Slack's own is https://slack.com/api/", cfg.APIURL)
 	}
 
-	known := append([]config.Secret{cfg.AppToken, cfg.BotToken, cfg.SigningSecret}, secrets...)
+	allSecrets := append([]config.Secret{cfg.AppToken, cfg.BotToken, cfg.SigningSecret}, secrets...)
 	c := &Client{
 		route:          route{proxy: http.ProxyFromEnvironment},
 		base:           base,
 		appToken:       cfg.AppToken,
 		log:            log,
 		Outages:        OutageLog{log: log},
-		Cleaner:        mask.NewCleaner(known...),
+		Cleaner:        mask.NewCleaner(allSecrets...),
 		identifiedOnce: make(chan struct{}),
 	}
 	c.web = &http.Client{Transport: c.route.transport(), CheckRedirect: noRedirects}
+
 	retry := slack.DefaultRetryConfig()
 	retry.Handlers = append(slack.AllBuiltinRetryHandlers(retry), slack.NewServerErrorRetryHandler(retry))
 	address := slack.OptionAPIURL(cfg.APIURL)
-	via := slack.OptionHTTPClient(c.web)
-	c.api = slack.New(cfg.BotToken.Reveal(), address, via)
-	c.retrying = slack.New(cfg.BotToken.Reveal(), address, via, slack.OptionRetryConfig(retry))
+	viaWeb := slack.OptionHTTPClient(c.web)
+	c.api = slack.New(cfg.BotToken.Reveal(), address, viaWeb)
+	c.retrying = slack.New(cfg.BotToken.Reveal(), address, viaWeb, slack.OptionRetryConfig(retry))
+
 	limit := newLookupLimit()
 	c.members = &cache[[]string]{fetch: c.fetchMembers, limit: limit}
 	c.people = &cache[access.Person]{fetch: c.fetchPerson, limit: limit}
 	return c, nil
 }
 
-// Measure makes every request to Slack go through what wrap returns. Call it before the first request.
+// isWebAddress reports whether u is an http or https URL with a host.
+func isWebAddress(u *url.URL) bool {
+	isHTTP := u.Scheme == "https" || u.Scheme == "http"
+	return isHTTP && u.Host != ""
+}
+
+// Measure sends every request to Slack through the transport that wrap returns, such as one that records metrics. Call it before the
+// first request.
 func (c *Client) Measure(wrap func(http.RoundTripper) http.RoundTripper) {
 	c.web.Transport = wrap(c.web.Transport)
 }

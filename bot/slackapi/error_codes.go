@@ -3,7 +3,7 @@ package slackapi
 // ErrorScope says what an error of Slack is about, and so what alsbot can do about it.
 type ErrorScope int
 
-// The scopes of errors.
+// These are the scopes of errors.
 const (
 	ScopeMessage ErrorScope = iota // Slack won't accept this message in any form.
 	ScopeLayout                    // Slack may accept the message in simpler blocks, or as text.
@@ -95,8 +95,8 @@ func Advice(code string) string {
 }
 
 // class returns whether and when to retry after an error with this scope.
-func (c ErrorScope) class() Class {
-	switch c {
+func (s ErrorScope) class() Class {
+	switch s {
 	case ScopeRate:
 		return RateLimited
 	case ScopeApp, ScopeSlack:
