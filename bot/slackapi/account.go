@@ -34,12 +34,12 @@ func (c *Client) Account(ctx context.Context, user string) (Account, error) {
 	}
 
 	info, err := c.retrying.GetUserInfoContext(ctx, user)
-	c.Outages.tried(botToken, err)
+	c.Outages.recordCall(botToken, err)
 
 	code := Classify(err).Code
 	switch {
 	case err == nil:
-		account.Person = access.Person{Name: userHandle(info.Name), Standing: standing(*info, *c.self.Load())}
+		account.Person = access.Person{Name: userHandle(info.Name), Standing: membershipOf(*info, *c.self.Load())}
 		account.Label = label(*info)
 	case code == "missing_scope":
 		account.Standing = access.NotLookedUp

@@ -36,7 +36,7 @@ func (c *Client) call(ctx context.Context, method string, limit time.Duration, f
 	crashpoint.Point(crashpoint.AfterPost)
 
 	if method != methodRespond { // A response URL needs no token.
-		c.Outages.tried(botToken, err)
+		c.Outages.recordCall(botToken, err)
 	}
 	if failure := Classify(err); failure.Class == RateLimited {
 		c.limits.set(method, failure.RetryAfter)

@@ -17,7 +17,7 @@ import (
 // Class says whether Slack has accepted a message, and whether to send it again.
 type Class int
 
-// The classes of errors.
+// These are the classes of errors.
 const (
 	Accepted    Class = iota // There was no error.
 	RateLimited              // Send again after Failure.RetryAfter.
@@ -48,12 +48,12 @@ func Classify(err error) Failure {
 	if errors.Is(err, errSocketModeOff) {
 		return Failure{Class: Refused, Code: "socket_mode_off"}
 	}
-	if rate, ok := errors.AsType[*slack.RateLimitedError](err); ok {
-		return Failure{Class: RateLimited, RetryAfter: max(rate.RetryAfter, time.Second)}
+	if rateLimit, ok := errors.AsType[*slack.RateLimitedError](err); ok {
+		return Failure{Class: RateLimited, RetryAfter: max(rateLimit.RetryAfter, time.Second)}
 	}
 
 	if status, ok := errors.AsType[slack.StatusCodeError](err); ok {
-		if status.Code == http.StatusTooManyRequests { // slack-go reports a rate limit in this way if the answer has no Retry-After.
+		if status.Code == http.StatusTooManyRequests { // This is how slack-go reports a rate limit without Retry-After.
 			return Failure{Class: RateLimited, RetryAfter: RetryMax}
 		}
 		if status.Code >= 500 || status.Code == http.StatusRequestTimeout {
@@ -62,35 +62,44 @@ func Classify(err error) Failure {
 		return Failure{Class: Refused, Code: fmt.Sprintf("http_%d", status.Code)}
 	}
 
-	if said, ok := errors.AsType[slack.SlackErrorResponse](err); ok {
-		return classifyCode(said.Err)
+	if response, ok := errors.AsType[slack.SlackErrorResponse](err); ok {
+		return classifyCode(response.Err)
 	}
 
-	var op *net.OpError
-	var cert *tls.CertificateVerificationError
-	var record tls.RecordHeaderError
-	if errors.As(err, &op) && op.Op == "dial" || errors.As(err, &cert) || errors.As(err, &record) {
+	if failedBeforeSending(err) {
 		return Failure{Class: Temporary}
 	}
 	return Failure{Class: Unanswered}
 }
 
-// classifyCode classifies an error code.
-func classifyCode(code string) Failure {
-	t := Failure{Class: errorMeanings[code].scope.class(), Code: code}
-	if t.Class == RateLimited {
-		t.RetryAfter = RetryMax
+// failedBeforeSending reports whether a call failed while it connected or during the TLS handshake, so that Slack got no request.
+func failedBeforeSending(err error) bool {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
+		return true
 	}
-	return t
+
+	_, isCertificateError := errors.AsType[*tls.CertificateVerificationError](err)
+	_, isNotTLS := errors.AsType[tls.RecordHeaderError](err)
+	return isCertificateError || isNotTLS
+}
+
+// classifyCode classifies an error code of Slack. A rate limit that comes as a code names no wait, so it gets RetryMax.
+func classifyCode(code string) Failure {
+	failure := Failure{Class: errorMeanings[code].scope.class(), Code: code}
+	if failure.Class == RateLimited {
+		failure.RetryAfter = RetryMax
+	}
+	return failure
 }
 
 // Scope returns what Slack's error is about.
-func (t Failure) Scope() ErrorScope { return errorMeanings[t.Code].scope }
+func (f Failure) Scope() ErrorScope { return errorMeanings[f.Code].scope }
 
-// IsPermanent reports whether Slack has refused a call, and will go on refusing it until somebody fixes the cause.
+// IsPermanent reports whether Slack refused a call, and will keep refusing it until somebody fixes the cause.
 func IsPermanent(err error) bool {
-	t := Classify(err)
-	return t.Code != "" && t.Scope() != ScopeSlack && t.Scope() != ScopeRate
+	failure := Classify(err)
+	passesByItself := failure.Scope() == ScopeSlack || failure.Scope() == ScopeRate
+	return failure.Code != "" && !passesByItself
 }
 
 // RetryMax is the longest wait between two attempts to reach Slack.
@@ -99,16 +108,19 @@ const RetryMax = 30 * time.Second
 // ErrNoRecipient says that there is no person in Slack to send a direct message to. Classify treats it as a refusal.
 var ErrNoRecipient = errors.New("no one in Slack requested it")
 
-// Explain adds the meaning of Slack's error code to err.
+// Explain adds the meaning of Slack's error code to err. A permanent error becomes a *model.LastingError. An error without a code of
+// Slack, and nil, are returned unchanged.
 func Explain(err error) error {
-	var e slack.SlackErrorResponse
-	switch {
-	case !errors.As(err, &e):
+	response, ok := errors.AsType[slack.SlackErrorResponse](err)
+	if !ok {
 		return err
-	case IsPermanent(err):
-		return &model.LastingError{Fix: Advice(e.Err), Err: err}
 	}
-	return fmt.Errorf("%s (%w)", Advice(e.Err), err)
+
+	advice := Advice(response.Err)
+	if IsPermanent(err) {
+		return &model.LastingError{Fix: advice, Err: err}
+	}
+	return fmt.Errorf("%s (%w)", advice, err)
 }
 
 // IsUnreachable reports whether a call ended without an answer of Slack.

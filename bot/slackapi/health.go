@@ -17,13 +17,13 @@ type Health struct {
 }
 
 // set stores err in one of h's fields.
-func (h *Health) set(which *error, err error) {
+func (h *Health) set(field *error, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	*which = err
+	*field = err
 }
 
-// SetConnectionError records why a connection has failed.
+// SetConnectionError records why a connection failed.
 func (h *Health) SetConnectionError(err error) { h.set(&h.connectionErr, err) }
 
 // SetIdentityError records why Slack doesn't say who the bot is. nil clears the error.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -13,7 +12,7 @@ import (
 	"github.com/slack-go/slack"
 )
 
-// identifyLimit is how long a delivery waits if it arrives before Slack has said which workspace the bot belongs to.
+// identifyLimit is how long a delivery waits if it arrives before Slack said which workspace the bot belongs to.
 const identifyLimit = time.Second
 
 // identity knows the bot's user and workspace, once Slack has named them.
@@ -52,14 +51,20 @@ func (id *identity) IsOwnWorkspace(team, enterprise string) bool {
 	case self.TeamID != "" && team == self.TeamID:
 		return true
 	}
-	return id.IsOwnOrganization(enterprise) && (team == "" || self.TeamID == "")
+
+	// The organization counts only if the delivery or the bot has no workspace to compare.
+	lacksWorkspace := team == "" || self.TeamID == ""
+	return lacksWorkspace && id.IsOwnOrganization(enterprise)
 }
 
 // IsOwnOrganization reports whether an organization is the one that the bot's
 // workspace belongs to.
 func (id *identity) IsOwnOrganization(enterprise string) bool {
 	self := id.self.Load()
-	return self != nil && self.EnterpriseID != "" && enterprise == self.EnterpriseID
+	if self == nil || self.EnterpriseID == "" {
+		return false
+	}
+	return enterprise == self.EnterpriseID
 }
 
 // BotUser returns the bot's user ID, or "" until Slack has said who the bot is.
@@ -73,12 +78,21 @@ func (id *identity) BotUser() string {
 // isOwnTeam reports whether an ID is that of the bot's workspace or organization.
 func (id *identity) isOwnTeam(team string) bool {
 	self := id.self.Load()
-	return self != nil && team != "" && (team == self.TeamID || team == self.EnterpriseID)
+	if self == nil || team == "" {
+		return false
+	}
+	return team == self.TeamID || team == self.EnterpriseID
 }
 
-// namesOtherTeam reports whether any of the IDs belongs to a foreign workspace.
+// namesOtherTeam reports whether any of the IDs is that of a foreign workspace. Empty IDs and UnknownTeam don't count.
 func (id *identity) namesOtherTeam(teams []string) bool {
-	return slices.ContainsFunc(teams, func(team string) bool { return team != "" && team != UnknownTeam && !id.isOwnTeam(team) })
+	for _, team := range teams {
+		isNamed := team != "" && team != UnknownTeam
+		if isNamed && !id.isOwnTeam(team) {
+			return true
+		}
+	}
+	return false
 }
 
 // HasIdentity reports, without waiting, whether Slack has said who the bot is.
@@ -95,6 +109,7 @@ func (c *Client) Identify(ctx context.Context, wait time.Duration, report func(e
 		report(err)
 		return struct{}{}, err
 	}
+
 	noteFailure := func(err error, _ time.Duration) { c.Outages.Failed(err) }
 	pauses := &backoff.ExponentialBackOff{InitialInterval: wait, Multiplier: 2, MaxInterval: RetryMax}
 
@@ -110,12 +125,12 @@ func (c *Client) AuthTest(ctx context.Context) error {
 	defer cancel()
 
 	self, err := c.api.AuthTestContext(ctx)
-	c.Outages.tried(botToken, err)
+	c.Outages.recordCall(botToken, err)
 	if err != nil {
 		return fmt.Errorf("asking Slack who the bot is: %w", Explain(err))
 	}
 
-	if c.self.Swap(self) == nil {
+	if c.self.Swap(self) == nil { // This is the first answer.
 		close(c.identifiedOnce)
 	}
 	return nil
@@ -125,10 +140,13 @@ func (c *Client) AuthTest(ctx context.Context) error {
 // said who the bot is.
 func (id *identity) Link(at MessageRef, thread string) string {
 	self := id.self.Load()
-	if self == nil || self.URL == "" || at.TS == "" {
+	hasWorkspaceURL := self != nil && self.URL != ""
+	if !hasWorkspaceURL || at.TS == "" {
 		return ""
 	}
-	link := strings.TrimSuffix(self.URL, "/") + "/archives/" + at.Channel + "/p" + strings.Replace(at.TS, ".", "", 1)
+
+	messageID := "p" + strings.Replace(at.TS, ".", "", 1)
+	link := strings.TrimSuffix(self.URL, "/") + "/archives/" + at.Channel + "/" + messageID
 	if thread != "" && thread != at.TS {
 		link += "?thread_ts=" + thread + "&cid=" + at.Channel
 	}

@@ -35,11 +35,11 @@ var (
 type permission struct{ name, purpose, without string }
 
 func scopeNames(scopes []permission) []string {
-	var some []string
-	for _, s := range scopes {
-		some = append(some, s.name)
+	var names []string
+	for _, scope := range scopes {
+		names = append(names, scope.name)
 	}
-	return some
+	return names
 }
 
 var commandPattern = regexp.MustCompile(`^/[a-z0-9_-]{1,31}$`)
@@ -56,7 +56,7 @@ func Manifest(command, mode string) ([]byte, error) {
 		return nil, fmt.Errorf("slack.command %q isn't a slash command: use a slash and up to 31 lower-case letters, digits, - or _", command)
 	}
 
-	m := slack.Manifest{
+	manifest := slack.Manifest{
 		Metadata: slack.ManifestMetadata{MajorVersion: 1, MinorVersion: 1},
 		Display: slack.Display{
 			Name: "alsbot", Description: "Operates ALS and Stackato clusters, and patches Debian and Ubuntu hosts", BackgroundColor: "#1f2d3d",
@@ -79,7 +79,7 @@ func Manifest(command, mode string) ([]byte, error) {
 			}},
 		},
 		OAuthConfig: slack.OAuthConfig{Scopes: slack.OAuthScopes{
-			// Slack wants an optional scope in both lists.
+			// Slack expects an optional scope in both lists.
 			Bot:         scopeNames(slices.Concat(requiredScopes, optionalScopes)),
 			BotOptional: scopeNames(optionalScopes),
 		}},
@@ -90,15 +90,20 @@ func Manifest(command, mode string) ([]byte, error) {
 		},
 	}
 	if mode == "http" {
-		m.Features.SlashCommands[0].Url = placeholderURL + "/slack/commands"
-		m.Settings.Interactivity.RequestUrl = placeholderURL + "/slack/interactions"
-		m.Settings.Interactivity.MessageMenuOptionsUrl = placeholderURL + "/slack/interactions"
-		m.Settings.EventSubscriptions.RequestUrl = placeholderURL + "/slack/events"
+		manifest.Features.SlashCommands[0].Url = placeholderURL + "/slack/commands"
+		manifest.Settings.Interactivity.RequestUrl = placeholderURL + "/slack/interactions"
+		manifest.Settings.Interactivity.MessageMenuOptionsUrl = placeholderURL + "/slack/interactions"
+		manifest.Settings.EventSubscriptions.RequestUrl = placeholderURL + "/slack/events"
 	}
 
-	text, err := yaml.Marshal(m)
+	text, err := yaml.Marshal(manifest)
+	if err != nil {
+		return nil, err
+	}
+
 	// slack-go omits settings that are false. Write this one out, so that the manifest also fixes an app whose tab is read-only.
-	return messagesTab.ReplaceAll(text, []byte("${0}${1}messages_tab_read_only_enabled: false\n")), err
+	return messagesTab.ReplaceAll(text, []byte("${0}${1}messages_tab_read_only_enabled: false\n")), nil
 }
 
+// messagesTab matches the manifest's line that enables the Messages tab. Its group is the indentation.
 var messagesTab = regexp.MustCompile(`(?m)^( +)messages_tab_enabled: true\n`)

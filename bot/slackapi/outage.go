@@ -20,10 +20,10 @@ type OutageLog struct {
 	began    time.Time
 	logged   time.Time
 	attempts int
-	verdicts map[token]TokenStatus // has the tokens that Slack has accepted or refused since the start
+	verdicts map[token]TokenStatus // contains the tokens that Slack accepted or refused since the start
 }
 
-// token is the key of one of the two tokens in the config. Slack may accept either and refuse the other.
+// token is the config key of one of the two tokens. Slack may accept one token and refuse the other.
 type token = string
 
 const (
@@ -31,15 +31,16 @@ const (
 	appToken token = "slack.app_token" //nolint:gosec // This is a key of the config, and no secret.
 )
 
-// TokenStatus is Slack's last word about a token.
+// TokenStatus says whether Slack accepted or refused a token at its last use.
 type TokenStatus struct {
 	// Refusal is nil for a token that works. Since and Latest are the times of the first and the last refusal in a row.
 	Refusal       error
 	Since, Latest time.Time
 }
 
-// tried records how a call with a token has ended. Other errors, such as those of the network, say nothing about the token.
-func (o *OutageLog) tried(which token, err error) {
+// recordCall records whether Slack accepted or refused the token of a call that returned err. Other errors, such as those of the
+// network, say nothing about the token, and aren't recorded.
+func (o *OutageLog) recordCall(key token, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
@@ -47,25 +48,30 @@ func (o *OutageLog) tried(which token, err error) {
 		o.verdicts = map[token]TokenStatus{}
 	}
 
-	isRefused := Classify(err).Scope() == ScopeApp || which == appToken && IsPermanent(err)
+	// The app token only opens sockets, so any permanent error counts as a refusal of that token.
+	appTokenFails := key == appToken && IsPermanent(err)
+	isRefused := Classify(err).Scope() == ScopeApp || appTokenFails
+
 	switch {
 	case err == nil:
-		o.verdicts[which] = TokenStatus{}
+		o.verdicts[key] = TokenStatus{}
 	case isRefused:
-		o.verdicts[which] = TokenStatus{Refusal: err, Since: cmp.Or(o.verdicts[which].Since, time.Now()), Latest: time.Now()}
+		firstRefusal := cmp.Or(o.verdicts[key].Since, time.Now())
+		o.verdicts[key] = TokenStatus{Refusal: err, Since: firstRefusal, Latest: time.Now()}
 	}
 }
 
-// Verdicts returns what is known of each token. Without sockets, nothing can be wrong with the app-level token.
+// Verdicts returns what is known of each token, by its config key. Without sockets, the app-level token counts as working.
 func (o *OutageLog) Verdicts(hasSockets bool) map[string]TokenStatus {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	all := map[string]TokenStatus{}
-	maps.Copy(all, o.verdicts)
+
+	statuses := map[string]TokenStatus{}
+	maps.Copy(statuses, o.verdicts)
 	if !hasSockets {
-		all[appToken] = TokenStatus{}
+		statuses[appToken] = TokenStatus{}
 	}
-	return all
+	return statuses
 }
 
 // Refusal returns why Slack refuses the bot token, or nil.
@@ -75,7 +81,7 @@ func (o *OutageLog) Refusal() error {
 	return Explain(o.verdicts[botToken].Refusal)
 }
 
-// Failed records an attempt that failed.
+// Failed records a failed attempt to reach Slack. It logs the first failure of an outage, and then once in outageLogEvery.
 func (o *OutageLog) Failed(err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -98,9 +104,11 @@ func (o *OutageLog) Failed(err error) {
 func (o *OutageLog) Recovered() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	if o.verdicts[botToken].Refusal != nil || o.verdicts[appToken].Refusal != nil {
 		return
 	}
+
 	if o.attempts > 0 {
 		o.log.Info("Slack answers again", "attempts", o.attempts, "after", time.Since(o.began).Round(time.Second))
 	}

@@ -11,15 +11,19 @@ import (
 	"alsbot/jobs/access"
 )
 
-// Members returns the user IDs of a group.
-func (c *Client) Members(ctx context.Context, group string, f access.Freshness) ([]string, error) {
-	users, err := c.members.get(ctx, group, f)
-	return slices.Clone(users), err
+// Members returns the user IDs of a user group. freshness says whether a cached answer is acceptable.
+func (c *Client) Members(ctx context.Context, group string, freshness access.Freshness) ([]string, error) {
+	users, err := c.members.get(ctx, group, freshness)
+	if err != nil {
+		return nil, err
+	}
+	return slices.Clone(users), nil // The cache keeps the original.
 }
 
+// fetchMembers asks Slack for the user IDs of a user group, without the cache.
 func (c *Client) fetchMembers(ctx context.Context, group string) ([]string, error) {
 	users, err := c.retrying.GetUserGroupMembersContext(ctx, group)
-	c.Outages.tried(botToken, err)
+	c.Outages.recordCall(botToken, err)
 	if err != nil {
 		return nil, fmt.Errorf("looking up the members of %s: %w", group, Explain(err))
 	}
@@ -27,25 +31,30 @@ func (c *Client) fetchMembers(ctx context.Context, group string) ([]string, erro
 }
 
 // Person looks up a user by ID. If the app lacks the permission users:read, the person's standing is access.NotLookedUp.
-func (c *Client) Person(ctx context.Context, user string, f access.Freshness) (access.Person, error) {
-	return c.people.get(ctx, user, f)
+func (c *Client) Person(ctx context.Context, user string, freshness access.Freshness) (access.Person, error) {
+	return c.people.get(ctx, user, freshness)
 }
 
+// fetchPerson asks Slack about a user, without the cache.
 func (c *Client) fetchPerson(ctx context.Context, user string) (access.Person, error) {
-	a, err := c.Account(ctx, user)
-	return a.Person, err
+	account, err := c.Account(ctx, user)
+	return account.Person, err
 }
 
-// standing says what a user is in the bot's own workspace, or in the
-// organization that the workspace belongs to.
-func standing(u slack.User, self slack.AuthTestResponse) access.Membership {
-	own := u.TeamID != "" && u.TeamID == self.TeamID || self.EnterpriseID != "" && u.Enterprise.EnterpriseID == self.EnterpriseID
+// membershipOf says what the user u is in the bot's own workspace, or in the organization that the workspace belongs to.
+// self is Slack's answer about the bot.
+func membershipOf(u slack.User, self slack.AuthTestResponse) access.Membership {
+	inOwnWorkspace := u.TeamID != "" && u.TeamID == self.TeamID
+	inOwnOrganization := self.EnterpriseID != "" && u.Enterprise.EnterpriseID == self.EnterpriseID
+	belongsHere := inOwnWorkspace || inOwnOrganization
+	isBot := u.IsBot || u.IsWorkflowBot || u.IsConnectorBot || u.ID == slackbotUser
+
 	switch {
 	case u.Deleted:
 		return access.Deactivated
-	case u.IsBot || u.IsWorkflowBot || u.IsConnectorBot || u.ID == slackbotUser:
+	case isBot:
 		return access.BotAccount
-	case !own || u.IsStranger:
+	case !belongsHere || u.IsStranger:
 		return access.Stranger
 	case u.IsRestricted || u.IsUltraRestricted:
 		return access.Guest
@@ -66,20 +75,26 @@ func userHandle(s string) string {
 	return s
 }
 
-// UnknownTeam stands among a person's workspaces if a payload doesn't prove where the person belongs. users.info decides then.
+// UnknownTeam is added to a person's workspaces if a payload doesn't prove where the person belongs. Slack's users.info then decides.
 const UnknownTeam = "?"
 
 // IsStranger reports whether a user belongs to another organization. In a channel that is shared through Slack Connect, such
-// people can mention the bot and press its buttons. teams has the workspaces that the payload names as the user's. If the bot's
+// people can mention the bot and press its buttons. teams are the workspaces that the payload names as the user's. If the bot's
 // organization has several workspaces, users.info decides. Without that permission, only the bot's workspace counts.
 func (c *Client) IsStranger(ctx context.Context, user string, teams []string) (bool, error) {
-	elsewhere := c.namesOtherTeam(teams)
-	if self := c.self.Load(); elsewhere && (self == nil || self.EnterpriseID == "") {
+	namesOtherTeam := c.namesOtherTeam(teams)
+	self := c.self.Load()
+	inOrganization := self != nil && self.EnterpriseID != ""
+	if namesOtherTeam && !inOrganization {
 		return true, nil
 	}
-	if !elsewhere && !slices.Contains(teams, UnknownTeam) {
+	if !namesOtherTeam && !slices.Contains(teams, UnknownTeam) {
 		return false, nil
 	}
-	p, err := c.Person(ctx, user, access.Cached)
-	return p.Standing == access.Stranger || p.Standing == access.NotLookedUp, err
+
+	person, err := c.Person(ctx, user, access.Cached)
+	if err != nil {
+		return false, err
+	}
+	return person.Standing == access.Stranger || person.Standing == access.NotLookedUp, nil
 }

@@ -60,11 +60,15 @@ func (c *Client) Post(ctx context.Context, to MessageRef, m view.Message) (at Me
 		}
 
 		at.Channel, at.TS, err = c.api.PostMessageContext(ctx, to.Channel, opts...)
-		if err == nil && at.TS == "" {
+		if err != nil {
+			return err
+		}
+		if at.TS == "" {
 			return errors.New("nothing in Slack's answer says where the message is")
 		}
-		return err
+		return nil
 	})
+
 	if to.TS != "" && Classify(err).Scope() == ScopeTarget {
 		return c.Post(ctx, MessageRef{Channel: to.Channel}, m)
 	}
@@ -75,15 +79,16 @@ func (c *Client) Post(ctx context.Context, to MessageRef, m view.Message) (at Me
 
 // recordChannel records whether a channel accepts messages, for Closed.
 func (c *Client) recordChannel(channel string, err error) {
-	switch t := Classify(err); {
+	failure := Classify(err)
+	switch {
 	case err == nil:
 		c.closedChannels.Delete(channel)
-	case t.Scope() == ScopeChannel:
-		c.closedChannels.Store(channel, t.Code)
+	case failure.Scope() == ScopeChannel:
+		c.closedChannels.Store(channel, failure.Code)
 	}
 }
 
-// Closed explains why a channel has refused the last message. It returns "" if the channel hasn't refused it.
+// Closed explains why a channel refused the last message. It returns "" if the channel didn't refuse that message.
 func (c *Client) Closed(channel string) string {
 	code, closed := c.closedChannels.Load(channel)
 	if !closed {
@@ -102,58 +107,63 @@ func (c *Client) Update(ctx context.Context, at MessageRef, m view.Message) erro
 	return err
 }
 
-// classicFor is how long a workspace gets only classic blocks after it has refused newer ones.
+// classicFor is how long a workspace gets only classic blocks after it refused newer blocks.
 const classicFor = 24 * time.Hour
 
-// send sends m through request. If Slack refuses the layout, send tries simpler ones: first without charts, tables and folded
-// parts, then as plain text with buttons, and at last without any blocks.
+// send sends m through request. If Slack refuses the layout, send tries simpler layouts: first without charts, tables and folded
+// parts, then as plain text with buttons, and at last without any blocks. After a refusal of the newer blocks alone, messages use only
+// classic blocks for classicFor.
 func (c *Client) send(ctx context.Context, method string, m view.Message, request func(context.Context, view.Message) error) error {
-	send := func(m view.Message) error {
+	attempt := func(m view.Message) error {
 		return c.call(ctx, method, CallLimit, func(ctx context.Context) error { return request(ctx, m) })
 	}
-	classic, newer := m.WithClassicBlocks()
-	if newer && time.Now().UnixNano() < c.classicUntil.Load() {
+
+	classic, hasNewerBlocks := m.WithClassicBlocks()
+	if hasNewerBlocks && time.Now().UnixNano() < c.classicUntil.Load() {
 		m = classic
-		newer = false
+		hasNewerBlocks = false
 	}
 
-	err := send(m)
+	err := attempt(m)
 	if !c.refusesLayout(err) {
 		return err
 	}
 
-	if newer {
-		if err = send(classic); !c.refusesLayout(err) {
+	if hasNewerBlocks {
+		err = attempt(classic)
+		if !c.refusesLayout(err) {
 			c.classicUntil.Store(time.Now().Add(classicFor).UnixNano())
 			return err
 		}
 	}
 
-	if bare, ok := m.WithBasicBlocks(); ok {
-		if err = send(bare); !c.refusesLayout(err) {
+	if basic, ok := m.WithBasicBlocks(); ok {
+		err = attempt(basic)
+		if !c.refusesLayout(err) {
 			return err
 		}
 	}
 
-	return send(m.WithoutBlocks())
+	return attempt(m.WithoutBlocks())
 }
 
-// refusesLayout reports whether Slack has refused the layout of a message, and logs Slack's reasons.
+// refusesLayout reports whether Slack refused the layout of a message, and logs Slack's reasons.
 func (c *Client) refusesLayout(err error) bool {
-	t := Classify(err)
-	if t.Scope() != ScopeLayout {
+	failure := Classify(err)
+	if failure.Scope() != ScopeLayout {
 		return false
 	}
-	var said slack.SlackErrorResponse
-	errors.As(err, &said)
-	c.log.Error("Slack rejected the layout of a message; sending a simpler one", "code", t.Code, "details", said.ResponseMetadata.Messages)
+
+	response, _ := errors.AsType[slack.SlackErrorResponse](err) // The error of a response URL contains no details.
+	c.log.Error("Slack rejected the layout of a message; sending a simpler one",
+		"code", failure.Code, "details", response.ResponseMetadata.Messages)
 	return true
 }
 
 // PostEphemeral shows m to one person in a channel.
-func (c *Client) PostEphemeral(ctx context.Context, channel, who string, m view.Message) error {
+func (c *Client) PostEphemeral(ctx context.Context, channel, user string, m view.Message) error {
 	return c.send(ctx, methodEphemeral, m, func(ctx context.Context, m view.Message) error {
-		_, err := c.api.PostEphemeralContext(ctx, channel, who, options(m)...)
+		_, err := c.api.PostEphemeralContext(ctx, channel, user, options(m)...)
 		return err
 	})
 }
@@ -167,14 +177,14 @@ func (c *Client) Upload(ctx context.Context, at MessageRef, file slack.UploadFil
 		return ctx.Err()
 	}
 
-	copying, stop := context.WithTimeout(ctx, uploadLimit)
-	defer stop()
+	writeCtx, cancelWrite := context.WithTimeout(ctx, uploadLimit)
+	defer cancelWrite()
 
-	pr, pw := io.Pipe()
+	reader, writer := io.Pipe()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		pw.CloseWithError(write(copying, pw))
+		writer.CloseWithError(write(writeCtx, writer))
 	}()
 
 	const maxSnippet = 1_000_000 // Slack shows a snippet in the thread, and refuses one above 1 MB.
@@ -182,7 +192,7 @@ func (c *Client) Upload(ctx context.Context, at MessageRef, file slack.UploadFil
 		file.SnippetType = "text"
 	}
 
-	file.Reader = pr
+	file.Reader = reader
 	file.Channel = at.Channel
 	file.ThreadTimestamp = at.TS
 	err := c.call(ctx, methodUpload, uploadLimit, func(ctx context.Context) error {
@@ -190,8 +200,8 @@ func (c *Client) Upload(ctx context.Context, at MessageRef, file slack.UploadFil
 		return err
 	})
 
-	stop()
-	pr.CloseWithError(io.ErrClosedPipe) // This stops the copying if Slack hasn't read everything.
+	cancelWrite()
+	reader.CloseWithError(io.ErrClosedPipe) // This stops the copying if Slack hasn't read everything.
 	<-done
 	return err
 }
@@ -199,11 +209,12 @@ func (c *Client) Upload(ctx context.Context, at MessageRef, file slack.UploadFil
 // OpenDirect returns the channel for direct messages with a person.
 func (c *Client) OpenDirect(ctx context.Context, user string) (at MessageRef, err error) {
 	err = c.call(ctx, methodOpenDirect, CallLimit, func(ctx context.Context) error {
-		ch, _, _, err := c.api.OpenConversationContext(ctx, &slack.OpenConversationParameters{Users: []string{user}})
-		if err == nil {
-			at.Channel = ch.ID
+		channel, _, _, err := c.api.OpenConversationContext(ctx, &slack.OpenConversationParameters{Users: []string{user}})
+		if err != nil {
+			return err
 		}
-		return err
+		at.Channel = channel.ID
+		return nil
 	})
 	return at, err
 }
@@ -211,9 +222,10 @@ func (c *Client) OpenDirect(ctx context.Context, user string) (at MessageRef, er
 // PostDirect sends m to a person as a direct message.
 func (c *Client) PostDirect(ctx context.Context, user string, m view.Message) error {
 	at, err := c.OpenDirect(ctx, user)
-	if err == nil {
-		_, err = c.Post(ctx, at, m)
+	if err != nil {
+		return err
 	}
+	_, err = c.Post(ctx, at, m)
 	return err
 }
 

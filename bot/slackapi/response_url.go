@@ -12,43 +12,49 @@ import (
 	"alsbot/bot/view"
 )
 
-// Respond answers at the URL that came with a command or a press. Only the
-// person sees it.
-func (c *Client) Respond(ctx context.Context, to string, m view.Message) error {
-	if err := c.CheckResponseURL(to); err != nil {
+// Respond answers at the response URL that came with a command or a press. Only the person who typed or pressed sees the answer.
+func (c *Client) Respond(ctx context.Context, responseURL string, m view.Message) error {
+	if err := c.CheckResponseURL(responseURL); err != nil {
 		return err
 	}
 
 	return c.send(ctx, methodRespond, m, func(ctx context.Context, m view.Message) error {
-		err := slack.PostWebhookCustomHTTPContext(ctx, to, c.web, Response(m, slack.ResponseTypeEphemeral))
+		err := slack.PostWebhookCustomHTTPContext(ctx, responseURL, c.web, Response(m, slack.ResponseTypeEphemeral))
 		// Keep the URL out of the log, because anybody who has it can answer in alsbot's name.
-		if failed, ok := errors.AsType[*url.Error](err); ok {
-			return &url.Error{Op: failed.Op, URL: "a response URL", Err: failed.Err}
+		if urlErr, ok := errors.AsType[*url.Error](err); ok {
+			return &url.Error{Op: urlErr.Op, URL: "a response URL", Err: urlErr.Err}
 		}
 		return err
 	})
 }
 
-// Response returns m in the format of response URLs and acknowledgements. as says who sees the message.
-func Response(m view.Message, as string) *slack.WebhookMessage {
-	msg := &slack.WebhookMessage{ResponseType: as, Text: m.Text, Parse: "none", UnfurlLinks: new(false), UnfurlMedia: new(false)}
+// Response returns m in the format of response URLs and acknowledgments. responseType is Slack's word for who sees the message.
+func Response(m view.Message, responseType string) *slack.WebhookMessage {
+	msg := &slack.WebhookMessage{ResponseType: responseType, Text: m.Text, Parse: "none", UnfurlLinks: new(false), UnfurlMedia: new(false)}
 	if len(m.Blocks) > 0 {
 		msg.Blocks = &slack.Blocks{BlockSet: m.Blocks}
 	}
 	return msg
 }
 
-// CheckResponseURL refuses a response URL that doesn't lead to Slack, so that a forged one can't make alsbot call other hosts.
+// CheckResponseURL refuses a response URL that doesn't lead to Slack, so that a forged URL can't make alsbot call other hosts.
+// It accepts hooks.slack.com, and the host of slack.api_url.
 func (c *Client) CheckResponseURL(raw string) error {
 	u, err := url.Parse(raw)
-	switch {
-	case err != nil || u.Host == "" || u.Opaque != "":
+	if err != nil {
 		return errNotSlackURL
-	case u.User != nil || u.Fragment != "":
+	}
+
+	hasHost := u.Host != "" && u.Opaque == ""
+	hasExtras := u.User != nil || u.Fragment != ""
+	if !hasHost || hasExtras {
 		return errNotSlackURL
-	case u.Scheme == "https" && strings.EqualFold(u.Host, "hooks.slack.com"):
-		return nil
-	case (u.Scheme == "https" || u.Scheme == c.base.Scheme) && strings.EqualFold(u.Host, c.base.Host):
+	}
+
+	isSlackHook := u.Scheme == "https" && strings.EqualFold(u.Host, "hooks.slack.com")
+	hasAPIScheme := u.Scheme == "https" || u.Scheme == c.base.Scheme
+	isAPIHost := hasAPIScheme && strings.EqualFold(u.Host, c.base.Host)
+	if isSlackHook || isAPIHost {
 		return nil
 	}
 

@@ -30,8 +30,7 @@ func (r route) tlsTo(host string) *tls.Config {
 	return &tls.Config{ServerName: host, RootCAs: r.roots, MinVersion: tls.VersionTLS12}
 }
 
-// transport returns a transport that limits each single wait. The caller's
-// context limits the whole call.
+// transport returns an HTTP transport with a time limit for each step of a request. The caller's context limits the whole call.
 func (r route) transport() *http.Transport {
 	return &http.Transport{
 		Proxy:                 r.proxy,
@@ -59,51 +58,60 @@ func (r route) dialSocket(ctx context.Context, address string) (*websocket.Conn,
 		return nil, err
 	}
 
-	// net/http treats socks5 and socks5h alike, but the websocket library knows only socks5.
-	if proxy != nil && (proxy.Scheme == "socks5" || proxy.Scheme == "socks5h") {
+	if isSOCKS(proxy) {
+		// net/http treats socks5 and socks5h alike, but the websocket library knows only socks5.
 		dialer.Proxy = http.ProxyURL(&url.URL{Scheme: "socks5", User: proxy.User, Host: hostOfProxy(proxy)})
-		proxy = nil
+		proxy = nil // No tunnel is needed.
 	}
 
-	release := func() bool { return false }
-	defer func() { release() }()
+	stopWatching := func() bool { return false }
+	defer func() { stopWatching() }()
 
-	dialer.NetDialContext = func(dialing context.Context, network, host string) (net.Conn, error) {
-		first := host
+	dialer.NetDialContext = func(dialCtx context.Context, network, host string) (net.Conn, error) {
+		firstHop := host
 		if proxy != nil {
-			first = hostOfProxy(proxy)
+			firstHop = hostOfProxy(proxy)
 		}
 
-		conn, err := (&net.Dialer{}).DialContext(dialing, network, first)
+		conn, err := (&net.Dialer{}).DialContext(dialCtx, network, firstHop)
 		if err != nil {
 			return nil, err
 		}
 
-		// The handshake ignores the context, so close the connection when the context ends.
-		release = context.AfterFunc(ctx, func() { _ = conn.Close() })
+		// The handshake ignores the context, so close the connection if the context ends before dialSocket returns.
+		stopWatching = context.AfterFunc(ctx, func() { _ = conn.Close() })
 		if proxy == nil {
 			return conn, nil
 		}
 
-		through, err := r.tunnel(conn, proxy, host)
+		tunneled, err := r.tunnel(conn, proxy, host)
 		if err != nil {
 			_ = conn.Close()
-			return nil, fmt.Errorf("connecting to %s through the proxy %s: %w", host, first, err)
+			return nil, fmt.Errorf("connecting to %s through the proxy %s: %w", host, firstHop, err)
 		}
 
-		return through, nil
+		return tunneled, nil
 	}
 
 	conn, _, err := dialer.DialContext(ctx, address, http.Header{"Origin": {"https://api.slack.com"}}) //nolint:bodyclose // conn has it
 	return conn, err
 }
 
-// proxyOfSocket returns the proxy for a ws:// or wss:// address, nil if there is none.
+// isSOCKS reports whether a proxy speaks SOCKS. proxy may be nil.
+func isSOCKS(proxy *url.URL) bool {
+	if proxy == nil {
+		return false
+	}
+	return proxy.Scheme == "socks5" || proxy.Scheme == "socks5h"
+}
+
+// proxyOfSocket returns the proxy for a ws:// or wss:// address, or nil if there is none.
 func (r route) proxyOfSocket(address string) (*url.URL, error) {
 	u, err := url.Parse(address)
 	if err != nil {
 		return nil, errSocketAddress // Don't return err: it would show the address, which contains a secret ticket.
 	}
+
 	scheme := "https"
 	if u.Scheme == "ws" {
 		scheme = "http"
@@ -113,13 +121,19 @@ func (r route) proxyOfSocket(address string) (*url.URL, error) {
 
 var errSocketAddress = errors.New("the address that Slack gave for the socket is no URL")
 
-// hostOfProxy returns a proxy's host and port.
+// hostOfProxy returns a proxy's host and port. Without a port in the URL, it uses the default port of the scheme.
 func hostOfProxy(proxy *url.URL) string {
-	usual := map[string]string{"https": "443", "socks5": "1080", "socks5h": "1080"}
-	return net.JoinHostPort(proxy.Hostname(), cmp.Or(proxy.Port(), usual[proxy.Scheme], "80"))
+	defaultPort := "80"
+	switch proxy.Scheme {
+	case "https":
+		defaultPort = "443"
+	case "socks5", "socks5h":
+		defaultPort = "1080"
+	}
+	return net.JoinHostPort(proxy.Hostname(), cmp.Or(proxy.Port(), defaultPort))
 }
 
-// tunnel asks the HTTP proxy at the other end of conn to connect it to host.
+// tunnel asks the HTTP proxy at the other end of conn to connect it to host, and returns the connection to use from then on.
 func (r route) tunnel(conn net.Conn, proxy *url.URL, host string) (net.Conn, error) {
 	// The websocket library sets its own deadline afterwards.
 	if err := conn.SetDeadline(time.Now().Add(CallLimit)); err != nil {
@@ -132,7 +146,8 @@ func (r route) tunnel(conn net.Conn, proxy *url.URL, host string) (net.Conn, err
 	req := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: host}, Host: host, Header: http.Header{}}
 	if proxy.User != nil {
 		password, _ := proxy.User.Password()
-		req.Header.Set("Proxy-Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(proxy.User.Username()+":"+password)))
+		credentials := base64.StdEncoding.EncodeToString([]byte(proxy.User.Username() + ":" + password))
+		req.Header.Set("Proxy-Authorization", "Basic "+credentials)
 	}
 
 	if err := req.Write(conn); err != nil {

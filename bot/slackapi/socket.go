@@ -32,7 +32,9 @@ func (c *Client) requestSocket(ctx context.Context) (string, error) {
 	if err := json.NewDecoder(&web.body).Decode(&answer); err != nil {
 		return "", err
 	}
-	if strings.Contains(strings.Join(answer.ResponseMetadata.Messages, "\n"), "Socket Mode is not turned on") {
+
+	warnings := strings.Join(answer.ResponseMetadata.Messages, "\n")
+	if strings.Contains(warnings, "Socket Mode is not turned on") {
 		return "", errSocketModeOff
 	}
 	return address, nil
@@ -44,21 +46,24 @@ type copyingClient struct {
 	body bytes.Buffer
 }
 
+// Do sends the request. Whatever the caller reads from the response's body is also written to c.body.
 func (c *copyingClient) Do(req *http.Request) (*http.Response, error) {
 	resp, err := c.web.Do(req) //nolint:gosec // the address is slack.api_url of the config
-	if err == nil {
-		resp.Body = struct {
-			io.Reader
-			io.Closer
-		}{io.TeeReader(resp.Body, &c.body), resp.Body}
+	if err != nil {
+		return resp, err
 	}
-	return resp, err
+
+	resp.Body = struct {
+		io.Reader
+		io.Closer
+	}{io.TeeReader(resp.Body, &c.body), resp.Body}
+	return resp, nil
 }
 
 // OpenSocket asks Slack for the address of a socket, and connects to it.
 func (c *Client) OpenSocket(ctx context.Context) (*websocket.Conn, error) {
 	address, err := c.requestSocket(ctx)
-	c.Outages.tried(appToken, err)
+	c.Outages.recordCall(appToken, err)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +86,7 @@ type Envelope struct {
 	} `json:"connection_info"` // whose socket this is, in a greeting
 }
 
-// SendClose sends a close frame. Without one, Slack goes on delivering to a socket that is gone.
+// SendClose sends a close frame. Without that frame, Slack keeps delivering to a socket that is gone.
 func SendClose(conn *websocket.Conn) {
 	frame := websocket.FormatCloseMessage(websocket.CloseNormalClosure, "")
 	// The other side may be gone already.

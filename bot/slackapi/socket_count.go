@@ -13,11 +13,11 @@ const countEvery = time.Hour
 // SocketCount finds out whether other programs have sockets of the same Slack app. That is a mistake: Slack sends each delivery
 // to only one socket, so each program gets only a part of what people type.
 type SocketCount struct {
-	mu      sync.Mutex
-	started int       // how many of our sockets are open or being opened
-	open    int       // how many of our sockets Slack has greeted
-	since   time.Time // since when Slack has counted more sockets than ours, or zero
-	shared  bool      // The surplus has lasted too long to come from stale sockets.
+	mu           sync.Mutex
+	started      int       // how many of our sockets are open or being opened
+	greeted      int       // how many of our sockets Slack has greeted
+	surplusSince time.Time // surplusSince when Slack has counted more sockets than ours, or zero
+	shared       bool      // The surplus has lasted too long to come from stale sockets.
 }
 
 // AddOpening counts sockets that alsbot begins to open. A negative n counts sockets that have ended.
@@ -31,34 +31,37 @@ func (c *SocketCount) AddOpening(n int) {
 func (c *SocketCount) AddGreeted(n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.open += n
+	c.greeted += n
 }
 
-// Compare compares Slack's count of sockets with ours, and returns the time until the next count. A surplus is blamed on another
-// program only after it has lasted for staleFor, because Slack counts the sockets of a crashed process for a while.
-func (c *SocketCount) Compare(all int, staleFor time.Duration, log *slog.Logger) time.Duration {
+// Compare compares slackCount, the number of sockets in Slack's greeting, with alsbot's own count. It returns the time until the next
+// count. A surplus is blamed on another program only after it has lasted for staleFor, because Slack counts the sockets of a crashed
+// process for a while.
+func (c *SocketCount) Compare(slackCount int, staleFor time.Duration, log *slog.Logger) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	was := c.shared
+	wasShared := c.shared
+	// A count between the greeted and the started sockets proves nothing, because Slack may count a socket that is still being opened.
+	hasSurplus := slackCount > c.started
 	switch {
-	case all <= c.open:
-		c.since = time.Time{}
+	case slackCount <= c.greeted:
+		c.surplusSince = time.Time{}
 		c.shared = false
-	case all > c.started && c.since.IsZero():
-		c.since = time.Now()
-	case all > c.started && time.Since(c.since) >= staleFor:
+	case hasSurplus && c.surplusSince.IsZero():
+		c.surplusSince = time.Now()
+	case hasSurplus && time.Since(c.surplusSince) >= staleFor:
 		c.shared = true
 	}
 
 	switch {
-	case c.shared && !was:
-		log.Warn(sharedAppWarning, "sockets", all, "own", c.started)
-	case was && !c.shared:
+	case c.shared && !wasShared:
+		log.Warn(sharedAppWarning, "sockets", slackCount, "own", c.started)
+	case wasShared && !c.shared:
 		log.Info("no other program uses the Slack app any more")
 	}
 
-	if c.since.IsZero() || c.shared {
+	if c.surplusSince.IsZero() || c.shared {
 		return countEvery
 	}
 	return staleFor

@@ -10,7 +10,7 @@ import (
 // openLimit is the time limit for opening a modal. Slack accepts a trigger for only three seconds.
 const openLimit = 2 * time.Second
 
-// OpenView opens a modal for the person who has caused the trigger.
+// OpenView opens a modal for the person whose command or press came with the trigger.
 func (c *Client) OpenView(ctx context.Context, trigger string, v slack.ModalViewRequest) error {
 	return c.call(ctx, methodOpen, openLimit, func(ctx context.Context) error {
 		_, err := c.api.OpenViewContext(ctx, trigger, v)
@@ -18,7 +18,7 @@ func (c *Client) OpenView(ctx context.Context, trigger string, v slack.ModalView
 	})
 }
 
-// PushView opens a modal on top of the modal in which the trigger was caused.
+// PushView opens a modal on top of the modal from which the trigger came.
 func (c *Client) PushView(ctx context.Context, trigger string, v slack.ModalViewRequest) error {
 	return c.call(ctx, methodOpen, openLimit, func(ctx context.Context) error {
 		_, err := c.api.PushViewContext(ctx, trigger, v)

@@ -1,5 +1,5 @@
 // Package calendar reads a day as people write it: 2027-12-20, 20 Dec 2027, Dec 20, 2027, 20.12.2027 or 12/20/2027.
-// It returns every reading and never chooses between them.
+// A text may have several readings, which are the days that it can mean. The package returns them all, and never chooses between them.
 package calendar
 
 import (
@@ -17,17 +17,18 @@ var ErrNoDay = errors.New("isn't a day")
 
 // Read returns the only reading of a text. If the text has several readings, the error lists them.
 func Read(text string) (time.Time, error) {
-	all := Readings(text)
-	switch len(all) {
+	readings := Readings(text)
+	switch len(readings) {
 	case 0:
 		return time.Time{}, ErrNoDay
 	case 1:
-		return all[0], nil
+		return readings[0], nil
 	}
 
 	var names []string
-	for _, d := range all {
-		names = append(names, strings.TrimSuffix(d.Format("2 Jan 2006"), " 0000"))
+	for _, day := range readings {
+		name := day.Format("2 Jan 2006")
+		names = append(names, strings.TrimSuffix(name, " 0000")) // A day that was written without a year has the year 0.
 	}
 
 	return time.Time{}, fmt.Errorf("can mean %s", strings.Join(names, " or "))
@@ -38,11 +39,12 @@ func Yearly(reading time.Time) bool { return reading.Year() == 0 }
 
 // Begins returns the first moment of a day in a zone. That is 01:00 where a change of the clocks skips midnight.
 func Begins(year int, month time.Month, day int, zone *time.Location) time.Time {
-	t := time.Date(year, month, day, 0, 0, 0, 0, zone)
-	if t.Day() != time.Date(year, month, day, 12, 0, 0, 0, zone).Day() { // time.Date has chosen the evening before
-		_, t = t.ZoneBounds()
+	start := time.Date(year, month, day, 0, 0, 0, 0, zone)
+	noon := time.Date(year, month, day, 12, 0, 0, 0, zone)
+	if start.Day() != noon.Day() { // Midnight doesn't exist, and time.Date chose the evening before.
+		_, start = start.ZoneBounds()
 	}
-	return t
+	return start
 }
 
 var (
@@ -51,59 +53,82 @@ var (
 	// isoYearly matches a month and a day as ISO 8601 writes them, 12-20.
 	isoYearly = regexp.MustCompile(`^(0\d|1[0-2])-\d\d$`)
 	// shape matches numbers and words with separators between them. A day has no sign and no time.
-	shape   = regexp.MustCompile(`^[a-z\d][a-z\d ,./-]*$`)
-	part    = regexp.MustCompile(`\d+|[a-z]+`)
+	shape = regexp.MustCompile(`^[a-z\d][a-z\d ,./-]*$`)
+	// part matches one number or word.
+	part = regexp.MustCompile(`\d+|[a-z]+`)
+	// ordinal matches the end of "20th" or "20th of". Its group is the last digit.
 	ordinal = regexp.MustCompile(`(\d)(?:st|nd|rd|th)\b(?: of\b)?`)
 )
 
 // Readings returns the days that a text can mean, in order, each as midnight in UTC. A weekday in front must fit the day.
-func Readings(text string) (all []time.Time) {
-	text = ordinal.ReplaceAllString(strings.ToLower(strings.TrimSpace(text)), "$1")
+func Readings(text string) (days []time.Time) {
+	text = strings.ToLower(strings.TrimSpace(text))
+	text = ordinal.ReplaceAllString(text, "$1")
 	text = compact.ReplaceAllString(text, "$1-$2-$3")
 	if !shape.MatchString(text) {
 		return nil
 	}
 
-	parts := part.FindAllString(text, -1)
-	weekday := ""
-	for d := range time.Weekday(7) {
-		if len(parts) == 4 && abbreviates(parts[0], d.String()) {
-			parts = parts[1:]
-			weekday = d.String()
-		}
-	}
-
+	weekday, parts := cutWeekday(part.FindAllString(text, -1))
 	for _, order := range orders(text, parts) {
-		d, ok := inOrder(parts, order)
-		if ok && (weekday == "" || weekday == d.Weekday().String()) && !slices.ContainsFunc(all, d.Equal) {
-			all = append(all, d)
+		day, ok := inOrder(parts, order)
+		if !ok {
+			continue
+		}
+
+		fitsWeekday := weekday == "" || weekday == day.Weekday().String()
+		if fitsWeekday && !slices.ContainsFunc(days, day.Equal) {
+			days = append(days, day)
 		}
 	}
 
-	slices.SortFunc(all, time.Time.Compare)
-	return all
+	slices.SortFunc(days, time.Time.Compare)
+	return days
 }
 
-// orders returns the orders in which the parts of a text may stand: d is the day, m the month and y the year.
+// cutWeekday removes a weekday from the front of the parts of a text, and returns the weekday's full name, or "" if there is none.
+// A weekday is recognized only before three further parts: a day, a month and a year.
+func cutWeekday(parts []string) (weekday string, rest []string) {
+	if len(parts) != 4 {
+		return "", parts
+	}
+
+	for d := time.Sunday; d <= time.Saturday; d++ {
+		if abbreviates(parts[0], d.String()) {
+			return d.String(), parts[1:]
+		}
+	}
+	return "", parts
+}
+
+// orders returns the orders in which the parts of a text may stand: d is the day, m the month and y the year. parts are the text's
+// numbers and lower-case words.
 func orders(text string, parts []string) []string {
-	named := slices.IndexFunc(parts, func(p string) bool { return p[0] >= 'a' })
-	switch {
-	case len(parts) != 2 && len(parts) != 3:
+	if len(parts) != 2 && len(parts) != 3 {
 		return nil
-	case len(parts[0]) == 4 && named != 0:
+	}
+
+	isWord := func(p string) bool { return p[0] >= 'a' }
+	monthNameAt := slices.IndexFunc(parts, isWord)
+	beginsWithYear := len(parts[0]) == 4 && monthNameAt != 0
+	secondMayBeMonth := len(parts[1]) == 1 || parts[1] <= "12"
+
+	switch {
+	case beginsWithYear:
 		return []string{"ymd"}
-	case named == 0, isoYearly.MatchString(text):
+	case monthNameAt == 0, isoYearly.MatchString(text):
 		return []string{"md", "mdy"}
-	case named > 0:
+	case monthNameAt > 0:
 		return []string{"dm", "dmy"}
-	case strings.Contains(text, ".") && (len(parts[1]) == 1 || parts[1] <= "12"): // the countries that write dots put the day first
+	case strings.Contains(text, ".") && secondMayBeMonth: // The countries that write dots put the day first.
 		return []string{"dm", "dmy"}
 	}
 
 	return []string{"dm", "md", "dmy", "mdy", "ymd"}
 }
 
-// inOrder reads the parts in one order. It reports whether the calendar has that day.
+// inOrder reads the parts in one order, such as "dmy" for day, month and year. It reports whether they make a day that exists.
+// Without a year in the order, the year is 0.
 func inOrder(parts []string, order string) (time.Time, bool) {
 	if len(parts) != len(order) {
 		return time.Time{}, false
@@ -111,27 +136,49 @@ func inOrder(parts []string, order string) (time.Time, bool) {
 
 	var year, month, day int
 	for i, p := range parts {
-		n, err := strconv.Atoi(p)
-		switch {
-		case order[i] == 'm' && err != nil:
-			month = monthNamed(p)
-		case err != nil:
+		var ok bool
+		switch order[i] {
+		case 'y':
+			year, ok = parseYear(p)
+		case 'm':
+			month, ok = parseMonth(p)
+		case 'd':
+			day, ok = parseShortNumber(p)
+		}
+		if !ok {
 			return time.Time{}, false
-		case order[i] == 'y' && len(p) == 2:
-			year = 2000 + n
-		case order[i] == 'y' && len(p) == 4 && n > 0:
-			year = n
-		case order[i] == 'y', len(p) > 2:
-			return time.Time{}, false
-		case order[i] == 'm':
-			month = n
-		default:
-			day = n
 		}
 	}
 
-	d := time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC)
-	return d, int(d.Month()) == month && d.Day() == day
+	// time.Date moves a day that doesn't exist, such as 30 February, into another month.
+	date := time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC)
+	return date, int(date.Month()) == month && date.Day() == day
+}
+
+// parseYear parses a year of four digits other than 0000, or of two digits, which stand for a year from 2000 to 2099.
+func parseYear(digits string) (int, bool) {
+	year, err := strconv.Atoi(digits)
+	if err != nil {
+		return 0, false
+	}
+	if len(digits) == 2 {
+		return 2000 + year, true
+	}
+	return year, len(digits) == 4 && year > 0
+}
+
+// parseMonth parses the name of a month, or a number of one or two digits. It doesn't check the range of the number.
+func parseMonth(text string) (int, bool) {
+	if month := monthNamed(text); month != 0 {
+		return month, true
+	}
+	return parseShortNumber(text)
+}
+
+// parseShortNumber parses a number of one or two digits.
+func parseShortNumber(digits string) (int, bool) {
+	n, err := strconv.Atoi(digits)
+	return n, err == nil && len(digits) <= 2
 }
 
 // monthNamed returns the number of a month, or 0 for another word.
@@ -144,6 +191,7 @@ func monthNamed(word string) int {
 	return 0
 }
 
+// abbreviates reports whether the lower-case word is name, or at least its first three letters.
 func abbreviates(word, name string) bool {
 	return len(word) >= 3 && strings.HasPrefix(strings.ToLower(name), word)
 }

@@ -16,7 +16,7 @@ import (
 // MaxRange is how many hosts one text may stand for.
 const MaxRange = 10_000
 
-// Host is one host, with as much as its text has said.
+// Host is one host, with the user and the port if its text named them.
 type Host struct {
 	User string // User is "" if the text has none.
 	Host string // Host is a name or an IP address, without brackets.
@@ -29,10 +29,12 @@ func (h Host) Address() string { return net.JoinHostPort(h.Host, cmp.Or(h.Port, 
 // Name returns what alsbot calls a host that has no name of its own. A name begins with a letter, so 10.0.0.5 is ip-10-0-0-5.
 func (h Host) Name() string {
 	name := strings.ToLower(h.Host)
-	if _, err := netip.ParseAddr(name); err == nil {
+	if isIPAddress(name) {
 		return "ip-" + strings.NewReplacer(".", "-", ":", "-", "%", "-").Replace(name)
 	}
-	if name != "" && name[0] >= '0' && name[0] <= '9' {
+
+	beginsWithDigit := name != "" && name[0] >= '0' && name[0] <= '9'
+	if beginsWithDigit {
 		return "host-" + name
 	}
 	return name
@@ -40,7 +42,7 @@ func (h Host) Name() string {
 
 var (
 	hostForm = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,251}[A-Za-z0-9])?$`)
-	// userForm leaves out what looks like an option, a template or a piece of a shell command, and what can't be seen.
+	// userForm matches a login name. It refuses what resembles an option, a template or shell syntax, and invisible characters.
 	userForm = regexp.MustCompile(`^[^-\pC\pZ"\x60;&<>|(){}]( ?[^\pC\pZ"\x60;&<>|(){}])*$`)
 	// numbersOnly matches what can't be a name, because a resolver would take it for an address.
 	numbersOnly = regexp.MustCompile(`^[0-9.]+$`)
@@ -73,8 +75,8 @@ func Parse(text string) ([]Host, error) {
 	}
 
 	hosts := make([]Host, len(texts))
-	for i, one := range texts {
-		if hosts[i], err = ParseOne(one); err != nil {
+	for i, hostText := range texts {
+		if hosts[i], err = ParseOne(hostText); err != nil {
 			return nil, err
 		}
 	}
@@ -82,7 +84,7 @@ func Parse(text string) ([]Host, error) {
 	return hosts, nil
 }
 
-// ParseOne reads a text that has no range.
+// ParseOne reads a text that contains no range: a host, with an optional user and an optional port.
 func ParseOne(text string) (h Host, err error) {
 	if user, rest, hasUser := CutUser(text); hasUser {
 		if !IsUserBeforeHost(user) {
@@ -95,13 +97,26 @@ func ParseOne(text string) (h Host, err error) {
 	if h.Host, h.Port, err = splitPort(text); err != nil {
 		return h, err
 	}
-	if port, err := strconv.ParseUint(h.Port, 10, 16); h.Port != "" && (err != nil || port == 0) {
+	if h.Port != "" && !isPort(h.Port) {
 		return h, errors.New("has no port from 1 to 65535 after its colon: write it like web1:22, or leave the port out")
 	}
 	return h, checkHost(h.Host)
 }
 
-// splitPort divides a text into a host and its port, if it has one.
+// isPort reports whether text is a number from 1 to 65535.
+func isPort(text string) bool {
+	port, err := strconv.ParseUint(text, 10, 16)
+	return err == nil && port != 0
+}
+
+// isIPAddress reports whether text is an IPv4 or IPv6 address.
+func isIPAddress(text string) bool {
+	_, err := netip.ParseAddr(text)
+	return err == nil
+}
+
+// splitPort divides a text into a host and its port. port is "" if the text names none. It returns an error for an IPv6 address without
+// brackets whose last group may be a port.
 func splitPort(text string) (host, port string, err error) {
 	if inner, bracketed := strings.CutPrefix(text, "["); bracketed && strings.HasSuffix(inner, "]") {
 		return strings.TrimSuffix(inner, "]"), "", nil
@@ -113,33 +128,34 @@ func splitPort(text string) (host, port string, err error) {
 		return text, "", nil
 	}
 
-	last := strings.LastIndexByte(text, ':')
-	_, notWhole := netip.ParseAddr(text)
-	_, notShorter := netip.ParseAddr(text[:last])
-	_, noPort := strconv.ParseUint(text[last+1:], 10, 16)
-
-	switch withPort := `"[` + text[:last] + "]" + text[last:] + `"`; {
-	case notShorter != nil || noPort != nil:
+	lastColon := strings.LastIndexByte(text, ':')
+	front, lastGroup := text[:lastColon], text[lastColon+1:]
+	_, err = strconv.ParseUint(lastGroup, 10, 16)
+	mayEndInPort := err == nil && isIPAddress(front)
+	if !mayEndInPort {
 		return text, "", nil
-	case notWhole == nil:
-		return "", "", fmt.Errorf(`has two readings: write "[%s]" if it is one address, or %s if it ends in a port`, text, withPort)
-	default:
-		return "", "", fmt.Errorf("needs brackets around the address: write %s", withPort)
 	}
+
+	withPort := `"[` + front + "]:" + lastGroup + `"`
+	if isIPAddress(text) {
+		return "", "", fmt.Errorf(`has two readings: write "[%s]" if it is one address, or %s if it ends in a port`, text, withPort)
+	}
+	return "", "", fmt.Errorf("needs brackets around the address: write %s", withPort)
 }
 
+// checkHost returns an error unless host is an IP address or a host name. It refuses an IPv4 address with leading zeros as ambiguous.
 func checkHost(host string) error {
-	if _, err := netip.ParseAddr(host); err == nil {
+	if isIPAddress(host) {
 		return nil
 	}
 
-	decimal := leadingZero.ReplaceAllString(host, "$1$2")
-	_, noAddress := netip.ParseAddr(decimal)
+	isNumeric := numbersOnly.MatchString(host)
+	withoutZeros := leadingZero.ReplaceAllString(host, "$1$2")
 	switch {
-	case numbersOnly.MatchString(host) && noAddress == nil:
+	case isNumeric && isIPAddress(withoutZeros):
 		return fmt.Errorf("has two readings, because some programs take a number with a leading zero for octal: write %s if it is decimal",
-			decimal)
-	case numbersOnly.MatchString(host), !hostForm.MatchString(host):
+			withoutZeros)
+	case isNumeric, !hostForm.MatchString(host):
 		return errors.New("isn't a host: write it like web1, deploy@web1:22, 10.0.0.5 or web[01:20], one in each entry")
 	}
 
@@ -148,43 +164,48 @@ func checkHost(host string) error {
 
 // Expand returns the texts that a text with ranges stands for, in their order. A text without a range stands for itself.
 func Expand(text string) ([]string, error) {
-	at := rangeForm.FindStringSubmatchIndex(text)
-	if at == nil {
+	position := rangeForm.FindStringIndex(text)
+	if position == nil {
 		return []string{text}, nil
 	}
+	before, after := text[:position[0]], text[position[1]:]
 
-	parts := rangeForm.FindStringSubmatch(text)
-	values, err := valuesOf(parts[1], parts[2], cmp.Or(parts[3], "1"))
+	groups := rangeForm.FindStringSubmatch(text)
+	first, last := groups[1], groups[2]
+	step := cmp.Or(groups[3], "1")
+	values, err := valuesOf(first, last, step)
 	if err != nil {
 		return nil, err
 	}
 
-	ends, err := Expand(text[at[1]:])
+	endings, err := Expand(after) // The rest may contain further ranges.
 	if err != nil {
 		return nil, err
 	}
-	if len(values)*len(ends) > MaxRange {
+	if len(values)*len(endings) > MaxRange {
 		return nil, errTooMany
 	}
 
-	var all []string
+	var texts []string
 	for _, value := range values {
-		for _, end := range ends {
-			all = append(all, text[:at[0]]+value+end)
+		for _, ending := range endings {
+			texts = append(texts, before+value+ending)
 		}
 	}
 
-	return all, nil
+	return texts, nil
 }
 
 var errTooMany = fmt.Errorf("stands for more than %d hosts: write a smaller range", MaxRange)
 
-// valuesOf returns the values of a range, with its last one. Numbers have the width of the first one if that has a leading zero.
-func valuesOf(first, last, steps string) (values []string, err error) {
+// valuesOf returns the values of a range from first to last, both included, in steps of stepText. The ends are both numbers or both
+// letters. If the first number has a leading zero, all numbers are padded to its width.
+func valuesOf(first, last, stepText string) (values []string, err error) {
 	from, firstIsLetter := positionOf(first)
 	to, lastIsLetter := positionOf(last)
-	step, _ := strconv.Atoi(steps) // The pattern has matched a few digits.
-	isPadded := func(number string) bool { return len(number) > 1 && number[0] == '0' }
+	step, _ := strconv.Atoi(stepText) // The pattern has matched a few digits.
+	hasLeadingZero := func(number string) bool { return len(number) > 1 && number[0] == '0' }
+	isPadded := hasLeadingZero(first) || hasLeadingZero(last)
 
 	switch {
 	case firstIsLetter != lastIsLetter, step == 0:
@@ -193,7 +214,7 @@ func valuesOf(first, last, steps string) (values []string, err error) {
 		return nil, fmt.Errorf("has a range that runs backwards: write [%s:%s]", last, first)
 	case (to-from)/step >= MaxRange:
 		return nil, errTooMany
-	case (isPadded(first) || isPadded(last)) && len(first) != len(last):
+	case isPadded && len(first) != len(last):
 		width := max(len(first), len(last))
 		return nil, fmt.Errorf("has two readings: write [%d:%d] for numbers without leading zeros, or [%0*d:%0*d] for numbers with them",
 			from, to, width, from, width, to)
@@ -210,7 +231,7 @@ func valuesOf(first, last, steps string) (values []string, err error) {
 	return values, nil
 }
 
-// positionOf returns the number that one end of a range has, or the code of its letter.
+// positionOf returns the value of one end of a range: its number, or the character code of its letter.
 func positionOf(end string) (position int, isLetter bool) {
 	if number, err := strconv.Atoi(end); err == nil {
 		return number, false
