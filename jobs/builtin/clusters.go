@@ -30,7 +30,7 @@ var clustersCommand = definition{reply: call.listClusters, effect: model.Read, o
 
 const (
 	rowsOnPhone = 10 // A phone shows this many rows at once.
-	maxTodo     = 3  // A list of many clusters says this many things to do. The rows show the other problems.
+	maxTodo     = 3  // A list of many clusters shows this many things to do. The rows show the other problems.
 	maxMembers  = 6  // The list of groups names this many clusters of each group.
 )
 
@@ -41,18 +41,18 @@ type listedCluster struct {
 	todo  []string // sentences that say what a person has to do
 }
 
-// listClusters lists the clusters that a person may see, the worst first: where each is, what is in its queue, how old
-// its backup is, and its health. What a person has to do comes first.
+// listClusters answers `clusters`. It lists the clusters that the person may see, the worst first, each with its location, its queue,
+// the age of its backup and its health. What a person has to do comes before the table.
 func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
-	seen, err := c.clusters(ctx)
+	visible, err := c.clusters(ctx)
 	if err != nil {
 		return reply.Answer{}, err
 	}
 
-	head, where := whereColumn(seen)
-	list, err := c.listings.get(fmt.Sprint(seen.Names()), func() (list []listedCluster, err error) {
+	locationHead, locationOf := locationColumn(visible)
+	list, err := c.listings.get(fmt.Sprint(visible.Names()), func() (list []listedCluster, err error) {
 		err = c.Store.View(ctx, func(tx store.Tx) (err error) {
-			list, err = c.readClusters(tx, seen, where)
+			list, err = c.readClusters(tx, visible, locationOf)
 			return err
 		})
 		return list, err
@@ -61,13 +61,13 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{}, err
 	}
 
-	t := newTable("CLUSTER", head, "QUEUE", "LAST VERIFIED BACKUP", "HEALTH")
+	t := newTable("CLUSTER", locationHead, "QUEUE", "LAST VERIFIED BACKUP", "HEALTH")
 	var rows []report.Row
 	var lines []string
-	for _, one := range list {
-		t.row(slices.Clone(one.cells)...)
-		rows = append(rows, one.row)
-		lines = append(lines, one.todo...)
+	for _, listed := range list {
+		t.row(slices.Clone(listed.cells)...)
+		rows = append(rows, listed.row)
+		lines = append(lines, listed.todo...)
 	}
 
 	ans := t.answer("")
@@ -81,7 +81,8 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 		ans.Small = report.Tally(rows) + " " + ans.Small
 	}
 
-	if groups := c.groupsSentence(seen); c.By.Source == runs.FromSlack {
+	groups := c.groupsSentence(visible)
+	if c.By.Source == runs.FromSlack {
 		ans.Small = strings.TrimSpace(ans.Small + " " + groups)
 	} else if groups != "" { // The command line shows no small print.
 		lines = append(lines, groups)
@@ -91,66 +92,74 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 	return ans, nil
 }
 
-// readClusters reads what `clusters` says of each cluster, the worst first.
-func (c call) readClusters(tx store.Tx, seen access.Clusters, where func(config.Cluster) string) (list []listedCluster, err error) {
-	all, err := report.ReadAll(tx, c.Config, seen, time.Now())
+// readClusters reads what `clusters` shows of each cluster, the worst first. locationOf returns the cell that says where a cluster is.
+func (c call) readClusters(tx store.Tx, visible access.Clusters, locationOf func(config.Cluster) string) ([]listedCluster, error) {
+	reports, err := report.ReadAll(tx, c.Config, visible, time.Now())
 	if err != nil {
 		return nil, err
 	}
 
-	for i, known := range all {
-		queueText, next, err := c.queueState(tx, known.Name)
+	var list []listedCluster
+	for i, known := range reports {
+		queueText, advice, err := c.queueState(tx, known.Name)
 		if err != nil {
 			return nil, err
 		}
 
-		h := known.Health(seen[i].Now())
-		one := listedCluster{row: known.Row(h),
-			cells: []string{"@" + known.Name, where(seen[i]), queueText, lastBackupWords(known), h.Headline()}}
-		if one.row.State == report.Good && one.row.Intended {
-			one.cells[healthCell] = one.row.Text
-		} else if plan := known.Forecast.Plan(0); plan != "" && one.row.State == report.Good {
-			one.cells[healthCell] += "; " + plan
-		}
+		health := known.Health(visible[i].Now())
+		row := known.Row(health)
+		cells := []string{"@" + known.Name, locationOf(visible[i]), queueText, describeBackups(known), healthCell(known, health, row)}
 
-		if h.State() == report.Unknown && h.Contact.At.IsZero() && h.AtWork == "" {
-			one.cells[healthCell] = "not checked yet: type status @" + known.Name
+		var todo []string
+		if advice != "" {
+			todo = append(todo, advice)
 		}
-		if next != "" {
-			one.todo = append(one.todo, next)
-		}
-
 		for _, lost := range known.Lost { // This includes lost runs in the separate queue of copies.
-			one.todo = append(one.todo, "The "+queue.BlockedText(known.Name, lost.ID)+".")
+			todo = append(todo, "The "+queue.BlockedText(known.Name, lost.ID)+".")
 		}
 
-		list = append(list, one)
+		list = append(list, listedCluster{row: row, cells: cells, todo: todo})
 	}
 
 	slices.SortStableFunc(list, func(a, b listedCluster) int { return a.row.Compare(b.row) })
 	return list, nil
 }
 
-// healthCell is the position of the health in a cluster's row.
-const healthCell = 4
+// healthCell returns the text of a cluster's HEALTH column. For a healthy cluster, it also says what is intended or planned there.
+func healthCell(cluster report.Cluster, health report.Health, row report.Row) string {
+	wasNeverChecked := health.State() == report.Unknown && health.Contact.At.IsZero() && health.AtWork == ""
+	switch {
+	case wasNeverChecked:
+		return "not checked yet: type status @" + cluster.Name
+	case row.State != report.Good:
+		return health.Headline()
+	case row.Intended:
+		return row.Text
+	}
+
+	if plan := cluster.Forecast.Plan(0); plan != "" {
+		return health.Headline() + "; " + plan
+	}
+	return health.Headline()
+}
 
 // groupsSentence lists the groups with those of their clusters that the person may see. If the call names a group, it lists all
 // clusters of that group in their order, because the rows are sorted by health. It returns "" if there is nothing to list.
-func (c call) groupsSentence(seen access.Clusters) string {
+func (c call) groupsSentence(visible access.Clusters) string {
 	switch {
 	case c.req.Cluster != "":
 		return ""
 	case c.req.Group != "" && c.req.Group != config.GroupAll:
-		return "The order of @" + c.req.Group + ": " + strings.Join(seen.Names(), ", ") + "."
+		return "The order of @" + c.req.Group + ": " + strings.Join(visible.Names(), ", ") + "."
 	}
 
 	var groups []string
-	for _, g := range c.Rights.NamedGroups(seen) {
-		members := strings.Join(g.Clusters.Names(), ", ")
-		if len(g.Clusters) > maxMembers {
-			members = prose.Count(len(g.Clusters), "cluster")
+	for _, group := range c.Rights.NamedGroups(visible) {
+		members := strings.Join(group.Clusters.Names(), ", ")
+		if len(group.Clusters) > maxMembers {
+			members = prose.Count(len(group.Clusters), "cluster")
 		}
-		groups = append(groups, "@"+g.Name+" ("+members+")")
+		groups = append(groups, "@"+group.Name+" ("+members+")")
 	}
 
 	if groups == nil {
@@ -159,24 +168,26 @@ func (c call) groupsSentence(seen access.Clusters) string {
 	return "Groups: " + strings.Join(groups, ", ") + "."
 }
 
-// whereColumn returns the head and the cells of the column that says where clusters are. Plain hosts have no core, so they are
-// counted if all clusters consist of them.
-func whereColumn(all []config.Cluster) (head string, cell func(config.Cluster) string) {
-	if len(all) == 0 || slices.ContainsFunc(all, func(c config.Cluster) bool { return !c.IsHosts() }) {
+// locationColumn returns the head of the column that says where clusters are, and a function that returns a cluster's cell. The column
+// shows the core. If all clusters consist of plain hosts, which have no core, it shows the number of hosts.
+func locationColumn(clusters []config.Cluster) (head string, cell func(config.Cluster) string) {
+	anyHasCore := slices.ContainsFunc(clusters, func(c config.Cluster) bool { return !c.IsHosts() })
+	if anyHasCore || len(clusters) == 0 {
 		return "CORE", func(c config.Cluster) string { return c.Core }
 	}
 	return "HOSTS", func(c config.Cluster) string { return strconv.Itoa(len(c.Hosts)) }
 }
 
-// lastBackupWords names a cluster's last good backup, and the worst fault of its series.
-func lastBackupWords(c report.Cluster) string {
+// describeBackups describes a cluster's last good backup, and the worst fault of the cluster's backup series.
+func describeBackups(c report.Cluster) string {
 	if fault, _ := c.Standing(time.Now()).Worst(); fault != series.Fine && c.Backup != nil {
-		return lastGoodWords(c) + ", " + fault.String()
+		return describeLastGoodBackup(c) + ", " + fault.String()
 	}
-	return lastGoodWords(c)
+	return describeLastGoodBackup(c)
 }
 
-func lastGoodWords(c report.Cluster) string {
+// describeLastGoodBackup says how old a cluster's last good backup is and which run made it, or that there is none.
+func describeLastGoodBackup(c report.Cluster) string {
 	switch {
 	case !c.HasBackups():
 		return "not set up"
@@ -191,38 +202,39 @@ func lastGoodWords(c report.Cluster) string {
 	return "none known"
 }
 
-// queueState says in words what is in a cluster's queue and, if its node doesn't answer,
-// what to do.
-func (c call) queueState(tx store.Tx, cluster string) (says, next string, err error) {
+// queueState describes what is in a cluster's queue. If the node of the blocking run doesn't answer, advice says what to do.
+func (c call) queueState(tx store.Tx, cluster string) (text, advice string, err error) {
 	ids, err := runs.Queue(tx, cluster)
 	if err != nil || len(ids) == 0 {
 		return "free", "", err
 	}
 
-	var first runs.Run
+	var blocking runs.Run
 	for i, id := range ids {
 		r, _, err := runs.Head(tx, id)
 		if err != nil {
 			return "", "", err
 		}
-		if i == 0 || r.State == runs.Lost || r.State == runs.Running && first.State != runs.Lost {
-			first = r // A lost or running run blocks the others, whatever its position.
+		// A lost or running run blocks the others, whatever its position. A lost run takes precedence.
+		takesPrecedence := r.State == runs.Running && blocking.State != runs.Lost
+		if i == 0 || r.State == runs.Lost || takesPrecedence {
+			blocking = r
 		}
 	}
 
-	says = fmt.Sprintf("run %s (%s)", first.ID, first.State)
+	text = fmt.Sprintf("run %s (%s)", blocking.ID, blocking.State)
 	switch {
-	case first.State == runs.Lost:
-		says = fmt.Sprintf("blocked since %s by run %s (lost)", first.Ended.UTC().Format(reply.TimeLayout), first.ID)
-	case !first.Unresponsive.IsZero():
-		next = fmt.Sprintf("No contact with the node of run %s (%s) since %s. To see what you can do, type `run %s`.",
-			first.ID, c.Queues.AsSeenOn(cluster, first).Brief(), first.Unresponsive.UTC().Format(reply.TimeLayout), first.ID)
+	case blocking.State == runs.Lost:
+		text = fmt.Sprintf("blocked since %s by run %s (lost)", blocking.Ended.UTC().Format(reply.TimeLayout), blocking.ID)
+	case !blocking.Unresponsive.IsZero():
+		advice = fmt.Sprintf("No contact with the node of run %s (%s) since %s. To see what you can do, type `run %s`.",
+			blocking.ID, c.Queues.AsSeenOn(cluster, blocking).Brief(), blocking.Unresponsive.UTC().Format(reply.TimeLayout), blocking.ID)
 	}
 
-	if n := len(ids) - 1; n > 0 {
-		says += fmt.Sprintf(", %d behind it", n)
+	if behind := len(ids) - 1; behind > 0 {
+		text += fmt.Sprintf(", %d behind it", behind)
 	}
-	return says, next, nil
+	return text, advice, nil
 }
 
 var dailyCommand = definition{effect: model.Read,
@@ -230,6 +242,8 @@ var dailyCommand = definition{effect: model.Read,
 	onHosts: dailyOperation("updates, health", "every run"),
 }
 
+// dailyOperation returns the grammar and the help of `daily`. subjects and listed are the parts of the help that depend on the kind of
+// cluster: what the report covers, and which commands its details list.
 func dailyOperation(subjects, listed string) model.Operation {
 	return model.Operation{
 		Name:    reply.Daily,

@@ -16,29 +16,30 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// table is rows below their heads.
+// table is the cells of a table, row by row. The first row contains the heads of the columns.
 type table [][]string
 
 func newTable(heads ...string) *table { return &table{heads} }
 
+// row appends a row.
 func (t *table) row(cells ...string) { *t = append(*t, cells) }
 
-// answer returns the table below a text.
+// answer returns an answer that shows a text, and the table below it.
 func (t *table) answer(text string) reply.Answer {
 	return reply.Answer{Text: text, Table: *t, Pre: strings.TrimRight(prose.Table(*t), "\n")}
 }
 
-// ago renders how long ago a time was, in the largest unit that fits.
+// ago says how long ago a time was, in the largest unit that fits. After two days, it returns the date.
 func ago(t time.Time) string {
-	switch d := time.Since(t); {
-	case d < -time.Second: // The time was recorded while the clock was ahead.
+	switch age := time.Since(t); {
+	case age < -time.Second: // The time was recorded while the clock was ahead.
 		return t.UTC().Format(reply.TimeLayout)
-	case d < time.Minute:
-		return fmt.Sprintf("%ds ago", int(d.Seconds()))
-	case d < time.Hour:
-		return fmt.Sprintf("%dm ago", int(d.Minutes()))
-	case d < 48*time.Hour:
-		return fmt.Sprintf("%dh ago", int(d.Hours()))
+	case age < time.Minute:
+		return fmt.Sprintf("%ds ago", int(age.Seconds()))
+	case age < time.Hour:
+		return fmt.Sprintf("%dm ago", int(age.Minutes()))
+	case age < 48*time.Hour:
+		return fmt.Sprintf("%dh ago", int(age.Hours()))
 	}
 
 	return t.UTC().Format("2006-01-02")
@@ -48,13 +49,13 @@ func ago(t time.Time) string {
 type record struct{ strings.Builder }
 
 // add adds a field, unless its value is empty.
-func (d *record) add(name, is string) {
-	if is != "" {
-		_, _ = fmt.Fprintf(d, "%-10s %s\n", name, is)
+func (rec *record) add(name, value string) {
+	if value != "" {
+		_, _ = fmt.Fprintf(rec, "%-10s %s\n", name, value)
 	}
 }
 
-// clock renders a time to the second; "" if there was none.
+// clock formats a time in UTC, to the second. It returns "" for the zero time.
 func clock(t time.Time) string {
 	if t.IsZero() {
 		return ""
@@ -62,157 +63,173 @@ func clock(t time.Time) string {
 	return t.UTC().Format("2006-01-02 15:04:05 MST")
 }
 
-// signed says who made a decision, and when. It returns "" if d is nil.
-func signed(what any, d *runs.Vote) string {
-	if d == nil {
+// describeVote says who made a decision, such as "approved", and when. It returns "" if vote is nil.
+func describeVote(decision any, vote *runs.Vote) string {
+	if vote == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s by %s at %s", what, d.By.Name(), clock(d.At))
+	return fmt.Sprintf("%s by %s at %s", decision, vote.By.Name(), clock(vote.At))
 }
 
 // resultLine says what became of a run, who requested it and who approved it.
-func resultLine(r runs.Run, a *runs.Approval) string {
-	says := fmt.Sprintf("`%s`: %s.", r.Brief(), statewords.Plain(r.State))
+func resultLine(r runs.Run, approval *runs.Approval) string {
+	text := fmt.Sprintf("`%s`: %s.", r.Brief(), statewords.Plain(r.State))
 	if r.Verdict != nil {
-		says += " " + strings.TrimSuffix(r.Verdict.Summary, ".") + "."
+		text += " " + strings.TrimSuffix(r.Verdict.Summary, ".") + "."
 	}
 
-	says += " Requested by " + r.By.Name()
-	if a != nil {
-		for _, v := range a.Votes {
-			says += ", approved by " + v.By.Name()
+	text += " Requested by " + r.By.Name()
+	if approval != nil {
+		for _, vote := range approval.Votes {
+			text += ", approved by " + vote.By.Name()
 		}
 	}
 
-	return says + "."
+	return text + "."
 }
 
-// describeRun shows a whole run: who asked, who decided, its steps and its end,
-// and then its whole plan. waits says what a queued run waits for, and releases what acknowledging the run releases.
-func describeRun(r runs.Run, a *runs.Approval, waits, elsewhere, releases string) string {
-	d := &record{}
-	d.add("run", r.ID)
-	d.add("command", r.Text)
-	d.add("cluster", clusterWords(cmp.Or(r.Request.Cluster, r.Request.Group)))
-	d.add("state", string(r.State))
-	d.add("requested", clock(r.Asked)+" by "+r.By.Name())
-	d.add("reason", r.Request.Reason)
-	describeSequence(d, r)
+// describeRun returns the record that `run ID` shows: the request, the approval, the steps, the outcome, and then the whole plan.
+//
+// waits says what a queued run waits for, elsewhere how the run's patches did on other clusters, and releases what acknowledging the run
+// would release. Each of them may be "".
+func describeRun(r runs.Run, approval *runs.Approval, waits, elsewhere, releases string) string {
+	rec := &record{}
+	rec.add("run", r.ID)
+	rec.add("command", r.Text)
+	rec.add("cluster", clusterLabel(cmp.Or(r.Request.Cluster, r.Request.Group)))
+	rec.add("state", string(r.State))
+	rec.add("requested", clock(r.Asked)+" by "+r.By.Name())
+	rec.add("reason", r.Request.Reason)
+	describeSequence(rec, r)
 	if r.Replaces != "" {
-		d.add("replaces", r.Replaces+": "+r.Changed)
+		rec.add("replaces", r.Replaces+": "+r.Changed)
 	}
-	if a != nil {
-		describeApproval(d, r, *a)
+	if approval != nil {
+		describeApproval(rec, r, *approval)
 	}
 
-	d.add("elsewhere", elsewhere)
-	d.add("digest", r.Digest)
-	if groupresult.Covers(r) { // Its steps only hold the details of the rows.
+	rec.add("elsewhere", elsewhere)
+	rec.add("digest", r.Digest)
+	if groupresult.Covers(r) { // The steps of such a run only contain the details of the rows, so they are left out.
 		for _, row := range groupresult.Rows(r) {
-			d.add(row.State.String(), row.Cluster+": "+row.Text)
+			rec.add(row.State.String(), row.Cluster+": "+row.Text)
 		}
 		r.Steps = nil
 	}
 
-	for i, s := range r.Steps {
-		state := stepState(s)
+	describeSteps(rec, r)
+	describeOutcome(rec, r, waits, releases)
+
+	if r.Plan != nil {
+		rec.WriteString("\nThe plan\n" + r.Plan.Whole())
+	}
+	return strings.TrimRight(rec.String(), "\n")
+}
+
+// describeSteps adds a field for each step of a run to its record.
+func describeSteps(rec *record, r runs.Run) {
+	for i, step := range r.Steps {
+		state := stepState(step)
 		if r.Effect == model.Read && r.State == runs.Running { // The steps of a read are stored only at its end.
 			state = "no result yet"
-		} else if r.MayHaveRun && !s.OnNode() { // A restore of the store may have lost the record of this step.
+		} else if r.MayHaveRun && !step.OnNode() { // A restore of the store may have lost the record of this step.
 			state = "not known"
 		}
-		d.add(fmt.Sprintf("step %d", i+1), fmt.Sprintf("%q on %s: %s", s.Step.Name, s.Step.Node, state))
+		rec.add(fmt.Sprintf("step %d", i+1), fmt.Sprintf("%q on %s: %s", step.Step.Name, step.Step.Node, state))
 	}
+}
 
-	d.add("cancel", signed("requested", r.Cancel))
+// describeOutcome adds to a run's record how the run ended, or what it is doing now, and the next step. waits says what a queued run
+// waits for, and releases what acknowledging the run would release.
+func describeOutcome(rec *record, r runs.Run, waits, releases string) {
+	rec.add("cancel", describeVote("requested", r.Cancel))
 	if r.State == runs.Lost { // Nobody knows when a lost run ended.
-		d.add("lost", clock(r.Ended))
+		rec.add("lost", clock(r.Ended))
 	} else {
-		d.add("ended", clock(r.Ended))
+		rec.add("ended", clock(r.Ended))
 	}
 
-	d.add("now", waits)
+	rec.add("now", waits)
 	if !r.State.Final() {
-		d.add("now", r.Remark)
+		rec.add("now", r.Remark)
 	}
 	if r.Verdict != nil {
-		d.add("verdict", r.Verdict.Summary)
+		rec.add("verdict", r.Verdict.Summary)
 	}
 	if since := runview.Of(r).Since; since != "" {
-		d.add("later", since)
+		rec.add("later", since)
 	}
 	if r.Rechecked != nil {
-		d.add("later", r.Rechecked.Text)
+		rec.add("later", r.Rechecked.Text)
 	}
 
-	d.add("trouble", r.Trouble)
-	d.add("outcome", signed("acknowledged", r.Settled))
+	rec.add("trouble", r.Trouble)
+	rec.add("outcome", describeVote("acknowledged", r.Settled))
 	if r.Unfinished() {
-		d.add("named", "by the daily report and monitoring; to end that, type `acknowledge "+r.ID+"`")
-		d.add("warning", releases)
+		rec.add("named", "by the daily report and monitoring; to end that, type `acknowledge "+r.ID+"`")
+		rec.add("warning", releases)
 	}
 
-	if r.Next.Empty() && !r.State.Final() && r.Cancel == nil && r.Remark == "" {
+	canBeCancelled := !r.State.Final() && r.Cancel == nil
+	hasAdvice := !r.Next.Empty() || r.Remark != ""
+	if canBeCancelled && !hasAdvice {
 		r.Next.Text = "to cancel it, type `cancel " + r.ID + "`"
 	}
-
-	d.add("next", r.Next.String())
-	if r.Plan != nil {
-		d.WriteString("\nThe plan\n" + r.Plan.Whole())
-	}
-	return strings.TrimRight(d.String(), "\n")
+	rec.add("next", r.Next.String())
 }
 
-func describeApproval(d *record, r runs.Run, a runs.Approval) {
-	d.add("approval", fmt.Sprintf("%s, %d of %d", a.State, len(a.Votes), a.Quorum))
+// describeApproval adds the state of a run's approval and its votes to the run's record.
+func describeApproval(rec *record, r runs.Run, approval runs.Approval) {
+	rec.add("approval", fmt.Sprintf("%s, %d of %d", approval.State, len(approval.Votes), approval.Quorum))
 	if r.State == runs.Awaiting {
-		if a.State == runs.ApprovalWaiting {
-			d.add("", "open until "+clock(a.Expires))
+		if approval.State == runs.ApprovalWaiting {
+			rec.add("", "open until "+clock(approval.Expires))
 		}
-		if a.Unshown != "" {
-			d.add("", "no Approve button: "+a.Unshown)
+		if approval.Unshown != "" {
+			rec.add("", "no Approve button: "+approval.Unshown)
 		}
 	}
 
-	for _, v := range a.Votes {
-		d.add("", signed("approved", &v))
+	for _, vote := range approval.Votes {
+		rec.add("", describeVote("approved", &vote))
 	}
 
-	d.add("", signed(a.State, a.Closed))
+	rec.add("", describeVote(approval.State, approval.Closed))
 }
 
-// stepState says in words how far a step has come.
-func stepState(s runs.StepRecord) string {
+// stepState describes how far a step got.
+func stepState(step runs.StepRecord) string {
 	switch {
-	case s.Exit != nil && s.Trouble != "":
-		return fmt.Sprintf("exit %d, %s", *s.Exit, s.Trouble)
-	case s.Exit != nil:
-		return fmt.Sprintf("exit %d, %s", *s.Exit, prose.Duration(s.Ended.Sub(s.Started)))
-	case s.Trouble != "":
-		return s.Trouble
-	case !s.Started.IsZero():
-		return "running since " + clock(s.Started)
+	case step.Exit != nil && step.Trouble != "":
+		return fmt.Sprintf("exit %d, %s", *step.Exit, step.Trouble)
+	case step.Exit != nil:
+		return fmt.Sprintf("exit %d, %s", *step.Exit, prose.Duration(step.Ended.Sub(step.Started)))
+	case step.Trouble != "":
+		return step.Trouble
+	case !step.Started.IsZero():
+		return "running since " + clock(step.Started)
 	}
 
 	return "not run"
 }
 
-// clusterWords names a cluster for people; "" stands for all of them.
-func clusterWords(name string) string {
+// clusterLabel returns the name of a cluster or a group as people type it. The name "" stands for all clusters.
+func clusterLabel(name string) string {
 	if name == "" {
 		return "all"
 	}
 	return "@" + name
 }
 
-// scope names the clusters that an empty list has covered. Other clusters, which the person may not see, may have entries.
-func (c call) scope(seen access.Clusters) string {
+// scope names the clusters that were searched, for the answer that a list is empty. Other clusters, which the person may not see, may
+// have entries.
+func (c call) scope(visible access.Clusters) string {
 	switch {
 	case c.req.Cluster != "":
 		return "@" + c.req.Cluster
 	case c.req.Group != "":
-		return c.part(namesOf(seen))
-	case len(seen) == len(c.Config.Clusters):
+		return c.namePart(namesOf(visible))
+	case len(visible) == len(c.Config.Clusters):
 		return "any cluster"
 	}
 	return "the clusters that you can see"

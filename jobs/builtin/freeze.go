@@ -2,7 +2,6 @@ package builtin
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -57,145 +56,221 @@ func (c call) freeze(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	var intro, said []string
-	var sum func([]freezeChanges) string
-	if c.sumsUp(operated) {
-		sum = c.sumOfFreeze
-	}
+
+	var lines []string
 	if len(operated) > 1 && c.named() == "" {
-		intro = []string{"This freezes every cluster that you operate: " + report.NameClusters(namesOf(operated)) + "."}
+		lines = []string{"This freezes every cluster that you operate: " + report.NameClusters(namesOf(operated)) + "."}
 	}
+	var summarize func([]freezeChanges) string
+	if c.needsSummary(operated) {
+		summarize = c.summarizeFreeze
+	}
+
+	var announced, stopped []string
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
-		var all []freezeChanges
-		for _, in := range operated {
-			until, err := c.freezeEnd(in, operated)
-			if err != nil {
-				return err
-			}
-			news, err := c.addFreeze(tx, in, report.Freeze{
-				ID: runs.NewID("freeze/" + c.Key), Until: until, By: c.By.Name(), Reason: c.req.Reason,
-				Backups: !c.req.Has(flagStopBackups),
-			})
-			if err != nil {
-				return err
-			}
-			all = append(all, news)
+		changes, err := c.addFreezes(tx, operated)
+		if err != nil {
+			return err
 		}
-		lines, untold := c.announce(tx, "frozen", all, sum)
-		stopped, err := c.showWaiting(tx, operated)
-		said = slices.Concat(intro, lines, stopped)
-		return errors.Join(untold, err)
+		if announced, err = c.announce(tx, "frozen", changes, summarize); err != nil {
+			return err
+		}
+		stopped, err = c.showWaiting(tx, operated)
+		return err
 	})
-	return reply.Answer{Text: strings.Join(said, "\n")}, err
+	if err != nil {
+		return reply.Answer{}, err
+	}
+
+	return reply.Answer{Text: strings.Join(slices.Concat(lines, announced, stopped), "\n")}, nil
 }
 
-// freezeEnd reads --until in the zone of a cluster. A time that names the zone of another one of the clusters, such as CEST,
-// means that moment on all of them: the refusal of a time with two readings offers such times.
-func (c call) freezeEnd(in config.Cluster, all access.Clusters) (time.Time, error) {
-	until, refusal := policy.FlagTime(c.req, "until", when.End, in.Now())
+// addFreezes adds the freeze that the call requests to each of the clusters, and returns what changed on each.
+func (c call) addFreezes(tx store.Tx, clusters access.Clusters) ([]freezeChanges, error) {
+	var changes []freezeChanges
+	for _, cluster := range clusters {
+		until, err := c.freezeEnd(cluster, clusters)
+		if err != nil {
+			return nil, err
+		}
+		change, err := c.addFreeze(tx, cluster, report.Freeze{
+			ID: runs.NewID("freeze/" + c.Key), Until: until, By: c.By.Name(), Reason: c.req.Reason,
+			Backups: !c.req.Has(flagStopBackups),
+		})
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, change)
+	}
+	return changes, nil
+}
+
+// freezeEnd reads --until in the time zone of a cluster. frozenTogether contains all clusters of the call. A full time that names the
+// zone of one of them, such as CEST, means that moment on all of them, because the refusal of an ambiguous time suggests such times.
+func (c call) freezeEnd(cluster config.Cluster, frozenTogether access.Clusters) (time.Time, error) {
+	until, refusal := policy.FlagTime(c.req, "until", when.End, cluster.Now())
 	if refusal == nil {
 		return until, nil
 	}
-	for _, other := range all {
-		if t, err := when.End(c.req.Flag("until"), other.Now()); err == nil && when.Full(t) == c.req.Flag("until") {
-			return t.In(in.Now().Location()), nil
+
+	typed := c.req.Flag("until")
+	for _, other := range frozenTogether {
+		if end, err := when.End(typed, other.Now()); err == nil && when.Full(end) == typed {
+			return end.In(cluster.Now().Location()), nil
 		}
 	}
 	return until, refusal
 }
 
-// addFreeze adds a freeze to those of a cluster, in place of any that it repeats. It returns what holds now.
-func (c call) addFreeze(tx store.Tx, in config.Cluster, f report.Freeze) (freezeChanges, error) {
-	present, err := report.FreezesAt(tx, c.Config, in, time.Now())
-	n := freezeChanges{in: in, says: fmt.Sprintf("⛔ @%s is %s.", in.Name, f), freezes: []report.Freeze{f}}
-	for _, old := range replacedBy(f, present) {
-		n.replaces = true
-		n.says += fmt.Sprintf(" This replaces the freeze %s.", freezeWords(old))
-		err = errors.Join(err, report.EndFreeze(tx, in.Name, old))
+// addFreeze adds a freeze to a cluster, and ends the freezes that it replaces. It returns what changed, and which other freezes apply.
+func (c call) addFreeze(tx store.Tx, cluster config.Cluster, added report.Freeze) (freezeChanges, error) {
+	present, err := report.FreezesAt(tx, c.Config, cluster, time.Now())
+	if err != nil {
+		return freezeChanges{}, err
 	}
 
-	err = errors.Join(err, report.AddFreeze(tx, in.Name, f))
-	holding, unread := c.freezesOn(tx, in)
-	n.others = slices.DeleteFunc(holding, func(other report.Freeze) bool { return other.ID == f.ID })
-	n.says += " " + whatHolds(in.Name, f, n.others)
-	return n, errors.Join(err, unread)
+	change := freezeChanges{cluster: cluster, text: fmt.Sprintf("⛔ @%s is %s.", cluster.Name, added), freezes: []report.Freeze{added}}
+	for _, old := range replacedBy(added, present) {
+		change.replaces = true
+		change.text += fmt.Sprintf(" This replaces the freeze %s.", identifyFreeze(old))
+		if err := report.EndFreeze(tx, cluster.Name, old); err != nil {
+			return freezeChanges{}, err
+		}
+	}
+	if err := report.AddFreeze(tx, cluster.Name, added); err != nil {
+		return freezeChanges{}, err
+	}
+
+	inEffect, err := c.freezesOn(tx, cluster)
+	if err != nil {
+		return freezeChanges{}, err
+	}
+	change.others = slices.DeleteFunc(inEffect, func(other report.Freeze) bool { return other.ID == added.ID })
+	change.text += " " + describeFreezeEffect(cluster.Name, added, change.others)
+	return change, nil
 }
 
-// sameEnd is how far apart two ends can be and still mean the same: "in 3 days" is later each time that it is typed.
+// sameEnd is how far apart the ends of two freezes can be and still mean the same: "in 3 days" is later each time that it is typed.
 const sameEnd = 10 * time.Minute
 
-// replacedBy returns the freezes that a new one corrects: those of its author with the same reason or the same end. Whoever
-// corrects a freeze to allow backups wants them to run, so that also replaces the author's shorter freezes that stop them.
-// A colleague's freeze, and one that lasts longer, always stays.
-func replacedBy(f report.Freeze, present []report.Freeze) []report.Freeze {
-	own := slices.DeleteFunc(present, func(old report.Freeze) bool { return old.By != f.By || old.Until.After(f.Until) })
-	repeated := func(old report.Freeze) bool { return old.Reason == f.Reason || f.Until.Sub(old.Until) <= sameEnd }
-	allowsBackupsNow := f.Backups && slices.ContainsFunc(own, func(old report.Freeze) bool { return repeated(old) && !old.Backups })
-	return slices.DeleteFunc(own, func(old report.Freeze) bool {
-		replaced := repeated(old) || allowsBackupsNow && !old.Backups
-		return !replaced
-	})
-}
-
-// whatHolds says what a new freeze and the others that hold on its cluster mean together, and how to end the new one.
-func whatHolds(cluster string, f report.Freeze, others []report.Freeze) string {
-	strict := slices.IndexFunc(others, func(other report.Freeze) bool { return !other.Backups })
-	says := "No change starts, nor does a backup."
-	end := "unfreeze"
-	switch {
-	case f.Backups && strict < 0:
-		says = "No change starts, but backups go on."
-	case f.Backups:
-		says += " Backups are stopped by the freeze " + freezeWords(others[strict]) + "."
+// replacedBy returns the present freezes that an added one corrects: those of the same author with the same reason or the same end.
+// A person who corrects a freeze to allow backups expects them to run, so that correction also replaces the author's shorter freezes
+// that stop backups. A colleague's freeze, and a freeze that lasts longer, always stay.
+func replacedBy(added report.Freeze, present []report.Freeze) []report.Freeze {
+	isRepeated := func(old report.Freeze) bool {
+		return old.Reason == added.Reason || added.Until.Sub(old.Until) <= sameEnd
 	}
 
+	var replaceable []report.Freeze
+	repeatsStopOfBackups := false
+	for _, old := range present {
+		if old.By != added.By || old.Until.After(added.Until) {
+			continue
+		}
+		replaceable = append(replaceable, old)
+		if isRepeated(old) && stopsBackups(old) {
+			repeatsStopOfBackups = true
+		}
+	}
+	allowsBackupsAgain := added.Backups && repeatsStopOfBackups
+
+	var replaced []report.Freeze
+	for _, old := range replaceable {
+		contradictsCorrection := allowsBackupsAgain && stopsBackups(old)
+		if isRepeated(old) || contradictsCorrection {
+			replaced = append(replaced, old)
+		}
+	}
+	return replaced
+}
+
+func stopsBackups(freeze report.Freeze) bool { return !freeze.Backups }
+
+// describeFreezeEffect says what an added freeze and the other freezes of its cluster mean together, and how to end the added freeze.
+// In others, the freeze that lasts longest comes first.
+func describeFreezeEffect(cluster string, added report.Freeze, others []report.Freeze) string {
+	firstStrict := slices.IndexFunc(others, stopsBackups)
+	text := "No change starts, nor does a backup."
+	switch {
+	case added.Backups && firstStrict < 0:
+		text = "No change starts, but backups go on."
+	case added.Backups:
+		text += " Backups are stopped by the freeze " + identifyFreeze(others[firstStrict]) + "."
+	}
+
+	command := "unfreeze"
 	if len(others) > 0 {
-		end += " --id " + f.ID
-		if others[0].Until.After(f.Until) && (!f.Backups || strict != 0) {
-			says += fmt.Sprintf(" After that, @%s stays %s.", cluster, others[0])
+		command += " --id " + added.ID
+		longest := others[0]
+		isNamedAbove := added.Backups && firstStrict == 0
+		if longest.Until.After(added.Until) && !isNamedAbove {
+			text += fmt.Sprintf(" After that, @%s stays %s.", cluster, longest)
 		}
 	}
 
-	return fmt.Sprintf("%s To end this freeze, type `%s @%s`.", says, end, cluster)
+	return fmt.Sprintf("%s To end this freeze, type `%s @%s`.", text, command, cluster)
 }
 
-// freezeWords identifies a freeze among others. The text follows the words "the freeze".
-func freezeWords(f report.Freeze) string {
+// identifyFreeze returns a freeze's author, end and reason. The text follows the words "the freeze".
+func identifyFreeze(f report.Freeze) string {
 	return fmt.Sprintf("by %s until %s: %s", f.By, when.Full(f.Until), model.Code(f.Reason))
 }
 
-// freezesOn returns the freezes that hold on a cluster now, the longest first. The config may list the cluster under several
-// names, and a freeze of any of them holds.
-func (c call) freezesOn(tx store.Tx, in config.Cluster) ([]report.Freeze, error) {
-	return report.FreezesOn(tx, c.Config, in, time.Now())
+// freezesOn returns the freezes that apply to a cluster now, the longest first. The config may list the cluster under several
+// names, and a freeze of any of these names applies.
+func (c call) freezesOn(tx store.Tx, cluster config.Cluster) ([]report.Freeze, error) {
+	return report.FreezesOn(tx, c.Config, cluster, time.Now())
 }
 
-// showWaiting updates the messages of the requests and queued runs on some clusters, under any of their names. It says which of
-// them a freeze stops.
-func (h *Handler) showWaiting(tx store.Tx, on access.Clusters) (stopped []string, err error) {
-	var waiting []runs.Run
+// showWaiting updates the messages of the requests and queued runs on some clusters, under any of their names. It returns lines that
+// say which of these runs a freeze stops.
+func (h *Handler) showWaiting(tx store.Tx, clusters access.Clusters) (stopped []string, err error) {
+	waiting, err := h.waitingOn(tx, clusters)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, r := range waiting {
+		if r.State == runs.Awaiting {
+			if err := runs.Post(tx, runs.Outgoing{Kind: runs.PostApproval, Run: r.ID}); err != nil {
+				return nil, err
+			}
+		}
+
+		forecast, err := h.Queues.Forecast(tx, r)
+		if err != nil {
+			return nil, err
+		}
+		isStoppedByFreeze := forecast.Rule == gate.NotFrozen      // Rule is the rule that decided the forecast.
+		if isStoppedByFreeze && clusters.Has(r.Request.Cluster) { // The person may not see the cluster's other names.
+			stopped = append(stopped, fmt.Sprintf("Run %s (`%s`) won't start.", r.ID, r.Brief()))
+		}
+
+		if err := runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}); err != nil {
+			return nil, err
+		}
+	}
+
+	// A count would take as much space as one more run, so it replaces only two or more.
+	if more := len(stopped) - maxListedSingly; more > 1 {
+		stopped = append(stopped[:maxListedSingly], fmt.Sprintf("%d more runs won't start. To see them, type `approvals`.", more))
+	}
+	return stopped, nil
+}
+
+// waitingOn returns the runs that are queued or await approval on some clusters, or on a cluster that shares a machine with them.
+func (h *Handler) waitingOn(tx store.Tx, clusters access.Clusters) (waiting []runs.Run, err error) {
 	machines := h.Config.Machines()
-	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued || s == runs.Awaiting }, func(r runs.Run) error {
-		in, known := h.Config.Cluster(r.Request.Cluster)
-		if known && (on.Has(in.Name) || slices.ContainsFunc(machines.Sharing(in.Name), on.Has)) {
+	isWaiting := func(state runs.State) bool { return state == runs.Queued || state == runs.Awaiting }
+	err = runs.EachActive(tx, isWaiting, func(r runs.Run) error {
+		cluster, isKnown := h.Config.Cluster(r.Request.Cluster)
+		if !isKnown {
+			return nil
+		}
+		if clusters.Has(cluster.Name) || slices.ContainsFunc(machines.Sharing(cluster.Name), clusters.Has) {
 			waiting = append(waiting, r)
 		}
 		return nil
 	})
-
-	for _, r := range waiting {
-		if r.State == runs.Awaiting {
-			err = errors.Join(err, runs.Post(tx, runs.Outgoing{Kind: runs.PostApproval, Run: r.ID}))
-		}
-		ans, unread := h.Queues.Forecast(tx, r)
-		if ans.Rule == gate.NotFrozen && on.Has(r.Request.Cluster) { // The person may not see the cluster's other names.
-			stopped = append(stopped, fmt.Sprintf("Run %s (`%s`) won't start.", r.ID, r.Brief()))
-		}
-		err = errors.Join(err, unread, runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}))
-	}
-
-	if more := len(stopped) - maxListedSingly; more > 1 {
-		stopped = append(stopped[:maxListedSingly], fmt.Sprintf("%d more runs won't start. To see them, type `approvals`.", more))
-	}
-	return stopped, err
+	return waiting, err
 }

@@ -3,7 +3,6 @@ package builtin
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,7 +18,7 @@ import (
 	"alsbot/store"
 )
 
-// This file has what `freeze` and `unfreeze` need for a group, or for many clusters.
+// This file contains what `freeze` and `unfreeze` need for a group, or for many clusters.
 
 // maxListedSingly is how many clusters or runs get a line of their own in an answer.
 const maxListedSingly = 3
@@ -27,31 +26,34 @@ const maxListedSingly = 3
 // operated returns the clusters that the call means, for a command that changes all of them or none. It refuses a person who
 // doesn't operate every member of a named group. `@all`, like no name, means all that the person operates.
 func (c call) operated(ctx context.Context) (access.Clusters, error) {
-	own, err := c.Rights.RequireAnywhere(ctx, c.By, reply.Operator, c.req.Cluster)
-	if err != nil || c.req.Group == "" || c.req.Group == config.GroupAll {
-		return own, err
+	operated, err := c.Rights.RequireAnywhere(ctx, c.By, reply.Operator, c.req.Cluster)
+	if err != nil {
+		return operated, err
+	}
+	if c.req.Group == "" || c.req.Group == config.GroupAll {
+		return operated, nil
 	}
 
 	members, _ := c.Config.Group(c.req.Group)
-	var mine access.Clusters
-	for _, m := range members {
-		if own.Has(m.Name) {
-			mine = append(mine, m)
+	var operatedMembers access.Clusters
+	for _, member := range members {
+		if operated.Has(member.Name) {
+			operatedMembers = append(operatedMembers, member)
 		}
 	}
 
-	switch len(mine) {
+	switch len(operatedMembers) {
 	case len(members):
-		return mine, nil
+		return operatedMembers, nil
 	case 0:
 		return nil, access.MissingRole(reply.Operator, c.req.Group)
 	}
 
-	one := c.req
-	one.Cluster, one.Group = mine[0].Name, ""
+	example := c.req
+	example.Cluster, example.Group = operatedMembers[0].Name, ""
 	return nil, &model.Refusal{
-		Text: fmt.Sprintf("Nothing changed: of @%s, you operate only %s", c.req.Group, report.NameClusters(namesOf(mine))),
-		Next: model.Advise("For one cluster, type %s", model.Typed(one.Command()))}
+		Text: fmt.Sprintf("Nothing changed: of @%s, you operate only %s", c.req.Group, report.NameClusters(namesOf(operatedMembers))),
+		Next: model.Advise("For one cluster, type %s", model.Typed(example.Command()))}
 }
 
 func namesOf(clusters access.Clusters) (names []string) {
@@ -61,123 +63,148 @@ func namesOf(clusters access.Clusters) (names []string) {
 	return names
 }
 
-// sumsUp reports whether the answer speaks of some clusters together, and not of each.
-func (c call) sumsUp(on access.Clusters) bool {
-	return len(on) > maxListedSingly || len(on) > 1 && c.req.Group != ""
+// needsSummary reports whether the answer describes the clusters together, and not each by itself.
+func (c call) needsSummary(clusters access.Clusters) bool {
+	isGroupOfSeveral := c.req.Group != "" && len(clusters) > 1
+	return isGroupOfSeveral || len(clusters) > maxListedSingly
 }
 
-// part names some of the clusters that the call means.
-func (c call) part(clusters []string) string { return report.NamePart(c.Config, c.req.Group, clusters) }
+// namePart returns a short name for some of the clusters that the call means, such as the name of their group.
+func (c call) namePart(clusters []string) string {
+	return report.NamePart(c.Config, c.req.Group, clusters)
+}
 
-// freezeChanges is what a call has done to the freezes of one cluster.
+// freezeChanges is what a call did to the freezes of one cluster.
 type freezeChanges struct {
-	in   config.Cluster
-	says string // the text for this cluster alone
-	// freezes has the freeze that was added, or those that have ended.
+	cluster config.Cluster
+	text    string // the text for this cluster alone
+	// freezes contains the freeze that was added, or the freezes that ended.
 	freezes  []report.Freeze
-	replaces bool            // the new freeze has replaced an earlier one
-	others   []report.Freeze // the other freezes that hold now
+	replaces bool            // the new freeze replaced an earlier one
+	others   []report.Freeze // the other freezes that apply now, the longest first
 }
 
-// where returns the names of the clusters whose news meet a condition.
-func where(all []freezeChanges, is func(freezeChanges) bool) (names []string) {
-	for _, n := range all {
-		if is(n) {
-			names = append(names, n.in.Name)
+// hasOthers reports whether another freeze applies to the cluster.
+func (change freezeChanges) hasOthers() bool { return len(change.others) > 0 }
+
+// clustersWhere returns the names of the clusters whose changes meet a condition.
+func clustersWhere(changes []freezeChanges, matches func(freezeChanges) bool) (names []string) {
+	for _, change := range changes {
+		if matches(change) {
+			names = append(names, change.cluster.Name)
 		}
 	}
 	return names
 }
 
-// announce records the news of each cluster in the audit log, and posts it in the cluster's channel. It returns the lines of the
-// answer. If sum isn't nil, it writes the answer, and one message for the clusters that share a channel.
-func (c call) announce(tx store.Tx, action string, all []freezeChanges, sum func([]freezeChanges) string) (said []string, err error) {
-	told := map[string]bool{}
-	for _, n := range all {
-		said = append(said, n.says)
-		err = errors.Join(err, auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: n.in.Name, Detail: n.says}))
-		together := slices.DeleteFunc(slices.Clone(all), func(o freezeChanges) bool { return o.in.Channel != n.in.Channel })
-		text := n.says
+// announce records the changes of each cluster in the audit log under an action, and posts them in the cluster's channel. It returns
+// the lines of the answer. If summarize isn't nil, it writes the answer, and one message for all clusters that share a channel.
+func (c call) announce(tx store.Tx, action string, changes []freezeChanges, summarize func([]freezeChanges) string) ([]string, error) {
+	changesByChannel := map[string][]freezeChanges{}
+	for _, change := range changes {
+		changesByChannel[change.cluster.Channel] = append(changesByChannel[change.cluster.Channel], change)
+	}
 
-		if sum != nil && len(together) > 1 {
-			if told[n.in.Channel] {
-				continue
-			}
-			text = sum(together)
-			told[n.in.Channel] = true
+	var lines []string
+	hasSummary := map[string]bool{} // by channel
+	for _, change := range changes {
+		lines = append(lines, change.text)
+		if err := auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: change.cluster.Name, Detail: change.text}); err != nil {
+			return nil, err
 		}
 
-		err = errors.Join(err, runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: n.in.Name, Text: text}))
+		text := change.text
+		channel := change.cluster.Channel
+		if summarize != nil && len(changesByChannel[channel]) > 1 {
+			if hasSummary[channel] {
+				continue
+			}
+			text = summarize(changesByChannel[channel])
+			hasSummary[channel] = true
+		}
+		if err := runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: change.cluster.Name, Text: text}); err != nil {
+			return nil, err
+		}
 	}
 
-	if sum != nil && len(all) > 1 {
-		said = []string{sum(all)}
+	if summarize != nil && len(changes) > 1 {
+		return []string{summarize(changes)}, nil
 	}
-	return said, err
+	return lines, nil
 }
 
-// sumOfFreeze says in a few lines what one new freeze means for several clusters.
-func (c call) sumOfFreeze(all []freezeChanges) string {
-	f := all[0].freezes[0]
-	on := where(all, func(freezeChanges) bool { return true })
-	lines := []string{fmt.Sprintf("⛔ %d clusters are %s: %s.", len(on), f, report.NameClusters(on))}
-	if c.req.Group != "" && report.IsWholeGroup(c.Config, c.req.Group, on) {
-		lines = []string{fmt.Sprintf("⛔ @%s is %s. That is %s.", c.req.Group, f, report.NameClusters(on))}
+// summarizeFreeze says in a few lines what one new freeze means for several clusters.
+func (c call) summarizeFreeze(changes []freezeChanges) string {
+	added := changes[0].freezes[0]
+	frozen := clustersWhere(changes, func(freezeChanges) bool { return true })
+	lines := []string{fmt.Sprintf("⛔ %d clusters are %s: %s.", len(frozen), added, report.NameClusters(frozen))}
+	if c.req.Group != "" && report.IsWholeGroup(c.Config, c.req.Group, frozen) {
+		lines = []string{fmt.Sprintf("⛔ @%s is %s. That is %s.", c.req.Group, added, report.NameClusters(frozen))}
 	}
 
 	byEnd := func(a, b freezeChanges) int { return a.freezes[0].Until.Compare(b.freezes[0].Until) }
-	first, last := slices.MinFunc(all, byEnd), slices.MaxFunc(all, byEnd)
+	first, last := slices.MinFunc(changes, byEnd), slices.MaxFunc(changes, byEnd)
 	if last.freezes[0].Until.Sub(first.freezes[0].Until) > sameEnd {
 		lines = append(lines, fmt.Sprintf("Each cluster uses its own time zone. The freeze ends first on @%s, %s, and last on @%s, %s.",
-			first.in.Name, when.Full(first.freezes[0].Until), last.in.Name, when.Full(last.freezes[0].Until)))
+			first.cluster.Name, when.Full(first.freezes[0].Until), last.cluster.Name, when.Full(last.freezes[0].Until)))
 	}
 
-	holds := "No change starts, nor does a backup."
-	if f.Backups {
-		holds = "No change starts, but backups go on."
-		strict := func(o report.Freeze) bool { return !o.Backups }
-		if some := where(all, func(n freezeChanges) bool { return slices.ContainsFunc(n.others, strict) }); len(some) > 0 {
-			holds = "No change starts. Another freeze stops backups on " + c.part(some) + "."
-		}
-	}
-
-	if some := where(all, func(n freezeChanges) bool { return n.replaces }); len(some) > 0 {
-		holds += " This replaces " + f.By + "'s earlier freeze on " + c.part(some) + "."
-	}
-
-	outlasted := func(n freezeChanges) bool { return len(n.others) > 0 && n.others[0].Until.After(n.freezes[0].Until) }
-	if some := where(all, outlasted); len(some) > 0 {
-		holds += " Another freeze lasts longer on " + c.part(some) + "."
-	}
-
-	end := model.Request{Operation: "unfreeze", Group: c.req.Group}
+	unfreeze := model.Request{Operation: "unfreeze", Group: c.req.Group}
 	if _, ok := c.Config.Group(config.GroupAll); ok { // Without a name, `unfreeze` would mean only the clusters of its channel.
-		end.Group = cmp.Or(end.Group, config.GroupAll)
+		unfreeze.Group = cmp.Or(unfreeze.Group, config.GroupAll)
 	}
-	if end.Group == config.GroupAll || slices.ContainsFunc(all, func(n freezeChanges) bool { return len(n.others) > 0 }) {
-		end.Flags = map[string][]string{"id": {f.ID}}
+	if unfreeze.Group == config.GroupAll || slices.ContainsFunc(changes, freezeChanges.hasOthers) {
+		unfreeze.Flags = map[string][]string{"id": {added.ID}} // Without the ID, the command could end other freezes too.
 	}
 
-	return strings.Join(append(lines, fmt.Sprintf("%s To end this freeze, type `%s`.", holds, end.Command())), "\n")
+	lines = append(lines, fmt.Sprintf("%s To end this freeze, type `%s`.", c.summarizeFreezeEffect(added, changes), unfreeze.Command()))
+	return strings.Join(lines, "\n")
 }
 
-// sumOfUnfreeze says which freezes have ended on several clusters, in a line for each freeze, and where another one still holds.
-func (c call) sumOfUnfreeze(all []freezeChanges) string {
-	var lines []string
-	told := map[string]bool{}
-	for _, n := range all {
-		for _, f := range n.freezes {
-			if !told[f.ID] {
-				same := func(o report.Freeze) bool { return o.ID == f.ID }
-				on := where(all, func(o freezeChanges) bool { return slices.ContainsFunc(o.freezes, same) })
-				lines = append(lines, fmt.Sprintf("%s has ended the freeze of %s %s.", c.By.Name(), c.part(on), freezeWords(f)))
-			}
-			told[f.ID] = true
+// summarizeFreezeEffect says what a freeze that was added to several clusters stops, and on which of them other freezes matter.
+func (c call) summarizeFreezeEffect(added report.Freeze, changes []freezeChanges) string {
+	text := "No change starts, nor does a backup."
+	if added.Backups {
+		text = "No change starts, but backups go on."
+		withoutBackups := clustersWhere(changes, func(change freezeChanges) bool { return slices.ContainsFunc(change.others, stopsBackups) })
+		if len(withoutBackups) > 0 {
+			text = "No change starts. Another freeze stops backups on " + c.namePart(withoutBackups) + "."
 		}
 	}
 
-	if some := where(all, func(n freezeChanges) bool { return len(n.others) > 0 }); len(some) > 0 {
-		lines = append(lines, stillFrozenLine(some))
+	replaced := clustersWhere(changes, func(change freezeChanges) bool { return change.replaces })
+	if len(replaced) > 0 {
+		text += " This replaces " + added.By + "'s earlier freeze on " + c.namePart(replaced) + "."
+	}
+
+	frozenLonger := clustersWhere(changes, func(change freezeChanges) bool {
+		return change.hasOthers() && change.others[0].Until.After(change.freezes[0].Until)
+	})
+	if len(frozenLonger) > 0 {
+		text += " Another freeze lasts longer on " + c.namePart(frozenLonger) + "."
+	}
+	return text
+}
+
+// summarizeUnfreeze says which freezes ended on several clusters, in a line for each freeze, and where another freeze still applies.
+func (c call) summarizeUnfreeze(changes []freezeChanges) string {
+	var lines []string
+	isListed := map[string]bool{} // by the ID of the freeze
+	for _, change := range changes {
+		for _, ended := range change.freezes {
+			if isListed[ended.ID] {
+				continue
+			}
+			isListed[ended.ID] = true
+
+			isSame := func(other report.Freeze) bool { return other.ID == ended.ID }
+			clusters := clustersWhere(changes, func(other freezeChanges) bool { return slices.ContainsFunc(other.freezes, isSame) })
+			lines = append(lines, fmt.Sprintf("%s has ended the freeze of %s %s.", c.By.Name(), c.namePart(clusters), identifyFreeze(ended)))
+		}
+	}
+
+	if stillFrozen := clustersWhere(changes, freezeChanges.hasOthers); len(stillFrozen) > 0 {
+		lines = append(lines, stillFrozenLine(stillFrozen))
 	}
 	return strings.Join(lines, "\n")
 }
@@ -185,6 +212,7 @@ func (c call) sumOfUnfreeze(all []freezeChanges) string {
 // maxNamedFrozen is how many of the clusters that stay frozen an answer names.
 const maxNamedFrozen = 20
 
+// stillFrozenLine returns one line that names the clusters which stay frozen.
 func stillFrozenLine(clusters []string) string {
 	names := "@" + strings.Join(clusters[:min(len(clusters), maxNamedFrozen)], ", @")
 	if more := len(clusters) - maxNamedFrozen; more > 0 {

@@ -27,31 +27,44 @@ var whoamiCommand = definition{reply: call.whoami, effect: model.Read, op: model
 	Example: "whoami",
 }}
 
+// help answers `help` and `help TOPIC`. In Slack, the overviews list only the commands that are offered to the person.
 func (c call) help(ctx context.Context) (reply.Answer, error) {
 	topic := strings.Join(c.req.Args, " ")
-	seen, err := c.Rights.Visible(ctx, c.By, access.AllClusters)
+	visible, err := c.Rights.Visible(ctx, c.By, access.AllClusters)
 	if err != nil {
 		return reply.Answer{}, err
 	}
 
-	offered := c.Rights.Offered(ctx, c.By, seen)
-	all := seen.Catalogue(c.Rights.CommandsFor(ctx, c.By, c.Commands, c.named(), c.Origin.Channel))
-	yours := slices.DeleteFunc(slices.Clone(all), func(op model.Operation) bool { return !offered(op) })
-	switch {
-	case c.By.Source != runs.FromSlack:
-	case topic == "":
-		return c.helpByTask(ctx, yours), nil
-	case grammar.AsksForAll(all, topic):
-		return reply.Answer{Text: "These are all your commands." + helpOnOne + c.groupsHint(seen), Groups: grammar.Overview(yours)}, nil
+	isOffered := c.Rights.Offered(ctx, c.By, visible)
+	commands := visible.Catalogue(c.Rights.CommandsFor(ctx, c.By, c.Commands, c.named(), c.Origin.Channel))
+	var offered model.Catalogue
+	for _, op := range commands {
+		if isOffered(op) {
+			offered = append(offered, op)
+		}
 	}
 
-	text, err := grammar.Help(all, topic)
+	if c.By.Source == runs.FromSlack {
+		if topic == "" {
+			return c.helpByTask(ctx, offered), nil
+		}
+		if grammar.AsksForAll(commands, topic) {
+			return reply.Answer{Text: "These are all your commands." + helpOnOne + c.groupsHint(visible), Groups: grammar.Overview(offered)}, nil
+		}
+	}
+
+	text, err := grammar.Help(commands, topic)
+	if err != nil {
+		return reply.Answer{}, err
+	}
+
 	ans := reply.Answer{Pre: text}
-	if op, ok := all.Find(strings.ToLower(topic)); ok && !op.Builtin && offered(op) {
+	op, isCommand := commands.Find(strings.ToLower(topic))
+	hasForm := isCommand && !op.Builtin
+	if hasForm && isOffered(op) {
 		ans.Forms = []reply.Filled{{Label: "Fill in the example", Command: op.Example}}
 	}
-
-	return ans, err
+	return ans, nil
 }
 
 // commonTasks are the commands that most people need.
@@ -67,31 +80,32 @@ var commonTasks = []reply.Filled{
 
 const helpOnOne = " For the details of one, type `help COMMAND`."
 
-// helpByTask answers `help` in Slack with the commands of every day, and a button for each common task.
-func (c call) helpByTask(ctx context.Context, yours model.Catalogue) reply.Answer {
+// helpByTask answers `help` in Slack with the everyday commands among those offered to the person, and a button for each common task.
+func (c call) helpByTask(ctx context.Context, offered model.Catalogue) reply.Answer {
 	text := strings.TrimSpace(c.accessSentence(ctx) + " These are the commands of every day." + helpOnOne)
 	var forms []reply.Filled
-	for _, f := range commonTasks {
-		op, isYours := grammar.Meant(yours, f.Command)
-		if !isYours || slices.ContainsFunc(forms, func(other reply.Filled) bool { return other.Label == f.Label }) {
+	for _, task := range commonTasks {
+		op, isOffered := grammar.Meant(offered, task.Command)
+		hasButton := slices.ContainsFunc(forms, func(form reply.Filled) bool { return form.Label == task.Label })
+		if !isOffered || hasButton { // Two commands are labeled "Back up", and the first one that is offered gets the button.
 			continue
 		}
-		if op.Name == "restart" && yours.IsForHosts() {
-			f.Label = "Restart a service"
+		if op.Name == "restart" && offered.IsForHosts() {
+			task.Label = "Restart a service"
 		}
-		forms = append(forms, reply.Filled{Label: f.Label, Command: model.Request{Operation: f.Command, Cluster: c.named()}.Command()})
+		forms = append(forms, reply.Filled{Label: task.Label, Command: model.Request{Operation: task.Command, Cluster: c.named()}.Command()})
 	}
 
-	more := model.Request{Operation: "help", Args: []string{grammar.TopicAll}, Cluster: c.named()}.Command()
-	return reply.Answer{Text: text, Groups: grammar.EveryDay(yours), Forms: forms,
-		Buttons: []reply.Filled{{Label: fmt.Sprintf("All %d commands", len(yours)), Command: more}},
+	helpAll := model.Request{Operation: "help", Args: []string{grammar.TopicAll}, Cluster: c.named()}.Command()
+	return reply.Answer{Text: text, Groups: grammar.EveryDay(offered), Forms: forms,
+		Buttons: []reply.Filled{{Label: fmt.Sprintf("All %d commands", len(offered)), Command: helpAll}},
 		Small:   "The other buttons open forms. Nothing runs until you submit one."}
 }
 
 // groupsHint returns a line about groups, for a person who sees more than one cluster.
-func (c call) groupsHint(seen access.Clusters) string {
+func (c call) groupsHint(visible access.Clusters) string {
 	// If a cluster is named `all`, there is no group of that name.
-	if _, taken := c.Config.Cluster(config.GroupAll); taken || len(seen) < 2 {
+	if _, taken := c.Config.Cluster(config.GroupAll); taken || len(visible) < 2 {
 		return ""
 	}
 	return "\nA group can stand for a cluster, as in `status @all`. To see the groups, type `clusters`."
@@ -104,70 +118,80 @@ func (c call) accessSentence(ctx context.Context) string {
 		return ""
 	}
 
-	var may []string
-	for _, can := range []struct {
+	abilities := []struct {
 		role reply.Role
-		what string
-	}{{reply.Viewer, "read"}, {reply.Operator, "request changes"}, {reply.Approver, "approve other people's requests"}} {
-		if ok, err := c.Rights.May(ctx, c.By, can.role, cluster, access.Cached); err == nil && ok {
-			may = append(may, can.what)
+		text string
+	}{{reply.Viewer, "read"}, {reply.Operator, "request changes"}, {reply.Approver, "approve other people's requests"}}
+
+	var allowed []string
+	for _, ability := range abilities {
+		if ok, err := c.Rights.May(ctx, c.By, ability.role, cluster, access.Cached); err == nil && ok {
+			allowed = append(allowed, ability.text)
 		}
 	}
 
-	if len(may) == 0 {
+	if len(allowed) == 0 {
 		return ""
 	}
-	return "On @" + cluster + " you can " + english.WordSeries(may, "and") + "."
+	return "On @" + cluster + " you can " + english.WordSeries(allowed, "and") + "."
 }
 
+// whoami answers `whoami` with a table of the person's roles on each cluster. It doesn't reveal clusters that the person can't access.
 func (c call) whoami(ctx context.Context) (reply.Answer, error) {
-	who := "You are " + c.By.Name() + ". "
+	intro := "You are " + c.By.Name() + ". "
 	if c.By.Source == runs.FromSlack {
-		p, err := c.Rights.Directory.Person(ctx, c.By.ID, access.Cached)
-		if no := p.Standing.Refusal(); err == nil && no != nil {
-			return reply.Answer{Text: who + no.Error() + "."}, nil
+		// If this lookup fails, the table shows the roles as unknown.
+		if person, err := c.Rights.Directory.Person(ctx, c.By.ID, access.Cached); err == nil {
+			if refusal := person.Standing.Refusal(); refusal != nil {
+				return reply.Answer{Text: intro + refusal.Error() + "."}, nil
+			}
 		}
 	}
 
-	var seen []string
-	found := false
-	t := newTable("CLUSTER", "VIEWER", "OPERATOR", "APPROVER")
 	roles := []reply.Role{reply.Viewer, reply.Operator, reply.Approver}
-	rulings := c.Rights.Check(ctx, c.By, access.Cached, c.Rights.OnEachCluster(roles...)...)
+	rulings := c.Rights.Check(ctx, c.By, access.Cached, c.Rights.OnEachCluster(roles...)...) // For each cluster, one ruling per role.
 	members, _ := c.Config.Group(c.req.Group)
+	isLimitedToGroup := c.req.Group != config.GroupAll && len(members) > 0
 
+	t := newTable("CLUSTER", "VIEWER", "OPERATOR", "APPROVER")
+	hasRows := false
+	var accessible []string
 	for i, cluster := range c.Config.Clusters {
-		if c.req.Group != config.GroupAll && len(members) > 0 && !access.Clusters(members).Has(cluster.Name) {
+		if isLimitedToGroup && !access.Clusters(members).Has(cluster.Name) {
 			continue
 		}
 
-		row := []string{"@" + cluster.Name}
-		some := false
-		for _, v := range rulings[i*len(roles):][:len(roles)] {
-			word := "no"
-			switch {
-			case v.Err != nil:
-				word = "unknown (Slack didn't answer)"
-			case v.Refusal == nil:
-				word = "yes"
-			}
-			row = append(row, word)
-			some = some || word != "no"
+		cells, hasRole, isUnknown := describeRulings(rulings[i*len(roles) : (i+1)*len(roles)])
+		if hasRole || isUnknown {
+			t.row(append([]string{"@" + cluster.Name}, cells...)...)
+			hasRows = true
 		}
-
-		if some { // Don't reveal clusters that the person can't access.
-			t.row(row...)
+		if hasRole {
+			accessible = append(accessible, cluster.Name)
 		}
-		if slices.Contains(row, "yes") {
-			seen = append(seen, cluster.Name)
-		}
-
-		found = found || some
 	}
 
-	if !found {
-		return reply.Answer{Text: who + "You have no access to any cluster. The `access` section of alsbot's config controls this."}, nil
+	if !hasRows {
+		return reply.Answer{Text: intro + "You have no access to any cluster. The `access` section of alsbot's config controls this."}, nil
 	}
-	return t.answer(strings.TrimSpace(who + "Viewers can only read, operators can request commands, approvers can approve. " +
-		"`access` in alsbot's config sets who can do what.\n" + policy.Rules{Config: c.Config}.DescribeRules(seen))), nil
+	return t.answer(strings.TrimSpace(intro + "Viewers can only read, operators can request commands, approvers can approve. " +
+		"`access` in alsbot's config sets who can do what.\n" + policy.Rules{Config: c.Config}.DescribeRules(accessible))), nil
+}
+
+// describeRulings returns a table cell for each ruling about a role. anyGranted is true if the person has one of the roles, and
+// anyUnknown if the lookup of a role failed.
+func describeRulings(rulings []access.Ruling) (cells []string, anyGranted, anyUnknown bool) {
+	for _, ruling := range rulings {
+		switch {
+		case ruling.Err != nil:
+			cells = append(cells, "unknown (Slack didn't answer)")
+			anyUnknown = true
+		case ruling.Refusal == nil:
+			cells = append(cells, "yes")
+			anyGranted = true
+		default:
+			cells = append(cells, "no")
+		}
+	}
+	return cells, anyGranted, anyUnknown
 }

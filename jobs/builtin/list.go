@@ -1,9 +1,7 @@
 package builtin
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -26,87 +24,104 @@ import (
 // tally counts the runs that need attention. It covers all records, not only the rows that a list shows.
 type tally struct{ running, waiting, lost, failed, unconfirmed int }
 
-// notable is what a tally is made of. It is the same for everybody.
+// notable contains the runs that a tally is made of. It is the same for everybody.
 type notable struct {
-	ids   []string   // the open runs, and those that have failed since yesterday
-	heads []runs.Run // those of ids that can be read
+	ids   []string   // the open runs, and those that failed since yesterday
+	heads []runs.Run // the heads of those runs in ids that have a record
 }
 
-func (c call) readNotable(ctx context.Context) (n notable, err error) {
+// readNotable reads the open runs, and the runs that failed in the last 24 hours.
+func (c call) readNotable(ctx context.Context) (result notable, err error) {
 	err = c.Store.View(ctx, func(tx store.Tx) error {
-		open, unread := runs.Active(tx)
-		ended, unknown := runs.FailedSince(tx, time.Now().Add(-24*time.Hour))
-		err := errors.Join(unread, unknown)
-		n = notable{ids: slices.Concat(open, ended)}
-
-		for _, id := range n.ids {
-			r, ok, bad := runs.Head(tx, id)
-			err = errors.Join(err, bad)
-			if ok {
-				n.heads = append(n.heads, r)
-			}
+		open, err := runs.Active(tx)
+		if err != nil {
+			return err
+		}
+		failed, err := runs.FailedSince(tx, time.Now().Add(-24*time.Hour))
+		if err != nil {
+			return err
 		}
 
-		return err
+		result = notable{ids: slices.Concat(open, failed)}
+		for _, id := range result.ids {
+			r, exists, err := runs.Head(tx, id)
+			if err != nil {
+				return err
+			}
+			if exists {
+				result.heads = append(result.heads, r)
+			}
+		}
+		return nil
 	})
 
-	return n, err
+	return result, err
 }
 
-// tally counts the runs of the clusters that a person sees; shows says which runs those are.
-func (c call) tally(ctx context.Context, seen access.Clusters, shows func(runs.Run) bool) (t tally, err error) {
-	all, unread := c.notables.get("", func() (notable, error) { return c.readNotable(ctx) })
-	chosen := c.filter()
-	for _, r := range all.heads {
+// tally counts the runs that the call means and that need attention. maySee reports whether the person may see a run. Lost runs are
+// counted on the given clusters.
+func (c call) tally(ctx context.Context, clusters access.Clusters, maySee func(runs.Run) bool) (counts tally, err error) {
+	notables, err := c.notables.get("", func() (notable, error) { return c.readNotable(ctx) })
+	if err != nil {
+		return tally{}, err
+	}
+
+	isMeant := c.filter()
+	for _, r := range notables.heads {
+		if !maySee(r) || !isMeant(r) || countedByMember(r, notables.ids) {
+			continue
+		}
 		switch {
-		case !shows(r) || !chosen(r) || countedByMember(r, all.ids):
 		case r.State == runs.Running:
-			t.running++
+			counts.running++
 		case !r.State.Final():
-			t.waiting++
+			counts.waiting++
 		case r.State == runs.Unconfirmed:
-			t.unconfirmed++
+			counts.unconfirmed++
 		case countsAsFailed(r):
-			t.failed++
+			counts.failed++
 		}
 	}
 
-	err = c.Store.View(ctx, func(tx store.Tx) (err error) {
-		for _, in := range seen {
-			lost, bad := runs.LostOn(tx, in.Name)
-			t.lost += len(lost)
-			err = errors.Join(err, bad)
+	err = c.Store.View(ctx, func(tx store.Tx) error {
+		for _, cluster := range clusters {
+			lost, err := runs.LostOn(tx, cluster.Name)
+			if err != nil {
+				return err
+			}
+			counts.lost += len(lost)
 		}
-		return err
+		return nil
 	})
-
-	return t, errors.Join(unread, err)
+	return counts, err
 }
 
-// countsAsFailed reports whether a run has failed at real work. A plan that wouldn't start and a mistyped command have tried nothing.
+// countsAsFailed reports whether a run failed at real work. A dry run and a mistyped command tried nothing.
 func countsAsFailed(r runs.Run) bool {
 	return r.State == runs.Failed && !r.Request.Dry && !r.Mistyped()
 }
 
-// String says how many runs go on or wait, and how many have failed since yesterday.
+// String says how many runs are running or waiting, and how many failed since yesterday.
 func (t tally) String() string {
-	var says []string
-	for _, count := range []struct {
+	counts := []struct {
 		n    int
 		what string
 	}{
 		{t.running, "running"}, {t.waiting, "waiting"}, {t.lost, "with an unknown outcome"},
 		{t.unconfirmed, "not confirmed since yesterday"}, {t.failed, "failed since yesterday"},
-	} {
+	}
+
+	var parts []string
+	for _, count := range counts {
 		if count.n > 0 {
-			says = append(says, fmt.Sprintf("%d %s", count.n, count.what))
+			parts = append(parts, fmt.Sprintf("%d %s", count.n, count.what))
 		}
 	}
 
-	if len(says) == 0 {
+	if len(parts) == 0 {
 		return "Nothing is running, and nothing has failed since yesterday."
 	}
-	return strings.Join(says, ", ") + "."
+	return strings.Join(parts, ", ") + "."
 }
 
 var runsCommand = definition{reply: call.listRuns, effect: model.Read, op: model.Operation{
@@ -129,10 +144,10 @@ var runsCommand = definition{reply: call.listRuns, effect: model.Read, op: model
 // RunStates are the words by which people filter runs.
 var RunStates = []string{"failed", "running", "waiting", "succeeded", "unconfirmed", "lost", "cancelled", "rejected", "expired", "void"}
 
-// maxSearched is how many runs that don't match a list skips at most, because Slack waits only three seconds for the answer.
+// maxSearched is how many runs that don't match a search it skips at most, because Slack waits only three seconds for the answer.
 const maxSearched = 5000
 
-// RunList is what a search has found, the newest first.
+// RunList is the result of a search for runs. The newest run comes first.
 type RunList struct {
 	Runs  []runs.Run
 	Since time.Time // the time that --since names
@@ -149,139 +164,193 @@ func (h *Handler) FindRuns(ctx context.Context, by runs.Principal, req model.Req
 		req.Group = req.Cluster
 		req.Cluster = ""
 	}
-	return call{h, reply.Ask{By: by}, req}.findRuns(ctx, runs.Get, func(runs.Run) bool { return true }, n, math.MaxInt)
+	c := call{h, reply.Ask{By: by}, req}
+	maySeeAll := func(runs.Run) bool { return true }
+	return c.findRuns(ctx, runs.Get, maySeeAll, n, math.MaxInt)
 }
 
-// findRuns returns the newest n runs that match the call and that shows accepts. most limits how many others it skips.
-func (c call) findRuns(ctx context.Context, read runs.Reader, shows func(runs.Run) bool, n, most int) (found RunList, err error) {
-	if c.req.Flag("since") != "" {
-		in, named := c.Config.Cluster(c.req.Cluster)
-		if members, isGroup := c.Config.Group(c.req.Group); isGroup {
-			in = members[0]
-		} else if !named && len(c.Config.Clusters) > 0 {
-			in = c.Config.Clusters[0]
-		}
-		if found.Since, err = policy.FlagTime(c.req, "since", when.Since, in.Now()); err != nil {
-			return found, err
-		}
+// findRuns returns the newest runs that match the call and for which maySee is true, at most limit of them. It gives up after it has
+// skipped maxSkipped other runs. read decides whether whole runs are read, or only their heads.
+func (c call) findRuns(ctx context.Context, read runs.Reader, maySee func(runs.Run) bool, limit, maxSkipped int) (list RunList, err error) {
+	if list.Since, err = c.sinceFlag(); err != nil {
+		return list, err
 	}
 
-	chosen := c.filter()
-	matches := func(r runs.Run) bool { return chosen(r) && shows(r) && inState(r, c.req.Arg(0)) && c.requestedBy(r.By) }
+	isMeant := c.filter()
+	matches := func(r runs.Run) bool {
+		return isMeant(r) && maySee(r) && inState(r, c.req.Arg(0)) && c.requestedBy(r.By)
+	}
+	skipped := 0
 	err = c.Store.View(ctx, func(tx store.Tx) error {
-		err := runs.LatestSince(tx, c.req.Cluster, found.Since, read, func(r runs.Run) bool {
+		err := runs.LatestSince(tx, c.req.Cluster, list.Since, read, func(r runs.Run) bool {
 			if matches(r) {
-				found.Runs = append(found.Runs, r)
+				list.Runs = append(list.Runs, r)
 			} else {
-				most--
-				if most == 0 {
-					found.Cut = r.Asked
+				skipped++
+				if skipped == maxSkipped {
+					list.Cut = r.Asked
 				}
 			}
-			return len(found.Runs) < n && most > 0
+			return len(list.Runs) < limit && skipped < maxSkipped
 		})
-		if err == nil && c.req.Cluster != "" {
-			found.Runs, err = withGroupRuns(tx, found, read, matches, n, maxSearched)
+		if err != nil || c.req.Cluster == "" {
+			return err
 		}
 
+		list.Runs, err = withGroupRuns(tx, list, read, matches, limit, maxSearched)
 		return err
 	})
 
-	return found, err
+	return list, err
 }
 
-// inState reports whether a run matches one of RunStates. Every run matches "".
+// sinceFlag returns the time that --since names, or the zero time. It uses the time zone of the named cluster, of the first member of
+// the named group, or else of the first cluster in the config.
+func (c call) sinceFlag() (time.Time, error) {
+	if c.req.Flag("since") == "" {
+		return time.Time{}, nil
+	}
+
+	cluster, isNamed := c.Config.Cluster(c.req.Cluster)
+	if members, isGroup := c.Config.Group(c.req.Group); isGroup {
+		cluster = members[0]
+	} else if !isNamed && len(c.Config.Clusters) > 0 {
+		cluster = c.Config.Clusters[0]
+	}
+	return policy.FlagTime(c.req, "since", when.Since, cluster.Now())
+}
+
+// inState reports whether a run matches a word of RunStates. Every run matches "".
 func inState(r runs.Run, word string) bool {
 	switch word {
 	case "failed":
-		if slices.ContainsFunc(r.Members, func(m runs.Member) bool { return inState(runs.Run{State: m.State}, word) }) {
-			return false // The list has the member's run that has stopped this sequence.
+		for _, member := range r.Members {
+			if isFailure(runs.Run{State: member.State}) {
+				return false // The list already contains the member's run that stopped this sequence.
+			}
 		}
-		return r.State == runs.Failed && !r.Mistyped() || r.State == runs.Lost || r.State == runs.Unconfirmed
+		return isFailure(r)
 	case "waiting":
 		return !r.State.Final() && r.State != runs.Running
 	}
 	return word == "" || word == string(r.State)
 }
 
+// isFailure reports whether a run failed for another reason than a typing mistake, or has an outcome that is unknown or not confirmed.
+func isFailure(r runs.Run) bool {
+	if r.State == runs.Failed {
+		return !r.Mistyped()
+	}
+	return r.State == runs.Lost || r.State == runs.Unconfirmed
+}
+
 // requestedBy reports whether a requester matches the call's --by. Without that flag, everybody matches.
-func (c call) requestedBy(p runs.Principal) bool {
+func (c call) requestedBy(requester runs.Principal) bool {
 	switch name := c.req.Flag("by"); name {
+	case "":
+		return true
 	case "schedules":
-		return p.Source == runs.FromSchedule
+		return requester.Source == runs.FromSchedule
 	case "me":
-		return c.Rights.SamePerson(p, c.By)
+		return c.Rights.SamePerson(requester, c.By)
 	default:
-		return name == "" || name == p.ID || name == c.Rights.Account(p).ID || strings.EqualFold(name, p.Handle)
+		isID := name == requester.ID || name == c.Rights.Account(requester).ID
+		return isID || strings.EqualFold(name, requester.Handle)
 	}
 }
 
+// listRuns answers `runs` with a table of the newest runs that match the call and that the person may see.
 func (c call) listRuns(ctx context.Context) (reply.Answer, error) {
-	seen, err := c.clusters(ctx)
-	visible, unknown := c.Rights.Visible(ctx, c.By, access.AllClusters) // A run on a group may have members outside the filter.
-	if err != nil || unknown != nil && c.req.Cluster == "" {
-		return reply.Answer{}, cmp.Or(err, unknown)
-	}
-
-	if unknown != nil { // Another cluster's failed lookup doesn't hide the runs of this one.
-		visible = seen
-	}
-
-	shows := func(r runs.Run) bool { return c.Rights.ShowsRun(visible, r) }
-	found, err := c.findRuns(ctx, runs.Head, shows, maxRows, maxSearched)
+	meant, err := c.clusters(ctx)
 	if err != nil {
 		return reply.Answer{}, err
 	}
 
-	var says string
-	switch chosen := len(c.req.Args)+len(c.req.Flags) > 0; {
-	case len(found.Runs) == 0 && !found.Cut.IsZero():
-		says = "No recent run matches."
-	case chosen && len(found.Runs) == maxRows:
-		says = fmt.Sprintf("The last %d that match.", maxRows)
-	case chosen && len(found.Runs) == 0:
-		says = "No run matches."
-	case chosen:
-		says = "Found " + prose.Count(len(found.Runs), "run") + "."
-	case len(found.Runs) == 0:
-		says = "There are no runs on " + c.scope(seen) + " yet. To see what alsbot can do, type `help`."
-	default:
-		var all tally
-		all, err = c.tally(ctx, seen, shows)
-		says = all.String()
+	visible, err := c.Rights.Visible(ctx, c.By, access.AllClusters) // A run on a group may have members outside the filter.
+	if err != nil {
+		if c.req.Cluster == "" {
+			return reply.Answer{}, err
+		}
+		visible = meant // Another cluster's failed lookup doesn't hide the runs of the named cluster.
 	}
 
-	if !found.Since.IsZero() {
-		says += " Since " + when.Full(found.Since) + "."
-	}
-	if !found.Cut.IsZero() {
-		says += " For runs before " + when.Full(found.Cut) + ", name a cluster or use `alsbot runs` on the alsbot host."
-	}
-
-	if len(found.Runs) == 0 {
-		return reply.Answer{Text: says}, err
+	maySee := func(r runs.Run) bool { return c.Rights.ShowsRun(visible, r) }
+	list, err := c.findRuns(ctx, runs.Head, maySee, maxRows, maxSearched)
+	if err != nil {
+		return reply.Answer{}, err
 	}
 
-	t, unread := c.runTable(ctx, found.Runs)
-	ans := t.answer(says + " " + seeOneRun)
+	headline, err := c.runsHeadline(ctx, list, meant, maySee)
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	if len(list.Runs) == 0 {
+		return reply.Answer{Text: headline}, nil
+	}
+
+	t, err := c.runTable(ctx, list.Runs)
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	ans := t.answer(headline + " " + seeOneRun)
 	if c.By.Source == runs.FromSlack {
-		ans.Screen = append(runScreen(says, found.Runs, ans.Table), model.Line{Text: seeOneRun})
+		ans.Screen = append(runScreen(headline, list.Runs, ans.Table), model.Line{Text: seeOneRun})
+	}
+	return ans, nil
+}
+
+// runsHeadline returns the text above a list of runs. It says what a filtered search found, and otherwise counts the runs that need
+// attention on the clusters that the call means. maySee reports whether the person may see a run.
+func (c call) runsHeadline(ctx context.Context, list RunList, meant access.Clusters, maySee func(runs.Run) bool) (string, error) {
+	isFiltered := len(c.req.Args) > 0 || len(c.req.Flags) > 0
+
+	var headline string
+	switch {
+	case len(list.Runs) == 0 && !list.Cut.IsZero():
+		headline = "No recent run matches."
+	case isFiltered && len(list.Runs) == maxRows:
+		headline = fmt.Sprintf("The last %d that match.", maxRows)
+	case isFiltered && len(list.Runs) == 0:
+		headline = "No run matches."
+	case isFiltered:
+		headline = "Found " + prose.Count(len(list.Runs), "run") + "."
+	case len(list.Runs) == 0:
+		headline = "There are no runs on " + c.scope(meant) + " yet. To see what alsbot can do, type `help`."
+	default:
+		counts, err := c.tally(ctx, meant, maySee)
+		if err != nil {
+			return "", err
+		}
+		headline = counts.String()
 	}
 
-	return ans, errors.Join(err, unread)
+	if !list.Since.IsZero() {
+		headline += " Since " + when.Full(list.Since) + "."
+	}
+	if !list.Cut.IsZero() {
+		headline += " For runs before " + when.Full(list.Cut) + ", name a cluster or use `alsbot runs` on the alsbot host."
+	}
+	return headline, nil
 }
 
 const seeOneRun = "To see one, type `run ID`; for its output, `output ID`."
 
-// runScreen returns the rows of runTable for a phone. Each begins with the outcome and the command.
-func runScreen(headline string, list []runs.Run, table [][]string) []model.Line {
+// runScreen returns the lines that show a list of runs on a phone. Each line begins with the outcome and the command. rows contains the
+// cells that runTable made for the same list, with the heads.
+func runScreen(headline string, list []runs.Run, rows [][]string) []model.Line {
+	const (
+		stateColumn     = 1
+		requestedColumn = 2
+		byColumn        = 3
+		causeColumn     = 5
+	)
+
 	screen := []model.Line{{Text: headline}}
 	for i, r := range list {
-		const state, requested, by, cause = 1, 2, 3, 5
-		cells := table[1+i]
-		facts := []string{cells[state], cells[by], cells[requested], model.Code(r.ID)}
-		if len(cells) > cause && cells[cause] != "" {
-			facts[0] += ": " + cells[cause]
+		cells := rows[1+i]
+		facts := []string{cells[stateColumn], cells[byColumn], cells[requestedColumn], model.Code(r.ID)}
+		if len(cells) > causeColumn && cells[causeColumn] != "" {
+			facts[0] += ": " + cells[causeColumn]
 		}
 		// The icon is part of the head, because a row's own icon would also stand before the headline.
 		screen = append(screen, model.Line{Head: runview.Of(r).Icon + " " + r.Brief(), Text: strings.Join(facts, " · ")})
@@ -293,22 +362,22 @@ func runScreen(headline string, list []runs.Run, table [][]string) []model.Line 
 // maxCauseLength is how many characters of a failure's cause a list shows. A cause may begin with a long path.
 const maxCauseLength = 250
 
-// runTable lists runs. If one of them has failed, a last column has the first sentence of each cause.
+// runTable returns a table of runs. If one of them failed, a last column contains the first sentence of each failure's cause.
 func (c call) runTable(ctx context.Context, list []runs.Run) (*table, error) {
-	failed := func(r runs.Run) bool { return inState(r, "failed") }
+	hasFailed := func(r runs.Run) bool { return inState(r, "failed") }
 	heads := []string{"RUN", "STATE", "REQUESTED", "BY", "COMMAND"}
-	if slices.ContainsFunc(list, failed) {
+	if slices.ContainsFunc(list, hasFailed) {
 		heads = append(heads, "CAUSE")
 	}
 
 	t := newTable(heads...)
 	for _, r := range list {
 		cause := ""
-		if failed(r) {
+		if hasFailed(r) {
 			cause = r.Why()
 		}
 
-		if failed(r) && cause == "" { // The head of a large run lacks the cause.
+		if hasFailed(r) && cause == "" { // The head of a large run lacks the cause.
 			whole, _, err := c.Ledger.Load(ctx, r.ID)
 			if err != nil {
 				return t, err
@@ -325,10 +394,10 @@ func (c call) runTable(ctx context.Context, list []runs.Run) (*table, error) {
 	return t, nil
 }
 
-// stateOf returns a run's state in words. On the command line, programs read its name.
+// stateOf returns a run's state for a list. On the command line it is the stored name, because programs read it.
 func (c call) stateOf(r runs.Run) string {
 	switch {
-	case r.State == runs.Lost && r.Settled == nil:
+	case awaitsAcknowledgement(r):
 		return "lost, not acknowledged"
 	case c.By.Source != runs.FromSlack:
 		return string(r.State)

@@ -2,7 +2,6 @@ package builtin
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -51,7 +50,11 @@ var unmuteCommand = definition{reply: call.unmute, effect: model.Change, op: mod
 	Params:  []model.Param{{Name: "SUBJECT", Kind: model.KindSubject, Many: true, Help: "what was muted"}},
 }}
 
-const flagFor, flagUntil, flagUntilSolved = "for", "until", "until-solved"
+const (
+	flagFor         = "for"
+	flagUntil       = "until"
+	flagUntilSolved = "until-solved"
+)
 
 // longestUntilSolved limits a mute that ends with its problem.
 const longestUntilSolved = 14 * 24 * time.Hour
@@ -60,9 +63,9 @@ const longestUntilSolved = 14 * 24 * time.Hour
 type subject struct {
 	cluster, name string
 	kind          problem.Kind
-	// isHost is true for the absence of a plain host, and isPresent if the list has the problem now.
-	isHost, isPresent bool
-	now               time.Time // now is in the cluster's zone.
+	isHost        bool      // The subject is a plain host, and stands for the host's absence.
+	isPresent     bool      // The list of problems contains the subject now.
+	now           time.Time // now is in the cluster's time zone.
 }
 
 func (s subject) String() string {
@@ -72,25 +75,29 @@ func (s subject) String() string {
 	return s.name + " @" + s.cluster
 }
 
-// muteScope returns the clusters on which the person may mute. mayMuteOwn is true if those are all, as alsbot's own problems demand.
+// muteScope returns the clusters on which the person may mute. mayMuteOwn is true if the person may also mute the problems of alsbot
+// itself, which needs a call without a name from an operator of every cluster.
 func (c call) muteScope(ctx context.Context) (operated access.Clusters, mayMuteOwn bool, err error) {
 	operated, err = c.operated(ctx)
-	return operated, c.named() == "" && len(operated) == len(c.Config.Clusters), err
+	if err != nil {
+		return nil, false, err
+	}
+	return operated, c.named() == "" && len(operated) == len(c.Config.Clusters), nil
 }
 
+// mute answers `mute`. It mutes all subjects that the call names, or none.
 func (c call) mute(ctx context.Context) (reply.Answer, error) {
 	operated, mayMuteOwn, err := c.muteScope(ctx)
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	if last := len(c.req.Args) - 1; last > 0 && len(c.req.Flags) == 0 && model.CheckValue("", model.KindDuration, c.req.Args[last]) == nil {
-		meant := c.req
-		meant.Args = c.req.Args[:last]
-		return reply.Answer{}, &model.Refusal{Text: needsEnd, Next: exampleOf(meant, c.req.Args[last])}
+	if err := c.refuseBareDuration(); err != nil {
+		return reply.Answer{}, err
 	}
-	var said []string
+
+	var sentences []string
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
-		said = nil
+		sentences = nil
 		lists, err := c.listsOf(tx, operated)
 		if err != nil {
 			return err
@@ -100,32 +107,52 @@ func (c call) mute(ctx context.Context) (reply.Answer, error) {
 			return err
 		}
 
-		for _, s := range chosen {
-			sentence, err := c.muteOne(tx, s)
+		for _, muted := range chosen {
+			sentence, err := c.muteOne(tx, muted)
 			if err != nil {
 				return err
 			}
-			said = append(said, sentence)
+			sentences = append(sentences, sentence)
 		}
 		return nil
 	})
-	return reply.Answer{Text: model.IconKnown + " " + strings.Join(said, "\n")}, err
+	if err != nil {
+		return reply.Answer{}, err
+	}
+
+	return reply.Answer{Text: model.IconKnown + " " + strings.Join(sentences, "\n")}, nil
 }
 
-// muteOne mutes a subject, and says so.
+// refuseBareDuration refuses a call such as `mute web1 14d`, whose last word is a duration without --for. It suggests the right command.
+func (c call) refuseBareDuration() error {
+	last := len(c.req.Args) - 1
+	if last < 1 || len(c.req.Flags) > 0 {
+		return nil
+	}
+	isDuration := model.CheckValue("", model.KindDuration, c.req.Args[last]) == nil
+	if !isDuration {
+		return nil
+	}
+
+	meant := c.req
+	meant.Args = c.req.Args[:last]
+	return &model.Refusal{Text: needsEnd, Next: muteExample(meant, c.req.Args[last])}
+}
+
+// muteOne mutes a subject, records and posts the mute, and returns a sentence for the answer.
 func (c call) muteOne(tx store.Tx, s subject) (sentence string, err error) {
 	until, err := c.muteEnd(s)
 	if err != nil {
 		return "", err
 	}
 
-	m := problemstore.Mute{Until: until.UTC(), By: c.By.Name(), Kind: string(s.kind), EndsWhenSolved: c.req.Has(flagUntilSolved)}
-	if err := problemstore.PutMute(tx, s.cluster, s.name, m, s.now); err != nil {
+	mute := problemstore.Mute{Until: until.UTC(), By: c.By.Name(), Kind: string(s.kind), EndsWhenSolved: c.req.Has(flagUntilSolved)}
+	if err := problemstore.PutMute(tx, s.cluster, s.name, mute, s.now); err != nil {
 		return "", err
 	}
 
 	lasts := "until "
-	if m.EndsWhenSolved {
+	if mute.EndsWhenSolved {
 		lasts = "until it is solved, and at most until "
 	}
 	sentence = fmt.Sprintf("%s is muted %s%s.", s, lasts, when.Full(until.In(s.now.Location())))
@@ -135,100 +162,132 @@ func (c call) muteOne(tx store.Tx, s subject) (sentence string, err error) {
 	return sentence, c.noteMute(tx, "muted", s, lasts+prose.Written(until))
 }
 
-// mutable returns the subjects of some lists' problems, and their hosts.
-func mutable(lists []problem.List, withOwn bool) (all []subject) {
-	for _, l := range lists {
-		if l.Facts.Cluster == problemstore.Itself && !withOwn {
+// mutable returns the subjects that `mute` chooses from: the hosts of some lists of problems, and the subjects of their problems.
+// The problems of alsbot itself are included only if withOwn is true.
+func mutable(lists []problem.List, withOwn bool) (subjects []subject) {
+	for _, list := range lists {
+		cluster, now := list.Facts.Cluster, list.Facts.Now
+		if cluster == problemstore.Itself && !withOwn {
 			continue
 		}
 
-		at := map[string]int{}
-		for _, host := range l.Facts.Hosts {
-			at[host] = len(all)
-			all = append(all, subject{cluster: l.Facts.Cluster, name: host, kind: problem.HostDown, isHost: true, now: l.Facts.Now})
+		indexOf := map[string]int{} // the position in subjects, by name
+		for _, host := range list.Facts.Hosts {
+			indexOf[host] = len(subjects)
+			subjects = append(subjects, subject{cluster: cluster, name: host, kind: problem.HostDown, isHost: true, now: now})
 		}
 
-		for _, p := range l.All {
-			one := subject{cluster: l.Facts.Cluster, name: p.Subject, kind: p.Kind, isPresent: p.Kind != problem.IdleMute, now: l.Facts.Now}
-			if i, isListed := at[p.Subject]; isListed {
-				all[i].isPresent = all[i].isPresent || one.isPresent
-			} else if p.Level != problem.OnPlan && p.Level != problem.Chosen && p.Kind != problem.UnknownState {
-				at[p.Subject] = len(all)
-				all = append(all, one)
+		for _, p := range list.All {
+			isPresent := p.Kind != problem.IdleMute // An idle mute is listed although its subject has no problem.
+			if i, isListed := indexOf[p.Subject]; isListed {
+				subjects[i].isPresent = subjects[i].isPresent || isPresent
+				continue
+			}
+
+			isIntended := p.Level == problem.OnPlan || p.Level == problem.Chosen
+			if !isIntended && p.Kind != problem.UnknownState {
+				indexOf[p.Subject] = len(subjects)
+				subjects = append(subjects, subject{cluster: cluster, name: p.Subject, kind: p.Kind, isPresent: isPresent, now: now})
 			}
 		}
 	}
-	return all
+	return subjects
 }
 
 const needsEnd = "Nothing changed: a mute needs either --for or --until, or else --until-solved"
 
-func exampleOf(mute model.Request, lasts string) model.Advice {
-	mute.Flags = map[string][]string{flagFor: {lasts}}
+// muteExample returns the advice to type a mute again, with a duration as --for and no other flag.
+func muteExample(mute model.Request, duration string) model.Advice {
+	mute.Flags = map[string][]string{flagFor: {duration}}
 	return model.Advise("Type, for example, %s", model.Typed(mute.Command()))
 }
 
-// muteEnd reads --for, --until or --until-solved.
+// muteEnd returns when the mute of a subject ends, from --for, --until or --until-solved. It refuses a subject that can't be muted, and
+// an end that is past or more than a year away.
 func (c call) muteEnd(s subject) (until time.Time, err error) {
-	again := exampleOf(c.req, "14d")
-	ends := slices.DeleteFunc([]string{flagFor, flagUntil, flagUntilSolved}, func(flag string) bool { return !c.req.Has(flag) })
+	example := muteExample(c.req, "14d")
+	endFlags := 0
+	for _, flag := range []string{flagFor, flagUntil, flagUntilSolved} {
+		if c.req.Has(flag) {
+			endFlags++
+		}
+	}
 
 	switch {
 	case !s.kind.CanBeMuted():
 		return until, &model.Refusal{Text: "Nothing changed: " + model.Code(s.name) + " can't be muted, because only a person can end it",
 			Next: model.Advise("To see the next step, type %s", model.Typed("problems"))}
-	case len(ends) != 1:
-		return until, &model.Refusal{Text: needsEnd, Next: again}
+	case endFlags != 1:
+		return until, &model.Refusal{Text: needsEnd, Next: example}
 	case c.req.Has(flagUntilSolved) && !s.isPresent:
-		return until, &model.Refusal{Text: "Nothing changed: " + model.Code(s.name) + " has no problem now, so none can be solved", Next: again}
+		return until, &model.Refusal{Text: "Nothing changed: " + model.Code(s.name) + " has no problem now, so none can be solved",
+			Next: example}
+	}
+
+	switch {
 	case c.req.Has(flagUntilSolved):
 		until = s.now.Add(longestUntilSolved).Truncate(time.Minute)
 	case c.req.Has(flagUntil):
-		until, err = policy.FlagTime(c.req, flagUntil, when.End, s.now)
+		if until, err = policy.FlagTime(c.req, flagUntil, when.End, s.now); err != nil {
+			return until, err
+		}
 	default:
-		lasts, _ := span.ParseDuration(c.req.Flag(flagFor)) // The parser has checked it.
-		until = s.now.Add(lasts).Truncate(time.Minute)
+		duration, _ := span.ParseDuration(c.req.Flag(flagFor)) // The parser has checked it.
+		until = s.now.Add(duration).Truncate(time.Minute)
 	}
-	switch {
-	case err != nil:
-	case !until.After(s.now):
-		err = &model.Refusal{Text: "Nothing changed: that mute would have ended already", Next: again}
-	case until.After(s.now.AddDate(1, 0, 1)):
-		err = &model.Refusal{Text: "Nothing changed: a mute lasts a year at most", Next: again}
+
+	if !until.After(s.now) {
+		return until, &model.Refusal{Text: "Nothing changed: that mute would have ended already", Next: example}
 	}
-	return until, err
+	if until.After(s.now.AddDate(1, 0, 1)) {
+		return until, &model.Refusal{Text: "Nothing changed: a mute lasts a year at most", Next: example}
+	}
+	return until, nil
 }
 
-// choose returns the subjects that the call names. A word is a whole subject, or else a part of only one. what names the choices.
-func (c call) choose(all []subject, what string) (chosen []subject, err error) {
+// choose returns the subjects that the call's words name. It refuses a word that fits no subject or several. noun is what the refusal
+// calls a subject, such as "mute".
+func (c call) choose(subjects []subject, noun string) (chosen []subject, err error) {
 	for _, word := range prose.Unique(c.req.Args) {
-		fitting := slices.DeleteFunc(slices.Clone(all), func(s subject) bool { return s.name != word })
-		if len(fitting) == 0 {
-			fitting = slices.DeleteFunc(slices.Clone(all), func(s subject) bool {
-				return !strings.Contains(":"+strings.ToLower(s.name)+":", ":"+strings.ToLower(word)+":")
-			})
-		}
-
+		fitting := subjectsFitting(subjects, word)
 		switch {
 		case len(fitting) == 1:
 			chosen = append(chosen, fitting[0])
 		case len(fitting) > 1:
 			return nil, &model.Refusal{Text: fmt.Sprintf("Nothing changed: %s fits %d subjects", model.Code(word), len(fitting)),
 				Next: model.Advise("Type one of: %s", c.choices(fitting))}
-		case len(all) == 0:
-			return nil, &model.Refusal{Text: "Nothing changed: there is no " + what + " on the clusters that you operate",
+		case len(subjects) == 0:
+			return nil, &model.Refusal{Text: "Nothing changed: there is no " + noun + " on the clusters that you operate",
 				Next: model.Advise("To see the problems, type %s", model.Typed("problems"))}
 		default:
-			slices.SortStableFunc(all, func(a, b subject) int { return rankOf(a) - rankOf(b) })
-			return nil, &model.Refusal{Text: "Nothing changed: there is no " + what + " " + model.Code(word) + " on the clusters that you operate",
-				Next: model.Advise("Type one of: %s", c.choices(all))}
+			slices.SortStableFunc(subjects, func(a, b subject) int { return rankOf(a) - rankOf(b) })
+			return nil, &model.Refusal{Text: "Nothing changed: there is no " + noun + " " + model.Code(word) + " on the clusters that you operate",
+				Next: model.Advise("Type one of: %s", c.choices(subjects))}
 		}
 	}
 
 	return chosen, nil
 }
 
-// rankOf puts the problems before the hosts, of which there may be many.
+// subjectsFitting returns the subjects whose name is word. If there are none, it returns those whose name contains word as a whole part
+// between colons, in upper or lower case.
+func subjectsFitting(subjects []subject, word string) []subject {
+	var exact, partial []subject
+	for _, s := range subjects {
+		if s.name == word {
+			exact = append(exact, s)
+		} else if strings.Contains(":"+strings.ToLower(s.name)+":", ":"+strings.ToLower(word)+":") {
+			partial = append(partial, s)
+		}
+	}
+
+	if len(exact) > 0 {
+		return exact
+	}
+	return partial
+}
+
+// rankOf returns the sort key that puts problems before hosts, of which there may be many.
 func rankOf(s subject) int {
 	if s.isHost {
 		return 1
@@ -237,74 +296,91 @@ func rankOf(s subject) int {
 }
 
 // choices returns the call's command for each of some subjects.
-func (c call) choices(all []subject) (commands []model.Typed) {
-	for _, s := range all {
-		one := c.req
-		one.Args = []string{s.name}
-		one.Cluster = s.cluster
-		one.Group = ""
-		commands = append(commands, model.Typed(one.Command()))
+func (c call) choices(subjects []subject) (commands []model.Typed) {
+	for _, s := range subjects {
+		req := c.req
+		req.Args = []string{s.name}
+		req.Cluster = s.cluster
+		req.Group = ""
+		commands = append(commands, model.Typed(req.Command()))
 	}
 	return commands
 }
 
-// noteMute writes the audit log, and tells the channel, because a mute silences it for everybody.
+// noteMute writes a mute or its end to the audit log. It also posts it in the cluster's channel, because a mute silences that channel
+// for everybody. action is "muted" or "unmuted", and until describes when the mute ends, or is "".
 func (c call) noteMute(tx store.Tx, action string, s subject, until string) error {
 	detail := strings.TrimSpace(s.name + " " + until)
 	if c.req.Reason != "" {
 		detail += ": " + c.req.Reason
 	}
+	if err := auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: s.cluster, Detail: detail}); err != nil {
+		return err
+	}
 
-	err := auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: s.cluster, Detail: detail})
-	row := runs.Outgoing{Kind: runs.PostChannel, Cluster: s.cluster, Solved: true,
+	message := runs.Outgoing{Kind: runs.PostChannel, Cluster: s.cluster, Solved: true,
 		Text: strings.TrimSpace(fmt.Sprintf("%s %s has %s %s %s", model.IconKnown, c.By.Name(), action, s, until)) + "."}
-	if in, _ := c.Config.Cluster(s.cluster); in.Channel != "" {
-		return errors.Join(err, runs.Post(tx, row))
+	if cluster, _ := c.Config.Cluster(s.cluster); cluster.Channel != "" {
+		return runs.Post(tx, message)
 	}
 	if s.cluster == problemstore.Itself {
-		return errors.Join(err, announce.Everywhere(tx, c.Config, row))
+		return announce.Everywhere(tx, c.Config, message)
 	}
-
-	return err
+	return nil
 }
 
+// unmute answers `unmute`. It ends all mutes that the call names, or none.
 func (c call) unmute(ctx context.Context) (reply.Answer, error) {
 	operated, mayMuteOwn, err := c.muteScope(ctx)
 	if err != nil {
 		return reply.Answer{}, err
 	}
 
-	var clusters []string
-	for _, one := range operated {
-		clusters = append(clusters, one.Name)
-	}
-
+	clusters := namesOf(operated)
 	if mayMuteOwn {
 		clusters = append(clusters, problemstore.Itself)
 	}
 
-	var said []string
-	err = c.Store.Update(ctx, func(tx store.Tx) (err error) {
-		said = nil
-		var muted []subject
-		for _, cluster := range clusters {
-			mutes, unread := problemstore.Mutes(tx, cluster, time.Now())
-			if unread != nil {
-				return unread
-			}
-			for _, name := range slices.Sorted(maps.Keys(mutes)) {
-				muted = append(muted, subject{cluster: cluster, name: name})
-			}
+	var sentences []string
+	err = c.Store.Update(ctx, func(tx store.Tx) error {
+		sentences = nil
+		muted, err := mutedSubjects(tx, clusters)
+		if err != nil {
+			return err
 		}
-
 		chosen, err := c.choose(muted, "mute")
-		for _, s := range chosen {
-			said = append(said, s.String()+" is no longer muted.")
-			err = errors.Join(err, problemstore.DeleteMute(tx, s.cluster, s.name), c.noteMute(tx, "unmuted", s, ""))
+		if err != nil {
+			return err
 		}
 
-		return err
+		for _, s := range chosen {
+			if err := problemstore.DeleteMute(tx, s.cluster, s.name); err != nil {
+				return err
+			}
+			if err := c.noteMute(tx, "unmuted", s, ""); err != nil {
+				return err
+			}
+			sentences = append(sentences, s.String()+" is no longer muted.")
+		}
+		return nil
 	})
+	if err != nil {
+		return reply.Answer{}, err
+	}
 
-	return reply.Answer{Text: strings.Join(said, "\n")}, err
+	return reply.Answer{Text: strings.Join(sentences, "\n")}, nil
+}
+
+// mutedSubjects returns the subjects that are muted on some clusters now. Only their cluster and their name are set.
+func mutedSubjects(tx store.Tx, clusters []string) (muted []subject, err error) {
+	for _, cluster := range clusters {
+		mutes, err := problemstore.Mutes(tx, cluster, time.Now())
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range slices.Sorted(maps.Keys(mutes)) {
+			muted = append(muted, subject{cluster: cluster, name: name})
+		}
+	}
+	return muted, nil
 }

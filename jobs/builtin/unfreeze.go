@@ -79,7 +79,7 @@ func (c call) nothingToEnd(tx store.Tx, meant access.Clusters) ([]string, error)
 	case len(lines) > 0:
 		return slices.Concat([]string{"Nothing changed: the freeze belongs to another cluster with the same machines."}, lines), err
 	case len(meant) < len(c.Config.Clusters):
-		return []string{"Nothing is frozen on " + c.part(namesOf(meant)) + "."}, err
+		return []string{"Nothing is frozen on " + c.namePart(namesOf(meant)) + "."}, err
 	}
 	return []string{"Nothing is frozen."}, err
 }
@@ -168,29 +168,29 @@ func (c call) endFreezes(tx store.Tx, on access.Clusters) (said []string, err er
 			err = errors.Join(err, report.EndFreeze(tx, in.Name, f))
 		}
 		if len(named) > 0 {
-			all = append(all, freezeChanges{in: in, freezes: named})
+			all = append(all, freezeChanges{cluster: in, freezes: named})
 		}
 	}
 
 	for i, n := range all { // Names for the same core share their freezes, so what still holds is known only now.
 		var lines []string
 		for _, f := range n.freezes {
-			lines = append(lines, fmt.Sprintf("%s has ended the freeze of @%s %s.", c.By.Name(), n.in.Name, freezeWords(f)))
+			lines = append(lines, fmt.Sprintf("%s has ended the freeze of @%s %s.", c.By.Name(), n.cluster.Name, identifyFreeze(f)))
 		}
 
-		others, unread := c.freezesOn(tx, n.in)
+		others, unread := c.freezesOn(tx, n.cluster)
 		err = errors.Join(err, unread)
 		if len(others) > 0 {
-			lines = append(lines, stillUntil(n.in.Name, others[0]))
+			lines = append(lines, stillUntil(n.cluster.Name, others[0]))
 		}
 
-		all[i].says = strings.Join(lines, "\n")
+		all[i].text = strings.Join(lines, "\n")
 		all[i].others = others
 	}
 
 	var sum func([]freezeChanges) string
-	if c.sumsUp(on) {
-		sum = c.sumOfUnfreeze
+	if c.needsSummary(on) {
+		sum = c.summarizeUnfreeze
 	}
 
 	said, untold := c.announce(tx, "unfrozen", all, sum)
@@ -262,7 +262,7 @@ func (c call) chooseFreeze(found []spreadFreeze) reply.Answer {
 		if !f.Backups {
 			backups = " It stops backups."
 		}
-		ans.Text += fmt.Sprintf("\n%d. %s: %s.%s", i+1, c.part(namesOf(f.on)), f.Freeze, backups)
+		ans.Text += fmt.Sprintf("\n%d. %s: %s.%s", i+1, c.namePart(namesOf(f.on)), f.Freeze, backups)
 		req := model.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Group: c.req.Group}
 		if len(f.on) == 1 {
 			req.Cluster = f.on[0].Name
