@@ -15,56 +15,83 @@ const (
 	KindListed ValueKind = "listed"
 )
 
-// For returns the operations that a kind of cluster has, with the grammar and the help of that kind. alsbot's own commands belong
-// to every kind. The caller must not change the result.
+// For returns the operations that are available on a kind of cluster, with the grammar and the help of that kind. alsbot's own commands
+// belong to every kind. The result may be c itself, so the caller must not change it.
 func (c Catalogue) For(kind ClusterKind) Catalogue {
-	lacks := func(op Operation) bool { return !op.AvailableOn(kind) }
-	if kind == HostsCluster && c.IsForHosts() {
+	if kind == HostsCluster {
+		return c.forHosts()
+	}
+
+	isUnavailable := func(op Operation) bool { return !op.AvailableOn(kind) }
+	if !slices.ContainsFunc(c, isUnavailable) {
 		return c
 	}
-	if kind != HostsCluster && !slices.ContainsFunc(c, lacks) {
+	return c.availableOn(kind)
+}
+
+// availableOn returns a new catalogue with the operations that are available on a kind of cluster.
+func (c Catalogue) availableOn(kind ClusterKind) Catalogue {
+	available := make(Catalogue, 0, len(c))
+	for _, op := range c {
+		if op.AvailableOn(kind) {
+			available = append(available, op)
+		}
+	}
+	return available
+}
+
+// forHosts returns the operations that are available on plain hosts, each in its form for plain hosts.
+func (c Catalogue) forHosts() Catalogue {
+	if c.IsForHosts() {
 		return c
 	}
 
-	own := slices.DeleteFunc(slices.Clone(c), lacks)
-	if kind != HostsCluster {
-		return own
-	}
+	forms := c.availableOn(HostsCluster)
+	for i, op := range forms {
+		forms[i] = op.forHosts()
+		if op.Definition != "" { // No command of alsbot leads to a procedure.
+			continue
+		}
 
-	for i, op := range own {
-		own[i] = op.forHosts()
+		// Whoever types a command whose HostsCommand is this operation is led to this operation.
 		for _, other := range c {
-			if other.HostsCommand == op.Name && op.Definition == "" { // No command of alsbot leads to a procedure.
-				own[i].Shell = append(slices.Clip(own[i].Shell), other.Name)
+			if other.HostsCommand == op.Name {
+				forms[i].Shell = append(slices.Clip(forms[i].Shell), other.Name)
 			}
 		}
 	}
 
-	return own
+	return forms
 }
 
-// WithoutSources returns a catalogue in which plain hosts lack the operations that need backup.sources.
+// WithoutSources returns a catalogue in which plain hosts lack the operations that need backup.sources. ALS keeps its forms of them.
 func (c Catalogue) WithoutSources() Catalogue {
-	if !slices.ContainsFunc(c, func(op Operation) bool { return op.NeedsSources && op.Kinds != OnALS }) {
+	needsSourcesOnHosts := func(op Operation) bool { return op.NeedsSources && op.Kinds != OnALS }
+	if !slices.ContainsFunc(c, needsSourcesOnHosts) {
 		return c
 	}
-	c = slices.DeleteFunc(slices.Clone(c), func(op Operation) bool { return op.NeedsSources && op.Kinds == OnHosts })
-	for i := range c {
-		if c[i].NeedsSources {
-			c[i].Kinds = OnALS
+
+	remaining := make(Catalogue, 0, len(c))
+	for _, op := range c {
+		if op.NeedsSources {
+			if op.Kinds == OnHosts {
+				continue
+			}
+			op.Kinds = OnALS
 		}
+		remaining = append(remaining, op)
 	}
-	return c
+	return remaining
 }
 
-// OnHostsAs returns an operation whose name stands for another command on plain hosts.
+// OnHostsAs returns op with its HostsCommand set: on plain hosts, the name of op stands for that command.
 func OnHostsAs(command string, op Operation) Operation {
 	op.HostsCommand = command
 	return op
 }
 
 // Both returns the catalogue's entry for a command that differs between the kinds of cluster. The entry has the fields of onALS, and
-// OnKind returns onHosts for plain hosts. Who may use the command where, and under which alias, is set in the entry for both.
+// OnKind returns onHosts for plain hosts. The entry's Alias, Clusters, Who and common flags apply to both forms.
 func Both(onALS, onHosts Operation) Operation {
 	onHosts.Kinds = OnHosts
 	entry := onALS
@@ -75,7 +102,8 @@ func Both(onALS, onHosts Operation) Operation {
 		form.Alias = op.Alias
 		form.Clusters = op.Clusters
 		form.Who = op.Who
-		if slices.ContainsFunc(op.Flags, func(f Flag) bool { return f.Common }) {
+		hasCommonFlags := slices.ContainsFunc(op.Flags, func(f Flag) bool { return f.Common })
+		if hasCommonFlags {
 			form = form.WithCommonFlags()
 		}
 		*op = form
@@ -84,7 +112,7 @@ func Both(onALS, onHosts Operation) Operation {
 	return entry
 }
 
-// OnKind returns an operation as a kind of cluster has it.
+// OnKind returns the form of the operation for a kind of cluster.
 func (op Operation) OnKind(kind ClusterKind) Operation {
 	if kind == HostsCluster && op.Kinds == OnBoth {
 		return op.forHosts()
@@ -92,7 +120,7 @@ func (op Operation) OnKind(kind ClusterKind) Operation {
 	return op
 }
 
-// IsForHosts reports whether For has made the catalogue for plain hosts.
+// IsForHosts reports whether the catalogue is a result of For(HostsCluster).
 func (c Catalogue) IsForHosts() bool {
 	// For marks every operation as OnHosts, even alsbot's own commands, which otherwise never have that mark.
 	return slices.ContainsFunc(c, func(op Operation) bool { return op.Family == FamilyBuiltin && op.Kinds == OnHosts })
@@ -103,8 +131,8 @@ func (op Operation) AvailableOn(kind ClusterKind) bool {
 	return op.Family == FamilyBuiltin || op.Kinds.Has(kind)
 }
 
-// forHosts returns the operation as plain hosts have it. If it has one form for both kinds of cluster, its --node then takes a
-// host's name.
+// forHosts returns the form of the operation for plain hosts. If the operation has one form for both kinds of cluster, its --node then
+// takes a host's name instead of an address.
 func (op Operation) forHosts() Operation {
 	op.Kinds = OnHosts
 	op.Flags = slices.Clone(op.Flags)
@@ -133,20 +161,19 @@ func HostsFlags() []Flag {
 // RolePrefix makes a word of a list of hosts stand for all hosts with a role.
 const RolePrefix = "role:"
 
-// checkHosts accepts a list of hosts and roles.
+// checkHosts returns a refusal unless list consists of host names and role:NAME, with commas between them. name labels the value.
 func checkHosts(name, list string) error {
 	for word := range strings.SplitSeq(list, ",") {
-		role, isRole := strings.CutPrefix(word, RolePrefix)
-		var err error
-		switch {
-		case role == "":
-			err = Refuse(Advise("Type %s.", KindHosts.Describe()), "%s lacks a name: %q", name, list)
-		case isRole:
-			err = CheckForm(name, KindHostRole, role)
-		default:
-			err = CheckForm(name, KindHost, word)
+		value, isRole := strings.CutPrefix(word, RolePrefix)
+		if value == "" {
+			return Refuse(Advise("Type %s.", KindHosts.Describe()), "%s lacks a name: %q", name, list)
 		}
-		if err != nil {
+
+		kind := KindHost
+		if isRole {
+			kind = KindHostRole
+		}
+		if err := CheckForm(name, kind, value); err != nil {
 			return err
 		}
 	}

@@ -2,7 +2,7 @@ package model
 
 import "strings"
 
-// WarnUntilFixed adds a warning that lasts until a person acts to a verdict whose summary is already written.
+// WarnUntilFixed appends a warning to the verdict's finished summary. The daily report repeats the warning until a person acts.
 func (v *Verdict) WarnUntilFixed(f Finding) {
 	v.Lasting = strings.TrimSuffix(f.Text, ".") + "."
 	v.Summary += " " + v.Lasting

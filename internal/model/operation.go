@@ -7,7 +7,7 @@
 // digest has, so that approvals survive an upgrade. A person has seen only the warnings of a request's first plan: see IsSeen.
 //
 // Operation.Kinds says on which kinds of cluster a command exists, and Node.Name returns a plain host's name or an ALS node's address.
-// Each kind has its own form of an operation. A form is a whole value, and inherits nothing. The planner's OperationOf chooses the form,
+// Each kind has its own form of an operation. A form is a whole value, and inherits nothing. policy.Rules.OperationOf chooses the form,
 // so no operation begins by asking for the kind.
 package model
 
@@ -58,7 +58,7 @@ const (
 	KindRun     ValueKind = "run"     // the ID of a run, which is checked as a name
 	KindSeconds ValueKind = "seconds" // a whole number, at most six digits
 	KindPerson  ValueKind = "person"  // a name or a mention
-	KindTime    ValueKind = "time"    // as package when reads it
+	KindTime    ValueKind = "time"    // a time in a form that package when parses
 	KindWords   ValueKind = "words"   // the rest of the line: a command
 
 	KindSubject      ValueKind = "subject"        // the subject of a problem, or a part of it
@@ -67,16 +67,16 @@ const (
 	KindPackageOrCVE ValueKind = "package or CVE" // as KindPackage, or an ID such as CVE-2026-1234
 )
 
-// Named says what an argument names, so that a form can offer what there is.
+// Named says what kind of thing an argument names, so that a form can offer the existing ones.
 type Named string
 
-// What arguments name besides nodes and roles, which their kinds say.
+// The things that arguments name. Nodes and roles need no entry, because their ValueKind identifies them.
 const (
 	NamesPatch    Named = "patch" // a patch that is not installed
 	NamesBackup   Named = "backup"
 	NamesRun      Named = "run"
 	NamesOpenRun  Named = "open run" // a run that hasn't ended
-	NamesUpdate   Named = "update"   // a run of `os patch` that has installed packages
+	NamesUpdate   Named = "update"   // a run of `os patch` that installed packages
 	NamesSchedule Named = "schedule"
 	NamesCluster  Named = "cluster"
 )
@@ -89,7 +89,7 @@ type Param struct {
 	Optional bool
 	Many     bool // takes all remaining words; only the last parameter may
 	Help     string
-	// OneOf lists the values that are accepted; none stands for all of the kind.
+	// OneOf lists the values that are accepted. If it is empty, every value of the kind is accepted.
 	OneOf []string
 	// Pattern is a regular expression that the whole value has to match; "" is none.
 	Pattern string
@@ -110,13 +110,13 @@ type Flag struct {
 	// of the flags.
 	Group string
 	Help  string
-	// Label is what a form calls it; "" if its name, or the help of a switch, will do.
+	// Label is what a form calls the flag; "" if the flag's name, or the help of a switch, is enough.
 	Label string
-	// Common is true of a flag that every change takes. It says how the run starts, not what it does.
+	// Common is true for a flag that every change takes. Such a flag says how the run starts, not what it does.
 	Common bool
-	// IsDefault is true of a switch that only says what happens without it. Forms leave it out.
+	// IsDefault is true for a switch that only states the default. Forms leave it out.
 	IsDefault bool
-	// Since is the first Stackato whose kato has the flag; "" if all have it.
+	// Since is the first version of Stackato whose kato supports the flag; "" if all versions do.
 	Since string
 }
 
@@ -130,21 +130,21 @@ type Flag struct {
 //
 //	one kato command that reads   Plan: probe.PlanKatoRead, Judge: probe.JudgeAnswer
 //	one read on every node        Plan: probe.PlanOnEveryNode, Judge: probe.JudgeEveryNode
-//	a change to a wanted state    Judge: judge.ByDesiredState, with a Plan that calls judge.SetDesiredState
+//	a change to a desired state   Judge: judge.ByDesiredState, with a Plan that calls judge.SetDesiredState
 //	a list of commands            Checks: procedure.Checks, Plan: procedure.Plan, Judge: procedure.Judge
 type Operation struct {
 	Name string // the words to type, e.g. "patch install"
 	Also string // other words that people type for it, separated by blanks
 	// Alias is one word that stands for Name; "" if there is none.
 	Alias string
-	// Shell has the command lines of a node that do the same, where more than "kato" is in front of Name.
+	// Shell contains the command lines on a node that do the same, where more than "kato" is in front of Name.
 	Shell   []string
 	Family  string // its heading in help
 	Summary string // one sentence, lower case, no full stop
 	Detail  string // what people should know before using it; may be empty
 	Asks    string // what approvers are asked, with the placeholders of Question; "" is the command
-	Loses   string // what approvers have to know first if that isn't which roles stop
-	Proof   string // what has to be seen after a run so that it has worked, one or more sentences; "" for reads
+	Loses   string // what approvers have to know first, if that is not which roles stop
+	Proof   string // what has to be true after a successful run, in one or more sentences; "" for reads
 	Example string // one whole command
 	Params  []Param
 	Flags   []Flag
@@ -154,23 +154,22 @@ type Operation struct {
 	// AdaptToHosts turns a copy of the operation into its form for plain hosts. The function Both sets it.
 	// It is nil if the two kinds of cluster share one form.
 	AdaptToHosts func(*Operation)
-	// HostsCommand names the operation that this one's name stands for on plain hosts; "" if there is none.
+	// HostsCommand names the operation that this operation's name stands for on plain hosts; "" if there is none.
 	HostsCommand string
 	// NeedsSources is true if plain hosts have the operation only with backup.sources.
 	NeedsSources bool
-	// Clusters are the only ones that have the operation; none stands for all.
+	// Clusters lists the only clusters on which the operation is available. If it is empty, the operation is available on all.
 	Clusters []string
-	// Who has the Slack IDs of the people and user groups who may request it, if their
-	// access allows it at all; none stands for everyone.
+	// Who contains the Slack IDs of the people and user groups who may request the operation, if their access allows it at all.
+	// If it is empty, everyone may.
 	Who []string
 	// Definition identifies what the config says of a procedure; "" for alsbot's own
 	// operations.
 	Definition string
 	// Effect returns the effect of a request. Flags may change it.
 	Effect func(Request) Effect
-	// Changes lists what a run of the operation may have changed, unless its
-	// effect is Read, besides the roles that its effect tells. What monitoring knew
-	// of it before is then out of date.
+	// Changes lists what a run of the operation may change, besides the roles that its effect implies. What monitoring knew about
+	// those subjects is then out of date. Changes doesn't apply to a run whose effect is Read.
 	Changes []Subject
 	// Listing is the operation's line in the overview of help. Procedures have none.
 	Listing HelpListing
@@ -183,7 +182,7 @@ type Operation struct {
 	PostsOnlyChanges bool
 	// Purpose is what the operation does with backups; "" if it isn't about any.
 	Purpose Purpose
-	// Restores names the export whose archives have all that this import needs, although they don't cover the cluster.
+	// Restores names the export whose archives contain all that this import needs, although they don't cover the cluster.
 	Restores string
 
 	// Builtin is true for the commands of alsbot itself (help, runs, cancel, …).
@@ -200,14 +199,13 @@ type Operation struct {
 	// asks. It then needs an operator even if it only reads, and cannot be
 	// scheduled.
 	Private bool
-	// Confidential is true for a read whose answer may have secrets that no mask knows. It needs an operator or an approver.
+	// Confidential is true for a read whose answer may contain secrets that can't be masked. It needs an operator or an approver.
 	Confidential bool
-	// Leaves reports whether the checks of a request leave the cluster, for a
-	// machine that the request names; nil stands for no. Such a request needs an
-	// operator even if it only runs the checks.
+	// Leaves reports whether the checks of a request connect to a machine outside the cluster, which the request names; nil stands
+	// for no. Such a request needs an operator even if it only runs the checks.
 	Leaves func(Request) bool
 	// Survey is true if Checks and Plan need the cluster's generation and nodes.
-	// Without it Cluster has only what the config says.
+	// Without it, Cluster contains only what the config says.
 	Survey bool
 	// Archives is true if Checks and Plan need the cluster's archives and last
 	// good backup in History.
@@ -215,26 +213,22 @@ type Operation struct {
 	// Relies is true if only the last verified backup can undo the operation, or if the operation reports that backup.
 	// alsbot then checks that History.Backup still exists.
 	Relies bool
-	// AnyCluster is true if the archive that a request names may be that of
-	// another cluster. History.Archives then has it, if the person is an operator
-	// there too.
+	// AnyCluster is true if the archive that a request names may belong to another cluster. History.Archives then contains the
+	// archive, if the person is an operator there too.
 	AnyCluster bool
 	// Holds says why a run must not continue after a step that ended with status 0. It gets the results of the steps and
-	// of probe.RoleProbes. waits is true if the obstacle may soon go away. A nil Holds never stops a run.
+	// of probe.RoleProbes. waits is true if the blocker may soon go away. A nil Holds never stops a run.
 	Holds func(c Cluster, p Plan, after Step, rs Results) (why string, waits bool)
-	// Scratch is true for an operation that runs only on a scratch cluster. What
-	// it destroys there is worth nothing, so it needs no approval and can be
-	// scheduled. History.Archives also has the last good backup of every other
-	// cluster of which the person is an operator.
+	// Scratch is true for an operation that runs only on a scratch cluster. What it destroys there is worth nothing, so it needs no
+	// approval and can be scheduled. History.Archives then also contains the last good backup of every other cluster of which the
+	// person is an operator.
 	Scratch bool
-	// Wide is true for an operation that takes the whole cluster unless the request
-	// names a role or a node.
+	// Wide is true for an operation that affects the whole cluster unless the request names a role or a node.
 	Wide bool
-	// Resumes is true for an operation that brings service back. It may start late, and after another run has failed.
+	// Resumes is true for an operation that brings service back. It may start late, and after another run failed.
 	Resumes bool
-	// Aside is true for an operation that leaves the cluster as it is, although it
-	// changes something. It and the changes of the cluster don't wait for each
-	// other.
+	// Aside is true for an operation that changes something, but leaves the cluster as it is. Its runs and the runs that change the
+	// cluster don't wait for each other.
 	Aside bool
 	// Earlier is true if the operation needs the cluster's earlier archives in
 	// History, to compare a new one with.
@@ -242,9 +236,8 @@ type Operation struct {
 	// Agent is true if the operation needs the cluster's Agent.
 	Agent bool
 
-	// Shows returns the commands, without the cluster, that show people what
-	// this request has changed; nil stands for `status`. alsbot names them when
-	// a run's outcome is unknown.
+	// Shows returns the commands, without the cluster, that show people what a request changed; nil stands for `status`.
+	// alsbot suggests them when a run's outcome is unknown.
 	Shows func(Request) []string
 
 	// LeavesPartialChange reports whether an interrupted step may leave the cluster half changed; nil stands for yes.
@@ -263,7 +256,7 @@ type Operation struct {
 	Checks func(Request, Cluster) ([]Step, error)
 	// Changelogs says which changelogs Plan and Judge need in History, after some results; nil stands for none.
 	Changelogs func(Request, Cluster, Results) changelog.Needs
-	// Rechecks returns the checks that have to run again, now that History has those changelogs; nil stands for none.
+	// Rechecks returns the checks that have to run again once History contains those changelogs; nil stands for none.
 	Rechecks func(Request, Cluster, Results) []Step
 	// Plan turns the request and the results of Checks into steps, facts and
 	// findings. For the same state of the cluster it returns the same digest. An
@@ -275,15 +268,14 @@ type Operation struct {
 	Judge func(Request, Cluster, Plan, Results) Verdict
 }
 
-// FamilyBuiltin is the family of alsbot's own commands. They are answered from
-// the store and run nothing on a node. Package grammar has the two that the
-// parser itself knows; package jobs has the others, with their answers.
+// FamilyBuiltin is the family of alsbot's own commands. They are answered from the store and run nothing on a node. Package grammar
+// defines the two that the parser itself knows; package jobs defines the others, with their answers.
 const FamilyBuiltin = "alsbot"
 
 // FamilyProcedures is the family of the operations that the config defines.
 const FamilyProcedures = "procedures"
 
-// FixedShows returns the Shows of an operation whose request does not matter.
+// FixedShows returns an Operation.Shows that gives the same commands for every request.
 func FixedShows(commands ...string) func(Request) []string {
 	return func(Request) []string { return commands }
 }
@@ -297,8 +289,8 @@ func (op Operation) WithAlias(alias string) Operation {
 	return op
 }
 
-// NeedsName reports whether whoever approves a request should type the cluster's
-// name: it destroys data, or takes the whole cluster.
+// NeedsName reports whether whoever approves a request should type the cluster's name, because the request destroys data or affects
+// the whole cluster.
 func (op Operation) NeedsName(r Request) bool {
 	// A Scratch operation runs only on a cluster that holds nothing of value.
 	destroysData := op.Effect(r) == Destroy && !op.Scratch

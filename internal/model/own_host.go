@@ -2,12 +2,12 @@ package model
 
 import "slices"
 
-// SelfReboot says on which nodes of a cluster os.reboot_self holds. It matters only for the node that alsbot runs on.
+// SelfReboot says on which nodes of a cluster os.reboot_self applies. It matters only for the node that alsbot runs on.
 type SelfReboot struct {
 	IsSet bool
-	// Except has the nodes, as steps name them, that a cluster without the key lists too.
+	// Except contains the nodes, as steps name them, that also belong to a cluster without os.reboot_self.
 	Except []string
 }
 
-// HoldsOn reports whether the key is set under all names of a node.
+// HoldsOn reports whether os.reboot_self is set in every cluster that lists a node.
 func (s SelfReboot) HoldsOn(node string) bool { return s.IsSet && !slices.Contains(s.Except, node) }

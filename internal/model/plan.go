@@ -26,8 +26,7 @@ type Fact struct {
 	Value string `json:"value"`
 }
 
-// StableKey returns the fact's key. A fact that was stored without one has the
-// key that belongs to its label.
+// StableKey returns the fact's key. For a fact that was stored without a key, it looks up the key by the fact's label.
 func (f Fact) StableKey() string {
 	if f.Key != "" {
 		return f.Key
@@ -38,10 +37,10 @@ func (f Fact) StableKey() string {
 // Plan is what a request would do, as data.
 type Plan struct {
 	Operation string `json:"operation"`
-	// Format says what the digest covers: labels (0) or keys (1) in plans of earlier
-	// versions, and the wants too (2). See CondensedFormat for 3.
+	// Format says what the digest covers: labels (0) or keys (1) in plans of earlier versions, and the desired states too (2).
+	// See CondensedFormat for 3.
 	Format int `json:"format,omitempty"`
-	// Version is the alsbot that made the plan; the digest doesn't cover it.
+	// Version is the version of alsbot that made the plan; the digest doesn't cover it.
 	Version  string   `json:"version,omitempty"`
 	Effect   Effect   `json:"effect"`
 	Steps    []Step   `json:"steps,omitempty"`
@@ -54,18 +53,18 @@ type Plan struct {
 	Brief Brief `json:"brief,omitzero"`
 	// Nothing says why there is nothing to do, if so. Steps is empty then.
 	Nothing string `json:"nothing,omitempty"`
-	// Next accompanies Nothing: what people may want instead.
+	// Next accompanies Nothing, and says what people can do instead.
 	Next Advice `json:"next,omitzero"`
 	// Patience is how long Verify is repeated while Judge returns Waiting.
 	Patience time.Duration `json:"patience,omitempty"`
-	// Before is what the checks have found, and Desired is what has to be true after the run.
+	// Before is what the checks found, and Desired is what has to be true after the run.
 	Before  state.State     `json:"before,omitempty"`
 	Desired []state.Desired `json:"wants,omitempty"`
 	// Roles are those that the plan starts, restarts or stops, or leaves with the old code.
 	Roles RolePairs `json:"roles,omitempty"`
 	// Targets are where the steps run and as whom, by node.
 	Targets []Target `json:"targets,omitempty"`
-	// Unreached has the nodes that didn't answer the checks.
+	// Unreached contains the nodes that didn't answer the checks.
 	Unreached []string `json:"unreached,omitempty"`
 	// Backup is the run of the last good backup, for a plan that destroys data;
 	// "" if there is none. BackupAt is when it was made.
@@ -73,14 +72,14 @@ type Plan struct {
 	BackupAt time.Time `json:"backup_at,omitzero"`
 	// Restore is how long the last rehearsal took, for a plan that only a backup can undo.
 	Restore time.Duration `json:"restore,omitempty"`
-	// OS is what the checks have read of the operating system, if they have. It goes into the machines' records, and isn't stored.
+	// OS is what the checks read of the operating system, or nil. It goes into the machines' records, and isn't stored with the plan.
 	OS *OSReading `json:"-"`
-	// Updates has the packages of `os patch` with their old versions and their changelogs. The digest doesn't cover it.
+	// Updates contains the packages of `os patch` with their old versions and their changelogs. The digest doesn't cover it.
 	Updates *changelog.Planned `json:"updates,omitempty"`
-	// Roll is set for a guarded roll. Health then has the probes that show whether nodes are healthy, each once.
+	// Roll is set for a guarded roll. Health then contains the probes that show whether nodes are healthy, each probe once.
 	Roll   *turn.Roll `json:"roll,omitempty"`
 	Health []Step     `json:"health,omitempty"`
-	// Series has each series that the run backs up or rehearses, also those for which it has no step.
+	// Series contains each series that the run backs up or rehearses, including the series for which it has no step.
 	Series []SeriesWork `json:"series,omitempty"`
 	// IfLost says where the data is, and how to get it back, if the run's outcome is unknown.
 	IfLost Advice `json:"if_lost,omitzero"`
@@ -90,25 +89,25 @@ type Plan struct {
 type SeriesWork struct {
 	Node string      `json:"node"`
 	Part source.Part `json:"part"`
-	// Path and Mount say where a new backup goes. Backup is the ID of the one that is rehearsed.
+	// Path and Mount say where a new backup goes. Backup is the ID of the backup that is rehearsed.
 	Path   string         `json:"path,omitempty"`
 	Mount  *backups.Mount `json:"mount,omitempty"`
 	Backup string         `json:"backup,omitempty"`
 	// A new backup is suspect if it has less than MinSize bytes, or if it is empty although HasData is set.
 	MinSize int64 `json:"min_size,omitempty"`
 	HasData bool  `json:"has_data,omitempty"`
-	// A database is suspect too if it was created after RowsAt, and lacks most of the Rows that its backup of that time has.
+	// A database is suspect too if it was created after RowsAt, and lacks most of the Rows that its backup of that time contains.
 	Rows   int64     `json:"rows,omitempty"`
 	RowsAt time.Time `json:"rows_at,omitzero"`
-	// Earlier has what a new archive is compared with, place by place. Notes has what the plan itself leaves out of that archive.
+	// Earlier is what a new archive is compared with, place by place. Notes says what the plan itself leaves out of that archive.
 	Earlier *source.Earlier `json:"earlier,omitempty"`
 	Notes   source.Notes    `json:"notes,omitempty"`
-	// AcceptedGaps has the gaps that don't make a new backup incomplete.
+	// AcceptedGaps contains the gaps that don't make a new backup incomplete.
 	AcceptedGaps source.AcceptedGaps `json:"accepted_gaps,omitempty"`
 	// Blocker says, as a clause, why the plan has no step for the series. Fix says what to do about that.
 	Blocker string `json:"obstacle,omitempty"`
 	Fix     Advice `json:"mend,omitzero"`
-	// IsSkipped is true if that obstacle is no fault. Skip then has its code, if the result counts such entries.
+	// IsSkipped is true if the Blocker is no fault. Skip is then the Blocker's code, if the result counts such entries.
 	IsSkipped bool `json:"is_skipped,omitempty"`
 	Skip      Skip `json:"skip,omitempty"`
 }
@@ -116,18 +115,17 @@ type SeriesWork struct {
 // Skip says why a restore leaves something as it is.
 type Skip string
 
-// The reasons for that.
+// The reasons why a restore skips something.
 const (
 	SkipPresent Skip = "present" // The host has the data.
 	SkipWaiting Skip = "waiting" // The data needs a container that doesn't exist yet.
 )
 
-// Target is how alsbot reaches a node and what it runs there, as the config
-// says. The names are those of its keys.
+// Target is how alsbot reaches a node and what it runs there, as the config says. The fields are named after the config's keys.
 type Target struct {
 	Node     string   `json:"node"`
 	Addr     string   `json:"addr"`
-	HostKeys []string `json:"host_keys,omitempty"` // fingerprints that known_hosts has for it
+	HostKeys []string `json:"host_keys,omitempty"` // the node's fingerprints in known_hosts
 	User     string   `json:"user"`
 	RunAs    string   `json:"run_as,omitempty"`
 	Via      string   `json:"via,omitempty"`
@@ -135,7 +133,7 @@ type Target struct {
 	Kato     string   `json:"kato"`
 }
 
-// FactByKey returns the fact with a key, or none.
+// FactByKey returns the plan's fact with this key, or the zero Fact.
 func (p Plan) FactByKey(key string) Fact {
 	for _, f := range p.Facts {
 		if f.StableKey() == key {
@@ -152,55 +150,60 @@ const PlanFormat = 2
 // A thousand hosts get the same scripts, which would otherwise be encoded again for each step.
 const CondensedFormat = 3
 
-// AsDigested returns steps as the digests of a format cover them.
+// AsDigested returns steps as the digests of a format cover them. From CondensedFormat on, that is a copy in which each Argv is
+// replaced by its hash. For earlier formats it returns steps itself.
 func AsDigested(format int, steps []Step) []Step {
 	if format < CondensedFormat {
 		return steps
 	}
 
-	const longWord = 200
-	hashOfLong := map[string][sha256.Size]byte{}
-	steps = slices.Clone(steps)
-	var text []byte
+	// A long word, such as a script, is the same in many steps. So it is hashed only once, and its hash is encoded in its place.
+	const longWordBytes = 200
+	hashOfLongWord := map[string][sha256.Size]byte{}
 
+	steps = slices.Clone(steps)
+	var encoded []byte // The steps reuse this buffer.
 	for i := range steps {
-		text = text[:0]
+		encoded = encoded[:0]
 		for _, word := range steps[i].Argv {
-			text = binary.AppendUvarint(text, uint64(len(word)))
-			if len(word) < longWord {
-				text = append(text, word...)
+			// The length keeps the words apart.
+			encoded = binary.AppendUvarint(encoded, uint64(len(word)))
+			if len(word) < longWordBytes {
+				encoded = append(encoded, word...)
 				continue
 			}
 
-			hash, known := hashOfLong[word]
-			if !known {
+			hash, isCached := hashOfLongWord[word]
+			if !isCached {
 				hash = sha256.Sum256([]byte(word))
-				hashOfLong[word] = hash
+				hashOfLongWord[word] = hash
 			}
-
-			text = append(text, hash[:]...)
+			encoded = append(encoded, hash[:]...)
 		}
 
-		hash := sha256.Sum256(text)
+		hash := sha256.Sum256(encoded)
 		steps[i].Argv = []string{hex.EncodeToString(hash[:])}
 	}
 
 	return steps
 }
 
-// NewPlan returns a plan for a request that does nothing yet.
+// NewPlan returns an empty plan for a request.
 func NewPlan(r Request, effect Effect) Plan {
 	return Plan{Operation: r.Operation, Format: PlanFormat, Effect: effect}
 }
 
-// Digest identifies what the plan does, in the plan's own format. Two plans of
-// one format with the same digest do the same. It covers the operation, the
-// effect, the facts by key and value, the findings by key, subjects and level
-// but for the volatile ones, the targets, the last good backup of a plan that
-// destroys data, and whether there is nothing to do; of each step it covers
-// key, node, argv, secret and whether it always runs; of each want its subject
-// and value. It covers no labels, notes, times or sizes. It is a SHA-256 in hex,
-// never empty.
+// Digest identifies what the plan does, in the plan's own format. Two plans of one format with the same digest do the same.
+// It is a SHA-256 in hex, and never empty. It covers:
+//
+//   - the operation, the effect, the targets, and whether there is nothing to do
+//   - the facts, by key and value
+//   - the findings that aren't volatile, by key, subjects and level
+//   - the last good backup of a plan that destroys data
+//   - of each step and health probe, the fields of digestedStep
+//   - of each desired state, its subject and value
+//
+// It covers no labels, notes, times or sizes.
 func (p Plan) Digest() string { return p.DigestAs(p.Format) }
 
 // DigestAs returns the plan's digest in a given format. To compare a new plan
@@ -211,48 +214,73 @@ func (p Plan) DigestAs(format int) string {
 		return digest0(p)
 	}
 
-	type fact struct{ Key, Value string }
-	type finding struct{ Key, Subjects, Level string }
-	facts := make([]fact, len(p.Facts))
+	facts := make([]digestedFact, len(p.Facts))
 	for i, f := range p.Facts {
-		facts[i] = fact{f.StableKey(), f.Value}
+		facts[i] = digestedFact{Key: f.StableKey(), Value: f.Value}
 	}
 
-	var findings []finding
-	for _, f := range p.Findings {
-		if !f.Volatile {
-			findings = append(findings, finding{f.key(), strings.Join(f.Subjects, "\n"), string(f.Level)})
-		}
-	}
-
-	slices.SortFunc(findings, func(a, b finding) int {
-		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Subjects, b.Subjects), cmp.Compare(a.Level, b.Level))
-	})
+	// The digests of earlier formats don't cover the desired states.
+	const firstFormatWithDesired = 2
 	var desired []string
-
-	// The digests of earlier formats don't cover the wants.
-	if format >= 2 {
+	if format >= firstFormatWithDesired {
 		desired = p.Afterwards()
 	}
 
-	return DigestOf(struct {
-		Format    int
-		Operation string
-		Effect    Effect
-		Steps     []digested
-		Facts     []fact
-		Findings  []finding
-		Targets   []Target
-		Backup    string
-		Nothing   bool
-		Wants     []string   `json:",omitempty"`
-		Health    []digested `json:",omitempty"`
-	}{format, p.Operation, p.Effect, digestible(AsDigested(format, p.Steps)), facts, findings, p.Targets, p.Backup, p.Nothing != "",
-		desired, digestible(p.Health)})
+	return DigestOf(digestedPlan{
+		Format:    format,
+		Operation: p.Operation,
+		Effect:    p.Effect,
+		Steps:     digestedSteps(AsDigested(format, p.Steps)),
+		Facts:     facts,
+		Findings:  digestedFindings(p.Findings),
+		Targets:   p.Targets,
+		Backup:    p.Backup,
+		Nothing:   p.Nothing != "",
+		Wants:     desired,
+		Health:    digestedSteps(p.Health),
+	})
 }
 
-// digested is what the digest covers of a step. The last two fields are left out where they aren't set, as in earlier releases.
-type digested struct {
+// digestedPlan is what the digest covers of a plan. The digest is a hash of its JSON, so stored approvals depend on the names and the
+// order of the fields, and on whether a slice is nil or empty.
+type digestedPlan struct {
+	Format    int
+	Operation string
+	Effect    Effect
+	Steps     []digestedStep
+	Facts     []digestedFact
+	Findings  []digestedFinding
+	Targets   []Target
+	Backup    string
+	Nothing   bool
+	Wants     []string       `json:",omitempty"` // the desired states
+	Health    []digestedStep `json:",omitempty"`
+}
+
+// digestedFact is what the digest covers of a fact.
+type digestedFact struct{ Key, Value string }
+
+// digestedFinding is what the digest covers of a finding.
+type digestedFinding struct{ Key, Subjects, Level string }
+
+// digestedFindings returns what the digest covers of some findings, sorted so that their order doesn't matter. It leaves out volatile
+// findings, and returns nil if none is left.
+func digestedFindings(findings []Finding) []digestedFinding {
+	var digested []digestedFinding
+	for _, f := range findings {
+		if !f.Volatile {
+			digested = append(digested, digestedFinding{Key: f.key(), Subjects: strings.Join(f.Subjects, "\n"), Level: string(f.Level)})
+		}
+	}
+
+	slices.SortFunc(digested, func(a, b digestedFinding) int {
+		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Subjects, b.Subjects), cmp.Compare(a.Level, b.Level))
+	})
+	return digested
+}
+
+// digestedStep is what the digest covers of a step. The last two fields are left out where they aren't set, as in earlier releases.
+type digestedStep struct {
 	Key, Node string
 	Argv      []string
 	Secret    string
@@ -261,25 +289,27 @@ type digested struct {
 	Expect    *Expect `json:",omitempty"`
 }
 
-func digestible(steps []Step) []digested {
-	out := make([]digested, len(steps))
+// digestedSteps returns what the digest covers of some steps. The result is never nil.
+func digestedSteps(steps []Step) []digestedStep {
+	digested := make([]digestedStep, len(steps))
 	for i, s := range steps {
-		out[i] = digested{s.ResultKey(), s.Node, s.Argv, s.Secret, s.Always, s.Conduct, nil}
+		digested[i] = digestedStep{Key: s.ResultKey(), Node: s.Node, Argv: s.Argv, Secret: s.Secret, Always: s.Always, Conduct: s.Conduct}
 		// The Expect of an Enforced step decides whether the run continues, so an approval has to cover it.
 		if s.Enforced {
-			out[i].Expect = s.Expect
+			digested[i].Expect = s.Expect
 		}
 	}
-	return out
+	return digested
 }
 
-// Afterwards says what has to be true after the run, a line each.
+// Afterwards says what has to be true after the run, one line for each item.
 func (p Plan) Afterwards() []string { return state.Listed(p.Desired) }
 
-// Items returns the parts of a fact that lists several things, else its value
-// alone. Roles are listed with all their nodes: "dea on 10.0.0.12, 10.0.0.13".
+// Items splits the value of a fact that lists several things. For any other fact it returns the value alone.
 func (f Fact) Items() []string {
-	if strings.Contains(f.Value, "; ") || strings.HasSuffix(f.Key, "roles") || f.Key == "targets" {
+	// Roles and targets are separated by semicolons, because one item may contain commas: "dea on 10.0.0.12, 10.0.0.13".
+	itemsMayContainCommas := strings.HasSuffix(f.Key, "roles") || f.Key == "targets"
+	if itemsMayContainCommas || strings.Contains(f.Value, "; ") {
 		return strings.Split(f.Value, "; ")
 	}
 	return strings.Split(f.Value, ", ")
@@ -288,7 +318,7 @@ func (f Fact) Items() []string {
 // SubjectBytes is the key under which a plan notes how many bytes it will write. The text is stored in plans.
 const SubjectBytes = "bytes that come"
 
-// Note stores a reading of the checks that the verdict will need. The digest doesn't cover it.
+// Note stores in p.Before a value that the checks read and that the verdict will need. The digest doesn't cover it. "" isn't stored.
 func (p *Plan) Note(kind, value string) {
 	if p.Before == nil {
 		p.Before = state.State{}
@@ -298,7 +328,7 @@ func (p *Plan) Note(kind, value string) {
 	}
 }
 
-// Noted returns what Note has stored under a kind, or "".
+// Noted returns the value that Note stored under a kind, or "".
 func (p Plan) Noted(kind string) string { return p.Before[state.Subject{Kind: kind}].Value }
 
 // SubjectPatch is the kind of a state.Subject that is one patch.
@@ -306,9 +336,9 @@ const SubjectPatch = "patch"
 
 // PatchNames returns the patches that the plan is about.
 func (p Plan) PatchNames() (names []string) {
-	for _, w := range p.Desired {
-		if w.Subject.Kind == SubjectPatch {
-			names = append(names, w.Subject.Name)
+	for _, desired := range p.Desired {
+		if desired.Subject.Kind == SubjectPatch {
+			names = append(names, desired.Subject.Name)
 		}
 	}
 	return names

@@ -5,13 +5,14 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/internal/model/turn"
 	"alsbot/internal/text/prose"
 )
 
 // Differences lists, as clauses, the changes from the shown plan to the present one that need a new approval: other commands,
 // nodes or accounts, and findings that are new or worse. Better findings, volatile warnings and the time in an archive's name
 // don't count. If the list is empty, the approval still holds. A newer version of alsbot may report more than the one that made
-// the shown plan, so between versions only the commands, the targets and the shared facts are compared.
+// the shown plan, so between versions only the commands, the targets, the shared facts and the unhealthy nodes are compared.
 func (op Operation) Differences(shown, now Plan) []string {
 	if f, stops := now.Stopped(); stops {
 		return []string{f.Text}
@@ -26,84 +27,121 @@ func (op Operation) Differences(shown, now Plan) []string {
 	}
 
 	shown, now = onSharedHosts(shown, now)
-	shownFacts := shown.Facts
-	presentFacts := now.Facts
-	otherVersion := shown.Version != now.Version
-	if otherVersion {
-		shownFacts = sharedFacts(now.Facts, shown.Facts)
-		presentFacts = sharedFacts(shown.Facts, now.Facts)
+	isSameVersion := shown.Version == now.Version
+	shownFacts, presentFacts := shown.Facts, now.Facts
+	if !isSameVersion {
+		shownFacts = sharedFacts(shown.Facts, now.Facts)
+		presentFacts = sharedFacts(now.Facts, shown.Facts)
 	}
 
-	diff := append(factDifferences(now.Operation, shownFacts, presentFacts), targetDifferences(shown.Targets, now.Targets)...)
-	if otherVersion && shown.Roll != nil && now.Roll != nil {
-		for _, node := range now.Roll.Ailing {
-			if !slices.Contains(shown.Roll.Ailing, node) && !slices.Contains(shown.Roll.Drained, node) {
-				diff = append(diff, "it includes "+NodeName(node)+", which is out of service")
-			}
-		}
-	}
-
-	if !otherVersion {
+	diff := factDifferences(now.Operation, shownFacts, presentFacts)
+	diff = append(diff, targetDifferences(shown.Targets, now.Targets)...)
+	if isSameVersion {
 		diff = append(diff, worseFindings(shown.Findings, now.Findings)...)
-		if shown.Backup != "" && now.Backup == "" {
-			diff = append(diff, "the last verified backup was run "+shown.Backup+", and there is none now")
-		} else if now.BackupAt.Before(shown.BackupAt) {
-			diff = append(diff, "the last verified backup was run "+shown.Backup+", which is no longer usable; it is now run "+now.Backup)
-		}
+		diff = append(diff, backupDifferences(shown, now)...)
+	} else {
+		diff = append(diff, outOfServiceDifferences(shown.Roll, now.Roll)...)
+	}
+	if len(diff) > 0 {
+		return diff
 	}
 
-	if len(diff) == 0 && (!SameCommands(shown, now) || !otherVersion && !slices.Equal(shown.Afterwards(), now.Afterwards())) {
-		diff = append(diff, "the commands or nodes differ from those shown")
+	// This general clause is used only if no specific difference was found.
+	hasOtherDesiredState := isSameVersion && !slices.Equal(shown.Afterwards(), now.Afterwards())
+	if hasOtherDesiredState || !SameCommands(shown, now) {
+		return []string{"the commands or nodes differ from those shown"}
+	}
+	return nil
+}
+
+// backupDifferences returns a clause if the last verified backup of the shown plan is gone, so that the present plan has an older
+// backup or none. A newer backup is no difference.
+func backupDifferences(shown, now Plan) []string {
+	switch {
+	case shown.Backup != "" && now.Backup == "":
+		return []string{"the last verified backup was run " + shown.Backup + ", and there is none now"}
+	case now.BackupAt.Before(shown.BackupAt):
+		return []string{"the last verified backup was run " + shown.Backup + ", which is no longer usable; it is now run " + now.Backup}
+	}
+	return nil
+}
+
+// outOfServiceDifferences returns a clause for each unhealthy node of the present roll that the shown roll listed neither as unhealthy
+// nor as drained. It returns nil unless both plans are rolls.
+func outOfServiceDifferences(shown, now *turn.Roll) (diff []string) {
+	if shown == nil || now == nil {
+		return nil
+	}
+	for _, node := range now.Ailing {
+		wasShown := slices.Contains(shown.Ailing, node) || slices.Contains(shown.Drained, node)
+		if !wasShown {
+			diff = append(diff, "it includes "+NodeName(node)+", which is out of service")
+		}
 	}
 	return diff
 }
 
-// InSentences joins the clauses of Differences into one text, which begins and ends as a clause does.
+// InSentences joins the clauses of Differences into sentences. The first letter isn't capitalized and the last period is left out,
+// so that the text can stand wherever one clause can.
 func InSentences(clauses []string) string {
-	var text []string
+	var sentences []string
 	for i, clause := range clauses {
 		clause = strings.TrimSuffix(clause, ".")
 		if i > 0 {
 			clause = prose.Capitalized(clause)
 		}
-		text = append(text, clause)
+		sentences = append(sentences, clause)
 	}
-	return strings.Join(text, ". ")
+	return strings.Join(sentences, ". ")
 }
 
 // sharedFacts returns the facts whose keys also occur in others.
-func sharedFacts(others, facts []Fact) []Fact {
-	return slices.DeleteFunc(slices.Clone(facts), func(f Fact) bool {
-		return !slices.ContainsFunc(others, func(o Fact) bool { return o.StableKey() == f.StableKey() })
-	})
-}
-
-// SameCommands reports whether two plans run the same on the same nodes, and b on no more of them at once than a.
-func SameCommands(a, b Plan) bool {
-	// Expect counts only for an Enforced step, where it decides whether the run continues. Otherwise only the verdict reads it.
-	same := func(a, b Step) bool {
-		return a.Node == b.Node && slices.Equal(a.Argv, b.Argv) && a.Secret == b.Secret && a.Always == b.Always &&
-			a.Conduct == b.Conduct && (!a.Enforced || DigestOf(a.Expect) == DigestOf(b.Expect))
+func sharedFacts(facts, others []Fact) (shared []Fact) {
+	for _, fact := range facts {
+		hasSameKey := func(other Fact) bool { return other.StableKey() == fact.StableKey() }
+		if slices.ContainsFunc(others, hasSameKey) {
+			shared = append(shared, fact)
+		}
 	}
-	return slices.EqualFunc(a.Steps, b.Steps, same) && slices.EqualFunc(a.Health, b.Health, same) && b.Roll.AtOnce() <= a.Roll.AtOnce()
+	return shared
 }
 
-// factDifferences says how facts differ, in the order of the present plan, which has the main fact first.
+// SameCommands reports whether two plans run the same steps and health probes on the same nodes, and whether b takes no more nodes
+// out of service at once than a.
+func SameCommands(a, b Plan) bool {
+	areStepsSame := slices.EqualFunc(a.Steps, b.Steps, isSameCommand) && slices.EqualFunc(a.Health, b.Health, isSameCommand)
+	return areStepsSame && b.Roll.AtOnce() <= a.Roll.AtOnce()
+}
+
+// isSameCommand reports whether two steps run the same command on the same node, and under the same conditions.
+func isSameCommand(a, b Step) bool {
+	runsSame := a.Node == b.Node && slices.Equal(a.Argv, b.Argv) && a.Secret == b.Secret
+	hasSameConditions := a.Always == b.Always && a.Conduct == b.Conduct
+	if !runsSame || !hasSameConditions {
+		return false
+	}
+
+	// Expect counts only for an Enforced step, where it decides whether the run continues. Otherwise only the verdict reads it.
+	return !a.Enforced || DigestOf(a.Expect) == DigestOf(b.Expect)
+}
+
+// factDifferences says, in clauses, how the present facts differ from the shown ones. The clauses have the order of the present plan,
+// which has the main fact first. The facts that only the shown plan contains come last.
 func factDifferences(operation string, shown, now []Fact) (diff []string) {
-	was := map[string]Fact{}
+	shownByKey := map[string]Fact{}
 	for _, f := range shown {
-		was[f.StableKey()] = f
+		shownByKey[f.StableKey()] = f
 	}
 
 	for _, f := range now {
-		if before := was[f.StableKey()]; before.Value != f.Value {
+		if before := shownByKey[f.StableKey()]; before.Value != f.Value {
 			diff = append(diff, factDifference(operation, before, f)...)
 		}
-		delete(was, f.StableKey())
+		delete(shownByKey, f.StableKey())
 	}
 
 	var gone []string
-	for _, f := range was {
+	for _, f := range shownByKey {
 		gone = append(gone, factDifference(operation, f, Fact{Key: f.Key, Name: f.Name})...)
 	}
 
@@ -122,28 +160,31 @@ func factDifference(operation string, before, now Fact) []string {
 	return []string{fmt.Sprintf("%s was %s, is now %s", now.Name, prose.TextOrNone(before.Value), prose.TextOrNone(now.Value))}
 }
 
-// worseFindings names the findings that are new, of a worse level or about more
-// than those that were shown, but for volatile warnings.
+// worseFindings returns a clause for each present finding that is new, has a worse level, or is about more subjects than the findings
+// that were shown. It ignores volatile warnings.
 func worseFindings(shown, now []Finding) (diff []string) {
 	type kind struct {
 		key   string
 		level Level
 	}
-	known := map[kind]bool{}
-	about := map[kind][]string{}
+	wasShown := map[kind]bool{}
+	shownSubjects := map[kind][]string{}
 	for _, f := range shown {
 		k := kind{f.key(), f.Level}
-		known[k] = true
-		about[k] = append(about[k], f.Subjects...)
+		wasShown[k] = true
+		shownSubjects[k] = append(shownSubjects[k], f.Subjects...)
 	}
 
 	for _, f := range now {
-		k := kind{f.key(), f.Level}
-		unseen := func(subject string) bool { return !slices.Contains(about[k], subject) }
-		if f.Volatile && f.Level == Warn || known[k] && !slices.ContainsFunc(f.Subjects, unseen) {
+		if f.Volatile && f.Level == Warn {
 			continue
 		}
-		diff = append(diff, "new: "+f.Text)
+
+		k := kind{f.key(), f.Level}
+		isNewSubject := func(subject string) bool { return !slices.Contains(shownSubjects[k], subject) }
+		if !wasShown[k] || slices.ContainsFunc(f.Subjects, isNewSubject) {
+			diff = append(diff, "new: "+f.Text)
+		}
 	}
 
 	return diff
@@ -156,16 +197,17 @@ func (p Plan) Moved(now Target) string {
 	if i < 0 {
 		return ""
 	}
+	planned := p.Targets[i]
+
 	// These settings are no part of the address or the account, so they are made equal before the comparison.
-	now.HostKeys = p.Targets[i].HostKeys
-	now.RunsDir = p.Targets[i].RunsDir
-	now.Kato = p.Targets[i].Kato
-	return strings.Join(targetDifferences(p.Targets[i:i+1], []Target{now}), "; ")
+	now.HostKeys = planned.HostKeys
+	now.RunsDir = planned.RunsDir
+	now.Kato = planned.Kato
+	return strings.Join(targetDifferences([]Target{planned}, []Target{now}), "; ")
 }
 
-// targetDifferences names the settings of the config that have changed for a
-// node that both plans use. A node that only one of them uses shows in its
-// steps.
+// targetDifferences returns a clause for each setting of the config that changed for a node that both plans use. If only one plan uses
+// a node, the comparison of the steps finds that.
 func targetDifferences(shown, now []Target) (diff []string) {
 	present := make(map[string]Target, len(now))
 	for _, t := range now {
@@ -179,13 +221,18 @@ func targetDifferences(shown, now []Target) (diff []string) {
 	return diff
 }
 
-// settings returns how a node is reached, as facts.
-func (t Target) settings() (facts []Fact) {
-	for _, s := range [][2]string{
-		{"the address", t.Addr}, {"the host key", strings.Join(t.HostKeys, ", ")}, {"user", t.User}, {"run_as", t.RunAs},
-		{"via", t.Via}, {"runs_dir", t.RunsDir}, {"kato", t.Kato},
-	} {
-		facts = append(facts, Fact{Key: s[0], Name: s[0] + " of " + NodeName(t.Node), Value: s[1]})
+// settings returns how a node is reached, as facts that factDifferences can compare.
+func (t Target) settings() []Fact {
+	setting := func(name, value string) Fact {
+		return Fact{Key: name, Name: name + " of " + NodeName(t.Node), Value: value}
 	}
-	return facts
+	return []Fact{
+		setting("the address", t.Addr),
+		setting("the host key", strings.Join(t.HostKeys, ", ")),
+		setting("user", t.User),
+		setting("run_as", t.RunAs),
+		setting("via", t.Via),
+		setting("runs_dir", t.RunsDir),
+		setting("kato", t.Kato),
+	}
 }

@@ -13,80 +13,89 @@ import (
 // listsRoles reports whether a fact lists roles with their nodes.
 func (f Fact) listsRoles() bool { return strings.HasSuffix(f.StableKey(), "roles") }
 
-// isList reports whether a fact lists things of one kind. Other facts may have commas too.
+// isList reports whether a fact lists things of one kind. The key decides, because other facts may contain commas too.
 func (f Fact) isList() bool {
 	return f.listsRoles() || slices.Contains([]string{"patches", "recorded-patches", "nodes"}, f.StableKey())
 }
 
-// members returns the things that a fact lists, a role once for each of its nodes.
+// members returns the things that a fact lists. A role is listed once for each of its nodes, as "dea on 10.0.0.12".
 func (f Fact) members() (members []string) {
 	for _, item := range f.Items() {
-		role, nodes, placed := strings.Cut(item, " on ")
-		switch {
-		case item == "" || item == "none":
-		case placed && f.listsRoles():
-			for node := range strings.SplitSeq(nodes, ", ") {
-				members = append(members, role+" on "+node)
-			}
-		default:
+		if item == "" || item == "none" {
+			continue
+		}
+
+		role, nodes, hasNodes := strings.Cut(item, " on ")
+		if !hasNodes || !f.listsRoles() {
 			members = append(members, item)
+			continue
+		}
+		for node := range strings.SplitSeq(nodes, ", ") {
+			members = append(members, role+" on "+node)
 		}
 	}
 
 	return members
 }
 
-// beyond returns the members that a fact has and the other one lacks. A node decides how long they are, so each is shortened.
-func (f Fact) beyond(other Fact) (only []string) {
-	known := map[string]bool{}
+// membersNotIn returns the members that f lists and other doesn't. They come from a node's output and can have any length, so each
+// member is shortened.
+func (f Fact) membersNotIn(other Fact) (members []string) {
+	const maxMemberBytes = maxValueBytes / 4
+
+	isInOther := map[string]bool{}
 	for _, member := range other.members() {
-		known[member] = true
+		isInOther[member] = true
 	}
+
 	for _, member := range f.members() {
-		if !known[member] {
-			only = append(only, printed.Printable(member, maxValueBytes/4))
+		if !isInOther[member] {
+			members = append(members, printed.Printable(member, maxMemberBytes))
 		}
 	}
-	return only
+	return members
 }
 
-// words lists some members of a fact for a sentence, each role once with its nodes.
-func (f Fact) words(members []string) string {
+// describeMembers lists some members of a fact for a sentence. A role that is on several nodes is named only before the first node.
+func (f Fact) describeMembers(members []string) string {
 	var words []string
-	last := ""
+	previousRole := ""
 	for _, member := range members {
-		role, node, placed := strings.Cut(member, " on ")
-		if placed && f.listsRoles() && role == last {
+		role, node, hasNode := strings.Cut(member, " on ")
+		isRoleOnNode := hasNode && f.listsRoles()
+		if isRoleOnNode && role == previousRole {
 			member = node
 		}
 		words = append(words, member)
-		last = role
+		previousRole = role
 	}
 
 	return prose.List(words)
 }
 
-// listDifference says, in clauses, what a list has gained and lost in the plan of an operation.
+// listDifference says, in clauses, what was added to a list and what was removed. The wording depends on the plan's operation.
 func listDifference(operation string, before, now Fact) (clauses []string) {
-	added, removed := now.beyond(before), before.beyond(now)
-	gain, loss := now.Name+" now include %s", now.Name+" no longer include %s"
+	added, removed := now.membersNotIn(before), before.membersNotIn(now)
+
+	addedFormat, removedFormat := now.Name+" now include %s", now.Name+" no longer include %s"
 	installs := ActionOf(operation).Patches == InstallsPatches
 	switch key := now.StableKey(); {
 	case key == "restarting-roles":
-		gain, loss = "it also restarts %s", "it no longer restarts %s"
+		addedFormat, removedFormat = "it also restarts %s", "it no longer restarts %s"
 	case key == "patches" && installs && len(added) > 1:
-		gain, loss = "new patches have appeared: %s", "it no longer installs %s"
+		addedFormat, removedFormat = "new patches have appeared: %s", "it no longer installs %s"
 	case key == "patches" && installs:
-		gain, loss = "a new patch has appeared: %s", "it no longer installs %s"
+		addedFormat, removedFormat = "a new patch has appeared: %s", "it no longer installs %s"
 	case !now.isList():
-		gain, loss = now.Name+" now has %s", now.Name+" no longer has %s"
+		addedFormat, removedFormat = now.Name+" now has %s", now.Name+" no longer has %s"
 	}
 
+	// The formats may contain a fact's name, so they aren't passed to Sprintf.
 	if len(added) > 0 {
-		clauses = append(clauses, strings.Replace(gain, "%s", now.words(added), 1))
+		clauses = append(clauses, strings.Replace(addedFormat, "%s", now.describeMembers(added), 1))
 	}
 	if len(removed) > 0 {
-		clauses = append(clauses, strings.Replace(loss, "%s", now.words(removed), 1))
+		clauses = append(clauses, strings.Replace(removedFormat, "%s", now.describeMembers(removed), 1))
 	}
 
 	if clauses == nil {

@@ -7,10 +7,9 @@ import (
 	"strings"
 )
 
-// Plans that were stored before steps and facts had keys are of format 0.
-// Their digests cover labels, and their results are found by labels. These
-// tables have the labels of that time and never change: to reword a label,
-// change it in its family's package only. New steps and facts need no entry.
+// Plans that were stored before steps and facts had keys are of format 0. Their digests cover labels, and their results are found by
+// labels. These tables contain the labels of that time and never change: to reword a label, change it in its family's package only.
+// New steps and facts need no entry.
 
 // labels0 maps keys to their labels in format 0. %s stands for the part after
 // the key's colon.
@@ -58,21 +57,21 @@ var factLabels0 = labels0{
 	"removes:": "removes %s", "total": "in all",
 }
 
-// label returns the label that a key had in format 0, or the present one if it
-// had none.
-func (t labels0) label(key, now string) string {
+// label returns the label that a key had in format 0, or presentLabel if it had none.
+func (t labels0) label(key, presentLabel string) string {
 	if label, ok := t[key]; ok {
 		return label
 	}
+
+	// A key such as "start:10.0.0.12" has its entry under "start:".
 	base, part, _ := strings.Cut(key, ":")
 	if label, ok := t[base+":"]; ok {
 		return strings.Replace(label, "%s", NodeName(part), 1)
 	}
-	return now
+	return presentLabel
 }
 
-// key returns the key of a label of format 0, or the label itself if it has
-// none.
+// key returns the key that belongs to a label of format 0, or the label itself if the table has no such label.
 func (t labels0) key(label string) string {
 	for key, old := range t {
 		if old == label {
@@ -80,14 +79,18 @@ func (t labels0) key(label string) string {
 		}
 	}
 
+	// The label may be an entry whose %s was filled in. %s is always at the end of an entry.
 	for key, old := range t {
-		before, _, ok := strings.Cut(old, "%s") // always at the end
-		if part, has := strings.CutPrefix(label, before); ok && has {
-			if part == NodeName(Core) {
-				part = Core
-			}
-			return key + part
+		prefix, _, hasPlaceholder := strings.Cut(old, "%s")
+		part, hasPrefix := strings.CutPrefix(label, prefix)
+		if !hasPlaceholder || !hasPrefix {
+			continue
 		}
+
+		if part == NodeName(Core) {
+			part = Core
+		}
+		return key + part
 	}
 
 	return label
@@ -106,6 +109,7 @@ func digest0(p Plan) string {
 		Name  string `json:"name"`
 		Value string `json:"value"`
 	}
+
 	steps := make([]step, len(p.Steps))
 	for i, s := range p.Steps {
 		steps[i] = step{stepLabels0.label(s.Key, s.Name), s.Node, s.Argv, s.Secret, s.Always}

@@ -9,18 +9,21 @@ import (
 	"alsbot/internal/model/turn"
 )
 
-// This file lets an approval hold for a roll that has to leave out a further host. Such a roll does less, and nothing else.
+// This file keeps an approval valid for a roll that has to leave out a further host. Such a roll does less than was approved, and
+// nothing new.
 
 // NewlyLeftOut returns the hosts that the present plan of a roll leaves out, and the shown plan doesn't.
 func NewlyLeftOut(shown, now Plan) []string {
 	if shown.Roll == nil || now.Roll == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(now.Roll.LeftOut), func(host string) bool { return slices.Contains(shown.Roll.LeftOut, host) })
+	wasLeftOut := func(host string) bool { return slices.Contains(shown.Roll.LeftOut, host) }
+	return slices.DeleteFunc(slices.Clone(now.Roll.LeftOut), wasLeftOut)
 }
 
-// onSharedHosts returns two plans of a roll without the hosts that the present one newly leaves out, or that have changed in the config.
-// The present plan keeps any step on a changed host, such as a hook, because nobody has approved that step.
+// onSharedHosts prepares the shown and the present plan of a roll for a comparison, and returns them in that order. It removes the
+// hosts that the present plan newly leaves out, and the hosts that changed in the config. The present plan keeps any step on a changed
+// host, such as a hook, because nobody approved that step.
 func onSharedHosts(shown, now Plan) (Plan, Plan) {
 	if shown.Roll == nil || now.Roll == nil {
 		return shown, now
@@ -31,13 +34,13 @@ func onSharedHosts(shown, now Plan) (Plan, Plan) {
 		return shown, now
 	}
 
-	isOfChanged := func(check Step) bool { return slices.Contains(changed, check.SubjectOfCheck()) }
-	shown.Health = slices.DeleteFunc(slices.Clone(shown.Health), isOfChanged)
-	now.Health = slices.DeleteFunc(slices.Clone(now.Health), isOfChanged)
+	isAboutChangedHost := func(check Step) bool { return slices.Contains(changed, check.SubjectOfCheck()) }
+	shown.Health = slices.DeleteFunc(slices.Clone(shown.Health), isAboutChangedHost)
+	now.Health = slices.DeleteFunc(slices.Clone(now.Health), isAboutChangedHost)
 	return withoutHosts(shown, slices.Concat(leftOut, changed)), withoutHosts(now, leftOut)
 }
 
-// SubjectOfCheck returns the node that a health check is about, as steps name it.
+// SubjectOfCheck returns the node that a health check is about, as steps name it. Another node may run the check.
 func (s Step) SubjectOfCheck() string {
 	if _, node, delegated := strings.Cut(s.Key, turn.ForNode); delegated {
 		return node
@@ -45,16 +48,24 @@ func (s Step) SubjectOfCheck() string {
 	return s.Node
 }
 
-// withoutHosts returns a plan without the steps for some hosts, and without all that depends on which hosts have turns.
+// withoutHosts returns a copy of a plan without the steps and desired states of some hosts. It also removes the facts and findings
+// that depend on which hosts have turns, and the pause after the last turn.
 func withoutHosts(p Plan, hosts []string) Plan {
-	changing := []string{turn.KeyOrder, turn.KeyLeftOut, turn.KeyMinority, factCovered}
-	p.Facts = slices.DeleteFunc(slices.Clone(p.Facts), func(f Fact) bool { return slices.Contains(changing, f.Key) })
-	p.Findings = slices.DeleteFunc(slices.Clone(p.Findings), func(f Finding) bool { return slices.Contains(changing, f.Key) })
-	p.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s Step) bool { return slices.Contains(hosts, cmp.Or(s.Turn.Node, s.Node)) })
-	p.Desired = slices.DeleteFunc(slices.Clone(p.Desired), func(w state.Desired) bool { return slices.Contains(hosts, w.Subject.Node) })
+	dependentKeys := []string{turn.KeyOrder, turn.KeyLeftOut, turn.KeyMinority, factCovered}
+	isDependentFact := func(f Fact) bool { return slices.Contains(dependentKeys, f.Key) }
+	isDependentFinding := func(f Finding) bool { return slices.Contains(dependentKeys, f.Key) }
+	p.Facts = slices.DeleteFunc(slices.Clone(p.Facts), isDependentFact)
+	p.Findings = slices.DeleteFunc(slices.Clone(p.Findings), isDependentFinding)
 
+	// A step of a turn belongs to the host whose turn it is, even if it runs on another host.
+	isStepOfHosts := func(s Step) bool { return slices.Contains(hosts, cmp.Or(s.Turn.Node, s.Node)) }
+	isStateOfHosts := func(desired state.Desired) bool { return slices.Contains(hosts, desired.Subject.Node) }
+	p.Steps = slices.DeleteFunc(slices.Clone(p.Steps), isStepOfHosts)
+	p.Desired = slices.DeleteFunc(slices.Clone(p.Desired), isStateOfHosts)
+
+	// The turn that is now the last has no pause. Search backward up to that turn's last step.
 	for i, s := range slices.Backward(p.Steps) {
-		if s.Turn.Phase == turn.Pause { // The turn that is now the last has no pause.
+		if s.Turn.Phase == turn.Pause {
 			p.Steps = slices.Delete(p.Steps, i, i+1)
 		}
 		if s.Turn.Node != "" {

@@ -13,111 +13,119 @@ import (
 // Whole returns the complete text of a plan: every finding, fact, step, script and note, with nothing shortened. It must include
 // everything that the digest covers, so that an approver can check it.
 func (p Plan) Whole() string {
-	same := func(s string) string { return s }
-	return p.Shown(same, same)
+	unchanged := func(s string) string { return s }
+	return p.Shown(unchanged, unchanged)
 }
 
-// Shown is like Whole, with two filters: said for text from nodes and people, and command for commands.
-func (p Plan) Shown(said, command func(string) string) string {
+// Shown is like Whole, but passes the text through two filters: filterText for text from nodes and people, and filterCommand for
+// commands.
+func (p Plan) Shown(filterText, filterCommand func(string) string) string {
 	var b strings.Builder
-	head := func(format string, args ...any) { fmt.Fprintf(&b, "\n"+format+"\n", args...) }
+	heading := func(format string, args ...any) { fmt.Fprintf(&b, "\n"+format+"\n", args...) }
+
 	fmt.Fprintf(&b, "Operation: %s, effect: %s\n", p.Operation, p.Effect)
 	if p.Nothing != "" {
-		head("Nothing to do: %s", said(p.Nothing))
+		heading("Nothing to do: %s", filterText(p.Nothing))
 	}
-
-	b.WriteString(said(findingsAndDetails(p) + changelogsOf(p)))
-	if len(p.Steps) > 0 {
-		head("Commands, in this order (%d)", len(p.Steps))
-	}
+	b.WriteString(filterText(findingsAndDetails(p) + changelogsOf(p)))
 
 	scripts := shownScripts{}
-	firstWith := map[string]int{} // firstWith has the number of the first step with each text.
-	for i, s := range p.Steps {
-		fmt.Fprintf(&b, "%d. %s, on %s\n", i+1, s.Name, NodeName(s.Node))
-		text := s.whole() + scripts.show(s, fmt.Sprint("command ", i+1))
-		if first := firstWith[text]; first > 0 && p.Format >= CondensedFormat { // Many hosts get the same long commands.
-			fmt.Fprintf(&b, "   the same as command %d\n", first)
-			continue
-		}
-		firstWith[text] = i + 1
-		b.WriteString(command(text))
+	if len(p.Steps) > 0 {
+		heading("Commands, in this order (%d)", len(p.Steps))
 	}
+	p.writeSteps(&b, scripts, filterCommand)
 
 	if len(p.Health) > 0 {
-		head("Checks before and after each turn")
+		heading("Checks before and after each turn")
 	}
-
 	for _, s := range p.Health {
 		check := s.Name + ", on " + NodeName(s.Node)
-		fmt.Fprintf(&b, " - %s\n%s", check, command(s.whole()+scripts.show(s, "“"+check+"”")))
+		text := s.fullText() + scripts.show(s, "“"+check+"”")
+		fmt.Fprintf(&b, " - %s\n%s", check, filterCommand(text))
 	}
 
 	if len(p.Desired) > 0 {
-		head("Afterwards")
+		heading("Afterwards")
 	}
-
-	for _, w := range p.Afterwards() {
-		fmt.Fprintf(&b, " - %s\n", said(w))
+	for _, line := range p.Afterwards() {
+		fmt.Fprintf(&b, " - %s\n", filterText(line))
 	}
 
 	if len(p.Verify) > 0 {
-		head("Verification")
+		heading("Verification")
 	}
-
 	for _, s := range p.Verify {
 		fmt.Fprintf(&b, " - %s, on %s\n", s.Name, NodeName(s.Node))
 	}
 
 	if len(p.Notes) > 0 {
-		head("Notes")
+		heading("Notes")
 	}
-
-	for _, n := range p.Notes {
-		fmt.Fprintf(&b, " - %s\n", said(n))
+	for _, note := range p.Notes {
+		fmt.Fprintf(&b, " - %s\n", filterText(note))
 	}
 
 	return strings.TrimRight(b.String(), "\n")
 }
 
-// WithoutScripts returns the plan with its scripts by name only.
+// writeSteps writes the plan's numbered steps with their commands and scripts, and records in scripts which scripts it showed.
+// On a large cluster many hosts get the same long commands, so a repeated command only refers to the first step that has it.
+func (p Plan) writeSteps(b *strings.Builder, scripts shownScripts, filterCommand func(string) string) {
+	firstNumberOfText := map[string]int{}
+	for i, s := range p.Steps {
+		number := i + 1
+		fmt.Fprintf(b, "%d. %s, on %s\n", number, s.Name, NodeName(s.Node))
+
+		text := s.fullText() + scripts.show(s, fmt.Sprint("command ", number))
+		firstNumber, isRepeated := firstNumberOfText[text]
+		if isRepeated && p.Format >= CondensedFormat {
+			fmt.Fprintf(b, "   the same as command %d\n", firstNumber)
+			continue
+		}
+		firstNumberOfText[text] = number
+		b.WriteString(filterCommand(text))
+	}
+}
+
+// WithoutScripts returns a copy of the plan in which the scripts of the steps have only their names and arguments.
 func (p Plan) WithoutScripts() Plan {
-	p.Steps = byName(p.Steps, Step.IsScript)
+	p.Steps = withoutScriptTexts(p.Steps, Step.IsScript)
 	return p
 }
 
-// WithoutOwnScripts returns a plan with alsbot's own scripts by name only. That is all that approvers have to see of them.
+// WithoutOwnScripts returns a copy of the plan in which alsbot's own scripts have only their names and arguments. Approvers need no more.
 func (p Plan) WithoutOwnScripts() Plan {
 	isOwn := func(s Step) bool { return nodescript.IsOwn(s.Argv) }
-	p.Steps = byName(p.Steps, isOwn)
-	p.Health = byName(p.Health, isOwn)
+	p.Steps = withoutScriptTexts(p.Steps, isOwn)
+	p.Health = withoutScriptTexts(p.Health, isOwn)
 	return p
 }
 
-// byName returns a copy of some steps in which the chosen scripts have only their names and arguments.
-func byName(steps []Step, isChosen func(Step) bool) []Step {
+// withoutScriptTexts returns a copy of some steps in which the chosen scripts have only their names and arguments.
+func withoutScriptTexts(steps []Step, isChosen func(Step) bool) []Step {
 	steps = slices.Clone(steps)
 	for i, s := range steps {
 		if isChosen(s) {
-			steps[i].Argv = s.Argv[3:]
+			steps[i].Argv = s.Argv[3:] // The first three words are the shell, -c and the script's text.
 		}
 	}
 	return steps
 }
 
-// maxNamedSubject is the length, in bytes, from which one subject is a list that the text of its finding may shorten.
+// maxNamedSubject is a length in bytes. A longer subject is itself a list, which the text of its finding may have shortened.
 const maxNamedSubject = 60
 
-// findingsAndDetails shows the findings and the details of a plan.
+// findingsAndDetails returns the sections "Findings" and "Details" of a plan's complete text. An empty section is left out.
 func findingsAndDetails(p Plan) string {
 	var b strings.Builder
 	if len(p.Findings) > 0 {
 		fmt.Fprintf(&b, "\nFindings, worst first (%d)\n", len(p.Findings))
 	}
-
 	for _, f := range p.WorstFirst() {
 		fmt.Fprintf(&b, " - %s: %s\n", f.Level, f.Text)
-		if prose.AreCounted(f.Subjects) || (len(f.Subjects) == 1 && len(f.Subjects[0]) > maxNamedSubject) {
+		// An approval covers the subjects, so they are listed if the finding's text may not name them all.
+		isOneLongSubject := len(f.Subjects) == 1 && len(f.Subjects[0]) > maxNamedSubject
+		if prose.AreCounted(f.Subjects) || isOneLongSubject {
 			fmt.Fprintf(&b, "   about: %s\n", strings.Join(f.Subjects, ", "))
 		}
 		if !f.Fix.Empty() {
@@ -128,21 +136,20 @@ func findingsAndDetails(p Plan) string {
 	if len(p.Bound()) > 0 {
 		b.WriteString("\nDetails\n")
 	}
-
 	for _, f := range p.Bound() {
-		b.WriteString(f.whole())
+		b.WriteString(f.fullText())
 	}
 
 	return b.String()
 }
 
-// changelogsOf lists all CVE IDs that the changelogs of a plan's packages name.
+// changelogsOf returns the section "Changelogs" of a plan's complete text, with all CVE IDs. It returns "" if no changelog is known.
 func changelogsOf(p Plan) string {
 	if p.Updates == nil {
 		return ""
 	}
 
-	const idsInALine = 6
+	const idsPerLine = 6
 	var b strings.Builder
 	for _, source := range p.Updates.Sources {
 		if source.Fixes == nil {
@@ -150,7 +157,7 @@ func changelogsOf(p Plan) string {
 		}
 		fmt.Fprintf(&b, " - %s %s (%s): the changelog %s\n", source.Name, source.Version, prose.JoinAll(source.Packages),
 			source.Fixes.Words(0))
-		for ids := range slices.Chunk(source.Fixes.CVEs, idsInALine) {
+		for ids := range slices.Chunk(source.Fixes.CVEs, idsPerLine) {
 			b.WriteString("   " + strings.Join(ids, " ") + "\n")
 		}
 	}
@@ -161,45 +168,45 @@ func changelogsOf(p Plan) string {
 	return "\nChangelogs\n" + b.String()
 }
 
-// whole shows how a node is reached.
-func (t Target) whole() string {
-	as := t.User
+// fullText describes how alsbot reaches a node, with all settings.
+func (t Target) fullText() string {
+	login := t.User
 	if t.RunAs != "" {
-		as += " running as " + t.RunAs
+		login += " running as " + t.RunAs
 	}
 	if t.Via != "" {
-		as += " via " + t.Via
+		login += " via " + t.Via
 	}
-	if t.Kato != "" { // Plain hosts have none.
-		as += ", kato command “" + t.Kato + "”"
+	if t.Kato != "" { // Plain hosts have no kato.
+		login += ", kato command “" + t.Kato + "”"
 	}
 
-	return fmt.Sprintf("%s at %s as %s, run records in %s, host keys %s", NodeName(t.Node), t.Addr, as, t.RunsDir,
+	return fmt.Sprintf("%s at %s as %s, run records in %s, host keys %s", NodeName(t.Node), t.Addr, login, t.RunsDir,
 		prose.TextOrNone(strings.Join(t.HostKeys, " ")))
 }
 
 // Bound returns everything that an approval covers besides the steps: the plan's facts, the last verified backup, and how the
 // nodes are reached.
 func (p Plan) Bound() []Fact {
-	bound := slices.Clone(p.Facts)
+	facts := slices.Clone(p.Facts)
 	if p.Backup != "" {
-		bound = append(bound, Fact{Key: "backup", Name: "last verified backup", Value: "run " + p.Backup})
+		facts = append(facts, Fact{Key: "backup", Name: "last verified backup", Value: "run " + p.Backup})
 	}
 
 	if len(p.Targets) == 0 {
-		return bound
+		return facts
 	}
 
-	ways := make([]string, len(p.Targets))
+	targets := make([]string, len(p.Targets))
 	for i, t := range p.Targets {
-		ways[i] = t.whole()
+		targets[i] = t.fullText()
 	}
 
-	return append(bound, Fact{Key: "targets", Name: "reached", Value: strings.Join(ways, "; ")})
+	return append(facts, Fact{Key: "targets", Name: "reached", Value: strings.Join(targets, "; ")})
 }
 
-// whole shows a fact: a list one by one, with its length.
-func (f Fact) whole() string {
+// fullText returns a fact for a plan's complete text. A list is shown with its length, and with one item on each line.
+func (f Fact) fullText() string {
 	items := f.Items()
 	if len(items) < 2 {
 		return fmt.Sprintf(" %s: %s\n", f.Name, f.Value)
@@ -207,54 +214,58 @@ func (f Fact) whole() string {
 	return fmt.Sprintf(" %s (%d):\n   %s\n", f.Name, len(items), strings.Join(items, "\n   "))
 }
 
-// whole shows a step's command, a script by its name.
-func (s Step) whole() string {
-	return "   " + strings.Join(append([]string{s.Line()}, s.TermLines()...), "\n   ") + "\n"
+// fullText returns a step's command and its TermLines as indented lines. A script appears only by its name.
+func (s Step) fullText() string {
+	lines := append([]string{s.Line()}, s.TermLines()...)
+	return "   " + strings.Join(lines, "\n   ") + "\n"
 }
 
-// shownScripts says, for the text of each script, where a plan has shown it.
+// shownScripts maps the text of each script to the place where a plan's text showed it, such as "command 2".
 type shownScripts map[string]string
 
-// show returns the text of a step's script, or refers to the place that has it already. here names the step's own place.
-func (shown shownScripts) show(s Step, here string) string {
+// show returns the text of a step's script as indented lines, or a reference to the place that already showed the script.
+// place names the step, for later references. show returns "" for a step that is no script.
+func (shown shownScripts) show(s Step, place string) string {
 	text, ok := s.Script()
 	if !ok {
 		return ""
 	}
-	if there, ok := shown[text]; ok {
-		return "   the script is the same as in " + there + "\n"
+	if earlierPlace, ok := shown[text]; ok {
+		return "   the script is the same as in " + earlierPlace + "\n"
 	}
-	shown[text] = here
-	return "   the script is:\n     | " + strings.ReplaceAll(strings.Trim(text, "\n"), "\n", "\n     | ") + "\n"
+
+	shown[text] = place
+	indented := strings.ReplaceAll(strings.Trim(text, "\n"), "\n", "\n     | ")
+	return "   the script is:\n     | " + indented + "\n"
 }
 
-// TermLines says when and how alsbot runs a step, a line each. An approval covers that, besides the command.
+// TermLines says under which conditions and how alsbot runs a step, one line for each term. An approval covers these terms too.
 func (s Step) TermLines() (lines []string) {
-	add := func(set bool, line string) {
-		if set {
+	addIf := func(applies bool, line string) {
+		if applies {
 			lines = append(lines, line)
 		}
 	}
 
-	add(s.Always, "always, even after a failure")
-	add(s.Secret != "", "with "+s.Secret+" from the config on its stdin")
-	add(s.Finishes, "a cancel or a time limit waits for its end")
-	add(s.Reboots, "reboots the node")
-	add(s.If != "", "only if the node says that it needs a reboot")
-	add(s.Guard == turn.StopsTurn, "only if the services that it restarts pass the tests of their configs")
-	add(s.Guard == turn.ExemptsUnits, "leaves out a service that fails the test of its config")
-	add(s.Guard == turn.SkipsReboot, "not if alsbot then finds a service or a mount that wouldn't come back")
-	if e := s.Expect; s.Enforced && e != nil {
-		add(e.Exit != 0, fmt.Sprintf("must end with status %d", e.Exit))
-		add(e.Match != "", fmt.Sprintf("its output must match %q", e.Match))
+	addIf(s.Always, "always, even after a failure")
+	addIf(s.Secret != "", "with "+s.Secret+" from the config on its stdin")
+	addIf(s.Finishes, "a cancel or a time limit waits for its end")
+	addIf(s.Reboots, "reboots the node")
+	addIf(s.If != "", "only if the node says that it needs a reboot")
+	addIf(s.Guard == turn.StopsTurn, "only if the services that it restarts pass the tests of their configs")
+	addIf(s.Guard == turn.ExemptsUnits, "leaves out a service that fails the test of its config")
+	addIf(s.Guard == turn.SkipsReboot, "not if alsbot then finds a service or a mount that wouldn't come back")
+	if expect := s.Expect; s.Enforced && expect != nil {
+		addIf(expect.Exit != 0, fmt.Sprintf("must end with status %d", expect.Exit))
+		addIf(expect.Match != "", fmt.Sprintf("its output must match %q", expect.Match))
 	}
 
 	// In the pause between two nodes, Patience is the length of the pause and not a limit.
-	add(s.Patience > 0 && s.Turn.Phase != turn.Pause, "alsbot waits up to "+prose.Duration(s.Patience))
+	addIf(s.Patience > 0 && s.Turn.Phase != turn.Pause, "alsbot waits up to "+prose.Duration(s.Patience))
 	return lines
 }
 
-// Script returns the text of a script that Line shows by its name only.
+// Script returns the text of a step's script, which Line shows by its name only. ok is false if the step is no script.
 func (s Step) Script() (text string, ok bool) {
 	if !s.IsScript() {
 		return "", false
@@ -262,16 +273,16 @@ func (s Step) Script() (text string, ok bool) {
 	return s.Argv[2], true
 }
 
-// Text shows people the plan: its facts, what would run where, how it is
-// verified, and its notes. It does not include findings.
+// Text returns a plan for people: its facts, what would run where, what has to be true afterwards, and its notes. It does not include
+// findings.
 func (p Plan) Text() string {
 	var b strings.Builder
 	rows := make([][]string, len(p.Facts))
 	for i, f := range p.Facts {
 		rows[i] = []string{f.Name, f.Value}
 	}
-
 	b.WriteString(prose.Table(rows))
+
 	for i, s := range p.Steps {
 		fmt.Fprintf(&b, "%d. %s, on %s\n   %s\n", i+1, s.Name, s.Node, s.LineInLists())
 		if s.If != "" {
@@ -285,18 +296,18 @@ func (p Plan) Text() string {
 		}
 	}
 
-	for i, w := range p.Afterwards() {
+	for i, line := range p.Afterwards() {
 		if i == 0 {
 			b.WriteString("Afterwards:\n")
 		}
-		fmt.Fprintf(&b, " - %s\n", w)
+		fmt.Fprintf(&b, " - %s\n", line)
 	}
 
-	for i, n := range p.Notes {
+	for i, note := range p.Notes {
 		if i == 0 {
 			b.WriteByte('\n')
 		}
-		fmt.Fprintf(&b, "%s\n", n)
+		fmt.Fprintf(&b, "%s\n", note)
 	}
 
 	return strings.TrimSpace(b.String())
