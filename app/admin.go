@@ -48,7 +48,7 @@ const (
 // run serves requests until ctx ends. Once it listens, it notifies systemd that alsbot is ready.
 func (ad *admin) run(ctx context.Context) error {
 	return listen(ctx, ad.app.cfg.Admin, ad.healthHandler(), ad.localHandler(), func(ctx context.Context) error {
-		return notifySystemd(ctx, ad.app.log, ad.app.readsStore)
+		return notifySystemd(ctx, ad.app.log, ad.app.pingStore)
 	})
 }
 

@@ -259,7 +259,7 @@ func (a *App) Run(ctx context.Context) error {
 	startPart("jobs", a.engine.Run)
 	startPart("upkeep", a.housekeeper.Run)
 	startPart("notify", a.notifier.Run)
-	startPart("store", a.replica.follow)
+	startPart("store", a.replica.watchLock)
 	startPart("head", func(ctx context.Context) error { return a.head.Follow(ctx, a.store, a.logHeadFileState) })
 
 	err := a.waitForParts(ctx, gctx, g.Wait)

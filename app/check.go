@@ -248,7 +248,7 @@ func (c *checker) checkStore(ctx context.Context, cfg *config.Config, connect bo
 // checkEtcd checks that alsbot can write to etcd and to store.output.url. It joins the replicas for a moment, which writes a key
 // below the prefix.
 func (c *checker) checkEtcd(ctx context.Context, cfg *config.Config) {
-	session, err := join(ctx, cfg)
+	session, err := joinReplicas(ctx, cfg)
 	if err != nil {
 		c.fail("store", err)
 		return

@@ -166,7 +166,7 @@ func (c *storeCopy) intoFile(path string) error {
 
 // intoEtcd copies the store into the etcd of cfg. The outputs go to store.output.url if that is set, and otherwise into etcd too.
 func (c *storeCopy) intoEtcd(cfg *config.Config) (err error) {
-	session, err := takeIdle(cfg)
+	session, err := lockIdleEtcd(cfg)
 	if err != nil {
 		return err
 	}

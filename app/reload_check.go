@@ -71,7 +71,7 @@ func (s restart) checkStore(ctx context.Context) error {
 	if s.serving == nil {
 		return s.checkNamesInEtcd(ctx)
 	}
-	return s.serving.namesFit(s.next)
+	return s.serving.checkClusterNames(s.next)
 }
 
 // anotherStoreError returns the error for a config key that now names another store. present is the key's value in the running config.

@@ -17,42 +17,58 @@ import (
 	"alsbot/store/etcd"
 )
 
-// etcdError keeps alsbot from reloading only for as long as etcd refuses it or doesn't answer.
+// etcdError marks an error that prevents a reload only for as long as etcd refuses alsbot or doesn't answer.
 type etcdError struct{ error }
 
-// checkEtcd checks that the start could join the replicas that this process is one of. A process that hasn't
-// joined any has no store yet, so a reload may correct its endpoints and prefix.
+// checkEtcd checks that the start could join the same replicas that this process belongs to.
 func (s restart) checkEtcd(ctx context.Context) error {
-	now, next := s.running.Store.Etcd, s.next.Store.Etcd
-	if now.Prefix != next.Prefix || !slices.Equal(now.Endpoints, next.Endpoints) {
-		there, err := listsThisProcess(ctx, s.next)
-		if err != nil {
-			return etcdError{fmt.Errorf("store.etcd: %w", err)}
-		}
-
-		if !there && s.hasJoined(ctx) {
-			const move = "take a snapshot, stop all replicas, and restore it there as docs/replicas.md says"
-			if now.Prefix != next.Prefix {
-				return anotherStoreError("store.etcd.prefix", now.Prefix, move)
-			}
-			return anotherStoreError("store.etcd.endpoints", strings.Join(now.Endpoints, ", "), move)
-		}
+	if err := s.checkSameEtcd(ctx); err != nil {
+		return err
 	}
 
-	session, err := join(ctx, s.next)
-	if err == nil {
-		err = session.Close()
+	session, err := joinReplicas(ctx, s.next)
+	if errors.As(err, new(*config.Error)) { // A mistake in the config doesn't go away by itself, so it is no etcdError.
+		return err
 	}
-	if err != nil && !errors.As(err, new(*config.Error)) {
+	if err != nil {
 		return etcdError{fmt.Errorf("store.etcd: %w", err)}
 	}
-	return err
+
+	if err := session.Close(); err != nil {
+		return etcdError{fmt.Errorf("store.etcd: %w", err)}
+	}
+	return nil
 }
 
+// checkSameEtcd returns an error if changed endpoints or a changed prefix lead to another store. A process that hasn't joined any
+// replicas has no store yet, so a reload may correct its endpoints and prefix.
+func (s restart) checkSameEtcd(ctx context.Context) error {
+	current, next := s.running.Store.Etcd, s.next.Store.Etcd
+	if current.Prefix == next.Prefix && slices.Equal(current.Endpoints, next.Endpoints) {
+		return nil
+	}
+
+	isSameStore, err := listsThisProcess(ctx, s.next)
+	if err != nil {
+		return etcdError{fmt.Errorf("store.etcd: %w", err)}
+	}
+	if isSameStore || !s.hasJoined(ctx) {
+		return nil
+	}
+
+	const howToMove = "take a snapshot, stop all replicas, and restore it there as docs/replicas.md says"
+	if current.Prefix != next.Prefix {
+		return anotherStoreError("store.etcd.prefix", current.Prefix, howToMove)
+	}
+	return anotherStoreError("store.etcd.endpoints", strings.Join(current.Endpoints, ", "), howToMove)
+}
+
+// hasJoined reports whether this process is one of the replicas of the store that it was started with.
 func (s restart) hasJoined(ctx context.Context) bool {
 	if s.serving != nil {
 		return true
 	}
+
 	// After an error, this process can't reach the store that it was started with, and counts as not joined.
 	joined, _ := listsThisProcess(ctx, s.running)
 	return joined
@@ -60,33 +76,55 @@ func (s restart) hasJoined(ctx context.Context) bool {
 
 // listsThisProcess reports whether this process is among the replicas of the store that a config names.
 func listsThisProcess(ctx context.Context, cfg *config.Config) (bool, error) {
-	all, err := Replicas(ctx, cfg)
-	host, _ := os.Hostname()
-	return slices.ContainsFunc(all, func(r etcd.Replica) bool { return r.Host == host && r.PID == os.Getpid() }), err
-}
-
-// checkReplicaFiles checks what a replica needs outside etcd: a place for its copy of the records, and one for output.
-func (s restart) checkReplicaFiles() error {
-	path := s.next.Store.Path
-	err := errors.Join(checkWritableDirectory("store.path", filepath.Dir(path)), checkAccessIfExists(path+".lock", path))
-	// A new path must not be locked by another process. This process holds the lock of the present path itself.
-	if _, missing := os.Lstat(path + ".lock"); err == nil && missing == nil && !samePath(s.running.Store.Path, path) {
-		if lock, held := store.Lock(path); held != nil {
-			err = fmt.Errorf("store.path: %w", held)
-		} else {
-			err = lock.Close()
-		}
+	replicas, err := Replicas(ctx, cfg)
+	if err != nil {
+		return false, err
 	}
 
-	output := s.next.Store.Output.URL
-	if _, _, remote := config.Bucket(output); output == "" || remote {
+	host, _ := os.Hostname()
+	isThisProcess := func(r etcd.Replica) bool { return r.Host == host && r.PID == os.Getpid() }
+	return slices.ContainsFunc(replicas, isThisProcess), nil
+}
+
+// checkReplicaFiles checks the two places that a replica needs outside etcd: for its copy of the records, and for output.
+// The error contains the mistakes of both.
+func (s restart) checkReplicaFiles() error {
+	return errors.Join(s.checkReplicaPath(), s.checkOutputDirectory())
+}
+
+// checkReplicaPath checks that a replica could create its files at store.path, and lock them.
+func (s restart) checkReplicaPath() error {
+	path := s.next.Store.Path
+	if err := errors.Join(checkWritableDirectory("store.path", filepath.Dir(path)), checkAccessIfExists(path+".lock", path)); err != nil {
 		return err
 	}
 
-	if _, missing := os.Stat(output); errors.Is(missing, os.ErrNotExist) { // The start creates a missing directory.
-		output = filepath.Dir(output)
+	// A new path must not be locked by another process. This process holds the lock of the present path itself.
+	_, err := os.Lstat(path + ".lock")
+	hasLockFile := err == nil
+	if !hasLockFile || samePath(s.running.Store.Path, path) {
+		return nil
 	}
-	return errors.Join(err, checkWritableDirectory("store.output.url", output))
+
+	lock, err := store.Lock(path)
+	if err != nil {
+		return fmt.Errorf("store.path: %w", err)
+	}
+	return lock.Close()
+}
+
+// checkOutputDirectory checks that store.output.url is writable, if it is a local directory.
+func (s restart) checkOutputDirectory() error {
+	dir := s.next.Store.Output.URL
+	_, _, isBucket := config.Bucket(dir)
+	if dir == "" || isBucket {
+		return nil
+	}
+
+	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) { // The start creates a missing directory.
+		dir = filepath.Dir(dir)
+	}
+	return checkWritableDirectory("store.output.url", dir)
 }
 
 // checkNamesInEtcd checks the clusters' names against the records in etcd. A mismatch would stop a standby replica when it takes over.
@@ -105,7 +143,7 @@ func (s restart) checkNamesInEtcd(ctx context.Context) error {
 	return nil
 }
 
-// CoresInEtcd does what runs.Cores does in the store of engine etcd, whether or not a replica serves.
+// CoresInEtcd returns the result of runs.Cores for the store in etcd. It works whether or not a replica serves.
 func CoresInEtcd(ctx context.Context, cfg *config.Config) (map[string][]string, error) {
 	return runs.CoresFrom(func(bucket string) (map[string]json.RawMessage, error) {
 		return etcd.Records(ctx, EtcdConfig(cfg), bucket)

@@ -21,7 +21,7 @@ func TestReloadChecksEtcd(t *testing.T) {
 	prefix := func(c *config.Config) { c.Store.Etcd.Prefix = "/b/" }
 	tryReloads(t, cfg, []reloadCase{{"another prefix before it has joined", prefix, ""}})
 
-	session, err := takeIdle(cfg)
+	session, err := lockIdleEtcd(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,53 +19,74 @@ import (
 // port is an address that alsbot listens on, and its key in the config.
 type port struct{ key, addr string }
 
-func portsOf(cfg *config.Config) (all []port) {
+// portsOf returns the TCP addresses that alsbot listens on with a config. cfg may be nil.
+func portsOf(cfg *config.Config) (ports []port) {
 	if cfg == nil {
 		return nil
 	}
 	if cfg.Admin.Listen != "" {
-		all = append(all, port{"admin.listen", cfg.Admin.Listen})
+		ports = append(ports, port{"admin.listen", cfg.Admin.Listen})
 	}
 	if cfg.Slack.Mode == "http" {
-		all = append(all, port{"http.listen", cfg.HTTP.Listen})
+		ports = append(ports, port{"http.listen", cfg.HTTP.Listen})
 	}
-	return all
+	return ports
 }
 
-// checkPorts checks that the start could listen on all of its addresses, once this process has closed its own.
-func (s restart) checkPorts(ctx context.Context) (err error) {
+// checkPorts checks that the start could listen on all of its addresses, once this process has closed its own listeners.
+// The error names every address that fails.
+func (s restart) checkPorts(ctx context.Context) error {
+	var errs []error
+	fail := func(p port, err error) {
+		errs = append(errs, fmt.Errorf("%s: alsbot can't listen on %s: %w", p.key, p.addr, err))
+	}
+
 	var earlier []*net.TCPAddr
 	for _, p := range portsOf(s.next) {
-		addr, bad := net.ResolveTCPAddr("tcp", p.addr)
-		switch {
-		case bad != nil:
-			bad = fmt.Errorf("%w: write an IP address of this host", bad)
-		case slices.ContainsFunc(earlier, func(other *net.TCPAddr) bool { return overlap(addr, other) }):
-			bad = errors.New("admin.listen has that port too: give each its own")
-		case !slices.ContainsFunc(portsOf(s.running), func(own port) bool { return own.addr == p.addr }):
-			bad = tryPort(ctx, addr)
-		case !addr.IP.IsUnspecified(): // This process has the port, but the host may have lost the address.
-			bad = tryPort(ctx, &net.TCPAddr{IP: addr.IP, Zone: addr.Zone})
+		addr, err := net.ResolveTCPAddr("tcp", p.addr)
+		if err != nil {
+			fail(p, fmt.Errorf("%w: write an IP address of this host", err))
+			continue
 		}
 
-		if addr != nil {
-			earlier = append(earlier, addr)
+		if err := s.checkPort(ctx, p, addr, earlier); err != nil {
+			fail(p, err)
 		}
-		if bad != nil {
-			err = errors.Join(err, fmt.Errorf("%s: alsbot can't listen on %s: %w", p.key, p.addr, bad))
+		earlier = append(earlier, addr)
+	}
+	return errors.Join(errs...)
+}
+
+// checkPort checks that the start could listen on p, which resolves to addr. earlier contains the addresses that the start opens first.
+func (s restart) checkPort(ctx context.Context, p port, addr *net.TCPAddr, earlier []*net.TCPAddr) error {
+	for _, other := range earlier {
+		if overlaps(addr, other) {
+			return errors.New("admin.listen has that port too: give each its own")
 		}
 	}
 
-	return err
+	isListening := slices.ContainsFunc(portsOf(s.running), func(open port) bool { return open.addr == p.addr })
+	if !isListening {
+		return tryPort(ctx, addr)
+	}
+	if addr.IP.IsUnspecified() {
+		return nil
+	}
+
+	// This process has the port, but the host may have lost the IP address. Any free port can test that.
+	return tryPort(ctx, &net.TCPAddr{IP: addr.IP, Zone: addr.Zone})
 }
 
-// overlap reports whether two listeners exclude each other.
-func overlap(a, b *net.TCPAddr) bool {
-	everywhere := func(ip net.IP) bool { return ip == nil || ip.IsUnspecified() }
-	return a.Port != 0 && a.Port == b.Port && (everywhere(a.IP) || everywhere(b.IP) || a.IP.Equal(b.IP))
+// overlaps reports whether two listeners exclude each other.
+func overlaps(a, b *net.TCPAddr) bool {
+	if a.Port == 0 || a.Port != b.Port {
+		return false
+	}
+	isWildcard := func(ip net.IP) bool { return ip == nil || ip.IsUnspecified() }
+	return isWildcard(a.IP) || isWildcard(b.IP) || a.IP.Equal(b.IP)
 }
 
-// tryPort listens on an address for a moment, and says what to do if it can't.
+// tryPort listens on an address for a moment. If that fails, the error says what to do.
 func tryPort(ctx context.Context, addr *net.TCPAddr) error {
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", addr.String())
 	switch {
@@ -87,9 +108,9 @@ func tryPort(ctx context.Context, addr *net.TCPAddr) error {
 // tcpListen is the state of a listening socket in /proc/net/tcp.
 const tcpListen = 0x0A
 
-// onlyOwnListeners reports whether the listeners in the way of an address are all of this process, as when
-// 127.0.0.1:9464 becomes :9464. It is false if the kernel doesn't say.
-func onlyOwnListeners(addr *net.TCPAddr) (own bool) {
+// onlyOwnListeners reports whether all listeners that conflict with an address belong to this process, as when
+// 127.0.0.1:9464 becomes :9464. It returns false if the kernel lists no such listener.
+func onlyOwnListeners(addr *net.TCPAddr) bool {
 	fs, err := procfs.NewDefaultFS()
 	if err != nil {
 		return false
@@ -100,26 +121,26 @@ func onlyOwnListeners(addr *net.TCPAddr) (own bool) {
 		return false
 	}
 
-	files, _ := self.FileDescriptorTargets()
-	// One reading for each reload needs no netlink library. A host without IPv6 has no second table.
+	ownFiles, _ := self.FileDescriptorTargets()
+	// The tables are read only once for each reload, which doesn't justify a netlink library. A host without IPv6 has no second table.
 	v4, _ := fs.NetTCP()  //nolint:staticcheck // deprecated in favor of netlink
 	v6, _ := fs.NetTCP6() //nolint:staticcheck // deprecated in favor of netlink
 
+	hasOwnListener := false
 	for _, socket := range append(v4, v6...) {
-		at := &net.TCPAddr{IP: socket.LocalAddr, Port: int(socket.LocalPort)}
-		if socket.St != tcpListen || !overlap(addr, at) {
+		listening := &net.TCPAddr{IP: socket.LocalAddr, Port: int(socket.LocalPort)}
+		if socket.St != tcpListen || !overlaps(addr, listening) {
 			continue
 		}
-		own = slices.Contains(files, fmt.Sprintf("socket:[%d]", socket.Inode))
-		if !own {
+		if !slices.Contains(ownFiles, fmt.Sprintf("socket:[%d]", socket.Inode)) {
 			return false
 		}
+		hasOwnListener = true
 	}
-
-	return own
+	return hasOwnListener
 }
 
-// checkSocket checks that the start could make the command line's socket, and would take it from no other program.
+// checkSocket checks that the start could create the command line's socket, and wouldn't take it away from another program.
 func (s restart) checkSocket(ctx context.Context) error {
 	path := s.next.Admin.Socket
 	if path == "" {
@@ -137,12 +158,12 @@ func (s restart) checkSocket(ctx context.Context) error {
 	}
 
 	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", path)
-	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
+	if isNobodyListening(err) {
 		return nil
 	}
 
 	if err == nil {
-		_ = conn.Close() // nothing was written
+		_ = conn.Close() // Nothing was written.
 	}
 	return fmt.Errorf("admin.socket: %s belongs to another program: set another path, or stop that program", path)
 }

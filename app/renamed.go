@@ -19,55 +19,88 @@ import (
 // under the old name end there. Both cases are reported once, in the log and the cluster's channel. If records would pass to
 // another cluster, applyRenames changes nothing and returns a *config.Error.
 func applyRenames(ctx context.Context, cfg *config.Config, st store.Store, log *slog.Logger) error {
-	var came, stay []string
-	var left map[string]string
+	var notices, warnings []string
+	var undeclared map[string]string
 	err := st.Update(ctx, func(tx store.Tx) error {
-		came = nil
-		stay = nil
-		tell := func(c config.Cluster, text string) error {
-			if c.Channel == "" {
-				return nil
-			}
-			return runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: c.Name, Text: text + "."})
-		}
-
 		moved, err := moveRecords(tx, cfg)
 		if err != nil {
 			return err
 		}
-
 		cores, err := runs.Cores(tx)
-		for _, c := range cfg.Clusters {
-			if slices.Contains(moved, c.Formerly) {
-				came = append(came, fmt.Sprintf("@%s is now @%s. Its runs, queue and backups came along", c.Formerly, c.Name))
-				err = errors.Join(err, tell(c, came[len(came)-1]))
-			}
+		if err != nil {
+			return err
 		}
 
-		left = clusteridentity.UndeclaredRenames(cfg, cores)
-		for _, c := range cfg.Clusters {
-			for _, name := range slices.Sorted(maps.Keys(left)) {
-				// If the new name is already on record, an earlier start has given the warning.
-				if left[name] == c.Name && cores[c.Name] == nil {
-					stay = append(stay, clusteridentity.RenameAdvice(name, c.Name))
-					err = errors.Join(err, tell(c, "⚠️ "+stay[len(stay)-1]))
-				}
-			}
+		notices, err = announceMoves(tx, cfg, moved)
+		if err != nil {
+			return err
 		}
 
+		undeclared = clusteridentity.UndeclaredRenames(cfg, cores)
+		warnings, err = announceUndeclaredRenames(tx, cfg, undeclared, cores)
 		return err
 	})
+	if err != nil {
+		return err
+	}
 
-	cfg.Renamed(left)
-	for _, text := range came {
+	cfg.Renamed(undeclared)
+	for _, text := range notices {
 		log.Info(text)
 	}
-
-	for _, text := range stay {
+	for _, text := range warnings {
 		log.Warn(text)
 	}
+	return nil
+}
 
-	return err
+// announceMoves posts a notice for each cluster whose former name is in moved, and returns the notices.
+func announceMoves(tx store.Tx, cfg *config.Config, moved []string) (notices []string, err error) {
+	for _, c := range cfg.Clusters {
+		if !slices.Contains(moved, c.Formerly) {
+			continue
+		}
+
+		notice := fmt.Sprintf("@%s is now @%s. Its runs, queue and backups came along", c.Formerly, c.Name)
+		if err := postInChannelOf(tx, c, notice); err != nil {
+			return nil, err
+		}
+		notices = append(notices, notice)
+	}
+	return notices, nil
+}
+
+// announceUndeclaredRenames posts a warning for each cluster that was renamed without `formerly`, and returns the warnings.
+// undeclared maps former names to present names, and cores is the result of runs.Cores.
+func announceUndeclaredRenames(tx store.Tx, cfg *config.Config, undeclared map[string]string, cores map[string][]string) ([]string, error) {
+	var warnings []string
+	for _, c := range cfg.Clusters {
+		// If the new name is already on record, an earlier start gave the warning.
+		if cores[c.Name] != nil {
+			continue
+		}
+
+		for _, former := range slices.Sorted(maps.Keys(undeclared)) {
+			if undeclared[former] != c.Name {
+				continue
+			}
+
+			warning := clusteridentity.RenameAdvice(former, c.Name)
+			if err := postInChannelOf(tx, c, "⚠️ "+warning); err != nil {
+				return nil, err
+			}
+			warnings = append(warnings, warning)
+		}
+	}
+	return warnings, nil
+}
+
+// postInChannelOf posts a sentence in a cluster's channel, if the cluster has a channel. It adds the final period.
+func postInChannelOf(tx store.Tx, c config.Cluster, sentence string) error {
+	if c.Channel == "" {
+		return nil
+	}
+	return runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: c.Name, Text: sentence + "."})
 }
 
 // moveRecords moves the records of renamed clusters, and returns the former names that had records.
@@ -91,50 +124,65 @@ func moveRecords(tx store.Tx, cfg *config.Config) ([]string, error) {
 
 // CheckNames reports the records that would stay behind under former cluster names, or pass to another cluster. It returns true if
 // there are none. cores is the result of runs.Cores.
-func CheckNames(cfg *config.Config, cores map[string][]string, tell func(Checked)) bool {
-	c := &checker{print: tell, passed: true}
+func CheckNames(cfg *config.Config, cores map[string][]string, onResult func(Checked)) bool {
+	c := &checker{print: onResult, passed: true}
 	_, problems := clusteridentity.Renames(cfg, cores)
-	for _, p := range problems {
-		c.fail("config", errors.New(p.String()))
+	for _, mistake := range problems {
+		c.fail("config", errors.New(mistake.String()))
 	}
-	left := clusteridentity.UndeclaredRenames(cfg, cores)
-	for _, name := range slices.Sorted(maps.Keys(left)) {
-		c.fail("clusters "+left[name], errors.New(clusteridentity.RenameAdvice(name, left[name])))
+
+	undeclared := clusteridentity.UndeclaredRenames(cfg, cores)
+	for _, name := range slices.Sorted(maps.Keys(undeclared)) {
+		c.fail("clusters "+undeclared[name], errors.New(clusteridentity.RenameAdvice(name, undeclared[name])))
 	}
 	return c.passed
 }
 
-// namesFit checks a config that is to replace the running config. It returns an error if more records would stay behind under a
-// former name, or if a run is running on a cluster that the new config lacks.
-func (a *App) namesFit(cfg *config.Config) error {
+// checkClusterNames checks a config that is to replace the running config. It returns an error if more records would stay behind
+// under a former name, or if a run is running on a cluster that the new config lacks. The error lists all such mistakes.
+func (a *App) checkClusterNames(cfg *config.Config) error {
 	cores, err := a.cores(context.Background())
-	left := clusteridentity.UndeclaredRenames(cfg, cores)
+	if err != nil {
+		return err
+	}
+
+	// Records that the running config already left behind don't prevent a reload.
+	undeclared := clusteridentity.UndeclaredRenames(cfg, cores)
 	maps.DeleteFunc(cores, func(name string, _ []string) bool {
-		c, known := a.cfg.Cluster(name)
-		return known && c.Name != name && left[name] != "" // These records were already left behind.
+		c, isKnown := a.cfg.Cluster(name)
+		isFormerName := isKnown && c.Name != name
+		return isFormerName && undeclared[name] != ""
 	})
 
-	CheckNames(cfg, cores, func(c Checked) { err = errors.Join(err, errors.New(c.Text)) })
-	return errors.Join(err, a.store.View(context.Background(), func(tx store.Tx) (lost error) {
-		bad := runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
+	var mistakes []error
+	CheckNames(cfg, cores, func(c Checked) { mistakes = append(mistakes, errors.New(c.Text)) })
+
+	err = a.store.View(context.Background(), func(tx store.Tx) error {
+		isRunning := func(s runs.State) bool { return s == runs.Running }
+		return runs.EachActive(tx, isRunning, func(r runs.Run) error {
 			cluster := r.Request.Cluster
-			_, known := cfg.Cluster(cluster)
-			// A run on a group has no cluster. A cluster in left has only been renamed, which CheckNames reports.
-			if cluster != "" && !known && left[cluster] == "" {
-				lost = errors.Join(lost, fmt.Errorf("run %s (%s) is at work, and the config no longer has @%s: wait for its end, or cancel it", r.ID, r.Brief(), r.Request.Cluster))
+			_, isKnown := cfg.Cluster(cluster)
+			isOnGroup := cluster == ""
+			isRenamed := undeclared[cluster] != "" // CheckNames reports that.
+			if isKnown || isOnGroup || isRenamed {
+				return nil
 			}
+
+			mistakes = append(mistakes, fmt.Errorf("run %s (%s) is at work, and the config no longer has @%s: wait for its end, or cancel it",
+				r.ID, r.Brief(), cluster))
 			return nil
 		})
-		return errors.Join(lost, bad)
-	}))
+	})
+	return errors.Join(append(mistakes, err)...)
 }
 
-func (a *App) cores(ctx context.Context) (all map[string][]string, err error) {
+// cores returns the address and the host keys of each recorded cluster's core: see runs.Cores.
+func (a *App) cores(ctx context.Context) (marks map[string][]string, err error) {
 	err = a.store.View(ctx, func(tx store.Tx) error {
-		all, err = runs.Cores(tx)
+		marks, err = runs.Cores(tx)
 		return err
 	})
-	return all, err
+	return marks, err
 }
 
 // ClusterNamed returns a cluster of the config by its name. It accepts the

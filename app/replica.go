@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,19 +26,19 @@ import (
 // single process of the engine bolt.
 type replica struct {
 	session *etcd.Session
-	lock    io.Closer // lock keeps other processes on this host away from the files and the socket.
+	lock    io.Closer // lock keeps other processes on this host from using the files and the socket.
 }
 
-// EtcdConfig returns how to reach the store of engine etcd.
+// EtcdConfig returns the settings for a connection to the store in etcd.
 func EtcdConfig(cfg *config.Config) etcd.Config {
-	e := cfg.Store.Etcd
+	settings := cfg.Store.Etcd
 	return etcd.Config{
-		Endpoints: e.Endpoints, Prefix: e.Prefix, CertFile: e.CertFile, KeyFile: e.KeyFile, CAFile: e.CAFile,
-		User: e.User, Password: e.Password.Reveal(), Lease: e.Lease,
+		Endpoints: settings.Endpoints, Prefix: settings.Prefix, CertFile: settings.CertFile, KeyFile: settings.KeyFile, CAFile: settings.CAFile,
+		User: settings.User, Password: settings.Password.Reveal(), Lease: settings.Lease,
 	}
 }
 
-// Replicas returns the replicas that are there, the one that serves first.
+// Replicas returns the running replicas. The serving replica comes first.
 func Replicas(ctx context.Context, cfg *config.Config) ([]etcd.Replica, error) {
 	if cfg.Store.Engine != "etcd" {
 		return nil, errors.New("store.engine is " + cfg.Store.Engine + ": there is one alsbot and no replicas")
@@ -45,24 +46,27 @@ func Replicas(ctx context.Context, cfg *config.Config) ([]etcd.Replica, error) {
 	return etcd.Replicas(ctx, EtcdConfig(cfg))
 }
 
-func join(ctx context.Context, cfg *config.Config) (*etcd.Session, error) {
+// joinReplicas connects to etcd, and registers this process as a replica. The error is a *config.Error if the prefix belongs to
+// another alsbot.
+func joinReplicas(ctx context.Context, cfg *config.Config) (*etcd.Session, error) {
 	self := etcd.Replica{Version: Version(), Schema: Schema(), HTTP: advertisedAddress(ctx, cfg)}
 	for _, c := range cfg.Clusters {
 		self.Clusters = append(self.Clusters, c.Core)
 	}
-	s, err := etcd.Join(ctx, EtcdConfig(cfg), self)
+
+	session, err := etcd.Join(ctx, EtcdConfig(cfg), self)
 	if errors.Is(err, etcd.ErrForeign) {
 		return nil, &config.Error{Problems: []config.Mistake{{Path: "store.etcd.prefix", Text: cfg.Store.Etcd.Prefix + ": " + err.Error()}}}
 	}
-	return s, err
+	return session, err
 }
 
-// errServes is why a replica's standing by ends.
+// errServes is the cause with which a replica's standby ends when the replica takes over.
 var errServes = errors.New("this replica serves now")
 
 // StandBy waits until this process is the serving replica. With the engine bolt it returns at once. While it waits, it answers
 // requests with the name of the serving replica. If ctx ends first, for example by a reload, StandBy returns the cause.
-func (how *Start) StandBy(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
+func (start *Start) StandBy(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
 	if cfg.Store.Engine != "etcd" {
 		return nil
 	}
@@ -76,45 +80,39 @@ func (how *Start) StandBy(ctx context.Context, cfg *config.Config, log *slog.Log
 	}
 
 	r := &replica{lock: lock}
-	s := &standby{log: log, reload: how.Reload}
-	s.now("this replica is starting")
-	waiting, done := context.WithCancelCause(ctx)
-	defer done(nil)
+	s := &standby{log: log, reload: start.Reload}
+	s.setState("this replica is starting")
+	standbyCtx, endStandby := context.WithCancelCause(ctx)
+	defer endStandby(nil)
 
-	answered := make(chan error, 1)
+	listenResult := make(chan error, 1)
 	go func() {
-		answered <- listen(waiting, cfg.Admin, s.health(), s.local(), func(ctx context.Context) error {
-			g, ctx := errgroup.WithContext(ctx)
-			g.Go(func() error { return s.forwardSlackRequests(ctx, cfg) })
-			g.Go(func() error { return notifySystemd(ctx, log, func(context.Context) {}) })
-			return g.Wait()
-		})
-		done(nil) // Without a socket, waiting is pointless.
+		listenResult <- s.answerRequests(standbyCtx, cfg)
+		endStandby(nil) // Without a socket, waiting is pointless.
 	}()
 
-	err = s.wait(waiting, cfg, r)
-	done(errServes)
-	if failed := <-answered; failed != nil {
-		err = failed
-	}
-	if err == nil {
-		err = context.Cause(ctx)
-	}
-	if err != nil {
+	waitErr := s.wait(standbyCtx, cfg, r)
+	endStandby(errServes)
+
+	// A failure to listen also ends the wait, so its error comes first.
+	listenErr := <-listenResult
+	if err := cmp.Or(listenErr, waitErr, context.Cause(ctx)); err != nil {
 		return errors.Join(err, r.close())
 	}
 
 	// The replica may have been on standby for months, and must not serve with outdated rights. A config with a mistake changes
 	// nothing, as at any reload.
-	if how.Changed != nil && how.Changed() && how.Reload() == nil {
-		return r.close()
+	if start.Changed != nil && start.Changed() {
+		if err := start.Reload(); err == nil {
+			return r.close()
+		}
 	}
 
-	how.replica = r
+	start.replica = r
 	return nil
 }
 
-// standby answers while another replica serves.
+// standby answers requests while another replica serves.
 type standby struct {
 	log     *slog.Logger
 	reload  func() error
@@ -122,51 +120,70 @@ type standby struct {
 	serving atomic.Pointer[etcd.Replica] // serving is nil if the serving replica is unknown.
 }
 
-// now sets the replica's state, and logs it if it has changed.
-func (s *standby) now(state string) {
+// answerRequests answers health checks, the command line and systemd, and forwards Slack's requests, until ctx ends.
+func (s *standby) answerRequests(ctx context.Context, cfg *config.Config) error {
+	return listen(ctx, cfg.Admin, s.healthHandler(), s.localHandler(), func(ctx context.Context) error {
+		g, ctx := errgroup.WithContext(ctx)
+		g.Go(func() error { return s.forwardSlackRequests(ctx, cfg) })
+		g.Go(func() error { return notifySystemd(ctx, s.log, func(context.Context) {}) })
+		return g.Wait()
+	})
+}
+
+// setState sets the sentence that describes the replica's state, and logs it if it changed.
+func (s *standby) setState(state string) {
 	if old := s.state.Swap(&state); old == nil || *old != state {
 		s.log.Info(state)
 	}
 }
 
-// wait returns when r's session has the lock. It retries while etcd is unreachable, because all of etcd may be starting up.
+// wait joins the replicas, stores the session in r, and returns when that session holds the lock.
 func (s *standby) wait(ctx context.Context, cfg *config.Config, r *replica) (err error) {
-	trouble := func(err error) { s.now("this replica can't join the others: " + err.Error()) }
-	for {
-		var foreign *config.Error
-		r.session, err = join(ctx, cfg)
-		if err == nil || errors.As(err, &foreign) {
-			break
-		}
-
-		trouble(err)
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-time.After(time.Second):
-		}
-	}
+	r.session, err = s.joinWithRetries(ctx, cfg)
 	if err != nil {
 		return err
 	}
 
 	return r.session.Serve(ctx, func(holder etcd.Replica, err error) {
 		if err != nil {
-			trouble(err)
+			s.setJoinFailure(err)
 			return
 		}
 		s.serving.Store(&holder)
-		s.now(standsBy(holder))
+		s.setState(standbyState(holder))
 	})
 }
 
-func standsBy(holder etcd.Replica) string {
+// joinWithRetries joins the replicas. It tries again every second, because all of etcd may be starting up. It gives up when ctx ends,
+// or after a mistake in the config.
+func (s *standby) joinWithRetries(ctx context.Context, cfg *config.Config) (*etcd.Session, error) {
+	for {
+		session, err := joinReplicas(ctx, cfg)
+		if err == nil || errors.As(err, new(*config.Error)) {
+			return session, err
+		}
+
+		s.setJoinFailure(err)
+		select {
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+func (s *standby) setJoinFailure(err error) {
+	s.setState("this replica can't join the others: " + err.Error())
+}
+
+// standbyState describes the state of a replica that waits while holder serves.
+func standbyState(holder etcd.Replica) string {
 	return fmt.Sprintf("this replica stands by; %s serves (process %d)", holder.Host, holder.PID)
 }
 
-// health answers that the process is alive and not ready. With ?standby=ok, a replica on standby counts as ready. That is for
+// healthHandler answers that the process is alive and not ready. With ?standby=ok, a replica on standby counts as ready. That is for
 // deployments that wait for a new version, not for load balancers.
-func (s *standby) health() http.Handler {
+func (s *standby) healthHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { respondText(w, http.StatusOK, "ok\n") })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
@@ -179,8 +196,8 @@ func (s *standby) health() http.Handler {
 	return mux
 }
 
-// local answers the command line.
-func (s *standby) local() http.Handler {
+// localHandler answers the command line. It accepts a reload, and refuses every other request with the replica's state.
+func (s *standby) localHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /reload", reloadHandler(s.reload))
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
@@ -189,7 +206,7 @@ func (s *standby) local() http.Handler {
 	return mux
 }
 
-// open opens the store for the bot.
+// open opens the store for the bot. With the engine bolt, r is nil, and the store is the file at store.path.
 func (r *replica) open(cfg *config.Config, opts ...store.Option) (store.Store, error) {
 	if r == nil {
 		return OpenStore(cfg, opts...)
@@ -198,18 +215,19 @@ func (r *replica) open(cfg *config.Config, opts ...store.Option) (store.Store, e
 	return openEtcd(r.session, cfg, cfg.Store.Path+".mirror", opts)
 }
 
-func openEtcd(s *etcd.Session, cfg *config.Config, path string, opts []store.Option) (_ store.Store, err error) {
+// openEtcd opens the store in etcd, with a local mirror of its records at path. The session must hold the lock.
+func openEtcd(session *etcd.Session, cfg *config.Config, path string, opts []store.Option) (_ store.Store, err error) {
 	var output store.Output
 	if url := cfg.Store.Output.URL; url != "" {
 		if output, err = copies.OpenOutput(cfg.S3, url); err != nil {
-			return nil, errors.Join(fmt.Errorf("store.output.url: %w", err), s.Close())
+			return nil, errors.Join(fmt.Errorf("store.output.url: %w", err), session.Close())
 		}
 	}
-	return s.Open(path, output, append(opts, store.CopyBeside(cfg.Store.Path))...)
+	return session.Open(path, output, append(opts, store.CopyBeside(cfg.Store.Path))...)
 }
 
-// follow returns an error once another replica may serve.
-func (r *replica) follow(ctx context.Context) error {
+// watchLock returns an error once this replica has lost the lock, because another replica may then serve. It returns nil when ctx ends.
+func (r *replica) watchLock(ctx context.Context) error {
 	if r == nil {
 		return nil
 	}
@@ -221,7 +239,7 @@ func (r *replica) follow(ctx context.Context) error {
 	}
 }
 
-// close gives back what the replica holds.
+// close ends the replica's session in etcd, and releases its lock on this host.
 func (r *replica) close() (err error) {
 	if r == nil {
 		return nil
@@ -232,50 +250,53 @@ func (r *replica) close() (err error) {
 	return errors.Join(err, r.lock.Close())
 }
 
-// idleStore is a copy of the records that the command line uses while no bot serves.
+// idleStore is a copy of the records in the temporary directory dir. The command line uses it while no bot serves.
 type idleStore struct {
 	store.Store
 	dir string
 }
 
+// Close closes the store, and removes its directory.
 func (s *idleStore) Close() error { return errors.Join(s.Store.Close(), os.RemoveAll(s.dir)) }
 
-// takeIdle returns a session that holds the lock, if no replica serves.
-func takeIdle(cfg *config.Config) (*etcd.Session, error) {
+// lockIdleEtcd returns a session that holds the lock of the store in etcd. If a replica serves, the error wraps store.ErrHeld.
+func lockIdleEtcd(cfg *config.Config) (*etcd.Session, error) {
 	ctx, stop := context.WithCancelCause(context.Background())
 	defer stop(nil)
 
-	s, err := join(ctx, cfg)
+	session, err := joinReplicas(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
 
-	err = s.Serve(ctx, func(holder etcd.Replica, err error) {
-		if err == nil {
-			err = fmt.Errorf("%w: %s serves (process %d): run this there, or stop all replicas first", store.ErrHeld, holder.Host, holder.PID)
+	// Serve calls the function if it has to wait for the lock. Ending ctx makes it return instead.
+	err = session.Serve(ctx, func(holder etcd.Replica, err error) {
+		if err != nil {
+			stop(err)
+			return
 		}
-		stop(err)
+		stop(fmt.Errorf("%w: %s serves (process %d): run this there, or stop all replicas first", store.ErrHeld, holder.Host, holder.PID))
 	})
 	if err != nil {
-		return nil, errors.Join(err, s.Close())
+		return nil, errors.Join(err, session.Close())
 	}
 
-	return s, nil
+	return session, nil
 }
 
 // openIdle opens the store in etcd if no replica serves.
 func openIdle(cfg *config.Config, opts []store.Option) (store.Store, error) {
-	s, err := takeIdle(cfg)
+	session, err := lockIdleEtcd(cfg)
 	if err != nil {
 		return nil, err
 	}
 
 	dir, err := os.MkdirTemp("", "alsbot-store-")
 	if err != nil {
-		return nil, errors.Join(err, s.Close())
+		return nil, errors.Join(err, session.Close())
 	}
 
-	st, err := openEtcd(s, cfg, filepath.Join(dir, "mirror"), opts)
+	st, err := openEtcd(session, cfg, filepath.Join(dir, "mirror"), opts)
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}

@@ -29,30 +29,37 @@ func (a *App) noteConfig(ctx context.Context) error {
 	return a.store.Update(ctx, func(tx store.Tx) error { return noteConfigOf(tx, a.cfg, host) })
 }
 
+// noteConfigOf records that host now serves with cfg. If another host served before with a different config, it warns the channels.
 func noteConfigOf(tx store.Tx, cfg *config.Config, host string) error {
-	alike := *cfg
-	alike.HTTP = config.HTTP{}
-	alike.Admin = config.Admin{Users: cfg.Admin.Users}
-	alike.Store = config.Store{}
-	alike.Log = config.Log{}
-	digest, err := alike.Digest()
+	// The settings that may differ between replicas don't count for the digest.
+	shared := *cfg
+	shared.HTTP = config.HTTP{}
+	shared.Admin = config.Admin{Users: cfg.Admin.Users}
+	shared.Store = config.Store{}
+	shared.Log = config.Log{}
+	digest, err := shared.Digest()
 	if err != nil {
 		return err
 	}
 
-	before, known, err := lastServed.Get(tx, "last")
-	now := served{host, digest}
-	if err != nil || now == before {
+	before, hasRecord, err := lastServed.Get(tx, "last")
+	current := served{host, digest}
+	if err != nil || current == before {
 		return err
 	}
 
-	err = lastServed.Put(tx, "last", now)
-	// A changed config on the same host needs no warning, because somebody has edited and reloaded it there.
-	if !known || before.Host == host || before.Config == digest {
+	err = lastServed.Put(tx, "last", current)
+
+	// A changed config on the same host needs no warning, because somebody edited and reloaded it there.
+	differsFromOtherHost := hasRecord && before.Host != host && before.Config != digest
+	if !differsFromOtherHost {
 		return err
 	}
-	return postInChannels(tx, cfg, fmt.Sprintf(
-		"⚠️ alsbot now runs on %s, where its config differs from that on %s: access, approvals or schedules may be different. If no one has changed the config, copy the right one to %s and run `alsbot reload` there.", host, before.Host, host))
+
+	text := fmt.Sprintf("⚠️ alsbot now runs on %s, where its config differs from that on %s: "+
+		"access, approvals or schedules may be different. "+
+		"If no one has changed the config, copy the right one to %s and run `alsbot reload` there.", host, before.Host, host)
+	return postInChannels(tx, cfg, text)
 }
 
 // postInChannels posts a text once in every channel that belongs to a cluster. Without Slack, the text goes into the log.

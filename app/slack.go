@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"time"
 
@@ -24,14 +23,14 @@ type chat interface {
 const noSlackNote = "alsbot runs without Slack, because the config has no Slack setting. " +
 	"Use `alsbot do`, and see docs/slack.md to connect it"
 
-// noSlack takes the place of the bot if the config has no Slack. It empties the outbox, so that nothing piles up, and nothing old
-// is posted when Slack comes.
+// noSlack replaces the bot if the config has no Slack. It empties the outbox, so that nothing piles up, and nothing old
+// is posted if Slack is set up later.
 type noSlack struct {
 	store  store.Store
 	ledger *runs.Ledger
 	log    *slog.Logger
 	clean  func(string) string
-	logged map[uint64]bool // logged has the alerts that are in the log, and that the store has not yet removed.
+	logged map[uint64]bool // logged contains the numbers of the alerts that were logged, and that are still in the outbox.
 }
 
 func (*noSlack) Ready() error { return nil }
@@ -41,8 +40,8 @@ func (*noSlack) Away() bool   { return false }
 func (n *noSlack) RunWithoutListening(ctx context.Context) error { return n.Run(ctx) }
 
 const (
-	discardAtOnce = 500
-	// discardPause lets the rows of a busy run share a commit, and is the wait after a failure of the store.
+	discardBatchSize = 500
+	// discardPause lets the rows of a busy run share a commit. It is also the wait after a failure of the store.
 	discardPause = time.Second
 )
 
@@ -51,7 +50,8 @@ func (n *noSlack) Run(ctx context.Context) error {
 	n.log.Info(noSlackNote)
 	changed := n.ledger.OutboxChanged(ctx)
 	for {
-		if empty, err := n.discard(ctx); empty && err == nil {
+		// After an error, the next try follows without waiting for a change.
+		if isEmpty, err := n.discard(ctx); err == nil && isEmpty {
 			select {
 			case <-changed:
 			case <-ctx.Done():
@@ -66,9 +66,10 @@ func (n *noSlack) Run(ctx context.Context) error {
 	}
 }
 
-// discard removes the first rows of the outbox. What would have been an alert in a channel goes into the log.
+// discard removes the first rows of the outbox. A row that would have been an alert in a channel is logged instead.
+// empty is true if the outbox contained no row.
 func (n *noSlack) discard(ctx context.Context) (empty bool, err error) {
-	rows, err := n.ledger.Outbox(ctx, discardAtOnce)
+	rows, err := n.ledger.Outbox(ctx, discardBatchSize)
 	if err != nil || len(rows) == 0 {
 		return true, err
 	}
@@ -77,23 +78,29 @@ func (n *noSlack) discard(ctx context.Context) (empty bool, err error) {
 		n.logAlert(ctx, row)
 	}
 
-	err = n.store.Update(ctx, func(tx store.Tx) (err error) {
+	err = n.store.Update(ctx, func(tx store.Tx) error {
 		for _, row := range rows {
-			err = errors.Join(err, n.ledger.Sent(tx, row))
+			if err := n.ledger.Sent(tx, row); err != nil {
+				return err
+			}
 		}
-		return err
+		return nil
 	})
-	if err == nil {
-		clear(n.logged)
+	if err != nil {
+		return false, err
 	}
 
-	return false, err
+	clear(n.logged)
+	return false, nil
 }
 
-// logAlert logs an alert as a warning, and its end as information.
+// logAlert logs an alert as a warning, and the end of an alert as information. It ignores other rows, and rows that it already logged.
 func (n *noSlack) logAlert(ctx context.Context, row runs.Outgoing) {
-	if m, err := alert.MessageIn(row); row.Kind == alert.PostAlert && err == nil {
-		row.Kind, row.Text = runs.PostChannel, m.Icon+" "+m.String()
+	if row.Kind == alert.PostAlert {
+		if message, err := alert.MessageIn(row); err == nil {
+			row.Kind = runs.PostChannel
+			row.Text = message.Icon + " " + message.String()
+		}
 	}
 
 	isAlert := row.Kind == runs.PostChannel || row.Kind == runs.PostAlarm || row.Kind == runs.PostFollowUp

@@ -11,9 +11,9 @@ import (
 	"alsbot/store"
 )
 
-// notifySystemd tells systemd that alsbot has started. It then calls alive as often as the unit's watchdog asks, and confirms each
-// return to systemd. It returns when ctx ends. Without systemd it only waits.
-func notifySystemd(ctx context.Context, log *slog.Logger, alive func(context.Context)) error {
+// notifySystemd notifies systemd that alsbot has started. If the unit has a watchdog, it then calls checkAlive regularly, and answers
+// the watchdog each time that call returns. It returns when ctx ends. Without systemd, it only waits.
+func notifySystemd(ctx context.Context, log *slog.Logger, checkAlive func(context.Context)) error {
 	notify := func(state string) {
 		if _, err := daemon.SdNotify(false, state); err != nil {
 			log.Warn("alsbot can't report its state to systemd", "state", state, "error", err)
@@ -31,17 +31,18 @@ func notifySystemd(ctx context.Context, log *slog.Logger, alive func(context.Con
 		}
 	}()
 
-	limit, err := daemon.SdWatchdogEnabled(false)
+	watchdogTimeout, err := daemon.SdWatchdogEnabled(false)
 	if err != nil {
 		log.Warn("systemd's watchdog setting can't be read, so alsbot won't answer the watchdog", "error", err)
 	}
 
-	if limit == 0 {
+	if watchdogTimeout == 0 {
 		<-ctx.Done()
 		return nil
 	}
 
-	tick := time.NewTicker(limit / 4)
+	const answersPerTimeout = 4
+	tick := time.NewTicker(watchdogTimeout / answersPerTimeout)
 	defer tick.Stop()
 
 	for {
@@ -49,15 +50,14 @@ func notifySystemd(ctx context.Context, log *slog.Logger, alive func(context.Con
 		case <-ctx.Done():
 			return nil
 		case <-tick.C:
-			alive(ctx)
+			checkAlive(ctx)
 			notify(daemon.SdNotifyWatchdog)
 		}
 	}
 }
 
-// readsStore returns when the store has answered. Everything alsbot does reads
-// the store. An error is an answer too: only a read that never ends needs a
-// restart.
-func (a *App) readsStore(ctx context.Context) {
+// pingStore returns when the store has answered a read. It shows that alsbot is alive, because all of its work reads the store.
+// An error counts as an answer too, because only a read that never ends needs a restart.
+func (a *App) pingStore(ctx context.Context) {
 	_ = a.store.View(ctx, func(store.Tx) error { return nil })
 }

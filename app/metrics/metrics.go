@@ -17,23 +17,23 @@ import (
 	"alsbot/store"
 )
 
-// Set is the metrics of one bot.
+// Set contains the metrics of one bot.
 type Set struct {
-	registry *prometheus.Registry
-	runs     *prometheus.CounterVec
-	took     *prometheus.HistogramVec
-	commits  prometheus.Histogram
-	slack    *prometheus.HistogramVec
+	registry   *prometheus.Registry
+	runs       *prometheus.CounterVec
+	runSeconds *prometheus.HistogramVec
+	commits    prometheus.Histogram
+	slack      *prometheus.HistogramVec
 }
 
-// New returns the metrics that are counted. Watch adds the others.
+// New returns the metrics that are counted as things happen. Watch adds the metrics that are read at each scrape.
 func New() *Set {
 	m := &Set{
 		registry: prometheus.NewRegistry(),
 		runs: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "alsbot_runs_total", Help: "Number of runs that have ended since alsbot started.",
 		}, []string{"operation", "cluster", "state"}),
-		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+		runSeconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "alsbot_run_seconds", Help: "Duration of runs, from the first step to the end.",
 			Buckets: []float64{.1, .5, 1, 5, 15, 60, 300, 900, 3600, 14400},
 		}, []string{"operation"}),
@@ -47,7 +47,7 @@ func New() *Set {
 			Buckets: []float64{.05, .1, .25, .5, 1, 3, 10},
 		}, []string{"code"}),
 	}
-	m.registry.MustRegister(m.runs, m.took, m.commits, m.slack,
+	m.registry.MustRegister(m.runs, m.runSeconds, m.commits, m.slack,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
@@ -57,23 +57,20 @@ func (m *Set) Watch(cfg *config.Config, st store.Store, slackReady func() error,
 	gauge := func(name, help string, labels prometheus.Labels, value func() float64) {
 		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels}, value))
 	}
+
 	for part, ready := range map[string]func() error{"store": st.Ready, "slack": slackReady} {
+		isReady := func() float64 { return oneIf(ready() == nil) }
 		gauge("alsbot_ready", "1 if the `part` (store or slack) is ready for new commands, otherwise 0. /readyz gives the reason for a 0.",
-			prometheus.Labels{"part": part}, func() float64 {
-				if ready() != nil {
-					return 0
-				}
-				return 1
-			})
+			prometheus.Labels{"part": part}, isReady)
 	}
 
 	gauge("alsbot_node_connections",
 		"Number of open SSH connections to nodes and bastions. alsbot keeps a connection open after its first use.",
 		nil, func() float64 { return float64(connections()) })
-	m.registry.MustRegister(recorded{cfg, st})
+	m.registry.MustRegister(storeCollector{cfg, st})
 }
 
-// Registry returns the registry that has all metrics.
+// Registry returns the registry that contains all metrics.
 func (m *Set) Registry() *prometheus.Registry { return m.registry }
 
 // Handler serves the readable metrics even if others fail, so that a failing store still shows in alsbot_ready.
@@ -85,7 +82,7 @@ func (m *Set) Handler() http.Handler {
 func (m *Set) Ended(r runs.Run) {
 	m.runs.WithLabelValues(r.Request.Operation, r.Request.Cluster, string(r.State)).Inc()
 	if !r.Started.IsZero() {
-		m.took.WithLabelValues(r.Request.Operation).Observe(r.Ended.Sub(r.Started).Seconds())
+		m.runSeconds.WithLabelValues(r.Request.Operation).Observe(r.Ended.Sub(r.Started).Seconds())
 	}
 }
 

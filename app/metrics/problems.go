@@ -6,16 +6,17 @@ import (
 	"alsbot/internal/health/problem"
 )
 
-// This file has the metrics that are views of the list of problems.
+// This file contains the metrics that are views of the list of problems.
 
 var (
-	problemAge = desc("problem_seconds", "How long a problem has lasted. 0 if that is unknown. The labels are those of `alsbot problems --json`. "+
-		"Somebody has to act if `level` is `urgent` or `needs you`.", "cluster", "host", "kind", "subject", "level")
+	problemAge = desc("problem_seconds", "How long a problem has lasted. 0 if that is unknown. "+
+		"The labels are those of `alsbot problems --json`. Somebody has to act if `level` is `urgent` or `needs you`.",
+		"cluster", "host", "kind", "subject", "level")
 	watched = desc("watch_seconds", "How long a cluster has had a problem that needs a person. Absent if it has none of the `kind`: "+
 		"backup, copies, size, duration, rehearsal, drained, change, export, archives, old-code, node or maintenance.", "cluster", "kind")
 )
 
-// watchedAs has the label of the metric watched for the kinds that it covers.
+// watchedAs maps a kind of problem to its label `kind` in the metric alsbot_watch_seconds. That metric omits the other kinds.
 var watchedAs = map[problem.Kind]string{
 	problem.BackupOverdue: "backup", problem.BackupFailed: "export", problem.BackupDamaged: "archives", problem.CopyMissing: "copies",
 	problem.BackupSize: "size", problem.BackupDuration: "duration", problem.Unrestorable: "rehearsal", problem.RehearsalFailed: "rehearsal",
@@ -23,14 +24,16 @@ var watchedAs = map[problem.Kind]string{
 	problem.SilentNode: "node", problem.Maintenance: "maintenance",
 }
 
-// problems reports the list of a cluster, or of alsbot itself.
-func (s scrape) problems(list problem.List) {
+// collectProblems reports the age of each problem of a cluster, or of alsbot itself. For the problems that need a person, it also
+// reports the oldest age of each watched kind.
+func (s scrape) collectProblems(list problem.List) {
 	oldest := map[string]int64{}
-	for _, e := range problem.Entries(list) {
-		s.gauge(problemAge, float64(e.AgeSeconds), e.Cluster, strings.ToValidUTF8(e.Host, "?"), string(e.Kind), e.Subject, e.Level)
+	for _, entry := range problem.Entries(list) {
+		host := strings.ToValidUTF8(entry.Host, "?")
+		s.gauge(problemAge, float64(entry.AgeSeconds), entry.Cluster, host, string(entry.Kind), entry.Subject, entry.Level)
 
-		if kind := watchedAs[e.Kind]; kind != "" && e.NeedsPerson() {
-			oldest[kind] = max(oldest[kind], e.AgeSeconds)
+		if kind := watchedAs[entry.Kind]; kind != "" && entry.NeedsPerson() {
+			oldest[kind] = max(oldest[kind], entry.AgeSeconds)
 		}
 	}
 

@@ -19,25 +19,30 @@ import (
 	"alsbot/store"
 )
 
-// recorded reads the store at each scrape. It implements prometheus.Collector.
-type recorded struct {
+// storeCollector reads the store at each scrape. It implements prometheus.Collector.
+type storeCollector struct {
 	cfg *config.Config
 	st  store.Store
 }
 
-// FromStore returns the metrics that can be read from a store while no bot runs, in Prometheus' text format.
+// FromStore returns the metrics that can be read from a store while no bot runs, in Prometheus' text format. After an error,
+// it still returns the metrics that it could read.
 func FromStore(cfg *config.Config, st store.Store) (string, error) {
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(recorded{cfg, st})
+	registry.MustRegister(storeCollector{cfg, st})
 	families, err := registry.Gather()
+	errs := []error{err}
+
 	var text strings.Builder
-	for _, f := range families {
-		_, bad := expfmt.MetricFamilyToText(&text, f)
-		err = errors.Join(err, bad)
+	for _, family := range families {
+		if _, err := expfmt.MetricFamilyToText(&text, family); err != nil {
+			errs = append(errs, err)
+		}
 	}
-	return text.String(), err
+	return text.String(), errors.Join(errs...)
 }
 
+// desc describes the metric alsbot_NAME.
 func desc(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("alsbot_"+name, help, labels, nil)
 }
@@ -53,10 +58,11 @@ var (
 	approvalAge = desc("approval_age_seconds",
 		"How long the oldest request has been waiting for approval. 0 if no request is waiting.", "cluster")
 
-	ofSchedule = newScheduleDescs("schedule")
+	plainScheduleDescs = newScheduleDescs("schedule")
 	// The members of a schedule on a group have one more label. Describe leaves them out, because it allows one set of labels for a name.
-	ofMember        = newScheduleDescs("schedule", "cluster")
-	scheduleCluster = desc("schedule_cluster", "1 for the `cluster` of a schedule that has one. A rule can join the two with it.", "schedule", "cluster")
+	memberScheduleDescs = newScheduleDescs("schedule", "cluster")
+	scheduleCluster     = desc("schedule_cluster", "1 for the `cluster` of a schedule that has one. A rule can join the two with it.",
+		"schedule", "cluster")
 
 	backupAge = desc("backup_age_seconds", "Age of the last verified backup, or of the most overdue series on plain hosts. "+
 		"Absent if the cluster has no verified backup.", "cluster")
@@ -114,10 +120,10 @@ func newScheduleDescs(labels ...string) scheduleDescs {
 }
 
 // Describe implements prometheus.Collector.
-func (recorded) Describe(ch chan<- *prometheus.Desc) {
+func (storeCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		runsOpen, runsUnreachable, queueWaiting, queueLost, approvals, approvalAge,
-		ofSchedule.age, ofSchedule.failures, ofSchedule.missed,
+		plainScheduleDescs.age, plainScheduleDescs.failures, plainScheduleDescs.missed,
 		backupAge, backupMax, backupLevel, backupSize, backupCopies, seriesAge, seriesOverdue, seriesFailed, seriesUncopied,
 		scheduleCluster, problemAge, watched, openItem, health, healthAge, coreUnreachable,
 		fixAge, fixMax, outboxRows, outboxAge, storeSize, snapshotAge, snapshotBad,
@@ -126,28 +132,29 @@ func (recorded) Describe(ch chan<- *prometheus.Desc) {
 	}
 }
 
-// Collect implements prometheus.Collector.
-func (c recorded) Collect(ch chan<- prometheus.Metric) {
-	s := scrape{c.cfg, ch, time.Now()}
+// Collect implements prometheus.Collector. A part of the store that can't be read doesn't hide the metrics of the other parts.
+func (c storeCollector) Collect(ch chan<- prometheus.Metric) {
+	s := scrape{cfg: c.cfg, ch: ch, now: time.Now()}
 	if info, err := os.Stat(c.cfg.Store.Path); err == nil {
 		s.gauge(storeSize, float64(info.Size()))
 	}
 
 	err := c.st.View(context.Background(), func(tx store.Tx) error {
-		err := errors.Join(s.runs(tx, c.cfg.Clusters), s.outbox(tx), s.snapshots(tx), s.own(tx))
+		errs := []error{s.collectRuns(tx, c.cfg.Clusters), s.collectOutbox(tx), s.collectSnapshots(tx), s.collectOwnProblems(tx)}
 		for _, cl := range c.cfg.Clusters {
-			err = errors.Join(err, s.cluster(tx, cl), s.queue(tx, cl.Name))
+			errs = append(errs, s.collectCluster(tx, cl), s.collectQueue(tx, cl.Name))
 		}
 		for _, sched := range c.cfg.Schedules {
-			err = errors.Join(err, s.schedule(tx, sched))
+			errs = append(errs, s.collectSchedule(tx, sched))
 		}
-		return err
+		return errors.Join(errs...)
 	})
 	if err != nil {
 		ch <- prometheus.NewInvalidMetric(runsOpen, err)
 	}
 }
 
+// scrape is one reading of the store for Prometheus. Its methods send metrics to ch.
 type scrape struct {
 	cfg *config.Config
 	ch  chan<- prometheus.Metric
@@ -158,140 +165,160 @@ func (s scrape) gauge(d *prometheus.Desc, v float64, labels ...string) {
 	s.ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
 }
 
-// since returns the seconds since a time, 0 for the zero time and for one that a
-// wrong clock has put into the future.
-func (s scrape) since(t time.Time) float64 {
+// oneIf returns the value of a metric that says yes or no.
+func oneIf(condition bool) float64 {
+	if condition {
+		return 1
+	}
+	return 0
+}
+
+// secondsSince returns the seconds since t. It returns 0 for the zero time, and for a time that a wrong clock put into the future.
+func (s scrape) secondsSince(t time.Time) float64 {
 	if t.IsZero() {
 		return 0
 	}
 	return max(s.now.Sub(t).Seconds(), 0)
 }
 
-// runs reports the open runs. To stay cheap, it decodes only the records of running runs.
-func (s scrape) runs(tx store.Tx, clusters []config.Cluster) error {
-	open, err := runs.Open(tx)
+// collectRuns reports the open runs, and the requests that wait for approval. To stay cheap, it decodes only the records of running
+// runs. After an error, it still reports what it could count.
+func (s scrape) collectRuns(tx store.Tx, clusters []config.Cluster) error {
+	open, countErr := runs.Open(tx)
+
 	unreachable := map[string]int{}
+	isRunning := func(state runs.State) bool { return state == runs.Running }
+	runningErr := runs.EachActive(tx, isRunning, func(r runs.Run) error {
+		if r.IsSequence() { // The open run of its member is counted instead.
+			open[runs.Running]--
+		}
+		if !r.Unresponsive.IsZero() { // The run's node hasn't answered since that time.
+			unreachable[r.Request.Cluster]++
+		}
+		return nil
+	})
+
 	waiting := map[string]int{}
 	oldest := map[string]time.Time{}
-	err = errors.Join(err,
-		runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
-			if r.IsSequence() { // The open run of its member is counted.
-				open[runs.Running]--
-			}
-			if !r.Unresponsive.IsZero() { // The run's node hasn't answered since that time.
-				unreachable[r.Request.Cluster]++
-			}
-			return nil
-		}),
-		runs.EachWaiting(tx, func(a runs.Approval) {
-			waiting[a.Cluster]++
-			if waiting[a.Cluster] == 1 || a.Posted.Before(oldest[a.Cluster]) {
-				oldest[a.Cluster] = a.Posted
-			}
-		}))
+	waitingErr := runs.EachWaiting(tx, func(a runs.Approval) {
+		waiting[a.Cluster]++
+		if waiting[a.Cluster] == 1 || a.Posted.Before(oldest[a.Cluster]) {
+			oldest[a.Cluster] = a.Posted
+		}
+	})
 
 	for _, state := range []runs.State{runs.Planned, runs.Awaiting, runs.Queued, runs.Running} {
 		s.gauge(runsOpen, float64(open[state]), string(state))
 	}
-
 	for _, c := range clusters {
 		s.gauge(runsUnreachable, float64(unreachable[c.Name]), c.Name)
 		s.gauge(approvals, float64(waiting[c.Name]), c.Name)
-		s.gauge(approvalAge, s.since(oldest[c.Name]), c.Name)
+		s.gauge(approvalAge, s.secondsSince(oldest[c.Name]), c.Name)
 	}
 
-	return err
+	return errors.Join(countErr, runningErr, waitingErr)
 }
 
-func (s scrape) queue(tx store.Tx, cluster string) error {
+// collectQueue reports the waiting and the lost runs in a cluster's queue. It sends the metrics even after an error.
+func (s scrape) collectQueue(tx store.Tx, cluster string) error {
 	waiting, lost, err := runs.InQueue(tx, cluster)
 	s.gauge(queueWaiting, float64(waiting), cluster)
 	s.gauge(queueLost, float64(lost), cluster)
 	return err
 }
 
-func (s scrape) outbox(tx store.Tx) error {
+// collectOutbox reports the messages that Slack hasn't accepted yet. It sends the metrics even after an error.
+func (s scrape) collectOutbox(tx store.Tx) error {
 	rows, since, err := runs.Unsent(tx)
 	s.gauge(outboxRows, float64(rows))
-	s.gauge(outboxAge, s.since(since))
+	s.gauge(outboxAge, s.secondsSince(since))
 	return err
 }
 
-func (s scrape) schedule(tx store.Tx, sched config.Schedule) error {
-	of := ofSchedule
+// collectSchedule reports a schedule's last success, failures and missed times. It sends the metrics even after an error.
+func (s scrape) collectSchedule(tx store.Tx, sched config.Schedule) error {
+	descs := plainScheduleDescs
 	labels := []string{sched.Name}
 	if sched.IsMember() {
-		of = ofMember
+		descs = memberScheduleDescs
 		labels = []string{sched.Name, sched.Cluster}
 	} else if sched.Cluster != "" {
 		s.gauge(scheduleCluster, 1, sched.Name, sched.Cluster)
 	}
 
-	known, _, err := runs.Schedules.Get(tx, sched.Key())
-	lastSuccess := known.Good
-	if !lastSuccess.IsZero() && lastSuccess.Sub(s.now) < time.Minute { // A time in the future comes from a wrong clock, and has no age.
-		s.gauge(of.age, s.since(lastSuccess), labels...)
+	record, _, err := runs.Schedules.Get(tx, sched.Key())
+	lastSuccess := record.Good
+	isFromWrongClock := lastSuccess.Sub(s.now) >= time.Minute // A time in the future has no age.
+	if !lastSuccess.IsZero() && !isFromWrongClock {
+		s.gauge(descs.age, s.secondsSince(lastSuccess), labels...)
 	}
-	s.gauge(of.failures, float64(known.Failures), labels...)
-	s.ch <- prometheus.MustNewConstMetric(of.missed, prometheus.CounterValue, float64(known.Missed), labels...)
+	s.gauge(descs.failures, float64(record.Failures), labels...)
+	s.ch <- prometheus.MustNewConstMetric(descs.missed, prometheus.CounterValue, float64(record.Missed), labels...)
 	return err
 }
 
-// cluster reports a cluster's health, and the figures of its backups.
-func (s scrape) cluster(tx store.Tx, c config.Cluster) error {
-	known, err := report.ReadWhole(tx, s.cfg, c, s.now)
+// collectCluster reports a cluster's health, open items, waiting fixes and backups.
+func (s scrape) collectCluster(tx store.Tx, c config.Cluster) error {
+	status, err := report.ReadWhole(tx, s.cfg, c, s.now)
 	if err != nil {
 		return err
 	}
 
-	if known.HasBackups() {
+	if status.HasBackups() {
 		s.gauge(backupMax, c.Backup.MaxAge.Seconds(), c.Name)
 	}
-	s.health(known)
-	s.openItems(known)
+	s.collectHealth(status)
+	s.collectOpenItems(status)
+
 	s.gauge(fixMax, c.OS.MaxAge.Seconds(), c.Name)
-	if oldest := known.OldestFix(); oldest.Name != "" || known.Patches != nil || known.IsHosts() && known.OS != nil {
-		s.gauge(fixAge, oldest.Age(s.now).Seconds(), c.Name)
+	oldestFix := status.OldestFix()
+	hasHostUpdates := status.IsHosts() && status.OS != nil
+	wasChecked := oldestFix.Name != "" || status.Patches != nil || hasHostUpdates
+	if wasChecked {
+		s.gauge(fixAge, oldestFix.Age(s.now).Seconds(), c.Name)
 	}
-	standing := known.Standing(s.now)
-	if last := known.Backup; last != nil {
-		s.gauge(backupAge, s.since(last.At), c.Name)
+
+	overview := status.Standing(s.now)
+	if last := status.Backup; last != nil {
+		s.gauge(backupAge, s.secondsSince(last.At), c.Name)
 		s.gauge(backupSize, float64(archives.DataSize(*last)), c.Name)
-		s.gauge(backupCopies, float64(standing.Copies()), c.Name)
+		s.gauge(backupCopies, float64(overview.Copies()), c.Name)
 	}
-	if known.Newest != nil {
-		s.gauge(backupLevel, worstLevel(known, standing), c.Name)
+	if status.Newest != nil {
+		s.gauge(backupLevel, worstLevel(status, overview), c.Name)
 	}
-	s.series(c.Name, standing)
+	s.collectSeries(c.Name, overview)
 	return nil
 }
 
-// own reports the problems of alsbot itself.
-func (s scrape) own(tx store.Tx) error {
+// collectOwnProblems reports the problems of alsbot itself. It sends the metrics even after an error.
+func (s scrape) collectOwnProblems(tx store.Tx) error {
 	list, err := problem.ReadOwn(tx, s.cfg, s.now)
-	s.problems(list)
+	s.collectProblems(list)
 	return err
 }
 
-func (s scrape) health(c report.Cluster) {
-	h := c.Health(s.now)
-	s.problems(h.List)
+// collectHealth reports a cluster's problems, the state of each part of its health, and how long it has been unreachable.
+func (s scrape) collectHealth(c report.Cluster) {
+	clusterHealth := c.Health(s.now)
+	s.collectProblems(clusterHealth.List)
 
-	for _, p := range h.Parts() {
-		s.gauge(health, 1, c.Name, string(p.Name), p.State.String())
-		if !p.At.IsZero() {
-			s.gauge(healthAge, s.since(p.At), c.Name, string(p.Name))
+	for _, part := range clusterHealth.Parts() {
+		s.gauge(health, 1, c.Name, string(part.Name), part.State.String())
+		if !part.At.IsZero() {
+			s.gauge(healthAge, s.secondsSince(part.At), c.Name, string(part.Name))
 		}
 	}
-	var since time.Time
-	if h.Unreachable() {
-		since = c.Contact.Since
+
+	var unreachableSince time.Time
+	if clusterHealth.Unreachable() {
+		unreachableSince = c.Contact.Since
 	}
-	s.gauge(coreUnreachable, s.since(since), c.Name)
+	s.gauge(coreUnreachable, s.secondsSince(unreachableSince), c.Name)
 }
 
-// openItems reports the open items of a cluster's machines. Of several unfinished changes on one node, the oldest counts.
-func (s scrape) openItems(c report.Cluster) {
+// collectOpenItems reports the open items of a cluster's machines. Of several items with the same labels, the oldest counts.
+func (s scrape) collectOpenItems(c report.Cluster) {
 	type labels struct{ node, kind, state string }
 	ages := map[labels]float64{}
 	for _, item := range c.Items {
@@ -299,7 +326,7 @@ func (s scrape) openItems(c report.Cluster) {
 		if item.AtWork {
 			key.state = "in_progress"
 		}
-		ages[key] = max(ages[key], s.since(item.Since))
+		ages[key] = max(ages[key], s.secondsSince(item.Since))
 	}
 
 	for key, age := range ages {
@@ -307,62 +334,72 @@ func (s scrape) openItems(c report.Cluster) {
 	}
 }
 
-// series reports each series of backup files.
-func (s scrape) series(cluster string, st series.Overview) {
-	oneIf := map[bool]float64{true: 1}
-	for _, one := range st.Series {
-		if one.IsWhole() { // The cluster's own metrics have that series.
+// collectSeries reports each series of backup files.
+func (s scrape) collectSeries(cluster string, overview series.Overview) {
+	for _, current := range overview.Series {
+		if current.IsWhole() { // The cluster's own metrics cover that series.
 			continue
 		}
-		if one.Good != nil {
-			s.gauge(seriesAge, s.since(one.Good.At), cluster, one.Host, one.Name)
+
+		labels := []string{cluster, current.Host, current.Name}
+		if current.Good != nil {
+			s.gauge(seriesAge, s.secondsSince(current.Good.At), labels...)
 		}
-		s.gauge(seriesOverdue, oneIf[st.Has(one, series.Overdue)], cluster, one.Host, one.Name)
-		s.gauge(seriesFailed, oneIf[one.HasFailed()], cluster, one.Host, one.Name)
-		s.gauge(seriesUncopied, oneIf[st.Has(one, series.Uncopied)], cluster, one.Host, one.Name)
+		s.gauge(seriesOverdue, oneIf(overview.Has(current, series.Overdue)), labels...)
+		s.gauge(seriesFailed, oneIf(current.HasFailed()), labels...)
+		s.gauge(seriesUncopied, oneIf(overview.Has(current, series.Uncopied)), labels...)
 	}
 }
 
-// snapshots reports the snapshots of alsbot's store.
-func (s scrape) snapshots(tx store.Tx) error {
-	standing, err := series.ReadSnapshots(tx, s.cfg, s.now)
-	if good := standing.Newest(); good != nil {
-		s.gauge(snapshotAge, s.since(good.At))
+// collectSnapshots reports the snapshots of alsbot's store. It sends the metrics even after an error.
+func (s scrape) collectSnapshots(tx store.Tx) error {
+	overview, err := series.ReadSnapshots(tx, s.cfg, s.now)
+	if good := overview.Newest(); good != nil {
+		s.gauge(snapshotAge, s.secondsSince(good.At))
 	}
-	if len(standing.Series) > 0 {
-		s.gauge(snapshotBad, map[bool]float64{true: 1}[standing.Trouble() != ""])
+	if len(overview.Series) > 0 {
+		s.gauge(snapshotBad, oneIf(overview.Trouble() != ""))
 	}
 	return err
 }
 
-// worstLevel returns the level of a cluster's newest backup. On plain hosts, that of the worst series comes first.
-func worstLevel(c report.Cluster, st series.Overview) float64 {
-	if len(st.With(series.OutOfReach)) > 0 {
-		return 0
+// The values of the metric alsbot_backup_level.
+const (
+	levelFailed   = 0.0
+	levelSuspect  = 1.0
+	levelVerified = 2.0
+	levelRestored = 3.0
+)
+
+// worstLevel returns the level of a cluster's newest backup, lowered by the problems of its series. c.Newest must not be nil.
+// On plain hosts, the series with the worst last verdict counts too.
+func worstLevel(c report.Cluster, overview series.Overview) float64 {
+	if len(overview.With(series.OutOfReach)) > 0 {
+		return levelFailed
 	}
 
-	worst := level(*c.Newest)
-	if len(st.With(series.Incomplete)) > 0 {
-		worst = min(worst, 1)
+	worst := levelOf(*c.Newest)
+	if len(overview.With(series.Incomplete)) > 0 {
+		worst = min(worst, levelSuspect)
 	}
 
-	for _, one := range st.With(series.Failed, series.Suspect, series.Unloadable) {
-		if c.IsHosts() {
-			worst = min(worst, level(runs.Backup{Verdict: one.Last}))
+	if c.IsHosts() {
+		for _, failing := range overview.With(series.Failed, series.Suspect, series.Unloadable) {
+			worst = min(worst, levelOf(runs.Backup{Verdict: failing.Last}))
 		}
 	}
 	return worst
 }
 
-// level returns the value of the metric backupLevel for a backup.
-func level(b runs.Backup) float64 {
+// levelOf returns the value of the metric alsbot_backup_level for a backup.
+func levelOf(b runs.Backup) float64 {
 	switch {
-	case b.Good() && !b.Restored.IsZero(): // A rehearsal has restored the backup.
-		return 3
+	case b.Good() && !b.Restored.IsZero(): // A rehearsal restored the backup.
+		return levelRestored
 	case b.Good():
-		return 2
+		return levelVerified
 	case b.Word() == "suspect":
-		return 1
+		return levelSuspect
 	}
-	return 0
+	return levelFailed
 }

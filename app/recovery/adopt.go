@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -21,120 +20,146 @@ import (
 	"alsbot/store"
 )
 
-// This file puts the backups that were found on record.
+// This file adopts backups: it records in the store the backups that were found in locations and on nodes.
 
 // notFound says why an adopted backup isn't on its node.
 const notFound = "not seen there by `alsbot recover`"
 
-// register has the backups of the store, and those that the recovery adds.
+// register contains the backups of the store, and the backups that the recovery adds.
 type register struct {
 	now    time.Time
 	byID   map[string]*entry
-	places map[string]bool // places has every copy, and every file on a node as Archive.Place has it.
-	// exports has the exports of ALS by their cluster and SHA-256, because the usual name of one has no ID.
-	exports map[[2]string]*entry
+	places map[string]bool // places contains every copy, and every file on a node in the form of Archive.Place.
+	// exports contains the exports of ALS. They are found by their content, because the usual name of an export contains no ID.
+	exports map[exportKey]*entry
 }
 
+// exportKey identifies an export of ALS.
+type exportKey struct{ cluster, sha256 string }
+
+// entry is one backup in the register.
 type entry struct {
 	backups.Archive
-	isNew, isChanged bool
-	// isGuessed is true if the entry comes from a name and from contents, and not from a record.
+	isNew     bool // isNew is true if the store doesn't know the backup.
+	isChanged bool // isChanged is true if the entry has to be written to the store.
+	// isGuessed is true if the entry comes from a file's name and contents, and not from a record.
 	isGuessed bool
 	newCopies int
 }
 
-func older(a, b *entry) int { return backups.Older(a.Archive, b.Archive) }
+// compareByAge sorts the older entry first.
+func compareByAge(a, b *entry) int { return backups.Older(a.Archive, b.Archive) }
 
+// readRegister returns a register with all backups of the store.
 func readRegister(tx store.Tx) (*register, error) {
-	g := &register{now: time.Now().UTC().Round(0), byID: map[string]*entry{}, places: map[string]bool{}, exports: map[[2]string]*entry{}}
-	return g, backupstore.Records.Scan(tx, store.Range{}, func(_ string, a backups.Archive) bool {
-		g.put(&entry{Archive: a})
+	reg := &register{
+		now:     time.Now().UTC().Round(0),
+		byID:    map[string]*entry{},
+		places:  map[string]bool{},
+		exports: map[exportKey]*entry{},
+	}
+	err := backupstore.Records.Scan(tx, store.Range{}, func(_ string, archive backups.Archive) bool {
+		reg.put(&entry{Archive: archive})
 		return true
 	})
+	return reg, err
 }
 
-func (g *register) put(e *entry) {
-	g.byID[e.Run] = e
-	if e.File == "" {
-		g.exports[[2]string{e.Cluster, e.SHA256}] = e
+// put adds an entry to the register's indexes.
+func (reg *register) put(e *entry) {
+	reg.byID[e.Run] = e
+	if isExport := e.File == ""; isExport {
+		reg.exports[exportKey{e.Cluster, e.SHA256}] = e
 	}
-	if e.Gone == "" {
-		g.places[e.Place()] = true
+	if isOnNode := e.Gone == ""; isOnNode {
+		reg.places[e.Place()] = true
 	}
-	for _, one := range e.Copies {
-		g.places[one.Place] = true
+	for _, stored := range e.Copies {
+		reg.places[stored.Place] = true
 	}
 }
 
-// add enters a backup that was found at a place. It counts as gone from its node until onNode says otherwise.
-func (g *register) add(a backups.Archive, from string) *entry {
-	a.AdoptedFrom, a.AdoptedAt = from, g.now
-	a.Gone, a.GoneAt = notFound, g.now
-	e := &entry{Archive: a, isNew: true}
-	g.put(e)
+// add enters a new backup. from says where it was found. The backup counts as gone from its node until markOnNode is called.
+func (reg *register) add(archive backups.Archive, from string) *entry {
+	archive.AdoptedFrom, archive.AdoptedAt = from, reg.now
+	archive.Gone, archive.GoneAt = notFound, reg.now
+	e := &entry{Archive: archive, isNew: true}
+	reg.put(e)
 	return e
 }
 
-// onNode notes that an adopted backup is on a node.
-func (g *register) onNode(e *entry, n *node, name string) {
+// markOnNode records that an adopted backup is the file name in the backup directory of n.
+func (reg *register) markOnNode(e *entry, n *node, name string) {
 	e.Node, e.Path = n.name, path.Join(n.dir, name)
 	e.Gone, e.GoneAt = "", time.Time{}
-	e.Seen, e.SeenAt = backups.Present, g.now
+	e.Seen, e.SeenAt = backups.Present, reg.now
 	e.isChanged = true
-	g.put(e)
+	reg.put(e)
 }
 
-// addCopy gives a backup a copy, unless the two differ.
-func (r *recovery) addCopy(g *register, e *entry, found backups.Archive, one backups.Copy) {
+// addCopy adds a copy to the backup e. found describes the copy's content. If that differs from the backup, addCopy notes
+// a contradiction instead.
+func (r *recovery) addCopy(reg *register, e *entry, found backups.Archive, newCopy backups.Copy) {
 	if e.SHA256 != found.SHA256 || e.Size != found.Size {
-		r.note(contradiction, "%s has another SHA-256 than backup %s", one.Place, e.Run)
+		r.note(contradiction, "%s has another SHA-256 than backup %s", newCopy.Place, e.Run)
 		return
 	}
 
-	one.File = e.File != ""
-	one.At = e.At
-	if _, _, remote := config.Bucket(one.Place); !remote {
-		one.Point = copies.Point(one.Dir())
-		if r.Config.Store.Engine == "etcd" {
-			one.Host, _ = os.Hostname()
+	newCopy.File = e.File != ""
+	newCopy.At = e.At
+	if _, _, isBucket := config.Bucket(newCopy.Place); !isBucket {
+		newCopy.Point = copies.Point(newCopy.Dir())
+		if r.Config.Store.Engine == "etcd" { // With replicas, a directory may exist only on this host.
+			newCopy.Host, _ = os.Hostname()
 		}
 	}
 
-	e.Copies = append(e.Copies, one)
+	e.Copies = append(e.Copies, newCopy)
 	e.isChanged = true
 	e.newCopies++
-	g.places[one.Place] = true
+	reg.places[newCopy.Place] = true
 }
 
 // adopt records the backups and the copies that the store doesn't know.
 func (r *recovery) adopt(ctx context.Context, st store.Store) error {
-	var g *register
-	if err := st.View(ctx, func(tx store.Tx) (err error) { g, err = readRegister(tx); return err }); err != nil {
+	var reg *register
+	err := st.View(ctx, func(tx store.Tx) (err error) {
+		reg, err = readRegister(tx)
+		return err
+	})
+	if err != nil {
 		return err
 	}
 
-	var bare []*file
+	var withoutRecord []*file
 	for _, l := range r.locations {
 		for _, f := range l.files {
-			switch {
-			case f.cluster == nil, g.places[f.place()]:
-			case f.record == nil:
-				bare = append(bare, f)
-			default:
-				r.adoptDescribed(g, f)
+			if f.cluster == nil || reg.places[f.place()] {
+				continue // The file is no backup of this config, or is already on record.
 			}
+			if f.record == nil {
+				withoutRecord = append(withoutRecord, f)
+				continue
+			}
+			r.adoptDescribed(reg, f)
 		}
 	}
 
-	r.adoptFromNodes(ctx, g)
-	r.adoptBare(ctx, g, bare)
-	if ctx.Err() != nil { // A backup that is only half known would stay so.
+	r.adoptFromNodes(ctx, reg)
+	r.adoptBare(ctx, reg, withoutRecord)
+	if ctx.Err() != nil { // If a half-known backup were recorded now, it would stay half-known.
 		return ctx.Err()
 	}
 
-	changed := slices.DeleteFunc(slices.Collect(maps.Values(g.byID)), func(e *entry) bool { return !e.isChanged })
-	slices.SortFunc(changed, older)
-	r.markSmallAsSuspect(slices.SortedFunc(maps.Values(g.byID), older))
+	var changed []*entry
+	for _, e := range reg.byID {
+		if e.isChanged {
+			changed = append(changed, e)
+		}
+	}
+	slices.SortFunc(changed, compareByAge)
+
+	r.markSmallAsSuspect(slices.SortedFunc(maps.Values(reg.byID), compareByAge))
 	if err := r.write(ctx, st, changed); err != nil {
 		return err
 	}
@@ -143,20 +168,22 @@ func (r *recovery) adopt(ctx context.Context, st store.Store) error {
 	return nil
 }
 
-func (r *recovery) adoptDescribed(g *register, f *file) {
+// adoptDescribed adopts a copy that has a record beside it. It adds the backup too, if the register doesn't contain it.
+func (r *recovery) adoptDescribed(reg *register, f *file) {
 	found := f.record.Backup.Archive()
-	if found.Cluster != f.cluster.Name {
+	if found.Cluster != f.cluster.Name { // The cluster was renamed after the backup.
 		found.Former, found.Cluster = found.Cluster, f.cluster.Name
 	}
-	e := g.byID[found.Run]
+
+	e := reg.byID[found.Run]
 	if e == nil {
-		e = g.add(found, f.in.Where)
+		e = reg.add(found, f.in.Where)
 	}
-	r.addCopy(g, e, found, f.record.Copy(f.in.Location))
+	r.addCopy(reg, e, found, f.record.Copy(f.in.Location))
 }
 
-// noteKeys names the described copies that the config's keys won't open.
-func (r *recovery) noteKeys() {
+// noteLockedCopies notes each copy whose record shows that the config's keys won't decrypt it.
+func (r *recovery) noteLockedCopies() {
 	openers := map[string]func(offsite.Record) bool{}
 	for _, c := range r.Config.Clusters {
 		openers[c.Name] = offsite.Opener(c.Backup.AgeIdentity.Reveal())
@@ -164,71 +191,97 @@ func (r *recovery) noteKeys() {
 
 	for _, l := range r.locations {
 		for _, f := range l.files {
-			if f.cluster != nil && f.record != nil && !openers[f.cluster.Name](*f.record) {
+			if f.cluster == nil || f.record == nil {
+				continue
+			}
+			if canOpen := openers[f.cluster.Name]; !canOpen(*f.record) {
 				r.note(lockedCopy, "%s", f.place())
 			}
 		}
 	}
 }
 
-// perCommit is how many new backups share a transaction.
-const perCommit = 500
+// backupsPerCommit is how many new backups share a transaction.
+const backupsPerCommit = 500
 
-// write stores some entries. The newest go first, so that an interrupted recovery has the ones that matter most.
+// write stores the changed entries, which are sorted oldest first. It writes the newest first, so that an interrupted recovery
+// has recorded the backups that matter most.
 func (r *recovery) write(ctx context.Context, st store.Store, changed []*entry) error {
 	var added []*entry
-	known := map[string]*entry{}
-	counts := map[string]int{}
+	updated := map[string]*entry{}
+	countByCluster := map[string]int{}
 	for _, e := range slices.Backward(changed) {
-		counts[e.Cluster]++
+		countByCluster[e.Cluster]++
 		if e.isNew {
 			added = append(added, e)
 		} else {
-			known[e.Run] = e
+			updated[e.Run] = e
 		}
 	}
 
-	separate(added)
-	done := 0
-	for some := range slices.Chunk(added, perCommit) {
-		r.Progress("recording the backups", done, len(added))
-		done += len(some)
-		if err := st.Update(ctx, func(tx store.Tx) (err error) {
-			for _, e := range some {
-				err = errors.Join(err, backupstore.Add(tx, e.Archive))
-			}
-			return err
-		}); err != nil {
+	if err := r.writeNew(ctx, st, added); err != nil {
+		return err
+	}
+
+	for _, cluster := range slices.Sorted(maps.Keys(countByCluster)) {
+		err := st.Update(ctx, func(tx store.Tx) error { return finishCluster(tx, cluster, updated, countByCluster[cluster]) })
+		if err != nil {
 			return err
 		}
 	}
-
-	for _, cluster := range slices.Sorted(maps.Keys(counts)) {
-		if err := st.Update(ctx, func(tx store.Tx) error {
-			err := runs.UpdateBackups(tx, cluster, func(a runs.Backup) (runs.Backup, bool) {
-				if e := known[a.Run]; e != nil {
-					return e.Archive, true
-				}
-				return a, false
-			})
-			note := auditlog.Entry{By: runs.System, Action: "adopted", Cluster: cluster,
-				Detail: fmt.Sprintf("`alsbot recover` has found files of %s", prose.Count(counts[cluster], "backup"))}
-			return errors.Join(err, backupstore.Index(tx, cluster), auditlog.Note(tx, note))
-		}); err != nil {
-			return err
-		}
-	}
-
 	return nil
 }
 
-// separate gives each of some backups a time of its own. The files of one run have the same time in their names, and the store
-// would search for a free key a thousand times for each.
-func separate(all []*entry) {
-	taken := map[time.Time]time.Duration{}
-	for _, e := range all {
+// writeNew adds the records of new backups to the store, in batches.
+func (r *recovery) writeNew(ctx context.Context, st store.Store, added []*entry) error {
+	makeTimesUnique(added)
+	done := 0
+	for batch := range slices.Chunk(added, backupsPerCommit) {
+		r.Progress("recording the backups", done, len(added))
+		done += len(batch)
+
+		err := st.Update(ctx, func(tx store.Tx) error {
+			for _, e := range batch {
+				if err := backupstore.Add(tx, e.Archive); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// finishCluster replaces the records of a cluster's backups that are in updated, rebuilds the cluster's index, and notes in the audit
+// log that files of count backups were found. updated is keyed by the backups' IDs.
+func finishCluster(tx store.Tx, cluster string, updated map[string]*entry, count int) error {
+	err := runs.UpdateBackups(tx, cluster, func(stored runs.Backup) (runs.Backup, bool) {
+		if e := updated[stored.Run]; e != nil {
+			return e.Archive, true
+		}
+		return stored, false
+	})
+	if err != nil {
+		return err
+	}
+	if err := backupstore.Index(tx, cluster); err != nil {
+		return err
+	}
+
+	detail := fmt.Sprintf("`alsbot recover` has found files of %s", prose.Count(count, "backup"))
+	return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "adopted", Cluster: cluster, Detail: detail})
+}
+
+// makeTimesUnique moves backups that have the same time apart, by a nanosecond each. The files of one run have the same time in their
+// names, and the store would search for a free key a thousand times for each.
+func makeTimesUnique(entries []*entry) {
+	nextOffset := map[time.Time]time.Duration{}
+	for _, e := range entries {
 		at := e.At
-		e.At = at.Add(taken[at])
-		taken[at]++
+		e.At = at.Add(nextOffset[at])
+		nextOffset[at]++
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"io"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -23,29 +22,67 @@ import (
 	"alsbot/internal/runs"
 )
 
-// This file adopts the copies that have no record, such as those of 1.3.0. It reads each in full, for its SHA-256.
+// This file adopts the copies that have no record, such as the copies that alsbot 1.3.0 wrote. It reads each in full, for its SHA-256.
 
-// bareCopy is such a copy, with what its name and its contents show.
+// bareCopy is a copy without a record, with what its name and its contents show.
 type bareCopy struct {
 	*file
-	named   named
-	copy    backups.Copy
-	archive backups.Archive
-	seen    contents
+	parsed   parsed
+	copy     backups.Copy
+	archive  backups.Archive
+	contents contents
 }
 
-func (r *recovery) adoptBare(ctx context.Context, g *register, files []*file) {
-	var all []*bareCopy
+// adoptBare adopts copies that have no record. It matches each with a known backup, or else guesses its backup from its name and contents.
+func (r *recovery) adoptBare(ctx context.Context, reg *register, files []*file) {
+	// The copies of known backups go first. Those are still on their hosts, which rules these hosts out for the other copies.
+	var orphans []*bareCopy
+	made := map[madeKey]bool{}
+	for _, b := range r.readBareCopies(ctx, files) {
+		if b.archive.SHA256 == "" { // The copy couldn't be read.
+			continue
+		}
+
+		e := b.entryIn(reg)
+		if e == nil {
+			orphans = append(orphans, b)
+			continue
+		}
+
+		// The copy's name shows the time and the verdict, which the file on the node doesn't.
+		if e.isGuessed && e.isNew {
+			e.Begun, e.Verdict = b.parsed.at, b.archive.Verdict
+		}
+		made[madeKey{e.Node, e.File, b.parsed.at}] = true
+		r.addCopy(reg, e, b.archive, b.copy)
+	}
+
+	completeServers(orphans)
+	for _, b := range orphans {
+		e := b.entryIn(reg) // Another location may have contained the same backup.
+		if e == nil {
+			e = reg.add(b.guess(made), b.in.Where)
+			e.isGuessed = true
+		}
+		r.addCopy(reg, e, b.archive, b.copy)
+	}
+}
+
+// readBareCopies reads the files in full, except for restic's receipts. A copy that can't be read is noted, and is returned without
+// a SHA-256.
+func (r *recovery) readBareCopies(ctx context.Context, files []*file) []*bareCopy {
+	var bareCopies []*bareCopy
 	for _, f := range files {
-		if strings.HasSuffix(strings.TrimSuffix(f.name, backups.SealedSuffix), source.ReceiptEnding) {
+		plainName := strings.TrimSuffix(f.name, backups.SealedSuffix)
+		if strings.HasSuffix(plainName, source.ReceiptEnding) {
 			r.noteReceipt(f.place())
 			continue
 		}
-		name, _ := parseCopyName(r.Config, f.name) // sortFiles has found the cluster by this name.
-		all = append(all, &bareCopy{file: f, named: name})
+		parsed, _ := parseCopyName(r.Config, f.name) // sortFiles already found the cluster by this name.
+		bareCopies = append(bareCopies, &bareCopy{file: f, parsed: parsed})
 	}
 
-	each(ctx, r, "reading the copies that have no record", all, func(b *bareCopy) {
+	each(ctx, r, "reading the copies that have no record", bareCopies, func(b *bareCopy) {
 		switch err := b.read(ctx); {
 		case errors.Is(err, copies.ErrNoKey):
 			r.note(lockedCopy, "%s", b.place())
@@ -55,53 +92,32 @@ func (r *recovery) adoptBare(ctx context.Context, g *register, files []*file) {
 			r.note(unreadFile, "%s: %v", b.place(), err)
 		}
 	})
-
-	// The copies of files that are still on their hosts go first, because they rule those hosts out for the others.
-	var orphans []*bareCopy
-	made := map[madeKey]bool{}
-	for _, b := range all {
-		switch e := b.entryIn(g); {
-		case b.archive.SHA256 == "":
-		case e == nil:
-			orphans = append(orphans, b)
-		default:
-			if e.isGuessed && e.isNew {
-				e.Begun, e.Verdict = b.named.at, b.archive.Verdict
-			}
-			made[madeKey{e.Node, e.File, b.named.at}] = true
-			r.addCopy(g, e, b.archive, b.copy)
-		}
-	}
-
-	completeServers(orphans)
-	for _, b := range orphans {
-		e := b.entryIn(g) // Another location may have had the same backup.
-		if e == nil {
-			e = g.add(b.guess(made), b.in.Where)
-			e.isGuessed = true
-		}
-		r.addCopy(g, e, b.archive, b.copy)
-	}
+	return bareCopies
 }
 
+// noteReceipt notes that the receipt of a restic snapshot can't be adopted, because it has no record.
 func (r *recovery) noteReceipt(place string) {
 	r.note(strangeFile, "%s is a receipt without its record, so only restic can restore that snapshot", place)
 }
 
-// madeKey is one file of one backup run.
+// madeKey identifies one file that a host made in one backup run.
 type madeKey struct {
 	host, series string
 	at           time.Time
 }
 
-func (b *bareCopy) entryIn(g *register) *entry {
-	if e := g.byID[b.archive.Run]; e != nil || !b.named.isExport {
+// entryIn returns the backup in the register that this is a copy of, or nil. An export is also found by its SHA-256.
+func (b *bareCopy) entryIn(reg *register) *entry {
+	if e := reg.byID[b.archive.Run]; e != nil {
 		return e
 	}
-	return g.exports[[2]string{b.archive.Cluster, b.archive.SHA256}]
+	if !b.parsed.isExport {
+		return nil
+	}
+	return reg.exports[exportKey{b.archive.Cluster, b.archive.SHA256}]
 }
 
-// read fills in the checksums and the contents.
+// read reads the whole copy, decrypted if necessary, and fills in b.copy, b.archive and b.contents.
 func (b *bareCopy) read(ctx context.Context) error {
 	f, err := b.in.Open(ctx, b.name, 0)
 	if err != nil {
@@ -109,18 +125,20 @@ func (b *bareCopy) read(ctx context.Context) error {
 	}
 	defer f.Close()
 
-	stored, plain := sha256.New(), sha256.New()
-	content := io.TeeReader(copies.Unhurried(ctx, f), stored)
+	storedHash, plainHash := sha256.New(), sha256.New()
+	content := io.TeeReader(copies.Unhurried(ctx, f), storedHash)
 	isEncrypted := offsite.IsEncrypted(b.name)
-	if key := b.cluster.Backup.AgeIdentity.Reveal(); isEncrypted && key == "" {
-		return copies.ErrNoKey
-	} else if isEncrypted {
+	if isEncrypted {
+		key := b.cluster.Backup.AgeIdentity.Reveal()
+		if key == "" {
+			return copies.ErrNoKey
+		}
 		if content, err = copies.Decrypt(content, key); err != nil {
 			return err
 		}
 	}
 
-	content = io.TeeReader(content, plain)
+	content = io.TeeReader(content, plainHash)
 	head, err := io.ReadAll(io.LimitReader(content, headSize))
 	if err != nil {
 		return err
@@ -136,81 +154,98 @@ func (b *bareCopy) read(ctx context.Context) error {
 		return copies.ErrDamaged
 	}
 
-	b.copy = backups.Copy{Place: b.place(), Size: b.size, SHA256: hex.EncodeToString(stored.Sum(nil)), Encrypted: isEncrypted}
-	b.archive = b.named.applyTo(backups.Archive{Size: size, SHA256: hex.EncodeToString(plain.Sum(nil)), Scheduled: true})
+	b.copy = backups.Copy{Place: b.place(), Size: b.size, SHA256: hex.EncodeToString(storedHash.Sum(nil)), Encrypted: isEncrypted}
+	b.archive = b.parsed.applyTo(backups.Archive{Size: size, SHA256: hex.EncodeToString(plainHash.Sum(nil)), Scheduled: true})
 	b.archive.Run = cmp.Or(b.archive.Run, idOfExport(b.archive))
-	b.seen = inspect(head, size)
-	b.seen.part = withName(b.seen.part, b.named.slug, configured.Sources(*b.cluster))
+	b.contents = inspect(head, size)
+	b.contents.part = withName(b.contents.part, b.parsed.slug, configured.Sources(*b.cluster))
 	return nil
 }
 
-// completeServers gives a file of accounts the server of the databases that were saved with it. The file itself doesn't show that.
-func completeServers(all []*bareCopy) {
+// completeServers sets the server of each dump of database accounts, which the dump itself doesn't show. It takes the server of the
+// databases that were saved at the same time.
+func completeServers(bareCopies []*bareCopy) {
 	type key struct {
 		cluster, script string
 		at              time.Time
 	}
-	keyOf := func(b *bareCopy) key { return key{b.named.cluster, b.seen.part.Kind.Traits().Script, b.named.at} }
+	keyOf := func(b *bareCopy) key { return key{b.parsed.cluster, b.contents.part.Kind.Traits().Script, b.parsed.at} }
+
 	servers := map[key]source.Part{}
-	for _, b := range all {
-		if b.seen.part.Database != "" {
-			servers[keyOf(b)] = b.seen.part
+	for _, b := range bareCopies {
+		if b.contents.part.Database != "" {
+			servers[keyOf(b)] = b.contents.part
 		}
 	}
 
-	for _, b := range all {
-		if of, ok := servers[keyOf(b)]; ok && b.seen.part.Accounts && b.named.slug == "" {
-			b.seen.part.Kind, b.seen.part.Server = of.Kind, of.Server
+	for _, b := range bareCopies {
+		database, hasDatabase := servers[keyOf(b)]
+		lacksServer := b.contents.part.Accounts && b.parsed.slug == "" // A slug in the name would show the server.
+		if hasDatabase && lacksServer {
+			b.contents.part.Kind, b.contents.part.Server = database.Kind, database.Server
 		}
 	}
 }
 
-// guess returns the backup of a copy whose original is lost. made has the files that hosts are known to have made.
+// guess returns the backup record for a copy whose original is lost. made contains the files that hosts are known to have made.
 func (b *bareCopy) guess(made map[madeKey]bool) backups.Archive {
-	a := b.archive
-	a.Path = path.Join(cmp.Or(b.cluster.Backup.Directory, "/"), strings.TrimSuffix(b.name, backups.SealedSuffix))
+	archive := b.archive
+	archive.Path = path.Join(cmp.Or(b.cluster.Backup.Directory, "/"), strings.TrimSuffix(b.name, backups.SealedSuffix))
 	if !b.cluster.IsHosts() {
-		a.Node = model.Core
+		archive.Node = model.Core
 	}
 
-	if b.named.isExport {
-		return a
+	if b.parsed.isExport {
+		return archive
 	}
 
-	a.Of = runs.NewID("adopted/" + a.Cluster + "/" + runs.TimeKey(a.Begun)) // The files of one run have the same time.
+	// The files of one run have the same time, so they get the same run ID.
+	archive.Of = runs.NewID("adopted/" + archive.Cluster + "/" + runs.TimeKey(archive.Begun))
 	hosts, part := b.hostsOf(*b.cluster, made)
 	switch {
-	case a.Node != "":
+	case archive.Node != "": // On ALS, the node is the core.
 	case len(hosts) == 1:
-		a.Node = hosts[0]
+		archive.Node = hosts[0]
 	default:
-		a.Node, a.Unsorted = archives.UnknownHost, true
+		archive.Node, archive.Unsorted = archives.UnknownHost, true
 	}
 
 	if part.Kind == "" || len(b.cluster.Backup.Sources) == 0 {
-		a.Operation, a.File = "an unknown command", cmp.Or(b.named.slug, "a file")
-		a.Unsorted = true
-		return a
+		archive.Operation, archive.File = "an unknown command", cmp.Or(b.parsed.slug, "a file")
+		archive.Unsorted = true
+		return archive
 	}
 
-	a.Operation, a.Source = archives.TakeSources, &part
-	a.File, a.Files = part.Name(), b.seen.count
-	return a
+	archive.Operation, archive.Source = archives.TakeSources, &part
+	archive.File, archive.Files = part.Name(), b.contents.count
+	return archive
 }
 
-// hostsOf returns the hosts that a copy may be from, and its part.
+// hostsOf returns the hosts that a copy may come from, and the part of a source that it contains. A host that is known to have made
+// another file of that part at the same time doesn't match by its sources.
 func (b *bareCopy) hostsOf(c config.Cluster, made map[madeKey]bool) (hosts []string, part source.Part) {
-	part = b.seen.part
+	part = b.contents.part
 	sources := configured.Sources(c)
-	for _, h := range c.Hosts {
-		own := slices.DeleteFunc(slices.Clone(sources), func(s source.Source) bool { return !s.IsOn(h.Name, h.Roles) })
-		like := partsLike(own, b.seen.part)
+	for _, host := range c.Hosts {
+		namesOtherHost := b.parsed.host != "" && b.parsed.host != host.Name
+		if namesOtherHost {
+			continue
+		}
+
+		var hostSources []source.Source
+		for _, s := range sources {
+			if s.IsOn(host.Name, host.Roles) {
+				hostSources = append(hostSources, s)
+			}
+		}
+
+		matches := partsLike(hostSources, b.contents.part)
 		switch {
-		case b.named.host != "" && b.named.host != h.Name:
-		case len(like) > 0 && !made[madeKey{h.Name, like[0].Name(), b.named.at}]:
-			hosts, part = append(hosts, h.Name), like[0]
-		case b.named.host == h.Name, len(c.Hosts) == 1:
-			hosts = append(hosts, h.Name)
+		case len(matches) > 0 && !made[madeKey{host.Name, matches[0].Name(), b.parsed.at}]:
+			hosts = append(hosts, host.Name)
+			part = matches[0]
+		case b.parsed.host == host.Name, len(c.Hosts) == 1:
+			hosts = append(hosts, host.Name)
 		}
 	}
 

@@ -83,7 +83,7 @@ func (r *recovery) adoptFromNodes(ctx context.Context, g *register) {
 
 			switch {
 			case e != nil && e.Gone == notFound && e.Size == f.size:
-				g.onNode(e, n, f.name)
+				g.markOnNode(e, n, f.name)
 			case e == nil && isBackup && strings.HasSuffix(f.name, source.ReceiptEnding):
 				r.noteReceipt(o.archive.Place())
 			case e == nil && isBackup && !g.places[o.archive.Place()] && !met[keyOf(o.archive)]:
@@ -137,10 +137,10 @@ func (o *original) isCovered() bool {
 func (r *recovery) adoptOriginal(g *register, o *original) {
 	a := o.archive
 	isExport := !o.on.cluster.IsHosts()
-	switch same := g.exports[[2]string{a.Cluster, a.SHA256}]; {
+	switch same := g.exports[exportKey{a.Cluster, a.SHA256}]; {
 	case a.SHA256 == "":
 	case isExport && same != nil && same.Gone == notFound:
-		g.onNode(same, o.on, o.name)
+		g.markOnNode(same, o.on, o.name)
 	case isExport && same != nil: // Several nodes may have mounted the same directory.
 	case !isExport && a.Source == nil:
 		r.note(strangeFile, "%s has the name of a backup, and other contents", a.Place())
@@ -151,7 +151,7 @@ func (r *recovery) adoptOriginal(g *register, o *original) {
 		}
 		e := g.add(a, o.on.dir+" on "+model.NodeName(a.Node))
 		e.isGuessed = true
-		g.onNode(e, o.on, o.name)
+		g.markOnNode(e, o.on, o.name)
 	}
 }
 
@@ -161,7 +161,7 @@ func idOfExport(a backups.Archive) string {
 }
 
 // applyTo returns a backup with what its name shows.
-func (n named) applyTo(a backups.Archive) backups.Archive {
+func (n parsed) applyTo(a backups.Archive) backups.Archive {
 	a.Run, a.Cluster = n.id, n.cluster
 	a.Begun, a.At = n.at, n.at
 	a.Verdict = backups.Verified

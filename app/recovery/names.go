@@ -23,8 +23,8 @@ var (
 	sourceName = regexp.MustCompile(`^([a-z0-9_-]*)-[0-9a-f]{8}-([a-z0-9]{10})(?:\.dump|\.sql|\.sql\.gz|\.tgz|\.restic)$`)
 )
 
-// named is what the name of a copy, or of an export, shows.
-type named struct {
+// parsed is what the name of a copy, or of an export, shows.
+type parsed struct {
 	cluster    string
 	id         string // id is "" in the usual name of an export.
 	host, slug string // 1.3.0 has put neither into names.
@@ -35,17 +35,17 @@ type named struct {
 	isBeforeRestore bool
 }
 
-func parseCopyName(cfg *config.Config, name string) (n named, ok bool) {
+func parseCopyName(cfg *config.Config, name string) (n parsed, ok bool) {
 	m := copyName.FindStringSubmatch(name)
 	if m == nil {
 		return n, false
 	}
 
 	at, err := time.Parse(archives.ExportTime, m[3])
-	n = named{at: at, isSuspect: m[4] != "", isExport: m[1] == "helion-export" && m[5] == ".tgz"}
+	n = parsed{at: at, isSuspect: m[4] != "", isExport: m[1] == "helion-export" && m[5] == ".tgz"}
 	n.isBeforeRestore = strings.Contains(name, m[3]+"-"+backups.BeforeRestore)
 	if err != nil || !offsite.IsPast(at) {
-		return named{}, false
+		return parsed{}, false
 	}
 
 	about := m[2]
@@ -66,7 +66,7 @@ func parseCopyName(cfg *config.Config, name string) (n named, ok bool) {
 		}
 	}
 
-	return named{}, false
+	return parsed{}, false
 }
 
 // cutHost returns the cluster's host with which a name begins, and the rest of the name.

@@ -18,7 +18,7 @@ func moment(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") 
 
 // showFound prints what people need to know before they answer.
 func (r *recovery) showFound(snapshot *candidate) {
-	r.noteKeys()
+	r.noteLockedCopies()
 	r.flush(r.Say)
 	r.showStore(snapshot)
 	for _, l := range r.locations {
