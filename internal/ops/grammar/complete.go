@@ -194,7 +194,6 @@ func commandWords(typed []string) []string {
 
 // operationTyped returns the operation whose name the words begin with. The longest name wins.
 func operationTyped(words []string, c model.Catalogue) (model.Operation, bool) {
-	const maxWordsInName = 4
 	for n := min(len(words), maxWordsInName); n > 0; n-- {
 		name := strings.ToLower(strings.Join(words[:n], " "))
 		op, ok := Meant(c, name)

@@ -77,7 +77,7 @@ func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool
 func (p *parser) guessTopic(words []word, around Surroundings) (Guess, bool) {
 	s := readSentence(words, around)
 	syn, found := s.firstSynonym(p.catalogue)
-	if !found && len(s.besides(fillers)) > 0 {
+	if !found && len(s.wordsExcept(fillers)) > 0 {
 		return Guess{}, false
 	}
 
@@ -89,7 +89,7 @@ func (p *parser) guessTopic(words []word, around Surroundings) (Guess, bool) {
 
 	help := model.Request{Operation: ops.HelpCommand.Name, Cluster: p.req.Cluster, Args: strings.Fields(op.Name)}
 	known := []string{fillers, doing, machines, updating, backingUp, syn.words, syn.answers, showing}
-	unused := s.besides(strings.Join(known, " "))
+	unused := s.wordsExcept(strings.Join(known, " "))
 
 	// For a change that takes names, the unused words may be those names.
 	if len(unused) > 0 && (syn.names == nowhere || onlyReads(op)) {
@@ -189,7 +189,7 @@ func (s sentence) firstSynonym(c model.Catalogue) (synonym, bool) {
 
 		// `install pending updates` contains the words of a question, but asks for a change. A command that only reads is no answer.
 		onlyAnswersQuestion := syn.advice == "" && onlyReads(op)
-		if onlyAnswersQuestion && s.order() != "" {
+		if onlyAnswersQuestion && s.changeVerb() != "" {
 			continue
 		}
 
@@ -202,19 +202,19 @@ func (s sentence) firstSynonym(c model.Catalogue) (synonym, bool) {
 // matches reports whether the sentence contains a word of each of a synonym's lists, and isn't about something else.
 func (s sentence) matches(syn synonym) bool {
 	for list := range strings.SplitSeq(syn.words, " + ") {
-		if !s.has(list) {
+		if !s.hasAny(list) {
 			return false
 		}
 	}
 
 	// `disable nginx` and `continue RUN` aren't about a schedule.
-	lacksSchedule := syn.names == asSchedule && !s.has(timers+" "+schedule)
-	if lacksSchedule && (s.has(named) || s.runID != "") {
+	lacksSchedule := syn.names == asSchedule && !s.hasAny(timers+" "+schedule)
+	if lacksSchedule && (s.hasAny(named) || s.runID != "") {
 		return false
 	}
 
 	// `list users` isn't about hosts.
-	listsSomethingElse := syn.words == listing && s.has(named)
+	listsSomethingElse := syn.words == listing && s.hasAny(named)
 	return !listsSomethingElse
 }
 
@@ -275,7 +275,7 @@ func (p *parser) applySynonym(syn synonym, s sentence, typed []word, around Surr
 	// Parse the guessed command. A missing argument is tolerated, because the command can still be offered.
 	guessed := parser{catalogue: p.catalogue, req: model.Request{Operation: op.Name, Cluster: p.req.Cluster, Dry: isDry && !op.Builtin}}
 	arguments, unplaced := syn.arguments(op, s, names, around)
-	err := guessed.rest(op, slices.Concat(rest, arguments, flags))
+	err := guessed.readArgsAndFlags(op, slices.Concat(rest, arguments, flags))
 	if err != nil && !lacksArgument(err) {
 		return Guess{}, false
 	}
@@ -283,10 +283,10 @@ func (p *parser) applySynonym(syn synonym, s sentence, typed []word, around Surr
 		return Guess{}, false
 	}
 
-	unused = slices.Concat(unplaced, unused, s.lost, foreignFlags)
+	unused = slices.Concat(unplaced, unused, s.dropped, foreignFlags)
 	hasUnsureName := slices.ContainsFunc(names, func(name string) bool { return !s.isName(name, syn.names, around) })
 	isUnderstood := err == nil && len(unused) == 0 && !hasUnsureName
-	isExactPlan := guessed.req.Dry && !syn.doesMore && !s.has(negations)
+	isExactPlan := guessed.req.Dry && !syn.doesMore && !s.hasAny(negations)
 	isPlainRead := reads && syn.advice == ""
 	if isUnderstood && (isExactPlan || isPlainRead) {
 		return Guess{Command: guessed.req.Command()}, true
@@ -322,7 +322,7 @@ func (syn synonym) leftoverWords(s sentence, reads bool) (names, unused []string
 		accounted = []string{syn.words, syn.answers, fillers, doing, "last latest only", exceptions, fixes, machines, updating, backingUp}
 	}
 
-	for _, text := range s.besides(strings.Join(accounted, " ")) {
+	for _, text := range s.wordsExcept(strings.Join(accounted, " ")) {
 		// For a command on a schedule, only a negation matters.
 		if syn.names == asSchedule && !isAmong(text, negations) {
 			continue
@@ -338,7 +338,7 @@ func (syn synonym) leftoverWords(s sentence, reads bool) (names, unused []string
 	}
 
 	// "cron" is a word of the table, but as an argument it names the service.
-	namesCron := syn.names == asArgument && s.has(cron)
+	namesCron := syn.names == asArgument && s.hasAny(cron)
 	if namesCron && !slices.Contains(names, cron) {
 		names = append(names, cron)
 	}
@@ -412,7 +412,7 @@ func (p *parser) refusalHelpsMore(typed []word, guessed model.Operation, s sente
 		return false
 	}
 	accounted := []string{typedOp.Name, fillers, asking, earlier}
-	return len(s.besides(strings.Join(accounted, " "))) > 0
+	return len(s.wordsExcept(strings.Join(accounted, " "))) > 0
 }
 
 // resemblesCommand reports whether the typed words, which name no command of the catalogue, begin with a mistyped command, or with
@@ -482,7 +482,7 @@ func (syn synonym) arguments(op model.Operation, s sentence, names []string, aro
 	}
 
 	hostsFlag := model.FlagNode
-	if s.has(exceptions) {
+	if s.hasAny(exceptions) {
 		hostsFlag = model.FlagSkip
 	}
 
@@ -511,9 +511,9 @@ func (syn synonym) offer(s sentence, req model.Request, changesNothing, fits boo
 	command := model.Typed(req.Command())
 	next := model.Advise(format, command)
 
-	wantsOlderBackup := syn.names == asSeries && s.has(earlier)
-	isForLater := s.has(later) || slices.ContainsFunc(s.words, clockTime.MatchString)
-	doesOnlyWhatWasTyped := fits && !syn.doesMore && !s.has(negations)
+	wantsOlderBackup := syn.names == asSeries && s.hasAny(earlier)
+	isForLater := s.hasAny(later) || slices.ContainsFunc(s.words, clockTime.MatchString)
+	doesOnlyWhatWasTyped := fits && !syn.doesMore && !s.hasAny(negations)
 	switch {
 	case changesNothing:
 		return next.WithOffers(command)

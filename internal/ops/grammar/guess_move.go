@@ -46,8 +46,8 @@ func (p *parser) guessMove(words []word, around Surroundings) (Guess, bool) {
 	const moving = "migrate migration move clone copy"
 	s := sentence{words: otherWords}
 	hasBoth := from != "" && to != "" && from != to
-	speaksOfALSCluster := !p.catalogue.IsForHosts() && s.has("migrate migration cluster")
-	isMove := s.has(moving) && (hasBoth || speaksOfALSCluster)
+	speaksOfALSCluster := !p.catalogue.IsForHosts() && s.hasAny("migrate migration cluster")
+	isMove := s.hasAny(moving) && (hasBoth || speaksOfALSCluster)
 	if !isMove {
 		return Guess{}, false
 	}
@@ -59,7 +59,7 @@ func (p *parser) guessMove(words []word, around Surroundings) (Guess, bool) {
 	next := model.Advise(
 		"A move wipes the new cluster, and restores the old one's last backup there. Take that backup, and then type %s.", command)
 
-	usesAllWords := len(unmarkedClusters) == 0 && len(s.besides(idle+" from into onto cluster "+moving)) == 0
+	usesAllWords := len(unmarkedClusters) == 0 && len(s.wordsExcept(idle+" from into onto cluster "+moving)) == 0
 	if hasBoth && hasDirection && usesAllWords {
 		next = next.WithOffers(command)
 	}

@@ -114,7 +114,7 @@ func EveryDay(c model.Catalogue) []HelpGroup {
 		}
 
 		p := parser{catalogue: c}
-		op, _, err := p.operation(asWords(line.Name))
+		op, _, err := p.findOperation(asWords(line.Name))
 		if err == nil && op.Definition == "" { // A procedure of that name is listed with the procedures.
 			mostUsed.Commands = append(mostUsed.Commands, line)
 		}

@@ -58,7 +58,7 @@ func (p *parser) absentOnHosts(words []word) error {
 	}
 
 	everything := parser{catalogue: ops.Operations}
-	op, _, err := everything.operation(words)
+	op, _, err := everything.findOperation(words)
 	if err != nil || isOnAllHosts(op) {
 		return nil //nolint:nilerr // The caller refuses words that are no command at all.
 	}

@@ -25,21 +25,20 @@ const flagCluster = "cluster"
 //
 //	[verb …] [argument …] [--flag[=value] …] [--reason "…"] [@cluster]
 //
-// An error is a *Refusal that says what to type instead. If only an argument is
-// missing, the request has all others. Parse checks only the
-// form of the cluster's name; "" means that the command names none.
+// An error is a *model.Refusal that says what to type instead. If only an argument is missing, the returned request contains
+// everything else. Parse checks only the form of the cluster's name. Request.Cluster is "" if the command names no cluster.
 func Parse(text string, c model.Catalogue) (model.Request, error) {
 	p := parser{catalogue: c}
 	err := p.read(text)
-	var no *model.Refusal
-	// A refusal with Lacks says only that an argument is missing. The request is kept then, so that a form can ask for it.
-	if err != nil && (!errors.As(err, &no) || !no.Lacks) {
+
+	// If only an argument is missing, the request is kept, so that a form can ask for the argument.
+	if err != nil && !lacksArgument(err) {
 		return model.Request{}, err
 	}
 	return p.req, err
 }
 
-// parser holds the request that has been read so far.
+// parser contains the request that was read so far.
 type parser struct {
 	catalogue model.Catalogue
 	req       model.Request
@@ -47,27 +46,33 @@ type parser struct {
 	looseAt   int      // the index of the first loose word among all arguments
 }
 
+// read splits the text of a command into words, and parses them into p.req.
 func (p *parser) read(text string) error {
 	words, err := split(text)
 	if err != nil {
 		return err
 	}
-	if words, err = p.takeClusters(words); err != nil {
+
+	words, err = p.takeClusters(words)
+	if err != nil {
 		return err
 	}
+
 	return p.parse(words)
 }
 
-// takeClusters removes @cluster words, wherever they are.
+// takeClusters stores the cluster that an @cluster word names in the request, wherever that word stands. It returns the other words.
 func (p *parser) takeClusters(words []word) ([]word, error) {
 	var rest []word
 	for i, w := range words {
 		// The value of --by is a person, and those of --tested-on and --from are other clusters. All may begin with @.
 		isValue := i > 0 && slices.Contains([]string{"--by", "--" + model.FlagTestedOn, "--" + model.FlagFrom}, words[i-1].text)
-		if w.quoted || !strings.HasPrefix(w.text, "@") || isValue {
+		namesCluster := !w.quoted && strings.HasPrefix(w.text, "@")
+		if !namesCluster || isValue {
 			rest = append(rest, w)
 			continue
 		}
+
 		if err := p.setCluster(w.text[1:]); err != nil {
 			return nil, err
 		}
@@ -76,25 +81,28 @@ func (p *parser) takeClusters(words []word) ([]word, error) {
 	return rest, nil
 }
 
+// setCluster stores a cluster's name in the request, and refuses a second, different name. It checks only the form of the name,
+// because the config decides which clusters exist.
 func (p *parser) setCluster(name string) error {
-	if err := model.CheckForm("the cluster's name", model.KindName, name); err != nil { // the config decides which names exist
+	if err := model.CheckForm("the cluster's name", model.KindName, name); err != nil {
 		return err
 	}
 	if p.req.Cluster != "" && p.req.Cluster != name {
 		return model.Refuse(model.Advise("Ask for one cluster at a time."), "two clusters are named, %s and %s", p.req.Cluster, name)
 	}
+
 	p.req.Cluster = name
 	return nil
 }
 
 // parse reads the words of a command, without its @cluster, into the request.
 func (p *parser) parse(words []word) error {
-	op, rest, err := p.operation(words)
+	op, rest, err := p.findOperation(words)
 	if err != nil {
 		return err
 	}
 	if op.Name == "plan" && !asksHelp(rest) {
-		return p.plan(op, rest)
+		return p.parsePlan(op, rest)
 	}
 
 	if op.Name != "help" && asksHelp(rest) {
@@ -106,13 +114,13 @@ func (p *parser) parse(words []word) error {
 
 	p.req.Operation = op.Name
 	p.req.Definition = op.Definition
-	return p.rest(op, rest)
+	return p.readArgsAndFlags(op, rest)
 }
 
-// plan reads the command behind `plan`.
-func (p *parser) plan(op model.Operation, words []word) error {
+// parsePlan reads the words after `plan` as a command, and marks the request as Dry. op is the operation `plan` itself.
+func (p *parser) parsePlan(op model.Operation, words []word) error {
 	if len(words) == 0 {
-		return missing(op, op.Params[0].Name, op.Params[0].Help)
+		return refuseMissing(op, op.Params[0].Name, op.Params[0].Help)
 	}
 
 	// Dry is already set if this `plan` follows another one.
@@ -125,21 +133,24 @@ func (p *parser) plan(op model.Operation, words []word) error {
 		return err
 	}
 
-	// `plan COMMAND --help` has become a request for help, which is no longer Dry and is not refused.
-	if inner, ok := p.catalogue.Find(p.req.Operation); ok && inner.Builtin && p.req.Dry {
+	// `plan COMMAND --help` became a request for help, which is no longer Dry and is not refused.
+	inner, ok := p.catalogue.Find(p.req.Operation)
+	isBuiltin := ok && inner.Builtin
+	if isBuiltin && p.req.Dry {
 		return model.Refuse(model.Advise("%s works only with cluster commands, e.g. %s.", model.Typed("plan"), model.Typed(op.Example)),
 			"`%s` runs nothing on a cluster, so there is nothing to plan", inner.Name)
 	}
 	return nil
 }
 
+// asksHelp reports whether the words contain --help or -h outside quotes.
 func asksHelp(words []word) bool {
 	return slices.ContainsFunc(words, func(w word) bool { return !w.quoted && (w.text == "--help" || w.text == "-h") })
 }
 
-// operation finds the operation with the longest name that the words begin
-// with.
-func (p *parser) operation(words []word) (model.Operation, []word, error) {
+// findOperation returns the operation that the words begin with, and the remaining words. It tries the names, then the aliases, and
+// then the shell commands that operations stand for. No words at all, or unknown words with --help, mean `help`.
+func (p *parser) findOperation(words []word) (model.Operation, []word, error) {
 	if len(words) == 0 {
 		if op, ok := p.catalogue.Find("help"); ok {
 			return op, nil, nil
@@ -152,8 +163,8 @@ func (p *parser) operation(words []word) (model.Operation, []word, error) {
 	if op, ok := matchAlias(p.catalogue, words); ok {
 		return op, words[1:], nil
 	}
-	if ours, ok := fromShell(p.catalogue, words); ok {
-		return p.operation(ours)
+	if translated, ok := fromShell(p.catalogue, words); ok {
+		return p.findOperation(translated)
 	}
 
 	if asksHelp(words) {
@@ -165,12 +176,15 @@ func (p *parser) operation(words []word) (model.Operation, []word, error) {
 	if err := p.absentOnHosts(words); err != nil {
 		return model.Operation{}, nil, err
 	}
-	return model.Operation{}, nil, p.unknown(words)
+	return model.Operation{}, nil, p.refuseUnknown(words)
 }
+
+// maxWordsInName is the most words that the parser tries as the name of an operation.
+const maxWordsInName = 4
 
 // findByName returns the operation with the longest name that some words begin with, and the other words.
 func findByName(c model.Catalogue, words []word) (op model.Operation, rest []word, found bool) {
-	for n := min(len(words), 4); n > 0; n-- {
+	for n := min(len(words), maxWordsInName); n > 0; n-- {
 		var name []string
 		for _, w := range words[:n] {
 			name = append(name, strings.ToLower(w.text))
@@ -179,22 +193,21 @@ func findByName(c model.Catalogue, words []word) (op model.Operation, rest []wor
 			return op, words[n:], true
 		}
 	}
-	return op, nil, false
+	return model.Operation{}, nil, false
 }
 
-// fromShell translates a node's command line, as a handbook prints it, into the words of an alsbot command.
-func fromShell(c model.Catalogue, words []word) (ours []word, ok bool) {
-	if len(words) > 0 && slices.Contains([]string{"$", "#", "sudo", "kato"}, path.Base(strings.ToLower(words[0].text))) {
+// fromShell translates a node's command line, as a handbook prints it, into the words of an alsbot command. One call removes only
+// one leading prompt, sudo or kato, so the caller has to try again with the result.
+func fromShell(c model.Catalogue, words []word) (translated []word, ok bool) {
+	prefixes := []string{"$", "#", "sudo", "kato"}
+	if len(words) > 0 && slices.Contains(prefixes, path.Base(strings.ToLower(words[0].text))) {
 		return words[1:], true
 	}
 
 	for _, op := range c {
 		for _, line := range op.Shell {
 			if rest, ok := cutWords(words, strings.Fields(line)); ok {
-				for _, name := range strings.Fields(op.Name) {
-					ours = append(ours, word{text: name})
-				}
-				return append(ours, rest...), true
+				return append(asWords(op.Name), rest...), true
 			}
 		}
 	}
@@ -202,21 +215,23 @@ func fromShell(c model.Catalogue, words []word) (ours []word, ok bool) {
 	return nil, false
 }
 
-// cutWords removes the words of first from the beginning of words. Flags of first may stand anywhere.
-func cutWords(words []word, first []string) (rest []word, ok bool) {
+// cutWords removes a prefix from words, ignoring case. ok is false if the words don't begin with the prefix. A flag of the prefix may
+// stand anywhere among the words.
+func cutWords(words []word, prefix []string) (rest []word, ok bool) {
 	rest = slices.Clone(words)
-	for _, one := range first {
-		at := slices.IndexFunc(rest, func(w word) bool { return !w.quoted && strings.EqualFold(w.text, one) })
-		if at < 0 || at > 0 && !strings.HasPrefix(one, "-") {
+	for _, expected := range prefix {
+		i := slices.IndexFunc(rest, func(w word) bool { return !w.quoted && strings.EqualFold(w.text, expected) })
+		isMisplaced := i > 0 && !strings.HasPrefix(expected, "-")
+		if i < 0 || isMisplaced {
 			return nil, false
 		}
-		rest = slices.Delete(rest, at, at+1)
+		rest = slices.Delete(rest, i, i+1)
 	}
 	return rest, true
 }
 
-// rest reads the arguments and flags of an operation.
-func (p *parser) rest(op model.Operation, words []word) error {
+// readArgsAndFlags reads the words after an operation's name into the request, and checks that nothing required is missing.
+func (p *parser) readArgsAndFlags(op model.Operation, words []word) error {
 	for len(words) > 0 {
 		w := words[0]
 		words = words[1:]
@@ -224,7 +239,9 @@ func (p *parser) rest(op model.Operation, words []word) error {
 			return err
 		}
 
-		if !w.quotes && len(words) > 0 && isBareTimeFlag(op, w.text) {
+		// A time flag may be typed without its dashes, if a value follows.
+		mayBeBareFlag := !w.hasQuotes && len(words) > 0
+		if mayBeBareFlag && isBareTimeFlag(op, w.text) {
 			w.text = "--" + strings.ToLower(w.text)
 		}
 
@@ -233,35 +250,10 @@ func (p *parser) rest(op model.Operation, words []word) error {
 			continue
 		}
 
-		flag, value, left, err := readFlag(op, w.text, words)
+		left, err := p.takeFlag(op, w, words)
 		if err != nil {
 			return err
 		}
-
-		if len(left) < len(words) {
-			w = words[0] // the flag's value
-		}
-
-		// A reason without quotation marks is one word. The words after it are arguments, and are noted to explain a refusal.
-		if flag.Name == model.FlagReason && !w.quotes {
-			p.loose = looseWords(left)
-			p.looseAt = len(p.req.Args)
-			p.req.Args = append(p.req.Args, p.loose...)
-			left = left[len(p.loose):]
-		}
-
-		for flag.Kind == model.KindTime && !w.quotes && len(left) > 0 && continuesTime(flag, value, left[0].text) {
-			value += " " + left[0].text
-			left = left[1:]
-		}
-
-		if flag.Kind == model.KindDuration && !w.quotes {
-			value, left = withRestOfDuration(value, left)
-		}
-		if err := p.setFlag(op, flag, value); err != nil {
-			return err
-		}
-
 		words = left
 	}
 
@@ -271,21 +263,67 @@ func (p *parser) rest(op model.Operation, words []word) error {
 
 	for _, f := range op.Flags {
 		if f.Required && !p.req.Has(f.Name) {
-			return missing(op, "--"+f.Name, f.Help)
+			return refuseMissing(op, "--"+f.Name, f.Help)
 		}
 	}
 
 	if op.Reasoned && p.req.Reason == "" {
-		return missing(op, "--"+model.FlagReason, "for those whom it concerns")
+		return refuseMissing(op, "--"+model.FlagReason, "for those whom it concerns")
 	}
 	return nil
 }
 
-// withRestOfDuration adds to a duration the most words with which it still is one, as in "2 days 12 hours". No package has such a name.
+// takeFlag stores a typed flag with its value in the request. following contains the words after the flag, and the result contains
+// those that are left. A time or a duration without quotation marks may take several words.
+func (p *parser) takeFlag(op model.Operation, typed word, following []word) ([]word, error) {
+	flag, value, left, err := readFlag(op, typed.text, following)
+	if err != nil {
+		return nil, err
+	}
+
+	hasQuotes := typed.hasQuotes
+	if len(left) < len(following) { // The value is a word of its own.
+		hasQuotes = following[0].hasQuotes
+	}
+
+	if !hasQuotes {
+		// A reason without quotation marks is one word. The words after it are arguments, and are noted to explain a refusal.
+		if flag.Name == model.FlagReason {
+			p.loose = looseWords(left)
+			p.looseAt = len(p.req.Args)
+			p.req.Args = append(p.req.Args, p.loose...)
+			left = left[len(p.loose):]
+		}
+
+		if flag.Kind == model.KindTime {
+			value, left = withRestOfTime(flag, value, left)
+		}
+		if flag.Kind == model.KindDuration {
+			value, left = withRestOfDuration(value, left)
+		}
+	}
+
+	if err := p.setFlag(op, flag, value); err != nil {
+		return nil, err
+	}
+	return left, nil
+}
+
+// withRestOfTime adds to the value of a time flag the next words that belong to the time. It also returns the words that are left.
+func withRestOfTime(flag model.Flag, value string, words []word) (whole string, left []word) {
+	for len(words) > 0 && continuesTime(flag, value, words[0].text) {
+		value += " " + words[0].text
+		words = words[1:]
+	}
+	return value, words
+}
+
+// withRestOfDuration adds as many of the next words to a duration as keep it valid, as in "2 days 12 hours". It also returns the words
+// that are left. This takes no argument away, because no package has such a name.
 func withRestOfDuration(value string, words []word) (whole string, left []word) {
-	const mostWords = 7
+	const maxWords = 7
 	whole, left = value, words
-	for i, w := range words[:min(len(words), mostWords)] {
+	for i, w := range words[:min(len(words), maxWords)] {
 		value += " " + w.text
 		if model.CheckValue("", model.KindDuration, value) == nil {
 			whole, left = value, words[i+1:]
@@ -294,31 +332,35 @@ func withRestOfDuration(value string, words []word) (whole string, left []word) 
 	return whole, left
 }
 
-// readFlag reads a flag as it was typed, with its value: behind an equals sign,
-// or the next word. It returns the words behind both.
+// readFlag looks up a typed flag, and reads its value, which follows an equals sign or is the first of words. left contains the words
+// after the flag and its value.
 func readFlag(op model.Operation, typed string, words []word) (flag model.Flag, value string, left []word, err error) {
-	name, value, given := strings.Cut(typed, "=")
-	if flag, err = findFlag(op, name); err != nil {
+	name, value, hasEquals := strings.Cut(typed, "=")
+	flag, err = findFlag(op, name)
+	if err != nil {
 		return flag, "", nil, err
 	}
 
+	isSwitch := flag.Kind == ""
+	isFlagNext := len(words) > 0 && !words[0].quoted && strings.HasPrefix(words[0].text, "--")
 	switch {
-	// A flag without a Kind is a switch.
-	case flag.Kind == "" && given:
+	case isSwitch && hasEquals:
 		return flag, "", nil, model.Refuse(usageLine(op), "--%s takes no value", flag.Name)
-	case flag.Kind == "" || given:
+	case isSwitch || hasEquals:
 		return flag, value, words, nil
-	case len(words) == 0 || !words[0].quoted && strings.HasPrefix(words[0].text, "--"):
+	case len(words) == 0 || isFlagNext:
 		return flag, "", nil, model.Refuse(usageLine(op), "--%s needs a value", flag.Name)
 	}
 
 	return flag, words[0].text, words[1:], nil
 }
 
-// findFlag returns the flag that was typed, with its dashes.
+// findFlag looks up a flag, typed with its dashes, among the flags of an operation and the two that every command takes, --reason and
+// --cluster. For an unknown flag, it returns a refusal that suggests similar names.
 func findFlag(op model.Operation, typed string) (model.Flag, error) {
-	name := strings.TrimPrefix(typed, "--")
-	if name == typed || name == "" || strings.ContainsFunc(name, unicode.IsSpace) {
+	name, hasDashes := strings.CutPrefix(typed, "--")
+	isOneWord := name != "" && !strings.ContainsFunc(name, unicode.IsSpace)
+	if !hasDashes || !isOneWord {
 		return model.Flag{}, model.Refuse(usageLine(op), "%q isn't a flag: write flags in full, with two dashes", typed)
 	}
 
@@ -338,7 +380,7 @@ func findFlag(op model.Operation, typed string) (model.Flag, error) {
 	}
 
 	for _, r := range name {
-		if r > 127 {
+		if r > unicode.MaxASCII {
 			return model.Flag{}, model.Refuse(model.Advise("Type it again by hand.").And(usageLine(op)),
 				"the flag --%s contains %s", name, prose.DescribeRune(r))
 		}
@@ -360,27 +402,13 @@ func findFlag(op model.Operation, typed string) (model.Flag, error) {
 func (p *parser) setFlag(op model.Operation, f model.Flag, value string) error {
 	switch f.Name {
 	case model.FlagReason:
-		if p.req.Reason != "" {
-			return model.Refuse(model.Advise("Give one reason."), "--reason is given twice")
-		}
-
-		value = strings.TrimSpace(mentionsAsNames(value))
-		if value == "" {
-			return model.Refuse(model.Advise("Type --reason \"why\"."), "the reason is empty")
-		}
-
-		value = strings.Join(strings.Fields(value), " ") // In a table, a run of blanks could look like a new line.
-		if len(value) > MaxReason {
-			return model.Refuse(model.Advise("Give a shorter one."), "the reason has %d bytes; %d are allowed", len(value), MaxReason)
-		}
-
-		p.req.Reason = value
-		return nil
+		return p.setReason(value)
 	case flagCluster:
 		return p.setCluster(value)
 	}
 
-	if f.Kind == model.KindCluster && model.CheckMention(value) != nil { // The usual advice, --cluster, would make it the run's cluster.
+	// The usual advice for a mention is to use --cluster, which would make the value the run's own cluster.
+	if f.Kind == model.KindCluster && model.CheckMention(value) != nil {
 		return model.Refuse(model.Advise("Type the cluster's name there without @ or #."),
 			"Slack turned the value of --%s into a mention", f.Name)
 	}
@@ -388,6 +416,7 @@ func (p *parser) setFlag(op model.Operation, f model.Flag, value string) error {
 	if f.Kind == model.KindPerson || f.Kind == model.KindCluster {
 		value = strings.TrimPrefix(mention.ReplaceAllString(value, "$1"), "@")
 	}
+	// Seconds may also be typed as a duration, such as 2m.
 	if d, err := span.ParseDuration(value); f.Kind == model.KindSeconds && err == nil {
 		value = strconv.FormatFloat(d.Seconds(), 'f', -1, 64)
 	}
@@ -398,7 +427,7 @@ func (p *parser) setFlag(op model.Operation, f model.Flag, value string) error {
 		}
 	}
 
-	if _, again := p.req.Flags[f.Name]; again && !f.Repeat {
+	if _, isSet := p.req.Flags[f.Name]; isSet && !f.Repeat {
 		return model.Refuse(usageLine(op), "--%s is given twice", f.Name)
 	}
 	if p.req.Flags == nil {
@@ -409,23 +438,43 @@ func (p *parser) setFlag(op model.Operation, f model.Flag, value string) error {
 	return nil
 }
 
+// setReason checks the value of --reason and stores it in the request.
+func (p *parser) setReason(reason string) error {
+	if p.req.Reason != "" {
+		return model.Refuse(model.Advise("Give one reason."), "--reason is given twice")
+	}
+
+	reason = strings.TrimSpace(mentionsAsNames(reason))
+	if reason == "" {
+		return model.Refuse(model.Advise("Type --reason \"why\"."), "the reason is empty")
+	}
+
+	reason = strings.Join(strings.Fields(reason), " ") // In a table, many blanks in a row could look like a new line.
+	if len(reason) > MaxReason {
+		return model.Refuse(model.Advise("Give a shorter one."), "the reason has %d bytes; %d are allowed", len(reason), MaxReason)
+	}
+
+	p.req.Reason = reason
+	return nil
+}
+
 // checkArgs checks the arguments against the operation's parameters.
 func (p *parser) checkArgs(op model.Operation) error {
 	args := p.req.Args
 	for i, param := range op.Params {
 		if i >= len(args) {
 			if !param.Optional {
-				return missing(op, param.Name, param.Help)
+				return refuseMissing(op, param.Name, param.Help)
 			}
 			return nil
 		}
 
-		these := args[i : i+1]
+		values := args[i : i+1]
 		if param.Many {
-			these = args[i:]
+			values = args[i:]
 		}
 
-		for _, v := range these {
+		for _, v := range values {
 			if err := checkArg(op, param, v); err != nil {
 				return err
 			}
@@ -437,27 +486,33 @@ func (p *parser) checkArgs(op model.Operation) error {
 	}
 
 	if len(args) > len(op.Params) {
-		return model.Refuse(p.adviseOnPath(op, args[len(op.Params):]).Or(usageLine(op)),
-			"`%s` has one word too many: %q", op.Name, args[len(op.Params)])
+		extra := args[len(op.Params):]
+		return model.Refuse(p.adviseOnPath(op, extra).Or(usageLine(op)), "`%s` has one word too many: %q", op.Name, extra[0])
 	}
 	return nil
 }
 
-// checkArg checks one argument; a refusal names the operation's example too.
-func checkArg(op model.Operation, param model.Param, v string) error {
-	err := cmp.Or(model.CheckValue(param.Name, param.Kind, v), param.CheckChoice(v))
-	var r *model.Refusal
-	if errors.As(err, &r) && !slices.Contains(r.Next.Commands, op.Example) {
-		r.Next = r.Next.And(exampleLine(op))
+// checkArg checks one argument against its parameter. It adds the operation's example to a refusal, and for a backup also the command
+// that lets the person choose one.
+func checkArg(op model.Operation, param model.Param, value string) error {
+	err := cmp.Or(model.CheckValue(param.Name, param.Kind, value), param.CheckChoice(value))
+	refusal, ok := errors.AsType[*model.Refusal](err)
+	if !ok {
+		return err
 	}
-	if r != nil && param.Kind == model.KindSource {
-		r.Next = r.Next.And(model.Offer("To choose from the backups, type %s.", model.Typed(op.Name)))
+
+	if !slices.Contains(refusal.Next.Commands, op.Example) {
+		refusal.Next = refusal.Next.And(exampleLine(op))
 	}
+	if param.Kind == model.KindSource {
+		refusal.Next = refusal.Next.And(model.Offer("To choose from the backups, type %s.", model.Typed(op.Name)))
+	}
+
 	return err
 }
 
-// missing refuses a request without an argument or flag, which a form can ask for.
-func missing(op model.Operation, name, help string) error {
+// refuseMissing refuses a request that lacks the named argument or flag. The refusal has Lacks set, so that a form can ask for the value.
+func refuseMissing(op model.Operation, name, help string) error {
 	next := usageLine(op)
 	return &model.Refusal{Text: fmt.Sprintf("`%s` needs %s, %s", op.Name, name, strings.TrimSuffix(help, ".")), Next: next, Lacks: true}
 }

@@ -15,7 +15,7 @@ import (
 // looseWords returns the words that follow a reason without quotation marks, up to the next flag or quoted word.
 func looseWords(after []word) (loose []string) {
 	for _, w := range after {
-		if w.quotes || strings.HasPrefix(w.text, "-") {
+		if w.hasQuotes || strings.HasPrefix(w.text, "-") {
 			break
 		}
 		loose = append(loose, w.text)
@@ -23,32 +23,36 @@ func looseWords(after []word) (loose []string) {
 	return loose
 }
 
-// looseRefusal returns the refusal of a request whose arguments are wrong, given that some of them are loose words.
-func (p *parser) looseRefusal(op model.Operation, wrong error) error {
-	no, ok := errors.AsType[*model.Refusal](wrong)
-	if len(p.loose) == 0 || !ok || no.Lacks {
-		return wrong
+// looseRefusal returns a better refusal than argsErr, the error about a request's arguments, if the arguments would be right without
+// the loose words: the words that follow a reason without quotation marks. Otherwise it returns argsErr.
+func (p *parser) looseRefusal(op model.Operation, argsErr error) error {
+	refusal, ok := errors.AsType[*model.Refusal](argsErr)
+	hasWrongArgument := ok && !refusal.Lacks
+	if len(p.loose) == 0 || !hasWrongArgument {
+		return argsErr
 	}
 
+	// Try the request as if the loose words were part of the reason.
 	quoted := *p
 	quoted.req.Args = slices.Delete(slices.Clone(p.req.Args), p.looseAt, p.looseAt+len(p.loose))
 	quoted.req.Reason = mentionsAsNames(p.req.Reason + " " + strings.Join(p.loose, " "))
 	if quoted.checkArgs(op) != nil {
-		return wrong
+		return argsErr
 	}
 
-	if next := len(quoted.req.Args); next < len(op.Params) && p.mayMean(op.Params[next]) {
-		// No button: without its argument, the command would apply to all roles, or to all patches.
-		no.Next = model.Advise("If that word is part of the reason, put the reason in quotation marks.").And(no.Next)
-		return no
+	if next := len(quoted.req.Args); next < len(op.Params) && p.looseMayBeFor(op.Params[next]) {
+		// Offer no button: without its argument, the command would apply to all roles, or to all patches.
+		refusal.Next = model.Advise("If that word is part of the reason, put the reason in quotation marks.").And(refusal.Next)
+		return refusal
 	}
 
 	return model.Refuse(model.Offer("To put the reason in quotation marks, type %s.", model.Typed(quoted.req.Command())),
 		"alsbot can't tell where the reason ends")
 }
 
-// mayMean reports whether a loose word may be meant for a parameter, even if it is mistyped.
-func (p *parser) mayMean(param model.Param) bool {
+// looseMayBeFor reports whether a word after a reason without quotation marks may be a mistyped argument for a parameter.
+// Only paths and archives can be ruled out, because they contain a slash or a dot.
+func (p *parser) looseMayBeFor(param model.Param) bool {
 	if param.Kind == model.KindPath || param.Kind == model.KindArchive {
 		return strings.ContainsAny(strings.Join(p.loose, ""), "/.")
 	}

@@ -29,16 +29,20 @@ var (
 	endsInDayNumber = regexp.MustCompile(`(^| )\d\d?(st|nd|rd|th)?$`)
 )
 
-// continuesTime reports whether a word belongs to the value of a time flag. Arguments may follow --at, so the `mon` of
-// `service restart --at 02:00 mon` stays a service.
+// continuesTime reports whether the word next belongs to the value of a time flag that was read so far.
 func continuesTime(flag model.Flag, value, next string) bool {
-	_, notDuration := span.ParseDuration(strings.TrimPrefix(strings.ToLower(value+" "+next), "in "))
-	switch {
-	case alwaysTime.MatchString(next), notDuration == nil:
+	_, err := span.ParseDuration(strings.TrimPrefix(strings.ToLower(value+" "+next), "in "))
+	isDuration := err == nil
+	if alwaysTime.MatchString(next) || isDuration {
 		return true
-	case flag.Name == model.FlagAt && completeStart.MatchString(value):
+	}
+
+	// Arguments may follow --at, so the `mon` of `service restart --at 02:00 mon` stays a service. A time that may be complete
+	// continues only with a month after a day.
+	if flag.Name == model.FlagAt && completeStart.MatchString(value) {
 		return monthName.MatchString(next) && endsInDayNumber.MatchString(value)
 	}
+
 	return maybeTime.MatchString(next)
 }
 

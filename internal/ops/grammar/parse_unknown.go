@@ -1,21 +1,24 @@
 package grammar
 
 import (
-	"errors"
 	"slices"
 	"strings"
+	"unicode"
 
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/text/prose"
 )
 
-// unknown refuses words that no operation's name begins with.
-func (p *parser) unknown(words []word) error {
+// refuseUnknown returns the refusal for words that name no operation, with the most helpful advice that it can find.
+func (p *parser) refuseUnknown(words []word) error {
 	if len(words) == 0 {
 		return model.Refuse(model.Advise("Type %s.", model.Typed("help")), "the command is empty")
 	}
-	if len(words) > 1 && words[0].text == "data" && isAmong(words[1].text, "export import") { // kato has both below `data`.
+
+	// In kato, these commands are `data export` and `data import`.
+	isKatoData := len(words) > 1 && words[0].text == "data" && isAmong(words[1].text, "export import")
+	if isKatoData {
 		words = words[1:]
 	}
 
@@ -28,7 +31,7 @@ func (p *parser) unknown(words []word) error {
 	}
 
 	for _, r := range first {
-		if r > 127 {
+		if r > unicode.MaxASCII {
 			return model.Refuse(model.Advise("Type it again by hand."), "%q isn't a command: it contains %s", first, prose.DescribeRune(r))
 		}
 	}
@@ -37,12 +40,22 @@ func (p *parser) unknown(words []word) error {
 		return model.Refuse(model.HowToTypeACVE, "%q is a malformed CVE ID", first)
 	}
 
-	// The nearest spelling would mislead: `os revert` is no `os reboot`.
-	if g, found := p.guess(words, Surroundings{}); found && (p.catalogue.IsForHosts() || isAmong(strings.ToLower(first), "os apt apt-get cve")) {
-		return g.asRefusal(firstTwo(words))
+	// A guess from the meaning comes first, because the nearest spelling would mislead: `os revert` doesn't mean `os reboot`.
+	// On ALS, that applies only to commands about the operating system.
+	if p.catalogue.IsForHosts() || isAmong(strings.ToLower(first), "os apt apt-get cve") {
+		if guess, found := p.guess(words, Surroundings{}); found {
+			return guess.asRefusal(firstTwo(words))
+		}
 	}
 
-	var family []string
+	return p.refuseWithSimilar(words)
+}
+
+// refuseWithSimilar refuses words that name no operation, and suggests the operations with a similar name or with the same first word.
+// words must not be empty.
+func (p *parser) refuseWithSimilar(words []word) error {
+	first := words[0].text
+	var family []string // the operations that begin with the first word
 	for _, op := range p.catalogue {
 		if verb, _, _ := strings.Cut(op.Name, " "); strings.EqualFold(verb, first) {
 			family = append(family, op.Name)
@@ -54,20 +67,21 @@ func (p *parser) unknown(words []word) error {
 	}
 
 	typed := firstTwo(words)
-	second := ""
-	if len(words) > 1 {
-		second = words[1].text
-	}
-
 	meant := meantCommands(p.catalogue, typed)
 	if meant == nil && len(family) > 0 {
 		return model.Refuse(p.corrections("Type one of: %s.", family, words), "there is no command %q", typed)
 	}
 
-	for _, one := range []string{first, second} {
-		if meant == nil {
-			meant = meantCommands(p.catalogue, one)
-		}
+	// If both words together resemble nothing, try each word alone.
+	second := ""
+	if len(words) > 1 {
+		second = words[1].text
+	}
+	if meant == nil {
+		meant = meantCommands(p.catalogue, first)
+	}
+	if meant == nil {
+		meant = meantCommands(p.catalogue, second)
 	}
 
 	if meant == nil {
@@ -84,20 +98,21 @@ func firstTwo(words []word) string {
 	return words[0].text + " " + words[1].text
 }
 
-// corrections advises the operations that the words may mean. A button never does more than what was typed: its
-// command keeps `plan`, the arguments, the flags and the cluster. A change that can't keep them gets no button.
-func (p *parser) corrections(sentence string, names []string, words []word) model.Advice {
+// corrections returns advice that lists the named operations, which the typed words may mean, in the %s of format. A button never does
+// more than what was typed: its command keeps `plan`, the arguments, the flags and the cluster. A change that can't keep them is
+// listed without a button.
+func (p *parser) corrections(format string, names []string, words []word) model.Advice {
 	var shown, offered []model.Typed
 	for _, name := range names {
 		op, _ := p.catalogue.Find(name)
 		req := model.Request{Operation: name, Cluster: p.req.Cluster, Dry: p.req.Dry && !op.Builtin}
-		whole := parser{catalogue: p.catalogue, req: req}
-		err := whole.rest(op, withoutName(op, words))
+		corrected := parser{catalogue: p.catalogue, req: req}
+		err := corrected.readArgsAndFlags(op, withoutName(op, words))
 
-		// A command that only lacks an argument is still offered, because a form can ask for it.
-		if no, ok := errors.AsType[*model.Refusal](err); err == nil || ok && no.Lacks {
-			req = whole.req
-		} else if op.Builtin || op.Effect(req) != model.Read { // `unfreeze` alone applies to all clusters
+		switch {
+		case err == nil || lacksArgument(err): // A command that only lacks an argument is still offered, because a form can ask for it.
+			req = corrected.req
+		case op.Builtin || op.Effect(req) != model.Read: // The bare command may do more: `unfreeze` alone applies to all clusters.
 			shown = append(shown, model.Typed(name))
 			continue
 		}
@@ -106,28 +121,34 @@ func (p *parser) corrections(sentence string, names []string, words []word) mode
 		offered = append(offered, model.Typed(req.Command()))
 	}
 
-	return model.Advise(sentence, shown).WithOffers(offered...)
+	return model.Advise(format, shown).WithOffers(offered...)
 }
 
-// withoutName returns the words without those of the first two that stand for an operation's name, as a misspelling
-// or as another word for it.
+// withoutName returns the typed words without the operation's name, which may be misspelled or replaced by a synonym.
+// Only the first two words can stand for the name.
 func withoutName(op model.Operation, words []word) (rest []word) {
-	own := strings.Fields(op.Name)
-	if len(own) > 1 && len(words) > 1 && prose.Nearest(words[0].text+" "+words[1].text, []string{op.Name}) != nil {
+	nameWords := strings.Fields(op.Name)
+	bothHaveTwoWords := len(nameWords) > 1 && len(words) > 1
+	if bothHaveTwoWords && prose.Nearest(firstTwo(words), []string{op.Name}) != nil {
 		return words[2:]
 	}
 
 	for i, w := range words {
 		text := strings.ToLower(w.text)
-		near := prose.Nearest(text, own)
-		switch {
-		case i > 1 || strings.HasPrefix(text, "-"):
+		if i > 1 || strings.HasPrefix(text, "-") {
 			rest = append(rest, w)
-		case near != nil:
-			own = slices.DeleteFunc(own, func(name string) bool { return name == near[0] })
-		// The first word is a synonym from Operation.Also, or a misspelling of the whole name, so it is dropped.
-		case i == 0 && (slices.Contains(strings.Fields(op.Also), text) || prose.Nearest(text, []string{op.Name}) != nil):
-		default:
+			continue
+		}
+
+		// Each word of the name is matched only once.
+		if near := prose.Nearest(text, nameWords); near != nil {
+			nameWords = slices.DeleteFunc(nameWords, func(name string) bool { return name == near[0] })
+			continue
+		}
+
+		// The first word may also be a synonym from Operation.Also, or a misspelling of the whole name.
+		standsForName := slices.Contains(strings.Fields(op.Also), text) || prose.Nearest(text, []string{op.Name}) != nil
+		if i > 0 || !standsForName {
 			rest = append(rest, w)
 		}
 	}
@@ -135,27 +156,28 @@ func withoutName(op model.Operation, words []word) (rest []word) {
 	return rest
 }
 
-// meantCommands returns the commands for which people type these words: other words for them, their own
-// in another order, or a misspelling.
+// meantCommands returns the names of the operations that a person may mean by the typed words: those that have the first word as a
+// synonym, or the two words in the other order. If there are none, it returns the names with the nearest spelling.
 func meantCommands(c model.Catalogue, typed string) []string {
 	words := strings.Fields(strings.ToLower(typed))
-	var names, found []string
+	var names, meant []string
 	for _, op := range c {
 		names = append(names, op.Name)
-		own := strings.Fields(op.Name)
-		turned := len(words) > 1 && len(own) == 2 && own[0] == words[1] && own[1] == words[0]
-		if turned || len(words) > 0 && slices.Contains(strings.Fields(op.Also), words[0]) {
-			found = append(found, op.Name)
+
+		isSwapped := len(words) > 1 && slices.Equal(strings.Fields(op.Name), []string{words[1], words[0]})
+		isSynonym := len(words) > 0 && slices.Contains(strings.Fields(op.Also), words[0])
+		if isSwapped || isSynonym {
+			meant = append(meant, op.Name)
 		}
 	}
 
-	if found == nil {
-		found = prose.Nearest(typed, names)
+	if meant == nil {
+		return prose.Nearest(typed, names)
 	}
-	return found
+	return meant
 }
 
-// suggestHelp offers help on the commands that are meant. The advice is empty if there are none.
+// suggestHelp offers help on the commands that the typed words may mean. The advice is empty if there are none.
 func suggestHelp(c model.Catalogue, typed string) model.Advice {
 	var commands []model.Typed
 	for _, name := range meantCommands(c, typed) {

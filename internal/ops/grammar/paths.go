@@ -1,7 +1,6 @@
 package grammar
 
 import (
-	"slices"
 	"strings"
 
 	"alsbot/internal/model"
@@ -11,19 +10,27 @@ import (
 
 const flagFile = "file"
 
-// onlyPath returns the path among some names if the others only describe it, and otherwise "".
+// onlyPath returns the absolute path among some names if all other names only describe it, as "file" and "deleted" do.
+// Otherwise it returns "".
 func onlyPath(names []string) string {
-	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return isAmong(name, "file folder directory dir deleted lost") })
-	if len(names) != 1 || !strings.HasPrefix(names[0], "/") {
+	var candidates []string
+	for _, name := range names {
+		if !isAmong(name, "file folder directory dir deleted lost") {
+			candidates = append(candidates, name)
+		}
+	}
+
+	if len(candidates) != 1 || !strings.HasPrefix(candidates[0], "/") {
 		return ""
 	}
-	return names[0]
+	return candidates[0]
 }
 
-// adviseOnPath says how to write the words that a restore has too many, if they may belong to a path.
+// adviseOnPath explains how to write a path for --file, if the extra arguments of a restore may belong to a path. Otherwise the advice
+// is empty. extra must not be empty.
 func (p *parser) adviseOnPath(op model.Operation, extra []string) model.Advice {
 	switch {
-	case !slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Name == flagFile }):
+	case !takesFlag(op, flagFile):
 		return model.Advice{}
 	case p.req.Has(flagFile) && strings.HasPrefix(extra[0], "/"):
 		return model.Advise("--file takes one path. Restore the files one by one, or name their folder.")

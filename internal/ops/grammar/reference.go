@@ -38,8 +38,8 @@ var keptNotes = []string{
 type reference struct {
 	strings.Builder
 
-	// first maps the text on a group of flags to the command that printed it first. Later commands link to that command.
-	first map[string]string
+	// firstCommand maps the help on a group of flags to the command that printed it first. Later commands link to that command.
+	firstCommand map[string]string
 }
 
 // Markdown returns the text of docs/reference/commands.md: an introduction, two indexes, the commands of plain hosts, and then those
@@ -49,25 +49,33 @@ type reference struct {
 // that command. So both indexes stand before the first command, and the two forms of a command share one section.
 func Markdown(c model.Catalogue) string {
 	onHosts := c.For(model.HostsCluster)
-	onlyALS := slices.DeleteFunc(slices.Clone(c), func(op model.Operation) bool { return op.AvailableOn(model.HostsCluster) })
-	indexedForALS := slices.DeleteFunc(slices.Clone(c), func(op model.Operation) bool {
-		there, isShared := onHosts.Find(op.Name)
-		return isShared && plainEffect(there) == plainEffect(op)
-	})
+	var onlyALS, indexedForALS model.Catalogue
+	for _, op := range c {
+		if !op.AvailableOn(model.HostsCluster) {
+			onlyALS = append(onlyALS, op)
+		}
 
-	r := &reference{first: map[string]string{}}
+		// The index of ALS repeats a command of plain hosts only if its effect differs.
+		hostsForm, isShared := onHosts.Find(op.Name)
+		if !isShared || plainEffect(hostsForm) != plainEffect(op) {
+			indexedForALS = append(indexedForALS, op)
+		}
+	}
+
+	r := &reference{firstCommand: map[string]string{}}
 	common := ""
 	for _, f := range model.CommonFlags {
 		common += listItem(flagWords(f), f.Help)
 	}
 
 	r.WriteString(strings.NewReplacer(
-		"\n{common flags}\n", wrapped(common),
+		"\n{common flags}\n", asParagraphs(common),
 		"{index of hosts}\n", index(onHosts),
 		"{index of ALS}\n", index(indexedForALS),
 	).Replace(referenceIntro))
-	r.part("Plain hosts", onHosts, c)
-	r.part("Only ALS", onlyALS, nil)
+
+	r.writePart("Plain hosts", onHosts, c)
+	r.writePart("Only ALS", onlyALS, nil)
 	return r.String()
 }
 
@@ -83,37 +91,48 @@ func index(c model.Catalogue) string {
 	return table
 }
 
-// part writes a section for each command of a catalogue, by topic. onALS has the other form of those commands, if they have one.
-func (r *reference) part(title string, c, onALS model.Catalogue) {
+// writePart writes a section for each command of a catalogue, by topic. If the catalogue onALS contains a command too, the section
+// also says how the command differs on ALS.
+func (r *reference) writePart(title string, c, onALS model.Catalogue) {
 	for _, g := range Overview(c) {
 		fmt.Fprintf(&r.Builder, "\n## %s: %s\n", title, strings.ToLower(g.Title))
 		for _, line := range g.Commands {
 			op, _ := c.Find(line.Name)
-			r.command(op)
+			r.writeCommand(op)
 			if other, ok := onALS.Find(op.Name); ok {
-				r.formOnALS(other, op)
+				r.writeFormOnALS(other, op)
 			}
 		}
 	}
 }
 
-// command writes the section of one command.
-func (r *reference) command(op model.Operation) {
+// writeCommand writes the section of one command.
+func (r *reference) writeCommand(op model.Operation) {
 	fmt.Fprintf(&r.Builder, "\n### %s\n\n    %s\n", op.Name, Usage(op))
+
 	about := prose.Capitalized(op.Summary) + "."
 	if op.Alias != "" {
 		about += " The short form is `" + op.Alias + "`."
 	}
-	r.WriteString(wrapped(about + "\nExample: `" + op.Example + "`\n" + strings.Join(r.arguments(op), "") + notes(op)))
+
+	r.WriteString(asParagraphs(about + "\nExample: `" + op.Example + "`\n" + strings.Join(r.arguments(op), "") + notes(op)))
 }
 
-// formOnALS writes how a command differs on ALS. The introduction explains --node and --skip once, so they don't count as a difference.
-func (r *reference) formOnALS(op, onHosts model.Operation) {
-	shared := r.arguments(onHosts)
-	own := slices.DeleteFunc(r.arguments(op), func(item string) bool {
-		return slices.Contains(shared, item) || op.Summary == onHosts.Summary && strings.HasPrefix(item, "- `--"+model.FlagNode+" ")
-	})
-	if len(own) == 0 && op.Summary == onHosts.Summary {
+// writeFormOnALS writes how op, a command's form on ALS, differs from its form on plain hosts. It writes nothing if they don't differ.
+func (r *reference) writeFormOnALS(op, onHosts model.Operation) {
+	hasSameSummary := op.Summary == onHosts.Summary
+	hostsItems := r.arguments(onHosts)
+
+	var differences []string
+	for _, item := range r.arguments(op) {
+		// The introduction explains --node once, so that flag alone doesn't count as a difference.
+		isExplained := hasSameSummary && strings.HasPrefix(item, "- `--"+model.FlagNode+" ")
+		if !slices.Contains(hostsItems, item) && !isExplained {
+			differences = append(differences, item)
+		}
+	}
+
+	if len(differences) == 0 && hasSameSummary {
 		return
 	}
 
@@ -122,7 +141,7 @@ func (r *reference) formOnALS(op, onHosts model.Operation) {
 		text += "\nExample: `" + op.Example + "`"
 	}
 
-	r.WriteString(wrapped(text + "\n" + strings.Join(own, "") + notes(op)))
+	r.WriteString(asParagraphs(text + "\n" + strings.Join(differences, "") + notes(op)))
 }
 
 // arguments returns a list item for each argument and flag of a command. A group of flags has one item.
@@ -131,14 +150,15 @@ func (r *reference) arguments(op model.Operation) (items []string) {
 		items = append(items, listItem(p.Name, p.Help))
 	}
 
-	members := map[string][]string{}
+	flagsOfGroup := map[string][]string{}
 	for _, f := range op.Flags {
-		members[f.Group] = append(members[f.Group], "`--"+f.Name+"`")
+		flagsOfGroup[f.Group] = append(flagsOfGroup[f.Group], "`--"+f.Name+"`")
 	}
 
 	for _, f := range op.Flags {
 		if f.Group != "" {
-			items = append(items, listItem("--"+f.Group, r.once(op, f.Help+". The flags are "+strings.Join(members[f.Group], ", "))))
+			help := f.Help + ". The flags are " + strings.Join(flagsOfGroup[f.Group], ", ")
+			items = append(items, listItem("--"+f.Group, r.textOrLink(op, help)))
 		} else if !f.Common {
 			items = append(items, listItem(flagWords(f), f.Help))
 		}
@@ -147,12 +167,12 @@ func (r *reference) arguments(op model.Operation) (items []string) {
 	return slices.Compact(items)
 }
 
-// once returns the text on a group of flags, or a link if an earlier command has printed the same text.
-func (r *reference) once(op model.Operation, text string) string {
-	if first, ok := r.first[text]; ok && first != op.Name {
+// textOrLink returns the help text on a group of flags, or a link if an earlier command printed the same text.
+func (r *reference) textOrLink(op model.Operation, text string) string {
+	if first, ok := r.firstCommand[text]; ok && first != op.Name {
 		return "the same flags as for " + linkTo(first)
 	}
-	r.first[text] = op.Name
+	r.firstCommand[text] = op.Name
 	return text
 }
 
@@ -166,19 +186,21 @@ func notes(op model.Operation) (text string) {
 	return text
 }
 
-// wrapped turns each line of a text into a paragraph that follows an empty line. Lines that begin with a hyphen form a list.
-func wrapped(text string) string {
+// asParagraphs turns each line of a text into a paragraph that follows an empty line, and wraps it at pageWidth. Lines that begin with
+// a hyphen form a list. The text must contain no empty line.
+func asParagraphs(text string) string {
 	var b strings.Builder
 	inList := false
 	for paragraph := range strings.Lines(text) {
-		item := strings.HasPrefix(paragraph, "- ")
-		indent := ""
-		if !item || !inList {
+		isItem := strings.HasPrefix(paragraph, "- ")
+		continuesList := isItem && inList
+		if !continuesList {
 			b.WriteString("\n")
 		}
+		inList = isItem
 
-		inList = item
-		if item {
+		indent := ""
+		if isItem {
 			indent = "  "
 		}
 
@@ -199,10 +221,12 @@ func wrapped(text string) string {
 	return b.String()
 }
 
+// plainEffect returns the effect of an operation without flags.
 func plainEffect(op model.Operation) model.Effect {
 	return op.Effect(model.Request{Operation: op.Name})
 }
 
+// effectWith returns the effect of an operation with one flag set.
 func effectWith(op model.Operation, flag string) model.Effect {
 	return op.Effect(model.Request{Operation: op.Name, Flags: map[string][]string{flag: {""}}})
 }
@@ -226,7 +250,8 @@ func approvalCell(op model.Operation) string {
 
 	byDefault := func(e model.Effect) string {
 		// A Scratch operation runs only on a cluster that holds nothing of value.
-		if (e == model.Restart || e == model.Destroy) && !op.Scratch {
+		isDisruptive := e == model.Restart || e == model.Destroy
+		if isDisruptive && !op.Scratch {
 			return "yes"
 		}
 		return "no"
@@ -247,6 +272,7 @@ func approvalCell(op model.Operation) string {
 	return text
 }
 
+// linkTo returns a Markdown link to the section of a command.
 func linkTo(command string) string {
 	return "[" + command + "](#" + strings.ReplaceAll(command, " ", "-") + ")"
 }

@@ -17,14 +17,14 @@ const (
 	digits      = "0123456789"
 )
 
-// sentence is what a person has typed, sorted by the kinds of its words.
+// sentence is a text that is no command, with its words sorted by their kinds.
 type sentence struct {
-	words           []string // words has all but the flags, in lower case. A host's name is there as the constant host.
+	words           []string // the words before the flags, in lower case; each host's name is replaced by the constant host
 	hosts           []string
 	schedule, runID string
-	flags           []word            // flags has the first flag and all that follows it.
-	spellings       map[string]string // spellings has each word as it was typed.
-	lost            []string          // lost has the numbers and the short options, which no guess takes over.
+	flags           []word            // the first flag and all that follows it
+	spellings       map[string]string // each word as it was typed
+	dropped         []string          // the numbers and the short options, which no guess uses
 }
 
 var (
@@ -33,11 +33,16 @@ var (
 	clockTime = regexp.MustCompile(`^\d+(:\d\d|[ap]m)`)
 )
 
-func readSentence(words []word, around Surroundings) (s sentence) {
+// readSentence sorts the words of a text that is no command. It recognizes the hosts and schedules of around, IP addresses, the ID of a
+// run, and phrases such as "back up".
+func readSentence(words []word, around Surroundings) sentence {
+	s := sentence{spellings: map[string]string{}}
+
+	// First join the words before the flags to one line in lower case, in which phrases can be replaced.
 	line := " "
-	s.spellings = map[string]string{}
 	for i, w := range words {
-		if strings.HasPrefix(w.text, "--") && !w.quoted && w.text != "--upgradable" {
+		isFlag := strings.HasPrefix(w.text, "--") && !w.quoted
+		if isFlag && w.text != "--upgradable" { // In `apt list --upgradable`, the flag counts as a word.
 			s.flags = words[i:]
 			break
 		}
@@ -49,87 +54,129 @@ func readSentence(words []word, around Surroundings) (s sentence) {
 			line += "upgradable "
 		case isAmong(w.text, "-y -u -h"): // These options of apt, journalctl and df limit nothing.
 		case strings.HasPrefix(w.text, "-"):
-			s.lost = append(s.lost, w.text)
-		case w.quotes && strings.HasPrefix(w.text, "/"): // A path in quotes stays one word.
+			s.dropped = append(s.dropped, w.text)
+		case w.hasQuotes && strings.HasPrefix(w.text, "/"): // A path in quotes stays one word.
 			key := strings.Join(strings.Fields(w.text), "_")
 			s.spellings[key] = w.text
 			line += key + " "
 		default:
-			for text := range strings.FieldsSeq(strings.Trim(strings.ReplaceAll(w.text, ",", " "), punctuation)) {
+			plain := strings.Trim(strings.ReplaceAll(w.text, ",", " "), punctuation)
+			for text := range strings.FieldsSeq(plain) {
 				s.spellings[strings.ToLower(text)] = text
 				line += strings.ToLower(text) + " "
 			}
 		}
 	}
 
-	for _, text := range strings.Fields(phrases.Replace(line)) {
-		isIt := func(name string) bool { return strings.EqualFold(name, text) }
-		if i := slices.IndexFunc(around.Hosts, isIt); i >= 0 {
-			s.hosts = append(s.hosts, around.Hosts[i])
-			text = host
-		} else if address.MatchString(text) {
-			s.hosts = append(s.hosts, text)
-			text = host
-		} else if i := slices.IndexFunc(around.Schedules, isIt); i >= 0 {
-			s.schedule = around.Schedules[i]
-		} else if model.IDPattern.MatchString(text) && strings.ContainsAny(text, digits) && s.runID == "" {
-			s.runID = text
-			continue
-		} else if strings.Trim(text, digits) == "" { // A count, as in `tail -n 100`, is no name.
-			s.lost = append(s.lost, text)
-			continue
-		}
+	// Then sort the words of that line.
+	for text := range strings.FieldsSeq(phrases.Replace(line)) {
+		equalsText := func(name string) bool { return strings.EqualFold(name, text) }
+		hostIndex := slices.IndexFunc(around.Hosts, equalsText)
+		scheduleIndex := slices.IndexFunc(around.Schedules, equalsText)
+		isID := model.IDPattern.MatchString(text) && strings.ContainsAny(text, digits)
 
-		s.words = append(s.words, text)
+		switch {
+		case hostIndex >= 0:
+			s.hosts = append(s.hosts, around.Hosts[hostIndex])
+			s.words = append(s.words, host)
+		case address.MatchString(text):
+			s.hosts = append(s.hosts, text)
+			s.words = append(s.words, host)
+		case scheduleIndex >= 0:
+			s.schedule = around.Schedules[scheduleIndex]
+			s.words = append(s.words, text)
+		case isID && s.runID == "":
+			s.runID = text
+		case strings.Trim(text, digits) == "": // A count, as in `tail -n 100`, is no name.
+			s.dropped = append(s.dropped, text)
+		default:
+			s.words = append(s.words, text)
+		}
 	}
 
 	return s
 }
 
-// isAmong reports whether a list has a word, or its singular.
+// isAmong reports whether a list of words, separated by blanks, contains a word or its singular.
 func isAmong(text, list string) bool {
-	return strings.Contains(" "+list+" ", " "+text+" ") || len(text) > 2 &&
-		strings.Contains(" "+list+" ", " "+strings.TrimSuffix(text, "s")+" ")
-}
-
-// has reports whether the sentence has a word of a list.
-func (s sentence) has(list string) bool {
-	return s.schedule != "" && isAmong(schedule, list) || slices.ContainsFunc(s.words, func(text string) bool {
-		isName := text == host || !isAmong(text, vocabulary())
-		return isAmong(text, list) || isName && isAmong(named, list) || cveID.MatchString(text) && isAmong("cve", list)
-	})
-}
-
-// vocabulary returns all words of the table.
-var vocabulary = sync.OnceValue(func() string {
-	all := []string{fillers, earlier, later, negations, doing, changing}
-	for _, w := range synonyms {
-		all = append(all, w.words, w.answers)
+	padded := " " + list + " "
+	if strings.Contains(padded, " "+text+" ") {
+		return true
 	}
-	return strings.Join(all, " ")
+
+	mayBePlural := len(text) > 2 // "as" and "is" are no plurals.
+	return mayBePlural && strings.Contains(padded, " "+strings.TrimSuffix(text, "s")+" ")
+}
+
+// hasAny reports whether the sentence contains a word of a list. In the list, the constant schedule matches the name of a schedule,
+// the constant named matches a host or any word that the table of synonyms doesn't know, and "cve" also matches the ID of a CVE.
+func (s sentence) hasAny(list string) bool {
+	if s.schedule != "" && isAmong(schedule, list) {
+		return true
+	}
+
+	for _, text := range s.words {
+		isName := text == host || !isAmong(text, vocabulary())
+		matchesAsName := isName && isAmong(named, list)
+		matchesAsCVE := cveID.MatchString(text) && isAmong("cve", list)
+		if isAmong(text, list) || matchesAsName || matchesAsCVE {
+			return true
+		}
+	}
+
+	return false
+}
+
+// vocabulary returns all words that the table of synonyms knows, separated by blanks.
+var vocabulary = sync.OnceValue(func() string {
+	lists := []string{fillers, earlier, later, negations, doing, changing}
+	for _, syn := range synonyms {
+		lists = append(lists, syn.words, syn.answers)
+	}
+	return strings.Join(lists, " ")
 })
 
 // spelled returns a word of the sentence as it was typed.
 func (s sentence) spelled(text string) string { return cmp.Or(s.spellings[text], text) }
 
-// besides returns the words that aren't in a list.
-func (s sentence) besides(list string) []string {
-	return slices.DeleteFunc(slices.Clone(s.words), func(text string) bool { return text == host || isAmong(text, list) })
+// wordsExcept returns the words of the sentence that aren't in a list. It leaves out the hosts too.
+func (s sentence) wordsExcept(list string) []string {
+	var others []string
+	for _, text := range s.words {
+		if text != host && !isAmong(text, list) {
+			others = append(others, text)
+		}
+	}
+	return others
 }
 
-// order returns the verb with which the sentence asks for a change, or "". A word such as backup is a verb only where one would stand.
-func (s sentence) order() string {
-	isQuestion := len(s.words) > 1 && (isAmong(s.words[0], "does did which what is are") || s.words[0] == "do" && isAmong(s.words[1], "we i"))
-	words := slices.Concat([]string{"please"}, s.words, []string{""})
+// changeVerb returns the verb with which the sentence asks for a change, or "". A word such as "backup" can be a verb or a noun, and
+// its neighbors decide that.
+func (s sentence) changeVerb() string {
+	const (
+		beforeVerb = "please pls plz and then to you lets just now sudo os do should can could"
+		afterNoun  = "list ls status state history info log size schedule time required needed due available ok failed check"
+	)
+
+	isQuestion := s.isQuestion()
+	padded := slices.Concat([]string{"please"}, s.words, []string{""}) // The first word stands where a verb may stand.
 	for i, text := range s.words {
-		before, after := words[i], words[i+2]
-		if text == "do" && !isQuestion && isAmong(after, "a the") {
+		if slices.Contains(strings.Fields(changing), text) {
 			return text
 		}
-		isNoun := isQuestion || !isAmong(before, "please pls plz and then to you lets just now sudo os do should can could") ||
-			isAmong(after, "list ls status state history info log size schedule time required needed due available ok failed check") ||
-			isAmong(after, waiting) && i+2 == len(s.words)
-		if slices.Contains(strings.Fields(changing), text) || slices.Contains(strings.Fields(verbOrNoun), text) && !isNoun {
+		if isQuestion {
+			continue
+		}
+
+		before, after := padded[i], padded[i+2]
+		if text == "do" && isAmong(after, "a the") {
+			return text
+		}
+
+		isNextLast := i+2 == len(s.words)
+		endsInWaiting := isNextLast && isAmong(after, waiting) // as in `update pending`
+		standsAsVerb := isAmong(before, beforeVerb) && !isAmong(after, afterNoun) && !endsInWaiting
+		if standsAsVerb && slices.Contains(strings.Fields(verbOrNoun), text) {
 			return text
 		}
 	}
@@ -137,10 +184,31 @@ func (s sentence) order() string {
 	return ""
 }
 
-// isName reports whether a word that the table doesn't know is surely the name of a package, a service or a database.
-// The store knows every series of backups, but not every package or unit.
-func (s sentence) isName(text string, at place, around Surroundings) bool {
+// isQuestion reports whether the sentence begins like a question, such as "did the backup work" or "do we need a reboot".
+func (s sentence) isQuestion() bool {
+	if len(s.words) < 2 {
+		return false
+	}
+	if s.words[0] == "do" {
+		return isAmong(s.words[1], "we i")
+	}
+	return isAmong(s.words[0], "does did which what is are")
+}
+
+// isName reports whether a word that the table of synonyms doesn't know is surely the name of a package, a service or a database.
+// target says where the command would take the name.
+func (s sentence) isName(text string, target place, around Surroundings) bool {
+	// The store doesn't know every package or unit, so the word before the name counts too. It does know every series of backups.
 	i := slices.Index(s.words, text)
-	isIntroduced := at != asSeries && i > 0 && isAmong(s.words[i-1], "of for tail journalctl")
-	return isIntroduced || text == cron || cveID.MatchString(text) || strings.HasPrefix(text, "/") || around.Knows != nil && around.Knows(text)
+	isIntroduced := i > 0 && isAmong(s.words[i-1], "of for tail journalctl")
+	if isIntroduced && target != asSeries {
+		return true
+	}
+
+	hasFormOfName := text == cron || cveID.MatchString(text) || strings.HasPrefix(text, "/")
+	if hasFormOfName {
+		return true
+	}
+
+	return around.Knows != nil && around.Knows(text)
 }

@@ -4,17 +4,18 @@ import "strings"
 
 // This file is the table of what people type without a manual. guess.go applies it.
 
-// synonym is something that people want, with the words in which they ask for it.
+// synonym maps the words in which people ask for something to the command that helps.
 type synonym struct {
-	// words has lists with " + " between them. A text must have one word of each list, in any order.
+	// words contains lists with " + " between them. A text must contain one word of each list, in any order.
 	words string
-	// answers has further words that the command accounts for. Any other word keeps a guess from running.
+	// answers contains further words that the command accounts for. Any other word keeps a guess from running.
 	answers string
 	// onHosts and onALS are the commands that help on each kind of cluster, or "".
 	onHosts, onALS string
 	// names says where the words go that the table doesn't know. They may name a package, a service or a database.
 	names place
-	// advice has the command as %s. Without advice, a command that only reads may run at once. Others are offered.
+	// advice is a sentence with %s for the command. Without advice, a command that only reads may run at once. Other commands are
+	// only offered.
 	advice string
 	// doesMore is true if the command does more than the words ask for, so that it gets no button.
 	doesMore bool
@@ -31,14 +32,15 @@ const (
 	asSchedule              // The name of a schedule is the argument, and further words don't matter.
 )
 
-// These lists have words with one meaning. A word may also be typed with a plural s.
+// Each of these lists contains words with one meaning. A word may also be typed with a plural s.
 const (
 	listing = "list ls"
-	showing = listing + " show see view get display print tell give what whats which any check status state info did does do was were is are has have"
+	showing = listing + " show see view get display print tell give what whats which any check status state info " +
+		"did does do was were is are has have"
 	waiting = "available pending waiting outstanding missing due need needed required"
 	newest  = "last latest newest recent"
 	asking  = showing + " " + waiting + " " + newest + " when ok"
-	// changing has the words that always ask for a change. Those of verbOrNoun may also name what a question is about.
+	// changing contains the words that always ask for a change. The words of verbOrNoun may also name what a question is about.
 	changing = "install apply restart bounce remove delete purge uninstall add deploy mute silence clean cleanup clear prune rotate " +
 		"stop kill cancel abort disable enable start create make take set reset wipe erase drop destroy shutdown poweroff"
 	verbOrNoun = "backup dump snapshot export archive copy patch update upgrade reboot restore fix repair run schedule change"
@@ -55,14 +57,16 @@ const (
 	resuming   = "resume unpause enable reenable continue"
 	stopping   = "cancel stop abort kill halt"
 	machines   = "host node server machine box boxes inventory fleet"
-	trouble    = "status health healthy state ok okay good fine alive up down broken wrong problem issue trouble alert ping check dead work working"
-	outcomes   = "ok okay good fine work worked succeed succeeded successful fail failed"
+	trouble    = "status health healthy state ok okay good fine alive up down broken wrong problem issue trouble alert ping check " +
+		"dead work working"
+	outcomes = "ok okay good fine work worked succeed succeeded successful fail failed"
 )
 
-// idle words mean nothing for any command. The further fillers mean nothing for a change.
+// The words of idle mean nothing for any command. The further words of fillers mean nothing for a change.
 const (
 	idle = "a an the to of on in for and at it its this that these those me our us we i you your please pls plz can could would will want " +
-		"let lets how many so there be been just hey hi all every right now asap again everything anything everywhere about still currently current sudo"
+		"let lets how many so there be been just hey hi all every right now asap again everything anything everywhere about " +
+		"still currently current sudo"
 	fillers = idle + " from with or my should os apt apt-get systemctl service unit up " + databases +
 		" am im going one each by time line past since"
 )
@@ -81,7 +85,7 @@ const (
 	toBackUp  = "To take a backup, type %s."
 )
 
-// synonyms has the more exact wishes first.
+// synonyms is the table that guesses come from. The first match wins, so the more specific entries come first.
 var synonyms = []synonym{
 	{words: "add remove delete retire decommission rename + " + machines + " " + host, onHosts: "nodes",
 		advice: "No command adds or removes a host, or anything on it. On the alsbot host, `alsbot setup HOST` adds one, and " +
@@ -190,13 +194,13 @@ var synonyms = []synonym{
 	{words: host, onHosts: "status"},
 }
 
-// The table's lists may have these, which stand for the name of a host or a schedule, and for a host's or any unknown name.
+// The table's lists may contain these placeholders.
 const (
-	host     = "<host>"
-	schedule = "<schedule>"
-	named    = "<name>"
+	host     = "<host>"     // the name of a host
+	schedule = "<schedule>" // the name of a schedule
+	named    = "<name>"     // the name of a host, or any word that the table doesn't know
 )
 
-// phrases are several words with the meaning of one.
+// phrases replaces several words by the one word that has their meaning.
 var phrases = strings.NewReplacer(" back up ", " backup ", " backed up ", " backup ", " roll back ", " rollback ", " take back ", " undo ",
 	" up to date ", " uptodate ", " turn off ", " pause ", " turn on ", " resume ", " need to ", " to ")

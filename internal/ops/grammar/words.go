@@ -17,33 +17,37 @@ import (
 // star stays, so that dea* is refused and not read as dea.
 func withoutBold(text string) string {
 	const removed = -1
+	isMark := func(r rune) bool { return r == '*' || r == '`' }
+
 	runes := []rune(text)
-	var open []int // where the stars are that no star has closed yet
-	for n, w := range wordSpans(runes) {
-		first, last := w[0], w[1]-1
-		var before []int
-		for ; first <= last && (runes[first] == '*' || runes[first] == '`'); first++ {
+	var unclosed []int // the indexes of the stars that no star has closed yet
+	for n, bounds := range wordSpans(runes) {
+		first, last := bounds.start, bounds.end-1
+		var leadingStars []int
+		for ; first <= last && isMark(runes[first]); first++ {
 			if runes[first] == '*' {
-				before = append(before, first)
+				leadingStars = append(leadingStars, first)
 			}
 		}
 
-		if first > last { // the word has only marks
+		if first > last { // The word contains only marks.
 			continue
 		}
 
-		for _, i := range before {
-			open = append(open, i)
-			if n == 0 {
+		unclosed = append(unclosed, leadingStars...)
+		if n == 0 {
+			for _, i := range leadingStars {
 				runes[i] = removed
 			}
 		}
 
-		for ; runes[last] == '*' || runes[last] == '`'; last-- {
-			if top := len(open) - 1; runes[last] == '*' && top >= 0 {
+		// Each trailing star closes the latest unclosed star.
+		for ; isMark(runes[last]); last-- {
+			if runes[last] == '*' && len(unclosed) > 0 {
+				top := len(unclosed) - 1
 				runes[last] = removed
-				runes[open[top]] = removed
-				open = open[:top]
+				runes[unclosed[top]] = removed
+				unclosed = unclosed[:top]
 			}
 		}
 	}
@@ -51,26 +55,30 @@ func withoutBold(text string) string {
 	return string(slices.DeleteFunc(runes, func(r rune) bool { return r == removed }))
 }
 
-// wordSpans returns where each word begins and ends, with its quotation marks.
-func wordSpans(runes []rune) (spans [][2]int) {
-	quotes := ""
+// wordSpan is the position of a word among runes. end is the index after its last rune.
+type wordSpan struct{ start, end int }
+
+// wordSpans returns where each word begins and ends, with its quotation marks. A blank inside quotes doesn't end a word.
+func wordSpans(runes []rune) (spans []wordSpan) {
+	openQuotes := "" // the kind of quotes that are open
 	inWord := false
 	for i, r := range runes {
-		if kind := quotesOf(r); kind == quotes {
-			quotes = ""
-		} else if quotes == "" {
-			quotes = kind
+		if kind := quotesOf(r); kind == openQuotes {
+			openQuotes = ""
+		} else if openQuotes == "" {
+			openQuotes = kind
 		}
 
-		blank := quotes == "" && unicode.IsSpace(r)
-		if !blank && !inWord {
-			spans = append(spans, [2]int{i, i})
+		if openQuotes == "" && unicode.IsSpace(r) {
+			inWord = false
+			continue
 		}
 
-		inWord = !blank
-		if inWord {
-			spans[len(spans)-1][1] = i + 1
+		if !inWord {
+			spans = append(spans, wordSpan{start: i})
+			inWord = true
 		}
+		spans[len(spans)-1].end = i + 1
 	}
 
 	return spans
@@ -87,8 +95,8 @@ type word struct {
 	text string
 	// quoted is true if the word began in quotes. It is neither a flag nor a
 	// cluster then.
-	quoted bool
-	quotes bool // The word has quotes somewhere.
+	quoted    bool
+	hasQuotes bool // The word contains quotes somewhere.
 }
 
 // link matches what Slack makes of a host name or an address:
@@ -97,25 +105,25 @@ var link = regexp.MustCompile(`<(?:https?|ftp|mailto|tel|ssh):[^<>|]*(?:\|([^<>]
 
 var entities = strings.NewReplacer("&amp;", "&", "&lt;", "<", "&gt;", ">")
 
-// unslack restores what Slack changed in a command: entities, and names that
-// it made links. Mentions stay, so that they can be refused.
+// unslack restores what Slack changed in a command: HTML entities, and names that Slack turned into links. It repeats that until
+// nothing changes. Mentions stay, so that they can be refused.
 func unslack(text string) string {
 	for {
-		plain := link.ReplaceAllStringFunc(entities.Replace(text), func(l string) string {
-			inner := l[1 : len(l)-1]
-			if _, label, ok := strings.Cut(inner, "|"); ok && label != "" {
-				return label
-			}
-			url, _, _ := strings.Cut(inner, "|")
-			return strings.TrimPrefix(url, "mailto:")
-		})
-
+		plain := link.ReplaceAllStringFunc(entities.Replace(text), linkText)
 		if plain == text { // The loop ends, because every change shortens the text.
 			return text
 		}
-
 		text = plain
 	}
+}
+
+// linkText returns what a person typed for a link of Slack, <URL|label>: the label, or else the URL without "mailto:".
+func linkText(markup string) string {
+	url, label, _ := strings.Cut(markup[1:len(markup)-1], "|")
+	if label != "" {
+		return label
+	}
+	return strings.TrimPrefix(url, "mailto:")
 }
 
 // mention matches what Slack makes of @name where a person has that name.
@@ -129,18 +137,18 @@ func unmarked(text string) string {
 	return strings.TrimSpace(strings.Trim(strings.TrimSpace(unslack(text)), "`"))
 }
 
-// mentionsAsNames writes the mentions of people and user groups in a sentence as names.
+// mentionsAsNames replaces Slack's mentions of people and user groups in a sentence by @name, or by @ID if Slack sent no name.
 func mentionsAsNames(text string) string {
 	text = groupMention.ReplaceAllString(text, "@$1")
-	return mention.ReplaceAllStringFunc(text, func(m string) string {
-		if part := mention.FindStringSubmatch(m); part[2] != "" {
-			return "@" + part[2]
-		}
-		return "@" + mention.FindStringSubmatch(m)[1]
+	return mention.ReplaceAllStringFunc(text, func(markup string) string {
+		match := mention.FindStringSubmatch(markup)
+		id, name := match[1], match[2]
+		return "@" + cmp.Or(name, id)
 	})
 }
 
-// split cuts a command into words as a shell would, but expands nothing.
+// split cuts a command into words as a shell would, but expands nothing. It removes Slack's formatting first. It refuses a text that is
+// too long, leaves a quote open, or contains a character that people can't type.
 func split(text string) ([]word, error) {
 	if len(text) > model.MaxText {
 		return nil, model.Refuse(model.Advise("Type a shorter command."),
@@ -164,8 +172,8 @@ func split(text string) ([]word, error) {
 		s.take(r, runes[i+1:])
 	}
 
-	if s.quotes != "" {
-		return nil, model.Refuse(model.Advise("Close it, or leave it out."), "the quote %c isn't closed", []rune(s.quotes)[0])
+	if s.openQuotes != "" {
+		return nil, model.Refuse(model.Advise("Close it, or leave it out."), "the quote %c isn't closed", []rune(s.openQuotes)[0])
 	}
 
 	s.end()
@@ -173,13 +181,17 @@ func split(text string) ([]word, error) {
 		return nil, model.Refuse(model.Advise("Shorten the command."), "the command has %d words; %d are allowed", len(s.words), MaxWords)
 	}
 
+	// Outside quotes, remove the marks of inline code around a word, and restore the dashes that a client replaced.
 	for i, w := range s.words {
-		if !w.quotes {
-			w.text = cmp.Or(strings.Trim(w.text, model.CodeMark), w.text)
+		if w.quoted {
+			continue
 		}
-		if !w.quoted {
-			s.words[i].text = model.RestoreDashes(w.text)
+
+		plain := w.text
+		if !w.hasQuotes {
+			plain = cmp.Or(strings.Trim(plain, model.CodeMark), plain)
 		}
+		s.words[i].text = model.RestoreDashes(plain)
 	}
 
 	return s.words, nil
@@ -187,31 +199,34 @@ func split(text string) ([]word, error) {
 
 // splitter collects words, character by character.
 type splitter struct {
-	words     []word
-	text      strings.Builder // the present word
-	inWord    bool
-	quoted    bool   // the present word began in quotes
-	quotes    string // the kind of quotes that are open, or ""
-	hasQuotes bool   // the present word contains quotes
-	isNested  bool   // a pair of curly quotes is open inside the quotes
+	words      []word
+	text       strings.Builder // the present word
+	inWord     bool
+	quoted     bool   // the present word began in quotes
+	openQuotes string // the kind of quotes that are open, or ""
+	hasQuotes  bool   // the present word contains quotes
+	isNested   bool   // a pair of curly quotes is open inside the quotes
 }
 
 // take adds the next character of a command: it opens or closes quotes, ends the present word, or becomes part of that word.
-// Inside quotes, a pair of curly ones belongs to the word, as in the name of a file. rest has the characters that follow.
+// Inside double quotes, a pair of curly quotes belongs to the word, as in the name of a file. rest contains the characters that follow.
 func (s *splitter) take(r rune, rest []rune) {
 	kind := quotesOf(r)
+	matchesOpenQuotes := s.openQuotes != "" && kind == s.openQuotes
+	isInnerQuote := matchesOpenQuotes && kind == model.DoubleQuotes && (s.isNested || opensPair(r, rest))
+
 	switch {
-	case s.quotes == model.DoubleQuotes && kind == s.quotes && (s.isNested || opensPair(r, rest)):
+	case isInnerQuote:
 		s.isNested = !s.isNested
 		s.text.WriteRune('"')
-	case s.quotes != "" && kind == s.quotes:
-		s.quotes = ""
-	case s.quotes == "" && kind != "":
+	case matchesOpenQuotes:
+		s.openQuotes = ""
+	case s.openQuotes == "" && kind != "":
 		s.quoted = s.quoted || !s.inWord
 		s.inWord = true
 		s.hasQuotes = true
-		s.quotes = kind
-	case s.quotes == "" && (r == ' ' || r == '\t'):
+		s.openQuotes = kind
+	case s.openQuotes == "" && (r == ' ' || r == '\t'):
 		s.end()
 	default:
 		s.inWord = true
@@ -219,16 +234,31 @@ func (s *splitter) take(r rune, rest []rune) {
 	}
 }
 
-// opensPair reports whether a character begins a quotation that a curly quote ends, before another quote ends the word.
+// opensPair reports whether a character inside double quotes begins an inner quotation, and doesn't close the outer one.
+// rest contains the characters that follow.
 func opensPair(r rune, rest []rune) bool {
-	later := slices.DeleteFunc(slices.Clone(rest), func(other rune) bool { return quotesOf(other) != model.DoubleQuotes })
-	return (r == '“' || r == '„') && len(later) >= 2 && later[0] != '"' && !unicode.IsSpace(rest[0]) && rest[0] != '\''
+	if r != '“' && r != '„' {
+		return false
+	}
+
+	var laterQuotes []rune
+	for _, other := range rest {
+		if quotesOf(other) == model.DoubleQuotes {
+			laterQuotes = append(laterQuotes, other)
+		}
+	}
+
+	// A curly quote must end the inner quotation, and a further quote must end the outer one.
+	if len(laterQuotes) < 2 || laterQuotes[0] == '"' {
+		return false
+	}
+	return !unicode.IsSpace(rest[0]) && rest[0] != '\''
 }
 
 // end completes the present word, if there is one.
 func (s *splitter) end() {
 	if s.inWord {
-		s.words = append(s.words, word{text: s.text.String(), quoted: s.quoted, quotes: s.hasQuotes})
+		s.words = append(s.words, word{text: s.text.String(), quoted: s.quoted, hasQuotes: s.hasQuotes})
 	}
 	s.text.Reset()
 	s.inWord = false
@@ -257,8 +287,8 @@ func straightQuote(r rune) rune {
 	return r
 }
 
-// plainBlank returns a blank for every kind of blank: chat clients and keyboards
-// put others where people see one.
+// plainBlank returns an ASCII space for every kind of Unicode space, which chat clients and keyboards may insert. It returns other
+// characters unchanged.
 func plainBlank(r rune) rune {
 	if unicode.Is(unicode.Zs, r) {
 		return ' '
@@ -266,21 +296,26 @@ func plainBlank(r rune) rune {
 	return r
 }
 
-// Join returns the words that a shell has made of a command as one text. A word
-// with blanks is a part of the command, as in `do "patch install"`, unless it is
-// the value of a flag.
+// Join turns the arguments that a shell passed to alsbot back into the text of a command, with quotes where the parser needs them.
+// An argument with blanks counts as several words, as in `do "patch install"`, unless it is the value of a flag.
 func Join(words []string) string {
+	const blanks = " \t"
+
 	out := slices.Clone(words)
 	for i, w := range words {
-		flag, value, valued := strings.Cut(w, "=")
-		followsFlag := i > 0 && strings.HasPrefix(words[i-1], "--") && !strings.ContainsAny(words[i-1], "= \t")
+		flag, value, hasEquals := strings.Cut(w, "=")
+		isFlagWithValue := hasEquals && strings.HasPrefix(w, "--") && !strings.ContainsAny(flag, blanks)
+		followsFlag := i > 0 && strings.HasPrefix(words[i-1], "--") && !strings.ContainsAny(words[i-1], "="+blanks)
+		hasBlank := strings.ContainsAny(w, blanks)
+		hasQuote := strings.ContainsAny(w, model.DoubleQuotes+model.SingleQuotes)
+
 		switch {
 		case strings.TrimSpace(w) == "":
 			out[i] = model.AlwaysQuote(w)
-		case !strings.ContainsAny(w, " \t"+model.DoubleQuotes+model.SingleQuotes):
-		case valued && strings.HasPrefix(w, "--") && !strings.ContainsAny(flag, " \t"):
+		case !hasBlank && !hasQuote: // A plain word stays as it is.
+		case isFlagWithValue:
 			out[i] = flag + "=" + model.Quote(value)
-		case !strings.ContainsAny(w, " \t"), followsFlag:
+		case !hasBlank || followsFlag:
 			out[i] = model.Quote(w)
 		}
 	}
@@ -299,13 +334,20 @@ var (
 // both are "" for any other text. Redirections are removed from the command. Everything else stays, such as a second command
 // after &&, so that Parse refuses what alsbot can't do.
 func Crontab(text string) (times, command string) {
-	m := crontab.FindStringSubmatch(strings.Map(straightQuote, unmarked(text)))
-	if m == nil || m[1]+m[2] == "" {
+	match := crontab.FindStringSubmatch(strings.Map(straightQuote, unmarked(text)))
+	if match == nil {
 		return "", ""
 	}
-	command = m[3]
-	if end := strings.LastIndex(command, m[2]); m[2] != "" && end >= 0 {
+
+	times, command = match[1], match[3]
+	suQuote := match[2] // the quote that opens the command of `su -c`
+	if times == "" && suQuote == "" {
+		return "", ""
+	}
+
+	if end := strings.LastIndex(command, suQuote); suQuote != "" && end >= 0 {
 		command = command[:end] + command[end+1:]
 	}
-	return m[1], strings.TrimRight(redirection.ReplaceAllString(command, ""), " ;&")
+
+	return times, strings.TrimRight(redirection.ReplaceAllString(command, ""), " ;&")
 }
