@@ -10,8 +10,8 @@ import (
 	"alsbot/internal/text/printed"
 )
 
-// Refusal is a request that cannot be carried out as it stands. alsbot tells
-// the person who made it, and nothing runs.
+// Refusal is the error for a request that cannot be carried out as it stands. alsbot shows it to the person who made the request, and
+// nothing runs.
 type Refusal struct { //nolint:errname // people see its text as it is
 	Text string // what is wrong
 	Next Advice // what to type instead
@@ -21,21 +21,21 @@ type Refusal struct { //nolint:errname // people see its text as it is
 	Cause cause.Cause
 }
 
-// NothingStarted returns a refusal whose text, which is a clause, follows the words "Nothing started".
+// NothingStarted returns the refusal with "Nothing started: " before its text, which is a clause. Cause.Clause keeps the bare text.
 func NothingStarted(r Refusal) *Refusal {
 	r.Cause.Clause = r.Text
 	r.Text = "Nothing started: " + r.Text
 	return &r
 }
 
-// AndNothingStarted returns a refusal whose text is followed by the sentence "Nothing started".
+// AndNothingStarted returns the refusal with the sentence "Nothing started" after its text. Cause.Clause keeps the bare text.
 func AndNothingStarted(r Refusal) *Refusal {
 	r.Cause.Clause = r.Text
 	r.Text += ". Nothing started"
 	return &r
 }
 
-// Unanswered returns a refusal that is no fault of the command: a node has given no usable answer.
+// Unanswered returns the refusal, marked as no fault of the command: a node gave no usable answer.
 func Unanswered(r Refusal) *Refusal {
 	r.Cause.Code = cause.NoAnswer
 	return &r
@@ -48,7 +48,7 @@ func (r *Refusal) Error() string {
 	return r.Text + ". " + r.Next.Text
 }
 
-// FindingOf turns a reader's error into a finding.
+// FindingOf turns an error into a finding of a level. The advice of a Refusal becomes the finding's fix.
 func FindingOf(level Level, err error) Finding {
 	if r, ok := err.(*Refusal); ok { //nolint:errorlint // ReadStep returns it as it is
 		return Finding{Level: level, Text: r.Text, Fix: r.Next}
@@ -56,8 +56,8 @@ func FindingOf(level Level, err error) Finding {
 	return Finding{Level: level, Text: err.Error()}
 }
 
-// Refuse returns a Refusal: next is what to do instead, the format says what
-// is wrong. A string for %q is what a person typed, and becomes code.
+// Refuse returns a Refusal. next says what to do instead, and format and args say what is wrong, as in fmt.Sprintf.
+// Use %q for a string that a person typed: it is formatted with Code.
 func Refuse(next Advice, format string, args ...any) *Refusal {
 	for i, arg := range args {
 		if word, ok := arg.(string); ok {
@@ -70,6 +70,7 @@ func Refuse(next Advice, format string, args ...any) *Refusal {
 // typedWord is a word that a person typed. The verb %q formats it with Code.
 type typedWord string
 
+// Format implements fmt.Formatter. Every verb except %q formats the word like a string.
 func (w typedWord) Format(f fmt.State, verb rune) {
 	text := fmt.Sprintf(fmt.FormatString(f, verb), string(w))
 	if verb == 'q' {
@@ -78,11 +79,13 @@ func (w typedWord) Format(f fmt.State, verb rune) {
 	_, _ = io.WriteString(f, text) // Writing to memory cannot fail.
 }
 
-// Code returns a word that a person typed as code, for a sentence. In quotation marks it could read
-// as alsbot's own words, since many characters look like one that ends them.
+// Code puts a word that a person typed into back-ticks, for a sentence. It doesn't use quotation marks, because many characters look
+// like a closing mark, so that the rest of the word could be read as alsbot's own text. Only a blank word gets quotation marks.
 func Code(word string) string {
+	const maxWordBytes = 200
+
 	if strings.TrimSpace(word) == "" {
 		return strconv.Quote(word)
 	}
-	return "`" + printed.Printable(word, 200) + "`"
+	return "`" + printed.Printable(word, maxWordBytes) + "`"
 }

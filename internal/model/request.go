@@ -2,6 +2,7 @@ package model
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -27,15 +28,18 @@ type Request struct {
 }
 
 // Has reports whether a flag was given.
-func (r Request) Has(flag string) bool { _, ok := r.Flags[flag]; return ok }
+func (r Request) Has(flag string) bool {
+	_, ok := r.Flags[flag]
+	return ok
+}
 
 // Flag returns the last value of a flag, or "".
 func (r Request) Flag(flag string) string {
-	v := r.Flags[flag]
-	if len(v) == 0 {
+	values := r.Flags[flag]
+	if len(values) == 0 {
 		return ""
 	}
-	return v[len(v)-1]
+	return values[len(values)-1]
 }
 
 // Arg returns the i-th argument, or "".
@@ -46,8 +50,7 @@ func (r Request) Arg(i int) string {
 	return r.Args[i]
 }
 
-// Command returns a request in normalised words. Parse reads them back to the
-// same request.
+// Command returns a request as a command line in normalized form. The parser reads it back to the same request.
 func (r Request) Command() string {
 	var b strings.Builder
 	if r.Dry {
@@ -55,21 +58,15 @@ func (r Request) Command() string {
 	}
 
 	b.WriteString(r.Operation)
-	for _, a := range r.Args {
-		b.WriteString(" " + Quote(a))
+	for _, arg := range r.Args {
+		b.WriteString(" " + Quote(arg))
 	}
 
-	var names []string
-	for name := range r.Flags {
-		names = append(names, name)
-	}
-
-	slices.Sort(names)
-	for _, name := range names {
-		for _, v := range r.Flags[name] {
+	for _, name := range slices.Sorted(maps.Keys(r.Flags)) {
+		for _, value := range r.Flags[name] {
 			b.WriteString(" --" + name)
-			if v != "" {
-				b.WriteString(" " + Quote(v))
+			if value != "" {
+				b.WriteString(" " + Quote(value))
 			}
 		}
 	}
@@ -77,8 +74,8 @@ func (r Request) Command() string {
 	if r.Reason != "" {
 		b.WriteString(" --" + FlagReason + " " + AlwaysQuote(r.Reason))
 	}
-	if where := cmp.Or(r.Cluster, r.Group); where != "" {
-		b.WriteString(" @" + where)
+	if target := cmp.Or(r.Cluster, r.Group); target != "" {
+		b.WriteString(" @" + target)
 	}
 
 	return b.String()
@@ -86,8 +83,8 @@ func (r Request) Command() string {
 
 // AlwaysQuote is like Quote, but always adds quotes.
 func AlwaysQuote(s string) string {
-	if q := Quote(s); q != s {
-		return q
+	if quoted := Quote(s); quoted != s {
+		return quoted
 	}
 	return `"` + s + `"`
 }
@@ -110,11 +107,16 @@ func (op Operation) LatestArg(r Request) int {
 	return i
 }
 
-// OldCore returns the host of the old core from which a request imports; "" if it names
-// none.
+// OldCore returns the host of the old core from which a request imports, or "" if the request names no such host.
 func (op Operation) OldCore(r Request) string {
+	takesSource := len(op.Params) > 0 && op.Params[0].Kind == KindSource
+	if !takesSource {
+		return ""
+	}
+
 	// The source of an import is an archive, a backup or a host. It is a host if it has none of the other forms.
-	if len(op.Params) == 0 || op.Params[0].Kind != KindSource || r.FromArchive() || r.FromBackup() || r.Arg(0) == Latest {
+	namesBackup := r.FromBackup() || r.Arg(0) == Latest
+	if r.FromArchive() || namesBackup {
 		return ""
 	}
 	return r.Arg(0)
@@ -135,26 +137,25 @@ const (
 	DoubleQuotes = "\"“”„‟"
 	SingleQuotes = "'‘’‚‛"
 	CodeMark     = "ˋ"
-	marks        = CodeMark + "*"
+	markupChars  = CodeMark + "*"
 )
 
-// RestoreDashes turns the en and em dashes that chat clients write at the
-// beginning of a word back into two hyphens.
+// RestoreDashes turns the en and em dashes that chat clients write at the beginning of a word back into two hyphens.
+// It reads at most two leading dashes, and returns s unchanged if those are plain hyphens.
 func RestoreDashes(s string) string {
 	rest := s
-	dashes := 0
-	typographic := false
-	for dashes < 2 {
+	hasTypographicDash := false
+	for range len("--") {
 		r, size := utf8.DecodeRuneInString(rest)
-		if r != '-' && r != '–' && r != '—' {
+		if r == '–' || r == '—' {
+			hasTypographicDash = true
+		} else if r != '-' {
 			break
 		}
-		typographic = typographic || r != '-'
 		rest = rest[size:]
-		dashes++
 	}
 
-	if !typographic {
+	if !hasTypographicDash {
 		return s
 	}
 	return "--" + rest
@@ -162,10 +163,9 @@ func RestoreDashes(s string) string {
 
 var doubleQuote = regexp.MustCompile("[" + DoubleQuotes + "]")
 
-// Quote writes a word so that the parser reads it back unchanged.
+// Quote returns a word with the quotes that it needs, if any, so that the parser reads it back unchanged.
 func Quote(s string) string {
-	if s != "" && !strings.ContainsAny(s, " \t"+marks+DoubleQuotes+SingleQuotes) && !strings.ContainsAny(s[:1], "-@") &&
-		RestoreDashes(s) == s {
+	if !needsQuotes(s) {
 		return s
 	}
 	if !strings.ContainsAny(s, DoubleQuotes) {
@@ -175,17 +175,29 @@ func Quote(s string) string {
 		return `'` + s + `'`
 	}
 
-	// It has both kinds of quotes: quote the pieces between double quotes, and
-	// each double quote in single ones.
+	// The word contains both kinds of quotes. Put each of its double quotes into single quotes, and the pieces between them into
+	// double quotes.
 	return `"` + doubleQuote.ReplaceAllString(s, `"'$0'"`) + `"`
 }
 
-// NamesPackages reports whether a request of `os patch` names packages, which may release their suspect versions. A CVE ID names none.
+// needsQuotes reports whether the parser would drop, split or change a word without quotes, or take it for a flag or a cluster.
+func needsQuotes(word string) bool {
+	if word == "" {
+		return true
+	}
+
+	hasSpecialChar := strings.ContainsAny(word, " \t"+markupChars+DoubleQuotes+SingleQuotes)
+	looksLikeFlagOrCluster := strings.ContainsAny(word[:1], "-@") || RestoreDashes(word) != word
+	return hasSpecialChar || looksLikeFlagOrCluster
+}
+
+// NamesPackages reports whether a request of `os patch` names packages, which may release their suspect versions. It returns false if
+// any argument is a CVE ID.
 func (r Request) NamesPackages() bool {
 	return len(r.Args) > 0 && len(changelog.CVEsAmong(r.Args)) == 0
 }
 
-// FlagsAmong returns those of some flags that a request has.
+// FlagsAmong returns the request's flags that have one of these names, with their values.
 func (r Request) FlagsAmong(names ...string) map[string][]string {
 	flags := map[string][]string{}
 	for _, name := range names {

@@ -12,7 +12,7 @@ import (
 // RoleOnNode is a role on a node.
 type RoleOnNode struct{ Role, Node string }
 
-func (o RoleOnNode) String() string { return o.Role + " on " + NodeName(o.Node) }
+func (pair RoleOnNode) String() string { return pair.Role + " on " + NodeName(pair.Node) }
 
 // RolePairs are roles on nodes as plans keep them, stored as one string:
 // "dea@10.0.0.12 router@10.0.0.10".
@@ -20,43 +20,41 @@ type RolePairs []RoleOnNode
 
 // MarshalText implements encoding.TextMarshaler.
 func (pairs RolePairs) MarshalText() ([]byte, error) {
-	var out []string
+	var words []string
 	for _, p := range pairs {
-		out = append(out, p.Role+"@"+p.Node)
+		words = append(words, p.Role+"@"+p.Node)
 	}
-	return []byte(strings.Join(out, " ")), nil
+	return []byte(strings.Join(words, " ")), nil
 }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (pairs *RolePairs) UnmarshalText(text []byte) error {
 	*pairs = nil
-	for _, w := range strings.Fields(string(text)) {
-		role, node, _ := strings.Cut(w, "@")
+	for _, word := range strings.Fields(string(text)) {
+		role, node, _ := strings.Cut(word, "@")
 		*pairs = append(*pairs, RoleOnNode{role, node})
 	}
 	return nil
 }
 
-// RoleWords lists pairs role by role: "dea on 10.0.0.12, 10.0.0.13; router on
-// …". It shortens a long list of nodes, so it is for sentences; facts use
-// AllRoleWords.
+// RoleWords lists pairs role by role: "dea on 10.0.0.12, 10.0.0.13; router on …".
+// It shortens a long list of nodes, so it is for sentences. Facts use AllRoleWords.
 func RoleWords(pairs []RoleOnNode) string { return joinPairs(pairs, prose.List) }
 
-// AllRoleWords is RoleWords with every node: a plan's digest covers no node
-// that a shortened fact leaves out.
+// AllRoleWords is like RoleWords, but lists every node. A plan's digest wouldn't cover a node that a shortened fact leaves out.
 func AllRoleWords(pairs []RoleOnNode) string { return joinPairs(pairs, prose.JoinAll) }
 
-func joinPairs(pairs []RoleOnNode, join func([]string) string) string {
+// joinPairs lists pairs role by role, with semicolons between the roles. joinNodes lists the nodes of one role.
+func joinPairs(pairs []RoleOnNode, joinNodes func([]string) string) string {
 	roles, nodes := GroupByRole(pairs)
-	var out []string
-	for _, r := range roles {
-		out = append(out, r+" on "+join(nodes[r]))
+	var parts []string
+	for _, role := range roles {
+		parts = append(parts, role+" on "+joinNodes(nodes[role]))
 	}
-	return strings.Join(out, "; ")
+	return strings.Join(parts, "; ")
 }
 
-// GroupByRole returns the roles of pairs, sorted, and the nodes of each role, in
-// words.
+// GroupByRole returns the roles of pairs, sorted, and the nodes of each role, as NodeName names them.
 func GroupByRole(pairs []RoleOnNode) (roles []string, nodes map[string][]string) {
 	nodes = map[string][]string{}
 	for _, p := range pairs {
@@ -72,114 +70,125 @@ func GroupByRole(pairs []RoleOnNode) (roles []string, nodes map[string][]string)
 // AnyRole takes the place of a role in kato.Status.Nodes, which then returns all nodes.
 const AnyRole = ""
 
-// NodesWithRole returns the nodes that have a role, according to the survey or
-// to `kato status`.
-func (c Cluster) NodesWithRole(s kato.Status, role string) []string {
-	var out []string
-	for _, n := range c.NodesWith(role) {
-		out = append(out, n.Name())
-	}
-
-	for _, node := range s.Nodes(role) {
-		if node != "" && !slices.Contains(out, node) {
-			out = append(out, node)
-		}
-	}
-
-	slices.SortFunc(out, kato.ByIP)
-	return out
-}
-
-// NodesOf returns the nodes of pairs, each once.
-func NodesOf(pairs []RoleOnNode) []string {
-	var out []string
-	for _, p := range pairs {
-		if name := NodeName(p.Node); !slices.Contains(out, name) {
-			out = append(out, name)
-		}
-	}
-	return out
-}
-
-// RolesOnNodes returns every role of the nodes.
-func (c Cluster) RolesOnNodes(nodes []string, s kato.Status) []RoleOnNode {
-	return slices.DeleteFunc(c.AllRoles(s), func(p RoleOnNode) bool { return !slices.Contains(nodes, p.Node) })
-}
-
-// RoleCommands returns the commands that start or restart exactly these roles:
-// one command, or one for each node if a single one would touch other nodes
-// too.
-func (c Cluster) RoleCommands(word string, pairs []RoleOnNode) []Typed {
-	words := []string{word}
+// NodesWithRole returns the nodes that have a role, according to the survey or to `kato status`, sorted by address.
+func (c Cluster) NodesWithRole(status kato.Status, role string) []string {
 	var nodes []string
-	touchesOthers := false // touchesOthers is true if a command without --node would touch other nodes.
-	for _, p := range pairs {
-		if !slices.Contains(words, p.Role) {
-			words = append(words, p.Role)
-		}
-		if !slices.Contains(nodes, p.Node) {
-			nodes = append(nodes, p.Node)
-		}
-		for _, n := range c.NodesWith(p.Role) {
-			touchesOthers = touchesOthers || !slices.Contains(pairs, RoleOnNode{p.Role, n.Name()})
+	for _, n := range c.NodesWith(role) {
+		nodes = append(nodes, n.Name())
+	}
+
+	for _, node := range status.Nodes(role) {
+		if node != "" && !slices.Contains(nodes, node) {
+			nodes = append(nodes, node)
 		}
 	}
 
-	unaddressable := slices.ContainsFunc(nodes, func(node string) bool { return !kato.IsIP(node) })
-	if len(nodes) != 1 && !touchesOthers || unaddressable {
+	slices.SortFunc(nodes, kato.ByIP)
+	return nodes
+}
+
+// NodesOf returns the nodes of pairs as NodeName names them, each node once.
+func NodesOf(pairs []RoleOnNode) []string {
+	var names []string
+	for _, p := range pairs {
+		if name := NodeName(p.Node); !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// RolesOnNodes is like AllRoles, but returns only the roles of these nodes.
+func (c Cluster) RolesOnNodes(nodes []string, status kato.Status) []RoleOnNode {
+	isOnOtherNode := func(pair RoleOnNode) bool { return !slices.Contains(nodes, pair.Node) }
+	return slices.DeleteFunc(c.AllRoles(status), isOnOtherNode)
+}
+
+// RoleCommands returns the commands that apply a verb, such as start or restart, to exactly these roles on these nodes. It returns one
+// command with --node for each node if there is only one node, or if a command without --node would affect other nodes too.
+// Otherwise, and if a node has no IP address, it returns a single command without --node.
+func (c Cluster) RoleCommands(verb string, pairs []RoleOnNode) []Typed {
+	words := []string{verb}
+	var nodes []string
+	for _, pair := range pairs {
+		if !slices.Contains(words, pair.Role) {
+			words = append(words, pair.Role)
+		}
+		if !slices.Contains(nodes, pair.Node) {
+			nodes = append(nodes, pair.Node)
+		}
+	}
+
+	shouldNameNodes := len(nodes) == 1 || c.hasRolesOnOtherNodes(pairs)
+	hasNodeWithoutIP := slices.ContainsFunc(nodes, func(node string) bool { return !kato.IsIP(node) })
+	if !shouldNameNodes || hasNodeWithoutIP {
 		return []Typed{c.Command(words...)}
 	}
 
 	var commands []Typed
 	for _, node := range nodes {
-		one := []string{word}
-		for _, p := range pairs {
-			if p.Node == node {
-				one = append(one, p.Role)
+		nodeWords := []string{verb}
+		for _, pair := range pairs {
+			if pair.Node == node {
+				nodeWords = append(nodeWords, pair.Role)
 			}
 		}
-		commands = append(commands, c.Command(append(one, "--node", node)...))
+		nodeWords = append(nodeWords, "--node", node)
+		commands = append(commands, c.Command(nodeWords...))
 	}
 
 	return commands
+}
+
+// hasRolesOnOtherNodes reports whether the cluster has one of the roles of pairs on a node that pairs doesn't list for that role.
+func (c Cluster) hasRolesOnOtherNodes(pairs []RoleOnNode) bool {
+	for _, pair := range pairs {
+		for _, node := range c.NodesWith(pair.Role) {
+			if !slices.Contains(pairs, RoleOnNode{pair.Role, node.Name()}) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // SubjectRole is the kind of a state.Subject that is one role on one node.
 const SubjectRole = "role"
 
 // Subject returns the key of the role in a state.State.
-func (o RoleOnNode) Subject() state.Subject {
-	return state.Subject{Kind: SubjectRole, Name: o.Role, Node: o.Node}
+func (pair RoleOnNode) Subject() state.Subject {
+	return state.Subject{Kind: SubjectRole, Name: pair.Role, Node: pair.Node}
 }
 
-// AllRoles returns the roles of every node, each once: those that the survey
-// found, or else those in the status.
-func (c Cluster) AllRoles(s kato.Status) []RoleOnNode {
-	var have []RoleOnNode
-	known := map[RoleOnNode]bool{}
+// AllRoles returns the roles of every node, each once: the roles that the survey found, and further ones that `kato status` lists.
+func (c Cluster) AllRoles(status kato.Status) []RoleOnNode {
+	var pairs []RoleOnNode
+	isAdded := map[RoleOnNode]bool{}
 	add := func(node string, roles []string) {
 		for _, role := range roles {
-			if pair := (RoleOnNode{role, node}); !known[pair] {
-				have = append(have, pair)
-				known[pair] = true
+			pair := RoleOnNode{role, node}
+			if !isAdded[pair] {
+				pairs = append(pairs, pair)
+				isAdded[pair] = true
 			}
 		}
 	}
 
 	for _, n := range c.Nodes {
 		add(n.Name(), n.Roles)
-		add(n.Name(), s.Roles(n.Name())) // kato lists no role that doesn't run
+		add(n.Name(), status.Roles(n.Name())) // kato lists no role that doesn't run
 	}
 
 	if len(c.Nodes) > 1 {
-		return have
+		return pairs
 	}
 
-	for _, node := range s.Nodes(AnyRole) { // the survey found only the core: the status may list more nodes
+	// The survey found at most the core, and the status may list more nodes.
+	for _, node := range status.Nodes(AnyRole) {
 		if node != "" {
-			add(node, s.Roles(node))
+			add(node, status.Roles(node))
 		}
 	}
 
-	return have
+	return pairs
 }

@@ -14,16 +14,26 @@ import (
 // ProbeLimit is the time limit of a script that only probes or cleans up.
 const ProbeLimit = 2 * time.Minute
 
-// KeyValues reads the key=value lines of a script. If a key comes twice the
-// last one counts, since a login shell may print first.
+// KeyValues reads the key=value lines of a script's output. If a key occurs twice, the last value counts, because a login shell may
+// print such lines before the script does.
 func KeyValues(out []byte) map[string]string {
-	kv := map[string]string{}
-	for _, l := range printed.Lines(out) {
-		if k, v, ok := strings.Cut(l, "="); ok && k != "" && len(k) <= 20 && strings.Trim(k, "abcdefghijklmnopqrstuvwxyz0123456789") == "" {
-			kv[k] = v
+	values := map[string]string{}
+	for _, line := range printed.Lines(out) {
+		key, value, ok := strings.Cut(line, "=")
+		if ok && isScriptKey(key) {
+			values[key] = value
 		}
 	}
-	return kv
+	return values
+}
+
+// isScriptKey reports whether a word can be the key of a script's key=value line: 1 to 20 lowercase letters and digits.
+func isScriptKey(word string) bool {
+	const maxKeyBytes = 20
+	if word == "" || len(word) > maxKeyBytes {
+		return false
+	}
+	return strings.Trim(word, "abcdefghijklmnopqrstuvwxyz0123456789") == ""
 }
 
 var (
@@ -31,7 +41,7 @@ var (
 	AptMarker = regexp.MustCompile(`^apt:[a-z]`)
 	// valueMarker matches the start of a line that KeyValues reads.
 	valueMarker = regexp.MustCompile(`^[a-z0-9]{1,20}=`)
-	// valueForPeople matches the values that say why a script has stopped, and how far it had come.
+	// valueForPeople matches the values that say why a script stopped, and how far it came.
 	valueForPeople = regexp.MustCompile(`^(why|done)=`)
 
 	aptScripts = []string{"apt-read", "apt-install", "apt-kernels", "apt-restart", "apt-search", "apt-undo"}
@@ -45,15 +55,17 @@ var (
 // MarkerTest returns a function that recognizes the lines which the step prints for alsbot, and which people aren't shown. The
 // function needs only the start of a line. MarkerTest returns nil for a step without such lines, such as a procedure's command.
 func (s Step) MarkerTest() func(line []byte) bool {
-	script := ""
+	scriptName := ""
 	if s.IsScript() {
-		script = s.Argv[3]
+		scriptName = s.Argv[3]
 	}
 
+	// alsbot itself writes the output of a Save or Copy step as key=value lines.
+	printsValues := slices.Contains(valueScripts, scriptName) || s.Save != nil || s.Copy != nil
 	switch {
-	case slices.Contains(aptScripts, script):
+	case slices.Contains(aptScripts, scriptName):
 		return AptMarker.Match
-	case slices.Contains(valueScripts, script), s.Save != nil, s.Copy != nil:
+	case printsValues:
 		return func(line []byte) bool { return valueMarker.Match(line) && !valueForPeople.Match(line) }
 	}
 

@@ -6,57 +6,88 @@ import (
 	"strings"
 )
 
-// SharedSteps returns the steps of a plan as people read them. In a roll, the steps that differ only in their host are one, whose Node
-// lists those hosts. The steps of each host keep their order.
+// SharedSteps returns the steps of a plan as people read them. In a roll, the steps that differ only in their host are merged into one
+// step, whose Node lists those hosts. The steps of each host keep their order.
 func (p Plan) SharedSteps() []Step {
 	if p.Roll == nil {
 		return p.Steps
 	}
 
 	var shared []*Step
-	// The arguments can be a whole script. So each kind of step gets a number, and its text is kept only once for all hosts.
-	type kind struct{ name, argv, terms, delegate string }
-	type ofHost struct {
-		host string
-		kind int
-	}
-	kinds := map[kind]int{}
-	repeats := map[ofHost]int{}
-	byKey := map[[2]int]*Step{} // A key is the number of a kind, and how often the host has had that kind.
-	last := map[string]*Step{}  // last has the step that each host has reached.
+	counter := stepCounter{kindNumbers: map[stepKind]int{}, counts: map[kindOnHost]int{}}
+	byOccurrence := map[stepOccurrence]*Step{}
+	lastOfHost := map[string]*Step{}
+	for _, step := range p.Steps {
+		host := cmp.Or(step.Turn.Node, step.Node) // Another host may run a step of this host's turn.
+		occurrence := counter.count(step, host)
 
-	for _, s := range p.Steps {
-		host := cmp.Or(s.Turn.Node, s.Node)
-		k := kind{name: s.Name, argv: strings.Join(s.Argv, "\x00"), terms: strings.Join(s.TermLines(), "\x00")}
-		if host != s.Node {
-			k.delegate = "on " + s.Node
+		sharedStep, isKnown := byOccurrence[occurrence]
+		if !isKnown {
+			sharedStep = &step
+			byOccurrence[occurrence] = sharedStep
+			shared = slices.Insert(shared, insertionIndex(shared, sharedStep, lastOfHost[host]), sharedStep)
+		} else if host == step.Node {
+			sharedStep.Node += ", " + step.Node
 		}
-		if kinds[k] == 0 {
-			kinds[k] = len(kinds) + 1
-		}
-
-		done := ofHost{host, kinds[k]}
-		repeats[done]++
-		key := [2]int{done.kind, repeats[done]}
-		switch known := byKey[key]; {
-		case known != nil && host == s.Node:
-			known.Node += ", " + s.Node
-		case known == nil:
-			at := len(shared)
-			if i := slices.Index(shared, last[host]); i >= 0 && s.Turn.Node != "" && last[host].Turn.Node != "" {
-				at = i + 1
-			}
-			byKey[key] = &s
-			shared = slices.Insert(shared, at, &s)
-		}
-
-		last[host] = byKey[key]
+		lastOfHost[host] = sharedStep
 	}
 
 	steps := make([]Step, len(shared))
-	for i, s := range shared {
-		steps[i] = *s
+	for i, step := range shared {
+		steps[i] = *step
 	}
 
 	return steps
+}
+
+// insertionIndex returns where a new step belongs among the shared steps. previous is the last shared step of the same host, or nil.
+// If both steps belong to turns, the new step directly follows previous. Otherwise it comes last.
+func insertionIndex(shared []*Step, step, previous *Step) int {
+	i := slices.Index(shared, previous)
+	if i < 0 {
+		return len(shared)
+	}
+
+	areBothInTurns := step.Turn.Node != "" && previous.Turn.Node != ""
+	if !areBothInTurns {
+		return len(shared)
+	}
+	return i + 1
+}
+
+// stepKind is what the steps of different hosts must have in common to be merged. delegate is set if another host runs the step.
+type stepKind struct{ name, argv, terms, delegate string }
+
+// stepOccurrence identifies the steps that are merged: the nth step of one kind on each host.
+type stepOccurrence struct{ kind, nth int }
+
+// stepCounter counts how many steps of each kind each host has.
+type stepCounter struct {
+	// The arguments can be a whole script. So each kind gets a number, and its text is kept only once for all hosts.
+	kindNumbers map[stepKind]int
+	counts      map[kindOnHost]int
+}
+
+// kindOnHost is the number of a kind of step, on one host.
+type kindOnHost struct {
+	host string
+	kind int
+}
+
+// count counts one more step of a host, and returns which occurrence of its kind the step is.
+func (c *stepCounter) count(step Step, host string) stepOccurrence {
+	kind := stepKind{name: step.Name, argv: strings.Join(step.Argv, "\x00"), terms: strings.Join(step.TermLines(), "\x00")}
+	if host != step.Node {
+		kind.delegate = "on " + step.Node
+	}
+
+	number, isKnown := c.kindNumbers[kind]
+	if !isKnown {
+		number = len(c.kindNumbers) + 1
+		c.kindNumbers[kind] = number
+	}
+
+	key := kindOnHost{host, number}
+	c.counts[key]++
+	return stepOccurrence{kind: number, nth: c.counts[key]}
 }

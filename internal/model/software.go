@@ -1,8 +1,11 @@
 package model
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
-// FlagLike names an earlier run. The request then takes exactly the patches or package versions that this run has proved.
+// FlagLike names an earlier run. The request then installs exactly the patches or package versions that the earlier run proved.
 const FlagLike = "like"
 
 // Software is one of kato's patches, or one version of a package.
@@ -19,39 +22,39 @@ func (s Software) String() string {
 	return s.Name + " " + s.Version
 }
 
-// Proof is what a successful run has installed and verified. It doesn't name the run's cluster, because it becomes part of requests
-// on other clusters, whose readers may not be allowed to see that one.
+// Proof is what a successful run installed and verified. It doesn't name the run's cluster, because it becomes part of requests
+// on other clusters, whose readers may not be allowed to see the run's cluster.
 type Proof struct {
 	Run string `json:"run"`
-	// Releases has the software by the release on which it was installed. That is kato's version for patches, and a name such as
+	// Releases contains the software by the release on which it was installed. That is kato's version for patches, and a name such as
 	// "Debian 12" for packages. A release that couldn't be read is "".
 	Releases map[string][]Software `json:"releases"`
 }
 
-// Software returns what the run has proved on any release, sorted.
-func (p Proof) Software() (all []Software) {
-	for _, some := range p.Releases {
-		all = append(all, some...)
+// Software returns what the run proved on any release, sorted and without duplicates.
+func (p Proof) Software() (software []Software) {
+	for _, ofRelease := range p.Releases {
+		software = append(software, ofRelease...)
 	}
-	return SortedSoftware(all)
+	return SortedSoftware(software)
 }
 
-// SortedSoftware sorts a list as text, and removes its duplicates.
+// SortedSoftware sorts a list in place by name and version, as text, and returns it without duplicates.
 func SortedSoftware(list []Software) []Software {
 	slices.SortFunc(list, func(a, b Software) int {
-		return slices.Compare([]string{a.Name, a.Version}, []string{b.Name, b.Version})
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Version, b.Version))
 	})
 	return slices.Compact(list)
 }
 
-// Inventory is what a reading has seen of the patches or the packages of a cluster.
+// Inventory is what a reading found of the patches or the packages of a cluster.
 type Inventory struct {
-	// Installed has what every node that needs it has. For packages, it has each version that some node has.
+	// Installed contains the patches that are on every node that needs them. For packages, it contains each version that some node has.
 	Installed []Software
-	// Partly has the patches that only some nodes have, and Missing those that no node is known to have.
+	// Partly contains the patches that only some nodes have, and Missing the patches that no node is known to have.
 	Partly, Missing []Software
-	// Whole is true if the reading has every missing patch, or every package of every node.
+	// Whole is true if the reading contains every missing patch, or every package of every node.
 	Whole bool
-	// Witnesses has an entry for each of the cluster's first MaxWitnesses nodes, if the reading is one of packages.
+	// Witnesses contains an entry for each of the cluster's first MaxWitnesses nodes, if the reading is about packages.
 	Witnesses []Witness
 }

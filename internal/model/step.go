@@ -20,15 +20,13 @@ type Step struct {
 	Name string   `json:"name"` // the label: what it does, for people, e.g. "install patches"
 	Node string   `json:"node"` // a host's name, an ALS node's address, or Core
 	Argv []string `json:"argv"`
-	// Figures are appended to Argv when the step runs. The digest does not cover
-	// them, since they change by themselves, as the usual size of an archive
-	// does. Numbers can't make it another command.
+	// Figures are appended to Argv when the step runs. The digest does not cover them, because they change by themselves, as the usual
+	// size of an archive does. That is safe, because numbers can't turn the step into another command.
 	Figures []int64 `json:"figures,omitempty"`
-	// Exempt has the units that the step must not restart, because its Guard has found that they wouldn't start again. They are
+	// Exempt contains the units that the step must not restart, because its Guard found that they wouldn't start again. They are
 	// appended to Argv too. The digest doesn't cover them, since the step can only do less.
 	Exempt []string `json:"exempt,omitempty"`
-	// Weigh marks a step whose figures come from the results of the steps before
-	// it: see Weighed. They are computed once, when it begins.
+	// Weigh marks a step whose Figures come from the results of earlier steps. Weighed computes them once, when the step begins.
 	Weigh bool `json:"weigh,omitempty"`
 	// Secret is the path of a secret in the config. The command reads its value
 	// as the one line of its stdin. The value is in no plan, record or output.
@@ -37,7 +35,7 @@ type Step struct {
 	Always bool `json:"always,omitempty"`
 	// Tolerate lets the plan continue if the step's exit status is not 0.
 	Tolerate bool `json:"tolerate,omitempty"`
-	// Harmless marks a command that changes no live data. If its outcome is unknown, it has failed, and the run needs no person.
+	// Harmless marks a command that changes no live data. If its outcome is unknown, it counts as failed, and the run needs no person.
 	Harmless bool `json:"harmless,omitempty"`
 	// Produces is set on the step that alsbot adds after a task with Task.Produces. It is the path of that task's file, whose
 	// size and checksum this step reads to record a backup.
@@ -48,11 +46,11 @@ type Step struct {
 	// Parallel lets a step run together with the same step on other nodes: a procedure's read (see RunsWith), a download
 	// or a backup. The steps of one host keep their order.
 	Parallel bool `json:"parallel,omitempty"`
-	// Last marks a check that runs when all others of its list have ended, so
-	// that its answer is as new as it can be: others may take hours. If none does, the planner runs it with them, unless it is VeryLast.
+	// Last marks a check that runs after all other checks of its list, which may take hours, so that its answer is as new as possible.
+	// If no check can take long, the planner runs it together with the others, unless it is VeryLast.
 	Last bool `json:"last,omitempty"`
-	// VeryLast makes a probe that is Last wait for the others that are. The best evidence has to be the newest: what somebody
-	// does by hand while kato lists its history would otherwise count as the work of the step.
+	// VeryLast makes a probe that is Last also wait for the other Last probes. The best evidence has to be the newest: otherwise, what
+	// somebody does by hand while kato lists its history would count as the work of the step.
 	VeryLast bool `json:"very_last,omitempty"`
 	// Save stores what the step prints as a file on the alsbot host. The step's
 	// recorded output is then what became of the file, as key=value lines.
@@ -64,7 +62,7 @@ type Step struct {
 	// Load gives the step an archive as its stdin. Such a step is Repeatable, and
 	// continues where an earlier try was interrupted.
 	Load *Load `json:"load,omitempty"`
-	// Expect says how a procedure's command has to end; nil is with status 0.
+	// Expect says how a procedure's command has to end; nil means with status 0.
 	Expect *Expect `json:"expect,omitempty"`
 	// Limit ends a step that takes longer. 0 is the default: 2 minutes for a
 	// check, 12 hours for a step.
@@ -78,13 +76,13 @@ type Step struct {
 type Conduct struct {
 	// Finishes marks a command that must not be interrupted, such as dpkg. A cancel or a time limit waits for its end.
 	Finishes bool `json:"finishes,omitempty"`
-	// Enforced makes the step fail as soon as it doesn't meet its Expect. Otherwise only the verdict looks at Expect.
+	// Enforced makes the step fail as soon as it doesn't meet its Expect. Otherwise only the verdict checks Expect.
 	Enforced bool `json:"enforced,omitempty"`
 	// Reboots marks a command that reboots its node. The step ends when the node has a new boot ID.
 	Reboots bool `json:"reboots,omitempty"`
-	// If is the key of an earlier probe on the same node. The node reboots only if that probe has printed reboot=yes.
+	// If is the key of an earlier probe on the same node. The node reboots only if that probe printed reboot=yes.
 	If string `json:"if,omitempty"`
-	// Guard says what becomes of the step if a look at its host, just before, shows that it would lose a service.
+	// Guard says what happens to the step if an inspection of its host, just before, shows that the step would lose a service.
 	Guard turn.Guard `json:"guard,omitempty"`
 	// Patience is how long alsbot waits: for a node to return or to be healthy, in a pause, or for a probe to meet its Expect.
 	Patience time.Duration `json:"patience,omitempty"`
@@ -99,33 +97,39 @@ func (s Step) ResultKey() string {
 	return stepLabels0.key(s.Name)
 }
 
-// RunsWith reports whether a step of a read may run together with an earlier one. alsbot's own probes don't depend on each other.
-// The commands of a procedure may, so they run together only if it says so, and only with the same command on other nodes.
+// RunsWith reports whether a step of a read may run together with an earlier step. alsbot's own probes don't depend on each other.
+// The commands of a procedure may depend on each other, so they run together only if they are Parallel, and only with the same command
+// on other nodes.
 func (s Step) RunsWith(earlier Step) bool {
 	if s.Parallel && earlier.Parallel {
 		return s.Key == earlier.Key
 	}
-	return s.independent() && earlier.independent()
+	return s.isIndependent() && earlier.isIndependent()
 }
 
-// independent reports whether a step is one of alsbot's own probes, and has no fixed place in its list.
-func (s Step) independent() bool {
-	transfers := s.Copy != nil || s.Load != nil || s.Save != nil
-	// Expect and Produces mark steps from an ordered list of tasks. A clean-up (Always), a Last probe, and a step whose figures come from
-	// earlier results (Weigh) all have to wait for other steps.
-	return s.Repeatable && s.Expect == nil && s.Produces == "" && !transfers && !s.Always && !s.Last && !s.Weigh
+// isIndependent reports whether a step is one of alsbot's own probes, and has no fixed place in its list.
+func (s Step) isIndependent() bool {
+	if !s.Repeatable {
+		return false
+	}
+
+	isInTaskList := s.Expect != nil || s.Produces != "" // A list of tasks is ordered.
+	transfersArchive := s.Copy != nil || s.Load != nil || s.Save != nil
+	// A clean-up (Always), a Last probe, and a step whose figures come from earlier results (Weigh) have to wait for other steps.
+	waitsForOthers := s.Always || s.Last || s.Weigh
+	return !isInTaskList && !transfersArchive && !waitsForOthers
 }
 
 // Result returns the result of a step that ended with status 0 and printed
 // nothing. The caller sets the other fields.
 func (s Step) Result() Result { return Result{Key: s.ResultKey(), Step: s.Name, Node: s.Node} }
 
-// Command returns what the step runs: its argv with its figures. Those are numbers that change by themselves, such as the usual
-// size of an archive, so an approval doesn't cover them.
+// Command returns what the step runs: its Argv, followed by its Figures and its Exempt units. An approval covers only Argv.
+// Figures are numbers that change by themselves, such as the usual size of an archive.
 func (s Step) Command() []string {
 	argv := slices.Clone(s.Argv)
-	for _, n := range s.Figures {
-		argv = append(argv, strconv.FormatInt(n, 10))
+	for _, figure := range s.Figures {
+		argv = append(argv, strconv.FormatInt(figure, 10))
 	}
 	return append(argv, s.Exempt...)
 }
@@ -141,15 +145,16 @@ func (s Step) Weighed(op Operation, r Request, c Cluster, rs Results) Step {
 // Halves reports whether the step, if it is interrupted, may leave the cluster half changed. Reads, hooks and steps that
 // only handle temporary files never do.
 func (s Step) Halves(op Operation, effect Effect) bool {
-	if effect == Read || s.Repeatable || s.Harmless || s.OfHook() || s.Key == StepPrepare.Key || s.Key == StepClean.Key {
+	onlyReads := effect == Read || s.Repeatable
+	handlesTemporaryFiles := s.Key == StepPrepare.Key || s.Key == StepClean.Key
+	if onlyReads || s.Harmless || s.OfHook() || handlesTemporaryFiles {
 		return false
 	}
 	return op.LeavesPartialChange == nil || op.LeavesPartialChange(s)
 }
 
-// RemovesTemporary reports whether the step only removes temporary files that
-// its run has made. It may then run after the end of a run whose outcome was
-// unknown, once a person has acknowledged it.
+// RemovesTemporary reports whether the step only removes temporary files that its run made. Such a step may still run after a run
+// ended with an unknown outcome, once a person acknowledged that outcome.
 func (s Step) RemovesTemporary() bool {
 	key, _, _ := strings.Cut(s.ResultKey(), ":") // StepID.For adds a part to the key.
 	return s.Always && key == StepClean.Key
@@ -158,36 +163,48 @@ func (s Step) RemovesTemporary() bool {
 // Line returns the step's command for people. A script is shown by its name
 // instead of its text.
 func (s Step) Line() string {
-	if s.Turn.Waits() && s.Turn.Phase != turn.Pause { // The step has no command, and its name says what is checked.
+	// Such a step has no command, and its name says what is checked.
+	if s.Turn.Waits() && s.Turn.Phase != turn.Pause {
 		return "(alsbot's own check)"
 	}
 
 	argv := s.Command()
 	if s.IsScript() {
-		argv = argv[3:]
+		argv = argv[3:] // This skips `sh -c TEXT`.
 	}
 
 	// For alsbot's own scripts, which print markers, an empty last argument is the same as none.
-	for s.MarkerTest() != nil && len(argv) > 1 && argv[len(argv)-1] == "" {
-		argv = argv[:len(argv)-1]
+	if printsMarkers := s.MarkerTest() != nil; printsMarkers {
+		for len(argv) > 1 && argv[len(argv)-1] == "" {
+			argv = argv[:len(argv)-1]
+		}
 	}
 
 	words := make([]string, len(argv))
-	for i, w := range argv {
-		words[i] = w
-		if w == "" || strings.ContainsAny(w, " \t\n\"'$`\\&|;<>(){}*?") {
-			words[i] = strconv.Quote(w)
+	for i, arg := range argv {
+		words[i] = arg
+		if arg == "" || strings.ContainsAny(arg, " \t\n\"'$`\\&|;<>(){}*?") {
+			words[i] = strconv.Quote(arg)
 		}
 	}
 
 	return strings.Join(words, " ")
 }
 
-// LineInLists is Step.Line without the empty arguments of a script, which only keep a place. The whole plan still has them.
+// LineInLists is like Line, but leaves out the empty arguments of a script, which only keep a position. Plan.Whole still shows them.
 func (s Step) LineInLists() string {
-	if s.IsScript() {
-		s.Argv = slices.Concat(s.Argv[:4], slices.DeleteFunc(slices.Clone(s.Argv[4:]), func(arg string) bool { return arg == "" }))
+	if !s.IsScript() {
+		return s.Line()
 	}
+
+	const firstArg = 4 // The arguments follow `sh -c TEXT NAME`.
+	argv := slices.Clone(s.Argv[:firstArg])
+	for _, arg := range s.Argv[firstArg:] {
+		if arg != "" {
+			argv = append(argv, arg)
+		}
+	}
+	s.Argv = argv
 	return s.Line()
 }
 
@@ -219,9 +236,8 @@ type Load struct {
 	Archive string         `json:"archive"`          // the ID of the run that made the archive
 	Cluster string         `json:"cluster"`          // the cluster that exported the archive
 	Copies  []backups.Copy `json:"copies,omitempty"` // the copies to try, in this order
-	// Node is the node that still has the archive itself, which is read if no
-	// copy can be; "" if none has it. Send is the argv that prints it there, with
-	// one more argument as in Save.
+	// Node is the node that still has the archive itself, or "" if no node has it. That archive is read if no copy can be read.
+	// Send is the argv that prints the archive there, with one more argument as in Save.
 	Node   string   `json:"node,omitempty"`
 	Send   []string `json:"send,omitempty"`
 	Size   int64    `json:"size"` // bytes
@@ -233,9 +249,9 @@ type Load struct {
 // reworded.
 type StepID struct{ Key, Label string }
 
-// For returns the ID of a step about one part. words is appended to the label.
-func (id StepID) For(part, words string) StepID {
-	return StepID{id.Key + ":" + part, id.Label + words}
+// For returns the ID of a step about one part of the work. part is appended to the key after a colon, and labelSuffix to the label.
+func (id StepID) For(part, labelSuffix string) StepID {
+	return StepID{id.Key + ":" + part, id.Label + labelSuffix}
 }
 
 // Step returns a step with this ID.
@@ -268,15 +284,19 @@ func (s Step) WithLimit(limit time.Duration) Step {
 	return s
 }
 
-var probeWritten = StepID{"written", "measure the archive"}
+var stepArchiveSize = StepID{"written", "measure the archive"}
 
 // SizeProbe returns a read that prints the size, in bytes, of the archive that the step is writing. It returns false for a
-// step that writes none. The read ends with another status than 0 until kato has created the file.
+// step that writes no archive. The read ends with a nonzero status until kato has created the file.
 func (s Step) SizeProbe() (Step, bool) {
 	if s.ResultKey() != StepExport.Key || len(s.Argv) == 0 {
 		return Step{}, false
 	}
-	return probeWritten.Probe(s.Node, []string{"stat", "-c", "%s", "--", s.Argv[len(s.Argv)-1]}).WithLimit(10 * time.Second), true
+
+	const limit = 10 * time.Second
+	archivePath := s.Argv[len(s.Argv)-1]
+	probe := stepArchiveSize.Probe(s.Node, []string{"stat", "-c", "%s", "--", archivePath})
+	return probe.WithLimit(limit), true
 }
 
 // The steps of an export that the methods of Step have to recognize.
@@ -287,13 +307,15 @@ var (
 )
 
 // UniqueSteps keeps only the first of the steps that have the same key and node.
-func UniqueSteps(steps []Step) (out []Step) {
-	seen := map[[2]string]bool{}
+func UniqueSteps(steps []Step) (unique []Step) {
+	type keyAndNode struct{ key, node string }
+	seen := map[keyAndNode]bool{}
 	for _, s := range steps {
-		if id := [2]string{s.Key, s.Node}; !seen[id] {
+		id := keyAndNode{s.Key, s.Node}
+		if !seen[id] {
 			seen[id] = true
-			out = append(out, s)
+			unique = append(unique, s)
 		}
 	}
-	return out
+	return unique
 }

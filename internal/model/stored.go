@@ -12,11 +12,13 @@ import (
 // This file reads what earlier versions stored. An advice was then a plain text with its commands in back-ticks, and its
 // offers were a separate field.
 
-// UnmarshalJSON also reads a text of an earlier version.
+// UnmarshalJSON reads an advice. It also reads the plain text that earlier versions stored, with its commands in back-ticks.
 func (a *Advice) UnmarshalJSON(b []byte) error {
 	var text string
 	if json.Unmarshal(b, &text) == nil {
 		*a = Advice{Text: text, Generic: strings.HasPrefix(text, readOutput)}
+
+		// Every second piece stands between two back-ticks.
 		pieces := strings.Split(text, "`")
 		for i := 1; i < len(pieces)-1; i += 2 {
 			a.Commands = append(a.Commands, pieces[i])
@@ -24,14 +26,14 @@ func (a *Advice) UnmarshalJSON(b []byte) error {
 		return nil
 	}
 
-	type plain Advice
+	type plain Advice // This type has no UnmarshalJSON, which avoids an endless recursion.
 	if err := json.Unmarshal(b, (*plain)(a)); err != nil {
 		return fmt.Errorf("reading an advice: %w", err)
 	}
 	return nil
 }
 
-// UnmarshalJSON also reads a finding of an earlier version.
+// UnmarshalJSON reads a finding. Earlier versions stored Reword beside the finding's fix, so it is moved into the fix.
 func (f *Finding) UnmarshalJSON(b []byte) error {
 	type plain Finding
 	old := struct {
@@ -45,7 +47,7 @@ func (f *Finding) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// UnmarshalJSON also reads a plan of an earlier version.
+// UnmarshalJSON reads a plan. Earlier versions stored the offers beside Next, so they are moved into Next.
 func (p *Plan) UnmarshalJSON(b []byte) error {
 	type plain Plan
 	old := struct {
@@ -55,11 +57,11 @@ func (p *Plan) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, &old); err != nil {
 		return fmt.Errorf("reading a plan: %w", err)
 	}
-	p.Next.offered(old.Offers)
+	p.Next.adoptOldOffers(old.Offers)
 	return nil
 }
 
-// UnmarshalJSON also reads a verdict of an earlier version.
+// UnmarshalJSON reads a verdict. Earlier versions stored the offers beside Next, so they are moved into Next.
 func (v *Verdict) UnmarshalJSON(b []byte) error {
 	type plain Verdict
 	old := struct {
@@ -69,32 +71,38 @@ func (v *Verdict) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, &old); err != nil {
 		return fmt.Errorf("reading a verdict: %w", err)
 	}
-	v.Next.offered(old.Offers)
+	v.Next.adoptOldOffers(old.Offers)
 	return nil
 }
 
-// offered takes over the offers that were stored beside an advice.
-func (a *Advice) offered(commands []string) {
+// adoptOldOffers sets the offers that an earlier version stored beside an advice, if there are any.
+func (a *Advice) adoptOldOffers(commands []string) {
 	if len(commands) > 0 {
 		a.Offers = commands[:min(len(commands), MaxOffers)]
 	}
 }
 
-// UnmarshalJSON also reads what earlier versions stored: a flat object of
-// strings, with down and roles, and waiting, urgent and severity-NAME.
+// UnmarshalJSON reads the data of a verdict. It also reads the flat object of strings that earlier versions stored.
 func (d *Data) UnmarshalJSON(b []byte) error {
 	type plain Data
-	var flat map[string]any
 	if err := json.Unmarshal(b, (*plain)(d)); err != nil {
 		return fmt.Errorf("reading a verdict's data: %w", err)
 	}
+
+	var flat map[string]any
 	if err := json.Unmarshal(b, &flat); err != nil {
 		return fmt.Errorf("reading a verdict's data: %w", err)
 	}
+	d.adoptOldCounts(flat)
+	return nil
+}
 
+// adoptOldCounts sets Roles and Patches from the flat object that earlier versions stored, if flat is such an object. All its values
+// are strings. Its keys are down and roles for the roles, and waiting, urgent and severity-NAME for the patches.
+func (d *Data) adoptOldCounts(flat map[string]any) {
 	number := func(key string) (int, bool) {
-		s, _ := flat[key].(string)
-		n, err := strconv.Atoi(s)
+		text, _ := flat[key].(string)
+		n, err := strconv.Atoi(text)
 		return n, err == nil
 	}
 
@@ -105,7 +113,7 @@ func (d *Data) UnmarshalJSON(b []byte) error {
 
 	waiting, ok := number("waiting")
 	if !ok {
-		return nil
+		return
 	}
 
 	d.Patches = &PatchCount{Waiting: waiting, Severities: map[string]int{}}
@@ -115,11 +123,9 @@ func (d *Data) UnmarshalJSON(b []byte) error {
 			d.Patches.Severities[severity], _ = number(key)
 		}
 	}
-
-	return nil
 }
 
-// CauseCode returns the code of a result's trouble. A step that a release before 1.3.0 has ended has only its sentence.
+// CauseCode returns the code of a result's Trouble. Releases before 1.3.0 stored no code, so a cancel is also recognized by its text.
 func (r Result) CauseCode() cause.Code {
 	if r.Cause == "" && strings.HasPrefix(r.Trouble, "cancelled") {
 		return cause.Cancelled

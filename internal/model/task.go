@@ -19,13 +19,15 @@ const HookPrefix = "hook-"
 // IsHookKey reports whether a step or result with this key belongs to a hook.
 func IsHookKey(key string) bool { return strings.HasPrefix(key, HookPrefix) }
 
-// OfHook reports whether a step is a hook's, and not the command's own.
+// OfHook reports whether a step belongs to a hook, and not to the command itself.
 func (s Step) OfHook() bool { return IsHookKey(s.Key) }
 
-// FollowsHooks reports whether a step is the plan's first after the hooks before the
-// operation.
+// FollowsHooks reports whether the step with this index belongs to the operation itself, and directly follows a step of a hook.
 func (p Plan) FollowsHooks(step int) bool {
-	return step > 0 && IsHookKey(p.Steps[step-1].Key) && !IsHookKey(p.Steps[step].Key)
+	if step <= 0 {
+		return false
+	}
+	return p.Steps[step-1].OfHook() && !p.Steps[step].OfHook()
 }
 
 // Task is one command of a procedure or a hook, on one node or several. {PARAM}
@@ -56,7 +58,7 @@ type Task struct {
 	Produces string
 	// Reboots applies only to a step, whose command reboots its node. If false, it is left out of the Definition.
 	Reboots bool `json:",omitempty"`
-	// For limits a task of a cluster's Roll to the turns of some nodes. It has names and role:NAME.
+	// For limits a task of a cluster's Roll to the turns of some nodes. It contains names of nodes and role:NAME.
 	For []string `json:",omitempty"`
 }
 
@@ -68,33 +70,33 @@ type Expect struct {
 	// Private is true if not everyone may see the output.
 	Private bool `json:"private,omitempty"`
 	// Else says what is wrong if the expectation isn't met, and Fix says what to do then. In Else, {HERE} stands for the node,
-	// and {key} for what the command has printed as key=value. Without Else, alsbot reports the status or the pattern.
+	// and {key} for what the command printed as key=value. Without Else, alsbot reports the status or the pattern.
 	Else string `json:"else,omitempty"`
 	Fix  string `json:"fix,omitempty"`
-	// Also has further expectations. alsbot reports only the first that isn't met.
+	// Also contains further expectations. alsbot reports only the first one that isn't met.
 	Also []Expect `json:"also,omitempty"`
-	// Then is the command that people should type after the verification has succeeded.
+	// Then is the command that people should type after a successful verification.
 	Then string `json:"then,omitempty"`
 	// Counts makes the failure of a tolerated step a failure of the run. The steps after it still run.
 	Counts bool `json:"counts,omitempty"`
 }
 
-// Placeholders are the words that {NAME} stands for in a task.
+// Placeholders maps each placeholder of a task, such as {NAME}, to the words that it stands for.
 type Placeholders map[string][]string
 
-// Expand returns a word with its placeholders filled in. One that is nothing but a placeholder becomes all of its words.
-func (w Placeholders) Expand(word string) []string {
-	if all, whole := w[word]; whole {
-		return all
+// Expand fills in the placeholders of a word. A word that is exactly one placeholder becomes all the words of that placeholder.
+func (p Placeholders) Expand(word string) []string {
+	if words, isPlaceholder := p[word]; isPlaceholder {
+		return words
 	}
-	return []string{w.Fill(word)}
+	return []string{p.Fill(word)}
 }
 
 // Fill returns a text with its placeholders filled in. Several words are joined by blanks.
-func (w Placeholders) Fill(text string) string {
+func (p Placeholders) Fill(text string) string {
 	var pairs []string
-	for name, all := range w {
-		pairs = append(pairs, name, strings.Join(all, " "))
+	for placeholder, words := range p {
+		pairs = append(pairs, placeholder, strings.Join(words, " "))
 	}
 	return strings.NewReplacer(pairs...).Replace(text)
 }

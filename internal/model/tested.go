@@ -16,7 +16,7 @@ const (
 	FlagTestedFor = "tested-for"
 )
 
-// FlagWithUntestable adds the packages that the other cluster lacks, once they have been offered for as long as a test takes.
+// FlagWithUntestable adds the packages that the other cluster lacks, once their updates have been on offer for as long as a test takes.
 const FlagWithUntestable = "with-untestable"
 
 // TestedFlags are the flags of the operations that install software.
@@ -26,18 +26,19 @@ var TestedFlags = []Flag{
 		Help: "install only what has worked there for this long by the start, such as 2d or 2 days"},
 }
 
-// MaxWitnesses is for how many nodes of a cluster alsbot records since when each version has been running.
+// MaxWitnesses limits the nodes of a cluster for which alsbot records since when each version has been running.
 const MaxWitnesses = 50
 
-// Witness is what a reading has seen of the software on one node.
+// Witness is what a reading found of the software on one node.
 type Witness struct {
 	Node    string // Node is the name that steps use.
 	Release string
-	// Runs has all that is installed. The value is false for what waits for a restart or a reboot. Runs is nil if the node wasn't read.
+	// Runs contains all software that is installed. The value is false for software that waits for a restart or a reboot.
+	// Runs is nil if the node wasn't read.
 	Runs map[Software]bool
 }
 
-// Tested is what another cluster has run for long enough.
+// Tested says which versions have run for long enough on the test cluster, which is the cluster that --tested-on names.
 type Tested struct {
 	On  string        `json:"on"`
 	For time.Duration `json:"for,omitempty"`
@@ -45,39 +46,41 @@ type Tested struct {
 	WithUntestable bool `json:"with_untestable,omitempty"`
 	// Since is when the last of the planned versions began to run there.
 	Since time.Time `json:"since,omitzero"`
-	// Unsure has the planned source packages that may not run there yet. They count from their installation.
+	// Unsure contains the planned source packages that may not run there yet. Their test time counts from their installation.
 	Unsure []string `json:"unsure,omitempty"`
 
-	// Known is true if some node of that cluster was read for the request. Otherwise nothing counts as tested.
+	// Known is true if some node of the test cluster was read for the request. Otherwise nothing counts as tested.
 	Known bool `json:"known"`
-	// Hidden is true if some readers of the run may not see that cluster, so that no text may describe its state.
+	// Hidden is true if some readers of the run may not see the test cluster, so that no text may describe its state.
 	Hidden bool `json:"hidden,omitempty"`
-	// Services names, for each reason that has one, a service that keeps a wanted version untested.
+	// Services names, by reason, a service that keeps a requested version untested. Not every reason has such a service.
 	Services map[Omission]string `json:"services,omitempty"`
-	// Roles has the roles that each of that cluster's ALS patches restarts, where kato names them.
+	// Roles contains the roles that each ALS patch of the test cluster restarts, where kato names them.
 	Roles map[string][]string `json:"roles,omitempty"`
 
-	// Suspended is true if a wanted version is suspended. Troubles has what is wrong on that cluster, to compare with a later reading.
+	// Suspended is true if the Trial of a requested version is suspended. Troubles contains what is wrong on the test cluster, to
+	// compare with a later reading.
 	Suspended bool     `json:"-"`
 	Troubles  []string `json:"-"`
-	// Partial is true if the cluster may have nodes whose software was never read, and Silent if a node couldn't be read now.
+	// Partial is true if the test cluster may have nodes whose software was never read, and Silent if a node couldn't be read now.
 	Partial bool `json:"-"`
 	Silent  bool `json:"-"`
-	// Releases has the cluster's software by the release of its nodes. For patches, the only key is kato's version.
-	// It is nil if the plan keeps what an earlier plan has judged.
+	// Releases contains the test cluster's software by the release of its nodes. For patches, the only key is kato's version.
+	// It is nil if the plan keeps the decisions of an earlier plan.
 	Releases map[string]Trials `json:"-"`
-	// Offered says for how long the run's own cluster has been offered each version, as Software writes it. Ahead is the time until the run.
+	// Offered says for how long each version has been on offer to the run's own cluster, by Software.String.
+	// Ahead is the time until the run starts.
 	Offered map[string]time.Duration `json:"-"`
 	Ahead   time.Duration            `json:"-"`
 }
 
 // Trials is the software of a cluster's nodes that have the same release.
 type Trials struct {
-	Best map[Software]Trial // Best has each version's trial on the node where it stands best.
-	Has  map[string]bool    // Has has the names of all that is installed, in any version.
+	Best map[Software]Trial // each version's best trial on any of the nodes
+	Has  map[string]bool    // the names of all that is installed, in any version
 }
 
-// Trial says how a version stands on one node.
+// Trial is the state of a version's test on one node.
 type Trial struct {
 	Node  string
 	Since time.Time
@@ -99,14 +102,14 @@ const (
 	Harmful       Omission = "harmful" // The version is suspect there, so no command is offered for it.
 	Broken        Omission = "broken"
 	NotRunning    Omission = "not-running"
-	Interrupted   Omission = "interrupted" // The version would have passed by now, but a service's fault has set its time back.
+	Interrupted   Omission = "interrupted" // The version would have passed by now, but a service's fault set its time back.
 	TooNew        Omission = "too-new"
 	NewlyOffered  Omission = "newly-offered" // The package needs no test, but its version is too new.
 	NeedsUntested Omission = "needs-untested"
-	Untested      Omission = "untested" // Release 1.3.0 has stored no closer reason.
+	Untested      Omission = "untested" // Release 1.3.0 stored no more specific reason.
 )
 
-// These reasons come up after the request.
+// These reasons arise after the request was made.
 const (
 	Gone         Omission = "gone"
 	NotMissing   Omission = "not-missing"
@@ -119,51 +122,58 @@ const (
 var OmissionsOfTests = []Omission{Lacking, NotThere, Unread, Harmful, Broken, NotRunning, Interrupted, TooNew, NewlyOffered,
 	NeedsUntested, Untested}
 
-// IsBetter reports whether a version stands better in one trial than in another.
+// IsBetter reports whether a version is closer to passing its test in t than in other. A passed trial is the best, and a suspended
+// trial comes next. After that the reasons decide, in the order of OmissionsOfTests. With the same reason, the older trial is better.
 func (t Trial) IsBetter(other Trial) bool {
+	hasPassed, otherHasPassed := t.Why == "", other.Why == ""
 	switch {
-	case t.Why != "" && other.Why != "" && t.Suspended != other.Suspended:
+	case hasPassed != otherHasPassed:
+		return hasPassed
+	case !hasPassed && t.Suspended != other.Suspended:
 		return t.Suspended
 	case t.Why == other.Why:
 		return t.Since.Before(other.Since)
-	case t.Why == "" || other.Why == "":
-		return t.Why == ""
 	}
 	return slices.Index(OmissionsOfTests, t.Why) > slices.Index(OmissionsOfTests, other.Why)
 }
 
-// Trial returns how a version stands on a release.
-func (t *Tested) Trial(release string, one Software) Trial {
+// Trial returns the best trial of a version on the test cluster's nodes with a release. If none of those nodes has the version, the
+// result contains only the reason.
+func (t *Tested) Trial(release string, software Software) Trial {
 	trials := t.Releases[release]
-	trial, isThere := trials.Best[one]
-	switch {
-	case isThere:
+	if trial, ok := trials.Best[software]; ok {
 		return trial
-	case t.Silent:
+	}
+	if t.Silent { // The node that couldn't be read may have the version.
 		return Trial{Why: Unread}
-	case !t.Partial && !trials.Has[one.Name] && one.Version != "":
-		return Trial{Why: Lacking}
 	}
 
+	isPackage := software.Version != "" // A patch has no version.
+	isSurelyAbsent := !t.Partial && !trials.Has[software.Name]
+	if isPackage && isSurelyAbsent {
+		return Trial{Why: Lacking}
+	}
 	return Trial{Why: NotThere}
 }
 
 // kernelVersion matches the name of a kernel's package up to the end of the version in it.
 var kernelVersion = regexp.MustCompile(`^((?:linux|proxmox|pve)-(?:.*?-)?)\d+\.\d[^-]*(?:-\d[^-]*)?`)
 
-// Has reports whether a node of any release is known to have a package. Each kernel has a new name, so its earlier names count too.
+// Has reports whether any node of the test cluster is known to have a package. Each kernel version has a new package name, so for a
+// kernel's package any other version of the same flavor counts too.
 func (t *Tested) Has(name string) bool {
-	flavour := kernelVersion.ReplaceAllString(name, "$1")
+	flavor := kernelVersion.ReplaceAllString(name, "$1")
+	isKernel := flavor != name
 	for _, trials := range t.Releases {
 		if trials.Has[name] {
 			return true
 		}
-		if flavour == name {
+		if !isKernel {
 			continue
 		}
 
 		for other, isInstalled := range trials.Has {
-			if isInstalled && kernelVersion.ReplaceAllString(other, "$1") == flavour {
+			if isInstalled && kernelVersion.ReplaceAllString(other, "$1") == flavor {
 				return true
 			}
 		}
@@ -172,20 +182,28 @@ func (t *Tested) Has(name string) bool {
 	return false
 }
 
-// IsWaived reports whether a package needs no test, because the request says so and the other cluster surely lacks it.
+// IsWaived reports whether a package needs no test, because the request has --with-untestable and the test cluster surely lacks the
+// package.
 func (t *Tested) IsWaived(name string) bool {
-	return t.WithUntestable && t.Known && !t.Silent && !t.Partial && !t.Has(name)
+	wasFullyRead := t.Known && !t.Silent && !t.Partial
+	return t.WithUntestable && wasFullyRead && !t.Has(name)
 }
 
-// HasBeenOffered reports whether a version that is offered now will have been so for the time of a test when the run starts.
-func (t *Tested) HasBeenOffered(one Software) bool { return t.Offered[one.String()]+t.Ahead >= t.For }
+// HasBeenOffered reports whether, when the run starts, a version will have been on offer for as long as a test takes.
+func (t *Tested) HasBeenOffered(software Software) bool {
+	offeredAtStart := t.Offered[software.String()] + t.Ahead
+	return offeredAtStart >= t.For
+}
 
-// Explain returns why a version hasn't passed, or "" if it has. It remembers the service that is to blame, for the run's texts.
-func (t *Tested) Explain(release string, one Software) Omission {
-	trial := t.Trial(release, one)
+// Explain returns why a version hasn't passed its test, or "" if it passed. It also records in t, for the run's texts, whether the
+// trial is suspended and which service is to blame.
+func (t *Tested) Explain(release string, software Software) Omission {
+	trial := t.Trial(release, software)
 	t.Suspended = t.Suspended || trial.Suspended
-	if !t.Hidden && trial.Service != "" && t.Services[trial.Why] != trial.Service {
-		services := map[Omission]string{} // The run's earlier plan shares the map.
+
+	blamesNewService := trial.Service != "" && t.Services[trial.Why] != trial.Service
+	if blamesNewService && !t.Hidden {
+		services := map[Omission]string{} // The map is copied, because the run's earlier plan shares it.
 		maps.Copy(services, t.Services)
 		services[trial.Why] = trial.Service
 		t.Services = services
@@ -193,9 +211,12 @@ func (t *Tested) Explain(release string, one Software) Omission {
 	return trial.Why
 }
 
-// Blocker says what a request with suspended versions waits for.
+// Blocker says, as a clause, what is wrong on the test cluster while a request waits for suspended versions.
 func (t *Tested) Blocker() string {
-	switch service := printed.Printable(t.Services[Broken], 60); {
+	const maxServiceBytes = 60
+
+	service := printed.Printable(t.Services[Broken], maxServiceBytes)
+	switch {
 	case t.Hidden:
 		return "alsbot can't confirm the tests on @" + t.On
 	case service != "":
@@ -204,7 +225,7 @@ func (t *Tested) Blocker() string {
 	return "@" + t.On + " isn't healthy"
 }
 
-// Nothing says that no update or patch of a request has passed.
+// Nothing returns the reason why a plan has nothing to do, if no update or patch of the request passed its test.
 func (t *Tested) Nothing() string {
 	switch {
 	case !t.Known:
@@ -215,13 +236,13 @@ func (t *Tested) Nothing() string {
 	return "none has passed its test on @" + t.On
 }
 
-// NoLonger refuses a planned run whose versions or patches no longer count as tested.
+// NoLonger returns the refusal of a planned run whose versions or patches with these names no longer count as tested.
 func (t *Tested) NoLonger(names []string) error {
 	return Refuse(Advise("Find out why, then request it again."), "%s %s no longer tested on @%s", prose.UpToThree(names),
 		prose.IsOrAre(len(names)), t.On)
 }
 
-// ScheduleOr returns the command that runs the schedule which patches a cluster now. Without such a schedule, it returns install.
+// ScheduleOr returns the command that starts the cluster's patch schedule at once. Without such a schedule, it returns install.
 func (c Cluster) ScheduleOr(install Typed) Typed {
 	if c.PatchedBy == "" {
 		return install
@@ -229,7 +250,7 @@ func (c Cluster) ScheduleOr(install Typed) Typed {
 	return c.Command("schedule", "run", c.PatchedBy)
 }
 
-// Time words how long a test takes.
+// Time describes how long a test takes, in days if that is a whole number of days.
 func (t *Tested) Time() string {
 	const day = 24 * time.Hour
 	if t.For >= day && t.For%day == 0 {
@@ -238,12 +259,12 @@ func (t *Tested) Time() string {
 	return prose.Duration(t.For)
 }
 
-// Stage is the place of a cluster on the way that packages take from staging to production.
+// Stage is the place of a cluster on the route that packages take from staging to production.
 type Stage struct {
 	// IsStaging is true if a schedule of another cluster names this one in --tested-on.
 	IsStaging bool
-	// Test has what runs now on the cluster that this one's schedule names in --tested-on. It is nil without such a schedule.
+	// Test says what runs now on the cluster that this cluster's schedule names in --tested-on. It is nil without such a schedule.
 	Test *Tested
-	// Limits has the flags with which that schedule spares hosts or reboots.
+	// Limits contains the flags with which that schedule excludes hosts or reboots.
 	Limits map[string][]string
 }

@@ -33,7 +33,7 @@ func (op Operation) WithListing(topic Topic, rank int, text string) Operation {
 // Purpose is what an operation does with backups.
 type Purpose string
 
-// The purposes. A rehearsal restores a backup on ALS, where it wipes a scratch cluster. On plain hosts, it has none of these.
+// The purposes. A rehearsal on ALS has RestoresBackup, because it wipes a scratch cluster. A rehearsal on plain hosts has no purpose.
 const (
 	TakesBackup    Purpose = "take"
 	KeepsBackups   Purpose = "keep" // The operation lists, checks, copies or removes backups.
@@ -43,8 +43,8 @@ const (
 // OnlyHandlesBackups reports whether the purpose is to take or to keep backups.
 func (p Purpose) OnlyHandlesBackups() bool { return p == TakesBackup || p == KeepsBackups }
 
-// NoStep is the LeavesPartialChange of an operation that only handles backups.
+// NoStep returns false for every step. It is the Operation.LeavesPartialChange of an operation that only handles backups.
 func NoStep(Step) bool { return false }
 
-// ChangesPatches is the Changes of patch operations, and of upgrades: a new version includes some patches and lacks others.
+// ChangesPatches is the Operation.Changes of patch operations, and of upgrades: a new version includes some patches and lacks others.
 var ChangesPatches = []Subject{SubjectPatches}
