@@ -62,7 +62,7 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 	}
 
 	began := time.Now().UTC().Round(0)
-	day, ourCommands, err := rp.recorded(ctx, r, clusters)
+	day, ourCommands, err := rp.readRecords(ctx, r, clusters)
 	if err != nil {
 		return err
 	}

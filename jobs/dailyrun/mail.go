@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"alsbot/internal/health/daily"
 	"alsbot/internal/health/problem"
@@ -16,7 +17,7 @@ import (
 	"alsbot/store"
 )
 
-// This file has what the report says only by mail.
+// This file contains what the report says only by mail.
 
 const (
 	maxInSubject = 100
@@ -24,44 +25,33 @@ const (
 	maxInstalled = 400
 )
 
-// subjectOf returns the subject of a report's mail. It names a problem that is new, or else the worst one, so that a new problem doesn't
-// hide behind a lasting one. A report without problems has its title.
+// subjectOf returns the subject of a report's mail. It names a problem that is new, or else the worst problem, so that a new problem
+// doesn't hide behind a lasting one. For a report without problems, the subject is the report's title.
 func subjectOf(title string, day daily.Report) string {
 	lists := []problem.List{day.OwnList.Needy()}
 	for _, c := range day.Clusters {
 		lists = append(lists, c.Health(day.To).List.Needy().WithoutConsequences())
 	}
 
-	isNew := func(p problem.Problem) bool { return p.Since.IsZero() || p.Since.After(day.From) }
-	var named *problem.Line
-	count := 0
-	where := ""
-	namesNew := false
-
-	for _, l := range lists {
-		count += problem.Count(l.All)
-		fresh := l.Where(isNew).Lines()
-		for _, line := range slices.Concat(fresh, l.Lines()) {
-			if isFresh := isNew(line.Problem); named == nil || isFresh && !namesNew || isFresh == namesNew && line.Rank < named.Rank {
-				named = &line
-				where = l.Facts.Cluster
-				namesNew = isFresh
-			}
-		}
-	}
-
-	if named == nil {
+	top, found := pickHeadline(lists, day.From)
+	if !found {
 		return title
 	}
 
-	text := printed.Printable(named.Briefly(), maxInSubject)
-	if len(day.Clusters) > 1 && where != "" || named.Kind == problem.Unreachable {
-		text = "@" + where + ": " + text
+	text := printed.Printable(top.line.Briefly(), maxInSubject)
+	isOneOfSeveralClusters := len(day.Clusters) > 1 && top.cluster != ""
+	if isOneOfSeveralClusters || top.line.Kind == problem.Unreachable {
+		text = "@" + top.cluster + ": " + text
 	}
-	if namesNew {
+	if top.isNew {
 		text += " (new)"
 	}
-	if more := count - problem.Count(named.All); more > 0 {
+
+	total := 0
+	for _, list := range lists {
+		total += problem.Count(list.All)
+	}
+	if more := total - problem.Count(top.line.All); more > 0 {
 		text += fmt.Sprintf(", and %d more", more)
 	}
 
@@ -69,22 +59,56 @@ func subjectOf(title string, day daily.Report) string {
 	return date + ": " + text
 }
 
-// workOf returns a line for what each run of the day has installed, and one for the hosts that it has rebooted.
+// headline is a line of a list of problems that may become the subject of a mail.
+type headline struct {
+	line    problem.Line
+	cluster string // cluster is "" for a problem of alsbot itself.
+	isNew   bool
+}
+
+// pickHeadline returns the worst line about problems that began after since or, if there is none, the worst of all lines.
+func pickHeadline(lists []problem.List, since time.Time) (top headline, found bool) {
+	isNew := func(p problem.Problem) bool { return p.Since.IsZero() || p.Since.After(since) }
+	for _, list := range lists {
+		// A line may join old and new problems, so the new problems also get lines of their own.
+		newLines := list.Where(isNew).Lines()
+		for _, line := range slices.Concat(newLines, list.Lines()) {
+			candidate := headline{line: line, cluster: list.Facts.Cluster, isNew: isNew(line.Problem)}
+			if !found || candidate.outranks(top) {
+				top, found = candidate, true
+			}
+		}
+	}
+
+	return top, found
+}
+
+// outranks reports whether a headline is more important than another: a new problem comes first, and then the worse problem.
+func (h headline) outranks(other headline) bool {
+	if h.isNew != other.isNew {
+		return h.isNew
+	}
+	return h.line.Rank < other.line.Rank
+}
+
+// workOf returns a line for what each run of the day installed, and a line for the hosts that the run rebooted.
 func workOf(tx store.Tx, day daily.Report) (lines []string, err error) {
-	for _, told := range day.Runs {
-		if told.Effect != model.Restart && told.Effect != model.Change || told.After != "" {
+	for _, entry := range day.Runs {
+		isChange := entry.Effect == model.Restart || entry.Effect == model.Change
+		isFollowUp := entry.After != ""
+		if !isChange || isFollowUp {
 			continue
 		}
 
-		r, _, err := runs.Get(tx, told.ID)
+		r, _, err := runs.Get(tx, entry.ID)
 		if err != nil {
 			return nil, err
 		}
 
-		var names, rebooted []string
+		var installed, rebooted []string
 		proof, _ := report.Proved(r)
-		for _, one := range proof.Software() {
-			names = append(names, one.Name)
+		for _, software := range proof.Software() {
+			installed = append(installed, software.Name)
 		}
 
 		for _, s := range r.Steps {
@@ -93,14 +117,15 @@ func workOf(tx store.Tx, day daily.Report) (lines []string, err error) {
 			}
 		}
 
-		say := func(what string, all []string) {
-			if len(all) > 0 {
-				lines = append(lines, what+" on @"+told.Cluster+": "+printed.Printable(prose.JoinAll(prose.Unique(all)), maxInstalled))
+		addLine := func(verb string, names []string) {
+			if len(names) > 0 {
+				list := printed.Printable(prose.JoinAll(prose.Unique(names)), maxInstalled)
+				lines = append(lines, verb+" on @"+entry.Cluster+": "+list)
 			}
 		}
 
-		say("Installed", names)
-		say("Rebooted", rebooted)
+		addLine("Installed", installed)
+		addLine("Rebooted", rebooted)
 	}
 
 	return lines, nil

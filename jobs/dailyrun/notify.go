@@ -2,7 +2,6 @@ package dailyrun
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
@@ -24,58 +23,83 @@ const maxNotifiedBytes = 128 << 10
 // notifications are the reports for the targets. Each has its target's name in To.
 type notifications []runs.Notification
 
-// notificationsOf returns a scheduled report as each target gets it that lists the event daily. A report that a person has
-// requested goes to no target, unless they have typed `schedule run`.
-func (rp *Reporter) notificationsOf(ctx context.Context, r runs.Run, seen access.Clusters, day daily.Report) (notifications, error) {
-	if r.By.Source != runs.FromSchedule && r.ForSchedule == "" || r.Request.Dry {
+// notificationsOf returns a scheduled report for each target that lists the event daily, limited to the target's clusters. A report
+// that a person requested goes to no target, unless they typed `schedule run`.
+func (rp *Reporter) notificationsOf(ctx context.Context, r runs.Run, clusters access.Clusters, day daily.Report) (notifications, error) {
+	isScheduled := r.By.Source == runs.FromSchedule || r.ForSchedule != ""
+	if !isScheduled || r.Request.Dry {
 		return nil, nil
 	}
 
-	var all notifications
+	var reports notifications
 	for _, target := range rp.Config.Notify {
-		own := slices.DeleteFunc(slices.Clone(seen), func(c config.Cluster) bool {
-			return !slices.Contains(rp.Config.Notified(config.OnDaily, c.Name), target.Name)
-		})
-		if len(own) == 0 {
+		var subscribed access.Clusters
+		for _, c := range clusters {
+			if slices.Contains(rp.Config.Notified(config.OnDaily, c.Name), target.Name) {
+				subscribed = append(subscribed, c)
+			}
+		}
+		if len(subscribed) == 0 {
 			continue
 		}
 
-		part, err := rp.limitedTo(ctx, r, own, day)
+		part, err := rp.limitedTo(ctx, r, subscribed, day)
 		if err != nil {
 			return nil, err
 		}
 
-		message := part.Verdict().Lines
-		n := runs.Notification{To: target.Name, Run: r.ID, Cluster: r.Request.Cluster, Text: message[0].Text}
-		var work []string
-		if alert.IsMail(rp.Config, target.Name) {
-			n.Text = subjectOf(n.Text, part)
+		notification, err := rp.notificationFor(ctx, r, target.Name, part)
+		if err != nil {
+			return nil, err
 		}
-
-		if !rp.Config.HasSlack() { // No message of a run has said what it did.
-			if err := rp.Store.View(ctx, func(tx store.Tx) (err error) {
-				work, err = workOf(tx, part)
-				return err
-			}); err != nil {
-				return nil, err
-			}
-		}
-
-		n.Report = rp.bodyOf(message, work, part.Text())
-		all = append(all, n)
+		reports = append(reports, notification)
 	}
 
-	return all, nil
+	return reports, nil
+}
+
+// notificationFor returns the report of the run r in the form in which one target gets it.
+func (rp *Reporter) notificationFor(ctx context.Context, r runs.Run, target string, day daily.Report) (runs.Notification, error) {
+	message := day.Verdict().Lines
+	notification := runs.Notification{To: target, Run: r.ID, Cluster: r.Request.Cluster, Text: message[0].Text}
+	if alert.IsMail(rp.Config, target) {
+		notification.Text = subjectOf(notification.Text, day)
+	}
+
+	var work []string
+	if !rp.Config.HasSlack() { // Without Slack, no message of a run said what the run did.
+		err := rp.Store.View(ctx, func(tx store.Tx) (err error) {
+			work, err = workOf(tx, day)
+			return err
+		})
+		if err != nil {
+			return runs.Notification{}, err
+		}
+	}
+
+	notification.Report = rp.bodyOf(message, work, day.Text())
+	return notification, nil
 }
 
 // limitedTo returns the report that a person would get who may see only some of its clusters. It reads no cluster again.
-func (rp *Reporter) limitedTo(ctx context.Context, r runs.Run, own access.Clusters, day daily.Report) (daily.Report, error) {
-	if len(own) == len(day.Clusters) {
+func (rp *Reporter) limitedTo(ctx context.Context, r runs.Run, clusters access.Clusters, day daily.Report) (daily.Report, error) {
+	if len(clusters) == len(day.Clusters) {
 		return day, nil
 	}
-	part, _, err := rp.recorded(ctx, r, own)
-	part.Clusters = slices.DeleteFunc(slices.Clone(day.Clusters), func(c daily.Day) bool { return !own.Has(c.Name) })
-	return part, err
+
+	part, _, err := rp.readRecords(ctx, r, clusters)
+	if err != nil {
+		return daily.Report{}, err
+	}
+
+	// The parts about single clusters come from the whole report, which contains the readings.
+	part.Clusters = nil
+	for _, c := range day.Clusters {
+		if clusters.Has(c.Name) {
+			part.Clusters = append(part.Clusters, c)
+		}
+	}
+	return part, nil
 }
 
 // bodyOf returns the report's message as plain text, with a command in the place of each button, then the work of the day, and
@@ -83,8 +107,8 @@ func (rp *Reporter) limitedTo(ctx context.Context, r runs.Run, own access.Cluste
 func (rp *Reporter) bodyOf(message []model.Line, work []string, details string) string {
 	var b strings.Builder
 	for _, paragraph := range runview.Paragraphs(message) {
-		for _, l := range paragraph {
-			b.WriteString(runview.Plain(l) + "\n")
+		for _, line := range paragraph {
+			b.WriteString(runview.Plain(line) + "\n")
 		}
 		if command := paragraph[0].Do; command != "" {
 			b.WriteString(model.Advise("Type %s.", command).Text + "\n")
@@ -96,7 +120,8 @@ func (rp *Reporter) bodyOf(message []model.Line, work []string, details string) 
 		b.WriteString(strings.Join(work, "\n") + "\n\n")
 	}
 
-	text := b.String() + strings.Join(append([]string{"Details"}, runview.SmallPrint(message)...), " · ") + "\n\n" + details
+	heading := append([]string{"Details"}, runview.SmallPrint(message)...)
+	text := b.String() + strings.Join(heading, " · ") + "\n\n" + details
 	if len(text) > maxNotifiedBytes {
 		wholeLines := text[:strings.LastIndexByte(text[:maxNotifiedBytes], '\n')+1]
 		text = wholeLines + "… For the whole report, run `alsbot daily` on the alsbot host.\n"
@@ -109,9 +134,11 @@ func (rp *Reporter) bodyOf(message []model.Line, work []string, details string) 
 }
 
 // add queues the reports. The caller ends the report's run in the same transaction, so a crash neither loses nor repeats them.
-func (all notifications) add(tx store.Tx) (err error) {
-	for _, n := range all {
-		err = errors.Join(err, runs.Notify(tx, n, n.To))
+func (reports notifications) add(tx store.Tx) error {
+	for _, notification := range reports {
+		if err := runs.Notify(tx, notification, notification.To); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }

@@ -2,14 +2,12 @@ package dailyrun
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"alsbot/internal/backup/archives"
-	"alsbot/internal/config"
 	"alsbot/internal/config/timetable"
 	"alsbot/internal/health/daily"
 	"alsbot/internal/health/problem"
@@ -29,85 +27,132 @@ import (
 // clocks of nodes differ from alsbot's.
 const touchedBefore = time.Hour
 
-// recorded returns the day as far as the store knows it, and the commands that
-// alsbot has sent to each cluster.
-func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Clusters) (d daily.Report, ours map[string][]report.Ran,
-	err error) {
+// readRecords returns the report on some clusters as far as it comes from the store. ours contains the commands that alsbot sent to
+// each cluster.
+func (rp *Reporter) readRecords(ctx context.Context, r runs.Run, clusters access.Clusters) (day daily.Report,
+	ours map[string][]report.Ran, err error) {
 	from, to, late := rp.span(r)
 	covered := func(cluster string) bool {
+		if clusters.Has(cluster) {
+			return true
+		}
 		// What concerns no single cluster is covered only by a report on all clusters.
-		return seen.Has(cluster) || cluster == "" && r.Request.Cluster == "" && rp.Rights.Shows(seen, access.AllClusters)
+		return cluster == "" && r.Request.Cluster == "" && rp.Rights.Shows(clusters, access.AllClusters)
 	}
 
 	err = rp.Store.View(ctx, func(tx store.Tx) error {
-		d = daily.Report{From: from, To: to, Late: late, Own: rp.Rights.Directory.SharedAppWarning()}
+		day = daily.Report{From: from, To: to, Late: late, Own: rp.Rights.Directory.SharedAppWarning()}
 		ours = map[string][]report.Ran{}
 		if r.Slot.IsZero() { // A schedule has its own zone.
-			d.Zone = sharedZone(seen)
+			day.Zone = sharedZone(clusters)
 		}
 
-		// These times enclose the period whose records a restore of the store has lost.
-		lostFrom, lostTo, err := auditlog.Forgotten(tx, from)
-		for _, c := range seen {
-			day := daily.Day{Name: c.Name}
-			for _, channel := range rp.Config.ChannelsOf(c) {
-				if closed := rp.Rights.Directory.Closed(channel); closed != "" {
-					day.Closed = append(day.Closed, closed)
-				}
-			}
-
-			if !lostTo.IsZero() && !c.IsHosts() {
-				ours[c.Name] = []report.Ran{{From: lostFrom, To: lostTo}}
-				day.Unread = []string{"alsbot's store was restored, so alsbot can't tell which commands others ran before"}
-			}
-
-			d.Clusters = append(d.Clusters, day)
+		if err := rp.addClusters(tx, &day, clusters, ours); err != nil {
+			return err
 		}
-
-		snapshots, unread := series.ReadSnapshots(tx, rp.Config, time.Now())
-		err = errors.Join(err, unread)
-		d.Snapshot = snapshots.Words()
-		own, unread := problem.ReadOwn(tx, rp.Config, time.Now().In(to.Location()))
-		err = errors.Join(err, unread)
-		d.OwnList = own
-		for _, p := range own.Needy().All {
-			d.Own = strings.TrimPrefix(d.Own+"; "+p.Text, "; ")
+		if err := rp.addOwnState(tx, &day); err != nil {
+			return err
 		}
-
-		head, bad := auditlog.LastEntry(tx)
-		d.Audit = fmt.Sprintf("%d:%s", head.Seq, head.Hash)
-		return errors.Join(err, bad, rp.runsOf(tx, r.ID, &d, ours, covered), rp.slotsOf(ctx, tx, &d, covered),
-			rp.comingOf(tx, &d, seen, covered))
+		if err := rp.addRuns(tx, r.ID, &day, ours, covered); err != nil {
+			return err
+		}
+		if err := rp.addSlots(ctx, tx, &day, covered); err != nil {
+			return err
+		}
+		return rp.addUpcoming(tx, &day, clusters, covered)
 	})
 
-	return d, ours, err
+	return day, ours, err
 }
 
-// comingOf adds what is coming, without the schedules that are more than a day away, and the windows that open within a day.
-func (rp *Reporter) comingOf(tx store.Tx, d *daily.Report, seen access.Clusters, covered func(string) bool) error {
+// addClusters adds a part for each cluster to a report. If a restore of the store lost records during the report's day, it adds that
+// period to ours, because any command in it may have been alsbot's.
+func (rp *Reporter) addClusters(tx store.Tx, day *daily.Report, clusters access.Clusters, ours map[string][]report.Ran) error {
+	lostFrom, lostTo, err := auditlog.Forgotten(tx, day.From)
+	if err != nil {
+		return err
+	}
+
+	for _, c := range clusters {
+		part := daily.Day{Name: c.Name}
+		for _, channel := range rp.Config.ChannelsOf(c) {
+			if closed := rp.Rights.Directory.Closed(channel); closed != "" {
+				part.Closed = append(part.Closed, closed)
+			}
+		}
+
+		if !lostTo.IsZero() && !c.IsHosts() {
+			ours[c.Name] = []report.Ran{{From: lostFrom, To: lostTo}}
+			part.Unread = []string{"alsbot's store was restored, so alsbot can't tell which commands others ran before"}
+		}
+
+		day.Clusters = append(day.Clusters, part)
+	}
+
+	return nil
+}
+
+// addOwnState adds to a report what concerns alsbot itself: its snapshots, its own problems, and the head of its audit log.
+func (rp *Reporter) addOwnState(tx store.Tx, day *daily.Report) error {
+	snapshots, err := series.ReadSnapshots(tx, rp.Config, time.Now())
+	if err != nil {
+		return err
+	}
+	day.Snapshot = snapshots.Words()
+
+	day.OwnList, err = problem.ReadOwn(tx, rp.Config, time.Now().In(day.To.Location()))
+	if err != nil {
+		return err
+	}
+	for _, p := range day.OwnList.Needy().All {
+		day.Own = strings.TrimPrefix(day.Own+"; "+p.Text, "; ")
+	}
+
+	head, err := auditlog.LastEntry(tx)
+	if err != nil {
+		return err
+	}
+	day.Audit = fmt.Sprintf("%d:%s", head.Seq, head.Hash)
+	return nil
+}
+
+// addUpcoming adds the upcoming events to a report, except schedules that are more than a day away. It also adds the maintenance
+// windows that open within a day. covered reports whether the report covers a cluster.
+func (rp *Reporter) addUpcoming(tx store.Tx, day *daily.Report, clusters access.Clusters, covered func(string) bool) error {
 	events, err := rp.Queues.Coming(tx, covered)
-	d.Coming = slices.DeleteFunc(events, func(e report.Event) bool { return e.Schedule != "" && e.At.Sub(d.To) > daily.ComingWithin })
-	for _, c := range seen {
-		if wait := rp.Queues.Rules.WithWindows(c.Name).Opens(d.To); wait > 0 && wait < daily.ComingWithin {
-			opens := report.Event{At: d.To.Add(wait), What: "window of @" + c.Name, Cluster: c.Name}
-			d.Coming = report.InsertEvent(d.Coming, opens)
+	if err != nil {
+		return err
+	}
+
+	isDistantSchedule := func(e report.Event) bool { return e.Schedule != "" && e.At.Sub(day.To) > daily.ComingWithin }
+	day.Coming = slices.DeleteFunc(events, isDistantSchedule)
+
+	for _, c := range clusters {
+		if wait := rp.Queues.Rules.WithWindows(c.Name).Opens(day.To); wait > 0 && wait < daily.ComingWithin {
+			opening := report.Event{At: day.To.Add(wait), What: "window of @" + c.Name, Cluster: c.Name}
+			day.Coming = report.InsertEvent(day.Coming, opening)
 		}
 	}
-	return err
+	return nil
 }
 
-// sharedZone returns the zone that all of some clusters have; nil if they differ.
-func sharedZone(seen access.Clusters) *time.Location {
-	if len(seen) == 0 || slices.ContainsFunc(seen, func(c config.Cluster) bool { return c.Zone != seen[0].Zone }) {
+// sharedZone returns the time zone that some clusters have in common, or nil if their zones differ.
+func sharedZone(clusters access.Clusters) *time.Location {
+	if len(clusters) == 0 {
 		return nil
 	}
-	zone, _ := time.LoadLocation(seen[0].Zone) // The config has checked it.
+	for _, c := range clusters {
+		if c.Zone != clusters[0].Zone {
+			return nil
+		}
+	}
+
+	zone, _ := time.LoadLocation(clusters[0].Zone) // The config has checked the name.
 	return zone
 }
 
-// span returns the time that a report covers: up to its slot, or to now, since
-// the same time of the day before. On the days on which clocks change it has 23
-// or 25 hours.
+// span returns the period that a report covers. It ends at the run's slot or, without a slot, at the request, and begins at the same time
+// of the day before. So it has 23 or 25 hours when the clocks change. late is how long after its slot the run was requested.
 func (rp *Reporter) span(r runs.Run) (from, to time.Time, late time.Duration) {
 	zone := time.UTC
 	to = r.Asked
@@ -115,8 +160,8 @@ func (rp *Reporter) span(r runs.Run) (from, to time.Time, late time.Duration) {
 		to = r.Slot
 		late = r.Asked.Sub(r.Slot)
 		for _, s := range rp.Config.Schedules {
-			if at, err := timetable.Parse(s.Cron, s.Timezone); err == nil && s.Name == r.By.ID {
-				zone = at.Zone
+			if times, err := timetable.Parse(s.Cron, s.Timezone); err == nil && s.Name == r.By.ID {
+				zone = times.Zone
 			}
 		}
 	}
@@ -125,57 +170,77 @@ func (rp *Reporter) span(r runs.Run) (from, to time.Time, late time.Duration) {
 	return to.AddDate(0, 0, -1), to, late
 }
 
-// runsOf adds the runs of the day, and those that wait for approval. They may have been
-// requested weeks before, and there may be any number of reads among them.
-func (rp *Reporter) runsOf(tx store.Tx, self string, d *daily.Report, ours map[string][]report.Ran, covered func(string) bool) error {
+// addRuns adds to a report the runs of its day, and those that wait for approval. They may have been requested weeks before, and there
+// may be any number of reads among them. addRuns also collects in ours the commands that alsbot sent to each cluster.
+// ownID is the ID of the report's own run, and covered reports whether the report covers a cluster.
+func (rp *Reporter) addRuns(tx store.Tx, ownID string, day *daily.Report, ours map[string][]report.Ran, covered func(string) bool) error {
 	const everyCluster = ""
 	newest := map[string]time.Time{}
 	lasting := lastingWarnings{}
-	err := runs.EachTouched(tx, everyCluster, d.From.Add(-touchedBefore), func(r runs.Run) {
+	err := runs.EachTouched(tx, everyCluster, day.From.Add(-touchedBefore), func(r runs.Run) {
 		if c, ok := rp.Config.Cluster(r.Request.Cluster); ok { // The cluster may have been renamed since.
 			r.Request.Cluster = c.Name
 		}
 
 		cluster := r.Request.Cluster
-		if r.ID == self || !covered(cluster) {
+		if r.ID == ownID || !covered(cluster) {
 			return
 		}
 
 		for _, s := range r.Steps {
 			if s.Sent {
-				ours[cluster] = append(ours[cluster], report.Ran{Argv: s.Step.Command(), From: s.Started, To: lastSeen(r, s)})
+				ours[cluster] = append(ours[cluster], report.Ran{Argv: s.Step.Command(), From: s.Started, To: latestEnd(r, s)})
 			}
 		}
 
-		told := report.RunOf(r)
-		if !r.Ended.Before(d.From) {
-			rp.noteLasting(d, r, newest)
+		if !r.Ended.Before(day.From) {
+			rp.noteLasting(day, r, newest)
 			lasting.note(r)
 		}
-
-		switch {
-		case r.State == runs.Awaiting && !r.Stalled(): // A stalled run is already approved.
-			d.Waiting = append(d.Waiting, told)
-		case r.Request.Dry:
-		case rp.isUserMistake(r):
-		case r.State == runs.Failed && wasSuppressed(tx, r):
-		case !r.State.Final() || r.Ended.Before(d.From) || !r.Ended.Before(d.To): // A run that ended later belongs to the next report.
-		case r.Effect == model.Read && told.Good:
-			d.Reads++
-		default:
-			d.Runs = append(d.Runs, told)
-			if settled, _ := isSettled(tx, r); settled { // Without an answer, the run still needs somebody.
-				d.Settled = append(d.Settled, r.ID)
-			}
-		}
+		rp.addRun(tx, day, r)
 	})
+	if err != nil {
+		return err
+	}
 
-	d.Lasting = append(d.Lasting, lasting.warnings()...)
-	return err
+	day.Lasting = append(day.Lasting, lasting.warnings()...)
+	return nil
 }
 
-// isUserMistake reports whether a person's command came to nothing for a reason that the person was told. Either it never began, or
-// it is a read with a wrong argument, such as a role that doesn't exist. The report doesn't count it as a failed run.
+// addRun lists a run in a report, counts it as a successful read, or leaves it out.
+func (rp *Reporter) addRun(tx store.Tx, day *daily.Report, r runs.Run) {
+	entry := report.RunOf(r)
+	if r.State == runs.Awaiting && !r.Stalled() { // A stalled run is already approved.
+		day.Waiting = append(day.Waiting, entry)
+		return
+	}
+
+	if r.Request.Dry || rp.isUserMistake(r) {
+		return
+	}
+	if r.State == runs.Failed && wasSuppressed(tx, r) {
+		return
+	}
+
+	// A run that ended later belongs to the next report.
+	endedInPeriod := r.State.Final() && !r.Ended.Before(day.From) && r.Ended.Before(day.To)
+	if !endedInPeriod {
+		return
+	}
+
+	if r.Effect == model.Read && entry.Good {
+		day.Reads++
+		return
+	}
+
+	day.Runs = append(day.Runs, entry)
+	if isSettled(tx, r) {
+		day.Settled = append(day.Settled, r.ID)
+	}
+}
+
+// isUserMistake reports whether a person's command came to nothing for a reason that its answer explained. Either it never began, or it
+// is a read with a wrong argument, such as a role that doesn't exist. The report doesn't count it as a failed run.
 func (rp *Reporter) isUserMistake(r runs.Run) bool {
 	if r.By.Source != runs.FromSlack && r.By.Source != runs.FromLocal {
 		return false
@@ -183,62 +248,74 @@ func (rp *Reporter) isUserMistake(r runs.Run) bool {
 	if r.Started.IsZero() {
 		return !r.MissedItsTime()
 	}
-	if r.State == runs.Failed && r.Next.Reword && r.Request.Operation == archives.RestoreSource && r.Request.Has(archives.FlagFile) {
-		return true // Only the search can show that no backup has the path.
+	if r.State != runs.Failed {
+		return false
 	}
 
-	op, builtIn := ops.Operations.Find(r.Request.Operation)
-	answered := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Exit != nil })
-	// Reword says that the same command would be refused again. Otherwise a built-in read counts if its node has answered and it had
-	// arguments, unless it reads archives.
-	return r.State == runs.Failed && r.Effect == model.Read &&
-		(r.Next.Reword || builtIn && !op.Archives && len(r.Request.Args) > 0 && answered)
+	// Reword says that the same command would be refused again.
+	isFileSearch := r.Request.Operation == archives.RestoreSource && r.Request.Has(archives.FlagFile)
+	if isFileSearch && r.Next.Reword {
+		return true // Only the search can show that no backup contains the path.
+	}
+	if r.Effect != model.Read {
+		return false
+	}
+	if r.Next.Reword {
+		return true
+	}
+
+	// A built-in read with arguments probably had a wrong one if its node answered. That doesn't hold for a read of archives.
+	op, isBuiltIn := ops.Operations.Find(r.Request.Operation)
+	isPlainReadWithArgs := isBuiltIn && !op.Archives && len(r.Request.Args) > 0
+	nodeAnswered := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Exit != nil })
+	return isPlainReadWithArgs && nodeAnswered
 }
 
-// lastSeen returns the latest time at which a step's command may have ended on its node. The command of a lost run may still be
+// latestEnd returns the latest time at which a step's command may have ended on its node. The command of a lost run may still be
 // running, unless the node says that it is over.
-func lastSeen(r runs.Run, s runs.StepRecord) time.Time {
-	if r.State == runs.Lost && !s.Over || s.Ended.IsZero() {
+func latestEnd(r runs.Run, s runs.StepRecord) time.Time {
+	mayStillRun := r.State == runs.Lost && !s.Over
+	if mayStillRun || s.Ended.IsZero() {
 		return time.Now()
 	}
 	return s.Ended
 }
 
-// slotsOf counts what became of the scheduled times.
-func (rp *Reporter) slotsOf(ctx context.Context, tx store.Tx, d *daily.Report, covered func(string) bool) error {
-	for _, s := range rp.Config.Schedules {
-		if !rp.Config.ScheduleWithin(s, covered) {
+// addSlots counts in a report what became of the scheduled times. covered reports whether the report covers a cluster.
+func (rp *Reporter) addSlots(ctx context.Context, tx store.Tx, day *daily.Report, covered func(string) bool) error {
+	for _, schedule := range rp.Config.Schedules {
+		if !rp.Config.ScheduleWithin(schedule, covered) {
 			continue
 		}
 
-		at, err := timetable.Parse(s.Cron, s.Timezone)
+		times, err := timetable.Parse(schedule.Cron, schedule.Timezone)
 		if err != nil {
 			return err
 		}
 
-		st, ok, err := runs.Schedules.Get(tx, s.Key())
+		state, ok, err := runs.Schedules.Get(tx, schedule.Key())
 		if err != nil {
 			return err
 		}
-
 		if !ok {
 			continue
 		}
-		if st.Paused != nil {
-			d.Slots.Paused = append(d.Slots.Paused, s.Key())
+		if state.Paused != nil {
+			day.Slots.Paused = append(day.Slots.Paused, schedule.Key())
 		}
 
-		since := slices.MaxFunc([]time.Time{st.Since, d.From}, time.Time.Compare)
-		if err := d.Count(tx, s.Key(), since); err != nil {
+		since := slices.MaxFunc([]time.Time{state.Since, day.From}, time.Time.Compare)
+		if err := day.Count(tx, schedule.Key(), since); err != nil {
 			return err
 		}
 
-		if settled, _ := rp.isCaughtUp(tx, s, st, *d); settled { // Without an answer, the missed time still needs somebody.
-			d.Settled = append(d.Settled, s.Key())
+		if rp.isCaughtUp(tx, schedule, state, *day) {
+			day.Settled = append(day.Settled, schedule.Key())
 		}
 
-		times, more := timetable.Between(ctx, at, since.Add(-time.Nanosecond), d.To.Add(-time.Nanosecond))
-		d.Slots.Came += len(times) + more
+		// Both ends move back by a nanosecond, so that a slot at the start of the period counts, and a slot at its end doesn't.
+		slots, more := timetable.Between(ctx, times, since.Add(-time.Nanosecond), day.To.Add(-time.Nanosecond))
+		day.Slots.Came += len(slots) + more
 	}
 
 	return nil

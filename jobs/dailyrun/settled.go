@@ -1,7 +1,6 @@
 package dailyrun
 
 import (
-	"errors"
 	"slices"
 	"time"
 
@@ -20,72 +19,97 @@ import (
 	"alsbot/store"
 )
 
-// This file finds the failed and missed runs of a day that need nobody any more, and the warnings that still do.
+// This file finds the failed and missed runs of a day that no longer need a person, and the warnings that still do.
 
-// inHealth has the operations whose failure the health shows for as long as it matters: as unknown, as a broken host, or as a missing copy.
-var inHealth = []string{status.Status.Name, osupdates.Status.Name, alspatch.Status.Name, osupdates.Undo.Name, backup.Fetch.Name}
+// shownInHealth contains the operations whose failure a cluster's health shows for as long as it matters: as an unknown state, as a
+// broken host, or as a missing copy.
+var shownInHealth = []string{status.Status.Name, osupdates.Status.Name, alspatch.Status.Name, osupdates.Undo.Name, backup.Fetch.Name}
 
 // isSettled reports whether an unsuccessful run needs nothing beyond what its cluster's health shows.
-func isSettled(tx store.Tx, r runs.Run) (bool, error) {
-	switch {
-	case r.State != runs.Failed && r.State != runs.Lost && r.State != runs.Unconfirmed:
-		return false, nil
-	case r.Settled != nil, r.Repair.Over, r.Repair.Host != "", r.Request.Definition == "" && slices.Contains(inHealth, r.Request.Operation):
-		return true, nil
+// Errors of the store are ignored: without evidence, the run still needs somebody.
+func isSettled(tx store.Tx, r runs.Run) bool {
+	isUnsuccessful := r.State == runs.Failed || r.State == runs.Lost || r.State == runs.Unconfirmed
+	if !isUnsuccessful {
+		return false
 	}
-	isHeldBack, unread := machinestore.HasSuspects(tx, r.ID) // The health shows a bad update and its victim, whoever undoes it.
-	_, found, err := runs.CaughtUpBy(tx, r.Request, r.Ended)
-	return found || isHeldBack && r.State == runs.Failed, errors.Join(err, unread)
+
+	isAcknowledged := r.Settled != nil
+	hasRepair := r.Repair.Over || r.Repair.Host != ""
+	isBuiltIn := r.Request.Definition == ""
+	healthShowsFailure := isBuiltIn && slices.Contains(shownInHealth, r.Request.Operation)
+	if isAcknowledged || hasRepair || healthShowsFailure {
+		return true
+	}
+
+	// The health shows a bad update and the host that it broke, whoever undoes the update.
+	isHeldBack, _ := machinestore.HasSuspects(tx, r.ID)
+	if isHeldBack && r.State == runs.Failed {
+		return true
+	}
+
+	_, succeededLater, _ := runs.CaughtUpBy(tx, r.Request, r.Ended)
+	return succeededLater
 }
 
-// isCaughtUp reports whether a schedule's command has succeeded since its last missed time, or somebody has rejected that time.
-func (rp *Reporter) isCaughtUp(tx store.Tx, s config.Schedule, st runs.Schedule, d daily.Report) (bool, error) {
-	slots, err := runs.SlotsBetween(tx, s.Key(), d.From, d.To)
-	own, invalid := policy.ScheduledRun(rp.Config, rp.Commands, s)
+// isCaughtUp reports whether a schedule's command succeeded after the last time that it missed in a report's day, or whether somebody
+// rejected the request for that time. Errors of the store are ignored: without evidence, the missed time still needs somebody.
+func (rp *Reporter) isCaughtUp(tx store.Tx, schedule config.Schedule, state runs.Schedule, day daily.Report) bool {
+	slots, _ := runs.SlotsBetween(tx, schedule.Key(), day.From, day.To)
 	i := slices.IndexFunc(slots, func(slot runs.Slot) bool { return slot.Outcome == runs.SlotMissed })
-	if i < 0 || invalid != nil {
-		return false, err
+	if i < 0 {
+		return false
 	}
-	if s.Daily() { // This report takes the place of the missed one.
-		return true, err
+	lastMissed := slots[i].At
+
+	scheduled, err := policy.ScheduledRun(rp.Config, rp.Commands, schedule)
+	if err != nil {
+		return false
+	}
+	if schedule.Daily() { // This report takes the place of the missed report.
+		return true
 	}
 
-	if st.Request != "" && st.AskedFor.Equal(slots[i].At) {
-		if request, _, unread := runs.Head(tx, st.Request); request.State == runs.Rejected {
-			return true, errors.Join(err, unread)
+	if state.Request != "" && state.AskedFor.Equal(lastMissed) {
+		if request, _, _ := runs.Head(tx, state.Request); request.State == runs.Rejected {
+			return true
 		}
 	}
 
-	_, found, unread := runs.CaughtUpBy(tx, own.Request, slots[i].At)
-	return found, errors.Join(err, unread)
+	_, succeededLater, _ := runs.CaughtUpBy(tx, scheduled.Request, lastMissed)
+	return succeededLater
 }
 
-// noteLasting keeps in a report the warning that a schedule with `report: daily` no longer posts. Only a schedule's newest run counts,
-// whose time newest has. The health speaks for updates and patches.
-func (rp *Reporter) noteLasting(d *daily.Report, r runs.Run, newest map[string]time.Time) {
+// noteLasting adds to a report the repeated warning of a schedule with `report: daily`, which the schedule itself no longer posts.
+// Only the newest run of a schedule on a cluster counts, and newest contains the end of the newest run so far.
+func (rp *Reporter) noteLasting(day *daily.Report, r runs.Run, newest map[string]time.Time) {
 	key := r.By.ID + " @" + r.Request.Cluster
 	if r.By.Source != runs.FromSchedule || r.Ended.Before(newest[key]) {
 		return
 	}
 
 	newest[key] = r.Ended
-	told := report.RunOf(r)
-	d.Lasting = slices.DeleteFunc(d.Lasting, func(old report.Run) bool { return old.By == told.By && old.Cluster == told.Cluster })
-	isShown := slices.Contains([]string{osupdates.Patch.Family, alspatch.Status.Family}, ops.OperationOf(r.Request).Family) ||
-		r.Request.Operation == status.Status.Name
-	if !r.Attention.Announced || isShown || r.Verdict.Lasting != "" {
+	entry := report.RunOf(r)
+	isSuperseded := func(old report.Run) bool { return old.By == entry.By && old.Cluster == entry.Cluster }
+	day.Lasting = slices.DeleteFunc(day.Lasting, isSuperseded)
+
+	// The cluster's health shows the warnings about updates, patches and roles, and lastingWarnings finds those in Verdict.Lasting.
+	family := ops.OperationOf(r.Request).Family
+	isAboutUpdates := family == osupdates.Patch.Family || family == alspatch.Status.Family
+	isShownInHealth := isAboutUpdates || r.Request.Operation == status.Status.Name
+	if !r.Attention.Announced || isShownInHealth || r.Verdict.Lasting != "" {
 		return
 	}
 
-	if i := rp.Config.ScheduleOn(r.By.ID, r.Request.Cluster); i >= 0 && rp.Config.Schedules[i].Report == config.ReportDaily {
-		told.Why = r.Verdict.Summary
-		d.Lasting = append(d.Lasting, told)
+	i := rp.Config.ScheduleOn(r.By.ID, r.Request.Cluster)
+	if i >= 0 && rp.Config.Schedules[i].Report == config.ReportDaily {
+		entry.Why = r.Verdict.Summary
+		day.Lasting = append(day.Lasting, entry)
 	}
 }
 
-// wasSuppressed reports whether a failed run got no message, because alsbot has tried it again, or because its cause is muted.
-// The list of problems has what is left of it.
+// wasSuppressed reports whether a failed run got no message, because alsbot tried it again, or because its cause is muted.
+// If the failure still matters, the list of problems shows it.
 func wasSuppressed(tx store.Tx, r runs.Run) bool {
-	suppression, isSuppressed, _ := problemstore.Suppressions.Get(tx, r.ID) // Without an answer, the run counts.
+	suppression, isSuppressed, _ := problemstore.Suppressions.Get(tx, r.ID) // If the record can't be read, the run counts.
 	return isSuppressed && suppression.Thread == ""
 }

@@ -2,7 +2,6 @@ package housekeeping
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
@@ -16,7 +15,7 @@ import (
 	"alsbot/store"
 )
 
-// This file has the periodic check of contact and roles. Something counts as down once two checks in a row have found it so.
+// This file contains the periodic check of contact and roles. Something counts as down once two checks in a row found it down.
 
 // lastCheck is what the checks of a cluster remember. It is written in one transaction with the messages that it causes, so
 // a restart or another replica neither repeats an alert nor forgets its end.
@@ -26,11 +25,11 @@ type lastCheck struct {
 
 	// Checked is when the last check with contact began.
 	Checked time.Time `json:"checked,omitzero"`
-	// Stopped has the roles that a run has stopped on purpose.
+	// Stopped contains the roles that a run stopped on purpose.
 	Stopped []string `json:"stopped,omitempty"`
-	// Found has the roles that were unexpectedly down at the last check.
+	// Found contains the roles that were unexpectedly down at the last check.
 	Found []string `json:"found,omitempty"`
-	// Reported has the roles that were down right after a run had failed on their hosts. That run's result has told the channel.
+	// Reported contains the roles that were down right after a run failed on their hosts. That run's result notified the channel.
 	Reported []string `json:"reported,omitempty"`
 }
 
@@ -41,118 +40,138 @@ const unreadable = "?"
 
 // checkClusters checks each cluster at the config's interval until ctx ends, for the first time after one interval.
 // Each cluster has its own goroutine, so one that hangs delays no other.
-func (u *Housekeeper) checkClusters(ctx context.Context) {
-	interval := u.cfg.Watch.Every
+func (hk *Housekeeper) checkClusters(ctx context.Context) {
+	interval := hk.cfg.Watch.Every
 	if interval == 0 {
 		return
 	}
 
-	var all sync.WaitGroup
-	for i, c := range u.cfg.Clusters {
+	var wg sync.WaitGroup
+	for i, c := range hk.cfg.Clusters {
 		// The checks are spread over a tenth of the interval, because a bastion refuses many logins at once.
-		offset := interval / 10 / time.Duration(len(u.cfg.Clusters)) * time.Duration(i)
-		all.Go(func() {
+		offset := interval / 10 / time.Duration(len(hk.cfg.Clusters)) * time.Duration(i)
+		wg.Go(func() {
 			for wait := interval + offset; ; wait = interval {
 				select {
 				case <-ctx.Done():
 					return
 				case <-time.After(wait):
 				}
-				u.logUnlessDone(ctx, "checking contact and roles of @"+c.Name, u.checkCluster(ctx, c))
+				hk.logUnlessDone(ctx, "checking contact and roles of @"+c.Name, hk.checkCluster(ctx, c))
 			}
 		})
 	}
 
-	all.Wait()
+	wg.Wait()
 }
 
-// rolesCheck is what one check has found of a cluster's roles.
+// rolesCheck is what one check found of a cluster's roles.
 type rolesCheck struct {
 	began   time.Time
 	hosts   bool // hosts is true for plain hosts, whose checks and services take the place of roles.
 	verdict model.Verdict
 	down    roleStates // down is nil if the roles couldn't be read.
-	changes []runs.Run // changes has the runs since the previous check. It is empty if all roles run.
+	changes []runs.Run // changes contains the runs since the previous check. It is empty if all roles run.
 	work    hostsAtWork
 }
 
 // checkCluster checks a cluster's contact and roles once, and posts the alerts and recoveries that follow.
-func (u *Housekeeper) checkCluster(ctx context.Context, c config.Cluster) (err error) {
+func (hk *Housekeeper) checkCluster(ctx context.Context, c config.Cluster) (err error) {
 	check := rolesCheck{began: time.Now().UTC().Round(0), hosts: c.IsHosts()}
-	if check.verdict, err = u.engine.CheckRoles(ctx, c.Name); err != nil {
+	if check.verdict, err = hk.engine.CheckRoles(ctx, c.Name); err != nil {
 		return err
 	}
 	if check.verdict.Data.Roles != nil {
 		check.down = downIn(check.verdict.Data)
 	}
-	var was lastCheck
+
+	var previous lastCheck
 	var contact report.Contact
-	if err := u.st.View(ctx, func(tx store.Tx) error { // Searching the runs can take long, and must not hold up writes.
-		var lastErr, contactErr, changesErr, workErr error
-		was, _, lastErr = lastChecks.Get(tx, c.Name)
-		contact, contactErr = report.ReadContact(tx, c.Name)
-		// The runs are searched only if they may explain something: roles that can't be read (nil), or roles that are down.
-		if !contact.Lost() && (check.down == nil || len(check.down) > 0) {
-			since := check.began.Add(-stopsBack)
-			if was.Checked.After(since) && was.Checked.Before(check.began) {
-				since = was.Checked
+	err = hk.st.View(ctx, func(tx store.Tx) (err error) { // Searching the runs can take long, and must not hold up writes.
+		if previous, _, err = lastChecks.Get(tx, c.Name); err != nil {
+			return err
+		}
+		if contact, err = report.ReadContact(tx, c.Name); err != nil {
+			return err
+		}
+
+		// The runs are searched only if they may explain something: roles that can't be read, or roles that are down.
+		rolesAreFine := check.down != nil && len(check.down) == 0
+		if !contact.Lost() {
+			if rolesAreFine {
+				return nil
 			}
-			check.changes, changesErr = changesSince(tx, c.Name, since)
+			if check.changes, err = changesSince(tx, c.Name, check.searchStart(previous)); err != nil {
+				return err
+			}
 		}
-		if contact.Lost() || check.down == nil || len(check.down) > 0 {
-			check.work, workErr = atWorkOn(tx, u.cfg, c)
-		}
-		return errors.Join(lastErr, contactErr, changesErr, workErr)
-	}); err != nil {
+
+		check.work, err = atWorkOn(tx, hk.cfg, c)
+		return err
+	})
+	if err != nil {
 		return err
 	}
-	return u.st.Update(ctx, func(tx store.Tx) error {
+
+	return hk.st.Update(ctx, func(tx store.Tx) error {
 		if contact.Lost() && check.work.rebooting { // The machine still has time to return.
 			return nil
 		}
 
-		now := check.after(was, c, contact.Lost())
-		if err := lastChecks.Put(tx, c.Name, now); err != nil {
+		current := check.toRecord(previous, c, contact.Lost())
+		if err := lastChecks.Put(tx, c.Name, current); err != nil {
 			return err
 		}
-		return u.follow(tx, c, alert.Pass{Check: confirmed(was, now, check)})
+		return hk.follow(tx, c, alert.Pass{Check: compareChecks(previous, current, check)})
 	})
 }
 
-// after returns what is remembered after a check.
-func (c rolesCheck) after(was lastCheck, in config.Cluster, isMissed bool) lastCheck {
-	if isMissed {
-		was.Missed, was.Found = true, nil
-		return was
+// searchStart returns the time from which a check searches for runs that changed roles. That is the time of the previous check, but at
+// most stopsBack ago.
+func (c rolesCheck) searchStart(previous lastCheck) time.Time {
+	earliest := c.began.Add(-stopsBack)
+	if previous.Checked.After(earliest) && previous.Checked.Before(c.began) {
+		return previous.Checked
 	}
-
-	now := lastCheck{Checked: c.began, Reported: c.reported(in, was.Reported)}
-	now.Stopped = stoppedOnPurpose(was.Stopped, c.changes, c.down)
-	if c.down != nil { // The roles could be read.
-		now.Stopped = stillStopped(now.Stopped, c.down)
-	}
-	now.Found = c.unexpected(now.Stopped)
-	return now
+	return earliest
 }
 
-// confirmed returns what two checks in a row say of the things that are down.
-func confirmed(was, now lastCheck, check rolesCheck) *alert.Check {
-	before, found := setOf(was.Found), setOf(now.Found)
-	reported := setOf(now.Reported)
-	for _, role := range now.Found { // A silent node of ALS is known only by its roles.
-		if before[role] && check.down[role].Silent() {
+// toRecord returns what is stored after a check, given the record of the previous check. isMissed is true if the check had no contact.
+func (c rolesCheck) toRecord(previous lastCheck, cluster config.Cluster, isMissed bool) lastCheck {
+	if isMissed {
+		record := previous
+		record.Missed, record.Found = true, nil
+		return record
+	}
+
+	record := lastCheck{Checked: c.began, Reported: c.reported(cluster, previous.Reported)}
+	record.Stopped = stoppedOnPurpose(previous.Stopped, c.changes, c.down)
+	if c.down != nil { // The roles could be read.
+		record.Stopped = stillStopped(record.Stopped, c.down)
+	}
+	record.Found = c.unexpected(record.Stopped)
+	return record
+}
+
+// compareChecks returns the test of which problems are confirmed, because two checks in a row found them. previous and current are the
+// records of these checks, and check is what the current check found.
+func compareChecks(previous, current lastCheck, check rolesCheck) *alert.Check {
+	downBefore, downNow := setOf(previous.Found), setOf(current.Found)
+	reported := setOf(current.Reported)
+	for _, role := range current.Found { // A silent node of ALS is known only by its roles.
+		if downBefore[role] && check.down[role].Silent() {
 			node := checkOfContact + " on " + nodeOf(role)
-			before[node], found[node] = true, true
+			downBefore[node], downNow[node] = true, true
 		}
 	}
 
 	return &alert.Check{
-		IsRead: !now.Missed && check.down != nil,
+		IsRead: !current.Missed && check.down != nil,
 		Confirms: func(p problem.Problem) bool {
 			if p.Kind == problem.Unreachable {
-				return was.Missed && now.Missed
+				return previous.Missed && current.Missed
 			}
-			return before[nameOf(p)] && found[nameOf(p)]
+			return downBefore[nameOf(p)] && downNow[nameOf(p)]
 		},
 		IsReported: func(p problem.Problem) bool { return reported[nameOf(p)] },
 	}

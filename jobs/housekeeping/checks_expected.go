@@ -1,7 +1,6 @@
 package housekeeping
 
 import (
-	"cmp"
 	"maps"
 	"path"
 	"slices"
@@ -23,10 +22,10 @@ import (
 
 // This file decides which roles are down because of a run. Those roles raise no alert.
 
-// stopsBack is how far the first check of a cluster looks for runs that stopped roles.
+// stopsBack is how far back the first check of a cluster searches for runs that stopped roles.
 const stopsBack = 30 * 24 * time.Hour
 
-// roleStates has the state of each role that doesn't run, by its name and node: "dea on 10.0.0.12".
+// roleStates contains the state of each role that doesn't run, by its name and node: "dea on 10.0.0.12".
 type roleStates map[string]kato.Condition
 
 // These are parts of the names in roleStates. The names are stored.
@@ -49,23 +48,23 @@ func nameOf(p problem.Problem) string {
 	}
 }
 
-// downIn returns what a `status` has found down. For plain hosts, checks and services take the place of roles.
-func downIn(d model.Data) roleStates {
-	down := failedServices(d.OpenItems)
-	checkResults, _ := d.CheckResults()
-	for _, s := range checkResults.Found {
+// downIn returns what is down according to the data of a `status`. For plain hosts, checks and services take the place of roles.
+func downIn(data model.Data) roleStates {
+	down := failedServices(data.OpenItems)
+	checkResults, _ := data.CheckResults()
+	for _, result := range checkResults.Found {
 		switch {
-		case s.What == machine.RoleDown:
-			down[s.Name+" on "+s.Host] = kato.Condition(s.Cause)
-		case s.IsOutage(), s.What == machine.Rebooting:
-			down[s.Name+" on "+s.Host] = kato.Condition(s.What)
+		case result.What == machine.RoleDown:
+			down[result.Name+" on "+result.Host] = kato.Condition(result.Cause)
+		case result.IsOutage(), result.What == machine.Rebooting:
+			down[result.Name+" on "+result.Host] = kato.Condition(result.What)
 		}
 	}
 
 	return down
 }
 
-// siteDown is the state of a site that has failed.
+// siteDown is the state of a site that failed.
 const siteDown kato.Condition = "site down"
 
 // failedServices returns the failed services, containers and sites among the open items of a `status`, in the place of roles.
@@ -87,59 +86,87 @@ func failedServices(items []machine.ShownItem) roleStates {
 	return down
 }
 
-// unexpected returns the roles that are down although no run has stopped them or is restarting them. If the roles couldn't be read
-// and no run explains that, it returns unreadable.
-func (c rolesCheck) unexpected(stopped []string) (found []string) {
-	atWork := slices.DeleteFunc(slices.Clone(c.changes), func(r runs.Run) bool { return r.State != runs.Running && r.Ended.Before(c.began) })
-	if c.down == nil && len(atWork) == 0 && !hasPrimary(stopped) {
+// unexpected returns the roles that are down although no run stopped them or is restarting them. stopped contains the roles that were
+// stopped on purpose. If the roles couldn't be read and no run explains that, the result contains only unreadable.
+func (c rolesCheck) unexpected(stopped []string) (roles []string) {
+	var active []runs.Run // These runs were running at some time during the check.
+	for _, r := range c.changes {
+		if r.State == runs.Running || !r.Ended.Before(c.began) {
+			active = append(active, r)
+		}
+	}
+
+	explainsUnreadable := len(active) > 0 || hasPrimary(stopped)
+	if c.down == nil && !explainsUnreadable {
 		return []string{unreadable}
 	}
 
 	// A guarded roll explains only the nodes whose turn it is. It waits for lost sites itself.
-	isRolling := slices.ContainsFunc(atWork, func(r runs.Run) bool { return r.Plan.Roll != nil && r.Plan.Roll.Compares })
-	atWork = slices.DeleteFunc(atWork, func(r runs.Run) bool { return r.Plan.Roll != nil })
+	rollWatchesSites := slices.ContainsFunc(active, func(r runs.Run) bool { return r.Plan.Roll != nil && r.Plan.Roll.Compares })
 	for role, state := range c.down {
-		if c.inTurn(role) || isRolling && state == siteDown {
+		isLeftToRoll := rollWatchesSites && state == siteDown
+		if c.inTurn(role) || isLeftToRoll || slices.Contains(stopped, role) {
 			continue
 		}
-		if !slices.Contains(stopped, role) && !slices.ContainsFunc(atWork, func(r runs.Run) bool { return restarts(r, role, state) }) {
-			found = append(found, role)
+
+		explainsState := func(r runs.Run) bool { return r.Plan.Roll == nil && isRestarting(r, role, state) }
+		if !slices.ContainsFunc(active, explainsState) {
+			roles = append(roles, role)
 		}
 	}
 
-	slices.Sort(found)
-	return found
+	slices.Sort(roles)
+	return roles
 }
 
-// reported returns the services and checks that are down on unrepaired hosts, and whose failure a run has reported in the cluster's
-// channel. before are those of the last check.
-func (c rolesCheck) reported(in config.Cluster, before []string) (known []string) {
+// reported returns the services and checks that are down on unrepaired plain hosts, and whose failure a run reported in the cluster's
+// channel. before is the result for the previous check.
+func (c rolesCheck) reported(cluster config.Cluster, before []string) (roles []string) {
+	if !c.hosts {
+		return nil
+	}
+
 	for _, role := range slices.Sorted(maps.Keys(c.down)) {
+		node := nodeOf(role)
 		isUnrepaired := slices.ContainsFunc(c.verdict.Data.OpenItems, func(item machine.ShownItem) bool {
-			return item.Kind == machine.Unfinished && item.Node == nodeOf(role)
+			return item.Kind == machine.Unfinished && item.Node == node
 		})
-		isReportedBy := func(r runs.Run) bool {
-			hasFailedThere := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Bad() && s.Step.Turn.Node == nodeOf(role) })
-			return r.State == runs.Failed && !r.Repair.Works && cmp.Or(r.Origin.Channel, in.Channel) == in.Channel && hasFailedThere && lostAny(r)
+		if !isUnrepaired {
+			continue
 		}
-		if c.hosts && isUnrepaired && (slices.Contains(before, role) || slices.ContainsFunc(c.changes, isReportedBy)) {
-			known = append(known, role)
+
+		hasReported := func(r runs.Run) bool { return reportedOutageOn(r, node, cluster.Channel) }
+		if slices.Contains(before, role) || slices.ContainsFunc(c.changes, hasReported) {
+			roles = append(roles, role)
 		}
 	}
 
-	return known
+	return roles
 }
 
-// lostAny reports whether a run's result is about a service or a check that is down, and not only about a command.
-func lostAny(r runs.Run) bool {
-	return slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool {
-		return s.Bad() && (len(s.Services.Lost) > 0 || s.Cause == cause.Unhealthy || osupdates.IsRestarting(s.Step))
-	})
+// reportedOutageOn reports whether a run failed on a node and left something down, and posted that result in the cluster's channel.
+func reportedOutageOn(r runs.Run, node, clusterChannel string) bool {
+	if r.State != runs.Failed || r.Repair.Works {
+		return false
+	}
+
+	isInClusterChannel := r.Origin.Channel == "" || r.Origin.Channel == clusterChannel
+	failedOnNode := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Bad() && s.Step.Turn.Node == node })
+	return isInClusterChannel && failedOnNode && slices.ContainsFunc(r.Steps, isOutageStep)
 }
 
+// isOutageStep reports whether a step failed because a service or a check is down, and not only because a command failed.
+func isOutageStep(s runs.StepRecord) bool {
+	if !s.Bad() {
+		return false
+	}
+	return len(s.Services.Lost) > 0 || s.Cause == cause.Unhealthy || osupdates.IsRestarting(s.Step)
+}
+
+// nodeOf returns the node in a name of roleStates, such as "10.0.0.12" for "dea on 10.0.0.12".
 func nodeOf(role string) string { return role[strings.LastIndex(role, " on ")+len(" on "):] }
 
-// inTurn reports whether a roll is at work on the node of a role or of a host's check.
+// inTurn reports whether a roll is working on the node of a role or of a host's check.
 func (c rolesCheck) inTurn(role string) bool {
 	return c.work.nodes[nodeOf(role)] || c.work.nodes[model.Core] // Without the core, no role works.
 }
@@ -147,20 +174,21 @@ func (c rolesCheck) inTurn(role string) bool {
 // hostsAtWork says what the run that holds a cluster's queue is doing to the cluster's machines. The run may know them under
 // another cluster's names.
 type hostsAtWork struct {
-	nodes map[string]bool // nodes has those whose turn in a guarded roll has begun, and hasn't failed or ended.
-	// rebooting is true while alsbot waits for the core or one of the plain hosts to return from a reboot that it has ordered.
+	nodes map[string]bool // nodes contains the nodes whose turn in a guarded roll began, and hasn't failed or ended.
+	// rebooting is true while alsbot waits for the core or one of the plain hosts to return from a reboot that alsbot ordered.
 	rebooting bool
 }
 
+// atWorkOn returns what the run that holds a cluster's queue is doing to the cluster's machines. The result is empty if no run is running.
 func atWorkOn(tx store.Tx, cfg *config.Config, c config.Cluster) (work hostsAtWork, err error) {
 	const exceptNoRun = ""
 	id, err := runs.Holder(tx, c.Name, exceptNoRun)
-	if id == "" || err != nil {
+	if err != nil || id == "" {
 		return work, err
 	}
 
 	r, _, err := runs.Get(tx, id)
-	if r.State != runs.Running || err != nil {
+	if err != nil || r.State != runs.Running {
 		return work, err
 	}
 
@@ -168,7 +196,8 @@ func atWorkOn(tx store.Tx, cfg *config.Config, c config.Cluster) (work hostsAtWo
 	ids := machines.IDs()
 	// ownName returns what this cluster calls a node of the run, if it is the core or a plain host.
 	ownName := func(node string) (string, bool) {
-		for _, name := range machines.Names(ids[machine.Name{Cluster: r.Request.Cluster, Node: r.Cluster.StepNode(node)}]) {
+		nameInRun := machine.Name{Cluster: r.Request.Cluster, Node: r.Cluster.StepNode(node)}
+		for _, name := range machines.Names(ids[nameInRun]) {
 			if name.Cluster == c.Name {
 				return name.Node, true
 			}
@@ -177,21 +206,18 @@ func atWorkOn(tx store.Tx, cfg *config.Config, c config.Cluster) (work hostsAtWo
 	}
 
 	work.nodes = map[string]bool{}
-	for i, skipped := range r.Skipped() {
+	for i, isSkipped := range r.Skipped() {
 		s := &r.Steps[i]
-		node := s.Step.Turn.Node
 		if s.Reboot.State == turn.Ordered && s.Ended.IsZero() {
 			_, isOwn := ownName(s.Step.Node)
 			work.rebooting = work.rebooting || isOwn
 		}
 
-		// A turn is at work from its first step on, for as long as one of its steps is left.
-		isLeft := s.Ended.IsZero() && !skipped && s.Step.Turn.Phase != turn.Pause
-		hasBegun := s.Sent || i > 0 && !r.Steps[i-1].Ended.IsZero() && r.Steps[i-1].Step.Turn.Node == node
-		if r.Plan.Roll == nil || node == "" || !isLeft || !hasBegun {
+		if isSkipped || !isOpenStepOfTurn(&r, i) {
 			continue
 		}
 
+		node := s.Step.Turn.Node
 		if name, isOwn := ownName(node); isOwn {
 			work.nodes[name] = true
 		} else if r.Request.Cluster == c.Name { // The config doesn't list the other nodes of ALS.
@@ -202,19 +228,39 @@ func atWorkOn(tx store.Tx, cfg *config.Config, c config.Cluster) (work hostsAtWo
 	return work, nil
 }
 
-// changesSince returns the runs that have changed a cluster's roles since a time, in the order in which they started.
+// isOpenStepOfTurn reports whether step i of a run is the step that a turn of a roll is running, or is about to run. So a turn counts as
+// running from its first step on, for as long as one of its steps is left. A pause doesn't count.
+func isOpenStepOfTurn(r *runs.Run, i int) bool {
+	s := &r.Steps[i]
+	node := s.Step.Turn.Node
+	isInTurn := r.Plan.Roll != nil && node != "" && s.Step.Turn.Phase != turn.Pause
+	if !isInTurn || !s.Ended.IsZero() {
+		return false
+	}
+
+	followsEndedStep := i > 0 && !r.Steps[i-1].Ended.IsZero() && r.Steps[i-1].Step.Turn.Node == node
+	return s.Sent || followsEndedStep
+}
+
+// changesSince returns the runs that changed a cluster's roles since a time, in the order in which they started.
 func changesSince(tx store.Tx, cluster string, since time.Time) (changes []runs.Run, err error) {
 	err = runs.EachTouched(tx, cluster, since, func(r runs.Run) {
-		if r.Plan != nil && slices.Contains(runs.Changes(r), model.SubjectRoles) && (r.State == runs.Running || !r.Ended.Before(since)) {
+		changesRoles := r.Plan != nil && slices.Contains(runs.Changes(r), model.SubjectRoles)
+		isRecent := r.State == runs.Running || !r.Ended.Before(since)
+		if changesRoles && isRecent {
 			changes = append(changes, r)
 		}
 	})
+	if err != nil {
+		return nil, err
+	}
+
 	slices.SortFunc(changes, func(a, b runs.Run) int { return a.Started.Compare(b.Started) })
-	return changes, err
+	return changes, nil
 }
 
-// stoppedOnPurpose returns the roles that a run has stopped, and that nobody has started since. before are those of the last check.
-// down is nil if the check couldn't read the roles.
+// stoppedOnPurpose returns the roles that a run stopped, and that nobody started since. before is the result for the previous check, and
+// changes contains the runs since then. down is nil if the check couldn't read the roles.
 func stoppedOnPurpose(before []string, changes []runs.Run, down roleStates) []string {
 	stopped := slices.Clone(before)
 	for _, r := range changes {
@@ -224,9 +270,10 @@ func stoppedOnPurpose(before []string, changes []runs.Run, down roleStates) []st
 		case model.StartsRoles, model.RestartsRoles:
 			planned := plannedRoles(r)
 			stopped = slices.DeleteFunc(stopped, func(role string) bool { return slices.Contains(planned, role) })
-		default:
+		default: // A procedure doesn't say what it does to roles, so its commands are examined.
 			for role := range down {
-				if slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Sent && stopsRole(s.Step.Argv, role) }) {
+				stoppedRole := func(s runs.StepRecord) bool { return s.Sent && stopsRole(s.Step.Argv, role) }
+				if slices.ContainsFunc(r.Steps, stoppedRole) {
 					stopped = append(stopped, role)
 				}
 			}
@@ -237,7 +284,7 @@ func stoppedOnPurpose(before []string, changes []runs.Run, down roleStates) []st
 	return slices.Compact(stopped)
 }
 
-// stillStopped removes the roles that have run again from stopped, so that their next stop raises an alert.
+// stillStopped removes from stopped the roles that ran again, so that their next stop raises an alert. It changes its argument.
 func stillStopped(stopped []string, down roleStates) []string {
 	return slices.DeleteFunc(stopped, func(role string) bool {
 		state := down[role]
@@ -246,6 +293,7 @@ func stillStopped(stopped []string, down roleStates) []string {
 	})
 }
 
+// plannedRoles returns the roles that a run's plan names, in the form of roleStates.
 func plannedRoles(r runs.Run) (roles []string) {
 	for _, role := range r.Plan.Roles {
 		roles = append(roles, role.String())
@@ -256,12 +304,20 @@ func plannedRoles(r runs.Run) (roles []string) {
 // stopsRole reports whether a command, such as a step of a procedure, is a `kato stop` that names the role or names no role.
 func stopsRole(argv []string, role string) bool {
 	i := slices.IndexFunc(argv, func(word string) bool { return path.Base(word) == "kato" })
-	if i < 0 || i+1 == len(argv) || argv[i+1] != "stop" {
+	isKatoStop := i >= 0 && i+1 < len(argv) && argv[i+1] == "stop"
+	if !isKatoStop {
 		return false
 	}
+
+	var namedRoles []string
+	for _, word := range argv[i+2:] {
+		if !strings.HasPrefix(word, "-") && !kato.IsIP(word) {
+			namedRoles = append(namedRoles, word)
+		}
+	}
+
 	name, _, _ := strings.Cut(role, " ")
-	named := slices.DeleteFunc(slices.Clone(argv[i+2:]), func(word string) bool { return strings.HasPrefix(word, "-") || kato.IsIP(word) })
-	return len(named) == 0 || slices.Contains(named, name)
+	return len(namedRoles) == 0 || slices.Contains(namedRoles, name)
 }
 
 // hasPrimary reports whether the role primary is among some roles. Without it, no other role works, and kato may not answer.
@@ -269,9 +325,13 @@ func hasPrimary(roles []string) bool {
 	return slices.ContainsFunc(roles, func(role string) bool { return strings.HasPrefix(role, "primary ") })
 }
 
-// restarts reports whether a run that is at work explains the state of a role. kato restarts more roles than a plan
-// can tell, so only a crash or a silent node outside the plan is unexpected.
-func restarts(r runs.Run, role string, state kato.Condition) bool {
+// isRestarting reports whether a running run explains the state of a role. kato restarts more roles than a plan can predict, so only
+// a crash or a silent node outside the plan is unexpected.
+func isRestarting(r runs.Run, role string, state kato.Condition) bool {
 	planned := plannedRoles(r)
-	return len(planned) == 0 || hasPrimary(planned) || slices.Contains(planned, role) || state.Moving() || state.Down()
+	affectsAllRoles := len(planned) == 0 || hasPrimary(planned)
+	if affectsAllRoles || slices.Contains(planned, role) {
+		return true
+	}
+	return state.Moving() || state.Down()
 }

@@ -3,7 +3,6 @@ package housekeeping
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -20,12 +19,10 @@ import (
 	"alsbot/store"
 )
 
-// remoteFiles marks a run that has ended and whose commands' files are still on
-// their nodes. It is written with the run's end and deleted once its nodes are
-// clean.
+// remoteFiles marks a run that ended and whose commands' files are still on their nodes. It is written with the run's end, and deleted
+// once the nodes are clean.
 type remoteFiles struct {
-	// Notified is true once the channel knows that a run somebody gave up on
-	// still runs.
+	// Notified is true once the channel knows that a run which somebody gave up on may still be running.
 	Notified bool `json:"told,omitempty"`
 	// Found is true once the final answer about each lost step has been posted. The record stays while another node of the run
 	// can't be cleaned.
@@ -41,15 +38,14 @@ const (
 	cleanupLimit = 8 * time.Minute
 	// One cluster gets at most cleanupShare of the runs, because its nodes may refuse forever.
 	cleanupShare = 50
-	// lateOutput is the time limit for fetching what a run has printed since somebody gave up on it.
-	lateOutput = 5 * time.Minute
+	// lateOutputLimit is the time limit for fetching what a run printed after somebody gave up on it.
+	lateOutputLimit = 5 * time.Minute
 )
 
-// unreachable holds the nodes that did not answer during one cleanup, so that
-// each is asked once.
+// unreachable contains the nodes that didn't answer during one cleanup, so that each is asked once.
 type unreachable map[executor.Target]bool
 
-// noteRemoteFiles records that a run leaves files on nodes.
+// noteRemoteFiles is the EndHook that records that a run leaves files on nodes.
 func noteRemoteFiles(tx store.Tx, r *runs.Run) error {
 	if !slices.ContainsFunc(r.Steps, runs.StepRecord.OnNode) {
 		return nil
@@ -57,132 +53,150 @@ func noteRemoteFiles(tx store.Tx, r *runs.Run) error {
 	return remoteFilesOf.Put(tx, r.ID, remoteFiles{})
 }
 
-// clean removes a finished run's files from its nodes. What can't be removed
-// now is tried again by cleanup.
-func (u *Housekeeper) clean(ctx context.Context, r runs.Run, down unreachable) {
+// clean removes a finished run's files from its nodes. What can't be removed now is tried again by cleanup. down contains the nodes that
+// are known to be unreachable, and clean adds to it.
+func (hk *Housekeeper) clean(ctx context.Context, r runs.Run, down unreachable) {
 	if !slices.ContainsFunc(r.Steps, runs.StepRecord.OnNode) {
 		return
 	}
 
-	var left atomic.Bool
-	var mu sync.Mutex // guards down
-	byNode := map[string][]runs.StepRecord{}
+	stepsByNode := map[string][]runs.StepRecord{}
 	for _, s := range r.Steps {
-		byNode[s.Step.Node] = append(byNode[s.Step.Node], s)
+		stepsByNode[s.Step.Node] = append(stepsByNode[s.Step.Node], s)
 	}
+	nodes := slices.Sorted(maps.Keys(stepsByNode))
 
-	before := maps.Clone(down)
-	fanout.Each(slices.Sorted(maps.Keys(byNode)), func(node string) string { return node }, func(_ int, node string) {
-		silent := unreachable{}
-		if t, err := u.prober.Target(r.Cluster, node); err == nil && before[t] {
-			silent[t.InCluster("")] = true
+	var filesAreLeft atomic.Bool
+	var mu sync.Mutex // guards down
+	downBefore := maps.Clone(down)
+	fanout.Each(nodes, func(node string) string { return node }, func(_ int, node string) {
+		// The nodes are cleaned concurrently, so each works on a set of its own, which is merged afterwards.
+		downHere := unreachable{}
+		if target, err := hk.prober.Target(r.Cluster, node); err == nil && downBefore[target] {
+			downHere[target.InCluster("")] = true
 		}
-		if !u.cleanNode(ctx, &r, byNode[node], silent) {
-			left.Store(true)
+		if !hk.cleanNode(ctx, &r, stepsByNode[node], downHere) {
+			filesAreLeft.Store(true)
 		}
+
 		mu.Lock()
 		defer mu.Unlock()
-		maps.Copy(down, silent)
+		maps.Copy(down, downHere)
 	})
 
-	if left.Load() || ctx.Err() != nil {
+	if filesAreLeft.Load() || ctx.Err() != nil {
 		return
 	}
 
-	u.logUnlessDone(ctx, "noting that the nodes of run "+r.ID+" are clean",
-		u.st.Update(ctx, func(tx store.Tx) error { return remoteFilesOf.Delete(tx, r.ID) }))
+	err := hk.st.Update(ctx, func(tx store.Tx) error { return remoteFilesOf.Delete(tx, r.ID) })
+	hk.logUnlessDone(ctx, "noting that the nodes of run "+r.ID+" are clean", err)
 }
 
 // cleanNode removes the files of some steps from their node, and reports whether all are gone.
-func (u *Housekeeper) cleanNode(ctx context.Context, r *runs.Run, steps []runs.StepRecord, down unreachable) bool {
+func (hk *Housekeeper) cleanNode(ctx context.Context, r *runs.Run, steps []runs.StepRecord, down unreachable) bool {
 	allClean := true
 	for _, s := range steps {
-		if s.OnNode() && !u.cleanStep(ctx, r, s, down) {
+		if s.OnNode() && !hk.cleanStep(ctx, r, s, down) {
 			allClean = false
 		}
-		if s.Ended.IsZero() && s.Step.RemovesTemporary() && !u.removeTemporary(ctx, r, s, down) {
+
+		isSkippedCleanup := s.Ended.IsZero() && s.Step.RemovesTemporary()
+		if isSkippedCleanup && !hk.removeTemporary(ctx, r, s, down) {
 			allClean = false
 		}
 	}
 	return allClean
 }
 
-// cleanStep removes one step's files from its node, and reports whether they
-// are gone.
-func (u *Housekeeper) cleanStep(ctx context.Context, r *runs.Run, s runs.StepRecord, down unreachable) bool {
-	t, err := u.prober.Target(r.Cluster, s.Step.Node)
-	t = worker.TargetAsSent(t, s) // Use the runs directory to which the step was sent, whatever the config says now.
-	if err == nil && down[t.InCluster("")] {
-		return false
-	}
-
+// cleanStep removes one step's files from its node, and reports whether they are gone. It skips a node in down, and adds the node to down
+// if it fails.
+func (hk *Housekeeper) cleanStep(ctx context.Context, r *runs.Run, s runs.StepRecord, down unreachable) bool {
+	target, err := hk.prober.Target(r.Cluster, s.Step.Node)
+	target = worker.TargetAsSent(target, s) // Use the runs directory to which the step was sent, whatever the config says now.
+	key := target.InCluster("")
 	if err == nil {
-		err = u.exec.Clean(ctx, t, s.ID)
+		if down[key] {
+			return false
+		}
+		err = hk.exec.Clean(ctx, target, s.ID)
 	}
-	if ctx.Err() == nil {
-		u.logNode(r, s, err)
+
+	if ctx.Err() == nil { // A success is passed on too, because it ends an earlier warning.
+		hk.logNode(r, s, err)
 	}
 	if err != nil {
-		down[t.InCluster("")] = true
-	}
-
-	return err == nil
-}
-
-// removeTemporary runs a clean-up step that a lost run never reached, and reports whether the node answered.
-func (u *Housekeeper) removeTemporary(ctx context.Context, r *runs.Run, s runs.StepRecord, down unreachable) bool {
-	t, err := u.prober.Target(r.Cluster, s.Step.Node)
-	if err != nil || down[t.InCluster("")] {
+		down[key] = true
 		return false
-	}
-
-	seen, err := u.prober.Probe(ctx, r.Cluster, []model.Step{s.Step}) // Probe applies the step's time limit.
-	if ctx.Err() == nil {
-		u.logNode(r, s, err)
-	}
-	if err != nil {
-		down[t.InCluster("")] = true
-		return false
-	}
-
-	if status := seen[0].Exit; status != 0 {
-		u.log.Warn("removing temporary files of a run", "run", r.ID, "node", t.Name, "step", s.Step.Line(), "status", status, "output",
-			string(seen[0].Output))
 	}
 	return true
 }
 
-// uncleaned returns finished runs whose files are still on nodes. It starts at a random ID, so that every run gets a turn.
-func (u *Housekeeper) uncleaned(ctx context.Context) (ended []runs.Run, err error) {
-	from := runs.NewID(rand.Text())
-	err = u.st.View(ctx, func(tx store.Tx) error {
+// removeTemporary runs a clean-up step that a lost run never reached, and reports whether the node answered.
+func (hk *Housekeeper) removeTemporary(ctx context.Context, r *runs.Run, s runs.StepRecord, down unreachable) bool {
+	target, err := hk.prober.Target(r.Cluster, s.Step.Node)
+	if err != nil || down[target.InCluster("")] {
+		return false
+	}
+
+	results, err := hk.prober.Probe(ctx, r.Cluster, []model.Step{s.Step}) // Probe applies the step's time limit.
+	if ctx.Err() == nil {
+		hk.logNode(r, s, err)
+	}
+	if err != nil {
+		down[target.InCluster("")] = true
+		return false
+	}
+
+	if status := results[0].Exit; status != 0 {
+		hk.log.Warn("removing temporary files of a run", "run", r.ID, "node", target.Name, "step", s.Step.Line(), "status", status,
+			"output", string(results[0].Output))
+	}
+	return true
+}
+
+// uncleaned returns finished runs whose files are still on nodes. It starts at a random ID, so that every run gets its chance. With an
+// error, it returns the runs that it found before the error.
+func (hk *Housekeeper) uncleaned(ctx context.Context) (ended []runs.Run, err error) {
+	startID := runs.NewID(rand.Text())
+	err = hk.st.View(ctx, func(tx store.Tx) error {
 		ended = nil
-		share := map[string]int{}
-		var bad error
-		take := func(id string, _ remoteFiles) bool {
-			r, _, err := runs.Get(tx, id)
-			bad = err
-			unacknowledged := r.State == runs.Lost && r.Settled == nil
-			if r.State.Final() && !unacknowledged && share[r.Cluster.Name] < cleanupShare {
-				share[r.Cluster.Name]++
+		countByCluster := map[string]int{}
+		var readErr error
+		collect := func(id string, _ remoteFiles) (goOn bool) {
+			var r runs.Run
+			r, _, readErr = runs.Get(tx, id)
+
+			// The files of a lost run stay until somebody acknowledges it.
+			isUnacknowledged := r.State == runs.Lost && r.Settled == nil
+			mayBeCleaned := r.State.Final() && !isUnacknowledged
+			if mayBeCleaned && countByCluster[r.Cluster.Name] < cleanupShare {
+				countByCluster[r.Cluster.Name]++
 				ended = append(ended, r)
 			}
-			return bad == nil && len(ended) < cleanupAtOnce
+			return readErr == nil && len(ended) < cleanupAtOnce
 		}
 
-		err := remoteFilesOf.Scan(tx, store.Range{From: from}, take)
-		if err == nil && bad == nil && len(ended) < cleanupAtOnce {
-			err = remoteFilesOf.Scan(tx, store.Range{}, func(id string, f remoteFiles) bool { return id < from && take(id, f) })
+		if err := remoteFilesOf.Scan(tx, store.Range{From: startID}, collect); err != nil {
+			return err
 		}
-		return errors.Join(err, bad)
+		if readErr != nil || len(ended) >= cleanupAtOnce {
+			return readErr
+		}
+
+		// Wrap around to the IDs before the start.
+		collectUpToStart := func(id string, files remoteFiles) bool { return id < startID && collect(id, files) }
+		if err := remoteFilesOf.Scan(tx, store.Range{}, collectUpToStart); err != nil {
+			return err
+		}
+		return readErr
 	})
 
 	return ended, err
 }
 
 // cleanup retries what could not be cleaned, and finds out what became of lost runs that were acknowledged.
-func (u *Housekeeper) cleanup(ctx context.Context) error {
-	ended, err := u.uncleaned(ctx)
+func (hk *Housekeeper) cleanup(ctx context.Context) error {
+	ended, err := hk.uncleaned(ctx) // The runs that were found are cleaned in spite of an error.
 	byCluster := map[string][]runs.Run{}
 	for _, r := range ended {
 		byCluster[r.Cluster.Name] = append(byCluster[r.Cluster.Name], r)
@@ -191,45 +205,54 @@ func (u *Housekeeper) cleanup(ctx context.Context) error {
 	// Clusters are cleaned in parallel, so that a slow node delays no other cluster.
 	var clusters errgroup.Group
 	clusters.SetLimit(cleanupAtOnce)
-	for _, some := range byCluster {
+	for _, clusterRuns := range byCluster {
 		clusters.Go(func() error {
 			ctx, cancel := context.WithTimeout(ctx, cleanupLimit)
 			defer cancel()
+
 			down := unreachable{}
-			for _, r := range some {
-				if ctx.Err() == nil && u.outcomeKnown(ctx, &r, down) {
-					u.clean(ctx, r, down)
+			for _, r := range clusterRuns {
+				if ctx.Err() == nil && hk.resolveLostSteps(ctx, &r, down) {
+					hk.clean(ctx, r, down)
 				}
 			}
 			return nil
 		})
 	}
 
-	return errors.Join(err, clusters.Wait())
+	_ = clusters.Wait() // Failures on nodes are only logged.
+	return err
 }
 
-// outcomeKnown finds out what became of the lost steps of a run. It
-// returns false as long as there may be more to learn.
-func (u *Housekeeper) outcomeKnown(ctx context.Context, r *runs.Run, down unreachable) bool {
+// resolveLostSteps finds out what became of the lost steps of a run. It returns false as long as there may be more to learn.
+func (hk *Housekeeper) resolveLostSteps(ctx context.Context, r *runs.Run, down unreachable) (allKnown bool) {
 	first := r.LostStep()
 	if first < 0 {
 		return true
 	}
 
-	var left remoteFiles
-	err := u.st.View(ctx, func(tx store.Tx) (err error) { left, _, err = remoteFilesOf.Get(tx, r.ID); return err })
-	if err != nil || left.Found { // With Found, the final answers of the nodes have already been posted.
-		return err == nil
+	var files remoteFiles
+	err := hk.st.View(ctx, func(tx store.Tx) (err error) {
+		files, _, err = remoteFilesOf.Get(tx, r.ID)
+		return err
+	})
+	if err != nil {
+		return false
+	}
+	if files.Found { // The final answers of the nodes were already posted.
+		return true
 	}
 
-	allKnown := true
+	allKnown = true
 	for i, s := range r.Steps {
-		if i != first && (!s.Unknown || !s.OnNode()) {
+		isLost := s.Unknown && s.OnNode()
+		if i != first && !isLost {
 			continue
 		}
-		known, err := u.resolveLostStep(ctx, r, i, down)
+
+		known, err := hk.resolveLostStep(ctx, r, i, down)
 		if err != nil && ctx.Err() == nil {
-			u.logNode(r, s, err)
+			hk.logNode(r, s, err)
 		}
 		allKnown = allKnown && known
 	}

@@ -30,101 +30,125 @@ type copyKeeper struct {
 	st     store.Store
 	log    *slog.Logger
 	logged *logOnce
-	// described has the digest of each record that is known to be in its location. The key is the place of the copy.
+	// described contains the digest of each record that is known to be in its location. The key is the place of the copy.
 	described sync.Map
-	// refused has the time at which a location has last refused to delete a copy, by the same key.
+	// refused contains the time at which a location last refused to delete a copy, by the same key.
 	refused sync.Map
 }
 
 // pruneCopies applies retention to the copies in each location. The rules are those for archives on nodes, but are applied
-// separately, because a copy may be all that is left. It also removes unfinished copies that nobody has resumed for a week. To be
-// safe from a wrong clock, it judges age by a time at most one day after the last result of retentionTime.
-func (u *copyKeeper) pruneCopies(ctx context.Context, now time.Time) error {
-	var by time.Time
-	bad := u.st.View(ctx, func(tx store.Tx) error {
-		last, ok, err := lastPrune.Get(tx, "old by")
-		by = now
-		if ok && now.After(last.AddDate(0, 0, 1)) {
-			by = last.AddDate(0, 0, 1)
-		}
+// separately, because a copy may be all that is left. It also removes unfinished copies that nobody resumed for a week.
+func (k *copyKeeper) pruneCopies(ctx context.Context, now time.Time) error {
+	retentionTime, err := k.retentionTime(ctx, now)
+	if err != nil {
 		return err
-	})
-
-	if bad != nil {
-		return bad
 	}
 
-	for _, c := range u.cfg.Clusters {
-		bad = errors.Join(bad, u.noteExposed(ctx, c))
-		for _, place := range c.Backup.Fetch {
-			if err := u.pruneCopiesIn(ctx, c, place, now, by); err != nil {
-				bad = errors.Join(bad, fmt.Errorf("%s: %w", place, err))
+	var errs []error // The failure of one cluster or location doesn't stop the others.
+	for _, c := range k.cfg.Clusters {
+		errs = append(errs, k.noteExposed(ctx, c))
+		for _, where := range c.Backup.Fetch {
+			if err := k.pruneCopiesIn(ctx, c, where, now, retentionTime); err != nil {
+				errs = append(errs, fmt.Errorf("%s: %w", where, err))
 			}
 		}
 	}
 
-	return bad
+	return errors.Join(errs...)
 }
 
-// pruneCopiesIn checks a cluster's copies in one location, and applies retention to them. It measures their age from the time by.
-func (u *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where string, now, by time.Time) error {
-	place, err := offsite.Open(u.cfg, where)
+// retentionTime returns the time from which the age of copies is measured. That is now, but at most one day after the last result of
+// Housekeeper.retentionTime, so that a wrong clock can't make copies expire.
+func (k *copyKeeper) retentionTime(ctx context.Context, now time.Time) (time.Time, error) {
+	var last time.Time
+	var isStored bool
+	err := k.st.View(ctx, func(tx store.Tx) (err error) {
+		last, isStored, err = lastPrune.Get(tx, "old by")
+		return err
+	})
+	if err != nil {
+		return time.Time{}, err
+	}
+
+	if latest := last.AddDate(0, 0, 1); isStored && now.After(latest) {
+		return latest, nil
+	}
+	return now, nil
+}
+
+// pruneCopiesIn checks a cluster's copies in one location, and applies retention to them. It measures their age from retentionTime.
+func (k *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where string, now, retentionTime time.Time) error {
+	location, err := offsite.Open(k.cfg, where)
 	if err != nil {
 		return err
 	}
-	s := &census{cluster: c, place: place, now: now.UTC().Round(0), by: by}
-	if err := u.st.View(ctx, func(tx store.Tx) (err error) {
-		if s.known, err = copystore.Get(tx, c.Name, where); err == nil {
-			s.backups, err = runs.BackupsWithCopies(tx, c.Name)
+
+	check := &locationCheck{cluster: c, location: location, now: now.UTC().Round(0), retentionTime: retentionTime}
+	err = k.st.View(ctx, func(tx store.Tx) (err error) {
+		if check.record, err = copystore.Get(tx, c.Name, where); err != nil {
+			return err
 		}
+		check.backups, err = runs.BackupsWithCopies(tx, c.Name)
 		return err
-	}); err != nil {
-		return err
-	}
-	there, absent, err := u.probeCopies(ctx, c, where, recordedIn(where, s.backups), now)
-	if err != nil {
-		return err
-	}
-	s.there, s.absent = there, absent
-	unmissed, err := u.settleAbsent(ctx, s)
-	if err == nil { // The removals of the last pass must be on record before this pass replaces their list.
-		err = u.forgetCopies(ctx, s, unmissed)
-	}
+	})
 	if err != nil {
 		return err
 	}
 
-	// The reading comes first, so that retention keeps a sound copy in the place of a damaged one. Each step deserves its try.
-	notRead := u.readWeekly(ctx, s)
-	gone, err := u.removeOld(ctx, s)
-	return errors.Join(notRead, err, u.forgetCopies(ctx, s, gone), u.checkReturned(ctx, s), u.describeCopies(ctx, c, place, s.backups),
-		place.Tidy(ctx, now.Add(-partsStay)))
+	check.present, check.absent, err = k.probeCopies(ctx, c, where, recordedIn(where, check.backups), now)
+	if err != nil {
+		return err
+	}
+
+	// The removals of the last pass must be on record before this pass replaces their list.
+	unmissed, err := k.settleAbsent(ctx, check)
+	if err != nil {
+		return err
+	}
+	if err := k.forgetCopies(ctx, check, unmissed); err != nil {
+		return err
+	}
+
+	// The remaining steps are independent, so each gets its try. The reading comes first, so that retention keeps a sound copy in the
+	// place of a damaged one.
+	readErr := k.readWeekly(ctx, check)
+	removed, removeErr := k.removeOld(ctx, check)
+	return errors.Join(
+		readErr,
+		removeErr,
+		k.forgetCopies(ctx, check, removed),
+		k.checkReturned(ctx, check),
+		k.describeCopies(ctx, c, location, check.backups),
+		location.Tidy(ctx, now.Add(-partsStay)),
+	)
 }
 
-// checkReturned checks the missing copies that are there again, as after somebody has restored a version in the bucket.
-func (u *copyKeeper) checkReturned(ctx context.Context, s *census) error {
-	for _, b := range s.there {
-		was := b.Copies[0]
-		if was.Seen != backups.Missing {
+// checkReturned checks the missing copies that are present again, as after somebody restored a version in the bucket. It records each
+// as no longer missing, or as altered.
+func (k *copyKeeper) checkReturned(ctx context.Context, check *locationCheck) error {
+	for _, backup := range check.present {
+		returned := backup.Copies[0]
+		if returned.Seen != backups.Missing {
 			continue
 		}
 
 		seen := ""
-		if err := s.place.Check(ctx, path.Base(was.Place), was); errors.Is(err, copies.ErrOther) {
+		if err := check.location.Check(ctx, path.Base(returned.Place), returned); errors.Is(err, copies.ErrOther) {
 			seen = backups.Altered
 		} else if err != nil {
 			return err
 		}
 
-		if err := u.st.Update(ctx, func(tx store.Tx) error {
-			return runs.UpdateBackups(tx, s.cluster.Name, func(b runs.Backup) (runs.Backup, bool) {
-				i := slices.IndexFunc(b.Copies, func(c backups.Copy) bool { return c.Place == was.Place && c.Seen == backups.Missing })
-				if i >= 0 {
-					b.Copies[i].Seen, b.Copies[i].SeenAt = seen, s.now
-				}
-				return b, i >= 0
-			})
-		}); err != nil {
+		isReturnedCopy := func(c backups.Copy) bool { return c.Place == returned.Place && c.Seen == backups.Missing }
+		markSeen := func(b runs.Backup) (_ runs.Backup, changed bool) {
+			i := slices.IndexFunc(b.Copies, isReturnedCopy)
+			if i < 0 {
+				return b, false
+			}
+			b.Copies[i].Seen, b.Copies[i].SeenAt = seen, check.now
+			return b, true
+		}
+		if err := k.st.Update(ctx, func(tx store.Tx) error { return runs.UpdateBackups(tx, check.cluster.Name, markSeen) }); err != nil {
 			return err
 		}
 	}
@@ -132,10 +156,16 @@ func (u *copyKeeper) checkReturned(ctx context.Context, s *census) error {
 	return nil
 }
 
-// recordedIn returns the copies that some backups have in one location. Each is described as a backup, so that retention can judge it.
-func recordedIn(where string, list []runs.Backup) (all []runs.Backup) {
-	for _, b := range list {
-		i := slices.IndexFunc(b.Copies, func(c backups.Copy) bool { _, in := copies.In(where, c.Place); return in })
+// recordedIn returns the copies that some backups have in one location. Each is described as a backup, so that retention can judge it:
+// the path, size and state are those of the copy, and Copies contains only that copy.
+func recordedIn(where string, records []runs.Backup) (recorded []runs.Backup) {
+	isInLocation := func(c backups.Copy) bool {
+		_, isIn := copies.In(where, c.Place)
+		return isIn
+	}
+
+	for _, b := range records {
+		i := slices.IndexFunc(b.Copies, isInLocation)
 		if i < 0 {
 			continue
 		}
@@ -150,28 +180,29 @@ func recordedIn(where string, list []runs.Backup) (all []runs.Backup) {
 		b.SHA256 = c.SHA256
 		b.Seen = c.Seen
 		b.Copies = []backups.Copy{c}
-		all = append(all, b)
+		recorded = append(recorded, b)
 	}
 
-	return all
+	return recorded
 }
 
-// probeCopies returns the recorded copies that exist in a location, and those that are absent. It records other changes, and
-// posts them in the cluster's channel. An error means that the location is unreachable, so nothing is known about its copies.
-func (u *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where string, recorded []runs.Backup,
-	now time.Time) (there, absent []runs.Backup, unreachableErr error) {
-	var all []backups.Copy
+// probeCopies divides the recorded copies of a location, in the form of recordedIn, into those that are present and those that are
+// absent. It records other changes, and posts them in the cluster's channel. An error means that the location is unreachable, so nothing
+// is known about its copies.
+func (k *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where string, recorded []runs.Backup,
+	now time.Time) (present, absent []runs.Backup, unreachableErr error) {
+	var recordedCopies []backups.Copy
 	for _, b := range recorded {
-		all = append(all, b.Copies[0])
+		recordedCopies = append(recordedCopies, b.Copies[0])
 	}
 
-	var news []runs.Backup
+	var readings []runs.Backup
 	message := ""
-	for i, was := range all {
-		found := backups.Copy{Place: was.Place, Away: now}
+	for i, before := range recordedCopies {
+		found := backups.Copy{Place: before.Place, Away: now}
 		probeErr := unreachableErr
 		if unreachableErr == nil {
-			found, probeErr = copies.Probe(ctx, u.cfg, was, all)
+			found, probeErr = copies.Probe(ctx, k.cfg, before, recordedCopies)
 		}
 
 		if ctx.Err() != nil {
@@ -180,86 +211,98 @@ func (u *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where st
 
 		// A copy that was stored on another alsbot host says nothing about this location. After any other error, the remaining copies
 		// aren't probed.
-		if probeErr != nil && copies.Elsewhere(was) == nil {
+		if probeErr != nil && copies.Elsewhere(before) == nil {
 			unreachableErr = probeErr
 		}
 
+		failureIsOnRecord := probeErr != nil && !before.Away.IsZero()
 		switch {
 		case found.Seen == backups.Missing:
 			absent = append(absent, recorded[i])
 			continue
 		case found.Seen == backups.Present:
-			there = append(there, recorded[i])
-			// Away is set if the copy was out of reach. Only its return is news.
-			if was.Away.IsZero() || !u.opens(ctx, c, was) {
+			present = append(present, recorded[i])
+			// Away is set if the copy was out of reach. Only its return has to be recorded.
+			if before.Away.IsZero() || !k.canOpen(ctx, c, before) {
 				continue
 			}
-		case !was.Good() || probeErr != nil && !was.Away.IsZero(): // The problem is already on record.
+		case !before.Good() || failureIsOnRecord: // The problem is already on record.
 			continue
 		case probeErr != nil:
 			message = fmt.Sprintf("alsbot can't reach the copies in %s: %s", where, strings.TrimSuffix(probeErr.Error(), "."))
 		default:
-			message = fmt.Sprintf("%s isn't the copy of backup %s any more: its size has changed", was.Place, recorded[i].Run)
+			message = fmt.Sprintf("%s isn't the copy of backup %s any more: its size has changed", before.Place, recorded[i].Run)
 		}
 
-		news = append(news, runs.Backup{Run: recorded[i].Run, Copies: []backups.Copy{found}})
+		readings = append(readings, runs.Backup{Run: recorded[i].Run, Copies: []backups.Copy{found}})
 	}
 
-	away := ""
+	unreachableLocation := ""
 	if unreachableErr != nil {
-		away = where
+		unreachableLocation = where
 	}
-	return there, absent, errors.Join(unreachableErr, u.postAboutCopies(ctx, c, news, message, away, now))
+
+	// The readings are recorded even if the location is unreachable, because that is one of them.
+	postErr := k.postAboutCopies(ctx, c, readings, message, unreachableLocation, now)
+	return present, absent, errors.Join(unreachableErr, postErr)
 }
 
-// opens reports whether alsbot can open a copy. An encrypted copy can't be opened without its key.
-func (u *copyKeeper) opens(ctx context.Context, c config.Cluster, one backups.Copy) bool {
-	f, err := copies.Open(ctx, u.cfg, c, one, 0)
+// canOpen reports whether alsbot can open a copy. An encrypted copy can't be opened without its key.
+func (k *copyKeeper) canOpen(ctx context.Context, c config.Cluster, backupCopy backups.Copy) bool {
+	f, err := copies.Open(ctx, k.cfg, c, backupCopy, 0)
 	if err == nil {
 		_ = f.Close() // Nothing was read, so the error doesn't matter.
 	}
 	return err == nil
 }
 
-// postAboutCopies records news of a cluster's copies, and posts what is said of them. away is the location if it is unreachable, which is
-// announced only once.
-func (u *copyKeeper) postAboutCopies(ctx context.Context, c config.Cluster, news []runs.Backup, said, away string, now time.Time) error {
-	if news == nil {
+// postAboutCopies records new readings of a cluster's copies, and posts the message about them, unless it is "". If the message is about
+// an unreachable location, unreachableLocation names it. The message then opens an alert, so that it is announced only once.
+func (k *copyKeeper) postAboutCopies(ctx context.Context, c config.Cluster, readings []runs.Backup, message, unreachableLocation string,
+	now time.Time) error {
+	if readings == nil {
 		return nil
 	}
 
-	return u.st.Update(ctx, func(tx store.Tx) error {
-		if err := runs.RecordBackupReadings(tx, c.Name, news, now); err != nil || said == "" {
+	return k.st.Update(ctx, func(tx store.Tx) error {
+		if err := runs.RecordBackupReadings(tx, c.Name, readings, now); err != nil {
 			return err
 		}
-		if away != "" {
-			const isReported = false
-			return raiseCopyAlert(tx, u.cfg, c, said, isReported)
+		if message == "" {
+			return nil
 		}
-		text := fmt.Sprintf("Backups of @%s: %s. To see them, type `backups @%s`.", c.Name, said, c.Name)
-		return postInChannel(tx, u.cfg, c, runs.Outgoing{Text: text})
+
+		if unreachableLocation != "" {
+			const isReported = false
+			return raiseCopyAlert(tx, k.cfg, c, message, isReported)
+		}
+		text := fmt.Sprintf("Backups of @%s: %s. To see them, type `backups @%s`.", c.Name, message, c.Name)
+		return postInChannel(tx, k.cfg, c, runs.Outgoing{Text: text})
 	})
 }
 
-// readSuccessor verifies the copy in favour of which retention removes older copies. It returns an error if the content has
-// changed.
-func (u *copyKeeper) readSuccessor(ctx context.Context, c config.Cluster, place copies.Storage, b runs.Backup, now time.Time) error {
-	err := place.Check(ctx, path.Base(b.Path), b.Copies[0])
+// verifySuccessor verifies the copy in favor of which retention removes older copies. If its content changed, verifySuccessor records
+// and posts that, and returns an error.
+func (k *copyKeeper) verifySuccessor(ctx context.Context, c config.Cluster, location copies.Storage, b runs.Backup, now time.Time) error {
+	err := location.Check(ctx, path.Base(b.Path), b.Copies[0])
 	if !errors.Is(err, copies.ErrOther) {
 		return err
 	}
-	return errors.Join(fmt.Errorf("%w. Retention removes no copies now", err),
-		u.postAboutCopies(ctx, c, []runs.Backup{{Run: b.Run, Copies: []backups.Copy{{Place: b.Path, Seen: backups.Damaged, SeenAt: now}}}},
-			b.Path+" isn't the copy of backup "+b.Run+" any more: its content has changed", "", now))
+
+	const noUnreachableLocation = ""
+	damaged := runs.Backup{Run: b.Run, Copies: []backups.Copy{{Place: b.Path, Seen: backups.Damaged, SeenAt: now}}}
+	message := b.Path + " isn't the copy of backup " + b.Run + " any more: its content has changed"
+	postErr := k.postAboutCopies(ctx, c, []runs.Backup{damaged}, message, noUnreachableLocation, now)
+	return errors.Join(fmt.Errorf("%w. Retention removes no copies now", err), postErr)
 }
 
 // removeCopy removes a copy if it is still the file that alsbot wrote, and records that in the audit log. A copy that its bucket
 // has locked stays for now.
-func (u *copyKeeper) removeCopy(ctx context.Context, place copies.Storage, cluster string, b runs.Backup) (gone bool, err error) {
-	err = place.Remove(ctx, path.Base(b.Path), b.Copies[0])
+func (k *copyKeeper) removeCopy(ctx context.Context, location copies.Storage, cluster string, b runs.Backup) (gone bool, err error) {
+	err = location.Remove(ctx, path.Base(b.Path), b.Copies[0])
 	if locked, ok := errors.AsType[*copies.LockedError](err); ok {
-		if u.logged.changed(b.Path, locked.Error()) {
-			u.log.Info("retention leaves a copy for now", "run", b.Run, "reason", locked.Error())
+		if k.logged.changed(b.Path, locked.Error()) {
+			k.log.Info("retention leaves a copy for now", "run", b.Run, "reason", locked.Error())
 		}
 		return false, nil
 	}
@@ -267,31 +310,34 @@ func (u *copyKeeper) removeCopy(ctx context.Context, place copies.Storage, clust
 		return false, err
 	}
 
-	u.log.Info("retention has removed a copy", "run", b.Run, "file", b.Path)
-	return true, u.st.Update(ctx, func(tx store.Tx) error {
+	k.log.Info("retention has removed a copy", "run", b.Run, "file", b.Path)
+	return true, k.st.Update(ctx, func(tx store.Tx) error {
 		return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "copy removed", Run: b.Run, Cluster: cluster,
 			Detail: "retention: " + b.Path})
 	})
 }
 
-// forgetCopies records that these copies are gone, and removes their records from the location.
-func (u *copyKeeper) forgetCopies(ctx context.Context, s *census, gone []string) error {
+// forgetCopies records that the copies at the places in gone no longer exist, and removes their records from the location.
+func (k *copyKeeper) forgetCopies(ctx context.Context, check *locationCheck, gone []string) error {
 	if len(gone) == 0 {
 		return nil
 	}
 
 	for _, file := range gone {
-		if err := s.place.Forget(ctx, path.Base(file)); ctx.Err() != nil {
+		err := check.location.Forget(ctx, path.Base(file))
+		if ctx.Err() != nil {
 			return ctx.Err()
-		} else if err != nil {
-			u.log.Error("removing the record of a copy", "file", file, "error", err)
 		}
-		u.described.Delete(file)
-		u.refused.Delete(file)
+		if err != nil {
+			k.log.Error("removing the record of a copy", "file", file, "error", err)
+		}
+
+		k.described.Delete(file)
+		k.refused.Delete(file)
 	}
 
-	return u.st.Update(ctx, func(tx store.Tx) error {
-		return runs.UpdateBackups(tx, s.cluster.Name, func(b runs.Backup) (runs.Backup, bool) {
+	return k.st.Update(ctx, func(tx store.Tx) error {
+		return runs.UpdateBackups(tx, check.cluster.Name, func(b runs.Backup) (runs.Backup, bool) {
 			before := len(b.Copies)
 			b.Copies = slices.DeleteFunc(b.Copies, func(c backups.Copy) bool { return slices.Contains(gone, c.Place) })
 			return b, len(b.Copies) < before

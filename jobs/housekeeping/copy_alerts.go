@@ -2,7 +2,6 @@ package housekeeping
 
 import (
 	"context"
-	"errors"
 	"path/filepath"
 	"slices"
 	"time"
@@ -23,29 +22,37 @@ import (
 )
 
 // A failed run and the hourly check of a location can show that copies are missing before the list of problems does. All three share
-// one alert, with one end.
+// one alert, so its end is announced once.
 
+// subjectOfCopies is the subject of a cluster's alert about missing copies.
 var subjectOfCopies = problem.SubjectOf(problem.CopyMissing, "", "")
 
 const triesAgain = "Check that location. When it is back, alsbot tries missing copies again by itself."
 
-// raiseCopyAlert opens that alert, unless it is open or muted. why is a clause.
+// raiseCopyAlert opens a cluster's alert about missing copies, unless it is open or muted. why is a clause that gives the reason.
+// isReported is true if the message of a run already announced the problem.
 func raiseCopyAlert(tx store.Tx, cfg *config.Config, c config.Cluster, why string, isReported bool) error {
-	told, err := problem.ReadAlertHistory(tx, c.Name, time.Now())
+	history, err := problem.ReadAlertHistory(tx, c.Name, time.Now())
 	if err != nil {
 		return err
 	}
+
 	words := problem.Words{Text: why, Next: model.Cluster{Name: c.Name}.Command("backups"), ByHand: triesAgain}
-	facts := problem.Facts{Cluster: c.Name, Now: c.Now(), AlertHistory: told}
+	facts := problem.Facts{Cluster: c.Name, Now: c.Now(), AlertHistory: history}
 	return alert.Raise(tx, cfg, problem.Alone(facts, problem.CopyMissing, words), isReported)
 }
 
-// keptKind returns CopyMissing if that alert has to stay open although the list lacks its problem, and otherwise "".
+// keptKind returns CopyMissing if a cluster's alert about missing copies has to stay open although the list of problems lacks that
+// problem. Otherwise it returns "".
 func keptKind(tx store.Tx, c config.Cluster, list problem.List) (problem.Kind, error) {
-	open, err := alert.OpenAbout(tx, c.Name, subjectOfCopies)
-	isListed := slices.ContainsFunc(list.All, func(p problem.Problem) bool { return p.Kind == problem.CopyMissing })
-	if err != nil || open == nil || isListed {
+	openAlert, err := alert.OpenAbout(tx, c.Name, subjectOfCopies)
+	if err != nil {
 		return "", err
+	}
+
+	isListed := slices.ContainsFunc(list.All, func(p problem.Problem) bool { return p.Kind == problem.CopyMissing })
+	if openAlert == nil || isListed {
+		return "", nil
 	}
 
 	if isBehind, err := isAnyLocationBehind(tx, c); isBehind || err != nil {
@@ -56,42 +63,60 @@ func keptKind(tx store.Tx, c config.Cluster, list problem.List) (problem.Kind, e
 
 // isAnyLocationBehind reports whether one of a cluster's locations is unreachable, or lacks a copy that alsbot is going to make.
 func isAnyLocationBehind(tx store.Tx, c config.Cluster) (bool, error) {
-	all, err := runs.Backups(tx, c.Name)
+	records, err := runs.Backups(tx, c.Name)
+	if err != nil {
+		return false, err
+	}
+
 	for _, where := range c.Backup.Fetch {
-		gaps, unread := followup.Gaps(tx, c, all, where, time.Now())
-		err = errors.Join(err, unread)
-		own := slices.DeleteFunc(recordedIn(where, all), func(b runs.Backup) bool {
-			return !b.Copies[0].Good() || copies.Elsewhere(b.Copies[0]) != nil
-		})
-		isAway := len(own) > 0 && !slices.ContainsFunc(own, func(b runs.Backup) bool { return b.Reachable() > 0 })
-		if isAway || len(gaps) > 0 {
-			return true, err
+		gaps, err := followup.Gaps(tx, c, records, where, time.Now())
+		if err != nil {
+			return false, err
+		}
+		if len(gaps) > 0 || seemsUnreachable(recordedIn(where, records)) {
+			return true, nil
 		}
 	}
 
-	return false, err
+	return false, nil
+}
+
+// seemsUnreachable reports whether a location has good copies, and alsbot could reach none of them. recorded comes from recordedIn.
+// Copies that were stored on another alsbot host say nothing about the location.
+func seemsUnreachable(recorded []runs.Backup) bool {
+	hasGoodCopy := false
+	for _, b := range recorded {
+		if !b.Copies[0].Good() || copies.Elsewhere(b.Copies[0]) != nil {
+			continue
+		}
+		if b.Reachable() > 0 {
+			return false
+		}
+		hasGoodCopy = true
+	}
+	return hasGoodCopy
 }
 
 // databasesDir stands for the data of a host's database servers and volumes.
 const databasesDir = "/var/lib"
 
 // noteExposed records which of a cluster's hosts would have all their copies on a disk with their data, if alsbot ran on them. So the
-// list has that problem from the moment at which it learns which host that is.
-func (u *copyKeeper) noteExposed(ctx context.Context, c config.Cluster) error {
+// list of problems can show that problem as soon as alsbot learns on which host it runs.
+func (k *copyKeeper) noteExposed(ctx context.Context, c config.Cluster) error {
 	var exposed []string
-	for _, s := range configured.Sources(c) {
-		if !sharesDisk(s, c.Backup.Fetch) {
+	for _, src := range configured.Sources(c) {
+		if !sharesDisk(src, c.Backup.Fetch) {
 			continue
 		}
-		for _, h := range c.Hosts {
-			if s.IsOn(h.Name, h.Roles) {
-				exposed = append(exposed, h.Name)
+		for _, host := range c.Hosts {
+			if src.IsOn(host.Name, host.Roles) {
+				exposed = append(exposed, host.Name)
 			}
 		}
 	}
 	exposed = prose.Unique(exposed)
 
-	return u.st.Update(ctx, func(tx store.Tx) error {
+	return k.st.Update(ctx, func(tx store.Tx) error {
 		stored, err := problemstore.BackupsOf(tx, c.Name)
 		if err != nil || slices.Equal(exposed, stored.ExposedIfOwn) {
 			return err
@@ -100,15 +125,19 @@ func (u *copyKeeper) noteExposed(ctx context.Context, c config.Cluster) error {
 	})
 }
 
-// sharesDisk reports whether each location is on a disk of this machine on which a source's data would be.
-func sharesDisk(s source.Source, locations []string) bool {
-	data := s.Names
-	if s.Kind != source.Paths {
-		data = []string{databasesDir}
+// sharesDisk reports whether all locations are on disks of this machine that would also contain a source's data.
+func sharesDisk(src source.Source, locations []string) bool {
+	dataPaths := src.Names
+	if src.Kind != source.Paths {
+		dataPaths = []string{databasesDir}
 	}
 
-	isElsewhere := func(place string) bool {
-		return !filepath.IsAbs(place) || !slices.ContainsFunc(data, func(path string) bool { return ownhost.SameDisk(place, path) })
+	for _, location := range locations {
+		isLocal := filepath.IsAbs(location)
+		isOnSameDisk := func(dataPath string) bool { return ownhost.SameDisk(location, dataPath) }
+		if !isLocal || !slices.ContainsFunc(dataPaths, isOnSameDisk) {
+			return false
+		}
 	}
-	return len(locations) > 0 && !slices.ContainsFunc(locations, isElsewhere)
+	return len(locations) > 0
 }

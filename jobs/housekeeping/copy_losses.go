@@ -15,104 +15,127 @@ import (
 	"alsbot/store"
 )
 
-// This file decides what the absence of a copy means. The list of problems has the losses that it records.
+// This file decides what the absence of a copy means. The losses that it records appear in the list of problems.
 
-// episodeGap is the time without a fault after which the next one has a new cause. A rule may only meet the monthly copies.
+// episodeGap is the time without a fault after which the next fault is taken to have a new cause. It is longer than a month, because a
+// lifecycle rule may hit only the monthly copies.
 const episodeGap = 40 * 24 * time.Hour
 
-// census is what one check has found in a location.
-type census struct {
-	cluster config.Cluster
-	place   offsite.Location
-	known   copystore.Location
-	// now is the time of the check, and by is the time from which retention measures ages.
-	now, by time.Time
-	// backups has the whole records. there and absent have copies, in the form of recordedIn.
-	backups, there, absent []runs.Backup
+// locationCheck is what one check found in a location.
+type locationCheck struct {
+	cluster  config.Cluster
+	location offsite.Location
+	record   copystore.Location
+	// now is the time of the check, and retentionTime is the time from which retention measures ages.
+	now, retentionTime time.Time
+	// backups contains the whole records. present and absent contain copies, in the form of recordedIn.
+	backups, present, absent []runs.Backup
 }
 
-// unwanted returns what retention would decide if no copy were absent.
-func (s *census) unwanted() map[string]backups.Decision {
-	all := slices.Clone(s.there)
-	for _, b := range s.absent {
+// decideAsIfComplete returns what retention would decide about each backup's copy if no copy were absent.
+func (check *locationCheck) decideAsIfComplete() map[string]backups.Decision {
+	recorded := slices.Clone(check.present)
+	for _, b := range check.absent {
 		b.Seen = backups.Sound
-		all = append(all, b)
+		recorded = append(recorded, b)
 	}
-	return backups.Retain(backups.Keep(s.cluster.Backup.Keep), all, s.by)
+	return backups.Retain(backups.Keep(check.cluster.Backup.Keep), recorded, check.retentionTime)
 }
 
-// settleAbsent records the copies that have vanished. It returns the places of the absent copies that nobody misses.
-func (u *copyKeeper) settleAbsent(ctx context.Context, s *census) (forget []string, err error) {
-	if len(s.absent)+len(s.known.Vanished) == 0 {
+// settleAbsent records the copies that vanished. It returns the places of the absent copies that nobody misses, which can be forgotten.
+func (k *copyKeeper) settleAbsent(ctx context.Context, check *locationCheck) (forget []string, err error) {
+	if len(check.absent) == 0 && len(check.record.Vanished) == 0 {
 		return nil, nil
 	}
 
-	decisions := s.unwanted()
-	isOnNode := map[string]bool{}
 	isListed := map[string]bool{}
-	for _, b := range s.backups {
-		isOnNode[b.Run] = b.OnNode()
-		for _, one := range b.Copies {
-			isListed[one.Place] = true
+	for _, b := range check.backups {
+		for _, backupCopy := range b.Copies {
+			isListed[backupCopy.Place] = true
 		}
 	}
+	maps.DeleteFunc(check.record.Vanished, func(place string, _ copystore.Loss) bool { return !isListed[place] })
 
-	maps.DeleteFunc(s.known.Vanished, func(place string, _ copystore.Loss) bool { return !isListed[place] })
-	fresh := map[string]backups.Copy{}
-	for _, b := range s.absent {
-		one := b.Copies[0]
-		_, isKnown := s.known.Vanished[one.Place]
-		switch {
-		// People were asked to move a bad copy away.
-		case slices.Contains(s.known.Removing, one.Place), one.Seen == backups.Altered, one.Seen == backups.Damaged:
-			forget = append(forget, one.Place)
-		// While the node has the file, only the entry of the missing copy keeps alsbot from copying it again and again.
-		case !isOnNode[b.Run] && (decisions[b.Run].Go || isKnown && !one.Good() && s.by.Sub(one.SeenAt) > episodeGap):
-			forget = append(forget, one.Place)
-		case one.Good() || !isKnown || !s.known.Vanished[one.Place].Made.Equal(one.At):
-			fresh[b.Run] = one
-		}
-	}
-
-	if len(fresh) == 0 {
+	decisions := check.decideAsIfComplete()
+	forget, newLosses := check.classifyAbsent(decisions)
+	if len(newLosses) == 0 {
 		return forget, nil
 	}
 
-	next := *s
-	if err := u.st.Update(ctx, func(tx store.Tx) error {
-		next.known = s.known
-		next.known.Vanished = maps.Clone(s.known.Vanished)
-		return recordLosses(tx, &next, fresh, decisions)
-	}); err != nil {
+	// The store may call the transaction more than once, so each call works on a fresh copy of the record.
+	updated := *check
+	err = k.st.Update(ctx, func(tx store.Tx) error {
+		updated.record = check.record
+		updated.record.Vanished = maps.Clone(check.record.Vanished)
+		return recordLosses(tx, &updated, newLosses, decisions)
+	})
+	if err != nil {
 		return nil, err
 	}
 
-	s.known = next.known
-	for _, one := range fresh {
-		_ = s.place.Forget(ctx, path.Base(one.Place)) // This is tried again when the backup stops listing the copy.
+	check.record = updated.record
+	for _, lost := range newLosses {
+		_ = check.location.Forget(ctx, path.Base(lost.Place)) // This is tried again when the backup stops listing the copy.
 	}
 
 	return forget, nil
 }
 
-// recordLosses marks copies as missing. fresh has the copies by the IDs of their backups.
-func recordLosses(tx store.Tx, s *census, fresh map[string]backups.Copy, decisions map[string]backups.Decision) error {
-	var missed []backups.Copy
-	var lost []string
-	err := runs.UpdateBackups(tx, s.cluster.Name, func(b runs.Backup) (runs.Backup, bool) {
-		one, isFresh := fresh[b.Run]
+// classifyAbsent returns the places of the absent copies that nobody misses, and the copies whose loss isn't on record yet, by the IDs of
+// their backups. decisions comes from decideAsIfComplete.
+func (check *locationCheck) classifyAbsent(decisions map[string]backups.Decision) (forget []string, newLosses map[string]backups.Copy) {
+	isOnNode := map[string]bool{}
+	for _, b := range check.backups {
+		isOnNode[b.Run] = b.OnNode()
+	}
+
+	newLosses = map[string]backups.Copy{}
+	for _, b := range check.absent {
+		absent := b.Copies[0]
+		lastLoss, vanishedBefore := check.record.Vanished[absent.Place]
+
+		wasRemoved := slices.Contains(check.record.Removing, absent.Place)
+		wasBad := absent.Seen == backups.Altered || absent.Seen == backups.Damaged // People were asked to move a bad copy away.
+		isRecordedLoss := vanishedBefore && !absent.Good()
+		isOldLoss := isRecordedLoss && check.retentionTime.Sub(absent.SeenAt) > episodeGap
+		isUnwanted := decisions[b.Run].Go || isOldLoss
+
+		switch {
+		case wasRemoved || wasBad:
+			forget = append(forget, absent.Place)
+		// While the node has the file, only the entry of the missing copy keeps alsbot from copying it again and again.
+		case isUnwanted && !isOnNode[b.Run]:
+			forget = append(forget, absent.Place)
+		case !isRecordedLoss || !lastLoss.Made.Equal(absent.At): // A different time means that the replacement vanished too.
+			newLosses[b.Run] = absent
+		}
+	}
+
+	return forget, newLosses
+}
+
+// recordLosses marks copies as missing, and updates the location's record. newLosses contains the copies by the IDs of their backups.
+// A copy that retention would remove anyway, according to decisions, isn't replaced and doesn't count as a problem.
+func recordLosses(tx store.Tx, check *locationCheck, newLosses map[string]backups.Copy, decisions map[string]backups.Decision) error {
+	var missedCopies []backups.Copy
+	var lostBackups []string
+	err := runs.UpdateBackups(tx, check.cluster.Name, func(b runs.Backup) (_ runs.Backup, changed bool) {
+		vanished, isNewLoss := newLosses[b.Run]
 		// A run may have replaced the copy since the check.
-		if !isFresh || !slices.ContainsFunc(b.Copies, func(c backups.Copy) bool { return c.Place == one.Place && c.At.Equal(one.At) }) {
+		isSameCopy := func(c backups.Copy) bool { return c.Place == vanished.Place && c.At.Equal(vanished.At) }
+		if !isNewLoss || !slices.ContainsFunc(b.Copies, isSameCopy) {
 			return b, false
 		}
-		b = b.With(runs.Backup{Copies: []backups.Copy{{Place: one.Place, Seen: backups.Missing, SeenAt: s.now}}})
+
+		b = b.With(runs.Backup{Copies: []backups.Copy{{Place: vanished.Place, Seen: backups.Missing, SeenAt: check.now}}})
 		if decisions[b.Run].Go {
-			s.known.Vanished[one.Place] = copystore.Loss{Made: one.At, GivenUp: true}
+			check.record.Vanished[vanished.Place] = copystore.Loss{Made: vanished.At, GivenUp: true}
 			return b, true
 		}
-		missed = append(missed, one)
+
+		missedCopies = append(missedCopies, vanished)
 		if !slices.ContainsFunc(b.Places(), backups.Copy.Good) {
-			lost = append(lost, b.Run)
+			lostBackups = append(lostBackups, b.Run)
 		}
 		return b, true
 	})
@@ -120,43 +143,48 @@ func recordLosses(tx store.Tx, s *census, fresh map[string]backups.Copy, decisio
 		return err
 	}
 
-	s.noteLosses(missed, lost)
-	return copystore.Put(tx, s.cluster.Name, s.place.Where, s.known)
+	check.noteLosses(missedCopies, lostBackups)
+	return copystore.Put(tx, check.cluster.Name, check.location.Where, check.record)
 }
 
 // maxLost keeps the record of a location small.
 const maxLost = 1000
 
-// noteLosses adds vanished copies to the location's record. lost has the backups of which nothing is left.
-func (s *census) noteLosses(missed []backups.Copy, lost []string) {
+// noteLosses adds vanished copies to the location's record, and to its episode of losses with one cause. lostBackups contains the IDs of
+// the backups of which nothing is left.
+func (check *locationCheck) noteLosses(missed []backups.Copy, lostBackups []string) {
 	if len(missed) == 0 {
 		return
 	}
 
-	// A rule deletes copies at about the same age each time, so the loss of much younger or older ones has another cause.
-	episode := &s.known.Episode
-	age := s.now.Sub(slices.MaxFunc(missed, func(a, b backups.Copy) int { return a.At.Compare(b.At) }).At)
-	isNew := s.now.Sub(episode.Last) > episodeGap || age < episode.Age/2 || age > 2*(episode.Age+24*time.Hour)
-	if isNew {
+	// A lifecycle rule deletes copies at about the same age each time, so the loss of much younger or older copies has another cause.
+	episode := &check.record.Episode
+	youngest := slices.MaxFunc(missed, func(a, b backups.Copy) int { return a.At.Compare(b.At) })
+	age := check.now.Sub(youngest.At)
+	hasOtherAge := age < episode.Age/2 || age > 2*(episode.Age+24*time.Hour)
+	hasNewCause := hasOtherAge || check.now.Sub(episode.Last) > episodeGap
+	if hasNewCause {
 		episode.Age, episode.Repeats = age, false
 	}
 
-	if !episode.Lasts(s.now) {
-		episode.Began = s.now
+	if !episode.Lasts(check.now) {
+		episode.Began = check.now
 		episode.Count, episode.Lost = 0, nil
 	}
-	episode.Last = s.now
+	episode.Last = check.now
 	episode.Count += len(missed)
-	episode.Lost = slices.Concat(episode.Lost, lost[:min(len(lost), maxLost-len(episode.Lost))])
+	fitting := min(len(lostBackups), maxLost-len(episode.Lost))
+	episode.Lost = slices.Concat(episode.Lost, lostBackups[:fitting])
 
-	isRepeated := func(one backups.Copy) bool {
-		before, has := s.known.Vanished[one.Place]
-		return has && !before.Made.Equal(one.At)
+	// alsbot gives up on replacing copies once a replacement vanished too.
+	isReplacement := func(c backups.Copy) bool {
+		lastLoss, vanishedBefore := check.record.Vanished[c.Place]
+		return vanishedBefore && !lastLoss.Made.Equal(c.At)
 	}
-	if !isNew && slices.ContainsFunc(missed, isRepeated) {
+	if !hasNewCause && slices.ContainsFunc(missed, isReplacement) {
 		episode.Repeats = true
 	}
-	for _, one := range missed {
-		s.known.Vanished[one.Place] = copystore.Loss{Made: one.At, GivenUp: episode.Repeats || isRepeated(one)}
+	for _, c := range missed {
+		check.record.Vanished[c.Place] = copystore.Loss{Made: c.At, GivenUp: episode.Repeats || isReplacement(c)}
 	}
 }

@@ -22,36 +22,38 @@ import (
 const readEvery = 7*24*time.Hour - 2*time.Hour
 
 // readWeekly reads the newest copy of each series in a location, if that is due. The first week begins with the location's first copy.
-func (u *copyKeeper) readWeekly(ctx context.Context, s *census) error {
-	isFirst := s.known.Read.IsZero()
-	isDue := isFirst || s.now.Sub(s.known.Read).Abs() >= readEvery
-	if !isDue || len(s.there) == 0 {
+func (k *copyKeeper) readWeekly(ctx context.Context, check *locationCheck) error {
+	isFirst := check.record.Read.IsZero()
+	isDue := isFirst || check.now.Sub(check.record.Read).Abs() >= readEvery
+	if !isDue || len(check.present) == 0 {
 		return nil
 	}
 
 	if !isFirst {
 		// What was found before an error is recorded too.
-		found, err := readNewest(ctx, s)
-		if err := errors.Join(err, u.postAboutCopies(ctx, s.cluster, found, damageAlert(s, found), "", s.now)); err != nil {
+		found, err := readNewest(ctx, check)
+		if err := errors.Join(err, k.postAboutCopies(ctx, check.cluster, found, damageAlert(check, found), "", check.now)); err != nil {
 			return err
 		}
 	}
 
-	s.known.Read = s.now
-	return u.st.Update(ctx, func(tx store.Tx) error { return copystore.Put(tx, s.cluster.Name, s.place.Where, s.known) })
+	check.record.Read = check.now
+	return k.st.Update(ctx, func(tx store.Tx) error {
+		return copystore.Put(tx, check.cluster.Name, check.location.Where, check.record)
+	})
 }
 
 // readNewest returns the readings of each series' copies, from the newest back to the first sound one. It updates the census too.
-func readNewest(ctx context.Context, s *census) (found []runs.Backup, err error) {
+func readNewest(ctx context.Context, check *locationCheck) (found []runs.Backup, err error) {
 	hasSoundCopy := map[string]bool{}
-	for i, b := range slices.Backward(s.there) {
+	for i, b := range slices.Backward(check.present) {
 		one := b.Copies[0]
 		if hasSoundCopy[b.Series()] || !one.Good() {
 			continue
 		}
 
 		seen := backups.Sound
-		switch err := copies.Compare(ctx, s.place, path.Base(one.Place), one); {
+		switch err := copies.Compare(ctx, check.location, path.Base(one.Place), one); {
 		case errors.As(err, new(*copies.ArchivedError)): // Nothing can be read without a thaw, which costs money.
 			hasSoundCopy[b.Series()] = true
 			continue
@@ -62,14 +64,14 @@ func readNewest(ctx context.Context, s *census) (found []runs.Backup, err error)
 		}
 
 		hasSoundCopy[b.Series()] = seen == backups.Sound
-		s.there[i].Seen, s.there[i].Copies[0].Seen = seen, seen
-		found = append(found, runs.Backup{Run: b.Run, Copies: []backups.Copy{{Place: one.Place, Seen: seen, SeenAt: s.now}}})
+		check.present[i].Seen, check.present[i].Copies[0].Seen = seen, seen
+		found = append(found, runs.Backup{Run: b.Run, Copies: []backups.Copy{{Place: one.Place, Seen: seen, SeenAt: check.now}}})
 	}
 	return found, nil
 }
 
 // damageAlert says which of some readings have found damage. It is "" if none has.
-func damageAlert(s *census, readings []runs.Backup) string {
+func damageAlert(check *locationCheck, readings []runs.Backup) string {
 	var damaged []string
 	for _, b := range readings {
 		if !b.Copies[0].Good() {
@@ -81,5 +83,5 @@ func damageAlert(s *census, readings []runs.Backup) string {
 	}
 
 	return fmt.Sprintf("%s has damaged the copies of %s: %s. alsbot copies again what the hosts still have. Check that location's disks",
-		s.place.Where, prose.Count(len(damaged), "backup"), prose.UpToThree(damaged))
+		check.location.Where, prose.Count(len(damaged), "backup"), prose.UpToThree(damaged))
 }

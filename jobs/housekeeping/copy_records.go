@@ -14,9 +14,9 @@ import (
 )
 
 // describeCopies gives each copy that some backups have in a location its record, and corrects a record whose verdict has changed.
-func (u *copyKeeper) describeCopies(ctx context.Context, c config.Cluster, place offsite.Location, all []runs.Backup) error {
+func (k *copyKeeper) describeCopies(ctx context.Context, c config.Cluster, place offsite.Location, all []runs.Backup) error {
 	var by installation.Identity
-	err := u.st.View(ctx, func(tx store.Tx) (err error) {
+	err := k.st.View(ctx, func(tx store.Tx) (err error) {
 		by, err = installation.Get(tx)
 		return err
 	})
@@ -39,13 +39,13 @@ func (u *copyKeeper) describeCopies(ctx context.Context, c config.Cluster, place
 
 			record := offsite.Describe(b, one, by, c.Backup.AgeRecipients)
 			digest := model.DigestOf(record)
-			if known, _ := u.described.Load(one.Place); described[name] && known == digest {
+			if known, _ := k.described.Load(one.Place); described[name] && known == digest {
 				continue
 			}
 
 			switch unwritten := place.Update(ctx, record); {
 			case unwritten == nil:
-				u.described.Store(one.Place, digest)
+				k.described.Store(one.Place, digest)
 			case !errors.Is(unwritten, copies.ErrUndeletable): // A locked record is corrected when its lock has ended.
 				return unwritten
 			}

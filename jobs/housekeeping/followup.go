@@ -16,7 +16,7 @@ func followUp(cfg *config.Config) runs.EndHook {
 }
 
 // kickFollowers wakes the engine for the runs that follow a run.
-func (u *Housekeeper) kickFollowers(r runs.Run) { followup.Made(&r).Kick(u.engine.Kick) }
+func (hk *Housekeeper) kickFollowers(r runs.Run) { followup.Made(&r).Kick(hk.engine.Kick) }
 
 // reportFailedFollower posts in the cluster's channel that an automatic follow-up run didn't succeed, because nobody watches its
 // thread. With mentions, it calls people too.

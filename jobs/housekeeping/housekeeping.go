@@ -72,17 +72,17 @@ func Hooks(cfg *config.Config) []runs.EndHook {
 
 // Ended starts the runs that follow a finished run, and removes its files from the nodes. The files of a lost run stay, so that
 // people can inspect them.
-func (u *Housekeeper) Ended(ctx context.Context, r runs.Run) {
-	u.kickFollowers(r)
+func (hk *Housekeeper) Ended(ctx context.Context, r runs.Run) {
+	hk.kickFollowers(r)
 	if r.Request.Operation == backup.Fetch.Name && r.State == runs.Succeeded {
-		u.findMissingCopies()
+		hk.findMissingCopies()
 	}
 	if r.State != runs.Lost {
-		u.clean(ctx, r, unreachable{})
+		hk.clean(ctx, r, unreachable{})
 	}
 
-	if c, isConfigured := u.cfg.Cluster(r.Request.Cluster); isConfigured && r.Effect != model.Read && !r.Request.Dry {
-		u.logUnlessDone(ctx, "updating the alerts of @"+c.Name, u.refresh(ctx, c))
+	if c, isConfigured := hk.cfg.Cluster(r.Request.Cluster); isConfigured && r.Effect != model.Read && !r.Request.Dry {
+		hk.logUnlessDone(ctx, "updating the alerts of @"+c.Name, hk.refresh(ctx, c))
 	}
 }
 
@@ -92,33 +92,33 @@ const (
 )
 
 // Run works at once and then at intervals, until ctx ends. Only the check of contact and roles waits for its first interval.
-func (u *Housekeeper) Run(ctx context.Context) error {
+func (hk *Housekeeper) Run(ctx context.Context) error {
 	g, gctx := errgroup.WithContext(ctx)
-	g.Go(func() error { every(gctx, housekeepingEvery, u.housekeeping); return nil })
-	g.Go(func() error { u.checkClusters(gctx); return nil })
+	g.Go(func() error { every(gctx, housekeepingEvery, hk.housekeeping); return nil })
+	g.Go(func() error { hk.checkClusters(gctx); return nil })
 	g.Go(func() error { // Copies have their own goroutine, because a disk may be slow or may hang.
-		keeper := &copyKeeper{cfg: u.cfg, st: u.st, log: u.log, logged: &u.logged}
+		keeper := &copyKeeper{cfg: hk.cfg, st: hk.st, log: hk.log, logged: &hk.logged}
 		every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {
-			u.logUnlessDone(ctx, "looking after the copies of archives on this host", keeper.pruneCopies(ctx, time.Now()))
-			u.findMissingCopies()
+			hk.logUnlessDone(ctx, "looking after the copies of archives on this host", keeper.pruneCopies(ctx, time.Now()))
+			hk.findMissingCopies()
 		})
 		return nil
 	})
 
-	g.Go(func() error { u.catchUpCopies(gctx); return nil })
-	g.Go(func() error { u.refreshAfterMutes(gctx); return nil })
-	tokens := u.st.Watch(gctx, problemstore.RefusedTokens.Name)
+	g.Go(func() error { hk.catchUpCopies(gctx); return nil })
+	g.Go(func() error { hk.refreshAfterMutes(gctx); return nil })
+	tokens := hk.st.Watch(gctx, problemstore.RefusedTokens.Name)
 	g.Go(func() error {
 		for range tokens {
-			u.logUnlessDone(gctx, "following the problems of alsbot itself", u.followOwn(gctx))
+			hk.logUnlessDone(gctx, "following the problems of alsbot itself", hk.followOwn(gctx))
 		}
 		return nil
 	})
 
-	if len(u.cfg.Store.Snapshots.To) > 0 {
+	if len(hk.cfg.Store.Snapshots.To) > 0 {
 		g.Go(func() error {
 			every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {
-				u.logUnlessDone(ctx, "taking a snapshot of the store", u.takeSnapshots(ctx))
+				hk.logUnlessDone(ctx, "taking a snapshot of the store", hk.takeSnapshots(ctx))
 			})
 			return nil
 		})
@@ -126,21 +126,21 @@ func (u *Housekeeper) Run(ctx context.Context) error {
 
 	g.Go(func() error {
 		every(gctx, cleanupEvery, func(ctx context.Context, _ time.Duration) {
-			u.logUnlessDone(ctx, "cleaning up after runs on nodes", u.cleanup(ctx))
-			u.logUnlessDone(ctx, "looking for automatic undos that take long", u.reportSlowRepairs(ctx))
+			hk.logUnlessDone(ctx, "cleaning up after runs on nodes", hk.cleanup(ctx))
+			hk.logUnlessDone(ctx, "looking for automatic undos that take long", hk.reportSlowRepairs(ctx))
 			const onlyIfDue = false
-			u.logUnlessDone(ctx, "counting refusals in the audit log", u.ledger.FlushRefusals(ctx, onlyIfDue))
+			hk.logUnlessDone(ctx, "counting refusals in the audit log", hk.ledger.FlushRefusals(ctx, onlyIfDue))
 		})
 		return nil
 	})
 
 	g.Go(func() error {
-		u.whilePending(gctx, rechecks.Name, recheckEvery, "looking again at what runs have restarted", u.recheckRoles)
+		hk.whilePending(gctx, rechecks.Name, recheckEvery, "looking again at what runs have restarted", hk.recheckRoles)
 		return nil
 	})
 
 	g.Go(func() error {
-		u.whilePending(gctx, runs.ApprovalsBucket, remindEvery, "reminding approvers", u.remindApprovers)
+		hk.whilePending(gctx, runs.ApprovalsBucket, remindEvery, "reminding approvers", hk.remindApprovers)
 		return nil
 	})
 
@@ -164,12 +164,12 @@ func every(ctx context.Context, interval time.Duration, fn func(ctx context.Cont
 
 // whilePending calls fn at each interval until ctx ends. When fn reports that no work is pending, the next call waits for a
 // change of the bucket, so that an idle alsbot doesn't wake up. doing names the work in the log.
-func (u *Housekeeper) whilePending(ctx context.Context, bucket string, interval time.Duration, doing string,
+func (hk *Housekeeper) whilePending(ctx context.Context, bucket string, interval time.Duration, doing string,
 	fn func(context.Context) (pending bool, err error)) {
-	changed := u.st.Watch(ctx, bucket)
+	changed := hk.st.Watch(ctx, bucket)
 	every(ctx, interval, func(ctx context.Context, _ time.Duration) {
 		pending, err := fn(ctx)
-		u.logUnlessDone(ctx, doing, err)
+		hk.logUnlessDone(ctx, doing, err)
 		if !pending && err == nil {
 			<-changed // The channel closes when ctx ends.
 		}
@@ -178,26 +178,26 @@ func (u *Housekeeper) whilePending(ctx context.Context, bucket string, interval 
 
 // housekeeping removes what is old and warns of what is overdue. passed is the
 // time since the last call.
-func (u *Housekeeper) housekeeping(ctx context.Context, passed time.Duration) {
+func (hk *Housekeeper) housekeeping(ctx context.Context, passed time.Duration) {
 	if passed == 0 {
-		u.logUnlessDone(ctx, "indexing the records of backups", u.indexBackups(ctx))
+		hk.logUnlessDone(ctx, "indexing the records of backups", hk.indexBackups(ctx))
 	} else { // After a start, the snapshot that is due gets its chance first.
-		u.logUnlessDone(ctx, "following the problems of alsbot itself", u.followOwn(ctx))
+		hk.logUnlessDone(ctx, "following the problems of alsbot itself", hk.followOwn(ctx))
 	}
 
-	by, err := u.retentionTime(ctx, time.Now(), passed)
+	by, err := hk.retentionTime(ctx, time.Now(), passed)
 	if err == nil {
-		err = u.prune(ctx, by)
+		err = hk.prune(ctx, by)
 	}
 
-	u.logUnlessDone(ctx, "removing old records", err)
-	u.logUnlessDone(ctx, "looking at backups and nodes", u.followAll(ctx))
-	u.logUnlessDone(ctx, "removing old packages from hosts", u.expireKept(ctx, time.Now()))
-	u.logUnlessDone(ctx, "looking for maintenance mode that was left on", u.watchMaintenance(ctx))
+	hk.logUnlessDone(ctx, "removing old records", err)
+	hk.logUnlessDone(ctx, "looking at backups and nodes", hk.followAll(ctx))
+	hk.logUnlessDone(ctx, "removing old packages from hosts", hk.expireKept(ctx, time.Now()))
+	hk.logUnlessDone(ctx, "looking for maintenance mode that was left on", hk.watchMaintenance(ctx))
 }
 
-func (u *Housekeeper) logUnlessDone(ctx context.Context, doing string, err error) {
+func (hk *Housekeeper) logUnlessDone(ctx context.Context, doing string, err error) {
 	if err != nil && ctx.Err() == nil {
-		u.log.Error(doing, "error", err)
+		hk.log.Error(doing, "error", err)
 	}
 }

@@ -23,21 +23,21 @@ var stepExpire = model.StepID{Key: "os-expire", Label: "remove the kept packages
 
 // expireKept removes the sets that are older than os.undo_within, unless an update of their run is suspect.
 // A host that doesn't answer is asked again next time.
-func (u *Housekeeper) expireKept(ctx context.Context, now time.Time) error {
-	suspect, err := u.currentSuspects(ctx, now)
-	for _, c := range u.cfg.Clusters {
+func (hk *Housekeeper) expireKept(ctx context.Context, now time.Time) error {
+	suspect, err := hk.currentSuspects(ctx, now)
+	for _, c := range hk.cfg.Clusters {
 		if err == nil && c.IsHosts() {
-			err = u.expireOn(ctx, c, now, suspect)
+			err = hk.expireOn(ctx, c, now, suspect)
 		}
 	}
 	return err
 }
 
 // currentSuspects returns the suspect versions that some host has or is offered. It releases the others when they are old.
-func (u *Housekeeper) currentSuspects(ctx context.Context, now time.Time) (current map[string]bool, err error) {
+func (hk *Housekeeper) currentSuspects(ctx context.Context, now time.Time) (current map[string]bool, err error) {
 	current = map[string]bool{}
 	var all map[string][]machine.ClusterItem
-	err = u.st.View(ctx, func(tx store.Tx) (err error) {
+	err = hk.st.View(ctx, func(tx store.Tx) (err error) {
 		all, err = machinestore.Suspects(tx)
 		for cluster, items := range all {
 			items, unread := machinestore.Current(tx, cluster, items)
@@ -55,14 +55,14 @@ func (u *Housekeeper) currentSuspects(ctx context.Context, now time.Time) (curre
 		return current, err
 	}
 
-	return current, u.st.Update(ctx, func(tx store.Tx) error {
+	return current, hk.st.Update(ctx, func(tx store.Tx) error {
 		return machinestore.ApplyEverywhere(tx, failedhost.Aged{At: now, Current: current})
 	})
 }
 
-func (u *Housekeeper) expireOn(ctx context.Context, c config.Cluster, now time.Time, suspect map[string]bool) error {
+func (hk *Housekeeper) expireOn(ctx context.Context, c config.Cluster, now time.Time, suspect map[string]bool) error {
 	due := map[string][]machine.KeptSet{}
-	err := u.st.View(ctx, func(tx store.Tx) error {
+	err := hk.st.View(ctx, func(tx store.Tx) error {
 		states, err := machinestore.States(tx, c.Name)
 		isOver := map[string]bool{}
 		for host, s := range states {
@@ -73,7 +73,7 @@ func (u *Housekeeper) expireOn(ctx context.Context, c config.Cluster, now time.T
 
 				if _, known := isOver[set.Run]; !known {
 					var unread error
-					isOver[set.Run], unread = u.needsNoUndo(tx, c, set, now, suspect)
+					isOver[set.Run], unread = hk.needsNoUndo(tx, c, set, now, suspect)
 					err = errors.Join(err, unread)
 				}
 
@@ -98,8 +98,8 @@ func (u *Housekeeper) expireOn(ctx context.Context, c config.Cluster, now time.T
 		steps = append(steps, stepExpire.Probe(host, apt.ExpireCommand(names)).Tolerated())
 	}
 
-	results, err := u.prober.Probe(ctx, model.Cluster{Name: c.Name, Kind: model.HostsCluster}, steps)
-	return errors.Join(err, u.st.Update(ctx, func(tx store.Tx) (err error) {
+	results, err := hk.prober.Probe(ctx, model.Cluster{Name: c.Name, Kind: model.HostsCluster}, steps)
+	return errors.Join(err, hk.st.Update(ctx, func(tx store.Tx) (err error) {
 		for _, r := range results {
 			isRemoved := func(set machine.KeptSet) bool { return r.OK() && slices.Contains(due[r.Node], set) }
 			err = errors.Join(err, machinestore.Update(tx, machine.Name{Cluster: c.Name, Node: r.Node}, func(s *machine.State) {
@@ -112,10 +112,10 @@ func (u *Housekeeper) expireOn(ctx context.Context, c config.Cluster, now time.T
 
 // needsNoUndo reports whether a set may go: the time of its run's own cluster is over too, none of the run's versions is suspect,
 // and no change is under way that might use it.
-func (u *Housekeeper) needsNoUndo(tx store.Tx, c config.Cluster, set machine.KeptSet, now time.Time, suspect map[string]bool) (bool, error) {
+func (hk *Housekeeper) needsNoUndo(tx store.Tx, c config.Cluster, set machine.KeptSet, now time.Time, suspect map[string]bool) (bool, error) {
 	r, _, err := runs.Get(tx, set.Run)
 	holder, unread := runs.Holder(tx, c.Name, "")
-	own, _ := u.cfg.Cluster(r.Request.Cluster)
+	own, _ := hk.cfg.Cluster(r.Request.Cluster)
 	isSuspect := r.Plan != nil && slices.ContainsFunc(ops.SoftwareOf(*r.Plan), func(one model.Software) bool { return suspect[one.String()] })
 	return now.Sub(set.At) > own.OS.UndoWithin && !isSuspect && holder == "", errors.Join(err, unread)
 }

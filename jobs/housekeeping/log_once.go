@@ -36,18 +36,18 @@ func (m *logOnce) changed(of, wrong string) bool {
 
 // logNode logs why alsbot can't clean up after a step, or with a nil error that it can again. Each change is logged once for each
 // node. If the node answers and refuses, it is logged once for each step.
-func (u *Housekeeper) logNode(r *runs.Run, s runs.StepRecord, err error) {
+func (hk *Housekeeper) logNode(r *runs.Run, s runs.StepRecord, err error) {
 	node := r.Cluster.Name + "/" + s.Step.Node
-	log := u.log.With("run", r.ID, "node", s.Step.Node)
+	log := hk.log.With("run", r.ID, "node", s.Step.Node)
 	var of *executor.Error
 	switch {
 	case err == nil:
-		refused := u.logged.changed(s.ID, "")
-		if u.logged.changed(node, "") || refused {
+		refused := hk.logged.changed(s.ID, "")
+		if hk.logged.changed(node, "") || refused {
 			log.Info("cleaning up after runs on a node works again")
 		}
 	case errors.As(err, &of) && of.Kind == executor.Node:
-		if u.logged.changed(s.ID, string(of.Kind)) {
+		if hk.logged.changed(s.ID, string(of.Kind)) {
 			log.Warn("cleaning up after a run on a node", "error", err)
 		}
 	default:
@@ -55,7 +55,7 @@ func (u *Housekeeper) logNode(r *runs.Run, s runs.StepRecord, err error) {
 		if of != nil {
 			wrong = string(of.Kind) // The rest of the error's text may differ with each attempt.
 		}
-		if u.logged.changed(node, wrong) {
+		if hk.logged.changed(node, wrong) {
 			log.Warn("cleaning up after runs on a node", "error", err)
 		}
 	}

@@ -15,9 +15,9 @@ import (
 
 // resolveLostStep asks the node what became of a step with an unknown outcome, and reports the answer in Slack. known is false
 // while there may be more to learn.
-func (u *Housekeeper) resolveLostStep(ctx context.Context, r *runs.Run, i int, down unreachable) (known bool, err error) {
+func (hk *Housekeeper) resolveLostStep(ctx context.Context, r *runs.Run, i int, down unreachable) (known bool, err error) {
 	s := r.Steps[i]
-	t, err := u.prober.Target(r.Cluster, s.Step.Node)
+	t, err := hk.prober.Target(r.Cluster, s.Step.Node)
 	t = worker.TargetAsSent(t, s) // Use the runs directory to which the step was sent.
 	if err != nil || down[t] {
 		return false, err
@@ -25,28 +25,28 @@ func (u *Housekeeper) resolveLostStep(ctx context.Context, r *runs.Run, i int, d
 
 	// The config now leads to another runs directory, which knows nothing about the step.
 	if now := worker.RunsDirID(t); s.Place != "" && s.Place != now {
-		return false, u.warnOnce(ctx, *r, fmt.Sprintf("alsbot sent run %s (%s) to %s, but the config now names %s. "+
+		return false, hk.warnOnce(ctx, *r, fmt.Sprintf("alsbot sent run %s (%s) to %s, but the config now names %s. "+
 			"It may still be running at the old place: check that before you change anything on @%s.",
 			r.ID, r.Brief(), s.Place, now, r.Request.Cluster))
 	}
 
-	held, err := u.exec.List(ctx, t)
+	held, err := hk.exec.List(ctx, t)
 	if err != nil {
 		down[t] = true
 		return false, err
 	}
 
-	u.logNode(r, s, nil)
+	hk.logNode(r, s, nil)
 	switch stateOf(held, s.ID) {
 	case executor.Running, executor.Orphan: // An orphan is alive without the wrapper that started it.
-		return false, u.warnOnce(ctx, *r, fmt.Sprintf("%s answers, and run %s (%s) still runs there. "+
+		return false, hk.warnOnce(ctx, *r, fmt.Sprintf("%s answers, and run %s (%s) still runs there. "+
 			"Do not change anything on @%s until it ends; alsbot will post that here. To end it, stop its processes on the node.",
 			t.Name, r.ID, r.Brief(), r.Request.Cluster))
 	case executor.Finished:
-		lctx, cancel := context.WithTimeout(ctx, lateOutput)
+		lctx, cancel := context.WithTimeout(ctx, lateOutputLimit)
 		defer cancel()
 
-		exit, err := u.engine.Collect(lctx, r, i, t)
+		exit, err := hk.engine.Collect(lctx, r, i, t)
 		if exit.State != executor.Finished {
 			return false, err
 		}
@@ -55,13 +55,13 @@ func (u *Housekeeper) resolveLostStep(ctx context.Context, r *runs.Run, i int, d
 		if err != nil {
 			what += ", and not all of its output could be read: " + err.Error()
 		}
-		return true, u.recordOutcome(ctx, r, i, what)
+		return true, hk.recordOutcome(ctx, r, i, what)
 	default:
 		// The node was reachable all along, so it has nothing new to say.
 		if r.Unresponsive.IsZero() {
 			return true, nil
 		}
-		return true, u.recordOutcome(ctx, r, i,
+		return true, hk.recordOutcome(ctx, r, i,
 			"no longer runs on "+t.Name+", which can't say how it ended: the node rebooted or was set up again")
 	}
 }
@@ -76,11 +76,11 @@ func stateOf(held []executor.Held, id string) executor.State {
 }
 
 // recordOutcome records what became of a lost step, and tells people.
-func (u *Housekeeper) recordOutcome(ctx context.Context, r *runs.Run, i int, what string) error {
+func (hk *Housekeeper) recordOutcome(ctx context.Context, r *runs.Run, i int, what string) error {
 	r.Steps[i].Trouble += "; later, alsbot found that it " + what
 	r.Steps[i].Unknown = false
 	allFound := !slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Unknown && s.OnNode() })
-	_, err := u.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, stored *runs.Run) error {
+	_, err := hk.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, stored *runs.Run) error {
 		stored.Steps[i] = r.Steps[i]
 		stored.Trouble += ". Later, alsbot found that it " + what
 		stored.Next = model.Advise("check the output (type %s) and %s, then request what is left to do",
@@ -97,8 +97,8 @@ func (u *Housekeeper) recordOutcome(ctx context.Context, r *runs.Run, i int, wha
 }
 
 // warnOnce warns the cluster's channel, once for each run, that an acknowledged run may still be running.
-func (u *Housekeeper) warnOnce(ctx context.Context, r runs.Run, text string) error {
-	return u.st.Update(ctx, func(tx store.Tx) error {
+func (hk *Housekeeper) warnOnce(ctx context.Context, r runs.Run, text string) error {
+	return hk.st.Update(ctx, func(tx store.Tx) error {
 		l, _, err := remoteFilesOf.Get(tx, r.ID)
 		if err != nil || l.Notified {
 			return err

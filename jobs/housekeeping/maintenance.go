@@ -34,25 +34,25 @@ var seenOff = store.Bucket[time.Time]{Name: clusterkeys.MaintenanceOff} // The k
 
 // watchMaintenance checks whether maintenance mode is on although no run needs it. If the mode can't be read, it becomes unknown,
 // and no alert is posted.
-func (u *Housekeeper) watchMaintenance(ctx context.Context) error {
+func (hk *Housekeeper) watchMaintenance(ctx context.Context) error {
 	const noRun = "" // A periodic check belongs to no run.
-	errs := make([]error, len(u.cfg.Clusters))
+	errs := make([]error, len(hk.cfg.Clusters))
 	g := errgroup.Group{}
 	g.SetLimit(probesAtOnce)
 
-	for i, c := range u.cfg.Clusters {
+	for i, c := range hk.cfg.Clusters {
 		if c.IsHosts() { // Plain hosts have no maintenance mode.
 			continue
 		}
 
 		g.Go(func() error {
 			began := time.Now()
-			mode, needed := u.maintenance(ctx, c)
+			mode, needed := hk.maintenance(ctx, c)
 			if ctx.Err() != nil {
 				return nil
 			}
 
-			errs[i] = u.st.Update(ctx, func(tx store.Tx) error {
+			errs[i] = hk.st.Update(ctx, func(tx store.Tx) error {
 				if mode == "" {
 					return report.RecordFailure(tx, noRun, c.Name, readMaintenance, began.UTC().Round(0))
 				}
@@ -62,7 +62,7 @@ func (u *Housekeeper) watchMaintenance(ctx context.Context) error {
 				if err := noteMaintenance(tx, c, mode == "on", began); err != nil {
 					return err
 				}
-				return u.follow(tx, c, alert.Pass{})
+				return hk.follow(tx, c, alert.Pass{})
 			})
 
 			return nil
@@ -76,7 +76,7 @@ const readMaintenance = "maintenance status"
 
 // maintenance reads a cluster's maintenance mode: "on", "off", or "" if it can't be read. needed is true
 // while kato does something for which somebody may have turned the mode on.
-func (u *Housekeeper) maintenance(ctx context.Context, c config.Cluster) (mode string, needed bool) {
+func (hk *Housekeeper) maintenance(ctx context.Context, c config.Cluster) (mode string, needed bool) {
 	req := model.Request{Operation: readMaintenance, Cluster: c.Name}
 	op, ok := ops.Operations.Find(req.Operation)
 	if !ok {
@@ -89,9 +89,9 @@ func (u *Housekeeper) maintenance(ctx context.Context, c config.Cluster) (mode s
 		return "", false
 	}
 
-	seen, err := u.prober.Probe(ctx, cluster, append(plan.Steps, precheck.NoneNeedsMaintenance.Probes(cluster)...))
+	seen, err := hk.prober.Probe(ctx, cluster, append(plan.Steps, precheck.NoneNeedsMaintenance.Probes(cluster)...))
 	if err != nil {
-		u.log.Debug("looking at maintenance mode", "cluster", c.Name, "error", err)
+		hk.log.Debug("looking at maintenance mode", "cluster", c.Name, "error", err)
 		return "", false
 	}
 

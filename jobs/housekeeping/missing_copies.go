@@ -21,27 +21,27 @@ import (
 
 // This file starts the runs that make up missing copies. A cluster has one at a time, and each success leads to the next.
 
-func (u *Housekeeper) findMissingCopies() {
+func (hk *Housekeeper) findMissingCopies() {
 	select {
-	case u.copiesChanged <- struct{}{}:
+	case hk.copiesChanged <- struct{}{}:
 	default: // A look is already due.
 	}
 }
 
 // catchUpCopies looks for missing copies whenever it is woken, until ctx ends.
-func (u *Housekeeper) catchUpCopies(ctx context.Context) {
+func (hk *Housekeeper) catchUpCopies(ctx context.Context) {
 	complete := map[string]string{}
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-u.copiesChanged:
+		case <-hk.copiesChanged:
 		}
 
-		for _, c := range u.cfg.Clusters {
+		for _, c := range hk.cfg.Clusters {
 			if len(c.Backup.Fetch) > 0 {
-				u.logUnlessDone(ctx, "making up missing copies of @"+c.Name, u.catchUpNext(ctx, c, complete))
-				u.logUnlessDone(ctx, "applying keep_on_host to @"+c.Name, u.offload(ctx, c))
+				hk.logUnlessDone(ctx, "making up missing copies of @"+c.Name, hk.catchUpNext(ctx, c, complete))
+				hk.logUnlessDone(ctx, "applying keep_on_host to @"+c.Name, hk.offload(ctx, c))
 			}
 		}
 	}
@@ -49,15 +49,15 @@ func (u *Housekeeper) catchUpCopies(ctx context.Context) {
 
 // catchUpNext starts a cluster's next make-up run. If none can start, it brings the alert about copies up to date.
 // complete has, by cluster, the digest of records that lack no copy, so that those aren't decoded each hour.
-func (u *Housekeeper) catchUpNext(ctx context.Context, c config.Cluster, complete map[string]string) error {
+func (hk *Housekeeper) catchUpNext(ctx context.Context, c config.Cluster, complete map[string]string) error {
 	var all []runs.Backup
 	due := map[string][]followup.Gap{}
-	bad := u.st.View(ctx, func(tx store.Tx) error {
+	bad := hk.st.View(ctx, func(tx store.Tx) error {
 		digest, err := backupstore.Digest(tx, c.Name)
 		if err != nil || digest == complete[c.Name] {
 			return err
 		}
-		closed, err := plainfiles.ClosedToCopies(tx, u.cfg, c)
+		closed, err := plainfiles.ClosedToCopies(tx, hk.cfg, c)
 		if err != nil {
 			return err
 		}
@@ -85,12 +85,12 @@ func (u *Housekeeper) catchUpNext(ctx context.Context, c config.Cluster, complet
 			continue
 		}
 		var err error
-		if gap, err = u.firstPossible(ctx, c, all, where, due[where]); err != nil {
-			u.log.Debug("missing copies have to wait", "cluster", c.Name, "location", where, "reason", err)
+		if gap, err = hk.firstPossible(ctx, c, all, where, due[where]); err != nil {
+			hk.log.Debug("missing copies have to wait", "cluster", c.Name, "location", where, "reason", err)
 		}
 	}
 	id := ""
-	bad = u.st.Update(ctx, func(tx store.Tx) (err error) {
+	bad = hk.st.Update(ctx, func(tx store.Tx) (err error) {
 		if len(gap.Files) > 0 {
 			id, err = gap.Create(tx, c.Name)
 		}
@@ -100,19 +100,19 @@ func (u *Housekeeper) catchUpNext(ctx context.Context, c config.Cluster, complet
 		if open, err := alert.OpenAbout(tx, c.Name, subjectOfCopies); open == nil || err != nil {
 			return err
 		}
-		return u.follow(tx, c, alert.Pass{})
+		return hk.follow(tx, c, alert.Pass{})
 	})
 	if id != "" && bad == nil {
-		u.engine.Kick(id)
+		hk.engine.Kick(id)
 	}
 	return bad
 }
 
 // firstPossible returns the first gap with files that their nodes have, and that the location can take. The result has only those files.
 // Asking first keeps an outage from filling the store with failed runs.
-func (u *Housekeeper) firstPossible(ctx context.Context, c config.Cluster, all []runs.Backup, where string,
+func (hk *Housekeeper) firstPossible(ctx context.Context, c config.Cluster, all []runs.Backup, where string,
 	gaps []followup.Gap) (none followup.Gap, err error) {
-	to, err := u.tryLocation(ctx, where)
+	to, err := hk.tryLocation(ctx, where)
 	if err != nil {
 		return none, err
 	}
@@ -123,7 +123,7 @@ func (u *Housekeeper) firstPossible(ctx context.Context, c config.Cluster, all [
 		cluster.Name = c.Name
 		cluster.History.Archives = all
 		files := backup.Fitting(cluster, slices.DeleteFunc(g.Files, func(a runs.Backup) bool { return slices.Contains(silent, a.Node) }), to)
-		results, unread := u.prober.Probe(ctx, cluster, archives.Probes(cluster, archives.ListID, files))
+		results, unread := hk.prober.Probe(ctx, cluster, archives.Probes(cluster, archives.ListID, files))
 		err = errors.Join(err, unread)
 		for _, r := range results {
 			if !r.OK() {
@@ -145,15 +145,15 @@ func (u *Housekeeper) firstPossible(ctx context.Context, c config.Cluster, all [
 const locationLimit = time.Minute
 
 // tryLocation writes to a location, and reads its free space.
-func (u *Housekeeper) tryLocation(ctx context.Context, where string) (model.CopyLocation, error) {
+func (hk *Housekeeper) tryLocation(ctx context.Context, where string) (model.CopyLocation, error) {
 	ctx, cancel := context.WithTimeout(ctx, locationLimit)
 	defer cancel()
-	place, err := offsite.Open(u.cfg, where)
+	place, err := offsite.Open(hk.cfg, where)
 	if err == nil {
 		err = place.TryWriting(ctx)
 	}
 	if err != nil {
 		return model.CopyLocation{}, err
 	}
-	return offsite.FreeSpace(ctx, u.cfg, where), nil
+	return offsite.FreeSpace(ctx, hk.cfg, where), nil
 }

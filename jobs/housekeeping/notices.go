@@ -204,9 +204,9 @@ const (
 
 // remindApprovers mentions the approvers once more when half of a request's time
 // is over. It reports whether any request is open.
-func (u *Housekeeper) remindApprovers(ctx context.Context) (pending bool, err error) {
+func (hk *Housekeeper) remindApprovers(ctx context.Context) (pending bool, err error) {
 	now := time.Now()
-	err = u.st.Update(ctx, func(tx store.Tx) error {
+	err = hk.st.Update(ctx, func(tx store.Tx) error {
 		var due []string
 		open := map[string]bool{}
 		ids, err := runs.Active(tx) // A request may be open for days, so its whole run isn't read each minute.

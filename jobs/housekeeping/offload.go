@@ -13,14 +13,14 @@ import (
 )
 
 // offload starts the prune that backup.keep_on_host needs, if one is due. It may come days after its backup, so it obeys a freeze.
-func (u *Housekeeper) offload(ctx context.Context, c config.Cluster) error {
-	if u.cfg.KeepOnHostNow(c) == 0 {
+func (hk *Housekeeper) offload(ctx context.Context, c config.Cluster) error {
+	if hk.cfg.KeepOnHostNow(c) == 0 {
 		return nil
 	}
 
 	id := ""
-	err := u.st.Update(ctx, func(tx store.Tx) error {
-		freezes, err := report.FreezesOn(tx, u.cfg, c, time.Now())
+	err := hk.st.Update(ctx, func(tx store.Tx) error {
+		freezes, err := report.FreezesOn(tx, hk.cfg, c, time.Now())
 		if err != nil || slices.ContainsFunc(freezes, func(f report.Freeze) bool { return !f.Backups }) {
 			return err
 		}
@@ -32,7 +32,7 @@ func (u *Housekeeper) offload(ctx context.Context, c config.Cluster) error {
 		return runs.Create(tx, r)
 	})
 	if id != "" && err == nil {
-		u.engine.Kick(id)
+		hk.engine.Kick(id)
 	}
 
 	return err

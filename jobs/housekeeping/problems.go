@@ -30,9 +30,9 @@ func healthOf(tx store.Tx, cfg *config.Config, c config.Cluster) (report.Health,
 }
 
 // followAll makes the hourly pass over all clusters.
-func (u *Housekeeper) followAll(ctx context.Context) (err error) {
-	for _, c := range u.cfg.Clusters { // One cluster's failure doesn't silence the others.
-		err = errors.Join(err, u.st.Update(ctx, func(tx store.Tx) error {
+func (hk *Housekeeper) followAll(ctx context.Context) (err error) {
+	for _, c := range hk.cfg.Clusters { // One cluster's failure doesn't silence the others.
+		err = errors.Join(err, hk.st.Update(ctx, func(tx store.Tx) error {
 			found, err := abandonedNode(tx, c.Name)
 			if err != nil {
 				return err
@@ -40,7 +40,7 @@ func (u *Housekeeper) followAll(ctx context.Context) (err error) {
 			if err := problemstore.NoteFinding(tx, c.Name, problemstore.AbandonedNode, found); err != nil {
 				return err
 			}
-			return u.follow(tx, c, alert.Pass{})
+			return hk.follow(tx, c, alert.Pass{})
 		}))
 	}
 
@@ -67,9 +67,9 @@ func abandonedNode(tx store.Tx, cluster string) (found problemstore.Finding, err
 }
 
 // refresh brings a cluster's messages in Slack up to date, without waiting for the next check.
-func (u *Housekeeper) refresh(ctx context.Context, c config.Cluster) error {
+func (hk *Housekeeper) refresh(ctx context.Context, c config.Cluster) error {
 	var all []problemstore.Alert
-	if err := u.st.View(ctx, func(tx store.Tx) (err error) {
+	if err := hk.st.View(ctx, func(tx store.Tx) (err error) {
 		all, err = problemstore.Alerts(tx, c.Name)
 		return err
 	}); err != nil {
@@ -79,29 +79,29 @@ func (u *Housekeeper) refresh(ctx context.Context, c config.Cluster) error {
 	if !slices.ContainsFunc(all, func(a problemstore.Alert) bool { return a.Shown != nil }) {
 		return nil
 	}
-	return u.st.Update(ctx, func(tx store.Tx) error { return u.follow(tx, c, alert.Pass{BeginsNothing: true}) })
+	return hk.st.Update(ctx, func(tx store.Tx) error { return hk.follow(tx, c, alert.Pass{BeginsNothing: true}) })
 }
 
 // refreshAfterMutes does that for all clusters and for alsbot itself whenever the mutes change, until ctx ends.
-func (u *Housekeeper) refreshAfterMutes(ctx context.Context) {
-	for range u.st.Watch(ctx, problemstore.MutesBucket.Name) {
-		for _, c := range u.cfg.Clusters {
-			u.logUnlessDone(ctx, "updating the alerts of @"+c.Name, u.refresh(ctx, c))
+func (hk *Housekeeper) refreshAfterMutes(ctx context.Context) {
+	for range hk.st.Watch(ctx, problemstore.MutesBucket.Name) {
+		for _, c := range hk.cfg.Clusters {
+			hk.logUnlessDone(ctx, "updating the alerts of @"+c.Name, hk.refresh(ctx, c))
 		}
-		u.logUnlessDone(ctx, "following the problems of alsbot itself", u.followOwn(ctx))
+		hk.logUnlessDone(ctx, "following the problems of alsbot itself", hk.followOwn(ctx))
 	}
 }
 
 // follow tells people what has begun and ended on a cluster. pass says whether a periodic check comes before, or nothing is to begin.
-func (u *Housekeeper) follow(tx store.Tx, c config.Cluster, pass alert.Pass) error {
-	h, err := u.followedHealth(tx, c)
+func (hk *Housekeeper) follow(tx store.Tx, c config.Cluster, pass alert.Pass) error {
+	h, err := hk.followedHealth(tx, c)
 	if err != nil {
 		return err
 	}
-	pass.Config, pass.List = u.cfg, h.List
+	pass.Config, pass.List = hk.cfg, h.List
 	pass.IsAtWork = h.AtWork != ""
 
-	isReported, err := u.inDaily(tx, c.Name)
+	isReported, err := hk.inDaily(tx, c.Name)
 	if err != nil {
 		return err
 	}
@@ -110,15 +110,15 @@ func (u *Housekeeper) follow(tx store.Tx, c config.Cluster, pass alert.Pass) err
 	if pass.Keeps, err = keptKind(tx, c, h.List); err != nil {
 		return err
 	}
-	if pass.IsMakingUp, err = releaseTries(tx, u.cfg, h.List); err != nil {
+	if pass.IsMakingUp, err = releaseTries(tx, hk.cfg, h.List); err != nil {
 		return err
 	}
 	return alert.Follow(tx, pass)
 }
 
 // followedHealth is healthOf, after the steps that only the first pass on a cluster takes.
-func (u *Housekeeper) followedHealth(tx store.Tx, c config.Cluster) (report.Health, error) {
-	h, err := healthOf(tx, u.cfg, c)
+func (hk *Housekeeper) followedHealth(tx store.Tx, c config.Cluster) (report.Health, error) {
+	h, err := healthOf(tx, hk.cfg, c)
 	if err != nil {
 		return h, err
 	}
@@ -130,9 +130,9 @@ func (u *Housekeeper) followedHealth(tx store.Tx, c config.Cluster) (report.Heal
 		}
 	}
 
-	isUpgraded, err := alert.Upgrade(tx, u.cfg, h.List)
+	isUpgraded, err := alert.Upgrade(tx, hk.cfg, h.List)
 	if err == nil && (isNew || isUpgraded) {
-		return healthOf(tx, u.cfg, c)
+		return healthOf(tx, hk.cfg, c)
 	}
 	return h, err
 }
@@ -152,19 +152,19 @@ func beginFollowing(tx store.Tx, f problem.Facts) error {
 }
 
 // followOwn tells people of the problems of alsbot itself. A snapshot that fails where copies do too follows their alert.
-func (u *Housekeeper) followOwn(ctx context.Context) error {
-	return u.st.Update(ctx, func(tx store.Tx) error {
-		list, err := problem.ReadOwn(tx, u.cfg, time.Now())
+func (hk *Housekeeper) followOwn(ctx context.Context) error {
+	return hk.st.Update(ctx, func(tx store.Tx) error {
+		list, err := problem.ReadOwn(tx, hk.cfg, time.Now())
 		if err != nil {
 			return err
 		}
-		if _, err := alert.Upgrade(tx, u.cfg, list); err != nil {
+		if _, err := alert.Upgrade(tx, hk.cfg, list); err != nil {
 			return err
 		}
 
-		pass := alert.Pass{Config: u.cfg, List: list, Reminds: true}
-		for _, c := range u.cfg.Clusters {
-			isReported, unread := u.inDaily(tx, c.Name)
+		pass := alert.Pass{Config: hk.cfg, List: list, Reminds: true}
+		for _, c := range hk.cfg.Clusters {
+			isReported, unread := hk.inDaily(tx, c.Name)
 			copies, unknown := alert.OpenAbout(tx, c.Name, subjectOfCopies)
 			if err := errors.Join(unread, unknown); err != nil {
 				return err
@@ -172,7 +172,7 @@ func (u *Housekeeper) followOwn(ctx context.Context) error {
 
 			pass.Reminds = pass.Reminds && !isReported
 			isShared := func(place string) bool { return slices.Contains(c.Backup.Fetch, strings.TrimSuffix(place, "/")) }
-			if copies != nil && slices.ContainsFunc(u.cfg.Store.Snapshots.To, isShared) {
+			if copies != nil && slices.ContainsFunc(hk.cfg.Store.Snapshots.To, isShared) {
 				pass.Within = copies
 			}
 		}
@@ -182,10 +182,10 @@ func (u *Housekeeper) followOwn(ctx context.Context) error {
 
 // inDaily reports whether a scheduled daily report covers a cluster. A paused schedule doesn't count, nor does a report that
 // nobody gets.
-func (u *Housekeeper) inDaily(tx store.Tx, cluster string) (reported bool, err error) {
-	delivered := u.cfg.HasSlack() || len(u.cfg.Notified(config.OnDaily, cluster)) > 0
-	for _, s := range u.cfg.Schedules {
-		if s.Daily() && delivered && u.cfg.ScheduleCovers(s, cluster) {
+func (hk *Housekeeper) inDaily(tx store.Tx, cluster string) (reported bool, err error) {
+	delivered := hk.cfg.HasSlack() || len(hk.cfg.Notified(config.OnDaily, cluster)) > 0
+	for _, s := range hk.cfg.Schedules {
+		if s.Daily() && delivered && hk.cfg.ScheduleCovers(s, cluster) {
 			known, _, bad := runs.Schedules.Get(tx, s.Name)
 			reported = reported || known.Paused == nil
 			err = errors.Join(err, bad)

@@ -34,9 +34,9 @@ func planRecheck(tx store.Tx, r *runs.Run) error {
 }
 
 // recheckRoles performs the rechecks that are due. It reports whether any recheck was planned.
-func (u *Housekeeper) recheckRoles(ctx context.Context) (pending bool, _ error) {
+func (hk *Housekeeper) recheckRoles(ctx context.Context) (pending bool, _ error) {
 	var due []string
-	if err := u.st.View(ctx, func(tx store.Tx) error {
+	if err := hk.st.View(ctx, func(tx store.Tx) error {
 		return rechecks.Scan(tx, store.Range{}, func(id string, at time.Time) bool {
 			pending = true
 			if !time.Now().Before(at) {
@@ -50,7 +50,7 @@ func (u *Housekeeper) recheckRoles(ctx context.Context) (pending bool, _ error) 
 
 	var bad error
 	for _, id := range due {
-		bad = errors.Join(bad, u.recheckRun(ctx, id))
+		bad = errors.Join(bad, hk.recheckRun(ctx, id))
 	}
 
 	return pending, bad
@@ -58,8 +58,8 @@ func (u *Housekeeper) recheckRoles(ctx context.Context) (pending bool, _ error) 
 
 // recheckRun reads the roles again after a run. If some have failed since, that is stored with the run and posted in its thread.
 // The result is dropped if another run has changed the cluster in the meantime.
-func (u *Housekeeper) recheckRun(ctx context.Context, id string) error {
-	r, _, err := u.ledger.Load(ctx, id)
+func (hk *Housekeeper) recheckRun(ctx context.Context, id string) error {
+	r, _, err := hk.ledger.Load(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -67,17 +67,17 @@ func (u *Housekeeper) recheckRun(ctx context.Context, id string) error {
 	began := time.Now().UTC().Round(0)
 	fallen := ""
 	if r.Plan != nil && began.Sub(r.Ended) < recheckAfter+recheckBy {
-		fallen, err = u.fallenSince(ctx, r)
+		fallen, err = hk.fallenSince(ctx, r)
 	}
 
 	if ctx.Err() != nil {
 		return nil
 	}
 	if err != nil {
-		u.log.Debug("looking again at what a run restarted", "run", id, "error", err)
+		hk.log.Debug("looking again at what a run restarted", "run", id, "error", err)
 	}
 
-	_, err = u.ledger.Transition(ctx, id, runs.System, func(tx store.Tx, r *runs.Run) error {
+	_, err = hk.ledger.Transition(ctx, id, runs.System, func(tx store.Tx, r *runs.Run) error {
 		if fallen == "" {
 			return rechecks.Delete(tx, id)
 		}
@@ -103,12 +103,12 @@ func (u *Housekeeper) recheckRun(ctx context.Context, id string) error {
 }
 
 // fallenSince says which roles have failed since a run ended, or returns "".
-func (u *Housekeeper) fallenSince(ctx context.Context, r runs.Run) (string, error) {
-	t, err := u.prober.Target(r.Cluster, model.Core)
+func (hk *Housekeeper) fallenSince(ctx context.Context, r runs.Run) (string, error) {
+	t, err := hk.prober.Target(r.Cluster, model.Core)
 	if err != nil || r.Plan.Moved(reach.TargetOf(model.Core, t)) != "" { // The config may now name another machine.
 		return "", err
 	}
-	seen, err := u.prober.Probe(ctx, r.Cluster, probe.RoleProbes(r.Cluster))
+	seen, err := hk.prober.Probe(ctx, r.Cluster, probe.RoleProbes(r.Cluster))
 	if err != nil {
 		return "", err
 	}

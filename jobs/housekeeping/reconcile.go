@@ -58,9 +58,9 @@ type reconciler struct {
 // and compares them with the store. After the store was put back to an earlier
 // snapshot, the difference is what the store has forgotten. Reconcile runs
 // nothing and changes nothing.
-func (u reconciler) Reconcile(ctx context.Context) (Reconciled, error) {
+func (rc reconciler) Reconcile(ctx context.Context) (Reconciled, error) {
 	var found Reconciled
-	all, err := u.everyNode(ctx, &found)
+	all, err := rc.everyNode(ctx, &found)
 	if err != nil {
 		return found, err
 	}
@@ -70,7 +70,7 @@ func (u reconciler) Reconcile(ctx context.Context) (Reconciled, error) {
 	g.SetLimit(probesAtOnce)
 	for _, t := range all {
 		g.Go(func() error {
-			held, err := u.exec.List(gctx, t)
+			held, err := rc.exec.List(gctx, t)
 			if gctx.Err() != nil {
 				return gctx.Err()
 			}
@@ -83,7 +83,7 @@ func (u reconciler) Reconcile(ctx context.Context) (Reconciled, error) {
 			}
 
 			found.Nodes = append(found.Nodes, t.Name)
-			return u.compare(gctx, t.Name, held, &found)
+			return rc.compare(gctx, t.Name, held, &found)
 		})
 	}
 
@@ -98,13 +98,13 @@ func (u reconciler) Reconcile(ctx context.Context) (Reconciled, error) {
 }
 
 // everyNode returns the target of every node once. If a cluster doesn't list its nodes, it uses those that the last run saw.
-func (u reconciler) everyNode(ctx context.Context, found *Reconciled) ([]executor.Target, error) {
+func (rc reconciler) everyNode(ctx context.Context, found *Reconciled) ([]executor.Target, error) {
 	all := map[executor.Target]executor.Target{} // Several clusters may share nodes.
-	for _, c := range u.cfg.Clusters {
-		nodes, err := u.prober.Nodes(ctx, c)
+	for _, c := range rc.cfg.Clusters {
+		nodes, err := rc.prober.Nodes(ctx, c)
 		if err != nil {
 			var instead string
-			if nodes, instead, err = u.nodesSeen(ctx, c.Name, err); err != nil {
+			if nodes, instead, err = rc.nodesSeen(ctx, c.Name, err); err != nil {
 				return nil, err
 			}
 			found.Unnamed = append(found.Unnamed, instead)
@@ -137,10 +137,10 @@ func (u reconciler) everyNode(ctx context.Context, found *Reconciled) ([]executo
 }
 
 // nodesSeen returns the nodes from the last run of a cluster that saw any. says explains this fallback to people.
-func (u reconciler) nodesSeen(ctx context.Context, cluster string, why error) (nodes []kato.Node, says string, err error) {
+func (rc reconciler) nodesSeen(ctx context.Context, cluster string, why error) (nodes []kato.Node, says string, err error) {
 	says = fmt.Sprintf("@%s didn't list its nodes (%v)", cluster, why)
 	var last runs.Run
-	err = u.st.View(ctx, func(tx store.Tx) error {
+	err = rc.st.View(ctx, func(tx store.Tx) error {
 		return runs.Latest(tx, cluster, func(r runs.Run) bool {
 			last = r
 			return len(r.Cluster.Nodes) == 0
@@ -157,8 +157,8 @@ func (u reconciler) nodesSeen(ctx context.Context, cluster string, why error) (n
 
 // compare looks up each command that a node holds. It reads the store after the
 // node has answered, so a command that began in between is not unknown.
-func (u reconciler) compare(ctx context.Context, node string, held []executor.Held, found *Reconciled) error {
-	return u.st.View(ctx, func(tx store.Tx) error {
+func (rc reconciler) compare(ctx context.Context, node string, held []executor.Held, found *Reconciled) error {
+	return rc.st.View(ctx, func(tx store.Tx) error {
 		for _, h := range held {
 			run, _, _ := strings.Cut(h.ID, "-")
 			r, ok, err := runs.Get(tx, run)

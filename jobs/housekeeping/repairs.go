@@ -16,9 +16,9 @@ import (
 const slowRepair = 10 * time.Minute
 
 // reportSlowRepairs raises one alarm for each patch whose automatic undo hasn't ended in time.
-func (u *Housekeeper) reportSlowRepairs(ctx context.Context) error {
+func (hk *Housekeeper) reportSlowRepairs(ctx context.Context) error {
 	var steps []runs.Run
-	err := u.st.View(ctx, func(tx store.Tx) error {
+	err := hk.st.View(ctx, func(tx store.Tx) error {
 		ids, err := runs.Active(tx)
 		for _, id := range ids {
 			r, _, unread := runs.Head(tx, id)
@@ -36,14 +36,14 @@ func (u *Housekeeper) reportSlowRepairs(ctx context.Context) error {
 	})
 
 	for _, step := range steps {
-		_, unsaid := u.ledger.Transition(ctx, step.After, runs.System, func(tx store.Tx, patch *runs.Run) error {
+		_, unsaid := hk.ledger.Transition(ctx, step.After, runs.System, func(tx store.Tx, patch *runs.Run) error {
 			if !patch.Repair.InProgress() || patch.Repair.Late || time.Since(patch.Ended) < slowRepair {
 				return runs.ErrUnchanged
 			}
 			patch.Repair.Late = true
 			text := fmt.Sprintf("❌ `%s` has failed on %s, and its undo hasn't ended after %s. To follow it, type `run %s`.",
 				patch.BriefWithoutTime(), patch.Repair.Host, prose.Duration(time.Since(patch.Ended)), step.ID)
-			return runs.Alarm(tx, patch, text, u.cfg.Notified(string(runs.Failed), patch.Request.Cluster))
+			return runs.Alarm(tx, patch, text, hk.cfg.Notified(string(runs.Failed), patch.Request.Cluster))
 		})
 		err = errors.Join(err, unsaid)
 	}

@@ -24,8 +24,8 @@ var lastPrune = store.Bucket[time.Time]{Name: "house"}
 // retentionTime returns the time from which retention measures age. That is now, but it advances by at most twice the time that has
 // passed for alsbot since the last call. A clock that jumps a year ahead therefore can't make records expire early by more than an
 // hour. After a long stop, the time catches up gradually.
-func (u *Housekeeper) retentionTime(ctx context.Context, now time.Time, passed time.Duration) (by time.Time, err error) {
-	err = u.st.Update(ctx, func(tx store.Tx) error {
+func (hk *Housekeeper) retentionTime(ctx context.Context, now time.Time, passed time.Duration) (by time.Time, err error) {
+	err = hk.st.Update(ctx, func(tx store.Tx) error {
 		last, ok, err := lastPrune.Get(tx, "old by")
 		if err != nil {
 			return err
@@ -65,23 +65,23 @@ func lastRequest(tx store.Tx, now time.Time) (at time.Time, err error) {
 // prune removes runs that ended longer ago than keep_runs, with their output,
 // old answers, old backups and old slots. The audit log is kept for ever, and
 // has an entry for each run that was removed.
-func (u *Housekeeper) prune(ctx context.Context, now time.Time) error {
-	limit := now.Add(-u.cfg.Store.KeepRuns)
+func (hk *Housekeeper) prune(ctx context.Context, now time.Time) error {
+	limit := now.Add(-hk.cfg.Store.KeepRuns)
 	for {
-		old, err := u.ledger.EndedBefore(ctx, limit, pruneAtOnce)
+		old, err := hk.ledger.EndedBefore(ctx, limit, pruneAtOnce)
 		if err != nil || len(old) == 0 {
-			return errors.Join(err, u.pruneRest(ctx, now, limit))
+			return errors.Join(err, hk.pruneRest(ctx, now, limit))
 		}
 
 		for _, r := range old {
 			for _, s := range r.Steps {
-				if err := u.st.DeleteBlob(ctx, s.Blob); err != nil {
+				if err := hk.st.DeleteBlob(ctx, s.Blob); err != nil {
 					return err
 				}
 			}
 		}
 
-		if err := u.st.Update(ctx, func(tx store.Tx) error { return forgetRuns(tx, old) }); err != nil {
+		if err := hk.st.Update(ctx, func(tx store.Tx) error { return forgetRuns(tx, old) }); err != nil {
 			return err
 		}
 	}
@@ -97,15 +97,15 @@ func forgetRuns(tx store.Tx, old []runs.Run) error {
 }
 
 // pruneRest removes old answers, records of backups and slots, a limited number in each call.
-func (u *Housekeeper) pruneRest(ctx context.Context, now, limit time.Time) error {
-	update := func(fn func(store.Tx) error) error { return u.st.Update(ctx, fn) }
+func (hk *Housekeeper) pruneRest(ctx context.Context, now, limit time.Time) error {
+	update := func(fn func(store.Tx) error) error { return hk.st.Update(ctx, fn) }
 	bad := []error{
 		update(func(tx store.Tx) error { return builtin.ForgetAnswers(tx, now.Add(-keepAnswers), 10*pruneAtOnce) }),
 		update(func(tx store.Tx) error { return runs.ForgetBackups(tx, limit, pruneAtOnce) }),
 		update(func(tx store.Tx) error { return forgetSuppressions(tx, pruneAtOnce) }),
 		update(func(tx store.Tx) error { return changelogstore.Forget(tx, now) }),
 	}
-	for _, s := range u.cfg.Schedules {
+	for _, s := range hk.cfg.Schedules {
 		bad = append(bad, update(func(tx store.Tx) error { return runs.ForgetSlots(tx, s.Key(), keepSlots, 10*pruneAtOnce) }))
 	}
 
@@ -113,9 +113,9 @@ func (u *Housekeeper) pruneRest(ctx context.Context, now, limit time.Time) error
 }
 
 // indexBackups renews the index of the backups' records. An earlier release may have changed the records, and keeps no index.
-func (u *Housekeeper) indexBackups(ctx context.Context) (err error) {
-	for _, c := range u.cfg.Clusters {
-		err = errors.Join(err, u.st.Update(ctx, func(tx store.Tx) error { return backupstore.Index(tx, c.Name) }))
+func (hk *Housekeeper) indexBackups(ctx context.Context) (err error) {
+	for _, c := range hk.cfg.Clusters {
+		err = errors.Join(err, hk.st.Update(ctx, func(tx store.Tx) error { return backupstore.Index(tx, c.Name) }))
 	}
 	return err
 }

@@ -11,20 +11,20 @@ import (
 )
 
 // takeSnapshots writes a snapshot of the store to each location whose last one is a day old, or has failed.
-func (u *Housekeeper) takeSnapshots(ctx context.Context) error {
+func (hk *Housekeeper) takeSnapshots(ctx context.Context) error {
 	var due []string
-	err := u.st.View(ctx, func(tx store.Tx) (err error) {
-		due, err = snapshots.Due(tx, u.cfg, time.Now())
+	err := hk.st.View(ctx, func(tx store.Tx) (err error) {
+		due, err = snapshots.Due(tx, hk.cfg, time.Now())
 		return err
 	})
 	if err != nil || len(due) == 0 {
 		return err
 	}
 
-	taken, err := snapshots.Take(ctx, u.cfg, u.st, runs.System, due)
+	taken, err := snapshots.Take(ctx, hk.cfg, hk.st, runs.System, due)
 	for _, warning := range taken.Warnings {
-		u.log.Warn("removing old snapshots", "reason", warning)
+		hk.log.Warn("removing old snapshots", "reason", warning)
 	}
 
-	return errors.Join(err, u.followOwn(ctx))
+	return errors.Join(err, hk.followOwn(ctx))
 }
