@@ -25,10 +25,9 @@ var problemsCommand = definition{reply: call.listProblems, effect: model.Read, o
 }}
 
 const (
-	// A screen has maxProblemRows, and the table maxListedProblems.
-	maxProblemRows    = 15
-	maxListedProblems = 2000
-	maxProblemText    = 300
+	maxProblemRows    = 15   // rows of the screen
+	maxListedProblems = 2000 // rows of the table
+	maxProblemText    = 300  // characters of a problem's text in the table
 )
 
 // listsOf returns the problems of some clusters. Those of alsbot itself come last, unless the call names a cluster or a group.
@@ -36,46 +35,51 @@ func (c call) listsOf(tx store.Tx, clusters access.Clusters) ([]problem.List, er
 	return report.Lists(tx, c.Config, clusters, c.named() == "")
 }
 
+// listProblems answers `problems` with the problems of the clusters that the call means, as a table and as a shorter screen. The first
+// few next steps that need a person get a button.
 func (c call) listProblems(ctx context.Context) (reply.Answer, error) {
-	seen, err := c.clusters(ctx)
-	var lists []problem.List
-	if err == nil {
-		err = c.Store.View(ctx, func(tx store.Tx) (err error) {
-			lists, err = c.listsOf(tx, seen)
-			return err
-		})
-	}
+	visible, err := c.clusters(ctx)
 	if err != nil {
 		return reply.Answer{}, err
 	}
 
-	all := problem.Entries(lists...)
-	headline := problem.Headline(all)
-	if len(all) == 0 {
+	var lists []problem.List
+	err = c.Store.View(ctx, func(tx store.Tx) (err error) {
+		lists, err = c.listsOf(tx, visible)
+		return err
+	})
+	if err != nil {
+		return reply.Answer{}, err
+	}
+
+	entries := problem.Entries(lists...)
+	headline := problem.Headline(entries)
+	if len(entries) == 0 {
 		return reply.Answer{Text: headline.Text, Screen: []model.Line{headline}}, nil
 	}
 
 	t := newTable("CLUSTER", "LEVEL", "SUBJECT", "SINCE", "PROBLEM", "NEXT", "BY HAND")
 	screen := []model.Line{headline}
 	var steps []reply.Filled
-	for _, e := range all[:min(len(all), maxListedProblems)] {
+	for _, entry := range entries[:min(len(entries), maxListedProblems)] {
 		since := ""
-		if !e.Since.IsZero() {
-			since = prose.Written(e.Since)
+		if !entry.Since.IsZero() {
+			since = prose.Written(entry.Since)
 		}
 
-		t.row(e.Where(), e.Level, e.Subject, since, printed.Printable(e.Sentence(), maxProblemText), e.Next, e.ByHand)
+		t.row(entry.Where(), entry.Level, entry.Subject, since, printed.Printable(entry.Sentence(), maxProblemText), entry.Next, entry.ByHand)
 		if len(screen) <= maxProblemRows {
-			screen = append(screen, e.Row())
+			screen = append(screen, entry.Row())
 		}
 
-		step := reply.Filled{Label: e.Next, Command: e.Next}
-		if e.NeedsPerson() && e.Next != "" && len(steps) < model.MaxOffers && !slices.Contains(steps, step) {
+		step := reply.Filled{Label: entry.Next, Command: entry.Next}
+		hasStepForPerson := entry.NeedsPerson() && entry.Next != ""
+		if hasStepForPerson && len(steps) < model.MaxOffers && !slices.Contains(steps, step) {
 			steps = append(steps, step)
 		}
 	}
 
-	if more := len(all) - maxProblemRows; more > 0 {
+	if more := len(entries) - maxProblemRows; more > 0 {
 		screen = append(screen, model.Line{Text: fmt.Sprintf("There %s %d more. On the alsbot host, `alsbot problems --json` lists all.",
 			prose.IsOrAre(more), more)})
 	}

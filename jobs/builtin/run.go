@@ -41,105 +41,133 @@ var outputCommand = definition{reply: call.showOutput, effect: model.Read, op: m
 
 const maxRows = 20 // rows of a list
 
-// VisibleRun returns a run and its approval to a person who may see its cluster. Others are told that there is no such run.
+// VisibleRun returns a run and its approval to a person who may see its cluster. For others, the error says that there is no such run.
 func (h *Handler) VisibleRun(ctx context.Context, by runs.Principal, id string) (runs.Run, *runs.Approval, error) {
-	r, a, err := h.Ledger.Load(ctx, id)
+	r, approval, err := h.Ledger.Load(ctx, id)
 	if err != nil {
-		return r, a, err
+		return r, approval, err
 	}
 
 	if reply.ForAllClusters(r.Request) || r.OnGroup() {
-		var seen access.Clusters
-		seen, err = h.Rights.Visible(ctx, by, access.AllClusters)
-		if err == nil && !h.Rights.ShowsRun(seen, r) {
-			err = &runs.NotFoundError{ID: id}
+		visible, err := h.Rights.Visible(ctx, by, access.AllClusters)
+		if err != nil {
+			return runs.Run{}, nil, err
 		}
-	} else {
-		err = h.Rights.RequireRole(ctx, by, reply.Viewer, r.Request.Cluster)
-		if access.IsHidden(err) {
-			err = &runs.NotFoundError{ID: id}
+		if !h.Rights.ShowsRun(visible, r) {
+			return runs.Run{}, nil, &runs.NotFoundError{ID: id}
 		}
+		return r, approval, nil
+	}
+
+	err = h.Rights.RequireRole(ctx, by, reply.Viewer, r.Request.Cluster)
+	if access.IsHidden(err) {
+		return runs.Run{}, nil, &runs.NotFoundError{ID: id}
 	}
 	if err != nil {
 		return runs.Run{}, nil, err
 	}
-
-	return r, a, nil
+	return r, approval, nil
 }
 
 // namedRun is VisibleRun for the run that a command names. If the command also names a cluster or a group, the run must belong to it.
 func (c call) namedRun(ctx context.Context) (runs.Run, *runs.Approval, error) {
-	r, a, err := c.VisibleRun(ctx, c.By, c.req.Arg(0))
-	own := cmp.Or(r.Request.Cluster, r.Request.Group)
-	if named := c.named(); err == nil && named != "" && own != "" && named != own && (r.OnGroup() || !c.filter()(r)) {
-		err = &model.Refusal{Text: fmt.Sprintf("Run %s belongs to @%s, not to @%s. Nothing changed", r.ID, own, named),
-			Next: model.Advise("If you mean this run, leave out @%s", named)}
+	r, approval, err := c.VisibleRun(ctx, c.By, c.req.Arg(0))
+	if err != nil {
+		return r, approval, err
 	}
-	return r, a, err
+
+	named := c.named()
+	target := cmp.Or(r.Request.Cluster, r.Request.Group)
+	if named == "" || target == "" || named == target {
+		return r, approval, nil
+	}
+
+	// A run on one cluster also belongs to the groups of that cluster. A run on a group belongs only to that group.
+	concernsNamed := c.filter()
+	if !r.OnGroup() && concernsNamed(r) {
+		return r, approval, nil
+	}
+	return r, approval, &model.Refusal{Text: fmt.Sprintf("Run %s belongs to @%s, not to @%s. Nothing changed", r.ID, target, named),
+		Next: model.Advise("If you mean this run, leave out @%s", named)}
 }
 
+// showRun answers `run ID` with the record of the run.
 func (c call) showRun(ctx context.Context) (reply.Answer, error) {
-	r, a, err := c.namedRun(ctx)
+	r, approval, err := c.namedRun(ctx)
 	if err != nil {
 		return reply.Answer{}, err
 	}
-
 	r = c.readable(ctx, r)
+
 	waits, err := c.Queues.Waiting(ctx, r.ID)
-	others, unread := promotion.Finder{Config: c.Config, Store: c.Store, Rights: c.Rights, Commands: c.Commands}.Of(ctx, r)
-	if unread != nil { // The record says so, and is shown anyway.
-		c.Log.Warn("reading which patches the other clusters have", "run", r.ID, "error", unread)
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	others, err := promotion.Finder{Config: c.Config, Store: c.Store, Rights: c.Rights, Commands: c.Commands}.Of(ctx, r)
+	if err != nil { // The record is shown anyway, and says that the other clusters couldn't be read.
+		c.Log.Warn("reading which patches the other clusters have", "run", r.ID, "error", err)
 	}
 
 	ans := reply.Answer{}
 	if c.By.Source == runs.FromSlack { // On the command line, programs expect the record on the first line.
-		ans.Text = resultLine(r, a)
+		ans.Text = resultLine(r, approval)
 	}
 
-	if r.Plan != nil && r.State != runs.Awaiting && !c.req.Has("scripts") { // Approvers always see the whole plan.
+	showsScripts := r.State == runs.Awaiting || c.req.Has("scripts") // Approvers always see the whole plan.
+	if r.Plan != nil && !showsScripts {
 		if brief := r.Plan.WithoutScripts(); brief.Whole() != r.Plan.Whole() {
 			r.Plan = &brief
 			ans.Small = fmt.Sprintf("To read the plan's scripts too, type `run %s --scripts`.", r.ID)
 		}
 	}
 
-	if err == nil && r.Request.Has(model.FlagBreakGlass) {
-		err = c.Store.View(ctx, func(tx store.Tx) (err error) {
+	if r.Request.Has(model.FlagBreakGlass) {
+		err := c.Store.View(ctx, func(tx store.Tx) (err error) {
 			r.Next, err = report.NextWithReview(tx, c.Config, r)
 			return err
 		})
+		if err != nil {
+			return reply.Answer{}, err
+		}
 	}
 
 	var releases model.Advice
-	if err == nil && r.Unfinished() {
-		err = c.Store.View(ctx, func(tx store.Tx) (err error) {
+	if r.Unfinished() {
+		err := c.Store.View(ctx, func(tx store.Tx) (err error) {
 			releases, err = runview.WhatAcknowledgingReleases(tx, r)
 			return err
 		})
+		if err != nil {
+			return reply.Answer{}, err
+		}
 	}
 
-	ans.Pre = describeRun(r, a, waits, others.Elsewhere, releases.Text)
-	return ans, err
+	ans.Pre = describeRun(r, approval, waits, others.Elsewhere, releases.Text)
+	return ans, nil
 }
 
 // maxOutputShown is how much output fits into an answer, in bytes.
 const maxOutputShown = 6000
 
-// mayRead refuses the output of a read to a person who may not request that read. Local users are exempt, because `alsbot output`
-// prints it for them anyway.
-func (h *Handler) mayRead(ctx context.Context, by runs.Principal, r runs.Run) error {
+// authorizeOutput returns an error if a run is a read that the person may not request, so that they may not see its answer either.
+// Requesters may see their own reads, unless the operation is confidential. Local users are exempt, because `alsbot output` prints the
+// output for them anyway.
+func (h *Handler) authorizeOutput(ctx context.Context, by runs.Principal, r runs.Run) error {
+	if r.Effect != model.Read || reply.ForAllClusters(r.Request) {
+		return nil
+	}
 	op, isKnown := h.Commands.Find(r.Request.Operation)
-	isOwn := h.Rights.SamePerson(by, r.By) && !op.Confidential
-	if r.Effect != model.Read || by.Source == runs.FromLocal || isOwn || reply.ForAllClusters(r.Request) {
+	maySeeAsRequester := h.Rights.SamePerson(by, r.By) && !op.Confidential
+	if by.Source == runs.FromLocal || maySeeAsRequester {
 		return nil
 	}
 
 	clusters := []string{r.Request.Cluster}
 	if r.OnGroup() {
 		clusters = nil
-		for _, m := range r.Members {
-			c, _ := h.Config.Cluster(m.Cluster) // The cluster may have been renamed.
-			clusters = append(clusters, cmp.Or(c.Name, m.Cluster))
+		for _, member := range r.Members {
+			present, _ := h.Config.Cluster(member.Cluster) // The cluster may have been renamed.
+			clusters = append(clusters, cmp.Or(present.Name, member.Cluster))
 		}
 	}
 
@@ -157,7 +185,7 @@ func (h *Handler) mayRead(ctx context.Context, by runs.Principal, r runs.Run) er
 
 // readable returns a run with masked secrets, and without the answer of a read that the person may not request.
 func (c call) readable(ctx context.Context, r runs.Run) runs.Run {
-	if r.Verdict != nil && c.mayRead(ctx, c.By, r) != nil {
+	if r.Verdict != nil && c.authorizeOutput(ctx, c.By, r) != nil {
 		r.Verdict = &model.Verdict{Outcome: r.Verdict.Outcome, Summary: "Only those who may request this command can see its answer."}
 		r.Members = slices.Clone(r.Members)
 		for i := range r.Members {
@@ -171,19 +199,20 @@ func (c call) readable(ctx context.Context, r runs.Run) runs.Run {
 	return mask.NewCleaner(c.Config.Secrets()...).Run(r)
 }
 
+// showOutput answers `output ID` with the end of what the run printed.
 func (c call) showOutput(ctx context.Context) (reply.Answer, error) {
 	r, _, err := c.namedRun(ctx)
-	if err == nil {
-		err = c.mayRead(ctx, c.By, r)
-	}
 	if err != nil {
+		return reply.Answer{}, err
+	}
+	if err := c.authorizeOutput(ctx, c.By, r); err != nil {
 		return reply.Answer{}, err
 	}
 	if r.IsSequence() {
 		return outputOfSequence(r), nil
 	}
 
-	out, size, whole, err := c.Outputs.Excerpt(ctx, r.ID, maxOutputShown)
+	out, size, isWhole, err := c.Outputs.Excerpt(ctx, r.ID, maxOutputShown)
 	if err != nil {
 		return reply.Answer{}, err
 	}
@@ -195,15 +224,15 @@ func (c call) showOutput(ctx context.Context) (reply.Answer, error) {
 		out = []byte(mask.NewCleaner(c.Config.Secrets()...).Secrets(string(out)))
 	}
 
-	var says []string
+	var sentences []string
 	if c.By.Source != runs.FromLocal { // On the command line, programs read the output, so it gets no title.
-		says = append(says, r.OutputTitle()+".")
+		sentences = append(sentences, r.OutputTitle()+".")
 		out = []byte(printed.WithoutDpkgProgress(string(out)))
 	}
 
-	if !whole {
-		says = append(says, fmt.Sprintf("Long output is cut: only its end is shown. "+
+	if !isWhole {
+		sentences = append(sentences, fmt.Sprintf("Long output is cut: only its end is shown. "+
 			"To see all %d bytes, run `alsbot output %s` on the alsbot host.", size, r.ID))
 	}
-	return reply.Answer{Text: strings.Join(says, " "), Pre: string(out)}, nil
+	return reply.Answer{Text: strings.Join(sentences, " "), Pre: string(out)}, nil
 }

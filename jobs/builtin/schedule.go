@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/ops/grammar"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
+	"alsbot/internal/text/statewords"
 	"alsbot/internal/text/when"
 	"alsbot/jobs/policy"
 	"alsbot/jobs/reply"
@@ -58,88 +59,103 @@ var scheduleResumeCommand = definition{reply: call.resumeSchedule, effect: model
 	Params:  scheduleParam,
 }}
 
+// listSchedules answers `schedule list` with the next and the last run of each schedule that the person may see.
 func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
-	seen, err := c.clusters(ctx)
+	visible, err := c.clusters(ctx)
 	if err != nil {
 		return reply.Answer{}, err
 	}
+	maySee := c.Rights.Showing(visible)
 
 	t := newTable("SCHEDULE", "CRON", "NEXT", "LAST", "COMMAND")
 	var coming []report.Event
 	var rows []model.Line
 	var todo []string // advice about schedules that didn't run the last time
-	err = c.Store.View(ctx, func(tx store.Tx) error {
-		if coming, err = c.Queues.Coming(tx, c.Rights.Showing(seen)); err != nil {
+	err = c.Store.View(ctx, func(tx store.Tx) (err error) {
+		if coming, err = c.Queues.Coming(tx, maySee); err != nil {
 			return err
 		}
-		coming = slices.DeleteFunc(coming, func(e report.Event) bool { return e.Schedule == "" })
+		coming = slices.DeleteFunc(coming, func(event report.Event) bool { return event.Schedule == "" })
 		rows, todo, err = c.scheduleRows(tx, t, coming)
 		return err
 	})
-
-	for _, s := range c.Config.Broken { // These schedules have a mistake in the config, so the table lacks them.
-		if c.Config.ScheduleWithin(s.Schedule, c.Rights.Showing(seen)) {
-			todo = append(todo, s.Says())
-		}
+	if err != nil {
+		return reply.Answer{}, err
 	}
 
-	if len(coming)+len(todo) == 0 {
-		return reply.Answer{Text: "No schedules are configured for " + c.scope(seen) +
-			". To add one, edit `schedules:` in alsbot's config."}, err
+	for _, broken := range c.Config.Broken { // These schedules have a mistake in the config, so the table lacks them.
+		if c.Config.ScheduleWithin(broken.Schedule, maySee) {
+			todo = append(todo, broken.Says())
+		}
+	}
+	if len(coming) == 0 && len(todo) == 0 {
+		text := "No schedules are configured for " + c.scope(visible) + ". To add one, edit `schedules:` in alsbot's config."
+		return reply.Answer{Text: text}, nil
 	}
 
 	todo = append(todo, skippedSchedules(coming)...)
 	ans := t.answer(strings.Join(append(nextSchedule(coming), todo...), "\n"))
+	ans.Screen = scheduleScreen(rows, todo)
+	return ans, nil
+}
+
+// scheduleScreen returns the list of schedules for people: a headline with the things to do, and then the first rows.
+func scheduleScreen(rows []model.Line, todo []string) []model.Line {
 	headline := "There is one schedule."
 	if len(rows) > 1 {
 		headline = prose.Count(len(rows), "schedule") + ", the next first."
 	}
-
-	headline = strings.Join(append([]string{headline}, todo...), "\n")
-	ans.Screen = append([]model.Line{{Text: headline}}, rows[:min(len(rows), maxScheduleRows)]...)
-	if more := len(rows) - maxScheduleRows; more > 0 {
-		ans.Screen = append(ans.Screen, model.Line{Text: fmt.Sprintf("… and %d more. To see fewer, add a cluster.", more)})
+	for _, advice := range todo {
+		headline += "\n" + advice
 	}
 
-	return ans, err
+	screen := append([]model.Line{{Text: headline}}, rows[:min(len(rows), maxScheduleRows)]...)
+	if more := len(rows) - maxScheduleRows; more > 0 {
+		screen = append(screen, model.Line{Text: fmt.Sprintf("… and %d more. To see fewer, add a cluster.", more)})
+	}
+	return screen
 }
 
-// maxScheduleRows is how many schedules people get. A pipe gets all.
+// maxScheduleRows is how many schedules the screen for people shows. The table, which a pipe gets, contains all.
 const maxScheduleRows = 60
 
 // scheduleRows adds a row for each coming schedule to a table. The clusters of a schedule on a group share a row if their next time
 // is the same. It returns the rows for people, and what to do about the schedules that didn't run the last time.
 func (h *Handler) scheduleRows(tx store.Tx, t *table, coming []report.Event) (rows []model.Line, todo []string, err error) {
-	for _, line := range report.Fold(coming) {
-		s := h.Config.Schedules[h.Config.ScheduleOn(line.Schedule, line.Cluster)]
+	for _, next := range report.Fold(coming) {
+		sched := h.Config.Schedules[h.Config.ScheduleOn(next.Schedule, next.Cluster)]
 		var last lastResult
-		command := schedule.CommandOf(s)
-		if len(line.Clusters) > 1 {
-			last, err = h.lastTimes(tx, line)
-			command = s.Command + " " + report.NamePart(h.Config, s.Group, line.Clusters)
+		command := schedule.CommandOf(sched)
+		if len(next.Clusters) > 1 {
+			last, err = h.lastResultOfGroup(tx, next)
+			command = sched.Command + " " + report.NamePart(h.Config, sched.Group, next.Clusters)
 		} else {
-			last, err = h.lastTime(tx, s, line.At.Location())
-		}
-
-		if err == nil && last.result == resultGood && last.run != "" && len(rows) < maxScheduleRows {
-			last, err = last.withConcern(tx)
+			last, err = h.lastResultOf(tx, sched, next.At.Location())
 		}
 		if err != nil {
 			return nil, nil, err
 		}
 
-		if last.complaint != "" && !line.Paused {
+		// Finding a warning needs the whole run, so it is done only for the rows that the screen shows.
+		hasSuccessfulRun := last.result == resultGood && last.run != ""
+		if hasSuccessfulRun && len(rows) < maxScheduleRows {
+			if last, err = last.withConcern(tx); err != nil {
+				return nil, nil, err
+			}
+		}
+
+		if last.complaint != "" && !next.Paused {
 			todo = append(todo, last.complaint)
 		}
 
-		t.row(s.Name, s.Cron+" "+s.Timezone, nextCell(line.Event), last.cell, command)
-		rows = append(rows, scheduleRow(s.Name, command, line.Event, last))
+		t.row(sched.Name, sched.Cron+" "+sched.Timezone, nextCell(next.Event), last.cell, command)
+		rows = append(rows, scheduleRow(sched.Name, command, next.Event, last))
 	}
 
 	return rows, todo, nil
 }
 
-// scheduleRow says what a schedule does, when it runs next, and how it has last ended.
+// scheduleRow returns the line that says what a schedule does, when it runs next, and how it ended the last time.
 func scheduleRow(name, command string, next report.Event, last lastResult) model.Line {
 	row := model.Line{Head: name, Icon: model.IconGood}
 	switch {
@@ -161,25 +177,25 @@ func scheduleRow(name, command string, next report.Event, last lastResult) model
 
 	row.Text = command + ": " + coming
 	if last.result != resultNever {
-		row.Text += "; " + last.words
+		row.Text += "; " + last.text
 	}
 	return row
 }
 
-// nextCell says when a schedule really runs next, in its own zone.
-func nextCell(e report.Event) string {
+// nextCell says when a schedule really runs next, in its own time zone. If its next time is skipped, that is the time when it resumes.
+func nextCell(event report.Event) string {
 	switch {
-	case e.Paused:
-		return e.Skipped
-	case e.Skipped == "" && e.Asks:
-		return e.At.Format("Mon "+reply.TimeLayout) + ", if approved"
-	case e.Skipped == "":
-		return e.At.Format("Mon " + reply.TimeLayout)
-	case e.Resumes.IsZero():
+	case event.Paused:
+		return event.Skipped
+	case event.Skipped == "" && event.Asks:
+		return event.At.Format("Mon "+reply.TimeLayout) + ", if approved"
+	case event.Skipped == "":
+		return event.At.Format("Mon " + reply.TimeLayout)
+	case event.Resumes.IsZero():
 		return "skipped"
 	}
 
-	return e.Resumes.Format("Mon " + reply.TimeLayout)
+	return event.Resumes.Format("Mon " + reply.TimeLayout)
 }
 
 // nextSchedule returns a line about the first schedule that will run, if there is one. Slack shows a time in UTC in the reader's zone.
@@ -194,9 +210,10 @@ func nextSchedule(coming []report.Event) []string {
 // skippedSchedules returns a line for each schedule whose next time will be skipped. The table already shows which are paused.
 func skippedSchedules(coming []report.Event) (lines []string) {
 	reasons := report.Reasons{}
-	for _, e := range report.Fold(coming) {
-		if e.Skipped != "" && !e.Paused {
-			lines = append(lines, fmt.Sprintf("Won't start: %s, %s: %s", e.Schedule+e.Where(), when.Full(e.At.UTC()), reasons.Of(e.Event)))
+	for _, next := range report.Fold(coming) {
+		if next.Skipped != "" && !next.Paused {
+			name := next.Schedule + next.Where()
+			lines = append(lines, fmt.Sprintf("Won't start: %s, %s: %s", name, when.Full(next.At.UTC()), reasons.Of(next.Event)))
 		}
 	}
 	return lines
@@ -206,19 +223,24 @@ func skippedSchedules(coming []report.Event) (lines []string) {
 type lastResult struct {
 	result     string // the state of the run, or the outcome of a slot without one
 	cell       string // the result with its time and its run
-	words      string // the same for people
+	text       string // the same as cell, in the words of the screen for people
 	complaint  string // what to do, if the slot didn't run
 	run        string // the run's ID, or ""
-	hasConcern bool   // The run has succeeded, but its result has a warning.
+	hasConcern bool   // The run succeeded, but its result has a warning.
 }
 
-// withConcern adds whether the run has found something wrong. It reads the whole run.
+// withConcern returns the result with a note if its run found something wrong that isn't on plan. It reads the whole run.
 func (last lastResult) withConcern(tx store.Tx) (lastResult, error) {
 	r, _, err := runs.Get(tx, last.run)
-	if last.hasConcern = r.Verdict != nil && r.Verdict.Concern && !r.Attention.OnPlan; last.hasConcern {
-		last.words += ", with a warning"
+	if err != nil {
+		return last, err
 	}
-	return last, err
+
+	last.hasConcern = r.Verdict != nil && r.Verdict.Concern && !r.Attention.OnPlan
+	if last.hasConcern {
+		last.text += ", with a warning"
+	}
+	return last, nil
 }
 
 const (
@@ -226,63 +248,69 @@ const (
 	resultGood  = string(runs.Succeeded)
 )
 
-// lastTime returns the last result of a schedule, with times in a zone.
-func (h *Handler) lastTime(tx store.Tx, s config.Schedule, zone *time.Location) (last lastResult, err error) {
-	row, ok, err := runs.LastSlot(tx, s.Key())
+// lastResultOf returns what became of a schedule's last slot. If somebody requested the schedule's command by hand since then, it
+// returns the result of that run. Times in the table's cell are in the given zone.
+func (h *Handler) lastResultOf(tx store.Tx, sched config.Schedule, zone *time.Location) (last lastResult, err error) {
+	slot, hasSlot, err := runs.LastSlot(tx, sched.Key())
 	if err != nil {
-		return last, err
+		return lastResult{}, err
+	}
+	byHand, wasRunByHand, err := h.lastByHand(tx, sched, slot.At)
+	if err != nil {
+		return lastResult{}, err
 	}
 
-	if r, found, err := h.lastByHand(tx, s, row.At); found || err != nil {
-		last.result = strings.ReplaceAll(string(r.State), "_", " ")
-		last.cell = fmt.Sprintf("%s %s %s, by %s", r.Asked.In(zone).Format(reply.TimeLayout), last.result, r.ID, r.By.Name())
-		last.words = fmt.Sprintf("%s at %s, by %s (run %s)", last.result, prose.Written(r.Asked), r.By.Name(), r.ID)
-		last.run = r.ID
-		return last, err
+	if wasRunByHand {
+		last.result = statewords.Plain(byHand.State)
+		last.cell = fmt.Sprintf("%s %s %s, by %s", byHand.Asked.In(zone).Format(reply.TimeLayout), last.result, byHand.ID, byHand.By.Name())
+		last.text = fmt.Sprintf("%s at %s, by %s (run %s)", last.result, prose.Written(byHand.Asked), byHand.By.Name(), byHand.ID)
+		last.run = byHand.ID
+		return last, nil
 	}
-
-	if !ok {
+	if !hasSlot {
 		return lastResult{result: resultNever, cell: resultNever}, nil
 	}
 
-	last.result = string(row.Outcome)
-	last.run = row.Run
-	if row.Run != "" {
-		var r runs.Run
-		r, ok, err = runs.Head(tx, row.Run)
-		if ok {
-			last.result = strings.ReplaceAll(string(r.State), "_", " ")
+	last.result = string(slot.Outcome)
+	last.run = slot.Run
+	if slot.Run != "" {
+		r, exists, err := runs.Head(tx, slot.Run)
+		if err != nil {
+			return lastResult{}, err
+		}
+		if exists {
+			last.result = statewords.Plain(r.State)
 		}
 	}
 
-	if row.Outcome != runs.SlotRan {
-		last.complaint = schedule.MissedText(row, s.Key(), zone, 0)
+	if slot.Outcome != runs.SlotRan {
+		const earlierMissed = 0 // The list mentions only the last slot.
+		last.complaint = schedule.MissedText(slot, sched.Key(), zone, earlierMissed)
 	}
 
-	last.cell = fmt.Sprintf("%s %s %s", row.At.In(zone).Format(reply.TimeLayout), last.result, row.Run)
-	last.words = last.result + " at " + prose.Written(row.At)
-	if row.Run != "" {
-		last.words += " (run " + row.Run + ")"
+	last.cell = fmt.Sprintf("%s %s %s", slot.At.In(zone).Format(reply.TimeLayout), last.result, slot.Run)
+	last.text = last.result + " at " + prose.Written(slot.At)
+	if slot.Run != "" {
+		last.text += " (run " + slot.Run + ")"
 	}
-
-	return last, err
+	return last, nil
 }
 
 // maxRunsSearchedByHand is how many runs lastByHand reads at most, because Slack waits only three seconds for the list.
 const maxRunsSearchedByHand = 300
 
-// lastByHand returns the last run of a schedule's command that somebody has requested since a time.
-func (h *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (last runs.Run, found bool, err error) {
-	own, err := policy.ScheduledRun(h.Config, h.Commands, s)
+// lastByHand returns the last run of a schedule's command that a person requested after a time. last is valid only if found is true.
+func (h *Handler) lastByHand(tx store.Tx, sched config.Schedule, since time.Time) (last runs.Run, found bool, err error) {
+	scheduled, err := policy.ScheduledRun(h.Config, h.Commands, sched)
 	if err != nil {
 		return last, false, nil // The list still shows a schedule whose command is invalid.
 	}
 
-	own.Request.Reason = ""
-	read := 0
-	err = runs.Latest(tx, s.Cluster, func(r runs.Run) bool {
-		read++
-		if !r.Asked.After(since) || read > maxRunsSearchedByHand {
+	scheduled.Request.Reason = ""
+	searched := 0
+	err = runs.Latest(tx, sched.Cluster, func(r runs.Run) bool {
+		searched++
+		if !r.Asked.After(since) || searched > maxRunsSearchedByHand {
 			return false
 		}
 
@@ -293,8 +321,9 @@ func (h *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (l
 
 		r.Request.Reason = ""
 		// Only the schedule's own report goes to its targets, so a typed `daily` doesn't take its place.
-		standsForIt := !s.Daily() || r.ForSchedule == s.Name
-		found = r.By.Source != runs.FromSchedule && standsForIt && r.Request.Command() == own.Request.Command()
+		canReplaceSlot := !sched.Daily() || r.ForSchedule == sched.Name
+		isByHand := r.By.Source != runs.FromSchedule
+		found = isByHand && canReplaceSlot && r.Request.Command() == scheduled.Request.Command()
 		return !found
 	})
 
@@ -309,36 +338,38 @@ func (c call) runSchedule(ctx context.Context) (command string, err error) {
 		return "", err
 	}
 
-	s := meant[0]
+	sched := meant[0]
 	if len(meant) > 1 {
-		if s.Cluster, err = c.groupToRun(meant); err != nil {
+		if sched.Cluster, err = c.groupToRun(meant); err != nil {
 			return "", err
 		}
 	}
 
-	if r, err := policy.ScheduledRun(c.Config, c.Commands, s); err == nil {
+	if r, err := policy.ScheduledRun(c.Config, c.Commands, sched); err == nil {
 		return c.insteadOf(r.Request), nil
 	}
-	return schedule.CommandOf(s), nil
+	return schedule.CommandOf(sched), nil // The command is invalid, and requesting it shows the person why.
 }
 
-// visibleSchedules returns the schedule that a command names, if the person may see its cluster. Others are told that there is no
-// such schedule. Of a schedule on a group, it returns the members that the person may see and that the call means.
+// visibleSchedules returns the schedule that a command names, if the person may see its cluster. For others, the error says that there is
+// no such schedule. Of a schedule on a group, it returns the members that the person may see and that the call means.
 func (c call) visibleSchedules(ctx context.Context) (meant []config.Schedule, err error) {
 	name := c.req.Arg(0)
-	seen, err := c.clusters(ctx)
+	visible, err := c.clusters(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	var names []string
-	for _, s := range c.Config.Schedules {
-		switch {
-		case !c.Config.ScheduleWithin(s, c.Rights.Showing(seen)):
-		case s.Name == name:
-			meant = append(meant, s)
-		case !slices.Contains(names, s.Name):
-			names = append(names, s.Name)
+	var otherNames []string
+	maySee := c.Rights.Showing(visible)
+	for _, sched := range c.Config.Schedules {
+		if !c.Config.ScheduleWithin(sched, maySee) {
+			continue
+		}
+		if sched.Name == name {
+			meant = append(meant, sched)
+		} else if !slices.Contains(otherNames, sched.Name) {
+			otherNames = append(otherNames, sched.Name)
 		}
 	}
 
@@ -351,6 +382,6 @@ func (c call) visibleSchedules(ctx context.Context) (meant []config.Schedule, er
 		where = " of @" + c.named()
 	}
 
-	next := model.Advice{Text: prose.DidYouMean(name, names)}.Or(model.Advise("To see them, type %s", model.Typed("schedule list")))
+	next := model.Advice{Text: prose.DidYouMean(name, otherNames)}.Or(model.Advise("To see them, type %s", model.Typed("schedule list")))
 	return nil, &model.Refusal{Text: fmt.Sprintf("There is no schedule %s%s", model.Code(name), where), Next: next}
 }

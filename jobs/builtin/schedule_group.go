@@ -2,7 +2,6 @@ package builtin
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"alsbot/internal/config"
@@ -12,86 +11,106 @@ import (
 	"alsbot/store"
 )
 
-// This file has what `schedule list` and `schedule run` need for a schedule on a group.
+// This file contains what `schedule list` and `schedule run` need for a schedule on a group.
 
-func clustersOfSchedules(some []config.Schedule) (names []string) {
-	for _, s := range some {
+func clustersOfSchedules(schedules []config.Schedule) (names []string) {
+	for _, s := range schedules {
 		names = append(names, s.Cluster)
 	}
 	return names
 }
 
-// lastTimes is lastTime for several clusters of a schedule on a group. It counts the results, and names the clusters of each but
-// the good one.
-func (h *Handler) lastTimes(tx store.Tx, line report.Folded) (lastResult, error) {
+// lastResultOfGroup is lastResultOf for the clusters of a schedule on a group that share a row.
+func (h *Handler) lastResultOfGroup(tx store.Tx, row report.Folded) (lastResult, error) {
 	var complaint string
-	var results, idle []string
-	on := map[string][]string{}
-	for _, cluster := range line.Clusters {
-		last, err := h.lastTime(tx, h.Config.Schedules[h.Config.ScheduleOn(line.Schedule, cluster)], line.At.Location())
+	var results []string // the different results, in the order in which they first occur
+	var didNotRun []string
+	clustersByResult := map[string][]string{}
+	for _, cluster := range row.Clusters {
+		sched := h.Config.Schedules[h.Config.ScheduleOn(row.Schedule, cluster)]
+		last, err := h.lastResultOf(tx, sched, row.At.Location())
 		if err != nil {
 			return lastResult{}, err
 		}
 
-		if on[last.result] == nil {
+		if clustersByResult[last.result] == nil {
 			results = append(results, last.result)
 		}
+		clustersByResult[last.result] = append(clustersByResult[last.result], cluster)
 
-		on[last.result] = append(on[last.result], cluster)
 		if last.complaint != "" {
-			idle = append(idle, cluster)
+			didNotRun = append(didNotRun, cluster)
 			complaint = last.complaint
 		}
 	}
 
-	if len(idle) > 1 {
-		complaint = fmt.Sprintf("Schedule %s didn't run the last time on %s. To see why, type `schedule list @%s`.", line.Schedule,
-			report.NameClusters(idle), idle[0])
+	if len(didNotRun) > 1 {
+		complaint = fmt.Sprintf("Schedule %s didn't run the last time on %s. To see why, type `schedule list @%s`.", row.Schedule,
+			report.NameClusters(didNotRun), didNotRun[0])
 	}
 
-	var bad, good, ran []string
+	summary := summarizeResults(results, clustersByResult)
+	summary.complaint = complaint
+	return summary, nil
+}
+
+// summarizeResults combines the different last results of a schedule's clusters. It counts the clusters that succeeded, and names the
+// others. If all clusters have the same result, it only counts them.
+func summarizeResults(results []string, clustersByResult map[string][]string) lastResult {
+	isUniform := len(results) == 1
+	if isUniform && results[0] == resultNever {
+		return lastResult{result: resultNever, cell: resultNever}
+	}
+
+	var counted, named, namedThatRan []string
 	for _, result := range results {
-		switch {
-		case len(results) == 1 && result == resultNever:
-			return lastResult{result: result, cell: result, complaint: complaint}, nil
-		case len(results) == 1 || result == resultGood:
-			good = append(good, fmt.Sprintf("%s on %s", result, prose.Count(len(on[result]), "cluster")))
-		default:
-			bad = append(bad, result+" on "+report.NameClusters(on[result]))
-			if result != resultNever {
-				ran = append(ran, bad[len(bad)-1])
-			}
+		clusters := clustersByResult[result]
+		if isUniform || result == resultGood {
+			counted = append(counted, fmt.Sprintf("%s on %s", result, prose.Count(len(clusters), "cluster")))
+			continue
+		}
+
+		phrase := result + " on " + report.NameClusters(clusters)
+		named = append(named, phrase)
+		if result != resultNever {
+			namedThatRan = append(namedThatRan, phrase)
 		}
 	}
 
-	words := "last " + strings.Join(append(ran, good...), "; ")
-	if waiting := on[resultNever]; len(waiting) > 0 {
-		words += "; it hasn't run on " + report.NameClusters(waiting) + " yet"
+	text := "last " + strings.Join(append(namedThatRan, counted...), "; ")
+	if neverRan := clustersByResult[resultNever]; len(neverRan) > 0 {
+		text += "; it hasn't run on " + report.NameClusters(neverRan) + " yet"
 	}
 
-	cell := strings.Join(append(bad, good...), "; ")
-	worst := results[max(0, slices.IndexFunc(results, func(result string) bool { return result != resultGood && result != resultNever }))]
-	if worst == resultNever { // Only some clusters have had their first run.
-		worst = resultGood
-	}
-
-	return lastResult{result: worst, cell: cell, words: words, complaint: complaint}, nil
+	return lastResult{result: firstBadResult(results), cell: strings.Join(append(named, counted...), "; "), text: text}
 }
 
-// groupToRun returns the group on which `schedule run` requests the command of several members. A request takes one group, so the
-// members must be all of the schedule's group, or all of the group that the call names.
+// firstBadResult returns the first result that isn't a success, or resultGood if there is none. It ignores resultNever, which only means
+// that some clusters didn't have their first run yet.
+func firstBadResult(results []string) string {
+	for _, result := range results {
+		if result != resultGood && result != resultNever {
+			return result
+		}
+	}
+	return resultGood
+}
+
+// groupToRun returns the group on which `schedule run` requests the command of several members of a schedule. A request takes one group,
+// so the members must be all of the schedule's group, or all of the group that the call names.
 func (c call) groupToRun(meant []config.Schedule) (string, error) {
-	own := meant[0].Group
-	clusters := clustersOfSchedules(meant)
-	named, _ := c.Config.Group(c.req.Group)
-	switch {
-	case c.req.Group == "" || c.req.Group == config.GroupAll || report.IsWholeGroup(c.Config, own, clusters):
-		return own, nil
-	case !slices.ContainsFunc(named, func(m config.Cluster) bool { return c.Config.ScheduleOn(meant[0].Name, m.Name) < 0 }):
-		// The schedule covers every cluster of the named group.
-		return c.req.Group, nil
+	sched := meant[0]
+	namesNarrowerGroup := c.req.Group != "" && c.req.Group != config.GroupAll
+	if !namesNarrowerGroup || report.IsWholeGroup(c.Config, sched.Group, clustersOfSchedules(meant)) {
+		return sched.Group, nil
 	}
 
-	return "", model.NothingStarted(model.Refusal{Text: fmt.Sprintf("schedule %s covers only a part of @%s", meant[0].Name, c.req.Group),
-		Next: model.Advise("For one cluster, type %s", model.Typed("schedule run "+meant[0].Key()))})
+	namedMembers, _ := c.Config.Group(c.req.Group)
+	for _, member := range namedMembers {
+		if c.Config.ScheduleOn(sched.Name, member.Name) < 0 {
+			return "", model.NothingStarted(model.Refusal{Text: fmt.Sprintf("schedule %s covers only a part of @%s", sched.Name, c.req.Group),
+				Next: model.Advise("For one cluster, type %s", model.Typed("schedule run "+sched.Key()))})
+		}
+	}
+	return c.req.Group, nil
 }

@@ -3,10 +3,8 @@ package builtin
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"alsbot/internal/config"
@@ -15,6 +13,7 @@ import (
 	"alsbot/internal/present/audience"
 	"alsbot/internal/runs"
 	"alsbot/internal/runs/auditlog"
+	"alsbot/internal/text/statewords"
 	"alsbot/jobs/access"
 	"alsbot/jobs/reply"
 	"alsbot/store"
@@ -28,70 +27,74 @@ func (c call) resumeSchedule(ctx context.Context) (reply.Answer, error) {
 	return c.setPaused(ctx, nil)
 }
 
-// switched is a schedule, or a member of one, that a call has paused or resumed.
+// switched is a schedule, or a member of one, that a call paused or resumed.
 type switched struct {
 	config.Schedule
-	channel   string // the channel whose reports stop or resume
-	run       string // the schedule's open run, if it has one
-	state     runs.State
-	withdrawn string // the schedule's request for approval, which the pause ends
+	channel   string     // the channel whose reports stop or resume
+	run       string     // the schedule's open run, if it has one
+	state     runs.State // the state of that run
+	withdrawn string     // the schedule's request for approval, which the pause ends
 }
 
-// setPaused pauses a schedule, or resumes it if pause is nil. The store keeps that, so it survives a restart. Of a schedule on a
-// group, it changes all members that the call means, or none.
+// setPaused pauses a schedule, or resumes it if pause is nil. The store keeps the pause, so it survives a restart. Of a schedule on a
+// group, setPaused changes all members that the call means, or none.
 func (c call) setPaused(ctx context.Context, pause *runs.Vote) (ans reply.Answer, err error) {
 	meant, err := c.visibleSchedules(ctx)
-	if err == nil {
-		err = c.requireOperatorOf(ctx, meant)
-	}
 	if err != nil {
 		return ans, err
 	}
+	if err := c.requireOperatorOf(ctx, meant); err != nil {
+		return ans, err
+	}
 
-	wantPaused := pause != nil
+	isPausing := pause != nil
 	var changed []switched
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
 		changed = nil
-		for _, s := range meant {
-			st, ok, err := runs.Schedules.Get(tx, s.Key())
-			isPaused := st.Paused != nil
-			switch {
-			case err != nil:
-				return err
-			case !ok:
-				return &model.Refusal{Text: fmt.Sprintf("Schedule %s hasn't started yet", s.Name), Next: model.Advise("Try again in a moment")}
-			case isPaused == wantPaused:
-				ans = reply.Answer{Text: unchangedText(c.typedName(meant), st.Paused)}
-				continue
-			}
-
-			st.Paused = pause
-			one, err := c.storePause(tx, s, st)
+		for _, sched := range meant {
+			stored, exists, err := runs.Schedules.Get(tx, sched.Key())
 			if err != nil {
 				return err
 			}
+			if !exists {
+				return &model.Refusal{Text: fmt.Sprintf("Schedule %s hasn't started yet", sched.Name), Next: model.Advise("Try again in a moment")}
+			}
+			if isPaused := stored.Paused != nil; isPaused == isPausing {
+				ans = reply.Answer{Text: unchangedText(c.typedName(meant), stored.Paused)}
+				continue
+			}
 
-			changed = append(changed, one)
+			stored.Paused = pause
+			change, err := c.storePause(tx, sched, stored)
+			if err != nil {
+				return err
+			}
+			changed = append(changed, change)
 		}
-
 		if len(changed) == 0 {
 			return nil
 		}
 
-		readers := audience.OfChannel(c.Config, c.Origin.Channel)
-		isUntold := slices.ContainsFunc(changed, func(s switched) bool { return s.channel == "" })
-		isHidden := slices.ContainsFunc(changed, func(s switched) bool { return !readers.MaySee(s.Cluster) })
-		ans = reply.Answer{Text: c.switchedText(changed, wantPaused), Public: isUntold && !isHidden}
-		return c.postSwitched(tx, changed, wantPaused)
+		ans = reply.Answer{Text: c.switchedText(changed, isPausing), Public: c.shouldAnswerPublicly(changed)}
+		return c.postSwitched(tx, changed, isPausing)
 	})
 
-	for _, s := range changed {
-		if s.withdrawn != "" {
-			c.Kick(s.withdrawn)
+	for _, change := range changed {
+		if change.withdrawn != "" {
+			c.Kick(change.withdrawn)
 		}
 	}
 
 	return ans, err
+}
+
+// shouldAnswerPublicly reports whether everybody in the call's channel sees the answer to a pause or a resume. That is needed if one of
+// the schedules has no channel that is notified. It is allowed only if the channel's readers may see all their clusters.
+func (c call) shouldAnswerPublicly(changed []switched) bool {
+	readers := audience.OfChannel(c.Config, c.Origin.Channel)
+	anyLacksChannel := slices.ContainsFunc(changed, func(change switched) bool { return change.channel == "" })
+	anyIsHidden := slices.ContainsFunc(changed, func(change switched) bool { return !readers.MaySee(change.Cluster) })
+	return anyLacksChannel && !anyIsHidden
 }
 
 // requireOperatorOf refuses a person who doesn't operate every cluster of some schedules.
@@ -101,117 +104,146 @@ func (c call) requireOperatorOf(ctx context.Context, meant []config.Schedule) er
 	}
 
 	operated, err := c.Rights.ClustersWithRole(ctx, c.By, reply.Operator)
-	own := slices.DeleteFunc(slices.Clone(meant), func(s config.Schedule) bool { return !c.Config.ScheduleWithin(s, operated.Has) })
-	switch {
-	case err != nil || len(own) == len(meant):
+	if err != nil {
 		return err
-	case len(own) == 0:
+	}
+	var allowed []config.Schedule
+	for _, sched := range meant {
+		if c.Config.ScheduleWithin(sched, operated.Has) {
+			allowed = append(allowed, sched)
+		}
+	}
+
+	switch len(allowed) {
+	case len(meant):
+		return nil
+	case 0:
 		return access.MissingRole(reply.Operator, cmp.Or(meant[0].Cluster, meant[0].Group))
 	}
-
 	return &model.Refusal{
-		Text: fmt.Sprintf("Nothing changed: of the clusters of schedule %s, you operate only %s", own[0].Name,
-			report.NameClusters(clustersOfSchedules(own))),
-		Next: model.Advise("For one cluster, type %s", model.Typed(c.req.Operation+" "+own[0].Key()))}
+		Text: fmt.Sprintf("Nothing changed: of the clusters of schedule %s, you operate only %s", allowed[0].Name,
+			report.NameClusters(clustersOfSchedules(allowed))),
+		Next: model.Advise("For one cluster, type %s", model.Typed(c.req.Operation+" "+allowed[0].Key()))}
 }
 
-// storePause stores a schedule's record with its new pause, and writes that to the audit log.
-func (c call) storePause(tx store.Tx, s config.Schedule, st runs.Schedule) (one switched, err error) {
-	cluster, _ := c.Config.Cluster(s.Cluster)
-	one = switched{Schedule: s, channel: cmp.Or(s.Channel, cluster.Channel)}
+// storePause stores a schedule's record, in which the caller set or cleared the pause, and writes that to the audit log. A pause also
+// withdraws the schedule's request for its next time, unless that request is already running.
+func (c call) storePause(tx store.Tx, sched config.Schedule, stored runs.Schedule) (switched, error) {
+	cluster, _ := c.Config.Cluster(sched.Cluster)
+	change := switched{Schedule: sched, channel: cmp.Or(sched.Channel, cluster.Channel)}
+	isPausing := stored.Paused != nil
+
+	if isPausing && stored.Request != "" {
+		state, isOpen, err := runs.ActiveState(tx, stored.Request)
+		if err != nil {
+			return switched{}, err
+		}
+		if isOpen && state != runs.Running {
+			change.withdrawn = stored.Request
+			stored.Request = ""
+		}
+	}
+
+	hasOtherRun := stored.Run != "" && stored.Run != change.withdrawn
+	if isPausing && hasOtherRun {
+		state, isOpen, err := runs.ActiveState(tx, stored.Run)
+		if err != nil {
+			return switched{}, err
+		}
+		if isOpen {
+			change.run, change.state = stored.Run, state
+		}
+	}
+
+	if err := runs.Schedules.Put(tx, sched.Key(), stored); err != nil {
+		return switched{}, err
+	}
+
 	action := "resumed"
-	if st.Paused != nil {
+	if isPausing {
 		action = "paused"
 	}
-
-	if st.Paused != nil && st.Request != "" {
-		state, open, err := runs.ActiveState(tx, st.Request)
-		if err != nil {
-			return one, err
-		}
-		if open && state != runs.Running {
-			one.withdrawn, st.Request = st.Request, ""
-		}
-	}
-
-	if st.Paused != nil && st.Run != "" && st.Run != one.withdrawn {
-		var open bool
-		one.state, open, err = runs.ActiveState(tx, st.Run)
-		if open {
-			one.run = st.Run
-		}
-	}
-
-	return one, errors.Join(err, runs.Schedules.Put(tx, s.Key(), st),
-		auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: s.Cluster, Detail: "schedule " + s.Name}))
+	return change, auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: sched.Cluster, Detail: "schedule " + sched.Name})
 }
 
-// postSwitched posts one message in each channel whose reports stop or resume. It names only that channel's clusters.
-func (c call) postSwitched(tx store.Tx, changed []switched, paused bool) (err error) {
-	told := map[string]bool{"": true} // A schedule without a channel gets no message.
-	for _, s := range changed {
-		if !told[s.channel] {
-			here := slices.DeleteFunc(slices.Clone(changed), func(o switched) bool { return o.channel != s.channel })
-			err = errors.Join(err, runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: s.Cluster,
-				Origin: runs.Origin{Channel: s.channel}, Text: c.switchedText(here, paused)}))
+// postSwitched posts one message in each channel whose reports stop or resume. The message names only that channel's clusters.
+func (c call) postSwitched(tx store.Tx, changed []switched, paused bool) error {
+	var channels []string // in the order in which they first occur
+	changesByChannel := map[string][]switched{}
+	for _, change := range changed {
+		if change.channel == "" { // A schedule without a channel gets no message.
+			continue
 		}
-		told[s.channel] = true
+		if changesByChannel[change.channel] == nil {
+			channels = append(channels, change.channel)
+		}
+		changesByChannel[change.channel] = append(changesByChannel[change.channel], change)
 	}
-	return err
+
+	for _, channel := range channels {
+		inChannel := changesByChannel[channel]
+		message := runs.Outgoing{Kind: runs.PostChannel, Cluster: inChannel[0].Cluster,
+			Origin: runs.Origin{Channel: channel}, Text: c.switchedText(inChannel, paused)}
+		if err := runs.Post(tx, message); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// typedName returns what people type to mean a schedule, or the members of one that the call has chosen.
-func (c call) typedName(some []config.Schedule) string {
+// typedName returns what people type to mean a schedule, or those members of a schedule that the call chose.
+func (c call) typedName(schedules []config.Schedule) string {
 	switch {
-	case len(some) == 1:
-		return some[0].Key()
+	case len(schedules) == 1:
+		return schedules[0].Key()
 	case c.req.Group != "":
-		return some[0].Name + " @" + c.req.Group
+		return schedules[0].Name + " @" + c.req.Group
 	}
-	return some[0].Name
+	return schedules[0].Name
 }
 
 // switchedText says that a schedule was paused or resumed, and on which clusters if it is on a group.
 func (c call) switchedText(changed []switched, paused bool) string {
-	var all []config.Schedule
-	var open []switched
-	for _, s := range changed {
-		all = append(all, s.Schedule)
-		if s.run != "" {
-			open = append(open, s)
+	var schedules []config.Schedule
+	var withOpenRun []switched
+	for _, change := range changed {
+		schedules = append(schedules, change.Schedule)
+		if change.run != "" {
+			withOpenRun = append(withOpenRun, change)
 		}
 	}
 
-	name := all[0].Name
-	on := ""
+	name := schedules[0].Name
+	onClusters := ""
 	there := ""
-	if all[0].IsMember() {
-		on = " on " + report.NameClusters(clustersOfSchedules(all))
+	if schedules[0].IsMember() {
+		onClusters = " on " + report.NameClusters(clustersOfSchedules(schedules))
 		there = " there"
 	}
 
 	if !paused {
-		return fmt.Sprintf("Schedule %s resumed by %s%s. To see its next run, type `schedule list`.", name, c.By.Name(), on)
+		return fmt.Sprintf("Schedule %s resumed by %s%s. To see its next run, type `schedule list`.", name, c.By.Name(), onClusters)
 	}
 
-	text := fmt.Sprintf("Schedule %s paused by %s%s. It won't run%s until someone types `schedule resume %s`.", name, c.By.Name(), on,
-		there, c.typedName(all))
-	if slices.ContainsFunc(changed, func(s switched) bool { return s.withdrawn != "" }) {
+	text := fmt.Sprintf("Schedule %s paused by %s%s. It won't run%s until someone types `schedule resume %s`.",
+		name, c.By.Name(), onClusters, there, c.typedName(schedules))
+	if slices.ContainsFunc(changed, func(change switched) bool { return change.withdrawn != "" }) {
 		text += " Its request for the next time is withdrawn."
 	}
 
-	switch len(open) {
+	switch len(withOpenRun) {
 	case 0:
 		return text
 	case 1:
 		return text + fmt.Sprintf(" Run %s, which it has already requested, isn't paused (%s). To stop it, type `cancel %s`.",
-			open[0].run, strings.ReplaceAll(string(open[0].state), "_", " "), open[0].run)
+			withOpenRun[0].run, statewords.Plain(withOpenRun[0].state), withOpenRun[0].run)
 	}
 
-	return text + fmt.Sprintf(" It has already requested %d runs, which aren't paused. To see them, type `runs --by %s`.", len(open), name)
+	return text + fmt.Sprintf(" It has already requested %d runs, which aren't paused. To see them, type `runs --by %s`.",
+		len(withOpenRun), name)
 }
 
-// unchangedText answers a pause or a resume that changes nothing.
+// unchangedText answers a pause or a resume that changes nothing. pause is the schedule's present pause, or nil.
 func unchangedText(name string, pause *runs.Vote) string {
 	if pause != nil {
 		return fmt.Sprintf("Schedule %s was already paused by %s. To resume it, type `schedule resume %s`.", name, pause.By.Name(), name)

@@ -8,17 +8,17 @@ import (
 	"alsbot/jobs/access"
 )
 
-// resolve returns the call's request with the present name of its cluster. If the name is that of a group, it moves to Group. A
-// name that the person may not see is refused like an unknown one.
+// resolve returns the call's request with the present name of its cluster. If the name is that of a group, resolve moves it from Cluster
+// to Group. A name that the person may not see is refused like an unknown one.
 func (c call) resolve(ctx context.Context) (req model.Request, err error) {
 	req = c.req
 	if req.Cluster == "" {
 		return req, nil
 	}
 
-	g, isGroup, err := c.Rights.ResolveGroup(ctx, c.By, req.Cluster)
+	group, isGroup, err := c.Rights.ResolveGroup(ctx, c.By, req.Cluster)
 	if isGroup || err != nil {
-		req.Cluster, req.Group = "", g.Name
+		req.Cluster, req.Group = "", group.Name
 		return req, err
 	}
 

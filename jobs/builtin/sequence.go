@@ -2,7 +2,6 @@ package builtin
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,24 +14,29 @@ import (
 	"alsbot/store"
 )
 
-// This file has what `cancel`, `retry`, `run` and `output` do with the record of a change on a group.
+// This file contains what `cancel`, `retry`, `run` and `output` do with the record of a change on a group.
 
-// cancelSequence keeps an open sequence from requesting further runs, and then cancels the run that it has open. Whoever may cancel
-// that run may do this, because that would stop the sequence too.
+// cancelSequence keeps an open sequence from requesting further runs, and then cancels its open run. It needs an operator of the cluster
+// whose turn it is, because such a person could also stop the sequence by cancelling the run on that cluster.
 func (c call) cancelSequence(ctx context.Context, seq runs.Run) (ans reply.Answer, err error) {
-	if err := c.Rights.RequireRole(ctx, c.By, reply.Operator, seq.Members[min(seq.Turn(), len(seq.Members)-1)].Cluster); err != nil {
+	turn := min(seq.Turn(), len(seq.Members)-1) // If all members are done, the last one counts.
+	if err := c.Rights.RequireRole(ctx, c.By, reply.Operator, seq.Members[turn].Cluster); err != nil {
 		return ans, err
 	}
 
-	d := runs.Vote{By: c.By, At: time.Now().UTC().Round(0)}
+	vote := runs.Vote{By: c.By, At: time.Now().UTC().Round(0)}
 	seq, err = c.Ledger.Transition(ctx, seq.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
 		ans = reply.Answer{}
 		if r.State.Final() || r.Cancel != nil {
-			ans, err = cancelRun(tx, r, &d) // It only says why there is nothing to cancel.
+			ans, err = cancelRun(tx, r, &vote) // Here it only says why there is nothing to cancel.
 			return err
 		}
-		r.Cancel = &d
-		return errors.Join(runs.Record(tx, d.By, "cancel", r.ID, ""), runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}))
+
+		r.Cancel = &vote
+		if err := runs.Record(tx, vote.By, "cancel", r.ID, ""); err != nil {
+			return err
+		}
+		return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID})
 	})
 	if err != nil || ans.Text != "" {
 		return ans, err
@@ -40,40 +44,54 @@ func (c call) cancelSequence(ctx context.Context, seq runs.Run) (ans reply.Answe
 	defer c.Kick(seq.ID)
 
 	ans.Text = fmt.Sprintf("Run %s requests no further cluster. %s", seq.ID, sequence.Progress(seq))
-	if i := seq.Turn(); i < len(seq.Members) && seq.Members[i].Run != "" && !seq.Members[i].State.Final() {
-		m := seq.Members[i]
-		there, err := c.cancelStored(ctx, m.Run, d)
-		ans.Text += " On @" + m.Cluster + ": " + there.Text
-		return ans, err
+	member, hasOpenRun := memberWithOpenRun(seq)
+	if !hasOpenRun {
+		return ans, nil
 	}
 
+	ofMember, err := c.cancelStored(ctx, member.Run, vote)
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	ans.Text += " On @" + member.Cluster + ": " + ofMember.Text
 	return ans, nil
 }
 
-// CancelMember cancels the run of a member for a person who has cancelled its sequence.
-func (h *Handler) CancelMember(ctx context.Context, id string, d runs.Vote) error {
-	_, err := h.cancelStored(ctx, id, d)
+// memberWithOpenRun returns the member of a sequence whose turn it is. ok is true if that member has a run that hasn't ended.
+func memberWithOpenRun(seq runs.Run) (member runs.Member, ok bool) {
+	turn := seq.Turn()
+	if turn == len(seq.Members) {
+		return runs.Member{}, false
+	}
+	member = seq.Members[turn]
+	return member, member.Run != "" && !member.State.Final()
+}
+
+// CancelMember cancels the run of a member on behalf of a person who cancelled its sequence. vote says who that was, and when.
+func (h *Handler) CancelMember(ctx context.Context, id string, vote runs.Vote) error {
+	_, err := h.cancelStored(ctx, id, vote)
 	return err
 }
 
-// hasUsedItsTime reports whether a run is a sequence that has got past its --at. What is left of it has no time of its own.
+// hasUsedItsTime reports whether a run is a sequence that began work on a member, and so got past its --at. The rest of such a sequence
+// has no start time of its own.
 func hasUsedItsTime(r runs.Run) bool {
 	return slices.ContainsFunc(r.Members, func(m runs.Member) bool { return m.Began || m.State == runs.Succeeded })
 }
 
-// describeSequence adds the members of a sequence to its description, and the place in its sequence to that of a member's run.
-func describeSequence(d *record, r runs.Run) {
-	if p := r.Sequence; p != nil {
-		d.add("sequence", "run "+p.Run+", cluster "+p.String())
+// describeSequence adds a sequence's members to its record. To the record of a member's run, it adds the run's place in its sequence.
+func describeSequence(rec *record, r runs.Run) {
+	if place := r.Sequence; place != nil {
+		rec.add("sequence", "run "+place.Run+", cluster "+place.String())
 	}
 	if !r.IsSequence() {
 		return
 	}
 
-	d.add("continues", r.Continues)
-	name := "members"
+	rec.add("continues", r.Continues)
+	name := "members" // Only the first line of the table carries the field's name.
 	for row := range strings.Lines(prose.Table(sequence.Table(r)[1:])) {
-		d.add(name, strings.TrimRight(row, "\n"))
+		rec.add(name, strings.TrimRight(row, "\n"))
 		name = ""
 	}
 }

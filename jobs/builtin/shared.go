@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// After a shared read, the next one waits restFactor times as long as that took, but no longer than maxRest. Without a rest, a flood
+// After a shared read, the next one waits restFactor times as long as the read took, but no longer than maxRest. Without a rest, a flood
 // of callers keeps one processor reading all the time, and on a small machine everything else waits, such as /healthz. The rest is
 // short, because each caller that waits occupies one of the bot's workers.
 const (
@@ -14,21 +14,21 @@ const (
 	maxRest    = 50 * time.Millisecond
 )
 
-// errReadAbandoned is the error of a read that has panicked.
+// errReadAbandoned is the error of a read that panicked.
 var errReadAbandoned = errors.New("reading the store has ended without a result")
 
 // sharedRead lets callers that wait for the same expensive read share its result, so that a flood of them costs less than one
-// processor. A caller only gets a result whose read began after the caller had arrived. Package singleflight would hand out one
-// that is already under way, which may lack the caller's own last change. The zero value is ready to use.
+// processor. A caller only gets a result whose read began after the caller arrived. Package singleflight would hand out the result of a
+// read that is already in progress, which may lack the caller's own last change. The zero value is ready to use.
 type sharedRead[T any] struct {
 	mu   sync.Mutex
 	next map[string]*reading[T] // by key, the read that hasn't begun yet
 
-	turn   sync.Mutex // is held during a read, and during the rest before it
-	rested time.Time  // when the next read may begin
+	turn      sync.Mutex // is held during a read, and during the rest before it
+	restUntil time.Time  // when the next read may begin
 }
 
-// reading is one read, with the callers that have joined it.
+// reading is one read, with the callers that joined it.
 type reading[T any] struct {
 	callers int
 	done    chan struct{}
@@ -36,21 +36,21 @@ type reading[T any] struct {
 	err     error
 }
 
-// get returns the result of read, or that of another caller with the same key. Callers must not change it.
+// get returns the result of read, or that of another caller's read with the same key. Callers must not change the result.
 func (s *sharedRead[T]) get(key string, read func() (T, error)) (T, error) {
-	r, first := s.join(key)
-	if first {
-		s.carryOut(key, r, read)
+	shared, isFirst := s.join(key)
+	if isFirst {
+		s.carryOut(key, shared, read)
 	}
-	<-r.done
-	if r.err != nil && !first { // The error may be the first caller's own, such as the end of its context.
+	<-shared.done
+	if shared.err != nil && !isFirst { // The error may be the first caller's own, such as the end of its context.
 		return read()
 	}
-	return r.result, r.err
+	return shared.result, shared.err
 }
 
-// join adds a caller to the next read of a key. The first caller has to carry it out.
-func (s *sharedRead[T]) join(key string) (r *reading[T], first bool) {
+// join adds a caller to the next read of a key. The first caller has to carry out that read.
+func (s *sharedRead[T]) join(key string) (shared *reading[T], isFirst bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -61,23 +61,23 @@ func (s *sharedRead[T]) join(key string) (r *reading[T], first bool) {
 		s.next[key] = &reading[T]{done: make(chan struct{}), err: errReadAbandoned}
 	}
 
-	r = s.next[key]
-	r.callers++
-	return r, r.callers == 1
+	shared = s.next[key]
+	shared.callers++
+	return shared, shared.callers == 1
 }
 
-// carryOut waits for its turn, and reads for all who have joined until then.
-func (s *sharedRead[T]) carryOut(key string, r *reading[T], read func() (T, error)) {
-	defer close(r.done)
+// carryOut waits until earlier reads and the rest after them are over. It then reads for all callers that joined until then.
+func (s *sharedRead[T]) carryOut(key string, shared *reading[T], read func() (T, error)) {
+	defer close(shared.done)
 	s.turn.Lock()
 	defer s.turn.Unlock()
-	time.Sleep(time.Until(s.rested))
+	time.Sleep(time.Until(s.restUntil))
 
 	s.mu.Lock()
 	delete(s.next, key)
 	s.mu.Unlock()
 
 	began := time.Now()
-	r.result, r.err = read()
-	s.rested = time.Now().Add(min(restFactor*time.Since(began), maxRest))
+	shared.result, shared.err = read()
+	s.restUntil = time.Now().Add(min(restFactor*time.Since(began), maxRest))
 }

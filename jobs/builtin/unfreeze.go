@@ -31,77 +31,104 @@ var unfreezeCommand = definition{reply: call.unfreeze, effect: model.Change, op:
 	Flags:   []model.Flag{{Name: "id", Label: "Freeze", Kind: model.KindName, Help: "end only the freeze with this ID"}},
 }}
 
-// spreadFreeze is one freeze with the clusters on which it holds.
+// spreadFreeze is one freeze with the clusters to which it applies.
 type spreadFreeze struct {
 	report.Freeze
-	on access.Clusters
+	clusters access.Clusters
 }
 
 // unfreeze ends the freezes that the call means. In Slack it ends one at most, and lets the person choose among several.
 func (c call) unfreeze(ctx context.Context) (ans reply.Answer, err error) {
-	meant, beside, err := c.toUnfreeze(ctx)
+	meant, others, err := c.toUnfreeze(ctx)
 	if err != nil {
 		return ans, err
 	}
 
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
-		found, err := c.namedFreezes(tx, meant)
+		freezes, err := c.namedFreezes(tx, meant)
 		switch {
 		case err != nil:
 			return err
-		case len(found) == 0 && c.req.Has("id"):
+		case len(freezes) == 0 && c.req.Has("id"):
 			return &model.Refusal{Text: "Nothing changed: no freeze with that ID holds now. It may have ended, or been replaced",
 				Next: model.Advise("To see what is frozen, type %s", model.Typed("clusters"))}
-		case len(found) > 1 && c.By.Source == runs.FromSlack:
-			ans = c.chooseFreeze(found)
+		case len(freezes) > 1 && c.By.Source == runs.FromSlack:
+			ans = c.chooseFreeze(freezes)
 			return nil
 		}
 
-		said, err := c.endFreezes(tx, meant)
-		if len(found) == 0 && err == nil {
-			said, err = c.nothingToEnd(tx, meant)
+		var lines []string
+		if len(freezes) == 0 {
+			lines, err = c.nothingToEnd(tx, meant)
+		} else {
+			lines, err = c.endFreezes(tx, meant)
+		}
+		if err != nil {
+			return err
 		}
 
-		elsewhere, unknown := c.stillFrozen(tx, beside)
-		left, unlisted := c.namedFreezes(tx, beside)
-		stopped, unread := c.showWaiting(tx, meant)
-		ans = reply.Answer{Text: strings.Join(slices.Concat(said, elsewhere, stopped), "\n"), Buttons: c.endButtons(left)}
-		return errors.Join(err, unknown, unlisted, unread)
+		frozenElsewhere, err := c.stillFrozen(tx, others)
+		if err != nil {
+			return err
+		}
+		remaining, err := c.namedFreezes(tx, others)
+		if err != nil {
+			return err
+		}
+		stopped, err := c.showWaiting(tx, meant)
+		if err != nil {
+			return err
+		}
+
+		ans = reply.Answer{Text: strings.Join(slices.Concat(lines, frozenElsewhere, stopped), "\n"), Buttons: c.endButtons(remaining)}
+		return nil
 	})
 
 	return ans, err
 }
 
-// nothingToEnd answers for clusters that have no freeze of their own. The freeze of another cluster may hold on their machines.
+// nothingToEnd returns the lines of the answer for clusters that have no freeze of their own. The freeze of another cluster may still
+// apply to their machines.
 func (c call) nothingToEnd(tx store.Tx, meant access.Clusters) ([]string, error) {
 	lines, err := c.stillFrozen(tx, meant)
+	if err != nil {
+		return nil, err
+	}
+
 	switch {
 	case len(lines) > 0:
-		return slices.Concat([]string{"Nothing changed: the freeze belongs to another cluster with the same machines."}, lines), err
+		return slices.Concat([]string{"Nothing changed: the freeze belongs to another cluster with the same machines."}, lines), nil
 	case len(meant) < len(c.Config.Clusters):
-		return []string{"Nothing is frozen on " + c.namePart(namesOf(meant)) + "."}, err
+		return []string{"Nothing is frozen on " + c.namePart(namesOf(meant)) + "."}, nil
 	}
-	return []string{"Nothing is frozen."}, err
+	return []string{"Nothing is frozen."}, nil
 }
 
-// toUnfreeze returns the clusters that the call means. In Slack, or with --id, beside has the others that the
-// person operates.
-func (c call) toUnfreeze(ctx context.Context) (meant, beside access.Clusters, err error) {
+// toUnfreeze returns the clusters that the call means: the named ones, or else those of the call's channel, or else all that the person
+// operates. others contains the rest of the person's clusters, whose remaining freezes the answer mentions. For a call that names a
+// cluster or a group, others is set only in Slack or with --id.
+func (c call) toUnfreeze(ctx context.Context) (meant, others access.Clusters, err error) {
 	operated, err := c.operated(ctx)
-	if err == nil && c.named() != "" && (c.req.Has("id") || c.By.Source == runs.FromSlack) {
-		return operated, c.operatedBesides(ctx, operated), nil
+	if err != nil {
+		return nil, nil, err
 	}
 
-	here := c.Rights.ClustersOfChannel(c.Origin.Channel)
-	if err != nil || c.named() != "" || len(here) == 0 {
-		return operated, nil, err
+	if c.named() != "" {
+		if c.req.Has("id") || c.By.Source == runs.FromSlack {
+			others = c.operatedBesides(ctx, operated)
+		}
+		return operated, others, nil
 	}
 
-	for _, in := range operated {
-		if here.Has(in.Name) {
-			meant = append(meant, in)
+	ofChannel := c.Rights.ClustersOfChannel(c.Origin.Channel)
+	if len(ofChannel) == 0 {
+		return operated, nil, nil
+	}
+	for _, cluster := range operated {
+		if ofChannel.Has(cluster.Name) {
+			meant = append(meant, cluster)
 		} else {
-			beside = append(beside, in)
+			others = append(others, cluster)
 		}
 	}
 
@@ -109,168 +136,202 @@ func (c call) toUnfreeze(ctx context.Context) (meant, beside access.Clusters, er
 		return nil, nil, &model.Refusal{Text: "Nothing changed: you don't operate the cluster of this channel",
 			Next: model.Advise("Add one of %s", strings.Join(operated.Names(), ", "))}
 	}
-	return meant, beside, nil
+	return meant, others, nil
 }
 
-// operatedBesides returns the person's other clusters, if any other cluster is frozen. They only get buttons, so an error leaves them out.
+// operatedBesides returns the clusters that the person operates besides the meant ones, or nil if no cluster besides those is frozen.
+// These clusters only get buttons, so an error leaves them out and doesn't fail the command.
 func (c call) operatedBesides(ctx context.Context, meant access.Clusters) access.Clusters {
-	isMeant := func(in config.Cluster) bool { return meant.Has(in.Name) }
-	var frozen []string
+	var frozenLines []string
 	_ = c.Store.View(ctx, func(tx store.Tx) (err error) {
-		frozen, err = c.stillFrozen(tx, slices.DeleteFunc(slices.Clone(c.Config.Clusters), isMeant))
+		frozenLines, err = c.stillFrozen(tx, clustersExcept(c.Config.Clusters, meant))
 		return err
 	})
-
-	if len(frozen) == 0 {
+	if len(frozenLines) == 0 {
 		return nil
 	}
 
-	all, _ := c.Rights.ClustersWithRole(ctx, c.By, reply.Operator)
-	return slices.DeleteFunc(all, isMeant)
+	operated, _ := c.Rights.ClustersWithRole(ctx, c.By, reply.Operator)
+	return clustersExcept(operated, meant)
 }
 
-// namedOn returns the present freezes of a cluster, or only the one that --id names.
-func (c call) namedOn(tx store.Tx, in config.Cluster) ([]report.Freeze, error) {
-	present, err := report.FreezesAt(tx, c.Config, in, time.Now())
-	return slices.DeleteFunc(present, c.namesAnother), err
+// clustersExcept returns the clusters that aren't among the excluded ones.
+func clustersExcept(clusters, excluded access.Clusters) (rest access.Clusters) {
+	for _, cluster := range clusters {
+		if !excluded.Has(cluster.Name) {
+			rest = append(rest, cluster)
+		}
+	}
+	return rest
 }
 
-// namesAnother reports whether --id names another freeze than f.
-func (c call) namesAnother(f report.Freeze) bool { return c.req.Has("id") && f.ID != c.req.Flag("id") }
+// namedOn returns the present freezes of a cluster itself, or only the one that --id names.
+func (c call) namedOn(tx store.Tx, cluster config.Cluster) ([]report.Freeze, error) {
+	present, err := report.FreezesAt(tx, c.Config, cluster, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(present, c.namesAnother), nil
+}
 
-// namedFreezes returns the freezes that the call would end on some clusters. A freeze that holds on several of them counts once.
-func (c call) namedFreezes(tx store.Tx, on access.Clusters) (found []spreadFreeze, err error) {
-	for _, in := range on {
-		named, unread := c.namedOn(tx, in)
-		err = errors.Join(err, unread)
-		for _, f := range named {
-			i := slices.IndexFunc(found, func(s spreadFreeze) bool { return s.ID == f.ID })
+// namesAnother reports whether the call has an --id that isn't the ID of a freeze.
+func (c call) namesAnother(freeze report.Freeze) bool {
+	return c.req.Has("id") && freeze.ID != c.req.Flag("id")
+}
+
+// namedFreezes returns the freezes that the call would end on some clusters. A freeze that applies to several of them counts once.
+func (c call) namedFreezes(tx store.Tx, clusters access.Clusters) (freezes []spreadFreeze, err error) {
+	for _, cluster := range clusters {
+		named, err := c.namedOn(tx, cluster)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, freeze := range named {
+			i := slices.IndexFunc(freezes, func(listed spreadFreeze) bool { return listed.ID == freeze.ID })
 			if i < 0 {
-				i = len(found)
-				found = append(found, spreadFreeze{Freeze: f})
+				i = len(freezes)
+				freezes = append(freezes, spreadFreeze{Freeze: freeze})
 			}
-			if !found[i].on.Has(in.Name) {
-				found[i].on = append(found[i].on, in)
+			if !freezes[i].clusters.Has(cluster.Name) {
+				freezes[i].clusters = append(freezes[i].clusters, cluster)
 			}
 		}
 	}
 
-	return found, err
+	return freezes, nil
 }
 
-// endFreezes ends the freezes that the call names. It says which have ended, and where another freeze still holds.
-func (c call) endFreezes(tx store.Tx, on access.Clusters) (said []string, err error) {
-	var all []freezeChanges
-	for _, in := range on {
-		named, unread := c.namedOn(tx, in)
-		err = errors.Join(err, unread)
-		for _, f := range named {
-			err = errors.Join(err, report.EndFreeze(tx, in.Name, f))
+// endFreezes ends the freezes that the call names on some clusters, and announces that. It returns lines that say which freezes ended,
+// and where another freeze still applies.
+func (c call) endFreezes(tx store.Tx, clusters access.Clusters) ([]string, error) {
+	var changes []freezeChanges
+	for _, cluster := range clusters {
+		named, err := c.namedOn(tx, cluster)
+		if err != nil {
+			return nil, err
+		}
+		for _, freeze := range named {
+			if err := report.EndFreeze(tx, cluster.Name, freeze); err != nil {
+				return nil, err
+			}
 		}
 		if len(named) > 0 {
-			all = append(all, freezeChanges{cluster: in, freezes: named})
+			changes = append(changes, freezeChanges{cluster: cluster, freezes: named})
 		}
 	}
 
-	for i, n := range all { // Names for the same core share their freezes, so what still holds is known only now.
-		var lines []string
-		for _, f := range n.freezes {
-			lines = append(lines, fmt.Sprintf("%s has ended the freeze of @%s %s.", c.By.Name(), n.cluster.Name, identifyFreeze(f)))
+	// Names for the same core share their freezes, so the freezes that still apply are known only after all were ended.
+	for i := range changes {
+		others, err := c.freezesOn(tx, changes[i].cluster)
+		if err != nil {
+			return nil, err
 		}
-
-		others, unread := c.freezesOn(tx, n.cluster)
-		err = errors.Join(err, unread)
-		if len(others) > 0 {
-			lines = append(lines, stillUntil(n.cluster.Name, others[0]))
-		}
-
-		all[i].text = strings.Join(lines, "\n")
-		all[i].others = others
+		changes[i].others = others
+		changes[i].text = c.describeUnfreeze(changes[i])
 	}
 
-	var sum func([]freezeChanges) string
-	if c.needsSummary(on) {
-		sum = c.summarizeUnfreeze
+	var summarize func([]freezeChanges) string
+	if c.needsSummary(clusters) {
+		summarize = c.summarizeUnfreeze
 	}
-
-	said, untold := c.announce(tx, "unfrozen", all, sum)
-	return said, errors.Join(err, untold)
+	return c.announce(tx, "unfrozen", changes, summarize)
 }
 
-func stillUntil(cluster string, f report.Freeze) string {
-	text := fmt.Sprintf("⛔ @%s is still %s.", cluster, f)
-	if f.Through != "" {
-		text += fmt.Sprintf(" To end that freeze, type `unfreeze @%s`.", f.Through)
+// describeUnfreeze says which freezes ended on one cluster, and until when another freeze still applies there.
+func (c call) describeUnfreeze(change freezeChanges) string {
+	var lines []string
+	for _, ended := range change.freezes {
+		lines = append(lines, fmt.Sprintf("%s has ended the freeze of @%s %s.", c.By.Name(), change.cluster.Name, identifyFreeze(ended)))
+	}
+	if change.hasOthers() {
+		lines = append(lines, stillUntil(change.cluster.Name, change.others[0]))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// stillUntil says until when a freeze still applies to a cluster. If the freeze belongs to another cluster, it also says how to end it.
+func stillUntil(cluster string, freeze report.Freeze) string {
+	text := fmt.Sprintf("⛔ @%s is still %s.", cluster, freeze)
+	if freeze.Through != "" {
+		text += fmt.Sprintf(" To end that freeze, type `unfreeze @%s`.", freeze.Through)
 	}
 	return text
 }
 
-// stillFrozen says on which of some clusters a freeze holds. With --id, only that freeze counts.
-func (c call) stillFrozen(tx store.Tx, on access.Clusters) (lines []string, err error) {
+// stillFrozen returns lines that say which of some clusters are frozen. With --id, only that freeze counts. A cluster that can't be read
+// doesn't hide the others: their lines are returned along with the error.
+func (c call) stillFrozen(tx store.Tx, clusters access.Clusters) (lines []string, err error) {
 	var frozen []string
-	for _, in := range on {
-		holding, unread := c.freezesOn(tx, in)
-		err = errors.Join(err, unread)
-		holding = slices.DeleteFunc(holding, c.namesAnother)
-		if len(holding) > 0 {
-			lines = append(lines, stillUntil(in.Name, holding[0]))
-			frozen = append(frozen, in.Name)
+	var errs []error
+	for _, cluster := range clusters {
+		freezes, err := c.freezesOn(tx, cluster)
+		if err != nil {
+			errs = append(errs, err)
+			continue
+		}
+
+		freezes = slices.DeleteFunc(freezes, c.namesAnother)
+		if len(freezes) > 0 {
+			lines = append(lines, stillUntil(cluster.Name, freezes[0]))
+			frozen = append(frozen, cluster.Name)
 		}
 	}
 
 	if len(frozen) > maxListedSingly {
 		lines = []string{stillFrozenLine(frozen)}
 	}
-	return lines, err
+	return lines, errors.Join(errs...)
 }
 
-// freezesListed is how many freezes an answer offers to end. Slack takes 25 buttons in a row.
-const freezesListed = 20
+// maxFreezeButtons is how many freezes an answer offers to end. Slack takes 25 buttons in a row.
+const maxFreezeButtons = 20
 
 // endButtons returns buttons that end some freezes on all their clusters. A button names its freeze by the ID, so an old button never
 // ends another one.
 func (c call) endButtons(freezes []spreadFreeze) (buttons []reply.Filled) {
-	_, hasGroupAll := c.Config.Group(config.GroupAll) // A cluster may have that name.
-	for _, f := range freezes {
-		add := func(clusters []string, where string) {
+	_, hasGroupAll := c.Config.Group(config.GroupAll) // There is no such group if a cluster has that name.
+	for _, freeze := range freezes {
+		addButton := func(clusters []string, target string) {
 			label := "Unfreeze " + report.NameClusters(clusters)
 			if len(freezes) > 1 {
-				label += ": " + f.Reason
+				label += ": " + freeze.Reason
 			}
-			req := model.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Cluster: where}
+			req := model.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {freeze.ID}}, Cluster: target}
 			buttons = append(buttons, reply.Filled{Label: label, Command: req.Command()})
 		}
 
-		if len(f.on) > 1 && hasGroupAll {
-			add(namesOf(f.on), config.GroupAll)
+		if len(freeze.clusters) > 1 && hasGroupAll {
+			addButton(namesOf(freeze.clusters), config.GroupAll)
 			continue
 		}
 
-		for _, name := range namesOf(f.on) {
-			add([]string{name}, name)
+		for _, name := range namesOf(freeze.clusters) {
+			addButton([]string{name}, name)
 		}
 	}
 
-	return buttons[:min(len(buttons), freezesListed)]
+	return buttons[:min(len(buttons), maxFreezeButtons)]
 }
 
-// chooseFreeze lists freezes, with a button for each. A button names its freeze by the ID, so an old button never ends another one.
-func (c call) chooseFreeze(found []spreadFreeze) reply.Answer {
-	ans := reply.Answer{Text: fmt.Sprintf("Nothing changed yet: %d freezes hold. Choose the one to end.", len(found))}
-	for i, f := range found[:min(len(found), freezesListed)] {
-		backups := ""
-		if !f.Backups {
-			backups = " It stops backups."
+// chooseFreeze returns an answer that lists freezes, with a button to end each. A button names its freeze by the ID, so an old button
+// never ends another one.
+func (c call) chooseFreeze(freezes []spreadFreeze) reply.Answer {
+	ans := reply.Answer{Text: fmt.Sprintf("Nothing changed yet: %d freezes hold. Choose the one to end.", len(freezes))}
+	for i, freeze := range freezes[:min(len(freezes), maxFreezeButtons)] {
+		backupsNote := ""
+		if !freeze.Backups {
+			backupsNote = " It stops backups."
 		}
-		ans.Text += fmt.Sprintf("\n%d. %s: %s.%s", i+1, c.namePart(namesOf(f.on)), f.Freeze, backups)
-		req := model.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Group: c.req.Group}
-		if len(f.on) == 1 {
-			req.Cluster = f.on[0].Name
+		ans.Text += fmt.Sprintf("\n%d. %s: %s.%s", i+1, c.namePart(namesOf(freeze.clusters)), freeze.Freeze, backupsNote)
+		req := model.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {freeze.ID}}, Group: c.req.Group}
+		if len(freeze.clusters) == 1 {
+			req.Cluster = freeze.clusters[0].Name
 		}
-		ans.Buttons = append(ans.Buttons, reply.Filled{Label: fmt.Sprintf("End %d: %s", i+1, f.Reason), Command: req.Command()})
+		ans.Buttons = append(ans.Buttons, reply.Filled{Label: fmt.Sprintf("End %d: %s", i+1, freeze.Reason), Command: req.Command()})
 	}
 
-	if more := len(found) - freezesListed; more > 0 {
+	if more := len(freezes) - maxFreezeButtons; more > 0 {
 		ans.Small = fmt.Sprintf("To see the other %d, name a cluster.", more)
 	}
 	return ans
