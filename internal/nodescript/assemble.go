@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// This file makes one text of a script's files. They are embedded, and a test assembles them all, so a mistake in one is a panic.
+// This file assembles the files of a script into one text. The files are embedded, and a test assembles them all, so these
+// functions panic at a mistake in a file, instead of returning an error.
 
 const (
 	nameLine = "#: name "
@@ -14,6 +15,7 @@ const (
 )
 
 var (
+	// partLine matches a line that includes a part. Its group is the part's path.
 	partLine = regexp.MustCompile(`^\. ([\w/]+\.sh)$`)
 	// quotedFiles matches the words that stand for the text of some files, and quotedFile matches each of those files.
 	quotedFiles = regexp.MustCompile(`-f [\w/]+\.awk( -f [\w/]+\.awk)*|\$\(cat \w[\w/]*\.(awk|pl|sh|txt)\)`)
@@ -32,9 +34,9 @@ export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
 	afterRoot = "} </dev/null\nSCRIPT"
 )
 
-// nameOf returns the name in the first line of an entry file.
-func nameOf(from fs.FS, entry string) string {
-	first, _, _ := strings.Cut(read(from, entry), "\n")
+// nameOf returns the script's name from the first line of an entry file. It panics if that line names none.
+func nameOf(fsys fs.FS, entry string) string {
+	first, _, _ := strings.Cut(mustRead(fsys, entry), "\n")
 	name, found := strings.CutPrefix(first, nameLine)
 	if !found {
 		panic("nodescript: " + entry + " must begin with " + nameLine + "NAME, or be in a folder named parts")
@@ -42,44 +44,51 @@ func nameOf(from fs.FS, entry string) string {
 	return name
 }
 
-// assemble returns the text of a file with all that it includes.
-func assemble(from fs.FS, file string) string {
+// assemble returns the text of a file with all that it includes, without indentation, empty lines and comments. It panics if a file is
+// missing or contains an unknown "#:" line.
+func assemble(fsys fs.FS, file string) string {
 	var text strings.Builder
 	ending := ""
-	for line := range strings.SplitSeq(read(from, file), "\n") {
+	for line := range strings.SplitSeq(mustRead(fsys, file), "\n") {
 		line = strings.TrimLeft(line, " \t")
-		switch part := partLine.FindStringSubmatch(line); {
+
+		part := partLine.FindStringSubmatch(line)
+		switch {
 		case part != nil:
-			text.WriteString(assemble(from, part[1]))
+			text.WriteString(assemble(fsys, part[1]))
 		case line == rootLine:
 			text.WriteString(beforeRoot)
 			ending = afterRoot
 		case strings.HasPrefix(line, "#:") && !strings.HasPrefix(line, nameLine):
 			panic("nodescript: " + file + " has the unknown line " + line)
 		case line != "" && line[0] != '#':
-			text.WriteString(quoteFiles(from, line) + "\n")
+			text.WriteString(quoteFiles(fsys, line) + "\n")
 		}
 	}
 
 	return text.String() + ending
 }
 
-// quoteFiles replaces the programs and lists that a line names by their texts.
-func quoteFiles(from fs.FS, line string) string {
-	if !strings.Contains(line, ".awk") && !strings.Contains(line, "$(cat ") {
+// quoteFiles replaces each reference to files in a line, such as "-f A.awk" or "$(cat FILE)", by the files' text in single quotes.
+func quoteFiles(fsys fs.FS, line string) string {
+	if !strings.Contains(line, ".awk") && !strings.Contains(line, "$(cat ") { // This saves the regular expression for most lines.
 		return line
 	}
+
 	return quotedFiles.ReplaceAllStringFunc(line, func(words string) string {
 		var text strings.Builder
 		for _, file := range quotedFile.FindAllString(words, -1) {
-			text.WriteString(assemble(from, file))
+			text.WriteString(assemble(fsys, file))
 		}
-		return "'" + strings.ReplaceAll(strings.TrimSuffix(text.String(), "\n"), "'", `'\''`) + "'"
+
+		program := strings.TrimSuffix(text.String(), "\n")
+		return "'" + strings.ReplaceAll(program, "'", `'\''`) + "'"
 	})
 }
 
-func read(from fs.FS, file string) string {
-	content, err := fs.ReadFile(from, file)
+// mustRead returns the content of a file, and panics if the file can't be read.
+func mustRead(fsys fs.FS, file string) string {
+	content, err := fs.ReadFile(fsys, file)
 	if err != nil {
 		panic("nodescript: " + err.Error())
 	}

@@ -31,7 +31,7 @@ func TestLongAwkProgramsAreFiles(t *testing.T) {
 	const mostLines = 7
 	inline := regexp.MustCompile(`\bawk (?:-F ?\S+ |-v \w+="[^"\n]*" )*'\n?([^']*)'`)
 	for _, file := range filesEndingWith(t, ".sh") {
-		for _, m := range inline.FindAllStringSubmatch(read(files, file), -1) {
+		for _, m := range inline.FindAllStringSubmatch(mustRead(files, file), -1) {
 			if lines := strings.Count(m[1], "\n") + 1; lines > mostLines {
 				t.Errorf("%s has an awk program of %d lines: move it to a file with a test", file, lines)
 			}

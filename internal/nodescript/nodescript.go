@@ -1,4 +1,4 @@
-// Package nodescript has the scripts that alsbot runs on nodes. A script prints facts, and the package that runs it decides.
+// Package nodescript contains the scripts that alsbot runs on nodes. A script prints facts, and the package that runs it decides.
 //
 // Each script has an entry file, which names the script and its parts. Variants of a script are arguments. A node has none of these
 // files, so it gets one text, in which the following lines and words are replaced. Paths are relative to this folder.
@@ -27,27 +27,31 @@ var files embed.FS
 
 // Script is a program for a POSIX shell.
 type Script struct {
-	// command returns the argv without arguments. It is made at its first use, and all steps share its text.
+	// command returns the argv without arguments. It is assembled at its first use, and all steps share its text.
 	command func() []string
 }
 
-// scripts has each script by the path of its entry file.
+// scripts contains each script by the path of its entry file.
 var scripts = findScripts()
 
+// findScripts returns the embedded scripts by the paths of their entry files. Each .sh file is an entry file, unless it is in a folder
+// named "parts". No script is assembled yet.
 func findScripts() map[string]Script {
-	found := map[string]Script{}
+	byEntry := map[string]Script{}
 	_ = fs.WalkDir(files, ".", func(file string, _ fs.DirEntry, _ error) error { // Embedded folders can always be read.
-		if strings.HasSuffix(file, ".sh") && path.Base(path.Dir(file)) != "parts" {
-			found[file] = Script{sync.OnceValue(func() []string {
-				return []string{"sh", "-c", assemble(files, file), nameOf(files, file)}
-			})}
+		isPart := path.Base(path.Dir(file)) == "parts"
+		if isPart || !strings.HasSuffix(file, ".sh") {
+			return nil
 		}
+
+		command := func() []string { return []string{"sh", "-c", assemble(files, file), nameOf(files, file)} }
+		byEntry[file] = Script{command: sync.OnceValue(command)}
 		return nil
 	})
-	return found
+	return byEntry
 }
 
-// Load returns the script with an entry file, such as "apt/install.sh". It panics if there is none.
+// Load returns the script whose entry file is entry, such as "apt/install.sh". It panics if there is no such script.
 func Load(entry string) Script {
 	s, found := scripts[entry]
 	if !found {
@@ -62,13 +66,14 @@ func (s Script) Command(args ...string) []string { return slices.Concat(s.comman
 // IsOwn reports whether a command runs one of these scripts under its name. It compares the whole text, because a user's procedure
 // can give any name to its script.
 func IsOwn(argv []string) bool {
-	for _, s := range scripts {
-		if own := s.command(); len(argv) >= len(own) && slices.Equal(argv[:len(own)], own) {
+	for _, script := range scripts {
+		prefix := script.command()
+		if len(argv) >= len(prefix) && slices.Equal(argv[:len(prefix)], prefix) {
 			return true
 		}
 	}
 	return false
 }
 
-// Text returns a list that scripts and Go share, without its comments.
+// Text returns the content of an embedded file, without its comments. It is for lists that both scripts and Go code use.
 func Text(file string) string { return assemble(files, file) }

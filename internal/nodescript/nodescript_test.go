@@ -97,7 +97,7 @@ func TestNoFunctionIsDefinedTwice(t *testing.T) {
 func TestEveryPartIsUsed(t *testing.T) {
 	var all strings.Builder
 	for _, file := range filesEndingWith(t, ".sh") {
-		all.WriteString(read(files, file))
+		all.WriteString(mustRead(files, file))
 	}
 	for _, file := range filesEndingWith(t, "") {
 		if _, isEntry := scripts[file]; !isEntry && !strings.Contains(all.String(), " "+file) {

@@ -9,7 +9,7 @@ import (
 // encoding lacks the characters that people confuse.
 var encoding = base32.NewEncoding("0123456789abcdefghjkmnpqrstvwxyz").WithPadding(base32.NoPadding)
 
-// New returns the ID for a key. The same key always gets the same ID.
+// New returns the ID for a key: the first ten characters of its hash. The same key always gets the same ID.
 func New(key string) string {
 	sum := sha256.Sum256([]byte("run\x00" + key))
 	return encoding.EncodeToString(sum[:])[:10]

@@ -1,4 +1,4 @@
-// Package printed turns what a node has printed into lines and quotations that are safe to show to people.
+// Package printed turns what a node printed into lines and quotations that are safe to show to people.
 package printed
 
 import (
@@ -9,56 +9,66 @@ import (
 	"unicode/utf8"
 )
 
-// Lines returns the lines of an output as a terminal would show them, which is not how the bytes
-// are: without escape sequences, text that a carriage return overwrote, and control
-// characters. Indentation stays; tabs become blanks. An invisible character
-// becomes one that fits no name.
+// Lines returns the lines of an output as a terminal would show them: without escape sequences, control characters, and text that a
+// carriage return overwrote. Indentation stays, and tabs become spaces. An invisible character becomes U+FFFD, so that a text that
+// contains one can't pass for a name.
 func Lines(out []byte) []string {
-	lines := strings.Split(strings.TrimSuffix(strings.ToValidUTF8(string(out), "\uFFFD"), "\n"), "\n")
-	for i, l := range lines {
-		l = strings.TrimRight(l, "\r")
-		l = strings.Map(func(r rune) rune {
-			switch {
-			case r == '\t':
-				return ' '
-			case r != '\x1b' && unicode.IsControl(r):
-				return -1
-			// This case includes the escape character of an incomplete sequence.
-			case !unicode.IsPrint(r):
-				return unicode.ReplacementChar
-			}
-			return r
-		}, StripANSI(l[strings.LastIndexByte(l, '\r')+1:]))
-
-		lines[i] = strings.TrimRight(l, " ")
+	text := strings.ToValidUTF8(string(out), "\uFFFD")
+	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
+	for i, line := range lines {
+		lines[i] = cleanLine(line)
 	}
-
 	return lines
 }
 
-// Printable returns s on one line, cut to about n characters, for use in a
-// sentence.
+// cleanLine returns one line of output as Lines describes it, without spaces at its end.
+func cleanLine(line string) string {
+	line = strings.TrimRight(line, "\r")
+	line = line[strings.LastIndexByte(line, '\r')+1:] // A carriage return overwrites the text before it.
+	line = StripANSI(line)
+	line = strings.Map(displayedRune, line)
+	return strings.TrimRight(line, " ")
+}
+
+// displayedRune returns the character that is shown in place of r, or -1 if r is dropped.
+func displayedRune(r rune) rune {
+	switch {
+	case r == '\t':
+		return ' '
+	case r != '\x1b' && unicode.IsControl(r):
+		return -1
+	case !unicode.IsPrint(r): // This includes the escape character of an incomplete sequence.
+		return unicode.ReplacementChar
+	}
+	return r
+}
+
+// Printable returns s on one line, cut to about n characters, for use in a sentence.
 func Printable(s string, n int) string {
-	s = strings.Join(strings.Fields(strings.Join(Lines([]byte(s)), " ")), " ")
+	s = strings.Join(Lines([]byte(s)), " ")
+	s = strings.Join(strings.Fields(s), " ")
 	// A backtick would begin or end code in a message.
 	s = strings.ReplaceAll(s, "`", "'")
-	if utf8.RuneCountInString(s) > n {
-		// The last word is dropped after the cut, because half a secret would not be masked.
-		s = string([]rune(s)[:n-1])
-		if i := strings.LastIndexByte(s, ' '); i > 0 {
-			s = s[:i+1]
-		}
-		s += "…"
-		// Close an open quotation, so that the text after it doesn't read as the node's.
-		if strings.Count(s, "“") > strings.Count(s, "”") {
-			s += "”"
-		}
+	if utf8.RuneCountInString(s) <= n {
+		return s
 	}
 
+	// The last word is dropped after the cut, because half a secret would not be masked.
+	s = string([]rune(s)[:n-1])
+	if lastSpace := strings.LastIndexByte(s, ' '); lastSpace > 0 {
+		s = s[:lastSpace+1]
+	}
+	s += "…"
+
+	// Close an open quotation, so that the text after it doesn't read as the node's.
+	if strings.Count(s, "“") > strings.Count(s, "”") {
+		s += "”"
+	}
 	return s
 }
 
-// Within limits alsbot's own words to one line of n characters. They keep their code spans unless they have to be cut.
+// Within limits a text that alsbot wrote itself to one line of n characters. Unlike Printable, it keeps the backticks of a text that
+// fits already.
 func Within(s string, n int) string {
 	if utf8.RuneCountInString(s) <= n && !strings.ContainsFunc(s, unicode.IsControl) {
 		return s
@@ -73,13 +83,16 @@ func Quotation(s string, n int) string {
 	if s == "" {
 		return ""
 	}
-	return "“" + quotes.ReplaceAllString(strings.Map(plainQuote, s), "'") + "”"
+
+	s = strings.Map(plainQuote, s)
+	s = quotes.ReplaceAllString(s, "'")
+	return "“" + s + "”"
 }
 
-// quotation matches the result of Quotation, also if a cut has taken its end.
+// quotation matches the result of Quotation, also if its end was cut off.
 var quotation = regexp.MustCompile(`“[^”\n]*”?`)
 
-// WithoutQuotations returns a text in which each result of Quotation is empty, for readers who may not see what a node has printed.
+// WithoutQuotations replaces each result of Quotation in a text by “…”, for readers who may not see what a node printed.
 func WithoutQuotations(text string) string {
 	return quotation.ReplaceAllLiteralString(text, "“…”")
 }
@@ -87,18 +100,24 @@ func WithoutQuotations(text string) string {
 // quotes matches apostrophes in a row, which look like the mark that ends a quotation.
 var quotes = regexp.MustCompile(`'{2,}`)
 
-// plainQuote keeps a quotation from ending before its end: many characters look like quotation
-// marks.
+// plainQuote returns an apostrophe for any character that may look like a quotation mark, and other characters unchanged. A quoted text
+// then can't seem to end its quotation early.
 func plainQuote(r rune) rune {
-	ornament := r >= 0x275b && r <= 0x2760 || r >= 0x1f676 && r <= 0x1f678
-	mark := r > unicode.MaxASCII && unicode.In(r, unicode.P, unicode.Lm, unicode.Sk) && !strings.ContainsRune("…–—•·", r)
-	if r == '"' || ornament || mark {
+	isDingbatQuote := r >= 0x275b && r <= 0x2760
+	isOrnamentalQuote := r >= 0x1f676 && r <= 0x1f678
+	if r == '"' || isDingbatQuote || isOrnamentalQuote {
+		return '\''
+	}
+
+	// Unicode has too many similar marks to list, so all punctuation and modifiers beyond ASCII count, except for a few harmless marks.
+	isUnusualMark := r > unicode.MaxASCII && unicode.In(r, unicode.P, unicode.Lm, unicode.Sk)
+	if isUnusualMark && !strings.ContainsRune("…–—•·", r) {
 		return '\''
 	}
 	return r
 }
 
-// QuotedName is Quotation for a name. It adds quotation marks only if the name has blanks.
+// QuotedName is Quotation for a name. It adds quotation marks only if the name contains spaces.
 func QuotedName(s string, n int) string {
 	s = Printable(s, n)
 	if strings.Contains(s, " ") {
@@ -107,31 +126,32 @@ func QuotedName(s string, n int) string {
 	return s
 }
 
-// QuotedNames applies QuotedName to each name.
+// QuotedNames applies QuotedName to each name, with a limit of 120 characters.
 func QuotedNames(names []string) []string {
-	out := make([]string, len(names))
-	for i, n := range names {
-		out[i] = QuotedName(n, 120)
+	const maxLength = 120
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = QuotedName(name, maxLength)
 	}
-	return out
+	return quoted
 }
 
-// LastLine quotes the last line of an output, as the end of a sentence.
+// LastLine returns a clause that quotes the last non-empty line of an output, to append to a sentence. It returns "" if there is none.
 func LastLine(out []byte) string {
-	for _, l := range slices.Backward(Lines(out)) {
-		l = Quotation(l, 160)
-		if l != "" {
-			return "; its last line was " + l
+	const maxLength = 160
+	for _, line := range slices.Backward(Lines(out)) {
+		if quoted := Quotation(line, maxLength); quoted != "" {
+			return "; its last line was " + quoted
 		}
 	}
 	return ""
 }
 
+// sequences matches a complete control sequence of a terminal.
 var sequences = regexp.MustCompile(`\x1b(\[[0-?]*[ -/]*[@-~]|\][^\n\a\x1b]*(\a|\x1b\\)|[()][0-9A-Z]|[=>78cDEHMZ])`)
 
-// StripANSI drops complete control sequences (CSI, OSC and the short ones) that
-// end on the same line. It leaves the escape character of incomplete ones, so
-// that none can swallow the text after it.
+// StripANSI drops the complete control sequences (CSI, OSC and the short sequences) that end on the same line. It leaves an incomplete
+// sequence as it is, with its escape character, so that such a sequence can't swallow the text after it.
 func StripANSI(s string) string {
 	if !strings.Contains(s, "\x1b") {
 		return s

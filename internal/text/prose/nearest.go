@@ -7,38 +7,48 @@ import (
 	"github.com/hbollon/go-edlib"
 )
 
-// Nearest returns at most three names that s is probably a misspelling of, the
-// best first.
+// Nearest returns at most three names that s is probably a misspelling of, the best first. It ignores case, and allows about one
+// typing mistake in three characters.
 func Nearest(s string, names []string) []string {
-	type near struct {
-		name string
-		far  int
-	}
+	const maxTypedLength = 64
 	s = strings.ToLower(s)
-	if len(s) > 64 {
+	if len(s) > maxTypedLength {
 		return nil
 	}
 
-	var found []near
-	for _, n := range names {
-		far := edlib.OSADamerauLevenshteinDistance(s, strings.ToLower(n))
-		if len(s) >= 3 && strings.HasPrefix(strings.ToLower(n), s) {
-			far = min(far, 1)
+	type candidate struct {
+		name     string
+		distance int
+	}
+	var candidates []candidate
+	for _, name := range names {
+		distance := typingDistance(s, strings.ToLower(name))
+		allowed := max(1, min(len(s), len(name))/3)
+		if distance <= allowed {
+			candidates = append(candidates, candidate{name, distance})
 		}
-		if far <= max(1, min(len(s), len(n))/3) {
-			found = append(found, near{n, far})
+	}
+	slices.SortStableFunc(candidates, func(a, b candidate) int { return a.distance - b.distance })
+
+	const maxSuggestions = 3
+	var nearest []string
+	for _, c := range candidates {
+		if len(nearest) < maxSuggestions && !slices.Contains(nearest, c.name) {
+			nearest = append(nearest, c.name)
 		}
 	}
 
-	slices.SortStableFunc(found, func(a, b near) int { return a.far - b.far })
-	var out []string
-	for _, f := range found {
-		if len(out) < 3 && !slices.Contains(out, f.name) {
-			out = append(out, f.name)
-		}
-	}
+	return nearest
+}
 
-	return out
+// typingDistance returns how many typing mistakes turn name into typed. Typing only the beginning of the name counts as one mistake, if
+// that beginning has at least three characters.
+func typingDistance(typed, name string) int {
+	distance := edlib.OSADamerauLevenshteinDistance(typed, name)
+	if len(typed) >= 3 && strings.HasPrefix(name, typed) {
+		return min(distance, 1)
+	}
+	return distance
 }
 
 // DidYouMean returns a sentence with the names that s may have meant, or "" if

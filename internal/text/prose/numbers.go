@@ -52,14 +52,15 @@ func AddSizes(a, b int64) int64 {
 // Size writes a number of bytes: "64 MiB".
 func Size(n int64) string { return humanize.IBytes(uint64(max(n, 0))) }
 
-// Age says in words how long before now a time was.
+// Age says in words how long before now the time t was: as a Duration below two days, and in whole days from then on.
 func Age(now, t time.Time) string {
-	switch d := now.Sub(t); {
-	case d < 0:
+	age := now.Sub(t)
+	switch {
+	case age < 0:
 		return "in the future"
-	case d < 48*time.Hour:
-		return Duration(d)
+	case age < 48*time.Hour:
+		return Duration(age)
 	default:
-		return fmt.Sprintf("%d days", int(d.Hours())/24)
+		return fmt.Sprintf("%d days", int(age.Hours())/24)
 	}
 }

@@ -2,25 +2,28 @@ package prose
 
 import (
 	"strings"
+	"unicode/utf8"
 )
 
-// Table lays out rows in columns, with two blanks between them.
+// Table lays out rows in columns, with two spaces between them.
 func Table(rows [][]string) string {
-	var width []int
+	var widths []int
 	for _, row := range rows {
 		for i, cell := range row {
-			if i == len(width) {
-				width = append(width, 0)
+			if i == len(widths) {
+				widths = append(widths, 0)
 			}
-			width[i] = max(width[i], len([]rune(cell)))
+			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
 		}
 	}
 
+	const gap = 2
 	var b strings.Builder
 	for _, row := range rows {
 		line := ""
 		for i, cell := range row {
-			line += cell + strings.Repeat(" ", width[i]-len([]rune(cell))+2)
+			padding := widths[i] - utf8.RuneCountInString(cell) + gap
+			line += cell + strings.Repeat(" ", padding)
 		}
 		b.WriteString(strings.TrimRight(line, " ") + "\n")
 	}
@@ -28,10 +31,12 @@ func Table(rows [][]string) string {
 	return b.String()
 }
 
-// CutTable divides a text that has a Table of some rows, or of their first ones. It returns the rows that the text has, with the
-// text around them. Without such a table, before is the whole text. A stored report has only its text and all its rows.
+// CutTable finds the Table of rows, or of the first two or more of those rows, in a text. It returns the rows that the text shows, with
+// the text before and after the table. If there is no such table, before is the whole text. It serves for stored reports, which keep
+// only their text and all their rows.
 func CutTable(text string, rows [][]string) (before string, shown [][]string, after string) {
-	for n := min(len(rows), strings.Count(text, "\n")); n > 1; n-- {
+	maxShown := min(len(rows), strings.Count(text, "\n"))
+	for n := maxShown; n > 1; n-- {
 		if before, after, found := strings.Cut(text, Table(rows[:n])); found {
 			return before, rows[:n], after
 		}

@@ -13,33 +13,34 @@ func Invisible(r rune) bool {
 	if r < utf8.RuneSelf {
 		return r < ' ' || r == 0x7f
 	}
-	return unicode.IsControl(r) || unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp, unicode.Co,
-		unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector) || rendersBlank(r)
+
+	isHidden := unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp, unicode.Co,
+		unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
+	return isHidden || unicode.IsControl(r) || rendersBlank(r)
 }
 
-// rendersBlank reports characters that Unicode calls visible and that no font
-// shows.
+// rendersBlank reports whether r is one of the characters that Unicode calls visible, but that no font shows.
 func rendersBlank(r rune) bool {
 	const brailleBlank, nullNotehead = '\u2800', '\U0001D159'
 	return r == brailleBlank || r == nullNotehead
 }
 
-// selectsEmojiStyle reports whether a variation selector picks the look of the symbol
-// before it, as in emoji.
+// selectsEmojiStyle reports whether r is a variation selector that chooses between the text style and the emoji style of the symbol
+// before it.
 func selectsEmojiStyle(before, r rune) bool {
-	return (r == '\ufe0e' || r == '\ufe0f') && unicode.In(before, unicode.So, unicode.Sm)
+	isStyleSelector := r == '\ufe0e' || r == '\ufe0f'
+	return isStyleSelector && unicode.In(before, unicode.So, unicode.Sm)
 }
 
 // maxMarks is how many combining marks one letter may have. More would cover the lines around it.
 const maxMarks = 4
 
-// isMark reports a character that is drawn over or under the one before it.
+// isMark reports whether r is a combining mark, which is drawn over or under the character before it.
 func isMark(r rune) bool { return r >= '\u0300' && unicode.In(r, unicode.Mn, unicode.Me) }
 
-// Visible replaces every invisible character, and every byte that is no text,
-// with its code, so that what people read is all that there is. It does so with
-// marks that cover other lines, too. Newlines and tabs stay, and so do other kinds
-// of blanks.
+// Visible replaces every invisible character, and every byte that isn't valid UTF-8, with its code, so that a text hides nothing from
+// its reader. It also replaces the combining marks beyond maxMarks on one letter, which would cover other lines. Newlines, tabs and
+// all kinds of spaces stay.
 func Visible(s string) string {
 	if !hasInvisible(s) {
 		return s
@@ -47,29 +48,32 @@ func Visible(s string) string {
 
 	var b strings.Builder
 	b.Grow(len(s) + len(s)/8)
-	before := rune(0)
-	marks := 0
+	previous := rune(0)
+	marksInARow := 0
 
 	for len(s) > 0 {
-		r, n := utf8.DecodeRuneInString(s)
-		marks++
-		if !isMark(r) {
-			marks = 0
+		r, size := utf8.DecodeRuneInString(s)
+		if isMark(r) {
+			marksInARow++
+		} else {
+			marksInARow = 0
 		}
 
+		isInvalidByte := r == utf8.RuneError && size == 1
+		isControlByte := r < 0x100 && unicode.IsControl(r)
 		switch {
 		case r == '\n' || r == '\t':
 			b.WriteByte(s[0])
-		case r == utf8.RuneError && n == 1, r < 0x100 && unicode.IsControl(r):
-			fmt.Fprintf(&b, `\x%02x`, s[n-1])
-		case Invisible(r) && !selectsEmojiStyle(before, r), marks > maxMarks:
+		case isInvalidByte, isControlByte:
+			fmt.Fprintf(&b, `\x%02x`, s[size-1]) // In UTF-8, the last byte of such a control character is its code.
+		case Invisible(r) && !selectsEmojiStyle(previous, r), marksInARow > maxMarks:
 			fmt.Fprintf(&b, `\u{%x}`, r)
 		default:
-			b.WriteString(s[:n])
+			b.WriteString(s[:size])
 		}
 
-		before = r
-		s = s[n:]
+		previous = r
+		s = s[size:]
 	}
 
 	return b.String()
@@ -79,27 +83,34 @@ func Visible(s string) string {
 func hasInvisible(s string) bool {
 	for i := 0; i < len(s); {
 		if c := s[i]; c < utf8.RuneSelf {
-			if Invisible(rune(c)) && c != '\n' && c != '\t' {
+			isLayout := c == '\n' || c == '\t'
+			if Invisible(rune(c)) && !isLayout {
 				return true
 			}
 			i++
 			continue
 		}
 
-		r, n := utf8.DecodeRuneInString(s[i:])
-		if r == utf8.RuneError && n == 1 || Invisible(r) || isMark(r) {
+		r, size := utf8.DecodeRuneInString(s[i:])
+		isInvalidByte := r == utf8.RuneError && size == 1
+		if isInvalidByte || Invisible(r) || isMark(r) {
 			return true
 		}
 
-		i += n
+		i += size
 	}
 
 	return false
 }
 
-// Untypable reports characters that can't be part of a command: those that
-// people cannot see, and the one that stands for lost text.
-func Untypable(r rune) bool { return r != '\t' && (Invisible(r) || r == unicode.ReplacementChar) }
+// Untypable reports whether a character can't be part of a command: an invisible character other than a tab, or U+FFFD, which stands
+// for lost text.
+func Untypable(r rune) bool {
+	if r == '\t' {
+		return false
+	}
+	return Invisible(r) || r == unicode.ReplacementChar
+}
 
 // DescribeRune names a character so that a person can find it.
 func DescribeRune(r rune) string {

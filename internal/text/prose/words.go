@@ -14,7 +14,7 @@ import (
 // MaxListed is how many words of a list are named.
 const MaxListed = 12
 
-// List joins words for a sentence, and shortens a long list.
+// List joins words with commas. Of a long list, it names the first MaxListed words and counts the rest.
 func List(words []string) string {
 	if len(words) > MaxListed {
 		return strings.Join(words[:MaxListed], ", ") + fmt.Sprintf(" and %d more", len(words)-MaxListed)
@@ -22,16 +22,16 @@ func List(words []string) string {
 	return strings.Join(words, ", ")
 }
 
-// JoinAll joins words and shortens nothing.
+// JoinAll joins all words with commas, however many there are.
 func JoinAll(words []string) string { return strings.Join(words, ", ") }
 
-// Unique returns the words in their order, each once. It reuses the slice that it gets.
+// Unique returns the words in their order, each once. It overwrites the slice that it gets.
 func Unique(words []string) []string {
 	seen := map[string]bool{}
 	return slices.DeleteFunc(words, func(w string) bool {
-		before := seen[w]
+		isDuplicate := seen[w]
 		seen[w] = true
-		return before
+		return isDuplicate
 	})
 }
 
@@ -51,7 +51,7 @@ func TextOrNone(s string) string {
 	return s
 }
 
-// Sentence turns a clause into a sentence; "" stays "".
+// Sentence turns a clause into a sentence, with a capital letter and a period, unless it ends in punctuation already. "" stays "".
 func Sentence(clause string) string {
 	s := Capitalized(strings.TrimSpace(clause))
 	if s == "" || strings.ContainsAny(s[len(s)-1:], ".?!:") {
@@ -82,13 +82,14 @@ func RunningClause(n int, noun string) string {
 	return fmt.Sprintf("all %d %ss are running", n, noun)
 }
 
-// Uncapitalized returns a sentence so that it can continue another. Names of roles, patches and nodes are lower case anyway.
+// Uncapitalized returns a sentence with a small first letter, so that it can continue another sentence. Names of roles, patches and nodes
+// are in lower case anyway.
 func Uncapitalized(sentence string) string {
 	first, n := utf8.DecodeRuneInString(sentence)
 	return string(unicode.ToLower(first)) + sentence[n:]
 }
 
-// maxNamesShown is how many names a sentence has before it counts the rest.
+// maxNamesShown is how many names a sentence lists before it counts the rest.
 const maxNamesShown = 3
 
 // UpToThree joins three names and counts the rest: "a, b, c and 2 others". A fourth name is shown if it is the last.
@@ -99,7 +100,7 @@ func UpToThree(names []string) string {
 	return JoinAll(names)
 }
 
-// Series is like UpToThree, with "and" before the last name: "a, b and c".
+// Series is like UpToThree, but puts "and" before the last name if all names are shown: "a, b and c".
 func Series(names []string) string {
 	last := len(names) - 1
 	if last < 1 || last > maxNamesShown {
@@ -111,9 +112,11 @@ func Series(names []string) string {
 // Capitalized returns a text with a capital first letter, unless it begins with the name of a program.
 func Capitalized(s string) string {
 	programs := []string{"kato", "alsbot", "apt ", "dpkg ", "dpkg's ", "sudo "}
-	if s == "" || slices.ContainsFunc(programs, func(name string) bool { return strings.HasPrefix(s, name) }) {
+	beginsWith := func(program string) bool { return strings.HasPrefix(s, program) }
+	if s == "" || slices.ContainsFunc(programs, beginsWith) {
 		return s
 	}
+
 	first, n := utf8.DecodeRuneInString(s)
 	return string(unicode.ToUpper(first)) + s[n:]
 }
@@ -126,7 +129,7 @@ func OnOff(on bool) string {
 	return "off"
 }
 
-// NameOrCount names up to three things, if that is short, and else counts them.
+// NameOrCount returns the names, as in "a, b and c", if they are few and short. Otherwise it counts them with noun, as in "5 hosts".
 func NameOrCount(names []string, noun string) string {
 	if AreCounted(names) {
 		return Count(len(names), noun)
@@ -134,24 +137,30 @@ func NameOrCount(names []string, noun string) string {
 	return english.WordSeries(names, "and")
 }
 
-// AreCounted reports whether NameOrCount gives only the number of some things.
+// AreCounted reports whether NameOrCount counts these names instead of listing them. A single name is always listed.
 func AreCounted(names []string) bool {
-	return len(names) > 3 || (len(names) > 1 && len(english.WordSeries(names, "and")) > 60)
+	if len(names) > maxNamesShown {
+		return true
+	}
+
+	const maxLength = 60
+	return len(names) > 1 && len(english.WordSeries(names, "and")) > maxLength
 }
 
-// SentenceKeeping is Sentence for a text that may begin with one of some names. A host's name keeps its spelling.
+// SentenceKeeping is Sentence, except that a first word that is one of names, such as a host's name, isn't capitalized.
 func SentenceKeeping(names []string, s string) string {
 	s = strings.TrimSpace(s)
-	first, _, _ := strings.Cut(s, " ")
-	if name := strings.TrimRight(first, ",:"); slices.Contains(names, name) {
+	firstWord, _, _ := strings.Cut(s, " ")
+	if name := strings.TrimRight(firstWord, ",:"); slices.Contains(names, name) {
 		return name + Sentence(s)[len(name):] // Names are ASCII, so the capital letter has the same length.
 	}
 	return Sentence(s)
 }
 
-// FirstNames joins the first most names, and counts the rest of total.
-func FirstNames(names []string, total, most int, separator string) string {
-	names = names[:min(len(names), most)]
+// FirstNames joins the first names, at most limit of them, with separator, and counts the rest, as in "a, b and 3 more". total is the
+// number of all things, which may exceed len(names).
+func FirstNames(names []string, total, limit int, separator string) string {
+	names = names[:min(len(names), limit)]
 	text := strings.Join(names, separator)
 	if more := total - len(names); more > 0 {
 		text += fmt.Sprintf(" and %d more", more)

@@ -23,37 +23,61 @@ func Quote(text string) string {
 	}
 
 	body := strings.TrimRight(text, "\n") // A command substitution would drop these newlines.
+
+	// The word alternates between parts in single quotes and parts that printf produces. An empty body still gets its quotes.
 	var b strings.Builder
-	for rest := body; rest != "" || b.Len() == 0; {
-		var literal, escaped string
-		literal, rest = cutWhile(rest, false)
-		escaped, rest = cutWhile(rest, true)
+	rest := body
+	for {
+		var literal, fragile string
+		literal, rest = cutWhile(rest, needsNoEscape)
+		fragile, rest = cutWhile(rest, needsEscape)
+
 		b.WriteString("'" + strings.ReplaceAll(literal, "'", `'\''`) + "'")
-		if escaped != "" {
-			b.WriteString(`"$(printf '` + octal(escaped) + `')"`)
+		if fragile != "" {
+			b.WriteString(`"$(printf '` + octal(fragile) + `')"`)
+		}
+		if rest == "" {
+			break
 		}
 	}
 
-	return b.String() + strings.Repeat(`$'\n'`, len(text)-len(body))
+	trailingNewlines := len(text) - len(body)
+	return b.String() + strings.Repeat(`$'\n'`, trailingNewlines)
 }
 
-// cutWhile cuts off the first characters that all need an escape, or that all need none. Messages join blanks, so each blank before
-// another one is escaped. So is the character after a newline, which keeps the newline from ending a command substitution.
-func cutWhile(text string, escaped bool) (first, rest string) {
-	for i, r := range text {
-		needsEscape := isFragile(r) || strings.HasPrefix(text[i:], "  ") || strings.HasSuffix(text[:i], "\n")
-		if needsEscape != escaped {
+// cutWhile divides text before the first character for which test is false. test gets the text and the character's offset.
+func cutWhile(text string, test func(text string, i int) bool) (first, rest string) {
+	for i := range text {
+		if !test(text, i) {
 			return text[:i], text[i:]
 		}
 	}
 	return text, ""
 }
 
-// isFragile reports whether a message or a clipboard might change a character.
-func isFragile(r rune) bool {
-	return r == '`' || r == utf8.RuneError || !unicode.IsPrint(r) || unicode.IsMark(r) || prose.Visible(string(r)) != string(r)
+// needsEscape reports whether the character at offset i of text has to be written as an octal escape.
+func needsEscape(text string, i int) bool {
+	r, _ := utf8.DecodeRuneInString(text[i:])
+	// Messages join several spaces into one, so each space before another space is escaped.
+	isBeforeSpace := strings.HasPrefix(text[i:], "  ")
+	// A command substitution drops a newline at its end, so the character after a newline is escaped with it.
+	isAfterNewline := strings.HasSuffix(text[:i], "\n")
+	return isFragile(r) || isBeforeSpace || isAfterNewline
 }
 
+func needsNoEscape(text string, i int) bool { return !needsEscape(text, i) }
+
+// isFragile reports whether a message or a clipboard might change a character.
+func isFragile(r rune) bool {
+	if r == '`' || r == utf8.RuneError { // A back-tick would end the code in a message, and RuneError stands for an invalid byte.
+		return true
+	}
+
+	isHidden := !unicode.IsPrint(r) || prose.Visible(string(r)) != string(r)
+	return isHidden || unicode.IsMark(r)
+}
+
+// octal returns each byte of text as an octal escape for printf.
 func octal(text string) string {
 	var b strings.Builder
 	for _, c := range []byte(text) {
@@ -62,7 +86,7 @@ func octal(text string) string {
 	return b.String()
 }
 
-// Join quotes each of some words, and puts blanks between them.
+// Join quotes each word, and puts spaces between the words.
 func Join(words ...string) string {
 	quoted := make([]string, len(words))
 	for i, word := range words {
@@ -80,9 +104,14 @@ var label = regexp.MustCompile(`(?i)(pass(word|wd|phrase)?|pwd|secret|token|key)
 // NoLabel puts empty quotes into a name that reads like the label of a secret. Otherwise a message would mask the version in
 // passwd=1:4.13. Shells and alsbot's parser both drop the quotes.
 func NoLabel(word string) string {
-	for at := label.FindStringIndex(word); at != nil; at = label.FindStringIndex(word) {
-		_, size := utf8.DecodeRuneInString(word[at[0]:])
-		word = word[:at[0]+size] + "''" + word[at[0]+size:]
+	for {
+		match := label.FindStringIndex(word)
+		if match == nil {
+			return word
+		}
+
+		_, size := utf8.DecodeRuneInString(word[match[0]:])
+		afterFirstChar := match[0] + size
+		word = word[:afterFirstChar] + "''" + word[afterFirstChar:]
 	}
-	return word
 }

@@ -1,4 +1,4 @@
-// Package span has the one grammar for lengths of time, in the config and in commands.
+// Package span contains the one grammar for lengths of time, in the config and in commands.
 //
 // A length is 0, or one or more terms. A term is a number and a unit, such as 90s, 1.5h, 2w or "7 days". Case and blanks don't matter.
 // The unit m is minutes in a duration, and months in a span of the calendar.
@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// The fields of a span of the calendar.
+// These are the fields of a span of the calendar.
 const (
 	years = iota
 	months
@@ -23,12 +23,13 @@ const (
 	hours
 )
 
-// unit is a multiple of a unit of package time. Years and months have no such base, because their length varies.
+// unit is a unit of time that people can write. It is a multiple of a unit of package time, except for years and months, whose length
+// varies.
 type unit struct {
-	names  string
-	base   string
-	factor int64
-	field  int // field is the part of a span to which the unit adds.
+	names  string // names are the spellings, separated by spaces.
+	base   string // base is the unit for time.ParseDuration, or "" for years and months.
+	factor int64  // factor is how many times base fits into the unit.
+	field  int    // field is the part of a span to which the unit adds.
 }
 
 var month = unit{names: "mo month months", field: months}
@@ -46,34 +47,48 @@ var units = []unit{
 	{"ns", "ns", 1, hours},
 }
 
+// term is a number with its unit, such as "1.5h".
 type term struct {
 	unit
-	number, name string
+	number, name string // These are the number and the unit's name, as they were written.
 }
 
 var termForm = regexp.MustCompile(`^(\d+\.?\d*|\.\d+) ?(\pL+) ?`)
 
-// read splits a length into its terms.
-func read(text string) (terms []term, ok bool) {
+// parseTerms splits a length into its terms. ok is false if the text is empty or isn't a length.
+func parseTerms(text string) (terms []term, ok bool) {
 	rest := strings.ToLower(strings.Join(strings.Fields(text), " "))
 	if rest == "0" { // Zero needs no unit.
 		rest += "h"
 	}
 
 	for rest != "" {
-		m := termForm.FindStringSubmatch(rest)
-		if m == nil {
+		match := termForm.FindStringSubmatch(rest)
+		if match == nil {
 			return nil, false
 		}
-		i := slices.IndexFunc(units, func(u unit) bool { return slices.Contains(strings.Fields(u.names), m[2]) })
-		if i < 0 {
+
+		number, name := match[1], match[2]
+		u, isKnown := unitNamed(name)
+		if !isKnown {
 			return nil, false
 		}
-		terms = append(terms, term{units[i], m[1], m[2]})
-		rest = rest[len(m[0]):]
+
+		terms = append(terms, term{unit: u, number: number, name: name})
+		rest = rest[len(match[0]):]
 	}
 
 	return terms, len(terms) > 0
+}
+
+// unitNamed returns the unit of which name is a spelling, and whether there is such a unit.
+func unitNamed(name string) (unit, bool) {
+	for _, u := range units {
+		if slices.Contains(strings.Fields(u.names), name) {
+			return u, true
+		}
+	}
+	return unit{}, false
 }
 
 // Each error is a clause that follows the value in a message.
@@ -83,24 +98,28 @@ var (
 	errSpan     = errors.New("isn't a time span: write whole years, months, weeks, days or hours, such as 1y6m, 2w, 30d or 72h")
 )
 
-// addTo returns the sum of a duration and the term.
+// addTo returns the sum of a duration and the term. It fails for years and months, and if the sum would overflow.
 func (t term) addTo(total time.Duration) (time.Duration, error) {
 	if t.base == "" {
 		return 0, errVaries
 	}
+
+	factor := time.Duration(t.factor)
 	d, err := time.ParseDuration(t.number + t.base)
-	if err != nil || d > (math.MaxInt64-total)/time.Duration(t.factor) {
+	overflows := d > (math.MaxInt64-total)/factor
+	if err != nil || overflows {
 		return 0, errDuration
 	}
-	return total + d*time.Duration(t.factor), nil
+	return total + d*factor, nil
 }
 
 // ParseDuration reads a fixed length, in which a day has 24 hours. The result is never negative.
 func ParseDuration(text string) (total time.Duration, err error) {
-	terms, ok := read(text)
+	terms, ok := parseTerms(text)
 	if !ok {
 		return 0, errDuration
 	}
+
 	for _, t := range terms {
 		if total, err = t.addTo(total); err != nil {
 			return 0, err
@@ -110,19 +129,24 @@ func ParseDuration(text string) (total time.Duration, err error) {
 }
 
 // Parse reads a span of the calendar as years, months, days and hours. An empty text is an empty span.
-// As in restic's 1y5m7d2h, m is months. After a shorter unit, as in 1h30m, a person means minutes, so Parse refuses m there.
+// As in restic's 1y5m7d2h, m is months. After any unit but years, as in 1h30m, a person may mean minutes, so Parse refuses m there.
 func Parse(text string) (span [4]int, err error) {
-	terms, ok := read(text)
+	terms, ok := parseTerms(text)
 	if !ok && text != "" {
 		return span, errSpan
 	}
 
 	for i, t := range terms {
 		if t.name == "m" {
+			mayMeanMinutes := i > 0 && terms[i-1].field != years
+			if mayMeanMinutes {
+				return [4]int{}, errSpan
+			}
 			t.unit = month
 		}
+
 		count, isWhole := t.count()
-		if !isWhole || t.name == "m" && i > 0 && terms[i-1].field != years {
+		if !isWhole {
 			return [4]int{}, errSpan
 		}
 		span[t.field] += count
@@ -137,34 +161,40 @@ func Parse(text string) (span [4]int, err error) {
 // maxCount limits each field of a span, so that no calculation with dates overflows.
 const maxCount = 99999
 
-// count returns what a term adds to its field of a span.
+// count returns what a term adds to its field of a span. isWhole is false if that isn't a whole number of the field's unit, or if the
+// number is too large.
 func (t term) count() (count int, isWhole bool) {
 	if t.base == "" {
 		n, err := strconv.Atoi(t.number)
 		return n, err == nil && n <= maxCount
 	}
-	one := time.Hour
+
+	fieldUnit := time.Hour
 	if t.field == days {
-		one *= 24
+		fieldUnit *= 24
 	}
+
 	d, err := t.addTo(0)
-	return int(d / one), err == nil && d%one == 0
+	return int(d / fieldUnit), err == nil && d%fieldUnit == 0
 }
 
 // MinutesOrMonths returns the number of a text such as 6m, which is minutes as a duration and months as a span. Otherwise it returns 0.
-func MinutesOrMonths(text string) (n int) {
-	if terms, _ := read(text); len(terms) == 1 && terms[0].name == "m" {
-		n, _ = strconv.Atoi(terms[0].number) // A fraction can't be months, and gives 0.
+func MinutesOrMonths(text string) int {
+	terms, _ := parseTerms(text)
+	if len(terms) != 1 || terms[0].name != "m" {
+		return 0
 	}
+
+	n, _ := strconv.Atoi(terms[0].number) // A fraction can't be months, and gives 0.
 	return n
 }
 
-// Text writes what Parse reads.
+// Text writes a span as Parse reads it, such as "1y6m". An empty span gives "".
 func Text(span [4]int) string {
 	var b strings.Builder
-	for i, unit := range "ymdh" {
+	for i, letter := range "ymdh" {
 		if span[i] > 0 {
-			fmt.Fprintf(&b, "%d%c", span[i], unit)
+			fmt.Fprintf(&b, "%d%c", span[i], letter)
 		}
 	}
 	return b.String()

@@ -1,4 +1,4 @@
-// Package statewords has the icon and the words for each state of a run.
+// Package statewords contains the icon and the words for each state of a run.
 package statewords
 
 import (
@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// Words has the ways to say one state.
+// Words contains the texts that describe one state.
 type Words struct {
 	Icon  string
 	Label string // Label heads a message.
 	// NothingRan is true if a run ends in this state only before it starts.
 	NothingRan bool
-	// Ended completes "the run …". Halfway does so for a run that had begun to change something.
+	// Ended completes the sentence "the run …". Halfway completes it for a run that had begun to change something.
 	Ended, Halfway string
 }
 
@@ -34,7 +34,7 @@ var states = map[string]Words{
 	"void":              {Icon: "♻️", Label: "No longer valid", NothingRan: true, Ended: "didn't start"},
 }
 
-// Of returns the words for a state. Ended is "" unless it is a final one.
+// Of returns the words for a state. Ended is "" unless the state is final. An unknown state gets a neutral icon, and its name as label.
 func Of[State ~string](state State) Words {
 	w := states[string(state)]
 	w.Icon = cmp.Or(w.Icon, "•")
@@ -43,5 +43,5 @@ func Of[State ~string](state State) Words {
 	return w
 }
 
-// Plain returns the stored name of a state with blanks. Programs and screen readers look for that name.
+// Plain returns the stored name of a state, with spaces for its underscores. Programs and screen readers search for that name.
 func Plain[State ~string](state State) string { return strings.ReplaceAll(string(state), "_", " ") }

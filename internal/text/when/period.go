@@ -24,8 +24,7 @@ var (
 // month or a day without a year is the latest one that has begun.
 func Period(text string, now time.Time) (from, to time.Time, err error) {
 	words := plain(text)
-	if m := relativeForm.FindStringSubmatch(words); m != nil {
-		from, to = relative(m[2], m[1] == "last", now)
+	if from, to, ok := relativePeriod(words, now); ok {
 		return from, to, nil
 	}
 
@@ -39,34 +38,52 @@ func Period(text string, now time.Time) (from, to time.Time, err error) {
 		return dayBegins(year, first, 1, now), dayBegins(year, first+time.Month(months), 1, now), nil
 	}
 
-	p, err := read(strings.TrimPrefix(text, "last "), now)
-	switch {
-	// A distance such as "2h", or a time of day, is a moment and not a period.
-	case errors.Is(err, errNoTime), err == nil && (p.span > 0 || p.hours != nil):
+	return singleDay(text, now)
+}
+
+// singleDay reads a text that names one day, such as "yesterday" or "last Monday". It returns the day's first moment, and the first
+// moment of the next day.
+func singleDay(text string, now time.Time) (from, to time.Time, err error) {
+	p, err := parsePhrase(strings.TrimPrefix(text, "last "), now)
+	if errors.Is(err, errNoTime) {
 		return from, to, errNoPeriod
-	case err != nil:
+	}
+	if err != nil {
+		return from, to, err
+	}
+	if !p.isDayOnly() { // A distance such as "2h", or a time of day, is a moment and not a period.
+		return from, to, errNoPeriod
+	}
+
+	from, err = Since(text, now)
+	if err != nil { // Since refuses a day that hasn't come yet, and End reads such a day.
+		from, err = End(text, now)
+	}
+	if err != nil {
 		return from, to, err
 	}
 
-	// Since refuses a day that hasn't come yet, and End reads such a day.
-	if from, err = Since(text, now); err != nil {
-		from, err = End(text, now)
-	}
-
 	day := from.In(p.from.Location()) // The text may name a zone of its own.
-	return from, dayBegins(day.Year(), day.Month(), day.Day()+1, day).In(now.Location()), err
+	nextDay := dayBegins(day.Year(), day.Month(), day.Day()+1, day)
+	return from, nextDay.In(now.Location()), nil
 }
 
-// From is Since, and also reads a period as its beginning.
+// From reads a time in the past as Since does. It also accepts a period that has begun, such as "November", and returns its beginning.
 func From(text string, now time.Time) (time.Time, error) {
-	at, err := Since(text, now)
-	if from, _, noPeriod := Period(text, now); err != nil && noPeriod == nil && !from.After(now) {
-		return from, nil
+	at, sinceErr := Since(text, now)
+	if sinceErr == nil {
+		return at, nil
 	}
-	return at, err
+
+	from, _, err := Period(text, now)
+	if err != nil || from.After(now) {
+		return at, sinceErr
+	}
+	return from, nil
 }
 
-// Through reads the end of something that has passed. A day or another period is included, so it stands for the first moment after it.
+// Through reads the end of a range of time in the past. A day or another period is included in the range, so it stands for the first
+// moment after it. Any other text is read by Since.
 func Through(text string, now time.Time) (time.Time, error) {
 	if _, to, err := Period(text, now); err == nil {
 		return to, nil
@@ -74,25 +91,48 @@ func Through(text string, now time.Time) (time.Time, error) {
 	return Since(text, now)
 }
 
-// relative returns the week, month, quarter or year that now is in, or the last one before it.
-func relative(unit string, last bool, now time.Time) (from, to time.Time) {
-	back := 0
-	if last {
-		back = 1
+// relativePeriod reads "this" or "last", followed by "week", "month", "quarter" or "year". It returns the period's first moment, and the
+// first moment after it. ok is false for any other words.
+func relativePeriod(words string, now time.Time) (from, to time.Time, ok bool) {
+	match := relativeForm.FindStringSubmatch(words)
+	if match == nil {
+		return from, to, false
+	}
+
+	which, unit := match[1], match[2]
+	periodsBack := 0
+	if which == "last" {
+		periodsBack = 1
 	}
 
 	year, month, day := now.Date()
 	if unit == "week" {
-		monday := day - (int(now.Weekday())+6)%7 - 7*back
-		return dayBegins(year, month, monday, now), dayBegins(year, month, monday+7, now)
+		monday := day - daysSinceMonday(now) - 7*periodsBack
+		return dayBegins(year, month, monday, now), dayBegins(year, month, monday+7, now), true
 	}
 
-	months := map[string]time.Month{"month": 1, "quarter": 3, "year": 12}[unit]
-	first := month - (month-1)%months - months*time.Month(back)
-	return dayBegins(year, first, 1, now), dayBegins(year, first+months, 1, now)
+	months := monthsIn(unit)
+	currentFirst := month - (month-1)%months // This is the first month of the period that contains now.
+	first := currentFirst - months*time.Month(periodsBack)
+	return dayBegins(year, first, 1, now), dayBegins(year, first+months, 1, now), true
 }
 
-// namedMonths reads a month, a quarter or a year. year is 0 if the text has none, and months is 0 if the text is something else.
+// monthsIn returns the number of months in a "year", a "quarter" or a "month".
+func monthsIn(unit string) time.Month {
+	switch unit {
+	case "year":
+		return 12
+	case "quarter":
+		return 3
+	}
+	return 1
+}
+
+// daysSinceMonday returns 0 for a Monday, 1 for a Tuesday, and so on, up to 6 for a Sunday.
+func daysSinceMonday(t time.Time) int { return (int(t.Weekday()) + 6) % 7 }
+
+// namedMonths reads a month, a quarter or a year, and returns its first month and its length in months. year is 0 if the text names
+// no year, and months is 0 if the text is something else.
 func namedMonths(words string) (year int, first time.Month, months int) {
 	number := func(digits string) int {
 		n, _ := strconv.Atoi(digits) // The patterns match only digits, or nothing, which is 0.
@@ -102,25 +142,34 @@ func namedMonths(words string) (year int, first time.Month, months int) {
 	if yearForm.MatchString(words) {
 		return number(words), time.January, 12
 	}
-	if m := quarterForm.FindStringSubmatch(words); m != nil && (m[1] == "" || m[3] == "") {
-		return number(m[1] + m[3]), time.Month(3*number(m[2]) - 2), 3
+
+	if match := quarterForm.FindStringSubmatch(words); match != nil {
+		yearBefore, yearAfter := match[1], match[3]
+		if yearBefore == "" || yearAfter == "" {
+			quarter := number(match[2])
+			return number(yearBefore + yearAfter), time.Month(3*quarter - 2), 3
+		}
 	}
 
-	m := monthForm.FindStringSubmatch(words)
-	if m != nil && m[1] != "" {
-		return number(m[1]), time.Month(number(m[2])), 1
+	match := monthForm.FindStringSubmatch(words)
+	if match == nil {
+		return 0, 0, 0
+	}
+	if match[1] != "" { // The text has the form 2026-11.
+		return number(match[1]), time.Month(number(match[2])), 1
 	}
 
-	for month := time.January; m != nil && month <= time.December; month++ {
-		if strings.HasPrefix(strings.ToLower(month.String()), m[3]) {
-			return number(m[4]), month, 1
+	monthName, yearDigits := match[3], match[4]
+	for month := time.January; month <= time.December; month++ {
+		if strings.HasPrefix(strings.ToLower(month.String()), monthName) {
+			return number(yearDigits), month, 1
 		}
 	}
 
 	return 0, 0, 0
 }
 
-// dayBegins returns the first moment of a day in the zone of a time. The month and the day may be out of their ranges.
-func dayBegins(year int, month time.Month, day int, in time.Time) time.Time {
-	return calendar.Begins(year, month, day, in.Location())
+// dayBegins returns the first moment of a day, in the zone of the time zoneOf. The month and the day may be out of their ranges.
+func dayBegins(year int, month time.Month, day int, zoneOf time.Time) time.Time {
+	return calendar.Begins(year, month, day, zoneOf.Location())
 }
