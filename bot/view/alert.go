@@ -77,7 +77,6 @@ func muteButton(m alert.Message) slack.BlockElement {
 	}
 
 	mute := button(action.ChoicePrefix+"mute", action.NoRun+" "+string(m.Mute), buttonMute, false)
-	mute.Confirm = slack.NewConfirmationBlockObject(
-		plainText(title, 100), plainText(text, 300), plainText(muteYes, 30), plainText(wordNotNow, 30))
+	mute.Confirm = confirmation(title, text, muteYes, wordNotNow)
 	return mute
 }

@@ -19,19 +19,22 @@ import (
 // maxParagraphs is how many lines of prose an answer shows. Longer text belongs in the answer's Pre.
 const maxParagraphs = 60
 
-// Answer renders the answer to a command in at most max code points. It keeps paragraphs.
-func (rd Renderer) Answer(a reply.Answer, max int) Message { return renderAnswer(rd.newCard(), a, max) }
+// Answer renders the answer to a command in at most maxLength code points. It keeps paragraphs.
+func (rd Renderer) Answer(a reply.Answer, maxLength int) Message {
+	return renderAnswer(rd.newCard(), a, maxLength)
+}
 
 // AnswerInAck is like Answer, for an acknowledgement. It uses no table block: if Slack refused that block in an acknowledgement,
 // the person would get no answer at all.
-func (rd Renderer) AnswerInAck(a reply.Answer, max int) Message {
+func (rd Renderer) AnswerInAck(a reply.Answer, maxLength int) Message {
 	card := rd.newCard()
-	card.hasTable = true
-	return renderAnswer(card, a, max)
+	card.hasTable = true // A card gets at most one table, so this prevents a table.
+	return renderAnswer(card, a, maxLength)
 }
 
-func renderAnswer(card *card, a reply.Answer, max int) Message {
-	card.remaining = min(card.remaining, max)
+// renderAnswer adds an answer to an empty card, in at most maxLength code points: its text, its details, its buttons and its small print.
+func renderAnswer(card *card, a reply.Answer, maxLength int) Message {
+	card.remaining = min(card.remaining, maxLength)
 	icon := ""
 	if a.Bad {
 		icon = "⚠️ "
@@ -42,50 +45,25 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 		a.Text = strings.TrimSpace(runview.HeadlineIcon(a.Screen) + " " + a.Screen[0].Text)
 	}
 
-	var lines []span
-	pasted := ""
-	paragraphs := strings.Split(strings.TrimSpace(a.Text), "\n")
-	for i, p := range paragraphs {
-		if i == maxParagraphs || card.remaining <= 0 {
-			lines = append(lines, richText("\n"+phrase.OmissionNote(strings.Join(paragraphs[i:], "\n")), nil))
-			break
-		}
-
-		// The indented lines of a refusal are for pasting into the config, so they keep their blanks.
-		if a.Bad && strings.HasPrefix(p, "    ") {
-			pasted += p + "\n"
-			continue
-		}
-
-		if i == 0 {
-			p = icon + p
-		} else {
-			lines = append(lines, richText("\n", nil))
-			card.remaining--
-		}
-
-		lines = append(lines, card.text(p))
-	}
-
-	for _, id := range a.Channels {
-		lines = append(lines, richText(" ", nil), channel(id))
-	}
-
-	card.line(lines...)
-	if len(a.Screen) > 0 {
+	configLines := addAnswerText(card, a, icon)
+	switch {
+	case len(a.Screen) > 0:
 		addScreenRows(card, a.Screen[1:])
-	} else if len(a.Clusters) > 0 {
+	case len(a.Clusters) > 0:
 		addClusterRows(card, a.Clusters, maxRowsInAnswer)
-	} else if !card.table(a.Table) && !card.rowList(a.Table) {
-		card.pre(pasted+a.Pre, max)
+	default:
+		isTableAdded := card.table(a.Table) || card.rowList(a.Table)
+		if !isTableAdded {
+			card.pre(configLines+a.Pre, maxLength)
+		}
 	}
 
 	addCommandGroups(card, a.Groups)
+
 	var forms []slack.BlockElement
 	for i, f := range a.Forms {
 		forms = append(forms, answerButton(card, fmt.Sprintf("%s-%d", action.FormPrefix, i), f))
 	}
-
 	if len(forms) > 0 {
 		card.add(slack.NewActionBlock("forms", forms...))
 	}
@@ -95,22 +73,58 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 	return card.finish(icon + phrase.Shorten(cmp.Or(a.Text, a.Pre), maxLine))
 }
 
-// addCommandGroups adds groups of commands, with a line for each command. It counts the commands that don't fit.
+// addAnswerText adds the paragraphs of an answer, with icon before the first, and then links to the answer's channels. The indented
+// lines of a refusal are for pasting into the config. They have to keep their blanks, so they are returned and not added.
+func addAnswerText(card *card, a reply.Answer, icon string) (configLines string) {
+	var spans []span
+	paragraphs := strings.Split(strings.TrimSpace(a.Text), "\n")
+	for i, paragraph := range paragraphs {
+		if i == maxParagraphs || card.remaining <= 0 {
+			omitted := strings.Join(paragraphs[i:], "\n")
+			spans = append(spans, richText("\n"+phrase.OmissionNote(omitted), nil))
+			break
+		}
+
+		if a.Bad && strings.HasPrefix(paragraph, "    ") {
+			configLines += paragraph + "\n"
+			continue
+		}
+
+		if i == 0 {
+			paragraph = icon + paragraph
+		} else {
+			spans = append(spans, richText("\n", nil))
+			card.remaining--
+		}
+		spans = append(spans, card.text(paragraph))
+	}
+
+	for _, id := range a.Channels {
+		spans = append(spans, richText(" ", nil), channel(id))
+	}
+
+	card.line(spans...)
+	return configLines
+}
+
+// addCommandGroups adds groups of commands, with a line for each command. Once a command doesn't fit, it and all later commands are
+// only counted.
 func addCommandGroups(card *card, groups []grammar.HelpGroup) {
 	omitted := 0
-	for _, g := range groups {
+	for _, group := range groups {
 		var lines [][]span
-		for _, command := range g.Commands {
-			does := phrase.Shorten(command.Does, maxButton)
-			if omitted > 0 || card.remaining < len(command.Name)+len(does)+omissionLength {
+		for _, command := range group.Commands {
+			description := phrase.Shorten(command.Does, maxButton)
+			fits := card.remaining >= len(command.Name)+len(description)+omissionLength
+			if omitted > 0 || !fits {
 				omitted++
 				continue
 			}
-			lines = append(lines, []span{card.code(command.Name), card.text(" " + does)})
+			lines = append(lines, []span{card.code(command.Name), card.text(" " + description)})
 		}
 
-		if len(lines) > 0 && g.Title != "" {
-			lines = slices.Insert(lines, 0, []span{card.bold(g.Title)})
+		if len(lines) > 0 && group.Title != "" {
+			lines = slices.Insert(lines, 0, []span{card.bold(group.Title)})
 		}
 
 		card.lines(lines...)

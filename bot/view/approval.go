@@ -20,8 +20,8 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// These are the sizes of the parts of an approval request, in code points. Their sum is below MaxMessage, so the room for the
-// plan never depends on who has voted.
+// These are the sizes of the parts of an approval request, in code points. Their sum is below MaxMessage, so the space for the
+// plan never depends on who voted.
 const (
 	headLength    = 2400 // the command, who requested it, and why
 	planLength    = 6000
@@ -35,62 +35,74 @@ const (
 // Approval renders an approval request and, later, its outcome. It has an Approve button only if approvers can read everything
 // that they would approve.
 func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
-	icon, words := approvalLabel(a.State)
-	open := IsOpenRequest(r, a)
-	overtaken := a.State == runs.ApprovalWaiting && !open
-	cancelled := a.State == runs.ApprovalVoid && r.State == runs.Cancelled
-	if overtaken || cancelled {
-		icon, words = runview.OfState(r.State) // The run has moved on, so nobody has to decide any more.
+	icon, stateLabel := approvalLabel(a.State)
+	isOpen := IsOpenRequest(r, a)
+	isOvertaken := a.State == runs.ApprovalWaiting && !isOpen
+	isCancelled := a.State == runs.ApprovalVoid && r.State == runs.Cancelled
+	if isOvertaken || isCancelled {
+		icon, stateLabel = runview.OfState(r.State) // The run moved on, so nobody has to decide any more.
+	}
+
+	// The header of an open request is a question.
+	prefix, suffix := icon+" "+stateLabel+": ", ""
+	if isOpen {
+		prefix, suffix = icon+" ", "?"
 	}
 
 	card := rd.newCard()
-	before, after := icon+" "+words+": ", ""
-	if open {
-		before, after = icon+" ", "?"
-	}
-
-	card.header(before + requestHeadline(r, maxHeader-utf8.RuneCountInString(before+after)) + after)
-	if open && rd.freeze != "" {
+	card.header(prefix + requestHeadline(r, maxHeader-utf8.RuneCountInString(prefix+suffix)) + suffix)
+	if isOpen && rd.freeze != "" {
 		card.within(freezeLength, func() { card.line(card.text("⛔ " + prose.Sentence(rd.freeze))) })
 	}
 
-	// A void or expired request shows no plan, because nobody has decided about that plan.
-	if r.Plan != nil && a.State != runs.ApprovalVoid && a.State != runs.ApprovalExpired {
+	// A void or expired request shows no plan, because nobody decided about that plan.
+	isVoidOrExpired := a.State == runs.ApprovalVoid || a.State == runs.ApprovalExpired
+	if r.Plan != nil && !isVoidOrExpired {
 		addApprovedPlan(card, r, a)
 	} else {
 		card.within(headLength, func() { addRequest(card, r) })
 	}
 
-	if open {
+	if isOpen {
 		addElsewhere(card)
 	}
 
-	card.within(votesLength, func() { addVotes(card, r, a, open) })
-	card.within(closingLength, func() { addClosing(card, a, words) })
-	volatile := func(f model.Finding) bool { return f.Volatile }
-	if a.State == runs.ApprovalGiven && r.Plan != nil && slices.ContainsFunc(r.Plan.Findings, volatile) {
+	card.within(votesLength, func() { addVotes(card, r, a, isOpen) })
+	card.within(closingLength, func() { addClosing(card, a, stateLabel) })
+	if a.State == runs.ApprovalGiven && hasVolatileFindings(r.Plan) {
 		// The run's plan was checked again after the approval, so its warnings may be newer than those that the approvers saw.
 		card.within(closingLength, func() { card.line(card.text(warnedAfter)) })
 	}
 
+	if isOpen {
+		addDecisionPart(card, r, a)
+	}
+
+	card.context("run "+a.Run, "plan "+action.DigestPrefix(a.Digest))
+	return card.finish(fmt.Sprintf("%s %s: %s, run %s. %s", icon, stateLabel, phrase.Shorten(r.Brief(), maxLine), a.Run, impactText(r)))
+}
+
+// hasVolatileFindings reports whether a plan warns of something that changes by itself, such as free space. plan may be nil.
+func hasVolatileFindings(plan *model.Plan) bool {
+	return plan != nil && slices.ContainsFunc(plan.Findings, func(f model.Finding) bool { return f.Volatile })
+}
+
+// addDecisionPart adds the end of an open request: what may prevent its approval, and its buttons. It moves the folded plan below
+// the buttons.
+func addDecisionPart(card *card, r runs.Run, a runs.Approval) {
 	// A remark may say, for example, that nobody can approve the request.
-	if open && r.Remark != "" {
+	if r.Remark != "" {
 		card.within(closingLength, func() { card.line(card.bold("⚠️ "), card.text(prose.Sentence(r.Remark))) })
 	}
 
 	// Unshown says why approvers can't read the whole plan. Nobody can approve while it is set.
-	if open && a.Unshown != "" {
+	if a.Unshown != "" {
 		card.line(card.bold(notApprovableYet), card.text(" "+a.Unshown+keepsTrying+a.Run+"`."))
 	}
 
-	if open {
-		card.noButtonsHint = fmt.Sprintf(textNoButtons, a.Run, a.Run)
-		card.add(slack.NewActionBlock("approval-"+a.Run, decisionButtons(r, a)...))
-		card.moveFoldedToEnd()
-	}
-
-	card.context("run "+a.Run, "plan "+action.DigestPrefix(a.Digest))
-	return card.finish(fmt.Sprintf("%s %s: %s, run %s. %s", icon, words, phrase.Shorten(r.Brief(), maxLine), a.Run, impactText(r)))
+	card.noButtonsHint = fmt.Sprintf(textNoButtons, a.Run, a.Run)
+	card.add(slack.NewActionBlock("approval-"+a.Run, decisionButtons(r, a)...))
+	card.moveFoldedToEnd()
 }
 
 // WithFreeze returns a renderer for a request that would start in a freeze. why is a clause about that freeze, or "" for none.
@@ -115,57 +127,70 @@ func impactText(r runs.Run) string {
 }
 
 // addApprovedPlan adds everything that an approval of the run covers, and reports whether all of it fits. Whether it fits depends
-// only on the run.
-func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
+// only on the run. If the plan doesn't fit, a last line says where to read all of it.
+func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (fits bool) {
 	plan := model.Plan{}
 	if r.Plan != nil {
 		plan = *r.Plan
 	}
 
-	if nothing := nothingToDoYet(r); nothing != "" {
-		card.line(card.text(nothing))
+	nothingYet := nothingToDoYet(r)
+	if nothingYet != "" {
+		card.line(card.text(nothingYet))
 	} else {
 		addRiskAndExtent(card, r.Operation(), plan)
 	}
 
-	whole = card.within(headLength, func() { addRequest(card, r) })
+	// The warnings and the folded steps share planLength.
 	space := planLength
-	whole = card.within(planLength, func() { space -= addWarnings(card, plan) }) && whole
-	if nothingToDoYet(r) != "" && len(plan.Steps) == 0 {
-		return whole
+	requestFits := card.within(headLength, func() { addRequest(card, r) })
+	warningsFit := card.within(planLength, func() { space -= addWarnings(card, plan) })
+	fits = requestFits && warningsFit
+	if nothingYet != "" && len(plan.Steps) == 0 {
+		return fits
 	}
 
 	card.folded("Plan: "+prose.Count(len(plan.SharedSteps()), "step"), func() {
-		whole = card.within(maxImpact, func() { addImpact(card, plan) }) && whole
-		whole = card.within(space, func() { addPlan(card, plan, space) }) && whole
+		impactFits := card.within(maxImpact, func() { addImpact(card, plan) })
+		stepsFit := card.within(space, func() { addPlan(card, plan, space) })
 		addFoldedExtent(card, plan)
-		switch {
-		case whole:
-		case a.Filed && a.Channel != "": // Earlier versions didn't record the channel.
-			card.line(card.text(shortenedFile+" in "), channel(a.Channel), card.text("."))
-		default:
-			card.line(card.text(shortenedSeeRun + a.Run + "`."))
+
+		fits = fits && impactFits && stepsFit
+		if !fits {
+			addWholePlanHint(card, a)
 		}
 	})
 
-	return whole
+	return fits
+}
+
+// addWholePlanHint says where to read the whole of a shortened plan: in the file that was posted, or else with the command `run`.
+func addWholePlanHint(card *card, a runs.Approval) {
+	if a.Filed && a.Channel != "" { // Earlier versions didn't record the channel.
+		card.line(card.text(shortenedFile+" in "), channel(a.Channel), card.text("."))
+		return
+	}
+
+	card.line(card.text(shortenedSeeRun + a.Run + "`."))
 }
 
 // maxBoldRisk is the length of the longest risk that is bold as a whole. In a longer one, the first sentence would not stand out.
 const maxBoldRisk = 160
 
-// addRiskAndExtent adds what approvers read first. A list of changes keeps its lines.
+// addRiskAndExtent adds what approvers read first: the risk of a plan in bold, then how much it changes, with a line for each change.
 func addRiskAndExtent(card *card, op model.Operation, plan model.Plan) {
 	extent := extentLines(card, plan)
-	stressed, rest := impact.Risk(op, plan), ""
-	if len(stressed) > maxBoldRisk {
-		stressed, rest = phrase.FirstSentence(stressed)
+	boldPart, rest := impact.Risk(op, plan), ""
+	if len(boldPart) > maxBoldRisk {
+		boldPart, rest = phrase.FirstSentence(boldPart)
 	}
-	risk := []span{card.bold(stressed), card.text(strings.TrimRight(rest+" "+extent[0], " "))}
-	card.lines(append([][]span{risk}, changeLines(card, extent)...)...)
+
+	riskLine := []span{card.bold(boldPart), card.text(strings.TrimRight(rest+" "+extent[0], " "))}
+	lines := append([][]span{riskLine}, changeLines(card, extent)...)
+	card.lines(lines...)
 }
 
-// changeLines returns the list of changes that follows the first line of a plan's extent. For packages, that list has the CVEs.
+// changeLines returns the list of changes that follows the first line of a plan's extent. For packages, the list contains the CVEs.
 func changeLines(card *card, extent []string) (lines [][]span) {
 	for _, change := range extent[1:] {
 		lines = append(lines, []span{card.text(change)})
@@ -173,7 +198,7 @@ func changeLines(card *card, extent []string) (lines [][]span) {
 	return lines
 }
 
-// planFits reports whether the message of a request has room for everything that an approval covers.
+// planFits reports whether everything that an approval covers fits into the message of the request.
 func (rd Renderer) planFits(r runs.Run) bool {
 	return addApprovedPlan(rd.newCard(), r, runs.Approval{})
 }
@@ -192,46 +217,50 @@ func addRequest(card *card, r runs.Run) {
 	addPlanChange(card, r)
 }
 
-// addVotes adds who has approved, and how many approvals are needed.
-func addVotes(card *card, r runs.Run, a runs.Approval, open bool) {
-	if open && len(a.Votes) == 0 && a.Quorum == 1 {
-		if r.Slot.IsZero() || a.Expires.Sub(r.At).Abs() > time.Minute { // Otherwise the headline has that time.
+// addVotes adds who approved, how many approvals are needed, and until when an open request can be decided.
+func addVotes(card *card, r runs.Run, a runs.Approval, isOpen bool) {
+	// If a single approval is needed and nobody voted, there is nothing to count.
+	awaitsSoleVote := isOpen && len(a.Votes) == 0 && a.Quorum == 1
+	if awaitsSoleVote {
+		// If the request of a scheduled run expires at its start time, the headline already shows that time.
+		expiresAtStart := !r.Slot.IsZero() && a.Expires.Sub(r.At).Abs() <= time.Minute
+		if !expiresAtStart {
 			card.line(card.text(strings.TrimPrefix(openUntil, ". ")), date(a.Expires))
 		}
 		return
 	}
 
 	line := []span{card.text(fmt.Sprintf("%d of %s", len(a.Votes), prose.Count(a.Quorum, "approval")))}
-	for i, v := range a.Votes {
+	for i, vote := range a.Votes {
 		if i == maxVotes {
 			line = append(line, card.text(fmt.Sprintf(" and %d more", len(a.Votes)-i)))
 			break
 		}
 
-		between := ", "
+		separator := ", "
 		if i == 0 {
-			between = ": "
+			separator = ": "
 		}
 
-		line = append(line, card.text(between))
-		line = append(line, principal(card, v.By)...)
-		line = append(line, card.text(" "), date(v.At))
-		if v.Why != "" {
-			line = append(line, card.text(" (“"), card.quote(phrase.Shorten(v.Why, maxComment)), card.text("”)"))
+		line = append(line, card.text(separator))
+		line = append(line, principal(card, vote.By)...)
+		line = append(line, card.text(" "), date(vote.At))
+		if vote.Why != "" {
+			line = append(line, card.text(" (“"), card.quote(phrase.Shorten(vote.Why, maxComment)), card.text("”)"))
 		}
 	}
 
-	if open {
+	if isOpen {
 		line = append(line, card.text(openUntil), date(a.Expires))
 	}
 
 	card.line(line...)
 }
 
-// addClosing adds who has closed the request, when, and why. words says how it was closed.
-func addClosing(card *card, a runs.Approval, words string) {
+// addClosing adds who closed the request, when, and why. stateLabel says how it was closed, such as "Rejected".
+func addClosing(card *card, a runs.Approval, stateLabel string) {
 	if a.Closed != nil {
-		line := []span{card.bold(words)}
+		line := []span{card.bold(stateLabel)}
 		if a.Closed.By.ID != "" && a.State == runs.ApprovalRejected {
 			line = append(line, card.text(" by "))
 			line = append(line, principal(card, a.Closed.By)...)
@@ -239,11 +268,12 @@ func addClosing(card *card, a runs.Approval, words string) {
 		card.line(append(line, card.text(" "), date(a.Closed.At))...)
 	}
 
-	switch {
-	case a.Why == "":
-	case a.State == runs.ApprovalRejected:
+	if a.Why == "" {
+		return
+	}
+	if a.State == runs.ApprovalRejected { // A person wrote this reason.
 		card.line(card.quote(prose.Sentence(a.Why)))
-	default:
+	} else {
 		card.line(card.text(prose.Sentence(a.Why)))
 	}
 }
@@ -268,10 +298,7 @@ func approveButton(r runs.Run, a runs.Approval) slack.BlockElement {
 		return b
 	}
 
-	b.Confirm = slack.NewConfirmationBlockObject(
-		plainText(approveOn+a.Cluster+"?", 100),
-		plainText(impactText(r), 300),
-		plainText(wordApprove, 30), plainText(wordNotNow, 30))
+	b.Confirm = confirmation(approveOn+a.Cluster+"?", impactText(r), wordApprove, wordNotNow)
 	return b
 }
 

@@ -1,7 +1,6 @@
 package view
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 
@@ -21,18 +20,17 @@ import (
 
 // retryButtons returns those of the buttons Acknowledge, Retry and Output that suit a run which didn't succeed.
 func retryButtons(r runs.Run) (buttons []slack.BlockElement) {
-	v := runview.Of(r)
-	if v.Acknowledge {
+	shown := runview.Of(r)
+	if shown.Acknowledge {
 		b := button(action.Acknowledge, r.ID+" ", buttonAcknowledge, false)
-		b.Confirm = slack.NewConfirmationBlockObject(plainText(acknowledgeTitle, 100),
-			plainText(acknowledgeText, 300), plainText(buttonAcknowledge, 30), plainText(wordNotNow, 30))
+		b.Confirm = confirmation(acknowledgeTitle, acknowledgeText, buttonAcknowledge, wordNotNow)
 		buttons = append(buttons, b)
 	}
 
-	if v.Retry {
+	if shown.Retry {
 		buttons = append(buttons, button(action.Retry, r.ID+" ", buttonRetry, false))
 	}
-	if v.Output {
+	if shown.Output {
 		buttons = append(buttons, button(action.Output, r.ID+" ", buttonOutput, false))
 	}
 
@@ -42,54 +40,64 @@ func retryButtons(r runs.Run) (buttons []slack.BlockElement) {
 // maxEndButtons is how many buttons the message of an ended run has at most. Its text names the other suggested commands.
 const maxEndButtons = 3
 
-// addNext adds the advice of a run. If its buttons have words of their own, their commands appear only where Slack refuses buttons.
+// addNext adds a run's advice on what to do next, without the sentences that only offer the command of a button. The whole advice is
+// kept for workspaces in which Slack refuses buttons.
 func addNext(card *card, r runs.Run, next model.Advice) {
-	switch {
-	case next.Buttons != nil:
+	if next.Buttons != nil { // The advice brings its own labels, and the text that is still needed beside them.
 		card.noButtonsHint = card.Cleaner.Line(next.Text)
 		if next.Buttons.Text != "" {
 			card.line(card.text(next.Buttons.Text))
 		}
-	case !next.Empty():
-		rest := next.Besides(buttonedOffers(card, r))
-		if rest != next.Text {
-			card.noButtonsHint = card.Cleaner.Line(next.Text)
-		}
-		if rest != "" {
-			card.line(card.bold(wordNext), card.text(" "+rest))
-		}
+		return
+	}
+	if next.Empty() {
+		return
+	}
+
+	rest := next.Besides(buttonedOffers(card, r))
+	if rest != next.Text {
+		card.noButtonsHint = card.Cleaner.Line(next.Text)
+	}
+	if rest != "" {
+		card.line(card.bold(wordNext), card.text(" "+rest))
 	}
 }
 
-// buttonedOffers returns the commands of a run that get a button.
+// buttonedOffers returns the suggested commands of a run that get a button. Those are the first ones, as many as the run's other
+// buttons leave of maxEndButtons.
 func buttonedOffers(card *card, r runs.Run) []string {
 	if !r.State.Final() {
 		return nil
 	}
-	space := maxEndButtons - len(sameButton(card.newCard(), r))
+
+	// The button is only counted here. It is made on a new card, so that this card doesn't count its label as taken.
+	freeButtons := maxEndButtons - len(sameButton(card.newCard(), r))
 	if groupresult.Covers(r) && r.State == runs.Succeeded {
-		space-- // Output has a button.
+		freeButtons-- // Output has a button.
 	} else if !runview.Of(r).OffersFirst {
-		space -= len(retryButtons(r))
+		freeButtons -= len(retryButtons(r))
 	}
-	return r.Offers()[:max(0, min(len(r.Offers()), space))]
+
+	offers := r.Offers()
+	count := min(len(offers), max(0, freeButtons))
+	return offers[:count]
 }
 
-// addEndButtons adds the buttons of a run that has ended. If there are too many, suggested reads are dropped first. If the run
-// suggests a change, Output is dropped instead.
+// addEndButtons adds the buttons of a run that ended: its suggested commands, and then Acknowledge, Retry and Output. If there are
+// too many, the last suggestions are dropped. If the suggestions matter more, as a suggested change does, Output is dropped first.
 func addEndButtons(card *card, r runs.Run) {
-	offered := append(sameButton(card, r), suggestedButtons(card, r)...)
-	others := retryButtons(r)
+	suggested := append(sameButton(card, r), suggestedButtons(card, r)...)
+	standard := retryButtons(r)
 	if !runview.Of(r).OffersFirst {
-		offered = offered[:min(len(offered), maxEndButtons-len(others))]
+		suggested = suggested[:min(len(suggested), maxEndButtons-len(standard))]
 	}
-	if len(offered) > 0 {
-		card.add(slack.NewActionBlock("offers-"+r.ID, offered...))
+	if len(suggested) > 0 {
+		card.add(slack.NewActionBlock("offers-"+r.ID, suggested...))
 	}
 
-	others = others[:min(len(others), maxEndButtons-len(offered))]
-	if len(others) > 0 {
-		card.add(slack.NewActionBlock("again-"+r.ID, others...))
+	standard = standard[:min(len(standard), maxEndButtons-len(suggested))]
+	if len(standard) > 0 {
+		card.add(slack.NewActionBlock("again-"+r.ID, standard...))
 	}
 }
 
@@ -109,58 +117,71 @@ func (c *card) labelFor(b label.Button) string {
 	return c.labels.Add(b)
 }
 
-// answerButton returns the button of a command in an answer.
-func answerButton(card *card, id string, f reply.Filled) *slack.ButtonBlockElement {
-	b := label.Button{Command: f.Command, Words: f.Label}
-	if f.Label != f.Command { // An answer that words its buttons says which cluster they are about.
-		b.Here = grammar.NamedCluster(f.Command)
+// answerButton returns the button of a command in an answer. id is the button's action ID.
+func answerButton(card *card, id string, command reply.Filled) *slack.ButtonBlockElement {
+	caption := label.Button{Command: command.Command, Words: command.Label}
+	// An answer that gives its buttons their own labels also names their cluster in its text, so the label can omit the cluster.
+	if command.Label != command.Command {
+		caption.Here = grammar.NamedCluster(command.Command)
 	}
-	return button(id, action.NoRun+" "+f.Command, card.labelFor(b), false)
+	return button(id, action.NoRun+" "+command.Command, card.labelFor(caption), false)
 }
 
-// offerButton returns the button of the command that a run suggests at a position. The text above it is about the cluster here.
-func offerButton(card *card, r runs.Run, position int, here string) *slack.ButtonBlockElement {
+// offerButton returns the button of the command at a position in a run's offers. cluster is the cluster that the text above the
+// button is about, so the label needn't name it.
+func offerButton(card *card, r runs.Run, position int, cluster string) *slack.ButtonBlockElement {
 	command := card.Cleaner.Line(r.Offers()[position])
 	inShortReport := r.Verdict != nil && r.Verdict.Lines != nil
-	offer := label.Button{Command: command, Here: here, Undoes: r.Next.Undo, SaysWhen: inShortReport || r.By.Source == runs.FromSchedule}
-	hasScreen := runview.ScreenOf(r) != nil
-	own := cmp.Or(r.Next.Buttons, &model.Buttons{}).Labels
-	if position < len(own) {
-		offer.Words = own[position]
+	saysWhen := inShortReport || r.By.Source == runs.FromSchedule
+	caption := label.Button{Command: command, Here: cluster, Undoes: r.Next.Undo, SaysWhen: saysWhen}
+
+	var adviceLabels []string
+	if r.Next.Buttons != nil {
+		adviceLabels = r.Next.Buttons.Labels
+	}
+	if position < len(adviceLabels) {
+		caption.Words = adviceLabels[position]
 	} else if command == "output "+r.ID {
-		offer.Words = buttonOutput
+		caption.Words = buttonOutput
 	}
 
-	n := strconv.Itoa(position)
-	b := slack.NewButtonBlockElement(action.OfferPrefix+n, r.ID+" "+n, plainText(card.labelFor(offer), maxButton))
-	if position == 0 && (hasScreen || len(own) > 0 && (r.State == runs.Failed || r.Effect == model.Read)) {
+	index := strconv.Itoa(position)
+	b := slack.NewButtonBlockElement(action.OfferPrefix+index, r.ID+" "+index, plainText(card.labelFor(caption), maxButton))
+	b.AccessibilityLabel = defuseMentions(phrase.Shorten("Run "+command, maxButton))
+
+	// The first offer is highlighted below a screen, and if the advice of a failure or a read labels its buttons.
+	hasScreen := runview.ScreenOf(r) != nil
+	isFailureOrRead := r.State == runs.Failed || r.Effect == model.Read
+	isLabeledAdvice := len(adviceLabels) > 0 && isFailureOrRead
+	highlightsFirst := hasScreen || isLabeledAdvice
+	if position == 0 && highlightsFirst {
 		b.Style = slack.StylePrimary
 	}
 
-	b.AccessibilityLabel = defuseMentions(phrase.Shorten("Run "+command, maxButton))
 	return b
 }
 
 // WithShareButton returns m with a button that shares the private result of a run in its channel.
 func (m Message) WithShareButton(run string) Message {
 	b := button(action.Share, run+" ", buttonShare, false)
-	b.Confirm = slack.NewConfirmationBlockObject(plainText(shareTitle, 100), plainText(shareText, 300),
-		plainText(shareYes, 30), plainText(wordNotNow, 30))
+	b.Confirm = confirmation(shareTitle, shareText, shareYes, wordNotNow)
 	m.Blocks = append(slices.Clip(m.Blocks), slack.NewActionBlock("share-"+run, b))
 	return m
 }
 
-// addChoices adds a button for each command.
+// addChoices adds a button for each command of an answer, except for commands that are too long for a button's value.
 func addChoices(card *card, commands []reply.Filled) {
 	var buttons []slack.BlockElement
-	for i, c := range commands {
-		prefix := action.ChoicePrefix
-		if !isBuiltin(c.Command) {
-			prefix = action.StepPrefix
+	for i, command := range commands {
+		if len(command.Command) > maxStepValue {
+			continue
 		}
-		if len(c.Command) <= maxStepValue {
-			buttons = append(buttons, answerButton(card, prefix+strconv.Itoa(i), c))
+
+		prefix := action.StepPrefix
+		if isBuiltin(command.Command) {
+			prefix = action.ChoicePrefix
 		}
+		buttons = append(buttons, answerButton(card, prefix+strconv.Itoa(i), command))
 	}
 
 	if len(buttons) > 0 {
@@ -168,31 +189,45 @@ func addChoices(card *card, commands []reply.Filled) {
 	}
 }
 
+// isBuiltin reports whether the text of a command stands for a built-in command, such as retry or mute.
 func isBuiltin(command string) bool {
-	req, _ := grammar.Parse(command, builtin.Operations) // A procedure is none of those operations.
+	req, _ := grammar.Parse(command, builtin.Operations) // The command of a procedure can't be parsed here, and is not built in.
 	op, _ := builtin.Operations.Find(req.Operation)
 	return op.Builtin
 }
 
-func button(action, value, label string, primary bool) *slack.ButtonBlockElement {
-	b := slack.NewButtonBlockElement(action, value, plainText(label, maxButton))
+// button returns a button. Slack sends actionID and value back when somebody presses it. A primary button is highlighted.
+func button(actionID, value, caption string, primary bool) *slack.ButtonBlockElement {
+	b := slack.NewButtonBlockElement(actionID, value, plainText(caption, maxButton))
 	if primary {
 		b.Style = slack.StylePrimary
 	}
 	return b
 }
 
+// cancelButton returns the button that cancels a run. For a run that changes something, it asks for a confirmation.
 func cancelButton(r runs.Run) slack.BlockElement {
 	b := slack.NewButtonBlockElement(action.Cancel, action.ButtonValue(r.ID, r.Digest), plainText(wordCancel, maxButton))
 	b.AccessibilityLabel = phrase.Shorten(cancelFor+r.ID, maxButton)
 	if r.Effect != model.Read && !r.Request.Dry {
-		b.Confirm = slack.NewConfirmationBlockObject(plainText(cancelTitle, 100),
-			plainText(cancelWithSequence(r), 300),
-			plainText(cancelYes, 30), plainText(cancelNo, 30))
+		b.Confirm = confirmation(cancelTitle, cancelWithSequence(r), cancelYes, cancelNo)
 	}
 	return b
 }
 
-func plainText(s string, max int) *slack.TextBlockObject {
-	return slack.NewTextBlockObject(slack.PlainTextType, defuseMentions(phrase.Shorten(s, max)), true, false)
+// confirmation returns the dialog that Slack shows before a press counts. Each text is cut to the length that Slack allows.
+func confirmation(title, text, confirmLabel, denyLabel string) *slack.ConfirmationBlockObject {
+	const (
+		maxTitle       = 100
+		maxText        = 300
+		maxButtonLabel = 30
+	)
+
+	return slack.NewConfirmationBlockObject(plainText(title, maxTitle), plainText(text, maxText),
+		plainText(confirmLabel, maxButtonLabel), plainText(denyLabel, maxButtonLabel))
+}
+
+// plainText returns a text object without markup, in at most maxLength code points. Nothing in it can pass for a mention.
+func plainText(s string, maxLength int) *slack.TextBlockObject {
+	return slack.NewTextBlockObject(slack.PlainTextType, defuseMentions(phrase.Shorten(s, maxLength)), true, false)
 }

@@ -24,9 +24,13 @@ const (
 	maxElement        = 3000 // one text element of rich text
 	maxCodes          = 100  // how many pieces of one line are styled as code
 	maxBlocks         = 48
+
+	maxModalLabel = 24  // the title of a modal, and the labels of its submit and close buttons
+	maxInputLabel = 150 // the label or the placeholder of an input
+	maxInputHint  = 300
 )
 
-// card builds a message block by block. It cleans all text, counts the room that the text takes, and cuts what doesn't fit, so
+// card builds a message block by block. It cleans all text, counts the space that the text takes, and cuts what doesn't fit, so
 // that no message can break Slack's limits.
 type card struct {
 	Renderer
@@ -46,31 +50,34 @@ func (rd Renderer) newCard() *card {
 // span is a part of a line of rich text.
 type span []slack.RichTextSectionElement
 
-// take returns as much of s as fits, at most max code points, and subtracts that from the remaining room.
-func (c *card) take(s string, max int) string {
+// take returns as much of s as fits, at most maxLength code points, and subtracts that from the card's remaining space.
+func (c *card) take(s string, maxLength int) string {
 	if c.remaining <= 0 {
 		c.truncated = c.truncated || s != ""
 		return ""
 	}
-	short := phrase.Shorten(s, min(max, c.remaining))
+	short := phrase.Shorten(s, min(maxLength, c.remaining))
 	c.truncated = c.truncated || short != s
 	c.remaining -= utf8.RuneCountInString(short)
 	return short
 }
 
-// within calls draw with the room limited to max code points, and reports whether everything that draw added has fit.
-func (c *card) within(max int, draw func()) (whole bool) {
-	reserved := c.remaining - min(max, c.remaining)
+// within calls draw with the card's space limited to maxLength code points, and reports whether everything that draw added fits.
+func (c *card) within(maxLength int, draw func()) (fits bool) {
+	reserved := c.remaining - min(maxLength, c.remaining)
 	wasTruncated := c.truncated
 	c.remaining -= reserved
 	c.truncated = false
+
 	draw()
-	whole = !c.truncated
+	fits = !c.truncated
+
 	c.remaining += reserved
 	c.truncated = wasTruncated || c.truncated
-	return whole
+	return fits
 }
 
+// styled returns s cleaned, on one line and in one style, and cut to what fits. Unlike styledText, it shows s literally.
 func (c *card) styled(s string, style *slack.RichTextSectionTextStyle) span {
 	return richText(c.take(c.Cleaner.Line(s), maxLine), style)
 }
@@ -100,12 +107,14 @@ func (c *card) boldText(s string) span {
 	return c.styledText(s, &slack.RichTextSectionTextStyle{Bold: true})
 }
 
-// struck is text that is no longer true.
+// struck is like text, struck through. It is for text that is no longer true.
 func (c *card) struck(s string) span {
 	return c.styledText(s, &slack.RichTextSectionTextStyle{Strike: true})
 }
 
-func (c *card) styledText(s string, words *slack.RichTextSectionTextStyle) span {
+// styledText is like text, with a style for the parts outside back-ticks. It also shows times in the reader's time zone.
+func (c *card) styledText(s string, style *slack.RichTextSectionTextStyle) span {
+	// Cleaning trims the text, but a blank or a line break at its ends separates it from its neighbors in the line.
 	lead, trail := "", ""
 	if strings.HasPrefix(s, " ") || strings.HasPrefix(s, "\n") {
 		lead = s[:1]
@@ -114,17 +123,20 @@ func (c *card) styledText(s string, words *slack.RichTextSectionTextStyle) span 
 		trail = " "
 	}
 
-	s = lead + c.take(c.withSlash(c.Cleaner.Line(s)), maxLine*2) + trail
-	var p span
+	cleaned := c.withSlash(c.Cleaner.Line(s))
+	s = lead + c.take(cleaned, maxLine*2) + trail
+
+	var elements span
 	for i, piece := range strings.SplitN(s, "`", maxCodes) {
-		if i%2 == 1 && piece != "" {
-			p = append(p, richText(piece, &slack.RichTextSectionTextStyle{Code: true})...)
+		isCode := i%2 == 1 // Every second piece stands between back-ticks.
+		if isCode && piece != "" {
+			elements = append(elements, richText(piece, &slack.RichTextSectionTextStyle{Code: true})...)
 		} else {
-			p = append(p, withDates(piece, words)...)
+			elements = append(elements, withDates(piece, style)...)
 		}
 	}
 
-	return p
+	return elements
 }
 
 // user shows a person under their Slack name.
@@ -144,50 +156,53 @@ func (c *card) add(b slack.Block) {
 
 // lines appends several paragraphs as one block, because Slack accepts only few blocks.
 func (c *card) lines(lines ...[]span) {
-	var all []span
+	var spans []span
 	for i, line := range lines {
 		if i > 0 {
-			all = append(all, richText("\n", nil))
+			spans = append(spans, richText("\n", nil))
 		}
-		all = append(all, line...)
+		spans = append(spans, line...)
 	}
-	c.line(all...)
+	c.line(spans...)
 }
 
 // line appends a paragraph.
 func (c *card) line(parts ...span) {
-	var els []slack.RichTextSectionElement
-	for _, p := range parts {
-		els = append(els, p...)
+	var elements []slack.RichTextSectionElement
+	for _, part := range parts {
+		elements = append(elements, part...)
 	}
-	if len(els) > 0 {
-		c.add(slack.NewRichTextBlock("", slack.NewRichTextSection(els...)))
+	if len(elements) > 0 {
+		c.add(slack.NewRichTextBlock("", slack.NewRichTextSection(elements...)))
 	}
 }
 
-// pre appends monospaced lines, at most max code points.
-func (c *card) pre(s string, max int) { c.monospaced(c.Cleaner.Text(s), max, phrase.Cut) }
+// pre appends monospaced lines, at most maxLength code points.
+func (c *card) pre(s string, maxLength int) { c.monospaced(c.Cleaner.Text(s), maxLength, phrase.Cut) }
 
 // tail is like pre, for the last lines of a text. It cleans the whole text first, because the last lines of a private key alone
 // would not be recognized.
-func (c *card) tail(s string, lines, max int) {
-	c.monospaced(phrase.LastLines(c.Cleaner.Text(s), lines), max, phrase.CutStart)
+func (c *card) tail(s string, lineCount, maxLength int) {
+	c.monospaced(phrase.LastLines(c.Cleaner.Text(s), lineCount), maxLength, phrase.CutStart)
 }
 
-// monospaced appends text that is already clean. If the text is too long, cut shortens it.
-func (c *card) monospaced(s string, max int, cut func(string, int) string) {
+// monospaced appends text that is already clean, in at most maxLength code points. If the text is too long, cut shortens it. If hardly
+// any space is left, nothing is appended.
+func (c *card) monospaced(s string, maxLength int, cut func(string, int) string) {
+	const minLength = 100
+
 	s = strings.Trim(s, "\n")
-	max = min(max, c.remaining)
 	if strings.TrimSpace(s) == "" {
 		return
 	}
 
-	if max < 100 {
+	maxLength = min(maxLength, c.remaining)
+	if maxLength < minLength {
 		c.truncated = true
 		return
 	}
 
-	short := cut(s, max)
+	short := cut(s, maxLength)
 	c.truncated = c.truncated || short != s
 	c.remaining -= utf8.RuneCountInString(short)
 	c.add(preformatted(short))
@@ -195,13 +210,13 @@ func (c *card) monospaced(s string, max int, cut func(string, int) string) {
 
 // preformatted shows cleaned text literally: nothing in it is markup.
 func preformatted(s string) slack.Block {
-	var els []slack.RichTextSectionElement
+	var elements []slack.RichTextSectionElement
 	for s != "" {
 		piece := phrase.FirstRunes(s, maxElement)
-		els = append(els, richText(piece, nil)...)
+		elements = append(elements, richText(piece, nil)...)
 		s = s[len(piece):]
 	}
-	return slack.NewRichTextBlock("", &slack.RichTextPreformatted{Type: slack.RTEPreformatted, Elements: els})
+	return slack.NewRichTextBlock("", &slack.RichTextPreformatted{Type: slack.RTEPreformatted, Elements: elements})
 }
 
 // header appends a headline.
@@ -215,26 +230,25 @@ func (c *card) header(s string) {
 
 // context appends a line of small print. Double blanks within a piece are kept, because they separate a command from its state.
 func (c *card) context(pieces ...string) {
-	const between = "  "
-	var some []string
-	for _, p := range pieces {
-		halves := strings.Split(p, between)
-		for i, h := range halves {
-			halves[i] = c.Cleaner.Line(h)
+	const doubleBlank = "  "
+	var cleanPieces []string
+	for _, piece := range pieces {
+		parts := strings.Split(piece, doubleBlank)
+		for i, part := range parts {
+			parts[i] = c.Cleaner.Line(part)
 		}
-		p = strings.Join(halves, between)
-		if p != "" {
-			some = append(some, p)
+		if cleaned := strings.Join(parts, doubleBlank); cleaned != "" {
+			cleanPieces = append(cleanPieces, cleaned)
 		}
 	}
 
-	if len(some) == 0 {
+	if len(cleanPieces) == 0 {
 		return
 	}
 
-	// The small print has the run's ID, so it is shown even on a full card.
+	// The small print contains the run's ID, so it is shown even on a full card.
 	c.remaining = max(c.remaining, smallPrintReserve)
-	s := c.take(strings.Join(some, "  ·  "), maxContext)
+	s := c.take(strings.Join(cleanPieces, "  ·  "), maxContext)
 	c.add(slack.NewContextBlock("", slack.NewTextBlockObject(slack.PlainTextType, defuseMentions(s), true, false)))
 }
 
@@ -243,25 +257,28 @@ func (c *card) finish(fallback string) Message {
 	return Message{Text: escapeTo(c.Cleaner.Line(fallback), maxFallback), Blocks: c.blocks, noButtonsHint: c.withSlash(c.noButtonsHint)}
 }
 
-// fitLines returns the first lines that fit into room, followed by a line that counts the others.
-func (c *card) fitLines(lines []string, space int, one, many string) []string {
+// fitLines returns the first lines that fit into space code points, followed by a line that counts the others. singular and plural are
+// the nouns for that count, such as "more fact". The first line is always returned, shortened if necessary.
+func (c *card) fitLines(lines []string, space int, singular, plural string) []string {
 	if phrase.TotalLength(lines) <= space {
 		return lines
 	}
 
 	c.truncated = true
-	var out []string
-	for i, l := range lines {
-		n := utf8.RuneCountInString(l) + 1
-		space -= n
-		if space < omissionLength && i > 0 {
-			return append(out, "… and "+prose.CountAs(len(lines)-i, one, many))
+	var fitting []string
+	for i, line := range lines {
+		length := utf8.RuneCountInString(line) + 1 // with its line break
+		available := space - omissionLength        // The line with the count needs space too.
+		if length > available {
+			if i > 0 {
+				return append(fitting, "… and "+prose.CountAs(len(lines)-i, singular, plural))
+			}
+			line = phrase.Shorten(line, max(available, omissionLength))
 		}
-		if space < omissionLength {
-			l = phrase.Shorten(l, max(n+space-omissionLength, omissionLength))
-		}
-		out = append(out, l)
+
+		fitting = append(fitting, line)
+		space -= length
 	}
 
-	return out
+	return fitting
 }

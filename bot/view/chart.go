@@ -16,18 +16,18 @@ const (
 )
 
 // chart appends a chart. It leaves out a chart that breaks a limit, because Slack would refuse the whole message.
-func (c *card) chart(ch model.Chart) {
-	points := make([]slack.DataVisualizationDataPoint, len(ch.Values))
-	for i, v := range ch.Values {
-		points[i] = slack.NewDataVisualizationDataPoint(ch.Labels[i], v)
+func (c *card) chart(data model.Chart) {
+	points := make([]slack.DataVisualizationDataPoint, len(data.Values))
+	for i, v := range data.Values {
+		points[i] = slack.NewDataVisualizationDataPoint(data.Labels[i], v)
 	}
 
-	axes := slack.NewDataVisualizationAxisConfig(ch.Labels...).WithYLabel(ch.Unit)
-	chart := slack.NewDataVisualizationBarChart(axes, slack.NewDataVisualizationDataSeries(ch.Unit, points...))
-	b := slack.NewDataVisualizationBlock(phrase.Shorten(ch.Title, maxChartTitle), chart)
-	if c.remaining >= chartCost && b.Validate() == nil {
+	axes := slack.NewDataVisualizationAxisConfig(data.Labels...).WithYLabel(data.Unit)
+	chart := slack.NewDataVisualizationBarChart(axes, slack.NewDataVisualizationDataSeries(data.Unit, points...))
+	block := slack.NewDataVisualizationBlock(phrase.Shorten(data.Title, maxChartTitle), chart)
+	if c.remaining >= chartCost && block.Validate() == nil {
 		c.remaining -= chartCost
-		c.add(b)
+		c.add(block)
 	}
 }
 

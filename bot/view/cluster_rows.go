@@ -22,25 +22,26 @@ const (
 	rowOverhead     = 30 // the length of a row besides its name and its text
 )
 
-// addClusterRows adds at most most rows, and names the remaining clusters. Room for the names is set aside first, so that long
+// addClusterRows adds at most maxRows rows, and only names the remaining clusters. Space for all names is set aside first, so that long
 // rows push no cluster off the list.
-func addClusterRows(card *card, rows []report.Row, most int) {
-	forNames := omissionLength
-	for _, r := range rows {
-		forNames += nameLength(r)
+func addClusterRows(card *card, rows []report.Row, maxRows int) {
+	spaceForNames := omissionLength
+	for _, row := range rows {
+		spaceForNames += nameLength(row)
 	}
 
 	var lines [][]span
-	for _, r := range rows[:min(len(rows), most)] {
-		if card.remaining-forNames < min(utf8.RuneCountInString(r.Text), maxRowText)+rowOverhead {
+	for _, row := range rows[:min(len(rows), maxRows)] {
+		rowLength := min(utf8.RuneCountInString(row.Text), maxRowText) + rowOverhead
+		if card.remaining-spaceForNames < rowLength {
 			break
 		}
-		lines = append(lines, clusterRow(card, r))
-		forNames -= nameLength(r)
+		lines = append(lines, clusterRow(card, row))
+		spaceForNames -= nameLength(row)
 	}
 
-	for some := range slices.Chunk(lines, rowsInBlock) {
-		card.line(joinTightly(some))
+	for blockLines := range slices.Chunk(lines, rowsInBlock) {
+		card.line(joinTightly(blockLines))
 	}
 
 	addClusterNames(card, rows[len(lines):])
@@ -48,69 +49,81 @@ func addClusterRows(card *card, rows []report.Row, most int) {
 
 // joinTightly joins lines, and merges neighboring pieces of plain text. The result looks the same, and needs fewer bytes.
 func joinTightly(lines [][]span) (joined span) {
-	var last *slack.RichTextSectionTextElement // the last element of joined, if that is plain text
+	var previous *slack.RichTextSectionTextElement // the last element of joined, if that is plain text
 	for i, line := range lines {
 		if i > 0 {
 			line = append([]span{richText("\n", nil)}, line...)
 		}
 
 		for _, element := range slices.Concat(line...) {
-			text, plain := element.(*slack.RichTextSectionTextElement)
-			if !plain || text.Style != nil {
-				text = nil
-			}
-			if text != nil && last != nil && !strings.HasSuffix(last.Text, "<") { // richText has split a mention after that sign.
-				last.Text += text.Text
+			text, isText := element.(*slack.RichTextSectionTextElement)
+			if !isText || text.Style != nil {
+				joined = append(joined, element)
+				previous = nil
 				continue
 			}
+
+			// richText splits a text after a "<" that could start a mention. Those pieces have to stay apart.
+			if previous != nil && !strings.HasSuffix(previous.Text, "<") {
+				previous.Text += text.Text
+				continue
+			}
+
 			joined = append(joined, element)
-			last = text
+			previous = text
 		}
 	}
 
 	return joined
 }
 
-func nameLength(r report.Row) int { return len(r.Name) + len(", @") }
+// nameLength returns the space that a cluster takes in a list of names.
+func nameLength(row report.Row) int { return len(row.Name) + len(", @") }
 
-func clusterRow(card *card, r report.Row) []span {
-	line := []span{card.text(rowIcon(r) + " "), card.bold("@" + r.Name)}
-	if !r.Unreachable.IsZero() {
-		line = append(line, card.text(unreachableSince), date(r.Unreachable))
+// clusterRow returns the line of a cluster in a list: its icon, its name, since when it is unreachable, and its shortened text.
+func clusterRow(card *card, row report.Row) []span {
+	line := []span{card.text(rowIcon(row) + " "), card.bold("@" + row.Name)}
+	if !row.Unreachable.IsZero() {
+		line = append(line, card.text(unreachableSince), date(row.Unreachable))
 	}
-	if r.Text != "" {
-		line = append(line, card.text(": "+phrase.Shorten(r.Text, maxRowText)))
+	if row.Text != "" {
+		line = append(line, card.text(": "+phrase.Shorten(row.Text, maxRowText)))
 	}
 	return line
 }
 
-func rowIcon(r report.Row) string {
+func rowIcon(row report.Row) string {
 	switch {
-	case r.State == report.Good && r.Intended:
+	case row.State == report.Good && row.Intended:
 		return model.IconKnown
-	case r.State == report.Good:
+	case row.State == report.Good:
 		return "✅"
-	case r.State == report.Unknown:
+	case row.State == report.Unknown:
 		return "❓"
-	case r.Urgent():
+	case row.Urgent():
 		return urgentIcon
 	}
 
 	return concernIcon
 }
 
-// addClusterNames names clusters, with a paragraph for each icon. It counts those for which even a name has no room.
+// addClusterNames names clusters, with a line for each icon. The clusters whose names don't fit are only counted.
 func addClusterNames(card *card, rows []report.Row) {
 	var lines [][]span
 	for len(rows) > 0 && card.remaining > nameLength(rows[0])+omissionLength {
+		// A line takes the next clusters, as long as they have the same icon and fit.
 		icon := rowIcon(rows[0])
 		space := min(card.remaining-omissionLength, maxLine)
 		var names []string
-		for len(rows) > 0 && rowIcon(rows[0]) == icon && nameLength(rows[0]) <= space {
-			names = append(names, "@"+rows[0].Name)
-			space -= nameLength(rows[0])
-			rows = rows[1:]
+		for _, row := range rows {
+			if rowIcon(row) != icon || nameLength(row) > space {
+				break
+			}
+			names = append(names, "@"+row.Name)
+			space -= nameLength(row)
 		}
+
+		rows = rows[len(names):]
 		lines = append(lines, []span{card.text(icon + " " + strings.Join(names, ", "))})
 	}
 

@@ -33,36 +33,41 @@ func dateAfter(before, t time.Time) span {
 	return span{slack.NewRichTextSectionDateElement(t.Unix(), "at {time}", nil, &fallback)}
 }
 
-// writtenTime matches a time in UTC as alsbot's texts have it, with the preposition that "today at 14:05" doesn't need.
-// It also matches a quotation, so that a time in it isn't matched.
+// writtenTime matches a time in UTC as alsbot's texts write it, with the preposition that "today at 14:05" doesn't need. Its group
+// is the date and the time. It also matches a whole quotation, without the group, so that a time in a quotation isn't matched.
 var writtenTime = regexp.MustCompile(`“[^”]*”?|` +
 	`\b(?:(?:at|on) )?(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) )?(\d{4}-\d\d-\d\d \d\d:\d\d)(?::\d\d)? UTC\b`)
 
-// withDates returns text with each time in UTC replaced by a date in the reader's time zone. The texts themselves have UTC,
+// withDates returns text with each time in UTC replaced by a date in the reader's time zone. The texts themselves use UTC,
 // because they are stored, and also printed on the command line.
-func withDates(text string, style *slack.RichTextSectionTextStyle) (p span) {
-	// Most texts have no time, and this test is much faster than writtenTime.
+func withDates(text string, style *slack.RichTextSectionTextStyle) span {
+	// Most texts contain no time, and this test is much faster than writtenTime.
 	if !strings.Contains(text, " UTC") {
 		return richText(text, style)
 	}
 
-	done := 0
-	for _, at := range writtenTime.FindAllStringSubmatchIndex(text, -1) {
-		// The match is a quotation, which stays as it is.
-		if at[2] < 0 {
+	var elements span
+	restStart := 0 // where the text begins that is not in elements yet
+	for _, match := range writtenTime.FindAllStringSubmatchIndex(text, -1) {
+		matchStart, matchEnd := match[0], match[1]
+		timeStart, timeEnd := match[2], match[3]
+		if timeStart < 0 { // The match is a quotation, which stays as it is.
 			continue
 		}
 
-		t, err := time.Parse("2006-01-02 15:04", text[at[2]:at[3]])
+		t, err := time.Parse("2006-01-02 15:04", text[timeStart:timeEnd])
+		if err != nil {
+			continue
+		}
 		// Slack may refuse a message with a date outside this range.
-		if err != nil || t.Unix() <= 0 || t.Unix() > math.MaxInt32 {
+		if t.Unix() <= 0 || t.Unix() > math.MaxInt32 {
 			continue
 		}
 
-		p = append(p, richText(text[done:at[0]], style)...)
-		p = append(p, dateWithFallback(t, text[at[0]:at[1]])...)
-		done = at[1]
+		elements = append(elements, richText(text[restStart:matchStart], style)...)
+		elements = append(elements, dateWithFallback(t, text[matchStart:matchEnd])...)
+		restStart = matchEnd
 	}
 
-	return append(p, richText(text[done:], style)...)
+	return append(elements, richText(text[restStart:], style)...)
 }

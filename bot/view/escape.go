@@ -10,50 +10,51 @@ import (
 	"alsbot/bot/phrase"
 )
 
-// escaper replaces the three control characters of Slack's markup. Every `text`
-// field passes through it last; blocks use rich text, which is literal and
-// needs no escaping.
-
+// escaper replaces the three control characters of Slack's markup. Every `text` field passes through it last. Blocks use rich text,
+// which is literal and needs no escaping.
 var escaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 // Escape makes cleaned text literal in mrkdwn.
 func Escape(s string) string { return escaper.Replace(s) }
 
-// escapeTo is like Escape, and shortens the result to max code points. Slack counts the escaped text.
-func escapeTo(s string, max int) string {
-	for n := max; ; n -= max / 8 {
-		if e := Escape(phrase.Shorten(s, n)); utf8.RuneCountInString(e) <= max || n <= max/8 {
-			return e
+// escapeTo is like Escape, and shortens the result to maxLength code points. Slack counts the escaped text, but s is cut before it is
+// escaped, so that no escape sequence is cut. s is therefore shortened step by step until the result fits.
+func escapeTo(s string, maxLength int) string {
+	step := maxLength / 8
+	for length := maxLength; ; length -= step {
+		escaped := Escape(phrase.Shorten(s, length))
+		if utf8.RuneCountInString(escaped) <= maxLength || length <= step {
+			return escaped
 		}
 	}
 }
 
-// mentionStart matches what a parser of markup would read as the start of a
-// mention or a link.
+// mentionStart matches what a parser of markup would read as the start of a mention or a link.
 var mentionStart = regexp.MustCompile(`<[!@#A-Za-z]`)
 
 // richText returns cleaned text as rich text. It splits the text after each "<" that could start a mention. The result looks the
 // same, but no program that reads the payload can find a mention in it.
 func richText(s string, style *slack.RichTextSectionTextStyle) []slack.RichTextSectionElement {
-	var els []slack.RichTextSectionElement
+	var elements []slack.RichTextSectionElement
 	add := func(s string) {
 		if s != "" {
-			els = append(els, slack.NewRichTextSectionTextElement(s, style))
+			elements = append(elements, slack.NewRichTextSectionTextElement(s, style))
 		}
 	}
 
-	const most = 40 // After this many splits, the remaining brackets are replaced instead.
-	for range most {
-		at := mentionStart.FindStringIndex(s)
-		if at == nil {
+	const maxSplits = 40 // After this many splits, the remaining brackets are replaced instead.
+	for range maxSplits {
+		match := mentionStart.FindStringIndex(s)
+		if match == nil {
 			break
 		}
-		add(s[:at[0]+1])
-		s = s[at[0]+1:]
+		afterBracket := match[0] + 1
+		add(s[:afterBracket])
+		s = s[afterBracket:]
 	}
 
 	add(defuseMentions(s))
-	return els
+	return elements
 }
 
 // defuseMentions replaces each "<" that could start a mention with a similar character. It is for fields that can't be split.

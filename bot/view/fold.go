@@ -9,7 +9,7 @@ import (
 // maxFolded is how many blocks Slack takes in a container.
 const maxFolded = 10
 
-// folded puts the blocks that draw adds into a collapsed container with a title.
+// folded puts the blocks that draw adds into a collapsed container with a title. More than maxFolded blocks get several containers.
 func (c *card) folded(title string, draw func()) {
 	outer := c.blocks
 	c.blocks = nil
@@ -18,11 +18,11 @@ func (c *card) folded(title string, draw func()) {
 	c.blocks = outer
 
 	for part := range slices.Chunk(inner, maxFolded) {
-		b := slack.NewContainerBlock(part...)
-		b.Title = plainText(title, maxHeader)
-		b.IsCollapsible = true
-		b.DefaultCollapsed = true
-		c.add(b)
+		container := slack.NewContainerBlock(part...)
+		container.Title = plainText(title, maxHeader)
+		container.IsCollapsible = true
+		container.DefaultCollapsed = true
+		c.add(container)
 	}
 }
 
@@ -40,14 +40,14 @@ func (c *card) moveFoldedToEnd() {
 }
 
 // unfolded replaces each container with the blocks in it, and reports whether there was a container.
-func unfolded(blocks []slack.Block) (out []slack.Block, found bool) {
+func unfolded(blocks []slack.Block) (flat []slack.Block, hadContainer bool) {
 	for _, block := range blocks {
-		if b, ok := block.(*slack.ContainerBlock); ok {
-			out = append(out, b.ChildBlocks.BlockSet...)
-			found = true
+		if container, ok := block.(*slack.ContainerBlock); ok {
+			flat = append(flat, container.ChildBlocks.BlockSet...)
+			hadContainer = true
 			continue
 		}
-		out = append(out, block)
+		flat = append(flat, block)
 	}
-	return out, found
+	return flat, hadContainer
 }

@@ -42,86 +42,108 @@ const maxCheckboxes = 10
 // Form renders the form of a command from the catalogue, so a new operation needs no code here. channel is where the form was
 // opened, and comes back with the submission.
 func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
-	v := slack.ModalViewRequest{
+	modal := slack.ModalViewRequest{
 		Type: slack.VTModal, CallbackID: action.CallbackForm, PrivateMetadata: channel,
-		Title: plainText(formTitle, 24), Submit: plainText(buttonNext, 24), Close: plainText(wordNotNow, 24),
+		Title:  plainText(formTitle, maxModalLabel),
+		Submit: plainText(buttonNext, maxModalLabel),
+		Close:  plainText(wordNotNow, maxModalLabel),
 	}
+	add := func(blocks ...slack.Block) { modal.Blocks.BlockSet = append(modal.Blocks.BlockSet, blocks...) }
 
-	// With several clusters, the cluster is an input further down.
+	// A single cluster is only named. With several clusters, the cluster is an input further down.
 	if !f.Several && len(f.Clusters) == 1 {
 		card := rd.newCard()
 		card.line(card.text(wordCluster+" "), card.bold("@"+f.Clusters[0]))
-		v.Blocks.BlockSet = card.blocks
+		add(card.blocks...)
 	}
 
-	op, chosen := f.Operations.Find(f.Request.Operation)
-	if !chosen && len(f.Common) > 0 {
-		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rebuildsForm(inputBlock(blockCommon, mostUsed, "", true, commonChoice(f))),
-			rebuildsForm(inputBlock(blockOther, wordCommand, "", true, operationSelect(f))))
-		return v
+	// The first page offers the most used operations, and a list of all. The person uses one of these two inputs.
+	const optional, required = true, false
+	op, isChosen := f.Operations.Find(f.Request.Operation)
+	if !isChosen && len(f.Common) > 0 {
+		add(rebuildsForm(inputBlock(blockCommon, mostUsed, "", optional, commonChoice(f))))
+		add(rebuildsForm(inputBlock(blockOther, wordCommand, "", optional, operationSelect(f))))
+		return modal
 	}
 
-	v.Blocks.BlockSet = append(v.Blocks.BlockSet, rebuildsForm(inputBlock(blockOperation, wordCommand, "", false, operationSelect(f))))
-	if !chosen {
-		return v
+	add(rebuildsForm(inputBlock(blockOperation, wordCommand, "", required, operationSelect(f))))
+	if !isChosen {
+		return modal
 	}
 
+	// Built-in commands and reads run at once, without showing a plan.
 	effect := op.Effect(f.Request)
-	// These commands run at once, without showing a plan.
-	if effect == model.Read || op.Builtin {
-		v.Submit = plainText(wordRunNow, 24)
-	}
-	if op.Builtin {
-		v.Submit = plainText(prose.Capitalized(op.Name), 24)
-	}
-
-	card := rd.newCard()
-	about := prose.Sentence(op.Summary)
-	// A built-in command such as retry can stand for any other, so the form promises nothing about its effect.
-	if !op.Builtin || effect == model.Read {
-		about += formEffect + effectText(effect, op.Kinds == model.OnHosts) + "."
+	switch {
+	case op.Builtin:
+		modal.Submit = plainText(prose.Capitalized(op.Name), maxModalLabel)
+	case effect == model.Read:
+		modal.Submit = plainText(wordRunNow, maxModalLabel)
 	}
 
-	card.line(card.text(about))
-	way := rd.modeOf(f.Request)
-	if isRestoreOfHosts(op) {
-		card.blocks = []slack.Block{modeBlock(f, way)}
-	}
+	add(rd.operationBlocks(f, op, effect)...)
+	return modal
+}
 
-	v.Blocks.BlockSet = append(v.Blocks.BlockSet, card.blocks...)
-	if isRestoreOfHosts(op) && way != "" {
-		op, f = forMode(op, f, way)
+// operationBlocks returns the part of a form that follows the choice of the operation: a description, and the inputs for the cluster,
+// the arguments, the flags and the reason. A restore on plain hosts asks for its mode in place of the description.
+func (rd Renderer) operationBlocks(f reply.Form, op model.Operation, effect model.Effect) []slack.Block {
+	var blocks []slack.Block
+	hasModes := isRestoreOfHosts(op)
+	mode := rd.modeOf(f.Request)
+	if hasModes {
+		blocks = append(blocks, modeBlock(f, mode))
+		if mode != "" {
+			op, f = forMode(op, f, mode)
+		}
+	} else {
+		blocks = rd.descriptionBlocks(op, effect)
 	}
 
 	if f.Several && len(f.Clusters) > 0 {
 		optional := op.Builtin || reply.CoversAll(op)
 		clusters := rd.choiceSelect(clusterChoices(f), f.Request.Cluster)
-		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rebuildsForm(inputBlock(blockCluster, wordCluster, "", optional, clusters)))
+		blocks = append(blocks, rebuildsForm(inputBlock(blockCluster, wordCluster, "", optional, clusters)))
 	}
 
-	if isRestoreOfHosts(op) && way == "" {
-		return v
+	if hasModes && mode == "" { // The other inputs depend on the mode.
+		return blocks
 	}
 
-	for i, p := range op.Params {
-		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rd.argBlocks(f, op, i, p)...)
+	for i, param := range op.Params {
+		blocks = append(blocks, rd.argBlocks(f, op, i, param)...)
+	}
+	blocks = append(blocks, rd.flagBlocks(f, op)...)
+
+	// Every change may be given a reason. An operation that is Reasoned demands a reason.
+	isChange := !op.Builtin && effect != model.Read
+	if op.Reasoned || isChange {
+		input := textInput(f.Request.Reason)
+		input.MaxLength = grammar.MaxReason
+		optional := !f.NeedReason && !op.Reasoned
+		blocks = append(blocks, inputBlock(blockReason, wordReason, reasonHint, optional, input))
 	}
 
-	v.Blocks.BlockSet = append(v.Blocks.BlockSet, rd.flagBlocks(f, op)...)
-	// Every change may be given a reason. An operation that is Reasoned demands one.
-	if op.Reasoned || !op.Builtin && effect != model.Read {
-		text := textInput(f.Request.Reason)
-		text.MaxLength = grammar.MaxReason
-		v.Blocks.BlockSet = append(v.Blocks.BlockSet, inputBlock(blockReason, wordReason, reasonHint, !f.NeedReason && !op.Reasoned, text))
-	}
-
-	return v
+	return blocks
 }
 
-func inputBlock(id, label, hint string, optional bool, e slack.BlockElement) *slack.InputBlock {
-	b := slack.NewInputBlock(id, plainText(label, 150), nil, e)
+// descriptionBlocks returns the line of a form that says what an operation does, and what its effect is.
+func (rd Renderer) descriptionBlocks(op model.Operation, effect model.Effect) []slack.Block {
+	description := prose.Sentence(op.Summary)
+	// A built-in command such as retry can stand for any other command, so the form promises nothing about its effect.
+	if !op.Builtin || effect == model.Read {
+		description += formEffect + effectText(effect, op.Kinds == model.OnHosts) + "."
+	}
+
+	card := rd.newCard()
+	card.line(card.text(description))
+	return card.blocks
+}
+
+// inputBlock returns an input of a form, with a label above the element and a hint below it. hint may be empty.
+func inputBlock(id, caption, hint string, optional bool, element slack.BlockElement) *slack.InputBlock {
+	b := slack.NewInputBlock(id, plainText(caption, maxInputLabel), nil, element)
 	if hint != "" {
-		b.Hint = plainText(prose.Sentence(strings.ReplaceAll(hint, "`", "")), 300)
+		b.Hint = plainText(prose.Sentence(strings.ReplaceAll(hint, "`", "")), maxInputHint)
 	}
 	b.Optional = optional
 	return b
@@ -138,138 +160,167 @@ func commonChoice(f reply.Form) slack.BlockElement {
 	var options []*slack.OptionBlockObject
 	for _, name := range f.Common {
 		op, _ := f.Operations.Find(name)
-		does := cmp.Or(op.Listing.Text, op.Summary)
-		options = append(options, slack.NewOptionBlockObject(name, plainText(name, maxButton), plainText(prose.Capitalized(does), maxButton)))
+		description := prose.Capitalized(cmp.Or(op.Listing.Text, op.Summary))
+		options = append(options, slack.NewOptionBlockObject(name, plainText(name, maxButton), plainText(description, maxButton)))
 	}
 	return slack.NewRadioButtonsBlockElement("common", options...)
 }
 
+// operationSelect returns the list of all operations, with a group for each family. The form's operation is preselected.
 func operationSelect(f reply.Form) slack.BlockElement {
 	var groups []*slack.OptionGroupBlockObject
 	var chosen *slack.OptionBlockObject
 	for _, op := range f.Operations {
-		o := slack.NewOptionBlockObject(op.Name, plainText(op.Name, maxButton), plainText(prose.Capitalized(op.Summary), maxButton))
+		option := slack.NewOptionBlockObject(op.Name, plainText(op.Name, maxButton), plainText(prose.Capitalized(op.Summary), maxButton))
 		if op.Name == f.Request.Operation {
-			chosen = o
+			chosen = option
 		}
-		if n := len(groups); n == 0 || groups[n-1].Label.Text != op.Family {
+
+		startsFamily := len(groups) == 0 || groups[len(groups)-1].Label.Text != op.Family
+		if startsFamily {
 			groups = append(groups, slack.NewOptionGroupBlockElement(plainText(op.Family, maxButton)))
 		}
-		last := groups[len(groups)-1]
-		last.Options = append(last.Options, o)
+		group := groups[len(groups)-1]
+		group.Options = append(group.Options, option)
 	}
 
-	e := slack.NewOptionsGroupSelectBlockElement(slack.OptTypeStatic, plainText(chooseCommand, 150), blockOperation, groups...)
-	e.InitialOption = chosen
-	return e
+	list := slack.NewOptionsGroupSelectBlockElement(slack.OptTypeStatic, plainText(chooseCommand, maxInputLabel), blockOperation, groups...)
+	list.InitialOption = chosen
+	return list
 }
 
+// clusterChoices returns the choices of a form's input for the cluster: each cluster, and then each group of clusters.
 func clusterChoices(f reply.Form) []reply.Choice {
-	var all []reply.Choice
+	var choices []reply.Choice
 	for _, name := range f.Clusters {
-		all = append(all, reply.Choice{Value: name, Label: "@" + name})
+		choices = append(choices, reply.Choice{Value: name, Label: "@" + name})
 	}
-	return append(all, f.Groups...)
+	return append(choices, f.Groups...)
 }
 
 func (rd Renderer) choiceOptions(choices []reply.Choice) []*slack.OptionBlockObject {
-	var out []*slack.OptionBlockObject
-	for _, ch := range choices {
-		out = append(out, slack.NewOptionBlockObject(ch.Value, plainText(rd.Cleaner.Line(ch.Label), maxButton), nil))
+	var options []*slack.OptionBlockObject
+	for _, choice := range choices {
+		options = append(options, slack.NewOptionBlockObject(choice.Value, plainText(rd.Cleaner.Line(choice.Label), maxButton), nil))
 	}
-	return out
+	return options
 }
 
-// choiceSelect returns a list from which one choice is picked. first is preselected if it is among the choices.
-func (rd Renderer) choiceSelect(choices []reply.Choice, first string) slack.BlockElement {
-	all := rd.choiceOptions(choices)
-	e := slack.NewOptionsSelectBlockElement(slack.OptTypeStatic, plainText(chooseOne, 150), "value", all...)
-	if len(all) > maxOptions {
-		none := 0
-		e = slack.NewOptionsSelectBlockElement(slack.OptTypeExternal, plainText(typePart, 150), "value")
-		e.MinQueryLength = &none
+// choiceSelect returns a list from which one choice is picked. selected is preselected if it is among the choices. If there are more
+// than maxOptions, the list contains none, and Slack asks alsbot for those that match what the person types.
+func (rd Renderer) choiceSelect(choices []reply.Choice, selected string) slack.BlockElement {
+	options := rd.choiceOptions(choices)
+	list := slack.NewOptionsSelectBlockElement(slack.OptTypeStatic, plainText(chooseOne, maxInputLabel), "value", options...)
+	if len(options) > maxOptions {
+		list = slack.NewOptionsSelectBlockElement(slack.OptTypeExternal, plainText(typePart, maxInputLabel), "value")
+		list.MinQueryLength = new(0)
 	}
 
-	if i := slices.IndexFunc(all, func(o *slack.OptionBlockObject) bool { return o.Value == first }); i >= 0 {
-		e.InitialOption = all[i]
-	}
-	return e
+	list.InitialOption = findOption(options, selected)
+	return list
 }
 
-// hostsSelect returns a list from which several hosts and roles are picked. given has those to preselect, with commas between them.
-func (rd Renderer) hostsSelect(choices []reply.Choice, given string) slack.BlockElement {
-	all := rd.choiceOptions(choices)
-	e := slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeStatic, plainText(chooseAny, 150), "value", all...)
-	if len(all) > maxOptions {
-		e = slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeExternal, plainText(typePart, 150), "value")
-		e.MinQueryLength = new(int)
+// findOption returns the option with a value, or nil.
+func findOption(options []*slack.OptionBlockObject, value string) *slack.OptionBlockObject {
+	for _, option := range options {
+		if option.Value == value {
+			return option
+		}
+	}
+	return nil
+}
+
+// hasChoice reports whether one of the choices has a value.
+func hasChoice(choices []reply.Choice, value string) bool {
+	return slices.ContainsFunc(choices, func(choice reply.Choice) bool { return choice.Value == value })
+}
+
+// multiSelect returns a list from which several options are picked.
+func multiSelect(options []*slack.OptionBlockObject) *slack.MultiSelectBlockElement {
+	return slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeStatic, plainText(chooseAny, maxInputLabel), "value", options...)
+}
+
+// hostsSelect returns a list from which several hosts and roles are picked. selected contains those to preselect, separated by
+// commas. If one of them is not among the choices, the result is a text field.
+func (rd Renderer) hostsSelect(choices []reply.Choice, selected string) slack.BlockElement {
+	options := rd.choiceOptions(choices)
+	list := multiSelect(options)
+	if len(options) > maxOptions {
+		list = slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeExternal, plainText(typePart, maxInputLabel), "value")
+		list.MinQueryLength = new(0)
 	}
 
-	for word := range strings.SplitSeq(given, ",") {
-		i := slices.IndexFunc(all, func(o *slack.OptionBlockObject) bool { return o.Value == word })
+	for name := range strings.SplitSeq(selected, ",") {
+		option := findOption(options, name)
 		switch {
-		case i >= 0:
-			e.InitialOptions = append(e.InitialOptions, all[i])
-		case word != "": // Dropping an unknown name would change which hosts the command is for.
-			return textInput(given)
+		case option != nil:
+			list.InitialOptions = append(list.InitialOptions, option)
+		case name != "": // Dropping an unknown name would change which hosts the command is for.
+			return textInput(selected)
 		}
 	}
 
-	return e
+	return list
 }
 
-func textInput(first string) *slack.PlainTextInputBlockElement {
-	e := slack.NewPlainTextInputBlockElement(nil, "value")
-	e.InitialValue = phrase.FirstRunes(first, maxLine)
-	e.MaxLength = maxLine
-	return e
+// textInput returns a text field of one line that is filled in with value.
+func textInput(value string) *slack.PlainTextInputBlockElement {
+	input := slack.NewPlainTextInputBlockElement(nil, "value")
+	input.InitialValue = phrase.FirstRunes(value, maxLine)
+	input.MaxLength = maxLine
+	return input
 }
 
-// argBlocks returns the inputs for an argument. That is a list if alsbot knows the possible values, and a text field if it
-// doesn't. If a list can't have every possible value, there are both.
-func (rd Renderer) argBlocks(f reply.Form, op model.Operation, i int, p model.Param) []slack.Block {
-	given := f.Request.Arg(i)
-	label := capitalizedName(p.Name)
-	id := func(part string) string { return fmt.Sprintf("%s %d %s", part, i, op.Name) }
-	choices := f.ChoicesOf(p)
-	known := slices.ContainsFunc(choices, func(ch reply.Choice) bool { return ch.Value == given })
+// argBlocks returns the inputs for the argument at a position. That is a list if alsbot knows the possible values, and a text field
+// if it doesn't. If a list can't contain every possible value, there are both.
+func (rd Renderer) argBlocks(f reply.Form, op model.Operation, position int, param model.Param) []slack.Block {
+	given := f.Request.Arg(position)
+	caption := capitalizedName(param.Name)
+	listID := fmt.Sprintf("%s %d %s", partArg, position, op.Name)
+	typedID := fmt.Sprintf("%s %d %s", partTyped, position, op.Name)
+	choices := f.ChoicesOf(param)
+	isListed := hasChoice(choices, given)
+	// The source of an import may also be a path or an old core's host name, which no list contains.
+	hasBothInputs := param.Kind == model.KindSource
 
-	switch {
-	case len(choices) == 0 || given != "" && !known && p.Kind != model.KindSource:
-		if p.Many {
-			given = strings.Join(f.Request.Args[min(i, len(f.Request.Args)):], " ")
+	listWouldLoseValue := given != "" && !isListed && !hasBothInputs
+	if len(choices) == 0 || listWouldLoseValue {
+		if param.Many {
+			start := min(position, len(f.Request.Args))
+			given = strings.Join(f.Request.Args[start:], " ")
 		}
-		return []slack.Block{inputBlock(id(partTyped), label, p.Help, p.Optional, textInput(given))}
-	case p.Many:
-		options := rd.choiceOptions(choices[:min(len(choices), maxOptions)])
-		e := slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeStatic, plainText(chooseAny, 150), "value", options...)
-		for _, o := range e.Options {
-			if slices.Contains(f.Request.Args, o.Value) {
-				e.InitialOptions = append(e.InitialOptions, o)
+		return []slack.Block{inputBlock(typedID, caption, param.Help, param.Optional, textInput(given))}
+	}
+
+	if param.Many {
+		list := multiSelect(rd.choiceOptions(choices[:min(len(choices), maxOptions)]))
+		for _, option := range list.Options {
+			if slices.Contains(f.Request.Args, option.Value) {
+				list.InitialOptions = append(list.InitialOptions, option)
 			}
 		}
-		return []slack.Block{inputBlock(id(partArg), label, p.Help, p.Optional, e)}
+		return []slack.Block{inputBlock(listID, caption, param.Help, param.Optional, list)}
 	}
 
-	// The source of an import may also be a path or an old core's host name, which no list has.
-	both := p.Kind == model.KindSource
 	// Drop the part of the help that explains how to spell a name, which is useless beside a list.
-	if p.Names != "" {
-		label = cmp.Or(listLabels[p.Names], label)
-		_, p.Help, _ = strings.Cut(p.Help, "; ")
+	if param.Names != "" {
+		caption = cmp.Or(listLabels[param.Names], caption)
+		_, param.Help, _ = strings.Cut(param.Help, "; ")
 	}
 
-	blocks := []slack.Block{inputBlock(id(partArg), label, p.Help, p.Optional || both, rd.choiceSelect(choices, given))}
-	if both {
-		if known {
+	blocks := []slack.Block{inputBlock(listID, caption, param.Help, param.Optional || hasBothInputs, rd.choiceSelect(choices, given))}
+	if hasBothInputs {
+		if isListed { // The list shows the value.
 			given = ""
 		}
-		blocks = append(blocks, inputBlock(id(partTyped), otherSource, otherSourceHint, true, textInput(given)))
+		const optional = true
+		blocks = append(blocks, inputBlock(typedID, otherSource, otherSourceHint, optional, textInput(given)))
 	}
 
 	return blocks
 }
 
+// capitalizedName turns the name of an argument into a label: "PATCH" becomes "Patch". A name of two letters, such as "ID", stays.
 func capitalizedName(s string) string {
 	if len(s) <= 2 {
 		return s
@@ -277,13 +328,13 @@ func capitalizedName(s string) string {
 	return s[:1] + strings.ToLower(s[1:])
 }
 
-// flagBlocks returns the inputs of an operation's flags: one list for each group,
-// check boxes for the others without a value, and one input for each with a value.
+// flagBlocks returns the inputs of an operation's flags. Each flag with a value gets its own input. The flags without a value follow,
+// with one input for each group of them.
 func (rd Renderer) flagBlocks(f reply.Form, op model.Operation) []slack.Block {
 	var blocks []slack.Block
-	var groups []string
-	boxes := map[string][]*slack.OptionBlockObject{}
-	about := map[string]string{ungrouped: "Options"}
+	var groups []string // in the order of their first flags
+	optionsOf := map[string][]*slack.OptionBlockObject{}
+	helpOf := map[string]string{ungrouped: "Options"}
 
 	for _, flag := range op.Flags {
 		if flag.IsDefault {
@@ -292,45 +343,69 @@ func (rd Renderer) flagBlocks(f reply.Form, op model.Operation) []slack.Block {
 
 		takesValue := flag.Kind != ""
 		if takesValue {
-			id := partFlag + " " + flag.Name + " " + op.Name
-			var e slack.BlockElement = textInput(f.Request.Flag(flag.Name))
-			if choices := f.Choices(flag.Kind, ""); len(choices) > 0 && flag.Kind == model.KindHosts {
-				e = rd.hostsSelect(choices, f.Request.Flag(flag.Name))
-			} else if len(choices) > 0 {
-				e = rd.choiceSelect(choices, f.Request.Flag(flag.Name))
-			}
-			blocks = append(blocks, inputBlock(id, cmp.Or(flag.Label, prose.Capitalized(flag.Name)), flag.Help, !flag.Required, e))
+			blocks = append(blocks, rd.valueFlagBlock(f, op, flag))
 			continue
 		}
 
 		group := cmp.Or(flag.Group, ungrouped)
-		label := prose.Capitalized(cmp.Or(flag.Label, flag.Help))
-		if boxes[group] == nil {
+		if optionsOf[group] == nil {
 			groups = append(groups, group)
-			if group != ungrouped {
-				about[group] = prose.Capitalized(flag.Help)
+			if group != ungrouped { // The help of a group's first flag describes the group.
+				helpOf[group] = prose.Capitalized(flag.Help)
 			}
 		}
 
-		boxes[group] = append(boxes[group], slack.NewOptionBlockObject(flag.Name, plainText(label, maxButton), nil))
+		caption := prose.Capitalized(cmp.Or(flag.Label, flag.Help))
+		optionsOf[group] = append(optionsOf[group], slack.NewOptionBlockObject(flag.Name, plainText(caption, maxButton), nil))
 	}
 
+	const optional = true
 	for _, group := range groups {
-		all := boxes[group]
-		set := slices.DeleteFunc(slices.Clone(all), func(o *slack.OptionBlockObject) bool { return !f.Request.Has(o.Value) })
 		id := partGroup + " " + group + " " + op.Name
-		label, hint, _ := strings.Cut(about[group], "; ")
-		if group == ungrouped && len(all) <= maxCheckboxes {
-			e := slack.NewCheckboxGroupsBlockElement("value", all...)
-			e.InitialOptions = set
-			blocks = append(blocks, inputBlock(id, label, hint, true, e))
-			continue
-		}
-
-		e := slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeStatic, plainText(chooseAny, 150), "value", all...)
-		e.InitialOptions = set
-		blocks = append(blocks, inputBlock(id, label, hint, true, e))
+		caption, hint, _ := strings.Cut(helpOf[group], "; ")
+		blocks = append(blocks, inputBlock(id, caption, hint, optional, flagGroupInput(f.Request, group, optionsOf[group])))
 	}
 
 	return blocks
+}
+
+// valueFlagBlock returns the input of a flag that takes a value: a list if alsbot knows the possible values, or else a text field.
+func (rd Renderer) valueFlagBlock(f reply.Form, op model.Operation, flag model.Flag) slack.Block {
+	given := f.Request.Flag(flag.Name)
+	choices := f.Choices(flag.Kind, "")
+
+	var input slack.BlockElement
+	switch {
+	case len(choices) == 0:
+		input = textInput(given)
+	case flag.Kind == model.KindHosts:
+		input = rd.hostsSelect(choices, given)
+	default:
+		input = rd.choiceSelect(choices, given)
+	}
+
+	id := partFlag + " " + flag.Name + " " + op.Name
+	caption := cmp.Or(flag.Label, prose.Capitalized(flag.Name))
+	return inputBlock(id, caption, flag.Help, !flag.Required, input)
+}
+
+// flagGroupInput returns the input for a group of flags without values, given an option for each flag. The flags of req are
+// preselected. Ungrouped flags get check boxes, if Slack accepts that many. Any other group gets a list.
+func flagGroupInput(req model.Request, group string, options []*slack.OptionBlockObject) slack.BlockElement {
+	var selected []*slack.OptionBlockObject
+	for _, option := range options {
+		if req.Has(option.Value) {
+			selected = append(selected, option)
+		}
+	}
+
+	if group == ungrouped && len(options) <= maxCheckboxes {
+		boxes := slack.NewCheckboxGroupsBlockElement("value", options...)
+		boxes.InitialOptions = selected
+		return boxes
+	}
+
+	list := multiSelect(options)
+	list.InitialOptions = selected
+	return list
 }

@@ -18,99 +18,137 @@ import (
 // FormRequest returns the request that the inputs of a form stand for. It checks nothing: the caller parses the request's text
 // like a typed command.
 func FormRequest(values action.Inputs, catalogue model.Catalogue) model.Request {
-	req := model.Request{Cluster: values.First(blockCluster), Reason: values.First(blockReason),
-		Operation: cmp.Or(values.First(blockOperation), values.First(blockCommon), values.First(blockOther))}
+	req := model.Request{
+		Operation: cmp.Or(values.First(blockOperation), values.First(blockCommon), values.First(blockOther)),
+		Cluster:   values.First(blockCluster),
+		Reason:    values.First(blockReason),
+	}
 	op, ok := catalogue.Find(req.Operation)
 	if !ok {
 		return req
 	}
 
-	for i, p := range op.Params {
-		n := strconv.Itoa(i)
-		words := values[partArg+" "+n+" "+op.Name]
-		if typed := values.First(partTyped + " " + n + " " + op.Name); typed != "" {
+	req.Args = formArgs(values, op)
+	req.Flags = formFlags(values, op)
+	return req
+}
+
+// formArgs returns the arguments that the inputs of an operation's form contain. What was typed wins over what was picked from a list.
+func formArgs(values action.Inputs, op model.Operation) []string {
+	var args []string
+	for i, param := range op.Params {
+		position := strconv.Itoa(i)
+		words := values[partArg+" "+position+" "+op.Name]
+		if typed := values.First(partTyped + " " + position + " " + op.Name); typed != "" {
 			words = []string{typed}
-			if p.Many {
+			if param.Many {
 				words = strings.Fields(typed)
 			}
 		}
 
 		if len(words) == 0 {
-			break // Stop at the first missing argument, or the next one would take its position.
+			break // Stop at the first missing argument, or the next argument would take its position.
 		}
-
-		req.Args = append(req.Args, words...)
+		args = append(args, words...)
 	}
 
-	set := func(name, value string) {
-		if req.Flags == nil {
-			req.Flags = map[string][]string{}
+	return args
+}
+
+// formFlags returns the flags that the inputs of an operation's form set, or nil if they set none.
+func formFlags(values action.Inputs, op model.Operation) map[string][]string {
+	flags := map[string][]string{}
+	for _, flag := range slices.Concat(op.Flags, op.OnKind(model.HostsCluster).Flags) { // The form of plain hosts has further flags.
+		takesValue := flag.Kind != ""
+		if takesValue {
+			// Only a list of hosts has several values.
+			if value := strings.Join(values[partFlag+" "+flag.Name+" "+op.Name], ","); value != "" {
+				flags[flag.Name] = []string{value}
+			}
+			continue
 		}
-		req.Flags[name] = []string{value}
+
+		group := cmp.Or(flag.Group, ungrouped)
+		if slices.Contains(values[partGroup+" "+group+" "+op.Name], flag.Name) {
+			flags[flag.Name] = []string{""}
+		}
 	}
 
-	for _, fl := range slices.Concat(op.Flags, op.OnKind(model.HostsCluster).Flags) { // The form of plain hosts has further flags.
-		group := cmp.Or(fl.Group, ungrouped)
-		takesValue := fl.Kind != ""
-		if !takesValue && slices.Contains(values[partGroup+" "+group+" "+op.Name], fl.Name) {
-			set(fl.Name, "")
-		}
-		// Only a list of hosts has several values.
-		if v := strings.Join(values[partFlag+" "+fl.Name+" "+op.Name], ","); takesValue && v != "" {
-			set(fl.Name, v)
-		}
-	}
-
+	// The mode for tables has no input for the flag that it stands for.
 	if values.First(blockMode) == modeTables && isRestoreOfHosts(op) {
-		set(archives.FlagBeside, "")
+		flags[archives.FlagBeside] = []string{""}
 	}
-	return req
+
+	if len(flags) == 0 {
+		return nil
+	}
+	return flags
 }
 
-// FormErrors attaches the reason for a refusal to an input of the form: the first argument if there is one, else the operation.
+// FormErrors attaches the reason for a refusal to an input of the form: to the first argument if there is one, or else to the
+// operation. The result maps the ID of the input's block to the reason.
 func FormErrors(values action.Inputs, why string) map[string]string {
-	wrong := blockOperation
+	blockID := blockOperation
 	if _, isFirstPage := values[blockOther]; isFirstPage {
-		wrong = blockOther
+		blockID = blockOther
 	}
+
+	// If the first argument has both a list and a text field, the list gets the reason.
 	for id := range values {
-		if strings.HasPrefix(id, partArg+" 0 ") || strings.HasPrefix(id, partTyped+" 0 ") && wrong == blockOperation {
-			wrong = id
+		switch {
+		case strings.HasPrefix(id, partArg+" 0 "):
+			blockID = id
+		case strings.HasPrefix(id, partTyped+" 0 ") && blockID == blockOperation:
+			blockID = id
 		}
 	}
-	return map[string]string{wrong: phrase.Shorten(why, maxLine)}
+
+	return map[string]string{blockID: phrase.Shorten(why, maxLine)}
 }
 
-// MatchingOptions returns the options of a long list that contain what a person has typed. block is the list's ID.
+// MatchingOptions returns up to maxOptions options of a long list that contain what a person typed. block is the list's ID.
 func (rd Renderer) MatchingOptions(f reply.Form, block, typed string) []*slack.OptionBlockObject {
 	options := []*slack.OptionBlockObject{}
 	typed = strings.ToLower(strings.TrimSpace(typed))
-	for _, ch := range choicesIn(f, block) {
-		if len(options) < maxOptions && strings.Contains(strings.ToLower(ch.Value+" "+ch.Label), typed) {
-			options = append(options, rd.choiceOptions([]reply.Choice{ch})...)
+	for _, choice := range choicesIn(f, block) {
+		if len(options) == maxOptions {
+			break
+		}
+		if strings.Contains(strings.ToLower(choice.Value+" "+choice.Label), typed) {
+			options = append(options, rd.choiceOptions([]reply.Choice{choice})...)
 		}
 	}
+
 	return options
 }
 
-// choicesIn returns the choices of an input, by the ID of its block.
+// choicesIn returns the choices of an input, by the ID of its block. The ID of an argument's or a flag's block consists of the
+// kind of input, the argument's position or the flag's name, and the operation's name.
 func choicesIn(f reply.Form, block string) []reply.Choice {
 	part, rest, _ := strings.Cut(block, " ")
-	which, name, _ := strings.Cut(rest, " ")
-	op, _ := f.Operations.Find(name)
+	positionOrName, opName, _ := strings.Cut(rest, " ")
+	op, _ := f.Operations.Find(opName)
+
 	switch part {
 	case blockCluster:
 		return clusterChoices(f)
 	case partArg:
-		if isRestoreOfHosts(op) && f.Request.Has(archives.FlagBeside) {
+		if isRestoreOfHosts(op) && f.Request.Has(archives.FlagBeside) { // The mode for tables offers only dumps of databases.
 			return f.Named[archives.NamesDump]
 		}
-		if i, err := strconv.Atoi(which); err == nil && i >= 0 && i < len(op.Params) {
-			return f.ChoicesOf(op.Params[i])
+
+		position, err := strconv.Atoi(positionOrName)
+		if err != nil {
+			return nil
+		}
+		if position >= 0 && position < len(op.Params) {
+			return f.ChoicesOf(op.Params[position])
 		}
 	case partFlag:
-		if i := slices.IndexFunc(op.Flags, func(fl model.Flag) bool { return fl.Name == which }); i >= 0 {
-			return f.Choices(op.Flags[i].Kind, "")
+		for _, flag := range op.Flags {
+			if flag.Name == positionOrName {
+				return f.Choices(flag.Kind, "")
+			}
 		}
 	}
 

@@ -11,34 +11,36 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// The form of a restore on plain hosts first asks what is to come back, and then only for what that way needs.
+// The form of a restore on plain hosts first asks what is to be restored, which is the mode. It then asks only for what that mode needs.
 
 const blockMode = "way"
 
-// The ways of a restore. Those that replace nothing come first.
+// These are the modes of a restore. The modes that replace nothing come first.
 const (
 	modeFile   = "file"
 	modeTables = "tables"
 	modeWhole  = "whole"
 )
 
-var restoreModes = []struct{ name, label, does string }{
+var restoreModes = []struct{ name, label, description string }{
 	{modeFile, "One file or folder", "It is unpacked into a new directory. Nothing is replaced."},
 	{modeTables, "Rows or tables of a database", "The backup is loaded beside the live database. Nothing is replaced."},
 	{modeWhole, "A whole backup", "A database replaces the live one. Files do so only with --replace."},
 }
 
-// WithInputs returns a renderer for a form in which a person has entered something.
+// WithInputs returns a renderer for a form in which a person entered something. It keeps the chosen mode of a restore.
 func (rd Renderer) WithInputs(values action.Inputs) Renderer {
 	rd.restoreMode = values.First(blockMode)
 	return rd
 }
 
+// isRestoreOfHosts reports whether op is alsbot's own restore on plain hosts, and not a procedure of the config with the same name.
 func isRestoreOfHosts(op model.Operation) bool {
 	return op.Name == archives.RestoreSource && op.Definition == ""
 }
 
-// modeOf returns the way of a form, which is "" until the person has chosen. A form that a command has filled in follows that command.
+// modeOf returns the mode of a restore's form, which is "" until the person chooses a mode. If a command filled in the form, the
+// mode follows from that command.
 func (rd Renderer) modeOf(req model.Request) string {
 	switch {
 	case rd.restoreMode != "":
@@ -51,45 +53,74 @@ func (rd Renderer) modeOf(req model.Request) string {
 	return modeWhole
 }
 
-func modeBlock(f reply.Form, way string) slack.Block {
-	e := slack.NewRadioButtonsBlockElement("value")
-	for _, w := range restoreModes {
-		option := slack.NewOptionBlockObject(w.name, plainText(w.label, maxButton), plainText(w.does, maxButton))
-		if w.name == way {
-			e.InitialOption = option
+// modeBlock returns the radio buttons for the mode of a restore, with chosenMode preselected.
+func modeBlock(f reply.Form, chosenMode string) slack.Block {
+	// The mode for tables isn't offered for a cluster without dumps of databases, unless it is chosen already.
+	lacksDumps := f.Request.Cluster != "" && len(f.Named[archives.NamesDump]) == 0
+	hidesTables := lacksDumps && chosenMode != modeTables
+
+	radio := slack.NewRadioButtonsBlockElement("value")
+	for _, mode := range restoreModes {
+		if mode.name == modeTables && hidesTables {
+			continue
 		}
-		if w.name == way || w.name != modeTables || f.Request.Cluster == "" || len(f.Named[archives.NamesDump]) > 0 {
-			e.Options = append(e.Options, option)
+
+		option := slack.NewOptionBlockObject(mode.name, plainText(mode.label, maxButton), plainText(mode.description, maxButton))
+		radio.Options = append(radio.Options, option)
+		if mode.name == chosenMode {
+			radio.InitialOption = option
 		}
 	}
 
-	return rebuildsForm(inputBlock(blockMode, askWhatComesBack, "", false, e))
+	const optional = false
+	return rebuildsForm(inputBlock(blockMode, askWhatComesBack, "", optional, radio))
 }
 
-// forMode returns a restore and its form with only the inputs of one way.
-func forMode(op model.Operation, f reply.Form, way string) (model.Operation, reply.Form) {
-	op.Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(flag model.Flag) bool {
-		if way == modeWhole {
-			return flag.Name == archives.FlagFile
+// forMode returns copies of the restore operation and of its form that contain only the inputs of one mode.
+func forMode(op model.Operation, f reply.Form, mode string) (model.Operation, reply.Form) {
+	var flags []model.Flag
+	for _, flag := range op.Flags {
+		if !modeHasFlag(mode, flag.Name, f.Request) {
+			continue
 		}
-		return !f.Request.Has(flag.Name) && (way != modeFile || flag.Name != archives.FlagFile && flag.Name != model.FlagNode)
-	})
+		if mode == modeFile && flag.Name == archives.FlagFile {
+			flag.Required = true
+		}
+		flags = append(flags, flag)
+	}
+	op.Flags = flags
 
 	op.Params = slices.Clone(op.Params)
-	switch way {
+	switch mode {
 	case modeFile:
-		op.Flags = slices.DeleteFunc(op.Flags, func(flag model.Flag) bool { return flag.Name == archives.FlagBeside })
-		op.Flags[slices.IndexFunc(op.Flags, func(flag model.Flag) bool { return flag.Name == archives.FlagFile })].Required = true
 		if len(f.Request.Args) == 0 {
 			f.Request.Args = []string{model.Latest}
 		}
-	case modeTables:
-		op.Flags = nil
+	case modeTables: // The backup has to be a dump of a database.
 		op.Params[0].Names = archives.NamesDump
-		if !slices.ContainsFunc(f.Named[archives.NamesDump], func(ch reply.Choice) bool { return ch.Value == f.Request.Arg(0) }) {
+		if !hasChoice(f.Named[archives.NamesDump], f.Request.Arg(0)) {
 			f.Request.Args = nil
 		}
 	}
 
 	return op, f
+}
+
+// modeHasFlag reports whether the form of a restore has an input for a flag in a mode. req is what the form is filled in with.
+func modeHasFlag(mode, flagName string, req model.Request) bool {
+	switch mode {
+	case modeWhole:
+		return flagName != archives.FlagFile
+	case modeTables:
+		return false
+	case modeFile:
+		if flagName == archives.FlagBeside {
+			return false
+		}
+		if flagName == archives.FlagFile || flagName == model.FlagNode {
+			return true
+		}
+	}
+
+	return req.Has(flagName) // Any other flag keeps its input only if it is already set.
 }

@@ -29,7 +29,7 @@ var rowIcons = map[groupresult.State]string{
 // answers that have arrived.
 func groupRead(card *card, r runs.Run) Message {
 	fallback := fallbackText(r)
-	icon, words := runLabel(r)
+	icon, stateLabel := runLabel(r)
 	summary := groupresult.Summary(r)
 	rows := groupresult.Rows(r)
 
@@ -38,66 +38,76 @@ func groupRead(card *card, r runs.Run) Message {
 		summary = "Checking " + prose.Count(len(r.Members), "cluster") + "…"
 		rows = nil
 	case r.State.Final() && r.Verdict == nil:
-		summary = words + ". " + summary
+		summary = stateLabel + ". " + summary
 	}
 
-	first, rest := phrase.FirstSentence(summary)
-	// Above the screens of clusters that are all fine, the summary would only say that they have answered.
-	if !r.State.Final() || len(rows) == 0 || rows[0].State != groupresult.Fine || len(rows[0].Lines()) == 0 {
+	// Above the screens of clusters that are all fine, the summary would only say that they answered. The worst row is the first.
+	showsFineScreens := len(rows) > 0 && rows[0].State == groupresult.Fine && len(rows[0].Lines()) > 0
+	if !r.State.Final() || !showsFineScreens {
+		first, rest := phrase.FirstSentence(summary)
 		card.line(card.text(icon+" "), card.boldText(first), card.text(rest))
 	}
 
-	open := openRows(rows)
-	addRows(card, r, rows[:open])
+	openCount := openRows(rows)
+	addRows(card, r, rows[:openCount])
 	addPatchTable(card, r)
-	if folded := rows[open:]; len(folded) > 0 {
+	if folded := rows[openCount:]; len(folded) > 0 {
 		card.folded(foldedTitle(folded), func() { addRows(card, r, folded) })
 	}
 
 	card.line(card.text(prose.Sentence(r.Trouble)))
 	addNext(card, r, r.Next)
 	addSharedNote(card, r)
-	card.line(slices.Concat([]span{card.code(phrase.Shorten(r.Brief(), maxCommand)), card.text("  ")}, principal(card, r.By),
-		[]span{card.text(" asked "), date(r.Asked)})...)
+
+	askedLine := []span{card.code(phrase.Shorten(r.Brief(), maxCommand)), card.text("  ")}
+	askedLine = append(askedLine, principal(card, r.By)...)
+	askedLine = append(askedLine, card.text(" asked "), date(r.Asked))
+	card.line(askedLine...)
+
 	card.context(elapsed(r), "run "+r.ID)
 	addGroupReadButtons(card, r)
 	return card.finish(fallback)
 }
 
-// openRows returns how many rows aren't folded. A short answer shows all, and a long one only the first that aren't fine.
+// openRows returns how many of the rows, which are sorted with the worst first, aren't folded. A short answer shows all rows. A long
+// answer shows only rows that aren't fine, and at most maxOpenRows.
 func openRows(rows []groupresult.Row) int {
 	if len(rows) <= maxOpenRows {
 		return len(rows)
 	}
-	if fine := slices.IndexFunc(rows, func(row groupresult.Row) bool { return row.State == groupresult.Fine }); fine >= 0 {
-		return min(fine, maxOpenRows)
-	}
-	return maxOpenRows
-}
 
-// foldedTitle says what a fold hides, so that no problem passes for a good row.
-func foldedTitle(rows []groupresult.Row) string {
-	fine := 0
-	for _, row := range rows {
+	for i, row := range rows[:maxOpenRows] {
 		if row.State == groupresult.Fine {
-			fine++
+			return i
 		}
 	}
 
-	if fine == len(rows) {
-		return "✅ " + prose.CountAs(fine, "cluster is fine", "clusters are fine")
+	return maxOpenRows
+}
+
+// foldedTitle returns the title of the folded rows. It counts the rows that aren't fine, so that the fold hides no problem.
+func foldedTitle(rows []groupresult.Row) string {
+	fineCount := 0
+	for _, row := range rows {
+		if row.State == groupresult.Fine {
+			fineCount++
+		}
+	}
+
+	if fineCount == len(rows) {
+		return "✅ " + prose.CountAs(fineCount, "cluster is fine", "clusters are fine")
 	}
 
 	title := rowIcons[rows[0].State] + " " +
-		prose.CountAs(len(rows)-fine, "more needs attention or has no answer", "more need attention or have no answer")
-	if fine > 0 {
-		title += ", and " + prose.CountAs(fine, "is fine", "are fine")
+		prose.CountAs(len(rows)-fineCount, "more needs attention or has no answer", "more need attention or have no answer")
+	if fineCount > 0 {
+		title += ", and " + prose.CountAs(fineCount, "is fine", "are fine")
 	}
 
 	return title
 }
 
-// addRows adds a line for each row, as far as the message has room.
+// addRows adds a line for each cluster, followed by the cluster's screen if it has one. The clusters that don't fit are counted.
 func addRows(card *card, r runs.Run, rows []groupresult.Row) {
 	var lines [][]span
 	for i, row := range rows {
@@ -105,8 +115,9 @@ func addRows(card *card, r runs.Run, rows []groupresult.Row) {
 			lines = append(lines, []span{card.text(fmt.Sprintf(moreRows, len(rows)-i, r.ID))})
 			break
 		}
+
 		lines = append(lines, []span{card.text(rowIcons[row.State] + " "), card.bold(row.Cluster), card.text(" " + row.Headline())})
-		if len(row.Lines()) > 0 { // A cluster with its rows is a paragraph.
+		if len(row.Lines()) > 0 { // The screen of a cluster ends a paragraph.
 			card.within(maxReport/2, func() { lines = append(lines, screenLines(card, row.Lines())...) })
 			card.lines(lines...)
 			lines = nil
@@ -120,22 +131,25 @@ func addRows(card *card, r runs.Run, rows []groupresult.Row) {
 func addPatchTable(card *card, r runs.Run) {
 	patches := groupresult.PatchesOf(r)
 	table := patches.Table(patchColumns)
-	shown := table[:min(len(table), 1+maxOpenPatches)]
+	const headRows = 1
+	shown := table[:min(len(table), headRows+maxOpenPatches)]
 	switch {
-	case len(shown) < 2:
+	case len(shown) <= headRows: // There are no patches to show.
 	case !patches.HasColumns(patchColumns): // On a phone, the wide second column would be outside the screen.
 		var lines [][]span
-		for _, row := range shown[1:] {
+		for _, row := range shown[headRows:] {
 			lines = append(lines, []span{card.bold(row[0]), card.text(" " + row[1])})
 		}
 		card.lines(lines...)
-	case !card.table(shown):
-		card.pre(prose.Table(shown), maxReport/2)
+	default:
+		if !card.table(shown) {
+			card.pre(prose.Table(shown), maxReport/2)
+		}
 	}
 
 	if more := table[len(shown):]; len(more) > 0 {
 		card.folded(prose.Count(len(more), "more patch"), func() {
-			card.pre(prose.Table(slices.Concat(table[:1], more)), maxReport/2)
+			card.pre(prose.Table(slices.Concat(table[:headRows], more)), maxReport/2)
 		})
 	}
 
@@ -151,9 +165,10 @@ func addGroupReadButtons(card *card, r runs.Run) {
 		card.noButtonsHint = toCancelType + r.ID + "`."
 		card.add(slack.NewActionBlock("run-"+r.ID, cancelButton(r)))
 	case r.State == runs.Succeeded:
-		offered := suggestedButtons(card, r)
-		offered = offered[:min(len(offered), maxEndButtons-1)]
-		card.add(slack.NewActionBlock("offers-"+r.ID, append(offered, button(action.Output, r.ID+" ", buttonOutput, false))...))
+		buttons := suggestedButtons(card, r)
+		buttons = buttons[:min(len(buttons), maxEndButtons-1)]
+		buttons = append(buttons, button(action.Output, r.ID+" ", buttonOutput, false))
+		card.add(slack.NewActionBlock("offers-"+r.ID, buttons...))
 	default:
 		addEndButtons(card, r)
 	}
