@@ -45,7 +45,7 @@ func maxLength(k ValueKind) int {
 	}
 }
 
-// Describe says in words what a kind of value looks like.
+// Describe says in words which values a kind accepts, for an advice such as "Type a version such as 1.3 or 3.4.2."
 func (k ValueKind) Describe() Advice {
 	switch k {
 	case KindRole:
@@ -96,178 +96,217 @@ func (k ValueKind) Describe() Advice {
 // HowToTypeACVE is the advice after a malformed CVE ID.
 var HowToTypeACVE = Advise("Type the whole ID, as in CVE-2026-1234. Its number has at least four digits.")
 
-// CheckValue accepts a value, or refuses it with words for the mistake. name
-// is what the usage calls the value.
-func CheckValue(name string, k ValueKind, v string) error {
-	if k != KindWords && k != KindTime && tokenPattern.MatchString(v) { // Approvers could not read a masked value.
-		return Refuse(Advise("Type %s.", k.Describe()), "%s looks like an access token, which is masked wherever it is shown", name)
+// CheckValue returns a refusal that names the mistake if a typed value isn't valid for its kind. name is what the usage calls the
+// value. It also refuses a value that looks like an access token, because approvers could not read a masked value.
+func CheckValue(name string, kind ValueKind, value string) error {
+	isFreeText := kind == KindWords || kind == KindTime
+	if !isFreeText && tokenPattern.MatchString(value) {
+		return Refuse(Advise("Type %s.", kind.Describe()), "%s looks like an access token, which is masked wherever it is shown", name)
 	}
-	return CheckForm(name, k, v)
+	return CheckForm(name, kind, value)
 }
 
-// CheckForm is CheckValue for a value that may look like an access token.
-func CheckForm(name string, k ValueKind, v string) error {
-	if err := checkText(name, k, v); err != nil || k == KindWords || k == KindTime || k == KindListed {
+// CheckForm is like CheckValue, but accepts a value that looks like an access token.
+func CheckForm(name string, kind ValueKind, value string) error {
+	if err := checkText(name, kind, value); err != nil {
 		return err
 	}
+	isFreeText := kind == KindWords || kind == KindTime || kind == KindListed
+	if isFreeText {
+		return nil
+	}
 
-	next := Advise("Type %s.", k.Describe())
-	if k == KindDuration { // It may have blanks, and never reaches a node.
-		if _, err := span.ParseDuration(v); err != nil {
-			return Refuse(next, "%s isn't a duration: %q", name, v)
+	next := Advise("Type %s.", kind.Describe())
+	if kind == KindDuration { // A duration may contain blanks, and never reaches a node.
+		if _, err := span.ParseDuration(value); err != nil {
+			return Refuse(next, "%s isn't a duration: %q", name, value)
 		}
 		return nil
 	}
 
-	if k == KindUnit && unitPattern.MatchString(v) { // systemd writes other characters with a backslash, as in site@my\x2dshop.
+	// A valid unit name may contain a backslash, with which systemd escapes other characters, as in site@my\x2dshop.
+	if kind == KindUnit && unitPattern.MatchString(value) {
 		return nil
 	}
-	if strings.Contains(v, "*") {
+
+	if err := checkShellSafe(name, value, next); err != nil {
+		return err
+	}
+	return checkSyntax(name, kind, value, next)
+}
+
+// checkShellSafe refuses a value that begins with a dash, or that contains a character with a meaning in a shell.
+// value must not be empty. next is the advice of the refusal, unless the value contains a wildcard.
+func checkShellSafe(name, value string, next Advice) error {
+	if strings.Contains(value, "*") {
 		next = Advise("Type it in full: alsbot has no wildcards.")
 	}
 
-	if v[0] == '-' {
-		return Refuse(next, "%s can't begin with a dash: %q", name, v)
+	if value[0] == '-' {
+		return Refuse(next, "%s can't begin with a dash: %q", name, value)
 	}
-
-	if i := strings.IndexAny(v, "`ˋ$;&|<>(){}[]*?!#~\\\"' \t^"); i >= 0 {
-		_, n := utf8.DecodeRuneInString(v[i:])
-		return Refuse(next, "%s can't contain %q: %q", name, v[i:i+n], v)
+	if i := strings.IndexAny(value, "`ˋ$;&|<>(){}[]*?!#~\\\"' \t^"); i >= 0 {
+		_, size := utf8.DecodeRuneInString(value[i:])
+		return Refuse(next, "%s can't contain %q: %q", name, value[i:i+size], value)
 	}
+	return nil
+}
 
-	switch k {
-	case KindSubject: // It is only compared with those of the list.
+// checkSyntax is the last step of CheckForm. It refuses a value that doesn't have the syntax of its kind, mostly with the advice next.
+func checkSyntax(name string, kind ValueKind, value string, next Advice) error {
+	switch kind {
+	case KindSubject: // A subject is only compared with the subjects in the list of problems.
 		return nil
 	case KindHosts:
-		return checkHosts(name, v)
-	case KindUnit:
-		return Refuse(next, "%s isn't a unit's name: %q", name, v)
+		return checkHosts(name, value)
+	case KindUnit: // CheckForm already accepted every valid unit name.
+		return Refuse(next, "%s isn't a unit's name: %q", name, value)
 	case KindRole, KindHostRole:
-		return checkPattern(kato.RolePattern, next, name, "isn't a role's name", v)
+		return checkPattern(kato.RolePattern, next, name, "isn't a role's name", value)
 	case KindVersion:
-		return checkPattern(versionPattern, next, name, "isn't a version", v)
+		return checkPattern(versionPattern, next, name, "isn't a version", value)
 	case KindPackageOrCVE:
-		if _, isCVE := changelog.ParseCVE(v); isCVE {
-			return nil
-		}
-		if strings.Contains(v, "=") {
-			return CheckValue(name, KindPackage, v)
-		}
-		if changelog.IsMistypedCVE(v) && !packagePattern.MatchString(v) {
-			return Refuse(HowToTypeACVE, "%q is a malformed CVE ID", v)
-		}
-		return checkPattern(packagePattern, next, name, "is neither a package's name nor a CVE ID", v)
+		return checkPackageOrCVE(name, value, next)
 	case KindPackage:
-		return checkPattern(packagePattern, next, name, "isn't a package's name", v)
+		return checkPattern(packagePattern, next, name, "isn't a package's name", value)
 	case KindSeconds:
-		return checkPattern(secondsPattern, next, name, "isn't a number of seconds", v)
+		return checkPattern(secondsPattern, next, name, "isn't a number of seconds", value)
 	case KindIP:
-		if a, err := netip.ParseAddr(v); err != nil || a.Zone() != "" || a.String() != v {
-			return Refuse(next, "%s isn't an IP address: %q", name, v)
+		if !isCanonicalIP(value) {
+			return Refuse(next, "%s isn't an IP address: %q", name, value)
 		}
 		return nil
 	case KindPath, KindArchive, KindSource, KindFile:
-		return checkTypedPath(name, k, v, next)
+		return checkTypedPath(name, kind, value, next)
 	default:
-		return checkPattern(kato.NamePattern, Advise("Use %s.", k.Describe()), name, "isn't a name", v)
+		return checkPattern(kato.NamePattern, Advise("Use %s.", kind.Describe()), name, "isn't a name", value)
 	}
+}
+
+// checkPackageOrCVE refuses a value that is neither the name of a package nor a CVE ID.
+func checkPackageOrCVE(name, value string, next Advice) error {
+	if _, isCVE := changelog.ParseCVE(value); isCVE {
+		return nil
+	}
+	if strings.Contains(value, "=") { // The value is a package with a version, so it gets the refusal for packages.
+		return CheckValue(name, KindPackage, value)
+	}
+	if changelog.IsMistypedCVE(value) && !packagePattern.MatchString(value) {
+		return Refuse(HowToTypeACVE, "%q is a malformed CVE ID", value)
+	}
+	return checkPattern(packagePattern, next, name, "is neither a package's name nor a CVE ID", value)
+}
+
+// isCanonicalIP reports whether a text is an IP address in its standard spelling, and without a zone.
+func isCanonicalIP(text string) bool {
+	addr, err := netip.ParseAddr(text)
+	if err != nil {
+		return false
+	}
+	return addr.Zone() == "" && addr.String() == text
 }
 
 // checkTypedPath accepts a path that a person types, or a host name if the kind allows one. It refuses text such as "token=",
 // because what follows would be masked as a secret, and approvers have to read the whole value.
-func checkTypedPath(name string, k ValueKind, v string, next Advice) error {
-	if m := secretPattern.FindStringSubmatch(v); m != nil {
-		return Refuse(next, "%s can't contain %q, because what follows it would be masked as a secret: %q", name, m[0], v)
+func checkTypedPath(name string, kind ValueKind, value string, next Advice) error {
+	if match := secretPattern.FindStringSubmatch(value); match != nil {
+		return Refuse(next, "%s can't contain %q, because what follows it would be masked as a secret: %q", name, match[0], value)
 	}
 
+	// A path that isn't clean, such as one that ends in "/..", gets the refusal of CheckPath instead.
+	isDotFile := strings.HasPrefix(path.Base(value), ".") && path.Clean(value) == value
+	looksLikeArchive := strings.Contains(value, "/") || strings.HasSuffix(value, ".tgz")
 	switch {
-	case k == KindFile && strings.HasPrefix(path.Base(v), ".") && path.Clean(v) == v:
-		return Refuse(next, "the file name in %s can't begin with a dot: %q", name, v)
-	case k == KindPath, k == KindFile:
-		return CheckPath(name, k, v)
-	case k == KindArchive, strings.Contains(v, "/"), strings.HasSuffix(v, ".tgz"):
-		return checkArchive(name, k, v)
+	case kind == KindFile && isDotFile:
+		return Refuse(next, "the file name in %s can't begin with a dot: %q", name, value)
+	case kind == KindPath, kind == KindFile:
+		return CheckPath(name, kind, value)
+	case kind == KindArchive, looksLikeArchive:
+		return checkArchive(name, kind, value)
 	}
 
-	// The ID of a backup may consist of digits alone, and is not refused.
-	if _, err := netip.ParseAddr(v); err != nil && numbersOnly.MatchString(v) && !IDPattern.MatchString(v) {
-		return Refuse(Advise("Write it like 10.0.0.10."), "%s isn't an IP address, but ssh would take it for one: %q", name, v)
+	// What remains is a KindSource that is the ID of a backup or a host. The ID may consist of digits alone, and is not refused.
+	_, err := netip.ParseAddr(value)
+	isOddAddress := err != nil && numbersOnly.MatchString(value)
+	if isOddAddress && !IDPattern.MatchString(value) {
+		return Refuse(Advise("Write it like 10.0.0.10."), "%s isn't an IP address, but ssh would take it for one: %q", name, value)
 	}
-	return checkPattern(hostPattern, next, name, "is neither a path nor a host name", v)
+	return checkPattern(hostPattern, next, name, "is neither a path nor a host name", value)
 }
 
 // numbersOnly matches the other spellings of an address, such as 168361994 and 10.9.10.
 var numbersOnly = regexp.MustCompile(`^(0[xX][0-9a-fA-F]*|[0-9]+)(\.(0[xX][0-9a-fA-F]*|[0-9]+))*\.?$`)
 
-// checkText refuses a value that is not short, visible ASCII. Only KindListed may have other letters.
-func checkText(name string, k ValueKind, v string) error {
+// checkText refuses a value that is empty, too long, a mention of Slack, or not visible ASCII. Only KindListed and KindSubject may
+// contain other letters.
+func checkText(name string, kind ValueKind, value string) error {
 	switch {
-	case v == "":
-		return Refuse(Advise("Type %s.", k.Describe()), "%s is empty", name)
-	case len(v) > maxLength(k):
-		return Refuse(Advise("Type a shorter one."), "%s has %d characters; %d are allowed", name, len(v), maxLength(k))
+	case value == "":
+		return Refuse(Advise("Type %s.", kind.Describe()), "%s is empty", name)
+	case len(value) > maxLength(kind):
+		return Refuse(Advise("Type a shorter one."), "%s has %d characters; %d are allowed", name, len(value), maxLength(kind))
 	}
-	if err := CheckMention(v); err != nil {
+	if err := CheckMention(value); err != nil {
 		return err
 	}
 
-	isOfAnyScript := k == KindListed || k == KindSubject
-	for _, r := range v {
-		isForeign := r > unicode.MaxASCII && r != 'ˋ' && !isOfAnyScript // 'ˋ' was a backtick, which CheckForm refuses.
-		if isForeign || prose.Untypable(r) {
+	allowsNonASCII := kind == KindListed || kind == KindSubject
+	for _, r := range value {
+		isNonASCII := r > unicode.MaxASCII && r != 'ˋ' // 'ˋ' was a backtick, which CheckForm refuses.
+		isForbidden := isNonASCII && !allowsNonASCII
+		if isForbidden || prose.Untypable(r) {
 			return Refuse(Advise("Names are plain ASCII: type it again by hand."), "%s contains %s", name, prose.DescribeRune(r))
 		}
 	}
 	return nil
 }
 
-// checkPattern refuses a value that does not match; complaint says what the
-// value is not.
-func checkPattern(pattern *regexp.Regexp, next Advice, name, complaint, v string) error {
-	if pattern.MatchString(v) {
+// checkPattern refuses a value that does not match a pattern. complaint says what the value is not, as in "isn't a version".
+func checkPattern(pattern *regexp.Regexp, next Advice, name, complaint, value string) error {
+	if pattern.MatchString(value) {
 		return nil
 	}
-	return Refuse(next, "%s %s: %q", name, complaint, v)
+	return Refuse(next, "%s %s: %q", name, complaint, value)
 }
 
 // CheckPath refuses a path that is relative, is not clean, or contains characters outside PathPattern.
-func CheckPath(name string, k ValueKind, v string) error {
+func CheckPath(name string, kind ValueKind, value string) error {
 	switch {
-	case !strings.HasPrefix(v, "/"):
-		return Refuse(Advise("Type %s.", k.Describe()), "%s must be an absolute path, and %q is relative", name, v)
-	case path.Clean(v) != v:
-		return Refuse(Advise("Type %s if that is what you mean.", path.Clean(v)),
-			"%s must be a clean path, without //, /./, /../ or a slash at its end: %q", name, v)
-	case !PathPattern.MatchString(v):
-		return Refuse(Advise("Type %s.", k.Describe()), "%s contains characters that aren't allowed in a path: %q", name, v)
+	case !strings.HasPrefix(value, "/"):
+		return Refuse(Advise("Type %s.", kind.Describe()), "%s must be an absolute path, and %q is relative", name, value)
+	case path.Clean(value) != value:
+		return Refuse(Advise("Type %s if that is what you mean.", path.Clean(value)),
+			"%s must be a clean path, without //, /./, /../ or a slash at its end: %q", name, value)
+	case !PathPattern.MatchString(value):
+		return Refuse(Advise("Type %s.", kind.Describe()), "%s contains characters that aren't allowed in a path: %q", name, value)
 	}
 	return nil
 }
 
-// checkArchive accepts the absolute path of a .tgz.
-func checkArchive(name string, k ValueKind, v string) error {
-	if err := CheckPath(name, k, v); err != nil {
+// checkArchive refuses a value that isn't the clean absolute path of a .tgz file, or whose file name begins with a dot.
+func checkArchive(name string, kind ValueKind, value string) error {
+	if err := CheckPath(name, kind, value); err != nil {
 		return err
 	}
-	if !strings.HasSuffix(v, ".tgz") || strings.HasPrefix(path.Base(v), ".") {
-		return Refuse(Advise("Type %s.", KindArchive.Describe()), "%s must end in .tgz and not begin with a dot: %q", name, v)
+	if !strings.HasSuffix(value, ".tgz") || strings.HasPrefix(path.Base(value), ".") {
+		return Refuse(Advise("Type %s.", KindArchive.Describe()), "%s must end in .tgz and not begin with a dot: %q", name, value)
 	}
 	return nil
 }
 
-// CheckMention refuses what Slack makes of @name and #name.
-func CheckMention(v string) error {
-	if len(v) < 2 || v[0] != '<' {
+// CheckMention refuses the markup into which Slack turns @name and #name, such as <@U123>.
+func CheckMention(value string) error {
+	if len(value) < 2 || value[0] != '<' {
 		return nil
 	}
 
-	switch v[1] {
+	switch value[1] {
 	case '@':
-		return Refuse(Advise("Type --cluster NAME if you meant a cluster."), "Slack turned a word into the mention of a person: %q", v)
+		return Refuse(Advise("Type --cluster NAME if you meant a cluster."), "Slack turned a word into the mention of a person: %q", value)
 	case '#':
-		return Refuse(Advise("Type the name without #."), "Slack turned a word into a channel: %q", v)
+		return Refuse(Advise("Type the name without #."), "Slack turned a word into a channel: %q", value)
 	case '!':
-		return Refuse(Advise("Type --cluster NAME if you meant a cluster."), "Slack turned a word into the mention of a group: %q", v)
+		return Refuse(Advise("Type --cluster NAME if you meant a cluster."), "Slack turned a word into the mention of a group: %q", value)
 	}
 
 	return nil
@@ -276,21 +315,23 @@ func CheckMention(v string) error {
 // SHA256Pattern matches a SHA-256 in lower-case hex.
 var SHA256Pattern = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
-// CheckChoice refuses a value that is none of those that the parameter names.
-func (p Param) CheckChoice(v string) error {
-	if len(p.OneOf) > 0 && !slices.Contains(p.OneOf, v) {
-		return Refuse(Advise("Type one of: %s.", prose.JoinAll(p.OneOf)), "%s can't be %q", p.Name, v)
+// CheckChoice refuses a value that isn't in the parameter's OneOf, or doesn't match its Pattern.
+func (p Param) CheckChoice(value string) error {
+	if len(p.OneOf) > 0 && !slices.Contains(p.OneOf, value) {
+		return Refuse(Advise("Type one of: %s.", prose.JoinAll(p.OneOf)), "%s can't be %q", p.Name, value)
 	}
 	if p.Pattern == "" {
 		return nil
 	}
-	if whole, err := regexp.Compile(`^(?:` + p.Pattern + `)$`); err != nil || !whole.MatchString(v) {
-		return Refuse(Advise("It has to match %s.", p.Pattern), "%s can't be %q", p.Name, v)
+
+	wholeValue, err := regexp.Compile(`^(?:` + p.Pattern + `)$`)
+	if err != nil || !wholeValue.MatchString(value) {
+		return Refuse(Advise("It has to match %s.", p.Pattern), "%s can't be %q", p.Name, value)
 	}
 	return nil
 }
 
-// Example returns a value that fits, or what stands for one.
+// Example returns a valid value of the parameter, or the parameter's name if no example is known.
 func (p Param) Example() string {
 	if len(p.OneOf) > 0 {
 		return p.OneOf[0]

@@ -20,53 +20,49 @@ const (
 	Succeeded Outcome = "succeeded"
 	Failed    Outcome = "failed"
 	Waiting   Outcome = "waiting" // probe again: a role is still starting
-	// Unconfirmed is the outcome of steps that ended, and whose effect could not
-	// be seen. A read is never unconfirmed: it has failed.
+	// Unconfirmed is the outcome of steps that ended, and whose effect could not be seen.
+	// A read is never unconfirmed: it counts as failed.
 	Unconfirmed Outcome = "unconfirmed"
 )
 
 // Verdict is the result of a run, judged by effect.
 type Verdict struct {
 	Outcome Outcome `json:"outcome"`
-	Summary string  `json:"summary"` // one sentence; of a read it is what was found
-	// Said has those of the plan's findings that the summary includes, so that a message needn't repeat them.
+	Summary string  `json:"summary"` // one sentence; for a read it says what was found
+	// Said contains the texts of the plan's findings that the summary includes, so that a message needn't repeat them.
 	Said []string `json:"said,omitempty"`
-	// Found is the verdict as data, of an operation that says what it wants.
+	// Found is the verdict as data, for an operation that declares a desired state.
 	Found state.Verdict `json:"found,omitzero"`
-	// Unseen is true while Waiting for a node that can't be asked: if that lasts, the effect
-	// is Unconfirmed.
+	// Unseen is true while the run is Waiting for a node that can't be asked. If that lasts, the outcome is Unconfirmed.
 	Unseen bool `json:"unseen,omitempty"`
 	// Concern is true if the run succeeded but found something that needs attention.
 	Concern bool `json:"concern,omitempty"`
-	// Warnings has the remarks that have made it a concern, without those about updates that only wait. It is never stored.
+	// Warnings contains the remarks that made the verdict a Concern, except remarks about updates that only wait. It isn't stored.
 	Warnings []string `json:"-"`
 	// Lasting is a sentence of the summary that stays true until a person acts. The daily report repeats it.
 	Lasting string `json:"lasting,omitempty"`
-	// Idle is true of a success that found nothing to change.
+	// Idle is true for a successful run that found nothing to change.
 	Idle bool `json:"idle,omitempty"`
-	// ShouldNotify is true if a reading of a backup found another state than is on
-	// record. The cluster's channel is told then, and not again.
+	// ShouldNotify is true if a reading of a backup found another state than is on record. The cluster's channel is then notified,
+	// and only once.
 	ShouldNotify bool   `json:"news,omitempty"`
 	Report       string `json:"report,omitempty"` // plain text, several lines, monospace; may be empty
-	// Table has the rows of a table in Report, the first with the heads, for a place
-	// that shows tables; nil if there is none.
+	// Table contains the rows of a table in Report, the headings first, for a place that shows tables; nil if there is no table.
 	Table [][]string `json:"table,omitempty"`
 	Next  Advice     `json:"next,omitzero"` // what to type or do next
 	// Sheet is a table with a row for each host of a large cluster, as plain text. Report then counts the hosts that are alike.
 	// Slack gets it as a file.
 	Sheet string `json:"sheet,omitempty"`
-	// Abridged takes the place of Report in a message and on a terminal, if that has too many rows.
+	// Abridged takes the place of Report in a message and on a terminal, if Report has too many rows.
 	Abridged *string `json:"abridged,omitempty"`
-	// Whole is true if Report has all that the output says. The output need not
-	// be shown then.
+	// Whole is true if Report contains everything that the output says. The output need not be shown then.
 	Whole bool `json:"whole,omitempty"`
 	// Data is kept with the run, for monitoring.
 	Data Data `json:"data,omitzero"`
-	// Archives are news of archives, by Run; the archive that this run made has
-	// no Run. The caller sets run, operation, cluster, contents and times of a
-	// new archive, and the times of news.
+	// Archives contains updates to the records of archives, identified by Run. An archive that this run made has no Run. The caller
+	// sets run, operation, cluster, contents and times of a new archive, and the times of an update.
 	Archives []backups.Archive `json:"archives,omitempty"`
-	// Unturned are the roles that kato patch has changed and not restarted.
+	// Unturned are the roles that kato patch changed and didn't restart.
 	Unturned RolePairs `json:"unturned,omitempty"`
 	// File is for the person who made the request. alsbot posts it in the run's
 	// thread.
@@ -91,30 +87,35 @@ const (
 	IconWarn = "⚠️"
 	IconBad  = "❌"
 	IconBusy = "⏳"
-	// IconKnown stands before a problem that somebody has muted.
+	// IconKnown stands before a problem that somebody muted.
 	IconKnown = "🔇"
 )
 
-// Show gives a verdict its screen. The summary has the headline and the first lines that are news, and a warning among them is a concern.
+// Show sets the verdict's Screen, whose first line is the headline, and derives Summary and Concern from it. The summary consists of
+// the headline and the first few lines that are notes or rows with an icon other than IconGood. A warning or an error is a concern.
 func (v *Verdict) Show(screen []Line) {
-	const maxLines = 5
+	const maxSentences = 5
+	asSentence := func(text string) string { return Advice{Text: text}.Ended().Text }
 
-	var news []string
-	for _, l := range screen[1:] {
-		switch isNote := l.Head == "" && !l.Small; {
+	var sentences []string
+	for _, line := range screen[1:] {
+		isNote := line.Head == "" && !line.Small
+		needsAttention := line.Icon != "" && line.Icon != IconGood
+		switch {
 		case isNote:
-			news = append(news, Advice{Text: l.Text}.Ended().Text)
-		case l.Icon != "" && l.Icon != IconGood:
-			news = append(news, Advice{Text: l.Head + ": " + l.Text}.Ended().Text)
+			sentences = append(sentences, asSentence(line.Text))
+		case needsAttention:
+			sentences = append(sentences, asSentence(line.Head+": "+line.Text))
 		}
 	}
-	if more := len(news) - maxLines; more > 0 {
-		news = append(news[:maxLines], fmt.Sprintf("There %s %d more.", prose.IsOrAre(more), more))
+	if more := len(sentences) - maxSentences; more > 0 {
+		sentences = append(sentences[:maxSentences], fmt.Sprintf("There %s %d more.", prose.IsOrAre(more), more))
 	}
 
+	headline := screen[0].Text
 	v.Screen = screen
-	v.Summary = strings.Join(append([]string{screen[0].Text}, news...), " ")
-	v.Concern = slices.ContainsFunc(screen, func(l Line) bool { return l.Icon == IconBad || l.Icon == IconWarn })
+	v.Summary = strings.Join(append([]string{headline}, sentences...), " ")
+	v.Concern = slices.ContainsFunc(screen, func(line Line) bool { return line.Icon == IconBad || line.Icon == IconWarn })
 }
 
 // ReportForPeople returns a verdict's report as messages and terminals show it.
@@ -142,7 +143,7 @@ type Line struct {
 	Small bool `json:"small,omitempty"`
 }
 
-// Chart has a value for each label.
+// Chart contains a value for each label.
 type Chart struct {
 	Title  string    `json:"title"`
 	Unit   string    `json:"unit"`
@@ -191,7 +192,9 @@ func cutReport(report string) string {
 	if len(report) <= maxReportBytes {
 		return report
 	}
-	keep := report[:maxReportBytes]
-	keep = keep[:strings.LastIndexByte(keep, '\n')+1]
-	return fmt.Sprintf("%s[cut: %s more]\n", strings.ToValidUTF8(keep, ""), prose.Size(int64(len(report)-len(keep))))
+
+	kept := report[:maxReportBytes]
+	kept = kept[:strings.LastIndexByte(kept, '\n')+1]
+	missingBytes := int64(len(report) - len(kept))
+	return fmt.Sprintf("%s[cut: %s more]\n", strings.ToValidUTF8(kept, ""), prose.Size(missingBytes))
 }

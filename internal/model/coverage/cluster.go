@@ -11,77 +11,90 @@ import (
 
 // Cluster is the result of Compare for all hosts of a cluster. The zero value has nothing to report.
 type Cluster struct {
-	// Finds has the databases first, and then the newest finds. Hosts with the same data share a find.
+	// Finds contains the running databases first, and then the other finds, the newest first. Hosts with the same data share a find.
 	Finds []Find
-	// LeftOut has the names of the data that the config leaves out on purpose.
+	// LeftOut contains the names of the data that the config leaves out on purpose.
 	LeftOut    []string
 	Unsearched []UnsearchedHost
-	// IsSurveyed is false for a cluster on which alsbot doesn't look for data.
+	// IsSurveyed is false for a cluster on which alsbot doesn't search for data.
 	IsSurveyed bool
 }
 
-// UnsearchedHost says why a host may have data that no survey has found.
+// UnsearchedHost says why a host may have data that no survey found.
 type UnsearchedHost struct {
 	Host, Why     string
 	IsUnreachable bool
 	Since         time.Time
 }
 
-// NeedsYou reports whether the surveys of a host that answers have failed for a day.
-func (d UnsearchedHost) NeedsYou(now time.Time) bool {
-	return !d.Since.IsZero() && now.Sub(d.Since) >= newFor
+// NeedsYou reports whether a person has to act, because the host answers and its surveys have been failing for a day.
+func (h UnsearchedHost) NeedsYou(now time.Time) bool {
+	return !h.Since.IsZero() && now.Sub(h.Since) >= maxUnsearched
 }
 
-// fewHosts is how many hosts an offered source lists if all hosts have its data.
+// fewHosts is how many hosts an offered source or command lists. If more hosts have the data, and all do, the source lists no host.
 const fewHosts = 5
 
-// OfCluster compares the surveys of a cluster's hosts with their terms.
+// OfCluster compares the survey of each of a cluster's hosts with the host's terms, and merges the finds that are the same on several
+// hosts. surveys and terms are indexed by host name.
 func OfCluster(hosts []string, surveys map[string]Survey, terms map[string]Terms) (c Cluster) {
 	c.IsSurveyed = true
-	alike := map[string]int{}
+	indexOfFind := map[string]int{}
 	for _, host := range hosts {
-		s := surveys[host]
 		if terms[host].IgnoresAll() {
 			c.LeftOut = append(c.LeftOut, "other data on "+host)
 			continue
 		}
 
-		if s.WhyIncomplete != "" {
-			c.Unsearched = append(c.Unsearched, UnsearchedHost{host, s.WhyIncomplete, s.IsUnreachable, s.IncompleteSince})
+		survey := surveys[host]
+		if survey.WhyIncomplete != "" {
+			c.Unsearched = append(c.Unsearched, UnsearchedHost{
+				Host: host, Why: survey.WhyIncomplete, IsUnreachable: survey.IsUnreachable, Since: survey.IncompleteSince,
+			})
 		}
 
-		finds, leftOut := Compare(host, s, terms[host])
+		finds, leftOut := Compare(host, survey, terms[host])
 		for _, item := range leftOut {
 			c.LeftOut = append(c.LeftOut, item.Name())
 		}
 
-		for _, f := range finds {
-			key := fmt.Sprintf("%v %q %q %q", f.Item, f.Databases, f.Source.Names, f.Source.Exclude)
-			if i, isKnown := alike[key]; isKnown {
+		for _, find := range finds {
+			key := fmt.Sprintf("%v %q %q %q", find.Item, find.Databases, find.Source.Names, find.Source.Exclude)
+			if i, isKnown := indexOfFind[key]; isKnown {
 				c.Finds[i].Hosts = append(c.Finds[i].Hosts, host)
-				c.Finds[i].include(f.Since)
+				c.Finds[i].takeNewerDate(find.Since)
 				continue
 			}
-			alike[key] = len(c.Finds)
-			c.Finds = append(c.Finds, f)
+			indexOfFind[key] = len(c.Finds)
+			c.Finds = append(c.Finds, find)
 		}
 	}
 
-	for i, f := range c.Finds {
-		switch {
-		case f.IsShare: // The first host is enough.
-		case len(f.Hosts) == len(hosts) && len(hosts) > fewHosts:
-			c.Finds[i].Source.On = nil
-		default:
-			c.Finds[i].Source.On = f.Hosts
-		}
+	for i, find := range c.Finds {
+		c.Finds[i].Source.On = find.hostsOfSource(len(hosts))
 	}
 
 	c.LeftOut = prose.Unique(c.LeftOut)
-	slices.SortStableFunc(c.Finds, func(a, b Find) int { return cmp.Or(cmp.Compare(a.rank(), b.rank()), b.Since.Compare(a.Since)) })
+	slices.SortStableFunc(c.Finds, func(a, b Find) int {
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), b.Since.Compare(a.Since))
+	})
 	return c
 }
 
+// hostsOfSource returns the hosts that the offered source of a find lists, in a cluster of clusterSize hosts. nil stands for all hosts.
+func (f Find) hostsOfSource(clusterSize int) []string {
+	if f.IsShare { // One host is enough to back up a share, so the source keeps its first host.
+		return f.Source.On
+	}
+
+	isOnAllHosts := len(f.Hosts) == clusterSize
+	if isOnAllHosts && clusterSize > fewHosts {
+		return nil
+	}
+	return f.Hosts
+}
+
+// rank orders finds, the lowest first: running databases, then finds that are too new to have a date, then all others.
 func (f Find) rank() int {
 	switch {
 	case f.IsLasting():

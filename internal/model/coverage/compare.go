@@ -14,25 +14,32 @@ import (
 // Find is data that has no backup.
 type Find struct {
 	Item
-	// Databases has those of the item's server that have no backup.
+	// Databases contains the databases of the item's server that have no backup.
 	Databases []string
 	Hosts     []string
-	// Source would back the data up. It has no kind if no source can.
+	// Source is a source that would back the data up. Its Kind is empty if no source can.
 	Source source.Source
-	// Since is when the newest part of the data was found. It is zero for data that the last survey hasn't counted as a find.
+	// Since is when the newest part of the data was found. It is zero for data that the last survey didn't count as a find.
 	Since       time.Time
 	hasDatabase bool // The find is a stack with a running database server.
 }
 
-// newFor is how long a host may be unsearchable before that needs a person.
-const newFor = 24 * time.Hour
+// maxUnsearched is how long a host may be unsearchable before that needs a person.
+const maxUnsearched = 24 * time.Hour
 
-// IsLasting reports whether the find has a running database.
-func (f Find) IsLasting() bool { return f.Kind == Database && !f.IsStopped || f.hasDatabase }
+// IsLasting reports whether the find is a running database server, or a stack that contains one.
+func (f Find) IsLasting() bool {
+	isRunningDatabase := f.Kind == Database && !f.IsStopped
+	return isRunningDatabase || f.hasDatabase
+}
 
-// include dates a find by another part of its data.
-func (f *Find) include(since time.Time) {
-	if since.IsZero() || !f.Since.IsZero() && since.After(f.Since) {
+// takeNewerDate sets Since to the date of another part of the find's data, if that date is newer. The zero time counts as the newest,
+// because it marks data that no survey has dated yet.
+func (f *Find) takeNewerDate(since time.Time) {
+	if f.Since.IsZero() {
+		return
+	}
+	if since.IsZero() || since.After(f.Since) {
 		f.Since = since
 	}
 }
@@ -42,15 +49,17 @@ func Compare(host string, s Survey, t Terms) (finds []Find, leftOut []Item) {
 	c := comparison{s, t}
 	for _, item := range s.Items {
 		switch c.treatmentOf(item) {
-		case lacking:
+		case unprotected:
 			finds = append(finds, Find{Item: item, Since: s.Since[item.key()]})
-		case waived:
+		case excluded:
 			leftOut = append(leftOut, item)
-		case saved:
+		case backedUp:
 		}
 	}
 
-	finds = c.joinFiles(joinDatabases(joinStacks(finds)))
+	finds = joinStacks(finds)
+	finds = joinDatabases(finds)
+	finds = c.joinFiles(finds)
 	for i := range finds {
 		finds[i].Hosts = []string{host}
 		finds[i].Source = c.sourceFor(finds[i], leftOut)
@@ -60,140 +69,198 @@ func Compare(host string, s Survey, t Terms) (finds []Find, leftOut []Item) {
 	return finds, leftOut
 }
 
-// Archived returns the files of a host that the archives of its sources have.
-func Archived(s Survey, t Terms) []Item {
+// Archived returns the items of a host whose files are in the archives of its sources. It leaves out shares.
+func Archived(s Survey, t Terms) (archived []Item) {
 	c := comparison{s, t}
-	return slices.DeleteFunc(slices.Clone(s.Items), func(i Item) bool {
-		return i.Path == "" || i.IsShare || c.needsNoArchive(c.Real(i.Path)) || c.treatmentOf(i) != saved
-	})
+	for _, item := range s.Items {
+		hasLocalFiles := item.Path != "" && !item.IsShare
+		if !hasLocalFiles || c.needsNoArchive(c.Real(item.Path)) {
+			continue
+		}
+		if c.treatmentOf(item) == backedUp {
+			archived = append(archived, item)
+		}
+	}
+	return archived
 }
 
-// ExcludedFromStacks returns the patterns with which a source of stacks leaves out what a pattern of backup.ignore names.
+// ExcludedFromStacks translates a pattern of backup.ignore into the `exclude` patterns that leave the same out of a source of stacks.
 func ExcludedFromStacks(s Survey, pattern string) []string {
 	t := Terms{Ignore: []string{pattern}}
 	_, leftOut := Compare("", s, t)
 	return comparison{s, t}.ignoredInStacks(leftOut)
 }
 
+// comparison is the survey of one host, together with what the config says of that host.
 type comparison struct {
 	Survey
 	Terms
 }
 
-// treatment is what the config does with an item. Of several fates, the highest counts.
+// treatment is what the config does with an item. If several sources or patterns apply, the highest treatment counts.
 type treatment int
 
 const (
-	lacking treatment = iota
-	waived
-	saved
+	unprotected treatment = iota // The item has no backup.
+	excluded                     // The config leaves the item out on purpose.
+	backedUp                     // A source backs the item up, or the item needs no backup of its own.
 )
 
+// treatmentOf returns the highest treatment that backup.ignore and the host's sources give an item.
 func (c comparison) treatmentOf(item Item) treatment {
 	if item.Kind == Files && c.needsNoArchive(c.Real(item.Path)) {
-		return saved
+		return backedUp
 	}
 
-	best := lacking
-	if slices.ContainsFunc(c.Ignore, func(pattern string) bool { return c.ignores(pattern, item) }) {
-		best = waived
+	best := unprotected
+	ignoresItem := func(pattern string) bool { return c.ignores(pattern, item) }
+	if slices.ContainsFunc(c.Ignore, ignoresItem) {
+		best = excluded
 	}
 
 	for _, s := range c.Sources {
 		switch {
 		case s.Kind == source.Compose:
 			best = max(best, c.treatmentInStack(s, item))
-		case !s.Kind.HasServers():
+		case s.Kind.HasServers():
+			best = max(best, treatmentInDump(s, item))
+		default:
 			best = max(best, c.treatmentInArchive(s, item))
-		case item.Kind != Database, item.Container != s.Container, item.Database == "" && len(s.Names) > 0:
-		case s.Covers(item.part()):
-			return saved
-		case len(s.Names) == 0 && s.Kind.StandsFor(item.part().Kind):
-			best = max(best, waived)
 		}
 	}
 
 	return best
 }
 
-// needsNoArchive reports whether a real path has alsbot's own files, or those of a server, which is an item by itself.
-func (c comparison) needsNoArchive(real string) bool {
-	return slices.ContainsFunc(c.Own, func(own string) bool { return c.Real(own) == real }) ||
-		slices.ContainsFunc(c.Live, func(live string) bool { return source.IsWithin(real, live) })
+// needsNoArchive reports whether a path without links contains alsbot's own files, or the files of a database server, which is an item
+// by itself.
+func (c comparison) needsNoArchive(realPath string) bool {
+	isOwnDir := slices.ContainsFunc(c.Own, func(dir string) bool { return c.Real(dir) == realPath })
+	isInDataDir := slices.ContainsFunc(c.Live, func(dir string) bool { return source.IsWithin(realPath, dir) })
+	return isOwnDir || isInDataDir
 }
 
+// ignores reports whether a pattern of backup.ignore names an item: by its stack, its product, one of its names, or a directory that
+// contains it.
 func (c comparison) ignores(pattern string, item Item) bool {
+	if namesStack(pattern, item.Stack) {
+		return true
+	}
+
+	product := source.Kind(strings.ToLower(pattern))
+	namesEquivalentProduct := product.HasServers() && product.StandsFor(item.part().Kind) // for example MySQL and MariaDB
+	if string(product) == item.Product || namesEquivalentProduct {
+		return true
+	}
+
 	names := []string{item.Database, item.Server, item.Container, item.Volume, item.Service}
 	if path.IsAbs(pattern) {
-		names = slices.Concat(upwards(item.Server), upwards(item.Path), upwards(c.Real(item.Path)))
+		names = slices.Concat(withParents(item.Server), withParents(item.Path), withParents(c.Real(item.Path)))
 	}
-	product := source.Kind(strings.ToLower(pattern))
-	return namesStack(pattern, item.Stack) || string(product) == item.Product || product.HasServers() && product.StandsFor(item.part().Kind) ||
-		slices.ContainsFunc(names, func(name string) bool { return matches(pattern, name) || name == c.Real(pattern) })
+	return slices.ContainsFunc(names, func(name string) bool { return matches(pattern, name) || name == c.Real(pattern) })
 }
 
-// namesStack reports whether a pattern of backup.ignore stands for a whole stack.
+// namesStack reports whether a pattern of backup.ignore stands for a whole stack with this name.
 func namesStack(pattern, stack string) bool {
-	return stack != "" && source.IsStackPattern(pattern) && matches(pattern, source.StackName(stack))
+	if stack == "" {
+		return false
+	}
+	return source.IsStackPattern(pattern) && matches(pattern, source.StackName(stack))
 }
 
-// treatmentInArchive compares real paths, because an archive has only the link if a link is below one of its paths.
-func (c comparison) treatmentInArchive(s source.Source, item Item) treatment {
-	real := c.Real(item.Path)
-	if !slices.ContainsFunc(s.Names, func(name string) bool { return source.IsWithin(real, c.Real(name)) }) {
-		return lacking
-	}
-	if s.ExcludedBy(real) != "" || real != item.Path && s.ExcludedBy(item.Path) != "" {
-		return waived
-	}
-	if s.SkipShares && item.IsShare {
-		return lacking
+// treatmentInDump returns what a source of databases does with an item.
+func treatmentInDump(s source.Source, item Item) treatment {
+	if item.Kind != Database || item.Container != s.Container {
+		return unprotected
 	}
 
-	return saved
-}
-
-// treatmentInStack leaves the databases of a container to the source that names it.
-func (c comparison) treatmentInStack(s source.Source, item Item) treatment {
-	isNamed := func(other source.Source) bool { return other.Container == item.Container }
+	// An item without a Database stands for a whole server, which a source of named databases doesn't cover.
+	takesAllDatabases := len(s.Names) == 0
 	switch {
-	case item.Kind == Database && slices.ContainsFunc(c.Sources, isNamed):
-		return lacking
-	case s.HasStack(item.Stack) && (item.Path == "" || s.ExcludedBy(c.Real(item.Path)) == ""):
-		return saved
-	case item.Stack != "" && (len(s.Names) == 0 || slices.Contains(s.Names, item.Stack)):
-		return waived
+	case item.Database == "" && !takesAllDatabases:
+		return unprotected
+	case s.Covers(item.part()):
+		return backedUp
+	case takesAllDatabases && s.Kind.StandsFor(item.part().Kind): // Only the source's `exclude` leaves the database out.
+		return excluded
 	}
-	return lacking
+	return unprotected
 }
 
-// joinStacks makes one find of all that a stack has. The databases that a source of their container leaves out stay apart.
-func joinStacks(all []Find) (joined []Find) {
-	stacks := map[string]int{}
-	for _, f := range all {
+// treatmentInArchive returns what a source of paths does with an item. It compares real paths, because an archive contains only the
+// link, and not its target, if a link is below one of the source's paths.
+func (c comparison) treatmentInArchive(s source.Source, item Item) treatment {
+	realPath := c.Real(item.Path)
+	containsItem := func(dir string) bool { return source.IsWithin(realPath, c.Real(dir)) }
+	if !slices.ContainsFunc(s.Names, containsItem) {
+		return unprotected
+	}
+
+	if s.ExcludedBy(realPath) != "" {
+		return excluded
+	}
+	goesThroughLink := realPath != item.Path
+	if goesThroughLink && s.ExcludedBy(item.Path) != "" {
+		return excluded
+	}
+
+	if s.SkipShares && item.IsShare {
+		return unprotected
+	}
+	return backedUp
+}
+
+// treatmentInStack returns what a source of stacks does with an item. If any source names the container of a database, that source
+// alone decides about the database.
+func (c comparison) treatmentInStack(s source.Source, item Item) treatment {
+	namesContainer := func(other source.Source) bool { return other.Container == item.Container }
+	if item.Kind == Database && slices.ContainsFunc(c.Sources, namesContainer) {
+		return unprotected
+	}
+
+	if s.HasStack(item.Stack) {
+		isPathExcluded := item.Path != "" && s.ExcludedBy(c.Real(item.Path)) != ""
+		if !isPathExcluded {
+			return backedUp
+		}
+	}
+
+	// If the source selects the item's stack, its `exclude` leaves out the stack or the path.
+	selectsStack := len(s.Names) == 0 || slices.Contains(s.Names, item.Stack)
+	if item.Stack != "" && selectsStack {
+		return excluded
+	}
+	return unprotected
+}
+
+// joinStacks merges all finds of a stack into one find. A single database stays a find of its own, because it is left out by a source
+// that names its container.
+func joinStacks(finds []Find) (joined []Find) {
+	indexOfStack := map[string]int{}
+	for _, f := range finds {
 		if f.Stack == "" || f.Database != "" {
 			f.Stack = ""
 			joined = append(joined, f)
 			continue
 		}
 
-		if _, isKnown := stacks[f.Stack]; !isKnown {
-			stacks[f.Stack] = len(joined)
+		if _, isKnown := indexOfStack[f.Stack]; !isKnown {
+			indexOfStack[f.Stack] = len(joined)
 			joined = append(joined, Find{Kind: Stack, Stack: f.Stack, Since: f.Since})
 		}
 
-		whole := &joined[stacks[f.Stack]]
-		whole.include(f.Since)
-		whole.hasDatabase = whole.hasDatabase || f.IsLasting()
+		stack := &joined[indexOfStack[f.Stack]]
+		stack.takeNewerDate(f.Since)
+		stack.hasDatabase = stack.hasDatabase || f.IsLasting()
 	}
 
 	return joined
 }
 
-// joinDatabases makes one find of the databases of each server.
-func joinDatabases(all []Find) (joined []Find) {
-	servers := map[Item]int{}
-	for _, f := range all {
+// joinDatabases merges the finds of each server's databases into one find, which lists them in Databases.
+func joinDatabases(finds []Find) (joined []Find) {
+	indexOfServer := map[Item]int{}
+	for _, f := range finds {
 		if f.Database == "" {
 			joined = append(joined, f)
 			continue
@@ -201,51 +268,55 @@ func joinDatabases(all []Find) (joined []Find) {
 
 		name := f.Database
 		f.Database = ""
-		if _, isKnown := servers[f.Item]; !isKnown {
-			servers[f.Item] = len(joined)
+		if _, isKnown := indexOfServer[f.Item]; !isKnown {
+			indexOfServer[f.Item] = len(joined)
 			joined = append(joined, f)
 		}
 
-		server := &joined[servers[f.Item]]
+		server := &joined[indexOfServer[f.Item]]
 		server.Databases = append(server.Databases, name)
 	}
 
 	return joined
 }
 
-// fewEntries is how many finds in a root are named one by one.
+// fewEntries is how many finds directly in a root are reported one by one. If there are more, the root is reported instead.
 const fewEntries = 5
 
-// joinFiles leaves only the highest of the directories that contain each other. A root stands for many finds in it.
+// joinFiles merges each find into the find of the highest directory that contains it. A root with many finds in it replaces them.
 // A share stays apart from the local directory above it, because one host is enough to back it up.
-func (c comparison) joinFiles(all []Find) (joined []Find) {
+func (c comparison) joinFiles(finds []Find) (joined []Find) {
 	for _, root := range Roots {
-		inside := slices.DeleteFunc(slices.Clone(all), func(f Find) bool { return f.Kind != Files || path.Dir(c.Real(f.Path)) != c.Real(root) })
-		if len(inside) > fewEntries {
-			all = append(all, Find{Kind: Files, Path: root, Since: inside[0].Since})
+		if inside := c.findsDirectlyIn(root, finds); len(inside) > fewEntries {
+			finds = append(finds, Find{Kind: Files, Path: root, Since: inside[0].Since})
 		}
 	}
 
-	byPath := map[string]int{}
-	for i, f := range slices.Backward(all) {
+	// The loop goes backward, so that the first find with a path is the one that stays in the map.
+	indexOfPath := map[string]int{}
+	for i, f := range slices.Backward(finds) {
 		if f.Kind == Files {
-			byPath[c.Real(f.Path)] = i
+			indexOfPath[c.Real(f.Path)] = i
 		}
 	}
 
-	isHighest := make([]bool, len(all))
-	for i, f := range all {
+	isHighest := make([]bool, len(finds))
+	for i, f := range finds {
 		highest := i
-		for _, above := range upwards(c.Real(f.Path)) {
-			if k, found := byPath[above]; found && (!f.IsShare || all[k].IsShare) {
-				highest = k
+		for _, dir := range withParents(c.Real(f.Path)) {
+			above, isFind := indexOfPath[dir]
+			if !isFind {
+				continue
+			}
+			if isShareInLocalDir := f.IsShare && !finds[above].IsShare; !isShareInLocalDir {
+				highest = above
 			}
 		}
-		all[highest].include(f.Since)
+		finds[highest].takeNewerDate(f.Since)
 		isHighest[highest] = true
 	}
 
-	for i, f := range all {
+	for i, f := range finds {
 		if isHighest[i] {
 			joined = append(joined, f)
 		}
@@ -254,67 +325,100 @@ func (c comparison) joinFiles(all []Find) (joined []Find) {
 	return joined
 }
 
-// sourceFor returns the source that backs up a find. It excludes shares, and what has another source, is left out, or would be torn.
-func (c comparison) sourceFor(f Find, leftOut []Item) (s source.Source) {
-	switch item := f.Item; {
-	case item.Kind == Database: // A source that names an empty database would fail, so the offer is for all if possible.
-		s.Kind, s.Container = item.part().Kind, item.Container
-		for _, other := range leftOut {
-			switch {
-			case other.Kind != Database || other.Product != item.Product || other.Container != item.Container:
-			case other.Server != item.Server: // A source can't exclude a server.
-				return source.Source{Kind: s.Kind, Names: f.Databases}
-			default:
-				s.Exclude = append(s.Exclude, source.Literal(other.Database))
-			}
+// findsDirectlyIn returns the finds of files and directories whose parent is dir.
+func (c comparison) findsDirectlyIn(dir string, finds []Find) (inside []Find) {
+	for _, f := range finds {
+		if f.Kind == Files && path.Dir(c.Real(f.Path)) == c.Real(dir) {
+			inside = append(inside, f)
 		}
-	case item.Kind == Stack:
+	}
+	return inside
+}
+
+// sourceFor returns a source that would back up a find, or a source without a Kind if there is none. The source excludes shares, the
+// paths of other sources, the items in leftOut, and the files of database servers, whose archive would be inconsistent.
+func (c comparison) sourceFor(f Find, leftOut []Item) (s source.Source) {
+	switch {
+	case f.Kind == Database:
+		return dumpFor(f, leftOut)
+	case f.Kind == Stack:
 		s = source.Source{Kind: source.Compose, Exclude: c.ignoredInStacks(leftOut)}
-	case item.Path != "" && !item.IsEmpty:
-		s = c.archiveFor(item, leftOut)
+	case f.Path != "" && !f.IsEmpty:
+		s = c.archiveFor(f.Item, leftOut)
 	}
 
 	s.Exclude = prose.Unique(s.Exclude)
 	return s
 }
 
-// RootOf returns the root whose archive would have a path, or "".
+// dumpFor returns the source that would back up a find of databases. A source that names an empty database would fail, so if possible
+// the source takes all databases, and excludes those in leftOut.
+func dumpFor(f Find, leftOut []Item) source.Source {
+	kind := f.part().Kind
+	var exclude []string
+	for _, other := range leftOut {
+		isOfSameSource := other.Kind == Database && other.Product == f.Product && other.Container == f.Container
+		if !isOfSameSource {
+			continue
+		}
+		if other.Server != f.Server { // A source can't exclude a server, so it has to name the databases.
+			return source.Source{Kind: kind, Names: f.Databases}
+		}
+		exclude = append(exclude, source.Literal(other.Database))
+	}
+
+	return source.Source{Kind: kind, Container: f.Container, Exclude: prose.Unique(exclude)}
+}
+
+// RootOf returns the entry of Roots whose archive would contain a path. It returns "" for a path outside the roots, or on a share.
 func (s Survey) RootOf(name string) string {
+	realPath := s.Real(name)
+	isShareWithPath := func(item Item) bool { return item.IsShare && source.IsWithin(realPath, s.Real(item.Path)) }
+	if slices.ContainsFunc(s.Items, isShareWithPath) {
+		return ""
+	}
+
 	for _, root := range Roots {
-		isShare := slices.ContainsFunc(s.Items, func(i Item) bool { return i.IsShare && source.IsWithin(s.Real(name), s.Real(i.Path)) })
-		if source.IsWithin(s.Real(name), s.Real(root)) && !isShare {
+		if source.IsWithin(realPath, s.Real(root)) {
 			return root
 		}
 	}
 	return ""
 }
 
-// archiveFor returns the source of paths for an item. It takes a root whole, so that a new site has a backup from its first night.
+// archiveFor returns the source of paths that would back up an item. For an item in a root it takes the whole root, so that a new site
+// has a backup from its first night.
 func (c comparison) archiveFor(item Item, leftOut []Item) source.Source {
 	root := c.RootOf(item.Path)
-	if slices.ContainsFunc(c.Own, func(own string) bool { return source.IsWithin(root, own) }) { // The copies lie directly in the root.
+	containsRoot := func(ownDir string) bool { return source.IsWithin(root, ownDir) }
+	if slices.ContainsFunc(c.Own, containsRoot) { // alsbot's copies lie directly in the root, so no pattern could exclude them.
 		root = ""
 	}
 
 	top := cmp.Or(root, item.Path)
 	s := source.Source{Kind: source.Paths, Names: []string{top}, SkipShares: root != ""}
-	// Paths has patterns too, and leftOut has what those match.
-	others := slices.DeleteFunc(c.Paths(), func(name string) bool { return strings.ContainsAny(name, "*?") })
+
+	// Paths returns patterns too. They are dropped, because leftOut contains the items that they match.
+	isPattern := func(name string) bool { return strings.ContainsAny(name, "*?") }
+	toExclude := slices.DeleteFunc(c.Paths(), isPattern)
 	for _, other := range leftOut {
-		others = append(others, other.Path)
+		toExclude = append(toExclude, other.Path)
 	}
 
-	for _, other := range c.Items {
-		if other.IsShare && !item.IsShare && !s.SkipShares {
-			others = append(others, other.Path)
+	if mustExcludeShares := !item.IsShare && !s.SkipShares; mustExcludeShares {
+		for _, other := range c.Items {
+			if other.IsShare {
+				toExclude = append(toExclude, other.Path)
+			}
 		}
 	}
+	toExclude = append(toExclude, c.Live...)
 
-	s.Exclude = c.Below(top, append(others, c.Live...))
+	s.Exclude = c.Below(top, toExclude)
 	return s
 }
 
-// Below returns the patterns of exclude for those of some paths that are below a directory.
+// Below returns an `exclude` pattern for each of the paths that is below the directory top. It compares real paths.
 func (s Survey) Below(top string, paths []string) (patterns []string) {
 	for _, other := range paths {
 		if rest, isBelow := strings.CutPrefix(s.Real(other), s.Real(top)+"/"); isBelow {
@@ -324,18 +428,25 @@ func (s Survey) Below(top string, paths []string) (patterns []string) {
 	return patterns
 }
 
-// ignoredInStacks returns the patterns of exclude for the stacks, and for their files, that backup.ignore names.
+// ignoredInStacks returns the `exclude` patterns with which a source of stacks leaves out the stacks and the files of stacks that
+// backup.ignore names. leftOut contains the items that the config leaves out.
 func (c comparison) ignoredInStacks(leftOut []Item) (patterns []string) {
 	for _, item := range leftOut {
-		isWhole := slices.ContainsFunc(c.Ignore, func(pattern string) bool { return namesStack(pattern, item.Stack) })
-		if item.Stack != "" && !isWhole && item.Path != "" && item.Target == "" {
+		hasFixedPath := item.Path != "" && item.Target == "" // The path of an anonymous volume changes with its container.
+		if item.Stack == "" || !hasFixedPath {
+			continue
+		}
+
+		namesWholeStack := func(pattern string) bool { return namesStack(pattern, item.Stack) }
+		if !slices.ContainsFunc(c.Ignore, namesWholeStack) {
 			patterns = append(patterns, source.Literal(c.Real(item.Path)))
 		}
 	}
 
+	// A pattern for whole stacks, or for a path inside a stack's directories, is taken as it is.
 	for _, pattern := range c.Ignore {
-		isInStack := func(i Item) bool { return i.Stack != "" && source.IsWithin(pattern, i.Path) }
-		if source.IsStackPattern(pattern) || slices.ContainsFunc(c.Items, isInStack) {
+		isStackDirWithPattern := func(item Item) bool { return item.Stack != "" && source.IsWithin(pattern, item.Path) }
+		if source.IsStackPattern(pattern) || slices.ContainsFunc(c.Items, isStackDirWithPattern) {
 			patterns = append(patterns, pattern)
 		}
 	}

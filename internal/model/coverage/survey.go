@@ -1,5 +1,5 @@
-// Package coverage says which data of a plain host has no backup. A Survey has the data that one look has found, and Terms have
-// what the config says of the host. Only Compare judges the two, so a corrected config needs no new survey.
+// Package coverage says which data of a plain host has no backup. A Survey contains the data that one inspection found, and Terms
+// contains what the config says of the host. Only Compare judges the two, so a corrected config needs no new survey.
 package coverage
 
 import (
@@ -13,7 +13,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Roots are the directories in which a survey looks for files.
+// Roots are the directories in which a survey searches for files.
 var Roots = []string{"/srv", "/var/www"}
 
 // Kind says how an item can be backed up.
@@ -21,7 +21,7 @@ type Kind string
 
 // The kinds of items. They are stored.
 const (
-	Database Kind = "database" // A source can dump the item: a database, or all those of a server that hasn't listed them.
+	Database Kind = "database" // A source can dump the item: a database, or a whole server that didn't list its databases.
 	Server   Kind = "server"   // The item is a server that no source can dump.
 	Files    Kind = "files"    // The item is a directory or a file.
 	Stack    Kind = "stack"    // Only a find has this kind. It stands for the items of one stack.
@@ -34,23 +34,23 @@ const (
 	Docker  = "docker" // Docker stands for its containers while it is off.
 )
 
-// Item is one thing on a host that has data.
+// Item is one thing on a host that contains data.
 type Item struct {
 	Kind    Kind   `json:"kind"`
 	Product string `json:"product,omitempty"`
-	// Server tells the servers of one product apart. It is Debian's name of a PostgreSQL cluster, or a data directory.
+	// Server distinguishes the servers of one product. It is Debian's name of a PostgreSQL cluster, or a data directory.
 	Server   string `json:"server,omitempty"`
 	Database string `json:"database,omitempty"`
-	// Container is the one container of Docker that has the item. IsGuest is true in any other kind of container.
+	// Container is the one Docker container that uses the item. IsGuest is true for an item in any other kind of container.
 	Container string `json:"container,omitempty"`
 	IsGuest   bool   `json:"is_guest,omitempty"`
 	Volume    string `json:"volume,omitempty"`
 	// Target is where the container mounts an anonymous volume. Service is the unit of systemd that works in the directory.
 	Target  string `json:"target,omitempty"`
 	Service string `json:"service,omitempty"`
-	// Stack names the stack of Compose whose backup has the item.
+	// Stack names the stack of Compose whose backup contains the item.
 	Stack string `json:"stack,omitempty"`
-	// Path is set if an archive of that path saves the item. IsEmpty is true if the path has no file yet.
+	// Path is set if an archive of that path saves the item. IsEmpty is true if the path contains no file yet.
 	Path    string `json:"path,omitempty"`
 	IsEmpty bool   `json:"is_empty,omitempty"`
 	IsShare bool   `json:"is_share,omitempty"`
@@ -62,19 +62,20 @@ type Item struct {
 // key identifies an item from one survey to the next.
 func (i Item) key() string {
 	if i.Kind == Files {
-		return cmp.Or(i.anonymous(), i.Path)
+		return cmp.Or(i.anonymousVolumeKey(), i.Path)
 	}
 	return strings.Join([]string{i.Product, i.Server, i.Container, i.Database}, " ")
 }
 
-// anonymous identifies an anonymous volume, whose path changes with its container. It is "" for other items.
-func (i Item) anonymous() string {
+// anonymousVolumeKey identifies an anonymous volume, whose path changes with its container. It returns "" for other items.
+func (i Item) anonymousVolumeKey() string {
 	if i.Target == "" {
 		return ""
 	}
 	return i.Container + ":" + i.Target
 }
 
+// part returns a database or a server as a part of a source, so that it can be compared with sources and named like their parts.
 func (i Item) part() source.Part {
 	return source.Part{Kind: source.Kind(i.Product), Server: cmp.Or(i.Server, source.ServerIn(i.Container)), Database: i.Database}
 }
@@ -82,15 +83,16 @@ func (i Item) part() source.Part {
 // Survey is what is known of the data on one host.
 type Survey struct {
 	Items []Item `json:"items,omitempty"`
-	// Links has the real path of each path that goes through a link.
+	// Links contains the real path of each path that goes through a link.
 	Links map[string]string `json:"links,omitempty"`
-	// Live has the data directories of database servers. An archive of those would be torn.
+	// Live contains the data directories of database servers. An archive of those directories would be inconsistent.
 	Live []string `json:"live,omitempty"`
 	// WhyIncomplete says, as a clause, why the host may have further data. IsUnreachable is true if the host didn't answer at all.
 	WhyIncomplete string `json:"doubt,omitempty"`
 	IsUnreachable bool   `json:"is_unreachable,omitempty"`
 
-	// Since has when each item was first found without a backup, and IncompleteSince when the doubt began. After sets both.
+	// Since says, by Item.key, when each item was first found without a backup. IncompleteSince says since when the surveys have been
+	// incomplete. After sets both.
 	Since           map[string]time.Time `json:"since,omitempty"`
 	IncompleteSince time.Time            `json:"doubt_since,omitzero"`
 }
@@ -98,81 +100,107 @@ type Survey struct {
 // Unreachable is the survey of a host that doesn't answer.
 var Unreachable = Survey{WhyIncomplete: "the host is unreachable", IsUnreachable: true}
 
-// Real returns what a path leads to.
-func (s Survey) Real(path string) string { return cmp.Or(s.Links[path], path) }
+// Real returns a path with its links resolved, as far as the survey knows them.
+func (s Survey) Real(name string) string { return cmp.Or(s.Links[name], name) }
 
-// remembered is how long an item that comes and goes is no news.
-const remembered = 30 * 24 * time.Hour
+// dateRetention is how long after its first date an item that disappeared is remembered. It doesn't count as new if it returns.
+const dateRetention = 30 * 24 * time.Hour
 
-// After returns a new survey as the successor of an earlier one. A survey with a doubt forgets nothing.
+// After returns s as the successor of an earlier survey of the same host. It adds what s couldn't see and the earlier survey knew, and
+// sets Since and IncompleteSince. If s is incomplete, it keeps all items of the earlier survey.
 func (s Survey) After(earlier Survey, t Terms, now time.Time) Survey {
-	dated := func(since time.Time) time.Time { // A time far ahead comes from a wrong clock.
-		if since.IsZero() || since.Sub(now) > newFor {
+	const maxAhead = 24 * time.Hour // A date that is further in the future comes from a wrong clock.
+	validOrNow := func(since time.Time) time.Time {
+		if since.IsZero() || since.Sub(now) > maxAhead {
 			return now
 		}
 		return since
 	}
 
-	s.Items = withKnownStacks(withKnownDatabases(s.Items, earlier.Items), earlier.Items)
+	s.Items = withKnownDatabases(s.Items, earlier.Items)
+	s.Items = withKnownStacks(s.Items, earlier.Items)
 	if s.WhyIncomplete != "" {
-		s = s.with(earlier)
-	}
-	if s.WhyIncomplete != "" && !s.IsUnreachable {
-		s.IncompleteSince = dated(earlier.IncompleteSince)
+		s = s.mergedWith(earlier)
+		if !s.IsUnreachable {
+			s.IncompleteSince = validOrNow(earlier.IncompleteSince)
+		}
 	}
 
+	// Recent dates are kept even for items that are gone, because such items may return.
 	s.Since = map[string]time.Time{}
 	for key, since := range earlier.Since {
-		if now.Sub(since) < remembered {
+		if now.Sub(since) < dateRetention {
 			s.Since[key] = since
 		}
 	}
 
+	// An item that exists has a date only while it has no backup.
+	c := comparison{s, t}
 	for _, item := range s.Items {
-		delete(s.Since, item.key())
-		if (comparison{s, t}).treatmentOf(item) == lacking {
-			s.Since[item.key()] = dated(earlier.Since[item.key()])
+		key := item.key()
+		if c.treatmentOf(item) == unprotected {
+			s.Since[key] = validOrNow(earlier.Since[key])
+		} else {
+			delete(s.Since, key)
 		}
 	}
 
 	return s
 }
 
-// withKnownDatabases replaces each server that can't list its databases by those that it had before.
-func withKnownDatabases(items, earlier []Item) (all []Item) {
+// withKnownDatabases returns a copy of items in which each server that couldn't list its databases is replaced by the databases that it
+// had in the earlier survey, if any.
+func withKnownDatabases(items, earlier []Item) (completed []Item) {
 	for _, item := range items {
-		count := len(all)
-		wasAsked := item.Container == "" || item.IsStopped || item.IsLocked
-		if server := item; item.Kind == Database && item.Database == "" && wasAsked {
-			for _, old := range earlier {
-				if old.Database != "" && item.part().Includes(old.part()) {
-					server.Database = old.Database
-					all = append(all, server)
-				}
-			}
-		}
-
-		if len(all) == count {
-			all = append(all, item)
+		if databases := earlierDatabases(item, earlier); len(databases) > 0 {
+			completed = append(completed, databases...)
+		} else {
+			completed = append(completed, item)
 		}
 	}
-
-	return all
+	return completed
 }
 
-// withKnownStacks leaves the folders of a stack that is down to that stack. Docker knows nothing of them, but their backup goes on.
+// earlierDatabases returns an item for each database that a server had in an earlier survey. It returns nil unless the item is a server
+// that was asked for its databases, and couldn't list them.
+func earlierDatabases(server Item, earlier []Item) (databases []Item) {
+	isWholeServer := server.Kind == Database && server.Database == ""
+	wasAsked := server.Container == "" || server.IsStopped || server.IsLocked
+	if !isWholeServer || !wasAsked {
+		return nil
+	}
+
+	for _, old := range earlier {
+		if old.Database != "" && server.part().Includes(old.part()) {
+			database := server
+			database.Database = old.Database
+			databases = append(databases, database)
+		}
+	}
+	return databases
+}
+
+// withKnownStacks sets the Stack of the items that lie in a directory which belonged to a stack in the earlier survey. It changes and
+// returns items. Docker knows nothing of the directories of a stack that is down, but their backup goes on.
 func withKnownStacks(items, earlier []Item) []Item {
-	stacks := map[string]string{}
+	stackOfDir := map[string]string{}
 	for _, old := range earlier {
 		if old.Stack != "" {
-			stacks[cmp.Or(old.Path, old.Server)] = old.Stack
+			stackOfDir[cmp.Or(old.Path, old.Server)] = old.Stack
 		}
 	}
 
 	for i, item := range items {
-		for _, above := range upwards(cmp.Or(item.Path, item.Server)) {
-			if items[i].Stack == "" && item.Container == "" && !item.IsShare {
-				items[i].Stack = stacks[above]
+		isAssigned := item.Stack != "" || item.Container != ""
+		if isAssigned || item.IsShare {
+			continue
+		}
+
+		// The nearest directory decides.
+		for _, dir := range withParents(cmp.Or(item.Path, item.Server)) {
+			if stack, ok := stackOfDir[dir]; ok {
+				items[i].Stack = stack
+				break
 			}
 		}
 	}
@@ -180,19 +208,26 @@ func withKnownStacks(items, earlier []Item) []Item {
 	return items
 }
 
-// MaxItems is how many items a survey has.
+// MaxItems limits the number of items in a survey.
 const MaxItems = 2000
 
-// with adds what only an earlier survey has.
-func (s Survey) with(earlier Survey) Survey {
-	known := map[string]bool{}
+// mergedWith returns s with the items, data directories and links that only an earlier survey contains, up to MaxItems items.
+func (s Survey) mergedWith(earlier Survey) Survey {
+	isPresent := map[string]bool{}
 	for _, item := range s.Items {
-		known[item.key()] = true
+		isPresent[item.key()] = true
+	}
+	var onlyEarlier []Item
+	for _, item := range earlier.Items {
+		if !isPresent[item.key()] {
+			onlyEarlier = append(onlyEarlier, item)
+		}
 	}
 
-	s.Items = slices.Concat(s.Items, slices.DeleteFunc(slices.Clone(earlier.Items), func(i Item) bool { return known[i.key()] }))
+	s.Items = slices.Concat(s.Items, onlyEarlier)
 	s.Items = s.Items[:min(len(s.Items), MaxItems)]
 	s.Live = prose.Unique(slices.Concat(s.Live, earlier.Live))
+
 	links := map[string]string{}
 	maps.Copy(links, earlier.Links)
 	maps.Copy(links, s.Links)

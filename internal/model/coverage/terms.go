@@ -12,16 +12,16 @@ import (
 // Terms is what the config says of the data on one host.
 type Terms struct {
 	Sources []source.Source
-	// Ignore has the patterns of backup.ignore that apply to the host.
+	// Ignore contains the patterns of backup.ignore that apply to the host.
 	Ignore []string
-	// Own has the directories of backups and copies.
+	// Own contains alsbot's own directories of backups and copies.
 	Own []string
 }
 
-// SplitEntry divides an entry of backup.ignore into the host that it is limited to, if any, and its pattern.
+// SplitEntry divides an entry of backup.ignore, which is HOST:PATTERN or PATTERN, into its host and its pattern. host may be "".
 func SplitEntry(entry string) (host, pattern string) {
-	host, pattern, found := strings.Cut(entry, ":")
-	if !found || path.IsAbs(entry) {
+	host, pattern, hasColon := strings.Cut(entry, ":")
+	if !hasColon || path.IsAbs(entry) {
 		host, pattern = "", entry
 	}
 	if path.IsAbs(pattern) {
@@ -33,48 +33,68 @@ func SplitEntry(entry string) (host, pattern string) {
 // Patterns returns the patterns of those entries of backup.ignore that apply to a host.
 func Patterns(entries []string, host string) (patterns []string) {
 	for _, entry := range entries {
-		if only, pattern := SplitEntry(entry); only == "" || only == host {
+		entryHost, pattern := SplitEntry(entry)
+		if entryHost == "" || entryHost == host {
 			patterns = append(patterns, pattern)
 		}
 	}
 	return patterns
 }
 
-// IgnoresAll reports whether the host needs no survey.
+// IgnoresAll reports whether backup.ignore contains "*" for the host, which then needs no survey.
 func (t Terms) IgnoresAll() bool { return slices.Contains(t.Ignore, "*") }
 
-// Paths returns the paths that the config names. A survey judges the directories above them without them.
+// Paths returns the absolute paths and patterns that the config names for the host, each once. A survey leaves them out when it judges
+// the directories above them.
 func (t Terms) Paths() []string {
-	all := slices.Concat(t.Own, t.Ignore)
+	names := slices.Concat(t.Own, t.Ignore)
 	for _, s := range t.Sources {
-		all = append(all, s.Scope().Paths...)
+		names = append(names, s.Scope().Paths...)
 	}
-	return prose.Unique(slices.DeleteFunc(all, func(name string) bool { return !path.IsAbs(name) }))
+
+	isRelative := func(name string) bool { return !path.IsAbs(name) }
+	return prose.Unique(slices.DeleteFunc(names, isRelative))
 }
 
-// matches reports whether a pattern is a name, or matches it.
+// matches reports whether a name equals a pattern, or matches it as in path.Match. An empty name never matches.
 func matches(pattern, name string) bool {
-	fits, _ := path.Match(pattern, name) // A malformed pattern can still be the name itself.
-	return name != "" && (fits || pattern == name)
+	if name == "" {
+		return false
+	}
+	isMatch, _ := path.Match(pattern, name) // A malformed pattern can still be the name itself.
+	return isMatch || pattern == name
 }
 
-// upwards returns an absolute path and the directories above it.
-func upwards(name string) (all []string) {
+// withParents returns a path and the directories above it, the nearest first, and without "/".
+func withParents(name string) (paths []string) {
 	for ; len(name) > 1; name = path.Dir(name) {
-		all = append(all, name)
+		paths = append(paths, name)
 	}
-	return all
+	return paths
 }
 
 // IgnoresPath reports whether backup.ignore names a path, or a directory above it.
 func (t Terms) IgnoresPath(name string) bool {
-	return slices.ContainsFunc(t.Ignore, func(pattern string) bool {
-		return path.IsAbs(pattern) && slices.ContainsFunc(upwards(name), func(above string) bool { return matches(pattern, above) })
-	})
+	for _, pattern := range t.Ignore {
+		if !path.IsAbs(pattern) {
+			continue
+		}
+		for _, dir := range withParents(name) {
+			if matches(pattern, dir) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // IgnoresServer reports whether backup.ignore names a database server: its product, its container, its stack or its data directory.
 // The pattern "*" only switches the search for data off.
 func (t Terms) IgnoresServer(server Item) bool {
-	return slices.ContainsFunc(t.Ignore, func(pattern string) bool { return pattern != "*" && comparison{}.ignores(pattern, server) })
+	for _, pattern := range t.Ignore {
+		if pattern != "*" && (comparison{}).ignores(pattern, server) {
+			return true
+		}
+	}
+	return false
 }

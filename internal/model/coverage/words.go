@@ -12,7 +12,7 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// This file words the finds, and writes the lines of config that cover them.
+// This file describes the finds for people, and writes the lines of config that cover them.
 
 var titles = map[string]string{MongoDB: "MongoDB", Redis: "Redis", Docker: "Docker's containers"}
 
@@ -45,12 +45,12 @@ func (i Item) Name() string {
 func (f Find) String() string {
 	name := f.Name()
 	if len(f.Databases) > 0 {
-		name = prose.UpToThree(each(f.Databases, source.Quoted)) + " (" + name + ")"
+		name = prose.UpToThree(mapWords(f.Databases, source.Quoted)) + " (" + name + ")"
 	}
 	return name + " on " + prose.NameOrCount(f.Hosts, "host")
 }
 
-// Fix says in whole sentences how the find gets a backup. They have the line of config to add.
+// Fix says in whole sentences how the find can get a backup. The sentences contain the line of config to add.
 func (f Find) Fix() string {
 	add := "add `" + Line(f.Source) + "` to backup.sources."
 	ignore := "add `" + f.Entry() + "` to backup.ignore."
@@ -78,25 +78,35 @@ func (f Find) Fix() string {
 	return "Dump it with a hook, as " + source.PageOfDumps + " shows. Then " + ignore
 }
 
-// BySetup names the calls of `alsbot setup` that give the find a source, or leave it out.
+// BySetup returns a sentence with the calls of `alsbot setup` that give the find a source, or leave it out. It offers to add a source
+// only if that needs no decision.
 func (f Find) BySetup() string {
-	ignore := "`alsbot setup --ignore " + shell.Quote(f.entries()[0]) + "`"
+	ignore := "`alsbot setup --ignore " + shell.Quote(f.ignoreEntries()[0]) + "`"
 	if !f.NeedsNoDecision() {
 		return "If it needs no backup, run " + ignore + " on the alsbot host."
 	}
-	return "On the alsbot host, `alsbot setup " + shell.Join(f.Hosts[:min(len(f.Hosts), fewHosts)]...) + "` adds it, and " +
-		ignore + " leaves it out."
+
+	hosts := f.Hosts[:min(len(f.Hosts), fewHosts)]
+	return "On the alsbot host, `alsbot setup " + shell.Join(hosts...) + "` adds it, and " + ignore + " leaves it out."
 }
 
-// NeedsNoDecision is false if a source for the find would fail, or may be far too large.
+// NeedsNoDecision reports whether the find's source can be added without asking a person. It returns false if there is no such source,
+// or if the source would fail or may be far too large.
 func (f Find) NeedsNoDecision() bool {
-	return f.Source.Kind != "" && !f.IsShare && f.Target == "" && !f.IsStopped && !f.IsLocked
+	if f.Source.Kind == "" {
+		return false
+	}
+
+	isAnonymousVolume := f.Target != ""
+	isUnreadableServer := f.IsStopped || f.IsLocked
+	return !f.IsShare && !isAnonymousVolume && !isUnreadableServer
 }
 
 // Entry returns what backup.ignore needs to leave out the find, in YAML. Several entries have commas between them.
-func (f Find) Entry() string { return strings.Join(each(f.entries(), scalar), ", ") }
+func (f Find) Entry() string { return strings.Join(mapWords(f.ignoreEntries(), yamlScalar), ", ") }
 
-func (f Find) entries() []string {
+// ignoreEntries returns the entries of backup.ignore that leave out the find. There is at least one entry.
+func (f Find) ignoreEntries() []string {
 	names := f.Databases
 	switch {
 	case f.Kind == Stack:
@@ -107,52 +117,57 @@ func (f Find) entries() []string {
 		names = []string{cmp.Or(f.Container, f.Server, f.Product)}
 	}
 
-	return each(names, func(name string) string {
-		// On another host, the same name may stand for other data.
-		if !path.IsAbs(name) && (len(f.Hosts) == 1 || strings.Contains(name, ":")) {
+	return mapWords(names, func(name string) string {
+		// On another host, the same name may stand for other data, so the entry names the find's only host. A name with a colon
+		// always needs a host, because SplitEntry would take its first part for one.
+		needsHost := len(f.Hosts) == 1 || strings.Contains(name, ":")
+		if needsHost && !path.IsAbs(name) {
 			name = f.Hosts[0] + ":" + name
 		}
 		return source.Literal(name)
 	})
 }
 
-// Sentences returns a line for each find with its cure, and one for each reason of a doubt.
-func (c Cluster) Sentences() (all []string) {
+// Sentences returns a line for each find with its fix, followed by UnsearchedSentences.
+func (c Cluster) Sentences() (sentences []string) {
 	for _, f := range c.Finds {
-		all = append(all, "No backup of "+f.String()+". "+f.Fix())
+		sentences = append(sentences, "No backup of "+f.String()+". "+f.Fix())
 	}
-	return append(all, c.UnsearchedSentences()...)
+	return append(sentences, c.UnsearchedSentences()...)
 }
 
 // UnsearchedSentences says which hosts weren't fully searched, with each reason once.
 func (c Cluster) UnsearchedSentences() []string {
 	var reasons []string
-	hosts := map[string][]string{}
-	for _, d := range c.Unsearched {
-		reasons = append(reasons, d.Why)
-		hosts[d.Why] = append(hosts[d.Why], d.Host)
+	hostsByReason := map[string][]string{}
+	for _, unsearched := range c.Unsearched {
+		reasons = append(reasons, unsearched.Why)
+		hostsByReason[unsearched.Why] = append(hostsByReason[unsearched.Why], unsearched.Host)
 	}
-	return each(prose.Unique(reasons), func(why string) string {
-		return prose.Sentence("the search for data without a backup has failed on " + prose.NameOrCount(hosts[why], "host") + ": " + why)
+
+	return mapWords(prose.Unique(reasons), func(why string) string {
+		hosts := prose.NameOrCount(hostsByReason[why], "host")
+		return prose.Sentence("the search for data without a backup has failed on " + hosts + ": " + why)
 	})
 }
 
-// HowToIgnore says how to leave out a find on purpose. Its example is the least important find.
+// HowToIgnore says how to leave out a find on purpose. Its example is the least important find. c must contain a find.
 func (c Cluster) HowToIgnore() string {
 	last := c.Finds[len(c.Finds)-1]
 	last.Databases = last.Databases[:min(len(last.Databases), 1)]
 	return "If something needs no backup, name it in backup.ignore, as in `ignore: [" + last.Entry() + "]`."
 }
 
-// Line returns a source as an entry of backup.sources.
+// Line returns a source as an entry of backup.sources, in one line of YAML.
 func Line(s source.Source) string {
-	list := func(words []string) string { return "[" + strings.Join(each(words, scalar), ", ") + "]" }
+	list := func(words []string) string { return "[" + strings.Join(mapWords(words, yamlScalar), ", ") + "]" }
+
 	line := string(s.Kind) + ": all"
 	if len(s.Names) > 0 {
 		line = string(s.Kind) + ": " + list(s.Names)
 	}
 	if s.Container != "" {
-		line += ", container: " + scalar(s.Container)
+		line += ", container: " + yamlScalar(s.Container)
 	}
 	if s.SkipShares {
 		line += ", skip_shares: true"
@@ -165,7 +180,7 @@ func Line(s source.Source) string {
 	}
 
 	if len(s.On) == 1 {
-		line += ", on: " + scalar(s.On[0])
+		line += ", on: " + yamlScalar(s.On[0])
 	} else if len(s.On) > 1 {
 		line += ", on: " + list(s.On)
 	}
@@ -176,21 +191,22 @@ func Line(s source.Source) string {
 var (
 	plainScalar = regexp.MustCompile(`^[A-Za-z/][\w/.-]*$`)
 	yamlKeyword = regexp.MustCompile(`(?i)^(null|true|false|yes|no|on|off|y|n)$`)
-	// fragile replaces what a message would change: a back-tick ends the code, and a terminal joins blanks.
-	fragile = strings.NewReplacer("`", `\x60`, "  ", ` \x20`)
+	// fragileEscaper escapes what a message would change: a back-tick ends the code, and a terminal joins blanks.
+	fragileEscaper = strings.NewReplacer("`", `\x60`, "  ", ` \x20`)
 )
 
-// scalar returns a text as YAML reads it back. Go's escapes are also YAML's.
-func scalar(text string) string {
+// yamlScalar returns a text in a form that YAML reads back unchanged, with quotes if needed. Go's escapes are also YAML's.
+func yamlScalar(text string) string {
 	if plainScalar.MatchString(text) && !yamlKeyword.MatchString(text) {
 		return text
 	}
-	return fragile.Replace(strconv.Quote(text))
+	return fragileEscaper.Replace(strconv.Quote(text))
 }
 
-func each(words []string, change func(string) string) (changed []string) {
+// mapWords returns the result of convert for each word.
+func mapWords(words []string, convert func(string) string) (converted []string) {
 	for _, word := range words {
-		changed = append(changed, change(word))
+		converted = append(converted, convert(word))
 	}
-	return changed
+	return converted
 }

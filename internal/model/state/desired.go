@@ -18,23 +18,24 @@ type Desired struct {
 	MissIsUnconfirmed bool `json:"doubt,omitempty"`
 }
 
-// Listed describes the wants, one in each line. Wants that differ only in the node share a line.
+// Listed describes the desired states, one in each line. Desired states that differ only in the node share a line.
 func Listed(desired []Desired) (lines []string) {
 	nodes := map[Desired][]string{}
 	var order []Desired
-	for _, w := range desired {
-		shared := w
+	for _, d := range desired {
+		shared := d
 		shared.Subject.Node = ""
 		shared.MissIsUnconfirmed = false
 		if nodes[shared] == nil {
 			order = append(order, shared)
 		}
-		nodes[shared] = append(nodes[shared], w.Subject.Node)
+		nodes[shared] = append(nodes[shared], d.Subject.Node)
 	}
 
 	for _, shared := range order {
 		shared.Subject.Node = strings.Join(nodes[shared], ", ")
-		lines = append(lines, shared.Subject.String()+": "+cmp.Or(strings.TrimSpace(string(shared.Relation)+" "+shared.Value), "as it should be"))
+		value := strings.TrimSpace(string(shared.Relation) + " " + shared.Value)
+		lines = append(lines, shared.Subject.String()+": "+cmp.Or(value, "as it should be"))
 	}
 
 	return lines
@@ -43,10 +44,10 @@ func Listed(desired []Desired) (lines []string) {
 // None is the value of a subject that lists problems, if there are none.
 const None = "none"
 
-// results are the wanted values that describe the outcome of an action. A miss of such a want shows only the value that was found.
-var results = []string{None, "done", "verified"}
+// outcomeValues are the desired values that describe the outcome of an action. A miss of such a value shows only what was found.
+var outcomeValues = []string{None, "done", "verified"}
 
-// Relation is how a found value has to stand to the wanted one.
+// Relation is how a found value has to compare with the desired value.
 type Relation string
 
 // Relations. All but Is compare numbers.
@@ -58,19 +59,20 @@ const (
 	AtLeast Relation = "at least"
 )
 
-// Miss is a want that a state doesn't have, and what it has instead.
+// Miss is a desired state that a reading didn't confirm, together with what the reading found instead.
 type Miss struct {
 	Desired Desired `json:"want"`
 	Found   Fact    `json:"found,omitzero"`
-	// Proven is false if nobody can tell whether the state has it.
+	// Proven is false if it is unknown whether the desired state was reached.
 	Proven bool `json:"proven,omitempty"`
 }
 
+// String describes the miss as a clause, such as "dea on 10.0.0.12 is stopped, not running".
 func (m Miss) String() string {
 	subject := m.Desired.Subject.String()
 	found := m.Found.String()
 	switch {
-	case slices.Contains(results, m.Desired.Value):
+	case slices.Contains(outcomeValues, m.Desired.Value):
 		return subject + ": " + found
 	case m.Found.Value == "" || m.Desired.Value == "":
 		return subject + " is " + found
@@ -78,75 +80,83 @@ func (m Miss) String() string {
 		return subject + " is still " + found
 	}
 
-	return subject + " is " + found + ", not " +
-		strings.TrimSpace(strings.TrimPrefix(string(m.Desired.Relation), string(Within))+" "+m.Desired.Value)
+	relation := strings.TrimPrefix(string(m.Desired.Relation), string(Within)) // The text says "not 3.4", without "within".
+	desired := strings.TrimSpace(relation + " " + m.Desired.Value)
+	return subject + " is " + found + ", not " + desired
 }
 
-// Misses returns the wants that the state doesn't have. If it has them all before a run, there is nothing
-// to do.
-func (s State) Misses(desired []Desired) (out []Miss) {
-	for _, w := range desired {
-		found := s[w.Subject]
-		if held, known := w.holds(found); !held {
-			out = append(out, Miss{w, found, known && !w.MissIsUnconfirmed})
+// Misses returns the desired states that s doesn't confirm. If there are none before a run, there is nothing to do.
+func (s State) Misses(desired []Desired) (misses []Miss) {
+	for _, d := range desired {
+		found := s[d.Subject]
+		if isMet, isKnown := d.isMetBy(found); !isMet {
+			misses = append(misses, Miss{Desired: d, Found: found, Proven: isKnown && !d.MissIsUnconfirmed})
 		}
 	}
-	return out
+	return misses
 }
 
-// holds reports whether a fact is the wanted one. known is false if nobody can tell.
-func (w Desired) holds(f Fact) (held, known bool) {
-	if f.Value == "" || w.Value == "" {
+// isMetBy reports whether a fact has the desired value, or the desired relation to that value. isKnown is false if that can't be decided.
+func (d Desired) isMetBy(f Fact) (isMet, isKnown bool) {
+	if f.Value == "" || d.Value == "" {
 		return false, false
 	}
-	if w.Relation != Is && !number.MatchString(f.Value) {
+	if d.Relation == Is {
+		return f.Value == d.Value, true
+	}
+	if !number.MatchString(f.Value) { // All other relations compare numbers.
 		return false, true
 	}
 
-	order, known := Compare(f.Value, w.Value)
-	// A value in another numbering can't be ordered, but it shows that the version has changed.
-	renumbered := !known && f.Value != w.Value
-	switch w.Relation {
-	case Is:
-		return f.Value == w.Value, true
-	case Within:
-		held = strings.HasPrefix(f.Value+".", w.Value+".")
-	case Above:
-		return order > 0 || renumbered, known || renumbered
-	case Below:
-		return order < 0 || renumbered, known || renumbered
-	case AtLeast:
-		held = order >= 0
+	order, isComparable := Compare(f.Value, d.Value)
+	if !isComparable {
+		// A value in another numbering can't be ordered, but it shows that the version changed. That is enough for Above and Below.
+		needsChange := d.Relation == Above || d.Relation == Below
+		hasChangedAsDesired := needsChange && f.Value != d.Value
+		return hasChangedAsDesired, hasChangedAsDesired
 	}
 
-	return held && known, known
+	switch d.Relation {
+	case Within:
+		return strings.HasPrefix(f.Value+".", d.Value+"."), true
+	case Above:
+		return order > 0, true
+	case Below:
+		return order < 0, true
+	case AtLeast:
+		return order >= 0, true
+	default:
+		return false, true
+	}
 }
 
 var number = regexp.MustCompile(`[0-9]+(\.[0-9]+)*`)
 
-// Compare orders two values by their numbers, part by part: 3.4.10 comes after 3.4.9. A value without a
-// number comes first. Numbers with other words around them can't be compared: nobody knows whether
-// ALS 1.2 is older than Stackato 3.4.
+// Compare orders two values by their numbers, part by part: 3.4.10 comes after 3.4.9. order is as in cmp.Compare. If a contains no
+// number, it comes first. known is false if the words around the two numbers differ: nobody knows whether ALS 1.2 is older than
+// Stackato 3.4.
 func Compare(a, b string) (order int, known bool) {
-	x, y := number.FindString(a), number.FindString(b)
-	if x == "" {
+	numberA, numberB := number.FindString(a), number.FindString(b)
+	if numberA == "" {
 		return -1, true
 	}
-	if strings.Replace(a, x, "", 1) != strings.Replace(b, y, "", 1) {
+
+	wordsA, wordsB := strings.Replace(a, numberA, "", 1), strings.Replace(b, numberB, "", 1)
+	if wordsA != wordsB {
 		return 0, false
 	}
 
-	xs, ys := strings.Split(x, "."), strings.Split(y, ".")
-	for i := range min(len(xs), len(ys)) {
-		m, errM := strconv.ParseInt(xs[i], 10, 64)
-		n, errN := strconv.ParseInt(ys[i], 10, 64)
-		if errM != nil || errN != nil {
+	partsA, partsB := strings.Split(numberA, "."), strings.Split(numberB, ".")
+	for i := range min(len(partsA), len(partsB)) {
+		partA, errA := strconv.ParseInt(partsA[i], 10, 64)
+		partB, errB := strconv.ParseInt(partsB[i], 10, 64)
+		if errA != nil || errB != nil {
 			return 0, false
 		}
-		if m != n {
-			return cmp.Compare(m, n), true
+		if partA != partB {
+			return cmp.Compare(partA, partB), true
 		}
 	}
 
-	return cmp.Compare(len(xs), len(ys)), true
+	return cmp.Compare(len(partsA), len(partsB)), true
 }

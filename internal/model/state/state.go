@@ -1,8 +1,8 @@
-// Package state decides whether a change of a cluster has worked, for every operation in the same way.
+// Package state decides whether a change of a cluster worked, by the same rules for every operation.
 //
-// A reading of the cluster gives facts, and an operation names the facts that it wants. The wants tell
-// before a run whether there is anything to do, after it whether to read again, and in the end whether
-// it worked. What else a run has changed is the difference of two states.
+// A reading of the cluster gives facts, and an operation declares the desired state. Comparing the two shows before a run whether there
+// is anything to do, after the run whether to read again, and in the end whether the run worked. What else a run changed is the
+// difference between the states before and after it.
 package state
 
 import (
@@ -45,10 +45,10 @@ func (s *Subject) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Fact is what a reading has found of a subject.
+// Fact is what a reading found out about a subject.
 type Fact struct {
 	Value string `json:"value,omitempty"` // Value uses the same words for all versions of kato.
-	// Unread says why nobody can tell the value, which is "" then.
+	// Unread says why the value is unknown. Value is "" then.
 	Unread string `json:"unread,omitempty"`
 	// Moving is true if another reading may soon find something else: a role starts, a node reboots.
 	Moving bool `json:"moving,omitempty"`
@@ -64,7 +64,7 @@ func (f Fact) String() string {
 // State holds the facts of one reading. A subject that it lacks is unknown, and never counts as healthy.
 type State map[Subject]Fact
 
-// Change is a subject of which two readings have found different values.
+// Change is a subject for which two readings found different values.
 type Change struct {
 	Subject Subject `json:"subject"`
 	Before  string  `json:"before"`
@@ -73,16 +73,22 @@ type Change struct {
 
 func (c Change) String() string { return c.Subject.String() + " is " + c.After + ", was " + c.Before }
 
-// Changes returns the subjects whose values differ in a later reading, except those that a want names. A subject that either
-// reading couldn't read doesn't count as changed.
-func (s State) Changes(later State, desired []Desired) (out []Change) {
+// Changes returns, sorted, the subjects whose values differ in a later reading, except the subjects of the desired states. A subject
+// that either reading couldn't read doesn't count as changed.
+func (s State) Changes(later State, desired []Desired) (changes []Change) {
 	for subject, before := range s {
 		after := later[subject]
-		wanted := slices.ContainsFunc(desired, func(w Desired) bool { return w.Subject == subject })
-		if !wanted && before.Value != "" && after.Value != "" && before.Value != after.Value {
-			out = append(out, Change{subject, before.Value, after.Value})
+		wasReadTwice := before.Value != "" && after.Value != ""
+		if !wasReadTwice || before.Value == after.Value {
+			continue
+		}
+
+		isIntended := slices.ContainsFunc(desired, func(d Desired) bool { return d.Subject == subject })
+		if !isIntended {
+			changes = append(changes, Change{Subject: subject, Before: before.Value, After: after.Value})
 		}
 	}
-	slices.SortFunc(out, func(a, b Change) int { return cmp.Compare(a.Subject.String(), b.Subject.String()) })
-	return out
+
+	slices.SortFunc(changes, func(a, b Change) int { return cmp.Compare(a.Subject.String(), b.Subject.String()) })
+	return changes
 }
