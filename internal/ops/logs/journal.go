@@ -13,7 +13,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has `logs` for plain hosts, which reads systemd's journal, or the log of a container or a site.
+// This file contains `logs` for plain hosts, which reads systemd's journal, or the log of a container or a site.
 
 var journalScript = nodescript.Load("host/journal.sh")
 
@@ -33,6 +33,7 @@ var logsOnHosts = model.Operation{
 	Judge:   judgeJournal,
 }
 
+// planJournal plans one read of the named log on each host, or only on the host of --node. A host that fails doesn't stop the others.
 func planJournal(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return model.Plan{}, err
@@ -45,7 +46,7 @@ func planJournal(r model.Request, c model.Cluster, _ model.Results) (model.Plan,
 	}
 
 	for _, host := range hosts {
-		argv := journalScript.Command(r.Arg(0), "200")
+		argv := journalScript.Command(r.Arg(0), linesPerNode)
 		if baseline.IsSite(r.Arg(0)) {
 			argv = baseline.ErrorLogCommand(r.Arg(0))
 		}
@@ -55,95 +56,128 @@ func planJournal(r model.Request, c model.Cluster, _ model.Results) (model.Plan,
 	return p, nil
 }
 
-// journal is the entries of one host.
+// journal contains the log lines of one host.
 type journal struct {
 	host  string
 	lines []string
 }
 
-func judgeJournal(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	var found []journal
-	var hosts, empty, missed, said []string
-	v := model.Verdict{Outcome: model.Succeeded}
+// journalResults sorts the hosts of a run by what was read on them.
+type journalResults struct {
+	journals    []journal
+	emptyHosts  []string // the hosts whose log has no entries
+	failedHosts []string // the hosts whose log couldn't be read
+	// reason and fix belong to the first failed host.
+	reason string
+	fix    model.Advice
+}
+
+// readJournals collects the output of each host that the plan reads. name is the unit, container or site that was requested.
+func readJournals(name string, p model.Plan, rs model.Results) (read journalResults) {
 	for _, s := range p.Steps {
 		res, _ := rs.Of(stepJournal, s.Node)
-		// journalctl begins its own remarks, such as "-- No entries --", with two dashes.
-		lines := slices.DeleteFunc(printed.Lines(res.Output), func(line string) bool { return line == "" || strings.HasPrefix(line, "-- ") })
-		for i := 0; i < len(lines) && baseline.IsSite(r.Arg(0)); i++ {
-			lines[i] = strings.TrimPrefix(lines[i], "| ")
+		if f, failed := failure.Why(res, failure.ExpectationOf(s)); failed {
+			if len(read.failedHosts) == 0 {
+				read.reason, read.fix = f.Reason, f.Fix
+			}
+			read.failedHosts = append(read.failedHosts, s.Node)
+			continue
 		}
 
-		switch f, bad := failure.Why(res, failure.ExpectationOf(s)); {
-		case bad && missed == nil:
-			missed = []string{s.Node}
-			said = []string{prose.Sentence("On " + s.Node + ": " + f.Reason)}
-			v.Next = f.Fix
-		case bad:
-			missed = append(missed, s.Node)
-		case len(lines) == 0:
-			empty = append(empty, s.Node)
-		default:
-			found = append(found, journal{s.Node, lines})
-			hosts = append(hosts, s.Node)
+		var lines []string
+		for _, line := range printed.Lines(res.Output) {
+			// journalctl begins its own remarks, such as "-- No entries --", with two dashes.
+			if line == "" || strings.HasPrefix(line, "-- ") {
+				continue
+			}
+			if baseline.IsSite(name) {
+				line = strings.TrimPrefix(line, "| ")
+			}
+			lines = append(lines, line)
+		}
+
+		if len(lines) == 0 {
+			read.emptyHosts = append(read.emptyHosts, s.Node)
+		} else {
+			read.journals = append(read.journals, journal{s.Node, lines})
 		}
 	}
 
-	if missed != nil {
-		v.Concern = true
-		said = slices.Insert(said, 0, "Not read: "+prose.List(missed)+".")
-	}
+	return read
+}
 
+// judgeJournal shows the last lines from the first few hosts that have entries, and names the hosts that couldn't be read.
+// The run fails only if no host could be read.
+func judgeJournal(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	name := r.Arg(0)
+	shownName := name
 	if baseline.IsContainer(name) || baseline.IsSite(name) {
-		name = baseline.Called(name)
+		shownName = baseline.Called(name)
 	}
 
-	shown := min(len(found), maxLogNodes)
+	read := readJournals(name, p, rs)
+	var hosts []string
+	for _, j := range read.journals {
+		hosts = append(hosts, j.host)
+	}
+
+	v := model.Verdict{Outcome: model.Succeeded, Next: read.fix}
+	var sentences []string
+	shown := min(len(hosts), maxLogNodes)
 	switch {
 	case shown > 0:
-		v.Report, v.Whole = journalExcerpt(found[:shown])
-		said = slices.Insert(said, 0, fmt.Sprintf("The last lines of %s on %s.", name, prose.List(hosts[:shown])))
-	case empty != nil:
+		v.Concern = len(read.failedHosts) > 0
+		v.Report, v.Whole = journalExcerpt(read.journals[:shown])
+		sentences = append(sentences, fmt.Sprintf("The last lines of %s on %s.", shownName, prose.List(hosts[:shown])))
+	case len(read.emptyHosts) > 0:
 		v.Concern = true
 		v.Whole = true
-		said = slices.Insert(said, 0, fmt.Sprintf("The journal has no entries of %s on %s.", name, prose.List(empty)))
-		if name != r.Arg(0) {
-			said[0] = fmt.Sprintf("There is no log of %s on %s.", name, prose.List(empty))
+		v.Next = v.Next.Or(adviseOnEmptyLog(c, name))
+		if shownName == name { // Only a unit is shown under the name that was typed.
+			sentences = append(sentences, fmt.Sprintf("The journal has no entries of %s on %s.", shownName, prose.List(read.emptyHosts)))
+		} else {
+			sentences = append(sentences, fmt.Sprintf("There is no log of %s on %s.", shownName, prose.List(read.emptyHosts)))
 		}
-
-		if baseline.IsSite(r.Arg(0)) {
-			v.Next = v.Next.Or(model.Advise("Check that its web server runs, and read the log of its app."))
-		} else if baseline.IsContainer(r.Arg(0)) {
-			v.Next = v.Next.Or(model.Advise("Check its name, and that Docker runs."))
-		}
-
-		if slices.Contains(c.NodeNames(), r.Arg(0)) {
-			example := c.Command("logs", "ssh", "--node", r.Arg(0))
-			v.Next = v.Next.Or(model.Advise("%s is a host. Name a service, as in %s.", r.Arg(0), example))
-		}
-
-		v.Next = v.Next.Or(model.Advise("Check the unit's name."))
 	default:
 		v.Outcome = model.Failed
-		v.Concern = false
 	}
 
-	if shown < len(found) {
+	if len(read.failedHosts) > 0 {
+		sentences = append(sentences, "Not read: "+prose.List(read.failedHosts)+".")
+		sentences = append(sentences, prose.Sentence("On "+read.failedHosts[0]+": "+read.reason))
+	}
+
+	if shown < len(hosts) {
 		v.Whole = false
-		v.Next = v.Next.Or(model.Advise("To see another host, type %s.", c.Command("logs", r.Arg(0), "--node", hosts[shown])))
+		v.Next = v.Next.Or(model.Advise("To see another host, type %s.", c.Command("logs", name, "--node", hosts[shown])))
 	}
 
-	v.Summary = strings.Join(said, " ")
+	v.Summary = strings.Join(sentences, " ")
 	return v
 }
 
-// journalExcerpt returns the last lines of each journal, and whether those are all of its lines. The lines are indented, so that
-// none passes for alsbot's own.
-func journalExcerpt(found []journal) (text string, whole bool) {
+// adviseOnEmptyLog says what to check if no host has entries for the named site, container or unit.
+func adviseOnEmptyLog(c model.Cluster, name string) model.Advice {
+	switch {
+	case baseline.IsSite(name):
+		return model.Advise("Check that its web server runs, and read the log of its app.")
+	case baseline.IsContainer(name):
+		return model.Advise("Check its name, and that Docker runs.")
+	case slices.Contains(c.NodeNames(), name):
+		example := c.Command("logs", "ssh", "--node", name)
+		return model.Advise("%s is a host. Name a service, as in %s.", name, example)
+	}
+	return model.Advise("Check the unit's name.")
+}
+
+// journalExcerpt returns the last lines of each journal, and whether no line was left out. The journals share maxLogLines equally.
+// The lines are indented, so that no line can be mistaken for alsbot's own text.
+func journalExcerpt(journals []journal) (text string, whole bool) {
 	var b strings.Builder
 	whole = true
-	for _, j := range found {
-		from := entryStart(j.lines, max(0, len(j.lines)-maxLogLines/len(found)))
+	for _, j := range journals {
+		share := maxLogLines / len(journals)
+		from := entryStart(j.lines, max(0, len(j.lines)-share))
 		whole = whole && from == 0
 		fmt.Fprintf(&b, "%s:\n  %s\n", j.host, strings.Join(j.lines[from:], "\n  "))
 	}

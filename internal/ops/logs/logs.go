@@ -42,10 +42,14 @@ const (
 	maxLogLines = 20 // An answer shows about this many lines, of all logs together.
 	maxLogNames = 40 // An answer lists at most this many names of logs.
 
+	linesPerNode = "200" // A script prints at most this many lines or entries on each node.
+
 	factLogDown   = "the process that is down"
 	factLogOthers = "nodes whose logs weren't read"
 )
 
+// planLogs plans to read the log on the first few nodes that have it, the most relevant first. It notes for the verdict which process
+// is down, and which nodes are left out.
 func planLogs(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return model.Plan{}, err
@@ -53,72 +57,74 @@ func planLogs(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 
 	p := model.NewReadPlan(r)
 	places := logPlaces(r, c, rs)
-	var others []string
-	for i, at := range places {
+	var skippedNodes []string
+	for i, place := range places {
 		if i >= maxLogNodes {
-			others = append(others, at.node)
+			skippedNodes = append(skippedNodes, place.node)
 			continue
 		}
-		step := stepLogs.Probe(c.StepNode(at.node), probe.LogTailScript.Command(at.log, "200"))
+
+		step := stepLogs.Probe(c.StepNode(place.node), probe.LogTailScript.Command(place.log, linesPerNode))
 		step.Tolerate = len(places) > 1
 		p.Steps = append(p.Steps, step)
 	}
 
-	// The first place is the worst one. These ranks mean that its process has crashed or is stopped.
-	if first := places[0]; first.rank() <= rankStopped {
-		p.Note(factLogDown, fmt.Sprintf("%s is %s on %s", first.process, first.is, model.NodeName(first.node)))
+	// The first place is the worst one. These ranks mean that its process crashed or is stopped.
+	if worst := places[0]; worst.rank() <= rankStopped {
+		p.Note(factLogDown, fmt.Sprintf("%s is %s on %s", worst.process, worst.condition, model.NodeName(worst.node)))
 	}
 
-	p.Note(factLogOthers, prose.List(others))
+	p.Note(factLogOthers, prose.List(skippedNodes))
 	return p, nil
 }
 
+// judgeLogs shows the last lines of the logs that were read, and says why the others weren't. The run fails only if no log was read.
 func judgeLogs(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	var read model.Results
 	var nodes []string
-	var missed []model.Verdict
+	var failures []model.Verdict
 	for _, s := range p.Steps {
 		res, ran := rs.Of(stepLogs, s.Node)
-		if v, bad := logFailure(r, c, res, ran); bad {
-			missed = append(missed, v)
+		if v, failed := logFailure(r, c, res, ran); failed {
+			failures = append(failures, v)
 			continue
 		}
 		read = append(read, res)
 		nodes = append(nodes, model.NodeName(res.Node))
 	}
 
-	var said []string
+	var sentences []string
 	if down := p.Noted(factLogDown); down != "" {
-		said = append(said, down+".")
+		sentences = append(sentences, down+".")
 	}
 
 	v := model.Verdict{Outcome: model.Failed}
 	if len(read) > 0 {
 		v.Outcome = model.Succeeded
-		v.Concern = len(said)+len(missed) > 0
+		v.Concern = len(sentences) > 0 || len(failures) > 0 // So far, the only possible sentence says that a process is down.
 		v.Report, v.Whole = logExcerpt(read)
 		if v.Report == "" {
-			said = append(said, "The logs are empty.")
+			sentences = append(sentences, "The logs are empty.")
 		} else {
-			said = append(said, fmt.Sprintf("The last lines of %s on %s.", cmp.Or(r.Arg(0), "the latest logs"), prose.List(nodes)))
+			sentences = append(sentences, fmt.Sprintf("The last lines of %s on %s.", cmp.Or(r.Arg(0), "the latest logs"), prose.List(nodes)))
 		}
 	}
 
-	for _, miss := range missed {
-		said = append(said, miss.Summary)
-		v.Next = v.Next.Or(miss.Next)
+	for _, failed := range failures {
+		sentences = append(sentences, failed.Summary)
+		v.Next = v.Next.Or(failed.Next)
 	}
 
 	if others := p.Noted(factLogOthers); others != "" {
-		said = append(said, "Not read: "+others+".")
+		sentences = append(sentences, "Not read: "+others+".")
 		v.Next = v.Next.Or(model.Advise("To read another node, add %s.", model.Typed("--node IP")))
 	}
 
-	v.Summary = strings.Join(said, " ")
+	v.Summary = strings.Join(sentences, " ")
 	return v
 }
 
-// logFailure returns the verdict on a node whose logs weren't read, and false if they were.
+// logFailure returns a failed verdict and true if a node's result contains no usable log. ran is false if the node has no result.
 func logFailure(r model.Request, c model.Cluster, res model.Result, ran bool) (model.Verdict, bool) {
 	switch {
 	case !ran || res.Trouble != "":
@@ -135,10 +141,10 @@ func logFailure(r model.Request, c model.Cluster, res model.Result, ran bool) (m
 	return model.Verdict{}, false
 }
 
-// noLog says which logs there are. logs_end.sh lists them one name a line,
-// after a line that ends in a colon.
+// noLog returns the verdict for a node on which logs_end.sh found no such log. The script then prints a line that ends in a colon,
+// followed by the names of the existing logs, one on each line. The verdict lists those names, and suggests the nearest.
 func noLog(r model.Request, c model.Cluster, res model.Result) model.Verdict {
-	first, list, _ := strings.Cut(strings.Join(printed.Lines(res.Output), "\n"), ":\n")
+	message, list, _ := strings.Cut(strings.Join(printed.Lines(res.Output), "\n"), ":\n")
 	var names []string
 	for _, name := range strings.Fields(list) {
 		if model.CheckValue("NAME", model.KindName, name) == nil && len(names) < maxLogNames {
@@ -147,56 +153,71 @@ func noLog(r model.Request, c model.Cluster, res model.Result) model.Verdict {
 	}
 
 	if len(names) == 0 {
-		why, _, _ := strings.Cut(first, "; there are")
+		why, _, _ := strings.Cut(message, "; there are")
 		return model.Verdict{Outcome: model.Failed,
 			Summary: "No log was read on " + model.NodeName(res.Node) + ": " + printed.Quotation(why, 160) + ".",
 			Next:    model.Advise("To check whether that node is set up, type %s.", c.Command("status"))}
 	}
 
 	suggestions := append(prose.Nearest(r.Arg(0), names), names...)
-	again := []string{"logs", suggestions[0]}
+	example := []string{"logs", suggestions[0]}
 	if kato.IsIP(res.Node) {
-		again = append(again, "--node", res.Node)
+		example = append(example, "--node", res.Node)
 	} else {
-		again = r.WithNode(again...)
+		example = r.WithNode(example...)
 	}
 
 	return model.Verdict{Outcome: model.Failed,
 		Summary: fmt.Sprintf("There is no log %s on %s. Existing logs: %s.", r.Arg(0), model.NodeName(res.Node), strings.Join(names, ", ")),
-		Next:    model.Advise("For example, type %s.", c.Command(again...))}
+		Next:    model.Advise("For example, type %s.", c.Command(example...))}
 }
 
-// logExcerpt returns the last lines of each log that logs_end.sh has printed, and whether those are all of its lines.
-// The lines are indented, so that none passes for alsbot's own.
-func logExcerpt(read model.Results) (text string, whole bool) {
-	type file struct {
-		title string
-		lines []string
-	}
-	var files []file
+// logFile contains the lines that were read from one log, and the heading to show above them.
+type logFile struct {
+	title string
+	lines []string
+}
 
-	for _, res := range read {
+// splitLogFiles splits the output of logs_end.sh into its files, each of which begins with a line "==> /path". Lines before the first
+// such heading get the node's name as their title. Files without lines are left out.
+func splitLogFiles(results model.Results) []logFile {
+	var files []logFile
+	for _, res := range results {
 		// A node whose output is blank gets no heading.
 		if probe.ShownLines(res.Output) == 0 {
 			continue
 		}
 
+		node := model.NodeName(res.Node)
 		for i, line := range printed.Lines(res.Output) {
-			if name, starts := strings.CutPrefix(line, "==> /"); starts {
-				files = append(files, file{title: printed.QuotedName(name[strings.LastIndexByte(name, '/')+1:], 80) + " on " + model.NodeName(res.Node)})
-			} else if i == 0 {
-				files = append(files, file{model.NodeName(res.Node), []string{line}})
-			} else {
-				files[len(files)-1].lines = append(files[len(files)-1].lines, line)
+			filePath, isHeading := strings.CutPrefix(line, "==> /")
+			switch {
+			case isHeading:
+				baseName := filePath[strings.LastIndexByte(filePath, '/')+1:]
+				files = append(files, logFile{title: printed.QuotedName(baseName, 80) + " on " + node})
+			case i == 0:
+				files = append(files, logFile{title: node, lines: []string{line}})
+			default:
+				current := &files[len(files)-1]
+				current.lines = append(current.lines, line)
 			}
 		}
 	}
 
-	files = slices.DeleteFunc(files, func(f file) bool { return len(f.lines) == 0 })
+	return slices.DeleteFunc(files, func(f logFile) bool { return len(f.lines) == 0 })
+}
+
+// logExcerpt returns the last lines of each log that logs_end.sh printed, and whether no line was left out. The logs share maxLogLines
+// equally. The lines are indented, so that no line can be mistaken for alsbot's own text.
+func logExcerpt(results model.Results) (text string, whole bool) {
+	const minShare = 2
+
+	files := splitLogFiles(results)
 	var b strings.Builder
 	whole = true
 	for _, f := range files {
-		from := entryStart(f.lines, max(0, len(f.lines)-max(2, maxLogLines/len(files))))
+		share := max(minShare, maxLogLines/len(files))
+		from := entryStart(f.lines, max(0, len(f.lines)-share))
 		whole = whole && from == 0
 		fmt.Fprintf(&b, "%s:\n  %s\n", f.title, strings.Join(f.lines[from:], "\n  "))
 	}
@@ -204,17 +225,21 @@ func logExcerpt(read model.Results) (text string, whole bool) {
 	return b.String(), whole
 }
 
-// entryStart returns the first line of the log entry that has line i. A stack trace is of little use without its first line,
-// and a private key or a YAML block is masked only if its first line is there.
+// entryStart returns the index of the first line of the log entry that contains line i. A stack trace is of little use without its
+// first line, and a private key or a YAML block is masked only if its first line is there.
 func entryStart(lines []string, i int) int {
+	// If line i is inside a PEM block, go back to the block's first line.
 	for j := i - 1; j >= 0 && !strings.Contains(lines[j], "-----END "); j-- {
 		if strings.Contains(lines[j], "-----BEGIN ") {
 			i = j
 			break
 		}
 	}
+
+	// An empty or indented line continues the entry above it.
 	for i > 0 && (lines[i] == "" || lines[i][0] == ' ') {
 		i--
 	}
+
 	return i
 }

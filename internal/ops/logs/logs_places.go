@@ -13,10 +13,10 @@ import (
 
 // logPlace is a node on which a role or a process has its log.
 type logPlace struct {
-	node    string
-	log     string         // log is the name that logs_end.sh searches for.
-	process string         // process is the process in the worst condition, or "" if kato didn't say.
-	is      kato.Condition // is holds the condition of that process.
+	node      string
+	log       string         // log is the name that logs_end.sh searches for.
+	process   string         // process is the process in the worst condition, or "" if kato didn't say.
+	condition kato.Condition // condition is the condition of that process.
 }
 
 // A lower rank means that the log is more likely to explain a problem.
@@ -30,17 +30,18 @@ const (
 // rank orders the logs of a role on its nodes by the role's state there, so that the log of a crash comes first.
 func (p logPlace) rank() int {
 	switch {
-	case p.is == "FATAL", p.is == "BACKOFF", p.is == "EXITED":
+	case p.condition == "FATAL", p.condition == "BACKOFF", p.condition == "EXITED":
 		return rankCrashed
-	case p.is.Silent():
+	case p.condition.Silent():
 		return rankSilent
-	case p.is == "", p.is == kato.Unknown, p.is.Healthy():
+	case p.condition == "", p.condition == kato.Unknown, p.condition.Healthy():
 		return rankRunning
 	}
 	return rankStopped
 }
 
-// logChecks asks which processes are down. If kato hangs or fails, the list of nodes still says where a role belongs.
+// logChecks returns the probe that asks kato which processes are down, if the request leaves the choice of nodes to alsbot. The probe
+// may hang or fail, because the list of nodes still says where a role belongs.
 func logChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if r.Has(model.FlagNode) || len(nodesRunning(c, r.Arg(0))) == 0 {
 		return nil, nil
@@ -48,10 +49,10 @@ func logChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	return []model.Step{probe.Kato(c, probe.ProcessesID, "process", "list", "--cluster").Tolerated().WithLimit(30 * time.Second)}, nil
 }
 
-// logPlaces returns where the logs of a request are: at least one place, the most telling first.
+// logPlaces returns where the logs of a request are. There is at least one place, and the most likely to explain a problem comes first.
 func logPlaces(r model.Request, c model.Cluster, rs model.Results) (places []logPlace) {
 	name := r.Arg(0)
-	nodes := nodesRunning(c, r.Arg(0))
+	nodes := nodesRunning(c, name)
 	if r.Has(model.FlagNode) || len(nodes) == 0 {
 		return []logPlace{{node: cmp.Or(r.Flag(model.FlagNode), model.Core), log: name}}
 	}
@@ -71,12 +72,18 @@ func nodesRunning(c model.Cluster, name string) []kato.Node {
 	if name == "" || !c.HasNodeList() {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(c.Nodes), func(n kato.Node) bool {
-		return !slices.ContainsFunc(n.Roles, func(role string) bool { return partOfRole(role, name) })
-	})
+
+	var nodes []kato.Node
+	for _, n := range c.Nodes {
+		if slices.ContainsFunc(n.Roles, func(role string) bool { return partOfRole(role, name) }) {
+			nodes = append(nodes, n)
+		}
+	}
+
+	return nodes
 }
 
-// partOfRole reports whether a name is that of a role, or of one of the processes that the role has or shares.
+// partOfRole reports whether name is the role itself, or a process that the role owns or shares with other roles.
 func partOfRole(role, name string) bool {
 	return name == role || kato.OwnProcess(role, name) || slices.Contains(kato.RolesSharing(name), role)
 }
@@ -86,18 +93,22 @@ func partOfRole(role, name string) bool {
 func logPlaceOn(n kato.Node, name string, processes kato.Status) logPlace {
 	var named, others []logPlace
 	for _, process := range processes.Roles(n.IP) {
-		at := logPlace{n.IP, name, process, processes.Of(n.IP, process)}
-		switch member := slices.Contains(n.Roles, name) && partOfRole(name, process); {
-		case process == name, member && strings.Contains(process, name):
-			named = append(named, at)
-		case member:
-			at.log = process
-			others = append(others, at)
+		place := logPlace{node: n.IP, log: name, process: process, condition: processes.Of(n.IP, process)}
+		belongsToRole := slices.Contains(n.Roles, name) && partOfRole(name, process)
+		isNamedAfterRole := belongsToRole && strings.Contains(process, name)
+		switch {
+		case process == name || isNamedAfterRole:
+			named = append(named, place)
+		case belongsToRole:
+			place.log = process
+			others = append(others, place)
 		}
 	}
 
-	if len(named)+len(others) == 0 {
+	// Among places of equal rank, the first wins, so the processes with the requested name come first.
+	candidates := slices.Concat(named, others)
+	if len(candidates) == 0 {
 		return logPlace{node: n.IP, log: name}
 	}
-	return slices.MinFunc(append(named, others...), func(a, b logPlace) int { return a.rank() - b.rank() })
+	return slices.MinFunc(candidates, func(a, b logPlace) int { return a.rank() - b.rank() })
 }

@@ -1,4 +1,4 @@
-// Package logs has the operations that collect evidence about a problem: the end of a role's log, and kato's report for
+// Package logs contains the operations that collect evidence about a problem: the end of a role's log, and kato's report for
 // support.
 package logs
 
@@ -43,63 +43,77 @@ var Report = model.Operation{
 		if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 			return model.Plan{}, err
 		}
+
 		argv := c.KatoArgv("report", "--cluster")
 		if r.Has(model.FlagNode) {
 			argv = c.KatoArgv("report", "--node", r.Flag(model.FlagNode))
 		}
+
 		return model.NewReadPlan(r, stepReport.Step(model.Core, reportMake.Command(argv...)).WithLimit(time.Hour)), nil
 	},
 	Judge: judgeReport,
 }
 
+// judgeReport checks the report that report_make.sh describes in its key=value lines. If the report is intact and not too large, the
+// verdict names it as a file to send to the requester.
 func judgeReport(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
-	r, _ := rs.Of(stepReport, "")
-	seen := model.KeyValues(r.Output)
-	bytes, err := strconv.ParseInt(seen["size"], 10, 64)
-	if err != nil || bytes <= 0 || model.CheckPath("the report", model.KindPath, seen["file"]) != nil ||
-		!model.SHA256Pattern.MatchString(seen["sha256"]) {
-		if f, bad := failure.Why(r, failure.CleanExit); bad {
+	res, _ := rs.Of(stepReport, "")
+	values := model.KeyValues(res.Output)
+	file := values["file"]
+	size, err := strconv.ParseInt(values["size"], 10, 64)
+
+	hasSize := err == nil && size > 0
+	hasPath := model.CheckPath("the report", model.KindPath, file) == nil
+	hasChecksum := model.SHA256Pattern.MatchString(values["sha256"])
+	if !hasSize || !hasPath || !hasChecksum {
+		if f, failed := failure.Why(res, failure.CleanExit); failed {
 			return probe.UnreadVerdict(f.Finding)
 		}
 		return model.Verdict{Outcome: model.Failed, Summary: "kato ended, but alsbot found no new report.", Next: model.ReadOutput}
 	}
 
-	v := model.Verdict{Outcome: model.Succeeded, Summary: fmt.Sprintf("The report is %s on the core, %s.", seen["file"], prose.Size(bytes)),
-		Report: prose.Table([][]string{{"file", seen["file"]}, {"size", prose.Size(bytes)}, {"sha256", seen["sha256"]}})}
-	said := kato.Complaint(r.Output)
-	if r.Exit != 0 {
+	v := model.Verdict{
+		Outcome: model.Succeeded,
+		Summary: fmt.Sprintf("The report is %s on the core, %s.", file, prose.Size(size)),
+		Report:  prose.Table([][]string{{"file", file}, {"size", prose.Size(size)}, {"sha256", values["sha256"]}}),
+	}
+
+	complaint := kato.Complaint(res.Output)
+	if res.Exit != 0 {
 		v.Concern = true
-		v.Summary += fmt.Sprintf(" kato ended with status %d, so it may be incomplete.", r.Exit)
-	} else if said != "" {
+		v.Summary += fmt.Sprintf(" kato ended with status %d, so it may be incomplete.", res.Exit)
+	} else if complaint != "" {
 		v.Concern = true
-		v.Summary += " kato said " + said + ", so it may be incomplete."
+		v.Summary += " kato said " + complaint + ", so it may be incomplete."
 	}
 
 	switch {
-	case seen["sound"] != "yes":
+	case values["sound"] != "yes":
 		v.Outcome = model.Failed
-		v.Summary = "The report " + seen["file"] + " is damaged: gzip can't read it."
+		v.Summary = "The report " + file + " is damaged: gzip can't read it."
 		v.Next = model.Advise("Try again.")
-	case bytes > maxReportSize:
+	case size > maxReportSize:
 		v.Next = model.Advise("It stays there because it is larger than %s. Copy it with scp, then remove it.", prose.Size(maxReportSize))
 	default:
 		v.Summary += " alsbot will send it to the requester by direct message, then remove it from the core."
-		v.File = reportFile(c, seen, bytes)
+		v.File = reportFile(c, values, size)
 	}
 
 	return v
 }
 
-// reportFile describes the report on the core, with the commands that send it and then remove it.
-func reportFile(c model.Cluster, seen map[string]string, bytes int64) *model.File {
-	file := seen["file"]
+// reportFile describes the report on the core, with the commands that send it and then remove it. values contains the key=value lines
+// of report_make.sh, and size is in bytes.
+func reportFile(c model.Cluster, values map[string]string, size int64) *model.File {
 	const (
 		fromFirstByte = "1"
 		noneMustStay  = "0" // The script can first check files that have to stay, and takes their number.
 	)
+
+	file := values["file"]
 	return &model.File{
-		Name: "report-" + c.Name + "-" + c.Run + ".tgz", Place: file + " on the core", Node: model.Core, Size: bytes, SHA256: seen["sha256"],
-		Send:   archives.SendScript.Command(file, seen["size"], fromFirstByte),
-		Remove: archives.PruneScript.Command(path.Dir(file), noneMustStay, file, seen["size"], seen["sha256"]),
+		Name: "report-" + c.Name + "-" + c.Run + ".tgz", Place: file + " on the core", Node: model.Core, Size: size, SHA256: values["sha256"],
+		Send:   archives.SendScript.Command(file, values["size"], fromFirstByte),
+		Remove: archives.PruneScript.Command(path.Dir(file), noneMustStay, file, values["size"], values["sha256"]),
 	}
 }

@@ -1,4 +1,4 @@
-// Package maintenance has the operations that show and switch maintenance mode, in which applications keep running but nobody
+// Package maintenance contains the operations that show and switch maintenance mode, in which applications keep running but nobody
 // can deploy or change them.
 package maintenance
 
@@ -35,6 +35,7 @@ var Status = model.Operation{
 		if err != nil {
 			return probe.UnreadVerdict(probe.ModeUnread(err))
 		}
+
 		v := model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: "Maintenance mode is " + prose.OnOff(on) + ".", Concern: on,
 			Data: model.Data{Maintenance: prose.OnOff(on)}}
 		if on {
@@ -52,8 +53,8 @@ var On = maintenanceSwitch("on", true).
 var Off = maintenanceSwitch("off", false).
 	WithListing(model.TopicStartStop, 50, "allow changes to apps")
 
-// maintenanceSwitch returns `maintenance on` or `off`. It is proven by reading
-// the mode again.
+// maintenanceSwitch returns the operation `maintenance on` or `maintenance off`. word is "on" or "off", to match on. The operation
+// verifies its effect by reading the mode again.
 func maintenanceSwitch(word string, on bool) model.Operation {
 	return model.Operation{
 		Name: "maintenance " + word, Family: familyMaintenance, Effect: model.FixedEffect(model.Change), Resumes: !on,
@@ -71,7 +72,7 @@ func maintenanceSwitch(word string, on bool) model.Operation {
 		},
 		Plan: func(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 			p := model.NewPlan(r, model.Change)
-			was, err := probe.ReadStep(rs, probe.MaintenanceID, kato.ReadBool)
+			wasOn, err := probe.ReadStep(rs, probe.MaintenanceID, kato.ReadBool)
 			if err != nil {
 				p.Findings.Add(probe.ModeUnread(err))
 				return p, nil
@@ -82,7 +83,7 @@ func maintenanceSwitch(word string, on bool) model.Operation {
 				return p, nil
 			}
 
-			p.Facts = []model.Fact{{Key: "maintenance", Name: "maintenance mode", Value: prose.OnOff(was)}}
+			p.Facts = []model.Fact{{Key: "maintenance", Name: "maintenance mode", Value: prose.OnOff(wasOn)}}
 			p.Steps = []model.Step{probe.SetMaintenance(c, on)}
 			p.Verify = []model.Step{probe.Maintenance(c, probe.MaintenanceAfterID)}
 			if !on {
@@ -92,11 +93,11 @@ func maintenanceSwitch(word string, on bool) model.Operation {
 			return p, nil
 		},
 		Judge: judge.ByDesiredState(func(_ model.Request, c model.Cluster, _ model.Plan, _ model.Results, _ state.State) judge.Wording {
-			end := judge.Wording{Done: "Maintenance mode is " + word, Again: model.ReadOutput}
+			wording := judge.Wording{Done: "Maintenance mode is " + word, Again: model.ReadOutput}
 			if on {
-				end.Next = model.Offer("When the work is done, type %s.", c.Command("maintenance", "off"))
+				wording.Next = model.Offer("When the work is done, type %s.", c.Command("maintenance", "off"))
 			}
-			return end
+			return wording
 		}),
 	}
 }

@@ -1,4 +1,4 @@
-// Package monitor has the operations that look for monitoring agents, install the agent of New Relic, and print a config for
+// Package monitor contains the operations that find monitoring agents, install the agent of New Relic, and print a config for
 // Nagios.
 package monitor
 
@@ -21,7 +21,7 @@ var monitorProbe = nodescript.Load("als/monitor_probe.sh")
 // configuration calls.
 var NagiosChecks = []string{CheckHealth, CheckBackup, CheckPatches, CheckRoles, CheckOwn}
 
-// The checks.
+// The names of the checks that `alsbot nagios CHECK` takes.
 const (
 	CheckHealth  = "health"
 	CheckBackup  = "backup"
@@ -44,10 +44,10 @@ var Status = model.Operation{
 	Judge: probe.JudgeEveryNode(stepAgents, agentsRow, "have no monitoring agent"),
 }
 
-// agentsRow returns the monitoring agents that run on a node. A node without any needs attention.
+// agentsRow returns the monitoring agents that a node's probe printed. A node that reports an empty list is not healthy.
 func agentsRow(output []byte) (text string, healthy bool) {
-	agents, said := model.KeyValues(output)["agents"]
-	if said && agents == "" {
+	agents, isReported := model.KeyValues(output)["agents"]
+	if isReported && agents == "" {
 		return "none", false
 	}
 	return printed.Printable(agents, 120), true
@@ -66,7 +66,7 @@ var Nagios = model.Operation{
 		if len(c.NodeNames()) == 0 || c.Nodes[0].IP == model.Core {
 			return model.Plan{}, model.Refuse(model.Advise("To check, type %s.", c.Command("nodes")), "alsbot doesn't know the cluster's nodes")
 		}
-		// The plan has no steps, because the survey of the cluster has found all that is needed.
+		// The plan has no steps, because the survey of the cluster already found all that is needed.
 		return model.NewReadPlan(r), nil
 	},
 	Judge: func(_ model.Request, c model.Cluster, _ model.Plan, _ model.Results) model.Verdict {

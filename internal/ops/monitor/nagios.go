@@ -41,31 +41,38 @@ const (
 
 // nagios returns the Nagios configuration for the nodes that the survey found.
 func nagios(c model.Cluster) string {
-	var all []string
+	var hostNames []string
 	var hosts, groups, checks strings.Builder
-	members := map[string][]string{}
+	hostsByRole := map[string][]string{}
 	for _, n := range c.Nodes {
 		name := c.Name + "-" + n.IP
-		all = append(all, name)
+		hostNames = append(hostNames, name)
 		fmt.Fprintf(&hosts, nagiosHost, c.Name, n.IP, strings.Join(n.Roles, " "))
 		for _, role := range n.Roles {
-			members[role] = append(members[role], name)
+			hostsByRole[role] = append(hostsByRole[role], name)
 		}
 	}
 
-	for _, role := range slices.Sorted(maps.Keys(members)) {
-		fmt.Fprintf(&groups, nagiosGroup, c.Name, role, strings.Join(members[role], ","))
+	for _, role := range slices.Sorted(maps.Keys(hostsByRole)) {
+		fmt.Fprintf(&groups, nagiosGroup, c.Name, role, strings.Join(hostsByRole[role], ","))
 	}
 
 	for _, check := range NagiosChecks {
 		fmt.Fprintf(&checks, nagiosCheck, c.Name, c.CoreIP(), check)
 	}
 
-	return strings.NewReplacer("<cluster>", c.Name, "<own>", nagiosFlags(c), "<members>", strings.Join(all, ","),
-		"<hosts>\n", hosts.String(), "<groups>\n", groups.String(), "<checks>\n", checks.String()).Replace(nagiosText)
+	placeholders := strings.NewReplacer(
+		"<cluster>", c.Name,
+		"<own>", nagiosFlags(c),
+		"<members>", strings.Join(hostNames, ","),
+		"<hosts>\n", hosts.String(),
+		"<groups>\n", groups.String(),
+		"<checks>\n", checks.String(),
+	)
+	return placeholders.Replace(nagiosText)
 }
 
-// nagiosFlags returns the flags by which the plugin finds this bot.
+// nagiosFlags returns the flags with which the Nagios plugin, `alsbot nagios`, finds this bot's config and socket.
 func nagiosFlags(c model.Cluster) string {
 	flags := ""
 	if c.Config != "" {

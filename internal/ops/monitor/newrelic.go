@@ -10,8 +10,8 @@ import (
 	"alsbot/internal/ops/procedure"
 )
 
-// The ALS handbook installs New Relic's server agent on every node. The vendor
-// has retired it, so the config names package, source and steps.
+// The ALS handbook installs New Relic's server agent on every node. The vendor retired that agent, so the config names its package,
+// its source and the steps that install it.
 
 var newrelicInstall = nodescript.Load("als/newrelic_install.sh")
 
@@ -40,17 +40,18 @@ var NewRelicInstall = model.Operation{
 var newRelicTasks = procedure.Procedure{
 	Effect: model.Change,
 	Words: func(_ model.Request, c model.Cluster, _ model.Results) (model.Placeholders, error) {
-		a := c.Agent
-		hasLicenseKey := a.Key
+		agent := c.Agent
+		hasLicenseKey := agent.Key
 		if !hasLicenseKey {
 			return nil, model.Refuse(model.Advise("Set %s in alsbot's config, or ALSBOT_MONITORING__NEWRELIC__LICENSE_KEY, and restart alsbot.",
 				secretNewRelic),
 				"there is no licence key for New Relic")
 		}
-		values := model.Placeholders{"{PROCESS}": {a.Process}, "{FILE}": {a.Config}, "{SOURCE}": {a.Source}, "{START}": {a.Start},
-			"{PACKAGE}": {a.Package}}
-		for _, line := range a.Install {
-			values["{INSTALL}"] = append(values["{INSTALL}"], strings.ReplaceAll(line, "{package}", a.Package))
+
+		values := model.Placeholders{"{PROCESS}": {agent.Process}, "{FILE}": {agent.Config}, "{SOURCE}": {agent.Source}, "{START}": {agent.Start},
+			"{PACKAGE}": {agent.Package}}
+		for _, line := range agent.Install {
+			values["{INSTALL}"] = append(values["{INSTALL}"], strings.ReplaceAll(line, "{package}", agent.Package))
 		}
 		return values, nil
 	},

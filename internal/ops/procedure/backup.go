@@ -9,9 +9,9 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// A procedure can take the ID of a file that a hook or a procedure has produced, such as a dump to restore. In its
-// steps, the parameter stands for a path on the node that has the file with its recorded SHA-256: the original if it
-// is still there, and otherwise a private copy that alsbot brings first and removes afterwards.
+// A procedure can take the ID of a file that a hook or a procedure produced, such as a dump to restore. In the procedure's steps, the
+// parameter stands for a path on the node that holds the file with its recorded SHA-256: the original if it is still there, and
+// otherwise a private copy that alsbot transfers first and removes afterwards.
 
 // neededFile is the backup that a procedure's request names, and the node whose steps read it.
 type neededFile struct {
@@ -19,7 +19,7 @@ type neededFile struct {
 	placeholder string
 }
 
-// neededFile returns the backup that a request names; nil if the procedure takes none.
+// neededFile returns the backup that a request names, with the transfers to the node that reads it. It is nil if the procedure takes none.
 func (p Procedure) neededFile(r model.Request, c model.Cluster, values model.Placeholders) (*neededFile, error) {
 	i := slices.IndexFunc(p.Params, model.Param.TakesBackup)
 	if i < 0 {
@@ -32,33 +32,44 @@ func (p Procedure) neededFile(r model.Request, c model.Cluster, values model.Pla
 		return nil, err
 	}
 
-	a, err := archives.NamedBackup(p.Params[i], c, r.Arg(i), node)
+	archive, err := archives.NamedBackup(p.Params[i], c, r.Arg(i), node)
 	if err != nil {
 		return nil, err
 	}
-	return &neededFile{archives.NewTransfers(c, node, a), placeholder}, nil
+	return &neededFile{archives.NewTransfers(c, node, archive), placeholder}, nil
 }
 
-// chooseLatest replaces `latest` by the newest fitting file. On plain hosts, that is a file of the host that will read it.
+// chooseLatest returns the request with `latest` replaced by the ID of the newest file that fits the procedure's parameter. On plain
+// hosts, it prefers the files of the host that will read the file. The procedure must have a parameter that takes a backup.
 func (p Procedure) chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
-	i := slices.IndexFunc(p.Params, model.Param.TakesBackup)
 	values, err := p.placeholders(r, c, nil)
+	if err != nil {
+		return r, err
+	}
+
+	i := slices.IndexFunc(p.Params, model.Param.TakesBackup)
 	var host string
-	if err == nil && c.IsHosts() {
+	if c.IsHosts() {
 		host, err = p.readerOf("{"+p.Params[i].Name+"}", c, values)
+		if err != nil {
+			return r, err
+		}
 	}
 
-	if err == nil {
-		r.Args = slices.Clone(r.Args)
-		r.Args[i], err = archives.LatestFile(p.Params[i], c, host)
-	}
-
+	r.Args = slices.Clone(r.Args)
+	r.Args[i], err = archives.LatestFile(p.Params[i], c, host)
 	return r, err
 }
 
-// readerOf returns the one node whose steps use a placeholder.
+// readerOf returns the node whose steps use a placeholder. It returns a refusal unless there is exactly one such node.
 func (p Procedure) readerOf(placeholder string, c model.Cluster, values model.Placeholders) (string, error) {
-	tasks := slices.DeleteFunc(slices.Clone(p.Steps), func(t model.Task) bool { return !taskUses(t, placeholder) })
+	var tasks []model.Task
+	for _, t := range p.Steps {
+		if taskUses(t, placeholder) {
+			tasks = append(tasks, t)
+		}
+	}
+
 	readers, err := tasksOn(c, "step", tasks, values)
 	if err != nil {
 		return "", err
@@ -77,6 +88,7 @@ func (p Procedure) readerOf(placeholder string, c model.Cluster, values model.Pl
 	return nodes[0], nil
 }
 
+// probes returns the probes that planning the file's transfer needs. f is nil if the procedure takes no backup.
 func (f *neededFile) probes() []model.Step {
 	if f == nil {
 		return nil
@@ -84,14 +96,14 @@ func (f *neededFile) probes() []model.Step {
 	return f.Probes()
 }
 
-// provide adds the backup's facts and findings to a plan. It returns the placeholders with the file's path, and the
-// steps that go before and after the procedure's own.
-func (f *neededFile) provide(out *model.Plan, c model.Cluster, values model.Placeholders,
+// provide adds the backup's facts and findings to a plan. It returns the placeholders with the file's path, and the steps that go
+// before and after the procedure's own steps. If f is nil, the procedure takes no backup, and the placeholders stay as they are.
+func (f *neededFile) provide(plan *model.Plan, c model.Cluster, values model.Placeholders,
 	rs model.Results) (filled model.Placeholders, before, after []model.Step) {
 	if f == nil {
 		return values, nil, nil
 	}
 	filled = maps.Clone(values)
-	filled[f.placeholder], before, after = f.Provide(out, c, rs)
+	filled[f.placeholder], before, after = f.Provide(plan, c, rs)
 	return filled, before, after
 }

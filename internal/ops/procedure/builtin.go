@@ -8,14 +8,15 @@ import (
 	"alsbot/internal/text/printed"
 )
 
-// This file has ready-made values for the fields Checks, Plan and Judge of an Operation whose work is a list of commands: a
+// This file contains ready-made values for the fields Checks, Plan and Judge of an Operation whose work is a list of commands: a
 // Procedure. alsbot uses them for the setup that kato leaves to the administrator: quotas, volumes, SSH between nodes and
 // monitoring agents. The Procedure needs the Effect and the Params of the operation, and the operation must set Survey.
 
-// Checks returns the Checks that run the procedure's checks.
+// Checks returns a function for Operation.Checks that runs the procedure's checks.
 func Checks(p Procedure) func(model.Request, model.Cluster) ([]model.Step, error) { return p.probes }
 
-// Plan returns the Plan that has the procedure's steps and verifications, and a finding for each check that failed.
+// Plan returns a function for Operation.Plan. Its plan contains the procedure's steps and verifications, and a finding for each check
+// that failed.
 func Plan(p Procedure) func(model.Request, model.Cluster, model.Results) (model.Plan, error) {
 	return p.plan
 }
@@ -26,20 +27,23 @@ func Judge(r model.Request, c model.Cluster, plan model.Plan, rs model.Results) 
 	return judgeProcedure(r, c, plan, markUnreadable(plan.Verify, rs))
 }
 
-// markUnreadable sets Trouble in the results of verifications that have no key=value line, which all of alsbot's scripts print.
-// Such a result leaves the effect unknown. It doesn't show that the effect is missing.
+// markUnreadable returns a copy of the results with Trouble set for each verification that printed no key=value line, although all of
+// alsbot's scripts print one. Such a result leaves the effect unknown. It doesn't show that the effect is missing.
 func markUnreadable(verify []model.Step, rs model.Results) model.Results {
 	rs = slices.Clone(rs)
-	for i, r := range rs {
-		verifies := slices.ContainsFunc(verify, func(s model.Step) bool { return s.ResultKey() == r.Key && s.Node == r.Node })
-		if verifies && r.Trouble == "" && len(model.KeyValues(r.Output)) == 0 {
-			rs[i].Trouble = "its answer couldn't be read" + printed.LastLine(r.Output)
+	for i, res := range rs {
+		isVerification := slices.ContainsFunc(verify, func(s model.Step) bool { return s.ResultKey() == res.Key && s.Node == res.Node })
+		if !isVerification || res.Trouble != "" {
+			continue
+		}
+		if len(model.KeyValues(res.Output)) == 0 {
+			rs[i].Trouble = "its answer couldn't be read" + printed.LastLine(res.Output)
 		}
 	}
 	return rs
 }
 
-// SudoTask checks that a step which needs root can have it.
+// SudoTask returns a check that stops the plan if sudo asks for a password. on chooses the nodes, as Task.On does.
 func SudoTask(on string) model.Task {
 	return model.Task{
 		Name: "sudo asks for no password", Key: "sudo", On: on, Run: []string{"sudo", "-n", "true"}, Level: model.Stop,
@@ -47,7 +51,8 @@ func SudoTask(on string) model.Task {
 	}
 }
 
-// RemoveTask removes what a script has left if it was killed in the middle.
+// RemoveTask returns a task that removes the files that a script leaves if it is killed in the middle. The task runs even after a
+// failure, and its own failure is tolerated. on chooses the nodes, as Task.On does.
 func RemoveTask(key, on string, files ...string) model.Task {
 	return model.Task{Name: "see that no half of a file is left", Key: key, On: on, Always: true, Tolerate: true,
 		Run: append([]string{"sudo", "-n", "rm", "-f"}, files...)}

@@ -28,23 +28,23 @@ func WithHooks(p model.Plan, c model.Cluster, hooks []model.Hook) (model.Plan, e
 	values := model.Placeholders{"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}}
 	var before, after []model.Step
 	for _, h := range hooks {
-		first, err := hookSteps(c, "before", h.Before, h, values)
+		stepsBefore, err := hookSteps(c, "before", h.Before, h, values)
 		if err != nil {
 			return p, err
 		}
 
-		last, err := hookSteps(c, "after", h.After, h, values)
+		stepsAfter, err := hookSteps(c, "after", h.After, h, values)
 		if err != nil {
 			return p, err
 		}
 
-		for i := range last {
-			// The hooks after an operation run even if it has failed.
-			last[i].Always = true
+		for i := range stepsAfter {
+			// The hooks after an operation run even if the operation failed.
+			stepsAfter[i].Always = true
 		}
 
-		before = append(before, first...)
-		after = append(after, last...)
+		before = append(before, stepsBefore...)
+		after = append(after, stepsAfter...)
 	}
 
 	p.Steps = slices.Concat(before, p.Steps, after)
@@ -57,7 +57,7 @@ func WithHooks(p model.Plan, c model.Cluster, hooks []model.Hook) (model.Plan, e
 func hookFailureFacts(hooks []model.Step) []model.Fact {
 	var stop, warn []string
 	for _, s := range hooks {
-		// alsbot has added this step to read a hook's file, so it is no hook of its own.
+		// alsbot added this step to read the file that a hook produces. The step itself is no hook.
 		if s.Produces != "" {
 			continue
 		}
@@ -69,11 +69,11 @@ func hookFailureFacts(hooks []model.Step) []model.Fact {
 	}
 
 	var facts []model.Fact
-	for _, f := range []model.Fact{{Key: "hooks-stop", Name: "fail the run", Value: strings.Join(prose.Unique(stop), ", ")},
-		{Key: "hooks-warn", Name: "only warn", Value: strings.Join(prose.Unique(warn), ", ")}} {
-		if f.Value != "" {
-			facts = append(facts, f)
-		}
+	if names := strings.Join(prose.Unique(stop), ", "); names != "" {
+		facts = append(facts, model.Fact{Key: "hooks-stop", Name: "fail the run", Value: names})
+	}
+	if names := strings.Join(prose.Unique(warn), ", "); names != "" {
+		facts = append(facts, model.Fact{Key: "hooks-warn", Name: "only warn", Value: names})
 	}
 
 	return facts
@@ -87,42 +87,51 @@ func PlanWithoutHooks(p model.Plan) model.Plan {
 
 // ResultsWithoutHooks returns the results of the operation's own steps, for the operation's Judge.
 func ResultsWithoutHooks(rs model.Results) model.Results {
-	ofHook := func(r model.Result) bool { return model.IsHookKey(r.Key) }
-	if !slices.ContainsFunc(rs, ofHook) { // The results of a large roll take megabytes.
+	isFromHook := func(r model.Result) bool { return model.IsHookKey(r.Key) }
+	if !slices.ContainsFunc(rs, isFromHook) { // Avoid a copy, because the results of a large roll take megabytes.
 		return slices.Clip(rs)
 	}
-	return slices.DeleteFunc(slices.Clone(rs), ofHook)
+	return slices.DeleteFunc(slices.Clone(rs), isFromHook)
 }
 
 // hookSteps returns the steps of a hook's tasks. when is "before" or "after". Their failure is tolerated unless the hook stops the run.
 func hookSteps(c model.Cluster, when string, tasks []model.Task, h model.Hook, values model.Placeholders) ([]model.Step, error) {
 	steps, err := tasksOn(c, model.HookPrefix+when, tasks, values)
+	if err != nil {
+		return nil, err
+	}
+
 	for i := range steps {
 		steps[i].Name = hookPrefix + steps[i].Name
 		steps[i].Tolerate = steps[i].Tolerate || !h.Stops
 	}
-	return steps, err
+
+	return steps, nil
 }
 
-// NoteHooks adds to a verdict's account what has become of the hooks. The operation's own judge knows nothing of them.
+// NoteHooks adds the failures of hooks to a verdict, because the operation's own judge doesn't see hooks. A hook whose failure isn't
+// tolerated fails the run.
 func NoteHooks(v *model.Verdict, p model.Plan, rs model.Results) {
 	for _, s := range p.Steps {
 		if !model.IsHookKey(s.Key) {
 			continue
 		}
 
-		r, ran := rs.Find(s.Key, s.Node)
+		res, ran := rs.Find(s.Key, s.Node)
 		s.Name = ConfiguredName(s)
-		f, failed := failure.Why(r, failure.ExpectationOf(s))
-		if !failed || !ran && !s.Always { // A hook that didn't run follows one that has failed.
+		f, failed := failure.Why(res, failure.ExpectationOf(s))
+		isAfterOperation := s.Always
+		wasSkipped := !ran && !isAfterOperation // An earlier hook failed, and that hook is reported.
+		if !failed || wasSkipped {
 			continue
 		}
 
+		// A hook after the operation fails only a run that succeeded so far.
+		followsBadOutcome := isAfterOperation && v.Outcome != model.Succeeded
 		switch {
-		// Always marks a hook after the operation. It fails only a run that has succeeded so far.
-		case s.Tolerate, s.Always && v.Outcome != model.Succeeded:
+		case s.Tolerate || followsBadOutcome:
 			v.AddRemark("A hook failed: "+f.Text, model.Advice{})
-		case s.Always:
+		case isAfterOperation:
 			v.Outcome = model.Failed
 			v.Next = model.ReadOutput
 			v.Account.Wrong = []string{"A hook failed: " + f.Text}
@@ -136,7 +145,7 @@ func NoteHooks(v *model.Verdict, p model.Plan, rs model.Results) {
 	}
 }
 
-// hookPrefix begins the name of a hook's step. Stored plans have it, so it never changes.
+// hookPrefix begins the name of a hook's step. Stored plans contain it, so it must never change.
 const hookPrefix = "hook "
 
 // ConfiguredName returns the name that the config gives to a step.

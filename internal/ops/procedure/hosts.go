@@ -8,17 +8,19 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has what differs for procedures and hooks on plain hosts.
+// This file contains what differs for procedures and hooks on plain hosts.
 
-// paramsOnHosts lets a parameter that chooses a node take a host's name. Any other IP address stays one.
+// paramsOnHosts returns the procedure's parameters as plain hosts take them. A role becomes a role of hosts. An IP address that a task
+// uses as its `on` becomes the name of a host. Any other IP address stays an IP address.
 func (p Procedure) paramsOnHosts() []model.Param {
+	tasks := slices.Concat(p.Checks, p.Steps, p.Verify)
 	params := slices.Clone(p.Params)
 	for i, param := range params {
-		chooses := func(t model.Task) bool { return t.On == "{"+param.Name+"}" }
+		choosesNode := slices.ContainsFunc(tasks, func(t model.Task) bool { return t.On == "{"+param.Name+"}" })
 		switch {
 		case param.Kind == model.KindRole:
 			params[i].Kind = model.KindHostRole
-		case param.Kind == model.KindIP && slices.ContainsFunc(slices.Concat(p.Checks, p.Steps, p.Verify), chooses):
+		case param.Kind == model.KindIP && choosesNode:
 			params[i].Kind = model.KindHost
 		}
 	}

@@ -10,68 +10,73 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// asExpected is what a procedure wants of each command that verifies it.
+// asExpected is the desired state of each command that verifies a procedure.
 const asExpected = "as expected"
 
-// judgeProcedure judges by what the plan expects, so a run that is under way is
-// judged by the definition that was approved.
-func judgeProcedure(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	var (
-		rows      = [][]string{{"COMMAND", "NODE", "RESULT"}}
-		now       = state.State{}
-		tolerated []string
-		fix       model.Advice // This is the first advice that a failed step or verification has.
-	)
-	byNode := rs.ByNode()
+// tally collects the results of a procedure's commands.
+type tally struct {
+	byNode    map[string]model.Results
+	rows      [][]string // the verdict's table
+	observed  state.State
+	tolerated []string // a remark for each failure that doesn't count
+}
 
-	// record adds steps to the table and to the state. It returns a text for each failure that isn't tolerated.
-	record := func(steps []model.Step, good string) (bad []string) {
-		for _, s := range steps {
-			result, ran := byNode[s.Node].Find(s.ResultKey(), s.Node)
-			f, _ := failure.Why(result, failure.ExpectationOf(s))
-			why := f.Reason
-			rows = append(rows, []string{s.Name, model.NodeName(s.Node), cmp.Or(why, good)})
-			now[desiredOf(s).Subject] = state.Fact{Value: cmp.Or(why, asExpected)}
-			if !ran || result.Trouble != "" {
-				now[desiredOf(s).Subject] = state.Fact{Unread: why}
-			}
+// add records the result of each step in the table and in the observed state. okText is the table's text for a step that ended as
+// expected. add returns a text for each failure that counts, and the first advice that such a failure has.
+func (t *tally) add(steps []model.Step, okText string) (failures []string, fix model.Advice) {
+	for _, s := range steps {
+		result, ran := t.byNode[s.Node].Find(s.ResultKey(), s.Node)
+		f, _ := failure.Why(result, failure.ExpectationOf(s))
+		t.rows = append(t.rows, []string{s.Name, model.NodeName(s.Node), cmp.Or(f.Reason, okText)})
 
-			switch {
-			case why == "":
-			case failureCounts(s):
-				bad = append(bad, f.Text)
-				fix = fix.Or(f.Fix)
-			default:
-				tolerated = append(tolerated, "A tolerated step failed: "+f.Text)
-			}
+		fact := state.Fact{Value: cmp.Or(f.Reason, asExpected)}
+		if !ran || result.Trouble != "" {
+			fact = state.Fact{Unread: f.Reason}
 		}
+		t.observed[desiredOf(s).Subject] = fact
 
-		return bad
+		if f.Reason == "" {
+			continue
+		}
+		if failureCounts(s) {
+			failures = append(failures, f.Text)
+			fix = fix.Or(f.Fix)
+		} else {
+			t.tolerated = append(t.tolerated, "A tolerated step failed: "+f.Text)
+		}
 	}
 
-	failed := record(p.Steps, "done")
-	stepFix := fix
-	unmet := record(p.Verify, asExpected)
+	return failures, fix
+}
+
+// judgeProcedure compares the result of each step and verification with what the plan expects of it. It doesn't read the config, so a
+// run in progress is judged by the definition that was approved.
+func judgeProcedure(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+	results := tally{byNode: rs.ByNode(), rows: [][]string{{"COMMAND", "NODE", "RESULT"}}, observed: state.State{}}
+	failedSteps, stepFix := results.add(p.Steps, "done")
+	failedVerifications, verificationFix := results.add(p.Verify, asExpected)
+
 	desired := []state.Desired{}
 	for _, s := range p.Verify {
 		desired = append(desired, desiredOf(s))
 	}
 
-	v := model.Verdict{Outcome: model.Succeeded, Table: rows, Report: prose.Table(rows),
-		Found: state.Judge(nil, now, desired, len(failed) > 0)}
+	v := model.Verdict{Outcome: model.Succeeded, Table: results.rows, Report: prose.Table(results.rows),
+		Found: state.Judge(nil, results.observed, desired, len(failedSteps) > 0)}
 	switch {
-	case len(failed) > 0:
+	case len(failedSteps) > 0:
 		v.Outcome = model.Failed
-		v.Summary = prose.Sentence(failed[0])
+		v.Summary = prose.Sentence(failedSteps[0])
 		v.Next = model.ReadOutput
 		if !stepFix.Empty() {
 			v.Next = stepFix.And(model.Advise("When that is fixed, type %s.", model.Typed(r.Plain().Command())))
 		}
-	case len(unmet) > 0:
+	case len(failedVerifications) > 0:
 		v.Outcome = model.Outcome(v.Found.Outcome())
-		v.Summary = "Every step ended, but " + unmet[0] + "."
-		v.Next = fix.Or(model.ReadOutput)
-		// While the patience lasts, Waiting has the verification repeated. Unseen makes a wait that runs out end as unconfirmed.
+		v.Summary = "Every step ended, but " + failedVerifications[0] + "."
+		v.Next = verificationFix.Or(model.ReadOutput)
+
+		// The outcome Waiting repeats the verification until the patience runs out. With Unseen, the run then ends as unconfirmed.
 		if p.Patience > 0 {
 			v.Unseen = v.Outcome == model.Unconfirmed
 			v.Outcome = model.Waiting
@@ -84,31 +89,33 @@ func judgeProcedure(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 		v.Outcome = model.Unconfirmed
 		v.Next = model.Advise("To have alsbot confirm it, add `verify` to the procedure in alsbot's config.")
 		status := " with status 0"
-		if len(tolerated) > 0 {
+		if len(results.tolerated) > 0 {
 			status = ""
 		}
 		v.Summary = "Every step ended" + status + ". Not confirmed: the procedure verifies nothing."
 	default:
 		v.Summary = fmt.Sprintf("Done and verified: %s.", prose.ListOrNone(prose.Unique(stepNames(p.Verify))))
-		// Then is a command that people should type after the verification has succeeded.
-		if e := p.Verify[0].Expect; e != nil && e.Then != "" {
-			v.Next = model.Offer("Then type %s again.", c.Command(e.Then))
+		// Expect.Then is a command that people should type after the verification succeeded.
+		if expect := p.Verify[0].Expect; expect != nil && expect.Then != "" {
+			v.Next = model.Offer("Then type %s again.", c.Command(expect.Then))
 		}
 	}
 
 	v = v.WithAccount()
-	for _, text := range tolerated {
+	for _, text := range results.tolerated {
 		v.AddRemark(text, model.Advice{})
 	}
 
 	return v.WithSummary()
 }
 
-// failureCounts reports whether the failure of a step counts against the procedure. A read counts even if the run went on after it.
+// failureCounts reports whether the failure of a step counts against the procedure. A step that is tolerated lets the run go on, but
+// its failure still counts if the step only reads, or has Expect.Counts.
 func failureCounts(s model.Step) bool {
 	// A step with patience is repeatable too, because it runs until it ends as expected, but it may change things.
 	isRead := s.Repeatable && s.Patience == 0
-	return isRead || !s.Tolerate || s.Expect != nil && s.Expect.Counts
+	alwaysCounts := s.Expect != nil && s.Expect.Counts
+	return !s.Tolerate || isRead || alwaysCounts
 }
 
 func stepNames(steps []model.Step) []string {

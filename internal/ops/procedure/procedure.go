@@ -1,5 +1,4 @@
-// Package procedure plans and judges lists of commands: the procedures and hooks of the config, and the procedures that alsbot
-// brings itself.
+// Package procedure plans and judges lists of commands: the procedures and hooks of the config, and alsbot's built-in procedures.
 package procedure
 
 import (
@@ -16,9 +15,9 @@ import (
 // Procedures are operations that a team defines in alsbot's config, for the work
 // that kato leaves to people: dumps of external databases, certificates, drains.
 // They are planned, approved, run and judged as kato's operations are. Their
-// commands are argvs from end to end: no argument meets a shell.
+// commands are lists of arguments from end to end: no shell interprets an argument.
 
-// Procedure is an operation as lists of commands. Most come from the config, which has checked their values.
+// Procedure is an operation that consists of lists of commands. Most procedures come from the config, which checked their values.
 //
 // The names and the order of the fields are hashed into Operation.Definition. Changing them voids open requests.
 type Procedure struct {
@@ -47,19 +46,27 @@ type Procedure struct {
 	Words func(model.Request, model.Cluster, model.Results) (model.Placeholders, error) `json:"-"`
 }
 
+// definitionDigits is how many digits of a procedure's digest make its Operation.Definition.
+const definitionDigits = 12
+
 // Operation returns the procedure as an operation of the catalogue.
 func (p Procedure) Operation() model.Operation {
 	var hostsFlags []model.Flag
 	if p.Roll {
 		hostsFlags = model.HostsFlags()
 	}
-	return model.Both(p.form(p.Params, nil, helpOnALS), p.form(p.paramsOnHosts(), hostsFlags, helpOnHosts))
+
+	onALS := p.form(p.Params, nil, helpOnALS)
+	onHosts := p.form(p.paramsOnHosts(), hostsFlags, helpOnHosts)
+	return model.Both(onALS, onHosts)
 }
 
+// helpOnALS returns the help for a parameter that has none in the config.
 func helpOnALS(param model.Param) string { return param.Kind.Describe().Text }
 
-// form returns the procedure for one kind of cluster. usualHelp describes a parameter that has no help in the config.
-func (p Procedure) form(params []model.Param, flags []model.Flag, usualHelp func(model.Param) string) model.Operation {
+// form returns the procedure as an operation for one kind of cluster, with that kind's parameters and flags. defaultHelp describes a
+// parameter that has no help in the config.
+func (p Procedure) form(params []model.Param, flags []model.Flag, defaultHelp func(model.Param) string) model.Operation {
 	op := model.Operation{
 		Name: p.Name, Clusters: p.Clusters, Who: p.Who, Family: model.FamilyProcedures, Effect: model.FixedEffect(p.Effect),
 		Params: slices.Clone(params), Flags: flags,
@@ -72,30 +79,34 @@ func (p Procedure) form(params []model.Param, flags []model.Flag, usualHelp func
 			}
 			return p.probes(r, c)
 		},
-		Plan: p.plan, Definition: model.DigestOf(p)[:12], Leaves: func(model.Request) bool { return p.checksParams() },
-		Archives: slices.ContainsFunc(p.Params, model.Param.TakesBackup),
-		Judge:    judgeConfigured, ChooseLatest: p.chooseLatest,
+		Plan:         p.plan,
+		Definition:   model.DigestOf(p)[:definitionDigits],
+		Leaves:       func(model.Request) bool { return p.checksParams() },
+		Archives:     slices.ContainsFunc(p.Params, model.Param.TakesBackup),
+		Judge:        judgeConfigured,
+		ChooseLatest: p.chooseLatest,
 	}
 
 	// A procedure that also restarts or destroys does more than take a backup.
-	if p.Effect == model.Change && slices.ContainsFunc(p.Steps, func(t model.Task) bool { return t.Produces != "" }) {
+	producesFile := slices.ContainsFunc(p.Steps, func(t model.Task) bool { return t.Produces != "" })
+	if p.Effect == model.Change && producesFile {
 		op.Purpose = model.TakesBackup
 	}
 
-	words := []string{p.Name}
+	example := []string{p.Name}
 	for i, param := range params {
-		words = append(words, param.Example())
+		example = append(example, param.Example())
 		if param.Help == "" && len(param.OneOf) > 0 {
 			op.Params[i].Help = "one of " + prose.JoinAll(param.OneOf)
 		} else if param.Help == "" {
-			op.Params[i].Help = usualHelp(param)
+			op.Params[i].Help = defaultHelp(param)
 		}
 		if param.TakesBackup() {
 			op.Params[i].Help = strings.TrimSuffix(op.Params[i].Help, ".") + "; or `latest`"
 		}
 	}
 
-	op.Example = strings.Join(words, " ")
+	op.Example = strings.Join(example, " ")
 	if len(p.Clusters) > 0 { // The clusters aren't named, because not everyone may know of them.
 		op.Detail += " Not every cluster has it."
 	}
@@ -106,11 +117,16 @@ func (p Procedure) form(params []model.Param, flags []model.Flag, usualHelp func
 	return op
 }
 
-// checksParams reports whether a check runs with what the requester has typed.
+// checksParams reports whether the command of a check contains an argument that the requester typed.
 func (p Procedure) checksParams() bool {
-	return slices.ContainsFunc(p.Checks, func(t model.Task) bool {
-		return slices.ContainsFunc(p.Params, func(param model.Param) bool { return taskUses(t, "{"+param.Name+"}") })
-	})
+	for _, check := range p.Checks {
+		for _, param := range p.Params {
+			if taskUses(check, "{"+param.Name+"}") {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // taskUses reports whether a task's command contains a placeholder.
@@ -126,7 +142,7 @@ func taskNames(tasks []model.Task) string {
 	return prose.JoinAll(names)
 }
 
-// needsSurvey reports whether a task needs the cluster's list of nodes.
+// needsSurvey reports whether any task needs the cluster's list of nodes, because it runs somewhere else than on the core.
 func needsSurvey(lists ...[]model.Task) bool {
 	return slices.ContainsFunc(slices.Concat(lists...), func(t model.Task) bool { return t.On != model.Core })
 }
@@ -143,26 +159,30 @@ func (p Procedure) probes(r model.Request, c model.Cluster) ([]model.Step, error
 		return nil, err
 	}
 
-	tasks := p.Checks
-	if p.Once {
-		tasks = slices.Concat(tasks, p.Verify)
-	}
-
 	choice, err := p.choose(r, c, nil)
 	if err != nil {
 		return nil, err
 	}
 
+	tasks := p.Checks
+	if p.Once { // The verifications run beforehand too, to find out whether anything is left to do.
+		tasks = slices.Concat(tasks, p.Verify)
+	}
+
 	needs, err := p.needs(tasks, c, values, choice)
+	if err != nil {
+		return nil, err
+	}
+
 	probes := append(precheck.Probes(c, needs), file.probes()...)
 	if p.Roll {
 		probes = append(probes, roll.Checks(c)...)
 	}
 
-	return probes, err
+	return probes, nil
 }
 
-// needs turns tasks into preconditions, one for each node of each task.
+// needs turns tasks into preconditions, one for each node of each task. It leaves out the hosts that a roll's choice excludes.
 func (p Procedure) needs(tasks []model.Task, c model.Cluster, values model.Placeholders, choice roll.Choice) ([]precheck.Need, error) {
 	var needs []precheck.Need
 	isConcerned := p.concerned(c, values, choice)
@@ -187,10 +207,15 @@ func (p Procedure) alreadyDone(r model.Request, c model.Cluster, rs model.Result
 	if !p.Once {
 		return ""
 	}
+
 	values, _ := p.placeholders(r, c, nil) // The probes were made without results too, so this gives the same steps.
 	needs, err := p.needs(p.Verify, c, values, roll.Choice{})
+	if err != nil { // The rest of the planning reports the error.
+		return ""
+	}
+
 	findings, met := precheck.Evaluate(c, needs, rs)
-	if err != nil || len(findings) > 0 {
+	if len(findings) > 0 {
 		return ""
 	}
 	return strings.Join(met, ", and ")
@@ -198,114 +223,128 @@ func (p Procedure) alreadyDone(r model.Request, c model.Cluster, rs model.Result
 
 // plan returns the plan of a request: the findings of the checks, and the steps, with the delivery of a backup around them.
 func (p Procedure) plan(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
-	out := model.NewPlan(r, p.Effect)
-	out.Nothing = p.alreadyDone(r, c, rs)
-	if out.Nothing != "" {
-		return out, nil
+	plan := model.NewPlan(r, p.Effect)
+	plan.Nothing = p.alreadyDone(r, c, rs)
+	if plan.Nothing != "" {
+		return plan, nil
 	}
 
 	values, err := p.placeholders(r, c, rs)
 	if err != nil {
-		return out, err
+		return plan, err
 	}
 
 	if r.Definition != "" { // The definition also says how the steps are judged, so the approval must cover it.
-		out.Facts = []model.Fact{{Key: "definition", Name: "definition", Value: r.Definition}}
+		plan.Facts = []model.Fact{{Key: "definition", Name: "definition", Value: r.Definition}}
 	}
 
 	for _, f := range p.Facts {
 		f.Value = strings.Join(values.Expand(f.Value), ", ")
 		if f.Value != "" {
-			out.Facts = append(out.Facts, f)
+			plan.Facts = append(plan.Facts, f)
 		}
 	}
 
 	choice, err := p.choose(r, c, rs)
 	if err != nil {
-		return out, err
+		return plan, err
 	}
-	if err := p.check(&out, c, values, rs, choice); err != nil {
-		return out, err
+	if err := p.addCheckResults(&plan, c, values, rs, choice); err != nil {
+		return plan, err
 	}
 
 	file, err := p.neededFile(r, c, values)
 	if err != nil {
-		return out, err
+		return plan, err
 	}
 
-	values, before, after := file.provide(&out, c, values, rs)
-	if _, stopped := out.Stopped(); stopped {
-		return out, nil
+	values, before, after := file.provide(&plan, c, values, rs)
+	if _, stopped := plan.Stopped(); stopped {
+		return plan, nil
 	}
-	if out, err = p.withSteps(out, c, values, choice); err != nil {
-		return out, err
+
+	plan, err = p.withSteps(plan, c, values, choice)
+	if err != nil {
+		return plan, err
 	}
 
 	if p.Roll {
-		out = rolled(out, c, rs, choice)
-		if out.Nothing != "" {
-			return out, nil
+		plan = rolled(plan, c, rs, choice)
+		if plan.Nothing != "" {
+			return plan, nil
 		}
 	}
 
-	if !p.Roll && len(c.Covered) > 0 { // A sequence changes each machine once.
-		out.Steps = slices.DeleteFunc(out.Steps, func(s model.Step) bool { return c.Covers(s.Node) })
-		out.Facts = append(out.Facts, c.CoveredFact())
-		if len(out.Steps) == 0 {
-			out.Nothing = c.AllCovered()
-			return out, nil
+	// A sequence of runs changes each machine only once, so leave out the machines that it already covered.
+	if !p.Roll && len(c.Covered) > 0 {
+		plan.Steps = slices.DeleteFunc(plan.Steps, func(s model.Step) bool { return c.Covers(s.Node) })
+		plan.Facts = append(plan.Facts, c.CoveredFact())
+		if len(plan.Steps) == 0 {
+			plan.Nothing = c.AllCovered()
+			return plan, nil
 		}
 	}
 
-	out.Steps = slices.Concat(before, out.Steps, after)
-	return out, nil
+	plan.Steps = slices.Concat(before, plan.Steps, after)
+	return plan, nil
 }
 
-// withSteps returns a plan with the procedure's steps and verifications.
-func (p Procedure) withSteps(out model.Plan, c model.Cluster, values model.Placeholders, choice roll.Choice) (_ model.Plan, err error) {
-	if out.Steps, err = p.steps("step", p.Steps, c, values); err != nil {
-		return out, err
+// withSteps returns the plan with the procedure's steps and verifications added. The steps of a procedure that only reads may be
+// repeated.
+func (p Procedure) withSteps(plan model.Plan, c model.Cluster, values model.Placeholders, choice roll.Choice) (model.Plan, error) {
+	var err error
+	plan.Steps, err = p.steps("step", p.Steps, c, values)
+	if err != nil {
+		return plan, err
 	}
-	if out.Verify, err = p.steps("verify", p.Verify, c, values); err != nil {
-		return out, err
+
+	plan.Verify, err = p.steps("verify", p.Verify, c, values)
+	if err != nil {
+		return plan, err
 	}
 
 	isConcerned := p.concerned(c, values, choice)
-	out.Verify = slices.DeleteFunc(out.Verify, func(s model.Step) bool { return !isConcerned(s.Node) })
+	plan.Verify = slices.DeleteFunc(plan.Verify, func(s model.Step) bool { return !isConcerned(s.Node) })
 	for _, t := range p.Verify {
-		out.Patience = max(out.Patience, t.Patience)
+		plan.Patience = max(plan.Patience, t.Patience)
 	}
 
-	for _, s := range out.Verify {
-		out.Desired = append(out.Desired, desiredOf(s))
+	for _, s := range plan.Verify {
+		plan.Desired = append(plan.Desired, desiredOf(s))
 	}
 
 	if p.Effect != model.Read {
-		out.Notes = append(out.Notes, out.DurationNote(c)...)
-		return out, nil
+		plan.Notes = append(plan.Notes, plan.DurationNote(c)...)
+		return plan, nil
 	}
 
-	for i := range out.Steps {
-		out.Steps[i].Repeatable = true
-		out.Steps[i].Parallel = p.Parallel
-		out.Steps[i].Tolerate = out.Steps[i].Tolerate || c.IsHosts() // One dead host must not keep the others from being read.
+	for i := range plan.Steps {
+		plan.Steps[i].Repeatable = true
+		plan.Steps[i].Parallel = p.Parallel
+		plan.Steps[i].Tolerate = plan.Steps[i].Tolerate || c.IsHosts() // One dead host must not keep the others from being read.
 	}
 
-	return out, nil
+	return plan, nil
 }
 
-// check adds a finding to the plan for each check that has failed, and one note that names the others.
-func (p Procedure) check(out *model.Plan, c model.Cluster, values model.Placeholders, rs model.Results, choice roll.Choice) error {
+// addCheckResults adds a finding to the plan for each check that failed, and one note that names the checks that passed.
+func (p Procedure) addCheckResults(plan *model.Plan, c model.Cluster, values model.Placeholders, rs model.Results,
+	choice roll.Choice) error {
 	needs, err := p.needs(p.Checks, c, values, choice)
-	findings, met := precheck.Evaluate(c, needs, rs)
-	out.Findings = append(out.Findings, findings...)
-	if len(met) > 0 {
-		out.Notes = append(out.Notes, "Checked: "+prose.JoinAll(met)+".")
+	if err != nil {
+		return err
 	}
-	return err
+
+	findings, met := precheck.Evaluate(c, needs, rs)
+	plan.Findings = append(plan.Findings, findings...)
+	if len(met) > 0 {
+		plan.Notes = append(plan.Notes, "Checked: "+prose.JoinAll(met)+".")
+	}
+
+	return nil
 }
 
-// desiredOf returns the wanted state of a procedure's verification: its command ends as expected.
+// desiredOf returns the desired state of a procedure's verification: its command ends as expected.
 func desiredOf(s model.Step) state.Desired {
 	return state.Desired{Subject: state.Subject{Kind: s.Name, Node: model.NodeName(s.Node)}, Value: asExpected}
 }
