@@ -37,7 +37,7 @@ func (rd Renderer) Alert(m alert.Message, cluster, asOf string) Message {
 	if m.ByHand != "" {
 		card.line(card.text("To do: " + m.ByHand))
 	}
-	if mentions := callTo(m.Mention); len(mentions) > 0 {
+	if mentions := urgentMentionsOf(m.Mention); len(mentions) > 0 {
 		card.line(mentions...)
 	}
 

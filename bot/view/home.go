@@ -2,7 +2,6 @@ package view
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/slack-go/slack"
@@ -25,34 +24,51 @@ const (
 )
 
 // Home renders a person's Home tab. The tab may stay unchanged for hours, so it shows times and not ages.
-func (rd Renderer) Home(h reply.Home, now time.Time) slack.HomeTabViewRequest {
+func (rd Renderer) Home(home reply.Home, now time.Time) slack.HomeTabViewRequest {
 	card := rd.newCard()
 	card.blockLimit = maxHomeBlocks - 1 // Leave one block for WithTimestamp.
 	card.remaining = maxHomeText
 	card.add(slack.NewActionBlock("do", button(action.FormPrefix, action.NoRun, formTitle, true)))
-	addWaiting(card, h.Waiting)
-	running := slices.DeleteFunc(slices.Clone(h.Running), runs.Run.IsComing)
-	addRunning(card, running)
-	addClusters(card, h, now)
-	addComing(card, h, max(maxHomeRequests-len(running), 0))
 
-	if len(h.Mine) > 0 {
-		card.header(headRuns)
-		for _, r := range h.Mine {
-			icon, words := runLabel(r)
-			card.line(card.text(icon+" "+words+": "), card.code(phrase.Shorten(r.Text, maxListEntry)), card.text(" "), date(r.Ended))
-			label := buttonRunAgain
-			if r.Started.IsZero() && r.State != runs.Succeeded {
-				label = buttonAskAgain
-			}
-			if !isUnreachable(h, r.Request.Cluster) && !h.Forbidden[r.Text] && !r.Mistyped() {
-				card.add(slack.NewActionBlock("mine-"+r.ID, button(action.Retry, r.ID+" ", label, false)))
-			}
+	// A run that only waits to start is listed with the upcoming runs. Both lists share maxHomeRequests.
+	var running []runs.Run
+	for _, r := range home.Running {
+		if !r.IsComing() {
+			running = append(running, r)
 		}
 	}
 
+	addWaiting(card, home.Waiting)
+	addRunning(card, running)
+	addClusters(card, home, now)
+	addComing(card, home, max(maxHomeRequests-len(running), 0))
+	addOwnRuns(card, home)
 	addSearches(card)
 	return slack.HomeTabViewRequest{Type: slack.VTHomeTab, CallbackID: "home", Blocks: slack.Blocks{BlockSet: card.blocks}}
+}
+
+// addOwnRuns adds the person's own last runs. A run gets a button that repeats it, unless repeating it is sure to fail.
+func addOwnRuns(card *card, home reply.Home) {
+	if len(home.Mine) == 0 {
+		return
+	}
+
+	card.header(headRuns)
+	for _, r := range home.Mine {
+		icon, stateLabel := runLabel(r)
+		card.line(card.text(icon+" "+stateLabel+": "), card.code(phrase.Shorten(r.Text, maxListEntry)), card.text(" "), date(r.Ended))
+
+		wouldFail := isUnreachable(home, r.Request.Cluster) || home.Forbidden[r.Text] || r.Mistyped()
+		if wouldFail {
+			continue
+		}
+
+		caption := buttonRunAgain
+		if r.Started.IsZero() && r.State != runs.Succeeded { // The request ended before it ran.
+			caption = buttonAskAgain
+		}
+		card.add(slack.NewActionBlock("mine-"+r.ID, button(action.Retry, r.ID+" ", caption, false)))
+	}
 }
 
 // HomeRefused renders the Home tab of a person who has no access.
@@ -68,49 +84,60 @@ func (rd Renderer) WithTimestamp(home slack.HomeTabViewRequest, now time.Time) s
 	return home
 }
 
-// addOmitted adds a line that counts the n entries which a list leaves out, and says how to see them.
-func addOmitted(card *card, n int, noun, see string) {
-	if n > 0 {
-		card.line(card.text("and " + prose.Count(n, "more "+noun) + see))
+// addOmitted adds a line that counts the entries which a list leaves out, if count is positive. howToSee ends that line.
+func addOmitted(card *card, count int, noun, howToSee string) {
+	if count > 0 {
+		card.line(card.text("and " + prose.Count(count, "more "+noun) + howToSee))
 	}
 }
 
 // addSearches adds buttons that open the form of the command `runs`, filled in for common searches.
 func addSearches(card *card) {
-	var buttons []slack.BlockElement
-	for i, s := range [][2]string{{"Failed", "failed"}, {"Mine", "--by me"}, {"Scheduled", "--by schedules"}, {"Today", "--since today"}} {
-		buttons = append(buttons, button(fmt.Sprintf("%s-runs-%d", action.FormPrefix, i), action.NoRun+" runs "+s[1], s[0], false))
+	searches := []struct{ caption, args string }{
+		{"Failed", "failed"},
+		{"Mine", "--by me"},
+		{"Scheduled", "--by schedules"},
+		{"Today", "--since today"},
 	}
+
+	var buttons []slack.BlockElement
+	for i, search := range searches {
+		actionID := fmt.Sprintf("%s-runs-%d", action.FormPrefix, i)
+		buttons = append(buttons, button(actionID, action.NoRun+" runs "+search.args, search.caption, false))
+	}
+
 	card.header("Find runs")
 	card.add(slack.NewActionBlock("find", buttons...))
 }
 
+// addWaiting adds the requests that wait for approval, each with a button that shows the request in a modal.
 func addWaiting(card *card, waiting []reply.Request) {
 	if len(waiting) == 0 {
 		return
 	}
 
 	card.header(headWaiting)
-	for _, q := range waiting[:min(len(waiting), maxHomeRequests)] {
-		line := []span{card.text("🔐 "), card.code(phrase.Shorten(q.Run.Text, maxListEntry)), card.text(", requested by ")}
-		line = append(line, principal(card, q.Run.By)...)
-		line = append(line, card.text(", open until "), date(q.Approval.Expires))
-		if q.Frozen != "" {
-			line = append(line, card.text("\n"+wontStartWhile(q.Frozen)))
+	for _, request := range waiting[:min(len(waiting), maxHomeRequests)] {
+		line := []span{card.text("🔐 "), card.code(phrase.Shorten(request.Run.Text, maxListEntry)), card.text(", requested by ")}
+		line = append(line, principal(card, request.Run.By)...)
+		line = append(line, card.text(", open until "), date(request.Approval.Expires))
+		if request.Frozen != "" {
+			line = append(line, card.text("\n"+wontStartWhile(request.Frozen)))
 		}
-
 		card.line(line...)
-		label := buttonShowPlan
-		if q.May {
-			label = buttonReview
-		}
 
-		card.add(slack.NewActionBlock("waits-"+q.Run.ID, button(action.Review, action.ButtonValue(q.Run.ID, q.Approval.Digest), label, q.May)))
+		caption := buttonShowPlan
+		if request.May { // The person may decide about the request.
+			caption = buttonReview
+		}
+		value := action.ButtonValue(request.Run.ID, request.Approval.Digest)
+		card.add(slack.NewActionBlock("waits-"+request.Run.ID, button(action.Review, value, caption, request.May)))
 	}
 
 	addOmitted(card, len(waiting)-maxHomeRequests, "request", seeApprovals)
 }
 
+// addRunning adds the runs in progress, each with a button that cancels it.
 func addRunning(card *card, running []runs.Run) {
 	if len(running) == 0 {
 		return
@@ -118,8 +145,9 @@ func addRunning(card *card, running []runs.Run) {
 
 	card.header(headRunning)
 	for _, r := range running[:min(len(running), maxHomeRequests)] {
-		icon, words := runLabel(r)
-		line := []span{card.text(icon + " " + words + ": "), card.code(phrase.Shorten(r.Text, maxListEntry)), card.text(" " + stepProgress(r))}
+		icon, stateLabel := runLabel(r)
+		command := phrase.Shorten(r.Text, maxListEntry)
+		line := []span{card.text(icon + " " + stateLabel + ": "), card.code(command), card.text(" " + stepProgress(r))}
 		if !r.Started.IsZero() {
 			line = append(line, card.text(", since "), date(r.Started))
 		}

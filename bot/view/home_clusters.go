@@ -27,73 +27,85 @@ const (
 // clusterHealth is a cluster on the Home tab.
 type clusterHealth struct {
 	report.Cluster
-	health    report.Health
-	row       report.Row
-	operator  bool // The person may request changes there.
-	mayBackUp bool // The person may request a backup, and no freeze forbids it.
+	health     report.Health
+	row        report.Row
+	isOperator bool // The person may request changes there.
+	mayBackUp  bool // The person may request a backup, and no freeze forbids it.
 }
 
 // addClusters adds the health of the clusters, the worst first. A few clusters are shown in detail. More get a row each, and a
 // menu shows the details of one.
-func addClusters(card *card, h reply.Home, now time.Time) {
-	var all []clusterHealth
-	for _, w := range h.Clusters {
-		health := w.Health(now)
-		operator := slices.Contains(h.Roles[w.Name], reply.Operator)
-		mayBackUp := operator && !h.Forbidden[string(w.BackUp())]
-		all = append(all, clusterHealth{Cluster: w, health: health, row: w.Row(health), operator: operator, mayBackUp: mayBackUp})
+func addClusters(card *card, home reply.Home, now time.Time) {
+	var clusters []clusterHealth
+	for _, cluster := range home.Clusters {
+		health := cluster.Health(now)
+		isOperator := slices.Contains(home.Roles[cluster.Name], reply.Operator)
+		mayBackUp := isOperator && !home.Forbidden[string(cluster.BackUp())]
+		clusters = append(clusters, clusterHealth{
+			Cluster: cluster, health: health, row: cluster.Row(health), isOperator: isOperator, mayBackUp: mayBackUp,
+		})
 	}
 
-	slices.SortStableFunc(all, func(a, b clusterHealth) int { return a.row.Compare(b.row) })
+	slices.SortStableFunc(clusters, func(a, b clusterHealth) int { return a.row.Compare(b.row) })
 	card.header(headClusters)
-	if len(all) > reply.FewClusters {
-		addManyClusters(card, all, h.Chosen)
+	if len(clusters) > reply.FewClusters {
+		addManyClusters(card, clusters, home.Chosen)
 		return
 	}
 
-	for _, c := range all {
+	for _, c := range clusters {
 		c.addDetails(card)
 	}
 }
 
-// addManyClusters adds a count, the menu with the details of the chosen cluster, and the rows. all is in the order of the rows.
-func addManyClusters(card *card, all []clusterHealth, chosen string) {
+// addManyClusters adds a count of the clusters, a menu, the details of the cluster that was chosen in the menu, and a row for each
+// cluster. clusters must be sorted with the worst first.
+func addManyClusters(card *card, clusters []clusterHealth, chosen string) {
 	var rows []report.Row
-	for _, c := range all {
+	for _, c := range clusters {
 		rows = append(rows, c.row)
 	}
 
 	card.line(card.text(report.Tally(rows)))
 	card.add(slack.NewActionBlock("menu-"+chosen, clusterMenu(rows, chosen))) // Under a new ID, Slack forgets the last choice.
-	if i := slices.IndexFunc(all, func(c clusterHealth) bool { return c.Name == chosen }); i >= 0 {
-		all[i].addDetails(card)
-		card.add(slack.NewDividerBlock())
+	for _, c := range clusters {
+		if c.Name == chosen {
+			c.addDetails(card)
+			card.add(slack.NewDividerBlock())
+			break
+		}
 	}
 
-	troubled := 0
-	for ; troubled < min(len(all), maxHomeTroubled) && rows[troubled].NeedsAttention(); troubled++ {
-		card.line(clusterRow(card, rows[troubled])...)
-		card.add(slack.NewActionBlock("row-"+all[troubled].Name, all[troubled].firstAid(card)))
+	// The worst clusters get a button below their rows.
+	troubledCount := 0
+	for _, c := range clusters {
+		if troubledCount == maxHomeTroubled || !c.row.NeedsAttention() {
+			break
+		}
+		card.line(clusterRow(card, c.row)...)
+		card.add(slack.NewActionBlock("row-"+c.Name, c.worstProblemButton(card)))
+		troubledCount++
 	}
 
-	card.within(maxHomeText/2, func() { addClusterRows(card, rows[troubled:], maxRowsAtHome-troubled) })
+	card.within(maxHomeText/2, func() { addClusterRows(card, rows[troubledCount:], maxRowsAtHome-troubledCount) })
 }
 
-// clusterMenu returns the menu of all clusters, by name. Slack takes more than maxOptions only in groups.
+// clusterMenu returns the menu of all clusters, sorted by name. Slack accepts more than maxOptions options only in groups.
 func clusterMenu(rows []report.Row, chosen string) slack.BlockElement {
-	menu := slack.NewOptionsSelectBlockElement(slack.OptTypeStatic, plainText(chooseCluster, 150), action.ChooseCluster)
-	for _, r := range slices.SortedFunc(slices.Values(rows), func(a, b report.Row) int { return cmp.Compare(a.Name, b.Name) }) {
-		option := slack.NewOptionBlockObject(r.Name, plainText("@"+r.Name, maxButton), nil)
+	menu := slack.NewOptionsSelectBlockElement(slack.OptTypeStatic, plainText(chooseCluster, maxInputLabel), action.ChooseCluster)
+	byName := func(a, b report.Row) int { return cmp.Compare(a.Name, b.Name) }
+	for _, row := range slices.SortedFunc(slices.Values(rows), byName) {
+		option := slack.NewOptionBlockObject(row.Name, plainText("@"+row.Name, maxButton), nil)
 		menu.Options = append(menu.Options, option)
-		if r.Name == chosen {
+		if row.Name == chosen {
 			menu.InitialOption = option
 		}
 	}
 
 	if len(menu.Options) > maxOptions {
-		for some := range slices.Chunk(menu.Options, maxOptions) {
-			label := plainText("From @"+some[0].Value, maxButton)
-			menu.OptionGroups = append(menu.OptionGroups, slack.NewOptionGroupBlockElement(label, some...))
+		for group := range slices.Chunk(menu.Options, maxOptions) {
+			caption := plainText("From @"+group[0].Value, maxButton)
+			menu.OptionGroups = append(menu.OptionGroups, slack.NewOptionGroupBlockElement(caption, group...))
 		}
 		menu.Options = nil
 	}
@@ -103,99 +115,131 @@ func clusterMenu(rows []report.Row, chosen string) slack.BlockElement {
 
 // addDetails adds all that is known of a cluster's health, and all its buttons.
 func (c clusterHealth) addDetails(card *card) {
-	lines := c.lines
+	var lines [][]span
 	if c.health.Unreachable() && !c.row.Unreachable.IsZero() {
-		lines = c.unreachableLines
+		lines = c.unreachableLines(card)
+	} else {
+		lines = c.healthLines(card)
 	}
-	card.lines(append(lines(card), c.backupLine(card)...)...)
+	card.lines(append(lines, c.backupLine(card)...)...)
+
 	if !c.health.Unreachable() {
 		card.lines(c.hostLines(card)...)
 	}
 	card.add(slack.NewActionBlock("cluster-"+c.Name, c.buttons(card)...))
 }
 
-// firstAid returns the one button that helps with a cluster's worst problem.
-func (c clusterHealth) firstAid(card *card) slack.BlockElement {
+// worstProblemButton returns the one button that helps with a cluster's worst problem. It opens the form of the command that fixes the
+// problem. If the person has no such command, the button checks the cluster's status. The cluster must have a problem.
+func (c clusterHealth) worstProblemButton(card *card) slack.BlockElement {
 	fix := c.commandFor(c.health.Problems[0])
 	status := action.HomeCommand(action.Status, c.Name)
-	forbiddenBackup := fix == string(c.BackUp()) && !c.mayBackUp
-	if fix == "" || fix == status || forbiddenBackup {
+	isForbiddenBackup := fix == string(c.BackUp()) && !c.mayBackUp
+	hasUsableFix := fix != "" && fix != status && !isForbiddenBackup
+	if !hasUsableFix {
 		return button(action.Status, action.NoRun+" "+c.Name, homeLabel(card, status), false)
 	}
-	return button(action.FormPrefix+"-do", action.NoRun+" "+fix, homeLabel(card, fix), false)
+
+	return formButton("-do", fix, homeLabel(card, fix))
 }
 
-// homeLabel returns the label of a command on the Home tab. The tab shows many clusters, so the label names its own.
-// The same command may stand in a cluster's row and in its details. It is labelled on a new card, so that it gets no number.
+// formButton returns a button that opens a form, filled in with a command. idSuffix makes its action ID unique in its block.
+func formButton(idSuffix, command, caption string) slack.BlockElement {
+	return button(action.FormPrefix+idSuffix, action.NoRun+" "+command, caption, false)
+}
+
+// homeLabel returns the label of a command on the Home tab. The tab shows many clusters, so the label names the command's cluster.
+// The same command may stand in a cluster's row and in its details. A card numbers repeated labels, so a new card makes this label.
 func homeLabel(card *card, command string) string {
 	return card.newCard().labelFor(label.Button{Command: command, SaysWhen: true})
 }
 
 // commandFor returns the command that helps with a problem. A person who may not patch gets the list of patches.
-func (c clusterHealth) commandFor(about problem.Line) string {
-	if isOfWaitingFixes(about) && !c.operator {
+func (c clusterHealth) commandFor(line problem.Line) string {
+	if isAboutWaitingPatches(line) && !c.isOperator {
 		return string(c.health.Patches.Check)
 	}
-	return string(about.Next)
+	return string(line.Next)
 }
 
-// isOfWaitingFixes reports whether a line says what the last reading of the patches has found.
-func isOfWaitingFixes(about problem.Line) bool {
-	return about.Kind.Part() == problem.OfPatches && about.Kind != problem.OldCode
+// isAboutWaitingPatches reports whether a problem is one that the last check for patches found.
+func isAboutWaitingPatches(line problem.Line) bool {
+	return line.Kind.Part() == problem.OfPatches && line.Kind != problem.OldCode
 }
 
 // isUnreachable reports whether a cluster is unreachable. Such a cluster gets no buttons except "Check again".
-func isUnreachable(h reply.Home, cluster string) bool {
-	return slices.ContainsFunc(h.Clusters, func(w report.Cluster) bool { return w.Name == cluster && w.Contact.Lost() })
+func isUnreachable(home reply.Home, clusterName string) bool {
+	return slices.ContainsFunc(home.Clusters, func(c report.Cluster) bool { return c.Name == clusterName && c.Contact.Lost() })
 }
 
+// buttons returns the buttons below a cluster's details: those for its problems, the status, and those for backups.
 func (c clusterHealth) buttons(card *card) []slack.BlockElement {
 	if c.health.Unreachable() {
 		return []slack.BlockElement{button(action.Status, action.NoRun+" "+c.Name, buttonCheckAgain, false)}
 	}
 
-	buttons := append(c.formButtons(card), button(action.Status, action.NoRun+" "+c.Name, buttonStatus, false))
-	if do := string(c.BackUp()); c.mayBackUp && c.IsHosts() && do != "" {
-		buttons = append(buttons, button(action.FormPrefix+"-backup", action.NoRun+" "+do, buttonBackUp, false))
-	} else if c.operator && !c.IsHosts() {
+	buttons := c.formButtons(card)
+	buttons = append(buttons, button(action.Status, action.NoRun+" "+c.Name, buttonStatus, false))
+	if c.isOperator {
+		buttons = append(buttons, c.backupButtons()...)
+	}
+	return buttons
+}
+
+// backupButtons returns an operator's buttons for making, restoring and rehearsing backups of a cluster.
+func (c clusterHealth) backupButtons() (buttons []slack.BlockElement) {
+	if c.IsHosts() {
+		if backUp := string(c.BackUp()); c.mayBackUp && backUp != "" {
+			buttons = append(buttons, formButton("-backup", backUp, buttonBackUp))
+		}
+	} else {
 		if c.mayBackUp {
 			buttons = append(buttons, button(action.Backup, action.NoRun+" "+c.Name, buttonBackUp, false))
 		}
 		// A cluster without a backup of its own may have the last good backup of a former core.
-		if b := cmp.Or(c.Backup, c.Former); b != nil {
-			restore := action.RestoreCommand(b.Run, c.Name)
-			buttons = append(buttons, button(action.FormPrefix+"-restore", action.NoRun+" "+restore, buttonRestore, false))
+		if backup := cmp.Or(c.Backup, c.Former); backup != nil {
+			buttons = append(buttons, formButton("-restore", action.RestoreCommand(backup.Run, c.Name), buttonRestore))
 		}
 	}
 
-	if c.operator && c.Sources && c.Backup != nil { // The person chooses the backup in the form.
-		buttons = append(buttons, button(action.FormPrefix+"-restore", action.NoRun+" "+action.ChooseRestore(c.Name), buttonRestore, false),
-			button(action.FormPrefix+"-rehearse", action.NoRun+" "+action.RehearseAll(c.Name), buttonRehearse, false))
+	// Hosts with backup sources have several backups, so the person chooses the backup in the form.
+	if c.Sources && c.Backup != nil {
+		buttons = append(buttons,
+			formButton("-restore", action.ChooseRestore(c.Name), buttonRestore),
+			formButton("-rehearse", action.RehearseAll(c.Name), buttonRehearse))
 	}
+
 	return buttons
+}
+
+// shownProblems returns those of a cluster's problems that the Home tab lists.
+func (c clusterHealth) shownProblems() []problem.Line {
+	return c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)]
 }
 
 // formButtons returns buttons that open the forms of helpful commands: those that fix a problem or, if there is no problem, those
 // that check what is unknown. It leaves out the commands for which the cluster always has a button.
 func (c clusterHealth) formButtons(card *card) (buttons []slack.BlockElement) {
 	var commands []string
-	for _, about := range c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)] {
-		commands = append(commands, c.commandFor(about))
+	for _, line := range c.shownProblems() {
+		commands = append(commands, c.commandFor(line))
 	}
-
-	for _, p := range c.health.Parts() {
-		if p.State == report.Unknown && len(c.health.Problems) == 0 {
-			commands = append(commands, string(p.Check))
+	if len(c.health.Problems) == 0 {
+		for _, part := range c.health.Parts() {
+			if part.State == report.Unknown {
+				commands = append(commands, string(part.Check))
+			}
 		}
 	}
 
-	offered := []string{"", action.HomeCommand(action.Status, c.Name), string(c.BackUp())}
-	for i, do := range commands {
-		if !slices.Contains(offered, do) {
-			offered = append(offered, do)
-			words := homeLabel(card, do)
-			buttons = append(buttons, button(fmt.Sprintf("%s-do-%d", action.FormPrefix, i), action.NoRun+" "+do, words, false))
+	offered := []string{action.HomeCommand(action.Status, c.Name), string(c.BackUp())}
+	for i, command := range commands {
+		if command == "" || slices.Contains(offered, command) {
+			continue
 		}
+		offered = append(offered, command)
+		actionID := fmt.Sprintf("%s-do-%d", action.FormPrefix, i)
+		buttons = append(buttons, button(actionID, action.NoRun+" "+command, homeLabel(card, command), false))
 	}
 
 	return buttons
@@ -207,90 +251,120 @@ func (c clusterHealth) unreachableLines(card *card) [][]span {
 	if !c.Contact.Reached.IsZero() {
 		cause = append(cause, card.text(" Last reached "), date(c.Contact.Reached), card.text("."))
 	}
+
 	lines := [][]span{{card.text("❌ "), card.bold("@" + c.Name), card.text(unreachableSince), date(c.Contact.Since)}, cause}
+
 	// The fix is shown if the cause is a key or a setting, because waiting won't help then.
 	if c.Contact.Login && !c.Contact.Fix.Empty() {
 		lines = append(lines, []span{card.text(prose.Sentence(c.Contact.Fix.Text))})
 	}
+
 	return lines
 }
 
-// lines says what is wrong with a cluster, then what is unknown, then what is good.
-func (c clusterHealth) lines(card *card) (lines [][]span) {
-	add := func(icon, clause string, more ...span) {
-		line := []span{card.text(icon + " " + prose.SentenceKeeping(c.Hosts, clause))}
-		if lines == nil {
-			line = []span{card.text(icon + " "), card.bold("@" + c.Name), card.text(": " + clause + ".")}
-		}
-		lines = append(lines, append(line, more...))
-	}
-
-	showRoles := c.health.Roles.Why == "" && c.health.AreRolesWell() && c.RolesSummary() != ""
-	showPatches := c.health.Patches.Why == ""
-	for _, about := range c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)] {
-		var seen []span
-		switch {
-		case about.Kind.Group() == problem.RoleDown:
-			seen = seenAt(card, c.health.Roles)
-		case isOfWaitingFixes(about):
-			seen = seenAt(card, c.health.Patches)
-			showPatches = false
-		}
-		add(min(about.Level, problem.NeedsYou).Icon(), about.Text, seen...)
-	}
-
-	if more := len(c.health.Problems) - maxHomeProblems; more > 0 {
-		lines = append(lines, []span{card.text(fmt.Sprintf("and %d more", more) + seeDaily)})
-	}
-
-	for _, doubt := range c.health.Unknowns() {
-		if doubt == c.health.AtWork {
-			add("⏳", doubt)
-		} else {
-			add("❓", doubt)
-		}
-	}
-
+// healthLines says what is wrong with a cluster, then what is unknown, then what is good. The first line names the cluster.
+func (c clusterHealth) healthLines(card *card) [][]span {
+	lines, mentionsPatches := c.concernLines(card)
 	if c.health.State() == report.Good {
 		lines = [][]span{{card.text(rowIcon(c.row) + " "), card.bold("@" + c.Name)}}
 	}
 
-	plain := c.health.List.Plain()
-	for _, text := range plain[:min(len(plain), maxHomeProblems)] {
+	// These problems need nobody's attention, for example because they are muted.
+	minorProblems := c.health.List.Plain()
+	for _, text := range minorProblems[:min(len(minorProblems), maxHomeProblems)] {
 		lines = append(lines, []span{card.text(text + ".")})
 	}
 
-	if showRoles {
-		lines = append(lines, append([]span{card.text(prose.SentenceKeeping(c.Hosts, c.RolesSummary()))}, seenAt(card, c.health.Roles)...))
+	addSummary := func(text string, part report.Part) {
+		line := []span{card.text(text)}
+		lines = append(lines, append(line, seenAt(card, part)...))
 	}
 
-	if plan := c.Forecast.Plan(maxPatchNames); showPatches && plan != "" && c.Forecast.IsOnPlan() {
-		lines = append(lines, append([]span{card.text(wordOnPlan + plan + ".")}, seenAt(card, c.health.Patches)...))
-	} else if showPatches && c.IsHosts() {
-		lines = append(lines, append([]span{card.text(prose.Sentence(c.Updates().String()))}, seenAt(card, c.health.Patches)...))
-	} else if showPatches && c.Patches.Data.Patches != nil {
-		lines = append(lines, append([]span{card.text(c.waitingPatches())}, seenAt(card, c.health.Patches)...))
+	areRolesHealthy := c.health.Roles.Why == "" && c.health.AreRolesWell()
+	if areRolesHealthy && c.RolesSummary() != "" {
+		addSummary(prose.SentenceKeeping(c.Hosts, c.RolesSummary()), c.health.Roles)
+	}
+
+	if c.health.Patches.Why == "" && !mentionsPatches {
+		if summary, ok := c.patchesSummary(); ok {
+			addSummary(summary, c.health.Patches)
+		}
 	}
 
 	return lines
 }
 
+// concernLines returns a line for each of a cluster's first problems, and for each thing that is unknown about it. The first line
+// names the cluster. mentionsPatches reports whether one of those problems is about waiting patches.
+func (c clusterHealth) concernLines(card *card) (lines [][]span, mentionsPatches bool) {
+	add := func(icon, clause string, checkedAt ...span) {
+		line := []span{card.text(icon + " " + prose.SentenceKeeping(c.Hosts, clause))}
+		if lines == nil {
+			line = []span{card.text(icon + " "), card.bold("@" + c.Name), card.text(": " + clause + ".")}
+		}
+		lines = append(lines, append(line, checkedAt...))
+	}
+
+	for _, shown := range c.shownProblems() {
+		var checkedAt []span
+		switch {
+		case shown.Kind.Group() == problem.RoleDown:
+			checkedAt = seenAt(card, c.health.Roles)
+		case isAboutWaitingPatches(shown):
+			checkedAt = seenAt(card, c.health.Patches)
+			mentionsPatches = true
+		}
+		add(min(shown.Level, problem.NeedsYou).Icon(), shown.Text, checkedAt...)
+	}
+
+	if omitted := len(c.health.Problems) - maxHomeProblems; omitted > 0 {
+		lines = append(lines, []span{card.text(fmt.Sprintf("and %d more", omitted) + seeDaily)})
+	}
+
+	for _, unknown := range c.health.Unknowns() {
+		if unknown == c.health.AtWork { // This clause says that a run is in progress.
+			add("⏳", unknown)
+		} else {
+			add("❓", unknown)
+		}
+	}
+
+	return lines, mentionsPatches
+}
+
+// patchesSummary returns a sentence about a cluster's patches: when they will be installed if they are on plan, or else which are
+// waiting. It reports false if nothing is known about them.
+func (c clusterHealth) patchesSummary() (string, bool) {
+	plan := c.Forecast.Plan(maxPatchNames)
+	switch {
+	case plan != "" && c.Forecast.IsOnPlan():
+		return wordOnPlan + plan + ".", true
+	case c.IsHosts():
+		return prose.Sentence(c.Updates().String()), true
+	case c.Patches.Data.Patches != nil:
+		return c.waitingPatches(), true
+	}
+
+	return "", false
+}
+
 // waitingPatches names the first patches that aren't installed, and counts the others.
 func (c clusterHealth) waitingPatches() string {
-	n := c.Patches.Data.Patches
-	names := n.Names[:min(len(n.Names), maxPatchNames)]
+	patches := c.Patches.Data.Patches
+	names := patches.Names[:min(len(patches.Names), maxPatchNames)]
 	switch {
-	case n.Waiting == 0:
+	case patches.Waiting == 0:
 		return "No patches are waiting."
 	case len(names) == 0:
-		return prose.CountAs(n.Waiting, "patch is", "patches are") + " waiting."
-	case n.Waiting > len(names):
-		return fmt.Sprintf("Waiting patches: %s and %d more.", strings.Join(names, ", "), n.Waiting-len(names))
+		return prose.CountAs(patches.Waiting, "patch is", "patches are") + " waiting."
+	case patches.Waiting > len(names):
+		return fmt.Sprintf("Waiting patches: %s and %d more.", strings.Join(names, ", "), patches.Waiting-len(names))
 	}
 
 	return "Waiting patches: " + strings.Join(names, ", ") + "."
 }
 
+// backupLine returns the line about a cluster's last backup, or no line if it has no backup.
 func (c clusterHealth) backupLine(card *card) [][]span {
 	if c.Backup == nil {
 		return nil
@@ -299,6 +373,6 @@ func (c clusterHealth) backupLine(card *card) [][]span {
 }
 
 // seenAt says when a part of a cluster's health was last checked.
-func seenAt(card *card, p report.Part) []span {
-	return []span{card.text(" ("), date(p.At), card.text(")")}
+func seenAt(card *card, part report.Part) []span {
+	return []span{card.text(" ("), date(part.At), card.text(")")}
 }

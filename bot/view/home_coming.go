@@ -8,104 +8,114 @@ import (
 	"alsbot/bot/action"
 	"alsbot/bot/phrase"
 	"alsbot/internal/health/report"
-	"alsbot/internal/runs"
 	"alsbot/jobs/reply"
 )
 
-// addComing adds the upcoming runs and schedules, each with its buttons. It shows at most room runs.
-func addComing(card *card, h reply.Home, space int) {
-	if len(h.Coming) == 0 {
+// addComing adds the upcoming runs and schedules, each with its buttons. It shows at most maxRuns runs, and counts the others.
+func addComing(card *card, home reply.Home, maxRuns int) {
+	if len(home.Coming) == 0 {
 		return
 	}
 
 	card.header(headComing)
-	waiting := 0
-	schedules := 0
+	runCount := 0
+	scheduleCount := 0
 	reasons := report.Reasons{}
-	listed := map[string]bool{}
+	isListed := map[string]bool{}
 
-	for _, e := range h.Coming {
+	for _, event := range home.Coming {
 		switch {
-		case e.Run != "":
-			waiting++
-			if waiting <= space {
-				addComingRun(card, h, e, reasons)
+		case event.Run != "":
+			runCount++
+			if runCount <= maxRuns {
+				addComingRun(card, home, event, reasons)
 			}
-		case !listed[e.Schedule]: // A schedule on a group has an event for each cluster, and one entry.
-			listed[e.Schedule] = true
-			schedules++
-			if schedules <= maxHomeSchedules {
-				addComingSchedule(card, h, e, reasons)
+		case !isListed[event.Schedule]: // A schedule on a group has an event for each cluster, but gets one entry.
+			isListed[event.Schedule] = true
+			scheduleCount++
+			if scheduleCount <= maxHomeSchedules {
+				addComingSchedule(card, home, event, reasons)
 			}
 		}
 	}
 
-	addOmitted(card, waiting-space, "run", seeApprovals)
-	addOmitted(card, schedules-maxHomeSchedules, "schedule", seeSchedules)
+	addOmitted(card, runCount-maxRuns, "run", seeApprovals)
+	addOmitted(card, scheduleCount-maxHomeSchedules, "schedule", seeSchedules)
 }
 
-func addComingRun(card *card, h reply.Home, e report.Event, reasons report.Reasons) {
-	line := []span{card.code(phrase.Shorten(e.What, maxListEntry))}
+// addComingRun adds the line of a run that waits to start, with a button that cancels it. reasons describes why events are skipped.
+func addComingRun(card *card, home reply.Home, event report.Event, reasons report.Reasons) {
+	line := []span{card.code(phrase.Shorten(event.What, maxListEntry))}
 	switch {
-	case e.InQueue:
+	case event.InQueue:
 		line = append(line, card.text(comingInQueue))
-	case e.Skipped != "":
-		line = append(line, card.text(", planned for "), date(e.At))
-	case e.Asks: // The run will ask for approval when it is due.
-		line = append(line, card.text(comingAsks), date(e.At))
+	case event.Skipped != "":
+		line = append(line, card.text(", planned for "), date(event.At))
+	case event.Asks: // The run will ask for approval when it is due.
+		line = append(line, card.text(comingAsks), date(event.At))
 	default:
-		line = append(line, card.text(", starts "), date(e.At))
+		line = append(line, card.text(", starts "), date(event.At))
 	}
 
-	card.line(append(line, skipReason(card, e, reasons)...)...)
-	if i := slices.IndexFunc(h.Running, func(r runs.Run) bool { return r.ID == e.Run }); i >= 0 {
-		card.add(slack.NewActionBlock("run-"+e.Run, cancelButton(h.Running[i])))
+	card.line(append(line, skipReason(card, event, reasons)...)...)
+	for _, r := range home.Running {
+		if r.ID == event.Run {
+			card.add(slack.NewActionBlock("run-"+event.Run, cancelButton(r)))
+			break
+		}
 	}
 }
 
-func addComingSchedule(card *card, h reply.Home, e report.Event, reasons report.Reasons) {
-	onGroup := e.IsMember()
-	if onGroup {
-		addGroupSchedule(card, h, e, reasons)
+// addComingSchedule adds the line of a schedule, given its next event. A person who may operate the schedule's cluster also gets
+// buttons that run it now, and that pause or resume it.
+func addComingSchedule(card *card, home reply.Home, event report.Event, reasons report.Reasons) {
+	if event.IsMember() { // The schedule is on a group.
+		addGroupSchedule(card, home, event, reasons)
 		return
 	}
 
-	i := slices.IndexFunc(h.Schedules, func(schedule reply.NextRun) bool { return schedule.Name == e.Schedule })
+	i := slices.IndexFunc(home.Schedules, func(schedule reply.NextRun) bool { return schedule.Name == event.Schedule })
 	if i < 0 {
 		return
 	}
 
-	schedule := h.Schedules[i]
+	schedule := home.Schedules[i]
 	line := []span{card.bold(schedule.Name), card.text(": "), card.code(phrase.Shorten(schedule.Command, maxListEntry))}
 	pauseOrResume := button(action.Pause, action.NoRun+" "+schedule.Name, buttonPause, false)
 	switch {
-	case e.Paused:
-		line = append(line, card.text(", "+e.Skipped))
+	case event.Paused:
+		line = append(line, card.text(", "+event.Skipped))
 		pauseOrResume = button(action.Resume, action.NoRun+" "+schedule.Name, buttonResume, false)
-	case e.Skipped != "":
-		line = slices.Concat(line, []span{card.text(", planned for "), date(e.At)}, skipReason(card, e, reasons))
+	case event.Skipped != "":
+		line = append(line, card.text(", planned for "), date(event.At))
+		line = append(line, skipReason(card, event, reasons)...)
 	default:
-		line = append(line, card.text(", next run "), date(e.At))
+		line = append(line, card.text(", next run "), date(event.At))
 	}
 
 	card.line(line...)
-	if schedule.Cluster == "" || slices.Contains(h.Roles[schedule.Cluster], reply.Operator) {
-		runNow := button(action.RunNow, action.NoRun+" "+schedule.Name+" "+action.CommandDigest(schedule.Command), buttonRunSchedule, false)
-		buttons := []slack.BlockElement{runNow, pauseOrResume}
-		if isUnreachable(h, schedule.Cluster) || h.Forbidden[schedule.Command] {
-			buttons = buttons[1:]
-		}
-		card.add(slack.NewActionBlock("schedule-"+schedule.Name, buttons...))
+
+	mayOperate := schedule.Cluster == "" || slices.Contains(home.Roles[schedule.Cluster], reply.Operator)
+	if !mayOperate {
+		return
 	}
+
+	var buttons []slack.BlockElement
+	if !isUnreachable(home, schedule.Cluster) && !home.Forbidden[schedule.Command] {
+		value := action.NoRun + " " + schedule.Name + " " + action.CommandDigest(schedule.Command)
+		buttons = append(buttons, button(action.RunNow, value, buttonRunSchedule, false))
+	}
+	buttons = append(buttons, pauseOrResume)
+	card.add(slack.NewActionBlock("schedule-"+schedule.Name, buttons...))
 }
 
 // skipReason says on lines of their own why an event won't start, and when its schedule runs again.
-func skipReason(card *card, e report.Event, reasons report.Reasons) (parts []span) {
-	if e.Skipped != "" {
-		parts = append(parts, card.text("\n⛔ Won't start: "+reasons.Of(e)))
+func skipReason(card *card, event report.Event, reasons report.Reasons) (parts []span) {
+	if event.Skipped != "" {
+		parts = append(parts, card.text("\n⛔ Won't start: "+reasons.Of(event)))
 	}
-	if !e.Resumes.IsZero() {
-		parts = append(parts, card.text("\nNext run: "), date(e.Resumes))
+	if !event.Resumes.IsZero() {
+		parts = append(parts, card.text("\nNext run: "), date(event.Resumes))
 	}
 	return parts
 }

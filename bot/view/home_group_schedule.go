@@ -16,19 +16,25 @@ const maxScheduleParts = 4
 
 // addGroupSchedule adds a schedule on a group, given the event of one of its clusters. Clusters share a line if the same will happen
 // on them. The buttons act on all of them.
-func addGroupSchedule(card *card, h reply.Home, first report.Event, reasons report.Reasons) {
-	members := slices.DeleteFunc(slices.Clone(h.Coming), func(e report.Event) bool { return e.Schedule != first.Schedule })
+func addGroupSchedule(card *card, home reply.Home, first report.Event, reasons report.Reasons) {
+	var events []report.Event // one for each cluster of the group
+	for _, event := range home.Coming {
+		if event.Schedule == first.Schedule {
+			events = append(events, event)
+		}
+	}
+
 	command := first.Command + " @" + first.Group
 	line := []span{card.bold(first.Schedule), card.text(": "), card.code(phrase.Shorten(command, maxListEntry))}
-	parts := report.Fold(members)
-
+	parts := report.Fold(events)
 	for _, part := range parts[:min(len(parts), maxScheduleParts)] {
 		line = append(line, card.text("\n"+report.NameClusters(part.Clusters)))
 		switch {
 		case part.Paused:
 			line = append(line, card.text(": "+part.Skipped))
 		case part.Skipped != "":
-			line = slices.Concat(line, []span{card.text(": planned for "), date(part.At)}, skipReason(card, part.Event, reasons))
+			line = append(line, card.text(": planned for "), date(part.At))
+			line = append(line, skipReason(card, part.Event, reasons)...)
 		default:
 			line = append(line, card.text(": next run "), date(part.At))
 		}
@@ -36,21 +42,40 @@ func addGroupSchedule(card *card, h reply.Home, first report.Event, reasons repo
 
 	card.line(line...)
 	addOmitted(card, len(parts)-maxScheduleParts, "line", seeSchedules)
-	if slices.ContainsFunc(members, func(e report.Event) bool { return !slices.Contains(h.Roles[e.Cluster], reply.Operator) }) {
-		return
+	addGroupScheduleButtons(card, home, first.Schedule, command, events)
+}
+
+// addGroupScheduleButtons adds the buttons of a schedule on a group, given its name, its command and its event on each cluster. Only a
+// person who may operate all those clusters gets buttons. A schedule that is paused on some clusters has both Pause and Resume.
+func addGroupScheduleButtons(card *card, home reply.Home, name, command string, events []report.Event) {
+	var anyActive, anyPaused bool
+	for _, event := range events {
+		if !slices.Contains(home.Roles[event.Cluster], reply.Operator) {
+			return
+		}
+		if event.Paused {
+			anyPaused = true
+		} else {
+			anyActive = true
+		}
 	}
 
-	value := action.NoRun + " " + first.Schedule
+	// A freeze may forbid the command on some of the clusters.
+	mayRunSomewhere := slices.ContainsFunc(home.Schedules, func(s reply.NextRun) bool {
+		return s.Name == name && !home.Forbidden[s.Command]
+	})
+
+	value := action.NoRun + " " + name
 	var buttons []slack.BlockElement
-	if slices.ContainsFunc(h.Schedules, func(s reply.NextRun) bool { return s.Name == first.Schedule && !h.Forbidden[s.Command] }) {
+	if mayRunSomewhere {
 		buttons = append(buttons, button(action.RunNow, value+" "+action.CommandDigest(command), buttonRunSchedule, false))
 	}
-	if slices.ContainsFunc(members, func(e report.Event) bool { return !e.Paused }) {
+	if anyActive {
 		buttons = append(buttons, button(action.Pause, value, buttonPause, false))
 	}
-	if slices.ContainsFunc(members, func(e report.Event) bool { return e.Paused }) {
+	if anyPaused {
 		buttons = append(buttons, button(action.Resume, value, buttonResume, false))
 	}
 
-	card.add(slack.NewActionBlock("schedule-"+first.Schedule, buttons...))
+	card.add(slack.NewActionBlock("schedule-"+name, buttons...))
 }

@@ -11,29 +11,29 @@ import (
 // maxHomeHosts is how many hosts of a cluster get a row on the Home tab.
 const maxHomeHosts = 8
 
-// hostLines returns a row for each plain host, the worst first. Of a large cluster, the hosts that work are counted.
+// hostLines returns a row for each plain host, the worst first. In a large cluster, the hosts that work are only counted.
 func (c clusterHealth) hostLines(card *card) (lines [][]span) {
-	worst, working, others := c.health.List.Hosts(maxHomeHosts)
-	for _, h := range worst {
-		line := []span{card.text(h.Icon + " "), card.bold(h.Name), card.text("  " + phrase.Shorten(h.State, maxRowText))}
-		if h.Fixes != "" {
-			line = append(line, card.text(" · "+h.Fixes))
+	worst, workingCount, omittedCount := c.health.List.Hosts(maxHomeHosts)
+	for _, host := range worst {
+		line := []span{card.text(host.Icon + " "), card.bold(host.Name), card.text("  " + phrase.Shorten(host.State, maxRowText))}
+		if host.Fixes != "" {
+			line = append(line, card.text(" · "+host.Fixes))
 		}
-		if !h.Patched.IsZero() {
-			line = append(line, card.text(" · patched "), ago(h.Patched))
+		if !host.Patched.IsZero() {
+			line = append(line, card.text(" · patched "), ago(host.Patched))
 		}
-		if !h.BackedUp.IsZero() {
-			line = append(line, card.text(" · backup "), ago(h.BackedUp))
+		if !host.BackedUp.IsZero() {
+			line = append(line, card.text(" · backup "), ago(host.BackedUp))
 		}
 
 		lines = append(lines, line)
 	}
 
-	if others > 0 {
-		lines = append(lines, []span{card.text(fmt.Sprintf(moreHosts, prose.Count(others, "more host"), c.Name))})
+	if omittedCount > 0 {
+		lines = append(lines, []span{card.text(fmt.Sprintf(moreHosts, prose.Count(omittedCount, "more host"), c.Name))})
 	}
-	if working > 0 {
-		lines = append(lines, []span{card.text(model.IconGood + " " + prose.CountAs(working, "host works", "hosts work"))})
+	if workingCount > 0 {
+		lines = append(lines, []span{card.text(model.IconGood + " " + prose.CountAs(workingCount, "host works", "hosts work"))})
 	}
 
 	return lines

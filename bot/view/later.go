@@ -1,7 +1,6 @@
 package view
 
 import (
-	"cmp"
 	"unicode/utf8"
 
 	"alsbot/bot/phrase"
@@ -13,48 +12,64 @@ import (
 
 // This file shows requests with a start time. The time is in the headline, and the command doesn't repeat it.
 
-// requestHeadline says in at most room code points what a request does, and when. Slack can't show the reader's time zone in a
+// requestHeadline says in at most maxLength code points what a request does, and when. Slack can't show the reader's time zone in a
 // header, so the time is in the cluster's zone.
-func requestHeadline(r runs.Run, space int) string {
-	question := impact.Question(r.Operation(), r.Request, r.Cluster, *cmp.Or(r.Plan, &model.Plan{}))
-	at := ""
-	if !r.At.IsZero() {
-		at = ", " + r.Cluster.TitleTime(r.At)
-	} else if isEarly(r) {
-		at = ", after " + r.Cluster.TitleTime(r.Sequence.At)
+func requestHeadline(r runs.Run, maxLength int) string {
+	var plan model.Plan
+	if r.Plan != nil {
+		plan = *r.Plan
 	}
-	return phrase.Shorten(question, space-utf8.RuneCountInString(at)) + at
+	question := impact.Question(r.Operation(), r.Request, r.Cluster, plan)
+
+	when := ""
+	if !r.At.IsZero() {
+		when = ", " + r.Cluster.TitleTime(r.At)
+	} else if isEarly(r) {
+		when = ", after " + r.Cluster.TitleTime(r.Sequence.At)
+	}
+
+	return phrase.Shorten(question, maxLength-utf8.RuneCountInString(when)) + when
 }
 
-// isEarly reports whether a sequence with a start time has requested a run before its turn.
+// isEarly reports whether a sequence with a start time requested a run before the run's turn.
 func isEarly(r runs.Run) bool { return r.Sequence != nil && r.Sequence.Early }
 
 // startsLater reports whether a run was requested for later, and has neither started nor ended.
 func startsLater(r runs.Run) bool {
-	return !r.At.IsZero() && !r.Request.Dry && !r.State.Final() && r.Started.IsZero()
+	isForLater := !r.At.IsZero() && !r.Request.Dry
+	isWaiting := !r.State.Final() && r.Started.IsZero()
+	return isForLater && isWaiting
 }
 
 // nothingToDoYet explains that a request for later would have nothing to do if it ran now. It returns "" for other requests.
 func nothingToDoYet(r runs.Run) string {
-	if (r.At.IsZero() && !isEarly(r)) || r.Plan == nil || r.Plan.Nothing == "" {
+	isForLater := !r.At.IsZero() || isEarly(r)
+	hasNothingToDo := r.Plan != nil && r.Plan.Nothing != ""
+	if !isForLater || !hasNothingToDo {
 		return ""
 	}
 	return impact.NothingYet(r.Request, *r.Plan)
 }
 
-// addWaitReason says what a queued run waits for. It doesn't repeat a start time, which the headline has.
-func addWaitReason(card *card, v RunStatus) {
-	r := v.Run
-	waits := v.WaitsFor
-	onTime := startsLater(r) && v.OnTime
-	switch {
-	case onTime && nothingToDoYet(r) != "" && v.Approval == nil && r.Effect != model.Change:
-		card.line(card.text(startsOnTime + ". " + nothingToDoYet(r) + approvalThen))
-	case onTime && nothingToDoYet(r) != "":
-		card.line(card.text(startsOnTime + ". " + nothingToDoYet(r)))
-	case onTime:
-		card.line(card.text(startsOnTime + ifStillAsPlanned))
-	default:
-		card.line(card.text(prose.Sentence(waits)))
+// addWaitReason says what a queued run waits for. It doesn't repeat a start time, which the headline shows.
+func addWaitReason(card *card, status RunStatus) {
+	r := status.Run
+	waitsOnlyForItsTime := startsLater(r) && status.OnTime
+	if !waitsOnlyForItsTime {
+		card.line(card.text(prose.Sentence(status.WaitsFor)))
+		return
 	}
+
+	nothingYet := nothingToDoYet(r)
+	if nothingYet == "" {
+		card.line(card.text(startsOnTime + ifStillAsPlanned))
+		return
+	}
+
+	text := startsOnTime + ". " + nothingYet
+	mayNeedApprovalThen := status.Approval == nil && r.Effect != model.Change
+	if mayNeedApprovalThen {
+		text += approvalThen
+	}
+	card.line(card.text(text))
 }

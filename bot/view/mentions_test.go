@@ -8,7 +8,7 @@ import (
 
 func TestEveryApproverIsMentioned(t *testing.T) {
 	approvers := []string{"U0ANN", "U0BOB", "U0CAT", "U0DAN", "U0EVE", "U0FAY", "S0LEADS"}
-	mentions, err := json.Marshal(callTo(approvers))
+	mentions, err := json.Marshal(urgentMentionsOf(approvers))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,26 +19,26 @@ type Message struct {
 	Broadcast     bool   // A reply also appears in the channel.
 
 	Run  string    // the run that the message belongs to, for the message's metadata
-	Kind runs.Kind // The metadata has this kind, which tells the messages of one run apart.
+	Kind runs.Kind // The metadata contains this kind, which distinguishes the messages of one run.
 }
 
 // WithClassicBlocks returns m with charts and tables as text and with nothing folded, for a workspace that doesn't support those
 // blocks. It reports false if that changes nothing.
 func (m Message) WithClassicBlocks() (Message, bool) {
-	blocks, found := unfolded(m.Blocks)
+	blocks, changed := unfolded(m.Blocks)
 	m.Blocks = slices.Clone(blocks)
 	for i, block := range m.Blocks {
 		switch b := block.(type) {
 		case *slack.DataVisualizationBlock:
 			m.Blocks[i] = preformatted(chartText(b))
-			found = true
+			changed = true
 		case *slack.TableBlock:
 			m.Blocks[i] = preformatted(tableText(b))
-			found = true
+			changed = true
 		}
 	}
 
-	return m, found
+	return m, changed
 }
 
 // WithBasicBlocks returns m as plain text blocks with its buttons, for a workspace that refuses other blocks. No text is dropped,
@@ -76,17 +76,17 @@ func (m Message) WithoutBlocks() Message {
 		return m
 	}
 
-	typed := ""
+	hint := ""
 	if m.noButtonsHint != "" {
-		typed = Escape("\n" + m.noButtonsHint)
+		hint = Escape("\n" + m.noButtonsHint)
 	}
 
-	most := maxFallback - utf8.RuneCountInString(typed)
-	m.Text = escapeTo(phrase.Cut(text, most), most) + typed
+	maxLength := maxFallback - utf8.RuneCountInString(hint)
+	m.Text = escapeTo(phrase.Cut(text, maxLength), maxLength) + hint
 	return m
 }
 
-// allText returns the text of all blocks.
+// allText returns the text of all blocks, without the labels of buttons.
 func (m Message) allText() string {
 	var b strings.Builder
 	blocks, _ := unfolded(m.Blocks)
@@ -112,9 +112,10 @@ func (m Message) allText() string {
 	return strings.TrimSpace(b.String())
 }
 
-func richTextToPlain(els []slack.RichTextElement) string {
+// richTextToPlain returns the text of a rich text block without its styles, with a line for each section or item of a list.
+func richTextToPlain(elements []slack.RichTextElement) string {
 	var b strings.Builder
-	for _, el := range els {
+	for _, el := range elements {
 		switch el := el.(type) {
 		case *slack.RichTextSection:
 			writePlain(&b, el.Elements)
@@ -128,8 +129,9 @@ func richTextToPlain(els []slack.RichTextElement) string {
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-func writePlain(b *strings.Builder, els []slack.RichTextSectionElement) {
-	for _, el := range els {
+// writePlain writes the elements of a section as one line of plain text. A mention is written as its ID, and a date in UTC.
+func writePlain(b *strings.Builder, elements []slack.RichTextSectionElement) {
+	for _, el := range elements {
 		switch el := el.(type) {
 		case *slack.RichTextSectionLinkElement:
 			b.WriteString(el.URL)

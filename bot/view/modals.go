@@ -18,7 +18,8 @@ func (rd Renderer) Note(title, text string) slack.ModalViewRequest {
 	card := rd.newCard()
 	card.line(card.text(text))
 	return slack.ModalViewRequest{
-		Type: slack.VTModal, CallbackID: action.CallbackNote, Title: plainText(title, 24), Close: plainText(wordClose, 24),
+		Type: slack.VTModal, CallbackID: action.CallbackNote,
+		Title: plainText(title, maxModalLabel), Close: plainText(wordClose, maxModalLabel),
 		Blocks: slack.Blocks{BlockSet: card.blocks},
 	}
 }
@@ -33,27 +34,27 @@ func (rd Renderer) PlanFailed(why string) slack.ModalViewRequest {
 
 // Preview renders the plan of a form's command. The submit button sends the command from the modal's metadata, which is exactly
 // the command that is shown.
-func (rd Renderer) Preview(p reply.Preview, channel string) slack.ModalViewRequest {
-	if p.Sequence != nil {
-		return rd.previewSequence(p, channel)
+func (rd Renderer) Preview(preview reply.Preview, channel string) slack.ModalViewRequest {
+	if preview.Sequence != nil {
+		return rd.previewSequence(preview, channel)
 	}
 
-	r := p.Run
-	v := rd.Note(formChecks, "")
+	r := preview.Run
+	modal := rd.Note(formChecks, "")
 	card := rd.newCard()
 	card.line(card.code(r.Text))
-
-	if addPreviewedPlan(card, r) {
-		v.CallbackID = action.CallbackSend
-		v.PrivateMetadata = channel + " " + action.ShownPlan(r) + " " + r.Text
-		v.Submit = plainText(wordRunNow, 24)
-		if p.Guarded {
-			v.Submit = plainText(requestApproval, 24)
+	goesAhead := addPreviewedPlan(card, r)
+	if goesAhead { // Otherwise the modal has no submit button.
+		modal.CallbackID = action.CallbackSend
+		modal.PrivateMetadata = channel + " " + action.ShownPlan(r) + " " + r.Text
+		modal.Submit = plainText(wordRunNow, maxModalLabel)
+		if preview.Guarded {
+			modal.Submit = plainText(requestApproval, maxModalLabel)
 		}
 	}
 
-	v.Blocks.BlockSet = card.blocks
-	return v
+	modal.Blocks.BlockSet = card.blocks
+	return modal
 }
 
 // addPreviewedPlan adds what a run would do, or why it would do nothing. It reports whether the run would go ahead.
@@ -73,7 +74,8 @@ func addPreviewedPlan(card *card, r runs.Run) bool {
 	card.lines(changeLines(card, strings.Split(impact.Extent(*r.Plan), "\n"))...)
 	addElsewhere(card)
 	addImpact(card, *r.Plan)
-	addPlan(card, *r.Plan, planLength-addWarnings(card, *r.Plan))
+	warningsLength := addWarnings(card, *r.Plan)
+	addPlan(card, *r.Plan, planLength-warningsLength)
 	return true
 }
 
@@ -83,32 +85,36 @@ func (rd Renderer) DecisionModal(r runs.Run, approve bool, value, channel string
 	card := rd.newCard()
 	card.line(card.bold(impactText(r)))
 	card.line(append([]span{card.code(r.Text), card.text(", requested by ")}, principal(card, r.By)...)...)
-	v := slack.ModalViewRequest{
+
+	// The modal is built for a rejection, and changed below for an approval.
+	modal := slack.ModalViewRequest{
 		Type: slack.VTModal, CallbackID: action.CallbackReject, PrivateMetadata: value + " " + channel,
-		Title: plainText(rejectTitle, 24), Submit: plainText(wordReject, 24), Close: plainText(wordNotNow, 24),
+		Title:  plainText(rejectTitle, maxModalLabel),
+		Submit: plainText(wordReject, maxModalLabel),
+		Close:  plainText(wordNotNow, maxModalLabel),
 		Blocks: slack.Blocks{BlockSet: card.finish("").Blocks},
 	}
-	add := func(b slack.Block) { v.Blocks.BlockSet = append(v.Blocks.BlockSet, b) }
-	label, example := rejectLabel, rejectExample
+	add := func(b slack.Block) { modal.Blocks.BlockSet = append(modal.Blocks.BlockSet, b) }
+	caption, example := rejectLabel, rejectExample
 
 	if approve {
-		v.CallbackID = action.CallbackApprove
-		v.Title = plainText(approveTitle, 24)
-		v.Submit = plainText(wordApprove, 24)
-		label, example = approveLabel, approveExample
-		if reply.NeedsName(r) {
-			name := slack.NewPlainTextInputBlockElement(nil, action.InputName)
-			add(slack.NewInputBlock(action.InputName, plainText(nameLabel, 150), plainText(nameHint, 150), name))
+		modal.CallbackID = action.CallbackApprove
+		modal.Title = plainText(approveTitle, maxModalLabel)
+		modal.Submit = plainText(wordApprove, maxModalLabel)
+		caption, example = approveLabel, approveExample
+		if reply.NeedsName(r) { // The approver has to type the cluster's name.
+			nameInput := slack.NewPlainTextInputBlockElement(nil, action.InputName)
+			add(slack.NewInputBlock(action.InputName, plainText(nameLabel, maxInputLabel), plainText(nameHint, maxInputLabel), nameInput))
 		}
 	}
 
-	text := slack.NewPlainTextInputBlockElement(plainText(example, 150), action.InputReason)
-	text.Multiline = true
-	text.MaxLength = grammar.MaxReason
-	why := slack.NewInputBlock(action.InputReason, plainText(label, 150), nil, text)
-	why.Optional = true
-	add(why)
-	return v
+	reasonInput := slack.NewPlainTextInputBlockElement(plainText(example, maxInputLabel), action.InputReason)
+	reasonInput.Multiline = true
+	reasonInput.MaxLength = grammar.MaxReason
+	reasonBlock := slack.NewInputBlock(action.InputReason, plainText(caption, maxInputLabel), nil, reasonInput)
+	reasonBlock.Optional = true
+	add(reasonBlock)
+	return modal
 }
 
 // Review renders the message of an approval request, with its buttons, as a modal.
@@ -116,7 +122,7 @@ func Review(m Message, run string) slack.ModalViewRequest {
 	blocks, _ := unfolded(m.Blocks) // Slack accepts no containers in a modal.
 	return slack.ModalViewRequest{
 		Type: slack.VTModal, CallbackID: action.CallbackReview, PrivateMetadata: run,
-		Title: plainText(requestTitle, 24), Close: plainText(wordClose, 24),
+		Title: plainText(requestTitle, maxModalLabel), Close: plainText(wordClose, maxModalLabel),
 		Blocks: slack.Blocks{BlockSet: blocks},
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// mentionsOf mentions people and groups by their IDs. It mentions nobody if the list stands for everyone.
+// mentionsOf mentions people and groups by their IDs. It mentions nobody if the list contains "*", which stands for everyone.
 func mentionsOf(ids []string) (mentions []span) {
 	for _, id := range ids {
 		switch {
@@ -30,25 +30,26 @@ func mentionsOf(ids []string) (mentions []span) {
 	return mentions
 }
 
-// EndNotice tells the requester that a run has ended, or says that a schedule works again. asOf ends the text of a notice
-// that comes late, and is empty otherwise.
+// EndNotice notifies the requester that a run ended. For a scheduled run, it says that the schedule works again. If the notice is
+// posted late, asOf says when the run ended, and is appended to the text. Otherwise asOf is empty.
 func (rd Renderer) EndNotice(r runs.Run, asOf string) Message {
 	r = withoutHiddenClusters(r)
 	card := rd.newCard()
-	icon, words := runLabel(r)
+	icon, stateLabel := runLabel(r)
 	if r.By.Source == runs.FromSchedule {
-		on := ""
+		onCluster := ""
 		if r.Request.Cluster != "" {
-			on = " on @" + r.Request.Cluster
+			onCluster = " on @" + r.Request.Cluster
 		}
 		failuresBefore := r.Nth - 1
-		card.line(card.text(fmt.Sprintf(worksAgain, icon, r.By.ID, on, prose.Count(failuresBefore, "run")) + asOf))
+		card.line(card.text(fmt.Sprintf(worksAgain, icon, r.By.ID, onCluster, prose.Count(failuresBefore, "run")) + asOf))
 		return card.finish(fallbackText(r))
 	}
 
-	line := []span{user(r.By.ID), card.text(fmt.Sprintf(" %s %s: ", icon, words)), card.code(phrase.Shorten(r.Text, maxLine))}
-	if v := runview.Of(r); r.Why() != "" {
-		first, _ := phrase.FirstSentence(cmp.Or(v.Trouble.Sentence, v.Summary.Sentence)) // The run's message has the rest.
+	line := []span{user(r.By.ID), card.text(fmt.Sprintf(" %s %s: ", icon, stateLabel)), card.code(phrase.Shorten(r.Text, maxLine))}
+	if r.Why() != "" {
+		shown := runview.Of(r)
+		first, _ := phrase.FirstSentence(cmp.Or(shown.Trouble.Sentence, shown.Summary.Sentence)) // The run's message contains the rest.
 		line = append(line, card.text(". "+first))
 	}
 
@@ -56,48 +57,54 @@ func (rd Renderer) EndNotice(r runs.Run, asOf string) Message {
 	return card.finish(fallbackText(r))
 }
 
-// callTo is mentionsOf for a message that has to reach somebody. If the list stands for everyone, it mentions the channel.
-func callTo(ids []string) []span {
+// urgentMentionsOf is like mentionsOf, for a message that has to reach somebody. For "*", it mentions the whole channel.
+func urgentMentionsOf(ids []string) []span {
 	if slices.Contains(ids, "*") {
 		return []span{{slack.NewRichTextSectionBroadcastElement("channel")}, richText(" ", nil)}
 	}
 	return mentionsOf(ids)
 }
 
-// Failure calls people to a run that has failed unattended, and whose own message was only edited. It has one line and the run's buttons,
-// or else the whole outcome of an automatic undo. text takes the place of that line, unless it is empty.
-func (rd Renderer) Failure(r runs.Run, called []string, text, asOf string) Message {
+// Failure renders the message that notifies people of a run that failed unattended. It is needed because the run's own message was
+// only edited, which notifies nobody. It mentions the IDs in mentioned, and contains the first sentence about the failure, or text
+// if that isn't empty. asOf ends that line if the message is late. The whole outcome of an automatic undo and the run's buttons follow.
+func (rd Renderer) Failure(r runs.Run, mentioned []string, text, asOf string) Message {
 	card := rd.newCard()
-	v := runview.Of(r)
-	first, rest := phrase.FirstSentence(cmp.Or(v.Headline, v.Trouble.Sentence, v.Summary.Sentence, v.Label))
-	line := append([]span{card.text(v.Icon + " ")}, callTo(called)...)
-	if text != "" {
-		card.line(append(line, card.text(text+asOf))...)
-	} else {
-		card.line(append(line, card.boldText(first), card.text(asOf))...)
-	}
+	shown := runview.Of(r)
+	first, rest := phrase.FirstSentence(cmp.Or(shown.Headline, shown.Trouble.Sentence, shown.Summary.Sentence, shown.Label))
 
-	if v.Outcome != "" {
+	line := append([]span{card.text(shown.Icon + " ")}, urgentMentionsOf(mentioned)...)
+	if text != "" {
+		line = append(line, card.text(text+asOf))
+	} else {
+		line = append(line, card.boldText(first), card.text(asOf))
+	}
+	card.line(line...)
+
+	if shown.Outcome != "" {
 		card.line(card.text(strings.TrimSpace(rest)))
 	}
 
-	card.context("run "+r.ID, phrase.Shorten(r.BriefWithoutTime(), maxLine), v.State)
+	card.context("run "+r.ID, phrase.Shorten(r.BriefWithoutTime(), maxLine), shown.State)
 	card.noButtonsHint = "To see more, type `run " + r.ID + "`."
 	addEndButtons(card, r)
 	return card.finish(fallbackText(r))
 }
 
-// BesideOutcome renders the message of a patch whose automatic undo has its outcome in another message. It repeats none of that.
+// BesideOutcome renders the message of a patch run that was undone automatically, when another message reports the outcome of the
+// undo. It doesn't repeat that outcome. If the host works again, it offers no next step.
 func (rd Renderer) BesideOutcome(r runs.Run, a *runs.Approval) Message {
 	card := rd.newCard()
-	v := runview.Of(r)
-	first, _ := phrase.FirstSentence(v.Summary.Sentence)
-	card.line(card.text(v.Icon+" "), card.boldText(first), card.text(outcomeFollows))
+	shown := runview.Of(r)
+	first, _ := phrase.FirstSentence(shown.Summary.Sentence)
+	card.line(card.text(shown.Icon+" "), card.boldText(first), card.text(outcomeFollows))
+
 	addRequester(card, r, a)
-	card.folded(wordDetails, func() { card.pre(v.Summary.Sentence+"\n\n"+r.Verdict.ReportForPeople(), maxReport) })
+	card.folded(wordDetails, func() { card.pre(shown.Summary.Sentence+"\n\n"+r.Verdict.ReportForPeople(), maxReport) })
 	card.context(smallPrint(r)...)
+
 	if !r.Repair.Works {
-		addNext(card, r, v.Next)
+		addNext(card, r, shown.Next)
 		addEndButtons(card, r)
 	}
 
@@ -107,12 +114,20 @@ func (rd Renderer) BesideOutcome(r runs.Run, a *runs.Approval) Message {
 // ApprovalWithMentions is like Approval, and asks the approvers by name to review an open request.
 func (rd Renderer) ApprovalWithMentions(r runs.Run, a runs.Approval, approvers []string) Message {
 	m := rd.Approval(r, a)
-	buttons := slices.IndexFunc(m.Blocks, func(b slack.Block) bool { return b.BlockType() == slack.MBTAction })
-	if mentions := mentionsOf(approvers); len(mentions) > 0 && IsOpenRequest(r, a) && buttons >= 0 {
-		card := rd.newCard()
-		card.line(append(mentions, card.text(askReview))...)
-		m.Blocks = slices.Insert(m.Blocks, buttons, card.blocks...)
+	mentions := mentionsOf(approvers)
+	if len(mentions) == 0 || !IsOpenRequest(r, a) {
+		return m
 	}
+
+	// The mentions stand directly above the buttons.
+	buttonsIndex := slices.IndexFunc(m.Blocks, func(b slack.Block) bool { return b.BlockType() == slack.MBTAction })
+	if buttonsIndex < 0 {
+		return m
+	}
+
+	card := rd.newCard()
+	card.line(append(mentions, card.text(askReview))...)
+	m.Blocks = slices.Insert(m.Blocks, buttonsIndex, card.blocks...)
 	return m
 }
 
@@ -146,17 +161,18 @@ func (rd Renderer) FollowUp(r runs.Run, text string) Message {
 }
 
 // Digest renders a list of ended runs, with one line for each.
-func (rd Renderer) Digest(runs []runs.Run) Message {
+func (rd Renderer) Digest(endedRuns []runs.Run) Message {
 	card := rd.newCard()
-	title := digestTitle(len(runs))
+	title := digestTitle(len(endedRuns))
 	card.line(card.bold(title))
-	for _, r := range runs {
-		icon, words := runLabel(r)
-		what := cmp.Or(r.Trouble, runview.Of(r).Summary.Recorded)
-		if what != "" {
-			what = ": " + phrase.Shorten(what, maxListEntry)
+	for _, r := range endedRuns {
+		icon, stateLabel := runLabel(r)
+		result := cmp.Or(r.Trouble, runview.Of(r).Summary.Recorded)
+		if result != "" {
+			result = ": " + phrase.Shorten(result, maxListEntry)
 		}
-		card.line(card.text(icon+" "+words+" "), card.code(phrase.Shorten(r.Text, maxListEntry)), card.text(" run "), card.code(r.ID), card.text(what))
+		command := phrase.Shorten(r.Text, maxListEntry)
+		card.line(card.text(icon+" "+stateLabel+" "), card.code(command), card.text(" run "), card.code(r.ID), card.text(result))
 	}
 
 	card.line(card.text(digestHint))

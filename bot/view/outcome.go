@@ -12,14 +12,15 @@ import (
 	"alsbot/internal/runs"
 )
 
-// This file shows what has become of an approved request.
+// This file shows what became of an approved request.
 
-// Outcome renders the request of a run that has ended, where the run has another message. link leads there, unless it is "".
+// Outcome renders the approval request of a run that ended, if the run also has a message of its own. link leads to that message,
+// unless it is "".
 func (rd Renderer) Outcome(r runs.Run, a runs.Approval, link string) Message {
 	card := rd.newCard()
-	v := runview.Of(r)
-	first, _ := phrase.FirstSentence(cmp.Or(v.Headline, v.Label))
-	card.line(card.text(v.Icon+" "), card.boldText(first))
+	shown := runview.Of(r)
+	first, _ := phrase.FirstSentence(cmp.Or(shown.Headline, shown.Label))
+	card.line(card.text(shown.Icon+" "), card.boldText(first))
 	addRequester(card, r, &a)
 	if link != "" {
 		card.line(span{slack.NewRichTextSectionLinkElement(link, linkToRun, nil)})
@@ -30,9 +31,10 @@ func (rd Renderer) Outcome(r runs.Run, a runs.Approval, link string) Message {
 	return card.finish(fallbackText(r))
 }
 
-// addApproved folds away what the approvers have read and written.
+// addApproved adds what the approvers read and wrote, in a folded section. It adds nothing unless the run was approved.
 func addApproved(card *card, r runs.Run, a runs.Approval) {
-	if r.Plan == nil || a.State != runs.ApprovalGiven && a.State != runs.ApprovalChecking {
+	isApproved := a.State == runs.ApprovalGiven || a.State == runs.ApprovalChecking
+	if r.Plan == nil || !isApproved {
 		return
 	}
 
@@ -53,12 +55,16 @@ func addApproved(card *card, r runs.Run, a runs.Approval) {
 func (m Message) WithCancelButton(r runs.Run) Message {
 	m.Blocks = slices.Clone(m.Blocks)
 	for i, block := range m.Blocks {
-		if decisions, isThem := block.(*slack.ActionBlock); isThem {
-			buttons := slices.Clone(decisions.Elements.ElementSet)
-			const afterReject = 2 // There, it needs no row of its own on a phone.
-			buttons = slices.Insert(buttons, min(afterReject, len(buttons)), cancelButton(r))
-			m.Blocks[i] = slack.NewActionBlock(decisions.BlockID, buttons...)
+		decisions, isButtonRow := block.(*slack.ActionBlock)
+		if !isButtonRow {
+			continue
 		}
+
+		const afterReject = 2 // At this position, the button needs no row of its own on a phone.
+		buttons := slices.Clone(decisions.Elements.ElementSet)
+		buttons = slices.Insert(buttons, min(afterReject, len(buttons)), cancelButton(r))
+		m.Blocks[i] = slack.NewActionBlock(decisions.BlockID, buttons...)
 	}
+
 	return m
 }

@@ -15,32 +15,32 @@ import (
 // maxPiece is how many code points of output one message shows.
 const maxPiece = 3500
 
-// SplitOutput splits cleaned text into pieces that fit into one message each,
-// between lines. It leaves out dpkg's progress.
+// SplitOutput splits cleaned text into pieces that fit into one message each. It splits between lines if it can, and leaves out
+// dpkg's progress.
 func SplitOutput(text string) []string {
 	text = printed.WithoutDpkgProgress(text)
-	var out []string
+	var pieces []string
 	for text != "" {
 		if utf8.RuneCountInString(text) <= maxPiece {
-			return append(out, text)
+			return append(pieces, text)
 		}
 
 		// Mark the rest of a split line, so that it can't pass for a whole line.
 		piece := phrase.FirstRunes(text, maxPiece)
-		goesOn := "…"
+		continuationMark := "…"
 		if i := strings.LastIndexByte(piece, '\n'); i > 0 {
 			piece = piece[:i+1]
-			goesOn = ""
+			continuationMark = ""
 		}
 
-		text = goesOn + text[len(piece):]
+		text = continuationMark + text[len(piece):]
 		piece = strings.TrimRight(piece, "\n")
 		if piece != "" {
-			out = append(out, piece)
+			pieces = append(pieces, piece)
 		}
 	}
 
-	return out
+	return pieces
 }
 
 // Output renders one piece of a run's output. The caller has cleaned the piece.
@@ -52,14 +52,15 @@ func (rd Renderer) Output(title, piece string) Message {
 // FileTitle shortens a text to the length of a file's title.
 func FileTitle(s string) string { return phrase.Shorten(s, maxHeader) }
 
-// PlanParts returns the text of PlanFile as messages. They have all of it, and each ends with a whole line if it can.
-// The advice follows the heading of the first.
+// PlanParts returns the text of PlanFile as a series of messages. Together they contain all of the text, and each ends with a whole
+// line if it can. Each has title in its heading, and advice follows the heading of the first.
 func (rd Renderer) PlanParts(title, advice, text string) (parts []Message) {
 	const partLength = 10_000
 	var pieces []string
 	for text != "" {
 		piece := phrase.FirstRunes(text, partLength)
-		if end := strings.LastIndexByte(piece, '\n'); end > 0 && len(piece) < len(text) {
+		isLast := len(piece) == len(text)
+		if end := strings.LastIndexByte(piece, '\n'); end > 0 && !isLast {
 			piece = piece[:end+1]
 		}
 		pieces = append(pieces, piece)
@@ -73,7 +74,7 @@ func (rd Renderer) PlanParts(title, advice, text string) (parts []Message) {
 			heading += advice
 		}
 		card.line(card.text(heading))
-		card.add(preformatted(piece)) // PlanFile has cleaned the text.
+		card.add(preformatted(piece)) // PlanFile cleaned the text.
 		parts = append(parts, card.finish(heading))
 	}
 

@@ -16,7 +16,7 @@ import (
 
 // An approval request shows a plan in three parts. First come the warnings of the checks, the worst first (addWarnings). A folded
 // section then says which roles stop on which nodes (addImpact), and lists the facts, the commands and their expected results
-// (addPlan). Each part has a share of the room. A part that needs more is abbreviated, and the card is marked as truncated.
+// (addPlan). Each part has a share of the space. A part that needs more is abbreviated, and the card is marked as truncated.
 
 const (
 	maxImpact      = 1200
@@ -27,131 +27,141 @@ const (
 	maxCounted     = 400 // the length of an abbreviated list
 	maxNotes       = 600 // the length of the notes, if the plan doesn't fit
 
-	maxAdvised      = 3  // Only this many warnings come with advice, so that all warnings stay in sight.
-	findingsPercent = 45 // the share of the room that warnings may take
+	maxAdvised      = 3  // Only this many warnings come with advice, so that all warnings stay visible.
+	findingsPercent = 45 // the share of planLength that warnings may take
 )
 
-// addWarnings adds the warnings, which no approver may miss. It returns how much of the plan's room they take.
-func addWarnings(c *card, p model.Plan) (space int) {
-	warnings := p.Warnings()
-	for i, f := range warnings {
-		// The result offers the command that skips the test. A request has no room for it on a phone.
-		if i >= maxAdvised || skipped.IsAboutUntested(f) && len(p.Steps) > 0 {
+// addWarnings adds the warnings of a plan, which no approver may miss. It returns how much of planLength they take.
+func addWarnings(card *card, plan model.Plan) (length int) {
+	warnings := plan.Warnings()
+	for i, warning := range warnings {
+		// The run's result offers the command that skips the test of updates. On a phone, a request has no space for that advice.
+		isAdvisedInResult := skipped.IsAboutUntested(warning) && len(plan.Steps) > 0
+		if i >= maxAdvised || isAdvisedInResult {
 			warnings[i].Fix = model.Advice{}
 		}
 	}
 
-	found := findingTexts(c, warnings)
-	space = min(phrase.TotalLength(found), planLength*findingsPercent/100)
-	c.lines(c.fitFindings(found, space)...)
-	return space
+	texts := findingTexts(card, warnings)
+	length = min(phrase.TotalLength(texts), planLength*findingsPercent/100)
+	card.lines(card.fitFindings(texts, length)...)
+	return length
 }
 
-// addPlan adds the facts, steps, expected results and notes of a plan, in at most room code points.
-func addPlan(c *card, p model.Plan, space int) {
-	steps := stepTexts(c, p, space)
-	var desired, notes []string
-	for _, w := range p.Afterwards() {
-		desired = append(desired, c.oneLine(" - "+w))
+// addPlan adds the facts, steps, expected results and notes of a plan as monospaced text, in at most space code points. If they
+// don't all fit, each of the four gets a fair share.
+func addPlan(card *card, plan model.Plan, space int) {
+	facts := factRows(card, plan.Bound())
+	steps := stepTexts(card, plan, space)
+	var results, notes []string
+	for _, result := range plan.Afterwards() {
+		results = append(results, card.oneLine(" - "+result))
 	}
-
-	for _, n := range p.Notes {
+	for _, note := range plan.Notes {
 		// The note on how long the last run took belongs to the plan's impact, and isn't repeated here.
-		if n != impact.Of(p).Last {
-			notes = append(notes, c.oneLine(n))
+		if note != impact.Of(plan).Last {
+			notes = append(notes, card.oneLine(note))
 		}
 	}
 
-	rows := factRows(c, p.Bound())
-	needs := []int{phrase.TotalLength(rows), phrase.TotalLength(steps), phrase.TotalLength(desired), phrase.TotalLength(notes)}
 	space -= omissionLength
-	if needs[0]+needs[1]+needs[2]+needs[3] > space {
-		needs[3] = min(needs[3], maxNotes) // The approval doesn't cover the notes, so they give way first.
+	factsLength := phrase.TotalLength(facts)
+	stepsLength := phrase.TotalLength(steps)
+	resultsLength := phrase.TotalLength(results)
+	notesLength := phrase.TotalLength(notes)
+	if factsLength+stepsLength+resultsLength+notesLength > space {
+		notesLength = min(notesLength, maxNotes) // The approval doesn't cover the notes, so they are cut first.
 	}
+	shares := phrase.DivideSpace([]int{factsLength, stepsLength, resultsLength, notesLength}, space)
 
-	share := phrase.DivideSpace(needs, space)
-	text := c.fitLines(rows, share[0], "more fact", "more facts")
-	text = append(text, c.fitLines(steps, share[1], "more command", "more commands")...)
-	if len(desired) > 0 {
-		text = append(append(text, "Afterwards:"), c.fitLines(desired, share[2], "more", "more")...)
+	lines := card.fitLines(facts, shares[0], "more fact", "more facts")
+	lines = append(lines, card.fitLines(steps, shares[1], "more command", "more commands")...)
+	if len(results) > 0 {
+		lines = append(lines, "Afterwards:")
+		lines = append(lines, card.fitLines(results, shares[2], "more", "more")...)
 	}
+	lines = append(lines, card.fitLines(notes, shares[3], "more note", "more notes")...)
 
-	text = append(text, c.fitLines(notes, share[3], "more note", "more notes")...)
-	c.monospaced(strings.Join(text, "\n"), space, phrase.Cut)
+	card.monospaced(strings.Join(lines, "\n"), space, phrase.Cut)
 }
 
 // addImpact adds which roles stop on which nodes. The plan repeats this further down, so leaving something out here doesn't mark
 // the card as truncated.
-func addImpact(c *card, p model.Plan) {
-	wasTruncated := c.truncated
-	affected := impact.Of(p)
-	c.within(maxImpact, func() {
+func addImpact(card *card, plan model.Plan) {
+	wasTruncated := card.truncated
+	affected := impact.Of(plan)
+	card.within(maxImpact, func() {
 		var lines [][]span
 		for _, stop := range affected.Stops {
-			words := "• " + stop.Role + " on " + phrase.AbbreviateList(stop.Nodes, "nodes", maxNamed)
+			text := "• " + stop.Role + " on " + phrase.AbbreviateList(stop.Nodes, "nodes", maxNamed)
 			if stop.For != "" {
-				words += ": " + stop.For
+				text += ": " + stop.For
 			}
-			lines = append(lines, []span{c.text(words)})
+			lines = append(lines, []span{card.text(text)})
 		}
 
 		if len(affected.Nodes) > 0 {
-			lines = append(lines, []span{c.bold(nodesHead), c.text(" " + phrase.AbbreviateList(affected.Nodes, "nodes", maxNamed))})
+			lines = append(lines, []span{card.bold(nodesHead), card.text(" " + phrase.AbbreviateList(affected.Nodes, "nodes", maxNamed))})
 		}
 
-		c.lines(lines...)
+		card.lines(lines...)
 	})
 
-	c.truncated = wasTruncated
+	card.truncated = wasTruncated
 }
 
-// findingTexts returns a line for each finding.
-func findingTexts(c *card, found []model.Finding) []string {
-	var out []string
-	for _, f := range found {
-		s := levelIcon(f.Level) + " " + f.Text
-		if !f.Fix.Empty() {
-			s += " → " + f.Fix.Text
+// findingTexts returns a cleaned line for each finding: its icon, its text, and its advice if it has any.
+func findingTexts(card *card, findings []model.Finding) []string {
+	var texts []string
+	for _, finding := range findings {
+		text := levelIcon(finding.Level) + " " + finding.Text
+		if !finding.Fix.Empty() {
+			text += " → " + finding.Fix.Text
 		}
-		out = append(out, c.Cleaner.Line(s))
+		texts = append(texts, card.Cleaner.Line(text))
 	}
-	return out
+	return texts
 }
 
-// fitFindings shortens long findings, so that as many as possible get a line.
-func (c *card) fitFindings(found []string, space int) [][]span {
-	needs := make([]int, len(found))
-	for i, f := range found {
-		needs[i] = utf8.RuneCountInString(f) + 1
+// fitFindings returns a line for each text of a finding, in at most space code points. It shortens long texts, so that as many as
+// possible get a line. From the first text that would become too short to understand, the findings are only counted.
+func (c *card) fitFindings(texts []string, space int) [][]span {
+	lengths := make([]int, len(texts))
+	for i, text := range texts {
+		lengths[i] = utf8.RuneCountInString(text) + 1 // with its line break
 	}
 
-	share := phrase.DivideSpace(needs, space)
+	shares := phrase.DivideSpace(lengths, space)
 	var lines [][]span
-	for i, f := range found {
-		if share[i] < min(needs[i], minFinding) {
+	for i, text := range texts {
+		if shares[i] < min(lengths[i], minFinding) {
 			c.truncated = true
-			return append(lines, []span{c.text("… and " + prose.Count(len(found)-i, "more finding"))})
+			return append(lines, []span{c.text("… and " + prose.Count(len(texts)-i, "more finding"))})
 		}
-		short := phrase.Shorten(f, share[i]-1)
-		c.truncated = c.truncated || short != f
+
+		short := phrase.Shorten(text, shares[i]-1)
+		c.truncated = c.truncated || short != text
 		lines = append(lines, []span{c.text(short)})
 	}
 
 	return lines
 }
 
-// stepTexts returns a text for each step of a plan, and then for each of its checks of health.
-func stepTexts(c *card, p model.Plan, space int) (texts []string) {
-	steps := p.SharedSteps()
-	for i, s := range slices.Concat(steps, joinedChecks(p.Health)) {
-		text := "…" // A step beyond the room is only counted.
+// stepTexts returns a text for each step of a plan, and then for each of its health checks. Once the texts exceed space code points,
+// each further step gets only a placeholder, because it will be counted and not shown.
+func stepTexts(card *card, plan model.Plan, space int) (texts []string) {
+	steps := plan.SharedSteps()
+	for i, step := range slices.Concat(steps, joinedChecks(plan.Health)) {
+		var text string
 		switch {
 		case space < 0:
+			text = "…"
 		case i < len(steps):
-			text = fmt.Sprintf("%d. %s", i+1, stepText(c, s))
+			text = fmt.Sprintf("%d. %s", i+1, stepText(card, step))
 		default:
-			text = "Before and after each turn: " + stepText(c, s)
+			text = "Before and after each turn: " + stepText(card, step)
 		}
+
 		space -= utf8.RuneCountInString(text)
 		texts = append(texts, text)
 	}
@@ -163,28 +173,30 @@ func stepTexts(c *card, p model.Plan, space int) (texts []string) {
 // A roll checks every host, so even a plan for one host of a large cluster would be long otherwise.
 func joinedChecks(checks []model.Step) (joined []model.Step) {
 	indexOf := map[string]int{}
-	for _, s := range checks {
-		what := fmt.Sprintf("%q %q %q", s.Name, s.Argv, s.TermLines())
-		if i, known := indexOf[what]; known {
-			joined[i].Node += ", " + s.Node
+	for _, check := range checks {
+		key := fmt.Sprintf("%q %q %q", check.Name, check.Argv, check.TermLines())
+		if i, known := indexOf[key]; known {
+			joined[i].Node += ", " + check.Node
 			continue
 		}
-		indexOf[what] = len(joined)
-		joined = append(joined, s)
+		indexOf[key] = len(joined)
+		joined = append(joined, check)
 	}
 
 	return joined
 }
 
-// stepText returns what a step runs, and where. Of a script it has only the name and the arguments, which is enough for alsbot's own.
-func stepText(c *card, s model.Step) string {
-	if s.IsScript() && !nodescript.IsOwn(s.Argv) {
-		c.truncated = true
+// stepText returns what a step runs, and where. Of a script, it shows only the name and the arguments. That is enough for alsbot's own
+// scripts. For any other script, the card is marked as truncated, because approvers have to read the script itself.
+func stepText(card *card, step model.Step) string {
+	if step.IsScript() && !nodescript.IsOwn(step.Argv) {
+		card.truncated = true
 	}
-	command := strings.ReplaceAll(c.Cleaner.Command(s.LineInLists()), "\n", "⏎")
-	text := c.oneLine(s.Name+", on "+s.Node) + "\n   " + command
-	for _, term := range s.TermLines() {
-		text += "\n   " + c.oneLine(term)
+
+	command := strings.ReplaceAll(card.Cleaner.Command(step.LineInLists()), "\n", "⏎")
+	text := card.oneLine(step.Name+", on "+step.Node) + "\n   " + command
+	for _, term := range step.TermLines() {
+		text += "\n   " + card.oneLine(term)
 	}
 	return text
 }
@@ -194,31 +206,42 @@ func (c *card) oneLine(s string) string {
 	return strings.ReplaceAll(c.Cleaner.Text(s), "\n", "⏎")
 }
 
-// factRows returns the facts of a plan in two columns. A list that is too long is abbreviated.
-func factRows(c *card, facts []model.Fact) (rows []string) {
-	width := 0
-	for _, f := range facts {
-		width = max(width, utf8.RuneCountInString(f.Name))
+// factRows returns the facts of a plan in two columns. A list that is too long is abbreviated, which marks the card as truncated.
+func factRows(card *card, facts []model.Fact) (rows []string) {
+	nameWidth := 0
+	for _, fact := range facts {
+		nameWidth = max(nameWidth, utf8.RuneCountInString(fact.Name))
 	}
+	nameWidth = min(nameWidth, maxButton)
 
-	for _, f := range facts {
-		if items := f.Items(); utf8.RuneCountInString(f.Value) > maxListed && strings.Contains(f.Value, ", ") {
-			for i, item := range items {
-				if role, nodes, _ := strings.Cut(item, " on "); strings.Contains(nodes, ", ") {
-					items[i] = fmt.Sprintf("%s on %d nodes", role, strings.Count(nodes, ", ")+1)
-				}
-			}
-			f.Value = phrase.AbbreviateList(items, f.Name, min(maxCounted, maxListed/len(facts)))
-			c.truncated = true
+	for _, fact := range facts {
+		value := fact.Value
+		isLongList := utf8.RuneCountInString(value) > maxListed && strings.Contains(value, ", ")
+		if isLongList {
+			value = abbreviatedValue(fact, min(maxCounted, maxListed/len(facts)))
+			card.truncated = true
 		}
 
-		if strings.Contains(f.Value, " → ") { // Changes of versions are easier to compare with a line each.
-			rows = append(rows, c.oneLine(f.Name)+":\n  "+strings.ReplaceAll(c.oneLine(f.Value), ", ", "\n  "))
+		if strings.Contains(value, " → ") { // Changes of versions are easier to compare with a line each.
+			rows = append(rows, card.oneLine(fact.Name)+":\n  "+strings.ReplaceAll(card.oneLine(value), ", ", "\n  "))
 			continue
 		}
 
-		rows = append(rows, fmt.Sprintf("%-*s  %s", min(width, maxButton), c.oneLine(f.Name), c.oneLine(f.Value)))
+		rows = append(rows, fmt.Sprintf("%-*s  %s", nameWidth, card.oneLine(fact.Name), card.oneLine(value)))
 	}
 
 	return rows
+}
+
+// abbreviatedValue shortens the list in a fact to maxLength code points. An item such as "dea on a, b, c" becomes "dea on 3 nodes".
+func abbreviatedValue(fact model.Fact, maxLength int) string {
+	items := fact.Items()
+	for i, item := range items {
+		role, nodes, _ := strings.Cut(item, " on ")
+		if nodeCount := strings.Count(nodes, ", ") + 1; nodeCount > 1 {
+			items[i] = fmt.Sprintf("%s on %d nodes", role, nodeCount)
+		}
+	}
+
+	return phrase.AbbreviateList(items, fact.Name, maxLength)
 }

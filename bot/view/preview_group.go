@@ -17,30 +17,31 @@ const (
 
 // previewSequence renders a form's command on a group: the order of the clusters, and what the command would do on the first. The
 // submission names no plan, because each cluster is planned when its turn comes.
-func (rd Renderer) previewSequence(p reply.Preview, channel string) slack.ModalViewRequest {
-	first := p.Run
-	v := rd.Note(formChecks, "")
+func (rd Renderer) previewSequence(preview reply.Preview, channel string) slack.ModalViewRequest {
+	first := preview.Run
+	modal := rd.Note(formChecks, "")
 	card := rd.newCard()
 	var names []string
-	for _, m := range p.Sequence.Members {
-		names = append(names, "@"+m.Cluster)
+	for _, member := range preview.Sequence.Members {
+		names = append(names, "@"+member.Cluster)
 	}
 
-	card.line(card.code(p.Sequence.Text))
+	card.line(card.code(preview.Sequence.Text))
 	card.lines([]span{card.text(sequenceOrder + strings.Join(names, ", ") + ".")}, []span{card.text(sequenceRules)})
 	card.header("First: " + names[0])
+
+	// The sequence can start even if its first cluster has nothing to do, but not if the checks of that cluster stop it.
 	_, stopped := first.Plan.Stopped()
 	goesAhead := addPreviewedPlan(card, first)
-
 	if goesAhead || !stopped {
-		v.CallbackID = action.CallbackSend
-		v.PrivateMetadata = channel + " " + p.Sequence.Text
-		v.Submit = plainText(buttonStartOn+names[0], 24)
-		if p.Guarded && first.Plan.Nothing == "" {
-			v.Submit = plainText(requestApproval, 24)
+		modal.CallbackID = action.CallbackSend
+		modal.PrivateMetadata = channel + " " + preview.Sequence.Text
+		modal.Submit = plainText(buttonStartOn+names[0], maxModalLabel)
+		if preview.Guarded && first.Plan.Nothing == "" {
+			modal.Submit = plainText(requestApproval, maxModalLabel)
 		}
 	}
 
-	v.Blocks.BlockSet = card.blocks
-	return v
+	modal.Blocks.BlockSet = card.blocks
+	return modal
 }

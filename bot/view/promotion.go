@@ -38,40 +38,44 @@ func addElsewhere(card *card) {
 	}
 }
 
-// foldsExtent reports whether a request for packages has to make room on a phone for the line about other clusters.
+// foldsExtent reports whether a request for packages moves the sentences about its size into the folded plan. On a phone, that frees
+// the space for the line about other clusters.
 func foldsExtent(card *card, plan model.Plan) bool {
 	return card.promotion.Elsewhere != "" && plan.Brief.Extent != ""
 }
 
-// extentLines returns the words that follow a request's risk, and then the lines that list its changes. Where room is short, only
-// the duration stays of those words. A list with CVEs stays too, unless warnings need its room. Any other list shrinks to
-// the names of the packages. The plan has all versions.
+// extentLines returns the sentences that follow a request's risk as the first line, and then the lines that list its changes. If space
+// is short (see foldsExtent), the first line keeps only the duration of the last run. A list with CVEs stays too, unless warnings need
+// its space. Any other list shrinks to the names of the packages. The folded plan contains all versions.
 func extentLines(card *card, plan model.Plan) []string {
-	whole := strings.Split(impact.Extent(plan), "\n")
+	fullLines := strings.Split(impact.Extent(plan), "\n")
 	if !foldsExtent(card, plan) {
-		return whole
+		return fullLines
 	}
 	if plan.Updates.NamesCVEs() && len(plan.Warnings()) == 0 {
-		return append([]string{plan.LastDurationNote()}, whole[1:]...)
+		return append([]string{plan.LastDurationNote()}, fullLines[1:]...)
+	}
+
+	firstLine := plan.LastDurationNote()
+	if plan.Updates.NamesCVEs() {
+		firstLine = strings.TrimSpace("The changelogs name " + plan.Updates.Together().Listed(0) + ". " + firstLine)
 	}
 
 	var names []string
-	for _, one := range ops.SoftwareOf(plan) {
-		names = append(names, one.Name)
+	for _, software := range ops.SoftwareOf(plan) {
+		names = append(names, software.Name)
 	}
+	names = slices.Compact(names)
 
-	lines := []string{plan.LastDurationNote()}
-	if plan.Updates.NamesCVEs() {
-		lines[0] = strings.TrimSpace("The changelogs name " + plan.Updates.Together().Listed(0) + ". " + lines[0])
-	}
-	if names = slices.Compact(names); prose.AreCounted(names) { // The question has only their number.
+	lines := []string{firstLine}
+	if prose.AreCounted(names) { // The headline gives only the number of the packages.
 		lines = append(lines, "• "+prose.UpToThree(names))
 	}
 
 	return lines
 }
 
-// addFoldedExtent adds to a folded plan the sentences about the size of its changes, if the request had no room for them.
+// addFoldedExtent adds to a folded plan the sentences about the size of its changes, if the request had no space for them.
 func addFoldedExtent(card *card, plan model.Plan) {
 	if foldsExtent(card, plan) {
 		sentences, _, _ := strings.Cut(impact.Extent(plan), "\n")
@@ -82,19 +86,22 @@ func addFoldedExtent(card *card, plan model.Plan) {
 // sameButton returns the button for doing the same on another cluster, if the run has one. If that cluster is known, the button makes
 // the request. Otherwise it opens a form.
 func sameButton(card *card, r runs.Run) []slack.BlockElement {
-	if card.promotion.Command == "" {
+	command := card.promotion.Command
+	if command == "" {
 		return nil
 	}
 
-	if command := card.promotion.Command; grammar.NamedCluster(command) != "" && len(r.ID+command) <= maxStepValue {
-		words := fmt.Sprintf(buttonOnward, grammar.NamedCluster(command))
-		b := answerButton(card, action.StepPrefix+"onward", reply.Filled{Command: command, Label: words})
-		b.Value = r.ID + " " + command // Like each button of a run, it names that run.
+	nextCluster := grammar.NamedCluster(command)
+	fitsIntoButton := len(r.ID+command) <= maxStepValue
+	if nextCluster != "" && fitsIntoButton {
+		caption := fmt.Sprintf(buttonOnward, nextCluster)
+		b := answerButton(card, action.StepPrefix+"onward", reply.Filled{Command: command, Label: caption})
+		b.Value = r.ID + " " + command // Like every button of a run, this button names the run.
 		b.Style = slack.StylePrimary
 		return []slack.BlockElement{b}
 	}
 
-	b := button(action.FormPrefix+"-same", action.NoRun+" "+card.promotion.Command, buttonSame, true)
+	b := button(action.FormPrefix+"-same", action.NoRun+" "+command, buttonSame, true)
 	b.AccessibilityLabel = "Do the same as run " + r.ID + " on another cluster"
 	return []slack.BlockElement{b}
 }

@@ -77,7 +77,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 		return screenMessage(card, r, screen)
 	}
 
-	addHeadline(card, r, callTo(v.Called)...)
+	addHeadline(card, r, urgentMentionsOf(v.Called)...)
 	addRequester(card, r, v.Approval)
 	addSharedNote(card, r)
 	if r.Request.Reason != "" {
