@@ -177,9 +177,9 @@ func (r *recovery) adoptDescribed(reg *register, f *file) {
 
 	e := reg.byID[found.Run]
 	if e == nil {
-		e = reg.add(found, f.in.Where)
+		e = reg.add(found, f.location.Where)
 	}
-	r.addCopy(reg, e, found, f.record.Copy(f.in.Location))
+	r.addCopy(reg, e, found, f.record.Copy(f.location.Location))
 }
 
 // noteLockedCopies notes each copy whose record shows that the config's keys won't decrypt it.

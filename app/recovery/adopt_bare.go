@@ -27,7 +27,7 @@ import (
 // bareCopy is a copy without a record, with what its name and its contents show.
 type bareCopy struct {
 	*file
-	parsed   parsed
+	parsed   parsedName
 	copy     backups.Copy
 	archive  backups.Archive
 	contents contents
@@ -61,7 +61,7 @@ func (r *recovery) adoptBare(ctx context.Context, reg *register, files []*file) 
 	for _, b := range orphans {
 		e := b.entryIn(reg) // Another location may have contained the same backup.
 		if e == nil {
-			e = reg.add(b.guess(made), b.in.Where)
+			e = reg.add(b.guess(made), b.location.Where)
 			e.isGuessed = true
 		}
 		r.addCopy(reg, e, b.archive, b.copy)
@@ -78,18 +78,18 @@ func (r *recovery) readBareCopies(ctx context.Context, files []*file) []*bareCop
 			r.noteReceipt(f.place())
 			continue
 		}
-		parsed, _ := parseCopyName(r.Config, f.name) // sortFiles already found the cluster by this name.
+		parsed, _ := parseCopyName(r.Config, f.name) // classifyFiles already found the cluster by this name.
 		bareCopies = append(bareCopies, &bareCopy{file: f, parsed: parsed})
 	}
 
-	each(ctx, r, "reading the copies that have no record", bareCopies, func(b *bareCopy) {
+	forEachParallel(ctx, r, "reading the copies that have no record", bareCopies, func(b *bareCopy) {
 		switch err := b.read(ctx); {
 		case errors.Is(err, copies.ErrNoKey):
 			r.note(lockedCopy, "%s", b.place())
 		case errors.Is(err, copies.ErrDamaged):
-			r.note(strangeFile, "%s: %v", b.place(), err)
+			r.note(unknownFile, "%s: %v", b.place(), err)
 		case err != nil:
-			r.note(unreadFile, "%s: %v", b.place(), err)
+			r.note(unreadableFile, "%s: %v", b.place(), err)
 		}
 	})
 	return bareCopies
@@ -97,7 +97,7 @@ func (r *recovery) readBareCopies(ctx context.Context, files []*file) []*bareCop
 
 // noteReceipt notes that the receipt of a restic snapshot can't be adopted, because it has no record.
 func (r *recovery) noteReceipt(place string) {
-	r.note(strangeFile, "%s is a receipt without its record, so only restic can restore that snapshot", place)
+	r.note(unknownFile, "%s is a receipt without its record, so only restic can restore that snapshot", place)
 }
 
 // madeKey identifies one file that a host made in one backup run.
@@ -119,7 +119,7 @@ func (b *bareCopy) entryIn(reg *register) *entry {
 
 // read reads the whole copy, decrypted if necessary, and fills in b.copy, b.archive and b.contents.
 func (b *bareCopy) read(ctx context.Context) error {
-	f, err := b.in.Open(ctx, b.name, 0)
+	f, err := b.location.Open(ctx, b.name, 0)
 	if err != nil {
 		return err
 	}
@@ -157,8 +157,8 @@ func (b *bareCopy) read(ctx context.Context) error {
 	b.copy = backups.Copy{Place: b.place(), Size: b.size, SHA256: hex.EncodeToString(storedHash.Sum(nil)), Encrypted: isEncrypted}
 	b.archive = b.parsed.applyTo(backups.Archive{Size: size, SHA256: hex.EncodeToString(plainHash.Sum(nil)), Scheduled: true})
 	b.archive.Run = cmp.Or(b.archive.Run, idOfExport(b.archive))
-	b.contents = inspect(head, size)
-	b.contents.part = withName(b.contents.part, b.parsed.slug, configured.Sources(*b.cluster))
+	b.contents = inspectContents(head, size)
+	b.contents.part = refineWithSlug(b.contents.part, b.parsed.slug, configured.Sources(*b.cluster))
 	return nil
 }
 
@@ -239,7 +239,7 @@ func (b *bareCopy) hostsOf(c config.Cluster, made map[madeKey]bool) (hosts []str
 			}
 		}
 
-		matches := partsLike(hostSources, b.contents.part)
+		matches := matchingParts(hostSources, b.contents.part)
 		switch {
 		case len(matches) > 0 && !made[madeKey{host.Name, matches[0].Name(), b.parsed.at}]:
 			hosts = append(hosts, host.Name)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"alsbot/internal/backup/archives"
@@ -17,182 +16,237 @@ import (
 	"alsbot/internal/runs"
 )
 
-// This file adopts the files in the nodes' backup directories. They have no records.
+// This file adopts the files in the nodes' backup directories. Those files have no records.
 
-// original is a file on a node that has to be read.
+// original is a backup file on a node, as opposed to a copy in a location.
 type original struct {
 	nodeFile
-	on      *node
-	archive backups.Archive // archive has what the name shows, and later what the file does.
+	node    *node
+	archive backups.Archive // archive contains what the file's name shows, and later what its contents show.
 	slug    string
 }
 
-// originalOf returns what the name of a file on a node shows, if alsbot has made it for the node's cluster.
-func (r *recovery) originalOf(n *node, f nodeFile) (*original, bool) {
-	a := backups.Archive{Cluster: n.cluster.Name, Node: n.name, Path: path.Join(n.dir, f.name), Size: f.size, Verdict: backups.Verified,
-		Begun: f.written, At: f.written, Scheduled: true}
-	o := &original{nodeFile: f, on: n}
+// originalOf returns what the name of a file on a node shows. isBackup is false if alsbot didn't make the file for the node's
+// cluster, or if the file is empty or dated in the future.
+func (r *recovery) originalOf(n *node, f nodeFile) (o *original, isBackup bool) {
+	archive := backups.Archive{
+		Cluster: n.cluster.Name, Node: n.name, Path: path.Join(n.dir, f.name), Size: f.size,
+		Verdict: backups.Verified, Begun: f.written, At: f.written, Scheduled: true,
+	}
+	o = &original{nodeFile: f, node: n}
+
 	if n.cluster.IsHosts() {
 		host, rest := cutHost(n.cluster, f.name)
-		m := sourceName.FindStringSubmatch(rest)
-		if m == nil || host != n.name {
+		match := sourceName.FindStringSubmatch(rest)
+		if match == nil || host != n.name {
 			return nil, false
 		}
-		o.slug = m[1]
-		a.Of, a.Operation = m[2], archives.TakeSources
-		a.Run = runs.NewID(a.Of + "/file/" + a.Node + a.Path) // The run that made the file has derived its ID in this way.
+		o.slug = match[1]
+		archive.Of = match[2]
+		archive.Operation = archives.TakeSources
+		// The run that made the file derived the backup's ID with the same formula.
+		archive.Run = runs.NewID(archive.Of + "/file/" + archive.Node + archive.Path)
 	} else {
 		name, ok := parseCopyName(r.Config, f.name)
-		if !ok || !name.isExport || name.cluster != a.Cluster || offsite.IsEncrypted(f.name) {
+		isOwnExport := ok && name.isExport && name.cluster == archive.Cluster
+		if !isOwnExport || offsite.IsEncrypted(f.name) {
 			return nil, false
 		}
-		a = name.applyTo(a)
+		archive = name.applyTo(archive)
 	}
 
-	o.archive = a
-	return o, f.size > 0 && offsite.IsPast(a.At)
+	o.archive = archive
+	return o, f.size > 0 && offsite.IsPast(archive.At)
 }
 
-func (r *recovery) adoptFromNodes(ctx context.Context, g *register) {
-	// An adopted backup is on its node if a file there has the name and the size from its record.
-	missed := map[[3]string]*entry{}
-	// Several nodes may have mounted the same directory, and its files are read once.
-	met := map[[3]string]bool{}
-	keyOf := func(a backups.Archive) [3]string {
-		return [3]string{a.Cluster, path.Base(a.Path), strconv.FormatInt(a.Size, 10)}
+// adoptFromNodes adopts the backup files on the nodes. It reads the files that belong to no known backup, to identify them.
+func (r *recovery) adoptFromNodes(ctx context.Context, reg *register) {
+	unknown := r.matchNodeFiles(reg)
+
+	forEachParallel(ctx, r, "reading the files on the nodes", unknown, func(o *original) {
+		sum, head, err := r.readFile(ctx, o.node, o.archive.Path)
+		if err != nil {
+			r.note(unreadableFile, "%s: %v", o.archive.Place(), err)
+			return
+		}
+		o.archive.SHA256 = sum
+		if o.node.cluster.IsHosts() {
+			o.identify(inspectContents(head, o.size))
+		}
+	})
+
+	for _, o := range unknown {
+		r.adoptOriginal(reg, o)
 	}
-	for _, e := range g.byID {
-		met[keyOf(e.Archive)] = met[keyOf(e.Archive)] || e.Gone == ""
-		if e.Gone == notFound {
-			missed[[3]string{e.Cluster, e.Node, path.Base(e.Path)}] = e
+}
+
+// matchNodeFiles marks an adopted backup as present if its node has a file with the name and the size from its record.
+// It returns the backup files that the register doesn't know.
+func (r *recovery) matchNodeFiles(reg *register) (unknown []*original) {
+	type nodeKey struct{ cluster, node, name string }
+	notYetFound := map[nodeKey]*entry{}
+
+	// Several nodes may have mounted the same directory. Its files are read only once.
+	type fileKey struct {
+		cluster, name string
+		size          int64
+	}
+	keyOf := func(a backups.Archive) fileKey { return fileKey{a.Cluster, path.Base(a.Path), a.Size} }
+	isSeen := map[fileKey]bool{}
+
+	for _, e := range reg.byID {
+		switch e.Gone {
+		case "":
+			isSeen[keyOf(e.Archive)] = true
+		case notFound:
+			notYetFound[nodeKey{e.Cluster, e.Node, path.Base(e.Path)}] = e
 		}
 	}
 
-	var unknown []*original
 	for _, n := range r.nodes {
-		if owner := n.holder.name; owner != "" && !r.own.id.Includes(owner) { // Another installation has the node and its files.
+		if owner := n.holder.name; owner != "" && !r.own.id.Includes(owner) { // Another installation owns the node and its files.
 			continue
 		}
 
 		for _, f := range n.files {
 			o, isBackup := r.originalOf(n, f)
-			e := missed[[3]string{n.cluster.Name, n.name, f.name}]
+			e := notYetFound[nodeKey{n.cluster.Name, n.name, f.name}]
 			if e == nil && isBackup {
-				e = g.byID[o.archive.Run]
+				e = reg.byID[o.archive.Run]
 			}
 
 			switch {
-			case e != nil && e.Gone == notFound && e.Size == f.size:
-				g.markOnNode(e, n, f.name)
-			case e == nil && isBackup && strings.HasSuffix(f.name, source.ReceiptEnding):
+			case e != nil:
+				if e.Gone == notFound && e.Size == f.size {
+					reg.markOnNode(e, n, f.name)
+				}
+			case !isBackup:
+				continue
+			case strings.HasSuffix(f.name, source.ReceiptEnding):
 				r.noteReceipt(o.archive.Place())
-			case e == nil && isBackup && !g.places[o.archive.Place()] && !met[keyOf(o.archive)]:
-				met[keyOf(o.archive)] = true
+			case !reg.places[o.archive.Place()] && !isSeen[keyOf(o.archive)]:
+				isSeen[keyOf(o.archive)] = true
 				unknown = append(unknown, o)
 			}
 		}
 	}
-
-	each(ctx, r, "reading the files on the nodes", unknown, func(o *original) {
-		sum, head, err := r.read(ctx, o.on, o.archive.Path)
-		if err != nil {
-			r.note(unreadFile, "%s: %v", o.archive.Place(), err)
-			return
-		}
-		o.archive.SHA256 = sum
-		if o.on.cluster.IsHosts() {
-			o.identify(inspect(head, o.size))
-		}
-	})
-
-	for _, o := range unknown {
-		r.adoptOriginal(g, o)
-	}
+	return unknown
 }
 
-// identify finds the series of a host's file. Its name has a digest of that series, which confirms a guess.
+// identify finds the series of a host's file, and sets it in o.archive. It guesses series from the file's contents and from the
+// cluster's sources. The file's name contains a digest of its series, which confirms the right guess.
 func (o *original) identify(seen contents) {
+	fromContents := refineWithSlug(seen.part, o.slug, nil)
+
 	var guesses []source.Part
-	named := withName(seen.part, o.slug, nil)
-	for _, s := range configured.Sources(o.on.cluster) {
-		inContainer := named
+	for _, s := range configured.Sources(o.node.cluster) {
+		inContainer := fromContents
 		inContainer.Server = source.ServerIn(s.Container)
-		guesses = append(append(guesses, s.Named()...), inContainer)
+		guesses = append(guesses, s.Named()...)
+		guesses = append(guesses, inContainer)
 	}
 
-	guesses = append(guesses, named)
-	i := slices.IndexFunc(guesses, func(p source.Part) bool { return hostbackup.FileName(o.on.name, o.archive.Of, p) == o.name })
-	part := guesses[(i+len(guesses))%len(guesses)] // Without a match, the contents decide.
+	part := fromContents // If the name confirms no guess, the contents decide.
+	for _, guess := range guesses {
+		if hostbackup.FileName(o.node.name, o.archive.Of, guess) == o.name {
+			part = guess
+			break
+		}
+	}
+
 	if offsite.IsPart(part) {
-		o.archive.Source, o.archive.File = &part, part.Name()
+		o.archive.Source = &part
+		o.archive.File = part.Name()
 		o.archive.Files = seen.count
 	}
 }
 
-// isCovered reports whether the cluster has a source for a host's file.
+// isCovered reports whether one of the cluster's sources covers a host's file. o.archive.Source must be set.
 func (o *original) isCovered() bool {
-	return slices.ContainsFunc(configured.Sources(o.on.cluster), func(s source.Source) bool { return s.Covers(*o.archive.Source) })
+	return slices.ContainsFunc(configured.Sources(o.node.cluster), func(s source.Source) bool { return s.Covers(*o.archive.Source) })
 }
 
-func (r *recovery) adoptOriginal(g *register, o *original) {
-	a := o.archive
-	isExport := !o.on.cluster.IsHosts()
-	switch same := g.exports[exportKey{a.Cluster, a.SHA256}]; {
-	case a.SHA256 == "":
-	case isExport && same != nil && same.Gone == notFound:
-		g.markOnNode(same, o.on, o.name)
-	case isExport && same != nil: // Several nodes may have mounted the same directory.
-	case !isExport && a.Source == nil:
-		r.note(strangeFile, "%s has the name of a backup, and other contents", a.Place())
-	case !isExport && g.byID[a.Run] != nil && !o.isCovered(): // Another cluster has the same machine, and has got the file.
-	default:
-		if a.Run == "" {
-			a.Run = idOfExport(a)
-		}
-		e := g.add(a, o.on.dir+" on "+model.NodeName(a.Node))
-		e.isGuessed = true
-		g.markOnNode(e, o.on, o.name)
+// adoptOriginal adds the backup of a file on a node to the register, unless the register already contains that backup.
+func (r *recovery) adoptOriginal(reg *register, o *original) {
+	archive := o.archive
+	if archive.SHA256 == "" { // The file couldn't be read.
+		return
 	}
+
+	if o.node.cluster.IsHosts() {
+		if archive.Source == nil {
+			r.note(unknownFile, "%s has the name of a backup, and other contents", archive.Place())
+			return
+		}
+		if reg.byID[archive.Run] != nil && !o.isCovered() {
+			return // Another cluster contains the same machine, and already got the file.
+		}
+	} else if known := reg.exports[exportKey{archive.Cluster, archive.SHA256}]; known != nil {
+		// The export may already be marked on another node, because several nodes may have mounted the same directory.
+		if known.Gone == notFound {
+			reg.markOnNode(known, o.node, o.name)
+		}
+		return
+	}
+
+	if archive.Run == "" {
+		archive.Run = idOfExport(archive)
+	}
+	e := reg.add(archive, o.node.dir+" on "+model.NodeName(archive.Node))
+	e.isGuessed = true
+	reg.markOnNode(e, o.node, o.name)
 }
 
-// idOfExport returns an ID for an export whose name has none. Each recovery derives the same one.
+// idOfExport returns an ID for an export whose name contains none. Each recovery derives the same ID.
 func idOfExport(a backups.Archive) string {
 	return runs.NewID(strings.Join([]string{"adopted", a.Cluster, a.SHA256}, "/"))
 }
 
-// applyTo returns a backup with what its name shows.
-func (n parsed) applyTo(a backups.Archive) backups.Archive {
-	a.Run, a.Cluster = n.id, n.cluster
-	a.Begun, a.At = n.at, n.at
-	a.Verdict = backups.Verified
-	if n.isSuspect {
-		a.Verdict = backups.Suspect
+// applyTo returns the archive with the fields that the file's name shows: ID, cluster, time, verdict and the kind of export.
+func (name parsedName) applyTo(archive backups.Archive) backups.Archive {
+	archive.Run, archive.Cluster = name.id, name.cluster
+	archive.Begun, archive.At = name.at, name.at
+	archive.Verdict = backups.Verified
+	if name.isSuspect {
+		archive.Verdict = backups.Suspect
 	}
 
-	if n.isExport {
-		a.Operation = "export cluster"
-		a.Unsorted = true // The export of one node or of chosen contents has the same kind of name.
+	if name.isExport {
+		archive.Operation = "export cluster"
+		archive.Unsorted = true // The export of one node or of chosen contents has the same kind of name.
 	}
 
-	if n.isExport && n.isBeforeRestore {
-		a.Contents, a.Unsorted = backups.BeforeRestore, false
+	if name.isExport && name.isBeforeRestore {
+		archive.Contents, archive.Unsorted = backups.BeforeRestore, false
 	}
-	return a
+	return archive
 }
 
-// markSmallAsSuspect calls a file suspect that has no copy, and is empty or much smaller than the one before it. A host doesn't show which of
-// its files were suspect, and those get no copies. all is sorted, the oldest first.
-func (r *recovery) markSmallAsSuspect(all []*entry) {
-	before := map[[2]string]*entry{}
-	for _, e := range all {
-		c, _ := r.Config.Cluster(e.Cluster)
-		key := [2]string{e.Cluster, e.Series()}
-		last := before[key]
-		hasShrunk := last != nil && (float64(e.Size) < c.Backup.Band*float64(last.Size) || (e.Files == "0" && last.Files != "0"))
-		if e.isGuessed && e.Source != nil && len(e.Copies) == 0 && hasShrunk {
+// markSmallAsSuspect marks a guessed backup as suspect if it has no copy, and is empty or much smaller than the last verified backup
+// of its series. A host doesn't show which of its files were suspect, but suspect files get no copies. entries is sorted, the
+// oldest first.
+func (r *recovery) markSmallAsSuspect(entries []*entry) {
+	type seriesKey struct{ cluster, series string }
+	lastVerified := map[seriesKey]*entry{}
+	for _, e := range entries {
+		key := seriesKey{e.Cluster, e.Series()}
+		mayBeSuspect := e.isGuessed && e.Source != nil && len(e.Copies) == 0
+		if mayBeSuspect && r.hasShrunk(e, lastVerified[key]) {
 			e.Verdict, e.OnlySmall = backups.Suspect, true
 		} else if e.Verdict == backups.Verified {
-			before[key] = e
+			lastVerified[key] = e
 		}
 	}
+}
+
+// hasShrunk reports whether a backup is empty or much smaller, compared with the previous backup. previous may be nil.
+func (r *recovery) hasShrunk(e, previous *entry) bool {
+	if previous == nil {
+		return false
+	}
+
+	c, _ := r.Config.Cluster(e.Cluster)
+	isMuchSmaller := float64(e.Size) < c.Backup.Band*float64(previous.Size)
+	becameEmpty := e.Files == "0" && previous.Files != "0"
+	return isMuchSmaller || becameEmpty
 }

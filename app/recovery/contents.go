@@ -18,9 +18,9 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file tells from the first bytes of a file what it is a backup of.
+// This file finds out from the first bytes of a file what it is a backup of.
 
-// headSize is how much of a file is looked at, and maxUnpacked how much of that is decompressed.
+// headSize is how many bytes of a file are inspected. maxUnpacked limits the size to which they are decompressed.
 const (
 	headSize    = 256 << 10
 	maxUnpacked = 1 << 20
@@ -28,9 +28,9 @@ const (
 
 // contents is what the beginning of a file shows.
 type contents struct {
-	// part has no kind if the format is unknown. Of an archive's paths it has only the first, and of a server only its usual name.
+	// part has no kind if the format is unknown. It contains only the first path of an archive, and only the usual name of a server.
 	part source.Part
-	// count is the number of tables, or "" if it can't be told.
+	// count is the number of tables, or "" if that is unknown.
 	count string
 }
 
@@ -39,35 +39,43 @@ var (
 	dumpEnd        = []byte("\n-- Dump completed")
 )
 
-func inspect(head []byte, size int64) (c contents) {
+// inspectContents recognizes a dump of PostgreSQL, MySQL or MariaDB, or a tar archive, from head, the beginning of a file with size
+// bytes. The file may be compressed with gzip. The result is the zero value for any other file.
+func inspectContents(head []byte, size int64) (c contents) {
 	isWhole := int64(len(head)) == size
-	count := func(n int) string {
-		if !isWhole {
-			return ""
-		}
-		return strconv.Itoa(n)
-	}
 	if unpacked, err := gzip.NewReader(bytes.NewReader(head)); err == nil {
 		head, err = io.ReadAll(io.LimitReader(unpacked, maxUnpacked)) // The head of a large file ends in the middle of its data.
 		isWhole = isWhole && err == nil && len(head) < maxUnpacked
 	}
 
-	kind := source.MySQL
-	if bytes.Contains(head[:min(len(head), 1024)], []byte("MariaDB")) {
-		kind = source.MariaDB
+	// Tables can be counted only if head is the whole file.
+	countTables := func(marker string) string {
+		if !isWhole {
+			return ""
+		}
+		return strconv.Itoa(bytes.Count(head, []byte(marker)))
 	}
 
-	first, notTar := tar.NewReader(bytes.NewReader(head)).Next()
-	switch database := dumpOfDatabase.FindSubmatch(head[:min(len(head), 1024)]); {
+	const dumpHeaderSize = 1024
+	dumpHeader := head[:min(len(head), dumpHeaderSize)]
+	database := dumpOfDatabase.FindSubmatch(dumpHeader)
+	firstMember, err := tar.NewReader(bytes.NewReader(head)).Next()
+	isTar := err == nil
+
+	switch {
 	case bytes.HasPrefix(head, []byte("PGDMP")):
-		c = contents{postgresHeader(head), count(bytes.Count(head, []byte("\x00\x0a\x00\x00\x00TABLE DATA")))}
-	case notTar == nil:
-		c.part = source.Part{Kind: source.Paths, Paths: []string{path.Clean("/" + first.Name)}}
+		c.part = postgresHeader(head)
+		c.count = countTables("\x00\x0a\x00\x00\x00TABLE DATA")
+	case isTar:
+		c.part = source.Part{Kind: source.Paths, Paths: []string{path.Clean("/" + firstMember.Name)}}
 	case bytes.HasPrefix(head, []byte("--\n-- PostgreSQL database cluster dump")):
 		c.part = source.Part{Kind: source.PostgreSQL, Accounts: true}
 	case database != nil:
-		c.part = source.Part{Kind: kind, Database: string(database[1])}
-		c.count = count(bytes.Count(head, []byte("\n-- Table structure for table ")))
+		c.part = source.Part{Kind: source.MySQL, Database: string(database[1])}
+		if bytes.Contains(dumpHeader, []byte("MariaDB")) {
+			c.part.Kind = source.MariaDB
+		}
+		c.count = countTables("\n-- Table structure for table ")
 	case bytes.Contains(head, dumpEnd) || bytes.Contains(head, []byte("CREATE USER")):
 		c.part = source.Part{Kind: source.MariaDB, Accounts: true}
 	}
@@ -78,30 +86,43 @@ func inspect(head []byte, size int64) (c contents) {
 	return c
 }
 
-// postgresHeader reads the header of pg_dump's custom format, as pg_backup_archiver.c writes it.
+// postgresHeader reads the database and the server from the header of pg_dump's custom format, as pg_backup_archiver.c writes it.
+// It assumes the server's usual name, such as 15/main.
 func postgresHeader(head []byte) source.Part {
-	// An integer has a sign and four bytes. The header's first bytes are followed by the compression, and by seven integers for the time.
-	const minorAt, sizeAt, fixed, integer, withAlgorithm = 6, 8, 11, 5, 15
-	if len(head) < fixed || head[sizeAt] != integer-1 {
+	const (
+		minorVersionAt = 6  // This is the offset of the format's minor version.
+		intSizeAt      = 8  // This is the offset of the size of an integer, without its sign.
+		fixedSize      = 11 // This many bytes come before the compression.
+		intSize        = 5  // An integer consists of a sign and four bytes.
+		timeSize       = 7 * intSize
+
+		// From this minor version on, the compression is one byte instead of an integer.
+		firstWithAlgorithm = 15
+	)
+	if len(head) < fixedSize || head[intSizeAt] != intSize-1 {
 		return source.Part{}
 	}
 
-	at := fixed + 8*integer
-	if head[minorAt] >= withAlgorithm {
-		at = fixed + 1 + 7*integer
+	compressionSize := intSize
+	if head[minorVersionAt] >= firstWithAlgorithm {
+		compressionSize = 1
 	}
+	offset := fixedSize + compressionSize + timeSize
 
-	next := func() string {
-		if at+integer > len(head) || head[at] != 0 {
+	// A string is its length as an integer, followed by its bytes.
+	nextString := func() string {
+		if offset+intSize > len(head) || head[offset] != 0 {
 			return ""
 		}
-		start := at + integer
-		at = start + int(min(binary.LittleEndian.Uint32(head[at+1:]), uint32(len(head)-start)))
-		return string(head[start:at])
+		start := offset + intSize
+		length := binary.LittleEndian.Uint32(head[offset+1:])
+		offset = start + int(min(length, uint32(len(head)-start)))
+		return string(head[start:offset])
 	}
 
-	database := next()
-	major, _, _ := strings.Cut(next(), ".")
+	database := nextString()
+	serverVersion := nextString()
+	major, _, _ := strings.Cut(serverVersion, ".")
 	return source.Part{Kind: source.PostgreSQL, Server: major + "/main", Database: database}
 }
 
@@ -110,28 +131,35 @@ var (
 	containerInSlug = regexp.MustCompile(`(?:^|-)(?:postgresql|mariadb|mysql)-in-([\w.-]+)$`)
 )
 
-// withName returns the part with what the slug in its file's name adds: a PostgreSQL cluster, a container, or the product of MySQL's
-// users. A slug has lost some characters and may be cut, so the name of a container comes from the sources if only one fits.
-func withName(part source.Part, slug string, sources []source.Source) source.Part {
-	if part.Kind == source.MariaDB && part.Accounts && strings.Contains(slug, "users-of-mysql") {
+// refineWithSlug adds to a part what the slug in its file's name shows: a PostgreSQL cluster, a container, or that a dump of accounts
+// comes from MySQL. A slug lacks some characters and may be cut, so the name of a container comes from the sources if only one fits.
+func refineWithSlug(part source.Part, slug string, sources []source.Source) source.Part {
+	isDumpOfAccounts := part.Kind == source.MariaDB && part.Accounts // The contents of MySQL's dump look the same.
+	if isDumpOfAccounts && strings.Contains(slug, "users-of-mysql") {
 		part.Kind = source.MySQL
 	}
 
 	var fitting []string
 	for _, s := range sources {
+		if s.Container == "" {
+			continue
+		}
 		guess := part
 		guess.Server = source.ServerIn(s.Container)
-		if s.Container != "" && s.Covers(guess) && archives.Slug(guess.Name(), archives.MaxInCopyName) == slug {
+		if s.Covers(guess) && archives.Slug(guess.Name(), archives.MaxInCopyName) == slug {
 			fitting = prose.Unique(append(fitting, guess.Server))
 		}
 	}
 
-	switch container, cluster := containerInSlug.FindStringSubmatch(slug), serverInSlug.FindStringSubmatch(slug); {
+	container := containerInSlug.FindStringSubmatch(slug)
+	namesContainer := container != nil && source.IsContainerName(container[1])
+	cluster := serverInSlug.FindStringSubmatch(slug)
+	switch {
 	case len(fitting) == 1:
 		part.Server = fitting[0]
 	case len(fitting) > 1: // A restore then needs --server.
 		part.Server = source.ServerIn("unknown")
-	case container != nil && part.Kind.HasServers() && source.IsContainerName(container[1]):
+	case namesContainer && part.Kind.HasServers():
 		part.Server = source.ServerIn(container[1])
 	case cluster != nil && part.Kind == source.PostgreSQL:
 		part.Server = cluster[1] + "/" + cluster[2]
@@ -140,24 +168,33 @@ func withName(part source.Part, slug string, sources []source.Source) source.Par
 	return part
 }
 
-// partsLike returns the parts of some sources that a file with some contents may be of.
-func partsLike(sources []source.Source, seen source.Part) (parts []source.Part) {
+// matchingParts returns the parts of the sources that a file may be a backup of, the most likely first. seen is what the file's
+// contents show.
+func matchingParts(sources []source.Source, seen source.Part) (parts []source.Part) {
+	if seen.Kind != source.Paths {
+		for _, s := range sources {
+			if s.Covers(seen) {
+				return []source.Part{seen}
+			}
+		}
+		return nil
+	}
+
+	firstPath := seen.Paths[0]
+	containsFirstPath := func(dir string) bool { return strings.HasPrefix(firstPath+"/", strings.TrimSuffix(dir, "/")+"/") }
 	for _, s := range sources {
-		switch {
-		case seen.Kind != source.Paths && s.Covers(seen):
-			return []source.Part{seen}
-		case seen.Kind == source.Paths && s.Kind == source.Paths && slices.ContainsFunc(s.Names, func(dir string) bool {
-			return strings.HasPrefix(seen.Paths[0]+"/", strings.TrimSuffix(dir, "/")+"/")
-		}):
+		if s.Kind == source.Paths && slices.ContainsFunc(s.Names, containsFirstPath) {
 			parts = append(parts, s.Named()...)
 		}
 	}
 
-	// An archive begins with the first path of its source, unless that is a link.
-	slices.SortStableFunc(parts, func(a, b source.Part) int {
-		rank := map[bool]int{false: 1}
-		return rank[a.Paths[0] == seen.Paths[0]] - rank[b.Paths[0] == seen.Paths[0]]
-	})
-
+	// An archive begins with the first path of its source, unless that path is a link.
+	rank := func(part source.Part) int {
+		if part.Paths[0] == firstPath {
+			return 0
+		}
+		return 1
+	}
+	slices.SortStableFunc(parts, func(a, b source.Part) int { return rank(a) - rank(b) })
 	return parts
 }

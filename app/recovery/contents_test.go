@@ -22,7 +22,7 @@ func TestACopyWithoutARecordKeepsItsContainer(t *testing.T) {
 		{Kind: source.MySQL, Accounts: true},
 	} {
 		seen := source.Part{Kind: source.Kind(part.Kind.Traits().Script), Database: part.Database, Accounts: part.Accounts}
-		if got := withName(seen, archives.Slug(part.Name(), archives.MaxInCopyName), sources); got.Name() != part.Name() {
+		if got := refineWithSlug(seen, archives.Slug(part.Name(), archives.MaxInCopyName), sources); got.Name() != part.Name() {
 			t.Errorf("%s is taken for %s", part.Name(), got.Name())
 		}
 	}

@@ -8,58 +8,89 @@ import (
 	"alsbot/internal/text/printed"
 )
 
-// kind is a sort of finding, with its heading.
-type kind struct {
+// findingKind is a category of findings, which are printed together below its heading.
+type findingKind struct {
 	heading string
-	// next says what to do. A kind that has it leaves the recovery unfinished.
-	next string
+	// nextStep says what to do. A finding of a kind with a next step leaves the recovery unfinished.
+	nextStep string
 }
 
-const again = "run `alsbot recover` again"
+const runAgain = "run `alsbot recover` again"
 
 // The kinds of findings, in the order in which they are printed.
 var (
-	silentNode    = kind{"These nodes can't be read", "Bring the missing nodes back, accept new host keys with `alsbot trust`, and " + again}
-	silentPlace   = kind{"These locations can't be read", "Mount the missing locations or correct the config, and " + again}
-	unreadFile    = kind{"These files can't be read", "Make the files above readable, and " + again}
-	lockedCopy    = kind{"The config has no key for these copies", "Set backup.age_identity to the key of the copies, and " + again}
-	stillActive   = kind{"The old alsbot has started a command on these nodes, and keeps them", "Stop the old alsbot, and " + again}
-	foreignNode   = kind{"These nodes belong to another installation", "If the other installation is lost too, name it with --installation"}
-	neighbour     = kind{"These installations have written about the same clusters", "If one of those is lost, name it with --installation"}
-	spoiledFile   = kind{"These adopted files aren't what their records say", "Do not rely on the files that differ from their records"}
-	badSnapshot   = kind{heading: "These snapshots don't open"}
-	badRecord     = kind{heading: "These records can't be used, and stay as they are"}
-	lonelyRecord  = kind{heading: "These records have no file"}
-	contradiction = kind{heading: "These files contradict what is known of their backups, and aren't adopted"}
-	foreignCopy   = kind{heading: "These files are of other installations or clusters, and are left alone"}
-	strangeFile   = kind{heading: "These files are no backups of this config's clusters, and are left alone"}
+	unreadableNode = findingKind{
+		heading:  "These nodes can't be read",
+		nextStep: "Bring the missing nodes back, accept new host keys with `alsbot trust`, and " + runAgain,
+	}
+	unreadableLocation = findingKind{
+		heading:  "These locations can't be read",
+		nextStep: "Mount the missing locations or correct the config, and " + runAgain,
+	}
+	unreadableFile = findingKind{
+		heading:  "These files can't be read",
+		nextStep: "Make the files above readable, and " + runAgain,
+	}
+	lockedCopy = findingKind{
+		heading:  "The config has no key for these copies",
+		nextStep: "Set backup.age_identity to the key of the copies, and " + runAgain,
+	}
+	stillActive = findingKind{
+		heading:  "The old alsbot has started a command on these nodes, and keeps them",
+		nextStep: "Stop the old alsbot, and " + runAgain,
+	}
+	foreignNode = findingKind{
+		heading:  "These nodes belong to another installation",
+		nextStep: "If the other installation is lost too, name it with --installation",
+	}
+	neighbor = findingKind{
+		heading:  "These installations have written about the same clusters",
+		nextStep: "If one of those is lost, name it with --installation",
+	}
+	alteredFile = findingKind{
+		heading:  "These adopted files aren't what their records say",
+		nextStep: "Do not rely on the files that differ from their records",
+	}
 
-	kinds = []kind{silentNode, silentPlace, unreadFile, lockedCopy, stillActive, foreignNode, neighbour, spoiledFile, badSnapshot,
-		badRecord, lonelyRecord, contradiction, foreignCopy, strangeFile}
+	badSnapshot       = findingKind{heading: "These snapshots don't open"}
+	badRecord         = findingKind{heading: "These records can't be used, and stay as they are"}
+	recordWithoutFile = findingKind{heading: "These records have no file"}
+	contradiction     = findingKind{heading: "These files contradict what is known of their backups, and aren't adopted"}
+	foreignCopy       = findingKind{heading: "These files are of other installations or clusters, and are left alone"}
+	unknownFile       = findingKind{heading: "These files are no backups of this config's clusters, and are left alone"}
+
+	kinds = []findingKind{
+		unreadableNode, unreadableLocation, unreadableFile, lockedCopy, stillActive, foreignNode, neighbor, alteredFile,
+		badSnapshot, badRecord, recordWithoutFile, contradiction, foreignCopy, unknownFile,
+	}
 )
 
-// maxNamed is how many findings of one kind are printed.
-const maxNamed = 20
+// maxPrinted is how many findings of one kind are printed.
+const maxPrinted = 20
 
-// findings collects what people have to know of single files and nodes. It is safe for concurrent use.
+// findings collects what people have to know about single files and nodes. Its method note is safe for concurrent use.
 type findings struct {
 	mu    sync.Mutex
-	lines map[kind][]string
-	seen  map[kind]bool
+	lines map[findingKind][]string // lines contains the findings that weren't printed yet.
+	seen  map[findingKind]bool     // seen contains each kind that was ever noted.
 }
 
-func (f *findings) note(k kind, format string, args ...any) {
+// note adds a finding. Its text is made printable and shortened, because it may come from a node or a file.
+func (f *findings) note(k findingKind, format string, args ...any) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if f.lines == nil {
-		f.lines = map[kind][]string{}
-		f.seen = map[kind]bool{}
+		f.lines = map[findingKind][]string{}
+		f.seen = map[findingKind]bool{}
 	}
-	f.lines[k] = append(f.lines[k], printed.Printable(fmt.Sprintf(format, args...), 600))
+
+	const maxLength = 600
+	f.lines[k] = append(f.lines[k], printed.Printable(fmt.Sprintf(format, args...), maxLength))
 	f.seen[k] = true
 }
 
-// flush prints the findings since its last call.
+// flush prints the findings since its last call, grouped by kind, sorted and without duplicates.
 func (f *findings) flush(say func(string)) {
 	for _, k := range kinds {
 		lines := slices.Compact(slices.Sorted(slices.Values(f.lines[k])))
@@ -69,21 +100,21 @@ func (f *findings) flush(say func(string)) {
 
 		delete(f.lines, k)
 		say(k.heading + ":")
-		for _, line := range lines[:min(len(lines), maxNamed)] {
+		for _, line := range lines[:min(len(lines), maxPrinted)] {
 			say("  " + line)
 		}
 
-		if len(lines) > maxNamed {
-			say(fmt.Sprintf("  and %d more", len(lines)-maxNamed))
+		if len(lines) > maxPrinted {
+			say(fmt.Sprintf("  and %d more", len(lines)-maxPrinted))
 		}
 	}
 }
 
-// left returns a sentence for each kind of finding that leaves the recovery unfinished.
-func (f *findings) left() (sentences []string) {
+// nextSteps returns a sentence of advice for each kind of finding that leaves the recovery unfinished.
+func (f *findings) nextSteps() (sentences []string) {
 	for _, k := range kinds {
-		if f.seen[k] && k.next != "" {
-			sentences = append(sentences, k.next+".")
+		if f.seen[k] && k.nextStep != "" {
+			sentences = append(sentences, k.nextStep+".")
 		}
 	}
 	return sentences

@@ -23,43 +23,44 @@ type location struct {
 
 // file is a file in a location.
 type file struct {
-	in     *location
-	name   string
-	size   int64
-	record *offsite.Record // record is nil if the file has none that can be used.
-	isOut  bool            // isOut is true if a finding has already said why the file is left alone.
+	location   *location
+	name       string
+	size       int64
+	record     *offsite.Record // record is nil if the file has no usable record.
+	isExcluded bool            // isExcluded is true if a finding already says why the file is left alone.
 
-	// sortFiles sets one of these for a file of the lost installation.
+	// classifyFiles sets one of the following fields for a file of the lost installation.
 	cluster    *config.Cluster
 	isSnapshot bool
 }
 
-func (f *file) place() string { return f.in.PlaceOf(f.name) }
+func (f *file) place() string { return f.location.PlaceOf(f.name) }
 
 // readLocations lists all locations, and reads their records. It reads no copy.
 func (r *recovery) readLocations(ctx context.Context) {
-	all := slices.Clone(r.Config.Store.Snapshots.To)
+	places := slices.Clone(r.Config.Store.Snapshots.To)
 	for _, c := range r.Config.Clusters {
-		all = append(all, c.Backup.Fetch...)
+		places = append(places, c.Backup.Fetch...)
 	}
 
-	slices.Sort(all)
-	for _, where := range slices.Compact(all) {
+	slices.Sort(places)
+	for _, where := range slices.Compact(places) {
 		l := &location{hasSnapshots: slices.Contains(r.Config.Store.Snapshots.To, where)}
 		r.locations = append(r.locations, l)
 		r.Progress("listing "+where, 0, 0)
 		if err := r.readLocation(ctx, l, where); err != nil {
 			l.Where = where
-			r.note(silentPlace, "%s: %v", where, err)
+			r.note(unreadableLocation, "%s: %v", where, err)
 		}
 	}
 }
 
+// readLocation opens the location at where, and fills l with its files and their records.
 func (r *recovery) readLocation(ctx context.Context, l *location, where string) (err error) {
 	if l.Location, err = offsite.Open(r.Config, where); err != nil {
 		return err
 	}
-	if err := l.CheckMount(ctx); err != nil { // The bare mount point would pass for an empty location.
+	if err := l.CheckMount(ctx); err != nil { // An unmounted directory would look like an empty location.
 		return err
 	}
 
@@ -72,18 +73,21 @@ func (r *recovery) readLocation(ctx context.Context, l *location, where string) 
 		return err
 	}
 	l.isReadable = true
+
 	for _, name := range slices.Sorted(maps.Keys(sizes)) {
 		isTest := strings.HasPrefix(name, ".alsbot-check") || strings.HasPrefix(name, ".alsbot-probe")
-		if _, isUnfinished := copies.PartOf(name); !isUnfinished && !isTest {
-			l.files = append(l.files, &file{in: l, name: name, size: sizes[name]})
+		_, isUnfinished := copies.PartOf(name)
+		if !isUnfinished && !isTest {
+			l.files = append(l.files, &file{location: l, name: name, size: sizes[name]})
 		}
 	}
 	for name := range described {
 		if _, exists := sizes[name]; !exists {
-			r.note(lonelyRecord, "%s%s", l.PlaceOf(offsite.RecordName(name)), flawOf(ctx, l, name))
+			r.note(recordWithoutFile, "%s%s", l.PlaceOf(offsite.RecordName(name)), describeFlaw(ctx, l, name))
 		}
 	}
-	each(ctx, r, "reading the records in "+where, l.files, func(f *file) {
+
+	forEachParallel(ctx, r, "reading the records in "+where, l.files, func(f *file) {
 		if described[f.name] {
 			r.readRecord(ctx, f)
 		}
@@ -91,35 +95,37 @@ func (r *recovery) readLocation(ctx context.Context, l *location, where string) 
 	return nil
 }
 
-// flawOf returns a clause about what else is wrong with a record that has no file; "" if nothing.
-func flawOf(ctx context.Context, l *location, name string) string {
+// describeFlaw returns ": " and the reason if the record of the file name can't be read, and otherwise "".
+func describeFlaw(ctx context.Context, l *location, name string) string {
 	if _, err := l.Read(ctx, name); err != nil {
 		return ": " + err.Error()
 	}
 	return ""
 }
 
+// readRecord reads the record of a file. If the record can't be used, it notes why, and may exclude the file from the recovery.
 func (r *recovery) readRecord(ctx context.Context, f *file) {
-	record, err := f.in.Read(ctx, f.name)
-	place := f.in.PlaceOf(offsite.RecordName(f.name))
-	var bad *offsite.RecordError
+	record, err := f.location.Read(ctx, f.name)
+	place := f.location.PlaceOf(offsite.RecordName(f.name))
+	var recordErr *offsite.RecordError
 	switch {
-	case errors.As(err, &bad):
+	case errors.As(err, &recordErr):
 		r.note(badRecord, "%s: %v", place, err)
-		f.isOut = bad.Flaw == offsite.Newer // Its file may have a format that this version would misread.
+		f.isExcluded = recordErr.Flaw == offsite.Newer // The file may have a format that this version would misread.
 	case err != nil:
-		r.note(unreadFile, "%s: %v", place, err)
+		r.note(unreadableFile, "%s: %v", place, err)
 		_, _, isSnapshot := snapshots.ParseName(f.name)
-		f.isOut = !isSnapshot // An older snapshot must not take the place of this one.
+		f.isExcluded = !isSnapshot // A snapshot stays a candidate, so that no older snapshot is restored in its place.
 	case record.Size != f.size && record.Backup != nil:
 		r.note(contradiction, "%s has %d bytes, and its record says %d", f.place(), f.size, record.Size)
-		f.isOut = true
+		f.isExcluded = true
 	default:
 		f.record = &record
 	}
 }
 
-// clusterOf returns the cluster that a file is a backup of, by its record or else by its name. It is nil if the config has none.
+// clusterOf returns the cluster that a file is a backup of, by the file's record or else by its name. It returns nil if the config
+// has no such cluster, or if that cluster keeps no copies in the file's location.
 func (r *recovery) clusterOf(f *file) *config.Cluster {
 	name := ""
 	switch {
@@ -129,35 +135,42 @@ func (r *recovery) clusterOf(f *file) *config.Cluster {
 	case f.record.Backup != nil:
 		name = f.record.Backup.Cluster
 	}
+	if name == "" {
+		return nil
+	}
 
 	c, ok := r.Config.Cluster(name)
-	if !ok || name == "" || !slices.Contains(c.Backup.Fetch, f.in.Where) {
+	if !ok || !slices.Contains(c.Backup.Fetch, f.location.Where) {
 		return nil
 	}
 	return &c
 }
 
-// sortFiles marks the files of the lost installation, and names the others.
-func (r *recovery) sortFiles() {
+// classifyFiles marks the snapshots and the copies of the lost installation, and notes all other files as findings.
+func (r *recovery) classifyFiles() {
 	for _, l := range r.locations {
 		for _, f := range l.files {
+			if f.isExcluded {
+				continue
+			}
+
 			_, writer, isSnapshot := snapshots.ParseName(f.name)
 			if f.record != nil {
 				writer = f.record.Name
 			}
 
-			switch c := r.clusterOf(f); {
-			case f.isOut:
-			case writer != "" && !r.isLost(writer) && writer != r.own.id.Name:
+			cluster := r.clusterOf(f)
+			switch {
+			case r.isForeign(writer):
 				r.note(foreignCopy, "%s is of installation %s", f.place(), writer)
 			case isSnapshot:
 				f.isSnapshot = l.hasSnapshots
-			case c != nil:
-				f.cluster = c
+			case cluster != nil:
+				f.cluster = cluster
 			case f.record != nil && f.record.Backup != nil:
 				r.note(foreignCopy, "%s is of @%s, which has no copies there in this config", f.place(), f.record.Backup.Cluster)
 			default:
-				r.note(strangeFile, "%s", f.place())
+				r.note(unknownFile, "%s", f.place())
 			}
 		}
 	}

@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,66 +13,99 @@ import (
 
 // This file finds out which installation is the lost one. Several may share a location, and even the names of their clusters.
 
-// lineage is an installation together with those that it has succeeded.
+// lineage is an installation together with its predecessors.
 type lineage struct {
 	installation.Identity
-	files, nodes   int
-	oldest, newest time.Time
+	files, nodes   int       // These count the files that the lineage wrote, and the nodes that it owns.
+	oldest, newest time.Time // These are the times of its files.
 }
 
 func (r *recovery) isLost(name string) bool { return slices.Contains(r.lost, name) }
 
-// chooseLost sets lost. It returns an error if only a person can tell.
+// isForeign reports whether name is that of an installation which is neither this one nor a lost one.
+func (r *recovery) isForeign(name string) bool {
+	return name != "" && name != r.own.id.Name && !r.isLost(name)
+}
+
+// chooseLost sets r.lost to the installations from which this one takes over, and notes the nodes of other installations.
+// It returns an error if only a person can decide.
 func (r *recovery) chooseLost() error {
-	all := r.lineages()
+	lineages := r.lineages()
 	r.lost = slices.Clone(r.own.id.Formerly)
-	for _, name := range r.Installations {
-		i := slices.IndexFunc(all, func(l *lineage) bool { return l.Includes(name) })
-		if i < 0 && !r.own.id.Includes(name) {
-			return fmt.Errorf("no location or node knows the installation %s, so nothing was changed. Run this without --installation", name)
-		}
-		if i >= 0 && all[i].Name == name {
-			r.lost = append(r.lost, all[i].Formerly...)
-		}
-		r.lost = append(r.lost, name)
+	if err := r.addNamedAsLost(lineages); err != nil {
+		return err
 	}
-
-	isOwn := func(l *lineage) bool { return l.Name == r.own.id.Name }
-	// An installation that has written after this one began is no predecessor, unless it has nodes.
-	var began time.Time
-	if i := slices.IndexFunc(all, isOwn); i >= 0 {
-		began = all[i].oldest
-	}
-
-	isEarlier := func(l *lineage) bool { return began.IsZero() || l.newest.Before(began) }
-	all = slices.DeleteFunc(all, isOwn)
-	holders := slices.DeleteFunc(slices.Clone(all), func(l *lineage) bool { return l.nodes == 0 })
-	switch {
-	case len(r.lost) > 0, len(all) == 0:
-	case len(holders) == 0 && !slices.ContainsFunc(all, isEarlier):
-		for _, l := range all {
-			r.note(neighbour, "%s, until %s", l.Name, moment(l.newest))
+	if len(r.lost) == 0 {
+		if err := r.guessLost(lineages); err != nil {
+			return err
 		}
-	case len(all) == 1:
-		r.lost = append(slices.Clone(all[0].Formerly), all[0].Name)
-	case len(holders) == 1 && holders[0].files > 0:
-		r.lost = append(slices.Clone(holders[0].Formerly), holders[0].Name)
-	default:
-		return r.askWhich(all)
 	}
 
 	for _, n := range r.nodes {
-		if name := n.holder.name; name != "" && name != r.own.id.Name && !r.isLost(name) {
-			r.note(foreignNode, "%s belongs to %s", n.target.Name, name)
+		if r.isForeign(n.holder.name) {
+			r.note(foreignNode, "%s belongs to %s", n.target.Name, n.holder.name)
 		}
 	}
-
 	return nil
 }
 
-func (r *recovery) askWhich(all []*lineage) error {
+// addNamedAsLost adds the installations of --installation to r.lost. The newest name of a lineage also stands for its predecessors.
+func (r *recovery) addNamedAsLost(lineages []*lineage) error {
+	for _, name := range r.Installations {
+		i := slices.IndexFunc(lineages, func(l *lineage) bool { return l.Includes(name) })
+		if i < 0 && !r.own.id.Includes(name) {
+			return fmt.Errorf("no location or node knows the installation %s, so nothing was changed. Run this without --installation", name)
+		}
+
+		if i >= 0 && lineages[i].Name == name {
+			r.lost = append(r.lost, lineages[i].Formerly...)
+		}
+		r.lost = append(r.lost, name)
+	}
+	return nil
+}
+
+// guessLost sets r.lost if only one of the other lineages can be the lost one. It returns an error if several can.
+func (r *recovery) guessLost(lineages []*lineage) error {
+	var began time.Time // began is the time of this installation's first file.
+	var others, nodeOwners []*lineage
+	for _, l := range lineages {
+		if l.Name == r.own.id.Name {
+			began = l.oldest
+			continue
+		}
+		others = append(others, l)
+		if l.nodes > 0 {
+			nodeOwners = append(nodeOwners, l)
+		}
+	}
+
+	// An installation that wrote after this one began is no predecessor, unless it owns nodes.
+	isEarlier := func(l *lineage) bool { return began.IsZero() || l.newest.Before(began) }
+	hasPredecessor := len(nodeOwners) > 0 || slices.ContainsFunc(others, isEarlier)
+
+	switch {
+	case !hasPredecessor:
+		for _, l := range others {
+			r.note(neighbor, "%s, until %s", l.Name, moment(l.newest))
+		}
+	case len(others) == 1:
+		r.lost = others[0].names()
+	case len(nodeOwners) == 1 && nodeOwners[0].files > 0:
+		r.lost = nodeOwners[0].names()
+	default:
+		return r.ambiguityError(others)
+	}
+	return nil
+}
+
+// names returns the names of the lineage's installations. The newest comes last.
+func (l *lineage) names() []string { return append(slices.Clone(l.Formerly), l.Name) }
+
+// ambiguityError prints a table of the lineages, and returns the error that asks the person to name the lost one.
+func (r *recovery) ambiguityError(lineages []*lineage) error {
 	rows := [][]string{{"INSTALLATION", "NODES", "FILES", "NEWEST FILE"}}
-	for _, l := range all {
+	for _, l := range lineages {
 		newest := "-"
 		if !l.newest.IsZero() {
 			newest = moment(l.newest)
@@ -83,62 +115,85 @@ func (r *recovery) askWhich(all []*lineage) error {
 
 	r.Table(rows)
 	return fmt.Errorf("the locations and the nodes have %d installations of alsbot, so nothing was changed. "+
-		"Name the lost one with --installation NAME. Repeat that flag if several are lost", len(all))
+		"Name the lost one with --installation NAME. Repeat that flag if several are lost", len(lineages))
 }
 
-// lineages returns the installations that have one of the config's nodes, or have written files about its clusters.
+// lineages returns the installations that own one of the config's nodes, or wrote files about its clusters, sorted by name.
+// An installation that has a successor counts as part of that successor.
 func (r *recovery) lineages() []*lineage {
 	byName := map[string]*lineage{}
-	of := func(id installation.Identity) *lineage {
-		if byName[id.Name] == nil {
-			byName[id.Name] = &lineage{Identity: id}
+	lineageOf := func(id installation.Identity) *lineage {
+		l := byName[id.Name]
+		if l == nil {
+			l = &lineage{Identity: id}
+			byName[id.Name] = l
 		}
-		if len(id.Formerly) > len(byName[id.Name].Formerly) {
-			byName[id.Name].Formerly = id.Formerly
+		if len(id.Formerly) > len(l.Formerly) { // Not every file or node shows the predecessors.
+			l.Formerly = id.Formerly
 		}
-		return byName[id.Name]
+		return l
 	}
 
 	for _, n := range r.nodes {
 		if n.holder.name != "" {
-			of(installation.Identity{Name: n.holder.name}).nodes++
+			lineageOf(installation.Identity{Name: n.holder.name}).nodes++
 		}
 	}
-
 	for _, l := range r.locations {
 		for _, f := range l.files {
 			if id, at, ok := r.writerOf(f); ok {
-				writer := of(id)
-				writer.files++
-				writer.oldest = slices.MinFunc([]time.Time{cmp.Or(writer.oldest, at), at}, time.Time.Compare)
-				writer.newest = slices.MaxFunc([]time.Time{writer.newest, at}, time.Time.Compare)
+				lineageOf(id).addFile(at)
 			}
 		}
 	}
 
-	names := slices.Sorted(maps.Keys(byName))
-	for _, name := range names {
-		for _, heir := range names {
-			if l, h := byName[name], byName[heir]; l != nil && h != nil && l != h && h.Includes(name) {
-				h.files += l.files
-				h.nodes += l.nodes
-				delete(byName, name)
-			}
-		}
-	}
-
+	mergePredecessors(byName)
 	return slices.SortedFunc(maps.Values(byName), func(a, b *lineage) int { return strings.Compare(a.Name, b.Name) })
 }
 
-// writerOf returns who has written a file, and when, if the file is about one of the config's clusters. The snapshot of an empty store
-// doesn't count, because a new alsbot writes one at its first start.
-func (r *recovery) writerOf(f *file) (_ installation.Identity, at time.Time, ok bool) {
-	isKnown := func(name string) bool { _, known := r.Config.Cluster(name); return known }
-	switch at, name, isSnapshot := snapshots.ParseName(f.name); {
-	case f.record == nil:
-		return installation.Identity{Name: name}, at, isSnapshot && !f.isOut
-	case f.record.Snapshot != nil:
-		return f.record.Identity, at, !f.record.Snapshot.Empty && slices.ContainsFunc(f.record.Snapshot.Clusters, isKnown)
+// addFile counts a file that the lineage wrote at the given time.
+func (l *lineage) addFile(at time.Time) {
+	l.files++
+	if l.oldest.IsZero() || at.Before(l.oldest) {
+		l.oldest = at
 	}
-	return f.record.Identity, f.record.Backup.Time, r.clusterOf(f) != nil
+	if at.After(l.newest) {
+		l.newest = at
+	}
+}
+
+// mergePredecessors removes each lineage that has a successor in byName, and adds its counts to that successor.
+func mergePredecessors(byName map[string]*lineage) {
+	names := slices.Sorted(maps.Keys(byName))
+	for _, name := range names {
+		for _, otherName := range names {
+			other := byName[otherName] // other is nil if it was merged already.
+			isSuccessor := other != nil && otherName != name && other.Includes(name)
+			if isSuccessor {
+				other.files += byName[name].files
+				other.nodes += byName[name].nodes
+				delete(byName, name)
+				break
+			}
+		}
+	}
+}
+
+// writerOf returns the installation that wrote a file, and when. ok is false unless the file is about one of the config's clusters.
+// The snapshot of an empty store doesn't count, because a new alsbot writes one at its first start. Of the files without a record,
+// only snapshots count.
+func (r *recovery) writerOf(f *file) (_ installation.Identity, at time.Time, ok bool) {
+	at, name, isSnapshot := snapshots.ParseName(f.name)
+	if f.record == nil {
+		return installation.Identity{Name: name}, at, isSnapshot && !f.isExcluded
+	}
+	if f.record.Snapshot == nil {
+		return f.record.Identity, f.record.Backup.Time, r.clusterOf(f) != nil
+	}
+
+	hasKnownCluster := slices.ContainsFunc(f.record.Snapshot.Clusters, func(cluster string) bool {
+		_, isKnown := r.Config.Cluster(cluster)
+		return isKnown
+	})
+	return f.record.Identity, at, hasKnownCluster && !f.record.Snapshot.Empty
 }

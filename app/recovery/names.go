@@ -12,10 +12,10 @@ import (
 	"alsbot/internal/model/backups"
 )
 
-// This file reads the names that alsbot has given to files.
+// This file parses the names that alsbot gave to backup files.
 
 var (
-	// The groups are the beginning, what stands between, the time, the mark of a suspect file, and the extension.
+	// The groups are the prefix, the subject (cluster, host, slug and ID), the time, the mark of a suspect file, and the extension.
 	copyName = regexp.MustCompile(`^(helion-export|alsbot-backup)-([\w.-]+)-(\d{8}T\d{6}Z)(?:-before-[a-z0-9]+)?` +
 		`((?:-[a-z0-9]{10})?\.suspect)?(\.[A-Za-z0-9]{1,16})(?:\.age)?$`)
 	endsInID = regexp.MustCompile(`^(.+)-([a-z0-9]{10})$`)
@@ -23,53 +23,68 @@ var (
 	sourceName = regexp.MustCompile(`^([a-z0-9_-]*)-[0-9a-f]{8}-([a-z0-9]{10})(?:\.dump|\.sql|\.sql\.gz|\.tgz|\.restic)$`)
 )
 
-// parsed is what the name of a copy, or of an export, shows.
-type parsed struct {
+// parsedName is what the name of a copy, or of an export, shows.
+type parsedName struct {
 	cluster    string
 	id         string // id is "" in the usual name of an export.
-	host, slug string // 1.3.0 has put neither into names.
+	host, slug string // alsbot 1.3.0 put neither host nor slug into names.
 	at         time.Time
 	isSuspect  bool
 	isExport   bool
-	// isBeforeRestore is true for the export that a restore has made first.
+	// isBeforeRestore is true for the export that a restore made before it began.
 	isBeforeRestore bool
 }
 
-func parseCopyName(cfg *config.Config, name string) (n parsed, ok bool) {
-	m := copyName.FindStringSubmatch(name)
-	if m == nil {
-		return n, false
+// parseCopyName parses the name of a copy or an export. ok is false if the name has another form, names no cluster of the config,
+// or is dated in the future.
+func parseCopyName(cfg *config.Config, name string) (parsed parsedName, ok bool) {
+	match := copyName.FindStringSubmatch(name)
+	if match == nil {
+		return parsedName{}, false
 	}
+	hasExportPrefix := match[1] == "helion-export"
+	subject, timeText := match[2], match[3]
+	suspectMark, extension := match[4], match[5]
 
-	at, err := time.Parse(archives.ExportTime, m[3])
-	n = parsed{at: at, isSuspect: m[4] != "", isExport: m[1] == "helion-export" && m[5] == ".tgz"}
-	n.isBeforeRestore = strings.Contains(name, m[3]+"-"+backups.BeforeRestore)
+	at, err := time.Parse(archives.ExportTime, timeText)
 	if err != nil || !offsite.IsPast(at) {
-		return parsed{}, false
+		return parsedName{}, false
+	}
+	parsed = parsedName{
+		at:              at,
+		isSuspect:       suspectMark != "",
+		isBeforeRestore: strings.Contains(name, timeText+"-"+backups.BeforeRestore),
 	}
 
-	about := m[2]
-	if _, isCluster := cfg.Cluster(about); !isCluster && endsInID.MatchString(about) {
-		parts := endsInID.FindStringSubmatch(about)
-		about, n.id = parts[1], parts[2]
+	// The end of a cluster's name can look like an ID.
+	_, isOnlyCluster := cfg.Cluster(subject)
+	if parts := endsInID.FindStringSubmatch(subject); parts != nil && !isOnlyCluster {
+		subject, parsed.id = parts[1], parts[2]
 	}
 
 	// Clusters and hosts may have dashes in their names, so the config says where each ends. The longest names win.
-	for end := len(about); end > 0; end = strings.LastIndexByte(about[:end], '-') {
-		c, isCluster := cfg.Cluster(about[:end])
-		rest := strings.TrimPrefix(about[end:], "-")
-		n.host, n.slug = cutHost(c, rest)
-		if isCluster && (rest == "" || n.host != "") && (c.IsHosts() || m[1] == "helion-export") {
-			n.cluster = c.Name
-			n.isExport = n.isExport && !c.IsHosts()
-			return n, true
+	for end := len(subject); end > 0; end = strings.LastIndexByte(subject[:end], '-') {
+		c, isCluster := cfg.Cluster(subject[:end])
+		if !isCluster {
+			continue
+		}
+
+		rest := strings.TrimPrefix(subject[end:], "-")
+		parsed.host, parsed.slug = cutHost(c, rest)
+		restFits := rest == "" || parsed.host != ""
+		prefixFits := c.IsHosts() || hasExportPrefix
+		if restFits && prefixFits {
+			parsed.cluster = c.Name
+			parsed.isExport = !c.IsHosts() && extension == ".tgz"
+			return parsed, true
 		}
 	}
 
-	return parsed{}, false
+	return parsedName{}, false
 }
 
-// cutHost returns the cluster's host with which a name begins, and the rest of the name.
+// cutHost returns the cluster's host with which a name begins, and the rest of the name after the dash. The longest host name wins.
+// Both results are "" if no host matches.
 func cutHost(c config.Cluster, name string) (host, rest string) {
 	hosts := c.HostNames()
 	for end := strings.LastIndexByte(name, '-'); end > 0; end = strings.LastIndexByte(name[:end], '-') {

@@ -32,95 +32,128 @@ var readScript = nodescript.Load("recover/read.sh")
 
 // node is one node of a cluster.
 type node struct {
-	cluster config.Cluster
-	name    string // name is what the record of a backup calls the node.
-	target  executor.Target
-	answers bool
-	holder  holder
-	dir     string // dir is the real path of the backup directory.
-	files   []nodeFile
+	cluster     config.Cluster
+	name        string // name is what the record of a backup calls the node.
+	target      executor.Target
+	isReachable bool
+	holder      holder
+	dir         string // dir is the real path of the backup directory.
+	files       []nodeFile
 }
 
-// holder is what a node says of the installation that has it. The name is "" if none has.
+// holder is what a node says about the installation that owns it.
 type holder struct {
-	name, mark string
-	idle       time.Duration // idle is the time since its last command there, and negative if the node knows of none.
+	name string        // name is "" if no installation owns the node.
+	mark string        // mark changes with each command that the installation starts on the node.
+	idle time.Duration // idle is the time since the last such command. It is negative if the node knows of none.
 }
 
+// nodeFile is a file in a node's backup directory.
 type nodeFile struct {
 	name    string
 	size    int64
 	written time.Time
 }
 
-// listTimeout is how long a node may take for a list.
+// listTimeout is how long a node may take to name its owner, or to list its files.
 const listTimeout = 2 * time.Minute
 
-// maxAnswer is the most that a node may print.
-const maxAnswer = 16 << 20
+// maxOutput is how many bytes a script on a node may print.
+const maxOutput = 16 << 20
 
-type answer struct{ text bytes.Buffer }
+// limitedBuffer collects the output of a script, and fails when that exceeds maxOutput.
+type limitedBuffer struct{ text bytes.Buffer }
 
-func (a *answer) Write(p []byte) (int, error) {
-	if a.text.Len()+len(p) > maxAnswer {
-		return 0, errors.New("the node prints more than " + prose.Size(maxAnswer))
+func (b *limitedBuffer) Write(p []byte) (int, error) {
+	if b.text.Len()+len(p) > maxOutput {
+		return 0, errors.New("the node prints more than " + prose.Size(maxOutput))
 	}
-	return a.text.Write(p)
+	return b.text.Write(p)
 }
 
-// call runs a script on a node, and returns what it has printed.
-func (r *recovery) call(ctx context.Context, n *node, limit time.Duration, script nodescript.Script, args ...string) ([]byte, error) {
-	const begins = "alsbot-recover-begins\n" // Each script prints this first. A login shell may print before it.
-	ctx, cancel := context.WithTimeout(ctx, limit)
+// runScript runs a script on a node, and returns what the script printed. It also returns the output so far if the script failed.
+func (r *recovery) runScript(ctx context.Context, n *node, timeout time.Duration, script nodescript.Script,
+	args ...string) ([]byte, error) {
+	const startMarker = "alsbot-recover-begins\n" // Each script prints this first. A login shell may print before it.
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	var out answer
+
+	var out limitedBuffer
 	status, err := r.exec.Exec(ctx, n.target, script.Command(args...), &out)
-	_, printed, _ := bytes.Cut(out.text.Bytes(), []byte(begins))
-	if err == nil && status != 0 {
-		err = fmt.Errorf("%s: the command ended with status %d: %.200s", n.target.Name, status, bytes.TrimSpace(printed))
+	_, output, _ := bytes.Cut(out.text.Bytes(), []byte(startMarker))
+	if err != nil {
+		return output, err
 	}
-	return printed, err
+	if status != 0 {
+		return output, fmt.Errorf("%s: the command ended with status %d: %.200s", n.target.Name, status, bytes.TrimSpace(output))
+	}
+	return output, nil
 }
 
-// askHolder reads who has a node. The arguments OLD MARK NEW of owner.sh may follow.
+// askHolder reads which installation owns a node. After an error, it still returns what the node printed. If handOver contains the
+// arguments OLD MARK NEW of owner.sh, the node first passes from OLD to NEW, provided that its mark is still MARK.
 func (r *recovery) askHolder(ctx context.Context, n *node, handOver ...string) (holder, error) {
-	out, err := r.call(ctx, n, listTimeout, ownerScript, append([]string{n.target.RunsDir}, handOver...)...)
-	seen := model.KeyValues(out)
-	h := holder{name: seen["owner"], mark: seen["mark"], idle: -1}
-	if last := prose.ParseBytes(seen["last"]); last > 0 {
-		h.idle = time.Duration(max(0, prose.ParseBytes(seen["now"])-last)) * time.Second
+	args := append([]string{n.target.RunsDir}, handOver...)
+	out, err := r.runScript(ctx, n, listTimeout, ownerScript, args...)
+	h := parseHolder(out)
+	if err != nil {
+		return h, err
 	}
-	if err == nil && h.mark != "" && !offsite.IsInstallation(h.name) {
-		err = fmt.Errorf("%s: the file .owner in %s is damaged. Remove it there", n.target.Name, n.target.RunsDir)
+
+	if h.mark != "" && !offsite.IsInstallation(h.name) {
+		return h, fmt.Errorf("%s: the file .owner in %s is damaged. Remove it there", n.target.Name, n.target.RunsDir)
 	}
-	return h, err
+	return h, nil
+}
+
+// parseHolder parses the output of owner.sh.
+func parseHolder(out []byte) holder {
+	values := model.KeyValues(out)
+	h := holder{name: values["owner"], mark: values["mark"], idle: -1}
+
+	// Both times are Unix seconds. ParseBytes returns 0 for a text that is no number.
+	lastCommand, now := prose.ParseBytes(values["last"]), prose.ParseBytes(values["now"])
+	if lastCommand > 0 {
+		h.idle = time.Duration(max(0, now-lastCommand)) * time.Second
+	}
+	return h
 }
 
 // inspectNodes finds the nodes of all clusters, and reads their owners and their backup directories.
 func (r *recovery) inspectNodes(ctx context.Context) {
-	found := make([][]*node, len(r.Config.Clusters))
+	nodesByCluster := make([][]*node, len(r.Config.Clusters))
 	var indexes []int
-	for i := range found {
+	for i := range nodesByCluster {
 		indexes = append(indexes, i)
 	}
 
-	each(ctx, r, "listing the nodes of the clusters", indexes, func(i int) { found[i] = r.nodesOf(ctx, r.Config.Clusters[i]) })
-	for _, some := range found {
-		r.nodes = append(r.nodes, some...)
+	forEachParallel(ctx, r, "listing the nodes of the clusters", indexes, func(i int) {
+		nodesByCluster[i] = r.nodesOf(ctx, r.Config.Clusters[i])
+	})
+	for _, nodes := range nodesByCluster {
+		r.nodes = append(r.nodes, nodes...)
 	}
 
-	each(ctx, r, "asking the nodes", r.nodes, func(n *node) {
-		var err error
-		if n.holder, err = r.askHolder(ctx, n); err == nil {
-			err = r.list(ctx, n)
+	forEachParallel(ctx, r, "asking the nodes", r.nodes, func(n *node) {
+		if err := r.inspectNode(ctx, n); err != nil {
+			r.note(unreadableNode, "%v", err)
+			return
 		}
-		if n.answers = err == nil; !n.answers {
-			r.note(silentNode, "%v", err)
-		}
+		n.isReachable = true
 	})
 }
 
-func (r *recovery) nodesOf(ctx context.Context, c config.Cluster) (all []*node) {
+// inspectNode reads the owner and the backup files of a node into n.
+func (r *recovery) inspectNode(ctx context.Context, n *node) (err error) {
+	n.holder, err = r.askHolder(ctx, n)
+	if err != nil {
+		return err
+	}
+	return r.listFiles(ctx, n)
+}
+
+// nodesOf returns the nodes of a cluster. If the cluster doesn't list its nodes, it notes that, and returns only the core.
+func (r *recovery) nodesOf(ctx context.Context, c config.Cluster) (nodes []*node) {
 	listed, err := reach.NewProber(r.Config, r.exec).Nodes(ctx, c)
 	var names []string
 	for _, n := range listed {
@@ -128,85 +161,108 @@ func (r *recovery) nodesOf(ctx context.Context, c config.Cluster) (all []*node) 
 	}
 
 	if len(listed) == 0 {
-		r.note(silentNode, "@%s doesn't list its nodes, so only its core is tried: %v", c.Name, err)
+		r.note(unreadableNode, "@%s doesn't list its nodes, so only its core is tried: %v", c.Name, err)
 		names = []string{model.Core}
 	}
 
 	for _, name := range names {
-		t, err := reach.Target(c, listed, name)
+		target, err := reach.Target(c, listed, name)
 		if err != nil {
-			r.note(silentNode, "%v", err)
+			r.note(unreadableNode, "%v", err)
 			continue
 		}
-		all = append(all, &node{cluster: c, name: name, target: t})
+		nodes = append(nodes, &node{cluster: c, name: name, target: target})
 	}
 
-	return all
+	return nodes
 }
 
-func (r *recovery) list(ctx context.Context, n *node) error {
-	out, err := r.call(ctx, n, listTimeout, listScript, n.cluster.Backup.Directory)
-	entries := strings.Split(string(out), "\x00")
-	n.dir = entries[0]
-	for _, entry := range entries[1:] {
-		if fields := strings.SplitN(entry, " ", 3); len(fields) == 3 && offsite.IsPath(n.dir) {
-			written := time.Unix(prose.ParseBytes(fields[1]), 0).UTC()
-			n.files = append(n.files, nodeFile{fields[2], prose.ParseBytes(fields[0]), written})
-		}
-	}
+// listFiles reads the real path of a node's backup directory and its files into n. After an error, it keeps the files that the node
+// listed until then.
+func (r *recovery) listFiles(ctx context.Context, n *node) error {
+	out, err := r.runScript(ctx, n, listTimeout, listScript, n.cluster.Backup.Directory)
+	n.dir, n.files = parseListing(out)
 	return err
 }
 
-// read returns the SHA-256 and the first bytes of a file on a node.
-func (r *recovery) read(ctx context.Context, n *node, file string) (sum string, head []byte, err error) {
-	out, err := r.call(ctx, n, model.ReadLimit, readScript, file, strconv.Itoa(headSize))
-	line, head, _ := bytes.Cut(out, []byte("\n"))
-	if err == nil && !model.SHA256Pattern.Match(line) {
-		err = fmt.Errorf("%s has printed no SHA-256", n.target.Name)
+// parseListing parses the output of list.sh: the directory, and then "SIZE TIME NAME" for each file. A NUL ends each entry.
+// It returns no files if the directory isn't a valid path.
+func parseListing(out []byte) (dir string, files []nodeFile) {
+	entries := strings.Split(string(out), "\x00")
+	dir = entries[0]
+	if !offsite.IsPath(dir) {
+		return dir, nil
 	}
-	return string(line), head, err
+
+	for _, entry := range entries[1:] {
+		fields := strings.SplitN(entry, " ", 3)
+		if len(fields) != 3 {
+			continue
+		}
+		written := time.Unix(prose.ParseBytes(fields[1]), 0).UTC()
+		files = append(files, nodeFile{name: fields[2], size: prose.ParseBytes(fields[0]), written: written})
+	}
+	return dir, files
 }
 
-// held returns the nodes that a lost installation has.
-func (r *recovery) held() (all []*node) {
+// readFile returns the SHA-256 and the first bytes of a file on a node.
+func (r *recovery) readFile(ctx context.Context, n *node, file string) (sum string, head []byte, err error) {
+	out, err := r.runScript(ctx, n, model.ReadLimit, readScript, file, strconv.Itoa(headSize))
+	if err != nil {
+		return "", nil, err
+	}
+
+	firstLine, head, _ := bytes.Cut(out, []byte("\n"))
+	if !model.SHA256Pattern.Match(firstLine) {
+		return "", nil, fmt.Errorf("%s has printed no SHA-256", n.target.Name)
+	}
+	return string(firstLine), head, nil
+}
+
+// nodesOfLost returns the reachable nodes that a lost installation still owns.
+func (r *recovery) nodesOfLost() (nodes []*node) {
 	for _, n := range r.nodes {
-		if n.answers && n.holder.name != r.own.id.Name && r.isLost(n.holder.name) {
-			all = append(all, n)
+		hasLostOwner := n.holder.name != r.own.id.Name && r.isLost(n.holder.name)
+		if n.isReachable && hasLostOwner {
+			nodes = append(nodes, n)
 		}
 	}
-	return all
+	return nodes
 }
 
-// requireQuiet returns an error if a lost installation has started a command since the first look at the nodes.
-func (r *recovery) requireQuiet(ctx context.Context) error {
-	each(ctx, r, "asking the nodes again", r.held(), func(n *node) {
-		if now, err := r.askHolder(ctx, n); err == nil && now.mark != n.holder.mark {
+// requireOldBotIdle returns an error if a lost installation started a command since the nodes were first inspected.
+func (r *recovery) requireOldBotIdle(ctx context.Context) error {
+	forEachParallel(ctx, r, "asking the nodes again", r.nodesOfLost(), func(n *node) {
+		if current, err := r.askHolder(ctx, n); err == nil && current.mark != n.holder.mark {
 			r.note(stillActive, "%s", n.target.Name)
 		}
 	})
 	if !r.seen[stillActive] {
 		return ctx.Err()
 	}
+
 	r.flush(r.Say)
-	return errors.New("the old alsbot still runs, so nothing was changed. " + stillActive.next)
+	return errors.New("the old alsbot still runs, so nothing was changed. " + stillActive.nextStep)
 }
 
-// takeOver gives this installation the nodes of the lost ones.
+// takeOver makes the installation id the owner of the nodes of the lost installations.
 func (r *recovery) takeOver(ctx context.Context, id installation.Identity) {
-	// Clusters that share a machine may share its runs_dir, which one call at a time may change.
-	byDirectory := map[[3]string][]*node{}
-	for _, n := range r.held() {
-		key := [3]string{n.target.Addr, n.target.User, n.target.RunsDir}
+	// Clusters that share a machine may share its runs_dir, which only one call at a time may change.
+	type directory struct{ addr, user, runsDir string }
+	byDirectory := map[directory][]*node{}
+	for _, n := range r.nodesOfLost() {
+		key := directory{n.target.Addr, n.target.User, n.target.RunsDir}
 		byDirectory[key] = append(byDirectory[key], n)
 	}
 
 	var taken atomic.Int64
-	each(ctx, r, "taking over the nodes", slices.Collect(maps.Values(byDirectory)), func(same []*node) {
-		for _, n := range same {
-			switch now, err := r.askHolder(ctx, n, n.holder.name, n.holder.mark, id.Name); {
+	forEachParallel(ctx, r, "taking over the nodes", slices.Collect(maps.Values(byDirectory)), func(sharing []*node) {
+		for _, n := range sharing {
+			current, err := r.askHolder(ctx, n, n.holder.name, n.holder.mark, id.Name)
+			switch {
 			case err != nil:
-				r.note(silentNode, "%v", err)
-			case now.name != id.Name:
+				r.note(unreadableNode, "%v", err)
+			case current.name != id.Name: // The node refused, because its owner or its mark changed.
 				r.note(stillActive, "%s", n.target.Name)
 			default:
 				taken.Add(1)

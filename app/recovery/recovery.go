@@ -1,9 +1,9 @@
 // Package recovery is `alsbot recover`. It brings an alsbot back on a new machine, from its config and its keys.
 //
 // It first only reads: the store, the nodes, the locations and a snapshot. Then it restores that snapshot, adopts the backups that the
-// store doesn't know, and takes over the nodes. Each of those steps finds out by itself what is left to do.
+// store doesn't know, and takes over the nodes. Each of those steps finds out by itself what is left to do, so it can be repeated.
 //
-// A snapshot isn't trusted, so restore.go ends all work that it has.
+// A snapshot isn't trusted, so restore.go ends all work that the snapshot contains.
 package recovery
 
 import (
@@ -30,14 +30,14 @@ const NoSnapshot = "none"
 // Options say what a recovery works with.
 type Options struct {
 	Config *config.Config
-	// Snapshot is the name or the path of the snapshot to restore, or NoSnapshot. By default it is the newest sound one.
+	// Snapshot is the name or the path of the snapshot to restore, or NoSnapshot. The default is the newest snapshot that opens.
 	Snapshot string
-	// Installations names lost installations, for when the locations and the nodes have several.
+	// Installations names the lost installations. It is needed if the locations and the nodes show several.
 	Installations []string
-	// Verify has all adopted files read in full.
+	// Verify makes the recovery read all adopted files in full.
 	Verify bool
 
-	// Say prints a line for people, and Table prints rows below their heads. Progress says how far a step is.
+	// Say prints a line for people. Table prints rows, of which the first contains the headings. Progress reports how far a step is.
 	Say      func(line string)
 	Table    func(rows [][]string)
 	Progress func(step string, done, all int)
@@ -45,7 +45,7 @@ type Options struct {
 	Confirm func() error
 }
 
-// ErrUnfinished is the error of a recovery that has done what it could, and has said what is left.
+// ErrUnfinished is the error of a recovery that did what it could, and printed what is left to do.
 var ErrUnfinished = errors.New("the recovery is incomplete")
 
 // recovery is one run of the command.
@@ -55,14 +55,14 @@ type recovery struct {
 	own       ownStore
 	nodes     []*node
 	locations []*location
-	lost      []string // lost has the installations from which this one takes over.
+	lost      []string // lost contains the installations from which this one takes over.
 	findings
 }
 
 // betweenSteps is where tests kill a recovery, besides at each commit.
 const betweenSteps = "recovery-step"
 
-// Run recovers. The error is ErrUnfinished if running it again may do more.
+// Run carries out a recovery. The error is ErrUnfinished if running it again may achieve more.
 func Run(ctx context.Context, o Options) error {
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // All commands on the nodes have ended when the connections are closed.
@@ -76,40 +76,48 @@ func Run(ctx context.Context, o Options) error {
 	r.inspectNodes(ctx)
 	r.readLocations(ctx)
 	snapshot, err := r.survey(ctx)
-	if err == nil {
-		err = r.Confirm()
-	}
-	if err == nil {
-		err = r.requireQuiet(ctx)
-	}
-	if err == nil && snapshot != nil {
-		err = r.restore(ctx, snapshot)
-	}
 	if err != nil {
 		return err
 	}
 
+	if err := r.Confirm(); err != nil {
+		return err
+	}
+	if err := r.requireOldBotIdle(ctx); err != nil {
+		return err
+	}
+
+	if snapshot != nil {
+		if err := r.restore(ctx, snapshot); err != nil {
+			return err
+		}
+	}
+
 	crashpoint.Point(betweenSteps)
-	if err := r.carryOn(ctx); err != nil {
+	if err := r.adoptAndTakeOver(ctx); err != nil {
 		return err
 	}
 	return r.conclude()
 }
 
-// survey shows what was found, and returns the snapshot to restore, or nil.
+// survey decides which installation is lost, shows what was found, and returns the snapshot to restore, or nil. It also fails if ctx
+// has ended, because what was found is then incomplete.
 func (r *recovery) survey(ctx context.Context) (*candidate, error) {
 	if err := errors.Join(ctx.Err(), r.chooseLost()); err != nil {
 		r.flush(r.Say)
 		return nil, err
 	}
-	r.sortFiles()
+	r.classifyFiles()
+
+	// The findings are shown even after an error, because they explain it.
 	snapshot, err := r.openSnapshot(ctx)
 	r.showFound(snapshot)
 	return snapshot, errors.Join(err, ctx.Err())
 }
 
-// carryOn does the steps that work on the store in its place.
-func (r *recovery) carryOn(ctx context.Context) (err error) {
+// adoptAndTakeOver opens the store that the config names, and makes it the successor of the lost installations. Then it adopts the
+// backups, takes over the nodes and, if that was requested, verifies the adopted files.
+func (r *recovery) adoptAndTakeOver(ctx context.Context) (err error) {
 	st, err := app.OpenStore(r.Config)
 	if err != nil {
 		return err
@@ -117,7 +125,11 @@ func (r *recovery) carryOn(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, app.KeepHead(r.Config, st), st.Close()) }()
 
 	var id installation.Identity
-	if err := st.Update(ctx, func(tx store.Tx) (err error) { id, err = installation.Succeed(tx, r.lost); return err }); err != nil {
+	err = st.Update(ctx, func(tx store.Tx) (err error) {
+		id, err = installation.Succeed(tx, r.lost)
+		return err
+	})
+	if err != nil {
 		return err
 	}
 
@@ -129,15 +141,18 @@ func (r *recovery) carryOn(ctx context.Context) (err error) {
 	crashpoint.Point(betweenSteps)
 	r.takeOver(ctx, id)
 	crashpoint.Point(betweenSteps)
+
 	if r.Verify {
 		if err := r.verify(ctx, st); err != nil {
 			return err
 		}
 	}
 
-	return errors.Join(ctx.Err(), r.noteBlocked(ctx, st))
+	// The steps above skip work without an error if ctx ends, so that is checked here.
+	return errors.Join(ctx.Err(), r.reportBlockedClusters(ctx, st))
 }
 
+// cleanUp removes the work directory, and gives the store's files to the owner of their directory.
 func (r *recovery) cleanUp() {
 	_ = os.RemoveAll(r.workDir()) // The next recovery removes what is left.
 	if err := giveToOwner(r.Config.Store.Path); err != nil {
@@ -145,13 +160,13 @@ func (r *recovery) cleanUp() {
 	}
 }
 
-// atOnce is how many nodes or records are read at the same time.
-const atOnce = 16
+// maxParallel is how many nodes or records are read at the same time.
+const maxParallel = 16
 
-// each calls fn for all items, several at once, and reports the progress. It leaves the rest out when ctx ends.
-func each[T any](ctx context.Context, r *recovery, step string, items []T, fn func(T)) {
+// forEachParallel calls fn for all items, several at once, and reports the progress of step. It skips the remaining items when ctx ends.
+func forEachParallel[T any](ctx context.Context, r *recovery, step string, items []T, fn func(T)) {
 	var g errgroup.Group
-	g.SetLimit(atOnce)
+	g.SetLimit(maxParallel)
 	var mu sync.Mutex
 	done := 0
 	r.Progress(step, done, len(items))
@@ -161,6 +176,7 @@ func each[T any](ctx context.Context, r *recovery, step string, items []T, fn fu
 			if ctx.Err() == nil {
 				fn(item)
 			}
+
 			mu.Lock()
 			defer mu.Unlock()
 			done++

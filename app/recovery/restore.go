@@ -19,16 +19,17 @@ import (
 	"alsbot/store/installation"
 )
 
-// This file makes a store of a snapshot. Anybody who can write to its location may have made it, so nothing in it goes on by itself.
+// This file turns a snapshot into the store. Anybody who can write to the snapshot's location may have made it, so no work in it
+// may continue by itself.
 
-// These buckets have work that alsbot would do without a request, partly with commands from the records of runs.
+// These buckets contain work that alsbot would do without a request, partly with commands from the records of runs.
 var (
-	unsent  = []string{"outbox", "notifications"}
-	pending = []string{"leftovers", "second.looks"}
+	unsentBuckets  = []string{"outbox", "notifications"}
+	pendingBuckets = []string{"leftovers", "second.looks"}
 )
 
-// restore ends all work in the snapshot that try has opened, and only then puts it in the store's place.
-func (r *recovery) restore(ctx context.Context, c *candidate) error {
+// restore ends all work in the snapshot that trySnapshot opened, and only then makes that snapshot the store.
+func (r *recovery) restore(ctx context.Context, snapshot *candidate) error {
 	r.Progress("restoring the snapshot", 0, 0)
 	cfg := r.preparedConfig()
 	st, err := app.OpenStore(cfg, store.Ballast(0))
@@ -36,7 +37,7 @@ func (r *recovery) restore(ctx context.Context, c *candidate) error {
 		return err
 	}
 
-	ended, err := r.prepare(ctx, st, c)
+	ended, err := r.prepare(ctx, st, snapshot)
 	if err = errors.Join(err, st.Close()); err != nil {
 		return fmt.Errorf("preparing the snapshot: %w", err)
 	}
@@ -46,30 +47,43 @@ func (r *recovery) restore(ctx context.Context, c *candidate) error {
 		return err
 	}
 
-	r.own.snapshot = c.place()
-	r.Say("Restored the snapshot of " + moment(c.at) + ".")
+	r.own.snapshot = snapshot.place()
+	r.Say("Restored the snapshot of " + moment(snapshot.at) + ".")
 	if len(ended) > 0 {
 		r.Say("These changes were open then. They may have run since, and none goes on. If one is still needed, type `retry ID`:")
 	}
 
 	for _, run := range ended {
-		r.Say("  " + printed.Printable(fmt.Sprintf("%s: %s, by %s", run.ID, run.Text, run.By.Name()), 300))
+		const maxLength = 300
+		r.Say("  " + printed.Printable(fmt.Sprintf("%s: %s, by %s", run.ID, run.Text, run.By.Name()), maxLength))
 	}
 
 	return nil
 }
 
-// prepare returns the changes that it has ended.
-func (r *recovery) prepare(ctx context.Context, st store.Store, c *candidate) (ended []runs.Run, err error) {
+// prepare makes the opened snapshot st safe to start with. It records the restore, gives the installation a new name, ends the open
+// runs, and drops unsent messages and pending work. It returns the ended runs that were changes and didn't follow another run.
+func (r *recovery) prepare(ctx context.Context, st store.Store, snapshot *candidate) (ended []runs.Run, err error) {
 	var open []string
 	path := r.preparedConfig().Store.Path
 	head := auditlog.HeadFile{Path: store.HeadPath(path), Store: path}
-	err = head.Restored(ctx, st, "`alsbot recover` has restored "+c.place(), func(tx store.Tx, last time.Time) (err error) {
+	err = head.Restored(ctx, st, "`alsbot recover` has restored "+snapshot.place(), func(tx store.Tx, last time.Time) (err error) {
 		open, err = openRuns(tx)
+		if err != nil {
+			return err
+		}
+		if err := clearBuckets(tx, unsentBuckets); err != nil {
+			return err
+		}
+
+		predecessors := append(slices.Clone(r.lost), r.own.id.Name)
+		if err := installation.Renew(tx, snapshot.place(), predecessors); err != nil {
+			return err
+		}
+
 		text := "⚠️ alsbot was recovered from its snapshot of " + moment(last) + ". No request or run of that time goes on. " +
 			"Schedules and freezes are as they were then: to check, type `schedule list`."
-		return errors.Join(err, empty(tx, unsent), installation.Renew(tx, c.place(), slices.Concat(r.lost, []string{r.own.id.Name})),
-			announce.Everywhere(tx, r.Config, runs.Outgoing{Text: text}))
+		return announce.Everywhere(tx, r.Config, runs.Outgoing{Text: text})
 	})
 	if err != nil {
 		return nil, err
@@ -77,7 +91,7 @@ func (r *recovery) prepare(ctx context.Context, st store.Store, c *candidate) (e
 
 	ledger := runs.NewLedger(st, housekeeping.Hooks(r.Config)...)
 	for _, id := range open {
-		run, err := ledger.Transition(ctx, id, runs.System, end)
+		run, err := ledger.Transition(ctx, id, runs.System, endRun)
 		if err != nil {
 			return nil, err
 		}
@@ -86,13 +100,17 @@ func (r *recovery) prepare(ctx context.Context, st store.Store, c *candidate) (e
 		}
 	}
 
-	return ended, st.Update(ctx, func(tx store.Tx) error { return empty(tx, pending) })
+	err = st.Update(ctx, func(tx store.Tx) error { return clearBuckets(tx, pendingBuckets) })
+	return ended, err
 }
 
-// openRuns reads every run, because the index of the open ones could leave a planted run out.
+// openRuns returns the IDs of the runs that haven't ended. It reads every run, because an attacker could have added a run that the
+// index of open runs doesn't list.
 func openRuns(tx store.Tx) (open []string, err error) {
-	err = store.Bucket[struct{ State runs.State }]{Name: "runs"}.Scan(tx, store.Range{}, func(id string, r struct{ State runs.State }) bool {
-		if !r.State.Final() {
+	type stateOnly struct{ State runs.State }
+	bucket := store.Bucket[stateOnly]{Name: "runs"}
+	err = bucket.Scan(tx, store.Range{}, func(id string, run stateOnly) bool {
+		if !run.State.Final() {
 			open = append(open, id)
 		}
 		return true
@@ -100,30 +118,41 @@ func openRuns(tx store.Tx) (open []string, err error) {
 	return open, err
 }
 
-// end ends a run of the snapshot. One that was changing live data waits for a person.
-func end(tx store.Tx, run *runs.Run) error {
+// endRun ends a run of the snapshot. A run that was changing live data becomes lost, so a person has to acknowledge it.
+// Any other run is invalidated.
+func endRun(tx store.Tx, run *runs.Run) error {
 	const why = "alsbot was recovered from a snapshot"
-	changes := func(s runs.StepRecord) bool { return !s.Step.Repeatable && !s.Step.Harmless }
-	i := slices.IndexFunc(run.Steps, changes)
-	if run.State != runs.Running || run.Effect == model.Read || i < 0 {
+	isChange := func(s runs.StepRecord) bool { return !s.Step.Repeatable && !s.Step.Harmless }
+	firstChange := slices.IndexFunc(run.Steps, isChange)
+	wasChanging := run.State == runs.Running && run.Effect != model.Read && firstChange >= 0
+	if !wasChanging {
 		return runs.Invalidate(tx, run, why+" since this was requested")
 	}
-	run.Lose(max(i, run.InFlight()), why)
+
+	run.Lose(max(firstChange, run.InFlight()), why)
 	run.Trouble = why + " that was taken during this run, so nobody knows how far it came"
 	return nil
 }
 
-func empty(tx store.Tx, buckets []string) (err error) {
+// clearBuckets deletes every record in the buckets.
+func clearBuckets(tx store.Tx, buckets []string) error {
+	const reverse = false
 	for _, bucket := range buckets {
+		// The keys are collected first, because a scan must not write.
 		var keys []string
-		err = errors.Join(err, tx.Scan(bucket, "", "", false, func(key string, _ []byte) bool {
+		err := tx.Scan(bucket, "", "", reverse, func(key string, _ []byte) bool {
 			keys = append(keys, key)
 			return true
-		}))
+		})
+		if err != nil {
+			return err
+		}
+
 		for _, key := range keys {
-			err = errors.Join(err, tx.Delete(bucket, key))
+			if err := tx.Delete(bucket, key); err != nil {
+				return err
+			}
 		}
 	}
-
-	return err
+	return nil
 }

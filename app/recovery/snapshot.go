@@ -22,40 +22,41 @@ import (
 
 // This file finds the newest snapshot that opens.
 
-// candidate is a snapshot.
+// candidate is a snapshot that may be restored.
 type candidate struct {
 	*file
 	at     time.Time
-	writer string
-	// The method try sets these. head is the last entry of the audit log, and broken says what is wrong with that log.
-	head   auditlog.Entry
-	broken error
+	writer string // writer is the installation that wrote the snapshot.
+	// trySnapshot sets the following fields. head is the last entry of the audit log, and auditErr says what is wrong with that log.
+	head     auditlog.Entry
+	auditErr error
 }
 
+// isEmpty reports whether the snapshot's record says that the store was empty.
 func (c *candidate) isEmpty() bool {
 	return c.record != nil && c.record.Snapshot != nil && c.record.Snapshot.Empty
 }
 
-// candidates returns the snapshots to try, the best first. An old alsbot that has come back may have written the newest one, so those
-// of a later installation come before it.
-func (r *recovery) candidates() (all []*candidate, err error) {
+// candidates returns the snapshots to try, the best first. If --snapshot was given, they are only the files that match it.
+// Snapshots of a later installation come before newer snapshots of an earlier one, because an old alsbot may have come back and written
+// the newest. Snapshots of an empty store come last.
+func (r *recovery) candidates() (candidates []*candidate, err error) {
 	if filepath.IsAbs(r.Snapshot) {
-		l, err := offsite.Open(r.Config, filepath.Dir(r.Snapshot))
-		return []*candidate{{file: &file{in: &location{Location: l}, name: filepath.Base(r.Snapshot)}}}, err
+		dir, err := offsite.Open(r.Config, filepath.Dir(r.Snapshot))
+		named := &file{location: &location{Location: dir}, name: filepath.Base(r.Snapshot)}
+		return []*candidate{{file: named}}, err
 	}
 
 	for _, l := range r.locations {
 		for _, f := range l.files {
-			at, writer, _ := snapshots.ParseName(f.name)
-			switch {
-			case !f.isSnapshot, r.Snapshot != "" && r.Snapshot != f.name && r.Snapshot != f.place():
-			case writer == r.own.id.Name && r.Snapshot == "": // It has no more than the store itself.
-			case !offsite.IsPast(at) && r.Snapshot == "":
-				r.note(badSnapshot, "%s is dated in the future", f.place())
-			default:
-				all = append(all, &candidate{file: f, at: at, writer: writer})
+			if c := r.candidateOf(f); c != nil {
+				candidates = append(candidates, c)
 			}
 		}
+	}
+	if len(candidates) == 0 && r.Snapshot != "" {
+		return nil, fmt.Errorf("store.snapshots has no snapshot %s of the lost installation. For a file elsewhere, give its path",
+			r.Snapshot)
 	}
 
 	rank := func(c *candidate) int {
@@ -64,51 +65,88 @@ func (r *recovery) candidates() (all []*candidate, err error) {
 		}
 		return slices.Index(r.lost, c.writer)
 	}
-
-	slices.SortStableFunc(all, func(a, b *candidate) int { return cmp.Or(cmp.Compare(rank(b), rank(a)), b.at.Compare(a.at)) })
-	if len(all) == 0 && r.Snapshot != "" {
-		err = fmt.Errorf("store.snapshots has no snapshot %s of the lost installation. For a file elsewhere, give its path",
-			r.Snapshot)
-	}
-
-	return all, err
+	slices.SortStableFunc(candidates, func(a, b *candidate) int {
+		return cmp.Or(cmp.Compare(rank(b), rank(a)), b.at.Compare(a.at))
+	})
+	return candidates, nil
 }
 
-// openSnapshot returns the snapshot to restore, or nil. Its content is in preparedConfig's store then.
-func (r *recovery) openSnapshot(ctx context.Context) (*candidate, error) {
+// candidateOf returns a file as a candidate, or nil if it is no snapshot that this recovery may restore.
+func (r *recovery) candidateOf(f *file) *candidate {
+	if !f.isSnapshot {
+		return nil
+	}
+
+	at, writer, _ := snapshots.ParseName(f.name)
 	switch {
-	case r.Snapshot == NoSnapshot:
-		return nil, nil
-	case r.own.hasRuns && r.Snapshot != "" && filepath.Base(r.own.snapshot) != filepath.Base(r.Snapshot):
-		return nil, errors.New("the store has runs, and alsbot never replaces such a store. To restore the snapshot, first " + r.moveAway())
-	case r.own.hasRuns, r.own.snapshot != "" && r.Snapshot == "":
+	case r.Snapshot != "":
+		if r.Snapshot != f.name && r.Snapshot != f.place() {
+			return nil
+		}
+	case writer == r.own.id.Name: // The snapshot contains no more than the store itself.
+		return nil
+	case !offsite.IsPast(at):
+		r.note(badSnapshot, "%s is dated in the future", f.place())
+		return nil
+	}
+	return &candidate{file: f, at: at, writer: writer}
+}
+
+// openSnapshot returns the snapshot to restore, or nil if none is to be restored. The snapshot's content is then in the store of
+// preparedConfig.
+func (r *recovery) openSnapshot(ctx context.Context) (*candidate, error) {
+	if r.Snapshot == NoSnapshot {
 		return nil, nil
 	}
-	all, err := r.candidates()
+
+	isNamed := r.Snapshot != ""
+	if r.own.hasRuns {
+		if isNamed && filepath.Base(r.own.snapshot) != filepath.Base(r.Snapshot) {
+			return nil, errors.New("the store has runs, and alsbot never replaces such a store. To restore the snapshot, first " +
+				r.moveAwayAdvice())
+		}
+		return nil, nil
+	}
+	if r.own.snapshot != "" && !isNamed { // An earlier recovery already restored a snapshot.
+		return nil, nil
+	}
+
+	candidates, err := r.candidates()
 	if err != nil {
 		return nil, err
 	}
-	if l := r.silentLocation(); l != nil && r.Snapshot == "" {
-		return nil, errors.New(l.Where + " can't be read, and may have the newest snapshot, so nothing was changed. " + insteadOfNewest(all))
+	if l := r.unreadableSnapshotLocation(); l != nil && !isNamed {
+		return nil, errors.New(l.Where + " can't be read, and may have the newest snapshot, so nothing was changed. " +
+			adviceWithoutNewest(candidates))
 	}
+	return r.firstThatOpens(ctx, candidates)
+}
 
-	var unread *candidate // unread may be sound, so only the same snapshot in another location may take its place.
-	for _, c := range all {
-		if unread != nil && c.name != unread.name {
+// firstThatOpens tries the candidates in order, and returns the first that opens. It returns nil without an error only if no snapshot
+// was rejected.
+func (r *recovery) firstThatOpens(ctx context.Context, candidates []*candidate) (*candidate, error) {
+	// A snapshot that can't be read may still be sound, so only the same snapshot in another location may replace it.
+	var unreadable *candidate
+	for _, c := range candidates {
+		if unreadable != nil && c.name != unreadable.name {
 			break
 		}
+
 		r.Progress("reading "+c.place(), 0, 0)
-		err := r.try(ctx, c)
+		err := r.trySnapshot(ctx, c)
 		if err == nil {
 			return c, nil
 		}
+
 		r.note(badSnapshot, "%s: %v", c.place(), err)
-		if errors.Is(err, snapshots.ErrUnreadable) || errors.As(err, new(*fs.PathError)) { // A PathError is of this host's own disk.
-			unread = c
+		isLocalDiskError := errors.As(err, new(*fs.PathError))
+		if errors.Is(err, snapshots.ErrUnreadable) || isLocalDiskError {
+			unreadable = c
 		}
 	}
+
 	switch {
-	case unread != nil:
+	case unreadable != nil:
 		return nil, errors.New("a snapshot can't be read, so nothing was changed. Try again, or name an older one with --snapshot")
 	case r.seen[badSnapshot], r.hasNewerSnapshots():
 		return nil, errors.New("no snapshot opens, so nothing was changed. Check store.snapshots.age_identity. " +
@@ -117,8 +155,8 @@ func (r *recovery) openSnapshot(ctx context.Context) (*candidate, error) {
 	return nil, nil
 }
 
-// silentLocation returns a location of snapshots that couldn't be listed, or nil.
-func (r *recovery) silentLocation() *location {
+// unreadableSnapshotLocation returns a location of snapshots that couldn't be listed, or nil.
+func (r *recovery) unreadableSnapshotLocation() *location {
 	for _, l := range r.locations {
 		if l.hasSnapshots && !l.isReadable {
 			return l
@@ -127,8 +165,8 @@ func (r *recovery) silentLocation() *location {
 	return nil
 }
 
-// insteadOfNewest says how to go on with the snapshots of the other locations.
-func insteadOfNewest(others []*candidate) string {
+// adviceWithoutNewest says how to go on if a location can't be read. others are the snapshots of the other locations, the best first.
+func adviceWithoutNewest(others []*candidate) string {
 	if len(others) == 0 {
 		return "Repair that, and try again. To go on without a snapshot, add --snapshot none"
 	}
@@ -136,17 +174,22 @@ func insteadOfNewest(others []*candidate) string {
 		others[0].name
 }
 
-// hasNewerSnapshots reports whether a snapshot was left out, because its record is of a newer version.
+// hasNewerSnapshots reports whether a snapshot was left out because a newer version of alsbot wrote its record.
 func (r *recovery) hasNewerSnapshots() bool {
-	return slices.ContainsFunc(r.locations, func(l *location) bool {
-		return l.hasSnapshots && slices.ContainsFunc(l.files, func(f *file) bool {
-			_, _, isSnapshot := snapshots.ParseName(f.name)
-			return isSnapshot && f.isOut
-		})
-	})
+	for _, l := range r.locations {
+		if !l.hasSnapshots {
+			continue
+		}
+		for _, f := range l.files {
+			if _, _, isSnapshot := snapshots.ParseName(f.name); isSnapshot && f.isExcluded {
+				return true
+			}
+		}
+	}
+	return false
 }
 
-// preparedConfig returns the config with the store in which a snapshot is prepared.
+// preparedConfig returns a copy of the config whose store is the file in which a snapshot is prepared.
 func (r *recovery) preparedConfig() *config.Config {
 	cfg := *r.Config
 	cfg.Store.Engine = "bolt"
@@ -154,28 +197,18 @@ func (r *recovery) preparedConfig() *config.Config {
 	return &cfg
 }
 
-// try reads a snapshot into the work directory, and opens it as alsbot would at its start.
-func (r *recovery) try(ctx context.Context, c *candidate) (err error) {
+// trySnapshot reads a snapshot into the work directory, and opens it as alsbot would at its start. It sets c.head and c.auditErr, and
+// also c.at if the snapshot's name gave no time.
+func (r *recovery) trySnapshot(ctx context.Context, c *candidate) (err error) {
 	cfg := r.preparedConfig()
-	if err := errors.Join(os.RemoveAll(r.workDir()), os.Mkdir(r.workDir(), 0o700)); err != nil {
-		return err
-	}
-
-	f, err := os.OpenFile(cfg.Store.Path, os.O_CREATE|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-
-	record := cmp.Or(c.record, &offsite.Record{File: c.name})
-	err = snapshots.Read(ctx, c.in.Location, *record, r.Config.Store.Snapshots.AgeIdentity.Reveal(), f)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+	if err := r.downloadSnapshot(ctx, c, cfg.Store.Path); err != nil {
 		return err
 	}
 
 	st, err := app.OpenStore(cfg, store.Ballast(0))
 	switch {
 	case errors.Is(err, store.ErrDamaged):
-		return errors.New("it is damaged") // The store's own advice is about a file in its place.
+		return errors.New("it is damaged") // The store's own error advises on the file at store.path, not on a snapshot.
 	case errors.Is(err, store.ErrNewer):
 		return err
 	case err != nil:
@@ -183,10 +216,28 @@ func (r *recovery) try(ctx context.Context, c *candidate) (err error) {
 	}
 	defer func() { err = errors.Join(err, st.Close()) }()
 
-	_, c.broken = runs.VerifyAudit(ctx, st, auditlog.AuditHead{})
+	_, c.auditErr = runs.VerifyAudit(ctx, st, auditlog.AuditHead{})
 	return st.View(ctx, func(tx store.Tx) (err error) {
 		c.head, err = auditlog.LastEntry(tx)
 		c.at = cmp.Or(c.at, c.head.At)
 		return err
 	})
+}
+
+// downloadSnapshot empties the work directory, and writes the decrypted snapshot to path.
+func (r *recovery) downloadSnapshot(ctx context.Context, c *candidate, path string) error {
+	if err := os.RemoveAll(r.workDir()); err != nil {
+		return err
+	}
+	if err := os.Mkdir(r.workDir(), 0o700); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+
+	record := cmp.Or(c.record, &offsite.Record{File: c.name})
+	err = snapshots.Read(ctx, c.location.Location, *record, r.Config.Store.Snapshots.AgeIdentity.Reveal(), f)
+	return errors.Join(err, f.Sync(), f.Close())
 }

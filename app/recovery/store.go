@@ -21,57 +21,83 @@ import (
 	"alsbot/store/installation"
 )
 
-// This file looks at the store that the config names, and puts another one in its place.
+// This file inspects the store that the config names, and replaces it by a restored snapshot.
 
-// ownStore is what the store had when the recovery began.
+// ownStore describes the store as it was when the recovery began.
 type ownStore struct {
 	exists, hasRuns bool
 	id              installation.Identity
-	snapshot        string // snapshot is what an earlier recovery has restored.
+	snapshot        string // snapshot is the snapshot that an earlier recovery restored.
 }
 
+// readStore reads a copy of the store into r.own. A missing store is no error, but a store that is in use or damaged is.
 func (r *recovery) readStore(ctx context.Context) error {
-	s := r.Config.Store
-	if _, err := os.Stat(filepath.Dir(s.Path)); err != nil {
+	settings := r.Config.Store
+	if _, err := os.Stat(filepath.Dir(settings.Path)); err != nil {
 		return fmt.Errorf("store.path needs its directory: create it, and make the bot's user its owner: %w", err)
 	}
-	if _, err := os.Stat(s.Path); s.Engine != "etcd" && errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(settings.Path); settings.Engine != "etcd" && errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 
-	st, err := app.OpenCopy(r.Config)
-	if errors.Is(err, store.ErrHeld) && s.Engine == "etcd" { // A process that was killed keeps etcd until its lease ends.
-		r.Progress("waiting for the end of another alsbot's lease", 0, 0)
-		for end := time.Now().Add(2 * s.Etcd.Lease); errors.Is(err, store.ErrHeld) && time.Now().Before(end) && ctx.Err() == nil; {
-			time.Sleep(time.Second)
-			st, err = app.OpenCopy(r.Config)
-		}
-	}
-
+	st, err := r.openStoreCopy(ctx)
 	switch {
 	case errors.Is(err, store.ErrHeld):
-		return fmt.Errorf("alsbot runs, so nothing was changed. Stop it, and %s: %w", again, err)
+		return fmt.Errorf("alsbot runs, so nothing was changed. Stop it, and %s: %w", runAgain, err)
+	case errors.Is(err, store.ErrDamaged) && r.wasFillingEtcd():
+		return nil
 	case errors.Is(err, store.ErrDamaged):
-		if _, absent := os.Stat(r.fillingMark()); absent == nil && s.Engine == "etcd" {
-			return nil
-		}
-		return fmt.Errorf("%w. To recover without that store, %s, and %s", err, r.moveAway(), again)
+		return fmt.Errorf("%w. To recover without that store, %s, and %s", err, r.moveAwayAdvice(), runAgain)
 	case err != nil:
 		return err
 	}
 
 	r.own.exists = true
-	return errors.Join(st.View(ctx, func(tx store.Tx) error {
-		var unlisted, unnamed, unread error
-		r.own.hasRuns, unlisted = snapshots.HasRuns(tx)
-		r.own.id, unnamed = installation.Get(tx)
-		r.own.snapshot, unread = installation.Snapshot(tx)
-		return errors.Join(unlisted, unnamed, unread)
-	}), st.Close())
+	return errors.Join(st.View(ctx, r.own.read), st.Close())
 }
 
-// moveAway says how to get the present store out of the way.
-func (r *recovery) moveAway() string {
+// read fills in what the store's records say.
+func (s *ownStore) read(tx store.Tx) (err error) {
+	s.hasRuns, err = snapshots.HasRuns(tx)
+	if err != nil {
+		return err
+	}
+	s.id, err = installation.Get(tx)
+	if err != nil {
+		return err
+	}
+	s.snapshot, err = installation.Snapshot(tx)
+	return err
+}
+
+// openStoreCopy opens a copy of the store. If a store in etcd is held, it retries for the time of two leases, because a process that
+// was killed holds etcd until its lease ends.
+func (r *recovery) openStoreCopy(ctx context.Context) (store.Store, error) {
+	st, err := app.OpenCopy(r.Config)
+	if !errors.Is(err, store.ErrHeld) || r.Config.Store.Engine != "etcd" {
+		return st, err
+	}
+
+	r.Progress("waiting for the end of another alsbot's lease", 0, 0)
+	deadline := time.Now().Add(2 * r.Config.Store.Etcd.Lease)
+	for time.Now().Before(deadline) && ctx.Err() == nil {
+		time.Sleep(time.Second)
+		st, err = app.OpenCopy(r.Config)
+		if !errors.Is(err, store.ErrHeld) {
+			break
+		}
+	}
+	return st, err
+}
+
+// wasFillingEtcd reports whether an earlier recovery was interrupted while it copied a snapshot into etcd.
+func (r *recovery) wasFillingEtcd() bool {
+	_, err := os.Stat(r.fillingMark())
+	return err == nil && r.Config.Store.Engine == "etcd"
+}
+
+// moveAwayAdvice says how a person can set the present store aside, so that a snapshot can be restored.
+func (r *recovery) moveAwayAdvice() string {
 	if r.Config.Store.Engine == "etcd" {
 		return "set another store.etcd.prefix"
 	}
@@ -79,16 +105,16 @@ func (r *recovery) moveAway() string {
 	return "run `mv " + shell.Names(path, fmt.Sprintf("%s.old-%d", path, time.Now().Unix())) + "`"
 }
 
-// workDir is beside the store, so that a snapshot can take the store's place in one step.
+// workDir returns the directory in which a snapshot is prepared. It is beside the store, so that one rename can replace the store.
 func (r *recovery) workDir() string { return r.Config.Store.Path + ".recovery" }
 
-// install puts a prepared file in the place of a store that has no runs. The file of such a store stays under another name.
+// install replaces a store that has no runs by the prepared file. The file of the replaced store is kept under another name.
 func (r *recovery) install(ctx context.Context, prepared string) error {
 	if err := r.readStore(ctx); err != nil {
 		return err
 	}
 	if r.own.hasRuns {
-		return errors.New("the store has got runs meanwhile, so nothing was changed. Keep alsbot stopped, and " + again)
+		return errors.New("the store has got runs meanwhile, so nothing was changed. Keep alsbot stopped, and " + runAgain)
 	}
 
 	path := r.Config.Store.Path
@@ -115,13 +141,15 @@ func (r *recovery) install(ctx context.Context, prepared string) error {
 	return os.Rename(prepared, path)
 }
 
-// fillingMark is a file that exists while etcd may have only a part of a snapshot. The next recovery may then begin again.
+// fillingMark returns a file that exists while etcd may contain only a part of a snapshot. The next recovery may then begin again.
 func (r *recovery) fillingMark() string { return r.Config.Store.Path + ".filling" }
 
+// fillEtcd replaces the records in etcd by those of the prepared file.
 func (r *recovery) fillEtcd(ctx context.Context, prepared string) error {
 	if err := os.WriteFile(r.fillingMark(), nil, 0o600); err != nil {
 		return err
 	}
+
 	const replace = true
 	if _, err := app.CopyStore(ctx, r.Config, "bolt:"+prepared, "etcd:", replace, io.Discard); err != nil {
 		return err
@@ -129,7 +157,7 @@ func (r *recovery) fillEtcd(ctx context.Context, prepared string) error {
 	return os.Remove(r.fillingMark())
 }
 
-// giveToOwner hands the store's files to the owner of their directory, if root has made them. The service couldn't open them otherwise.
+// giveToOwner gives the store's files to the owner of their directory, if root created them. The service couldn't open them otherwise.
 func giveToOwner(path string) error {
 	dir, err := os.OpenRoot(filepath.Dir(path))
 	if err != nil {
@@ -138,37 +166,44 @@ func giveToOwner(path string) error {
 	defer dir.Close() //nolint:errcheck // Closing a directory loses no data.
 
 	info, err := dir.Stat(".")
-	if err != nil || os.Getuid() != 0 {
+	if err != nil {
 		return err
 	}
-
+	if os.Getuid() != 0 {
+		return nil
+	}
 	owner, _ := info.Sys().(*syscall.Stat_t)
+
+	var errs []error // Each file gets its try.
 	for _, ending := range []string{"", ".lock", ".ballast", ".output", ".head"} {
-		made, absent := dir.Lstat(filepath.Base(path) + ending)
-		if absent != nil {
+		fileInfo, err := dir.Lstat(filepath.Base(path) + ending)
+		if err != nil {
 			continue
 		}
-		// A second link could lead to any file of root's.
-		if stat, _ := made.Sys().(*syscall.Stat_t); stat.Uid == 0 && (made.IsDir() || stat.Nlink == 1) {
-			err = errors.Join(err, dir.Lchown(made.Name(), int(owner.Uid), int(owner.Gid)))
+
+		stat, _ := fileInfo.Sys().(*syscall.Stat_t)
+		hasOtherLinks := !fileInfo.IsDir() && stat.Nlink != 1 // A hard link could lead to any file of root.
+		if stat.Uid == 0 && !hasOtherLinks {
+			errs = append(errs, dir.Lchown(fileInfo.Name(), int(owner.Uid), int(owner.Gid)))
 		}
 	}
-
-	return err
+	return errors.Join(errs...)
 }
 
-// noteBlocked names the runs that block a cluster, because their outcome is unknown.
-func (r *recovery) noteBlocked(ctx context.Context, st store.Store) error {
-	return st.View(ctx, func(tx store.Tx) (err error) {
+// reportBlockedClusters prints the runs that block a cluster because their outcome is unknown. An error in one cluster doesn't hide
+// the runs of the others.
+func (r *recovery) reportBlockedClusters(ctx context.Context, st store.Store) error {
+	return st.View(ctx, func(tx store.Tx) error {
+		var errs []error
 		for _, c := range r.Config.Clusters {
-			lost, unread := runs.LostOn(tx, c.Name)
-			err = errors.Join(err, unread)
+			lost, err := runs.LostOn(tx, c.Name)
+			errs = append(errs, err)
 			if len(lost) > 0 {
 				r.Say(fmt.Sprintf("Changes on @%s wait, because nobody knows how run %s ended. "+
 					"Check the cluster, then type `acknowledge %s`.",
 					c.Name, strings.Join(lost, " and "), lost[0]))
 			}
 		}
-		return err
+		return errors.Join(errs...)
 	})
 }

@@ -13,80 +13,96 @@ import (
 	"alsbot/store"
 )
 
-// reading is one place of an adopted backup that alsbot hasn't read in full.
-type reading struct {
-	of    backups.Archive
-	place backups.Copy
-	state string // state is "" if the place couldn't be read.
+// verification is the check of one file of an adopted backup, which is a copy or the original on its node.
+type verification struct {
+	backup backups.Archive
+	place  backups.Copy
+	state  string // state is the result, such as backups.Sound. It is "" if the file couldn't be read.
 }
 
-// verify reads those places, and compares each with its record. Retention applies to the sound ones from then on.
+// verify reads the adopted files that alsbot hasn't read in full yet, compares each with its record, and stores the results.
+// From then on, retention applies to the sound files.
 func (r *recovery) verify(ctx context.Context, st store.Store) error {
-	var all []*reading
-	if err := st.View(ctx, func(tx store.Tx) error {
-		return backupstore.Records.Scan(tx, store.Range{}, func(_ string, a backups.Archive) bool {
-			a.Source = nil // The files of a snapshot are its receipts, and the next backup looks into its repository.
-			for _, place := range a.Places() {
-				if a.AdoptedFrom != "" && place.Seen != backups.Sound && place.Good() {
-					all = append(all, &reading{of: a, place: place})
+	verifications, err := unverifiedFiles(ctx, st)
+	if err != nil {
+		return err
+	}
+	forEachParallel(ctx, r, "verifying the adopted files", verifications, func(v *verification) { r.readInFull(ctx, v) })
+
+	now := time.Now().UTC().Round(0)
+	var readings []runs.Backup
+	sound := 0
+	for _, v := range verifications {
+		if v.state == "" {
+			continue
+		}
+
+		reading := runs.Backup{Run: v.backup.Run, Cluster: v.backup.Cluster}
+		if v.place.Original {
+			reading.Seen = v.state
+		} else {
+			reading.Copies = []backups.Copy{{Place: v.place.Place, Seen: v.state, SeenAt: now}}
+		}
+		readings = append(readings, reading)
+
+		if v.state == backups.Sound {
+			sound++
+		} else {
+			r.note(alteredFile, "%s is %s", v.place.Place, v.state)
+		}
+	}
+	r.Say("Verified " + prose.Count(sound, "adopted file") + ".")
+
+	// The results are stored even if the recovery was interrupted.
+	return st.Update(context.WithoutCancel(ctx), func(tx store.Tx) error { return runs.RecordBackupReadings(tx, "", readings, now) })
+}
+
+// unverifiedFiles returns the files of adopted backups that seem good, but weren't read in full yet.
+func unverifiedFiles(ctx context.Context, st store.Store) (verifications []*verification, err error) {
+	err = st.View(ctx, func(tx store.Tx) error {
+		return backupstore.Records.Scan(tx, store.Range{}, func(_ string, archive backups.Archive) bool {
+			if archive.AdoptedFrom == "" {
+				return true
+			}
+
+			// Without its source, the files of a restic snapshot are its receipts. The next backup inspects the repository.
+			archive.Source = nil
+			for _, place := range archive.Places() {
+				if place.Seen != backups.Sound && place.Good() {
+					verifications = append(verifications, &verification{backup: archive, place: place})
 				}
 			}
 			return true
 		})
-	}); err != nil {
-		return err
-	}
-
-	each(ctx, r, "verifying the adopted files", all, func(one *reading) { r.readInFull(ctx, one) })
-	now := time.Now().UTC().Round(0)
-	var news []runs.Backup
-	sound := 0
-
-	for _, one := range all {
-		found := runs.Backup{Run: one.of.Run, Cluster: one.of.Cluster}
-		switch {
-		case one.state == "":
-			continue
-		case one.place.Original:
-			found.Seen = one.state
-		default:
-			found.Copies = []backups.Copy{{Place: one.place.Place, Seen: one.state, SeenAt: now}}
-		}
-
-		news = append(news, found)
-		if one.state == backups.Sound {
-			sound++
-		} else {
-			r.note(spoiledFile, "%s is %s", one.place.Place, one.state)
-		}
-	}
-
-	r.Say("Verified " + prose.Count(sound, "adopted file") + ".")
-	return st.Update(context.WithoutCancel(ctx), func(tx store.Tx) error { return runs.RecordBackupReadings(tx, "", news, now) })
+	})
+	return verifications, err
 }
 
-func (r *recovery) readInFull(ctx context.Context, one *reading) {
-	c, _ := r.Config.Cluster(one.of.Cluster)
-	found := copies.ReadResult{State: copies.Whole}
+// readInFull reads the file of v, and sets v.state. If the file can't be read, the state stays "".
+func (r *recovery) readInFull(ctx context.Context, v *verification) {
+	c, _ := r.Config.Cluster(v.backup.Cluster)
+	result := copies.ReadResult{State: copies.Whole}
 	var err error
-	if one.place.Original {
-		i := slices.IndexFunc(r.nodes, func(n *node) bool { return n.answers && n.cluster.Name == c.Name && n.name == one.of.Node })
-		if i < 0 { // The node is already named as one that can't be read.
+	if v.place.Original {
+		i := slices.IndexFunc(r.nodes, func(n *node) bool {
+			return n.isReachable && n.cluster.Name == c.Name && n.name == v.backup.Node
+		})
+		if i < 0 { // A finding already says that the node can't be read.
 			return
 		}
-		found.SHA256, _, err = r.read(ctx, r.nodes[i], one.of.Path)
+		result.SHA256, _, err = r.readFile(ctx, r.nodes[i], v.backup.Path)
 	} else {
-		found, err = copies.Read(ctx, r.Config, c, one.place)
+		result, err = copies.Read(ctx, r.Config, c, v.place)
 	}
 
 	switch {
 	case err != nil:
-		r.note(unreadFile, "%s: %v", one.place.Place, err)
-	case found.State == copies.Missing, found.State == copies.Damaged:
-		one.state = found.State
-	case found.SHA256 != one.of.SHA256:
-		one.state = backups.Altered
+		r.note(unreadableFile, "%s: %v", v.place.Place, err)
+	case result.State == copies.Missing, result.State == copies.Damaged:
+		v.state = result.State
+	case result.SHA256 != v.backup.SHA256:
+		v.state = backups.Altered
 	default:
-		one.state = backups.Sound
+		v.state = backups.Sound
 	}
 }

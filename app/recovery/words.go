@@ -53,8 +53,8 @@ func (r *recovery) showStore(snapshot *candidate) {
 		r.Say(fmt.Sprintf("Snapshot: %s, of %s (%s old).", printed.Printable(snapshot.place(), 400), moment(snapshot.at),
 			prose.Age(time.Now(), snapshot.at)))
 		r.Say("  The head of its audit log is " + printed.Printable(snapshot.head.Head().String(), 200) + ".")
-		if snapshot.broken != nil {
-			r.Say("  Do not trust it without a check: " + printed.Printable(snapshot.broken.Error(), 300) + ".")
+		if snapshot.auditErr != nil {
+			r.Say("  Do not trust it without a check: " + printed.Printable(snapshot.auditErr.Error(), 300) + ".")
 		}
 	case r.own.snapshot != "":
 		r.Say("Store: an earlier recovery has restored " + printed.Printable(r.own.snapshot, 400) + ", and it stays.")
@@ -62,7 +62,7 @@ func (r *recovery) showStore(snapshot *candidate) {
 		r.Say("Store: it already has runs, so it stays, and no snapshot is restored.")
 		if all, _ := r.candidates(); len(all) > 0 { // Without --snapshot there is no error.
 			r.Say("  The snapshot of " + moment(all[0].at) + " has the earlier runs and the audit log. To get those, do not go on.")
-			r.Say("  First " + r.moveAway() + ", and " + again + ".")
+			r.Say("  First " + r.moveAwayAdvice() + ", and " + runAgain + ".")
 		}
 	case !r.seen[badSnapshot]:
 		r.Say("Snapshot: none. The earlier runs and the audit log don't come back.")
@@ -73,7 +73,7 @@ func (r *recovery) showNodes() {
 	answering := 0
 	files := map[[2]string]bool{} // Several nodes may have mounted the same directory.
 	for _, n := range r.nodes {
-		if n.answers {
+		if n.isReachable {
 			answering++
 		}
 		for _, f := range n.files {
@@ -84,7 +84,7 @@ func (r *recovery) showNodes() {
 	}
 
 	line := fmt.Sprintf("Nodes: %d of %d answer, with %s.", answering, len(r.nodes), prose.Count(len(files), "backup"))
-	held := r.held()
+	held := r.nodesOfLost()
 	if len(held) > 0 {
 		line += " The old alsbot still owns " + prose.Count(len(held), "node") + "."
 	}
@@ -141,7 +141,7 @@ func (r *recovery) showAdopted(changed []*entry) {
 // conclude says what is left to do.
 func (r *recovery) conclude() error {
 	r.flush(r.Say)
-	left := r.left()
+	left := r.nextSteps()
 	if len(left) > 0 {
 		r.Say("The recovery is incomplete. alsbot can start with what it has, but stop it for the next try.")
 	}
