@@ -122,7 +122,7 @@ func (hk *Housekeeper) checkCluster(ctx context.Context, c config.Cluster) (err 
 		if err := lastChecks.Put(tx, c.Name, current); err != nil {
 			return err
 		}
-		return hk.follow(tx, c, alert.Pass{Check: compareChecks(previous, current, check)})
+		return hk.updateAlerts(tx, c, alert.Pass{Check: compareChecks(previous, current, check)})
 	})
 }
 

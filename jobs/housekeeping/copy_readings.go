@@ -31,46 +31,54 @@ func (k *copyKeeper) readWeekly(ctx context.Context, check *locationCheck) error
 
 	if !isFirst {
 		// What was found before an error is recorded too.
-		found, err := readNewest(ctx, check)
-		if err := errors.Join(err, k.postAboutCopies(ctx, check.cluster, found, damageAlert(check, found), "", check.now)); err != nil {
+		const noUnreachableLocation = ""
+		readings, readErr := readNewest(ctx, check)
+		postErr := k.postAboutCopies(ctx, check.cluster, readings, damageAlert(check, readings), noUnreachableLocation, check.now)
+		if err := errors.Join(readErr, postErr); err != nil {
 			return err
 		}
 	}
 
 	check.record.Read = check.now
-	return k.st.Update(ctx, func(tx store.Tx) error {
-		return copystore.Put(tx, check.cluster.Name, check.location.Where, check.record)
-	})
+	return k.st.Update(ctx, check.saveRecord)
 }
 
-// readNewest returns the readings of each series' copies, from the newest back to the first sound one. It updates the census too.
-func readNewest(ctx context.Context, check *locationCheck) (found []runs.Backup, err error) {
+// saveRecord stores the location's record.
+func (check *locationCheck) saveRecord(tx store.Tx) error {
+	return copystore.Put(tx, check.cluster.Name, check.location.Where, check.record)
+}
+
+// readNewest reads the copies of each series, from the newest back to the first sound copy, and returns the readings. It also marks the
+// copies in check.present as sound or damaged. With an error, it returns the readings that it made before.
+func readNewest(ctx context.Context, check *locationCheck) (readings []runs.Backup, err error) {
 	hasSoundCopy := map[string]bool{}
 	for i, b := range slices.Backward(check.present) {
-		one := b.Copies[0]
-		if hasSoundCopy[b.Series()] || !one.Good() {
+		backupCopy := b.Copies[0]
+		if hasSoundCopy[b.Series()] || !backupCopy.Good() {
 			continue
 		}
 
 		seen := backups.Sound
-		switch err := copies.Compare(ctx, check.location, path.Base(one.Place), one); {
+		switch err := copies.Compare(ctx, check.location, path.Base(backupCopy.Place), backupCopy); {
 		case errors.As(err, new(*copies.ArchivedError)): // Nothing can be read without a thaw, which costs money.
 			hasSoundCopy[b.Series()] = true
 			continue
 		case errors.Is(err, copies.ErrOther):
 			seen = backups.Damaged
 		case err != nil:
-			return found, err
+			return readings, err
 		}
 
 		hasSoundCopy[b.Series()] = seen == backups.Sound
 		check.present[i].Seen, check.present[i].Copies[0].Seen = seen, seen
-		found = append(found, runs.Backup{Run: b.Run, Copies: []backups.Copy{{Place: one.Place, Seen: seen, SeenAt: check.now}}})
+		reading := backups.Copy{Place: backupCopy.Place, Seen: seen, SeenAt: check.now}
+		readings = append(readings, runs.Backup{Run: b.Run, Copies: []backups.Copy{reading}})
 	}
-	return found, nil
+
+	return readings, nil
 }
 
-// damageAlert says which of some readings have found damage. It is "" if none has.
+// damageAlert returns the message about the damaged copies among some readings, or "" if none is damaged.
 func damageAlert(check *locationCheck, readings []runs.Backup) string {
 	var damaged []string
 	for _, b := range readings {

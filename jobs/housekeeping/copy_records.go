@@ -13,42 +13,52 @@ import (
 	"alsbot/store/installation"
 )
 
-// describeCopies gives each copy that some backups have in a location its record, and corrects a record whose verdict has changed.
-func (k *copyKeeper) describeCopies(ctx context.Context, c config.Cluster, place offsite.Location, all []runs.Backup) error {
-	var by installation.Identity
+// describeCopies writes a record beside each good copy that some backups have in a location. It corrects a record that is out of date,
+// for example because the backup's verdict changed.
+func (k *copyKeeper) describeCopies(ctx context.Context, c config.Cluster, location offsite.Location, list []runs.Backup) error {
+	var identity installation.Identity
 	err := k.st.View(ctx, func(tx store.Tx) (err error) {
-		by, err = installation.Get(tx)
+		identity, err = installation.Get(tx)
 		return err
 	})
-	if err != nil || len(all) == 0 || by.Name == "" {
+	if err != nil {
+		return err
+	}
+	if len(list) == 0 || identity.Name == "" {
+		return nil
+	}
+
+	sizes, err := location.Files(ctx)
+	if err != nil {
+		return err
+	}
+	hasRecord, err := location.Described(ctx)
+	if err != nil {
 		return err
 	}
 
-	files, err := place.Files(ctx)
-	described, unread := place.Described(ctx)
-	if err = errors.Join(err, unread); err != nil {
-		return err
-	}
-
-	for _, b := range all {
-		for _, one := range b.Copies {
-			name, isHere := copies.In(place.Where, one.Place)
-			if !isHere || files[name] != one.Size || !one.Good() {
+	for _, b := range list {
+		for _, backupCopy := range b.Copies {
+			name, isHere := copies.In(location.Where, backupCopy.Place)
+			isIntact := sizes[name] == backupCopy.Size && backupCopy.Good()
+			if !isHere || !isIntact {
 				continue
 			}
 
-			record := offsite.Describe(b, one, by, c.Backup.AgeRecipients)
+			record := offsite.Describe(b, backupCopy, identity, c.Backup.AgeRecipients)
 			digest := model.DigestOf(record)
-			if known, _ := k.described.Load(one.Place); described[name] && known == digest {
+			if lastDigest, _ := k.described.Load(backupCopy.Place); hasRecord[name] && lastDigest == digest {
 				continue
 			}
 
-			switch unwritten := place.Update(ctx, record); {
-			case unwritten == nil:
-				k.described.Store(one.Place, digest)
-			case !errors.Is(unwritten, copies.ErrUndeletable): // A locked record is corrected when its lock has ended.
-				return unwritten
+			err := location.Update(ctx, record)
+			if errors.Is(err, copies.ErrUndeletable) { // A locked record is corrected after its lock ends.
+				continue
 			}
+			if err != nil {
+				return err
+			}
+			k.described.Store(backupCopy.Place, digest)
 		}
 	}
 

@@ -10,34 +10,40 @@ import (
 	"alsbot/internal/backup/copies"
 	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/model/backups"
-	"alsbot/internal/records/copystore"
 	"alsbot/internal/runs"
 	"alsbot/store"
 )
 
-// refusalPause is how long retention leaves a copy alone that its location has refused to delete.
+// refusalPause is how long retention leaves a copy alone after its location refused to delete it.
 const refusalPause = 24 * time.Hour
 
-// removeOld removes the copies that retention doesn't keep, and returns their places. Before it removes a copy, it verifies the copy
-// that is kept in its place.
-func (k *copyKeeper) removeOld(ctx context.Context, check *locationCheck) (gone []string, bad error) {
+// removeOld removes the copies that retention doesn't keep. It returns the places of the removed copies, also with an error. Before it
+// removes a copy, it verifies the copy that is kept in its place.
+func (k *copyKeeper) removeOld(ctx context.Context, check *locationCheck) (gone []string, err error) {
 	decisions := backups.Retain(backups.Keep(check.cluster.Backup.Keep), check.present, check.retentionTime)
-	old := slices.DeleteFunc(slices.Clone(check.present), func(b runs.Backup) bool { return !decisions[b.Run].Go })
+	var old []runs.Backup
+	for _, b := range check.present {
+		if decisions[b.Run].Go {
+			old = append(old, b)
+		}
+	}
 	if err := k.noteRemoving(ctx, check, old); err != nil {
 		return nil, err
 	}
 
-	read := map[string]bool{}
+	var errs []error // If a copy can't be removed, the others still get their try.
+	isVerified := map[string]bool{}
 	for _, b := range old {
-		if at, has := k.refused.Load(b.Path); has && check.now.Sub(at.(time.Time)) < refusalPause {
+		if refusedAt, wasRefused := k.refused.Load(b.Path); wasRefused && check.now.Sub(refusedAt.(time.Time)) < refusalPause {
 			continue
 		}
 
-		if next, ok := backups.Successor(b, check.present, decisions); ok && !read[next.Run] {
-			if err := k.verifySuccessor(ctx, check.cluster, check.location, next, check.now); err != nil {
-				return gone, errors.Join(bad, err)
+		if successor, ok := backups.Successor(b, check.present, decisions); ok && !isVerified[successor.Run] {
+			if err := k.verifySuccessor(ctx, check.cluster, check.location, successor, check.now); err != nil {
+				errs = append(errs, err)
+				break
 			}
-			read[next.Run] = true
+			isVerified[successor.Run] = true
 		}
 
 		removed, err := k.removeCopy(ctx, check.location, check.cluster.Name, b)
@@ -45,17 +51,16 @@ func (k *copyKeeper) removeOld(ctx context.Context, check *locationCheck) (gone 
 			k.refused.Store(b.Path, check.now)
 			err = k.noteRefusal(ctx, check, err)
 		}
-
-		bad = errors.Join(bad, err)
+		errs = append(errs, err)
 		if removed {
 			gone = append(gone, b.Path)
 		}
 	}
 
-	return gone, bad
+	return gone, errors.Join(errs...)
 }
 
-// noteRemoving stores which copies are about to go.
+// noteRemoving stores which copies are about to be removed, so that their absence doesn't count as a loss after a crash.
 func (k *copyKeeper) noteRemoving(ctx context.Context, check *locationCheck, old []runs.Backup) error {
 	var places []string
 	for _, b := range old {
@@ -64,25 +69,29 @@ func (k *copyKeeper) noteRemoving(ctx context.Context, check *locationCheck, old
 	if slices.Equal(places, check.record.Removing) {
 		return nil
 	}
+
 	check.record.Removing = places
-	return k.st.Update(ctx, func(tx store.Tx) error {
-		return copystore.Put(tx, check.cluster.Name, check.location.Where, check.record)
-	})
+	return k.st.Update(ctx, check.saveRecord)
 }
 
-// noteRefusal warns once of a location that deletes nothing. People often intend that, as a protection against ransomware.
+// noteRefusal records and logs, at most once a day, that a location refuses to delete copies. The channel is warned only of the first of
+// a series of refusals, because people often intend them, as a protection against ransomware.
 func (k *copyKeeper) noteRefusal(ctx context.Context, check *locationCheck, refusal error) error {
-	since := check.now.Sub(check.record.Refused).Abs()
-	if since < refusalPause {
+	sinceLastRefusal := check.now.Sub(check.record.Refused).Abs()
+	if sinceLastRefusal < refusalPause {
 		return nil
 	}
 
 	k.log.Warn("retention leaves old copies", "location", check.location.Where, "reason", refusal)
 	check.record.Refused = check.now
 	return k.st.Update(ctx, func(tx store.Tx) error {
-		if err := copystore.Put(tx, check.cluster.Name, check.location.Where, check.record); err != nil || since <= episodeGap {
+		if err := check.saveRecord(tx); err != nil {
 			return err
 		}
+		if sinceLastRefusal <= episodeGap {
+			return nil
+		}
+
 		text := fmt.Sprintf("⚠️ Backups of @%s: %s.", check.cluster.Name, offsite.Undeletable(check.location.Where, refusal))
 		return postInChannel(tx, k.cfg, check.cluster, runs.Outgoing{Text: text})
 	})

@@ -1,7 +1,6 @@
 package housekeeping
 
 import (
-	"errors"
 	"maps"
 	"slices"
 
@@ -20,9 +19,10 @@ import (
 	"alsbot/store"
 )
 
-// This file relates the runs that have failed to the list of problems.
+// This file relates failed runs to the list of problems.
 
-// relateFailure is the EndHook that decides whether the failure of a scheduled run is news. It comes before the hooks that tell people.
+// relateFailure is the EndHook that decides whether people should be notified of the failure of a scheduled run or of an automatic copy,
+// and whether a scheduled run is tried again. It comes before the hooks that notify people.
 func relateFailure(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		c, isConfigured := cfg.Cluster(r.Request.Cluster)
@@ -33,20 +33,26 @@ func relateFailure(cfg *config.Config) runs.EndHook {
 			return noteFailedCopy(tx, cfg, c, r)
 		case r.By.Source != runs.FromSchedule:
 			return nil
-		case r.State != runs.Failed || r.Repair.Host != "":
+		case r.State != runs.Failed || r.Repair.Host != "": // No further try is needed, or a repair takes over.
 			return problemstore.FurtherTries.Delete(tx, cfg.ScheduleKey(r.By.ID, c.Name))
 		}
 
-		h, err := healthOf(tx, cfg, c)
+		health, err := healthOf(tx, cfg, c)
 		if err != nil {
-			return nil //nolint:nilerr // If the list can't be read, people hear of the failure as usual.
+			return nil //nolint:nilerr // If the list can't be read, people are notified of the failure as usual.
 		}
-		return noteFailure(tx, cfg, failure{Run: *r, List: h.List, Nodes: escalation.FailedNodes(*r), Unreached: unreachedBy(*r),
-			LacksLists: osupdates.LacksLists(r.Plan, r.Verdict)})
+
+		return noteFailure(tx, cfg, failure{
+			Run:        *r,
+			List:       health.List,
+			Nodes:      escalation.FailedNodes(*r),
+			Unreached:  unreachedBy(*r),
+			LacksLists: osupdates.LacksLists(r.Plan, r.Verdict),
+		})
 	}
 }
 
-// unreachedBy returns the nodes that have given a run no answer.
+// unreachedBy returns the nodes that gave a run no answer, while it was planned or while it ran.
 func unreachedBy(r runs.Run) (nodes []string) {
 	if r.Plan != nil {
 		nodes = slices.Clone(r.Plan.Unreached)
@@ -59,14 +65,19 @@ func unreachedBy(r runs.Run) (nodes []string) {
 	return prose.Unique(nodes)
 }
 
-// maxFailedRehearsals keeps the record of a large cluster small.
-const maxFailedRehearsals = 300
+const (
+	// maxFailedRehearsals keeps the record of a large cluster small.
+	maxFailedRehearsals = 300
+	// maxReasonLength limits the stored reason of a failed rehearsal.
+	maxReasonLength = 300
+)
 
-// noteRehearsal is the EndHook that records the series whose rehearsal has failed. A request that a person got refused doesn't count.
+// noteRehearsal is the EndHook that records the series whose rehearsal failed. A person's request that was refused doesn't count.
 func noteRehearsal(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
-		isMeant := !r.Started.IsZero() || r.By.Source == runs.FromSchedule
-		if r.Request.Operation != alsrestore.Rehearse.Name || r.Request.Definition != "" || r.Request.Dry || r.State != runs.Failed || !isMeant {
+		isRehearsal := r.Request.Operation == alsrestore.Rehearse.Name && r.Request.Definition == "" && !r.Request.Dry
+		isRefusedRequest := r.Started.IsZero() && r.By.Source != runs.FromSchedule
+		if !isRehearsal || r.State != runs.Failed || isRefusedRequest {
 			return nil
 		}
 
@@ -75,16 +86,18 @@ func noteRehearsal(cfg *config.Config) runs.EndHook {
 			return nil
 		}
 
-		// A series that has passed in this run is dated by the run's plan.
-		failure := problemstore.Failure{Run: r.ID, At: r.Asked, Why: printed.Printable(r.Why(), 300)}
+		// The failure gets the time of the request, so that it doesn't count for a series that passed later in this run.
+		failure := problemstore.Failure{Run: r.ID, At: r.Asked, Why: printed.Printable(r.Why(), maxReasonLength)}
 		return problemstore.UpdateBackups(tx, cluster, func(b *problemstore.Backups) {
 			failed := map[string]problemstore.Failure{}
 			if r.Plan != nil {
 				for _, work := range r.Plan.Series {
-					failed[series.State{Host: work.Node, Name: work.Part.Name()}.String()] = failure
+					key := series.State{Host: work.Node, Name: work.Part.Name()}.String()
+					failed[key] = failure
 				}
 			}
 
+			// If the series are unknown or too many, one entry with an empty key stands for all.
 			if len(failed) == 0 || len(failed)+len(b.Rehearsals) > maxFailedRehearsals {
 				clear(b.Rehearsals)
 				failed = map[string]problemstore.Failure{"": failure}
@@ -95,7 +108,8 @@ func noteRehearsal(cfg *config.Config) runs.EndHook {
 	}
 }
 
-// rehearsedCluster returns the cluster whose backups a rehearsal has tried, or "" if that is unknown. On ALS, it runs on a scratch cluster.
+// rehearsedCluster returns the cluster whose backups a rehearsal tried, or "" if that is unknown. On ALS, a rehearsal runs on a scratch
+// cluster, so the backups are those of the cluster in --from, or of the only ALS cluster that isn't a scratch cluster.
 func rehearsedCluster(cfg *config.Config, r runs.Run) string {
 	if c, _ := cfg.Cluster(r.Request.Cluster); c.IsHosts() {
 		return c.Name
@@ -104,30 +118,38 @@ func rehearsedCluster(cfg *config.Config, r runs.Run) string {
 		return from.Name
 	}
 
-	var others []string
+	var candidates []string
 	for _, c := range cfg.Clusters {
 		if !c.Scratch && !c.IsHosts() {
-			others = append(others, c.Name)
+			candidates = append(candidates, c.Name)
 		}
 	}
 
-	if len(others) != 1 {
+	if len(candidates) != 1 {
 		return ""
 	}
-	return others[0]
+	return candidates[0]
 }
 
-// noteFailedCopy puts an automatic copy that has failed into the thread of the open alert about copies. Without one, the run's own call
-// opens that alert.
+// noteFailedCopy puts a failed automatic copy into the thread of the open alert about copies. If no alert is open, it opens one, for which
+// the run's own escalation is the announcement.
 func noteFailedCopy(tx store.Tx, cfg *config.Config, c config.Cluster, r *runs.Run) error {
-	call, err := escalation.After(tx, r)
-	open, unread := alert.OpenAbout(tx, c.Name, subjectOfCopies)
-	switch err = errors.Join(err, unread); {
-	case err != nil || !call.Due:
+	escalated, err := escalation.After(tx, r)
+	if err != nil {
 		return err
-	case open != nil:
-		return problemstore.Suppressions.Put(tx, r.ID, problemstore.Suppression{Thread: open.Thread, Informed: open.Informed})
 	}
+	openAlert, err := alert.OpenAbout(tx, c.Name, subjectOfCopies)
+	if err != nil {
+		return err
+	}
+
+	if !escalated.Due {
+		return nil
+	}
+	if openAlert != nil {
+		return problemstore.Suppressions.Put(tx, r.ID, problemstore.Suppression{Thread: openAlert.Thread, Informed: openAlert.Informed})
+	}
+
 	const isReported = true
 	return raiseCopyAlert(tx, cfg, c, r.Why(), isReported)
 }

@@ -19,7 +19,7 @@ func followUp(cfg *config.Config) runs.EndHook {
 func (hk *Housekeeper) kickFollowers(r runs.Run) { followup.Made(&r).Kick(hk.engine.Kick) }
 
 // reportFailedFollower posts in the cluster's channel that an automatic follow-up run didn't succeed, because nobody watches its
-// thread. With mentions, it calls people too.
+// thread. If mentions is true, the message also mentions the people who are called after a failure.
 func reportFailedFollower(tx store.Tx, r *runs.Run, mentions bool) error {
 	if r.State == runs.Succeeded {
 		return nil

@@ -1,16 +1,13 @@
-// Package housekeeping does what needs no request: it removes old records and
-// copies, cleans up what runs leave on nodes, checks contact and roles, follows
-// the list of problems, starts what follows an
-// export, makes up missing copies, and compares the nodes with the store.
-// It changes a cluster only by runs.
+// Package housekeeping does the work that needs no request. It removes old records and copies, cleans up what runs leave on nodes,
+// checks contact and roles, keeps the alerts in line with the list of problems, starts the runs that follow a backup, catches up on
+// missing copies, and compares the nodes with the store. It changes a cluster only by runs.
 package housekeeping
 
 import (
 	"context"
 	"log/slog"
+	"sync"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"alsbot/executor"
 	"alsbot/internal/backup"
@@ -25,7 +22,7 @@ import (
 	"alsbot/store"
 )
 
-// Housekeeper looks after records, nodes and copies. New makes it and Run starts it.
+// Housekeeper maintains records, nodes and copies. New makes it and Run starts it.
 type Housekeeper struct {
 	reconciler
 	cfg    *config.Config
@@ -36,11 +33,11 @@ type Housekeeper struct {
 	prober *reach.Prober
 	log    *slog.Logger
 	logged logOnce
-	// copiesChanged wakes the goroutine that makes up missing copies.
+	// copiesChanged wakes the goroutine that catches up on missing copies.
 	copiesChanged chan struct{}
 }
 
-// Options are the parts of an Housekeeper.
+// Options are the parts of a Housekeeper.
 type Options struct {
 	Config *config.Config
 	Store  store.Store
@@ -50,39 +47,60 @@ type Options struct {
 	Log    *slog.Logger
 }
 
-// New returns an Housekeeper that has not started anything.
+// New returns a Housekeeper that has not started anything.
 func New(o Options) *Housekeeper {
 	prober := reach.NewProber(o.Config, o.Runner)
 	if o.Engine != nil {
 		prober = o.Engine.Prober()
 	}
+
 	return &Housekeeper{
-		reconciler: reconciler{o.Config, o.Store, o.Runner, prober},
-		cfg:        o.Config, st: o.Store, ledger: o.Ledger, exec: o.Runner, engine: o.Engine,
-		prober: prober, log: o.Log, logged: logOnce{said: map[string]string{}}, copiesChanged: make(chan struct{}, 1),
+		reconciler:    reconciler{cfg: o.Config, st: o.Store, exec: o.Runner, prober: prober},
+		cfg:           o.Config,
+		st:            o.Store,
+		ledger:        o.Ledger,
+		exec:          o.Runner,
+		engine:        o.Engine,
+		prober:        prober,
+		log:           o.Log,
+		logged:        logOnce{problems: map[string]string{}},
+		copiesChanged: make(chan struct{}, 1),
 	}
 }
 
-// Hooks returns the hooks that the ledger calls in the transaction that ends a run.
+// Hooks returns the hooks that the ledger calls, in this order, in the transaction that ends a run.
 func Hooks(cfg *config.Config) []runs.EndHook {
-	return []runs.EndHook{followUp(cfg), noteRehearsal(cfg), relateFailure(cfg), reportReading(cfg), noteRemoteFiles, planRecheck,
-		reportStoppedSequence(cfg), reportDropped(cfg), mentionPeople(cfg), countFailures(cfg),
-		report.RecordInstalled, judgeUrgency(cfg), appowners.NotifyOwners(cfg)}
+	return []runs.EndHook{
+		followUp(cfg),
+		noteRehearsal(cfg),
+		relateFailure(cfg),
+		reportReading(cfg),
+		noteRemoteFiles,
+		planRecheck,
+		reportStoppedSequence(cfg),
+		reportDropped(cfg),
+		mentionPeople(cfg),
+		countFailures(cfg),
+		report.RecordInstalled,
+		judgeUrgency(cfg),
+		appowners.NotifyOwners(cfg),
+	}
 }
 
 // Ended starts the runs that follow a finished run, and removes its files from the nodes. The files of a lost run stay, so that
-// people can inspect them.
+// people can inspect them. After a change, Ended also updates the cluster's alerts.
 func (hk *Housekeeper) Ended(ctx context.Context, r runs.Run) {
 	hk.kickFollowers(r)
 	if r.Request.Operation == backup.Fetch.Name && r.State == runs.Succeeded {
-		hk.findMissingCopies()
+		hk.wakeCopyCatchUp()
 	}
 	if r.State != runs.Lost {
 		hk.clean(ctx, r, unreachable{})
 	}
 
-	if c, isConfigured := hk.cfg.Cluster(r.Request.Cluster); isConfigured && r.Effect != model.Read && !r.Request.Dry {
-		hk.logUnlessDone(ctx, "updating the alerts of @"+c.Name, hk.refresh(ctx, c))
+	isChange := r.Effect != model.Read && !r.Request.Dry
+	if c, isConfigured := hk.cfg.Cluster(r.Request.Cluster); isConfigured && isChange {
+		hk.logUnlessDone(ctx, "updating the alerts of @"+c.Name, hk.refreshAlerts(ctx, c))
 	}
 }
 
@@ -93,62 +111,58 @@ const (
 
 // Run works at once and then at intervals, until ctx ends. Only the check of contact and roles waits for its first interval.
 func (hk *Housekeeper) Run(ctx context.Context) error {
-	g, gctx := errgroup.WithContext(ctx)
-	g.Go(func() error { every(gctx, housekeepingEvery, hk.housekeeping); return nil })
-	g.Go(func() error { hk.checkClusters(gctx); return nil })
-	g.Go(func() error { // Copies have their own goroutine, because a disk may be slow or may hang.
-		keeper := &copyKeeper{cfg: hk.cfg, st: hk.st, log: hk.log, logged: &hk.logged}
-		every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {
-			hk.logUnlessDone(ctx, "looking after the copies of archives on this host", keeper.pruneCopies(ctx, time.Now()))
-			hk.findMissingCopies()
-		})
-		return nil
-	})
+	var wg sync.WaitGroup
+	wg.Go(func() { every(ctx, housekeepingEvery, hk.doHourlyWork) })
+	wg.Go(func() { hk.checkClusters(ctx) })
+	wg.Go(func() { hk.keepCopies(ctx) }) // Copies have their own goroutine, because a disk may be slow or may hang.
+	wg.Go(func() { hk.catchUpCopies(ctx) })
+	wg.Go(func() { hk.refreshAfterMutes(ctx) })
 
-	g.Go(func() error { hk.catchUpCopies(gctx); return nil })
-	g.Go(func() error { hk.refreshAfterMutes(gctx); return nil })
-	tokens := hk.st.Watch(gctx, problemstore.RefusedTokens.Name)
-	g.Go(func() error {
-		for range tokens {
-			hk.logUnlessDone(gctx, "following the problems of alsbot itself", hk.followOwn(gctx))
+	refusedTokens := hk.st.Watch(ctx, problemstore.RefusedTokens.Name)
+	wg.Go(func() {
+		for range refusedTokens {
+			hk.logUnlessDone(ctx, "following the problems of alsbot itself", hk.updateOwnAlerts(ctx))
 		}
-		return nil
 	})
 
 	if len(hk.cfg.Store.Snapshots.To) > 0 {
-		g.Go(func() error {
-			every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {
+		wg.Go(func() {
+			every(ctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {
 				hk.logUnlessDone(ctx, "taking a snapshot of the store", hk.takeSnapshots(ctx))
 			})
-			return nil
 		})
 	}
 
-	g.Go(func() error {
-		every(gctx, cleanupEvery, func(ctx context.Context, _ time.Duration) {
+	wg.Go(func() {
+		every(ctx, cleanupEvery, func(ctx context.Context, _ time.Duration) {
 			hk.logUnlessDone(ctx, "cleaning up after runs on nodes", hk.cleanup(ctx))
 			hk.logUnlessDone(ctx, "looking for automatic undos that take long", hk.reportSlowRepairs(ctx))
-			const onlyIfDue = false
-			hk.logUnlessDone(ctx, "counting refusals in the audit log", hk.ledger.FlushRefusals(ctx, onlyIfDue))
+			const force = false
+			hk.logUnlessDone(ctx, "counting refusals in the audit log", hk.ledger.FlushRefusals(ctx, force))
 		})
-		return nil
 	})
 
-	g.Go(func() error {
-		hk.whilePending(gctx, rechecks.Name, recheckEvery, "looking again at what runs have restarted", hk.recheckRoles)
-		return nil
+	wg.Go(func() {
+		hk.whilePending(ctx, rechecks.Name, recheckEvery, "looking again at what runs have restarted", hk.recheckRoles)
+	})
+	wg.Go(func() {
+		hk.whilePending(ctx, runs.ApprovalsBucket, remindEvery, "reminding approvers", hk.remindApprovers)
 	})
 
-	g.Go(func() error {
-		hk.whilePending(gctx, runs.ApprovalsBucket, remindEvery, "reminding approvers", hk.remindApprovers)
-		return nil
-	})
-
-	return g.Wait()
+	wg.Wait()
+	return nil
 }
 
-// every calls fn at once and then at each interval, until ctx ends. fn gets the
-// time since its last call, 0 at first.
+// keepCopies checks and prunes the copies of archives each hour, and then wakes the search for missing copies, until ctx ends.
+func (hk *Housekeeper) keepCopies(ctx context.Context) {
+	keeper := &copyKeeper{cfg: hk.cfg, st: hk.st, log: hk.log, logged: &hk.logged}
+	every(ctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {
+		hk.logUnlessDone(ctx, "looking after the copies of archives on this host", keeper.pruneCopies(ctx, time.Now()))
+		hk.wakeCopyCatchUp()
+	})
+}
+
+// every calls fn at once and then at each interval, until ctx ends. fn gets the time since its last call, which is 0 at first.
 func every(ctx context.Context, interval time.Duration, fn func(ctx context.Context, passed time.Duration)) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
@@ -176,26 +190,30 @@ func (hk *Housekeeper) whilePending(ctx context.Context, bucket string, interval
 	})
 }
 
-// housekeeping removes what is old and warns of what is overdue. passed is the
-// time since the last call.
-func (hk *Housekeeper) housekeeping(ctx context.Context, passed time.Duration) {
+// doHourlyWork removes what is old and warns of what is overdue. passed is the time since the last call, or 0 at alsbot's start.
+func (hk *Housekeeper) doHourlyWork(ctx context.Context, passed time.Duration) {
 	if passed == 0 {
 		hk.logUnlessDone(ctx, "indexing the records of backups", hk.indexBackups(ctx))
 	} else { // After a start, the snapshot that is due gets its chance first.
-		hk.logUnlessDone(ctx, "following the problems of alsbot itself", hk.followOwn(ctx))
+		hk.logUnlessDone(ctx, "following the problems of alsbot itself", hk.updateOwnAlerts(ctx))
 	}
 
-	by, err := hk.retentionTime(ctx, time.Now(), passed)
-	if err == nil {
-		err = hk.prune(ctx, by)
-	}
-
-	hk.logUnlessDone(ctx, "removing old records", err)
-	hk.logUnlessDone(ctx, "looking at backups and nodes", hk.followAll(ctx))
+	hk.logUnlessDone(ctx, "removing old records", hk.pruneRecords(ctx, passed))
+	hk.logUnlessDone(ctx, "looking at backups and nodes", hk.updateAllAlerts(ctx))
 	hk.logUnlessDone(ctx, "removing old packages from hosts", hk.expireKept(ctx, time.Now()))
 	hk.logUnlessDone(ctx, "looking for maintenance mode that was left on", hk.watchMaintenance(ctx))
 }
 
+// pruneRecords applies retention to the store. passed is the time since the last call.
+func (hk *Housekeeper) pruneRecords(ctx context.Context, passed time.Duration) error {
+	now, err := hk.retentionTime(ctx, time.Now(), passed)
+	if err != nil {
+		return err
+	}
+	return hk.prune(ctx, now)
+}
+
+// logUnlessDone logs an error with the description of the work that failed. After ctx ended, errors are expected, and aren't logged.
 func (hk *Housekeeper) logUnlessDone(ctx context.Context, doing string, err error) {
 	if err != nil && ctx.Err() == nil {
 		hk.log.Error(doing, "error", err)

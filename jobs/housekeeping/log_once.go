@@ -11,51 +11,51 @@ import (
 // logOnce remembers the last problem that was logged about each subject. A node that is gone for good is tried every 10 minutes,
 // but logged only once. The memory is lost at a restart.
 type logOnce struct {
-	mu   sync.Mutex
-	said map[string]string
+	mu       sync.Mutex
+	problems map[string]string
 }
 
-// changed records what is wrong with a subject, "" for nothing, and reports
-// whether that differs from before.
-func (m *logOnce) changed(of, wrong string) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+// changed records the trouble with a subject, which is "" if there is none, and reports whether that differs from before.
+func (l *logOnce) changed(subject, trouble string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 
-	if m.said[of] == wrong {
+	if l.problems[subject] == trouble {
 		return false
 	}
 
-	if wrong == "" {
-		delete(m.said, of)
+	if trouble == "" {
+		delete(l.problems, subject)
 	} else {
-		m.said[of] = wrong
+		l.problems[subject] = trouble
 	}
 
 	return true
 }
 
-// logNode logs why alsbot can't clean up after a step, or with a nil error that it can again. Each change is logged once for each
-// node. If the node answers and refuses, it is logged once for each step.
+// logNode logs why alsbot can't clean up after a step or, with a nil error, that cleaning works again. Each change is logged once for each
+// node. If the node answers and refuses, that is logged once for each step.
 func (hk *Housekeeper) logNode(r *runs.Run, s runs.StepRecord, err error) {
 	node := r.Cluster.Name + "/" + s.Step.Node
 	log := hk.log.With("run", r.ID, "node", s.Step.Node)
-	var of *executor.Error
+	var execErr *executor.Error
 	switch {
 	case err == nil:
-		refused := hk.logged.changed(s.ID, "")
-		if hk.logged.changed(node, "") || refused {
+		stepRecovered := hk.logged.changed(s.ID, "")
+		nodeRecovered := hk.logged.changed(node, "")
+		if stepRecovered || nodeRecovered {
 			log.Info("cleaning up after runs on a node works again")
 		}
-	case errors.As(err, &of) && of.Kind == executor.Node:
-		if hk.logged.changed(s.ID, string(of.Kind)) {
+	case errors.As(err, &execErr) && execErr.Kind == executor.Node:
+		if hk.logged.changed(s.ID, string(execErr.Kind)) {
 			log.Warn("cleaning up after a run on a node", "error", err)
 		}
 	default:
-		wrong := err.Error()
-		if of != nil {
-			wrong = string(of.Kind) // The rest of the error's text may differ with each attempt.
+		trouble := err.Error()
+		if execErr != nil {
+			trouble = string(execErr.Kind) // The rest of the error's text may differ with each attempt.
 		}
-		if hk.logged.changed(node, wrong) {
+		if hk.logged.changed(node, trouble) {
 			log.Warn("cleaning up after runs on a node", "error", err)
 		}
 	}

@@ -22,11 +22,11 @@ import (
 )
 
 const (
-	// mayStay is how long maintenance mode may stay on after a run turned it on, before it counts as forgotten. The run's own
-	// report has already said how to turn it off.
-	mayStay      = time.Hour
-	lookBack     = 1000 // This many changes are searched for the run that turned the mode on.
-	probesAtOnce = 8    // This many clusters or nodes are probed at the same time.
+	// maintenanceGrace is how long maintenance mode may stay on after a run turned it on, before it counts as forgotten. The run's own
+	// report already said how to turn it off.
+	maintenanceGrace   = time.Hour
+	maxChangesSearched = 1000 // This many changes are searched for the run that turned the mode on.
+	probesAtOnce       = 8    // This many clusters or nodes are probed at the same time.
 )
 
 // seenOff holds when the watch last saw maintenance mode off. A run that turned it on before that time isn't the cause any more.
@@ -35,9 +35,8 @@ var seenOff = store.Bucket[time.Time]{Name: clusterkeys.MaintenanceOff} // The k
 // watchMaintenance checks whether maintenance mode is on although no run needs it. If the mode can't be read, it becomes unknown,
 // and no alert is posted.
 func (hk *Housekeeper) watchMaintenance(ctx context.Context) error {
-	const noRun = "" // A periodic check belongs to no run.
-	errs := make([]error, len(hk.cfg.Clusters))
-	g := errgroup.Group{}
+	errs := make([]error, len(hk.cfg.Clusters)) // One cluster's failure doesn't stop the others.
+	var g errgroup.Group
 	g.SetLimit(probesAtOnce)
 
 	for i, c := range hk.cfg.Clusters {
@@ -46,37 +45,50 @@ func (hk *Housekeeper) watchMaintenance(ctx context.Context) error {
 		}
 
 		g.Go(func() error {
-			began := time.Now()
-			mode, needed := hk.maintenance(ctx, c)
-			if ctx.Err() != nil {
-				return nil
-			}
-
-			errs[i] = hk.st.Update(ctx, func(tx store.Tx) error {
-				if mode == "" {
-					return report.RecordFailure(tx, noRun, c.Name, readMaintenance, began.UTC().Round(0))
-				}
-				if err := report.RecordMode(tx, noRun, c.Name, mode, began.UTC().Round(0)); err != nil || mode == "on" && needed {
-					return err
-				}
-				if err := noteMaintenance(tx, c, mode == "on", began); err != nil {
-					return err
-				}
-				return hk.follow(tx, c, alert.Pass{})
-			})
-
+			errs[i] = hk.checkMaintenance(ctx, c)
 			return nil
 		})
 	}
 
-	return errors.Join(append(errs, g.Wait())...)
+	_ = g.Wait() // The errors are in errs.
+	return errors.Join(errs...)
 }
 
+// checkMaintenance reads and records the maintenance mode of one cluster. Unless kato needs the mode, it also updates the problem and
+// the alert about a mode that was left on.
+func (hk *Housekeeper) checkMaintenance(ctx context.Context, c config.Cluster) error {
+	const noRun = "" // A periodic check belongs to no run.
+	began := time.Now()
+	mode, needed := hk.probeMaintenance(ctx, c)
+	if ctx.Err() != nil {
+		return nil
+	}
+
+	return hk.st.Update(ctx, func(tx store.Tx) error {
+		if mode == "" {
+			return report.RecordFailure(tx, noRun, c.Name, readMaintenance, began.UTC().Round(0))
+		}
+		if err := report.RecordMode(tx, noRun, c.Name, mode, began.UTC().Round(0)); err != nil {
+			return err
+		}
+
+		isOn := mode == "on"
+		if isOn && needed {
+			return nil
+		}
+		if err := noteMaintenance(tx, c, isOn, began); err != nil {
+			return err
+		}
+		return hk.updateAlerts(tx, c, alert.Pass{})
+	})
+}
+
+// readMaintenance is the operation that reads the maintenance mode.
 const readMaintenance = "maintenance status"
 
-// maintenance reads a cluster's maintenance mode: "on", "off", or "" if it can't be read. needed is true
+// probeMaintenance reads a cluster's maintenance mode: "on", "off", or "" if it can't be read. needed is true
 // while kato does something for which somebody may have turned the mode on.
-func (hk *Housekeeper) maintenance(ctx context.Context, c config.Cluster) (mode string, needed bool) {
+func (hk *Housekeeper) probeMaintenance(ctx context.Context, c config.Cluster) (mode string, needed bool) {
 	req := model.Request{Operation: readMaintenance, Cluster: c.Name}
 	op, ok := ops.Operations.Find(req.Operation)
 	if !ok {
@@ -89,104 +101,123 @@ func (hk *Housekeeper) maintenance(ctx context.Context, c config.Cluster) (mode 
 		return "", false
 	}
 
-	seen, err := hk.prober.Probe(ctx, cluster, append(plan.Steps, precheck.NoneNeedsMaintenance.Probes(cluster)...))
+	results, err := hk.prober.Probe(ctx, cluster, append(plan.Steps, precheck.NoneNeedsMaintenance.Probes(cluster)...))
 	if err != nil {
 		hk.log.Debug("looking at maintenance mode", "cluster", c.Name, "error", err)
 		return "", false
 	}
 
-	v := op.Judge(req, cluster, plan, seen)
-	if v.Outcome != model.Succeeded {
+	verdict := op.Judge(req, cluster, plan, results)
+	if verdict.Outcome != model.Succeeded {
 		return "", false
 	}
 
-	_, needed = precheck.NoneNeedsMaintenance.Finding(cluster, seen)
-	return v.Data.Maintenance, needed
+	_, needed = precheck.NoneNeedsMaintenance.Finding(cluster, results)
+	return verdict.Data.Maintenance, needed
 }
 
-// noteMaintenance records the maintenance mode that a probe has found. began is the start of the probe.
-func noteMaintenance(tx store.Tx, c config.Cluster, on bool, began time.Time) error {
-	found := problemstore.Finding{Since: began.UTC().Round(0)}
-	if !on {
+// noteMaintenance records whether maintenance mode was left on, which is a problem, after a probe found it on or off. began is the start
+// of the probe.
+func noteMaintenance(tx store.Tx, c config.Cluster, isOn bool, began time.Time) error {
+	finding := problemstore.Finding{Since: began.UTC().Round(0)}
+	if !isOn {
 		if err := seenOff.Put(tx, c.Name, began.UTC().Round(0)); err != nil {
 			return err
 		}
-		return problemstore.NoteFinding(tx, c.Name, problemstore.MaintenanceLeft, found) // Without a text, it has ended.
+		return problemstore.NoteFinding(tx, c.Name, problemstore.MaintenanceLeft, finding) // A finding without a text ends the problem.
 	}
 
-	who, since, held, err := turnedOn(tx, c.Name, began)
-	if err != nil || held || (who != nil && began.Sub(since) < mayStay) {
+	switcher, since, mayBeNeeded, err := whoTurnedOn(tx, c.Name, began)
+	if err != nil {
 		return err
 	}
 
-	by := "no alsbot run turned it on"
-	if who != nil {
-		by = fmt.Sprintf("run %s (`%s`, requested by %s) turned it on at %s", who.ID, who.Text, who.By.Name(),
+	isRecent := switcher != nil && began.Sub(since) < maintenanceGrace
+	if mayBeNeeded || isRecent {
+		return nil
+	}
+
+	origin := "no alsbot run turned it on"
+	if switcher != nil {
+		origin = fmt.Sprintf("run %s (`%s`, requested by %s) turned it on at %s", switcher.ID, switcher.Text, switcher.By.Name(),
 			since.UTC().Format("2006-01-02 15:04 MST"))
 	}
-	found.Text = "maintenance mode is on, but no run needs it: " + by + ". No one can deploy or change anything"
-	found.Next = model.Typed("maintenance off @" + c.Name)
+	finding.Text = "maintenance mode is on, but no run needs it: " + origin + ". No one can deploy or change anything"
+	finding.Next = model.Typed("maintenance off @" + c.Name)
 
-	if who != nil && who.State == runs.Lost {
+	if switcher != nil && switcher.State == runs.Lost {
 		// A lost run keeps this record until alsbot has cleaned its nodes. Until then, its command may still be running.
-		_, mayRun, err := remoteFilesOf.Get(tx, who.ID)
+		_, mayRun, err := remoteFilesOf.Get(tx, switcher.ID)
 		if err != nil {
 			return err
 		}
 		if mayRun {
-			found.Text = "maintenance mode is on: " + by +
+			finding.Text = "maintenance mode is on: " + origin +
 				", and that run, whose outcome is unknown, may still need it. No one can deploy or change anything"
-			found.Next = model.Typed("run " + who.ID)
+			finding.Next = model.Typed("run " + switcher.ID)
 		}
 	}
-	return problemstore.NoteFinding(tx, c.Name, problemstore.MaintenanceLeft, found)
+
+	return problemstore.NoteFinding(tx, c.Name, problemstore.MaintenanceLeft, finding)
 }
 
-// turnedOn returns the run that turned maintenance mode on, or nil, and when it did so. held is true if a run that may need the
-// mode is running, or has run since the probe began.
-func turnedOn(tx store.Tx, cluster string, began time.Time) (who *runs.Run, since time.Time, held bool, err error) {
-	off, _, bad := seenOff.Get(tx, cluster)
-	n := 0
+// whoTurnedOn returns the run that turned maintenance mode on, or nil, and when it did so. mayBeNeeded is true if a change is running, or
+// ran after the probe of the mode began, because any change may need the mode.
+func whoTurnedOn(tx store.Tx, cluster string, began time.Time) (switcher *runs.Run, since time.Time, mayBeNeeded bool, err error) {
+	lastOff, _, err := seenOff.Get(tx, cluster)
+	if err != nil {
+		return nil, time.Time{}, false, err
+	}
+
 	// Runs come in the order of their requests, and an earlier request may have started later. The first match therefore doesn't
 	// end the scan.
+	searched := 0
 	err = runs.Latest(tx, cluster, func(r runs.Run) bool {
-		if r.Verdict != nil && r.Verdict.Data.Maintenance == "off" && r.Ended.After(off) {
-			off = r.Ended
+		sawModeOff := r.Verdict != nil && r.Verdict.Data.Maintenance == "off"
+		if sawModeOff && r.Ended.After(lastOff) {
+			lastOff = r.Ended
 		}
 		if r.Effect == model.Read {
 			return true
 		}
 
-		n++
-		held = held || r.State == runs.Running || r.Ended.After(began)
-		if on, at := switched(r); at.After(since) {
+		if r.State == runs.Running || r.Ended.After(began) {
+			mayBeNeeded = true
+		}
+		if turnedOn, at := lastSwitch(r); at.After(since) {
 			since = at
-			who = nil
-			if on {
-				who = &r
+			switcher = nil
+			if turnedOn {
+				switcher = &r
 			}
 		}
 
-		return n < lookBack && !held
+		searched++
+		return searched < maxChangesSearched && !mayBeNeeded
 	})
-
-	if since.Before(off) {
-		who = nil
+	if err != nil {
+		return nil, time.Time{}, false, err
 	}
-	return who, since, held, errors.Join(err, bad)
+
+	if since.Before(lastOff) { // The mode was off after that run, so something else turned it on again.
+		switcher = nil
+	}
+	return switcher, since, mayBeNeeded, nil
 }
 
-// switched returns a run's last switch of maintenance mode and its time, which is zero if there was none. A switch to off doesn't
-// count if the mode was still on afterwards.
-func switched(r runs.Run) (on bool, at time.Time) {
+// lastSwitch returns a run's last successful switch of maintenance mode and its time, which is zero if there was none. A switch to off
+// doesn't count if the mode was still on afterwards.
+func lastSwitch(r runs.Run) (turnedOn bool, at time.Time) {
+	isOnAfterRun := r.Verdict != nil && r.Verdict.Data.Maintenance == "on"
 	for _, s := range r.Steps {
-		to, ok := probe.SetsMaintenance(s.Step)
-		if !to && r.Verdict != nil && r.Verdict.Data.Maintenance == "on" {
+		turnsOn, isSwitch := probe.SetsMaintenance(s.Step)
+		succeeded := s.Exit != nil && *s.Exit == 0
+		if !isSwitch || !succeeded {
 			continue
 		}
-		if ok && s.Exit != nil && *s.Exit == 0 {
-			on, at = to, s.Ended
+		if turnsOn || !isOnAfterRun {
+			turnedOn, at = turnsOn, s.Ended
 		}
 	}
-	return on, at
+	return turnedOn, at
 }

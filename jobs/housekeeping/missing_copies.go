@@ -19,16 +19,17 @@ import (
 	"alsbot/store"
 )
 
-// This file starts the runs that make up missing copies. A cluster has one at a time, and each success leads to the next.
+// This file starts the runs that catch up on missing copies. A cluster has one such run at a time, and each success leads to the next.
 
-func (hk *Housekeeper) findMissingCopies() {
+// wakeCopyCatchUp makes catchUpCopies search for missing copies soon. It doesn't block.
+func (hk *Housekeeper) wakeCopyCatchUp() {
 	select {
 	case hk.copiesChanged <- struct{}{}:
-	default: // A look is already due.
+	default: // A search is already due.
 	}
 }
 
-// catchUpCopies looks for missing copies whenever it is woken, until ctx ends.
+// catchUpCopies searches for missing copies, and applies backup.keep_on_host, whenever it is woken, until ctx ends.
 func (hk *Housekeeper) catchUpCopies(ctx context.Context) {
 	complete := map[string]string{}
 	for {
@@ -47,112 +48,154 @@ func (hk *Housekeeper) catchUpCopies(ctx context.Context) {
 	}
 }
 
-// catchUpNext starts a cluster's next make-up run. If none can start, it brings the alert about copies up to date.
-// complete has, by cluster, the digest of records that lack no copy, so that those aren't decoded each hour.
+// catchUpNext starts a cluster's next run that catches up on missing copies. If none can start, it brings the alert about copies up to
+// date. complete is the memory of dueGaps.
 func (hk *Housekeeper) catchUpNext(ctx context.Context, c config.Cluster, complete map[string]string) error {
-	var all []runs.Backup
-	due := map[string][]followup.Gap{}
-	bad := hk.st.View(ctx, func(tx store.Tx) error {
-		digest, err := backupstore.Digest(tx, c.Name)
-		if err != nil || digest == complete[c.Name] {
-			return err
-		}
-		closed, err := plainfiles.ClosedToCopies(tx, hk.cfg, c)
-		if err != nil {
-			return err
-		}
-
-		complete[c.Name] = digest
-		all, err = runs.Backups(tx, c.Name)
-		for _, where := range c.Backup.Fetch {
-			if slices.Contains(closed, where) {
-				continue
-			}
-			gaps, unread := followup.Gaps(tx, c, all, where, time.Now())
-			due[where] = followup.Due(gaps, time.Now())
-			if err = errors.Join(err, unread); err != nil || len(gaps) > 0 {
-				delete(complete, c.Name)
-			}
-		}
+	var records []runs.Backup
+	var due map[string][]followup.Gap
+	err := hk.st.View(ctx, func(tx store.Tx) (err error) {
+		records, due, err = hk.dueGaps(tx, c, complete)
 		return err
 	})
-	if bad != nil {
-		return bad
+	if err != nil {
+		return err
 	}
+
 	var gap followup.Gap
 	for _, where := range c.Backup.Fetch {
-		if len(due[where]) == 0 || len(gap.Files) > 0 {
+		if len(due[where]) == 0 {
 			continue
 		}
-		var err error
-		if gap, err = hk.firstPossible(ctx, c, all, where, due[where]); err != nil {
+
+		if gap, err = hk.firstPossible(ctx, c, records, where, due[where]); err != nil {
 			hk.log.Debug("missing copies have to wait", "cluster", c.Name, "location", where, "reason", err)
 		}
-	}
-	id := ""
-	bad = hk.st.Update(ctx, func(tx store.Tx) (err error) {
 		if len(gap.Files) > 0 {
-			id, err = gap.Create(tx, c.Name)
+			break
 		}
-		if id != "" || err != nil {
-			return err
-		}
-		if open, err := alert.OpenAbout(tx, c.Name, subjectOfCopies); open == nil || err != nil {
-			return err
-		}
-		return hk.follow(tx, c, alert.Pass{})
-	})
-	if id != "" && bad == nil {
-		hk.engine.Kick(id)
 	}
-	return bad
+
+	runID := ""
+	err = hk.st.Update(ctx, func(tx store.Tx) (err error) {
+		if len(gap.Files) > 0 {
+			if runID, err = gap.Create(tx, c.Name); err != nil || runID != "" {
+				return err
+			}
+		}
+
+		openAlert, err := alert.OpenAbout(tx, c.Name, subjectOfCopies)
+		if err != nil || openAlert == nil {
+			return err
+		}
+		return hk.updateAlerts(tx, c, alert.Pass{})
+	})
+	if err != nil {
+		return err
+	}
+
+	if runID != "" {
+		hk.engine.Kick(runID)
+	}
+	return nil
 }
 
-// firstPossible returns the first gap with files that their nodes have, and that the location can take. The result has only those files.
-// Asking first keeps an outage from filling the store with failed runs.
-func (hk *Housekeeper) firstPossible(ctx context.Context, c config.Cluster, all []runs.Backup, where string,
-	gaps []followup.Gap) (none followup.Gap, err error) {
-	to, err := hk.tryLocation(ctx, where)
-	if err != nil {
-		return none, err
+// dueGaps returns the records of a cluster's backups and, by location, the missing copies that are due for a try.
+// complete contains, by cluster, the digest of records that lack no copy, and dueGaps updates it. While the digest is unchanged, dueGaps
+// returns nothing, so that the records aren't decoded each hour.
+func (hk *Housekeeper) dueGaps(tx store.Tx, c config.Cluster, complete map[string]string) (records []runs.Backup,
+	due map[string][]followup.Gap, err error) {
+	digest, err := backupstore.Digest(tx, c.Name)
+	if err != nil || digest == complete[c.Name] {
+		return nil, nil, err
 	}
 
-	var silent []string
-	for _, g := range gaps {
-		cluster := g.Maker.Cluster
+	closed, err := plainfiles.ClosedToCopies(tx, hk.cfg, c)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	delete(complete, c.Name)
+	if records, err = runs.Backups(tx, c.Name); err != nil {
+		return nil, nil, err
+	}
+
+	due = map[string][]followup.Gap{}
+	lacksCopies := false
+	for _, where := range c.Backup.Fetch {
+		if slices.Contains(closed, where) {
+			continue
+		}
+
+		gaps, err := followup.Gaps(tx, c, records, where, time.Now())
+		if err != nil {
+			return nil, nil, err
+		}
+		lacksCopies = lacksCopies || len(gaps) > 0
+		due[where] = followup.Due(gaps, time.Now())
+	}
+
+	if !lacksCopies {
+		complete[c.Name] = digest
+	}
+	return records, due, nil
+}
+
+// firstPossible returns the first of a location's gaps with files that are still on their nodes, and that the location can take. The
+// result contains only those files, and is empty if no gap qualifies. records contains all backups of the cluster.
+// Asking first keeps an outage from filling the store with failed runs.
+func (hk *Housekeeper) firstPossible(ctx context.Context, c config.Cluster, records []runs.Backup, where string,
+	gaps []followup.Gap) (followup.Gap, error) {
+	location, err := hk.tryLocation(ctx, where)
+	if err != nil {
+		return followup.Gap{}, err
+	}
+
+	var silentNodes []string
+	var errs []error // The next gap may be on other nodes, so it still gets its try.
+	for _, gap := range gaps {
+		cluster := gap.Maker.Cluster
 		cluster.Name = c.Name
-		cluster.History.Archives = all
-		files := backup.Fitting(cluster, slices.DeleteFunc(g.Files, func(a runs.Backup) bool { return slices.Contains(silent, a.Node) }), to)
-		results, unread := hk.prober.Probe(ctx, cluster, archives.Probes(cluster, archives.ListID, files))
-		err = errors.Join(err, unread)
-		for _, r := range results {
-			if !r.OK() {
-				silent = append(silent, r.Node)
+		cluster.History.Archives = records
+
+		files := slices.DeleteFunc(gap.Files, func(file runs.Backup) bool { return slices.Contains(silentNodes, file.Node) })
+		files = backup.Fitting(cluster, files, location)
+
+		results, err := hk.prober.Probe(ctx, cluster, archives.Probes(cluster, archives.ListID, files))
+		errs = append(errs, err)
+		for _, result := range results {
+			if !result.OK() {
+				silentNodes = append(silentNodes, result.Node)
 			}
 		}
 
 		states := archives.States(results, archives.ListID, files)
-		g.Files = slices.DeleteFunc(files, func(a runs.Backup) bool { return !archives.IsPresent(states[a.Run]) })
-		if len(g.Files) > 0 {
-			return g, nil
+		gap.Files = nil
+		for _, file := range files {
+			if archives.IsPresent(states[file.Run]) {
+				gap.Files = append(gap.Files, file)
+			}
+		}
+		if len(gap.Files) > 0 {
+			return gap, nil
 		}
 	}
 
-	return none, err
+	return followup.Gap{}, errors.Join(errs...)
 }
 
 // locationLimit is how long a location may take for its test.
 const locationLimit = time.Minute
 
-// tryLocation writes to a location, and reads its free space.
+// tryLocation tests that a location can be written to, and returns its free space.
 func (hk *Housekeeper) tryLocation(ctx context.Context, where string) (model.CopyLocation, error) {
 	ctx, cancel := context.WithTimeout(ctx, locationLimit)
 	defer cancel()
-	place, err := offsite.Open(hk.cfg, where)
-	if err == nil {
-		err = place.TryWriting(ctx)
-	}
+
+	location, err := offsite.Open(hk.cfg, where)
 	if err != nil {
+		return model.CopyLocation{}, err
+	}
+	if err := location.TryWriting(ctx); err != nil {
 		return model.CopyLocation{}, err
 	}
 	return offsite.FreeSpace(ctx, hk.cfg, where), nil

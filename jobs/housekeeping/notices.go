@@ -2,7 +2,6 @@ package housekeeping
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -20,93 +19,121 @@ import (
 	"alsbot/store"
 )
 
-// mentionPeople is the EndHook that tells the people of a run how it has ended, where an edit of its message isn't enough.
+// mentionPeople is the EndHook that notifies people of how a run ended, where an edit of the run's message isn't enough.
 func mentionPeople(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
-		call, err := escalation.After(tx, r)
-		_, isSuppressed, unread := problemstore.Suppressions.Get(tx, r.ID)
-		err = errors.Join(err, unread)
-		switch alarm := alarmAbout(*r); {
-		case err != nil || call.Waits:
+		escalated, err := escalation.After(tx, r)
+		if err != nil {
 			return err
-		case call.About.Repair.Over:
-			return runs.Post(tx, runs.Outgoing{Kind: runs.PostFailure, Run: call.About.ID})
+		}
+		_, isSuppressed, err := problemstore.Suppressions.Get(tx, r.ID)
+		if err != nil {
+			return err
+		}
+
+		alarm := alarmAbout(*r)
+		switch {
+		case escalated.Waits:
+			return nil
+		case escalated.About.Repair.Over: // An automatic undo ended, and people now get the result of the patch.
+			return runs.Post(tx, runs.Outgoing{Kind: runs.PostFailure, Run: escalated.About.ID})
 		case isSuppressed && alarm == "": // The run's own message is in the thread of its cause.
 			return nil
 		case r.After != "":
-			return reportFailedFollower(tx, r, call.Due && cfg.HasSlack())
+			return reportFailedFollower(tx, r, escalated.Due && cfg.HasSlack())
 		case alarm != "":
-			err = runs.Alarm(tx, r, alarm, cfg.Notified(string(runs.Failed), r.Request.Cluster))
-		case call.Due:
+			if err := runs.Alarm(tx, r, alarm, cfg.Notified(string(runs.Failed), r.Request.Cluster)); err != nil {
+				return err
+			}
+		case escalated.Due:
 			return runs.Post(tx, runs.Outgoing{Kind: runs.PostFailure, Run: r.ID})
 		}
 
-		return errors.Join(err, mentionRequester(tx, cfg, r))
+		return mentionRequester(tx, cfg, r)
 	}
 }
 
 // mentionRequester mentions the requester when a run ends, as the config's notices say. A requester who got the answer at once, or who
 // cancelled the run, isn't mentioned.
 func mentionRequester(tx store.Tx, cfg *config.Config, r *runs.Run) error {
-	if r.By.Source != runs.FromSlack || r.Request.Dry || r.Cancel != nil && r.Cancel.By.ID == r.By.ID {
+	isCancelledByRequester := r.Cancel != nil && r.Cancel.By.ID == r.By.ID
+	if r.By.Source != runs.FromSlack || r.Request.Dry || isCancelledByRequester {
 		return nil
 	}
 	if r.Sequence != nil && r.Origin.Channel != "" { // The sequence has a message there, and mentions the requester at its own end.
 		return nil
 	}
-	if isMade, err := escalation.IsMadeByMember(tx, *r); isMade || err != nil {
+	if memberEscalates, err := escalation.IsMadeByMember(tx, *r); memberEscalates || err != nil {
 		return err
 	}
 
-	n := cfg.NoticeIn(r.Origin.Channel)
-	late := n.After > 0 && r.Ended.Sub(r.Asked) > n.After
-	waited := slices.Contains([]runs.State{runs.Rejected, runs.Expired, runs.Void}, r.State) // The run ended while it waited.
-	began := r.Effect != model.Read && (!r.Started.IsZero() || waited || r.IsSequence())
-	mentions := func(s runs.State) bool { return slices.Contains(n.Mention, string(s)) }
+	notice := cfg.NoticeIn(r.Origin.Channel)
+	mentions := func(state runs.State) bool { return slices.Contains(notice.Mention, string(state)) }
+	tookLong := notice.After > 0 && r.Ended.Sub(r.Asked) > notice.After
+
+	endedWhileWaiting := slices.Contains([]runs.State{runs.Rejected, runs.Expired, runs.Void}, r.State)
+	wasAccepted := !r.Started.IsZero() || endedWhileWaiting || r.IsSequence()
+	isNotableChange := r.Effect != model.Read && wasAccepted && mentions(r.State)
 
 	// A sequence that stopped is also judged by the state of the member at which it stopped.
-	if r.IsSequence() && r.Turn() < len(r.Members) && mentions(r.Members[r.Turn()].State) {
+	isStoppedSequence := r.IsSequence() && r.Turn() < len(r.Members)
+	hasNotableMember := isStoppedSequence && mentions(r.Members[r.Turn()].State)
+
+	if tookLong || isNotableChange || hasNotableMember {
 		return runs.Post(tx, runs.Outgoing{Kind: runs.PostNotice, Run: r.ID})
 	}
-	if !late && (!began || !mentions(r.State)) {
-		return nil
-	}
-	return runs.Post(tx, runs.Outgoing{Kind: runs.PostNotice, Run: r.ID})
+	return nil
 }
 
-// alarmAbout returns the alarm about a run that people rely on and aren't watching, if it hasn't done its work; otherwise "".
+// alarmAbout returns the alarm about a run that people rely on and aren't watching, if it didn't do its work. Otherwise it returns "".
 func alarmAbout(r runs.Run) string {
-	switch {
-	case r.MayHaveRun: // After a restore of the store, the run may have started after all.
-	case r.Cause.Code == cause.LeftDown, r.MissedItsTime() && r.State != runs.Failed && len(r.Next.Offers) > 0:
+	if r.MayHaveRun { // After a restore of the store, the run may have started after all.
+		return ""
+	}
+
+	hasOwnAdvice := r.MissedItsTime() && r.State != runs.Failed && len(r.Next.Offers) > 0
+	if r.Cause.Code == cause.LeftDown || hasOwnAdvice {
 		return fmt.Sprintf("⛔ `%s` didn't start: %s. %s", r.Brief(), r.Trouble, r.Next.Text)
-	case r.MissedItsTime():
+	}
+	if r.MissedItsTime() {
 		return fmt.Sprintf("⛔ `%s` didn't start: %s. To request it again, type `retry %s`.", r.Brief(), r.Trouble, r.ID)
-	case !gate.TimeOf(r).IsZero() && !r.Queued.IsZero() && hasInstalledNothing(r),
-		gate.IsAskedAhead(r) && r.Ended.Sub(r.Asked) >= r.At.Sub(r.Asked)/2 && hasInstalledNothing(r): // It has waited for staging in vain.
+	}
+
+	wasQueuedForLater := !gate.TimeOf(r).IsZero() && !r.Queued.IsZero()
+	// A request that a schedule made ahead, and that was open for at least half of its time, waited for staging.
+	waitedForStaging := gate.IsAskedAhead(r) && r.Ended.Sub(r.Asked) >= r.At.Sub(r.Asked)/2
+	wasReliedOn := wasQueuedForLater || waitedForStaging
+	if wasReliedOn && hasInstalledNothing(r) {
 		return fmt.Sprintf("⚠️ `%s`: %s %s", r.BriefWithoutTime(), r.Verdict.Summary, r.Verdict.Next.Text)
 	}
 
 	return ""
 }
 
-// hasInstalledNothing reports whether a run has succeeded by leaving out all of its updates, or all of its hosts.
+// hasInstalledNothing reports whether an installation succeeded by leaving out all of its updates, or all of its hosts.
 func hasInstalledNothing(r runs.Run) bool {
-	if r.State != runs.Succeeded || r.Plan == nil || r.Verdict == nil || !ops.InstallsSoftware(r.Request) {
+	hasResult := r.State == runs.Succeeded && r.Plan != nil && r.Verdict != nil
+	if !hasResult || !ops.InstallsSoftware(r.Request) {
 		return false
 	}
-	hadTurn := func(s runs.StepRecord) bool { return s.Step.Turn.Node != "" && s.Sent && !s.LeftOut }
-	return r.Started.IsZero() && skipped.Waits(*r.Plan) || len(r.LeftOut()) > 0 && !slices.ContainsFunc(r.Steps, hadTurn)
+
+	leftOutAllUpdates := r.Started.IsZero() && skipped.Waits(*r.Plan)
+	ranInTurn := func(s runs.StepRecord) bool { return s.Step.Turn.Node != "" && s.Sent && !s.LeftOut }
+	leftOutAllHosts := len(r.LeftOut()) > 0 && !slices.ContainsFunc(r.Steps, ranInTurn)
+	return leftOutAllUpdates || leftOutAllHosts
 }
 
-// reportDropped is the EndHook that raises an alarm for a waiting change that a restore of the store has ended, if no new request
-// takes its place. It may be one that brings service back.
+// reportDropped is the EndHook that raises an alarm for a waiting change that a restore of the store ended, if no new request
+// takes its place. People have to know, because the change may be the one that brings service back.
 func reportDropped(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
+		isDroppedChange := r.MayHaveRun && r.Effect != model.Read && r.Cancel == nil
+		isStandalone := r.After == "" && !r.IsSequence()
 		isReplaced := len(r.Next.Offers) > 0
-		if !r.MayHaveRun || isReplaced || r.Effect == model.Read || r.After != "" || r.Cancel != nil || r.IsSequence() {
+		if !isDroppedChange || !isStandalone || isReplaced {
 			return nil
 		}
+
 		text := fmt.Sprintf("⛔ `%s` won't start, because alsbot's store was restored. It may have run before. "+
 			"If it is still needed, type `retry %s`.", r.Brief(), r.ID)
 		return runs.Alarm(tx, r, text, cfg.Notified(string(runs.Failed), r.Request.Cluster))
@@ -114,29 +141,35 @@ func reportDropped(cfg *config.Config) runs.EndHook {
 }
 
 // reportStoppedSequence is the EndHook that raises an alarm when a sequence with --at stops at a later cluster whose run never
-// started. Nobody is watching it, and no failed run reports it. The alarm goes to the people of that cluster, so it names no other.
+// started. Nobody is watching the sequence, and no failed run reports it. The alarm goes to the people of that cluster, so it names no
+// other cluster.
 func reportStoppedSequence(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
-		// With MayHaveRun, the store was restored, so nobody knows which runs have started.
-		if !r.IsSequence() || r.At.IsZero() || r.State != runs.Failed || r.MayHaveRun {
+		isFailedTimedSequence := r.IsSequence() && !r.At.IsZero() && r.State == runs.Failed
+		// With MayHaveRun, the store was restored, so nobody knows which runs started.
+		if !isFailedTimedSequence || r.MayHaveRun {
 			return nil
 		}
 
-		m := r.Members[r.Turn()]
-		if m.Began || m.State == runs.Rejected {
+		member := r.Members[r.Turn()]
+		if member.Began || member.State == runs.Rejected {
 			return nil
 		}
 
-		if m.Run != "" {
-			if own, _, err := runs.Get(tx, m.Run); err != nil || !own.At.IsZero() { // The first run raises its own alarm.
+		if member.Run != "" {
+			memberRun, _, err := runs.Get(tx, member.Run)
+			if err != nil {
 				return err
+			}
+			if !memberRun.At.IsZero() { // Only the first run has the time, and that run raises its own alarm.
+				return nil
 			}
 		}
 
 		about := *r
-		about.Request.Cluster = m.Cluster
+		about.Request.Cluster = member.Cluster
 		text := fmt.Sprintf("⛔ `%s` %s. To go on there, type `retry %s`.", r.BriefWithoutTime(), r.Trouble, r.ID)
-		return runs.Alarm(tx, &about, text, cfg.Notified(string(runs.Failed), m.Cluster))
+		return runs.Alarm(tx, &about, text, cfg.Notified(string(runs.Failed), member.Cluster))
 	}
 }
 
@@ -145,52 +178,82 @@ func reportStoppedSequence(cfg *config.Config) runs.EndHook {
 func countFailures(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		// A cancellation isn't a failure, and a request that wasn't approved counts as a missed time.
-		unapproved := gate.IsAskedAhead(*r) && r.Queued.IsZero() && (r.State == runs.Expired || r.State == runs.Rejected)
-		if r.By.Source != runs.FromSchedule || r.State == runs.Cancelled || unapproved {
+		wasNeverQueued := gate.IsAskedAhead(*r) && r.Queued.IsZero()
+		endedUnapproved := r.State == runs.Expired || r.State == runs.Rejected
+		isMissedTime := wasNeverQueued && endedUnapproved
+		if r.By.Source != runs.FromSchedule || r.State == runs.Cancelled || isMissedTime {
 			return nil
 		}
 
-		s, ok, err := runs.Schedules.Get(tx, cfg.ScheduleKey(r.By.ID, r.Request.Cluster))
-		// A run doesn't count if the schedule's command changed while it was open.
-		commandChanged := r.Asked.Before(s.From) && r.Ended.After(s.From)
-		if err != nil || !ok || commandChanged {
+		state, ok, err := runs.Schedules.Get(tx, cfg.ScheduleKey(r.By.ID, r.Request.Cluster))
+		if err != nil || !ok {
 			return err
 		}
 
-		if r.State == runs.Succeeded {
-			if s.Failing != "" { // This success ends a series of failures.
-				err = runs.Post(tx, runs.Outgoing{Kind: runs.PostNotice, Run: r.ID})
-			}
-			s.Failing = ""
-			s.Failures = 0
-			s.Good = r.Ended.UTC().Round(0)
-		} else {
-			err = countFailure(tx, cfg, *r, &s)
+		// A run doesn't count if the schedule's command changed while it was open.
+		commandChanged := r.Asked.Before(state.From) && r.Ended.After(state.From)
+		if commandChanged {
+			return nil
 		}
 
-		return errors.Join(err, runs.Schedules.Put(tx, s.Name, s))
+		if r.State == runs.Succeeded {
+			err = countSuccess(tx, *r, &state)
+		} else {
+			err = countFailure(tx, cfg, *r, &state)
+		}
+		if err != nil {
+			return err
+		}
+
+		return runs.Schedules.Put(tx, state.Name, state)
 	}
 }
 
-// countFailure counts a failure, unless it is a further try of the same time. A failure that people hear of begins a new thread, if they
-// haven't heard of those before it.
-func countFailure(tx store.Tx, cfg *config.Config, r runs.Run, s *runs.Schedule) error {
-	isCaughtUp, err := alert.IsCatchUp(tx, cfg, r)
-	if !isCaughtUp {
-		s.Failures++
+// countSuccess notes a successful run in the state of its schedule. If the run ends a series of failures, it announces the recovery.
+func countSuccess(tx store.Tx, r runs.Run, state *runs.Schedule) error {
+	if state.Failing != "" {
+		if err := runs.Post(tx, runs.Outgoing{Kind: runs.PostNotice, Run: r.ID}); err != nil {
+			return err
+		}
 	}
 
-	_, isSuppressed, unread := problemstore.Suppressions.Get(tx, r.ID)
-	if s.Failing == "" {
-		s.Failing = r.ID
-		return errors.Join(err, unread)
+	state.Failing = ""
+	state.Failures = 0
+	state.Good = r.Ended.UTC().Round(0)
+	return nil
+}
+
+// countFailure counts a failed run in the state of its schedule, unless it is a further try of the same slot. state.Failing is the run
+// whose thread collects the failures. The run takes that place if the failures before it were suppressed, and so have no thread of their
+// own.
+func countFailure(tx store.Tx, cfg *config.Config, r runs.Run, state *runs.Schedule) error {
+	isCatchUp, err := alert.IsCatchUp(tx, cfg, r)
+	if err != nil {
+		return err
+	}
+	if !isCatchUp {
+		state.Failures++
 	}
 
-	first, wasSuppressed, unknown := problemstore.Suppressions.Get(tx, s.Failing)
-	if wasSuppressed && (!isSuppressed || first.Thread == "") {
-		s.Failing = r.ID
+	_, isSuppressed, err := problemstore.Suppressions.Get(tx, r.ID)
+	if err != nil {
+		return err
 	}
-	return errors.Join(err, unread, unknown)
+	if state.Failing == "" {
+		state.Failing = r.ID
+		return nil
+	}
+
+	firstSuppression, firstWasSuppressed, err := problemstore.Suppressions.Get(tx, state.Failing)
+	if err != nil || !firstWasSuppressed {
+		return err
+	}
+
+	// If this run is suppressed too, it only replaces a first failure that got no message at all.
+	if !isSuppressed || firstSuppression.Thread == "" {
+		state.Failing = r.ID
+	}
+	return nil
 }
 
 // reminded holds when the approvers of a request were reminded.
@@ -202,58 +265,104 @@ const (
 	remindLeast = 10 * time.Minute
 )
 
-// remindApprovers mentions the approvers once more when half of a request's time
-// is over. It reports whether any request is open.
+// remindApprovers mentions the approvers once more when half of a request's time is over. It reports whether any request is open.
 func (hk *Housekeeper) remindApprovers(ctx context.Context) (pending bool, err error) {
 	now := time.Now()
 	err = hk.st.Update(ctx, func(tx store.Tx) error {
-		var due []string
-		open := map[string]bool{}
-		ids, err := runs.Active(tx) // A request may be open for days, so its whole run isn't read each minute.
-		for _, id := range ids {
-			state, _, unread := runs.ActiveState(tx, id)
-			if state != runs.Awaiting {
-				err = errors.Join(err, unread)
-				continue
-			}
-
-			open[id] = true
-			pending = true
-			a, ok, unread := runs.GetApproval(tx, id)
-			_, done, bad := reminded.Get(tx, id)
-			span := a.Expires.Sub(a.Posted)
-			inSecondHalf := now.After(a.Posted.Add(span/2)) && now.Before(a.Expires)
-			if ok && !done && span >= remindLeast && inSecondHalf {
-				due = append(due, id)
-			}
-
-			err = errors.Join(err, unread, bad)
+		awaiting, err := awaitingApproval(tx)
+		if err != nil {
+			return err
 		}
+		pending = pending || len(awaiting) > 0
 
 		const noLimit = 0
-		err = errors.Join(err, reminded.DeleteFunc(tx, store.Range{}, noLimit, func(id string, _ time.Time) bool { return !open[id] }))
-		for _, id := range due {
-			err = errors.Join(err, reminded.Put(tx, id, now), runs.Post(tx, runs.Outgoing{Kind: runs.PostReminder, Run: id}))
+		isClosed := func(id string, _ time.Time) bool { return !slices.Contains(awaiting, id) }
+		if err := reminded.DeleteFunc(tx, store.Range{}, noLimit, isClosed); err != nil {
+			return err
 		}
 
-		return err
+		for _, id := range awaiting {
+			if err := remindIfDue(tx, id, now); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 
 	return pending, err
 }
 
-// reportReading is the EndHook that posts news about a backup in the cluster's channel. It stays silent if the run's own message is
-// already public in that channel, as a scheduled run's is.
+// awaitingApproval returns the IDs of the runs that wait for approval. A request may be open for days, so only its state is read each
+// minute, and not its whole run.
+func awaitingApproval(tx store.Tx) (awaiting []string, err error) {
+	active, err := runs.Active(tx)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, id := range active {
+		state, _, err := runs.ActiveState(tx, id)
+		if err != nil {
+			return nil, err
+		}
+		if state == runs.Awaiting {
+			awaiting = append(awaiting, id)
+		}
+	}
+	return awaiting, nil
+}
+
+// remindIfDue reminds the approvers of a run, once, if its request is in the second half of its time and that time isn't too short.
+func remindIfDue(tx store.Tx, id string, now time.Time) error {
+	approval, hasApproval, err := runs.GetApproval(tx, id)
+	if err != nil {
+		return err
+	}
+	_, wasReminded, err := reminded.Get(tx, id)
+	if err != nil {
+		return err
+	}
+	if !hasApproval || wasReminded {
+		return nil
+	}
+
+	lifetime := approval.Expires.Sub(approval.Posted)
+	isInSecondHalf := now.After(approval.Posted.Add(lifetime/2)) && now.Before(approval.Expires)
+	if lifetime < remindLeast || !isInSecondHalf {
+		return nil
+	}
+
+	if err := reminded.Put(tx, id, now); err != nil {
+		return err
+	}
+	return runs.Post(tx, runs.Outgoing{Kind: runs.PostReminder, Run: id})
+}
+
+// reportReading is the EndHook that posts in the cluster's channel what a run found out about a backup, if people should be notified.
+// It stays silent if the run's own message is already public in that channel, as a scheduled run's is.
 func reportReading(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		c, _ := cfg.Cluster(r.Request.Cluster)
-		said := !r.Private && (r.Origin.Channel == "" || r.Origin.Channel == c.Channel)
-		if r.Verdict == nil || !r.Verdict.ShouldNotify || said {
+		shouldNotify := r.Verdict != nil && r.Verdict.ShouldNotify
+		isInClusterChannel := r.Origin.Channel == "" || r.Origin.Channel == c.Channel
+		isAlreadyPublic := isInClusterChannel && !r.Private
+		if !shouldNotify || isAlreadyPublic {
 			return nil
 		}
+
 		return runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: c.Name,
 			Text: fmt.Sprintf("Backup of @%s: %s To see more, type `run %s`.", c.Name, r.Verdict.Summary, r.ID)})
 	}
+}
+
+// postAll adds rows to the outbox, in order.
+func postAll(tx store.Tx, rows ...runs.Outgoing) error {
+	for _, row := range rows {
+		if err := runs.Post(tx, row); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // postInChannel posts a message in a cluster's channel, if the cluster has one. Without Slack, the message goes into the log.

@@ -18,22 +18,31 @@ func (hk *Housekeeper) offload(ctx context.Context, c config.Cluster) error {
 		return nil
 	}
 
-	id := ""
+	runID := ""
 	err := hk.st.Update(ctx, func(tx store.Tx) error {
 		freezes, err := report.FreezesOn(tx, hk.cfg, c, time.Now())
-		if err != nil || slices.ContainsFunc(freezes, func(f report.Freeze) bool { return !f.Backups }) {
+		if err != nil {
 			return err
 		}
+
+		blocksBackups := func(f report.Freeze) bool { return !f.Backups }
+		if slices.ContainsFunc(freezes, blocksBackups) {
+			return nil
+		}
+
 		r, isDue, err := followup.Offload(tx, c, time.Now())
-		if !isDue || err != nil {
+		if err != nil || !isDue {
 			return err
 		}
-		id = r.ID
+		runID = r.ID
 		return runs.Create(tx, r)
 	})
-	if id != "" && err == nil {
-		hk.engine.Kick(id)
+	if err != nil {
+		return err
 	}
 
-	return err
+	if runID != "" {
+		hk.engine.Kick(runID)
+	}
+	return nil
 }

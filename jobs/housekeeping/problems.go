@@ -22,126 +22,146 @@ import (
 
 // healthOf returns the health of a cluster with its list of problems. Their times are in the cluster's zone.
 func healthOf(tx store.Tx, cfg *config.Config, c config.Cluster) (report.Health, error) {
-	known, err := report.ReadWhole(tx, cfg, c, time.Now())
+	state, err := report.ReadWhole(tx, cfg, c, time.Now())
 	if err != nil {
 		return report.Health{}, err
 	}
-	return known.Health(c.Now()), nil
+	return state.Health(c.Now()), nil
 }
 
-// followAll makes the hourly pass over all clusters.
-func (hk *Housekeeper) followAll(ctx context.Context) (err error) {
-	for _, c := range hk.cfg.Clusters { // One cluster's failure doesn't silence the others.
-		err = errors.Join(err, hk.st.Update(ctx, func(tx store.Tx) error {
-			found, err := abandonedNode(tx, c.Name)
+// updateAllAlerts makes the hourly pass over all clusters. It notes abandoned nodes, and updates the alerts.
+func (hk *Housekeeper) updateAllAlerts(ctx context.Context) error {
+	var errs []error // One cluster's failure doesn't silence the others.
+	for _, c := range hk.cfg.Clusters {
+		err := hk.st.Update(ctx, func(tx store.Tx) error {
+			finding, err := abandonedNode(tx, c.Name)
 			if err != nil {
 				return err
 			}
-			if err := problemstore.NoteFinding(tx, c.Name, problemstore.AbandonedNode, found); err != nil {
+			if err := problemstore.NoteFinding(tx, c.Name, problemstore.AbandonedNode, finding); err != nil {
 				return err
 			}
-			return hk.follow(tx, c, alert.Pass{})
-		}))
+			return hk.updateAlerts(tx, c, alert.Pass{})
+		})
+		errs = append(errs, err)
 	}
 
-	return err
+	return errors.Join(errs...)
 }
 
-// abandonedNode looks for a run that somebody gave up on because its node didn't answer, and whose node is still silent.
-func abandonedNode(tx store.Tx, cluster string) (found problemstore.Finding, err error) {
-	var unread error
-	err = remoteFilesOf.Scan(tx, store.Range{}, func(run string, f remoteFiles) bool {
-		if f.Notified || f.Found { // The channel has already been told more about this run.
+// abandonedNode searches a cluster for a run that somebody gave up on because its node didn't answer, and whose node is still silent.
+// The finding is empty if there is no such run.
+func abandonedNode(tx store.Tx, cluster string) (finding problemstore.Finding, err error) {
+	var readErr error
+	err = remoteFilesOf.Scan(tx, store.Range{}, func(runID string, files remoteFiles) (goOn bool) {
+		if files.Notified || files.Found { // The channel already got a later message about this run.
 			return true
 		}
 
 		var r runs.Run
-		r, _, unread = runs.Get(tx, run)
-		if r.State == runs.Lost && !r.Unresponsive.IsZero() && r.Request.Cluster == cluster {
-			found = problemstore.Finding{Text: "the node of run " + run + ", which someone gave up on, doesn't answer",
-				Next: model.Typed("run " + run), Since: r.Unresponsive}
+		if r, _, readErr = runs.Get(tx, runID); readErr != nil {
+			return false
 		}
-		return unread == nil && found.Text == ""
+
+		isAbandoned := r.State == runs.Lost && !r.Unresponsive.IsZero()
+		if !isAbandoned || r.Request.Cluster != cluster {
+			return true
+		}
+
+		finding = problemstore.Finding{Text: "the node of run " + runID + ", which someone gave up on, doesn't answer",
+			Next: model.Typed("run " + runID), Since: r.Unresponsive}
+		return false
 	})
-	return found, errors.Join(err, unread)
+	if err != nil {
+		return problemstore.Finding{}, err
+	}
+	return finding, readErr
 }
 
-// refresh brings a cluster's messages in Slack up to date, without waiting for the next check.
-func (hk *Housekeeper) refresh(ctx context.Context, c config.Cluster) error {
-	var all []problemstore.Alert
+// refreshAlerts brings the messages of a cluster's alerts in Slack up to date, without waiting for the next check. It opens no alert.
+func (hk *Housekeeper) refreshAlerts(ctx context.Context, c config.Cluster) error {
+	var alerts []problemstore.Alert
 	if err := hk.st.View(ctx, func(tx store.Tx) (err error) {
-		all, err = problemstore.Alerts(tx, c.Name)
+		alerts, err = problemstore.Alerts(tx, c.Name)
 		return err
 	}); err != nil {
 		return err
 	}
 
-	if !slices.ContainsFunc(all, func(a problemstore.Alert) bool { return a.Shown != nil }) {
+	isShownInSlack := func(a problemstore.Alert) bool { return a.Shown != nil }
+	if !slices.ContainsFunc(alerts, isShownInSlack) {
 		return nil
 	}
-	return hk.st.Update(ctx, func(tx store.Tx) error { return hk.follow(tx, c, alert.Pass{BeginsNothing: true}) })
+	return hk.st.Update(ctx, func(tx store.Tx) error { return hk.updateAlerts(tx, c, alert.Pass{BeginsNothing: true}) })
 }
 
-// refreshAfterMutes does that for all clusters and for alsbot itself whenever the mutes change, until ctx ends.
+// refreshAfterMutes updates the alerts of all clusters and of alsbot itself whenever the mutes change, until ctx ends.
 func (hk *Housekeeper) refreshAfterMutes(ctx context.Context) {
 	for range hk.st.Watch(ctx, problemstore.MutesBucket.Name) {
 		for _, c := range hk.cfg.Clusters {
-			hk.logUnlessDone(ctx, "updating the alerts of @"+c.Name, hk.refresh(ctx, c))
+			hk.logUnlessDone(ctx, "updating the alerts of @"+c.Name, hk.refreshAlerts(ctx, c))
 		}
-		hk.logUnlessDone(ctx, "following the problems of alsbot itself", hk.followOwn(ctx))
+		hk.logUnlessDone(ctx, "following the problems of alsbot itself", hk.updateOwnAlerts(ctx))
 	}
 }
 
-// follow tells people what has begun and ended on a cluster. pass says whether a periodic check comes before, or nothing is to begin.
-func (hk *Housekeeper) follow(tx store.Tx, c config.Cluster, pass alert.Pass) error {
-	h, err := hk.followedHealth(tx, c)
+// updateAlerts notifies people of the problems that began and ended on a cluster. The caller sets pass.Check after a periodic check, or
+// pass.BeginsNothing if no alert may be opened. updateAlerts fills in the rest.
+func (hk *Housekeeper) updateAlerts(tx store.Tx, c config.Cluster, pass alert.Pass) error {
+	health, err := hk.healthForAlerts(tx, c)
 	if err != nil {
 		return err
 	}
-	pass.Config, pass.List = hk.cfg, h.List
-	pass.IsAtWork = h.AtWork != ""
+	pass.Config, pass.List = hk.cfg, health.List
+	pass.IsAtWork = health.AtWork != ""
 
-	isReported, err := hk.inDaily(tx, c.Name)
+	hasDailyReport, err := hk.isInDailyReport(tx, c.Name)
 	if err != nil {
 		return err
 	}
-	pass.Reminds = !isReported
+	pass.Reminds = !hasDailyReport
 
-	if pass.Keeps, err = keptKind(tx, c, h.List); err != nil {
+	if pass.Keeps, err = keptKind(tx, c, health.List); err != nil {
 		return err
 	}
-	if pass.IsMakingUp, err = releaseTries(tx, hk.cfg, h.List); err != nil {
+	if pass.IsMakingUp, err = releaseTries(tx, hk.cfg, health.List); err != nil {
 		return err
 	}
 	return alert.Follow(tx, pass)
 }
 
-// followedHealth is healthOf, after the steps that only the first pass on a cluster takes.
-func (hk *Housekeeper) followedHealth(tx store.Tx, c config.Cluster) (report.Health, error) {
-	h, err := healthOf(tx, hk.cfg, c)
+// healthForAlerts returns a cluster's health, like healthOf. Before that, it takes the steps that only the first pass on a cluster
+// needs: it notes old losses of data, and migrates the alerts of an earlier release.
+func (hk *Housekeeper) healthForAlerts(tx store.Tx, c config.Cluster) (report.Health, error) {
+	health, err := healthOf(tx, hk.cfg, c)
 	if err != nil {
-		return h, err
+		return report.Health{}, err
 	}
 
-	isNew := h.List.Facts.Stored.Began.IsZero()
-	if isNew {
-		if err := beginFollowing(tx, h.List.Facts); err != nil {
-			return h, err
+	isFirstPass := health.List.Facts.Stored.Began.IsZero()
+	if isFirstPass {
+		if err := beginFollowing(tx, health.List.Facts); err != nil {
+			return report.Health{}, err
 		}
 	}
 
-	isUpgraded, err := alert.Upgrade(tx, hk.cfg, h.List)
-	if err == nil && (isNew || isUpgraded) {
+	isUpgraded, err := alert.Upgrade(tx, hk.cfg, health.List)
+	if err != nil {
+		return report.Health{}, err
+	}
+
+	if isFirstPass || isUpgraded { // These steps changed what the list is made from.
 		return healthOf(tx, hk.cfg, c)
 	}
-	return h, err
+	return health, nil
 }
 
-// beginFollowing notes the data that had gone before alsbot first followed a cluster's problems. That stays quiet.
-func beginFollowing(tx store.Tx, f problem.Facts) error {
-	return problemstore.UpdateBackups(tx, f.Cluster, func(b *problemstore.Backups) {
+// beginFollowing records that alsbot now follows a cluster's problems. It marks the series of backups whose data vanished before as
+// ended, so that they raise no alert.
+func beginFollowing(tx store.Tx, facts problem.Facts) error {
+	return problemstore.UpdateBackups(tx, facts.Cluster, func(b *problemstore.Backups) {
 		b.Began = time.Now().UTC().Round(0)
-		for _, loss := range f.Losses {
+		for _, loss := range facts.Losses {
 			for _, last := range loss.Ended {
 				if last.AdoptedFrom == "" { // The last night before a recovery may lack some copies.
 					b.Ended[last.Series()] = last.Run
@@ -151,8 +171,9 @@ func beginFollowing(tx store.Tx, f problem.Facts) error {
 	})
 }
 
-// followOwn tells people of the problems of alsbot itself. A snapshot that fails where copies do too follows their alert.
-func (hk *Housekeeper) followOwn(ctx context.Context) error {
+// updateOwnAlerts notifies people of the problems of alsbot itself. If snapshots share a location with copies that have an open alert,
+// new problems go into the thread of that alert.
+func (hk *Housekeeper) updateOwnAlerts(ctx context.Context) error {
 	return hk.st.Update(ctx, func(tx store.Tx) error {
 		list, err := problem.ReadOwn(tx, hk.cfg, time.Now())
 		if err != nil {
@@ -164,39 +185,55 @@ func (hk *Housekeeper) followOwn(ctx context.Context) error {
 
 		pass := alert.Pass{Config: hk.cfg, List: list, Reminds: true}
 		for _, c := range hk.cfg.Clusters {
-			isReported, unread := hk.inDaily(tx, c.Name)
-			copies, unknown := alert.OpenAbout(tx, c.Name, subjectOfCopies)
-			if err := errors.Join(unread, unknown); err != nil {
+			hasDailyReport, err := hk.isInDailyReport(tx, c.Name)
+			if err != nil {
 				return err
 			}
+			if hasDailyReport {
+				pass.Reminds = false
+			}
 
-			pass.Reminds = pass.Reminds && !isReported
-			isShared := func(place string) bool { return slices.Contains(c.Backup.Fetch, strings.TrimSuffix(place, "/")) }
-			if copies != nil && slices.ContainsFunc(hk.cfg.Store.Snapshots.To, isShared) {
-				pass.Within = copies
+			copyAlert, err := alert.OpenAbout(tx, c.Name, subjectOfCopies)
+			if err != nil {
+				return err
+			}
+			holdsCopies := func(location string) bool { return slices.Contains(c.Backup.Fetch, strings.TrimSuffix(location, "/")) }
+			if copyAlert != nil && slices.ContainsFunc(hk.cfg.Store.Snapshots.To, holdsCopies) {
+				pass.Within = copyAlert
 			}
 		}
+
 		return alert.Follow(tx, pass)
 	})
 }
 
-// inDaily reports whether a scheduled daily report covers a cluster. A paused schedule doesn't count, nor does a report that
+// isInDailyReport reports whether a scheduled daily report covers a cluster. A paused schedule doesn't count, nor does a report that
 // nobody gets.
-func (hk *Housekeeper) inDaily(tx store.Tx, cluster string) (reported bool, err error) {
-	delivered := hk.cfg.HasSlack() || len(hk.cfg.Notified(config.OnDaily, cluster)) > 0
-	for _, s := range hk.cfg.Schedules {
-		if s.Daily() && delivered && hk.cfg.ScheduleCovers(s, cluster) {
-			known, _, bad := runs.Schedules.Get(tx, s.Name)
-			reported = reported || known.Paused == nil
-			err = errors.Join(err, bad)
+func (hk *Housekeeper) isInDailyReport(tx store.Tx, cluster string) (isCovered bool, err error) {
+	isDelivered := hk.cfg.HasSlack() || len(hk.cfg.Notified(config.OnDaily, cluster)) > 0
+	if !isDelivered {
+		return false, nil
+	}
+
+	for _, schedule := range hk.cfg.Schedules {
+		if !schedule.Daily() || !hk.cfg.ScheduleCovers(schedule, cluster) {
+			continue
+		}
+
+		state, _, err := runs.Schedules.Get(tx, schedule.Name)
+		if err != nil {
+			return false, err
+		}
+		if state.Paused == nil {
+			isCovered = true
 		}
 	}
-	return reported, err
+	return isCovered, nil
 }
 
-// forgetSuppressions removes the notes about runs that retention has removed. It removes no more than most.
-func forgetSuppressions(tx store.Tx, most int) error {
-	return problemstore.Suppressions.DeleteFunc(tx, store.Range{}, most, func(id string, _ problemstore.Suppression) bool {
+// forgetSuppressions removes up to limit suppressions whose runs retention removed.
+func forgetSuppressions(tx store.Tx, limit int) error {
+	return problemstore.Suppressions.DeleteFunc(tx, store.Range{}, limit, func(id string, _ problemstore.Suppression) bool {
 		_, isKept, err := runs.Head(tx, id)
 		return !isKept && err == nil
 	})

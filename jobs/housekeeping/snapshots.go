@@ -26,5 +26,5 @@ func (hk *Housekeeper) takeSnapshots(ctx context.Context) error {
 		hk.log.Warn("removing old snapshots", "reason", warning)
 	}
 
-	return errors.Join(err, hk.followOwn(ctx))
+	return errors.Join(err, hk.updateOwnAlerts(ctx))
 }
