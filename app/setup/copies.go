@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,25 +21,31 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file asks where copies go.
+// This file asks where the copies of the backups go.
 
-// localCopies differs from the directory of a host's own backups, because the alsbot host may be one of the hosts.
+// localCopies is the default directory for copies. It differs from the directory of a host's own backups, because the alsbot host may be
+// one of the hosts.
 const localCopies = "/var/backups/alsbot-copies"
 
+// checkLocation returns an error unless the answer is an absolute path or the address of a bucket.
 func checkLocation(answer string) error {
-	if bucket, _, isBucket := config.Bucket(answer); !filepath.IsAbs(answer) && (!isBucket || bucket == "") {
+	bucket, _, isBucket := config.Bucket(answer)
+	namesBucket := isBucket && bucket != ""
+	if !filepath.IsAbs(answer) && !namesBucket {
 		return fmt.Errorf("%q is no location. Write a directory of this machine such as /mnt/nas/alsbot, or s3://BUCKET/PREFIX", answer)
 	}
 	return nil
 }
 
-func (s *Setup) takeCopies(ctx context.Context) error {
+// applyCopiesFlag puts the location of --copies into the options, if the flag is set.
+func (s *Setup) applyCopiesFlag(ctx context.Context) error {
 	if s.Copies == "" {
 		return nil
 	}
-	return ofFlag("copies", s.useCopies(ctx, s.Copies))
+	return flagError("copies", s.useCopies(ctx, s.Copies))
 }
 
+// askCopies asks where the copies go. Only the first call of setup asks, and only without --copies.
 func (s *Setup) askCopies(ctx context.Context) error {
 	if !s.isFirst() || s.Copies != "" {
 		return nil
@@ -50,87 +55,110 @@ func (s *Setup) askCopies(ctx context.Context) error {
 		"Name a directory of this machine, best on a mounted file server, or s3://BUCKET/PREFIX.",
 		Prompt: "Where do copies go?", Default: localCopies}
 	before := s.options
-	return ofFlag("copies", s.Ask(ctx, q, func(answer string) error {
-		s.options = before
-		if err := checkLocation(answer); err != nil {
-			return err
-		}
-		if err := s.useCopies(ctx, answer); err != nil {
-			return err
-		}
-
-		if err := s.plan(ctx); errors.As(err, new(InputError)) {
-			return fmt.Errorf("alsbot can't use %q. Choose a name of letters, digits and the signs _ . + @ = -", answer)
-		} else if err != nil {
-			return err
-		}
-
-		if beside := s.besideCopies(); len(beside) > 0 && s.Asks() {
-			isYes, err := s.Confirm(ctx, dialog.Question{About: s.sharedDisk(beside), Prompt: "Use it for now?", Default: "no"})
-			if !isYes {
-				return cmp.Or(err, errors.New("name another disk, a file server or a bucket"))
-			}
-		}
-
-		return nil
-	}))
+	err := s.Ask(ctx, q, func(answer string) error {
+		s.options = before // Forget what an earlier, refused answer has set.
+		return s.tryCopiesAnswer(ctx, answer)
+	})
+	return flagError("copies", err)
 }
 
-func (s *Setup) useCopies(ctx context.Context, answer string) (err error) {
-	s.place = service.CopyDir{}
-	if !filepath.IsAbs(answer) {
-		return s.useBucket(ctx, strings.TrimRight(answer, "/"))
-	}
-	if s.place, err = service.Examine.Run(ctx, service.CopyDirRequest{Directory: filepath.Clean(answer), Data: s.ownData()}); err != nil {
+// tryCopiesAnswer puts a typed location of copies into the options. It returns an error if the config can't use the location, or if the
+// location shares a disk with a host's data and the person doesn't accept that.
+func (s *Setup) tryCopiesAnswer(ctx context.Context, answer string) error {
+	if err := checkLocation(answer); err != nil {
 		return err
 	}
-	s.options.Copies = s.place.Directory
-	s.ignoreExport()
+	if err := s.useCopies(ctx, answer); err != nil {
+		return err
+	}
+
+	err := s.plan(ctx)
+	if errors.As(err, new(InputError)) {
+		return fmt.Errorf("alsbot can't use %q. Choose a name of letters, digits and the signs _ . + @ = -", answer)
+	}
+	if err != nil {
+		return err
+	}
+
+	exposedHosts := s.hostsBesideCopies()
+	if len(exposedHosts) == 0 || !s.Asks() {
+		return nil
+	}
+
+	isYes, err := s.Confirm(ctx, dialog.Question{About: s.describeSharedDisk(exposedHosts), Prompt: "Use it for now?", Default: "no"})
+	if err != nil {
+		return err
+	}
+	if !isYes {
+		return errors.New("name another disk, a file server or a bucket")
+	}
 	return nil
 }
 
-// examinePresent finds out about the directory that an earlier call has named. If its file server is away, the check says so later.
-func (s *Setup) examinePresent(ctx context.Context) error {
+// useCopies makes a directory or a bucket the location of the copies. Root first examines on which disk or file server a directory is.
+func (s *Setup) useCopies(ctx context.Context, location string) (err error) {
+	s.copyDir = service.CopyDir{}
+	if !filepath.IsAbs(location) {
+		return s.useBucket(ctx, strings.TrimRight(location, "/"))
+	}
+
+	request := service.CopyDirRequest{Directory: filepath.Clean(location), Data: s.ownDataPaths()}
+	if s.copyDir, err = service.Examine.Run(ctx, request); err != nil {
+		return err
+	}
+
+	s.options.Copies = s.copyDir.Directory
+	s.ignoreExportedCopies()
+	return nil
+}
+
+// examinePresentCopyDir examines the directory for copies that the config already has, unless this call names another location.
+// It ignores a failure: if the directory's file server is down, `alsbot check` reports that later.
+func (s *Setup) examinePresentCopyDir(ctx context.Context) error {
 	if dir := s.present().Copies; s.options.Copies == "" && filepath.IsAbs(dir) {
-		s.place, _ = service.Examine.Run(ctx, service.CopyDirRequest{Directory: dir, Data: s.ownData()})
-		s.ignoreExport()
+		s.copyDir, _ = service.Examine.Run(ctx, service.CopyDirRequest{Directory: dir, Data: s.ownDataPaths()})
+		s.ignoreExportedCopies()
 	}
 	return ctx.Err()
 }
 
-// ignoreExport keeps the copies that are on one of the hosts from getting backups themselves.
-func (s *Setup) ignoreExport() {
-	servers := s.present().Hosts
-	if s.options.Copies == "" { // An earlier call has dealt with those.
-		servers = nil
+// ignoreExportedCopies leaves the copies out of the backups, if their directory is mounted from one of alsbot's own hosts.
+func (s *Setup) ignoreExportedCopies() {
+	var hosts []firstconfig.Server
+	if s.options.Copies != "" { // If the location stays the same, an earlier call has already handled the hosts of the config.
+		for _, h := range s.present().Hosts {
+			hosts = append(hosts, h.Server)
+		}
+	}
+	for _, server := range s.options.Servers {
+		hosts = append(hosts, server.Server)
 	}
 
-	for _, h := range s.options.Servers {
-		servers = append(slices.Clip(servers), change.Host{Server: h.Server})
-	}
-
-	for _, h := range servers {
-		if s.isFileServer(h.Server) && s.place.Export != "" {
-			s.options.Exports = prose.Unique(append(slices.Clip(s.options.Exports), h.Name+":"+s.place.Export))
+	for _, h := range hosts {
+		if s.isFileServer(h) && s.copyDir.Export != "" {
+			s.options.Exports = prose.Unique(append(slices.Clip(s.options.Exports), h.Name+":"+s.copyDir.Export))
 		}
 	}
 }
 
-// ownData returns the paths of the alsbot host that get a backup.
-func (s *Setup) ownData() (paths []string) {
+// ownDataPaths returns the paths on the alsbot host that get a backup, either by the present config or after this call.
+func (s *Setup) ownDataPaths() (paths []string) {
 	for _, h := range s.present().Hosts {
 		if h.IsOwn {
 			paths = append(paths, h.Paths()...)
 		}
 	}
 
-	for _, h := range s.options.Servers {
-		if h.IsOwn {
-			paths = slices.Concat(paths, []string{"/etc"}, h.Data.Live)
-			for _, item := range h.Data.Items {
-				if item.Path != "" && !item.IsShare && item.Path != s.present().Copies {
-					paths = append(paths, item.Path)
-				}
+	for _, server := range s.options.Servers {
+		if !server.IsOwn {
+			continue
+		}
+
+		paths = slices.Concat(paths, []string{"/etc"}, server.Data.Live)
+		for _, item := range server.Data.Items {
+			isOnLocalDisk := item.Path != "" && !item.IsShare
+			if isOnLocalDisk && item.Path != s.present().Copies {
+				paths = append(paths, item.Path)
 			}
 		}
 	}
@@ -138,80 +166,120 @@ func (s *Setup) ownData() (paths []string) {
 	return paths
 }
 
-// isOwn reports whether a host of the new config is the alsbot host. Before the service has its host key, only the look can tell.
+// isOwn reports whether a host of the new config is the alsbot host. The inspection of this call wins over h.IsOwn, which is only true
+// once the service trusts the host's key.
 func (s *Setup) isOwn(h change.Host) bool {
-	if i := slices.IndexFunc(s.options.Servers, func(server change.Server) bool { return server.ID() == h.ID() }); i >= 0 {
-		return s.options.Servers[i].IsOwn
+	for _, server := range s.options.Servers {
+		if server.ID() == h.ID() {
+			return server.IsOwn
+		}
 	}
 	return h.IsOwn
 }
 
-// besideCopies returns the hosts whose copies would be lost together with their data.
-func (s *Setup) besideCopies() (names []string) {
+// hostsBesideCopies returns the hosts whose copies are on the host itself, and so would be lost together with the data.
+func (s *Setup) hostsBesideCopies() (names []string) {
 	for _, h := range s.preview.Config.Hosts {
-		if h.HasBackups() && (s.isOwn(h) && s.place.IsBesideData || s.isFileServer(h.Server)) {
+		sharesLocalDisk := s.isOwn(h) && s.copyDir.IsBesideData
+		holdsCopies := sharesLocalDisk || s.isFileServer(h.Server)
+		if h.HasBackups() && holdsCopies {
 			names = append(names, h.Name)
 		}
 	}
 	return names
 }
 
+// isFileServer reports whether the directory for copies is mounted from a host.
 func (s *Setup) isFileServer(h firstconfig.Server) bool {
 	address, _, _ := net.SplitHostPort(h.Address) // The address comes from ssh or from the config, with its port.
-	return s.place.FileServer == address || s.place.FileServer == h.Name
+	return s.copyDir.FileServer == address || s.copyDir.FileServer == h.Name
 }
 
-// makesDirectory reports whether this call has named the directory. If that of an earlier call is missing, its file server may be away.
+// makesDirectory reports whether setup has to create the directory for copies, which it only does in the call that names the directory.
+// If the directory of an earlier call is missing, its file server may be down.
 func (s *Setup) makesDirectory() bool { return filepath.IsAbs(s.options.Copies) }
 
-func (s *Setup) sharedDisk(hosts []string) string {
+// describeSharedDisk returns the warning that the copies are on a disk of the given hosts.
+func (s *Setup) describeSharedDisk(hosts []string) string {
 	return fmt.Sprintf("%s is on a disk of %s, so that host's copies would be lost with its data.", s.preview.Config.Copies, prose.List(hosts))
 }
 
+// useBucket makes a bucket the location of the copies. The URL and the keys of its storage come from the environment. If that has no
+// access key, useBucket asks the person.
 func (s *Setup) useBucket(ctx context.Context, location string) error {
-	b := change.Bucket{Endpoint: endpointOf(os.Getenv("ALSBOT_S3__ENDPOINT"), location), AccessKey: os.Getenv("ALSBOT_S3__ACCESS_KEY"),
-		SecretKey: os.Getenv("ALSBOT_S3__SECRET_KEY")}
+	bucket := change.Bucket{
+		Endpoint:  normalizeEndpoint(os.Getenv("ALSBOT_S3__ENDPOINT"), location),
+		AccessKey: os.Getenv("ALSBOT_S3__ACCESS_KEY"),
+		SecretKey: os.Getenv("ALSBOT_S3__SECRET_KEY"),
+	}
 	s.options.Copies = location
 
-	// Without news about the storage, the config's settings for it stay.
-	if !s.Asks() && (b == change.Bucket{} || location == s.present().Copies && b.AccessKey == "") {
+	// Without new settings for the storage, those of the config stay.
+	keepsKeys := location == s.present().Copies && bucket.AccessKey == ""
+	hasNewSettings := bucket != change.Bucket{} && !keepsKeys
+	if !s.Asks() && !hasNewSettings {
 		return nil
 	}
 
-	s.options.Bucket = &b
-	if !s.Asks() || b.AccessKey != "" {
-		return checkKeys(b)
+	s.options.Bucket = &bucket
+	if !s.Asks() || bucket.AccessKey != "" {
+		return checkKeys(bucket)
 	}
+	return s.askBucket(ctx, location, &bucket)
+}
 
+// askBucket asks for the URL and the keys of a storage until they work, and writes them into bucket. If the person gives up, it returns the
+// error of the last attempt.
+func (s *Setup) askBucket(ctx context.Context, location string, bucket *change.Bucket) error {
 	q := dialog.Question{About: "For Amazon, leave the URL empty. For this machine's instance role, leave the key empty.",
-		Prompt: "What is the URL of the storage?", Default: b.Endpoint}
-	var untried error
-	err := s.Ask(ctx, q, func(answer string) (err error) {
-		b = change.Bucket{Endpoint: endpointOf(answer, location)}
-		if u, err := url.Parse(b.Endpoint); err != nil || u.Path != "" {
+		Prompt: "What is the URL of the storage?", Default: bucket.Endpoint}
+	var accessErr error
+	err := s.Ask(ctx, q, func(answer string) error {
+		*bucket = change.Bucket{Endpoint: normalizeEndpoint(answer, location)}
+		if u, err := url.Parse(bucket.Endpoint); err != nil || u.Path != "" {
 			return fmt.Errorf("%q isn't the URL of a storage. Write one such as https://s3.example.com", answer)
 		}
-
-		if b.AccessKey, err = s.Secret(ctx, "Access key"); err == nil && b.AccessKey != "" {
-			b.SecretKey, err = s.Secret(ctx, "Secret key")
-		}
-		if err := cmp.Or(err, checkKeys(b)); err != nil {
+		if err := s.askBucketKeys(ctx, bucket, "Access key", "Secret key"); err != nil {
 			return err
 		}
-		if untried = tryBucket(ctx, location, b); untried == nil || ctx.Err() != nil {
+
+		accessErr = tryBucket(ctx, location, *bucket)
+		if accessErr == nil || ctx.Err() != nil {
 			return ctx.Err()
 		}
 
-		isAgain, err := s.Confirm(ctx, dialog.Question{About: prose.Sentence(untried.Error()), Prompt: "Try another URL or key?", Default: "yes"})
-		if isAgain {
-			return errors.New("type the URL again")
+		retry := dialog.Question{About: prose.Sentence(accessErr.Error()), Prompt: "Try another URL or key?", Default: "yes"}
+		triesAgain, err := s.Confirm(ctx, retry)
+		if err != nil {
+			return err
 		}
-		return err
+		if triesAgain {
+			return errors.New("type the URL again") // An error makes Ask repeat the question.
+		}
+		return nil
 	})
-
-	return cmp.Or(err, untried)
+	if err != nil {
+		return err
+	}
+	return accessErr
 }
 
+// askBucketKeys reads an access key and a secret key into bucket, without showing them. An empty access key needs no secret key.
+func (s *Setup) askBucketKeys(ctx context.Context, bucket *change.Bucket, accessPrompt, secretPrompt string) (err error) {
+	if bucket.AccessKey, err = s.Secret(ctx, accessPrompt); err != nil {
+		return err
+	}
+	if bucket.AccessKey == "" {
+		return nil
+	}
+
+	if bucket.SecretKey, err = s.Secret(ctx, secretPrompt); err != nil {
+		return err
+	}
+	return checkKeys(*bucket)
+}
+
+// checkKeys returns an error if a bucket has only one of its two keys.
 func checkKeys(b change.Bucket) error {
 	if (b.AccessKey == "") != (b.SecretKey == "") {
 		return errors.New("the bucket needs both an access key and a secret key")
@@ -219,20 +287,24 @@ func checkKeys(b change.Bucket) error {
 	return nil
 }
 
-// tryBucket lists the bucket, which changes nothing.
+// tryBucket tests the settings of a bucket by listing its files, which changes nothing.
 func tryBucket(ctx context.Context, location string, b change.Bucket) error {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
+
 	s3 := config.S3{Endpoint: b.Endpoint, AccessKey: config.Secret(b.AccessKey), SecretKey: config.Secret(b.SecretKey)}
-	place, err := offsite.Open(&config.Config{S3: s3}, location)
-	if err == nil {
-		_, err = place.Files(ctx)
+	storage, err := offsite.Open(&config.Config{S3: s3}, location)
+	if err != nil {
+		return err
 	}
+
+	_, err = storage.Files(ctx)
 	return err
 }
 
-// endpointOf returns the URL of a storage. Providers often show it without https://, or with the bucket's name before or behind the host.
-func endpointOf(answer, location string) string {
+// normalizeEndpoint returns the URL of a storage from what the person typed. Providers often show the URL without https://, or with the
+// bucket's name as a subdomain or as a path. location is the bucket's s3:// address.
+func normalizeEndpoint(answer, location string) string {
 	if answer != "" && !strings.Contains(answer, "://") {
 		answer = "https://" + answer
 	}
@@ -243,10 +315,12 @@ func endpointOf(answer, location string) string {
 	}
 
 	bucket, _, _ := config.Bucket(location)
-	if strings.HasPrefix(u.Path+"/", "/"+bucket+"/") {
+	parentDomain, startsWithBucket := strings.CutPrefix(u.Host, bucket+".")
+	switch {
+	case strings.HasPrefix(u.Path+"/", "/"+bucket+"/"):
 		u.Path = ""
-	} else if rest, isBefore := strings.CutPrefix(u.Host, bucket+"."); isBefore && strings.Count(rest, ".") >= 2 {
-		u.Host = rest
+	case startsWithBucket && strings.Count(parentDomain, ".") >= 2: // In NAME.example.com, NAME is taken for the storage's own name.
+		u.Host = parentDomain
 	}
 
 	return u.String()

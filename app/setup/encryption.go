@@ -13,29 +13,34 @@ import (
 
 // This file decides whether a call encrypts the copies, and when their key has to be saved.
 
+// checkEncryptionFlags refuses flags about keys and encryption that contradict each other.
 func (s *Setup) checkEncryptionFlags() error {
 	makesKeys := s.Encrypt || s.NewKey || s.Restic != ""
 	switch {
 	case s.Encrypt && s.NoEncrypt:
-		return ofFlag("encrypt", errors.New("it contradicts --no-encrypt. Leave one of them out"))
+		return flagError("encrypt", errors.New("it contradicts --no-encrypt. Leave one of them out"))
 	case s.KeysSaved && makesKeys:
-		return ofFlag("keys-saved", errKeysComeLater)
+		return flagError("keys-saved", errKeysComeLater)
 	}
 	return nil
 }
 
 var errKeysComeLater = errors.New("this call may make new keys, which nobody can have saved yet. Use --keys-saved in a call of its own")
 
-// chooseEncryption gives the wishes a new key, if this is the first call or the person has asked for one.
+// chooseEncryption decides whether the copies get encrypted, and then puts a new age identity into the options. The first call encrypts
+// unless it has --no-encrypt. A later call only encrypts with --encrypt.
 func (s *Setup) chooseEncryption(context.Context) error {
 	s.options.NoEncrypt = s.NoEncrypt
 	s.options.KeysSaved = s.KeysSaved
+
+	encrypts := !s.NoEncrypt && (s.isFirst() || s.Encrypt)
+	isSilentDefault := !s.Encrypt && s.TakesDefaults // Nobody chose the encryption, and nobody will be asked to save the key.
 	switch {
 	case s.isFirst() && s.KeysSaved:
-		return ofFlag("keys-saved", errKeysComeLater)
-	case s.NoEncrypt, !s.isFirst() && !s.Encrypt:
+		return flagError("keys-saved", errKeysComeLater)
+	case !encrypts:
 		return nil
-	case !s.Encrypt && s.TakesDefaults && s.hasOnlyKey():
+	case isSilentDefault && s.hasOnlyKey():
 		return InputError{errors.New("this server would have the only key of its encrypted copies, so its loss could cost all backups. " +
 			"Add --encrypt, and move the key to another machine afterwards. Or add --no-encrypt")}
 	}
@@ -44,12 +49,14 @@ func (s *Setup) chooseEncryption(context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	s.options.Encrypt = identity.String()
 	s.options.KeysUnsaved = s.TakesDefaults
 	return nil
 }
 
-// hasOnlyKey reports whether the call is for a server that runs alsbot itself, and so would be lost together with the key.
+// hasOnlyKey reports whether the server to back up is the alsbot host itself: it was named as localhost, or is the only server of the call.
+// Its loss would then take the data and the only key of the copies at once.
 func (s *Setup) hasOnlyKey() bool {
 	return slices.ContainsFunc(s.options.Servers, func(server change.Server) bool {
 		isOnlyServer := server.IsOwn && len(s.options.Servers) == 1
@@ -62,10 +69,13 @@ func (s *Setup) mustSaveKeysFirst() bool {
 	if len(s.keys) > 0 || s.hasNewPassword() {
 		return true
 	}
-	return s.preview.Encrypts && !s.TakesDefaults && (!s.isFirst() || s.hasOnlyKey())
+	if !s.preview.Encrypts || s.TakesDefaults {
+		return false
+	}
+	return !s.isFirst() || s.hasOnlyKey()
 }
 
-// onlyConfirmsKeys reports whether the call has nothing but --keys-saved. That flag is a confirmation already.
+// onlyConfirmsKeys reports whether the call has no argument but --keys-saved. That flag is a confirmation, so the plan needs no other.
 func (s *Setup) onlyConfirmsKeys() bool {
 	return len(s.Wanted) == 0 && reflect.DeepEqual(s.Flags, Flags{KeysSaved: true})
 }

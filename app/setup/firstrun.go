@@ -1,8 +1,8 @@
 // Package setup is `alsbot setup`, which leads from the installed package to the first verified copy, and makes the later changes.
 //
-// It runs as the person who can reach the servers. Package visit uses that login, package service does what needs root, and package change
-// edits the config. Nothing changes before the person has confirmed the plan. After that, every step can be repeated, so a second call does
-// what is left.
+// It runs as the person who can reach the servers. Package visit uses that person's login, package service does what needs root, and
+// package change edits the config. Nothing changes before the person has confirmed the plan. After that, every step can be repeated, so a
+// second call does what is left. A "call" is one run of `alsbot setup`, and the "first call" is the one that finds no config.
 package setup
 
 import (
@@ -23,7 +23,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Flags are the answers from the command line. The first call asks for the empty ones, and a later call leaves those as they are.
+// Flags are the answers from the command line. The first call asks for the missing answers. A later call leaves those settings alone.
 type Flags struct {
 	Cluster, Copies, Patch, Zone, Mail, SMTP, MailFrom, Ping, Restic string
 	Staging, Ignore, Paths, Remove                                   []string
@@ -37,29 +37,29 @@ type InputError struct{ error }
 
 func (e InputError) Unwrap() error { return e.error }
 
-// Setup is one call.
+// Setup is one call of `alsbot setup`.
 type Setup struct {
 	Flags
 	*dialog.Dialog
-	// Wanted has the servers that the call names. Resolve asks the person's ssh how to reach some of them.
+	// Wanted contains the servers on the command line. Resolve asks the person's ssh how to reach the given servers.
 	Wanted  []firstconfig.Wanted
 	Resolve func([]firstconfig.Wanted) (*firstconfig.Draft, error)
-	// HasBegun is true from the first change on.
+	// HasBegun is true once setup has started to change something.
 	HasBegun bool
 
-	state   service.State
-	visit   visit.Visit
-	options change.Options
-	preview service.Preview
-	place   service.CopyDir
-	// keys has the new private key for each file that --new-key replaces.
+	state   service.State   // state is what was set up before this call.
+	visit   visit.Visit     // visit holds the person's connections to the servers.
+	options change.Options  // options collects the flags and the answers.
+	preview service.Preview // preview is what the options would change.
+	copyDir service.CopyDir // copyDir is the directory for copies. It is zero for a bucket.
+	// keys contains the new private key for each file that --new-key replaces.
 	keys map[string]string
 	// archive is the file with all new keys, which the person has to save elsewhere.
 	archive      string
 	hasTriedMail bool
 }
 
-// Run sets alsbot up.
+// Run inspects the servers, asks the questions, installs the confirmed config, and starts the service.
 func (s *Setup) Run(ctx context.Context) (err error) {
 	if s.visit.Scratch, err = os.MkdirTemp("", "alsbot-setup-"); err != nil {
 		return err
@@ -67,8 +67,10 @@ func (s *Setup) Run(ctx context.Context) (err error) {
 	defer os.RemoveAll(s.visit.Scratch) //nolint:errcheck // The directory has no secret.
 	defer s.visit.Close()
 
-	for _, step := range []func(context.Context) error{s.takeFlags, service.CanRun, s.recall, s.inspect, s.nameThisMachine, s.ask,
-		s.install, s.prepareRestic, s.start} {
+	steps := []func(context.Context) error{
+		s.applyFlags, service.CanRun, s.readState, s.inspect, s.resolveLocalhost, s.ask, s.install, s.prepareRestic, s.start,
+	}
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return cmp.Or(ctx.Err(), err)
 		}
@@ -77,8 +79,8 @@ func (s *Setup) Run(ctx context.Context) (err error) {
 	return nil
 }
 
-// recall reads what is set up already.
-func (s *Setup) recall(ctx context.Context) (err error) {
+// readState reads what is set up already, and refuses a command line that doesn't fit it. A first call gets this machine's time zone.
+func (s *Setup) readState(ctx context.Context) (err error) {
 	if s.state, err = service.ReadState.Run(ctx, struct{}{}); err != nil {
 		return err
 	}
@@ -97,40 +99,59 @@ func (s *Setup) recall(ctx context.Context) (err error) {
 
 // checkRemoval refuses `--remove web1 web2`, which would retire one host and keep the other.
 func (s *Setup) checkRemoval() error {
+	if len(s.Remove) == 0 {
+		return nil
+	}
+
 	for _, w := range s.Wanted {
 		name := firstconfig.NameOf(w.Host)
-		if len(s.Remove) > 0 && slices.ContainsFunc(s.present().Hosts, func(h change.Host) bool { return h.Name == name }) {
-			return ofFlag("remove", fmt.Errorf("%s is named as a host to keep. To retire several hosts, put commas between them: --remove %s",
+		if s.isInConfig(name) {
+			return flagError("remove", fmt.Errorf("%s is named as a host to keep. To retire several hosts, put commas between them: --remove %s",
 				name, strings.Join(prose.Unique(append(s.options.Remove, name)), ",")))
 		}
 	}
 	return nil
 }
 
+// isInConfig reports whether the config had a host with this name before this call.
+func (s *Setup) isInConfig(name string) bool {
+	return slices.ContainsFunc(s.present().Hosts, func(h change.Host) bool { return h.Name == name })
+}
+
+// isFirst reports whether this is the first call of setup, which means that there is no config yet.
 func (s *Setup) isFirst() bool { return s.state.Config == nil }
 
-// present returns the overview of the config before this call. That of the first call is empty.
-func (s *Setup) present() change.Overview { return *cmp.Or(s.state.Config, &change.Overview{}) }
+// present returns the overview of the config as it was before this call. On the first call, the overview is empty.
+func (s *Setup) present() change.Overview {
+	if s.state.Config == nil {
+		return change.Overview{}
+	}
+	return *s.state.Config
+}
 
-// try changes the wishes, unless the config can't follow.
-func (s *Setup) try(ctx context.Context, edit func(*change.Options)) error {
-	wishes := s.options
-	edit(&wishes)
-	preview, err := service.Plan.Run(ctx, wishes)
+// tryOptions edits the options, and updates the preview. If the edited options give no valid config, it changes nothing, and returns an
+// InputError.
+func (s *Setup) tryOptions(ctx context.Context, edit func(*change.Options)) error {
+	options := s.options
+	edit(&options)
+
+	preview, err := service.Plan.Run(ctx, options)
 	if errors.As(err, new(service.RefusedError)) {
 		return InputError{err}
 	}
-
-	if err == nil {
-		s.options = wishes
-		s.preview = preview
+	if err != nil {
+		return err
 	}
 
-	return err
+	s.options = options
+	s.preview = preview
+	return nil
 }
 
-func (s *Setup) plan(ctx context.Context) error { return s.try(ctx, func(*change.Options) {}) }
+// plan updates the preview for the current options.
+func (s *Setup) plan(ctx context.Context) error { return s.tryOptions(ctx, func(*change.Options) {}) }
 
+// confirm shows the plan, and returns nil if the person accepts it, by an answer or with --yes.
 func (s *Setup) confirm(ctx context.Context) error {
 	s.showPlan()
 	if s.TakesDefaults || s.onlyConfirmsKeys() {
@@ -141,13 +162,16 @@ func (s *Setup) confirm(ctx context.Context) error {
 	}
 
 	isYes, err := s.Confirm(ctx, dialog.Question{Prompt: "Go ahead? (yes or no)"})
-	if err == nil && !isYes {
+	if err != nil {
+		return err
+	}
+	if !isYes {
 		return errors.New("setup has stopped, as you wished")
 	}
-	return err
+	return nil
 }
 
-// install makes the change. If somebody edits the config in the meantime, it plans again on top of that edit.
+// install has the plan confirmed, and applies it. If somebody edits the config in the meantime, it plans again on top of that edit.
 func (s *Setup) install(ctx context.Context) error {
 	for {
 		for _, step := range []func(context.Context) error{s.plan, s.makeKeys, s.confirm} {
@@ -155,71 +179,83 @@ func (s *Setup) install(ctx context.Context) error {
 				return err
 			}
 		}
+
 		s.HasBegun = true
-		if isDone, err := s.carryOut(ctx); isDone || err != nil {
+		if isDone, err := s.applyPlan(ctx); isDone || err != nil {
 			return err
 		}
+
 		s.Say("Somebody has edited " + firstconfig.ConfigFile + " in the meantime. That edit stays, and this is the new plan.")
 	}
 }
 
-// carryOut gives the service its logins before its config names them. Only the first config goes ahead, so that no answer is lost.
-func (s *Setup) carryOut(ctx context.Context) (isDone bool, err error) {
-	public, err := service.Prepare.Run(ctx, s.preparation())
+// applyPlan makes the service's keys, adds them on the hosts, and writes the config. isDone is false if somebody edited the config after
+// the plan was made.
+//
+// The service gets its logins before its config names the hosts. Only the first config is written earlier, so that a failed login doesn't
+// lose the answers.
+func (s *Setup) applyPlan(ctx context.Context) (isDone bool, err error) {
+	publicKeys, err := service.Prepare.Run(ctx, s.preparation())
 	if err != nil {
 		return false, err
 	}
 
-	in := service.Installation{Options: s.options, Base: s.preview.Base, Keys: s.keys, TestMailPending: s.isTestMailPending()}
-	for _, l := range s.visit.Nodes {
-		in.Authorized = append(in.Authorized, machine.IDOf(l.Addr, l.Via))
+	installation := service.Installation{
+		Options: s.options, Base: s.preview.Base, Keys: s.keys, TestMailPending: s.isTestMailPending(),
+	}
+	for _, login := range s.visit.Nodes {
+		installation.Authorized = append(installation.Authorized, machine.IDOf(login.Addr, login.Via))
 	}
 
-	if err := s.haveKeysSaved(ctx, &in); err != nil {
+	if err := s.haveKeysSaved(ctx, &installation); err != nil {
 		return false, err
 	}
 
 	if s.isFirst() {
-		if isDone, err = service.Install.Run(ctx, in); !isDone {
+		isDone, err = service.Install.Run(ctx, installation)
+		if err != nil || !isDone {
 			return false, err
 		}
-		return true, s.authorize(ctx, public)
+		return true, s.authorize(ctx, publicKeys)
 	}
 
-	if err := s.authorize(ctx, public); err != nil {
+	if err := s.authorize(ctx, publicKeys); err != nil {
 		return false, err
 	}
-	return service.Install.Run(ctx, in)
+	return service.Install.Run(ctx, installation)
 }
 
+// preparation lists what root has to prepare before the new config can work: the directory for copies, SSH keys and host keys.
 func (s *Setup) preparation() service.Preparation {
-	p := service.Preparation{HostKeys: s.visit.Keys, Coming: map[string]string{}, Rotations: s.preview.Rotations}
+	preparation := service.Preparation{HostKeys: s.visit.Keys, Coming: map[string]string{}, Rotations: s.preview.Rotations}
 	if s.makesDirectory() {
-		p.Directory = s.place.Directory
+		preparation.Directory = s.copyDir.Directory
 	}
 
 	for _, server := range s.options.Servers {
 		h, _ := s.preview.Config.Host(server.Server)
-		p.Hosts = append(p.Hosts, h)
+		preparation.Hosts = append(preparation.Hosts, h)
 		if server.IsLocal {
-			p.Local = &h
+			preparation.Local = &h
 		}
 	}
 
 	for file, key := range s.keys {
-		p.Coming[file] = service.PublicKey(key)
+		preparation.Coming[file] = service.PublicKey(key)
 	}
 
-	return p
+	return preparation
 }
 
-func (s *Setup) authorize(ctx context.Context, public map[string]visit.Key) error {
+// authorize uses the person's logins to add the service's public key on the bastions and the hosts. publicKeys contains the key for each
+// key file of the config.
+func (s *Setup) authorize(ctx context.Context, publicKeys map[string]visit.Key) error {
 	keyFor := func(server firstconfig.Server) visit.Key {
 		h, _ := s.preview.Config.Host(server)
-		return public[h.KeyFile]
+		return publicKeys[h.KeyFile]
 	}
 
-	// A bastion may give its users no shell. If somebody has added the key by hand, the check passes.
+	// A failure on a bastion is only shown, because a bastion may give its users no shell. Somebody may have added the key by hand.
 	if err := s.visit.Authorize(ctx, s.visit.Bastions, keyFor); err != nil && ctx.Err() == nil {
 		s.Say(err.Error())
 	}
@@ -229,37 +265,44 @@ func (s *Setup) authorize(ctx context.Context, public map[string]visit.Key) erro
 	return nil
 }
 
+var errCheckOrBackupFailed = errors.New("the config is in place, but a check or the backup has failed. The lines above say why")
+
+// start has root check the config, start the service and take the first backups. Then it shows the outcome, also after a failure.
 func (s *Setup) start(ctx context.Context) error {
-	var known []string
+	var backedUpHosts []string // These hosts had backups before this call, so they may have been rebuilt and need a restore.
 	for _, server := range s.options.Servers {
 		if h, isKnown := s.present().Host(server.Server); isKnown && h.HasBackups() {
-			known = append(known, h.Name)
+			backedUpHosts = append(backedUpHosts, h.Name)
 		}
 	}
 
-	failure := service.Start(ctx, known)
-	if errors.Is(failure, context.Canceled) {
-		return failure
+	err := service.Start(ctx, backedUpHosts)
+	if errors.Is(err, context.Canceled) {
+		return err
+	}
+	hasFailed := err != nil // Start prints its own errors.
+
+	outcome, err := service.ReadOutcome.Run(ctx, backedUpHosts)
+	if err != nil {
+		if hasFailed {
+			return errCheckOrBackupFailed
+		}
+		return err
 	}
 
-	outcome, err := service.ReadOutcome.Run(ctx, known)
 	if len(outcome.Restores) > 0 {
 		s.offerRestores(outcome.Restores)
-		if failure != nil {
+		if hasFailed {
 			return errors.New("the config is in place, but a check has failed. The lines above say why")
 		}
 		return nil
 	}
 
-	if err == nil {
-		s.showOutcome(outcome)
-	}
-	if failure != nil || !outcome.IsComplete() {
-		return errors.New("the config is in place, but a check or the backup has failed. The lines above say why")
+	s.showOutcome(outcome)
+	if hasFailed || !outcome.IsComplete() {
+		return errCheckOrBackupFailed
 	}
 
-	if err == nil {
-		s.showFarewell()
-	}
-	return err
+	s.showFarewell()
+	return nil
 }

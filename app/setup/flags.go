@@ -23,107 +23,125 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file turns flags into wishes, as far as that needs neither root nor a question.
+// This file turns flags into options, as far as that needs neither root nor a question.
 
 // none is the answer that chooses nothing.
 const none = "none"
 
+// isNone reports whether an answer is one of the words for "none".
 func isNone(answer string) bool {
 	return slices.Contains([]string{none, "no", "n", "never", "nothing"}, strings.ToLower(answer))
 }
 
-func ofFlag(name string, err error) error {
+// flagError returns err as an InputError that names a flag. It returns nil and a cancellation unchanged.
+func flagError(name string, err error) error {
 	if err == nil || errors.Is(err, context.Canceled) {
 		return err
 	}
 	return InputError{fmt.Errorf("--%s: %w", name, err)}
 }
 
-func (s *Setup) takeFlags(ctx context.Context) (err error) {
+// applyFlags checks the flags, and fills the options from those flags that need nothing from the service or its config.
+func (s *Setup) applyFlags(ctx context.Context) (err error) {
 	if err := s.checkFlags(); err != nil {
 		return err
 	}
 
 	s.options = change.Options{Cluster: s.Cluster, Zone: s.Zone, NoSlack: s.NoSlack, NewKey: s.NewKey, IsUnattended: s.TakesDefaults,
-		Ignore: namesOf(s.Ignore), Paths: namesOf(s.Paths)}
-	if s.options.Staging, err = hostsOf(s.Staging); err != nil {
-		return ofFlag("staging", err)
+		Ignore: parseNames(s.Ignore), Paths: parseNames(s.Paths)}
+	if s.options.Staging, err = parseHosts(s.Staging); err != nil {
+		return flagError("staging", err)
 	}
 
-	leaving, err := hostsOf(s.Remove)
+	leaving, err := parseHosts(s.Remove)
 	if err != nil {
-		return ofFlag("remove", err)
+		return flagError("remove", err)
 	}
 
 	s.options.Remove = leaving.Adds
+
 	if s.Patch != "" {
-		cron, err := cronOf(s.Patch)
+		cron, err := parseCron(s.Patch)
 		if err != nil {
-			return ofFlag("patch", err)
+			return flagError("patch", err)
 		}
 		s.options.Patch = &cron
 	}
 
-	return ofFlag("ping", s.takePing(ctx))
+	return flagError("ping", s.applyPingFlag(ctx))
 }
 
-// takeAll takes --all, which needs a time to patch. On the first call, a question may supply that.
-func (s *Setup) takeAll(ctx context.Context) error {
+// applyAllFlag puts --all into the options. It runs late, because --all needs a time to patch, which may come from a question.
+func (s *Setup) applyAllFlag(ctx context.Context) error {
 	if s.All == nil {
 		return nil
 	}
-	return s.try(ctx, func(w *change.Options) { w.All = s.All })
+	return s.tryOptions(ctx, func(o *change.Options) { o.All = s.All })
 }
 
+// checkFlags refuses flags that are malformed or contradict each other, and an unsafe URL for Slack's API.
 func (s *Setup) checkFlags() error {
-	if _, badZone := time.LoadLocation(s.Zone); badZone != nil || s.Zone == "Local" {
-		return ofFlag("zone", fmt.Errorf("%q is no time zone. Write one such as Europe/Berlin", s.Zone))
+	if _, err := time.LoadLocation(s.Zone); err != nil || s.Zone == "Local" {
+		return flagError("zone", fmt.Errorf("%q is no time zone. Write one such as Europe/Berlin", s.Zone))
 	}
-	if api, _ := url.Parse(os.Getenv("ALSBOT_SLACK__API_URL")); api != nil && api.Scheme == "http" &&
-		!net.ParseIP(api.Hostname()).IsLoopback() {
+	if isRemotePlainHTTP(os.Getenv("ALSBOT_SLACK__API_URL")) {
 		return InputError{errors.New("ALSBOT_SLACK__API_URL would send the tokens unencrypted. Use https, or a loopback address")}
 	}
 	if s.Slack && s.NoSlack {
-		return ofFlag("slack", errors.New("it contradicts --no-slack. Leave one of them out"))
+		return flagError("slack", errors.New("it contradicts --no-slack. Leave one of them out"))
 	}
 	if err := s.checkEncryptionFlags(); err != nil {
 		return err
 	}
 	if s.NewKey && len(s.Remove) > 0 {
-		return ofFlag("new-key", errors.New("a host that leaves needs the old key once more. Use --remove first, in a call of its own"))
+		return flagError("new-key", errors.New("a host that leaves needs the old key once more. Use --remove first, in a call of its own"))
 	}
 
-	return errors.Join(ofFlag("mail, --smtp or --mail-from", checkMail(change.Mail{To: s.Mail, Server: s.SMTP, From: s.MailFrom})),
-		ofFlag("copies", checkLocation(cmp.Or(s.Copies, localCopies))))
+	// The person sees the mistakes of both kinds at once.
+	mailErr := checkMail(change.Mail{To: s.Mail, Server: s.SMTP, From: s.MailFrom})
+	copiesErr := checkLocation(cmp.Or(s.Copies, localCopies))
+	return errors.Join(flagError("mail, --smtp or --mail-from", mailErr), flagError("copies", copiesErr))
 }
 
-// onHost matches data as setup lists it, such as "/var/www/shop on web1". Its groups are the data and the host.
-var onHost = regexp.MustCompile(`^(.+?)(?: \([^()]*\))? on (\S+)$`)
-
-// words divides an answer at commas, or else at blanks.
-func words(answer string) []string {
-	if !strings.Contains(answer, ",") && !onHost.MatchString(answer) && !source.IsStackPattern(answer) {
-		return strings.Fields(answer)
+// isRemotePlainHTTP reports whether a URL uses http for anything but a loopback address.
+func isRemotePlainHTTP(address string) bool {
+	u, err := url.Parse(address)
+	if err != nil {
+		return false
 	}
-	return strings.Split(answer, ",")
+	return u.Scheme == "http" && !net.ParseIP(u.Hostname()).IsLoopback()
 }
 
-// namesOf reads the entries of a list. none clears what the config has.
-func namesOf(entries []string) (names change.Names) {
+// dataOnHost matches data as setup lists it, such as "/var/www/shop on web1". Its groups are the data and the host.
+var dataOnHost = regexp.MustCompile(`^(.+?)(?: \([^()]*\))? on (\S+)$`)
+
+// splitAnswer divides an answer into its entries. Commas separate them. Without a comma, blanks do, unless the whole answer is one entry
+// with blanks, such as "/var/www/shop on web1".
+func splitAnswer(answer string) []string {
+	isOneEntry := dataOnHost.MatchString(answer) || source.IsStackPattern(answer)
+	if isOneEntry || strings.Contains(answer, ",") {
+		return strings.Split(answer, ",")
+	}
+	return strings.Fields(answer)
+}
+
+// parseNames reads the entries of a list, such as that of --ignore. "DATA on HOST" becomes "HOST:DATA". The entry "none" clears the
+// config's list, and drops the entries before it.
+func parseNames(entries []string) (names change.Names) {
 	for _, entry := range entries {
 		switch entry = strings.TrimSpace(entry); {
 		case isNone(entry):
 			names = change.Names{Clears: true}
 		case entry != "":
-			names.Adds = append(names.Adds, onHost.ReplaceAllString(entry, "$2:$1"))
+			names.Adds = append(names.Adds, dataOnHost.ReplaceAllString(entry, "$2:$1"))
 		}
 	}
 	return names
 }
 
-// hostsOf reads hosts as people give them to ssh, and returns their names in the config.
-func hostsOf(entries []string) (change.Names, error) {
-	typed := namesOf(strings.Fields(strings.Join(entries, " ")))
+// parseHosts reads hosts as people give them to ssh, and returns their names in the config.
+func parseHosts(entries []string) (change.Names, error) {
+	typed := parseNames(strings.Fields(strings.Join(entries, " ")))
 	names := change.Names{Clears: typed.Clears}
 	for _, word := range typed.Adds {
 		hosts, err := hostform.Parse(word)
@@ -138,25 +156,30 @@ func hostsOf(entries []string) (change.Names, error) {
 	return names, nil
 }
 
-// takePing allows a monitor in a private network, because the person has named it.
-func (s *Setup) takePing(ctx context.Context) (err error) {
+// applyPingFlag puts the monitor's URL from --ping into the options. With `--ping -`, it reads the URL from the terminal.
+// It allows a monitor in a private network, because the person has named the monitor.
+func (s *Setup) applyPingFlag(ctx context.Context) (err error) {
 	answer := s.Ping
+	if answer == "" {
+		return nil
+	}
 	if answer == "-" && s.HasTerminal() {
-		answer, err = s.Secret(ctx, "URL of the monitor")
+		if answer, err = s.Secret(ctx, "URL of the monitor"); err != nil {
+			return err
+		}
 	}
 
-	switch {
-	case s.Ping == "" || err != nil:
-		return err
-	case isNone(answer):
+	if isNone(answer) {
 		s.options.Ping = &change.Ping{}
 		return nil
-	case !strings.Contains(answer, "://"):
+	}
+	if !strings.Contains(answer, "://") {
 		answer = "https://" + answer
 	}
 
 	u, err := url.Parse(answer)
-	if err != nil || u.Scheme != "https" || len(u.Host) < 2 || strings.ContainsFunc(answer, unicode.IsSpace) {
+	isHTTPS := err == nil && u.Scheme == "https" && len(u.Host) >= 2 // Without a terminal, "-" arrives here, and is no host.
+	if !isHTTPS || strings.ContainsFunc(answer, unicode.IsSpace) {
 		return errors.New("write the URL of your monitor's check, such as https://hc-ping.com/UUID, or none. It has to use https")
 	}
 

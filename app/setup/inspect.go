@@ -16,12 +16,13 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file looks at the servers that a call names.
+// This file inspects the servers that a call names.
 
-// thisMachine is the name for the alsbot host.
+// thisMachine is the name by which a person names the alsbot host on the command line.
 var thisMachine = hostform.Host{Host: "localhost"}
 
-// inspect uses the service's login for the hosts that the config has, root for this machine, and the person's login for the rest.
+// inspect finds the data on the servers of this call, and adds the servers to the options. It uses the service's login for the hosts of
+// the config, root for this machine, and the person's login for the rest.
 func (s *Setup) inspect(ctx context.Context) error {
 	if err := s.inspectNamedData(ctx); err != nil {
 		return err
@@ -36,35 +37,45 @@ func (s *Setup) inspect(ctx context.Context) error {
 		return err
 	}
 
-	isHere := slices.ContainsFunc(rest, isThisMachine)
-	if rest = slices.DeleteFunc(rest, isThisMachine); len(rest) > 0 {
-		if err := s.inspectWithLogin(ctx, rest); err != nil {
+	mustInspectHere := slices.ContainsFunc(rest, isThisMachine)
+	remote := slices.DeleteFunc(rest, isThisMachine)
+	if len(remote) > 0 {
+		if err := s.inspectWithLogin(ctx, remote); err != nil {
 			return err
 		}
 	}
 
-	if i := slices.IndexFunc(s.options.Servers, func(h change.Server) bool { return h.IsOwn }); i >= 0 {
-		s.options.Servers[i].MayRebootSelf = slices.ContainsFunc(s.Wanted, isThisMachine)
-		return nil
+	// One of the inspected servers may be this machine under another name.
+	for i, server := range s.options.Servers {
+		if server.IsOwn {
+			s.options.Servers[i].MayRebootSelf = slices.ContainsFunc(s.Wanted, isThisMachine)
+			return nil
+		}
 	}
 
-	if !isHere {
+	if !mustInspectHere {
 		return nil
 	}
 
 	here, err := service.InspectHere.Run(ctx, struct{}{})
+	if err != nil {
+		return err
+	}
+
 	s.options.Servers = append(s.options.Servers, here.Server)
 	s.visit.Keys = append(s.visit.Keys, here.HostKeys...)
-	return err
+	return nil
 }
 
-// inspectNamedData looks at the known hosts on which the sources for --paths or --ignore depend on what is there.
+// inspectNamedData inspects the hosts of the config that --paths or --ignore apply to, because the new sources and exclusions depend on the
+// data that is there. For --ignore, that is only true of a host with Compose stacks.
 func (s *Setup) inspectNamedData(ctx context.Context) error {
 	var names []string
 	for _, h := range s.present().Hosts {
-		isAbout := func(entry string) bool { host, _ := coverage.SplitEntry(entry); return host == "" || host == h.Name }
-		hasStacks := slices.ContainsFunc(h.Terms.Sources, func(one source.Source) bool { return one.Kind == source.Compose })
-		if h.HasBackups() && slices.ContainsFunc(s.options.Paths.Adds, isAbout) || hasStacks && slices.ContainsFunc(s.options.Ignore.Adds, isAbout) {
+		hasStacks := slices.ContainsFunc(h.Terms.Sources, func(src source.Source) bool { return src.Kind == source.Compose })
+		getsPath := h.HasBackups() && anyAppliesTo(s.options.Paths.Adds, h.Name)
+		getsExclusion := hasStacks && anyAppliesTo(s.options.Ignore.Adds, h.Name)
+		if getsPath || getsExclusion {
 			names = prose.Unique(append(names, h.Name))
 		}
 	}
@@ -73,84 +84,123 @@ func (s *Setup) inspectNamedData(ctx context.Context) error {
 		return nil
 	}
 
-	found, err := service.InspectKnown.Run(ctx, names)
-	s.options.Seen = map[string]coverage.Survey{}
-	for _, h := range found {
-		s.options.Seen[h.Name] = h.Data
+	servers, err := service.InspectKnown.Run(ctx, names)
+	if err != nil {
+		return err
 	}
 
-	return err
+	s.options.Seen = map[string]coverage.Survey{}
+	for _, server := range servers {
+		s.options.Seen[server.Name] = server.Data
+	}
+	return nil
 }
 
-// needsInspection reports whether a flag depends on a host's data. `--staging none` and `--ignore none` may give it a source, and --restic
-// goes by its size.
+// anyAppliesTo reports whether any entry of --paths or --ignore applies to a host. An entry without "HOST:" applies to all hosts.
+func anyAppliesTo(entries []string, hostName string) bool {
+	for _, entry := range entries {
+		if host, _ := coverage.SplitEntry(entry); host == "" || host == hostName {
+			return true
+		}
+	}
+	return false
+}
+
+// needsInspection reports whether a flag depends on the data of a host of the config. `--staging none` and `--ignore none` may give the
+// host a new source, and --restic chooses sources by their size.
 func (s *Setup) needsInspection(h change.Host) bool {
-	return h.IsStaging && s.options.Staging.Clears || len(h.Terms.Ignore) > 0 && s.options.Ignore.Clears ||
-		h.HasBackups() && s.Restic != "" && len(s.Wanted) == 0
+	leavesStaging := h.IsStaging && s.options.Staging.Clears
+	stopsIgnoring := len(h.Terms.Ignore) > 0 && s.options.Ignore.Clears
+	isResticForAllHosts := s.Restic != "" && len(s.Wanted) == 0
+	mayGetRestic := h.HasBackups() && isResticForAllHosts
+	return leavesStaging || stopsIgnoring || mayGetRestic
 }
 
-// nameThisMachine lets localhost stand for the alsbot host in --staging and --remove too.
-func (s *Setup) nameThisMachine(context.Context) error {
-	var names []string
+// resolveLocalhost replaces localhost in --staging and --remove by the name that the alsbot host has in the config.
+func (s *Setup) resolveLocalhost(context.Context) error {
+	var ownNames []string
 	for _, h := range s.present().Hosts {
 		if h.IsOwn {
-			names = append(names, h.Name)
+			ownNames = append(ownNames, h.Name)
 		}
 	}
 
 	for _, h := range s.options.Servers {
 		if h.IsOwn {
-			names = append(names, h.Name)
+			ownNames = append(ownNames, h.Name)
 		}
 	}
 
 	typed := firstconfig.NameOf(thisMachine)
-	isTaken := slices.ContainsFunc(s.present().Hosts, func(h change.Host) bool { return h.Name == typed })
+	if len(ownNames) == 0 || s.isInConfig(typed) {
+		return nil
+	}
+
 	for _, list := range [][]string{s.options.Staging.Adds, s.options.Remove} {
-		if i := slices.Index(list, typed); i >= 0 && len(names) > 0 && !isTaken {
-			list[i] = names[0]
+		if i := slices.Index(list, typed); i >= 0 {
+			list[i] = ownNames[0]
 		}
 	}
 
 	return nil
 }
 
+// isThisMachine reports whether a server on the command line is plain "localhost", without a user or a port.
 func isThisMachine(w firstconfig.Wanted) bool { return w.IsOnlyName() && w.Host == thisMachine }
 
-// inspectKnown looks at the hosts that are named as the config names them. It returns the others, and those that the service can't reach.
-func (s *Setup) inspectKnown(ctx context.Context) (rest []firstconfig.Wanted, err error) {
-	stands := func(w firstconfig.Wanted, name string, isOwn bool) bool {
-		return w.IsOnlyName() && w.Host.Host == name || isThisMachine(w) && isOwn
+// refersTo reports whether a server on the command line stands for the host with a name. isOwn says whether that host is the alsbot host.
+func refersTo(w firstconfig.Wanted, name string, isOwn bool) bool {
+	if isOwn && isThisMachine(w) {
+		return true
 	}
+	return w.IsOnlyName() && w.Host.Host == name
+}
+
+// inspectKnown uses the service's login to inspect the hosts of the config that the command line names, or that a flag depends on.
+// It returns the rest of the command line's servers: those that aren't in the config, and those that the service can't reach.
+func (s *Setup) inspectKnown(ctx context.Context) (rest []firstconfig.Wanted, err error) {
 	var names []string
 	for _, h := range s.present().Hosts {
-		if s.needsInspection(h) || slices.ContainsFunc(s.Wanted, func(w firstconfig.Wanted) bool { return stands(w, h.Name, h.IsOwn) }) {
+		isNamed := slices.ContainsFunc(s.Wanted, func(w firstconfig.Wanted) bool { return refersTo(w, h.Name, h.IsOwn) })
+		if isNamed || s.needsInspection(h) {
 			names = prose.Unique(append(names, h.Name))
 		}
 	}
 
 	if len(names) > 0 {
-		s.options.Servers, err = service.InspectKnown.Run(ctx, names)
+		if s.options.Servers, err = service.InspectKnown.Run(ctx, names); err != nil {
+			return nil, err
+		}
 	}
 
-	return slices.DeleteFunc(slices.Clone(s.Wanted), func(w firstconfig.Wanted) bool {
-		return slices.ContainsFunc(s.options.Servers, func(h change.Server) bool { return stands(w, h.Name, h.IsOwn) })
-	}), err
+	for _, w := range s.Wanted {
+		isInspected := slices.ContainsFunc(s.options.Servers, func(server change.Server) bool { return refersTo(w, server.Name, server.IsOwn) })
+		if !isInspected {
+			rest = append(rest, w)
+		}
+	}
+	return rest, nil
 }
 
+// inspectWithLogin inspects servers with the person's own SSH login, and adds them to the options.
 func (s *Setup) inspectWithLogin(ctx context.Context, wanted []firstconfig.Wanted) error {
 	draft, err := s.Resolve(wanted)
 	if err != nil {
 		return InputError{err}
 	}
+
 	s.visit.Accepted = s.state.KnownHosts
 	s.visit.Present = s.present()
 	s.visit.Accept = func(keys []executor.HostKeyOf) error { return s.acceptHostKeys(ctx, keys) }
-	err = s.visit.Inspect(ctx, draft)
+	if err := s.visit.Inspect(ctx, draft); err != nil {
+		return err
+	}
+
 	s.options.Servers = append(s.options.Servers, s.visit.Servers...)
-	return err
+	return nil
 }
 
+// acceptHostKeys shows unknown host keys, and returns nil if the person accepts them, by an answer or with --accept-host-keys.
 func (s *Setup) acceptHostKeys(ctx context.Context, keys []executor.HostKeyOf) error {
 	s.Say("Your ssh doesn't know these host keys:")
 	for _, k := range keys {
@@ -163,8 +213,12 @@ func (s *Setup) acceptHostKeys(ctx context.Context, keys []executor.HostKeyOf) e
 	}
 
 	s.Show("On a host's console, this prints its keys:\n  cat /etc/ssh/ssh_host_*_key.pub | ssh-keygen -lf -")
-	if isYes, err := s.Confirm(ctx, dialog.Question{Prompt: "Do they match?", Default: "no"}); isYes || err != nil {
+	isYes, err := s.Confirm(ctx, dialog.Question{Prompt: "Do they match?", Default: "no"})
+	if err != nil {
 		return err
 	}
-	return errors.New("setup logs in to no host with an unknown key. If the keys match, add --accept-host-keys")
+	if !isYes {
+		return errors.New("setup logs in to no host with an unknown key. If the keys match, add --accept-host-keys")
+	}
+	return nil
 }

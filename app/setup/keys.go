@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,59 +16,79 @@ import (
 
 // This file makes new keys, and has the person save them.
 
-// makeKeys makes the keys of --new-key. They exist only in memory until the plan is confirmed.
+// makeKeys makes the SSH keys for --new-key. They exist only in memory until the plan is confirmed. It returns an error if there are new
+// keys or a new restic password, and no terminal on which the person could confirm that they are saved.
 func (s *Setup) makeKeys(context.Context) (err error) {
 	s.keys = map[string]string{}
-	for _, r := range s.preview.Rotations {
-		if s.keys[r.To], err = service.NewKey(r.IsECDSA); err != nil {
+	for _, rotation := range s.preview.Rotations {
+		if s.keys[rotation.To], err = service.NewKey(rotation.IsECDSA); err != nil {
 			return err
 		}
 	}
 
-	if (len(s.keys) > 0 || s.hasNewPassword()) && !s.HasTerminal() {
+	needsConfirmation := len(s.keys) > 0 || s.hasNewPassword()
+	if needsConfirmation && !s.HasTerminal() {
 		return InputError{errors.New("new keys take effect only when you have confirmed that they are saved elsewhere, " +
 			"and --yes doesn't confirm that. Run this on a terminal")}
 	}
 	return nil
 }
 
+// hasKeysToSave reports whether this call makes a new SSH key, a key for the copies, or a password for restic.
 func (s *Setup) hasKeysToSave() bool {
 	return len(s.keys) > 0 || s.preview.Encrypts || s.hasNewPassword()
 }
 
-// haveKeysSaved writes the service's files as they will be into an archive, and asks whether the person has put that in a safe place.
-// If the keys may take effect without that, the installation notes that they aren't saved.
-func (s *Setup) haveKeysSaved(ctx context.Context, in *service.Installation) error {
+// haveKeysSaved gives the person an archive with the new keys, and asks whether the archive is in a safe place. It records the answer in
+// the installation. If the keys must be saved first and aren't, it deletes the archive, and returns an error.
+func (s *Setup) haveKeysSaved(ctx context.Context, installation *service.Installation) error {
 	if !s.hasKeysToSave() {
 		return nil
 	}
 
-	saved := *in
-	saved.KeysUnsaved, saved.KeysSaved = false, true // Whoever unpacks the archive has the keys.
-	packed, err := service.Pack.Run(ctx, saved)
-	if err != nil {
+	if err := s.writeKeyArchive(ctx, *installation); err != nil {
 		return err
-	}
-	home, _ := os.UserHomeDir() // Without one, the file goes into the working directory.
-	s.archive = filepath.Join(home, time.Now().Format("alsbot-keys-20060102-150405.tgz"))
-	if err := renameio.WriteFile(s.archive, packed, 0o600); err != nil {
-		return fmt.Errorf("saving the new keys: %w", err)
 	}
 	if s.TakesDefaults && !s.mustSaveKeysFirst() {
 		return nil
 	}
 
 	isSaved, err := s.askWhetherSaved(ctx)
-	if err == nil && (isSaved || !s.mustSaveKeysFirst()) {
-		in.KeysUnsaved, in.KeysSaved = !isSaved, isSaved
-		s.preview.Config.KeysUnsaved = !isSaved
-		return nil
+	if err != nil {
+		_ = os.Remove(s.archive) // These keys will never be used.
+		return err
+	}
+	if !isSaved && s.mustSaveKeysFirst() {
+		_ = os.Remove(s.archive) // These keys will never be used.
+		return errors.New("the new keys haven't taken effect, and their file is deleted. The next call makes other keys")
 	}
 
-	_ = os.Remove(s.archive) // These keys will never be used.
-	return cmp.Or(err, errors.New("the new keys haven't taken effect, and their file is deleted. The next call makes other keys"))
+	installation.KeysSaved = isSaved
+	installation.KeysUnsaved = !isSaved
+	s.preview.Config.KeysUnsaved = !isSaved
+	return nil
 }
 
+// writeKeyArchive packs the service's files, as they will be after the installation, into an archive in the person's home directory.
+// It sets s.archive to the archive's path.
+func (s *Setup) writeKeyArchive(ctx context.Context, installation service.Installation) error {
+	// Whoever unpacks the archive has the keys, so the config in the archive needs no reminder to save them.
+	installation.KeysSaved = true
+	installation.KeysUnsaved = false
+	packed, err := service.Pack.Run(ctx, installation)
+	if err != nil {
+		return err
+	}
+
+	home, _ := os.UserHomeDir() // Without a home directory, the file goes into the working directory.
+	s.archive = filepath.Join(home, time.Now().Format("alsbot-keys-20060102-150405.tgz"))
+	if err := renameio.WriteFile(s.archive, packed, 0o600); err != nil {
+		return fmt.Errorf("saving the new keys: %w", err)
+	}
+	return nil
+}
+
+// askWhetherSaved asks whether the person has moved the archive with the keys to another machine. --yes doesn't answer this question.
 func (s *Setup) askWhetherSaved(ctx context.Context) (bool, error) {
 	loss := "Without it, alsbot can't log in to your hosts after the loss of this machine."
 	if s.preview.Encrypts {

@@ -15,70 +15,93 @@ import (
 
 // This file asks where mail goes.
 
-// checkMail finds the mistakes in the fields that are set.
+// checkMail returns an error if one of the mail settings is malformed. Empty settings pass.
 func checkMail(m change.Mail) error {
 	if m.To == "" || isNone(m.To) {
-		m.To = "nobody@example.com"
+		m.To = "nobody@example.com" // URL refuses settings without a recipient.
 	}
 	_, err := m.URL("")
 	return err
 }
 
-// takeMail takes the flags. If the first call has no address yet, its question completes them.
-func (s *Setup) takeMail(ctx context.Context) (err error) {
-	m := change.Mail{To: s.Mail, Server: s.SMTP, From: s.MailFrom}
+// applyMailFlags puts --mail, --smtp and --mail-from into the options. If askMail is going to ask for a missing one, it leaves them to
+// askMail.
+func (s *Setup) applyMailFlags(ctx context.Context) (err error) {
+	mail := change.Mail{To: s.Mail, Server: s.SMTP, From: s.MailFrom}
+	configuresSending := (mail.Server != "" || mail.From != "") && !isNone(mail.Server)
 	switch {
-	case isNone(m.To) && m.Server+m.From != "" && !isNone(m.Server):
-		return ofFlag("smtp", errors.New("there is no address to send to. Add --mail"))
-	case isNone(m.To), isNone(m.Server):
+	case isNone(mail.To) && configuresSending:
+		return flagError("smtp", errors.New("there is no address to send to. Add --mail"))
+	case isNone(mail.To), isNone(mail.Server):
 		s.options.Mail = &change.Mail{IsOff: true}
-	case m != change.Mail{} && !s.asksAboutMail():
-		m.Password, err = s.passwordFor(ctx, m)
-		s.options.Mail = &m
+		return nil
+	case mail == change.Mail{}, s.asksAboutMail():
+		return nil
 	}
 
-	return ofFlag("smtp", err)
+	if mail.Password, err = s.passwordFor(ctx, mail); err != nil {
+		return flagError("smtp", err)
+	}
+	s.options.Mail = &mail
+	return nil
 }
 
+// asksAboutMail reports whether this is an interactive first call whose flags leave the mail address or the mail server open.
 func (s *Setup) asksAboutMail() bool {
-	return s.isFirst() && s.Asks() && (s.Mail == "" || s.SMTP == "") && s.options.Mail == nil
+	isUndecided := s.options.Mail == nil && (s.Mail == "" || s.SMTP == "")
+	return s.isFirst() && s.Asks() && isUndecided
 }
 
-// isTestMailPending reports whether a flag has changed the mail. A question sends its own test.
+// isTestMailPending reports whether the new mail settings still need a test mail. askMail tests the settings that it asks for.
 func (s *Setup) isTestMailPending() bool {
 	return s.options.Mail != nil && !s.options.Mail.IsOff && !s.hasTriedMail
 }
 
-func (s *Setup) passwordFor(ctx context.Context, m change.Mail) (password string, err error) {
-	if m.Login() == "" {
+// passwordFor returns the password for the mail server's login, from SMTP_PASSWORD or from the terminal. Without a login, it returns "".
+func (s *Setup) passwordFor(ctx context.Context, mail change.Mail) (password string, err error) {
+	if mail.Login() == "" {
 		return "", nil
 	}
-	if password = os.Getenv("SMTP_PASSWORD"); password == "" && s.HasTerminal() {
-		password, err = s.Secret(ctx, "Password for the mail server")
+
+	password = os.Getenv("SMTP_PASSWORD")
+	if password == "" && s.HasTerminal() {
+		if password, err = s.Secret(ctx, "Password for the mail server"); err != nil {
+			return "", err
+		}
 	}
+
 	if password == "" {
-		return "", cmp.Or(err, errors.New("the login needs a password. Type it on a terminal, or set the variable SMTP_PASSWORD"))
+		return "", errors.New("the login needs a password. Type it on a terminal, or set the variable SMTP_PASSWORD")
 	}
 	return password, nil
 }
 
+// askMail asks for the mail address and the mail server. If this call connects Slack, it only asks to complete a flag about mail.
 func (s *Setup) askMail(ctx context.Context) error {
-	m := change.Mail{To: s.Mail, From: s.MailFrom}
-	if !s.asksAboutMail() || s.options.Slack != nil && s.Mail+s.SMTP+s.MailFrom == "" {
+	hasMailFlag := s.Mail != "" || s.SMTP != "" || s.MailFrom != ""
+	usesOnlySlack := s.options.Slack != nil && !hasMailFlag
+	if !s.asksAboutMail() || usesOnlySlack {
 		return nil
 	}
 
-	if m.To == "" {
+	mail := change.Mail{To: s.Mail, From: s.MailFrom}
+	if mail.To == "" {
 		q := dialog.Question{About: "alsbot mails you failures and a daily report.", Prompt: "What is your mail address?", Default: none}
 		err := s.Ask(ctx, q, func(answer string) error {
-			m.To = answer
-			return checkMail(m)
+			mail.To = answer
+			return checkMail(mail)
 		})
-		if err != nil || isNone(m.To) {
+		if err != nil || isNone(mail.To) {
 			return err
 		}
 	}
 
+	return s.askMailServer(ctx, mail)
+}
+
+// askMailServer asks for a mail server until a test mail arrives, or the person answers "none". It puts the tested settings into the
+// options.
+func (s *Setup) askMailServer(ctx context.Context, mail change.Mail) error {
 	q := dialog.Question{Prompt: "Which server sends the mail?", Default: cmp.Or(s.SMTP, change.LocalMail),
 		About: "For a server with a login, write one such as me@example.com@smtp.example.com:587. For no mail, write none."}
 	return s.Ask(ctx, q, func(answer string) (err error) {
@@ -86,38 +109,34 @@ func (s *Setup) askMail(ctx context.Context) error {
 			return nil
 		}
 
-		m.Server = answer
-		if err := checkMail(m); err != nil {
+		mail.Server = answer
+		if err := checkMail(mail); err != nil {
 			return err
 		}
-		if m.Password, err = s.passwordFor(ctx, m); err != nil {
+		if mail.Password, err = s.passwordFor(ctx, mail); err != nil {
 			return err
 		}
-		if err := s.tryMail(ctx, &m); err != nil {
+		if err := s.tryMail(ctx, &mail); err != nil {
 			return err
 		}
 
 		s.hasTriedMail = true
-		return s.try(ctx, func(w *change.Options) { w.Mail = &m })
+		return s.tryOptions(ctx, func(o *change.Options) { o.Mail = &mail })
 	})
 }
 
-// tryMail sends test mails until one has arrived. Between them, it asks for another sender.
-func (s *Setup) tryMail(ctx context.Context, m *change.Mail) error {
+// tryMail sends test mails until one arrives. After each failure, it asks for another sender, and sets mail.From. It returns an error if
+// the person names no other sender.
+func (s *Setup) tryMail(ctx context.Context, mail *change.Mail) error {
 	for {
-		u, err := m.URL("")
+		mailURL, err := mail.URL("")
 		if err != nil {
 			return err
 		}
 
-		from := u.Query().Get("from")
-		target := config.Notify{Name: change.MailTarget, URL: config.Secret(u.String())}
-		notify.Try(ctx, &config.Config{Notify: []config.Notify{target}}, "Test: `alsbot setup` was run on the alsbot host",
-			func(_ string, failure error) { err = failure })
-		if err != nil {
-			s.Show(prose.Sentence("the test mail has failed: " + err.Error()))
-		} else if hasArrived, err := s.Confirm(ctx, dialog.Question{About: "A test mail from " + from + " is on its way.",
-			Prompt: "Did it arrive?", Default: "yes"}); hasArrived || err != nil {
+		from := mailURL.Query().Get("from")
+		hasArrived, err := s.sendTestMail(ctx, config.Secret(mailURL.String()), from)
+		if err != nil || hasArrived {
 			return err
 		}
 
@@ -128,10 +147,26 @@ func (s *Setup) tryMail(ctx context.Context, m *change.Mail) error {
 			sender = answer
 			return checkMail(change.Mail{From: answer})
 		})
-		if err != nil || sender == "" {
-			return cmp.Or(err, errors.New("name another server, or none"))
+		if err != nil {
+			return err
+		}
+		if sender == "" {
+			return errors.New("name another server, or none")
 		}
 
-		m.From = sender
+		mail.From = sender
 	}
+}
+
+// sendTestMail sends one test mail, and asks the person whether it arrived. A failure to send is shown, and isn't returned as an error.
+func (s *Setup) sendTestMail(ctx context.Context, mailURL config.Secret, from string) (hasArrived bool, err error) {
+	cfg := &config.Config{Notify: []config.Notify{{Name: change.MailTarget, URL: mailURL}}}
+	var sendErr error
+	notify.Try(ctx, cfg, "Test: `alsbot setup` was run on the alsbot host", func(_ string, err error) { sendErr = err })
+	if sendErr != nil {
+		s.Show(prose.Sentence("the test mail has failed: " + sendErr.Error()))
+		return false, nil
+	}
+
+	return s.Confirm(ctx, dialog.Question{About: "A test mail from " + from + " is on its way.", Prompt: "Did it arrive?", Default: "yes"})
 }

@@ -11,27 +11,29 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// This file words the outcome, and what is left for the person.
+// This file describes the outcome, and what is left for the person to do.
 
-// byName collects the hosts of the things that have the same name.
-type byName struct {
+// backupGroups groups backups by their name, so that the same data on several hosts takes one line.
+type backupGroups struct {
 	names []string
 	hosts map[string][]string
 }
 
-func (n *byName) add(b service.Backup) {
-	if n.hosts == nil {
-		n.hosts = map[string][]string{}
+// add notes a backup's host under the backup's name. The backup of a whole cluster has no host.
+func (g *backupGroups) add(backup service.Backup) {
+	if g.hosts == nil {
+		g.hosts = map[string][]string{}
 	}
-	n.names = append(n.names, b.Name)
-	if b.Host != "" {
-		n.hosts[b.Name] = append(n.hosts[b.Name], b.Host)
+	g.names = append(g.names, backup.Name)
+	if backup.Host != "" {
+		g.hosts[backup.Name] = append(g.hosts[backup.Name], backup.Host)
 	}
 }
 
-func (n *byName) lines(ending string) (lines []string) {
-	for _, name := range prose.Unique(n.names) {
-		if hosts := n.hosts[name]; len(hosts) > 0 {
+// lines returns a line for each name, such as "/etc on web1 and web2", followed by ending.
+func (g *backupGroups) lines(ending string) (lines []string) {
+	for _, name := range prose.Unique(g.names) {
+		if hosts := g.hosts[name]; len(hosts) > 0 {
 			name += " on " + prose.NameOrCount(hosts, "host")
 		}
 		lines = append(lines, name+ending)
@@ -39,74 +41,90 @@ func (n *byName) lines(ending string) (lines []string) {
 	return lines
 }
 
-func (s *Setup) showOutcome(o service.Outcome) {
-	isAboutBackups := len(s.options.Servers) > 0 || s.Copies != "" || len(s.Staging)+len(s.Ignore)+len(s.Paths) > 0 || s.Encrypt
-	if isAboutBackups || !o.IsComplete() {
-		s.showProtection(o)
+// showOutcome shows what is protected, what runs next, and what the person still has to do. It leaves out the lists that this call wasn't
+// about, but always shows an incomplete backup.
+func (s *Setup) showOutcome(outcome service.Outcome) {
+	changesSources := len(s.Staging) > 0 || len(s.Ignore) > 0 || len(s.Paths) > 0
+	changesCopies := s.Copies != "" || s.Encrypt
+	isAboutBackups := len(s.options.Servers) > 0 || changesSources || changesCopies
+	if isAboutBackups || !outcome.IsComplete() {
+		s.showProtection(outcome)
 	}
 
-	var next []string
-	for _, one := range o.Next {
-		if one.Command == "daily" {
-			one.Command = "the daily report"
+	changesSchedules := s.Zone != "" || s.Patch != "" || s.Slack || s.NoSlack
+	if s.isGeneralCall() || changesSchedules {
+		s.List("Runs next:", describeScheduled(outcome.Next))
+	}
+
+	s.List("To do:", s.toDoList())
+}
+
+// describeScheduled returns a line with the time and the command of each scheduled run.
+func describeScheduled(next []service.Scheduled) (lines []string) {
+	for _, scheduled := range next {
+		command := scheduled.Command
+		if command == "daily" {
+			command = "the daily report"
 		}
 
-		line := one.At.Format("Mon 2 Jan 15:04") + "  " + one.Command
-		if one.Cluster != "" {
-			line += " @" + one.Cluster
+		line := scheduled.At.Format("Mon 2 Jan 15:04") + "  " + command
+		if scheduled.Cluster != "" {
+			line += " @" + scheduled.Cluster
 		}
-		if one.Asks {
+		if scheduled.Asks {
 			line += ", if approved"
 		}
 
-		next = append(next, line)
+		lines = append(lines, line)
 	}
 
-	if s.isAboutAll() || s.Zone != "" || s.Patch != "" || s.Slack || s.NoSlack {
-		s.List("Runs next:", next)
-	}
-
-	s.List("To do:", s.chores())
+	return lines
 }
 
-// isAboutAll reports whether the call names hosts, or asks for nothing. Any other call has one subject, and its outcome keeps to that.
-func (s *Setup) isAboutAll() bool {
-	return len(s.options.Servers) > 0 || len(s.preview.Lines) == 0 && !s.NewKey && len(s.Remove) == 0
+// isGeneralCall reports whether the call names hosts, or changes nothing. Any other call has one subject, and its output keeps to that.
+func (s *Setup) isGeneralCall() bool {
+	changesNothing := len(s.preview.Lines) == 0 && !s.NewKey && len(s.Remove) == 0
+	return len(s.options.Servers) > 0 || changesNothing
 }
 
-func (s *Setup) showProtection(o service.Outcome) {
-	var safe, failed, uncopied, beside byName
-	exposed := s.besideCopies()
-	for _, b := range o.Backups {
+// showProtection lists the data that has a verified backup and a safe copy, and then the data that doesn't, with the reason.
+func (s *Setup) showProtection(outcome service.Outcome) {
+	var safe, failed, uncopied, onSameDisk backupGroups
+	exposedHosts := s.hostsBesideCopies()
+	for _, backup := range outcome.Backups {
 		switch {
-		case !b.IsGood:
-			failed.add(b)
-		case b.Copies == 0:
-			uncopied.add(b)
-		case slices.Contains(exposed, b.Host):
-			beside.add(b)
+		case !backup.IsGood:
+			failed.add(backup)
+		case backup.Copies == 0:
+			uncopied.add(backup)
+		case slices.Contains(exposedHosts, backup.Host):
+			onSameDisk.add(backup)
 		default:
-			safe.add(b)
+			safe.add(backup)
 		}
 	}
 
 	s.List("Protected, with a verified backup and a copy:", safe.lines(""))
-	s.List("Not protected:", slices.Concat(failed.lines(": there is no good backup."), uncopied.lines(": the backup has no copy."),
-		beside.lines(": the copy shares a disk with the data."), s.gaps()))
+	s.List("Not protected:", slices.Concat(
+		failed.lines(": there is no good backup."),
+		uncopied.lines(": the backup has no copy."),
+		onSameDisk.lines(": the copy shares a disk with the data."),
+		s.describeGaps(),
+	))
 }
 
 // hostsWhere returns the names of the new config's hosts that meet a condition.
-func (s *Setup) hostsWhere(is func(change.Host) bool) (names []string) {
+func (s *Setup) hostsWhere(matches func(change.Host) bool) (names []string) {
 	for _, h := range s.preview.Config.Hosts {
-		if is(h) {
+		if matches(h) {
 			names = prose.Unique(append(names, h.Name))
 		}
 	}
 	return names
 }
 
-// gaps names what the config leaves unprotected.
-func (s *Setup) gaps() []string {
+// describeGaps returns a line for each thing that the new config leaves unprotected.
+func (s *Setup) describeGaps() []string {
 	lines := slices.Clone(s.preview.Left)
 	add := func(isNeeded bool, line string) {
 		if isNeeded {
@@ -120,100 +138,153 @@ func (s *Setup) gaps() []string {
 
 	staging := s.hostsWhere(func(h change.Host) bool { return h.IsStaging })
 	add(len(staging) > 0, "Staging: "+prose.NameOrCount(staging, "host")+".")
-	bare := s.hostsWhere(func(h change.Host) bool { return !h.IsCore && !h.IsStaging && !h.HasBackups() })
-	add(len(bare) > 0, "All data on "+prose.NameOrCount(bare, "host")+", for which the config has no source.")
+
+	withoutSources := s.hostsWhere(func(h change.Host) bool { return !h.IsCore && !h.IsStaging && !h.HasBackups() })
+	add(len(withoutSources) > 0, "All data on "+prose.NameOrCount(withoutSources, "host")+", for which the config has no source.")
 	add(len(s.preview.Config.Ignore) > 0, "Left out on purpose: "+prose.List(s.preview.Config.Ignore)+".")
-	add(len(s.hostsWhere(change.Host.HasBackups)) > 0, "Other files, such as those in /home. To add a path:\n  alsbot setup --paths HOST:PATH")
+
+	withSources := s.hostsWhere(change.Host.HasBackups)
+	add(len(withSources) > 0, "Other files, such as those in /home. To add a path:\n  alsbot setup --paths HOST:PATH")
+
 	add(s.preview.Config.KeysUnsaved, "The copies, if this machine is lost, until you have saved their key elsewhere.")
-	add(s.place.IsBesideStore, "alsbot's history, if this machine's disk fails. The copies are on that disk too.")
+	add(s.copyDir.IsBesideStore, "alsbot's history, if this machine's disk fails. The copies are on that disk too.")
 	return lines
 }
 
-// chores returns what only the person can do, each with its command.
-func (s *Setup) chores() (lines []string) {
-	add := func(isNeeded bool, text, command string) {
-		if isNeeded {
-			lines = append(lines, text+"\n  "+command)
+// toDoList returns the tasks that only the person can do, each with its command on a second line.
+func (s *Setup) toDoList() (lines []string) {
+	add := func(text, command string) { lines = append(lines, text+"\n  "+command) }
+	cfg := s.preview.Config
+
+	if text, command := s.toDoAboutKeys(); text != "" {
+		add(text, command)
+	}
+	if len(s.hostsBesideCopies()) > 0 || s.copyDir.IsBesideStore {
+		add("Send the copies to another disk or machine:", "alsbot setup --copies DIRECTORY")
+	}
+	if !cfg.HasSlack && !cfg.HasTarget {
+		add("A failure would reach nobody, so name your mail address:", "alsbot setup --mail ADDRESS")
+	}
+	if len(cfg.Patches) == 0 {
+		add("No patch is scheduled. To patch each week:", "alsbot setup --patch 'Thu 03:00'")
+	}
+	if cfg.IsUndecided {
+		add("The config hasn't chosen whether to encrypt the copies. To encrypt them:", "alsbot setup --encrypt")
+	}
+
+	if s.isGeneralCall() {
+		if !cfg.HasPing {
+			add("If this machine dies, nobody hears of it. A monitor such as healthchecks.io notices that:", "alsbot setup --ping URL")
+		}
+		if gap := s.describeOwnHostGap(); gap != "" {
+			add(gap, "alsbot setup localhost")
 		}
 	}
 
-	now := s.preview.Config
-	offers := s.isAboutAll()
-	_, gone := os.Stat(s.archive)
-	switch {
-	case now.KeysUnsaved && gone == nil:
-		add(true, "Move "+s.archive+" to a safe place on another machine. Without it, nobody can read the copies after the loss of "+
-			"this machine. Then confirm that:", confirmKeys)
-	case now.KeysUnsaved:
-		add(true, "Pack alsbot's keys, move that file to a safe place on another machine, and confirm that:", saveKeys+"\n  "+confirmKeys)
-	case gone == nil:
-		add(true, "The file with the new keys is still here. Once it is on another machine, delete it:", "rm "+shell.Quote(s.archive))
-	case !s.hasKeysToSave() && !s.KeysSaved:
-		add(offers || len(s.preview.Lines) > 0 || s.preview.HasSecrets,
-			"Save alsbot's keys and config after each change, and move that file to a safe place on another machine:", saveKeys)
+	if s.addsOwnHostWithoutReboot() {
+		add("alsbot leaves the reboots of this machine to you. To let it reboot itself:", "alsbot setup localhost")
 	}
-
-	add(len(s.besideCopies()) > 0 || s.place.IsBesideStore, "Send the copies to another disk or machine:", "alsbot setup --copies DIRECTORY")
-	add(!now.HasSlack && !now.HasTarget, "A failure would reach nobody, so name your mail address:", "alsbot setup --mail ADDRESS")
-	add(len(now.Patches) == 0, "No patch is scheduled. To patch each week:", "alsbot setup --patch 'Thu 03:00'")
-	add(now.IsUndecided, "The config hasn't chosen whether to encrypt the copies. To encrypt them:", "alsbot setup --encrypt")
-	add(offers && !now.HasPing, "If this machine dies, nobody hears of it. A monitor such as healthchecks.io notices that:",
-		"alsbot setup --ping URL")
-	add(offers && s.ownGap() != "", s.ownGap(), "alsbot setup localhost")
-	add(s.addsOwnHostWithoutReboot(), "alsbot leaves the reboots of this machine to you. To let it reboot itself:", "alsbot setup localhost")
-	add(s.unpatchedVendors() != "" && s.All == nil, s.unpatchedVendors()+" To install all updates:", "alsbot setup --all")
-	var unattended []string
-	for _, h := range s.options.Servers {
-		if h.HasUnattended {
-			unattended = append(unattended, h.Name)
-		}
+	if vendors := s.describeUnpatchedVendors(); vendors != "" && s.All == nil {
+		add(vendors+" To install all updates:", "alsbot setup --all")
 	}
-
-	add(len(unattended) > 0, "unattended-upgrades installs updates without checks on "+prose.NameOrCount(unattended, "host")+
-		". Once alsbot patches, switch it off there:", `echo 'APT::Periodic::Unattended-Upgrade "0";' | sudo tee /etc/apt/apt.conf.d/99zz-alsbot`)
-	here, _ := os.Getwd() // Without a working directory, there is no such file.
-	_, noTrial := os.Stat("config.yaml")
-	add(noTrial == nil && here != firstconfig.Directory,
-		"In this directory, alsbot's commands read config.yaml in place of the service's config. "+
+	if hosts := s.hostsWithUnattendedUpgrades(); len(hosts) > 0 {
+		add("unattended-upgrades installs updates without checks on "+prose.NameOrCount(hosts, "host")+
+			". Once alsbot patches, switch it off there:",
+			`echo 'APT::Periodic::Unattended-Upgrade "0";' | sudo tee /etc/apt/apt.conf.d/99zz-alsbot`)
+	}
+	if hasStrayConfig() {
+		add("In this directory, alsbot's commands read config.yaml in place of the service's config. "+
 			"If it is from `alsbot init`, move it away:", "mv -i config.yaml config.yaml.old")
+	}
+
 	return lines
 }
 
-// ownGap says that the alsbot host isn't among the hosts, or that it has no source. Otherwise it returns "".
-func (s *Setup) ownGap() string {
+// toDoAboutKeys returns what the person has to do to keep alsbot's keys safe, and the command for it. text is "" if there is nothing to do.
+func (s *Setup) toDoAboutKeys() (text, command string) {
+	_, err := os.Stat(s.archive)
+	hasArchive := err == nil
+	areKeysUnsaved := s.preview.Config.KeysUnsaved
+	isAboutKeys := s.hasKeysToSave() || s.KeysSaved
+	needsReminder := s.isGeneralCall() || len(s.preview.Lines) > 0 || s.preview.HasSecrets
+
 	switch {
-	case len(s.hostsWhere(s.isOwn)) == 0:
-		return "This machine gets no patches and no backups from alsbot, and it has the key to all hosts. To add it:"
-	case len(s.hostsWhere(func(h change.Host) bool { return s.isOwn(h) && (h.HasBackups() || h.IsStaging) })) == 0:
-		return "This machine gets no backups from alsbot. To change that:"
+	case areKeysUnsaved && hasArchive:
+		return "Move " + s.archive + " to a safe place on another machine. Without it, nobody can read the copies after the loss of " +
+			"this machine. Then confirm that:", confirmKeysCommand
+	case areKeysUnsaved:
+		return "Pack alsbot's keys, move that file to a safe place on another machine, and confirm that:",
+			saveKeysCommand + "\n  " + confirmKeysCommand
+	case hasArchive:
+		return "The file with the new keys is still here. Once it is on another machine, delete it:", "rm " + shell.Quote(s.archive)
+	case !isAboutKeys && needsReminder:
+		return "Save alsbot's keys and config after each change, and move that file to a safe place on another machine:", saveKeysCommand
 	}
-	return ""
+	return "", ""
 }
 
-// addsOwnHostWithoutReboot reports whether this call adds the alsbot host under another name than localhost.
+// hostsWithUnattendedUpgrades returns the servers of this call on which unattended-upgrades is on.
+func (s *Setup) hostsWithUnattendedUpgrades() (names []string) {
+	for _, server := range s.options.Servers {
+		if server.HasUnattended {
+			names = append(names, server.Name)
+		}
+	}
+	return names
+}
+
+// hasStrayConfig reports whether the working directory contains a config.yaml that isn't the service's.
+func hasStrayConfig() bool {
+	workDir, _ := os.Getwd() // Without a working directory, there is no such file.
+	_, err := os.Stat("config.yaml")
+	return err == nil && workDir != firstconfig.Directory
+}
+
+// describeOwnHostGap returns a warning if the alsbot host isn't among the hosts, or gets no backups. Otherwise it returns "".
+func (s *Setup) describeOwnHostGap() string {
+	if len(s.hostsWhere(s.isOwn)) == 0 {
+		return "This machine gets no patches and no backups from alsbot, and it has the key to all hosts. To add it:"
+	}
+
+	for _, h := range s.preview.Config.Hosts {
+		isCovered := h.HasBackups() || h.IsStaging // Staging gets no backups on purpose.
+		if s.isOwn(h) && isCovered {
+			return ""
+		}
+	}
+	return "This machine gets no backups from alsbot. To change that:"
+}
+
+// addsOwnHostWithoutReboot reports whether this call adds the alsbot host, without allowing it to reboot itself. That happens if the
+// person gave it another name than localhost.
 func (s *Setup) addsOwnHostWithoutReboot() bool {
-	return slices.ContainsFunc(s.options.Servers, func(server change.Server) bool {
-		now, _ := s.preview.Config.Host(server.Server)
+	for _, server := range s.options.Servers {
+		h, _ := s.preview.Config.Host(server.Server)
 		_, isKnown := s.present().Host(server.Server)
-		return server.IsOwn && !server.MayRebootSelf && !isKnown && !now.RebootsSelf
-	})
+		mayReboot := server.MayRebootSelf || h.RebootsSelf
+		if server.IsOwn && !isKnown && !mayReboot {
+			return true
+		}
+	}
+	return false
 }
 
-// offerRestores ends a call that has found a host without its data. Only that matters then.
+// offerRestores shows the commands that put the data back on a rebuilt host. It replaces the usual outcome, which matters less then.
 func (s *Setup) offerRestores(commands []string) {
 	lines := []string{"The service can log in. The host lacks the data of its backups, so setup has taken no new backup.",
 		"It needs its database servers or Docker, but start no application yet. To put the data back:"}
 	for _, command := range commands {
 		lines = append(lines, "  sudo alsbot "+command)
 	}
-	s.Say(append(lines, "If its host key is new, save alsbot's keys again:", "  "+saveKeys)...)
+	s.Say(append(lines, "If its host key is new, save alsbot's keys again:", "  "+saveKeysCommand)...)
 }
 
 const (
-	saveKeys    = "(umask 077; sudo tar -cz -C / etc/alsbot >alsbot-keys.tgz)"
-	confirmKeys = "alsbot setup --keys-saved"
+	saveKeysCommand    = "(umask 077; sudo tar -cz -C / etc/alsbot >alsbot-keys.tgz)"
+	confirmKeysCommand = "alsbot setup --keys-saved"
 )
 
+// showFarewell ends a successful call: it says what was done, and how to see the state of the servers.
 func (s *Setup) showFarewell() {
 	done := "alsbot is set up."
 	switch {

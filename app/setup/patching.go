@@ -18,6 +18,7 @@ import (
 
 // This file asks when alsbot patches, and what it installs.
 
+// askPatch asks when alsbot patches. Only the first call of setup asks, and only without --patch.
 func (s *Setup) askPatch(ctx context.Context) error {
 	if !s.isFirst() || s.Patch != "" {
 		return nil
@@ -32,29 +33,42 @@ func (s *Setup) askPatch(ctx context.Context) error {
 		About: "alsbot can install security updates each week. That restarts services, and reboots hosts that need it. " +
 			"A new security fix then waits up to " + inDays(wait) + ". Name a cron line, or a time such as Thu 03:00, " +
 			"which waits for that night's backup. The time zone is " + s.preview.Config.Zone + "."}
-	return s.Ask(ctx, q, func(answer string) error {
-		cron, err := cronOf(answer)
-		if err != nil || cron == "" {
+	return s.Ask(ctx, q, func(answer string) error { return s.tryPatchAnswer(ctx, answer) })
+}
+
+// tryPatchAnswer puts a typed time to patch into the options, and shows its next dates. The answer "never" changes nothing.
+func (s *Setup) tryPatchAnswer(ctx context.Context, answer string) error {
+	cron, err := parseCron(answer)
+	if err != nil || cron == "" {
+		return err
+	}
+
+	needsConfirmation := hasTwoKindsOfDay(cron)
+	if needsConfirmation {
+		about := describeNextTimes(change.Patch{Cron: cron, Zone: s.preview.Config.Zone})
+		isMeant, err := s.Confirm(ctx, dialog.Question{About: about, Prompt: "Is that what you mean?", Default: "no"})
+		if err != nil {
 			return err
 		}
-
-		if hasTwoKindsOfDay(cron) {
-			isMeant, err := s.Confirm(ctx, dialog.Question{About: datesOf(change.Patch{Cron: cron, Zone: s.preview.Config.Zone}),
-				Prompt: "Is that what you mean?", Default: "no"})
-			if !isMeant {
-				return cmp.Or(err, errors.New("name either a weekday or days of the month"))
-			}
+		if !isMeant {
+			return errors.New("name either a weekday or days of the month")
 		}
+	}
 
-		if err := s.try(ctx, func(w *change.Options) { w.Patch = &cron }); err != nil {
-			return err
-		}
-		if i := slices.IndexFunc(s.preview.Config.Patches, func(p change.Patch) bool { return !p.IsStaging }); i >= 0 && !hasTwoKindsOfDay(cron) {
-			s.Show(datesOf(s.preview.Config.Patches[i]))
-		}
-
+	if err := s.tryOptions(ctx, func(o *change.Options) { o.Patch = &cron }); err != nil {
+		return err
+	}
+	if needsConfirmation { // The question has shown the dates already.
 		return nil
-	})
+	}
+
+	for _, patch := range s.preview.Config.Patches {
+		if !patch.IsStaging {
+			s.Show(describeNextTimes(patch))
+			break
+		}
+	}
+	return nil
 }
 
 const (
@@ -63,33 +77,41 @@ const (
 	timeOnStaging = 2 * day
 )
 
+// inDays returns a duration rounded to whole days, such as "9 days".
 func inDays(d time.Duration) string { return prose.Count(int(d.Round(day)/day), "day") }
 
-// datesOf names the next three times of a schedule, and says how long a fix may wait for it.
-func datesOf(p change.Patch) string {
-	times, err := timetable.Parse(p.Cron, p.Zone)
+// describeNextTimes names the next three times of a patch schedule, and says how long a security fix may wait for the schedule.
+// It returns "" for a cron line that can't be parsed.
+func describeNextTimes(patch change.Patch) string {
+	times, err := timetable.Parse(patch.Cron, patch.Zone)
 	if err != nil {
 		return ""
 	}
 
+	// The longest wait is the largest gap between two runs within a year.
+	const datesShown = 3
 	var dates []string
 	var wait time.Duration
 	first := times.Next(time.Now())
-	for at := first; !at.IsZero() && (len(dates) < 3 || at.Sub(first) < 366*day); at = times.Next(at) {
-		if len(dates) < 3 {
+	for at := first; !at.IsZero(); at = times.Next(at) {
+		if len(dates) < datesShown {
 			dates = append(dates, at.In(times.Zone).Format("Mon 2 Jan 15:04"))
+		} else if at.Sub(first) >= 366*day {
+			break
 		}
-		if wait = max(wait, times.Next(at).Sub(at)); wait < day {
+
+		wait = max(wait, times.Next(at).Sub(at))
+		if wait < day { // Such a schedule may have very many runs in a year.
 			break
 		}
 	}
 
-	if p.IsTested {
+	if patch.IsTested {
 		wait += timeOnStaging
 	}
 
 	text := "The next times are " + prose.Series(dates) + ". A new security fix waits up to " + inDays(max(wait, day)) + "."
-	if hasTwoKindsOfDay(p.Cron) {
+	if hasTwoKindsOfDay(patch.Cron) {
 		text = "This cron line means each of its days of the month, and also each of its weekdays. " + text
 	}
 	return text
@@ -98,14 +120,17 @@ func datesOf(p change.Patch) string {
 // hasTwoKindsOfDay reports whether a cron line has both days of the month and weekdays, which people often take for "the first Sunday".
 func hasTwoKindsOfDay(cron string) bool {
 	fields := strings.Fields(cron)
-	isAny := func(fromEnd int) bool {
-		return fields[len(fields)-fromEnd] == "*" || fields[len(fields)-fromEnd] == "?"
+	if len(fields) < 5 {
+		return false
 	}
-	return len(fields) >= 5 && !isAny(3) && !isAny(1)
+
+	isAny := func(field string) bool { return field == "*" || field == "?" }
+	daysOfMonth, weekdays := fields[len(fields)-3], fields[len(fields)-1]
+	return !isAny(daysOfMonth) && !isAny(weekdays)
 }
 
 var (
-	// dayAndTime has the weekday, if any, and the time as its groups.
+	// dayAndTime matches an answer such as "every Thursday at 3am". Its groups are the weekday, if any, and the time.
 	dayAndTime = regexp.MustCompile(`(?i)^(?:(?:every|each|on) +)?` +
 		`(?:(mon|tue|wed|thu|fri|sat|sun)(?:s|nes|r|rs|ur)?(?:days?)?|day|daily|night)` +
 		`[.,]? +(?:at +)?(.+)$`)
@@ -113,8 +138,9 @@ var (
 		"@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *"}
 )
 
-// cronOf returns the cron line for an answer, or "" for no time.
-func cronOf(answer string) (string, error) {
+// parseCron returns the cron line for an answer such as "Thu 03:00", "@weekly" or "0 3 * * Thu". For "never", it returns "".
+// It refuses a time that comes more than once a day.
+func parseCron(answer string) (string, error) {
 	if isNone(answer) {
 		return "", nil
 	}
@@ -122,9 +148,11 @@ func cronOf(answer string) (string, error) {
 	line := strings.Trim(answer, `"'“”‘’`)
 	line = cmp.Or(descriptors[strings.ToLower(line)], line)
 	if parts := dayAndTime.FindStringSubmatch(line); parts != nil {
+		weekday := cmp.Or(parts[1], "*")
+		timeOfDay := strings.ToLower(strings.ReplaceAll(parts[2], " ", ""))
 		for _, layout := range []string{"15:04", "3pm", "3:04pm"} {
-			if at, err := time.Parse(layout, strings.ToLower(strings.ReplaceAll(parts[2], " ", ""))); err == nil {
-				line = fmt.Sprintf("%d %d * * %s", at.Minute(), at.Hour(), cmp.Or(parts[1], "*"))
+			if at, err := time.Parse(layout, timeOfDay); err == nil {
+				line = fmt.Sprintf("%d %d * * %s", at.Minute(), at.Hour(), weekday)
 			}
 		}
 	}
@@ -133,20 +161,26 @@ func cronOf(answer string) (string, error) {
 	if err != nil || times.Next(time.Now()).IsZero() {
 		return "", fmt.Errorf(`alsbot can't read %q as a time. Write one such as "Thu 03:00" or "0 3 * * Thu", or never`, answer)
 	}
-	if first := times.Next(time.Now()); times.Next(first).Sub(first) < day || times.Next(first.Add(-day)).Before(first) {
+
+	next := times.Next(time.Now())
+	comesAgainWithinDay := times.Next(next).Sub(next) < day
+	cameWithinDayBefore := times.Next(next.Add(-day)).Before(next)
+	if comesAgainWithinDay || cameWithinDayBefore {
 		return "", fmt.Errorf(`%q comes more than once a day. Give it one minute and one hour, as in "0 3 * * Thu"`, answer)
 	}
 	return line, nil
 }
 
-// unpatchedVendors says which hosts of this call have a vendor's archive whose updates no schedule installs. It returns "" if none has.
-func (s *Setup) unpatchedVendors() string {
+// describeUnpatchedVendors returns a warning about the hosts of this call that use a vendor's apt archive, but are only scheduled for
+// security updates. It returns "" if there is no such host.
+func (s *Setup) describeUnpatchedVendors() string {
 	var hosts, vendors []string
 	for _, server := range s.options.Servers {
 		h, _ := s.preview.Config.Host(server.Server)
-		if len(server.Vendors) > 0 && slices.ContainsFunc(s.preview.Config.Patches, func(p change.Patch) bool {
+		getsOnlySecurityUpdates := slices.ContainsFunc(s.preview.Config.Patches, func(p change.Patch) bool {
 			return p.Cluster == h.Cluster && !p.InstallsAll
-		}) {
+		})
+		if len(server.Vendors) > 0 && getsOnlySecurityUpdates {
 			hosts = append(hosts, h.Name)
 			vendors = prose.Unique(append(vendors, server.Vendors...))
 		}
@@ -159,15 +193,21 @@ func (s *Setup) unpatchedVendors() string {
 		"holes, so alsbot leaves most of them out."
 }
 
+// offerAll asks whether the schedules should install all updates, if a vendor's updates would otherwise be left out. Only the first call
+// of setup asks, and only without --all.
 func (s *Setup) offerAll(ctx context.Context) error {
-	about := s.unpatchedVendors()
-	if !s.isFirst() || s.All != nil || about == "" {
+	if !s.isFirst() || s.All != nil {
 		return nil
 	}
-	isYes, err := s.Confirm(ctx, dialog.Question{About: about + " With --all, it installs every update, also those that bring new features.",
-		Prompt: "Install all updates?", Default: "no"})
-	if !isYes {
+	warning := s.describeUnpatchedVendors()
+	if warning == "" {
+		return nil
+	}
+
+	isYes, err := s.Confirm(ctx, dialog.Question{Prompt: "Install all updates?", Default: "no",
+		About: warning + " With --all, it installs every update, also those that bring new features."})
+	if err != nil || !isYes {
 		return err
 	}
-	return s.try(ctx, func(w *change.Options) { w.All = &isYes })
+	return s.tryOptions(ctx, func(o *change.Options) { o.All = &isYes })
 }

@@ -3,7 +3,6 @@ package setup
 import (
 	"context"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -11,11 +10,15 @@ import (
 	"alsbot/app/setup/dialog"
 )
 
-// This file asks the questions of the first call. Each answer is tried at once, so a wrong one loses no other.
+// This file asks the questions of the first call. Each answer is tested at once, so that a wrong answer doesn't lose the others.
 
+// ask completes the options from the remaining flags and from the person's answers. Each step decides for itself whether it has to ask.
 func (s *Setup) ask(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{s.chooseEncryption, s.takeMail, s.takeCopies, s.plan, s.askStaging, s.askIgnore,
-		s.askMerge, s.askCopies, s.askRestic, s.askPatch, s.takeAll, s.offerAll, s.askSlack, s.askMail, s.examinePresent} {
+	steps := []func(context.Context) error{
+		s.chooseEncryption, s.applyMailFlags, s.applyCopiesFlag, s.plan, s.askStaging, s.askIgnore, s.askMerge, s.askCopies, s.askRestic,
+		s.askPatch, s.applyAllFlag, s.offerAll, s.askSlack, s.askMail, s.examinePresentCopyDir,
+	}
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -27,49 +30,66 @@ func (s *Setup) ask(ctx context.Context) error {
 func ownZone() string {
 	link, _ := os.Readlink("/etc/localtime") // Without the link, systemd takes UTC too.
 	_, name, _ := strings.Cut(link, "zoneinfo/")
-	if _, err := time.LoadLocation(name); err != nil || name == "" || name == "Etc/UTC" {
+	if name == "" || name == "Etc/UTC" {
+		return "UTC"
+	}
+	if _, err := time.LoadLocation(name); err != nil {
 		return "UTC"
 	}
 	return name
 }
 
+// askStaging asks which hosts are staging. Only the first call of setup asks, without --staging, and for two or more plain hosts.
 func (s *Setup) askStaging(ctx context.Context) error {
-	plain := slices.DeleteFunc(slices.Clone(s.options.Servers), func(h change.Server) bool { return h.IsCore })
-	if !s.isFirst() || len(s.Staging) > 0 || len(plain) < 2 {
+	if !s.isFirst() || len(s.Staging) > 0 {
+		return nil
+	}
+
+	plainHosts := 0
+	for _, server := range s.options.Servers {
+		if !server.IsCore {
+			plainHosts++
+		}
+	}
+	if plainHosts < 2 {
 		return nil
 	}
 
 	q := dialog.Question{About: "Staging hosts get no backups. If you choose a time to patch, they try the updates every night.",
 		Prompt: "Which hosts are staging?", Default: none}
 	return s.Ask(ctx, q, func(answer string) error {
-		names, err := hostsOf(words(answer))
+		names, err := parseHosts(splitAnswer(answer))
 		if err != nil || len(names.Adds) == 0 {
 			return err
 		}
-		return s.try(ctx, func(w *change.Options) { w.Staging = names })
+		return s.tryOptions(ctx, func(o *change.Options) { o.Staging = names })
 	})
 }
 
+// askIgnore lists the data that setup found, and asks what needs no backup. Only the first call asks, and only without --ignore.
 func (s *Setup) askIgnore(ctx context.Context) error {
 	if !s.isFirst() || len(s.Ignore) > 0 || len(s.preview.Proposed) == 0 {
 		return nil
 	}
+
 	q := dialog.Question{Prompt: "Which paths or databases need no backup?", Default: none,
 		About: "Each night, alsbot takes a full backup of /etc and of this data:\n- " + strings.Join(s.preview.Proposed, "\n- ")}
 	return s.Ask(ctx, q, func(answer string) error {
-		return s.try(ctx, func(w *change.Options) { w.Ignore = namesOf(words(answer)) })
+		return s.tryOptions(ctx, func(o *change.Options) { o.Ignore = parseNames(splitAnswer(answer)) })
 	})
 }
 
+// askMerge offers to replace the sources of single sites and volumes by sources for their whole directory or stack, if there are any.
 func (s *Setup) askMerge(ctx context.Context) error {
 	if len(s.preview.Mergeable) == 0 {
 		return nil
 	}
+
 	isYes, err := s.Confirm(ctx, dialog.Question{Prompt: "Merge them? (yes or no)", Default: "yes",
 		About: "These sources name single things, so a new site has no backup, and a deleted one fails the night:\n- " +
 			strings.Join(s.preview.Mergeable, "\n- ") + "\nalsbot can take /var/www, /srv and the stacks whole instead. The older backups stay."})
-	if !isYes || err != nil {
+	if err != nil || !isYes {
 		return err
 	}
-	return s.try(ctx, func(w *change.Options) { w.Merges = true })
+	return s.tryOptions(ctx, func(o *change.Options) { o.Merges = true })
 }

@@ -16,7 +16,7 @@ func TestTimesToPatch(t *testing.T) {
 		`"0 3 * * *"`: "0 3 * * *", "never": "",
 		"* 3 * * Thu": "refused", "0 3,15 * * Thu": "refused", "@hourly": "refused", "Thu 25:00": "refused", "yes": "refused",
 	} {
-		got, err := cronOf(answer)
+		got, err := parseCron(answer)
 		if err != nil {
 			got = "refused"
 		}
@@ -36,7 +36,7 @@ func TestATimeIsShownAsItsNextDatesAndItsLongestWait(t *testing.T) {
 			{Cron: "0 3 1-7 * Sun"}: "also each of its weekdays. The next times are Sat 1 Jan 03:00, Sun 2 Jan 03:00 and Mon 3 Jan 03:00",
 		} {
 			patch.Zone = "Europe/Berlin"
-			if got := datesOf(patch); !strings.Contains(got, want) {
+			if got := describeNextTimes(patch); !strings.Contains(got, want) {
 				t.Errorf("%s: %s", patch.Cron, got)
 			}
 		}
@@ -48,7 +48,7 @@ func TestDataIsUnderstoodAsSetupListsIt(t *testing.T) {
 		"/var/www/shop on web1": "{false [web1:/var/www/shop]}", "shop (PostgreSQL 15/main) on db1, /srv/a b": "{false [db1:shop /srv/a b]}",
 		"/srv/a cache": "{false [/srv/a cache]}", "None": "{true []}",
 	} {
-		if got := fmt.Sprint(namesOf(words(answer))); got != want {
+		if got := fmt.Sprint(parseNames(splitAnswer(answer))); got != want {
 			t.Errorf("%s is %s, and should be %s", answer, got, want)
 		}
 	}
@@ -60,7 +60,7 @@ func TestTheURLOfAStorageIsTakenAsProvidersShowIt(t *testing.T) {
 		"offsite.fra1.example.com": "https://fra1.example.com", "offsite.example.com": "https://offsite.example.com",
 		"http://127.0.0.1:9000/offsite/alsbot": "http://127.0.0.1:9000",
 	} {
-		if got := endpointOf(answer, "s3://offsite/alsbot"); got != want {
+		if got := normalizeEndpoint(answer, "s3://offsite/alsbot"); got != want {
 			t.Errorf("%s is %s, and should be %s", answer, got, want)
 		}
 	}

@@ -31,9 +31,9 @@ func (s *Setup) askRestic(ctx context.Context) error {
 			large = append(large, slices.MaxFunc(trees, func(a, b change.Tree) int { return cmp.Compare(a.Bytes, b.Bytes) }))
 		}
 		if len(large) == 0 && !isUsed && !isNone(s.Restic) {
-			return ofFlag("restic", errors.New("no host has files for it. Name a tree, such as --paths web1:/data/photos"))
+			return flagError("restic", errors.New("no host has files for it. Name a tree, such as --paths web1:/data/photos"))
 		}
-		return ofFlag("restic", s.useRestic(ctx, s.Restic, large))
+		return flagError("restic", s.useRestic(ctx, s.Restic, large))
 	}
 
 	if len(large) == 0 {
@@ -83,7 +83,7 @@ func (s *Setup) useRestic(ctx context.Context, address string, trees []change.Tr
 		}
 	}
 
-	return s.try(ctx, func(w *change.Options) { w.Restic = &wish })
+	return s.tryOptions(ctx, func(w *change.Options) { w.Restic = &wish })
 }
 
 func usesRestic(h change.Host) bool { return repositoryOf(h) != "" }

@@ -60,7 +60,7 @@ func (s *Setup) pair(ctx context.Context) error {
 		slack.People = append(slack.People, change.Named(p))
 	}
 
-	return s.try(ctx, func(w *change.Options) { w.Slack = slack })
+	return s.tryOptions(ctx, func(w *change.Options) { w.Slack = slack })
 }
 
 // connect takes the tokens from the environment, or asks until Slack accepts them.
