@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// OwnApproval has the keys of `approval` that a cluster sets for itself. Each nil field inherits the general value.
+// OwnApproval contains the keys of `approval` that a cluster sets for itself. Each nil field inherits the general value.
 // To learn what applies to a cluster, use Config.ApprovalOf.
 type OwnApproval struct {
 	Effects      []string       `koanf:"effects"`
@@ -19,9 +19,9 @@ type OwnApproval struct {
 // effects lists the effects of commands, the weakest first.
 var effects = []string{"read", "change", "restart", "destroy"}
 
-// ApprovalOf returns the rules of approval that apply to a cluster: the general rules with the cluster's own keys laid over them.
-// Names that lead to the same machine get the strictest of their rules, so that no name is a way around another's. A name that
-// the config doesn't have gets the general rules.
+// ApprovalOf returns the rules of approval that apply to a cluster: the general rules, overridden by the cluster's own keys.
+// Clusters that share a machine get the strictest of their rules, so that nobody can bypass a rule by using another cluster's name.
+// A name that isn't in the config gets the general rules.
 func (c *Config) ApprovalOf(cluster string) Approval {
 	if _, known := c.index[cluster]; known && c.isSealed() {
 		return remembered(&c.machines.approvals, cluster, c.findApproval)
@@ -29,25 +29,27 @@ func (c *Config) ApprovalOf(cluster string) Approval {
 	return c.findApproval(cluster)
 }
 
+// findApproval computes the result of ApprovalOf, without the cache.
 func (c *Config) findApproval(cluster string) Approval {
 	cl, ok := c.Cluster(cluster)
 	if !ok {
 		return c.Approval
 	}
-	rules := cl.Approval.over(c.Approval)
-	for _, other := range c.otherRulesFor(&cl) {
-		rules = rules.strictest(other.Approval.over(c.Approval))
+	rules := cl.Approval.appliedTo(c.Approval)
+	for _, other := range c.sharingWithOtherApproval(&cl) {
+		rules = rules.strictest(other.Approval.appliedTo(c.Approval))
 	}
 	return rules
 }
 
 // AnyApproval reports whether some effect needs approval on some cluster.
 func (c *Config) AnyApproval() bool {
-	return slices.ContainsFunc(c.Clusters, func(cl Cluster) bool { return len(cl.Approval.over(c.Approval).Effects) > 0 })
+	needsApproval := func(cl Cluster) bool { return len(cl.Approval.appliedTo(c.Approval).Effects) > 0 }
+	return slices.ContainsFunc(c.Clusters, needsApproval)
 }
 
-// over returns the general rules, with each key that the cluster sets for itself in place of the general value.
-func (own OwnApproval) over(general Approval) Approval {
+// appliedTo returns the general rules, with each key that the cluster sets for itself in place of the general value.
+func (own OwnApproval) appliedTo(general Approval) Approval {
 	if own.Effects != nil {
 		general.Effects = own.Effects
 	}
@@ -62,42 +64,56 @@ func (own OwnApproval) over(general Approval) Approval {
 	return general
 }
 
-func override[T any](value, own *T) {
-	if own != nil {
-		*value = *own
+// override sets *target to *replacement, unless replacement is nil.
+func override[T any](target, replacement *T) {
+	if replacement != nil {
+		*target = *replacement
 	}
 }
 
 // strictest returns the rules that demand whatever a or b demands, and allow only what both allow.
 func (a Approval) strictest(b Approval) Approval {
-	both := Approval{
-		ExpiresAfter: min(a.ExpiresAfter, b.ExpiresAfter), Quorum: max(a.Quorum, b.Quorum),
-		Self: a.Self && b.Self, Reason: a.Reason || b.Reason,
+	combined := Approval{
+		ExpiresAfter: min(a.ExpiresAfter, b.ExpiresAfter),
+		Quorum:       max(a.Quorum, b.Quorum),
+		Self:         a.Self && b.Self,
+		Reason:       a.Reason || b.Reason,
 	}
 
-	for _, e := range effects {
-		if slices.Contains(a.Effects, e) || slices.Contains(b.Effects, e) {
-			both.Effects = append(both.Effects, e)
+	for _, effect := range effects {
+		if slices.Contains(a.Effects, effect) || slices.Contains(b.Effects, effect) {
+			combined.Effects = append(combined.Effects, effect)
 		}
-		if slices.Contains(a.BreakGlass, e) && slices.Contains(b.BreakGlass, e) {
-			both.BreakGlass = append(both.BreakGlass, e)
+		if slices.Contains(a.BreakGlass, effect) && slices.Contains(b.BreakGlass, effect) {
+			combined.BreakGlass = append(combined.BreakGlass, effect)
 		}
 	}
 
-	return both
+	return combined
 }
 
-// otherRulesFor returns the clusters that have a machine in common with cl, and another `approval`.
-func (c *Config) otherRulesFor(cl *Cluster) []Cluster {
+// sharingWithOtherApproval returns the clusters that share a machine with cl, but whose section `approval` differs from that of cl.
+func (c *Config) sharingWithOtherApproval(cl *Cluster) []Cluster {
 	return c.sharing(cl.Name, func(other *Cluster) bool { return !other.Approval.equal(&cl.Approval) })
 }
 
 // equal reports whether two clusters set the same keys to the same values.
 func (own *OwnApproval) equal(other *OwnApproval) bool {
-	sameList := func(a, b []string) bool { return (a == nil) == (b == nil) && slices.Equal(a, b) }
-	return sameList(own.Effects, other.Effects) && sameList(own.BreakGlass, other.BreakGlass) &&
-		sameValue(own.ExpiresAfter, other.ExpiresAfter) && sameValue(own.Quorum, other.Quorum) &&
-		sameValue(own.Self, other.Self) && sameValue(own.Reason, other.Reason)
+	return sameList(own.Effects, other.Effects) &&
+		sameList(own.BreakGlass, other.BreakGlass) &&
+		sameValue(own.ExpiresAfter, other.ExpiresAfter) &&
+		sameValue(own.Quorum, other.Quorum) &&
+		sameValue(own.Self, other.Self) &&
+		sameValue(own.Reason, other.Reason)
 }
 
-func sameValue[T comparable](a, b *T) bool { return a == b || (a != nil && b != nil && *a == *b) }
+// sameList reports whether two lists are equal. A nil list differs from an empty list, because only nil inherits the general value.
+func sameList(a, b []string) bool { return (a == nil) == (b == nil) && slices.Equal(a, b) }
+
+// sameValue reports whether both pointers are nil, or point to equal values.
+func sameValue[T comparable](a, b *T) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return *a == *b
+}

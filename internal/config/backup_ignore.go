@@ -7,25 +7,30 @@ import (
 	"alsbot/internal/model/coverage"
 )
 
-// checkIgnore checks backup.ignore.
-func (c Cluster) checkIgnore(r *report, list string) {
-	if len(c.Backup.Ignore) > 0 && c.Core != "" && !r.isInherited(list) {
-		r.warn(list, "has no effect, because it is only for clusters with `kind: hosts`: remove it")
+// checkIgnore checks backup.ignore, whose entries are written PATTERN or HOST:PATTERN. listKey is the path of that list.
+func (c Cluster) checkIgnore(r *report, listKey string) {
+	isALS := c.Core != ""
+	isOwnList := !r.isInherited(listKey)
+	if len(c.Backup.Ignore) > 0 && isALS && isOwnList {
+		r.warn(listKey, "has no effect, because it is only for clusters with `kind: hosts`: remove it")
 		return
 	}
 
 	for i, entry := range c.Backup.Ignore {
-		p := at(list, i)
+		key := at(listKey, i)
 		host, pattern := coverage.SplitEntry(entry)
 		_, isListed := c.Host(host)
-		switch _, err := path.Match(pattern, ""); {
+		isUnknownHost := host != "" && !isListed && len(c.Hosts) > 0
+		_, err := path.Match(pattern, "")
+
+		switch {
 		case err != nil, !isSourceName(pattern), pattern == "/":
-			r.add(p, "%s names no data: write a path such as /srv/cache, or the name of a database, a container or a volume", shown(entry))
-		case r.warnOfList(p, entry):
-		case host != "" && !isListed && len(c.Hosts) > 0 && !r.isInherited(list):
-			r.warn(p, "has no effect, because the cluster has no host %s: correct the name before the colon", shown(host))
+			r.add(key, "%s names no data: write a path such as /srv/cache, or the name of a database, a container or a volume", shown(entry))
+		case r.warnOfList(key, entry): // One warning is enough.
+		case isUnknownHost && isOwnList: // A list in `defaults` may name the hosts of other clusters.
+			r.warn(key, "has no effect, because the cluster has no host %s: correct the name before the colon", shown(host))
 		case strings.Contains(pattern, "/") && !strings.ContainsAny(pattern[:1], "/*0123456789"):
-			r.warn(p, "matches no directory: write an absolute path")
+			r.warn(key, "matches no directory: write an absolute path")
 		}
 	}
 }

@@ -15,9 +15,8 @@ type Bastion struct {
 	Identities   *Identities `koanf:"identities" json:",omitempty"`
 }
 
-// Bastions are the way to a cluster, the nearest to alsbot first. They are written as
-// a list, or as one text with commas. A bastion without a key of its own may be
-// written as its host alone.
+// Bastions are the route to a cluster. The bastion nearest to alsbot comes first. They are written as a list, or as one text with commas.
+// A bastion without a key of its own may be written as its host alone.
 type Bastions []Bastion
 
 var (
@@ -25,16 +24,16 @@ var (
 	bastionsType = reflect.TypeFor[Bastions]()
 )
 
-// IsZero reports whether Cluster.Via says everything about the bastions. The config's
-// digest and its printed form then have only that text.
-func (all Bastions) IsZero() bool {
-	return !slices.ContainsFunc(all, func(b Bastion) bool { return b.IdentityFile != "" || b.Identities != nil })
+// IsZero reports whether no bastion has SSH keys of its own, so that the text in Cluster.Via describes the bastions completely.
+// The config's digest and its printed form then contain only that text.
+func (bs Bastions) IsZero() bool {
+	return !slices.ContainsFunc(bs, func(b Bastion) bool { return b.IdentityFile != "" || b.Identities != nil })
 }
 
 // String returns the hosts, separated by commas.
-func (all Bastions) String() string {
+func (bs Bastions) String() string {
 	var hosts []string
-	for _, b := range all {
+	for _, b := range bs {
 		hosts = append(hosts, b.Host)
 	}
 	return strings.Join(hosts, ",")
@@ -45,8 +44,9 @@ func hasShortForm(t reflect.Type) bool {
 	return t == bastionType || t == bastionsType || t == hostType || t == hostsType
 }
 
-// spelledOut turns the short form of a bastion, a host or a list of them, which is one text, into the map or the list that it stands for.
-func spelledOut(text string, t reflect.Type) any {
+// expandShortForm turns a bastion, a host or a list of them that is written as one text into the map or the list that the text stands for.
+// t is the type that the text is read as.
+func expandShortForm(text string, t reflect.Type) any {
 	switch {
 	case t == bastionType:
 		return map[string]any{"host": strings.TrimSpace(text)}
@@ -58,22 +58,23 @@ func spelledOut(text string, t reflect.Type) any {
 
 	var list []any
 	for host := range strings.SplitSeq(text, ",") {
-		list = append(list, spelledOut(host, t.Elem()))
+		list = append(list, expandShortForm(host, t.Elem()))
 	}
 
 	return list
 }
 
-func (all Bastions) check(r *report, p string) {
-	for i, b := range all {
-		place := p
-		if len(all) > 1 {
-			place = at(p, i)
+// check checks that each bastion is written user@host:port. A single bastion needs no list, so its mistake is reported without an index.
+func (bs Bastions) check(r *report, key string) {
+	for i, b := range bs {
+		bastionKey := key
+		if len(bs) > 1 {
+			bastionKey = at(key, i)
 		}
 		if user, addr, ok := hostform.CutUser(b.Host); ok && hostform.IsUserBeforeHost(user) {
-			r.hostPort(place, addr)
+			r.checkHostPort(bastionKey, addr)
 		} else {
-			r.add(place, "%s should be a login name, a host and a port, such as ops@bastion.example.com:22", shown(b.Host))
+			r.add(bastionKey, "%s should be a login name, a host and a port, such as ops@bastion.example.com:22", shown(b.Host))
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 // Several keys limit something to a list of clusters, and each may name groups. Load replaces a group by its clusters, so nothing
 // after Load finds a group in such a list.
 
-// clusterLists returns the lists of clusters that mean all clusters when they are empty.
+// clusterLists returns pointers to the config's lists of clusters that mean all clusters when they are empty.
 func (c *Config) clusterLists() (lists []*[]string) {
 	for i := range c.Freezes {
 		lists = append(lists, &c.Freezes[i].Clusters)
@@ -30,8 +30,8 @@ func (c *Config) clusterLists() (lists []*[]string) {
 	return lists
 }
 
-// checkClusterList checks that each name of a list is that of a cluster or a group.
-func (r *report) checkClusterList(c *Config, list string, names []string) {
+// checkClusterList checks that each name in the list at listKey is the name of a cluster or a group.
+func (r *report) checkClusterList(c *Config, listKey string, names []string) {
 	var clusters []string
 	for i := range c.Clusters {
 		clusters = append(clusters, c.Clusters[i].Name)
@@ -41,22 +41,23 @@ func (r *report) checkClusterList(c *Config, list string, names []string) {
 	known := slices.Concat(clusters, groups)
 	for i, name := range names {
 		if len(clusters) > 0 && !slices.Contains(known, name) {
-			r.add(at(list, i), "%s isn't configured%s; the clusters are: %s; the groups are: %s",
+			r.add(at(listKey, i), "%s isn't configured%s; the clusters are: %s; the groups are: %s",
 				shown(name), suggest(name, known), strings.Join(clusters, ", "), strings.Join(groups, ", "))
 		}
 	}
 }
 
-// expandGroups replaces the groups in all lists of clusters. It follows the checks, which report positions in the lists as written.
+// expandGroups replaces each group by its clusters in all lists of clusters. It must run after the checks, because they report
+// positions in the lists as written.
 func (c *Config) expandGroups() {
-	for i, p := range c.Procedures {
-		if !c.namesAll(p.Clusters) {
-			c.Procedures[i].Clusters = c.fitting(p)
+	for i, proc := range c.Procedures {
+		if !c.containsGroupAll(proc.Clusters) {
+			c.Procedures[i].Clusters = c.runnableClusters(proc)
 		}
 	}
 
 	for _, list := range c.clusterLists() {
-		if c.namesAll(*list) {
+		if c.containsGroupAll(*list) {
 			*list = nil // An empty list means all clusters.
 		}
 		*list = c.withMembers(*list)
@@ -67,13 +68,13 @@ func (c *Config) expandGroups() {
 	}
 }
 
-// namesAll reports whether a list has the group of all clusters.
-func (c *Config) namesAll(names []string) bool {
+// containsGroupAll reports whether a list contains the group of all clusters. If a cluster is called "all", the name means that cluster.
+func (c *Config) containsGroupAll(names []string) bool {
 	_, isCluster := c.Cluster(GroupAll)
 	return !isCluster && slices.Contains(names, GroupAll)
 }
 
-// withMembers returns a list with the clusters of each group in the group's place. A group adds no cluster that the list already has.
+// withMembers returns a copy of a list in which each group is replaced by its clusters. A group adds no cluster that is already listed.
 func (c *Config) withMembers(names []string) []string {
 	expanded := names[:0:0]
 	for _, name := range names {
@@ -84,7 +85,7 @@ func (c *Config) withMembers(names []string) []string {
 		}
 
 		if name == GroupAll {
-			members = c.Clusters // Group leaves out the second name of a cluster, but a rule holds under every name.
+			members = c.Clusters // The method Group omits a cluster's second name, but a rule applies under every name.
 		}
 
 		for _, member := range members {
@@ -97,28 +98,35 @@ func (c *Config) withMembers(names []string) []string {
 	return expanded
 }
 
-// fitting returns the clusters of a procedure's list on which it can run. If there is none, it returns the list as it is, because an
-// empty list would mean all clusters. checkFit reports that mistake.
-func (c *Config) fitting(p Procedure) []string {
-	fit := slices.DeleteFunc(c.withMembers(p.Clusters), func(name string) bool {
+// runnableClusters returns the clusters of a procedure's list on which the procedure can run. If there is none, it returns the list
+// unchanged, because an empty list would mean all clusters. checkFit reports that mistake.
+func (c *Config) runnableClusters(proc Procedure) []string {
+	var runnable []string
+	for _, name := range c.withMembers(proc.Clusters) {
 		cluster, _ := c.Cluster(name)
-		return p.Misfit(cluster) != ""
-	})
-	if len(fit) == 0 {
-		return p.Clusters
+		if proc.Misfit(cluster) == "" {
+			runnable = append(runnable, name)
+		}
 	}
-	return fit
+
+	if len(runnable) == 0 {
+		return proc.Clusters
+	}
+	return runnable
 }
 
-// checkFitOfGroup reports a group on none of whose clusters a procedure can run. It warns of each cluster that is left out.
-func (r *report) checkFitOfGroup(p string, proc Procedure, members []Cluster) {
-	if !slices.ContainsFunc(members, func(member Cluster) bool { return proc.Misfit(member) == "" }) {
-		r.add(p, "%s", proc.Misfit(members[0]))
+// checkFitOfGroup reports a mistake if a procedure can run on no member of a group. Otherwise it warns of each member on which the
+// procedure can't run.
+func (r *report) checkFitOfGroup(key string, proc Procedure, members []Cluster) {
+	canRunOn := func(member Cluster) bool { return proc.Misfit(member) == "" }
+	if !slices.ContainsFunc(members, canRunOn) {
+		r.add(key, "%s", proc.Misfit(members[0]))
 		return
 	}
+
 	for _, member := range members {
 		if why := proc.Misfit(member); why != "" {
-			r.warn(p+".clusters", "leaves out @%s, because %s", member.Name, why)
+			r.warn(key+".clusters", "leaves out @%s, because %s", member.Name, why)
 		}
 	}
 }

@@ -9,7 +9,7 @@
 // Only this package knows `defaults`: it copies that section into each cluster before it decodes the file. Expand turns a schedule on a
 // group into one schedule for each cluster. Those share a name, and their records are stored under Key, such as "nightly @prod-eu".
 //
-// koanf lays the config over the defaults, and decodes it. This package reads the YAML and the environment itself, because koanf keeps no
+// koanf merges the config with the defaults, and decodes it. This package reads the YAML and the environment itself, because koanf keeps no
 // line numbers, and each mistake is reported with its line.
 package config
 
@@ -30,7 +30,7 @@ type Config struct {
 	Store     Store      `koanf:"store"`
 	S3        S3         `koanf:"s3"`
 	Access    Access     `koanf:"access"`
-	Approval  Approval   `koanf:"approval"`          // Approval has the general rules. ApprovalOf returns those that apply.
+	Approval  Approval   `koanf:"approval"`          // Approval contains the general rules. ApprovalOf returns those that apply.
 	Defaults  struct{}   `koanf:"defaults" json:"-"` // Load moves the keys of this section into each cluster.
 	Clusters  []Cluster  `koanf:"clusters"`
 	Schedules []Schedule `koanf:"schedules"`
@@ -39,10 +39,10 @@ type Config struct {
 	Notify    []Notify   `koanf:"notify"`
 	Watch     Watch      `koanf:"watch"`
 
-	// Groups has the names of each group's clusters, in order. Use the method Group, which also knows `all`.
+	// Groups contains the names of each group's clusters, in order. Use the method Group, which also knows `all`.
 	Groups map[string][]string `koanf:"groups" json:",omitempty"`
 
-	ProceduresDir string      `koanf:"procedures_dir"` // ProceduresDir has *.yaml files with more procedures.
+	ProceduresDir string      `koanf:"procedures_dir"` // ProceduresDir contains *.yaml files with more procedures.
 	Procedures    []Procedure `koanf:"procedures"`
 	Hooks         []Hook      `koanf:"hooks"`
 
@@ -54,17 +54,17 @@ type Config struct {
 	Path string `koanf:"-"`
 	// Warnings lists what Load found odd but not wrong, one sentence each.
 	Warnings []string `koanf:"-"`
-	// Broken lists the mistakes in schedules. Schedules doesn't have those.
+	// Broken lists the mistakes in schedules. The schedules with mistakes aren't in Schedules.
 	Broken []Broken `koanf:"-"`
 
-	secretFiles   map[string]uint64 `koanf:"-"` // NewSecrets compares these fingerprints.
-	renamed       map[string]string `koanf:"-"` // Renamed sets this map.
-	index         map[string]int    `koanf:"-"` // index has the position of each cluster in Clusters, by name.
-	scheduleIndex map[string]int    `koanf:"-"` // scheduleIndex has the position of each schedule in Schedules, by name.
-	leftOut       map[string]bool   `koanf:"-"` // leftOut has the keys of the members of schedules that don't run.
+	secretFiles   map[string]uint64 `koanf:"-"` // secretFiles contains the fingerprint of each secret's file, for NewSecrets.
+	renamed       map[string]string `koanf:"-"` // renamed maps former names of clusters to present names. Renamed sets it.
+	index         map[string]int    `koanf:"-"` // index contains the position of each cluster in Clusters, by name.
+	scheduleIndex map[string]int    `koanf:"-"` // scheduleIndex contains the position of each schedule in Schedules, by name.
+	leftOut       map[string]bool   `koanf:"-"` // leftOut contains the Key of each member of a schedule that doesn't run.
 	machines      *resolved         `koanf:"-"` // Use the method Machines, which notices changes of Clusters.
 	withoutSlack  bool              `koanf:"-"` // Use the method HasSlack.
-	loading       bool              `koanf:"-"` // While Load checks the config, nothing changes Clusters.
+	loading       bool              `koanf:"-"` // loading is true while Load checks the config. Nothing changes Clusters then.
 }
 
 // Slack sets how alsbot reaches the workspace.
@@ -88,7 +88,7 @@ type Admin struct {
 	Listen string            `koanf:"listen"`
 	Socket string            `koanf:"socket"`
 	Users  map[string]string `koanf:"users"` // Users maps users of the alsbot host to their Slack user IDs.
-	// KeysUnsaved is true from when setup has made the key of the copies, until somebody confirms that it is saved elsewhere.
+	// KeysUnsaved is true after setup made the key that encrypts the copies, until somebody confirms that the key is saved elsewhere.
 	KeysUnsaved bool `koanf:"keys_unsaved" json:",omitempty"`
 }
 
@@ -113,7 +113,7 @@ type Snapshots struct {
 	Keep          int      `koanf:"keep"`                      // Keep is how many snapshots stay in each location.
 }
 
-// Etcd applies to engine etcd only.
+// Etcd sets how alsbot reaches etcd. It applies only to the engine etcd.
 type Etcd struct {
 	Endpoints []string `koanf:"endpoints"`
 	Prefix    string   `koanf:"prefix"`
@@ -146,11 +146,11 @@ type Approval struct {
 	Quorum       int           `koanf:"quorum"`
 	Self         bool          `koanf:"self"`   // With Self, the requester's own approval counts.
 	Reason       bool          `koanf:"reason"` // With Reason, --reason is required.
-	// BreakGlass has the effects that a requester may start alone in an emergency.
+	// BreakGlass lists the effects that a requester may start alone in an emergency.
 	BreakGlass []string `koanf:"break_glass" json:",omitempty"`
 }
 
-// Cluster is one ALS cluster or one group of plain hosts, and the way to reach its nodes.
+// Cluster is one ALS cluster or one group of plain hosts, with the settings for reaching its nodes.
 type Cluster struct {
 	Name         string            `koanf:"name"`
 	Formerly     string            `koanf:"formerly"` // Formerly is the cluster's previous name in the config.
@@ -176,7 +176,7 @@ type Cluster struct {
 	Zone         string            `koanf:"zone"`    // Zone applies to the times that people type and read.
 	Reads        string            `koanf:"reads"`   // Reads is private or channel: who sees the result of a read.
 
-	// The config's digest has the keys below only if they are set. It needs no kind, because only one kind has hosts.
+	// The config's digest contains the keys below only if they are set. It omits Kind, because only one kind has hosts.
 
 	Kind  string `koanf:"kind" json:"-"`           // Kind is als or hosts.
 	Hosts []Host `koanf:"hosts" json:",omitempty"` // Hosts are in the order of a roll.
@@ -205,19 +205,18 @@ type Backup struct {
 	// A size or duration is reported if it is below Band times the usual value, or above the usual value divided by Band.
 	Band float64 `koanf:"band"`
 
-	// Sources has the databases and paths that `backup` saves on plain hosts.
+	// Sources lists the databases and paths that `backup` saves on plain hosts.
 	Sources []Source `koanf:"sources" json:",omitempty"`
-	// Restic has the repository of the incremental sources.
+	// Restic sets the repository of the incremental sources.
 	Restic Restic `koanf:"restic" json:",omitzero"`
-	// Ignore has patterns of the data that needs no backup.
+	// Ignore contains patterns of the data that needs no backup.
 	Ignore []string `koanf:"ignore" json:",omitempty"`
 	// KeepOnHost is how many files of each series stay on a node once the older ones have their copies. If it is nil, Keep decides.
 	KeepOnHost *int `koanf:"keep_on_host" json:",omitempty"`
 }
 
-// Locations are where copies of backups go: directories of the alsbot host, and
-// s3://bucket/prefix. One can stand without a list; an empty
-// one is none.
+// Locations are where copies of backups go: directories of the alsbot host, and s3://bucket/prefix. A single location may be written
+// without a list. An empty text means no location.
 type Locations []string
 
 // Keep sets how many backups retention keeps. Its fields are those of backups.Keep.
@@ -228,10 +227,10 @@ type Keep struct {
 	Weekly  int    `koanf:"weekly"`
 	Monthly int    `koanf:"monthly"`
 	Yearly  int    `koanf:"yearly"`
-	Within  [4]int `koanf:"within"` // Within has years, months, days and hours, written 1y5m7d2h.
+	Within  [4]int `koanf:"within"` // Within contains years, months, days and hours, written 1y5m7d2h.
 }
 
-// Schedule types a command at set times, as a person would.
+// Schedule runs a command at set times, as if a person had typed it.
 type Schedule struct {
 	Name     string        `koanf:"name"`
 	Cluster  string        `koanf:"cluster"`
@@ -241,31 +240,31 @@ type Schedule struct {
 	CatchUp  time.Duration `koanf:"catch_up"`
 	Channel  string        `koanf:"channel"` // Channel gets the schedule's reports. The default is the cluster's channel.
 	Report   string        `koanf:"report"`  // Report says where a success is reported: channel, daily, both or changes.
-	// Ping is called when a run starts and ends, so that a monitor notices if none
-	// does. PingPrivate allows an address that isn't on the internet.
+	// Ping is a URL that alsbot calls when a run starts and ends, so that a monitor notices a missing run.
+	// PingPrivate allows an address that isn't on the internet.
 	Ping        Secret `koanf:"ping"`
 	PingPrivate bool   `koanf:"ping_private"`
 	// OneAtATime makes each cluster of a group wait until the clusters before it have succeeded. It is nil if the config doesn't have
 	// the key, unless a check of Load has set the default, which depends on the command. Call TakesOneAtATime.
 	OneAtATime *bool `koanf:"one_at_a_time" json:",omitempty"`
-	// Ask is how long before each time the schedule requests approval. With 0, its runs need none.
+	// Ask is how long before each scheduled time the schedule requests approval. With 0, its runs need no approval.
 	Ask time.Duration `koanf:"ask" json:",omitempty"`
 	// Group is set by Load if the config names a group as the schedule's cluster. See Expand.
 	Group string `koanf:"-" json:",omitempty"`
 }
 
-// Broken is a mistake in a schedule, which keeps only that one from running.
+// Broken is a schedule with a mistake. The mistake keeps only this schedule from running.
 type Broken struct {
 	Schedule
 	Mistake
 }
 
-// Says returns the message that tells people why the schedule doesn't run, and how to fix it.
+// Says returns the message that explains why the schedule doesn't run, and how to fix it.
 func (b Broken) Says() string {
 	return fmt.Sprintf("Schedule %s doesn't run. Correct the config, then run `alsbot reload`. %s", b.Name, b.Mistake)
 }
 
-// Who sees what a read finds: the person who asked, or the channel.
+// The values of Cluster.Reads, which say who sees the result of a read: the person who asked, or the channel.
 const (
 	ReadsPrivate = "private"
 	ReadsChannel = "channel"
@@ -290,6 +289,7 @@ func (s Schedule) Daily() bool { return strings.HasPrefix(s.Command+" ", "daily 
 
 // Cluster returns the cluster with this name. It also accepts a former name, which people, old messages and programs still use.
 func (c *Config) Cluster(name string) (Cluster, bool) {
+	// The index is only a shortcut. It is missing or stale if a program built or changed the config.
 	if i := c.index[name]; i < len(c.Clusters) && c.Clusters[i].Name == name {
 		return c.Clusters[i], true
 	}
@@ -307,19 +307,21 @@ func (c *Config) Cluster(name string) (Cluster, bool) {
 
 // ScheduleIndex returns the position in Schedules of the first schedule with a name, or -1 if there is none.
 func (c *Config) ScheduleIndex(name string) int {
+	// The index is only a shortcut. It is missing or stale if a program built or changed the config.
 	if i := c.scheduleIndex[name]; i < len(c.Schedules) && c.Schedules[i].Name == name {
 		return i
 	}
 	return slices.IndexFunc(c.Schedules, func(s Schedule) bool { return s.Name == name })
 }
 
-// Renamed makes the method Cluster accept former names that the config doesn't list. present maps each to the present name.
+// Renamed makes the method Cluster accept former names that the config doesn't list. present maps each former name to the cluster's
+// present name.
 func (c *Config) Renamed(present map[string]string) { c.renamed = present }
 
 // AccessOf returns who can do what on this cluster. Each list set for the
 // cluster replaces the general one.
 func (c Cluster) AccessOf(general Access) Access {
-	pick := func(own, general []string) []string {
+	ownOrGeneral := func(own, general []string) []string {
 		if own != nil {
 			return own
 		}
@@ -327,9 +329,9 @@ func (c Cluster) AccessOf(general Access) Access {
 	}
 
 	return Access{
-		Viewer:   pick(c.Access.Viewer, general.Viewer),
-		Operator: pick(c.Access.Operator, general.Operator),
-		Approver: pick(c.Access.Approver, general.Approver),
+		Viewer:   ownOrGeneral(c.Access.Viewer, general.Viewer),
+		Operator: ownOrGeneral(c.Access.Operator, general.Operator),
+		Approver: ownOrGeneral(c.Access.Approver, general.Approver),
 	}
 }
 
@@ -339,6 +341,7 @@ func (c Cluster) Opens(now time.Time) time.Duration {
 	if len(c.Windows) == 0 {
 		return 0
 	}
+
 	wait := c.Windows[0].Next(now).Sub(now)
 	for _, w := range c.Windows[1:] {
 		wait = min(wait, w.Next(now).Sub(now))

@@ -4,11 +4,11 @@ import (
 	"alsbot/internal/config/cronline"
 )
 
-// cron checks a schedule's cron line.
-func (r *report) cron(p, line string) {
-	if mistake, doubt := cronline.Check(line); mistake != "" {
-		r.add(p, "%s", mistake)
-	} else if doubt != "" {
-		r.warn(p, "%s", doubt)
+// checkCron checks a schedule's cron line.
+func (r *report) checkCron(key, line string) {
+	if mistake, warning := cronline.Check(line); mistake != "" {
+		r.add(key, "%s", mistake)
+	} else if warning != "" {
+		r.warn(key, "%s", warning)
 	}
 }

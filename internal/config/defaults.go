@@ -38,7 +38,7 @@ var defaults = map[string]any{
 	"schedules": []any{}, "notify": []any{}, // nil would change the config's digest.
 }
 
-// elementDefaults are those of each element of a list.
+// elementDefaults contains the defaults for the elements of lists, by the element's type.
 var elementDefaults = map[reflect.Type]map[string]any{
 	reflect.TypeFor[Cluster](): {
 		"kind": KindALS, "kato": "kato", "generation": "auto", "runs_dir": ".alsbot/runs", "zone": "UTC", "reads": ReadsPrivate,

@@ -10,7 +10,7 @@ import (
 	"alsbot/internal/machine/baseline"
 )
 
-// userInfo is the user and password in a URL.
+// userInfo matches the user and password in a URL.
 var userInfo = form(`://[^/@"\s]*@`)
 
 // MaskURLs masks the user and password of each URL in a text.
@@ -22,62 +22,70 @@ func MaskURLs(text string) string { return userInfo().ReplaceAllString(text, ":/
 // doesn't change it. It is a SHA-256 in hex.
 func (c *Config) Digest() (string, error) {
 	// The defaults of newer keys are left out, so that a config without them has the same digest in every release. Replicas compare it.
-	told := struct {
+	digested := struct {
 		Config
 		Watch *Watch `json:",omitempty"`
 	}{Config: *c}
 	if c.Watch.Every != usualWatchEvery {
-		told.Watch = &c.Watch
+		digested.Watch = &c.Watch
 	}
 	if len(c.Store.Snapshots.To) == 0 {
-		told.Store.Snapshots = Snapshots{}
+		digested.Store.Snapshots = Snapshots{}
 	}
 	if !allowsPlain(c.Store.Snapshots.Encrypt) {
-		told.Store.Snapshots.Encrypt = nil
+		digested.Store.Snapshots.Encrypt = nil
 	}
 
-	told.Clusters = slices.Clone(c.Clusters)
-	for i := range told.Clusters {
-		if roll := &told.Clusters[i].Roll; roll.Observe == baseline.UsualObservation {
-			roll.Observe = 0
-		}
-
-		if backup := &told.Clusters[i].Backup; backup.MaxPause == 0 {
-			backup.MaxPause = -1 // In the digest, zero stands for the usual value.
-		} else if backup.MaxPause == usualPause {
-			backup.MaxPause = 0
-		}
-
-		if backup := &told.Clusters[i].Backup; !allowsPlain(backup.Encrypt) {
-			backup.Encrypt = nil
-		}
-
-		limits := &told.Clusters[i].OS
-		if limits.MaxAge == usualFixAge {
-			limits.MaxAge = 0
-		}
-		if limits.UndoWithin == 0 {
-			limits.UndoWithin = -1 // in the digest, zero stands for the usual value
-		}
-		if limits.UndoWithin == usualUndoWithin {
-			limits.UndoWithin = 0
-		}
-		if limits.OnFailure == stopOnFailure {
-			limits.OnFailure = ""
-		}
-		if limits.Changelogs != nil && *limits.Changelogs {
-			limits.Changelogs = nil
-		}
+	digested.Clusters = slices.Clone(c.Clusters)
+	for i := range digested.Clusters {
+		omitNewerDefaults(&digested.Clusters[i])
 	}
 
-	told.Path = ""
-	told.Warnings = nil
-	told.Broken = nil
-	b, err := json.Marshal(told)
+	digested.Path = ""
+	digested.Warnings = nil
+	digested.Broken = nil
+
+	encoded, err := json.Marshal(digested)
 	if err != nil {
 		return "", fmt.Errorf("digesting the config: %w", err)
 	}
 
-	sum := sha256.Sum256([]byte(MaskURLs(string(b))))
+	sum := sha256.Sum256([]byte(MaskURLs(string(encoded))))
 	return hex.EncodeToString(sum[:]), nil
+}
+
+// omitNewerDefaults prepares a copy of a cluster for the config's digest. It sets each newer key that has its default to the zero value,
+// which JSON omits. Where 0 is a real setting, -1 takes its place, so that the setting still differs from the default.
+func omitNewerDefaults(cl *Cluster) {
+	const explicitZero = -1
+
+	if cl.Roll.Observe == baseline.UsualObservation {
+		cl.Roll.Observe = 0
+	}
+
+	switch cl.Backup.MaxPause {
+	case 0:
+		cl.Backup.MaxPause = explicitZero
+	case usualPause:
+		cl.Backup.MaxPause = 0
+	}
+	if !allowsPlain(cl.Backup.Encrypt) {
+		cl.Backup.Encrypt = nil
+	}
+
+	switch cl.OS.UndoWithin {
+	case 0:
+		cl.OS.UndoWithin = explicitZero
+	case usualUndoWithin:
+		cl.OS.UndoWithin = 0
+	}
+	if cl.OS.MaxAge == usualFixAge {
+		cl.OS.MaxAge = 0
+	}
+	if cl.OS.OnFailure == stopOnFailure {
+		cl.OS.OnFailure = ""
+	}
+	if cl.OS.Changelogs != nil && *cl.OS.Changelogs {
+		cl.OS.Changelogs = nil
+	}
 }

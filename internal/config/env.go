@@ -12,92 +12,121 @@ import (
 
 const envPrefix = "ALSBOT_"
 
-// applyEnv overrides the tree with variables. ALSBOT_STORE__PATH is
-// store.path, ALSBOT_CLUSTERS__0__CORE is clusters[0].core. Commas separate a
-// list of words; a map is written KEY=VALUE,KEY=VALUE, and a group as
-// ALSBOT_GROUPS__NAME=ONE,TWO. A variable may add one element after the last.
+// applyEnv overrides the tree of config values with the variables in environ that begin with ALSBOT_. ALSBOT_STORE__PATH sets
+// store.path, and ALSBOT_CLUSTERS__0__CORE sets clusters[0].core. Commas separate the words of a list. A map is written
+// KEY=VALUE,KEY=VALUE, and a group ALSBOT_GROUPS__NAME=ONE,TWO. A variable may add one element after the last element of a list.
 func (r *reader) applyEnv(tree map[string]any, environ []string) {
-	for _, v := range slices.SortedFunc(slices.Values(environ), source.InOrder) {
-		name, value, _ := strings.Cut(v, "=")
-		switch rest, ours := strings.CutPrefix(name, envPrefix); {
-		case !ours:
-		case source.IsLink(v): // A container platform has set it to describe a service called alsbot.
+	for _, variable := range slices.SortedFunc(slices.Values(environ), source.InOrder) {
+		name, value, _ := strings.Cut(variable, "=")
+		rest, hasPrefix := strings.CutPrefix(name, envPrefix)
+		switch {
+		case !hasPrefix:
+		case source.IsLink(variable): // A container platform has set it to describe a service called alsbot.
 			r.foreign = append(r.foreign, name)
 		default:
-			r.variable("", name, value, strings.Split(strings.ToLower(rest), "__"), tree, reflect.TypeFor[Config]())
+			subkeys := strings.Split(strings.ToLower(rest), "__")
+			r.applyVariable("", name, value, subkeys, tree, reflect.TypeFor[Config]())
 		}
 	}
 }
 
-// emptiable is the only key with a default for which an empty text is a choice: it adds no source of packages.
-const emptiable = "monitoring.newrelic.source"
+// emptiableKey is the only key with a default for which an empty text is a choice: alsbot then adds no source of packages.
+const emptiableKey = "monitoring.newrelic.source"
 
-// variable returns the value at path after the variable is applied to old, or nil after a mistake. An empty variable changes
-// nothing, because templates produce empty variables by accident. Otherwise such an accident could switch approvals off, or run
-// commands as root.
-func (r *reader) variable(path, name, value string, words []string, old any, t reflect.Type) any {
-	arrived := len(words) == 0 // No part of the variable's name is left, so path is the key that it sets.
-	isCollection := !isScalar(t) && t != bastionsType
-	switch {
-	case arrived && len(source.Split(value)) == 0 && (old != nil || isCollection):
-		r.empty = append(r.empty, name)
-		return old
-	case arrived && strings.TrimSpace(value) == "" && path != emptiable:
-		return nil // the key keeps its default
-	case arrived:
-		maps.DeleteFunc(r.places, func(p, _ string) bool { return within(p, path) })
-		r.places[path] = name
-		return r.whole(path, value, t)
-	case isScalar(t) || t.Kind() == reflect.Map && t != groupsType:
+// applyVariable applies the environment variable name=value to old, which is the part of the config at path and is read as type t.
+// subkeys are the remaining parts of the variable's name, which lead from path to the key that the variable sets.
+// It returns the new value at path, or nil if there is none, such as after a mistake.
+func (r *reader) applyVariable(path, name, value string, subkeys []string, old any, t reflect.Type) any {
+	if len(subkeys) == 0 {
+		return r.replaceByVariable(path, name, value, old, t)
+	}
+
+	// One variable sets a whole map. Only the groups are set one by one.
+	isSetAsWhole := t.Kind() == reflect.Map && t != groupsType
+	if isScalar(t) || isSetAsWhole {
 		r.places[path] = name
 		r.add(path, "has no keys below it: use the variable %s", envName(path))
 		return nil
-	case t.Kind() == reflect.Slice:
+	}
+
+	if t.Kind() == reflect.Slice {
 		list, _ := old.([]any)
-		i, err := strconv.Atoi(words[0])
-		if err != nil || i < 0 || i > len(list) {
-			element := path + "[" + words[0] + "]"
-			r.places[element] = name
-			r.add(element, "doesn't exist: the list has length %d, and the next index is %d", len(list), len(list))
-			return nil
-		}
-
-		if i == len(list) {
-			list = append(list, nil)
-		}
-		if v := r.variable(at(path, i), name, value, words[1:], list[i], t.Elem()); v != nil {
-			list[i] = v
-		}
-
-		return list
+		return r.applyVariableToList(path, name, value, subkeys, list, t.Elem())
 	}
 
-	m, _ := old.(map[string]any)
-	if m == nil {
-		m = map[string]any{}
+	section, _ := old.(map[string]any)
+	if section == nil {
+		section = map[string]any{}
 	}
 
-	if below := r.key(name, path, words[0], t); below != nil {
-		if v := r.variable(join(path, words[0]), name, value, words[1:], m[words[0]], below); v != nil {
-			m[words[0]] = v
-		}
+	subkey := subkeys[0]
+	valueType := r.key(name, path, subkey, t)
+	if valueType == nil {
+		return section
 	}
 
-	return m
+	if updated := r.applyVariable(join(path, subkey), name, value, subkeys[1:], section[subkey], valueType); updated != nil {
+		section[subkey] = updated
+	}
+	return section
 }
 
-// envName returns the name of the variable for a path.
+// applyVariableToList applies the environment variable name=value to one element of the list at path. subkeys[0] is the element's index,
+// and the other subkeys lead to a key inside the element. The index after the last element adds an element.
+// It returns the updated list, or nil if the index is invalid, which it reports.
+func (r *reader) applyVariableToList(path, name, value string, subkeys []string, list []any, elementType reflect.Type) any {
+	i, err := strconv.Atoi(subkeys[0])
+	if err != nil || i < 0 || i > len(list) {
+		elementPath := path + "[" + subkeys[0] + "]"
+		r.places[elementPath] = name
+		r.add(elementPath, "doesn't exist: the list has length %d, and the next index is %d", len(list), len(list))
+		return nil
+	}
+
+	if i == len(list) {
+		list = append(list, nil)
+	}
+	if updated := r.applyVariable(at(path, i), name, value, subkeys[1:], list[i], elementType); updated != nil {
+		list[i] = updated
+	}
+	return list
+}
+
+// replaceByVariable returns the value, read as type t, that the environment variable name=value gives to the key at path. old is the
+// key's value so far. The result is nil if the key keeps its default, and after a mistake.
+//
+// An empty variable changes nothing, because templates produce empty variables by accident. Otherwise such an accident could switch
+// approvals off, or run commands as root.
+func (r *reader) replaceByVariable(path, name, value string, old any, t reflect.Type) any {
+	isCollection := !isScalar(t) && t != bastionsType
+	wouldClearValue := old != nil || isCollection
+	if len(source.Split(value)) == 0 && wouldClearValue {
+		r.empty = append(r.empty, name)
+		return old
+	}
+	if strings.TrimSpace(value) == "" && path != emptiableKey {
+		return nil // The key keeps its default.
+	}
+
+	// From now on, mistakes at path and below it are reported with the variable's name, instead of a line of the file.
+	maps.DeleteFunc(r.places, func(keyPath, _ string) bool { return within(keyPath, path) })
+	r.places[path] = name
+	return r.parseVariable(path, value, t)
+}
+
+// envName returns the name of the environment variable that sets the key at path.
 func envName(path string) string {
 	return envPrefix + strings.ToUpper(strings.NewReplacer("[", "__", "]", "", ".", "__").Replace(path))
 }
 
-// whole reads a variable's value as type t.
-func (r *reader) whole(path, value string, t reflect.Type) any {
+// parseVariable reads the value of an environment variable as type t, for the key at path. If one variable can't set a value of that
+// type, it reports a mistake and returns nil.
+func (r *reader) parseVariable(path, value string, t reflect.Type) any {
 	switch {
 	case isScalar(t):
 		return r.scalar(path, value, t)
 	case hasShortForm(t):
-		return spelledOut(value, t)
+		return expandShortForm(value, t)
 	case t.Kind() == reflect.Slice && isScalar(t.Elem()):
 		list := []any{}
 		for i, part := range source.Split(value) {
@@ -122,12 +151,14 @@ func (r *reader) whole(path, value string, t reflect.Type) any {
 		return m
 	}
 
+	// What remains is a section or a list of sections. The message names its first key as an example.
 	example := path
 	if t.Kind() == reflect.Slice {
 		example = at(path, 0)
 		t = t.Elem()
 	}
 
-	r.add(path, "isn't one value: set a key below it, such as %s", envName(join(example, t.Field(0).Tag.Get("koanf"))))
+	firstKey := t.Field(0).Tag.Get("koanf")
+	r.add(path, "isn't one value: set a key below it, such as %s", envName(join(example, firstKey)))
 	return nil
 }

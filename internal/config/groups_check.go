@@ -46,7 +46,7 @@ func (r *report) checkMembers(c *Config, list string, members, clusters []string
 		case !known && strings.HasPrefix(name, "@"):
 			r.add(p, "%s begins with @: write the cluster's name without it", shown(name))
 		case !known:
-			r.cluster(p, name, clusters)
+			r.checkClusterName(p, name, clusters)
 		case !before[cl.Name] && refused >= 0:
 			r.add(p, "%s shares a machine with %s, so a command would run there twice: remove one of them", shown(name), twins[refused].Name)
 		case !before[cl.Name]:

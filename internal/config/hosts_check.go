@@ -37,7 +37,7 @@ func (c Cluster) checkKind(r *report, p string) {
 		r.add(p+".hosts", "can't be set beside core: remove hosts, or remove core and add `kind: hosts`")
 	default:
 		r.required(p+".core", c.Core)
-		r.hostPort(p+".core", c.Core)
+		r.checkHostPort(p+".core", c.Core)
 	}
 }
 
@@ -77,7 +77,7 @@ func (c Cluster) checkHosts(r *report, list string) {
 
 		r.unique(p+".name", list, h.Name)
 		if h.User != "" {
-			r.login(p+".user", h.User)
+			r.checkLogin(p+".user", h.User)
 		}
 		if first, twice := named[h.Endpoint()]; twice && first != h.Name {
 			r.add(p+".address", "%s is also the address of %s: list each machine once", shown(h.Address), first)
@@ -321,7 +321,7 @@ func (r *report) checkFit(c *Config, p string, proc Procedure) {
 		}
 	}
 
-	everywhere := len(proc.Clusters) == 0 || c.namesAll(proc.Clusters)
+	everywhere := len(proc.Clusters) == 0 || c.containsGroupAll(proc.Clusters)
 	if everywhere && !slices.ContainsFunc(c.Clusters, func(cl Cluster) bool { return proc.Misfit(cl) == "" }) {
 		r.add(p, "%s", proc.Misfit(c.Clusters[max(0, slices.IndexFunc(c.Clusters, Cluster.IsHosts))]))
 	}

@@ -41,7 +41,7 @@ func (n NewRelic) check(r *report, p string) {
 		r.command(at(p+".install", i), line)
 	}
 
-	if !isClean(n.ConfigFile) || n.ConfigFile == "/" {
+	if !isCleanPath(n.ConfigFile) || n.ConfigFile == "/" {
 		r.add(p+".config_file", "%s should be a clean absolute path, such as /etc/newrelic/nrsysmond.cfg", shown(n.ConfigFile))
 	}
 

@@ -74,7 +74,7 @@ func (r *report) checkNotices(c *Config) {
 
 		// The channel may be "*", unless it is for owners: their announcements need a real channel.
 		if n.Channel != everyChannel || len(n.OwnersOf) > 0 {
-			r.channel(p+".channel", n.Channel)
+			r.checkChannel(p+".channel", n.Channel)
 		}
 
 		r.unique(p+".channel", "notices", n.Channel)

@@ -73,8 +73,8 @@ func (n Notify) Mail() (m Mail, ok bool, err error) { return mailurl.Parse(n.URL
 func (r *report) checkNotify(c *Config) {
 	for i, n := range c.Notify {
 		p := at("notify", i)
-		r.name(p, "notify", n.Name)
-		r.secret(p+".url", n.URL, "")
+		r.checkName(p, "notify", n.Name)
+		r.requireSecret(p+".url", n.URL, "")
 		if what := problemOfTarget(n); what != "" {
 			r.add(p+".url", "%s (the value isn't shown)", what)
 		}
@@ -96,7 +96,7 @@ func problemOfTarget(n Notify) string {
 	}
 
 	u, err := url.Parse(n.URL.Reveal())
-	if err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !loopback(u.Hostname())) {
+	if err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !isLoopback(u.Hostname())) {
 		return "should begin with https:// for a webhook (http:// only to this host), or with smtps:// or smtp:// for mail"
 	}
 	return ""

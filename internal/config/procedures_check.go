@@ -42,7 +42,7 @@ func (r *report) checkProcedures(c *Config) {
 		}
 
 		r.checkClusterList(c, p+".clusters", proc.Clusters)
-		r.ids(p+".who", proc.Who)
+		r.checkMemberIDs(p+".who", proc.Who)
 		known := r.checkParams(p+".params", proc.Params)
 		r.checkBackupParam(p, proc)
 		if len(proc.Steps) == 0 {

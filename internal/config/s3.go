@@ -50,8 +50,8 @@ func (r *report) checkS3(c *Config) {
 
 	// If neither key is set, the credentials come from the environment or the host's role.
 	if uses && (c.S3.AccessKey != "" || c.S3.SecretKey != "") {
-		r.secret("s3.access_key", c.S3.AccessKey, " with s3.secret_key")
-		r.secret("s3.secret_key", c.S3.SecretKey, " with s3.access_key")
+		r.requireSecret("s3.access_key", c.S3.AccessKey, " with s3.secret_key")
+		r.requireSecret("s3.secret_key", c.S3.SecretKey, " with s3.access_key")
 	}
 }
 
@@ -69,7 +69,7 @@ func (r *report) checkPlace(p, place, example string) {
 	switch {
 	case remote && (!bucketForm().MatchString(bucket) || prefix != "" && !prefixForm().MatchString(prefix) || strings.HasSuffix(place, "/")):
 		r.add(p, "%s should be a bucket and a prefix, such as s3://bucket/als", shown(place))
-	case !remote && !isClean(place):
+	case !remote && !isCleanPath(place):
 		r.add(p, "%s should be a clean absolute path, such as %s, or s3://bucket/prefix", shown(place), example)
 	}
 }

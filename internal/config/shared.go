@@ -79,7 +79,7 @@ func (r *reader) checkShared() {
 	c.Kind = KindHosts // What only plain hosts allow is checked for each cluster that inherits it.
 	c.checkSharable(r.report, sharedSection)
 	if c.User != "" {
-		r.login(sharedSection+".user", c.User)
+		r.checkLogin(sharedSection+".user", c.User)
 	}
 }
 

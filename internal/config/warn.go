@@ -116,10 +116,10 @@ func (c *Config) warn() {
 		}
 	}
 
-	if u, err := url.Parse(c.S3.Endpoint); err == nil && u.Scheme == "http" && !loopback(u.Hostname()) {
+	if u, err := url.Parse(c.S3.Endpoint); err == nil && u.Scheme == "http" && !isLoopback(u.Hostname()) {
 		c.warnf("s3.endpoint: %s has no encryption: anyone on the network path can read archives that aren't encrypted", c.S3.Endpoint)
 	}
-	if host, _, _ := net.SplitHostPort(c.Admin.Listen); !loopback(host) {
+	if host, _, _ := net.SplitHostPort(c.Admin.Listen); !isLoopback(host) {
 		c.warnf("admin.listen: %s can be reached from other hosts, without encryption or password", c.Admin.Listen)
 	}
 }

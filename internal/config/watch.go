@@ -21,7 +21,7 @@ const (
 )
 
 func (w Watch) check(r *report) {
-	r.ids("watch.mention", w.Mention)
+	r.checkMemberIDs("watch.mention", w.Mention)
 	if w.Every > 0 && w.Every < leastWatchEvery {
 		r.add("watch.every", "%s is less than a second: write 5m for five minutes, or 0 to turn the checks off", w.Every)
 	}

@@ -92,7 +92,7 @@ func (r *reader) singleValue(file, path string, n *yaml.Node, t reflect.Type) an
 		return r.list(file, path, nil, []*yaml.Node{n}, t.Elem())
 	case hasShortForm(t):
 		text, _ := r.singleValue(file, path, n, reflect.TypeFor[string]()).(string)
-		return spelledOut(text, t)
+		return expandShortForm(text, t)
 	}
 
 	r.wrongShape(path, t)
