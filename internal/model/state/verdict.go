@@ -9,18 +9,21 @@ import (
 // Verdict is what became of a run, as data. Slack, the command line, the daily report and monitoring all
 // render this value.
 type Verdict struct {
-	Misses  []Miss   `json:"misses,omitempty"`  // wants that aren't met, the proven ones first
-	Besides []Change `json:"besides,omitempty"` // what else has changed
+	Misses  []Miss   `json:"misses,omitempty"`  // the desired states that aren't met, the proven misses first
+	Besides []Change `json:"besides,omitempty"` // what else changed
 }
 
-// Judge compares the states before and after a run with its wants. The argument "broken" is true if a step failed. A want that is
-// met stays met then, but a want that couldn't be read counts as failed.
-func Judge(before, after State, desired []Desired, broken bool) Verdict {
+// Judge compares the states before and after a run with the desired states. stepFailed is true if a step of the run failed. A desired
+// state that is met still counts as met then, but one that couldn't be read counts as failed, unless it has MissIsUnconfirmed.
+func Judge(before, after State, desired []Desired, stepFailed bool) Verdict {
 	v := Verdict{Misses: after.Misses(desired), Besides: before.Changes(after, desired)}
-	for i, m := range v.Misses {
-		v.Misses[i].Proven = m.Proven || broken && !m.Desired.MissIsUnconfirmed
+	for i, miss := range v.Misses {
+		if stepFailed && !miss.Desired.MissIsUnconfirmed {
+			v.Misses[i].Proven = true
+		}
 	}
 
+	// The proven misses come first.
 	slices.SortStableFunc(v.Misses, func(a, b Miss) int {
 		switch {
 		case a.Proven == b.Proven:
@@ -39,12 +42,12 @@ type Outcome string
 
 // Outcomes.
 const (
-	Succeeded   Outcome = "succeeded"   // All wants are met.
-	Failed      Outcome = "failed"      // A want is known not to be met.
-	Unconfirmed Outcome = "unconfirmed" // A want couldn't be checked.
+	Succeeded   Outcome = "succeeded"   // All desired states are met.
+	Failed      Outcome = "failed"      // A desired state is known not to be met.
+	Unconfirmed Outcome = "unconfirmed" // A desired state couldn't be checked.
 )
 
-// Outcome returns the outcome, which is that of the worst miss.
+// Outcome returns the outcome of the run. The worst miss decides, which is the first of Misses.
 func (v Verdict) Outcome() Outcome {
 	switch {
 	case len(v.Misses) == 0:
@@ -55,55 +58,59 @@ func (v Verdict) Outcome() Outcome {
 	return Unconfirmed
 }
 
-// Moving reports whether another reading may find more of what is wanted. It is worth the wait even if
-// something else has failed already: people want to know what has become of the rest.
+// Moving reports whether another reading may find more of the desired states. That is worth the wait even if something else
+// already failed, because people need to know how the rest ended.
 func (v Verdict) Moving() bool {
 	return slices.ContainsFunc(v.Misses, func(m Miss) bool { return m.Found.Moving })
 }
 
-// Beyond returns a sentence about the changes that nobody asked for, or "" if there are none.
+// Beyond returns a sentence about the changes that nobody asked for, with a blank before it. It returns "" if there are none.
 func (v Verdict) Beyond() string {
 	if len(v.Besides) == 0 {
 		return ""
 	}
-	return " Changed, though nobody asked for it: " + list(v.Besides) + "."
+	return " Changed, though nobody asked for it: " + shortList(v.Besides) + "."
 }
 
-// Missing names what isn't as wanted, the worst first.
-func (v Verdict) Missing() string { return list(merged(v.Misses)) }
+// Missing describes the desired states that aren't met, the worst first.
+func (v Verdict) Missing() string { return shortList(mergeNodes(v.Misses)) }
 
-// merged makes one miss of those that differ only in the node.
-func merged(misses []Miss) (out []Miss) {
+// mergeNodes merges the misses that differ only in the node into one miss, whose Node lists those nodes.
+func mergeNodes(misses []Miss) (merged []Miss) {
+	const maxNodes = 4
+
 	nodes := map[Miss][]string{}
-	for _, m := range misses {
-		like := m
-		like.Desired.Subject.Node = ""
-		if nodes[like] == nil {
-			out = append(out, like)
+	for _, miss := range misses {
+		shared := miss
+		shared.Desired.Subject.Node = ""
+		if nodes[shared] == nil {
+			merged = append(merged, shared)
 		}
-		nodes[like] = append(nodes[like], m.Desired.Subject.Node)
+		nodes[shared] = append(nodes[shared], miss.Desired.Subject.Node)
 	}
 
-	for i, m := range out {
-		out[i].Desired.Subject.Node = join(nodes[m], ", ", 4)
+	for i, shared := range merged {
+		merged[i].Desired.Subject.Node = joinFirst(nodes[shared], ", ", maxNodes)
 	}
 
-	return out
+	return merged
 }
 
-// list joins the first two items and counts the rest, to keep a message short.
-func list[T interface{ String() string }](items []T) string {
-	var words []string
-	for _, it := range items {
-		words = append(words, it.String())
+// shortList joins the first two items and counts the rest, to keep a message short.
+func shortList[T interface{ String() string }](items []T) string {
+	const maxItems = 2
+
+	var texts []string
+	for _, item := range items {
+		texts = append(texts, item.String())
 	}
-	return join(words, "; ", 2)
+	return joinFirst(texts, "; ", maxItems)
 }
 
-// join joins at most so many words with a separator, and counts the rest.
-func join(words []string, by string, most int) string {
-	if more := len(words) - most; more > 0 {
-		words = append(words[:most:most], "and "+strconv.Itoa(more)+" more")
+// joinFirst joins at most limit words with a separator, and counts the rest, as in "a, b, and 3 more".
+func joinFirst(words []string, separator string, limit int) string {
+	if more := len(words) - limit; more > 0 {
+		words = append(words[:limit:limit], "and "+strconv.Itoa(more)+" more")
 	}
-	return strings.Join(words, by)
+	return strings.Join(words, separator)
 }

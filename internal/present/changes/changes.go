@@ -1,5 +1,5 @@
 // Package changes answers an auditor's question: what was changed in a period, by whom, with whose approval, and how it ended. It
-// computes the answer from the audit log, so it reaches further back than the records of runs. A change is a run that has started
+// computes the answer from the audit log, so it reaches further back than the records of runs. A change is a run that started
 // and isn't a read. The package decides no access: the caller says which clusters a person may read.
 package changes
 
@@ -25,8 +25,8 @@ type Source struct {
 // Report is the answer to a query.
 type Report struct {
 	Header Header
-	// Rows calls fn with each change in the order of their starts, until fn returns an error. It reads them as it goes, so a report
-	// of any length needs little memory.
+	// Rows calls fn with each change in the order of their starts, until fn returns an error. It reads the changes as it goes, so a
+	// report of any length needs little memory.
 	Rows func(fn func(Row) error) error
 }
 
@@ -35,10 +35,10 @@ type Header struct {
 	Since    time.Time `json:"since,omitzero"` // Since is zero if the period begins with the audit log.
 	Until    time.Time `json:"until"`          // Until is the first moment after the period.
 	Zone     string    `json:"zone"`
-	Clusters []string  `json:"clusters"` // Clusters is nil for all clusters, also those that were removed.
-	// Sharing has the other clusters whose changes are listed, because they have or had a machine of Clusters.
+	Clusters []string  `json:"clusters"` // Clusters is nil for all clusters, including removed ones.
+	// Sharing contains the other clusters whose changes are listed, because they have or had a machine of Clusters.
 	Sharing []string `json:"sharing,omitempty"`
-	// ByHost is true if the report has only the runs of `os patch`, and is written with a row for each host and package.
+	// ByHost is true if the report contains only the runs of `os patch`, and is written with a row for each host and package.
 	ByHost bool `json:"by_host,omitempty"`
 
 	Verified bool               `json:"verified"`
@@ -52,92 +52,115 @@ type Header struct {
 	Results     map[string]int `json:"results"`      // Results counts the changes by the state of their runs.
 	ByCluster   map[string]int `json:"by_cluster"`   // ByCluster counts the changes of each cluster that has any.
 	BrokenGlass int            `json:"broken_glass"` // BrokenGlass counts the changes that started with --break-glass.
-	Routine     int            `json:"routine"`      // Routine counts the routine backup runs that aren't listed.
+	Routine     int            `json:"routine"`      // Routine counts the successful automatic backup runs that aren't listed.
 	FromRecords int            `json:"from_records"` // FromRecords counts the changes with details from outside the hash chain.
 	Incomplete  int            `json:"incomplete"`   // Incomplete counts the changes of which something is not recorded.
 }
 
-// Gap is a time whose entries were lost, because the store was replaced by an older or an empty one.
+// Gap is a period whose entries were lost, because the store was replaced by an older or an empty one.
 type Gap struct {
 	From time.Time `json:"from,omitzero"` // From is zero if the store was empty.
 	To   time.Time `json:"to"`
 }
 
-// Find reads and verifies the whole audit log, and returns the report. A broken chain is no error: the header has it.
+// Find reads and verifies the whole audit log, and returns the report. A broken chain is no error: the header reports it.
 func (s Source) Find(ctx context.Context, q Query) (Report, error) {
-	found := newIndex(s.Config, q)
-	header := Header{Since: q.Since, Until: q.Until, Zone: q.Zone, ByHost: q.ByHost, Results: map[string]int{},
-		ByCluster: map[string]int{}}
-	if err := s.verify(ctx, found, &header); err != nil {
+	idx := newIndex(s.Config, q)
+	header := Header{
+		Since: q.Since, Until: q.Until, Zone: q.Zone, ByHost: q.ByHost,
+		Results: map[string]int{}, ByCluster: map[string]int{},
+	}
+	if err := s.verify(ctx, idx, &header); err != nil {
 		return Report{}, err
 	}
+	idx.finish()
 
-	found.finish()
-	header.Begins = found.begins
-	header.Gaps = found.gaps
+	header.Begins = idx.begins
+	header.Gaps = idx.gaps
 	for _, name := range q.Clusters {
-		header.Clusters = append(header.Clusters, found.presentName(name, q.Seen))
+		header.Clusters = append(header.Clusters, idx.presentName(name, q.Seen))
 	}
-
 	for _, name := range q.Sharing {
-		header.Sharing = append(header.Sharing, found.presentName(name, q.Seen))
+		header.Sharing = append(header.Sharing, idx.presentName(name, q.Seen))
 	}
 
-	var others otherNames
-	if err := s.Store.View(ctx, func(tx store.Tx) (err error) {
-		others, err = otherNamesOf(tx, s.Config, header.Clusters)
+	filter := rowFilter{query: q, clusters: header.Clusters, sharing: header.Sharing}
+	err := s.Store.View(ctx, func(tx store.Tx) (err error) {
+		filter.others, err = otherNamesOf(tx, s.Config, header.Clusters)
 		return err
-	}); err != nil {
+	})
+	if err != nil {
 		return Report{}, err
 	}
 
-	asked := func(r Row) (Row, bool) {
-		if q.ByHost && len(r.Installed) == 0 && !r.HostsUnknown {
-			return r, false
-		}
-		if slices.Contains(header.Sharing, r.Cluster) {
-			return others.narrow(r)
-		}
-		return r, q.Clusters == nil || slices.Contains(header.Clusters, r.Cluster)
-	}
-
-	err := s.eachRow(ctx, found, func(r Row) error {
-		if r, isAsked := asked(r); isAsked {
-			header.count(r, q.All)
+	// The rows are read twice: now for the header's numbers, and again when the caller lists them.
+	err = s.eachRow(ctx, idx, func(row Row) error {
+		if row, isSelected := filter.apply(row); isSelected {
+			header.count(row, q.All)
 		}
 		return nil
 	})
+	if err != nil {
+		return Report{}, err
+	}
 
-	return Report{Header: header, Rows: func(fn func(Row) error) error {
-		return s.eachRow(ctx, found, func(r Row) error {
-			r, isAsked := asked(r)
-			if !isAsked || (r.routine && !q.All) {
+	rows := func(fn func(Row) error) error {
+		return s.eachRow(ctx, idx, func(row Row) error {
+			row, isSelected := filter.apply(row)
+			isHidden := row.routine && !q.All
+			if !isSelected || isHidden {
 				return nil
 			}
-			return fn(r.cleaned(s.Clean))
+			return fn(row.cleaned(s.Clean))
 		})
-	}}, err
+	}
+	return Report{Header: header, Rows: rows}, nil
 }
 
-// verify checks the chain while it fills the index. The head beside the store reveals a log whose end was cut off.
-func (s Source) verify(ctx context.Context, x *index, h *Header) error {
-	chain, err := auditlog.Walk(ctx, s.Store, x.add)
+// rowFilter selects the changes that a query asks for.
+type rowFilter struct {
+	query Query
+	// clusters and sharing are the query's Clusters and Sharing, under their present names.
+	clusters, sharing []string
+	others            otherNames
+}
+
+// apply reports whether a change belongs in the report. It returns the row, which for a change on a sharing cluster may be narrowed
+// to the shared machines.
+func (f rowFilter) apply(row Row) (_ Row, isSelected bool) {
+	mayHaveInstalled := len(row.Installed) > 0 || row.HostsUnknown
+	if f.query.ByHost && !mayHaveInstalled {
+		return row, false
+	}
+	if slices.Contains(f.sharing, row.Cluster) {
+		return f.others.narrow(row)
+	}
+
+	asksForAllClusters := f.query.Clusters == nil
+	return row, asksForAllClusters || slices.Contains(f.clusters, row.Cluster)
+}
+
+// verify checks the audit log's hash chain while it fills the index, and writes the result into the header. It also checks the head
+// file beside the store, which reveals a log whose end was cut off.
+func (s Source) verify(ctx context.Context, idx *index, header *Header) error {
+	chain, err := auditlog.Walk(ctx, s.Store, idx.add)
 	if err != nil {
 		return err
 	}
 
 	headErr := HeadFile(s.Config).Check(ctx, s.Store)
 	// ErrHead means that the log doesn't match the head file, which the header reports like a broken chain.
-	if headErr != nil && chain.Broken == nil && !errors.Is(headErr, auditlog.ErrHead) {
+	couldNotCheckHead := headErr != nil && !errors.Is(headErr, auditlog.ErrHead)
+	if couldNotCheckHead && chain.Broken == nil {
 		return headErr
 	}
 
 	problem := cmp.Or(chain.Broken, headErr)
-	h.Verified = problem == nil
-	h.Entries = chain.Entries
-	h.Head = chain.Head
+	header.Verified = problem == nil
+	header.Entries = chain.Entries
+	header.Head = chain.Head
 	if problem != nil {
-		h.Problem = s.Clean(problem.Error())
+		header.Problem = s.Clean(problem.Error())
 	}
 
 	return nil
@@ -148,9 +171,9 @@ func HeadFile(cfg *config.Config) auditlog.HeadFile {
 	return auditlog.HeadFile{Path: store.HeadPath(cfg.Store.Path), Store: cfg.Store.Path, Shared: cfg.Store.Engine == "etcd"}
 }
 
-// count adds a change to the header's numbers. all is true if routine backups are listed.
-func (h *Header) count(r Row, all bool) {
-	if r.routine && !all {
+// count adds a change to the header's numbers. listsRoutine is true if the report lists the successful automatic backups too.
+func (h *Header) count(r Row, listsRoutine bool) {
+	if r.routine && !listsRoutine {
 		h.Routine++
 		return
 	}
@@ -164,43 +187,54 @@ func (h *Header) count(r Row, all bool) {
 	if r.FromRecord {
 		h.FromRecords++
 	}
-	if len(r.NotRecorded) > 0 || h.ByHost && r.HostsUnknown {
+
+	lacksHosts := h.ByHost && r.HostsUnknown
+	if len(r.NotRecorded) > 0 || lacksHosts {
 		h.Incomplete++
 	}
 }
 
-// rowsAtOnce is how many rows one transaction reads. Each may touch pages anywhere in the store.
+// rowsAtOnce is how many rows one transaction reads. Each row may touch pages anywhere in the store.
 const rowsAtOnce = 100
 
 // eachRow calls fn with every change of the index. It calls fn outside its transactions, so fn may be slow.
-func (s Source) eachRow(ctx context.Context, x *index, fn func(Row) error) error {
-	for rest := x.links; len(rest) > 0; {
+func (s Source) eachRow(ctx context.Context, idx *index, fn func(Row) error) error {
+	remaining := idx.links
+	for len(remaining) > 0 {
 		var rows []Row
-		err := s.Store.View(ctx, func(tx store.Tx) error {
+		err := s.Store.View(ctx, func(tx store.Tx) (err error) {
 			defer store.ReleasePages(tx)
-
-			for n := 0; n < rowsAtOnce && len(rest) > 0; n++ {
-				var own []link
-				own, rest = cutChange(rest)
-				r, isChange, err := x.row(tx, own)
-				if err != nil {
-					return err
-				}
-				if isChange {
-					rows = append(rows, r)
-				}
-			}
-
-			return nil
+			rows, remaining, err = idx.readBatch(tx, remaining)
+			return err
 		})
-
-		for i := 0; i < len(rows) && err == nil; i++ {
-			err = fn(rows[i])
-		}
 		if err != nil {
 			return err
+		}
+
+		for _, row := range rows {
+			if err := fn(row); err != nil {
+				return err
+			}
 		}
 	}
 
 	return nil
+}
+
+// readBatch reads the first rowsAtOnce runs of some links. It returns the rows of those runs that are changes, and the links that it
+// didn't read.
+func (idx *index) readBatch(tx store.Tx, links []link) (rows []Row, remaining []link, err error) {
+	remaining = links
+	for n := 0; n < rowsAtOnce && len(remaining) > 0; n++ {
+		var linksOfRun []link
+		linksOfRun, remaining = cutChange(remaining)
+		row, isChange, err := idx.row(tx, linksOfRun)
+		if err != nil {
+			return nil, nil, err
+		}
+		if isChange {
+			rows = append(rows, row)
+		}
+	}
+	return rows, remaining, nil
 }

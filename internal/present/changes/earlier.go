@@ -13,92 +13,110 @@ import (
 	"alsbot/store"
 )
 
-// This file reads the entries of earlier versions. They have the command as one text, and neither its effect nor its software.
+// This file reads the entries of earlier versions. They contain the command as one text, and neither its effect nor its software.
 
-// namesSoftware lists the operations of earlier versions whose plans have patches or packages.
-var namesSoftware = []string{"patch install", "patch reinstall", "patch revert", "patch reset", "os patch"}
+// operationsWithSoftware lists the operations of earlier versions whose plans contain patches or packages.
+var operationsWithSoftware = []string{"patch install", "patch reinstall", "patch revert", "patch reset", "os patch"}
 
-// earlier returns what a later version would have recorded at a run's start, and the name of its cluster at that time. It prefers
-// the log, which the chain protects, to the run's record. It notes in r what comes from the record, and what is not recorded.
-func (x *index) earlier(tx store.Tx, s story, r *Row) (change *auditlog.Change, cluster string) {
-	change = &auditlog.Change{Approvers: s.approvers}
-	change.Command, change.Reason, cluster = splitCommand(s.asked.Detail)
-	cluster = cmp.Or(s.start.Cluster, cluster)
+// reconstructChange returns, for a run of an earlier version, the change that a later version would have recorded at the run's start,
+// and the name of its cluster at that time. It prefers the log, which the chain protects, to the run's record. It notes in row what
+// comes from the record, and what is not recorded.
+func (idx *index) reconstructChange(tx store.Tx, entries runEntries, row *Row) (change *auditlog.Change, cluster string) {
+	change = &auditlog.Change{Approvers: entries.approvers}
+	change.Command, change.Reason, cluster = splitCommand(entries.asked.Detail)
+	cluster = cmp.Or(entries.start.Cluster, cluster)
 	if cluster == "" {
-		r.NotRecorded = append(r.NotRecorded, "cluster")
+		row.NotRecorded = append(row.NotRecorded, "cluster")
 	}
 	if change.Command == "" {
-		r.NotRecorded = append(r.NotRecorded, "command", "reason")
+		row.NotRecorded = append(row.NotRecorded, "command", "reason")
 	}
 
-	change.Operation, change.Effect = x.operationOf(change.Command)
-	needsSoftware := slices.Contains(namesSoftware, change.Operation) || change.Command == ""
+	change.Operation, change.Effect = idx.operationOf(change.Command)
+	needsSoftware := slices.Contains(operationsWithSoftware, change.Operation) || change.Command == ""
 	if change.Effect != "" && !needsSoftware {
 		return change, cluster
 	}
 
-	recorded, ok := fromRecord(tx, r.Run)
+	recorded, hasRecord := changeFromRecord(tx, row.Run)
 	change.Effect = cmp.Or(change.Effect, recorded.Effect)
 	change.Software = recorded.Software
-	r.FromRecord = len(recorded.Software) > 0
-	if needsSoftware && !ok {
-		r.NotRecorded = append(r.NotRecorded, "software")
+	row.FromRecord = len(recorded.Software) > 0
+	if needsSoftware && !hasRecord {
+		row.NotRecorded = append(row.NotRecorded, "software")
 	}
 
 	if change.Effect == "" {
-		r.NotRecorded = append(r.NotRecorded, "effect")
-		r.addDetail("Whether this command only reads is not recorded")
+		row.NotRecorded = append(row.NotRecorded, "effect")
+		row.addDetail("Whether this command only reads is not recorded")
 	}
 
 	return change, cluster
 }
 
-// fromRecord returns what the record of a run says. ok is false if the record is gone or can't be read.
-func fromRecord(tx store.Tx, id string) (c auditlog.Change, ok bool) {
-	record, ok, err := runs.Get(tx, id)
-	if ok && err == nil {
-		c, err = runs.ChangeOf(tx, record)
+// changeFromRecord returns the change that the record of a run describes. ok is false if the record is gone or can't be read completely.
+// The change then contains what could still be read.
+func changeFromRecord(tx store.Tx, id string) (change auditlog.Change, ok bool) {
+	record, exists, err := runs.Get(tx, id)
+	if exists && err == nil {
+		change, err = runs.ChangeOf(tx, record)
+		ok = err == nil
 	}
 
-	for _, f := range cmp.Or(record.Plan, &model.Plan{}).Facts {
-		// Plans from before release 1.0.0 name their patches only in a fact.
-		if c.Software == nil && (f.Name == "patches" || f.Name == "patches on record") {
-			c.Software = strings.Split(f.Value, ", ")
-		}
+	if change.Software == nil && record.Plan != nil {
+		change.Software = patchesInFacts(record.Plan.Facts)
 	}
-
-	return c, ok && err == nil
+	return change, ok
 }
 
-// operationOf returns the name and the effect of alsbot's own operation that a command begins with. Both are "" for a procedure,
-// whose effect may have changed since.
-func (x *index) operationOf(command string) (name, effect string) {
-	begins := func(words string) bool { return strings.HasPrefix(command+" ", words+" ") }
-	if slices.ContainsFunc(x.cfg.Procedures, func(p config.Procedure) bool { return begins(p.Name) }) {
+// patchesInFacts returns the patches that a plan's facts list, or nil. Plans from before release 1.0.0 name their patches only there.
+func patchesInFacts(facts []model.Fact) []string {
+	for _, fact := range facts {
+		if fact.Name == "patches" || fact.Name == "patches on record" {
+			return strings.Split(fact.Value, ", ")
+		}
+	}
+	return nil
+}
+
+// operationOf returns the name and the effect of alsbot's own operation that a command begins with. The longest name wins.
+// Both results are "" for a procedure, whose effect may have changed since the command ran.
+func (idx *index) operationOf(command string) (name, effect string) {
+	beginsWith := func(words string) bool { return strings.HasPrefix(command+" ", words+" ") }
+	isProcedure := slices.ContainsFunc(idx.cfg.Procedures, func(p config.Procedure) bool { return beginsWith(p.Name) })
+	if isProcedure {
 		return "", ""
 	}
-	if begins("daily") || begins("plan") { // These reads have no operation in the catalogue.
+	if beginsWith("daily") || beginsWith("plan") { // These reads have no operation in the catalogue.
 		return "", string(model.Read)
 	}
 
-	for i := range ops.Operations { // An operation is too large to copy.
-		if op := &ops.Operations[i]; len(op.Name) > len(name) && begins(op.Name) {
-			name, effect = op.Name, string(op.Effect(model.Request{Operation: op.Name}))
+	for i := range ops.Operations {
+		op := &ops.Operations[i] // An operation is too large to copy.
+		if len(op.Name) > len(name) && beginsWith(op.Name) {
+			name = op.Name
+			effect = string(op.Effect(model.Request{Operation: op.Name}))
 		}
 	}
 
 	return name, effect
 }
 
-// splitCommand takes the reason and the cluster off the end of a text that model.Command has written.
+// splitCommand takes the reason and the cluster off the end of a text that model.Request.Command wrote, and removes the reason's quotes.
 func splitCommand(text string) (command, reason, cluster string) {
-	if at := strings.LastIndex(text, " @"); at >= 0 && !strings.ContainsAny(text[at+2:], ` "'`) {
-		cluster = text[at+2:]
-		text = text[:at]
+	if at := strings.LastIndex(text, " @"); at >= 0 {
+		name := text[at+len(" @"):]
+		if isInsideQuotes := strings.ContainsAny(name, ` "'`); !isInsideQuotes {
+			cluster = name
+			text = text[:at]
+		}
 	}
+
 	command, reason, _ = strings.Cut(text, " --reason ")
-	if n := len(reason); n >= 2 && strings.ContainsRune(`"'`, rune(reason[0])) {
-		reason = strings.ReplaceAll(reason[1:n-1], `"'"'"`, `"`)
+	isQuoted := len(reason) >= 2 && strings.ContainsRune(`"'`, rune(reason[0]))
+	if isQuoted {
+		// model.Quote writes a double quote in this way if the text contains both kinds of quotes.
+		reason = strings.ReplaceAll(reason[1:len(reason)-1], `"'"'"`, `"`)
 	}
 	return command, reason, cluster
 }

@@ -3,7 +3,6 @@ package changes
 import (
 	"cmp"
 	"maps"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,7 +12,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file lists the changes by host: one row for each package that `os patch` has installed on a host.
+// This file lists the changes by host: one row for each package that `os patch` installed on a host.
 
 // HostRow is one package on one host.
 type HostRow struct {
@@ -26,40 +25,40 @@ type HostRow struct {
 	CVEs      []string  `json:"cves"`
 	// Changelog is "read", "incomplete" if it may name more CVEs, or "unknown".
 	Changelog string `json:"changelog"`
-	// Since is the changelog's date of the fix, or else when alsbot first saw it. Days is the time from then to the installation.
+	// Since is the changelog's date of the fix, or else when alsbot first saw the fix. Days is the time from then to the installation.
 	// Both are missing for an update that is no security update.
 	Since     time.Time        `json:"since,omitzero"`
 	Days      *int             `json:"days,omitempty"`
 	Run       string           `json:"run"`
-	Result    runs.State       `json:"result"` // Result is that of the whole run, which may have failed on another host.
+	Result    runs.State       `json:"result"` // Result is the result of the whole run, which may have failed on another host.
 	Approvers []runs.Principal `json:"approvers"`
 }
 
-// addInstallation takes over an audit entry about a run's packages.
-func (r *Row) addInstallation(one changelog.Installation) {
-	r.Installed = append(r.Installed, one)
-	for _, host := range one.Hosts {
+// addInstallation adds the packages and hosts of an audit entry about an installation to the row.
+func (r *Row) addInstallation(installation changelog.Installation) {
+	r.Installed = append(r.Installed, installation)
+	for _, host := range installation.Hosts {
 		r.Hosts = append(r.Hosts, host.Name)
 	}
 }
 
 // fixes returns what the changelogs of the change's packages name, by the keys of their spans.
 func (r Row) fixes() map[string]changelog.Fixes {
-	all := map[string]changelog.Fixes{}
-	for _, one := range r.Installed {
-		maps.Copy(all, one.Fixes)
+	fixesBySpan := map[string]changelog.Fixes{}
+	for _, installation := range r.Installed {
+		maps.Copy(fixesBySpan, installation.Fixes)
 	}
-	return all
+	return fixesBySpan
 }
 
-// namedCVEs returns the IDs that the changelogs of the installed packages name.
+// namedCVEs returns the CVE IDs that the changelogs of the installed packages name.
 func (r Row) namedCVEs() []string {
 	fixes := r.fixes()
 	var lists [][]string
-	for _, one := range r.Installed {
-		for _, p := range one.Packages {
-			lists = append(lists, fixes[p.Span.Key()].CVEs)
-			delete(fixes, p.Span.Key())
+	for _, installation := range r.Installed {
+		for _, pkg := range installation.Packages {
+			lists = append(lists, fixes[pkg.Span.Key()].CVEs)
+			delete(fixes, pkg.Span.Key()) // Packages may share a span, whose IDs are needed only once.
 		}
 	}
 	return changelog.Union(lists...)
@@ -70,35 +69,46 @@ func (r Report) HostRows(fn func(HostRow) error) error {
 	return r.Rows(func(change Row) error { return change.eachHostRow(fn) })
 }
 
-func (r Row) eachHostRow(fn func(HostRow) error) (err error) {
-	base := HostRow{Installed: r.Started, Cluster: r.Cluster, CVEs: []string{}, Changelog: "unknown", Run: r.Run, Result: r.Result,
-		Approvers: r.Approvers}
-	for i := 0; r.HostsUnknown && i < len(r.Software) && err == nil; i++ {
-		row := base
-		row.Package, row.New, _ = strings.Cut(r.Software[i], " ")
-		err = fn(row)
+// eachHostRow calls fn with a row for each package on each host of the change, until fn returns an error. If the hosts aren't
+// recorded, each planned package gets one row without a host.
+func (r Row) eachHostRow(fn func(HostRow) error) error {
+	base := HostRow{
+		Installed: r.Started, Cluster: r.Cluster, CVEs: []string{}, Changelog: "unknown",
+		Run: r.Run, Result: r.Result, Approvers: r.Approvers,
 	}
 
-	fixes := r.fixes()
-	for _, one := range r.Installed {
-		for _, host := range one.Hosts {
-			for i := 0; i < len(one.Packages) && err == nil; i++ {
-				p := one.Packages[i]
-				err = fn(base.with(host, p, fixes[p.Span.Key()]))
+	if r.HostsUnknown {
+		for _, software := range r.Software {
+			row := base
+			row.Package, row.New, _ = strings.Cut(software, " ")
+			if err := fn(row); err != nil {
+				return err
 			}
 		}
 	}
 
-	return err
+	fixes := r.fixes()
+	for _, installation := range r.Installed {
+		for _, host := range installation.Hosts {
+			for _, pkg := range installation.Packages {
+				if err := fn(base.withPackage(host, pkg, fixes[pkg.Span.Key()])); err != nil {
+					return err
+				}
+			}
+		}
+	}
+
+	return nil
 }
 
-// with returns the row of a package on a host.
-func (r HostRow) with(host changelog.Host, p changelog.Package, fixes changelog.Fixes) HostRow {
+// withPackage returns the row, filled in for one package on one host. fixes is what the package's changelog names.
+func (r HostRow) withPackage(host changelog.Host, pkg changelog.Package, fixes changelog.Fixes) HostRow {
 	r.Installed = host.Time
 	r.Host = host.Name
-	r.Package = p.Name
-	r.Old = p.Old
-	r.New = p.New
+	r.Package = pkg.Name
+	r.Old = pkg.Old
+	r.New = pkg.New
+
 	switch {
 	case fixes.IsKnown() && fixes.Partial:
 		r.Changelog = "incomplete"
@@ -112,56 +122,59 @@ func (r HostRow) with(host changelog.Host, p changelog.Package, fixes changelog.
 
 	if !fixes.Since.IsZero() {
 		r.Since = fixes.Since
-		r.Days = new(max(int(host.Time.Sub(fixes.Since).Hours())/24, 0))
+		days := int(host.Time.Sub(fixes.Since).Hours()) / 24
+		r.Days = new(max(days, 0))
 	}
 
 	return r
 }
 
-// HostCells is a HostRow in words.
+// HostCells contains the fields of a HostRow that have to be put into words for a table.
 type HostCells struct{ Host, Old, CVEs, Days, Result string }
 
-// Cells returns the row in words. short names only a few CVEs.
+// Cells returns the row in words. If short is true, only the first few CVEs are named.
 func (r HostRow) Cells(short bool) HostCells {
-	c := HostCells{Host: cmp.Or(r.Host, notRecorded), Old: r.Old, CVEs: listed(r.CVEs, short), Result: resultWords(r.Result)}
+	cells := HostCells{Host: cmp.Or(r.Host, notRecorded), Old: r.Old, CVEs: joinNames(r.CVEs, short), Result: resultWords(r.Result)}
 	switch r.Changelog {
 	case "unknown":
-		c.CVEs = r.Changelog
+		cells.CVEs = r.Changelog
 	case "incomplete":
-		c.CVEs = strings.TrimSpace(c.CVEs + " (the changelog is incomplete)")
+		cells.CVEs = strings.TrimSpace(cells.CVEs + " (the changelog is incomplete)")
 	}
 
 	if r.Days != nil {
-		c.Days = strconv.Itoa(*r.Days)
+		cells.Days = strconv.Itoa(*r.Days)
 	}
-	return c
+	return cells
 }
 
-// listed joins all names, or with short the first few.
-func listed(names []string, short bool) string {
+// joinNames joins all names, or only the first few if short is true.
+func joinNames(names []string, short bool) string {
 	if short {
 		return prose.UpToThree(names)
 	}
 	return strings.Join(names, ", ")
 }
 
-// HostsAndCVEs returns the last two cells of a change. short names only a few of each.
+// HostsAndCVEs returns the last two cells of a change. If short is true, each cell names only the first few hosts or CVEs.
 func (r Row) HostsAndCVEs(short bool) (hosts, cves string) {
 	if r.HostsUnknown {
 		return notRecorded, notRecorded
 	}
-	return listed(r.Hosts, short), listed(r.CVEs, short)
+	return joinNames(r.Hosts, short), joinNames(r.CVEs, short)
 }
 
 var hostHeads = []string{"Installed (UTC)", "Installed (local)", "Cluster", "Host", "Package", "Old version", "New version", "CVEs",
 	"Fix known since (UTC)", "Days from fix to installation", "Run", "Result of the run", "Approvers"}
 
+// csv returns the cells of a row, in the order of hostHeads.
 func (r HostRow) csv(zone *time.Location) []string {
-	const whole = false
-	c := r.Cells(whole)
-	cells := []string{utc(r.Installed), r.Installed.In(zone).Format(localForm)}
+	const shorten = false
+	c := r.Cells(shorten)
+
+	cells := []string{utc(r.Installed), r.Installed.In(zone).Format(localTimeLayout)}
 	for _, text := range []string{r.Cluster, c.Host, r.Package, c.Old, r.New, c.CVEs} {
 		cells = append(cells, textCell(text))
 	}
-	return slices.Concat(cells, []string{utc(r.Since), c.Days, textCell(r.Run), textCell(c.Result), textCell(people(r.Approvers))})
+	return append(cells, utc(r.Since), c.Days, textCell(r.Run), textCell(c.Result), textCell(describeApprovers(r.Approvers)))
 }

@@ -24,24 +24,24 @@ const (
 	actionInstalled = "installed"
 )
 
-// afterwards has the actions that can follow a run's end, with the words that a report has for them.
-var afterwards = map[string]string{
+// wordsAfterEnd contains the actions that can follow a run's end, each with the words that introduce it in a report.
+var wordsAfterEnd = map[string]string{
 	"acknowledged": "Acknowledged by ", "reviewed": "Broken glass reviewed by ",
 	"found": "Found later by ", "looked again": "Checked again by ",
 }
 
-// index says where the changes of a period are in the audit log. It has only the numbers of entries, because a period may have a
-// million of them.
+// index says where the changes of a period are in the audit log. It contains only the numbers of entries, because a period may have a
+// million entries.
 type index struct {
 	cfg     *config.Config
 	query   Query
-	open    map[string]*openRun // open has the runs that were requested and haven't ended, by ID.
+	open    map[string]*openRun // open contains the runs that were requested and haven't ended, by ID.
 	links   []link
-	later   map[string][]uint32 // later has the few entries that follow the end of a run, by its ID.
+	later   map[string][]uint32 // later contains the few entries that follow the end of a run, by the run's ID.
 	renames []renaming
 	gaps    []Gap
 
-	begins, last time.Time // These are the times of the first entry, and of the one before the present entry.
+	begins, last time.Time // These are the times of the first entry, and of the entry before the present one.
 }
 
 // link ties an entry to its change, which is identified by the entry of its start. Both are sequence numbers.
@@ -54,10 +54,10 @@ type openRun struct {
 	ignored bool // The run is no change, or it started after the period.
 }
 
-// renaming has the clusters that got new names at one moment. One of them may have taken the name that another gave up.
+// renaming contains the clusters that got new names at one moment. One of them may have taken the name that another gave up.
 type renaming struct {
-	last uint64 // last is the number of its last entry.
-	to   map[string]string
+	last uint64            // last is the number of its last entry.
+	to   map[string]string // to maps each old name to the new name.
 }
 
 func newIndex(cfg *config.Config, q Query) *index {
@@ -65,81 +65,105 @@ func newIndex(cfg *config.Config, q Query) *index {
 }
 
 // add indexes the next entry of the audit log.
-func (x *index) add(en auditlog.Entry) {
+func (idx *index) add(entry auditlog.Entry) {
 	switch {
-	case en.Action == actionRestored:
-		if !en.At.Before(x.query.Since) && x.last.Before(x.query.Until) {
-			x.gaps = append(x.gaps, Gap{From: x.last, To: en.At})
+	case entry.Action == actionRestored:
+		// Entries may be missing between the previous entry and the restore of the store.
+		overlapsPeriod := !entry.At.Before(idx.query.Since) && idx.last.Before(idx.query.Until)
+		if overlapsPeriod {
+			idx.gaps = append(idx.gaps, Gap{From: idx.last, To: entry.At})
 		}
-	case en.Run != "":
-		x.addOfRun(en)
-	case en.Action == actionRenamed:
-		x.addRenaming(en)
+	case entry.Run != "":
+		idx.addOfRun(entry)
+	case entry.Action == actionRenamed:
+		idx.addRenaming(entry)
 	}
 
-	x.last = en.At
-	if x.begins.IsZero() {
-		x.begins = en.At
+	idx.last = entry.At
+	if idx.begins.IsZero() {
+		idx.begins = entry.At
 	}
 }
 
-// addOfRun takes an entry that belongs to a run. When the run ends within or after the period, its entries go into the index.
-func (x *index) addOfRun(en auditlog.Entry) {
-	seq := uint32(en.Seq)
-	switch state := runs.State(en.Action); {
-	case afterwards[en.Action] != "":
-		x.later[en.Run] = append(x.later[en.Run], seq)
-	case en.Action == actionAsked, en.Action == actionApproved, en.Action == actionGlass, en.Action == actionCancel,
-		en.Action == actionInstalled:
-		r := x.run(en.Run)
-		r.entries = append(r.entries, seq)
+// actionsOfOpenRuns lists the actions that a report reads while a run is open, besides the run's start and end.
+var actionsOfOpenRuns = []string{actionAsked, actionApproved, actionGlass, actionCancel, actionInstalled}
+
+// addOfRun indexes an entry that belongs to a run. The entries of a run are collected until the run ends.
+func (idx *index) addOfRun(entry auditlog.Entry) {
+	state := runs.State(entry.Action)
+	switch {
+	case wordsAfterEnd[entry.Action] != "":
+		idx.later[entry.Run] = append(idx.later[entry.Run], uint32(entry.Seq))
+	case slices.Contains(actionsOfOpenRuns, entry.Action):
+		run := idx.run(entry.Run)
+		run.entries = append(run.entries, uint32(entry.Seq))
 	case state == runs.Running:
-		if r := x.run(en.Run); r.start == 0 {
-			r.entries = append(r.entries, seq)
-			r.start = seq
-			r.ignored = !en.At.Before(x.query.Until) || en.Change != nil && !isChange(*en.Change)
-		}
+		idx.addStart(entry)
 	case statewords.Of(state).Ended != "":
-		if r := x.open[en.Run]; r != nil && !en.At.Before(x.query.Since) {
-			r.entries = append(r.entries, seq)
-			x.keep(r)
-		}
-		delete(x.open, en.Run)
+		idx.addEnd(entry)
 	}
 }
 
-// isChange reports whether a run that has started belongs in a report. A run on a group doesn't, because each of its clusters has a
-// run of its own.
+// addStart indexes the start of a run. Only a run's first start counts.
+func (idx *index) addStart(entry auditlog.Entry) {
+	run := idx.run(entry.Run)
+	if run.start != 0 {
+		return
+	}
+
+	run.start = uint32(entry.Seq)
+	run.entries = append(run.entries, run.start)
+
+	isAfterPeriod := !entry.At.Before(idx.query.Until)
+	isKnownAsNoChange := entry.Change != nil && !isChange(*entry.Change) // The entries of earlier versions have no Change.
+	run.ignored = isAfterPeriod || isKnownAsNoChange
+}
+
+// addEnd indexes the end of a run. If the run ended within or after the period, its entries go into the index.
+func (idx *index) addEnd(entry auditlog.Entry) {
+	run := idx.open[entry.Run]
+	delete(idx.open, entry.Run)
+
+	isBeforePeriod := entry.At.Before(idx.query.Since)
+	if run == nil || isBeforePeriod {
+		return
+	}
+	run.entries = append(run.entries, uint32(entry.Seq))
+	idx.keep(run)
+}
+
+// isChange reports whether a run that started belongs in a report. A read doesn't. A run on a group doesn't either, because each of its
+// clusters has a run of its own.
 func isChange(c auditlog.Change) bool { return c.Effect != string(model.Read) && c.Group == "" }
 
 // run returns the open run with this ID, and creates it if it is new.
-func (x *index) run(id string) *openRun {
-	if x.open[id] == nil {
-		x.open[id] = &openRun{}
+func (idx *index) run(id string) *openRun {
+	if idx.open[id] == nil {
+		idx.open[id] = &openRun{}
 	}
-	return x.open[id]
+	return idx.open[id]
 }
 
-// keep adds the entries of a run to the index, if the run has started and belongs in the report.
-func (x *index) keep(r *openRun) {
-	if r.start == 0 || r.ignored {
+// keep adds the entries of a run to the index, if the run started and belongs in the report.
+func (idx *index) keep(run *openRun) {
+	if run.start == 0 || run.ignored {
 		return
 	}
-	for _, entry := range r.entries {
-		x.links = append(x.links, link{r.start, entry})
+	for _, entry := range run.entries {
+		idx.links = append(idx.links, link{start: run.start, entry: entry})
 	}
 }
 
-// finish adds the changes that are still running, and sorts all by their starts.
-func (x *index) finish() {
-	for _, r := range x.open {
-		x.keep(r)
+// finish completes the index after the last entry. It adds the changes that are still running, and sorts all changes by their starts.
+func (idx *index) finish() {
+	for _, run := range idx.open {
+		idx.keep(run)
 	}
-	slices.SortFunc(x.links, func(a, b link) int { return cmp.Or(cmp.Compare(a.start, b.start), cmp.Compare(a.entry, b.entry)) })
+	slices.SortFunc(idx.links, func(a, b link) int { return cmp.Or(cmp.Compare(a.start, b.start), cmp.Compare(a.entry, b.entry)) })
 }
 
-// cutChange returns the links of the first change, and those behind them.
-func cutChange(links []link) (own, rest []link) {
+// cutChange splits sorted links into those of the first change, and the rest. links must not be empty.
+func cutChange(links []link) (first, rest []link) {
 	n := 1
 	for n < len(links) && links[n].start == links[0].start {
 		n++
@@ -147,30 +171,35 @@ func cutChange(links []link) (own, rest []link) {
 	return links[:n], links[n:]
 }
 
+// renamedForm matches the detail of an audit entry about a renamed cluster, and captures the old and the new name.
 var renamedForm = regexp.MustCompile(`^@(\S+) is now @(\S+)$`)
 
-// addRenaming notes a cluster's new name. The entries of one renaming follow each other directly.
-func (x *index) addRenaming(en auditlog.Entry) {
-	m := renamedForm.FindStringSubmatch(en.Detail)
-	if m == nil {
+// addRenaming notes a cluster's new name. Entries that follow each other directly belong to one renaming.
+func (idx *index) addRenaming(entry auditlog.Entry) {
+	match := renamedForm.FindStringSubmatch(entry.Detail)
+	if match == nil {
 		return
 	}
-	if n := len(x.renames); n == 0 || x.renames[n-1].last != en.Seq-1 {
-		x.renames = append(x.renames, renaming{to: map[string]string{}})
+	oldName, newName := match[1], match[2]
+
+	continuesLast := len(idx.renames) > 0 && idx.renames[len(idx.renames)-1].last == entry.Seq-1
+	if !continuesLast {
+		idx.renames = append(idx.renames, renaming{to: map[string]string{}})
 	}
-	current := &x.renames[len(x.renames)-1]
-	current.last = en.Seq
-	current.to[m[1]] = m[2]
+
+	current := &idx.renames[len(idx.renames)-1]
+	current.last = entry.Seq
+	current.to[oldName] = newName
 }
 
-// presentName returns today's name of the cluster that had a name at the time of an entry.
-func (x *index) presentName(name string, seq uint64) string {
-	for _, r := range x.renames {
-		if r.last > seq {
-			name = cmp.Or(r.to[name], name)
+// presentName returns today's name of the cluster that had this name at the time of the entry with the number seq.
+func (idx *index) presentName(name string, seq uint64) string {
+	for _, rename := range idx.renames {
+		if rename.last > seq {
+			name = cmp.Or(rename.to[name], name)
 		}
 	}
-	if c, ok := x.cfg.Cluster(name); ok { // The config may know of a renaming that the log doesn't have.
+	if c, ok := idx.cfg.Cluster(name); ok { // The config may know of a renaming that the log doesn't contain.
 		return c.Name
 	}
 	return name

@@ -3,7 +3,6 @@ package changes
 import (
 	"bufio"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 )
@@ -16,21 +15,24 @@ func (r Report) WriteHostsJSON(w io.Writer) error {
 	return writeList(w, r.Header, "packages", r.HostRows)
 }
 
-func writeList[T any](w io.Writer, header Header, name string, rows func(func(T) error) error) error {
-	out := bufio.NewWriter(w) // It keeps the first error, and Flush returns that.
-	values := json.NewEncoder(out)
-	values.SetEscapeHTML(false)
+// writeList writes a JSON object with the header and a list under the key name. It writes the rows one by one as eachRow yields them,
+// so that the list is never in memory.
+func writeList[T any](w io.Writer, header Header, name string, eachRow func(func(T) error) error) error {
+	out := bufio.NewWriter(w) // The writer keeps its first error, which Flush returns.
+	encoder := json.NewEncoder(out)
+	encoder.SetEscapeHTML(false)
+
 	_, _ = out.WriteString(`{"header":`)
-	if err := values.Encode(header); err != nil {
+	if err := encoder.Encode(header); err != nil {
 		return err
 	}
 
 	_, _ = out.WriteString(`,"` + name + `":[`)
 	separator := ""
-	err := rows(func(row T) error {
+	err := eachRow(func(row T) error {
 		_, _ = out.WriteString(separator)
 		separator = ","
-		return values.Encode(row)
+		return encoder.Encode(row)
 	})
 	if err != nil {
 		return err
@@ -40,36 +42,43 @@ func writeList[T any](w io.Writer, header Header, name string, rows func(func(T)
 	return out.Flush()
 }
 
-// ReadJSON reads what WriteJSON has written. The rows are read when Rows is called, which works once. A report that breaks off is an
-// error there.
+// ReadJSON reads what WriteJSON wrote. It reads only the header at once. The rows are read when the report's Rows is called, which
+// works only once, and which returns an error if the report breaks off.
 func ReadJSON(in io.Reader) (r Report, err error) {
-	values := json.NewDecoder(in)
-	if err := errors.Join(expect(values, json.Delim('{'), "header"), values.Decode(&r.Header)); err != nil {
-		return r, err
+	decoder := json.NewDecoder(in)
+	if err := expectTokens(decoder, json.Delim('{'), "header"); err != nil {
+		return Report{}, err
+	}
+	if err := decoder.Decode(&r.Header); err != nil {
+		return Report{}, err
+	}
+	if err := expectTokens(decoder, "changes", json.Delim('[')); err != nil {
+		return Report{}, err
 	}
 
 	r.Rows = func(fn func(Row) error) error {
-		for values.More() {
+		for decoder.More() {
 			var row Row
-			if err := values.Decode(&row); err != nil {
+			if err := decoder.Decode(&row); err != nil {
 				return err
 			}
 			if err := fn(row); err != nil {
 				return err
 			}
 		}
-		return expect(values, json.Delim(']'), json.Delim('}'))
+		return expectTokens(decoder, json.Delim(']'), json.Delim('}'))
 	}
-
-	return r, expect(values, "changes", json.Delim('['))
+	return r, nil
 }
 
-// expect reads tokens, and returns an error unless they are the wanted ones.
-func expect(values *json.Decoder, wanted ...json.Token) error {
-	for _, want := range wanted {
-		if got, err := values.Token(); err != nil {
+// expectTokens reads the next tokens, and returns an error unless they are the expected ones.
+func expectTokens(decoder *json.Decoder, expected ...json.Token) error {
+	for _, want := range expected {
+		got, err := decoder.Token()
+		if err != nil {
 			return err
-		} else if got != want {
+		}
+		if got != want {
 			return fmt.Errorf("the report has %v in place of %v", got, want)
 		}
 	}

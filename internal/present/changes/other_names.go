@@ -13,80 +13,105 @@ import (
 	"alsbot/store"
 )
 
-// otherNames has the names that the machines of some clusters have or had in other clusters, by those other clusters.
+// otherNames contains the names that the machines of some clusters have or had in other clusters. Its keys are those other clusters.
 type otherNames map[string][]otherName
 
+// otherName is the name of a machine in another cluster, with the period in which the machine had that name.
 type otherName struct {
-	node string
-	machinestore.Stay
-	isPresent bool // The config still has the name.
+	node              string
+	machinestore.Stay      // The zero Stay covers all times.
+	isPresent         bool // The config still contains the name.
 }
 
-// otherNamesOf finds the other names of the machines that some clusters have now.
+// otherNamesOf finds the names that the present machines of some clusters have or had in other clusters.
 func otherNamesOf(tx store.Tx, cfg *config.Config, clusters []string) (otherNames, error) {
-	found := otherNames{}
-	own := map[machine.ID]bool{}
+	staysByName, err := machinestore.AllStays(tx)
+	if err != nil {
+		return nil, err
+	}
+
+	// The config has the present names.
+	names := otherNames{}
+	isOfClusters := map[machine.ID]bool{}
 	machines := cfg.Machines()
 	for _, cluster := range clusters {
-		for _, one := range machines.Of(cluster) {
-			own[one.ID] = true
-			for _, name := range machines.Names(one.ID) {
-				found[name.Cluster] = append(found[name.Cluster], otherName{node: name.Node, isPresent: true})
+		for _, member := range machines.Of(cluster) {
+			isOfClusters[member.ID] = true
+			for _, name := range machines.Names(member.ID) {
+				names[name.Cluster] = append(names[name.Cluster], otherName{node: name.Node, isPresent: true})
 			}
 		}
 	}
 
-	all, err := machinestore.AllStays(tx)
-	for name, stays := range all {
+	// The store has the earlier names.
+	for name, stays := range staysByName {
 		if renamed, known := cfg.Cluster(name.Cluster); known {
 			name.Cluster = renamed.Name
 		}
 		for _, stay := range stays {
-			if own[stay.ID] {
-				found[name.Cluster] = append(found[name.Cluster], otherName{node: name.Node, Stay: stay})
+			if isOfClusters[stay.ID] {
+				names[name.Cluster] = append(names[name.Cluster], otherName{node: name.Node, Stay: stay})
 			}
 		}
 	}
 
 	for _, cluster := range clusters {
-		delete(found, cluster)
+		delete(names, cluster)
 	}
 
-	return found, err
+	return names, nil
 }
 
-// narrow reports whether a change on another cluster may have reached one of the machines. If they have all left that cluster, the
-// row keeps only their own packages.
+// narrow reports whether a change on another cluster may have reached one of the shared machines, and returns the change's row.
+// If all those machines have since left that cluster, the row's installations keep only those machines.
 func (o otherNames) narrow(r Row) (_ Row, touches bool) {
 	var nodes []string
 	stillShares := false
 	for _, name := range o[r.Cluster] {
-		if name.Covers(r.Started) && (mayChoose(r.Command, name.node) || slices.Contains(r.drained, name.node)) {
+		if !name.Covers(r.Started) {
+			continue
+		}
+		if mayTargetNode(r.Command, name.node) || slices.Contains(r.drained, name.node) {
 			nodes = append(nodes, name.node)
 			stillShares = stillShares || name.isPresent
 		}
 	}
 
-	if stillShares || slices.Contains(nodes, model.Core) || len(r.Installed) == 0 {
+	keepsAllHosts := stillShares || slices.Contains(nodes, model.Core)
+	if keepsAllHosts || len(r.Installed) == 0 {
 		return r, len(nodes) > 0
 	}
 
-	for i, one := range r.Installed {
-		r.Installed[i].Hosts = slices.DeleteFunc(one.Hosts, func(h changelog.Host) bool { return !slices.Contains(nodes, h.Name) })
-		touches = touches || len(r.Installed[i].Hosts) > 0
+	isOtherHost := func(host changelog.Host) bool { return !slices.Contains(nodes, host.Name) }
+	for i := range r.Installed {
+		installation := &r.Installed[i]
+		installation.Hosts = slices.DeleteFunc(installation.Hosts, isOtherHost)
+		touches = touches || len(installation.Hosts) > 0
 	}
 
 	return r, touches
 }
 
-// mayChoose reports whether a command may be about a node. It isn't if its --node has only the names of other plain hosts.
-func mayChoose(command, node string) bool {
-	_, rest, chooses := strings.Cut(command, " --"+model.FlagNode+" ")
-	if !chooses || node == model.Core || strings.Contains(rest, " --"+model.FlagNode+" ") {
+// mayTargetNode reports whether a command may be about a node. It returns false only if the command has exactly one --node, which lists
+// nothing but the names of other plain hosts.
+func mayTargetNode(command, node string) bool {
+	const flag = " --" + model.FlagNode + " "
+	if node == model.Core {
 		return true
 	}
-	choice, _, _ := strings.Cut(rest, " ")
-	return slices.ContainsFunc(strings.Split(choice, ","), func(one string) bool {
-		return strings.EqualFold(one, node) || strings.ContainsAny(one, `:"'`) || kato.IsIP(one)
-	})
+
+	_, rest, hasFlag := strings.Cut(command, flag)
+	if !hasFlag || strings.Contains(rest, flag) {
+		return true
+	}
+
+	value, _, _ := strings.Cut(rest, " ")
+	for word := range strings.SplitSeq(value, ",") {
+		// A role, a quoted value or an address may stand for the node too.
+		isPlainName := !strings.ContainsAny(word, `:"'`) && !kato.IsIP(word)
+		if !isPlainName || strings.EqualFold(word, node) {
+			return true
+		}
+	}
+	return false
 }

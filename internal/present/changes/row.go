@@ -23,9 +23,9 @@ type Row struct {
 	Started    time.Time        `json:"started"`
 	Ended      time.Time        `json:"ended,omitzero"`
 	Cluster    string           `json:"cluster"`          // Cluster is the present name.
-	Former     string           `json:"former,omitempty"` // Former is the cluster's name at the start, if that was another.
+	Former     string           `json:"former,omitempty"` // Former is the cluster's name at the start, if it was different.
 	Command    string           `json:"command"`
-	Software   []string         `json:"software"` // Software has what was planned. Result says whether that came true.
+	Software   []string         `json:"software"` // Software is what was planned. Result says whether the plan succeeded.
 	Requester  runs.Principal   `json:"requester"`
 	Approvers  []runs.Principal `json:"approvers"`
 	Reason     string           `json:"reason"`
@@ -33,25 +33,25 @@ type Row struct {
 	Result     runs.State       `json:"result"`
 	Details    string           `json:"details"`
 	Entry      uint64           `json:"entry"` // Entry is the number of the audit entry of the start.
-	// Unplanned has the patches that were installed although the plan didn't have them.
+	// Unplanned contains the patches that were installed although the plan didn't contain them.
 	Unplanned []string `json:"unplanned,omitempty"`
 	// FromRecord is true if Software comes from the run's record, because the entry is of an earlier version.
 	FromRecord bool `json:"from_record,omitempty"`
-	// NotRecorded has the JSON names of the fields that are empty because they were not recorded.
+	// NotRecorded contains the JSON names of the fields that are empty because they were not recorded.
 	NotRecorded []string `json:"not_recorded,omitempty"`
-	// Hosts has the hosts on which `os patch` has installed packages, whatever the run's result. CVEs has the IDs that the changelogs
-	// of those packages name. HostsUnknown is true if the run still runs, or if an earlier alsbot has recorded it.
+	// Hosts contains the hosts on which `os patch` installed packages, whatever the run's result. CVEs contains the IDs that the
+	// changelogs of those packages name. HostsUnknown is true if the run still runs, or if an earlier version of alsbot recorded it.
 	Hosts        []string `json:"hosts,omitempty"`
 	CVEs         []string `json:"cves,omitempty"`
 	HostsUnknown bool     `json:"hosts_unknown,omitempty"`
-	// Installed has the same by host and package, in a report by host. HostRows unfolds it.
+	// Installed contains the same by host and package. It is set only in a report by host, and HostRows turns it into rows.
 	Installed []changelog.Installation `json:"installed,omitempty"`
 
-	routine bool
-	drained []string // drained has the nodes that the run may have put back in service.
+	routine bool     // See isRoutine.
+	drained []string // drained contains the nodes that the run may have put back in service.
 }
 
-// resultWords says how a run has ended, or that it hasn't.
+// resultWords says how a run ended, or that it is still running.
 func resultWords(state runs.State) string {
 	if state == runs.Running {
 		return "still running"
@@ -59,37 +59,25 @@ func resultWords(state runs.State) string {
 	return statewords.Of(state).Name()
 }
 
-// story has the entries of one run.
-type story struct {
+// runEntries contains the audit entries of a run's request and start, and the people who approved the run.
+type runEntries struct {
 	asked, start auditlog.Entry
 	approvers    []runs.Principal
 }
 
-// row reads the entries of a run that has started. ok is false if the run turns out to be no change.
-func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
+// row builds the row of a run that started, from the audit entries that links name. ok is false if the run turns out to be no change.
+func (idx *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 	r = Row{Result: runs.Running, Entry: uint64(links[0].start)}
-	var s story
-	for _, l := range links {
-		en, err := auditlog.EntryAt(tx, uint64(l.entry))
-		if err != nil {
-			return r, false, err
-		}
-		r.read(en, &s)
+	entries, err := idx.readEntries(tx, links, &r)
+	if err != nil {
+		return r, false, err
 	}
 
-	for _, seq := range x.later[r.Run] {
-		en, err := auditlog.EntryAt(tx, uint64(seq))
-		if err != nil {
-			return r, false, err
-		}
-		r.addDetail(strings.TrimSuffix(afterwards[en.Action]+person(en.By)+": "+en.Detail, ": "))
-	}
-
-	change := s.start.Change
-	clusterThen := s.start.Cluster
+	change := entries.start.Change
+	clusterThen := entries.start.Cluster
 	// The entries of earlier versions don't describe their change.
 	if change == nil {
-		change, clusterThen = x.earlier(tx, s, &r)
+		change, clusterThen = idx.reconstructChange(tx, entries, &r)
 	}
 
 	r.Command = change.Command
@@ -97,20 +85,24 @@ func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 	r.drained = change.Drained
 	r.Approvers = change.Approvers
 	r.Reason = change.Reason
-	r.Cluster = x.presentName(clusterThen, r.Entry)
+	r.Cluster = idx.presentName(clusterThen, r.Entry)
 	if r.Cluster != clusterThen {
 		r.Former = clusterThen
 	}
 
-	r.Requester = s.asked.By
-	if s.asked.Action == "" {
+	r.Requester = entries.asked.By
+	if entries.asked.Action == "" {
 		r.NotRecorded = append(r.NotRecorded, "requester")
 	}
 
+	// If a run records its hosts and ended without an entry about an installation, it installed nothing.
+	hasEndedWithRecord := change.ByHost && r.Result != runs.Running
+	areHostsRecorded := len(r.Installed) > 0 || hasEndedWithRecord
+	plannedPackages := change.Operation == osupdates.Patch.Name && len(r.Software) > 0
+	r.HostsUnknown = plannedPackages && !areHostsRecorded
+
 	r.CVEs = r.namedCVEs()
-	isRecorded := len(r.Installed) > 0 || change.ByHost && r.Result != runs.Running
-	r.HostsUnknown = change.Operation == osupdates.Patch.Name && len(r.Software) > 0 && !isRecorded
-	if !x.query.ByHost {
+	if !idx.query.ByHost {
 		r.Installed = nil
 	}
 
@@ -118,79 +110,113 @@ func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 	return r, isChange(*change), nil
 }
 
-// read copies what the next audit entry of the run says into the row and the story.
-func (r *Row) read(en auditlog.Entry, s *story) {
-	switch en.Action {
+// readEntries reads a run's audit entries into its row: the entries that links name, and then those that follow the run's end.
+func (idx *index) readEntries(tx store.Tx, links []link, r *Row) (runEntries, error) {
+	var entries runEntries
+	for _, l := range links {
+		entry, err := auditlog.EntryAt(tx, uint64(l.entry))
+		if err != nil {
+			return runEntries{}, err
+		}
+		r.applyEntry(entry, &entries)
+	}
+
+	for _, seq := range idx.later[r.Run] {
+		entry, err := auditlog.EntryAt(tx, uint64(seq))
+		if err != nil {
+			return runEntries{}, err
+		}
+		sentence := wordsAfterEnd[entry.Action] + describePerson(entry.By) + ": " + entry.Detail
+		r.addDetail(strings.TrimSuffix(sentence, ": "))
+	}
+
+	return entries, nil
+}
+
+// applyEntry copies what the next audit entry of the run says into the row and into entries.
+func (r *Row) applyEntry(entry auditlog.Entry, entries *runEntries) {
+	switch entry.Action {
 	case actionAsked:
-		s.asked = en
+		entries.asked = entry
 	case actionApproved:
-		if !slices.ContainsFunc(s.approvers, func(p runs.Principal) bool { return p.ID == en.By.ID }) {
-			s.approvers = append(s.approvers, en.By)
+		hasApproved := slices.ContainsFunc(entries.approvers, func(p runs.Principal) bool { return p.ID == entry.By.ID })
+		if !hasApproved {
+			entries.approvers = append(entries.approvers, entry.By)
 		}
 	case actionGlass:
 		r.BrokeGlass = true
 	case actionInstalled:
-		if en.Change != nil && en.Change.Installed != nil {
-			r.addInstallation(*en.Change.Installed)
+		if entry.Change != nil && entry.Change.Installed != nil {
+			r.addInstallation(*entry.Change.Installed)
 		}
 	case actionCancel:
-		r.addDetail(person(en.By) + " asked to cancel it")
+		r.addDetail(describePerson(entry.By) + " asked to cancel it")
 	case string(runs.Running):
-		s.start = en
-		r.Run = en.Run
-		r.Started = en.At
-	default:
-		end := cmp.Or(en.Change, &auditlog.Change{})
-		r.Result = runs.State(en.Action)
-		r.Ended = en.At
-		r.Unplanned = end.Unplanned
-		r.addDetail(cmp.Or(en.Detail, end.Summary))
-		for _, other := range end.Besides {
-			if !strings.Contains(r.Details, other) {
-				r.addDetail("Also changed: " + other)
-			}
+		entries.start = entry
+		r.Run = entry.Run
+		r.Started = entry.At
+	default: // The index links no other entries than these and the run's end.
+		r.applyEnd(entry)
+	}
+}
+
+// applyEnd copies the result of a run from the audit entry of its end, whose action is the run's final state.
+func (r *Row) applyEnd(entry auditlog.Entry) {
+	end := cmp.Or(entry.Change, &auditlog.Change{})
+	r.Result = runs.State(entry.Action)
+	r.Ended = entry.At
+	r.Unplanned = end.Unplanned
+
+	r.addDetail(cmp.Or(entry.Detail, end.Summary))
+	for _, sideEffect := range end.Besides {
+		if !strings.Contains(r.Details, sideEffect) {
+			r.addDetail("Also changed: " + sideEffect)
 		}
 	}
 }
 
+// addDetail appends a sentence to the row's Details, with a period at its end. It ignores "".
 func (r *Row) addDetail(sentence string) {
 	if sentence != "" {
 		r.Details = strings.TrimSpace(r.Details + " " + strings.TrimSuffix(sentence, ".") + ".")
 	}
 }
 
-// isRoutine reports whether a change is a backup by a schedule, or the copying or pruning that alsbot does after a backup, and has
-// succeeded. There are several each night, which would hide the other changes.
+// isRoutine reports whether a change is a successful backup by a schedule, or the successful copying or pruning that alsbot does after
+// a backup. There are several such changes each night, which would hide the other changes.
 func isRoutine(tx store.Tx, change auditlog.Change, r Row) bool {
-	if r.Result != runs.Succeeded || r.Requester.Source != runs.FromSchedule && r.Requester != runs.System {
+	isAutomatic := r.Requester.Source == runs.FromSchedule || r.Requester == runs.System
+	if r.Result != runs.Succeeded || !isAutomatic {
 		return false
 	}
 	if change.OnlyBacksUp {
 		return true
 	}
 
-	// The entries of earlier releases don't say it. For alsbot's own commands the name is enough, and a procedure needs its record.
-	if ops.Lookup(model.ALSCluster, change.Operation).Name != "" {
+	// The entries of earlier releases lack OnlyBacksUp. For alsbot's own commands the name is enough, and a procedure needs its record.
+	isOwnCommand := ops.Lookup(model.ALSCluster, change.Operation).Name != ""
+	if isOwnCommand {
 		return work.OfRequest(model.Request{Operation: change.Operation}).OnlyBacksUp()
 	}
 
-	recorded, _ := fromRecord(tx, r.Run)
+	recorded, _ := changeFromRecord(tx, r.Run)
 	return recorded.OnlyBacksUp
 }
 
-// cleaned returns the row with every text made safe to show.
+// cleaned returns the row with every text passed through clean, which makes it safe to show. It changes the row's slices in place.
 func (r Row) cleaned(clean func(string) string) Row {
 	texts := []*string{&r.Run, &r.Cluster, &r.Former, &r.Command, &r.Reason, &r.Details, &r.Requester.ID, &r.Requester.Handle}
 	for i := range r.Approvers {
 		texts = append(texts, &r.Approvers[i].ID, &r.Approvers[i].Handle)
 	}
 
-	for _, one := range r.Installed {
-		for i := range one.Hosts {
-			texts = append(texts, &one.Hosts[i].Name)
+	for _, installation := range r.Installed {
+		for i := range installation.Hosts {
+			texts = append(texts, &installation.Hosts[i].Name)
 		}
-		for i := range one.Packages {
-			texts = append(texts, &one.Packages[i].Name, &one.Packages[i].Old, &one.Packages[i].New)
+		for i := range installation.Packages {
+			pkg := &installation.Packages[i]
+			texts = append(texts, &pkg.Name, &pkg.Old, &pkg.New)
 		}
 	}
 

@@ -13,17 +13,17 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has the words of a report, which all formats share.
+// This file contains the texts of a report, which all formats share.
 
 const notRecorded = "not recorded"
 
 // Location returns the zone in which the report's period was read.
 func (h Header) Location() *time.Location {
-	zone, _ := time.LoadLocation(h.Zone) // The config has loaded it before.
+	zone, _ := time.LoadLocation(h.Zone) // The config loaded the zone before.
 	return cmp.Or(zone, time.UTC)
 }
 
-// Lines returns the header in sentences. A broken chain comes first.
+// Lines returns the header in sentences. The warning about a broken chain, if any, comes first.
 func (h Header) Lines() (lines []string) {
 	if !h.Verified {
 		lines = append(lines, "⛔ AUDIT LOG NOT VERIFIED: "+h.Problem+".",
@@ -37,85 +37,89 @@ func (h Header) Lines() (lines []string) {
 
 	for _, gap := range h.Gaps {
 		if gap.From.IsZero() {
-			lines = append(lines, "⚠️ The store was lost. Changes before "+h.moment(gap.To)+" are missing.")
+			lines = append(lines, "⚠️ The store was lost. Changes before "+h.formatMinute(gap.To)+" are missing.")
 		} else {
-			lines = append(lines, "⚠️ The store was restored. Changes from "+h.moment(gap.From)+" to "+h.moment(gap.To)+" may be missing.")
+			from, to := h.formatMinute(gap.From), h.formatMinute(gap.To)
+			lines = append(lines, "⚠️ The store was restored. Changes from "+from+" to "+to+" may be missing.")
 		}
 	}
 
 	if h.Since.Before(h.Begins) {
-		lines = append(lines, "The audit log begins "+h.moment(h.Begins)+".")
+		lines = append(lines, "The audit log begins "+h.formatMinute(h.Begins)+".")
 	}
 	return append(lines, h.notes()...)
 }
 
-// notes returns a sentence for each kind of change that needs one.
+// notes returns a sentence for each special kind of change that the report counted, such as changes with broken glass.
 func (h Header) notes() (lines []string) {
-	for _, note := range []struct {
-		n          int
-		noun, says string
-	}{
-		{h.BrokenGlass, "change", "⚠️ %s started with --break-glass, without approval."},
-		{h.Routine, "routine backup run", "Not listed: %s that succeeded. To list them, add --all."},
-		{h.Incomplete, "change", "Something is not recorded of %s."},
-		{h.FromRecords, "older change", "The patches or packages of %s come from the records of runs, which `alsbot audit verify` checks."},
-	} {
-		if note.n > 0 {
-			lines = append(lines, fmt.Sprintf(note.says, prose.Count(note.n, note.noun)))
+	addIfAny := func(count int, noun, format string) {
+		if count > 0 {
+			lines = append(lines, fmt.Sprintf(format, prose.Count(count, noun)))
 		}
 	}
 
+	addIfAny(h.BrokenGlass, "change", "⚠️ %s started with --break-glass, without approval.")
+	addIfAny(h.Routine, "routine backup run", "Not listed: %s that succeeded. To list them, add --all.")
+	addIfAny(h.Incomplete, "change", "Something is not recorded of %s.")
+	addIfAny(h.FromRecords, "older change", "The patches or packages of %s come from the records of runs, which `alsbot audit verify` checks.")
 	return lines
 }
 
 // title names the clusters and the period.
 func (h Header) title() string {
-	where := "all clusters"
+	clusters := "all clusters"
 	if h.Clusters != nil {
-		where = "@" + strings.Join(h.Clusters, ", @")
+		clusters = "@" + strings.Join(h.Clusters, ", @")
 	}
 	if h.ByHost {
-		return "Runs that installed packages on " + where + ", " + h.Period()
+		return "Runs that installed packages on " + clusters + ", " + h.Period()
 	}
-	return "Changes on " + where + ", " + h.Period()
+	return "Changes on " + clusters + ", " + h.Period()
 }
 
-// Period says the period. Whole days are named as days, and the last one is included.
+// Period describes the report's period and its zone. A limit at the start of a day is named as a day, and the last day is included.
 func (h Header) Period() string {
-	end := "until " + h.exactly(h.Until)
-	if h.beginsDay(h.Until) {
-		end = "through " + h.day(h.Until.Add(-time.Second))
+	end := "until " + h.formatExactly(h.Until)
+	if h.isStartOfDay(h.Until) {
+		end = "through " + h.formatDay(h.Until.Add(-time.Second))
 	}
 
+	var start string
 	switch {
-	case h.Since.IsZero():
-	case h.beginsDay(h.Since):
-		end = "from " + h.day(h.Since) + " " + end
+	case h.Since.IsZero(): // The period begins with the audit log.
+	case h.isStartOfDay(h.Since):
+		start = "from " + h.formatDay(h.Since) + " "
 	default:
-		end = "from " + h.exactly(h.Since) + " " + end
+		start = "from " + h.formatExactly(h.Since) + " "
 	}
 
-	return end + " (" + h.Zone + ")"
+	return start + end + " (" + h.Zone + ")"
 }
 
-func (h Header) beginsDay(t time.Time) bool {
+// isStartOfDay reports whether t is the first moment of a day in the report's zone.
+func (h Header) isStartOfDay(t time.Time) bool {
 	t = t.In(h.Location())
 	return t.Equal(calendar.Begins(t.Year(), t.Month(), t.Day(), t.Location()))
 }
 
-func (h Header) day(t time.Time) string    { return t.In(h.Location()).Format(time.DateOnly) }
-func (h Header) moment(t time.Time) string { return t.In(h.Location()).Format("2006-01-02 15:04") }
+func (h Header) formatDay(t time.Time) string { return t.In(h.Location()).Format(time.DateOnly) }
+func (h Header) formatMinute(t time.Time) string {
+	return t.In(h.Location()).Format("2006-01-02 15:04")
+}
 
-// exactly formats a time in the report's zone, with the seconds unless they are zero.
-func (h Header) exactly(t time.Time) string {
+// formatExactly formats a time in the report's zone, with the seconds unless they are zero.
+func (h Header) formatExactly(t time.Time) string {
 	return strings.TrimSuffix(t.In(h.Location()).Format(time.DateTime), ":00")
 }
 
-// tally counts the changes by their results, the successes last.
+// tally says how many changes had each result, the successes last, as in "1 failed, 3 succeeded".
 func (h Header) tally() string {
+	states := []runs.State{
+		runs.Lost, runs.Failed, runs.Unconfirmed, runs.Cancelled, runs.Void, runs.Expired, runs.Rejected, runs.Running, runs.Succeeded,
+	}
+
 	var counts []string
-	for _, state := range []runs.State{runs.Lost, runs.Failed, runs.Unconfirmed, runs.Cancelled, runs.Void, runs.Expired, runs.Rejected,
-		runs.Running, runs.Succeeded} {
+	for _, state := range states {
 		if n := h.Results[string(state)]; n > 0 {
 			counts = append(counts, fmt.Sprint(n, " ", resultWords(state)))
 		}
@@ -123,34 +127,37 @@ func (h Header) tally() string {
 	return cmp.Or(strings.Join(counts, ", "), "none")
 }
 
-// maxClustersCounted is how many clusters a summary has room for on a phone.
+// maxClustersCounted is how many clusters fit into a summary on a phone.
 const maxClustersCounted = 8
 
-// Summary is Lines for a message, with the number of changes of the busiest clusters.
+// Summary is like Lines, but returns one text for a message. It shortens a long list of clusters, and adds the number of changes of
+// the busiest clusters.
 func (h Header) Summary() string {
-	if len(h.Clusters) > maxClustersCounted {
-		h.Clusters = slices.Clone(h.Clusters)
-		h.Clusters[maxClustersCounted-1] += fmt.Sprintf(" and %d more", len(h.Clusters)-maxClustersCounted)
-		h.Clusters = h.Clusters[:maxClustersCounted]
+	if more := len(h.Clusters) - maxClustersCounted; more > 0 {
+		h.Clusters = slices.Clone(h.Clusters[:maxClustersCounted])
+		h.Clusters[maxClustersCounted-1] += fmt.Sprintf(" and %d more", more)
 	}
 
 	lines := h.Lines()
-	busiest := slices.SortedFunc(maps.Keys(h.ByCluster), func(a, b string) int {
+	if len(h.ByCluster) > 1 {
+		lines = append(lines, "By cluster: "+strings.Join(h.countsOfBusiest(), " · "))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// countsOfBusiest returns the clusters with the most changes, each with its number, and then how many other clusters have changes.
+func (h Header) countsOfBusiest() (counts []string) {
+	busiestFirst := slices.SortedFunc(maps.Keys(h.ByCluster), func(a, b string) int {
 		return cmp.Or(h.ByCluster[b]-h.ByCluster[a], cmp.Compare(a, b))
 	})
-	var counts []string
-	for _, name := range busiest[:min(len(busiest), maxClustersCounted)] {
+
+	for _, name := range busiestFirst[:min(len(busiestFirst), maxClustersCounted)] {
 		counts = append(counts, fmt.Sprintf("@%s %d", name, h.ByCluster[name]))
 	}
-
-	if more := len(busiest) - len(counts); more > 0 {
+	if more := len(busiestFirst) - len(counts); more > 0 {
 		counts = append(counts, fmt.Sprintf("and %d more", more))
 	}
-	if len(busiest) > 1 {
-		lines = append(lines, "By cluster: "+strings.Join(counts, " · "))
-	}
-
-	return strings.Join(lines, "\n")
+	return counts
 }
 
 // FileName returns a name for the report's CSV file.
@@ -163,14 +170,15 @@ func (h Header) FileName() string {
 		name += "-" + h.Clusters[0]
 	}
 	if !h.Since.IsZero() {
-		name += "-" + h.day(h.Since)
+		name += "-" + h.formatDay(h.Since)
 	}
 
-	return name + "-to-" + h.day(h.Until.Add(-time.Second)) + ".csv"
+	return name + "-to-" + h.formatDay(h.Until.Add(-time.Second)) + ".csv"
 }
 
-// person names somebody without the @ of Slack, which begins a formula in a spreadsheet. The ID stays when people change their names.
-func person(p runs.Principal) string {
+// describePerson names somebody without the @ of Slack, which begins a formula in a spreadsheet. It includes the Slack ID, which stays
+// the same when people change their names.
+func describePerson(p runs.Principal) string {
 	switch {
 	case p.Source != runs.FromSlack:
 		return p.Name()
@@ -180,17 +188,17 @@ func person(p runs.Principal) string {
 	return p.Handle + " (" + p.ID + ")"
 }
 
-// people names the approvers of a change.
-func people(approvers []runs.Principal) string {
+// describeApprovers names the approvers of a change, or returns "none".
+func describeApprovers(approvers []runs.Principal) string {
 	var names []string
 	for _, p := range approvers {
-		names = append(names, person(p))
+		names = append(names, describePerson(p))
 	}
 	return cmp.Or(strings.Join(names, ", "), "none")
 }
 
-// softwareWords lists the patches or packages. Only a success shows that the plan came true, so the list of any other run says that
-// it is a plan.
+// softwareWords lists the patches or packages of a change. Only a success shows that the plan was carried out, so the list of any other
+// run is marked as planned.
 func (r Row) softwareWords() string {
 	text := strings.Join(r.Software, ", ")
 	if text != "" && r.Result != runs.Succeeded {
@@ -202,27 +210,31 @@ func (r Row) softwareWords() string {
 	return text
 }
 
-// Cells is a row in words.
+// Cells contains the fields of a Row that have to be put into words for a table.
 type Cells struct{ Cluster, Command, Software, Requester, Approvers, Reason, BrokenGlass, Result string }
 
-// Cells returns the row in words.
+// Cells returns the row in words. A field that wasn't recorded says so.
 func (r Row) Cells() Cells {
-	known := func(field, text string) string {
+	ifRecorded := func(field, text string) string {
 		if slices.Contains(r.NotRecorded, field) {
 			return notRecorded
 		}
 		return text
 	}
 
-	c := Cells{
-		Cluster: known("cluster", r.Cluster), Command: known("command", r.Command),
-		Software: known("software", r.softwareWords()), Requester: known("requester", person(r.Requester)),
-		Approvers: people(r.Approvers),
-		Reason:    known("reason", r.Reason), BrokenGlass: "no", Result: resultWords(r.Result),
-	}
+	brokenGlass := "no"
 	if r.BrokeGlass {
-		c.BrokenGlass = "yes"
+		brokenGlass = "yes"
 	}
 
-	return c
+	return Cells{
+		Cluster:     ifRecorded("cluster", r.Cluster),
+		Command:     ifRecorded("command", r.Command),
+		Software:    ifRecorded("software", r.softwareWords()),
+		Requester:   ifRecorded("requester", describePerson(r.Requester)),
+		Approvers:   describeApprovers(r.Approvers),
+		Reason:      ifRecorded("reason", r.Reason),
+		BrokenGlass: brokenGlass,
+		Result:      resultWords(r.Result),
+	}
 }
