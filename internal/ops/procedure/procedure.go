@@ -185,7 +185,7 @@ func (p Procedure) probes(r model.Request, c model.Cluster) ([]model.Step, error
 // needs turns tasks into preconditions, one for each node of each task. It leaves out the hosts that a roll's choice excludes.
 func (p Procedure) needs(tasks []model.Task, c model.Cluster, values model.Placeholders, choice roll.Choice) ([]precheck.Need, error) {
 	var needs []precheck.Need
-	isConcerned := p.concerned(c, values, choice)
+	isConcerned := p.checkedNodeFilter(c, values, choice)
 	for _, t := range tasks {
 		steps, err := p.steps("check", []model.Task{t}, c, values)
 		if err != nil {
@@ -269,7 +269,7 @@ func (p Procedure) plan(r model.Request, c model.Cluster, rs model.Results) (mod
 	}
 
 	if p.Roll {
-		plan = rolled(plan, c, rs, choice)
+		plan = asRoll(plan, c, rs, choice)
 		if plan.Nothing != "" {
 			return plan, nil
 		}
@@ -303,7 +303,7 @@ func (p Procedure) withSteps(plan model.Plan, c model.Cluster, values model.Plac
 		return plan, err
 	}
 
-	isConcerned := p.concerned(c, values, choice)
+	isConcerned := p.checkedNodeFilter(c, values, choice)
 	plan.Verify = slices.DeleteFunc(plan.Verify, func(s model.Step) bool { return !isConcerned(s.Node) })
 	for _, t := range p.Verify {
 		plan.Patience = max(plan.Patience, t.Patience)

@@ -22,21 +22,26 @@ func (p Procedure) choose(r model.Request, c model.Cluster, rs model.Results) (r
 	}
 
 	choice, err := roll.ChooseForWork(r, c)
-	if rs == nil {
-		return choice, err
+	if err != nil {
+		return roll.Choice{}, err
 	}
-	return choice.Fit(c, rs), err
+
+	if rs == nil {
+		return choice, nil
+	}
+	return choice.Fit(c, rs), nil
 }
 
-// concerned returns a test for the nodes on which a procedure's checks and verifications run. Those of a roll leave out the hosts
-// that it must do without, and the hosts that would have had a turn if the request had chosen them.
-func (p Procedure) concerned(c model.Cluster, values model.Placeholders, choice roll.Choice) func(node string) bool {
+// checkedNodeFilter returns a function that reports whether a procedure's checks and verifications run on a node. They run on all their
+// nodes, except in a roll on plain hosts. That leaves out the hosts that the choice excludes, and the hosts that have steps but weren't
+// chosen.
+func (p Procedure) checkedNodeFilter(c model.Cluster, values model.Placeholders, choice roll.Choice) func(node string) bool {
 	if !p.Roll || !c.IsHosts() {
 		return func(string) bool { return true }
 	}
 
 	notChosen := map[string]bool{}
-	steps, _ := p.steps("step", p.Steps, c, values) // The plan reports an error.
+	steps, _ := p.steps("step", p.Steps, c, values) // Planning the steps reports any error.
 	for _, s := range steps {
 		notChosen[s.Node] = true
 	}
@@ -48,59 +53,81 @@ func (p Procedure) concerned(c model.Cluster, values model.Placeholders, choice 
 	return func(node string) bool { return !notChosen[node] && !choice.Excludes(node) }
 }
 
-// rolled returns a plan whose steps run node by node. Each node gets the steps whose `on` names it, in the procedure's order.
-func rolled(out model.Plan, c model.Cluster, rs model.Results, choice roll.Choice) model.Plan {
+// asRoll returns the plan with its steps arranged as a roll, which works node by node. Each chosen node gets the steps whose `on`
+// names it, in the procedure's order.
+func asRoll(plan model.Plan, c model.Cluster, rs model.Results, choice roll.Choice) model.Plan {
 	stepsOn := map[string][]model.Step{}
-	for _, s := range out.Steps {
+	for _, s := range plan.Steps {
 		stepsOn[s.Node] = append(stepsOn[s.Node], s)
 	}
 
-	choice.LeftOut = slices.DeleteFunc(slices.Clone(choice.LeftOut), func(node string) bool { return stepsOn[node] == nil })
-	// No check can see a procedure's work as done, so Repeats makes a retry leave out what the earlier run has done.
+	// A node without steps needn't be reported as left out.
+	hasNoSteps := func(node string) bool { return stepsOn[node] == nil }
+	choice.LeftOut = slices.DeleteFunc(slices.Clone(choice.LeftOut), hasNoSteps)
+
+	// No check can see that a procedure's work is done, so Repeats makes a retry leave out what the earlier run did.
 	work := roll.Work{Choice: choice, Repeats: true}
 	for _, node := range roll.Order(c) {
-		if own := stepsOn[c.StepNode(node)]; len(own) > 0 && slices.Contains(choice.Nodes, node) {
-			work.Turns = append(work.Turns, roll.Turn{Node: node, Steps: own})
+		steps := stepsOn[c.StepNode(node)]
+		if len(steps) > 0 && slices.Contains(choice.Nodes, node) {
+			work.Turns = append(work.Turns, roll.Turn{Node: node, Steps: steps})
 		}
 	}
 
-	out.Steps = nil
-	roll.Plan(&out, c, rs, work)
-	if pace := roll.Pace(out); pace != "" {
-		out.Brief.Extent = strings.TrimSpace(pace + " " + out.LastDurationNote())
+	plan.Steps = nil
+	roll.Plan(&plan, c, rs, work)
+	if pace := roll.Pace(plan); pace != "" {
+		plan.Brief.Extent = strings.TrimSpace(pace + " " + plan.LastDurationNote())
 	}
 
-	if len(out.Steps) == 0 {
-		out.Nothing = strings.TrimSpace("no node is left to work on. " + strings.Join(roll.NeedingReboot(c, out, nil), " "))
-		out.Nothing = strings.TrimSuffix(out.Nothing, ".")
+	if len(plan.Steps) == 0 {
+		plan.Nothing = strings.TrimSpace("no node is left to work on. " + strings.Join(roll.NeedingReboot(c, plan, nil), " "))
+		plan.Nothing = strings.TrimSuffix(plan.Nothing, ".")
 	}
 
-	return out
+	return plan
 }
 
-// judgeConfigured judges a procedure of the config, which may be a roll or reboot nodes.
+// judgeConfigured judges a procedure of the config: its commands, the transfer of its backup, and its roll or its reboots, if it has any.
 func judgeConfigured(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	byNode := rs.ByNode()
-	ran := func(s model.Step) bool {
-		_, found := byNode[s.Node].Find(s.Key, s.Node)
-		return found
+	isInTurn := func(s model.Step) bool { return s.Turn.Node != "" }
+	ranInTurn := func(s model.Step) bool {
+		_, ran := byNode[s.Node].Find(s.Key, s.Node)
+		return ran && isInTurn(s)
 	}
 
-	// The table leaves out a roll's own waits, and the steps of turns that didn't run. Conclude reports on those.
+	// The table leaves out a roll's own waits, and the steps of turns that didn't run. roll.Conclude reports on those.
 	commands := p
-	commands.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s model.Step) bool {
-		return s.Turn.Node != "" && (s.Turn.Waits() || !ran(s))
-	})
-	leftOut := roll.LeftOut(p, rs)
-	commands.Verify = slices.DeleteFunc(slices.Clone(p.Verify), func(s model.Step) bool { return slices.Contains(leftOut, s.Node) })
-	v := archives.WithTransfers(judgeProcedure(r, c, commands, rs), c, p, rs)
-	first := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.Turn.Node != "" })
+	commands.Steps = nil
+	for _, s := range p.Steps {
+		isCommandOfTurn := ranInTurn(s) && !s.Turn.Waits()
+		if !isInTurn(s) || isCommandOfTurn {
+			commands.Steps = append(commands.Steps, s)
+		}
+	}
 
-	switch {
-	case first < 0 && !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.Reboots }):
+	leftOut := roll.LeftOut(p, rs)
+	commands.Verify = nil
+	for _, s := range p.Verify {
+		if !slices.Contains(leftOut, s.Node) {
+			commands.Verify = append(commands.Verify, s)
+		}
+	}
+
+	v := archives.WithTransfers(judgeProcedure(r, c, commands, rs), c, p, rs)
+
+	firstInTurn := slices.IndexFunc(p.Steps, isInTurn)
+	isRoll := firstInTurn >= 0
+	reboots := slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.Reboots })
+	if !isRoll && !reboots {
 		return v
-	case first > 0 && !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.Turn.Node != "" && ran(s) }) &&
-		v.Outcome == model.Failed: // The backup couldn't be brought, so the roll never began.
+	}
+
+	// The steps before the first turn transfer the backup. If they failed, the roll never began.
+	hasStepsBeforeRoll := firstInTurn > 0
+	failedBeforeRoll := hasStepsBeforeRoll && v.Outcome == model.Failed && !slices.ContainsFunc(p.Steps, ranInTurn)
+	if failedBeforeRoll {
 		return v
 	}
 

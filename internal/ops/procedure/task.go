@@ -11,14 +11,15 @@ import (
 	"alsbot/internal/patch/roll"
 )
 
-// FillExpect returns the expectation with the placeholders of one of alsbot's own procedures filled in.
+// FillExpect returns a copy of an expectation of a built-in procedure with its placeholders filled in. In Match, the values are quoted,
+// so that they match literally.
 func FillExpect(e model.Expect, values model.Placeholders) *model.Expect {
-	literal := model.Placeholders{}
-	for name, all := range values {
-		literal[name] = []string{regexp.QuoteMeta(strings.Join(all, " "))}
+	quoted := model.Placeholders{}
+	for name, words := range values {
+		quoted[name] = []string{regexp.QuoteMeta(strings.Join(words, " "))}
 	}
 
-	e.Match = literal.Fill(e.Match)
+	e.Match = quoted.Fill(e.Match)
 	e.Else = values.Fill(e.Else)
 	e.Also = slices.Clone(e.Also)
 	for i, also := range e.Also {
@@ -28,7 +29,8 @@ func FillExpect(e model.Expect, values model.Placeholders) *model.Expect {
 	return &e
 }
 
-// placeholders returns the values of a request's placeholders. Before the checks have run, rs is nil.
+// placeholders returns the values of a request's placeholders. Before the checks have run, rs is nil. If p.Words refuses the request,
+// its error is returned together with the values that are known.
 func (p Procedure) placeholders(r model.Request, c model.Cluster, rs model.Results) (model.Placeholders, error) {
 	values := model.Placeholders{}
 	for i, param := range p.Params {
@@ -41,28 +43,37 @@ func (p Procedure) placeholders(r model.Request, c model.Cluster, rs model.Resul
 		return values, nil
 	}
 
-	own, err := p.Words(r, c, rs)
-	maps.Copy(values, own)
+	further, err := p.Words(r, c, rs)
+	maps.Copy(values, further)
 	return values, err
 }
 
-// steps returns the steps of tasks, node by node. part begins their keys.
+// steps returns one step for each task and node. part is "check", "step" or "verify". It says what the tasks are for, and begins the
+// keys of the steps.
 func (p Procedure) steps(part string, tasks []model.Task, c model.Cluster, values model.Placeholders) ([]model.Step, error) {
 	steps, err := tasksOn(c, part, tasks, values)
+	if err != nil {
+		return nil, err
+	}
+
+	isRestrictedRead := len(p.Who) > 0 && p.Effect == model.Read
 	for i := range steps {
-		if part != "step" { // Checks and verifications only read. Their failure must not stop the run: the plan or the verdict reports it.
+		// Checks and verifications only read. Their failure must not stop the run: the plan or the verdict reports it.
+		if part != "step" {
 			steps[i].Tolerate, steps[i].Repeatable = true, true
 		}
+
 		// Only some people may request this read, so the text of a failure must not quote its output.
-		if e := steps[i].Expect; e != nil && len(p.Who) > 0 && p.Effect == model.Read {
-			steps[i].Expect = &model.Expect{Exit: e.Exit, Match: e.Match, Private: true}
+		if expect := steps[i].Expect; expect != nil && isRestrictedRead {
+			steps[i].Expect = &model.Expect{Exit: expect.Exit, Match: expect.Match, Private: true}
 		}
 	}
 
-	return steps, err
+	return steps, nil
 }
 
-// taskKey returns the key of a task's steps. A task that is both a check and a verification gets a different key for each use.
+// taskKey returns the key of a task's steps. part says what the task is for, such as "check" or "verify". A task that is both a check
+// and a verification gets a different key for each use.
 func taskKey(t model.Task, part string) string {
 	if t.Key != "" && part == "verify" {
 		return t.Key + "-after"
@@ -70,17 +81,18 @@ func taskKey(t model.Task, part string) string {
 	return cmp.Or(t.Key, part+":"+t.Name)
 }
 
-// tasksOn returns one step for each task and node, with the placeholders filled in.
+// tasksOn returns one step for each task and node, with the placeholders filled in. A step that produces a file is followed by a step
+// that reads the file. part says what the tasks are for, such as "check", "step" or "verify".
 func tasksOn(c model.Cluster, part string, tasks []model.Task, values model.Placeholders) ([]model.Step, error) {
-	var out []model.Step
+	var steps []model.Step
 	for _, t := range tasks {
 		var nodes []string
 		for _, on := range values.Expand(t.On) {
-			some, err := taskNodes(c, on)
+			matching, err := taskNodes(c, on)
 			if err != nil {
 				return nil, err
 			}
-			nodes = append(nodes, some...)
+			nodes = append(nodes, matching...)
 		}
 
 		var argv []string
@@ -95,31 +107,31 @@ func tasksOn(c model.Cluster, part string, tasks []model.Task, values model.Plac
 			s.Always = t.Always
 			s.Tolerate = t.Tolerate
 			s.Secret = t.Secret
-			if t.Key != "" {
+
+			// Only built-in tasks have keys, and only their verdict reads Expect. A step of the config may also reboot or wait.
+			isBuiltIn := t.Key != ""
+			onlyReads := part == "check" || part == "verify"
+			if isBuiltIn {
 				s.Expect = FillExpect(t.Expect, values)
-			} else if part != "check" && part != "verify" { // alsbot's own tasks have keys, and only their verdict reads Expect.
+			} else if !onlyReads {
 				s = roll.WithConduct(s, t)
 			}
 
-			out = append(out, s)
+			steps = append(steps, s)
 			if t.Produces != "" {
-				out = append(out, readingStep(t, s, values.Fill(t.Produces)))
+				steps = append(steps, readingStep(t, s, values.Fill(t.Produces)))
 			}
 		}
 	}
 
-	return out, nil
+	return steps, nil
 }
 
-// taskNodes returns the nodes that core, all, role:NAME or an IP stands for, as
-// steps name them.
+// taskNodes returns the nodes that a task's `on` stands for, as steps name them. on is "core", "all", "role:NAME" or a single node.
 func taskNodes(c model.Cluster, on string) ([]string, error) {
 	if c.IsHosts() {
 		return hostsOf(c, on)
 	}
-
-	var nodes []string
-	role, byRole := strings.CutPrefix(on, "role:")
 	if on == model.Core {
 		return []string{model.Core}, nil
 	}
@@ -129,6 +141,8 @@ func taskNodes(c model.Cluster, on string) ([]string, error) {
 		return nil, err
 	}
 
+	var nodes []string
+	role, byRole := strings.CutPrefix(on, "role:")
 	switch {
 	case on == "all":
 		for _, ip := range c.NodeNames() {

@@ -62,6 +62,7 @@ var Remove = addRemoveOperation(opRoleRemoveName, "stop roles on a node and remo
 	"a new `kato node list` doesn't have the roles on the node, and a new `kato status` doesn't show them running there.").
 	WithListing(model.TopicSetup, 20, "remove roles from a node")
 
+// planAddRemove plans `role add` or `role remove` on one node: one kato command with those of the requested roles that would change.
 func planAddRemove(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Restart)
 	p.Patience = probe.RolePatience
@@ -75,24 +76,24 @@ func planAddRemove(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 		p.Findings.Add(model.FindingOf(model.Warn, err))
 	}
 
-	var have []string
-	for _, w := range c.AllRoles(status) {
-		if w.Node == ip {
-			have = append(have, w.Role)
+	var currentRoles []string
+	for _, pair := range c.AllRoles(status) {
+		if pair.Node == ip {
+			currentRoles = append(currentRoles, pair.Role)
 		}
 	}
 
-	if len(have) == 0 {
+	if len(currentRoles) == 0 {
 		p.Findings.Stop("alsbot doesn't know which roles "+model.NodeName(ip)+" has", model.Advise("To check, type %s.", c.Command("nodes")))
 		return p, nil
 	}
 
-	remove := r.Operation == opRoleRemoveName
+	isRemoval := r.Operation == opRoleRemoveName
 	var pairs []model.RoleOnNode
 	var roles []string
 	for _, role := range probe.ExpandGroups(r.Args) {
-		hasRole := slices.Contains(have, role)
-		changes := remove && hasRole || !remove && !hasRole
+		// Only a role that the node has can be removed, and only a role that it lacks can be added.
+		changes := slices.Contains(currentRoles, role) == isRemoval
 		if changes && !slices.Contains(roles, role) {
 			roles = append(roles, role)
 			pairs = append(pairs, model.RoleOnNode{Role: role, Node: ip})
@@ -101,14 +102,14 @@ func planAddRemove(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 
 	if len(pairs) == 0 {
 		verb := " already has "
-		if remove {
+		if isRemoval {
 			verb = " doesn't have "
 		}
 		p.Nothing = model.NodeName(ip) + verb + prose.List(r.Args)
 		return p, nil
 	}
 
-	p.Findings.Add(addRemoveFindings(c, status, pairs, remove)...)
+	p.Findings.Add(addRemoveFindings(c, status, pairs, isRemoval)...)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
@@ -122,6 +123,7 @@ func planAddRemove(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	p.Steps = []model.Step{stepSetRoles.Step(model.Core, argv)}
 	p.Verify = []model.Step{probe.Kato(c, probe.NodesAfterID, "node", "list"), probe.Kato(c, probe.RolesAfterID, "status")}
 	p.Roles = pairs
+
 	judge.SetDesiredState(&p, c, rs, "", desiredAfterAddRemove(c, r.Operation, pairs)...)
 	p.Notes = p.DurationNote(c)
 	precheck.Apply(&p, c, roleNeeds(r, c), rs)
@@ -129,84 +131,96 @@ func planAddRemove(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 }
 
 // addRemoveFindings refuses roles that can't be added or removed, and warns of unknown roles and of what a removal interrupts.
-func addRemoveFindings(c model.Cluster, s kato.Status, pairs []model.RoleOnNode, remove bool) (out model.Findings) {
-	for _, on := range pairs {
-		role := on.Role
-		_, known := impact.OutageByRole[role]
-		switch hosts := c.NodesWith(role); {
-		case !remove && role == "primary":
-			out.Stop("a cluster has one core, "+model.NodeName(c.CoreIP())+", and only that has the role primary",
+func addRemoveFindings(c model.Cluster, status kato.Status, pairs []model.RoleOnNode, isRemoval bool) (findings model.Findings) {
+	for _, pair := range pairs {
+		role := pair.Role
+		nodesWithRole := c.NodesWith(role)
+		_, isStandard := impact.OutageByRole[role]
+		isUnknown := !isStandard && len(nodesWithRole) == 0
+		isNeededByCore := c.StepNode(pair.Node) == model.Core && (role == "controller" || role == "router")
+		isSharedDataService := len(nodesWithRole) > 1 && slices.Contains(probe.RoleGroups["data-services"], role)
+
+		switch {
+		case !isRemoval && role == "primary":
+			findings.Stop("a cluster has one core, "+model.NodeName(c.CoreIP())+", and only that has the role primary",
 				model.Advise("Leave it out, and name the other roles one by one.").NeedingOtherWords())
-		case !remove && !known && len(hosts) == 0:
-			out = append(out, model.Finding{Level: model.Warn, Key: "unknown-role", Subjects: []string{role},
+		case !isRemoval && isUnknown:
+			similar := model.Advice{Text: prose.DidYouMean(role, slices.Sorted(maps.Keys(impact.OutageByRole)))}
+			findings = append(findings, model.Finding{Level: model.Warn, Key: "unknown-role", Subjects: []string{role},
 				Text: "alsbot doesn't know the role " + role,
-				Fix: model.Advice{Text: prose.DidYouMean(role, slices.Sorted(maps.Keys(impact.OutageByRole)))}.And(
-					model.Advise("To see all roles, type %s.", c.Command("roles")))})
-		case remove && (role == "base" || role == "primary"):
-			out.Stop("a node can't lose the role "+role, model.Advise("Leave it out.").NeedingOtherWords())
-		case remove && c.StepNode(on.Node) == model.Core && (role == "controller" || role == "router"):
-			out.Warn("the core needs the role "+role+", even if other nodes have it", model.Advise("Leave it out."))
-		case remove && len(hosts) > 1 && slices.Contains(probe.RoleGroups["data-services"], role):
-			out.Warn("the data that "+role+" has on this node doesn't move to the others", model.Advice{})
+				Fix:  similar.And(model.Advise("To see all roles, type %s.", c.Command("roles")))})
+		case isRemoval && (role == "base" || role == "primary"):
+			findings.Stop("a node can't lose the role "+role, model.Advise("Leave it out.").NeedingOtherWords())
+		case isRemoval && isNeededByCore:
+			findings.Warn("the core needs the role "+role+", even if other nodes have it", model.Advise("Leave it out."))
+		case isRemoval && isSharedDataService:
+			findings.Warn("the data that "+role+" has on this node doesn't move to the others", model.Advice{})
 		}
 	}
 
-	if remove {
-		out = append(out, stopFindings(c, opRoleRemoveName, pairs, s)...)
+	if isRemoval {
+		findings = append(findings, stopFindings(c, opRoleRemoveName, pairs, status)...)
 	}
-	return out
+	return findings
 }
 
-// desiredAfterAddRemove returns the goal of the change: kato lists the node with its new set of roles, added roles run, and removed roles
-// have stopped.
+// desiredAfterAddRemove returns the desired state after the change: kato lists the node with its new set of roles, added roles run, and
+// removed roles are stopped. pairs must not be empty, and must all be on one node.
 func desiredAfterAddRemove(c model.Cluster, operation string, pairs []model.RoleOnNode) []state.Desired {
 	node, _ := c.Node(pairs[0].Node)
 	roles := slices.Clone(node.Roles)
-	value := "running"
-	for _, on := range pairs {
-		roles = append(roles, on.Role)
+	for _, pair := range pairs {
+		roles = append(roles, pair.Role)
 	}
 
+	roleState := "running"
 	if operation == opRoleRemoveName {
-		value = "stopped"
-		roles = slices.DeleteFunc(roles, func(role string) bool { return slices.Contains(pairs, model.RoleOnNode{Role: role, Node: node.IP}) })
+		roleState = "stopped"
+		isRemoved := func(role string) bool { return slices.Contains(pairs, model.RoleOnNode{Role: role, Node: node.IP}) }
+		roles = slices.DeleteFunc(roles, isRemoved)
 	}
 
 	list := state.Desired{Subject: state.Subject{Kind: judge.SubjectRoleList, Node: node.IP}, Value: judge.RolesValue(roles)}
-	return append([]state.Desired{list}, judge.DesiredRoles(pairs, value)...)
+	return append([]state.Desired{list}, judge.DesiredRoles(pairs, roleState)...)
 }
 
+// addRemoveWording returns the texts for the verdict on `role add` or `role remove`. It also corrects now, the state that was observed
+// after the run, for roles that are missing from the node's list of roles.
 func addRemoveWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
-	end := judge.Wording{Done: "Added: " + model.RoleWords(p.Roles), Again: model.ReadOutput, Facts: state.State{}}
-	gone := state.Fact{Value: judge.RoleAbsent}
-	if r.Operation == opRoleRemoveName {
-		end.Done = "Removed: " + model.RoleWords(p.Roles)
-		gone.Value = "stopped"
+	isRemoval := r.Operation == opRoleRemoveName
+	wording := judge.Wording{Done: "Added: " + model.RoleWords(p.Roles), Again: model.ReadOutput, Facts: state.State{}}
+	absent := state.Fact{Value: judge.RoleAbsent}
+	if isRemoval {
+		wording.Done = "Removed: " + model.RoleWords(p.Roles)
+		absent.Value = "stopped"
 	} else {
-		end.Undo = append([]string{opRoleRemoveName}, r.Args...)
+		wording.Undo = append([]string{opRoleRemoveName}, r.Args...)
 	}
 
-	status, unread := probe.ReadStatus(c, rs, probe.RolesAfterID)
-	for _, on := range p.Roles {
-		_, shown := status[on.Node][on.Role]
-		has := strings.Split(now[state.Subject{Kind: judge.SubjectRoleList, Node: on.Node}].Value, ", ")
-		switch found := now[on.Subject()]; {
-		// The node's list of roles wasn't read, so nothing can be added to the common facts.
-		case has[0] == "":
-		case slices.Contains(has, on.Role):
-			// kato stops a role before it removes it. If the removal failed, the role must still run.
-			if r.Operation == opRoleRemoveName {
-				end.Desired = append(end.Desired, judge.DesiredRoles([]model.RoleOnNode{on}, "running")...)
+	status, err := probe.ReadStatus(c, rs, probe.RolesAfterID)
+	hasStatus := err == nil
+
+	for _, pair := range p.Roles {
+		listedRoles := strings.Split(now[state.Subject{Kind: judge.SubjectRoleList, Node: pair.Node}].Value, ", ")
+		if listedRoles[0] == "" { // The node's list of roles wasn't read, so nothing can be added to the common facts.
+			continue
+		}
+
+		_, isInStatus := status[pair.Node][pair.Role]
+		observed := now[pair.Subject()]
+		switch {
+		case slices.Contains(listedRoles, pair.Role):
+			// kato stops a role before it removes the role. If the removal failed, the role must still run.
+			if isRemoval {
+				wording.Desired = append(wording.Desired, judge.DesiredRoles([]model.RoleOnNode{pair}, "running")...)
 			}
-		// The status doesn't list a role that the node no longer has.
-		case unread == nil && !shown:
-			end.Facts[on.Subject()] = gone
-		// A removed role may take a moment to stop.
-		case found.Value == "running":
-			found.Moving = true
-			end.Facts[on.Subject()] = found
+		case hasStatus && !isInStatus: // The status doesn't list a role that the node no longer has.
+			wording.Facts[pair.Subject()] = absent
+		case observed.Value == "running": // A removed role may take a moment to stop.
+			observed.Moving = true
+			wording.Facts[pair.Subject()] = observed
 		}
 	}
 
-	return end
+	return wording
 }

@@ -10,34 +10,43 @@ import (
 	"alsbot/internal/patch/suspect"
 )
 
-// heedFailedRestarts deals with the hosts on which a restart would load a version that another host has failed with. A person who
-// types the command is warned and obeyed. A schedule, a retry and a request from before the failure leave those hosts out.
-func heedFailedRestarts(p *model.Plan, c model.Cluster, prechecked roll.Precheck, w *roll.Work) {
-	inTheWay := roll.Precheck{}
-	var obeyed, leftOut []string
-	w.Accepted = map[string][]baseline.RestartRisk{}
-	for _, t := range w.Turns {
-		risks := slices.DeleteFunc(roll.BlockingRisks(turn.Roll{}, t.Steps[0], prechecked[t.Node].RestartRisks), func(h baseline.RestartRisk) bool {
-			return h.Kind != baseline.BadRestart
-		})
-		inTheWay[t.Node] = baseline.Check{RestartRisks: risks}
+// heedFailedRestarts handles the hosts on which a restart would load a version that failed on another host. If a person typed the
+// command and sees the warning, such a host keeps its turn in work. For a schedule, a retry, or a request from before the failure, the
+// host loses its turn. In both cases, the plan gets a finding.
+func heedFailedRestarts(p *model.Plan, c model.Cluster, prechecked roll.Precheck, work *roll.Work) {
+	risky := roll.Precheck{}
+	var restartedAnyway, leftOut []string
+	work.Accepted = map[string][]baseline.RestartRisk{}
 
-		switch {
-		case len(risks) == 0:
-		case c.IsSeen(suspect.FindingKey, t.Node) && !c.History.Rolls.Retry:
-			obeyed = append(obeyed, t.Node)
-			w.Accepted[t.Node] = risks
-		default:
+	for _, t := range work.Turns {
+		var risks []baseline.RestartRisk
+		for _, risk := range roll.BlockingRisks(turn.Roll{}, t.Steps[0], prechecked[t.Node].RestartRisks) {
+			if risk.Kind == baseline.BadRestart {
+				risks = append(risks, risk)
+			}
+		}
+
+		risky[t.Node] = baseline.Check{RestartRisks: risks}
+		if len(risks) == 0 {
+			continue
+		}
+
+		if c.IsSeen(suspect.FindingKey, t.Node) && !c.History.Rolls.Retry {
+			restartedAnyway = append(restartedAnyway, t.Node)
+			work.Accepted[t.Node] = risks
+		} else {
 			leftOut = append(leftOut, t.Node)
 		}
 	}
 
-	w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t roll.Turn) bool { return slices.Contains(leftOut, t.Node) })
-	warnings := inTheWay.Findings(obeyed, func(string, baseline.RestartRisk) string { return "This run restarts it anyway" })
+	isLeftOut := func(t roll.Turn) bool { return slices.Contains(leftOut, t.Node) }
+	work.Turns = slices.DeleteFunc(slices.Clone(work.Turns), isLeftOut)
+
+	warnings := risky.Findings(restartedAnyway, func(string, baseline.RestartRisk) string { return "This run restarts it anyway" })
 	for i := range warnings { // People see a finding with this key also where no approval is needed.
 		warnings[i].Key, warnings[i].Fix = suspect.FindingKey, model.Advice{}
 	}
 
-	others := inTheWay.Findings(leftOut, func(string, baseline.RestartRisk) string { return "This run doesn't restart it there" })
-	p.Findings = slices.Concat(warnings, others, p.Findings)
+	exclusions := risky.Findings(leftOut, func(string, baseline.RestartRisk) string { return "This run doesn't restart it there" })
+	p.Findings = slices.Concat(warnings, exclusions, p.Findings)
 }

@@ -16,9 +16,9 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has `restart` for plain hosts, which restarts one service of systemd in a roll.
+// This file contains `restart` for plain hosts, which restarts one service of systemd in a roll.
 
-// unitLimit leaves a database the time to stop and to start.
+// unitLimit is the time limit of one restart. It is long enough for a database to stop and to start.
 const unitLimit = 30 * time.Minute
 
 const keyRestartUnit = "restart-unit"
@@ -48,17 +48,24 @@ func unitOf(r model.Request) string { return baseline.Short(r.Arg(0)) + ".servic
 // noService matches the other kinds of unit, and a template without an instance.
 var noService = regexp.MustCompile(`(\.(socket|timer|target|mount|automount|swap|path|scope|slice|device)|@)$`)
 
+// unitChecks returns the probes that inspect each chosen host before a restart. It refuses a unit that is no service.
 func unitChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if noService.MatchString(baseline.Short(r.Arg(0))) {
 		return nil, model.Refuse(model.Advise("Name a service, such as nginx or postgresql@15-main.").NeedingOtherWords(),
 			"the unit %s isn't a service that can run", r.Arg(0))
 	}
+
 	choice, err := roll.ChooseForWork(r, c)
+	if err != nil {
+		return nil, err
+	}
+
 	checks := roll.Checks(c)
 	for _, host := range choice.Nodes {
 		checks = append(checks, roll.InspectProbe(host, roll.PrecheckCommand(c, host, unitOf(r))))
 	}
-	return checks, err
+
+	return checks, nil
 }
 
 // planUnit gives a turn to each host on which the service runs, or should run. Hosts on which it is down go first.
@@ -71,43 +78,45 @@ func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 
 	choice = choice.Fit(c, rs)
 	name := baseline.Short(unitOf(r))
-	var down, up []roll.Turn
-	var off, running, followers []string
+	var down, up []roll.Turn // the turns of the hosts on which the service is down, and on which it is up
+	var switchedOff []string // the hosts on which the service is off, and stays off
+	var running []string     // the services that run on any of the hosts, for suggestions
+	var followers []string   // the other services that systemd restarts too
 	byNode := rs.ByNode()
 
 	for _, host := range choice.Nodes {
-		look := roll.ObservationOf(byNode[host], host)
-		u := look.Unit(unitOf(r))
-		running = prose.Unique(append(running, look.Running()...))
-		why, fix := whyNotRestart(c, host, look, u)
+		observed := roll.ObservationOf(byNode[host], host)
+		unit := observed.Unit(unitOf(r))
+		running = prose.Unique(append(running, observed.Running()...))
+		why, fix := whyNotRestart(c, host, observed, unit)
 
 		switch {
-		case look.Unread != "":
-			p.Findings.StopAt(host, "The services of "+host+" can't be read: "+look.Unread,
+		case observed.Unread != "":
+			p.Findings.StopAt(host, "The services of "+host+" can't be read: "+observed.Unread,
 				model.Advise("Check that host, or add --skip %s.", host))
-		case !u.Exists():
+		case !unit.Exists(): // A host without the service gets no turn.
 		case why != "":
 			p.Findings.Stop("A restart of "+name+" on "+host+" "+why, fix.NeedingOtherWords())
-		case u.IsActive():
-			up = append(up, unitTurn(host, u))
-			followers = append(followers, followersOf(look, u)...)
-		case shouldRun(r, c, host, u):
-			down = append(down, unitTurn(host, u))
-		case !strings.Contains(name, "@"): // systemd makes up any instance of a template that is asked for.
-			off = append(off, host)
+		case unit.IsActive():
+			up = append(up, unitTurn(host, unit))
+			followers = append(followers, followersOf(observed, unit)...)
+		case shouldRun(r, c, host, unit):
+			down = append(down, unitTurn(host, unit))
+		case !strings.Contains(name, "@"): // systemd reports any instance of a template as existing, so an instance doesn't count.
+			switchedOff = append(switchedOff, host)
 		}
 	}
 
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
-	if len(down)+len(up) == 0 {
-		return p, refuseAbsentUnit(r, c, off, running)
+	if len(down) == 0 && len(up) == 0 {
+		return p, refuseAbsentUnit(r, c, switchedOff, running)
 	}
 
-	if len(off) > 0 {
-		p.Findings.Add(model.Finding{Level: model.Warn, Key: "unit-off", Subjects: off,
-			Text: "The service is switched off on " + prose.Series(off) + ", and stays off"})
+	if len(switchedOff) > 0 {
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "unit-off", Subjects: switchedOff,
+			Text: "The service is switched off on " + prose.Series(switchedOff) + ", and stays off"})
 	}
 
 	restarts := roll.Work{Choice: choice, Turns: append(down, up...), Repeats: true, Unit: unitOf(r)}
@@ -126,36 +135,41 @@ func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	return p, nil
 }
 
-// whyNotRestart says, as a predicate, why alsbot refuses to restart a unit; "" if it doesn't.
-// An unsafe service that is down may be started, if a boot would start it too.
-func whyNotRestart(c model.Cluster, host string, look baseline.Observation, asked baseline.Unit) (why string, fix model.Advice) {
+// whyNotRestart says why alsbot refuses to restart a unit, in words that continue "A restart of nginx on web1 …". It returns "" if the
+// restart is allowed. The units that systemd restarts too must also be allowed.
+func whyNotRestart(c model.Cluster, host string, observed baseline.Observation, requested baseline.Unit) (why string, fix model.Advice) {
 	byHand := model.Advise("Do that by hand on %s.", host)
-	if asked.IsJob() {
+	if requested.IsJob() {
 		return "would repeat a job", byHand
 	}
 
-	for _, u := range look.RestartsWith(asked.Name) {
-		switch name := baseline.Short(u.Name); {
+	for _, u := range observed.RestartsWith(requested.Name) {
+		name := baseline.Short(u.Name)
+		isAlsbot := u.Program == "alsbot" || name == "alsbot"
+		onlyStartsAsAtBoot := !u.IsActive() && u.Boots // An unsafe service that is down may be started, if a boot would start it too.
+
+		switch {
 		case roll.NeverRestarted(c, host).HasUnit(u.Names()...):
 			return "is forbidden, because os.never_restart lists " + name, byHand
-		case u.IsActive() && (u.Program == "alsbot" || name == "alsbot"):
+		case isAlsbot && u.IsActive():
 			return "would restart alsbot itself", byHand
-		case u.IsUnsafe() && (u.IsActive() || !u.Boots):
+		case u.IsUnsafe() && !onlyStartsAsAtBoot:
 			return "is unsafe, because " + name + " affects the host's network, sessions or containers",
 				model.Advise("To reboot instead, type %s.", c.Command("os", "reboot", "--all", "--node", host))
 		}
 	}
 
-	return "", fix
+	return "", model.Advice{}
 }
 
-// shouldRun reports whether a service that is down may be started. A person or a cluster manager may want one off that no boot starts.
+// shouldRun reports whether a service that is down may be started. A person or a cluster manager may have stopped a service on
+// purpose. So a stopped service starts only if a boot would start it, if it is in the host's baseline, or if --node names the host.
 func shouldRun(r model.Request, c model.Cluster, host string, u baseline.Unit) bool {
-	held := c.History.Machines[host].Baseline
+	hostBaseline := c.History.Machines[host].Baseline
 	isNamed := slices.Contains(strings.Split(r.Flag(model.FlagNode), ","), host)
 	isInstance := strings.Contains(u.Name, "@")
 
-	isInBaseline := held != nil && held.Has(u.Name)
+	isInBaseline := hostBaseline != nil && hostBaseline.Has(u.Name)
 	isSwitchedOff := u.IsDisabled() && !isInstance
 	mayBeNamed := isSwitchedOff || slices.Contains(c.History.Services[host].Boots.Missing, u.Name)
 	isAskedFor := isNamed && mayBeNamed
@@ -164,13 +178,14 @@ func shouldRun(r model.Request, c model.Cluster, host string, u baseline.Unit) b
 }
 
 // followersOf returns the other services that systemd restarts with a unit.
-func followersOf(look baseline.Observation, u baseline.Unit) (names []string) {
-	for _, follower := range look.RestartsWith(u.Name)[1:] {
+func followersOf(observed baseline.Observation, u baseline.Unit) (names []string) {
+	for _, follower := range observed.RestartsWith(u.Name)[1:] {
 		names = append(names, baseline.Short(follower.Name))
 	}
 	return names
 }
 
+// unitTurn returns a host's turn, whose only step restarts the unit. An unsafe unit is only started, and left alone if it runs.
 func unitTurn(host string, u baseline.Unit) roll.Turn {
 	id := model.StepID{Key: keyRestartUnit, Label: "restart " + baseline.Short(u.Name)}
 	s := id.Step(host, baseline.RestartCommand(u.Name, u.IsUnsafe())).WithLimit(unitLimit)
@@ -178,15 +193,16 @@ func unitTurn(host string, u baseline.Unit) roll.Turn {
 	return roll.Turn{Node: host, Steps: []model.Step{s}}
 }
 
-// refuseAbsentUnit refuses a service that runs on no host. off has the hosts on which it is switched off.
-func refuseAbsentUnit(r model.Request, c model.Cluster, off, running []string) error {
+// refuseAbsentUnit refuses to restart a service that runs on no host. switchedOff contains the hosts on which the service is switched
+// off. running contains the services that do run, from which the advice makes suggestions.
+func refuseAbsentUnit(r model.Request, c model.Cluster, switchedOff, running []string) error {
 	name := baseline.Short(unitOf(r))
 	fix := model.Advice{Text: prose.DidYouMean(name, running)}.Or(model.Advise("These run: %s.", prose.List(running)))
 	_, isHost := c.Node(name)
 	switch {
-	case len(off) > 0:
+	case len(switchedOff) > 0:
 		return model.Refuse(model.Advise("To start a disabled service, name its host with --node.").NeedingOtherWords(),
-			"the service %s is switched off on %s", name, prose.Series(off))
+			"the service %s is switched off on %s", name, prose.Series(switchedOff))
 	case isHost:
 		fix = model.Advise("%s is a host. To reboot it, type %s.", name, c.Command("os", "reboot", "--all", "--node", name))
 	case len(running) == 0:
@@ -196,6 +212,8 @@ func refuseAbsentUnit(r model.Request, c model.Cluster, off, running []string) e
 	return model.Refuse(fix.NeedingOtherWords(), "no host of this request has the service %s", name)
 }
 
+// unitBrief says what a restart interrupts. down and up are the turns of the hosts on which the service is down and up now.
+// followers contains the other services that systemd restarts too.
 func unitBrief(p model.Plan, down, up []roll.Turn, followers []string) model.Brief {
 	var risk, starting []string
 	for _, t := range down {
@@ -212,10 +230,12 @@ func unitBrief(p model.Plan, down, up []roll.Turn, followers []string) model.Bri
 		risk = append(risk, "systemd also restarts "+prose.Series(followers)+".")
 	}
 
-	return model.Brief{Risk: strings.TrimSpace(strings.Join(append(risk, roll.Pace(p)), " ")), Extent: roll.Extent(p)}
+	risk = append(risk, roll.Pace(p))
+	return model.Brief{Risk: strings.TrimSpace(strings.Join(risk, " ")), Extent: roll.Extent(p)}
 }
 
-// judgeUnit demands that the comparison has seen a new start of the service on each host.
+// judgeUnit judges the restart of a service on plain hosts. The check after each turn must show a new start of the service. The verdict
+// reports only the first host on which that failed.
 func judgeUnit(_ model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Account: model.VerdictContent{Result: "Nothing was left to restart"}}
 	restarted := roll.Restarted(rs)
@@ -224,18 +244,25 @@ func judgeUnit(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	var hosts, services []string
 
 	for _, s := range p.Steps {
-		r, ran := byNode[s.Node].Find(s.Key, s.Node)
-		if s.Key != keyRestartUnit || !ran || r.Trouble != "" || len(v.Account.Wrong) > 0 {
+		if len(v.Account.Wrong) > 0 {
+			break
+		}
+		if s.Key != keyRestartUnit {
+			continue
+		}
+
+		res, ran := byNode[s.Node].Find(s.Key, s.Node)
+		if !ran || res.Trouble != "" {
 			continue
 		}
 
 		unit := s.Argv[len(s.Argv)-1]
 		name := baseline.Short(unit)
 		switch {
-		case r.Exit != 0:
+		case res.Exit != 0:
 			v.Account.Wrong = []string{"The service " + name + " didn't start on " + s.Node}
 			v.Next = model.Advise("Repair %s on %s.", name, s.Node)
-			roll.QuoteJournal(&v, printed.Lines(r.Output))
+			roll.QuoteJournal(&v, printed.Lines(res.Output))
 		case !stopped && !slices.Contains(restarted[s.Node], name):
 			v.Outcome = model.Unconfirmed
 			v.Account.Wrong = []string{"systemd shows no new start of " + name + " on " + s.Node}
@@ -247,14 +274,23 @@ func judgeUnit(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		}
 	}
 
-	if !stopped { // The restart may have repaired a host at which another run has stopped.
-		left := openitem.List{Cluster: c.Name, Hosts: true, Items: c.History.Open}.Where(func(item machine.ShownItem) bool {
-			return item.Kind == machine.Unfinished && !item.Acknowledged && !item.AtWork && slices.Contains(hosts, item.Node)
-		})
-		for _, s := range left.Passed().Statements() {
-			v.AddRemark(s.Sentence(), s.Advice)
-		}
+	if !stopped {
+		remarkOnUnfinished(&v, c, hosts)
 	}
 
 	return roll.Conclude(v, c, p, rs)
+}
+
+// remarkOnUnfinished adds a remark to the verdict for each of the restarted hosts at which another run stopped. The restart may have
+// repaired such a host.
+func remarkOnUnfinished(v *model.Verdict, c model.Cluster, restartedHosts []string) {
+	open := openitem.List{Cluster: c.Name, Hosts: true, Items: c.History.Open}
+	unfinished := open.Where(func(item machine.ShownItem) bool {
+		needsPerson := item.Kind == machine.Unfinished && !item.Acknowledged && !item.AtWork
+		return needsPerson && slices.Contains(restartedHosts, item.Node)
+	})
+
+	for _, statement := range unfinished.Passed().Statements() {
+		v.AddRemark(statement.Sentence(), statement.Advice)
+	}
 }

@@ -77,22 +77,27 @@ var sshSetupTasks = procedure.Procedure{
 	}},
 }
 
-// sshPlaceholders fills in the placeholders of sshSetupTasks from the checks. {ASKING} is the core if it has a key, and {KEYLESS} if
-// it has none. {AWAY} lists the nodes that the core can't reach yet, and {HOSTS} their host keys.
+// sshPlaceholders fills in the placeholders of sshSetupTasks from the results of the checks, which are nil before the checks ran.
+// {ASKING} is the core if it has a key, and {KEYLESS} if it has none. {OTHERS} lists all nodes but the core, {AWAY} the nodes that the
+// core can't reach yet, and {HOSTS} their host keys.
 func sshPlaceholders(_ model.Request, c model.Cluster, rs model.Results) (model.Placeholders, error) {
-	values := model.Placeholders{"{ASKING}": {model.Core}, "{KEYLESS}": nil,
-		"{OTHERS}": slices.DeleteFunc(c.NodeNames(), func(ip string) bool { return c.StepNode(ip) == model.Core })}
+	otherNodes := slices.DeleteFunc(c.NodeNames(), func(ip string) bool { return c.StepNode(ip) == model.Core })
+	values := model.Placeholders{"{ASKING}": {model.Core}, "{KEYLESS}": nil, "{OTHERS}": otherNodes}
+
 	// Without a list of nodes, "every node" would mean only the core.
-	if err := c.RequireListedNode(""); err != nil || rs == nil {
+	if err := c.RequireListedNode(""); err != nil {
 		return values, err
+	}
+	if rs == nil {
+		return values, nil
 	}
 
 	reached, _ := rs.Find(coreReachesAll.Key, model.Core)
 	keys, _ := rs.Find("keys", model.Core)
-	seen := model.KeyValues(keys.Output)
+	coreKeys := model.KeyValues(keys.Output)
 
 	// The core has no key of its own, so this run only makes one.
-	if seen["own"] == "" {
+	if coreKeys["own"] == "" {
 		values["{ASKING}"] = nil
 		values["{KEYLESS}"] = []string{model.Core}
 		values["{AWAY}"] = nil
@@ -100,8 +105,8 @@ func sshPlaceholders(_ model.Request, c model.Cluster, rs model.Results) (model.
 		return values, nil
 	}
 
-	values["{KEY}"] = []string{seen["own"]}
-	values["{FINGERPRINT}"] = []string{printed.QuotedName(cmp.Or(seen["fingerprint"], seen["own"]), 200)}
+	values["{KEY}"] = []string{coreKeys["own"]}
+	values["{FINGERPRINT}"] = []string{printed.QuotedName(cmp.Or(coreKeys["fingerprint"], coreKeys["own"]), 200)}
 	values["{AWAY}"] = strings.Fields(model.KeyValues(reached.Output)["bad"])
 	for _, ip := range values["{AWAY}"] {
 		keys, _ := rs.Find("keys", c.StepNode(ip))

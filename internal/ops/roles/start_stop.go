@@ -1,4 +1,4 @@
-// Package roles has the operations that start, stop, restart, add and remove the roles of ALS nodes, and the setup of SSH
+// Package roles contains the operations that start, stop, restart, add and remove the roles of ALS nodes, and the setup of SSH
 // between nodes.
 package roles
 
@@ -34,6 +34,7 @@ func startStopOperation(name, summary, detail, proof string) model.Operation {
 			if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 				return nil, err
 			}
+
 			probes := []model.Step{probe.Roles(c)}
 			if name == opRestartName {
 				probes = slices.Concat(probes, probe.HistoryBefore(c, model.Core),
@@ -70,7 +71,8 @@ const (
 // Restart is `restart`, which restarts roles of ALS or a service of plain hosts.
 var Restart = model.Both(restartOnALS, restartOnHosts)
 
-// New processes and a new status prove the restart of roles. The status alone proves nothing, since the roles ran before too.
+// restartOnALS is `restart` for roles. New processes and a new status prove success. The status alone proves nothing, since the roles
+// ran before too.
 var restartOnALS = startStopOperation(opRestartName, "stop roles and start them again",
 	"alsbot restarts one node at a time. It stops if kato reports an error, or if a role isn't running again within 2 minutes. "+
 		"The remaining nodes stay untouched.",
@@ -99,9 +101,9 @@ func planStartStop(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	p.Patience = probe.RolePatience
 	status, err := probe.ReadStatus(c, rs, probe.RolesID)
 	if err != nil {
-		f := model.FindingOf(model.Warn, err)
-		f.Text += "; alsbot can't check afterwards whether it worked"
-		p.Findings.Add(f)
+		finding := model.FindingOf(model.Warn, err)
+		finding.Text += "; alsbot can't check afterwards whether it worked"
+		p.Findings.Add(finding)
 	}
 
 	pairs, err := requestedRoles(r, c, status)
@@ -109,12 +111,16 @@ func planStartStop(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 		return model.Plan{}, err
 	}
 
-	left := slices.DeleteFunc(probe.UnlistedNodes(c.Nodes, status), func(ip string) bool {
-		return slices.ContainsFunc(pairs, func(p model.RoleOnNode) bool { return p.Node == ip })
-	})
-	if len(left) > 0 {
-		p.Findings.Add(model.Finding{Level: model.Warn, Key: "strangers", Subjects: left,
-			Text: "kato's status has nodes that its list of nodes lacks, " + prose.List(left) + ": alsbot leaves their roles alone",
+	// Warn of nodes that only the status knows, unless the request names them.
+	var ignoredNodes []string
+	for _, ip := range probe.UnlistedNodes(c.Nodes, status) {
+		if len(rolesOn(pairs, ip)) == 0 {
+			ignoredNodes = append(ignoredNodes, ip)
+		}
+	}
+	if len(ignoredNodes) > 0 {
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "strangers", Subjects: ignoredNodes,
+			Text: "kato's status has nodes that its list of nodes lacks, " + prose.List(ignoredNodes) + ": alsbot leaves their roles alone",
 			Fix:  model.Advise("Name one with %s.", model.Typed("--node IP"))})
 	}
 
@@ -124,7 +130,7 @@ func planStartStop(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	}
 
 	judge.SetDesiredState(&p, c, rs, already+model.RoleWords(pairs), desiredAfterStartStop(r.Operation, pairs)...)
-	// SetDesiredState sets Nothing if the roles are as wanted already. A restart has work to do even then.
+	// SetDesiredState sets Nothing if the roles are in the desired state already. A restart has work to do even then.
 	if p.Nothing != "" && r.Operation != opRestartName {
 		return p, nil
 	}
@@ -146,37 +152,53 @@ func planStartStop(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	return p, nil
 }
 
+// rolesOn returns the pairs that are on one node.
+func rolesOn(pairs []model.RoleOnNode, node string) (onNode []model.RoleOnNode) {
+	for _, pair := range pairs {
+		if pair.Node == node {
+			onNode = append(onNode, pair)
+		}
+	}
+	return onNode
+}
+
 // requestedRoles returns the roles that a request is about, node by node. It
 // refuses a role that no node has, and a cluster whose roles are not known.
-func requestedRoles(r model.Request, c model.Cluster, s kato.Status) ([]model.RoleOnNode, error) {
-	have := c.AllRoles(s)
+func requestedRoles(r model.Request, c model.Cluster, status kato.Status) ([]model.RoleOnNode, error) {
+	existing := c.AllRoles(status)
 	wanted := probe.ExpandGroups(r.Args)
-	var out []model.RoleOnNode
-	for _, pair := range have {
-		if (len(wanted) == 0 || slices.Contains(wanted, pair.Role)) && (!r.Has(model.FlagNode) || r.Flag(model.FlagNode) == pair.Node) {
-			out = append(out, pair)
+	var requested []model.RoleOnNode
+	for _, pair := range existing {
+		matchesRole := len(wanted) == 0 || slices.Contains(wanted, pair.Role)
+		matchesNode := !r.Has(model.FlagNode) || r.Flag(model.FlagNode) == pair.Node
+		if matchesRole && matchesNode {
+			requested = append(requested, pair)
 		}
 	}
 
 	for _, arg := range r.Args {
 		named := probe.ExpandGroups([]string{arg})
-		if !slices.ContainsFunc(out, func(p model.RoleOnNode) bool { return slices.Contains(named, p.Role) }) {
-			return nil, unknownRoleError(arg, r.Flag(model.FlagNode), have)
+		isNamed := func(pair model.RoleOnNode) bool { return slices.Contains(named, pair.Role) }
+		if !slices.ContainsFunc(requested, isNamed) {
+			return nil, unknownRoleError(arg, r.Flag(model.FlagNode), existing)
 		}
 	}
 
-	if len(out) == 0 {
+	if len(requested) == 0 {
 		return nil, model.Refuse(model.Advise("Name the roles: type %s.", c.Command(r.Operation, "ROLE")),
 			"alsbot doesn't know the cluster's roles")
 	}
-	return out, nil
+	return requested, nil
 }
 
-func unknownRoleError(role, node string, have []model.RoleOnNode) error {
+// unknownRoleError refuses a role that a node doesn't have, and lists the roles that the node has. If node is "", it does so for the
+// whole cluster. existing contains all roles of all nodes.
+func unknownRoleError(role, node string, existing []model.RoleOnNode) error {
 	var roles []string
-	for _, p := range have {
-		if (node == "" || p.Node == node) && !slices.Contains(roles, p.Role) {
-			roles = append(roles, p.Role)
+	for _, pair := range existing {
+		matchesNode := node == "" || pair.Node == node
+		if matchesNode && !slices.Contains(roles, pair.Role) {
+			roles = append(roles, pair.Role)
 		}
 	}
 
@@ -186,8 +208,8 @@ func unknownRoleError(role, node string, have []model.RoleOnNode) error {
 		place = "node " + node + " doesn't have"
 	}
 
-	return model.Refuse(model.Advice{Text: prose.DidYouMean(role, roles)}.And(model.Advise("Roles: %s.", prose.ListOrNone(roles))),
-		"%s the role %s", place, role)
+	advice := model.Advice{Text: prose.DidYouMean(role, roles)}.And(model.Advise("Roles: %s.", prose.ListOrNone(roles)))
+	return model.Refuse(advice, "%s the role %s", place, role)
 }
 
 // startStopSteps returns one step for each node. The core starts first and stops
@@ -202,7 +224,7 @@ func startStopSteps(r model.Request, c model.Cluster, pairs []model.RoleOnNode) 
 		roles[p.Node] = append(roles[p.Node], p.Role)
 	}
 
-	coreOrder := -1
+	coreOrder := -1 // the result of comparing the core with another node
 	if r.Operation == opStopName {
 		coreOrder = 1
 	}
@@ -224,16 +246,15 @@ func startStopSteps(r model.Request, c model.Cluster, pairs []model.RoleOnNode) 
 		if len(r.Args) > 0 {
 			argv = append(argv, roles[ip]...)
 		}
-
-		id := model.StepID{Key: r.Operation, Label: r.Operation + " roles"}.For(ip, " on "+model.NodeName(ip))
 		if c.StepNode(ip) != model.Core {
 			argv = append(argv, "--node", ip)
 		}
 
-		// If one node fails, a start or stop continues with the others, and the
-		// new status tells which failed. A restart ends there: if roles do not
-		// come back on one node, the next node must not go down too.
+		id := model.StepID{Key: r.Operation, Label: r.Operation + " roles"}.For(ip, " on "+model.NodeName(ip))
 		step := id.Step(model.Core, argv)
+
+		// If one node fails, a start or a stop continues with the others, and the new status shows which node failed. A restart ends
+		// there: if roles don't come back on one node, the next node must not go down too.
 		if r.Operation == opRestartName {
 			steps = append(steps, roll.Bare(ip, step))
 		} else {
@@ -245,30 +266,36 @@ func startStopSteps(r model.Request, c model.Cluster, pairs []model.RoleOnNode) 
 }
 
 // startStopFindings warns of what will stop working.
-func startStopFindings(r model.Request, c model.Cluster, pairs []model.RoleOnNode, s kato.Status) []model.Finding {
-	var out model.Findings
-	if len(r.Args) == 0 && !r.Has(model.FlagNode) && len(c.Nodes) > 1 {
-		out.Warn(fmt.Sprintf("this affects everything, on all %d nodes", len(c.Nodes)),
+func startStopFindings(r model.Request, c model.Cluster, pairs []model.RoleOnNode, status kato.Status) []model.Finding {
+	var findings model.Findings
+	isForEverything := len(r.Args) == 0 && !r.Has(model.FlagNode)
+	if isForEverything && len(c.Nodes) > 1 {
+		findings.Warn(fmt.Sprintf("this affects everything, on all %d nodes", len(c.Nodes)),
 			model.Advise("One role only: %s.", c.Command(r.Operation, "dea")))
 	}
 
 	if r.Operation == opStartName {
-		return out
+		return findings
 	}
 
-	down := slices.DeleteFunc(slices.Clone(pairs), func(p model.RoleOnNode) bool { return !s.Of(p.Node, p.Role).Down() })
+	var down []model.RoleOnNode
+	for _, pair := range pairs {
+		if status.Of(pair.Node, pair.Role).Down() {
+			down = append(down, pair)
+		}
+	}
 	if len(down) > 0 && r.Operation == opRestartName {
-		out = append(out, model.Finding{Level: model.Warn, Key: "starts-stopped", Subjects: []string{model.RoleWords(down)},
+		findings = append(findings, model.Finding{Level: model.Warn, Key: "starts-stopped", Subjects: []string{model.RoleWords(down)},
 			Text: "stopped now, and the restart starts them: " + model.RoleWords(down),
 			Fix:  model.Advise("If somebody stopped them on purpose, name the roles to restart.")})
 	}
 
-	out = append(out, stopFindings(c, r.Operation, pairs, s)...)
-	return append(out, sharedFindings(c, pairs)...)
+	findings = append(findings, stopFindings(c, r.Operation, pairs, status)...)
+	return append(findings, sharedFindings(c, pairs)...)
 }
 
-// stopFindings says what stops working with each role.
-func stopFindings(c model.Cluster, operation string, pairs []model.RoleOnNode, s kato.Status) (out model.Findings) {
+// stopFindings returns a warning for each role whose stop, restart or removal interrupts something, which the warning names.
+func stopFindings(c model.Cluster, operation string, pairs []model.RoleOnNode, status kato.Status) (findings model.Findings) {
 	var until string
 	switch operation {
 	case opRestartName:
@@ -279,38 +306,39 @@ func stopFindings(c model.Cluster, operation string, pairs []model.RoleOnNode, s
 
 	roles, _ := model.GroupByRole(pairs)
 	for _, role := range roles {
-		if w := impact.OutageOfRole(role, impact.RolesElsewhere(c, model.ActionOf(operation).Roles, pairs, s)); w != "" {
-			out = append(out, model.Finding{Level: model.Warn, Text: role + " stops: " + w + until, Stops: true})
+		elsewhere := impact.RolesElsewhere(c, model.ActionOf(operation).Roles, pairs, status)
+		if outage := impact.OutageOfRole(role, elsewhere); outage != "" {
+			findings = append(findings, model.Finding{Level: model.Warn, Text: role + " stops: " + outage + until, Stops: true})
 		}
 	}
 
-	return out
+	return findings
 }
 
-// sharedFindings warns of processes that other roles of the same node also
-// need.
+// sharedFindings warns if a role that stops shares a process with a role that keeps running on the same node.
 func sharedFindings(c model.Cluster, pairs []model.RoleOnNode) []model.Finding {
-	var out model.Findings
+	var findings model.Findings
 	for _, process := range []string{"postgresql", "redis_server"} {
-		users := kato.RolesSharing(process)
+		sharingRoles := kato.RolesSharing(process)
 		for _, n := range c.Nodes {
 			var stopping, staying []string
 			for _, role := range n.Roles {
-				switch {
-				case !slices.Contains(users, role):
-				case slices.Contains(pairs, model.RoleOnNode{Role: role, Node: n.IP}):
+				if !slices.Contains(sharingRoles, role) {
+					continue
+				}
+				if slices.Contains(pairs, model.RoleOnNode{Role: role, Node: n.IP}) {
 					stopping = append(stopping, role)
-				default:
+				} else {
 					staying = append(staying, role)
 				}
 			}
 
 			if len(stopping) > 0 && len(staying) > 0 {
-				out.Warn(fmt.Sprintf("this may also interrupt %s on %s: they share the process %s with %s", prose.List(staying), n.IP, process,
+				findings.Warn(fmt.Sprintf("this may also interrupt %s on %s: they share the process %s with %s", prose.List(staying), n.IP, process,
 					prose.List(stopping)), model.Advice{})
 			}
 		}
 	}
 
-	return out
+	return findings
 }

@@ -22,79 +22,114 @@ func desiredAfterStartStop(operation string, pairs []model.RoleOnNode) []state.D
 	return judge.DesiredRoles(pairs, "running")
 }
 
+// startStopWording returns the texts for the verdict on `start`, `stop` or `restart`, and what only that operation knows about the
+// desired and the observed state. now is the state that was observed after the run.
 func startStopWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
-	pairs := p.Roles
-	end := judge.Wording{Done: prose.Capitalized(prose.RunningClause(len(pairs), "role"))}
 	switch r.Operation {
-	case opStartName:
-		// After a stop of everything, kato may have listed only the core, so the other roles must run too.
-		if len(r.Args) == 0 && !r.Has(model.FlagNode) {
-			end.Desired = desiredAfterStartStop(opStartName, probe.OtherRoles(now, pairs))
-		}
 	case opStopName:
-		end.Done = "Stopped: " + model.RoleWords(pairs)
-		end.Next = model.Offer("To start again, type %s.", c.RoleCommands(opStartName, pairs)...)
-		var failed []model.RoleOnNode
-		end.Facts, failed = afterStop(now, pairs)
-		if len(failed) > 0 {
-			end.Done += ". Failed before: " + model.RoleWords(failed)
-		}
-
-		// A role that had failed isn't running, so it is no miss that it doesn't show as stopped.
-		for _, on := range failed {
-			end.Moot = append(end.Moot, on.Subject())
-		}
-
-		stopped := slices.DeleteFunc(slices.Clone(pairs), func(on model.RoleOnNode) bool { return now[on.Subject()].Value != "stopped" })
-		if len(stopped) > 0 && len(stopped)+len(failed) < len(pairs) {
-			end.Touched = "Stopped: " + model.RoleWords(stopped)
-		}
+		return stopWording(c, p.Roles, now)
 	case opRestartName:
-		end.Done = "Restarted: " + model.RoleWords(pairs)
-		end.Facts, end.Desired = desiredAfterRestart(c, p, rs)
-		end.Again = model.Advise("To check, type %s.", c.Command("logs", "supervisord"))
-		if left := stillToRestart(pairs, end.Facts); len(left) > 0 {
-			end.Again = model.Offer("To try again, type %s.", c.RoleCommands(opRestartName, left)...)
-		}
+		return restartWording(c, p, rs, now)
+	}
 
-		done := slices.DeleteFunc(slices.Clone(pairs), func(on model.RoleOnNode) bool {
-			is := now[on.Subject()].Value
-			return end.Facts[judge.RestartOf(on.Node)].Value != probe.CommandDone || is != "running" && is != ""
-		})
+	wording := judge.Wording{Done: prose.Capitalized(prose.RunningClause(len(p.Roles), "role"))}
 
-		if len(done) > 0 {
-			end.Touched = "Restarted: " + model.RoleWords(done)
+	// After a stop of everything, kato may have listed only the core, so the other roles must run too.
+	isForEverything := len(r.Args) == 0 && !r.Has(model.FlagNode)
+	if r.Operation == opStartName && isForEverything {
+		wording.Desired = desiredAfterStartStop(opStartName, probe.OtherRoles(now, p.Roles))
+	}
+
+	return wording
+}
+
+// stopWording returns the texts for the verdict on stopping some roles. now is the state that was observed after the run.
+func stopWording(c model.Cluster, pairs []model.RoleOnNode, now state.State) judge.Wording {
+	facts, failed := afterStop(now, pairs)
+	wording := judge.Wording{
+		Done:  "Stopped: " + model.RoleWords(pairs),
+		Next:  model.Offer("To start again, type %s.", c.RoleCommands(opStartName, pairs)...),
+		Facts: facts,
+	}
+	if len(failed) > 0 {
+		wording.Done += ". Failed before: " + model.RoleWords(failed)
+	}
+
+	// A role that had failed isn't running, so it needn't show as stopped.
+	for _, pair := range failed {
+		wording.Moot = append(wording.Moot, pair.Subject())
+	}
+
+	var stopped []model.RoleOnNode
+	for _, pair := range pairs {
+		if now[pair.Subject()].Value == "stopped" {
+			stopped = append(stopped, pair)
 		}
 	}
 
-	return end
+	isIncomplete := len(stopped)+len(failed) < len(pairs)
+	if len(stopped) > 0 && isIncomplete {
+		wording.Touched = "Stopped: " + model.RoleWords(stopped)
+	}
+
+	return wording
 }
 
-// afterStop returns the roles that had failed, and so needn't stop. Its facts say that a role is in an unknown state while its
-// node doesn't answer.
+// restartWording returns the texts for the verdict on restarting the plan's roles, and whether each node's roles restarted.
+// now is the state that was observed after the run.
+func restartWording(c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
+	wording := judge.Wording{Done: "Restarted: " + model.RoleWords(p.Roles)}
+	wording.Facts, wording.Desired = desiredAfterRestart(c, p, rs)
+
+	wording.Again = model.Advise("To check, type %s.", c.Command("logs", "supervisord"))
+	if pending := stillToRestart(p.Roles, wording.Facts); len(pending) > 0 {
+		wording.Again = model.Offer("To try again, type %s.", c.RoleCommands(opRestartName, pending)...)
+	}
+
+	var restarted []model.RoleOnNode
+	for _, pair := range p.Roles {
+		didNodeRestart := wording.Facts[judge.RestartOf(pair.Node)].Value == probe.CommandDone
+		roleState := now[pair.Subject()].Value
+		isRunningOrUnknown := roleState == "running" || roleState == ""
+		if didNodeRestart && isRunningOrUnknown {
+			restarted = append(restarted, pair)
+		}
+	}
+
+	if len(restarted) > 0 {
+		wording.Touched = "Restarted: " + model.RoleWords(restarted)
+	}
+
+	return wording
+}
+
+// afterStop interprets the state that was observed after a stop. facts marks each role whose node doesn't answer as unknown.
+// failed contains the roles that had crashed for good, and so needn't stop.
 func afterStop(now state.State, pairs []model.RoleOnNode) (facts state.State, failed []model.RoleOnNode) {
 	facts = state.State{}
-	for _, on := range pairs {
-		switch now[on.Subject()].Value {
+	for _, pair := range pairs {
+		switch now[pair.Subject()].Value {
 		case "FATAL":
-			failed = append(failed, on)
+			failed = append(failed, pair)
 		case judge.Unreachable:
-			facts[on.Subject()] = state.Fact{Unread: judge.NodeSilent}
+			facts[pair.Subject()] = state.Fact{Unread: judge.NodeSilent}
 		}
 	}
 	return facts, failed
 }
 
-// desiredAfterRestart wants the roles of each node to have restarted.
+// desiredAfterRestart returns, for each node of the plan, the desired state that its roles restarted, and a fact that says whether they
+// did. The fact combines what the node's processes show with what kato recorded.
 func desiredAfterRestart(c model.Cluster, p model.Plan, rs model.Results) (facts state.State, desired []state.Desired) {
 	facts = state.State{}
 	for i, s := range p.Steps {
-		r, _ := rs.Find(s.ResultKey(), s.Node)
-		bad := failure.Occurred(r, failure.CleanExit)
+		res, _ := rs.Find(s.ResultKey(), s.Node)
+		failed := failure.Occurred(res, failure.CleanExit)
+		saidByKato := judge.CommandFact(c, p, rs, p.Steps, i, p.Operation, failed)
+
 		node := targetNode(c, s)
-		there := slices.DeleteFunc(slices.Clone(p.Roles), func(on model.RoleOnNode) bool { return on.Node != node })
-		saidByKato := judge.CommandFact(c, p, rs, p.Steps, i, p.Operation, bad)
-		seenInProcesses := probe.RestartsOf(c, p, rs, there)
+		seenInProcesses := probe.RestartsOf(c, p, rs, rolesOn(p.Roles, node))
+
 		facts[judge.RestartOf(node)] = seenInProcesses.Fact(saidByKato)
 		desired = append(desired, state.Desired{Subject: judge.RestartOf(node), Value: probe.CommandDone})
 	}
@@ -103,11 +138,14 @@ func desiredAfterRestart(c model.Cluster, p model.Plan, rs model.Results) (facts
 }
 
 // stillToRestart returns the roles that are known not to have restarted. An unknown outcome is no reason for another restart.
-func stillToRestart(pairs []model.RoleOnNode, now state.State) []model.RoleOnNode {
-	return slices.DeleteFunc(slices.Clone(pairs), func(on model.RoleOnNode) bool {
-		became := now[judge.RestartOf(on.Node)].Value
-		return became == probe.CommandDone || became == ""
-	})
+func stillToRestart(pairs []model.RoleOnNode, facts state.State) (pending []model.RoleOnNode) {
+	for _, pair := range pairs {
+		outcome := facts[judge.RestartOf(pair.Node)].Value
+		if outcome != "" && outcome != probe.CommandDone {
+			pending = append(pending, pair)
+		}
+	}
+	return pending
 }
 
 // targetNode returns the node whose roles a step starts, stops or restarts.
@@ -118,23 +156,19 @@ func targetNode(c model.Cluster, s model.Step) string {
 	return c.CoreIP()
 }
 
-// checkRestartedNode says why a restart must not go on to the next node, and whether waiting may help. It reads the status, because
-// old versions of kato exit with 0 even if the roles don't come back.
-func checkRestartedNode(c model.Cluster, p model.Plan, after model.Step, rs model.Results) (why string, waits bool) {
-	r, _ := rs.Find(after.ResultKey(), after.Node)
-	if said := kato.Complaint(r.Output); said != "" {
-		return said, false
+// checkRestartedNode says why a restart must not go on to the next node after a step, or "" if it may. waits is true if the roles may
+// still come up. It reads the status, because old versions of kato exit with 0 even if the roles don't come back.
+func checkRestartedNode(c model.Cluster, p model.Plan, step model.Step, rs model.Results) (why string, waits bool) {
+	res, _ := rs.Find(step.ResultKey(), step.Node)
+	if complaint := kato.Complaint(res.Output); complaint != "" {
+		return complaint, false
 	}
 
 	status, err := probe.ReadStatus(c, rs, probe.RolesID)
-	// Without a status, only kato's output is known, and it shows no error.
-	if err != nil {
+	if err != nil { // Without a status, only kato's output is known, and it shows no error.
 		return "", false
 	}
 
-	node := targetNode(c, after)
-	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(w model.RoleOnNode) bool {
-		return w.Node != node
-	}))
+	down, moving := probe.NotRunning(status, rolesOn(p.Roles, targetNode(c, step)))
 	return prose.List(append(down, moving...)), len(down) == 0 && len(moving) > 0
 }

@@ -8,53 +8,56 @@ import (
 	"alsbot/internal/text/printed"
 )
 
-// This file turns what `status` has read into the facts from which the list of problems is made.
+// This file turns what `status` read into the check results from which the list of problems is made.
 
-// maxFailedUnits is how many failed units of one host are sighted.
+// maxFailedUnits is how many failed units of one host become check results.
 const maxFailedUnits = 3
 
+// checkResultsOfHosts returns what `status` found wrong on plain hosts, their disks, and the hosts whose services weren't read.
+// Failed units matter least, so they come after the results of all hosts.
 func checkResultsOfHosts(hosts []hostState) model.CheckResults {
-	s := model.CheckResults{Disks: map[string][]baseline.Disk{}}
-	var lesser []machine.CheckResult
-	for _, h := range hosts {
+	results := model.CheckResults{Disks: map[string][]baseline.Disk{}}
+	var failedUnits []machine.CheckResult
+	for _, host := range hosts {
 		switch {
-		case h.bad() && h.rebooting:
-			s.Found = append(s.Found, machine.CheckResult{What: machine.Rebooting, Host: h.name, Name: checkContact})
-		case h.silent:
-			s.Found = append(s.Found, machine.CheckResult{What: machine.Silent, Host: h.name, Name: checkContact,
-				Cause: printed.Printable(h.cause, maxCause)})
+		case host.bad() && host.rebooting:
+			results.Found = append(results.Found, machine.CheckResult{What: machine.Rebooting, Host: host.name, Name: checkContact})
+		case host.silent:
+			results.Found = append(results.Found, machine.CheckResult{What: machine.Silent, Host: host.name, Name: checkContact,
+				Cause: printed.Printable(host.cause, maxCause)})
 		default:
-			s.Found = append(s.Found, h.failedChecks...)
+			results.Found = append(results.Found, host.failedChecks...)
 		}
 
-		if h.services == nil {
-			s.Unread = append(s.Unread, h.name)
+		if host.services == nil {
+			results.Unread = append(results.Unread, host.name)
 		}
-		if h.disks != nil {
-			s.Disks[h.name] = h.disks
-		}
-
-		for _, name := range h.missing {
-			s.Found = append(s.Found, machine.CheckResult{What: machine.Missing, Host: h.name, Name: name})
+		if host.disks != nil {
+			results.Disks[host.name] = host.disks
 		}
 
-		for _, name := range h.failedUnits[:min(len(h.failedUnits), maxFailedUnits)] {
-			lesser = append(lesser, machine.CheckResult{What: machine.FailedUnit, Host: h.name, Name: name})
+		for _, name := range host.missing {
+			results.Found = append(results.Found, machine.CheckResult{What: machine.Missing, Host: host.name, Name: name})
+		}
+
+		for _, name := range host.failedUnits[:min(len(host.failedUnits), maxFailedUnits)] {
+			failedUnits = append(failedUnits, machine.CheckResult{What: machine.FailedUnit, Host: host.name, Name: name})
 		}
 	}
 
-	s.Found = append(s.Found, lesser...)
-	return s
+	results.Found = append(results.Found, failedUnits...)
+	return results
 }
 
-func checkResultsOfRoles(status kato.Status) (s model.CheckResults) {
+// checkResultsOfRoles returns a check result for each role that is not healthy on its node.
+func checkResultsOfRoles(status kato.Status) (results model.CheckResults) {
 	for _, node := range status.Nodes(model.AnyRole) {
 		for _, role := range status.Roles(node) {
 			if state := status.Of(node, role); !state.Healthy() {
-				s.Found = append(s.Found, machine.CheckResult{What: machine.RoleDown, Host: model.NodeName(node), Name: role,
+				results.Found = append(results.Found, machine.CheckResult{What: machine.RoleDown, Host: model.NodeName(node), Name: role,
 					Cause: string(state)})
 			}
 		}
 	}
-	return s
+	return results
 }

@@ -35,6 +35,8 @@ func toSecond(when string) string {
 	return t.UTC().Format("2006-01-02 15:04:05 UTC")
 }
 
+// judgeHistory shows the latest actions of kato's history as a table, oldest first. If only a part of the answer could be read, it shows
+// that part.
 func judgeHistory(answer model.Result) model.Verdict {
 	actions, err := probe.ReadAnswer(answer, answer.Step, kato.ReadHistory)
 	if err == nil && len(actions) == 0 {
@@ -42,24 +44,30 @@ func judgeHistory(answer model.Result) model.Verdict {
 	}
 
 	// If the layout is unknown and no action was recognized, people get kato's output as it is.
-	if shown, only := probe.ShownAsItIs(answer); err != nil && len(actions) == 0 && only {
-		return shown
+	if err != nil && len(actions) == 0 {
+		if v, isShowable := probe.ShownAsItIs(answer); isShowable {
+			return v
+		}
 	}
+
 	if probe.NewestFirst(actions) {
 		slices.Reverse(actions)
 	}
 
-	const most, commandShown = 50, 300
-	skipped := max(0, len(actions)-most)
+	const (
+		maxActions       = 50
+		maxCommandLength = 300
+	)
+	skipped := max(0, len(actions)-maxActions)
 	rows := [][]string{{"AT", "NODE", "STATUS", "COMMAND"}}
 	for _, a := range actions[skipped:] {
-		rows = append(rows, []string{toSecond(a.When), a.Node, a.Status, printed.Printable(a.Command, commandShown)})
+		rows = append(rows, []string{toSecond(a.When), a.Node, a.Status, printed.Printable(a.Command, maxCommandLength)})
 	}
 
 	v := model.Verdict{Outcome: model.Succeeded, Whole: skipped == 0, Summary: prose.Count(len(actions), "action") + ".",
 		Report: prose.Table(rows), Table: rows}
 	if skipped > 0 {
-		v.Summary = fmt.Sprintf("The last %d of %d actions.", most, len(actions))
+		v.Summary = fmt.Sprintf("The last %d of %d actions.", maxActions, len(actions))
 	}
 	if err != nil {
 		return probe.PartialVerdict(err, prose.Count(len(actions), "action"), v)
