@@ -17,32 +17,28 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file offers restic for large trees, and has the hosts prepared for it.
+// This file offers restic for large directory trees, and has the hosts prepared for restic.
 
-// ownPassword is the variable with the password of a repository that exists already.
-const ownPassword = "RESTIC_PASSWORD"
+// resticVariable is the environment variable with the password of a repository that exists already.
+const resticVariable = "RESTIC_PASSWORD"
 
+// askRestic applies --restic. Without that flag, it asks for a repository if some trees are too large for a full archive each night.
+// If nobody can be asked, it prints a warning.
 func (s *Setup) askRestic(ctx context.Context) error {
-	trees := s.preview.Trees
-	large := slices.DeleteFunc(slices.Clone(trees), func(t change.Tree) bool { return !t.IsLarge || t.IsIncremental })
-	if s.Restic != "" {
-		isUsed := slices.ContainsFunc(s.preview.Config.Hosts, usesRestic)
-		if len(large) == 0 && !isUsed && len(trees) > 0 { // The person wants restic for something.
-			large = append(large, slices.MaxFunc(trees, func(a, b change.Tree) int { return cmp.Compare(a.Bytes, b.Bytes) }))
-		}
-		if len(large) == 0 && !isUsed && !isNone(s.Restic) {
-			return flagError("restic", errors.New("no host has files for it. Name a tree, such as --paths web1:/data/photos"))
-		}
-		return flagError("restic", s.useRestic(ctx, s.Restic, large))
-	}
-
-	if len(large) == 0 {
-		return nil
-	}
-
+	var largeTrees []change.Tree
 	var names []string
-	for _, t := range large {
-		names = append(names, t.String())
+	for _, tree := range s.preview.Trees {
+		if tree.IsLarge && !tree.IsIncremental {
+			largeTrees = append(largeTrees, tree)
+			names = append(names, tree.String())
+		}
+	}
+
+	if s.Restic != "" {
+		return flagError("restic", s.applyResticFlag(ctx, largeTrees))
+	}
+	if len(largeTrees) == 0 {
+		return nil
 	}
 
 	q := dialog.Question{Prompt: "Which repository should restic use?", Default: none,
@@ -53,66 +49,97 @@ func (s *Setup) askRestic(ctx context.Context) error {
 		q.About += " Other files go to " + repositoryOf(s.preview.Config.Hosts[i]) + ", and a cluster has only one address."
 	}
 
-	err := s.Ask(ctx, q, func(answer string) error { return s.useRestic(ctx, answer, large) })
-	if err == nil && s.options.Restic == nil && !s.Asks() {
+	err := s.Ask(ctx, q, func(answer string) error { return s.useRestic(ctx, answer, largeTrees) })
+	if err != nil {
+		return err
+	}
+
+	if s.options.Restic == nil && !s.Asks() {
 		s.Say("Warning: " + prose.UpToThree(names) + " " + prose.IsOrAre(len(names)) + " too large for a full archive each night. " +
 			"To use restic instead, add --restic ADDRESS.")
 	}
-
-	return err
+	return nil
 }
 
-func (s *Setup) useRestic(ctx context.Context, address string, trees []change.Tree) (err error) {
+// applyResticFlag sends the large trees to the repository of --restic. If no tree is large and no host uses restic yet, it sends the
+// largest tree, because the person asked for restic.
+func (s *Setup) applyResticFlag(ctx context.Context, largeTrees []change.Tree) error {
+	if isNone(s.Restic) {
+		return nil
+	}
+
+	isInUse := slices.ContainsFunc(s.preview.Config.Hosts, usesRestic)
+	if len(largeTrees) > 0 || isInUse {
+		return s.useRestic(ctx, s.Restic, largeTrees)
+	}
+
+	if len(s.preview.Trees) == 0 {
+		return errors.New("no host has files for it. Name a tree, such as --paths web1:/data/photos")
+	}
+	largest := slices.MaxFunc(s.preview.Trees, func(a, b change.Tree) int { return cmp.Compare(a.Bytes, b.Bytes) })
+	return s.useRestic(ctx, s.Restic, []change.Tree{largest})
+}
+
+// useRestic puts a repository, and the trees that go there, into the options. The password comes from RESTIC_PASSWORD, or is random.
+// The address "none" changes nothing.
+func (s *Setup) useRestic(ctx context.Context, address string, trees []change.Tree) error {
 	if isNone(address) {
 		return nil
 	}
 
-	wish := change.Restic{Repository: address, Password: cmp.Or(os.Getenv(ownPassword), rand.Text()), Trees: trees,
-		IsChosen: os.Getenv(ownPassword) != ""}
+	password := os.Getenv(resticVariable)
+	restic := change.Restic{Repository: address, Password: cmp.Or(password, rand.Text()), IsChosen: password != "", Trees: trees}
+
 	// The keys in the person's environment may allow far more than one bucket, so no host gets those.
 	if strings.HasPrefix(address, "s3:") && s.Asks() {
 		s.Say("The hosts get the key for this bucket, so it should allow nothing else. To keep the present key, or for an instance role, " +
 			"leave it empty.")
-		var b change.Bucket
-		if b.AccessKey, err = s.Secret(ctx, "Access key for restic"); err == nil && b.AccessKey != "" {
-			b.SecretKey, err = s.Secret(ctx, "Secret key for restic")
-			wish.Env = map[string]string{"AWS_ACCESS_KEY_ID": b.AccessKey, "AWS_SECRET_ACCESS_KEY": b.SecretKey}
-		}
-		if err := cmp.Or(err, checkKeys(b)); err != nil {
+		var bucket change.Bucket
+		if err := s.askBucketKeys(ctx, &bucket, "Access key for restic", "Secret key for restic"); err != nil {
 			return err
+		}
+		if bucket.AccessKey != "" {
+			restic.Env = map[string]string{"AWS_ACCESS_KEY_ID": bucket.AccessKey, "AWS_SECRET_ACCESS_KEY": bucket.SecretKey}
 		}
 	}
 
-	return s.tryOptions(ctx, func(w *change.Options) { w.Restic = &wish })
+	return s.tryOptions(ctx, func(o *change.Options) { o.Restic = &restic })
 }
 
 func usesRestic(h change.Host) bool { return repositoryOf(h) != "" }
 
-// repositoryOf returns the address for a host's incremental sources, or "".
+// repositoryOf returns the address of the restic repository for a host's incremental sources, or "" if the host has no such source.
 func repositoryOf(h change.Host) string {
-	for _, one := range h.Terms.Sources {
-		if one.Incremental {
-			return one.Repository
+	for _, src := range h.Terms.Sources {
+		if src.Incremental {
+			return src.Repository
 		}
 	}
 	return ""
 }
 
-// hasNewPassword reports whether setup has made up the password of a repository.
+// hasNewPassword reports whether this call gives the service a random password for restic, which the person doesn't know yet.
 func (s *Setup) hasNewPassword() bool {
-	return s.preview.SetsResticPassword && os.Getenv(ownPassword) == ""
+	return s.preview.SetsResticPassword && os.Getenv(resticVariable) == ""
 }
 
-// resticHosts returns the hosts that get restic. A repository is only created on a person's word, or for a new host: one that is absent
-// otherwise is lost or out of reach.
+// resticHosts returns the hosts on which setup installs restic, and those on which it also creates the repository.
+//
+// It only creates a repository that the person named in this call, or that of a new host. Any other missing repository is lost or
+// unreachable.
 func (s *Setup) resticHosts() (hosts service.ResticHosts) {
 	for _, h := range s.preview.Config.Hosts {
+		if !usesRestic(h) {
+			continue
+		}
+
 		_, isKnown := s.present().Host(h.Server)
-		switch isNamed := slices.ContainsFunc(s.options.Servers, func(server change.Server) bool { return server.ID() == h.ID() }); {
-		case !usesRestic(h):
-		case s.options.Restic != nil && repositoryOf(h) == source.WithoutLogin(s.options.Restic.Repository), !isKnown:
+		isRepositoryNamed := s.options.Restic != nil && repositoryOf(h) == source.WithoutLogin(s.options.Restic.Repository)
+		isHostNamed := slices.ContainsFunc(s.options.Servers, func(server change.Server) bool { return server.ID() == h.ID() })
+		switch {
+		case isRepositoryNamed, !isKnown:
 			hosts.Create = append(hosts.Create, h.Name)
-		case isNamed:
+		case isHostNamed:
 			hosts.Install = append(hosts.Install, h.Name)
 		}
 	}
@@ -120,7 +147,8 @@ func (s *Setup) resticHosts() (hosts service.ResticHosts) {
 	return hosts
 }
 
-// prepareRestic goes on after a failure, so that the other data gets its backup. The check then names the repository.
+// prepareRestic installs restic and creates the repositories. A failure on a host is shown, but is no error, so that the other data still
+// gets its backup. `alsbot check` then reports the repository.
 func (s *Setup) prepareRestic(ctx context.Context) error {
 	hosts := s.resticHosts()
 	if len(hosts.Create)+len(hosts.Install) == 0 {
@@ -129,16 +157,18 @@ func (s *Setup) prepareRestic(ctx context.Context) error {
 
 	s.Show("\nPreparing restic on " + prose.List(slices.Concat(hosts.Create, hosts.Install)) + ".")
 	failures, err := service.PrepareRestic.Run(ctx, hosts)
-	if len(failures) > 0 && s.options.Restic != nil {
-		again := "alsbot setup --restic '" + s.options.Restic.Repository + "'"
-		if config.MaskURLs(again) != again {
-			again = "alsbot setup --restic ADDRESS, with the same address"
-		}
-		failures = append(failures, "Then run: "+again)
+	if err != nil || len(failures) == 0 {
+		return err
 	}
 
-	if len(failures) > 0 {
-		s.Say(failures...)
+	if s.options.Restic != nil {
+		retry := "alsbot setup --restic '" + s.options.Restic.Repository + "'"
+		if hasSecret := config.MaskURLs(retry) != retry; hasSecret {
+			retry = "alsbot setup --restic ADDRESS, with the same address"
+		}
+		failures = append(failures, "Then run: "+retry)
 	}
-	return err
+
+	s.Say(failures...)
+	return nil
 }

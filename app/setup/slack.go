@@ -16,6 +16,8 @@ import (
 
 // This file connects Slack.
 
+// askSlack decides whether to connect Slack, and then pairs with it. The first call asks, unless a flag decides. A later call only acts on
+// --slack, and asks before it replaces a connection.
 func (s *Setup) askSlack(ctx context.Context) error {
 	q := dialog.Question{Prompt: "Connect Slack now?", Default: "yes",
 		About: "In Slack, people request and approve changes. Without Slack, you use the command line and mail."}
@@ -31,13 +33,13 @@ func (s *Setup) askSlack(ctx context.Context) error {
 		return nil
 	}
 
-	if isYes, err := s.Confirm(ctx, q); !isYes {
+	if isYes, err := s.Confirm(ctx, q); err != nil || !isYes {
 		return err
 	}
 	return s.pair(ctx)
 }
 
-// pair learns the channel and the people from a code that somebody types in Slack.
+// pair connects to Slack, and learns the channel and the people from a code that somebody types there. It puts them into the options.
 func (s *Setup) pair(ctx context.Context) error {
 	slack := &change.Slack{APIURL: os.Getenv("ALSBOT_SLACK__API_URL")}
 	session, err := s.connect(ctx, slack)
@@ -56,23 +58,25 @@ func (s *Setup) pair(ctx context.Context) error {
 
 	slack.Login = app.OwnAccount()
 	slack.Channel = change.Named{ID: team.Channel, Name: "#" + strings.TrimPrefix(team.ChannelName, "#") + " of " + team.Workspace}
-	for _, p := range team.People {
-		slack.People = append(slack.People, change.Named(p))
+	for _, person := range team.People {
+		slack.People = append(slack.People, change.Named(person))
 	}
 
-	return s.tryOptions(ctx, func(w *change.Options) { w.Slack = slack })
+	return s.tryOptions(ctx, func(o *change.Options) { o.Slack = slack })
 }
 
-// connect takes the tokens from the environment, or asks until Slack accepts them.
+// connect opens a session with Slack, and notes its two tokens in slack. It takes the tokens from the environment, or else asks for them
+// until Slack accepts them.
 func (s *Setup) connect(ctx context.Context, slack *change.Slack) (*pairing.Session, error) {
-	try := func(ofApp, ofBot string) (*pairing.Session, error) {
-		slack.AppToken = ofApp
-		slack.BotToken = ofBot
-		return pairing.Connect(ctx, config.Slack{AppToken: config.Secret(ofApp), BotToken: config.Secret(ofBot), APIURL: slack.APIURL})
+	tryTokens := func(appToken, botToken string) (*pairing.Session, error) {
+		slack.AppToken = appToken
+		slack.BotToken = botToken
+		return pairing.Connect(ctx, config.Slack{AppToken: config.Secret(appToken), BotToken: config.Secret(botToken), APIURL: slack.APIURL})
 	}
 
-	if ofApp, ofBot := os.Getenv("ALSBOT_SLACK__APP_TOKEN"), os.Getenv("ALSBOT_SLACK__BOT_TOKEN"); ofApp != "" && ofBot != "" {
-		return try(ofApp, ofBot)
+	appToken, botToken := os.Getenv("ALSBOT_SLACK__APP_TOKEN"), os.Getenv("ALSBOT_SLACK__BOT_TOKEN")
+	if appToken != "" && botToken != "" {
+		return tryTokens(appToken, botToken)
 	}
 
 	link, err := pairing.Link()
@@ -91,17 +95,17 @@ func (s *Setup) connect(ctx context.Context, slack *change.Slack) (*pairing.Sess
 	}
 
 	for {
-		ofApp, err := s.Secret(ctx, "App-level token, xapp-...")
+		appToken, err := s.Secret(ctx, "App-level token, xapp-...")
 		if err != nil {
 			return nil, err
 		}
 
-		ofBot, err := s.Secret(ctx, "Bot token, xoxb-...")
+		botToken, err := s.Secret(ctx, "Bot token, xoxb-...")
 		if err != nil {
 			return nil, err
 		}
 
-		session, err := try(ofApp, ofBot)
+		session, err := tryTokens(appToken, botToken)
 		if err == nil || ctx.Err() != nil {
 			return session, err
 		}

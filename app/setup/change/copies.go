@@ -15,8 +15,8 @@ import (
 
 // This file says where copies and snapshots go.
 
-// copiesOf returns the first location of a config's copies or snapshots, or "".
-func copiesOf(cfg *config.Config) string {
+// firstCopyLocation returns the first location of a config's copies, or else of its snapshots. It returns "" if there is none.
+func firstCopyLocation(cfg *config.Config) string {
 	for _, cl := range cfg.Clusters {
 		if len(cl.Backup.Fetch) > 0 {
 			return cl.Backup.Fetch[0]
@@ -25,101 +25,134 @@ func copiesOf(cfg *config.Config) string {
 	return cmp.Or(cfg.Store.Snapshots.To...)
 }
 
-// copied returns the clusters that have backups, or get them.
-func (e *editor) copied() []config.Cluster {
-	return append(e.backedUp(), slices.DeleteFunc(slices.Clone(e.Config.Clusters), func(cl config.Cluster) bool {
-		return cl.IsHosts() || cl.Scratch
-	})...)
-}
-
-// setCopies replaces the first location, and leaves any further ones.
-func (e *editor) setCopies() error {
-	former := copiesOf(e.Config)
-	place := cmp.Or(e.Copies, former)
-	for _, cl := range e.copied() {
-		getsBackups := slices.Contains(e.added, cl.Name) || cl.IsHosts() && !configured.HaveSources(cl)
-		if place == "" || e.Copies == "" && (!getsBackups || len(cl.Backup.Fetch) > 0) {
-			continue
-		}
-
-		path := e.pathOf(cl, "backup", "fetch")
-		switch shared := at("defaults", "backup", "fetch"); {
-		case e.doc.Get(path) == nil && e.doc.Get(shared) != nil:
-			e.setFirst(shared, cl.Backup.Fetch, place)
-		case e.doc.Get(e.pathOf(cl, "backup")) == nil:
-			e.doc.Set(e.pathOf(cl, "backup"), "\nfetch: "+yamledit.Scalar(place))
-		default:
-			e.setFirst(path, cl.Backup.Fetch, place)
+// clustersToCopy returns the clusters that have backups, or get them in this call: plain hosts with sources, and then all ALS clusters
+// that aren't scratch clusters.
+func (e *editor) clustersToCopy() []config.Cluster {
+	clusters := e.backedUp()
+	for _, cl := range e.Config.Clusters {
+		if !cl.IsHosts() && !cl.Scratch {
+			clusters = append(clusters, cl)
 		}
 	}
+	return clusters
+}
 
+// setCopies makes Options.Copies the first location of the copies and the snapshots, and leaves any further locations.
+// Without that option, it only gives the config's present location to the clusters that get their first backups.
+func (e *editor) setCopies() error {
+	former := firstCopyLocation(e.Config)
 	if e.Copies == "" {
+		e.copyNewClustersTo(former)
 		return nil
 	}
 
-	if snapshots := at("store", "snapshots", "to"); len(e.Config.Store.Snapshots.To) == 0 {
-		e.doc.Set(snapshots, yamledit.List(place))
-	} else if e.Config.Store.Snapshots.To[0] == former {
-		e.setFirst(snapshots, e.Config.Store.Snapshots.To, place)
+	for _, cl := range e.clustersToCopy() {
+		e.setCopyLocation(cl, e.Copies)
+	}
+
+	snapshotsPath := at("store", "snapshots", "to")
+	snapshotLocations := e.Config.Store.Snapshots.To
+	if len(snapshotLocations) == 0 {
+		e.doc.Set(snapshotsPath, yamledit.List(e.Copies))
+	} else if snapshotLocations[0] == former {
+		e.setFirstLocation(snapshotsPath, snapshotLocations, e.Copies)
 	}
 
 	e.setBucket()
-	if former == "" || former == place {
+	if former == "" || former == e.Copies {
 		return nil
 	}
 
+	// The location has moved. A schedule that names the old kind of copy has to name the new kind.
 	e.Notes = append(e.Notes, "The earlier copies stay in "+former+".")
 	for i := range e.doc.List(at("schedules")) {
 		command := e.doc.Text(at("schedules", i, "command"))
-		e.setCommand(at("schedules", i), strings.Replace(command, "--copy "+kindOf(former), "--copy "+kindOf(place), 1))
+		e.setCommand(at("schedules", i), strings.Replace(command, "--copy "+copyKindOf(former), "--copy "+copyKindOf(e.Copies), 1))
 	}
 
-	return cmp.Or(e.reload(), e.ignoreFormer(former))
+	if err := e.reload(); err != nil {
+		return err
+	}
+	return e.ignoreFormerCopies(former)
 }
 
-func (e *editor) setFirst(path yamledit.Path, places []string, place string) {
+// copyNewClustersTo gives a location for copies to the clusters that get their first backups, and have no location yet.
+func (e *editor) copyNewClustersTo(location string) {
+	if location == "" {
+		return
+	}
+
+	for _, cl := range e.clustersToCopy() {
+		getsFirstSources := cl.IsHosts() && !configured.HaveSources(cl)
+		getsFirstBackups := getsFirstSources || slices.Contains(e.addedClusters, cl.Name)
+		if getsFirstBackups && len(cl.Backup.Fetch) == 0 {
+			e.setCopyLocation(cl, location)
+		}
+	}
+}
+
+// setCopyLocation sets the first location in a cluster's backup.fetch. If the cluster inherits that key, it changes the defaults instead.
+func (e *editor) setCopyLocation(cl config.Cluster, location string) {
+	ownPath, defaultsPath := e.pathOf(cl, "backup", "fetch"), at("defaults", "backup", "fetch")
+	switch {
+	case e.doc.Get(ownPath) == nil && e.doc.Get(defaultsPath) != nil:
+		e.setFirstLocation(defaultsPath, cl.Backup.Fetch, location)
+	case e.doc.Get(e.pathOf(cl, "backup")) == nil:
+		e.doc.Set(e.pathOf(cl, "backup"), "\nfetch: "+yamledit.Scalar(location))
+	default:
+		e.setFirstLocation(ownPath, cl.Backup.Fetch, location)
+	}
+}
+
+// setFirstLocation replaces the single value at path, or the first element of the list there, by location. current contains the locations
+// that are there now. If location is among them, nothing changes.
+func (e *editor) setFirstLocation(path yamledit.Path, current []string, location string) {
+	if slices.Contains(current, location) {
+		return
+	}
+
 	if list, _ := e.doc.Get(path).([]any); len(list) > 0 {
 		path = path.To(0)
 	}
-	if !slices.Contains(places, place) {
-		e.doc.Set(path, yamledit.Scalar(place))
-	}
+	e.doc.Set(path, yamledit.Scalar(location))
 }
 
-// kindOf returns the word with which --copy names a location.
-func kindOf(place string) string {
-	if _, _, isBucket := config.Bucket(place); isBucket {
+// copyKindOf returns the word with which --copy names a location.
+func copyKindOf(location string) string {
+	if _, _, isBucket := config.Bucket(location); isBucket {
 		return "s3"
 	}
 	return "host"
 }
 
-// ignoreFormer keeps an earlier directory of copies on one of the hosts from becoming a source.
-func (e *editor) ignoreFormer(dir string) error {
+// ignoreFormerCopies adds the former directory of copies to backup.ignore of the alsbot host, if alsbot searches there for data.
+// Otherwise the old copies would become a source.
+func (e *editor) ignoreFormerCopies(dir string) error {
 	isSearched := slices.ContainsFunc(coverage.Roots, func(root string) bool { return source.IsWithin(dir, root) })
 	for _, cl := range e.backedUp() {
-		if own := e.ownHosts(cl); isSearched && len(own) > 0 {
-			return e.ignoreEntry(own[0] + ":" + dir)
+		if ownHosts := e.ownHosts(cl); isSearched && len(ownHosts) > 0 {
+			return e.ignoreEntry(ownHosts[0] + ":" + dir)
 		}
 	}
 	return nil
 }
 
+// setBucket writes the URL and the keys of the S3 storage. An empty setting is removed from the config.
 func (e *editor) setBucket() {
-	b := e.Bucket
-	if b == nil {
+	bucket := e.Bucket
+	if bucket == nil {
 		return
 	}
 
-	if b.Endpoint != "" {
-		e.doc.Set(at("s3", "endpoint"), yamledit.Scalar(b.Endpoint))
+	if bucket.Endpoint != "" {
+		e.doc.Set(at("s3", "endpoint"), yamledit.Scalar(bucket.Endpoint))
 	} else {
 		e.doc.Delete(at("s3", "endpoint"))
 	}
 
-	if b.AccessKey != "" {
-		e.secret(at("s3", "access_key"), firstconfig.OfS3Account, b.AccessKey)
-		e.secret(at("s3", "secret_key"), firstconfig.OfS3, b.SecretKey)
+	if bucket.AccessKey != "" {
+		e.setSecret(at("s3", "access_key"), firstconfig.OfS3Account, bucket.AccessKey)
+		e.setSecret(at("s3", "secret_key"), firstconfig.OfS3, bucket.SecretKey)
 	} else {
 		e.doc.Delete(at("s3", "access_key"))
 		e.doc.Delete(at("s3", "secret_key"))

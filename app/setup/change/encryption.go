@@ -17,49 +17,54 @@ import (
 // This file writes the choice about the encryption of copies and snapshots.
 
 var (
-	sharedBackup = at("defaults", "backup")
-	keysUnsaved  = at("admin", "keys_unsaved")
+	backupDefaultsPath = at("defaults", "backup")
+	keysUnsavedPath    = at("admin", "keys_unsaved")
 )
 
+// setEncryption applies the choice to encrypt the copies or not, and removes the reminder to save the keys once they are saved.
 func (e *editor) setEncryption() error {
 	if e.KeysSaved {
-		e.doc.Delete(keysUnsaved)
+		e.doc.Delete(keysUnsavedPath)
 		e.deleteIfEmpty(at("admin"))
 	}
 
-	switch {
-	case e.Encrypt == "" && !e.NoEncrypt:
+	if e.Encrypt == "" && !e.NoEncrypt {
 		return e.refuseNewUndecided()
-	case copiesOf(e.Config) == "" && (e.Old == nil || e.NoEncrypt): // The first call asks for the location later.
-		return nil
-	case copiesOf(e.Config) == "":
+	}
+
+	if firstCopyLocation(e.Config) == "" {
+		if e.Old == nil || e.NoEncrypt { // The first call asks for the location later.
+			return nil
+		}
 		return errors.New("the config has no copies to encrypt. Add --copies")
-	case e.NoEncrypt:
+	}
+
+	if e.NoEncrypt {
 		return e.allowPlain()
 	}
 	return e.encrypt()
 }
 
-// refuseNewUndecided refuses a change that would add a location to which alsbot then writes nothing.
+// refuseNewUndecided refuses a change that adds a location without a choice about encryption. alsbot would write nothing there.
 func (e *editor) refuseNewUndecided() error {
 	if e.Old == nil {
 		return nil
 	}
 
 	before := e.Old.Undecided()
-	for _, u := range e.Config.Undecided() {
+	for _, undecided := range e.Config.Undecided() {
 		isKnown := slices.ContainsFunc(before, func(old config.Undecided) bool {
-			return old.Location == u.Location && old.IsForSnapshots() == u.IsForSnapshots()
+			return old.Location == undecided.Location && old.IsForSnapshots() == undecided.IsForSnapshots()
 		})
 		if !isKnown {
-			return fmt.Errorf("the config hasn't chosen whether to encrypt what goes to %s. Add --encrypt or --no-encrypt", u.Location)
+			return fmt.Errorf("the config hasn't chosen whether to encrypt what goes to %s. Add --encrypt or --no-encrypt", undecided.Location)
 		}
 	}
 	return nil
 }
 
-// sectionsWithoutKey returns the parts of the config that name a location, and no key. If no cluster has a key, the defaults stand for
-// all clusters, so that later ones inherit the choice.
+// sectionsWithoutKey returns the paths of the config's sections that name a location for copies or snapshots, but no age key.
+// If no cluster has a key, the section of the defaults stands for all clusters, so that later clusters inherit the choice.
 func (e *editor) sectionsWithoutKey() (sections []yamledit.Path) {
 	anyHasKey := false
 	for _, cl := range e.Config.Clusters {
@@ -70,7 +75,7 @@ func (e *editor) sectionsWithoutKey() (sections []yamledit.Path) {
 		}
 	}
 	if len(sections) > 0 && !anyHasKey {
-		sections = []yamledit.Path{sharedBackup}
+		sections = []yamledit.Path{backupDefaultsPath}
 	}
 
 	if snapshots := e.Config.Store.Snapshots; len(snapshots.To) > 0 && len(snapshots.AgeRecipients) == 0 {
@@ -79,7 +84,7 @@ func (e *editor) sectionsWithoutKey() (sections []yamledit.Path) {
 	return sections
 }
 
-// setIn sets a key, and begins a missing section as a block.
+// setIn sets a key in a section. If the section is missing, it creates the section in YAML's block style.
 func (e *editor) setIn(section yamledit.Path, key, value string) {
 	if e.doc.Get(section) == nil {
 		e.doc.Set(section, "\n"+key+": "+value)
@@ -87,6 +92,7 @@ func (e *editor) setIn(section yamledit.Path, key, value string) {
 	e.doc.Set(section.To(key), value)
 }
 
+// allowPlain writes `encrypt: false` wherever the config has no key. It refuses if everything is encrypted, because setup removes no key.
 func (e *editor) allowPlain() error {
 	sections := e.sectionsWithoutKey()
 	if len(sections) == 0 {
@@ -100,11 +106,14 @@ func (e *editor) allowPlain() error {
 	for _, section := range sections {
 		e.setIn(section, "encrypt", "false")
 	}
-	e.Notes = append(e.Notes, "The copies aren't encrypted. Whoever can read "+copiesOf(e.Config)+" has your hosts' passwords and keys.")
+
+	location := firstCopyLocation(e.Config)
+	e.Notes = append(e.Notes, "The copies aren't encrypted. Whoever can read "+location+" has your hosts' passwords and keys.")
 	return nil
 }
 
-// encrypt gives a key to the copies and the snapshots that have none. The service keeps the identity, so that restores need no person.
+// encrypt gives an age key to the copies and the snapshots that have none. It prefers the identity that the service already has.
+// The service keeps the identity, so that restores need no person.
 func (e *editor) encrypt() error {
 	sections := e.sectionsWithoutKey()
 	if len(sections) == 0 {
@@ -115,8 +124,8 @@ func (e *editor) encrypt() error {
 	if err != nil {
 		return fmt.Errorf("%s has no age identity. Move it away", firstconfig.OfAge)
 	}
-	identity, isUsual := identities[0].(*age.X25519Identity)
-	if !isUsual {
+	identity, isX25519 := identities[0].(*age.X25519Identity)
+	if !isX25519 {
 		return fmt.Errorf("%s has a kind of key that setup doesn't know. Go on by hand, as docs/reference/copies.md shows", firstconfig.OfAge)
 	}
 
@@ -131,7 +140,7 @@ func (e *editor) encrypt() error {
 	e.Secrets[firstconfig.OfAge] = cmp.Or(e.present.Identity, e.Encrypt+"\n")
 
 	if e.KeysUnsaved {
-		e.doc.Set(keysUnsaved, "true")
+		e.doc.Set(keysUnsavedPath, "true")
 	}
 	if e.Old == nil {
 		e.Notes = append(e.Notes, "Copies are encrypted. Without their key, nobody can read them.")

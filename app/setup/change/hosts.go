@@ -21,20 +21,41 @@ import (
 
 var stagingName = regexp.MustCompile(`^staging(-\d+)?$`)
 
-// isStaging also knows the cluster that setup has made before any schedule tests on it.
+// These name the argument `staging` of addToClusters.
+const (
+	toStaging    = true
+	toProduction = false
+)
+
+// isStaging reports whether a cluster of plain hosts is staging: a schedule tests its updates there. A cluster named "staging" without
+// sources counts too, because setup may make that cluster before there is such a schedule.
 func isStaging(cfg *config.Config, cl config.Cluster) bool {
-	return cl.IsHosts() && (stagingName.MatchString(cl.Name) && !configured.HaveSources(cl) || configured.IsStaging(cfg, cl))
+	if !cl.IsHosts() {
+		return false
+	}
+	isMadeBySetup := stagingName.MatchString(cl.Name) && !configured.HaveSources(cl)
+	return isMadeBySetup || configured.IsStaging(cfg, cl)
 }
+
+// stagingClusters returns the clusters of plain hosts that are staging.
+func (e *editor) stagingClusters() []config.Cluster { return e.plainClusters(true) }
+
+// productionClusters returns the clusters of plain hosts that aren't staging.
+func (e *editor) productionClusters() []config.Cluster { return e.plainClusters(false) }
 
 // plainClusters returns the clusters of plain hosts that are staging, or those that aren't.
-func (e *editor) plainClusters(staging bool) []config.Cluster {
-	return slices.DeleteFunc(slices.Clone(e.Config.Clusters), func(cl config.Cluster) bool {
-		return !cl.IsHosts() || isStaging(e.Config, cl) != staging
-	})
+func (e *editor) plainClusters(staging bool) (clusters []config.Cluster) {
+	for _, cl := range e.Config.Clusters {
+		if cl.IsHosts() && isStaging(e.Config, cl) == staging {
+			clusters = append(clusters, cl)
+		}
+	}
+	return clusters
 }
 
-// nameIn returns the first name that a config has for a server's machine, as a plain host or as a core.
-func nameIn(cfg *config.Config, s firstconfig.Server) (cl config.Cluster, host string, isKnown bool) {
+// findServer returns the first cluster that contains a server's machine, and the machine's name there. A core only matches an ALS cluster,
+// and a plain host only a cluster of plain hosts.
+func findServer(cfg *config.Config, s firstconfig.Server) (cl config.Cluster, host string, isKnown bool) {
 	for _, name := range cfg.Machines().Names(s.ID()) {
 		if cl, _ = cfg.Cluster(name.Cluster); cl.IsHosts() != s.IsCore {
 			return cl, name.Node, true
@@ -43,19 +64,20 @@ func nameIn(cfg *config.Config, s firstconfig.Server) (cl config.Cluster, host s
 	return cl, "", false
 }
 
+// addServers adds the requested servers that the config lacks, and updates the plain hosts that it has.
 func (e *editor) addServers() error {
 	hadPlainHosts := e.Config.HasHosts()
 	var production, staging []firstconfig.Server
 	for _, s := range e.Servers {
-		cl, host, isKnown := nameIn(e.Config, s.Server)
+		cl, host, isKnown := findServer(e.Config, s.Server)
 		switch {
-		case isKnown && s.IsCore:
+		case isKnown && s.IsCore: // A known core stays as it is.
 		case isKnown:
 			e.servers[host] = s
-			e.update(cl, host, s)
+			e.updateHost(cl, host, s)
 		case s.IsCore:
 			production = append(production, s.Server)
-		case slices.ContainsFunc(e.Config.Clusters, func(cl config.Cluster) bool { return slices.Contains(cl.HostNames(), s.Name) }):
+		case anyHasHost(e.Config.Clusters, s.Name):
 			return fmt.Errorf("the config has %s at another address, or behind another bastion. If it has moved to %s, change that in %s",
 				s.Name, s.Address, firstconfig.ConfigFile)
 		case slices.Contains(e.Staging.Adds, s.Name):
@@ -67,45 +89,71 @@ func (e *editor) addServers() error {
 		}
 	}
 
-	if err := cmp.Or(e.join(staging, true), e.join(production, false)); err != nil {
+	if err := e.addToClusters(staging, toStaging); err != nil {
 		return err
 	}
-	if !hadPlainHosts && e.Config.HasHosts() && e.doc.Get(at("defaults", "os")) == nil && e.Old == nil {
-		e.doc.Set(at("defaults", "os"), usualOS)
+	if err := e.addToClusters(production, toProduction); err != nil {
+		return err
 	}
 
-	for name, s := range e.servers {
-		if !s.MayRebootSelf || e.isCautious() && !e.isNew(name) {
-			continue
-		}
-		cl, _, _ := nameIn(e.Config, s.Server)
-		key := e.pathOf(cl, "os", "reboot_self")
-		if e.doc.Get(key) == nil && e.doc.Get(at("defaults", "os", "reboot_self")) == nil { // A written value is somebody's decision.
-			e.doc.Set(key, "true")
-		}
+	isFirstConfig := e.Old == nil
+	getsFirstPlainHosts := !hadPlainHosts && e.Config.HasHosts()
+	if isFirstConfig && getsFirstPlainHosts && !e.hasDefault("os") {
+		e.doc.Set(at("defaults", "os"), defaultOS)
 	}
 
+	e.allowSelfReboot()
 	return nil
 }
 
-const usualOS = "{remove_old_kernels: true, on_failure: undo}"
+// anyHasHost reports whether one of the clusters has a plain host with the given name.
+func anyHasHost(clusters []config.Cluster, name string) bool {
+	return slices.ContainsFunc(clusters, func(cl config.Cluster) bool { return slices.Contains(cl.HostNames(), name) })
+}
 
-// isNew reports whether the old config lacked the machine of a wished host.
+// hasDefault reports whether the config's section `defaults` sets the value at the given keys.
+func (e *editor) hasDefault(keys ...any) bool { return e.doc.Get(at("defaults").To(keys...)) != nil }
+
+// allowSelfReboot sets os.reboot_self in the cluster of the host that the person named as localhost. It overwrites no value, because a
+// written value is somebody's decision.
+func (e *editor) allowSelfReboot() {
+	for name, s := range e.servers {
+		if !s.MayRebootSelf {
+			continue
+		}
+		if e.isCautious() && !e.isNew(name) {
+			continue
+		}
+
+		cl, _, _ := findServer(e.Config, s.Server)
+		key := e.pathOf(cl, "os", "reboot_self")
+		if e.doc.Get(key) == nil && !e.hasDefault("os", "reboot_self") {
+			e.doc.Set(key, "true")
+		}
+	}
+}
+
+// defaultOS is the section `os` that setup writes for the first plain hosts of a config.
+const defaultOS = "{remove_old_kernels: true, on_failure: undo}"
+
+// isNew reports whether the old config lacked the machine of a requested host.
 func (e *editor) isNew(host string) bool {
 	return e.Old == nil || len(e.Old.Machines().Names(e.servers[host].ID())) == 0
 }
 
-// update takes over the login and the inventory's groups of a host that the config has.
-func (e *editor) update(cl config.Cluster, name string, s Server) {
+// updateHost gives a host of the config the user and the inventory's roles that this call has for it. name is the host's name in the
+// config. A host that is part of a range stays as it is.
+func (e *editor) updateHost(cl config.Cluster, name string, s Server) {
 	h, _ := cl.Host(name)
 	hasOtherUser := cmp.Or(h.User, cl.User) != s.User
 	hasOtherRoles := len(s.Roles) > 0 && !slices.Equal(s.Roles, h.Roles)
+	isChanged := hasOtherUser || hasOtherRoles
 	path := e.entryOf(cl, name)
-	if e.isCautious() || path == nil || !hasOtherUser && !hasOtherRoles {
+	if !isChanged || path == nil || e.isCautious() {
 		return
 	}
 
-	if text := e.doc.Text(path); text != "" {
+	if text := e.doc.Text(path); text != "" { // The entry is a plain text, and no map, so it is written anew.
 		s.Name = name
 		e.doc.Set(path, s.Entry(cl.User))
 		return
@@ -119,16 +167,18 @@ func (e *editor) update(cl config.Cluster, name string, s Server) {
 	}
 }
 
-// hostList returns the path of a cluster's hosts. If those are one text with commas, it writes them as a list first.
+// hostList returns the path of a cluster's hosts. If the hosts are written as one text with commas, it first rewrites them as a list.
 func (e *editor) hostList(cl config.Cluster) yamledit.Path {
 	path := e.pathOf(cl, "hosts")
 	if text := e.doc.Text(path); text != "" {
-		e.doc.Set(path, yamledit.List(regexp.MustCompile(`\s*,\s*`).Split(strings.TrimSpace(text), -1)...))
+		entries := regexp.MustCompile(`\s*,\s*`).Split(strings.TrimSpace(text), -1)
+		e.doc.Set(path, yamledit.List(entries...))
 	}
 	return path
 }
 
-// entryOf returns the path of the entry that stands for one host alone. It returns nil for a host of a range.
+// entryOf returns the path of a host's own entry in its cluster's list of hosts. It returns nil for a host that is part of a range.
+// Like hostList, it may rewrite the hosts as a list.
 func (e *editor) entryOf(cl config.Cluster, name string) yamledit.Path {
 	position := slices.Index(cl.HostNames(), name)
 	written := e.doc.List(e.pathOf(cl, "hosts"))
@@ -136,6 +186,7 @@ func (e *editor) entryOf(cl config.Cluster, name string) yamledit.Path {
 		written = e.doc.List(e.hostList(cl))
 	}
 
+	// An entry may stand for several hosts. position counts the hosts that still come before the wanted one.
 	for i, entry := range written {
 		text, _ := entry.(string)
 		if keys, isMap := entry.(map[string]any); isMap {
@@ -156,25 +207,18 @@ func (e *editor) entryOf(cl config.Cluster, name string) yamledit.Path {
 	return nil
 }
 
-// join puts servers into the clusters that fit them. Hosts behind different bastions can't share a cluster, and each core has its own.
-func (e *editor) join(servers []firstconfig.Server, staging bool) error {
-	for len(servers) > 0 {
-		first := servers[0]
-		isApart := func(s firstconfig.Server) bool {
-			return s.ID() != first.ID() && (s.IsCore || first.IsCore || s.Via != first.Via)
-		}
-		group := slices.DeleteFunc(slices.Clone(servers), isApart)
-		servers = slices.DeleteFunc(slices.Clone(servers), func(s firstconfig.Server) bool { return !isApart(s) })
-		name := e.Cluster
-		if staging {
-			name = ""
-		}
+// addToClusters puts servers into staging or production clusters that fit them, and adds a cluster where none fits.
+func (e *editor) addToClusters(servers []firstconfig.Server, staging bool) error {
+	name := e.Cluster
+	if staging {
+		name = "" // --name is only for production.
+	}
 
-		fitting := slices.DeleteFunc(e.plainClusters(staging), func(cl config.Cluster) bool {
-			return first.IsCore || cl.Via != first.Via || name != "" && cl.Name != name
-		})
-		if len(fitting) > 0 {
-			e.extend(fitting[0], group)
+	for len(servers) > 0 {
+		var group []firstconfig.Server
+		group, servers = cutGroup(servers)
+		if cl, fits := e.fittingCluster(group[0], name, staging); fits {
+			e.extendCluster(cl, group)
 		} else {
 			e.addCluster(name, group, staging)
 		}
@@ -187,7 +231,39 @@ func (e *editor) join(servers []firstconfig.Server, staging bool) error {
 	return nil
 }
 
-func (e *editor) extend(cl config.Cluster, servers []firstconfig.Server) {
+// cutGroup divides servers into those that can share a cluster with the first server, and the rest. Hosts behind different bastions can't
+// share a cluster, and each core has its own.
+func cutGroup(servers []firstconfig.Server) (group, rest []firstconfig.Server) {
+	first := servers[0]
+	for _, s := range servers {
+		canShare := !s.IsCore && !first.IsCore && s.Via == first.Via
+		if canShare || s.ID() == first.ID() {
+			group = append(group, s)
+		} else {
+			rest = append(rest, s)
+		}
+	}
+	return group, rest
+}
+
+// fittingCluster returns the first staging or production cluster that a server can join, which is one with the same bastions.
+// If name isn't "", only the cluster with that name counts. A core joins no cluster.
+func (e *editor) fittingCluster(s firstconfig.Server, name string, staging bool) (_ config.Cluster, fits bool) {
+	if s.IsCore {
+		return config.Cluster{}, false
+	}
+
+	for _, cl := range e.plainClusters(staging) {
+		hasName := name == "" || cl.Name == name
+		if hasName && cl.Via == s.Via {
+			return cl, true
+		}
+	}
+	return config.Cluster{}, false
+}
+
+// extendCluster appends servers to a cluster's hosts. An entry only names a key file that differs from the cluster's.
+func (e *editor) extendCluster(cl config.Cluster, servers []firstconfig.Server) {
 	var entries []string
 	for _, s := range servers {
 		s.KeyFile = cmp.Or(s.KeyFile, cl.IdentityFile, e.present.Key)
@@ -199,66 +275,111 @@ func (e *editor) extend(cl config.Cluster, servers []firstconfig.Server) {
 	e.doc.Append(e.hostList(cl), entries...)
 }
 
+// addCluster appends a cluster for one core, or for plain hosts that share their bastions. name may be "".
 func (e *editor) addCluster(name string, servers []firstconfig.Server, staging bool) {
 	first := servers[0]
-	key := cmp.Or(e.doc.Text(at("defaults", "identity_file")), e.present.Key)
-	switch {
-	case first.IsCore:
-		name = cmp.Or(name, "als")
-		if key == firstconfig.Ed25519File { // The sshd of ALS is too old for that type.
-			key = firstconfig.ECDSAFile
-		}
-	case staging:
-		name = "staging"
-	case name == "" && len(e.plainClusters(false)) > 0:
-		name = e.plainClusters(false)[0].Name
+	name = e.nameForCluster(name, first.IsCore, staging)
+	e.addedClusters = append(e.addedClusters, name)
+
+	keyFile := cmp.Or(e.doc.Text(at("defaults", "identity_file")), e.present.Key)
+	if first.IsCore && keyFile == firstconfig.Ed25519File { // The sshd of ALS is too old for that type.
+		keyFile = firstconfig.ECDSAFile
 	}
-	name = e.freeName("clusters", cmp.Or(name, "production"))
-	e.added = append(e.added, name)
 
 	login := firstconfig.CommonestUser(servers)
 	lines := []string{"name: " + yamledit.Scalar(name), "user: " + yamledit.Scalar(login)}
-	add := func(isNeeded bool, line string) {
-		if isNeeded {
-			lines = append(lines, line)
+	lines = append(lines, e.linesBeyondDefaults(keyFile, first.Via)...)
+	if first.IsCore {
+		if e.hasDefault("kind") {
+			lines = append(lines, "kind: als")
+		}
+		lines = append(lines, "core: "+yamledit.Scalar(first.Address))
+	} else {
+		lines = append(lines, e.linesForHosts(servers, login, keyFile, staging)...)
+	}
+
+	e.doc.Append(at("clusters"), strings.Join(lines, "\n"))
+}
+
+// nameForCluster returns an unused name for a new cluster. name is the one that the person chose, or "".
+func (e *editor) nameForCluster(name string, isALS, staging bool) string {
+	production := e.productionClusters()
+	switch {
+	case isALS:
+		name = cmp.Or(name, "als")
+	case staging:
+		name = "staging"
+	case name == "" && len(production) > 0:
+		name = production[0].Name // freeName adds a number.
+	}
+	return e.freeName("clusters", cmp.Or(name, "production"))
+}
+
+// linesBeyondDefaults returns the YAML lines that a new cluster of either kind needs in addition to the config's defaults.
+// The channel and the time zone are those of the config's first cluster.
+func (e *editor) linesBeyondDefaults(keyFile, via string) (lines []string) {
+	if keyFile != e.doc.Text(at("defaults", "identity_file")) {
+		lines = append(lines, "identity_file: "+yamledit.Scalar(keyFile))
+	}
+	if !e.hasDefault("known_hosts") {
+		lines = append(lines, "known_hosts: "+firstconfig.KnownHostsFile)
+	}
+
+	if via != "" {
+		lines = append(lines, "via: "+yamledit.List(strings.Split(via, ",")...))
+	} else if e.hasDefault("via") {
+		lines = append(lines, `via: ""`)
+	}
+
+	if len(e.Config.Clusters) > 0 {
+		first := e.Config.Clusters[0]
+		if first.Channel != "" && !e.hasDefault("channel") {
+			lines = append(lines, "channel: "+first.Channel)
+		}
+		if first.Zone != "UTC" && !e.hasDefault("zone") {
+			lines = append(lines, "zone: "+yamledit.Scalar(first.Zone))
 		}
 	}
-	inherits := func(keys ...any) bool { return e.doc.Get(at("defaults").To(keys...)) != nil }
-	add(key != e.doc.Text(at("defaults", "identity_file")), "identity_file: "+yamledit.Scalar(key))
-	add(!inherits("known_hosts"), "known_hosts: "+firstconfig.KnownHostsFile)
-	add(first.Via != "", "via: "+yamledit.List(strings.Split(first.Via, ",")...))
-	add(first.Via == "" && inherits("via"), `via: ""`)
-	if len(e.Config.Clusters) > 0 {
-		other := e.Config.Clusters[0]
-		add(other.Channel != "" && !inherits("channel"), "channel: "+other.Channel)
-		add(other.Zone != "UTC" && !inherits("zone"), "zone: "+yamledit.Scalar(other.Zone))
-	}
-	if first.IsCore {
-		add(inherits("kind"), "kind: als")
-		e.doc.Append(at("clusters"), strings.Join(append(lines, "core: "+yamledit.Scalar(first.Address)), "\n"))
-		return
-	}
-	lines = append(lines, "kind: hosts", "hosts:")
+
+	return lines
+}
+
+// linesForHosts returns the YAML lines that only a new cluster of plain hosts has. login and keyFile are those of the cluster.
+func (e *editor) linesForHosts(servers []firstconfig.Server, login, keyFile string, staging bool) []string {
+	lines := []string{"kind: hosts", "hosts:"}
 	for _, s := range servers {
-		if s.KeyFile == key {
+		if s.KeyFile == keyFile {
 			s.KeyFile = ""
 		}
 		lines = append(lines, "  - "+s.Entry(login))
 	}
-	add(e.Old != nil && !e.Old.HasHosts() && !inherits("os"), "os: "+usualOS)
-	add(staging && inherits("backup", "sources"), "backup: {sources: []}")
-	add(staging && e.Old != nil && e.Old.HasSlack() && !e.NoSlack, "approval: "+ofStaging)
-	e.doc.Append(at("clusters"), strings.Join(lines, "\n"))
+
+	hadOnlyALS := e.Old != nil && !e.Old.HasHosts()
+	if hadOnlyALS && !e.hasDefault("os") {
+		lines = append(lines, "os: "+defaultOS)
+	}
+
+	if staging && e.hasDefault("backup", "sources") { // Staging gets no backups.
+		lines = append(lines, "backup: {sources: []}")
+	}
+	keepsSlack := e.Old != nil && e.Old.HasSlack() && !e.NoSlack
+	if staging && keepsSlack {
+		lines = append(lines, "approval: "+stagingApproval)
+	}
+
+	return lines
 }
 
-// ofStaging is the approval of a staging cluster.
-const ofStaging = "{effects: [destroy]}"
+// stagingApproval is the section `approval` of a staging cluster: only commands that destroy data need an approval there.
+const stagingApproval = "{effects: [destroy]}"
 
-// moveStaging moves the hosts that the config had before.
+// moveStaging applies --staging to the hosts that the config already had. The named hosts move to staging. With "none", all other staging
+// hosts move to production.
 func (e *editor) moveStaging() error {
 	if e.Staging.Clears {
-		for _, cl := range e.plainClusters(true) {
-			if err := e.move(cl, slices.DeleteFunc(cl.HostNames(), func(h string) bool { return slices.Contains(e.Staging.Adds, h) })); err != nil {
+		for _, cl := range e.stagingClusters() {
+			_, others := e.splitByStagingOption(cl)
+			if err := e.moveHosts(cl, others); err != nil {
 				return err
 			}
 		}
@@ -275,39 +396,57 @@ func (e *editor) moveStaging() error {
 		}
 	}
 
-	for _, cl := range e.plainClusters(false) {
-		if err := e.move(cl, slices.DeleteFunc(cl.HostNames(), func(h string) bool { return !slices.Contains(e.Staging.Adds, h) })); err != nil {
+	for _, cl := range e.productionClusters() {
+		named, _ := e.splitByStagingOption(cl)
+		if err := e.moveHosts(cl, named); err != nil {
 			return err
 		}
 	}
 
-	if len(e.Staging.Adds) > 0 && len(e.plainClusters(false)) == 0 {
+	if len(e.Staging.Adds) > 0 && len(e.productionClusters()) == 0 {
 		return errors.New("no host would be left to back up. Name fewer hosts")
 	}
 	return nil
 }
 
-// move takes hosts from production to staging, or the other way.
-func (e *editor) move(from config.Cluster, names []string) error {
+// splitByStagingOption divides the hosts of a cluster into those that --staging names, and the others.
+func (e *editor) splitByStagingOption(cl config.Cluster) (named, others []string) {
+	for _, name := range cl.HostNames() {
+		if slices.Contains(e.Staging.Adds, name) {
+			named = append(named, name)
+		} else {
+			others = append(others, name)
+		}
+	}
+	return named, others
+}
+
+// moveHosts moves hosts from a production cluster to staging, or from a staging cluster to production.
+func (e *editor) moveHosts(from config.Cluster, names []string) error {
 	hasOwnKeys := func(b config.Bastion) bool { return b.IdentityFile != "" || b.Identities != nil }
+	routeHasOwnKeys := from.Identities != nil || slices.ContainsFunc(from.Bastions, hasOwnKeys)
 	var servers []firstconfig.Server
 	for _, name := range names {
 		h, _ := from.Host(name)
-		if h.Identities != nil || from.Identities != nil || slices.ContainsFunc(from.Bastions, hasOwnKeys) {
+		if h.Identities != nil || routeHasOwnKeys {
 			return fmt.Errorf("the way to %s has keys of its own, which setup can't take along. Move its entry in %s", name, firstconfig.ConfigFile)
 		}
 		servers = append(servers, firstconfig.Server{Name: name, Address: h.Address, User: cmp.Or(h.User, from.User), Via: from.Via,
 			Roles: h.Roles, KeyFile: cmp.Or(h.IdentityFile, from.IdentityFile)})
 	}
 
-	if err := e.join(servers, !isStaging(e.Config, from)); err != nil {
+	if err := e.addToClusters(servers, !isStaging(e.Config, from)); err != nil {
 		return err
 	}
 
+	// A host that may never reboot keeps that rule in its new cluster.
 	for _, s := range servers {
+		if !slices.Contains(from.OS.NeverReboot, s.Name) {
+			continue
+		}
 		for _, to := range e.Config.Machines().Names(s.ID()) {
-			if cl, _ := e.Config.Cluster(to.Cluster); cl.Name != from.Name && slices.Contains(from.OS.NeverReboot, s.Name) {
-				e.include(e.ownList(cl, "os", "never_reboot"), to.Node)
+			if cl, _ := e.Config.Cluster(to.Cluster); cl.Name != from.Name {
+				e.addMissing(e.ownList(cl, "os", "never_reboot"), to.Node)
 			}
 		}
 	}

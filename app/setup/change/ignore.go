@@ -16,8 +16,9 @@ import (
 
 // This file leaves data out of the backups.
 
-// ignore adds entries to backup.ignore, and takes their data out of the sources.
-func (e *editor) ignore() error {
+// addIgnored adds the entries of --ignore, and the directories of copies in Options.Exports, to backup.ignore. It also takes their data out
+// of the sources. It refuses an entry of --ignore that can't match anything.
+func (e *editor) addIgnored() error {
 	for _, entry := range e.Exports {
 		if err := e.ignoreEntry(entry); err != nil {
 			return err
@@ -26,18 +27,11 @@ func (e *editor) ignore() error {
 
 	for _, entry := range e.Ignore.Adds {
 		host, _ := coverage.SplitEntry(entry)
-		if host != "" && !slices.ContainsFunc(e.backedUp(), func(cl config.Cluster) bool { return slices.Contains(cl.HostNames(), host) }) {
+		if host != "" && !anyHasHost(e.backedUp(), host) {
 			return fmt.Errorf("%q is about %s, which is no plain host with backups", entry, host)
 		}
-
 		if !e.mayMatch(entry) {
-			var found []string
-			for _, cl := range e.backedUp() {
-				for _, f := range e.finds(cl, nil, func(string) bool { return true }).Finds {
-					found = append(found, f.String())
-				}
-			}
-			return fmt.Errorf("%q isn't among the data that setup has found: %s", entry, prose.ListOrNone(found))
+			return fmt.Errorf("%q isn't among the data that setup has found: %s", entry, prose.ListOrNone(e.dataWithoutSource()))
 		}
 
 		if err := e.ignoreEntry(entry); err != nil {
@@ -48,6 +42,21 @@ func (e *editor) ignore() error {
 	return nil
 }
 
+// dataWithoutSource names the data on the requested hosts that has no source yet.
+func (e *editor) dataWithoutSource() (names []string) {
+	for _, cl := range e.backedUp() {
+		for _, find := range e.finds(cl, nil, everyHost).Finds {
+			names = append(names, find.String())
+		}
+	}
+	return names
+}
+
+// everyHost is the filter for hosts that accepts all of them.
+func everyHost(string) bool { return true }
+
+// ignoreEntry adds one entry, PATTERN or HOST:PATTERN, to backup.ignore of each cluster that it applies to. It takes the matching data out
+// of that cluster's sources.
 func (e *editor) ignoreEntry(entry string) error {
 	host, pattern := coverage.SplitEntry(entry)
 	for _, cl := range e.backedUp() {
@@ -73,18 +82,27 @@ func (e *editor) ignoreEntry(entry string) error {
 	return e.reload()
 }
 
-// withoutInStacks is withoutData for a source of stacks on some hosts. only is the host that the pattern is for, or "".
-func (e *editor) withoutInStacks(s source.Source, hosts []string, only, pattern string) (_ source.Source, isLeft bool) {
+// withoutInStacks returns a source of Compose stacks without the data that a pattern of backup.ignore names. isLeft is false if no stack is
+// left in the source. hosts are the source's hosts, and onlyHost is the host that the pattern is limited to, or "".
+// It adds a note for matching data that can't be taken out of its stack.
+func (e *editor) withoutInStacks(s source.Source, hosts []string, onlyHost, pattern string) (_ source.Source, isLeft bool) {
 	if len(s.Names) > 0 && source.IsStackPattern(pattern) {
 		s.Names = slices.DeleteFunc(slices.Clone(s.Names), func(name string) bool { return matches(pattern, source.StackName(name)) })
 		return s, len(s.Names) > 0
 	}
 
-	for _, host := range slices.DeleteFunc(hosts, func(host string) bool { return only != "" && host != only }) {
-		s.Exclude = prose.Unique(slices.Concat(s.Exclude, coverage.ExcludedFromStacks(e.dataOf(host), pattern)))
-		_, named := coverage.Compare(host, e.dataOf(host), coverage.Terms{Ignore: []string{pattern}})
-		for _, item := range named {
-			if s.HasStack(item.Stack) && (item.Path == "" || item.Target != "") {
+	for _, host := range hosts {
+		if onlyHost != "" && host != onlyHost {
+			continue
+		}
+
+		survey := e.dataOf(host)
+		s.Exclude = prose.Unique(slices.Concat(s.Exclude, coverage.ExcludedFromStacks(survey, pattern)))
+
+		_, matching := coverage.Compare(host, survey, coverage.Terms{Ignore: []string{pattern}})
+		for _, item := range matching {
+			canBeExcluded := item.Path != "" && item.Target == "" // A database has no path, and an anonymous volume has a Target.
+			if s.HasStack(item.Stack) && !canBeExcluded {
 				e.Notes = prose.Unique(append(e.Notes, item.Name()+" keeps its backup, because it belongs to the "+source.StackName(item.Stack)+"."))
 			}
 		}
@@ -93,7 +111,8 @@ func (e *editor) withoutInStacks(s source.Source, hosts []string, only, pattern 
 	return s, true
 }
 
-// mayMatch is false for an entry that is certainly a mistake: setup has looked at all hosts that it applies to, and it names nothing there.
+// mayMatch reports whether an entry of --ignore may match some data. It is only false for a certain mistake: all hosts that the entry
+// applies to are new and were inspected, and the entry matches nothing on them.
 func (e *editor) mayMatch(entry string) bool {
 	host, pattern := coverage.SplitEntry(entry)
 	for _, cl := range e.backedUp() {
@@ -101,10 +120,17 @@ func (e *editor) mayMatch(entry string) bool {
 			if host != "" && host != h.Name {
 				continue
 			}
-			s, isRequested := e.requestedServer(cl, h)
-			_, leftOut := coverage.Compare(h.Name, s.Data, coverage.Terms{Ignore: []string{pattern}})
-			isBelow := func(i coverage.Item) bool { return i.Path != "" && source.IsWithin(pattern, i.Path) }
-			if !isRequested || !e.isNew(h.Name) || len(leftOut) > 0 || slices.ContainsFunc(s.Data.Items, isBelow) {
+
+			server, isRequested := e.requestedServer(cl, h)
+			if !isRequested || !e.isNew(h.Name) {
+				return true
+			}
+
+			_, matching := coverage.Compare(h.Name, server.Data, coverage.Terms{Ignore: []string{pattern}})
+			isInsideItem := slices.ContainsFunc(server.Data.Items, func(item coverage.Item) bool {
+				return item.Path != "" && source.IsWithin(pattern, item.Path)
+			})
+			if len(matching) > 0 || isInsideItem {
 				return true
 			}
 		}
@@ -113,78 +139,114 @@ func (e *editor) mayMatch(entry string) bool {
 	return false
 }
 
-// mayBeDatabase is false if setup has seen that no host of a source has a database that a pattern names.
+// mayBeDatabase reports whether a pattern may name a database of a source. It is only false if all hosts of the source were inspected, and
+// none has such a database.
 func (e *editor) mayBeDatabase(cl config.Cluster, s source.Source, pattern string) bool {
-	return slices.ContainsFunc(hostsOf(cl, s), func(host string) bool {
-		seen, isRequested := e.servers[host]
-		return !isRequested || slices.ContainsFunc(seen.Data.Items, func(i coverage.Item) bool {
-			return i.Container == s.Container && s.Kind.StandsFor(source.Kind(i.Product)) && matches(pattern, i.Database)
-		})
-	})
+	for _, host := range hostsOf(cl, s) {
+		server, isRequested := e.servers[host]
+		if !isRequested {
+			return true
+		}
+
+		for _, item := range server.Data.Items {
+			isOfSource := item.Container == s.Container && s.Kind.StandsFor(source.Kind(item.Product))
+			if isOfSource && matches(pattern, item.Database) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
+// matches reports whether a name fits a shell pattern, or equals it.
 func matches(pattern, name string) bool {
 	fits, _ := path.Match(pattern, name) // A malformed pattern can still be the name itself.
 	return fits || pattern == name
 }
 
-// withoutData returns a source without the data that a pattern of backup.ignore names. isLeft is false if it has nothing else.
-func withoutData(s source.Source, pattern string, mayBeDatabase bool) (_ source.Source, isLeft bool) {
-	product := source.Kind(strings.ToLower(pattern))
-	isNamed := func(name string) bool { return matches(pattern, name) }
-	if s.Kind == source.Paths {
-		isNamed = func(name string) bool {
-			return matches(pattern, name) || path.IsAbs(pattern) && source.IsWithin(name, pattern) ||
-				strings.HasSuffix(name, "/volumes/"+pattern+"/_data")
-		}
-	}
-
-	switch {
-	case s.Kind.HasServers() && product.HasServers():
-		return s, !product.StandsFor(s.Kind)
-	case hasBelow(s, pattern) && s.ExcludedBy(pattern) == "", len(s.Names) == 0 && mayBeDatabase && !strings.Contains(pattern, "/"):
-		s.Exclude = prose.Unique(append(slices.Clone(s.Exclude), pattern))
-	case slices.ContainsFunc(s.Names, isNamed):
-		s.Names = slices.DeleteFunc(slices.Clone(s.Names), isNamed)
-		return s, len(s.Names) > 0
-	}
-
-	return s, true
+// matchesPath reports whether a pattern of backup.ignore names a path: as a shell pattern, as a directory that contains the path, or as the
+// name of the Docker volume at the path.
+func matchesPath(pattern, name string) bool {
+	isInside := path.IsAbs(pattern) && source.IsWithin(name, pattern)
+	return matches(pattern, name) || isInside || isVolumePath(name, pattern)
 }
 
-// reviseSources changes the sources of one host, or with host "" those of all. Other hosts keep a shared source as it is.
+// isVolumePath reports whether dir is where Docker keeps the data of a volume.
+func isVolumePath(dir, volume string) bool {
+	return strings.HasSuffix(dir, "/volumes/"+volume+"/_data")
+}
+
+// withoutData returns a source without the data that a pattern of backup.ignore names. isLeft is false if the source contains nothing else.
+// mayBeDatabase says whether the pattern may name one of the source's databases.
+func withoutData(s source.Source, pattern string, mayBeDatabase bool) (_ source.Source, isLeft bool) {
+	// The pattern may name a whole product, such as "postgresql".
+	if product := source.Kind(strings.ToLower(pattern)); s.Kind.HasServers() && product.HasServers() {
+		return s, !product.StandsFor(s.Kind)
+	}
+
+	// A part of the source's data becomes an exclusion.
+	isInsideDirectory := hasBelow(s, pattern) && s.ExcludedBy(pattern) == ""
+	isOneOfAllDatabases := len(s.Names) == 0 && mayBeDatabase && !strings.Contains(pattern, "/")
+	if isInsideDirectory || isOneOfAllDatabases {
+		s.Exclude = prose.Unique(append(slices.Clone(s.Exclude), pattern))
+		return s, true
+	}
+
+	// Data that the source lists by name is taken off that list.
+	isNamed := func(name string) bool {
+		if s.Kind == source.Paths {
+			return matchesPath(pattern, name)
+		}
+		return matches(pattern, name)
+	}
+	if !slices.ContainsFunc(s.Names, isNamed) {
+		return s, true
+	}
+
+	s.Names = slices.DeleteFunc(slices.Clone(s.Names), isNamed)
+	return s, len(s.Names) > 0
+}
+
+// reviseSources calls revise for each source of a cluster, and writes the result into the config. revise returns the changed source, and
+// false to delete the source. It may remove names, or change exclusions.
+//
+// If host isn't "", the change is only for that host, and other hosts keep a shared source as it is.
 func (e *editor) reviseSources(cl config.Cluster, host string, revise func(source.Source) (_ source.Source, isLeft bool)) {
-	for k, old := range slices.Backward(configured.Sources(cl)) {
-		on := hostsOf(cl, old)
-		s, isLeft := revise(old)
-		if isLeft && coverage.Line(s) == coverage.Line(old) || host != "" && !slices.Contains(on, host) {
+	for i, old := range slices.Backward(configured.Sources(cl)) { // A deletion only shifts the sources that are done.
+		hosts := hostsOf(cl, old)
+		revised, isLeft := revise(old)
+		isUnchanged := isLeft && coverage.Line(revised) == coverage.Line(old)
+		isForOtherHosts := host != "" && !slices.Contains(hosts, host)
+		if isUnchanged || isForOtherHosts {
 			continue
 		}
 
 		list := e.sourceList(cl)
 		switch {
-		case host != "" && len(on) > 1:
+		case host != "" && len(hosts) > 1: // The host leaves the shared source, and gets a source of its own.
 			if !slices.Contains(old.On, host) {
 				e.Notes = append(e.Notes, "The source "+coverage.Line(old)+" now lists its hosts. A host that you add by hand won't get it.")
 			}
-			e.doc.Set(list.To(k, "on"), yamledit.List(slices.DeleteFunc(on, func(other string) bool { return other == host })...))
-			s.On = []string{host}
+			otherHosts := slices.DeleteFunc(hosts, func(other string) bool { return other == host })
+			e.doc.Set(list.To(i, "on"), yamledit.List(otherHosts...))
 			if isLeft {
-				e.doc.Append(list, coverage.Line(s))
+				revised.On = []string{host}
+				e.doc.Append(list, coverage.Line(revised))
 			}
 		case !isLeft:
-			e.doc.Delete(list.To(k))
-		case len(s.Names) < len(old.Names):
-			e.deleteWhere(list.To(k, string(s.Kind)), func(name string) bool { return !slices.Contains(s.Names, path.Clean(name)) })
+			e.doc.Delete(list.To(i))
+		case len(revised.Names) < len(old.Names):
+			e.deleteWhere(list.To(i, string(revised.Kind)), func(name string) bool { return !slices.Contains(revised.Names, path.Clean(name)) })
 		default:
-			e.deleteWhere(list.To(k, "exclude"), func(pattern string) bool { return !slices.Contains(s.Exclude, pattern) })
-			e.include(list.To(k, "exclude"), s.Exclude...)
-			e.deleteIfEmpty(list.To(k, "exclude"))
+			exclusions := list.To(i, "exclude")
+			e.deleteWhere(exclusions, func(pattern string) bool { return !slices.Contains(revised.Exclude, pattern) })
+			e.addMissing(exclusions, revised.Exclude...)
+			e.deleteIfEmpty(exclusions)
 		}
 	}
 }
 
-// clearIgnored empties backup.ignore, and removes the exclusions that stand for its entries.
+// clearIgnored applies `--ignore none`: it empties backup.ignore, and removes the exclusions that stand for its entries.
 func (e *editor) clearIgnored() error {
 	if !e.Ignore.Clears {
 		return nil
@@ -192,12 +254,8 @@ func (e *editor) clearIgnored() error {
 
 	for _, cl := range e.backedUp() {
 		e.reviseSources(cl, "", func(s source.Source) (source.Source, bool) {
-			s.Exclude = slices.DeleteFunc(slices.Clone(s.Exclude), func(excluded string) bool {
-				return slices.ContainsFunc(cl.Backup.Ignore, func(entry string) bool {
-					_, pattern := coverage.SplitEntry(entry)
-					return pattern == excluded || s.Kind == source.Compose && strings.HasSuffix(excluded, "/volumes/"+pattern+"/_data")
-				})
-			})
+			isForIgnored := func(exclusion string) bool { return standsForEntry(s, exclusion, cl.Backup.Ignore) }
+			s.Exclude = slices.DeleteFunc(slices.Clone(s.Exclude), isForIgnored)
 			return s, true
 		})
 		e.doc.Delete(e.pathOf(cl, "backup", "ignore"))
@@ -207,7 +265,19 @@ func (e *editor) clearIgnored() error {
 	return nil
 }
 
-// clearPaths removes the sources that --paths has added.
+// standsForEntry reports whether an exclusion of a source leaves out the data that one of the entries of backup.ignore names.
+func standsForEntry(s source.Source, exclusion string, entries []string) bool {
+	for _, entry := range entries {
+		_, pattern := coverage.SplitEntry(entry)
+		isVolumeOfStack := s.Kind == source.Compose && isVolumePath(exclusion, pattern)
+		if exclusion == pattern || isVolumeOfStack {
+			return true
+		}
+	}
+	return false
+}
+
+// clearPaths applies `--paths none`: it removes the sources that --paths added in earlier calls.
 func (e *editor) clearPaths() error {
 	if !e.Paths.Clears {
 		return nil
@@ -217,7 +287,8 @@ func (e *editor) clearPaths() error {
 		host, name := coverage.SplitEntry(entry)
 		for _, cl := range e.backedUp() {
 			e.reviseSources(cl, host, func(s source.Source) (source.Source, bool) {
-				return s, s.Kind != source.Paths || !slices.Equal(s.Names, []string{name})
+				isFromEntry := s.Kind == source.Paths && slices.Equal(s.Names, []string{name})
+				return s, !isFromEntry
 			})
 		}
 		if err := e.reload(); err != nil {

@@ -18,7 +18,7 @@ type Rotation struct {
 	IsECDSA  bool
 }
 
-// EachKey calls visit with each identity_file of a cluster.
+// EachKey calls visit with each identity_file of a cluster, its hosts and its bastions. visit may change the file.
 func EachKey(cl *config.Cluster, visit func(file *string)) {
 	visit(&cl.IdentityFile)
 	for i := range cl.Hosts {
@@ -29,49 +29,55 @@ func EachKey(cl *config.Cluster, visit func(file *string)) {
 	}
 }
 
+// isAmongIdentities reports whether a cluster, or one of its hosts or bastions, lists a key file under `identities`.
 func isAmongIdentities(cl config.Cluster, file string) bool {
-	lists := func(ids *config.Identities) bool { return ids != nil && slices.Contains(ids.Files, file) }
-	return lists(cl.Identities) || slices.ContainsFunc(cl.Hosts, func(h config.Host) bool { return lists(h.Identities) }) ||
-		slices.ContainsFunc(cl.Bastions, func(b config.Bastion) bool { return lists(b.Identities) })
+	listsFile := func(ids *config.Identities) bool { return ids != nil && slices.Contains(ids.Files, file) }
+	isOnHost := slices.ContainsFunc(cl.Hosts, func(h config.Host) bool { return listsFile(h.Identities) })
+	isOnBastion := slices.ContainsFunc(cl.Bastions, func(b config.Bastion) bool { return listsFile(b.Identities) })
+	return listsFile(cl.Identities) || isOnHost || isOnBastion
 }
 
-// IsOwnKey reports whether a key is the service's alone. A key in another directory may be a person's too.
+// IsOwnKey reports whether a key file is in the service's directory, and so is the service's alone. Any other key may be a person's too.
 func IsOwnKey(file string) bool { return path.Dir(file) == firstconfig.Directory }
 
-// replaceKeys gives each key of the service a successor. That is an Ed25519 key, unless ALS uses the key.
+// replaceKeys applies --new-key: it notes a Rotation for each of the service's own keys. The new key is Ed25519, unless ALS uses the key.
 func (e *editor) replaceKeys() error {
 	if !e.NewKey {
 		return nil
 	}
 
-	isOfALS := map[string]bool{}
+	isUsedByALS := map[string]bool{} // This has an entry for each of the service's own key files.
 	for _, cl := range e.Config.Clusters {
 		EachKey(&cl, func(file *string) {
 			if IsOwnKey(*file) {
-				isOfALS[*file] = isOfALS[*file] || !cl.IsHosts()
+				isUsedByALS[*file] = isUsedByALS[*file] || !cl.IsHosts()
 			}
 		})
 	}
 
-	if len(isOfALS) == 0 {
+	if len(isUsedByALS) == 0 {
 		return errors.New("no identity_file of the config is in " + firstconfig.Directory + ", so the service has no key of its own to replace")
 	}
 
-	for _, file := range slices.Sorted(maps.Keys(isOfALS)) {
-		if slices.ContainsFunc(e.Config.Clusters, func(cl config.Cluster) bool { return isAmongIdentities(cl, file) }) {
+	for _, file := range slices.Sorted(maps.Keys(isUsedByALS)) {
+		isListed := slices.ContainsFunc(e.Config.Clusters, func(cl config.Cluster) bool { return isAmongIdentities(cl, file) })
+		if isListed {
 			return errors.New(file + " is also listed under `identities`, and those logins would lose their key. Name it as identity_file there")
 		}
 
-		r := Rotation{From: file, To: file, IsECDSA: isOfALS[file]}
-		if _, isTaken := isOfALS[firstconfig.Ed25519File]; file == firstconfig.ECDSAFile && !r.IsECDSA && !isTaken {
-			made := len(e.doc.Made)
+		// An ECDSA key that becomes Ed25519 moves to the file for that type, unless another key is there.
+		rotation := Rotation{From: file, To: file, IsECDSA: isUsedByALS[file]}
+		changesType := file == firstconfig.ECDSAFile && !rotation.IsECDSA
+		_, isTaken := isUsedByALS[firstconfig.Ed25519File]
+		if changesType && !isTaken {
+			editsBefore := len(e.doc.Made)
 			e.doc.Replace(file, firstconfig.Ed25519File)
-			if len(e.doc.Made) > made { // Otherwise a variable names the file.
-				r.To = firstconfig.Ed25519File
+			if len(e.doc.Made) > editsBefore { // Otherwise a variable names the file.
+				rotation.To = firstconfig.Ed25519File
 			}
 		}
 
-		e.Rotations = append(e.Rotations, r)
+		e.Rotations = append(e.Rotations, rotation)
 	}
 
 	return nil

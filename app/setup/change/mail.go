@@ -16,7 +16,7 @@ import (
 
 // This file says where failures and the daily report go by mail.
 
-// LocalMail is the usual mail server.
+// LocalMail is the default mail server.
 const LocalMail = "localhost:25"
 
 // MailTarget is the name of the target in `notify` that setup adds.
@@ -31,9 +31,16 @@ type Mail struct {
 }
 
 // Login returns the login that Server names, or "".
-func (m Mail) Login() string { return m.Server[:max(0, strings.LastIndexByte(m.Server, '@'))] }
+func (m Mail) Login() string {
+	i := strings.LastIndexByte(m.Server, '@')
+	if i < 0 {
+		return ""
+	}
+	return m.Server[:i]
+}
 
-// URL returns the URL of the target, which was former before. Its error has no password.
+// URL returns the URL of the mail target after the change. former is the target's URL so far, or "". What m leaves empty comes from former.
+// No error contains the password.
 func (m Mail) URL(former string) (*url.URL, error) {
 	u, err := url.Parse(cmp.Or(former, "smtp://"+LocalMail+"/"))
 	if err != nil {
@@ -42,7 +49,7 @@ func (m Mail) URL(former string) (*url.URL, error) {
 
 	query := u.Query()
 	from := query.Get("from")
-	if from == usualSender(u, query.Get("to")) { // Nobody has chosen it.
+	if from == defaultSender(u, query.Get("to")) { // Nobody chose this sender, so it follows the new settings.
 		from = ""
 	}
 
@@ -63,26 +70,36 @@ func (m Mail) URL(former string) (*url.URL, error) {
 	}
 
 	if m.Server != "" {
-		u = &url.URL{Scheme: "smtp", Host: strings.TrimPrefix(m.Server, m.Login()+"@"), Path: "/"}
-		if m.Login() != "" {
-			u.User = url.UserPassword(m.Login(), m.Password)
-		}
-		if u.Port() == "465" {
-			u.Scheme = "smtps"
-		}
+		u = m.serverURL()
 	}
 
 	query.Set("to", to)
-	query.Set("from", cmp.Or(from, usualSender(u, to)))
+	query.Set("from", cmp.Or(from, defaultSender(u, to)))
 	u.RawQuery = strings.ReplaceAll(query.Encode(), "%40", "@")
-	if _, isMail, err := (config.Notify{URL: config.Secret(u.String())}).Mail(); !isMail || err != nil || strings.Contains(m.Login(), ":") {
+
+	_, isMail, err := config.Notify{URL: config.Secret(u.String())}.Mail()
+	loginHasPassword := strings.Contains(m.Login(), ":")
+	if err != nil || !isMail || loginHasPassword {
 		return nil, errors.New("the mail server has another form. Write HOST:PORT or LOGIN@HOST:PORT, without the password")
 	}
 	return u, nil
 }
 
-// usualSender returns the login if that is an address, because many servers send only for it. Otherwise it returns the first recipient.
-func usualSender(u *url.URL, to string) string {
+// serverURL returns the URL of Server with its login, and without a query. Port 465 gets the scheme smtps.
+func (m Mail) serverURL() *url.URL {
+	u := &url.URL{Scheme: "smtp", Host: strings.TrimPrefix(m.Server, m.Login()+"@"), Path: "/"}
+	if m.Login() != "" {
+		u.User = url.UserPassword(m.Login(), m.Password)
+	}
+	if u.Port() == "465" {
+		u.Scheme = "smtps"
+	}
+	return u
+}
+
+// defaultSender returns the URL's login if that is a mail address, because many servers send only for that address.
+// Otherwise it returns the first recipient in to, or "".
+func defaultSender(u *url.URL, to string) string {
 	if _, err := mail.ParseAddress(u.User.Username()); err == nil {
 		return u.User.Username()
 	}
@@ -92,17 +109,25 @@ func usualSender(u *url.URL, to string) string {
 	return ""
 }
 
-// mailTarget returns the target that setup has added, or else the first one that sends mail. Without any, the path is nil.
+// mailTarget returns the target in `notify` that setup added, or else the first target that sends mail. If there is none, path is nil.
 func (e *editor) mailTarget() (target config.Notify, path yamledit.Path) {
-	for _, n := range e.Config.Notify {
-		if _, isMail, _ := n.Mail(); (isMail || n.URL == "" && n.Name == MailTarget) && (path == nil || n.Name == MailTarget) {
-			target = n
-			path = e.named("notify", n.Name)
+	for _, candidate := range e.Config.Notify {
+		_, isMail, _ := candidate.Mail()
+		isFromSetup := candidate.Name == MailTarget
+		lacksItsSecret := isFromSetup && candidate.URL == "" // The file with the URL may be missing.
+		if !isMail && !lacksItsSecret {
+			continue
+		}
+
+		if path == nil || isFromSetup {
+			target = candidate
+			path = e.pathByName("notify", candidate.Name)
 		}
 	}
 	return target, path
 }
 
+// setMail changes, adds or removes the mail target. A new target also gets a daily report, if the config has none.
 func (e *editor) setMail() error {
 	if e.Mail == nil {
 		return nil
@@ -118,12 +143,15 @@ func (e *editor) setMail() error {
 	}
 
 	u, err := e.Mail.URL(target.URL.Reveal())
-	if err != nil || u.String() == target.URL.Reveal() {
+	if err != nil {
 		return err
+	}
+	if u.String() == target.URL.Reveal() {
+		return nil
 	}
 
 	value := yamledit.Scalar(u.String())
-	if u.User != nil {
+	if u.User != nil { // A URL with a password goes into a file of its own.
 		value = "file:" + firstconfig.OfMail
 		e.Secrets[firstconfig.OfMail] = u.String() + "\n"
 	}

@@ -12,23 +12,25 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file replaces the sources of single sites, volumes and containers by those that follow the server. It only removes the single
-// ones. Their data is then a find, which gets its source as on a new host.
+// This file replaces the sources for single sites, volumes and containers by sources for a whole directory or stack, which also cover what
+// is added there later. It only removes the single sources. addFinds then gives their data a source, as on a new host.
 
-// merge notes the sources that could be merged, and merges them if that is wished.
-func (e *editor) merge() error {
+// mergeSources lists the sources that could be merged in Result.Mergeable. With Options.Merges, it also merges them. It only handles
+// requested hosts whose data is completely known.
+func (e *editor) mergeSources() error {
 	if e.Old == nil || e.isCautious() {
 		return nil
 	}
 
 	for _, known := range e.backedUp() {
 		for _, h := range known.Hosts {
-			seen, isRequested := e.requestedServer(known, h)
-			if !isRequested || seen.Data.WhyIncomplete != "" {
+			server, isRequested := e.requestedServer(known, h)
+			if !isRequested || server.Data.WhyIncomplete != "" {
 				continue
 			}
-			cl, _ := e.Config.Cluster(known.Name)
-			e.mergeOn(cl, h, seen.Data)
+
+			cl, _ := e.Config.Cluster(known.Name) // The merge on the previous host may have changed the cluster.
+			e.mergeOn(cl, h, server.Data)
 			if err := e.reload(); err != nil {
 				return err
 			}
@@ -38,16 +40,18 @@ func (e *editor) merge() error {
 	return nil
 }
 
-func (e *editor) mergeOn(cl config.Cluster, h config.Host, seen coverage.Survey) {
+// mergeOn lists the mergeable sources of one host. With Options.Merges, it removes them, and notes their exclusions for the sources that
+// take their place.
+func (e *editor) mergeOn(cl config.Cluster, h config.Host, survey coverage.Survey) {
 	terms := configured.Terms(e.Config, cl)[h.Name]
-	isMerged := func(s source.Source) bool { return e.isSingle(s, seen) && !wouldBeLeftOut(s, seen, terms) }
-	var merged, kept []string
+	isMerged := func(s source.Source) bool { return e.isMergeable(s, survey) && !wouldBeLeftOut(s, survey, terms) }
+	var mergedPaths, exclusions []string
 	for _, s := range configured.Sources(cl) {
 		if s.IsOn(h.Name, h.Roles) && isMerged(s) {
 			e.Mergeable = append(e.Mergeable, s.Scope().Name()+" on "+h.Name)
-			kept = append(kept, s.Exclude...)
+			exclusions = append(exclusions, s.Exclude...)
 			for _, name := range s.Scope().Paths {
-				merged = append(merged, source.Literal(name))
+				mergedPaths = append(mergedPaths, source.Literal(name))
 			}
 		}
 	}
@@ -56,74 +60,119 @@ func (e *editor) mergeOn(cl config.Cluster, h config.Host, seen coverage.Survey)
 		return
 	}
 
-	// What was excluded for another source, or for a dump, is no longer left out on purpose.
-	isSpent := func(pattern string) bool { return slices.Contains(merged, pattern) }
-	e.kept[h.Name] = slices.DeleteFunc(kept, func(pattern string) bool { return isSpent(pattern) || slices.Contains(seen.Live, pattern) })
+	// Some paths were only excluded because a merged source or a database dump contains them. Such exclusions aren't kept.
+	isMergedPath := func(pattern string) bool { return slices.Contains(mergedPaths, pattern) }
+	e.keptExclusions[h.Name] = slices.DeleteFunc(exclusions, func(pattern string) bool {
+		return isMergedPath(pattern) || slices.Contains(survey.Live, pattern)
+	})
+
 	e.reviseSources(cl, h.Name, func(s source.Source) (source.Source, bool) {
 		if isMerged(s) {
 			return s, false
 		}
 		if !s.Kind.HasServers() {
-			s.Exclude = e.withKept(s, h.Name, slices.DeleteFunc(slices.Clone(s.Exclude), isSpent))
+			remaining := slices.DeleteFunc(slices.Clone(s.Exclude), isMergedPath)
+			s.Exclude = e.withKeptExclusions(s, h.Name, remaining)
 		}
 		return s, true
 	})
 }
 
-// wouldBeLeftOut reports whether some data of a single source would count as left out on purpose without that source.
-func wouldBeLeftOut(single source.Source, seen coverage.Survey, t coverage.Terms) bool {
-	_, before := coverage.Compare("", seen, t)
+// wouldBeLeftOut reports whether some data of a single source would count as left out on purpose once that source is removed. Such data
+// would get no new source, and so would lose its backup.
+func wouldBeLeftOut(single source.Source, survey coverage.Survey, terms coverage.Terms) bool {
+	_, leftOutBefore := coverage.Compare("", survey, terms)
+
+	// The merge removes the source, and the other sources' exclusions of its path.
+	isPathOfSingle := func(pattern string) bool {
+		return single.Kind == source.Paths && pattern == source.Literal(single.Names[0])
+	}
 	var others []source.Source
-	for _, s := range t.Sources {
-		s.Exclude = slices.DeleteFunc(slices.Clone(s.Exclude), func(pattern string) bool {
-			return single.Kind == source.Paths && pattern == source.Literal(single.Names[0])
-		})
+	for _, s := range terms.Sources {
+		s.Exclude = slices.DeleteFunc(slices.Clone(s.Exclude), isPathOfSingle)
 		if s.Scope().Name() != single.Scope().Name() {
 			others = append(others, s)
 		}
 	}
+	terms.Sources = others
+	_, leftOutAfter := coverage.Compare("", survey, terms)
 
-	t.Sources = others
-	_, after := coverage.Compare("", seen, t)
-	_, ignored := coverage.Compare("", seen, coverage.Terms{Ignore: t.Ignore})
-	ignored = slices.DeleteFunc(ignored, func(i coverage.Item) bool { return !slices.Contains(single.Names, i.Path) })
-	return slices.ContainsFunc(append(after, ignored...), func(i coverage.Item) bool { return !slices.Contains(before, i) })
+	// The source's own path counts too, if backup.ignore matches it.
+	_, ignored := coverage.Compare("", survey, coverage.Terms{Ignore: terms.Ignore})
+	for _, item := range ignored {
+		if slices.Contains(single.Names, item.Path) {
+			leftOutAfter = append(leftOutAfter, item)
+		}
+	}
+
+	return slices.ContainsFunc(leftOutAfter, func(item coverage.Item) bool { return !slices.Contains(leftOutBefore, item) })
 }
 
-// isSingle reports whether a source has one thing that a root or a stack would have. A relative pattern would exclude more there.
-func (e *editor) isSingle(s source.Source, seen coverage.Survey) bool {
-	isOfStack := func(is func(coverage.Item) bool) bool {
-		return slices.ContainsFunc(seen.Items, func(i coverage.Item) bool { return i.Stack != "" && is(i) })
-	}
+// isMergeable reports whether a source is for a single container or path that the source for a Compose stack, or for a root directory such
+// as /var/www, would contain too.
+func (e *editor) isMergeable(s source.Source, survey coverage.Survey) bool {
 	if s.Container != "" {
-		return len(s.Names)+len(s.Exclude) == 0 && isOfStack(func(i coverage.Item) bool { return i.Container == s.Container })
+		takesWholeContainer := len(s.Names) == 0 && len(s.Exclude) == 0
+		isInStack := slices.ContainsFunc(survey.Items, func(item coverage.Item) bool { return item.Stack != "" && item.Container == s.Container })
+		return takesWholeContainer && isInStack
 	}
 
-	isRelative := func(pattern string) bool { return !path.IsAbs(pattern) }
-	if s.Kind != source.Paths || len(s.Names) != 1 || s.Incremental || slices.ContainsFunc(s.Exclude, isRelative) {
+	isSinglePath := s.Kind == source.Paths && len(s.Names) == 1
+	// A relative pattern would exclude more in the larger source.
+	hasRelativeExclusion := slices.ContainsFunc(s.Exclude, func(pattern string) bool { return !path.IsAbs(pattern) })
+	if !isSinglePath || s.Incremental || hasRelativeExclusion {
 		return false
 	}
 
 	name := s.Names[0]
-	isNamed := slices.ContainsFunc(e.NamedPaths, func(entry string) bool { _, named := coverage.SplitEntry(entry); return named == name })
-	root := seen.RootOf(name)
+	if e.isNamedPath(name) {
+		return false
+	}
 
-	// A root without data would get no source. Its host may have been rebuilt.
-	isInRoot := root != "" && seen.Real(name) != seen.Real(root) && slices.ContainsFunc(seen.Items, func(i coverage.Item) bool {
-		return i.Path != "" && i.Stack == "" && seen.RootOf(i.Path) == root
-	})
-	return !isNamed && (isInRoot || isOfStack(func(i coverage.Item) bool { return i.Path == name }))
+	isInStack := slices.ContainsFunc(survey.Items, func(item coverage.Item) bool { return item.Stack != "" && item.Path == name })
+	return isInStack || isBelowRootWithData(name, survey)
 }
 
-// withKept adds to some exclusions of a source those that the sources merged into it had.
-func (e *editor) withKept(s source.Source, host string, patterns []string) []string {
-	for _, pattern := range e.kept[host] {
-		isInStack := slices.ContainsFunc(e.servers[host].Data.Items, func(i coverage.Item) bool {
-			return i.Stack != "" && i.Path != "" && strings.HasPrefix(pattern, source.Literal(i.Path)+"/")
-		})
-		if hasBelow(s, pattern) || s.Kind == source.Compose && isInStack {
+// isNamedPath reports whether a person added a path with --paths.
+func (e *editor) isNamedPath(name string) bool {
+	for _, entry := range e.NamedPaths {
+		if _, named := coverage.SplitEntry(entry); named == name {
+			return true
+		}
+	}
+	return false
+}
+
+// isBelowRootWithData reports whether a path is below a root directory such as /var/www, in which the survey found data outside of stacks.
+// A root without data, as on a rebuilt host, would get no source.
+func isBelowRootWithData(name string, survey coverage.Survey) bool {
+	root := survey.RootOf(name)
+	if root == "" || survey.Real(name) == survey.Real(root) {
+		return false
+	}
+
+	return slices.ContainsFunc(survey.Items, func(item coverage.Item) bool {
+		isPlainPath := item.Path != "" && item.Stack == ""
+		return isPlainPath && survey.RootOf(item.Path) == root
+	})
+}
+
+// withKeptExclusions returns patterns, which are exclusions of the source s, together with those exclusions of a host's merged sources that
+// lie inside s.
+func (e *editor) withKeptExclusions(s source.Source, host string, patterns []string) []string {
+	for _, pattern := range e.keptExclusions[host] {
+		isInStack := s.Kind == source.Compose && isBelowStackPath(pattern, e.servers[host].Data)
+		if isInStack || hasBelow(s, pattern) {
 			patterns = append(patterns, pattern)
 		}
 	}
 	return prose.Unique(patterns)
+}
+
+// isBelowStackPath reports whether an exclusion lies inside a directory or a volume of one of a host's Compose stacks.
+func isBelowStackPath(pattern string, survey coverage.Survey) bool {
+	return slices.ContainsFunc(survey.Items, func(item coverage.Item) bool {
+		isStackPath := item.Stack != "" && item.Path != ""
+		return isStackPath && strings.HasPrefix(pattern, source.Literal(item.Path)+"/")
+	})
 }

@@ -6,29 +6,29 @@ import (
 	"alsbot/internal/model/coverage"
 )
 
-// Options are what one call of setup wants of the config. A zero field changes nothing.
+// Options are the changes that one call of setup asks for. A zero field changes nothing.
 type Options struct {
-	// Servers join the config, unless it has them. Cluster names the cluster for the new ones.
+	// Servers are added to the config, unless it has them. Cluster names the cluster for the new servers.
 	Servers []Server
 	Cluster string
 	Remove  []string
 
 	Staging, Ignore, Paths Names
-	// Seen has the data of the known hosts that Ignore or Paths are about. Those hosts get no other source by that.
+	// Seen contains the data of the known hosts that Ignore or Paths apply to. Unlike Servers, these hosts get no sources for other data.
 	Seen map[string]coverage.Survey
-	// Merges replaces the single sources of Result.Mergeable by those that follow the server.
+	// Merges replaces the single sources in Result.Mergeable by sources for a whole directory or stack.
 	Merges bool
 
 	Restic *Restic
 
 	Copies string
 	Bucket *Bucket
-	// Exports has HOST:PATH for each host on whose disk the copies are.
+	// Exports contains HOST:PATH for each host from which the directory for copies is mounted.
 	Exports []string
-	// Encrypt has a new age identity. It is used unless the service has one. NoEncrypt allows plain copies.
+	// Encrypt is a new age identity. It is used unless the service already has one. NoEncrypt allows unencrypted copies.
 	Encrypt   string
 	NoEncrypt bool
-	// KeysUnsaved lets that identity take effect before it is saved elsewhere. KeysSaved confirms that it is.
+	// KeysUnsaved lets the new identity take effect before it is saved elsewhere. KeysSaved confirms that the keys are saved.
 	KeysUnsaved, KeysSaved bool
 
 	Zone string
@@ -47,21 +47,22 @@ type Options struct {
 	IsUnattended bool
 }
 
-// Server is a server with what a look has found there.
+// Server is a server with what its inspection found.
 type Server struct {
 	firstconfig.Server
 	Data  coverage.Survey
 	Scale capacity.Scale
-	// IsOwn is true for the alsbot host. IsLocal is true if setup has looked at it without SSH, and gives the service its login as root.
+	// IsOwn is true for the alsbot host. IsLocal is true if setup inspected it without SSH, and so creates the service's login there as root.
 	IsOwn, IsLocal bool
 	// MayRebootSelf is true for the host that was named as localhost.
 	MayRebootSelf bool
+	// HasUnattended is true if unattended-upgrades is on.
 	HasUnattended bool
-	// Vendors has the origins of the host's archives that aren't its distribution's.
+	// Vendors contains the origins of the host's apt archives, except for those of its distribution.
 	Vendors []string
 }
 
-// Names changes a list.
+// Names is a change to a list of names. Clears empties the list, before Adds are added.
 type Names struct {
 	Clears bool
 	Adds   []string
@@ -70,7 +71,7 @@ type Names struct {
 // Bucket says how the storage of a bucket is reached. Without keys, alsbot uses the machine's role.
 type Bucket struct{ Endpoint, AccessKey, SecretKey string }
 
-// Slack has the tokens, the channel, and the people who may request and approve.
+// Slack contains the tokens, the channel, and the people who may request and approve changes.
 type Slack struct {
 	AppToken, BotToken, APIURL string
 	Channel                    Named
@@ -85,7 +86,7 @@ type Named struct{ ID, Name string }
 // IsAlone reports whether there is nobody else who could approve.
 func (s Slack) IsAlone() bool { return len(s.People) == 1 }
 
-// Ping is the URL of a monitor, or "" for none.
+// Ping is a monitor that a schedule pings. An empty URL removes the monitor. IsPrivate is true if its address isn't a public one.
 type Ping struct {
 	URL       string
 	IsPrivate bool

@@ -75,7 +75,7 @@ func (o Overview) Host(s firstconfig.Server) (h Host, isKnown bool) {
 
 // Describe returns the overview of a config. isOwn recognizes the alsbot host.
 func Describe(cfg *config.Config, isOwn func(executor.Target) bool) Overview {
-	o := Overview{Copies: copiesOf(cfg), Zone: cfg.Clusters[0].Zone, HasSlack: cfg.HasSlack(), HasTarget: len(cfg.Notify) > 0,
+	o := Overview{Copies: firstCopyLocation(cfg), Zone: cfg.Clusters[0].Zone, HasSlack: cfg.HasSlack(), HasTarget: len(cfg.Notify) > 0,
 		IsUndecided: len(cfg.Undecided()) > 0, KeysUnsaved: cfg.Admin.KeysUnsaved}
 	o.HasPing = slices.ContainsFunc(cfg.Schedules, func(s config.Schedule) bool { return s.Ping != "" })
 	for _, cl := range cfg.Clusters {

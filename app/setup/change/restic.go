@@ -144,11 +144,11 @@ func (e *editor) setRepository(cl config.Cluster) error {
 	}
 
 	if now.Password == "" {
-		e.secret(section.To("password"), firstconfig.OfRestic, cmp.Or(stored, e.Restic.Password))
+		e.setSecret(section.To("password"), firstconfig.OfRestic, cmp.Or(stored, e.Restic.Password))
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(e.Restic.Env)) {
-		e.secret(section.To("env", name), firstconfig.Directory+"/restic_"+strings.ToLower(name), e.Restic.Env[name])
+		e.setSecret(section.To("env", name), firstconfig.Directory+"/restic_"+strings.ToLower(name), e.Restic.Env[name])
 	}
 
 	return nil

@@ -64,7 +64,7 @@ func (e *editor) addSchedules() error {
 		}
 	}
 
-	for _, cl := range e.copied() {
+	for _, cl := range e.clustersToCopy() {
 		if e.Old != nil {
 			if old, isKnown := e.Old.Cluster(cl.Name); isKnown && (!cl.IsHosts() || configured.HaveSources(old)) {
 				continue
@@ -79,13 +79,13 @@ func (e *editor) addSchedules() error {
 
 		need(cl, "backup", "0 3 * * *", "backup", ", catch_up: 6h", "backup", "export cluster")
 		if len(cl.Backup.Fetch) > 0 { // A rehearsal would need a cluster that may be wiped.
-			need(cl, "verify", "0 5 * * Sun", "backups verify latest --copy "+kindOf(cl.Backup.Fetch[0]), "", "backups verify")
+			need(cl, "verify", "0 5 * * Sun", "backups verify latest --copy "+copyKindOf(cl.Backup.Fetch[0]), "", "backups verify")
 		}
 
 		need(cl, "patch-check", "15 6 * * *", "patch status", "", "patch status")
 	}
 
-	if e.Config.HasHosts() && (e.Old == nil || !e.Old.HasHosts()) && e.named("schedules", "updates") == nil {
+	if e.Config.HasHosts() && (e.Old == nil || !e.Old.HasHosts()) && e.pathByName("schedules", "updates") == nil {
 		e.schedule("updates", config.GroupAll, "30 6 * * *", "os status", how)
 	}
 	if e.Old == nil {
@@ -145,7 +145,7 @@ func (e *editor) setPatching() error {
 	if e.Patch != nil && *e.Patch == "" {
 		for _, cl := range clusters {
 			for _, s := range patchSchedules(e.Config, cl) {
-				if path := e.named("schedules", s.Name); path != nil { // The members of a group share their schedule.
+				if path := e.pathByName("schedules", s.Name); path != nil { // The members of a group share their schedule.
 					e.doc.Delete(path)
 				}
 			}
@@ -175,7 +175,7 @@ func (e *editor) setPatching() error {
 	}
 
 	for _, cl := range clusters {
-		isDue := slices.Contains(e.added, cl.Name) || e.Patch != nil && len(existing) == 0
+		isDue := slices.Contains(e.addedClusters, cl.Name) || e.Patch != nil && len(existing) == 0
 		if cron != "" && isDue && len(patchSchedules(e.Config, cl)) == 0 {
 			e.addPatchSchedule(cl, cron)
 		}
@@ -216,7 +216,7 @@ func (e *editor) movePatchSchedules(all []configured.Schedule, cron string) erro
 
 // setInSchedule sets a key of the schedule with a name. For a schedule that only variables define, the edit is refused.
 func (e *editor) setInSchedule(name, key, value string) {
-	path := e.named("schedules", name)
+	path := e.pathByName("schedules", name)
 	if path == nil {
 		path = at("schedules", len(e.doc.List(at("schedules"))))
 	}
@@ -241,11 +241,11 @@ func (e *editor) testOnStaging() error {
 	cron := ""
 	for _, cl := range e.plainClusters(false) {
 		for _, s := range patchSchedules(e.Config, cl) {
-			isNew := e.Old == nil || e.Old.ScheduleIndex(s.Name) < 0 || slices.Contains(e.added, all[0].Name)
+			isNew := e.Old == nil || e.Old.ScheduleIndex(s.Name) < 0 || slices.Contains(e.addedClusters, all[0].Name)
 			if isNew && s.Group == "" && !s.Request.Has(model.FlagTestedOn) {
 				e.setInSchedule(s.Name, "command", yamledit.Scalar(s.Command+" --tested-on "+all[0].Name+" --tested-for 2d --with-untestable"))
 				cron = cmp.Or(cron, s.Cron)
-			} else if slices.ContainsFunc(all, func(cl config.Cluster) bool { return slices.Contains(e.added, cl.Name) }) {
+			} else if slices.ContainsFunc(all, func(cl config.Cluster) bool { return slices.Contains(e.addedClusters, cl.Name) }) {
 				cron = cmp.Or(cron, s.Cron)
 			}
 		}
@@ -289,7 +289,7 @@ func (e *editor) setAll() error {
 	} else {
 		all = slices.DeleteFunc(all, func(s configured.Schedule) bool {
 			cl, _ := e.Config.Cluster(s.Cluster)
-			return !slices.Contains(e.added, cl.Name) || !isStaging(e.Config, cl)
+			return !slices.Contains(e.addedClusters, cl.Name) || !isStaging(e.Config, cl)
 		})
 	}
 
@@ -311,7 +311,7 @@ func (e *editor) setAll() error {
 // pinged returns the schedule that has a monitor, or else the first one that takes backups. Without either, it has no name.
 func (e *editor) pinged() string {
 	for _, s := range e.Config.Schedules {
-		if e.doc.Text(e.named("schedules", s.Name).To("ping")) == "file:"+firstconfig.OfPing {
+		if e.doc.Text(e.pathByName("schedules", s.Name).To("ping")) == "file:"+firstconfig.OfPing {
 			return s.Name
 		}
 	}
@@ -333,7 +333,7 @@ func (e *editor) setPing() error {
 	}
 
 	name := e.pinged()
-	path := e.named("schedules", name)
+	path := e.pathByName("schedules", name)
 	switch {
 	case path == nil && e.Ping.URL != "":
 		return errors.New("no schedule takes backups or checks for updates, so none could ping. Set `ping` in one of your schedules")
@@ -342,7 +342,7 @@ func (e *editor) setPing() error {
 	case e.Ping.URL == "":
 		e.doc.Delete(path.To("ping"))
 	default:
-		e.secret(path.To("ping"), firstconfig.OfPing, e.Ping.URL)
+		e.setSecret(path.To("ping"), firstconfig.OfPing, e.Ping.URL)
 		s := e.Config.Schedules[e.Config.ScheduleIndex(name)]
 		e.Notes = append(e.Notes, fmt.Sprintf("The schedule %s pings the monitor, so have that expect the cron line %q in %s. "+
 			"setup sends no test, because the monitor would count it for a run.", name, s.Cron, s.Timezone))

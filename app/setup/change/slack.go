@@ -40,8 +40,8 @@ func (e *editor) connectSlack(s Slack) {
 	if e.doc.Get(at("slack")) == nil {
 		e.doc.Set(at("slack"), "\napp_token: file:"+firstconfig.OfApp)
 	}
-	e.secret(at("slack", "app_token"), firstconfig.OfApp, s.AppToken)
-	e.secret(at("slack", "bot_token"), firstconfig.OfBot, s.BotToken)
+	e.setSecret(at("slack", "app_token"), firstconfig.OfApp, s.AppToken)
+	e.setSecret(at("slack", "bot_token"), firstconfig.OfBot, s.BotToken)
 	e.doc.Delete(at("slack", "mode"))
 	e.doc.Delete(at("slack", "command"))
 	if s.APIURL != "" {
@@ -102,7 +102,7 @@ func (e *editor) requireApprovals() {
 	for _, cl := range e.Config.Clusters {
 		if isStaging(e.Config, cl) {
 			if e.doc.Get(e.pathOf(cl, "approval")) == nil {
-				e.doc.Set(e.pathOf(cl, "approval"), ofStaging)
+				e.doc.Set(e.pathOf(cl, "approval"), stagingApproval)
 			}
 			continue
 		}
@@ -110,13 +110,13 @@ func (e *editor) requireApprovals() {
 		for _, s := range patchSchedules(e.Config, cl) {
 			if s.Ask == 0 && s.Group == "" {
 				e.setInSchedule(s.Name, "ask", askTime)
-				e.deleteWhere(e.named("schedules", s.Name).To("report"), func(how string) bool { return how == config.ReportDaily })
+				e.deleteWhere(e.pathByName("schedules", s.Name).To("report"), func(how string) bool { return how == config.ReportDaily })
 			}
 		}
 	}
 
 	if target, path := e.mailTarget(); path != nil && !slices.Contains(target.On, config.OnSlackAway) {
-		e.include(path.To("on"), config.OnSlackAway)
+		e.addMissing(path.To("on"), config.OnSlackAway)
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 func (e *editor) backedUp() []config.Cluster {
 	return slices.DeleteFunc(e.plainClusters(false), func(cl config.Cluster) bool {
 		isNamed := slices.ContainsFunc(cl.Hosts, func(h config.Host) bool { _, isRequested := e.requestedServer(cl, h); return isRequested })
-		return !configured.HaveSources(cl) && !slices.Contains(e.added, cl.Name) && (!isNamed || e.isCautious())
+		return !configured.HaveSources(cl) && !slices.Contains(e.addedClusters, cl.Name) && (!isNamed || e.isCautious())
 	})
 }
 
@@ -64,7 +64,7 @@ func (e *editor) sourceList(cl config.Cluster) yamledit.Path {
 }
 
 func (e *editor) addSources() error {
-	for _, step := range []func() error{e.clearPaths, e.clearIgnored, e.ignore, e.merge, e.addFinds, e.useRestic, e.fitDisks,
+	for _, step := range []func() error{e.clearPaths, e.clearIgnored, e.addIgnored, e.mergeSources, e.addFinds, e.useRestic, e.fitDisks,
 		e.excludeCopies, e.findTrees} {
 		if err := step(); err != nil {
 			return err
@@ -94,7 +94,7 @@ func (e *editor) addFinds() error {
 			if f.NeedsNoDecision() {
 				f.Source.On = f.Hosts
 				for _, host := range f.Hosts {
-					f.Source.Exclude = e.withKept(f.Source, host, f.Source.Exclude)
+					f.Source.Exclude = e.withKeptExclusions(f.Source, host, f.Source.Exclude)
 				}
 				found = append(found, f.Source)
 				e.Proposed = append(e.Proposed, f.String())
@@ -222,7 +222,7 @@ func (e *editor) excludeCopies() error {
 
 			for _, dir := range cl.Backup.Fetch {
 				if hasBelow(s, dir) && s.ExcludedBy(dir) == "" {
-					e.include(e.sourceList(cl).To(k, "exclude"), dir)
+					e.addMissing(e.sourceList(cl).To(k, "exclude"), dir)
 					e.Notes = prose.Unique(append(e.Notes, dir+" stays out of the backups, because it has alsbot's copies."))
 				}
 			}
