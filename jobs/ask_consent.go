@@ -12,8 +12,8 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// requireConsent returns a *reply.Question if a person at a terminal has to agree to a new run. A run that needs no question because
-// its plan does nothing is bound to that plan.
+// requireConsent returns a *reply.Question if a person at a terminal has to agree to a new run. If a trial plan shows that the run would
+// do nothing, there is no question. The run is then bound to that plan, or becomes a dry run, so that it can't do anything unasked.
 func (e *Engine) requireConsent(ctx context.Context, ask reply.Ask, r *runs.Run) error {
 	if !ask.NeedsConsent || !e.interruptsUnapproved(*r) {
 		return nil
@@ -35,10 +35,12 @@ func (e *Engine) requireConsent(ctx context.Context, ask reply.Ask, r *runs.Run)
 		return err
 	}
 
-	switch isIdle := trial.Plan.Nothing != "" && trial.At.IsZero(); {
-	case planner.IsStopped(*trial.Plan), isIdle && r.Retry:
+	isIdle := trial.Plan.Nothing != "" && trial.At.IsZero()
+	isIdleRetry := isIdle && r.Retry
+	switch {
+	case planner.IsStopped(*trial.Plan) || isIdleRetry:
 		r.Shown = trial.Plan.Digest()
-	case isIdle: // Behind another run in the queue, a real one could find work after all.
+	case isIdle: // Behind another run in the queue, a real run could find work after all.
 		r.Request.Dry = true
 		r.Text = r.Request.Command()
 	default:
@@ -51,14 +53,19 @@ func (e *Engine) requireConsent(ctx context.Context, ask reply.Ask, r *runs.Run)
 
 // interruptsUnapproved reports whether a run may restart something or replace data on a cluster where it needs no approval.
 func (e *Engine) interruptsUnapproved(r runs.Run) bool {
-	if r.Request.Dry || r.Effect != model.Restart && r.Effect != model.Destroy {
+	interrupts := r.Effect == model.Restart || r.Effect == model.Destroy
+	if r.Request.Dry || !interrupts {
 		return false
 	}
 	if !r.OnGroup() {
 		return !e.rules.NeedsApproval(r)
 	}
-	return slices.ContainsFunc(clustersOf(r), func(cluster string) bool {
+
+	for _, cluster := range clustersOf(r) {
 		r.Request.Cluster = cluster
-		return !e.rules.NeedsApproval(r)
-	})
+		if !e.rules.NeedsApproval(r) {
+			return true
+		}
+	}
+	return false
 }

@@ -17,71 +17,84 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// addressGroup turns a new run into one on a group. It refuses the command unless every cluster of the group has it, and the
+// addressGroup turns a new run into a run on a group. It refuses the command unless every cluster of the group has that command, and the
 // requester may give it on each. A read leaves out the clusters that the requester may not see.
-func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, g access.Group) error {
-	r.Request.Cluster, r.Request.Group = "", g.Name
+func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, group access.Group) error {
+	r.Request.Cluster, r.Request.Group = "", group.Name
 	switch {
 	case r.Effect == model.Destroy:
 		return model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("`%s` can destroy data, so it takes no group", r.Request.Operation),
-			Next: model.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)})
-	case g.Partial && !policy.ReadOnly(*r):
-		return model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("You don't have access to all clusters of @%s", g.Name),
-			Next: model.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)})
+			Next: model.Advise("Name one cluster, such as @%s", group.Clusters[0].Name)})
+	case group.Partial && !policy.ReadOnly(*r):
+		return model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("You don't have access to all clusters of @%s", group.Name),
+			Next: model.Advise("Name one cluster, such as @%s", group.Clusters[0].Name)})
 	}
 
-	for _, c := range g.Clusters {
-		req, op, err := e.requestOn(c, r.Request)
-		if err == nil {
-			err = e.rights.AuthorizeMember(ctx, r.By, op, req)
-		}
+	for _, cluster := range group.Clusters {
+		req, op, err := e.requestOn(cluster, r.Request)
 		if err != nil {
 			return err
 		}
-		r.Members = append(r.Members, runs.Member{Cluster: c.Name, Command: req.Command()})
+		if err := e.rights.AuthorizeMember(ctx, r.By, op, req); err != nil {
+			return err
+		}
+		r.Members = append(r.Members, runs.Member{Cluster: cluster.Name, Command: req.Command()})
 	}
 
 	return nil
 }
 
-// requestOn returns a group's request as one of its clusters understands it. On plain hosts, `patch install` is `os patch`.
-func (e *Engine) requestOn(c config.Cluster, ofGroup model.Request) (model.Request, model.Operation, error) {
-	one := groupread.WithoutTableFlags(ofGroup)
-	one.Cluster, one.Group = c.Name, ""
-	commands := policy.CommandsOn(e.cfg, e.all, c.Name)
-	req, op, err := planner.Parse(commands, one.Command())
-	_, has := grammar.Meant(commands, one.Operation)
-	lacksCommand := err != nil && !has
-	forOtherClusters := err == nil && len(op.Clusters) > 0 && !slices.Contains(op.Clusters, c.Name)
-	isMember := func(cluster string) bool {
-		members, _ := e.cfg.Group(ofGroup.Group)
-		return access.Clusters(members).Has(cluster)
-	}
+// requestOn returns a group's request as one of its clusters understands it. On plain hosts, `patch install` is `os patch`. If the
+// cluster can't take the request, the refusal names the cluster.
+func (e *Engine) requestOn(cluster config.Cluster, ofGroup model.Request) (model.Request, model.Operation, error) {
+	ofCluster := groupread.WithoutTableFlags(ofGroup)
+	ofCluster.Cluster, ofCluster.Group = cluster.Name, ""
+	commands := policy.CommandsOn(e.cfg, e.commands, cluster.Name)
+	req, op, err := planner.Parse(commands, ofCluster.Command())
 
-	var no *model.Refusal
-	switch {
-	case lacksCommand || forOtherClusters:
-		err = model.AndNothingStarted(model.Refusal{
-			Text: fmt.Sprintf("@%s belongs to @%s, and has no command `%s`", c.Name, ofGroup.Group, one.Operation),
+	_, hasCommand := grammar.Meant(commands, ofCluster.Operation)
+	lacksCommand := err != nil && !hasCommand
+	isForOtherClusters := err == nil && !allowsCluster(op, cluster.Name)
+	if lacksCommand || isForOtherClusters {
+		return req, op, model.AndNothingStarted(model.Refusal{
+			Text: fmt.Sprintf("@%s belongs to @%s, and has no command `%s`", cluster.Name, ofGroup.Group, ofCluster.Operation),
 			Next: model.Advise("Name a cluster or a group that has it. To see them, type %s", model.Typed("clusters"))})
-	case planner.MeansRoles(e.cfg, one.Operation, c, isMember):
-		err = model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("`%s` means roles on ALS, and a service on @%s", one.Operation, c.Name),
-			Next: model.Advise("Name a cluster, or a group of one kind. To see them, type %s", model.Typed("clusters"))})
-	case errors.As(err, &no):
-		err = &model.Refusal{Text: fmt.Sprintf("Nothing started, because of @%s: %s", c.Name, no.Text), Next: no.Next}
 	}
 
+	isMember := func(name string) bool {
+		members, _ := e.cfg.Group(ofGroup.Group)
+		return access.Clusters(members).Has(name)
+	}
+	if planner.MeansRoles(e.cfg, ofCluster.Operation, cluster, isMember) {
+		return req, op, model.AndNothingStarted(model.Refusal{
+			Text: fmt.Sprintf("`%s` means roles on ALS, and a service on @%s", ofCluster.Operation, cluster.Name),
+			Next: model.Advise("Name a cluster, or a group of one kind. To see them, type %s", model.Typed("clusters"))})
+	}
+
+	if refusal, isRefusal := errors.AsType[*model.Refusal](err); isRefusal {
+		return req, op, &model.Refusal{Text: fmt.Sprintf("Nothing started, because of @%s: %s", cluster.Name, refusal.Text), Next: refusal.Next}
+	}
 	return req, op, err
 }
 
-// addressSeveral is addressGroup for a run that is to be stored. The clusters that a read covers in a channel are a group without a name.
-func (e *Engine) addressSeveral(ctx context.Context, r *runs.Run, op model.Operation, g access.Group) error {
-	if err := e.addressGroup(ctx, r, g); err != nil || !policy.ReadOnly(*r) || op.Name == reply.Daily {
+// allowsCluster reports whether an operation is for all clusters, or lists the one with the given name.
+func allowsCluster(op model.Operation, name string) bool {
+	return len(op.Clusters) == 0 || slices.Contains(op.Clusters, name)
+}
+
+// addressSeveral is addressGroup for a run that is to be stored: it also prepares a read for package groupread. The clusters that a read
+// covers in a channel are a group without a name.
+func (e *Engine) addressSeveral(ctx context.Context, r *runs.Run, op model.Operation, group access.Group) error {
+	if err := e.addressGroup(ctx, r, group); err != nil {
 		return err
+	}
+	if !policy.ReadOnly(*r) || op.Name == reply.Daily { // The daily report reads its clusters itself.
+		return nil
 	}
 	return groupread.Prepare(r, op)
 }
 
+// clustersOf returns the names of the members of a run on a group.
 func clustersOf(r runs.Run) (names []string) {
 	for _, m := range r.Members {
 		names = append(names, m.Cluster)

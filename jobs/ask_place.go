@@ -19,24 +19,25 @@ import (
 	"alsbot/store"
 )
 
-// This file finds the clusters of a command that names none. A read covers those of its channel. A host or an ID implies its cluster.
-// Any other change is answered with a choice, because alsbot never guesses between two clusters.
+// This file finds the clusters of a command that names none. A read covers the clusters of its channel. A host or an ID implies its
+// cluster. Any other change is answered with a choice, because alsbot never guesses between two clusters.
 
-// placed is a parsed command, with where it is to run.
+// placed is a parsed command, together with the clusters on which it is to run.
 type placed struct {
-	commands model.Catalogue // commands is the catalogue by which the text was read.
+	commands model.Catalogue // commands is the catalogue with which the text was parsed.
 	req      model.Request
 	op       model.Operation
-	err      error // err is the parser's.
+	err      error // err is the parser's error.
 
-	// isChosen is true if the person has chosen the request's cluster, by its name or by one of its IDs.
+	// isChosen is true if the person chose the request's cluster, by its name or by the ID of one of its runs or backups.
 	isChosen bool
-	// covers has the clusters of a read that is for more than one.
+	// covers contains the clusters of a read that is for more than one.
 	covers access.Clusters
 	// unclear is the answer to a command whose cluster the person has to name.
 	unclear *reply.Answer
 }
 
+// parsed parses a text without finding its clusters. If only an argument is missing, the result has an operation as well as an error.
 func parsed(commands model.Catalogue, text string) placed {
 	req, _, err := planner.Parse(commands, text)
 	op, _ := commands.Find(req.Operation)
@@ -44,70 +45,97 @@ func parsed(commands model.Catalogue, text string) placed {
 }
 
 // place parses a text, and finds its clusters. If the request still has no cluster, the only one of the channel or the config applies.
-func (e *Engine) place(ctx context.Context, a reply.Ask, text string) placed {
-	p := parsed(e.commandsFor(ctx, a, text), text)
-	p.isChosen = p.req.Cluster != ""
-	here := e.rights.ClustersOfChannel(a.Origin.Channel)
-	switch {
-	case len(e.cfg.Clusters) < 2, grammar.NamedCluster(text) != "", p.op.Builtin, reply.CoversAll(p.op):
-		return p
-	case len(here) == 1 && p.err == nil && len(p.hosts()) == 0 && !osupdates.IsUndo(p.req):
-		return p
+func (e *Engine) place(ctx context.Context, ask reply.Ask, text string) placed {
+	command := parsed(e.commandsFor(ctx, ask, text), text)
+	command.isChosen = command.req.Cluster != ""
+	if len(e.cfg.Clusters) < 2 || grammar.NamedCluster(text) != "" {
+		return command
+	}
+	if command.op.Builtin || reply.CoversAll(command.op) { // These commands need no cluster.
+		return command
 	}
 
-	seen, err := e.rights.Visible(ctx, a.By, access.AllClusters)
+	ofChannel := e.rights.ClustersOfChannel(ask.Origin.Channel)
+	mayImplyAnotherCluster := len(command.hosts()) > 0 || osupdates.IsUndo(command.req)
+	if len(ofChannel) == 1 && command.err == nil && !mayImplyAnotherCluster {
+		return command
+	}
+
+	visibleClusters, err := e.rights.Visible(ctx, ask.By, access.AllClusters)
 	if err != nil {
-		return p // The check of the person's access reports that.
+		return command // The check of the person's access reports the error.
 	}
 
-	isSeen := func(f fit) bool { return seen.Has(f.in.Name) }
-	isNear := func(f fit) bool { return len(here) == 0 || here.Has(f.in.Name) }
-	all := e.fitsOf(text)
-	near := all.where(isNear)
-	own := e.withNamedID(ctx, a.By, all.where(isSeen))
-	if len(own) == 1 && osupdates.IsUndo(own[0].req) {
-		return own[0].chosen()
+	// A cluster is near if it belongs to the channel. In a channel without clusters, all are near.
+	isVisible := func(c candidate) bool { return visibleClusters.Has(c.cluster.Name) }
+	isNear := func(c candidate) bool { return len(ofChannel) == 0 || ofChannel.Has(c.cluster.Name) }
+	candidates := e.candidatesFor(text)
+	near := candidates.where(isNear)
+
+	// An undo belongs to the cluster of the run that it names, in whichever channel it is typed.
+	withID := e.withNamedID(ctx, ask.By, candidates.where(isVisible))
+	if len(withID) == 1 && osupdates.IsUndo(withID[0].req) {
+		return withID[0].asChosen()
 	}
 
-	if slices.ContainsFunc(all, func(f fit) bool { return len(f.hosts()) > 0 }) {
-		switch named := withNamedHosts(all.where(isSeen)); {
-		case len(named.where(isNear)) > 0:
-			near = named.where(isNear)
-		case len(named) > 0 && named[0].onlyReads():
-			near = named
-		case len(named) > 0: // A change leaves the channel in which it was typed only with a press.
-			return e.askWhich(ctx, a.By, named)
-		case len(here) != 1 && len(near.where(isSeen)) > 0 && !slices.ContainsFunc(near.where(isSeen), fit.isALS):
-			return withUnknownHost(near.where(isSeen))
+	if slices.ContainsFunc(candidates, candidate.namesHosts) {
+		withHosts := withNamedHosts(candidates.where(isVisible))
+		nearWithHosts := withHosts.where(isNear)
+		visibleNear := near.where(isVisible)
+		areAllPlainHosts := len(visibleNear) > 0 && !slices.ContainsFunc(visibleNear, candidate.isALS)
+		switch {
+		case len(nearWithHosts) > 0:
+			near = nearWithHosts
+		case len(withHosts) > 0 && withHosts[0].onlyReads():
+			near = withHosts
+		case len(withHosts) > 0: // A change goes to a cluster of another channel only if the person presses a button.
+			return e.askWhich(ctx, ask.By, withHosts)
+		case len(ofChannel) != 1 && areAllPlainHosts:
+			return withUnknownHost(visibleNear)
 		}
 	}
 
-	switch visible := near.where(isSeen); {
-	case len(visible) == 0:
-		return p
-	case len(near) == 1, len(visible) == 1 && visible[0].onlyReads():
-		return visible[0].there()
-	case len(own) == 1 && slices.ContainsFunc(visible, func(f fit) bool { return f.in.Name == own[0].in.Name }):
-		return own[0].chosen()
+	visible := near.where(isVisible)
+	if len(visible) == 0 {
+		return command
+	}
+	isReadOfOnlyVisible := len(visible) == 1 && visible[0].onlyReads()
+	if len(near) == 1 || isReadOfOnlyVisible {
+		return visible[0].onItsCluster()
+	}
+	return e.placeAmong(ctx, ask.By, visible, withID)
+}
+
+// placeAmong places a command that may be meant for any of some visible candidates. withID contains the candidates on whose cluster the
+// run or the backup is that the command names. If the command decides nothing, a read covers all candidates, and a change asks the person.
+func (e *Engine) placeAmong(ctx context.Context, by runs.Principal, visible, withID candidateList) placed {
+	switch {
+	case len(withID) == 1 && visible.has(withID[0].cluster.Name):
+		return withID[0].asChosen()
 	case visible[0].err != nil:
 		return visible[0].placed // A form asks for the missing argument, and for the cluster.
 	case visible[0].takesGroup():
-		return e.knowingArguments(ctx, visible).covered()
+		return e.withNamedService(ctx, visible).asReadOfAll()
 	default:
-		return e.askWhich(ctx, a.By, visible)
+		return e.askWhich(ctx, by, visible)
 	}
 }
 
 // hosts returns the hosts, nodes and roles of hosts that a command names.
 func (p placed) hosts() (names []string) {
-	for _, f := range p.op.Flags {
-		if f.Name == model.FlagNode || f.Name == model.FlagSkip {
-			names = append(names, strings.FieldsFunc(strings.Join(p.req.Flags[f.Name], ","), func(r rune) bool { return r == ',' })...)
+	isComma := func(r rune) bool { return r == ',' }
+	for _, flag := range p.op.Flags {
+		if flag.Name != model.FlagNode && flag.Name != model.FlagSkip {
+			continue
+		}
+		for _, list := range p.req.Flags[flag.Name] {
+			names = append(names, strings.FieldsFunc(list, isComma)...)
 		}
 	}
 
 	for i, param := range p.op.Params {
-		if (param.Kind == model.KindHost || param.Kind == model.KindIP) && p.req.Arg(i) != "" {
+		takesHost := param.Kind == model.KindHost || param.Kind == model.KindIP
+		if takesHost && p.req.Arg(i) != "" {
 			names = append(names, p.req.Arg(i))
 		}
 	}
@@ -115,123 +143,178 @@ func (p placed) hosts() (names []string) {
 	return names
 }
 
+func (p placed) namesHosts() bool { return len(p.hosts()) > 0 }
+
 func (p placed) onlyReads() bool { return p.req.Dry || p.op.Effect(p.req) == model.Read }
 
+// takesGroup reports whether a command only reads, and can do so on several clusters at once. The dry run of a destructive command can't.
 func (p placed) takesGroup() bool {
 	return p.onlyReads() && p.op.Effect(p.req) != model.Destroy && groupread.WhySingle(p.req, p.op) == ""
 }
 
-// fit is a command as one cluster understands it.
-type fit struct {
+// candidate is a cluster that a command may be meant for, with the command as that cluster understands it.
+type candidate struct {
 	placed
-	in *config.Cluster
+	cluster *config.Cluster
 }
 
-func (f fit) isALS() bool { return !f.in.IsHosts() }
+func (c candidate) isALS() bool { return !c.cluster.IsHosts() }
 
-// there returns the command for the fit's cluster.
-func (f fit) there() placed {
-	f.req.Cluster = f.in.Name
-	return f.placed
+// onItsCluster returns the command, addressed to the candidate's cluster.
+func (c candidate) onItsCluster() placed {
+	c.req.Cluster = c.cluster.Name
+	return c.placed
 }
 
-func (f fit) chosen() placed {
-	f.isChosen = true
-	return f.there()
+// asChosen is onItsCluster for a cluster that the person chose by naming one of its runs or backups.
+func (c candidate) asChosen() placed {
+	c.isChosen = true
+	return c.onItsCluster()
 }
 
-type fits []fit
+// candidateList contains candidates for one command, in the order of the config's clusters.
+type candidateList []candidate
 
-func (all fits) where(keep func(fit) bool) fits {
-	return slices.DeleteFunc(slices.Clone(all), func(f fit) bool { return !keep(f) })
-}
-
-// covered returns a read for all of some clusters. Plain hosts understand `patch status` of ALS, so that spelling wins.
-func (all fits) covered() placed {
-	if len(all) == 1 {
-		return all[0].there()
+// where returns a new list with the candidates for which keep is true.
+func (list candidateList) where(keep func(candidate) bool) (kept candidateList) {
+	for _, c := range list {
+		if keep(c) {
+			kept = append(kept, c)
+		}
 	}
-	p := all[max(0, slices.IndexFunc(all, fit.isALS))].placed
-	for _, f := range all {
-		p.covers = append(p.covers, *f.in)
-	}
-	return p
+	return kept
 }
 
-// knowingArguments leaves the ALS clusters out of a read whose argument is a service of the plain hosts, as in `logs nginx`.
-func (e *Engine) knowingArguments(ctx context.Context, all fits) fits {
-	plain := all.where(func(f fit) bool { return !f.isALS() })
-	hasService := func(f fit) bool { return slices.Contains(e.namesOn(ctx, f.in.Name), f.req.Arg(0)+".service") }
-	if len(plain) < len(all) && len(all[0].req.Args) > 0 && slices.ContainsFunc(plain, hasService) {
-		return plain
-	}
-	return all
+// has reports whether the list contains the cluster with the given name.
+func (list candidateList) has(cluster string) bool {
+	return slices.ContainsFunc(list, func(c candidate) bool { return c.cluster.Name == cluster })
 }
 
-// fitsOf returns the clusters that have a command. One that only lacks an argument counts.
-func (e *Engine) fitsOf(text string) (all fits) {
-	type sort struct{ isHosts, hasSources bool }
-	parsedOn := map[sort]placed{} // The catalogue of each sort of cluster is built only once.
+// asReadOfAll returns one read that covers the clusters of all candidates.
+func (list candidateList) asReadOfAll() placed {
+	if len(list) == 1 {
+		return list[0].onItsCluster()
+	}
+
+	// Plain hosts understand `patch status` of ALS, so the spelling of ALS wins.
+	read := list[0].placed
+	if i := slices.IndexFunc(list, candidate.isALS); i >= 0 {
+		read = list[i].placed
+	}
+	for _, c := range list {
+		read.covers = append(read.covers, *c.cluster)
+	}
+	return read
+}
+
+// withNamedService leaves the ALS clusters out of a read whose argument is a service of the plain hosts, as in `logs nginx`.
+func (e *Engine) withNamedService(ctx context.Context, candidates candidateList) candidateList {
+	plainHosts := candidates.where(func(c candidate) bool { return !c.isALS() })
+	includesALS := len(plainHosts) < len(candidates)
+	if !includesALS || len(candidates[0].req.Args) == 0 {
+		return candidates
+	}
+
+	for _, c := range plainHosts {
+		if slices.Contains(e.namesOn(ctx, c.cluster.Name), c.req.Arg(0)+".service") {
+			return plainHosts
+		}
+	}
+	return candidates
+}
+
+// candidatesFor returns a candidate for each cluster that has the command of a text. A command that only lacks an argument counts.
+func (e *Engine) candidatesFor(text string) (candidates candidateList) {
+	type clusterKind struct{ isHosts, hasSources bool }
+	parsedByKind := map[clusterKind]placed{} // The catalogue of each kind of cluster is built only once.
 	for i := range e.cfg.Clusters {
-		in := &e.cfg.Clusters[i]
-		its := sort{in.IsHosts(), configured.HaveSources(*in)}
-		if _, isKnown := parsedOn[its]; !isKnown {
-			parsedOn[its] = parsed(policy.CommandsOn(e.cfg, e.all, in.Name), text)
+		cluster := &e.cfg.Clusters[i]
+		kind := clusterKind{cluster.IsHosts(), configured.HaveSources(*cluster)}
+		command, isParsed := parsedByKind[kind]
+		if !isParsed {
+			command = parsed(policy.CommandsOn(e.cfg, e.commands, cluster.Name), text)
+			parsedByKind[kind] = command
 		}
-		if p := parsedOn[its]; p.op.Name != "" && !p.op.Builtin && (len(p.op.Clusters) == 0 || slices.Contains(p.op.Clusters, in.Name)) {
-			all = append(all, fit{p, in})
+
+		isClusterCommand := command.op.Name != "" && !command.op.Builtin
+		if isClusterCommand && allowsCluster(command.op, cluster.Name) {
+			candidates = append(candidates, candidate{command, cluster})
 		}
 	}
 
-	return all
+	return candidates
 }
 
-// withNamedHosts returns the clusters that may have all hosts which their command names. Only kato knows the nodes of ALS, and such
-// clusters often have the same private addresses. So each ALS cluster that accepts the command counts.
-func withNamedHosts(all fits) fits {
-	return all.where(func(f fit) bool {
-		known := namesOfHosts(f.in)
-		isUnknown := func(name string) bool { return !slices.Contains(known, name) }
-		return len(f.hosts()) > 0 && (f.isALS() && f.err == nil || !slices.ContainsFunc(f.hosts(), isUnknown))
+// withNamedHosts returns the candidates whose cluster may have all hosts that the command names. Only kato knows the nodes of ALS, and
+// such clusters often have the same private addresses. So each ALS cluster that accepts the command counts.
+func withNamedHosts(candidates candidateList) candidateList {
+	return candidates.where(func(c candidate) bool {
+		if !c.namesHosts() {
+			return false
+		}
+		if c.isALS() && c.err == nil {
+			return true
+		}
+
+		known := namesOfHosts(c.cluster)
+		for _, name := range c.hosts() {
+			if !slices.Contains(known, name) {
+				return false
+			}
+		}
+		return true
 	})
 }
 
-// namesOfHosts returns what --node may be on a cluster of plain hosts.
-func namesOfHosts(in *config.Cluster) []string {
-	names := in.HostNames()
-	for _, h := range in.Hosts {
-		for _, role := range h.Roles {
+// namesOfHosts returns the values that --node may have on a cluster of plain hosts: the names of its hosts, and their roles.
+func namesOfHosts(cluster *config.Cluster) []string {
+	names := cluster.HostNames()
+	for _, host := range cluster.Hosts {
+		for _, role := range host.Roles {
 			names = append(names, model.RolePrefix+role)
 		}
 	}
 	return names
 }
 
-// withNamedID returns the cluster of the run or the backup that a command begins with. The backups of ALS imply none, because they
-// are also restored on other clusters.
-func (e *Engine) withNamedID(ctx context.Context, by runs.Principal, all fits) fits {
-	all = all.where(func(f fit) bool {
-		takesID := len(f.op.Params) > 0 && (f.op.Params[0].Names == model.NamesBackup || f.op.Params[0].Names == model.NamesUpdate)
-		return takesID && f.req.Arg(0) != "" && f.req.Arg(0) != model.Latest && (!f.op.AnyCluster || !f.isALS())
-	})
-
-	if len(all) == 0 {
+// withNamedID returns the candidate whose cluster has the run or the backup that is the command's first argument, if there is one.
+func (e *Engine) withNamedID(ctx context.Context, by runs.Principal, candidates candidateList) candidateList {
+	candidates = candidates.where(candidate.beginsWithOwnID)
+	if len(candidates) == 0 {
 		return nil
 	}
 
-	id := all[0].req.Arg(0)
+	cluster := e.clusterOfID(ctx, by, candidates[0].req.Arg(0))
+	return candidates.where(func(c candidate) bool { return c.cluster.Name == cluster })
+}
+
+// beginsWithOwnID reports whether the command's first argument is the ID of a run or a backup that has to belong to the candidate's
+// cluster. That isn't so for the backups of ALS, which are also restored on other clusters.
+func (c candidate) beginsWithOwnID() bool {
+	if len(c.op.Params) == 0 {
+		return false
+	}
+	takesID := c.op.Params[0].Names == model.NamesBackup || c.op.Params[0].Names == model.NamesUpdate
+	hasID := c.req.Arg(0) != "" && c.req.Arg(0) != model.Latest
+	takesForeignBackup := c.op.AnyCluster && c.isALS()
+	return takesID && hasID && !takesForeignBackup
+}
+
+// clusterOfID returns the cluster of the visible run with an ID, or else of the backup with that ID. It returns "" if it finds neither.
+func (e *Engine) clusterOfID(ctx context.Context, by runs.Principal, id string) string {
 	r, _, err := e.builtins.VisibleRun(ctx, by, id)
 	cluster := r.Request.Cluster
-	if err != nil {
-		_ = e.st.View(ctx, func(tx store.Tx) error { // Without the backup, the person chooses the cluster.
-			const exceptNoCluster = ""
-			found, err := runs.BackupsElsewhere(tx, exceptNoCluster, []string{id})
-			if len(found) == 1 {
-				cluster = found[0].Cluster
-			}
-			return err
-		})
+	if err == nil {
+		return cluster
 	}
 
-	return all.where(func(f fit) bool { return f.in.Name == cluster })
+	_ = e.st.View(ctx, func(tx store.Tx) error { // Without the backup, the person chooses the cluster.
+		const exceptNoCluster = ""
+		matches, err := runs.BackupsElsewhere(tx, exceptNoCluster, []string{id})
+		if len(matches) == 1 {
+			cluster = matches[0].Cluster
+		}
+		return err
+	})
+	return cluster
 }

@@ -14,24 +14,25 @@ import (
 
 // This file completes a request for `os undo` that lacks its run.
 
-// withLastUpdate offers the undo of the cluster's last update, in the place of a refusal that is about an undo without a run.
-func (e *Engine) withLastUpdate(ctx context.Context, a reply.Ask, req model.Request, why error) error {
+// withLastUpdate handles a refusal, why, that is about an undo without a run: it returns the refusal with the offer to undo the cluster's
+// last update. It returns any other error unchanged, and also if it has nothing to offer.
+func (e *Engine) withLastUpdate(ctx context.Context, ask reply.Ask, req model.Request, why error) error {
 	var refusal *model.Refusal
 	if !errors.As(why, &refusal) {
 		return why
 	}
 
 	lacksRun := osupdates.IsUndo(req) && len(req.Args) == 0
-	req.Cluster = cmp.Or(grammar.NamedCluster(a.Text), req.Cluster)
-	bare := model.Request{Operation: osupdates.Undo.Name, Cluster: req.Cluster}.Command()
-	op, exists := e.all.Find(osupdates.Undo.Name)
-	isOwnCommand := exists && op.Definition == ""
-	needsRun := lacksRun || slices.Contains(refusal.Next.Commands, bare)
+	req.Cluster = cmp.Or(grammar.NamedCluster(ask.Text), req.Cluster)
+	bareUndo := model.Request{Operation: osupdates.Undo.Name, Cluster: req.Cluster}.Command()
+	op, exists := e.commands.Find(osupdates.Undo.Name)
+	isOwnCommand := exists && op.Definition == "" // A procedure of the config may have taken the name.
+	needsRun := lacksRun || slices.Contains(refusal.Next.Commands, bareUndo)
 	if !needsRun || !isOwnCommand {
 		return why
 	}
 
-	cluster, err := e.rights.ResolveCluster(ctx, a.By, req.Cluster, a.Origin.Channel)
+	cluster, err := e.rights.ResolveCluster(ctx, ask.By, req.Cluster, ask.Origin.Channel)
 	if err != nil {
 		return why
 	}

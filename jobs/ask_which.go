@@ -17,86 +17,109 @@ import (
 
 // This file answers a command whose cluster the person has to choose.
 
-// maxClusterButtons is how many clusters get a button each. With more, a form has them in a list.
+// maxClusterButtons is how many clusters get a button each. More clusters are offered as a list in a form.
 const maxClusterButtons = 8
 
-// askWhich answers with a button for each cluster on which the person may give a command.
-func (e *Engine) askWhich(ctx context.Context, by runs.Principal, all fits) placed {
-	p := all[0].placed
-	if p.err != nil {
-		return all[0].there() // The form names the cluster, and asks for the missing argument.
+// askWhich returns the command with an answer that asks for its cluster. The answer has a button for each candidate on whose cluster the
+// person may give the command.
+func (e *Engine) askWhich(ctx context.Context, by runs.Principal, candidates candidateList) placed {
+	command := candidates[0].placed
+	if command.err != nil {
+		return candidates[0].onItsCluster() // The form names the cluster, and asks for the missing argument.
 	}
 
-	if operated, err := e.rights.ClustersWithRole(ctx, by, reply.Operator); err == nil && !p.onlyReads() {
-		all = all.where(func(f fit) bool { return operated.Has(f.in.Name) })
+	if operated, err := e.rights.ClustersWithRole(ctx, by, reply.Operator); err == nil && !command.onlyReads() {
+		candidates = candidates.where(func(c candidate) bool { return operated.Has(c.cluster.Name) })
 	}
 
 	// In `os patch staging`, the argument is meant as the cluster.
-	if i := slices.IndexFunc(all, func(f fit) bool { return slices.Equal(f.req.Args, []string{f.in.Name}) }); i >= 0 {
-		all = fits{all[i]}
-		all[0].req.Args = nil
+	isNamedByArgument := func(c candidate) bool { return slices.Equal(c.req.Args, []string{c.cluster.Name}) }
+	if i := slices.IndexFunc(candidates, isNamedByArgument); i >= 0 {
+		named := candidates[i]
+		named.req.Args = nil
+		candidates = candidateList{named}
 	}
 
 	var names []string
 	var buttons []reply.Filled
-	for _, f := range all {
-		command := f.there().req.Command()
-		names, buttons = append(names, "@"+f.in.Name), append(buttons, reply.Filled{Label: command, Command: command})
+	for _, c := range candidates {
+		text := c.onItsCluster().req.Command()
+		names = append(names, "@"+c.cluster.Name)
+		buttons = append(buttons, reply.Filled{Label: text, Command: text})
 	}
 
-	no := &model.Refusal{Text: "Nothing started: the command needs a cluster", Next: model.Advise("Add %s", english.WordSeries(names, "or"))}
-	if len(all) == 0 {
-		no = access.MissingRole(reply.Operator, "")
-	} else if len(all) > maxClusterButtons {
-		no.Next = model.Advise("Add one, such as %s. To list them, type %s", names[0], model.Typed("clusters"))
-		no.Next.Offers, buttons = []string{p.req.Command()}, nil
+	refusal := &model.Refusal{Text: "Nothing started: the command needs a cluster",
+		Next: model.Advise("Add %s", english.WordSeries(names, "or"))}
+	if len(candidates) == 0 {
+		refusal = access.MissingRole(reply.Operator, "")
+	} else if len(candidates) > maxClusterButtons {
+		refusal.Next = model.Advise("Add one, such as %s. To list them, type %s", names[0], model.Typed("clusters"))
+		refusal.Next.Offers = []string{command.req.Command()}
+		buttons = nil
 	}
 
-	answer, _ := reply.Refused(no) // A refusal leaves no error.
+	answer, _ := reply.Refused(refusal) // A refusal leaves no error.
 	answer.Buttons = buttons
-	p.unclear = &answer
-	return p
+	command.unclear = &answer
+	return command
 }
 
-// withUnknownHost refuses a command whose hosts none of some clusters has.
-func withUnknownHost(all fits) placed {
+// withUnknownHost returns the command with a refusal as its answer, because no candidate has all the hosts that it names. Either a host
+// is unknown, or the hosts belong to different clusters.
+func withUnknownHost(candidates candidateList) placed {
 	var known []string
-	for _, f := range all {
-		known = append(known, f.in.HostNames()...)
+	for _, c := range candidates {
+		known = append(known, c.cluster.HostNames()...)
 	}
 
-	p := all[0].placed
-	no := &model.Refusal{Text: "Nothing started: these hosts are in different clusters", Next: model.Advise("Give one command for each cluster")}
-	if i := slices.IndexFunc(p.hosts(), func(name string) bool { return !slices.Contains(known, name) }); i >= 0 {
-		no.Text = "Nothing started: there is no host " + model.Code(p.hosts()[i]) + " that you can see"
-		no.Next = model.Advise("%s", cmp.Or(prose.DidYouMean(p.hosts()[i], known), "The hosts are "+prose.List(prose.Unique(known))))
+	command := candidates[0].placed
+	refusal := &model.Refusal{Text: "Nothing started: these hosts are in different clusters",
+		Next: model.Advise("Give one command for each cluster")}
+	for _, host := range command.hosts() {
+		if !slices.Contains(known, host) {
+			refusal.Text = "Nothing started: there is no host " + model.Code(host) + " that you can see"
+			refusal.Next = model.Advise("%s", cmp.Or(prose.DidYouMean(host, known), "The hosts are "+prose.List(prose.Unique(known))))
+			break
+		}
 	}
 
-	answer, _ := reply.Refused(no) // A refusal leaves no error.
-	p.unclear = &answer
-	return p
+	answer, _ := reply.Refused(refusal) // A refusal leaves no error.
+	command.unclear = &answer
+	return command
 }
 
-// withClusters gives the command that a guess offers its clusters, if it would be refused without one.
-func (e *Engine) withClusters(ctx context.Context, a reply.Ask, no *model.Refusal) *model.Refusal {
-	if len(no.Next.Offers) != 1 {
-		return no
+// withClusters completes the refusal of a guess. If the one command that it offers would be refused for lack of a cluster, the result
+// offers that command once for each possible cluster instead.
+func (e *Engine) withClusters(ctx context.Context, ask reply.Ask, refusal *model.Refusal) *model.Refusal {
+	if len(refusal.Next.Offers) != 1 {
+		return refusal
 	}
 
-	offer := model.Typed(no.Next.Offers[0])
-	unclear := e.place(ctx, a, string(offer)).unclear
-	if unclear == nil || len(unclear.Buttons) == 0 || len(unclear.Buttons) > model.MaxOffers {
-		return no
+	offer := model.Typed(refusal.Next.Offers[0])
+	unclear := e.place(ctx, ask, string(offer)).unclear
+	if unclear == nil {
+		return refusal
+	}
+	if len(unclear.Buttons) == 0 || len(unclear.Buttons) > model.MaxOffers {
+		return refusal
 	}
 
-	var commands, shown []string
-	for _, b := range unclear.Buttons {
-		commands, shown = append(commands, b.Command), append(shown, model.Typed(b.Command).String())
+	var offers, shown []string
+	for _, button := range unclear.Buttons {
+		offers = append(offers, button.Command)
+		shown = append(shown, model.Typed(button.Command).String())
 	}
 
-	whole := *no
-	whole.Next.Text = strings.Replace(no.Next.Text, offer.String(), english.WordSeries(shown, "or"), 1)
-	whole.Next.Commands = slices.Concat(commands, slices.DeleteFunc(slices.Clone(no.Next.Commands), func(c string) bool { return c == string(offer) }))
-	whole.Next.Offers = commands
-	return &whole
+	commands := slices.Clone(offers)
+	for _, command := range refusal.Next.Commands {
+		if command != string(offer) {
+			commands = append(commands, command)
+		}
+	}
+
+	completed := *refusal
+	completed.Next.Text = strings.Replace(refusal.Next.Text, offer.String(), english.WordSeries(shown, "or"), 1)
+	completed.Next.Commands = commands
+	completed.Next.Offers = offers
+	return &completed
 }

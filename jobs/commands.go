@@ -14,41 +14,41 @@ import (
 	"alsbot/jobs/policy"
 )
 
-// Commands returns all commands of a config: Operations and the config's procedures. It reports procedures whose name is taken, and
-// hooks that can't be used. A config with only plain hosts gets only their commands.
-func Commands(cfg *config.Config) (all model.Catalogue, bad []config.Mistake) {
-	all = slices.Clone(builtin.Operations)
+// Commands returns all commands of a config: builtin.Operations and the config's procedures. It reports procedures whose name is taken,
+// and hooks that can't be used. A config with only plain hosts gets only their commands.
+func Commands(cfg *config.Config) (commands model.Catalogue, mistakes []config.Mistake) {
+	commands = slices.Clone(builtin.Operations)
 	if !configured.HaveSources(cfg.Clusters...) {
-		all = all.WithoutSources()
+		commands = commands.WithoutSources()
 	}
 
-	for i, p := range cfg.Procedures {
-		own := asOperation(cfg, p)
-		all = withoutOverridden(all, own)
-		if taken := rival(all, own); taken != "" {
-			bad = append(bad, config.Mistake{Path: fmt.Sprintf("procedures[%d].name", i),
-				Text: fmt.Sprintf("%q is taken by the command `%s`: use another name", p.Name, taken)})
+	for i, procedure := range cfg.Procedures {
+		op := asOperation(cfg, procedure)
+		commands = withoutOverridden(commands, op)
+		if taken := conflictingCommand(commands, op); taken != "" {
+			mistakes = append(mistakes, config.Mistake{Path: fmt.Sprintf("procedures[%d].name", i),
+				Text: fmt.Sprintf("%q is taken by the command `%s`: use another name", procedure.Name, taken)})
 			continue
 		}
-		all = append(all, own)
+		commands = append(commands, op)
 	}
 
 	if cfg.OnlyHosts() {
-		all = all.For(model.HostsCluster)
+		commands = commands.For(model.HostsCluster)
 	}
 
-	for i, h := range cfg.Hooks {
-		if key, text := hookProblem(cfg, all, h); text != "" {
-			bad = append(bad, config.Mistake{Path: fmt.Sprintf("hooks[%d]%s", i, key), Text: text})
+	for i, hook := range cfg.Hooks {
+		if key, text := hookProblem(cfg, commands, hook); text != "" {
+			mistakes = append(mistakes, config.Mistake{Path: fmt.Sprintf("hooks[%d]%s", i, key), Text: text})
 		}
 	}
 
-	return all, bad
+	return commands, mistakes
 }
 
 // asOperation returns a procedure as an operation of those clusters on which it can run.
-func asOperation(cfg *config.Config, p config.Procedure) model.Operation {
-	op := configured.Procedure(p).Operation().WithCommonFlags()
+func asOperation(cfg *config.Config, procedure config.Procedure) model.Operation {
+	op := configured.Procedure(procedure).Operation().WithCommonFlags()
 	if !cfg.HasHosts() {
 		return op
 	}
@@ -56,11 +56,12 @@ func asOperation(cfg *config.Config, p config.Procedure) model.Operation {
 	var fitting []string
 	onALS := false
 	onHosts := false
-	for _, c := range cfg.Clusters {
-		if (len(p.Clusters) == 0 || slices.Contains(p.Clusters, c.Name)) && p.Misfit(c) == "" {
-			fitting = append(fitting, c.Name)
-			onALS = onALS || !c.IsHosts()
-			onHosts = onHosts || c.IsHosts()
+	for _, cluster := range cfg.Clusters {
+		isListed := len(procedure.Clusters) == 0 || slices.Contains(procedure.Clusters, cluster.Name)
+		if isListed && procedure.Misfit(cluster) == "" {
+			fitting = append(fitting, cluster.Name)
+			onALS = onALS || !cluster.IsHosts()
+			onHosts = onHosts || cluster.IsHosts()
 		}
 	}
 
@@ -78,77 +79,101 @@ func asOperation(cfg *config.Config, p config.Procedure) model.Operation {
 	return op
 }
 
-// withoutOverridden removes the commands and aliases over which a procedure wins.
-func withoutOverridden(all model.Catalogue, procedure model.Operation) model.Catalogue {
-	all = slices.DeleteFunc(all, func(op model.Operation) bool { return op.Overridable && rival(model.Catalogue{op}, procedure) != "" })
+// withoutOverridden removes the overridable commands whose names conflict with a procedure, and the aliases that equal the procedure's
+// first word. It changes its argument.
+func withoutOverridden(commands model.Catalogue, procedure model.Operation) model.Catalogue {
+	commands = slices.DeleteFunc(commands, func(op model.Operation) bool { return op.Overridable && namesConflict(op, procedure) })
 	verb, _, _ := strings.Cut(procedure.Name, " ")
-	for i, op := range all {
+	for i, op := range commands {
 		if verb == op.Alias {
-			all[i].Alias = ""
+			commands[i].Alias = ""
 		}
 	}
-	return all
+	return commands
 }
 
 // hookProblem says why a hook can't be used, and which of its keys is wrong. The text is "" for a usable hook.
-func hookProblem(cfg *config.Config, all model.Catalogue, h config.Hook) (key, text string) {
-	op, ok := all.Find(h.Around)
-	switch meant, known := grammar.Meant(all, h.Around); {
-	case !ok && known && all.IsForHosts():
-		return ".around", fmt.Sprintf("%q is another name for `%s`: write that", h.Around, meant.Name)
-	case !ok && all.IsForHosts():
-		return ".around", fmt.Sprintf("there is no command %q: write one without its arguments, such as os patch", h.Around)
-	case !ok:
-		return ".around", fmt.Sprintf("there is no command %q: write one without its arguments, such as export cluster", h.Around)
-	case op.Builtin || op.Effect(model.Request{Operation: op.Name}) == model.Read:
-		return ".around", fmt.Sprintf("`%s` changes nothing on a cluster, so it can't have hooks", h.Around)
-	// alsbot starts an Automatic operation by itself, to look after the backups that other runs have made.
-	case op.Automatic && slices.ContainsFunc(slices.Concat(h.Before, h.After), func(s config.Step) bool { return s.Produces != "" }):
-		return "", fmt.Sprintf("`%s` copies and removes backups, so its hooks can't produce any", h.Around)
+func hookProblem(cfg *config.Config, commands model.Catalogue, hook config.Hook) (key, text string) {
+	op, exists := commands.Find(hook.Around)
+	if !exists {
+		return ".around", describeUnknownCommand(commands, hook.Around)
+	}
+	if op.Builtin || op.Effect(model.Request{Operation: op.Name}) == model.Read {
+		return ".around", fmt.Sprintf("`%s` changes nothing on a cluster, so it can't have hooks", hook.Around)
 	}
 
-	for _, c := range cfg.Clusters {
-		switch has := planner.RequireOperation(op, c) == nil; {
-		case !has && slices.Contains(h.Clusters, c.Name):
+	// alsbot starts an Automatic operation by itself, to manage the backups that other runs made.
+	producesFile := slices.ContainsFunc(slices.Concat(hook.Before, hook.After), func(step config.Step) bool { return step.Produces != "" })
+	if op.Automatic && producesFile {
+		return "", fmt.Sprintf("`%s` copies and removes backups, so its hooks can't produce any", hook.Around)
+	}
+
+	for _, cluster := range cfg.Clusters {
+		hasCommand := planner.RequireOperation(op, cluster) == nil
+		if !hasCommand && slices.Contains(hook.Clusters, cluster.Name) {
 			return ".clusters", fmt.Sprintf("@%s has no command `%s`, so the hook would never run there: remove it from the list",
-				c.Name, op.Name)
-		case !has || !planner.HookApplies(cfg, h, c):
-		case h.Misfit(c) != "":
-			return "", h.Misfit(c) + ". If the hook is for other clusters, list them under `clusters`"
-		case op.Automatic && !c.IsHosts() && policy.SendsSecret(&config.Config{Hooks: []config.Hook{h}}, h.Around):
+				cluster.Name, op.Name)
+		}
+		if !hasCommand || !planner.HookApplies(cfg, hook, cluster) {
+			continue
+		}
+
+		if misfit := hook.Misfit(cluster); misfit != "" {
+			return "", misfit + ". If the hook is for other clusters, list them under `clusters`"
+		}
+		isAutomaticOnALS := op.Automatic && !cluster.IsHosts()
+		if isAutomaticOnALS && policy.SendsSecret(&config.Config{Hooks: []config.Hook{hook}}, hook.Around) {
 			return "", fmt.Sprintf("alsbot starts `%s` after an export without approval, so its hooks can send a secret only to the core",
-				h.Around)
+				hook.Around)
 		}
 	}
 
 	return "", ""
 }
 
-// rival returns a command that would hide a procedure or be hidden by it, or "". The parser takes the longest name that the typed
-// words begin with. A procedure for plain hosts may begin like a command that they don't have, as `stop nginx` does.
-func rival(all model.Catalogue, procedure model.Operation) string {
-	name := procedure.Name
-	for _, op := range all {
-		// A config for plain hosts may have a procedure such as `nodes check` or `restart nginx` from before they had those commands.
-		free := !op.AvailableOn(model.HostsCluster) || op.NeedsSources || op.Name == "nodes" || op.Name == "restart"
-		apart := procedure.Kinds == model.OnHosts && free && op.Name != name
-		if !apart && (strings.HasPrefix(op.Name+" ", name+" ") || strings.HasPrefix(name+" ", op.Name+" ")) {
+// describeUnknownCommand says what to write in place of a hook's `around`, whose value isn't the name of a command.
+func describeUnknownCommand(commands model.Catalogue, name string) string {
+	if !commands.IsForHosts() {
+		return fmt.Sprintf("there is no command %q: write one without its arguments, such as export cluster", name)
+	}
+	if meant, isSynonym := grammar.Meant(commands, name); isSynonym {
+		return fmt.Sprintf("%q is another name for `%s`: write that", name, meant.Name)
+	}
+	return fmt.Sprintf("there is no command %q: write one without its arguments, such as os patch", name)
+}
+
+// conflictingCommand returns the name of the first command whose name conflicts with a procedure's, or "".
+func conflictingCommand(commands model.Catalogue, procedure model.Operation) string {
+	for _, op := range commands {
+		if namesConflict(op, procedure) {
 			return op.Name
 		}
 	}
 	return ""
 }
 
+// namesConflict reports whether a command would hide a procedure or be hidden by it, because the parser takes the longest name that the
+// typed words begin with. A procedure for plain hosts may begin like a command that they don't have, as `stop nginx` does.
+func namesConflict(op, procedure model.Operation) bool {
+	// A config for plain hosts may have a procedure such as `nodes check` or `restart nginx` from before they had those commands.
+	cameLaterOnHosts := op.NeedsSources || op.Name == "nodes" || op.Name == "restart"
+	isFreeOnHosts := !op.AvailableOn(model.HostsCluster) || cameLaterOnHosts
+	if procedure.Kinds == model.OnHosts && isFreeOnHosts && op.Name != procedure.Name {
+		return false
+	}
+	return strings.HasPrefix(op.Name+" ", procedure.Name+" ") || strings.HasPrefix(procedure.Name+" ", op.Name+" ")
+}
+
 // CheckCommands returns the problems of a config that only the catalogue reveals: those of Commands, and schedules whose command
-// can't be scheduled.
+// can't be scheduled. It also changes cfg: each valid schedule gets the default of one_at_a_time.
 func CheckCommands(cfg *config.Config) []config.Mistake {
-	all, bad := Commands(cfg)
-	for i, s := range cfg.Schedules {
-		if err := scheduleProblem(cfg, all, s); err != nil {
-			bad = append(bad, config.Mistake{Path: fmt.Sprintf("schedules[%d].command", i), Text: err.Error()})
+	commands, mistakes := Commands(cfg)
+	for i, entry := range cfg.Schedules {
+		if err := scheduleProblem(cfg, commands, entry); err != nil {
+			mistakes = append(mistakes, config.Mistake{Path: fmt.Sprintf("schedules[%d].command", i), Text: err.Error()})
 			continue
 		}
-		cfg.Schedules[i] = withDefaultOrder(cfg, all, s)
+		cfg.Schedules[i] = withDefaultOrder(cfg, commands, entry)
 	}
-	return bad
+	return mistakes
 }

@@ -14,9 +14,10 @@ import (
 
 // This file answers people who type one command and mean another.
 
-// crontab answers a pasted crontab line with the matching command of alsbot, and shows how to schedule that command.
-func (e *Engine) crontab(ctx context.Context, a reply.Ask, all model.Catalogue, times, line string) (reply.Answer, error) {
-	req, _, err := planner.Parse(all, line)
+// crontab answers a pasted crontab line with the matching command of alsbot, and shows how to schedule that command. times and line are
+// the two parts of the pasted text, as grammar.Crontab returns them.
+func (e *Engine) crontab(ctx context.Context, ask reply.Ask, commands model.Catalogue, times, line string) (reply.Answer, error) {
+	req, _, err := planner.Parse(commands, line)
 	if err != nil {
 		return reply.Refused(err)
 	}
@@ -28,7 +29,7 @@ func (e *Engine) crontab(ctx context.Context, a reply.Ask, all model.Catalogue, 
 		return ans, nil
 	}
 
-	cluster, err := e.rights.ResolveCluster(ctx, a.By, "", a.Origin.Channel)
+	cluster, err := e.rights.ResolveCluster(ctx, ask.By, "", ask.Origin.Channel)
 	if err != nil {
 		cluster = "NAME"
 	}
@@ -39,8 +40,9 @@ func (e *Engine) crontab(ctx context.Context, a reply.Ask, all model.Catalogue, 
 	return ans, nil
 }
 
-// stopsRun corrects a person who types `stop` with the ID of a run. `stop` stops roles, and `cancel` ends a run.
-func (e *Engine) stopsRun(ctx context.Context, by runs.Principal, req model.Request) (ans reply.Answer, meant bool) {
+// correctStopOfRun answers a person who types `stop` with the ID of a run: `stop` stops roles, and `cancel` ends a run. meantCancel is
+// false for any other request.
+func (e *Engine) correctStopOfRun(ctx context.Context, by runs.Principal, req model.Request) (ans reply.Answer, meantCancel bool) {
 	if req.Action().Roles != model.StopsRoles || len(req.Args) != 1 {
 		return ans, false
 	}
@@ -58,14 +60,17 @@ func cancelForm(r runs.Run) reply.Filled {
 
 // cancelForms offers to cancel the changes that are running on a cluster.
 func (e *Engine) cancelForms(ctx context.Context, cluster string) (forms []reply.Filled) {
-	if err := e.st.View(ctx, func(tx store.Tx) error {
-		return runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
-			if r.Request.Cluster == cluster && r.Effect != model.Read && len(forms) < model.MaxOffers {
+	isRunning := func(state runs.State) bool { return state == runs.Running }
+	err := e.st.View(ctx, func(tx store.Tx) error {
+		return runs.EachActive(tx, isRunning, func(r runs.Run) error {
+			isChangeOnCluster := r.Request.Cluster == cluster && r.Effect != model.Read
+			if isChangeOnCluster && len(forms) < model.MaxOffers {
 				forms = append(forms, cancelForm(r))
 			}
 			return nil
 		})
-	}); err != nil {
+	})
+	if err != nil {
 		return nil // Without buttons, the answer's text still says how to cancel.
 	}
 

@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"runtime/debug"
@@ -22,7 +21,7 @@ import (
 	"alsbot/store"
 )
 
-// retryStore is how long a driver sleeps after the store has refused a transaction, for example because its disk is full.
+// retryStore is how long a driver sleeps after the store refused a transaction, for example because its disk is full.
 const retryStore = 2 * time.Second
 
 // drive carries a run from its stored state to its end. It reads the run from the store before each move, so it can stop at any
@@ -31,14 +30,14 @@ func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 	defer e.drivers.Remove(d)
 
 	for ctx.Err() == nil {
-		r, a, err := e.ledger.Load(ctx, d.Run)
-		if r.Sequence != nil { // Every change of a member's run is followed by a turn of this loop.
+		r, approval, err := e.ledger.Load(ctx, d.Run)
+		if r.Sequence != nil { // Every change of a member's run is followed by a pass of this loop, so this keeps its sequence up to date.
 			e.Kick(r.Sequence.Run)
 		}
 
-		var gone *runs.NotFoundError
+		_, isGone := errors.AsType[*runs.NotFoundError](err)
 		switch {
-		case errors.As(err, &gone), ctx.Err() != nil:
+		case isGone || ctx.Err() != nil:
 			e.reads.release(d.Run)
 			return
 		case errors.Is(err, store.ErrUnavailable): // The store logs its own outage.
@@ -49,25 +48,29 @@ func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 			d.Sleep(ctx, driver.MaxSleep)
 			continue
 		case r.State.Final():
-			if e.reads.release(d.Run) || d.SawOpen { // Don't finish a run twice if it is kicked after its end.
+			wasLimitedRead := e.reads.release(d.Run)
+			if wasLimitedRead || d.SawOpen { // Don't finish a run twice if it is kicked after its end.
 				e.finish(ctx, r)
 			}
 			return
 		}
 
 		d.SawOpen = true
-		going := ctx
+		runCtx := ctx
 		if policy.ReadOnly(r) { // Any viewer can start many reads. Give them low priority, so that changes still get an SSH session.
-			going = executor.WithLowPriority(ctx)
-			if ok, late := e.reads.acquire(r); late != nil {
-				d.Sleep(ctx, e.pauseAfter(ctx, d, r, planner.FailRun(ctx, e.ledger, r.ID, late)))
+			runCtx = executor.WithLowPriority(ctx)
+			hasTurn, refusal := e.reads.acquire(r)
+			if refusal != nil {
+				err := planner.FailRun(ctx, e.ledger, r.ID, refusal)
+				d.Sleep(ctx, e.pauseAfter(ctx, d, r, err))
 				continue
-			} else if !ok {
+			}
+			if !hasTurn {
 				return // The limiter starts another driver when the read's turn comes.
 			}
 		}
 
-		pause, err := e.advance(going, d, r, a)
+		pause, err := e.advance(runCtx, d, r, approval)
 		pause = max(pause, e.pauseAfter(ctx, d, r, err))
 		if pause > 0 {
 			d.Sleep(ctx, pause)
@@ -76,7 +79,7 @@ func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 }
 
 // pauseAfter returns how long a driver sleeps after an error, or 0 without an error. It logs each error only once, because the same
-// error may last for days.
+// error may last for days. If the error says that the run is too large to store, pauseAfter ends the run.
 func (e *Engine) pauseAfter(ctx context.Context, d *driver.Driver, r runs.Run, err error) time.Duration {
 	if errors.Is(err, store.ErrTooLong) { // Retrying is useless: the same record would be refused again.
 		e.log.Error("a run ends because it can't be stored", "run", r.ID, "error", err)
@@ -97,11 +100,11 @@ func (e *Engine) pauseAfter(ctx context.Context, d *driver.Driver, r runs.Run, e
 }
 
 // advance makes the next move of a run. It returns how long the driver may sleep unless it is woken.
-func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *runs.Approval) (pause time.Duration, err error) {
+func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, approval *runs.Approval) (pause time.Duration, err error) {
 	// A panic fails this run with an explanation. Other runs continue.
 	defer func() {
-		if p := recover(); p != nil {
-			e.log.Error("panic", "run", r.ID, "panic", p, "stack", string(debug.Stack()))
+		if panicValue := recover(); panicValue != nil {
+			e.log.Error("panic", "run", r.ID, "panic", panicValue, "stack", string(debug.Stack()))
 			err = e.ledger.Fail(ctx, r.ID, "alsbot stopped this run because of an internal error",
 				model.Advise("report it with the log lines that name run %s; check the cluster before you try again", r.ID))
 		}
@@ -119,7 +122,7 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *r
 		return e.advanceGroup(ctx, d, r)
 	}
 
-	if r.Effect != model.Read && hasChangedNothing(r) && !d.StoreChecked {
+	if r.Effect != model.Read && !d.StoreChecked && hasChangedNothing(r) {
 		d.StoreChecked, err = e.voidIfStoreRestored(ctx, r)
 		if !d.StoreChecked || err != nil {
 			return 0, err
@@ -131,15 +134,20 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *r
 		return e.plan(ctx, d, r)
 	case policy.ReadOnly(r):
 		return 0, e.worker.Work(ctx, d, r)
-	case a == nil && r.State == runs.Awaiting:
+	case approval == nil && r.State == runs.Awaiting:
 		return 0, e.ledger.Fail(ctx, r.ID, "the approval request is missing from the store",
 			model.Advise("type %s", model.Typed("retry "+r.ID)))
 	}
 
-	if r.State == runs.Awaiting && e.approver.QuorumHasRisen(r, *a) {
+	if r.State == runs.Awaiting && e.approver.QuorumHasRisen(r, *approval) {
 		return 0, e.approver.RaiseQuorum(ctx, r.ID)
 	}
-	return e.advanceChange(ctx, d, r, queue.MomentOf(r, *cmp.Or(a, &runs.Approval{})))
+
+	var approvalOrNone runs.Approval
+	if approval != nil {
+		approvalOrNone = *approval
+	}
+	return e.advanceChange(ctx, d, r, queue.MomentOf(r, approvalOrNone))
 }
 
 // advanceChange is advance for a run that changes something. It asks the gate before anything else.
@@ -151,7 +159,7 @@ func (e *Engine) advanceChange(ctx context.Context, d *driver.Driver, r runs.Run
 	if ans.Ends() {
 		return 0, e.starter.Apply(ctx, r, moment, gate.Found{})
 	}
-	if made, err := e.recheck.ReplanAfterUpdate(ctx, d, r); made || err != nil {
+	if replanned, err := e.recheck.ReplanAfterUpdate(ctx, d, r); replanned || err != nil {
 		return 0, err
 	}
 
@@ -170,92 +178,107 @@ func (e *Engine) advanceChange(ctx context.Context, d *driver.Driver, r runs.Run
 // hasChangedNothing reports whether a run has not yet sent a step that changes something. Such a run has at most read, or copied an
 // archive to a node.
 func hasChangedNothing(r runs.Run) bool {
-	changes := func(s runs.StepRecord) bool { return !s.Step.Repeatable }
-	return r.Started.IsZero() || slices.ContainsFunc(r.Steps, changes) && !slices.ContainsFunc(r.Steps, runs.StepRecord.OnNode)
+	if r.Started.IsZero() {
+		return true
+	}
+	hasChangingStep := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return !s.Step.Repeatable })
+	return hasChangingStep && !slices.ContainsFunc(r.Steps, runs.StepRecord.OnNode)
 }
 
-// voidIfStoreRestored ends a run that has changed nothing yet, if the store was restored from a snapshot since the request. The run
+// voidIfStoreRestored ends a run that changed nothing yet, if the store was restored from a snapshot since the request. The run
 // may already have run, or been cancelled or rejected, and its traces on the nodes prove nothing about the cluster as it is now. If
-// the run needs approval, a new request replaces it. ok is true if the run may continue.
-func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (ok bool, err error) {
+// the run needs approval, a new request replaces it. mayContinue is true if no restore of the store was found.
+func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (mayContinue bool, err error) {
 	now := time.Now().UTC().Round(0)
-	again := runs.Run{ // The new run needs a new ID, because nodes may hold commands of the old one.
+	replacement := runs.Run{ // The new run needs a new ID, because nodes may hold commands of the old one.
 		ID: runs.NewID(r.ID + "/again/" + runs.TimeKey(now)), Text: r.Text, Typed: r.Typed, Request: r.Request, Effect: r.Effect,
 		By: r.By, Origin: r.Origin, State: runs.Planned, Asked: now, At: r.At, Replaces: r.ID, Retry: r.Retry, RetryOf: r.RetryOf,
 		Changed: "alsbot's store was restored, so this may have run already. To find out, run `alsbot reconcile` on the alsbot host",
 	}
+
 	_, err = e.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
 		restored, err := auditlog.RestoredSince(tx, r.Asked)
-		ok = !restored
-		if ok || err != nil {
-			return cmp.Or(err, runs.ErrUnchanged)
-		}
-
-		a, _, err := runs.GetApproval(tx, r.ID)
+		mayContinue = !restored
 		if err != nil {
 			return err
 		}
+		if mayContinue {
+			return runs.ErrUnchanged
+		}
 
-		late := a.State == runs.ApprovalWaiting && now.After(a.Expires) || !r.At.IsZero() && now.After(r.At)
+		approval, _, err := runs.GetApproval(tx, r.ID)
+		if err != nil {
+			return err
+		}
+		approvalExpired := approval.State == runs.ApprovalWaiting && now.After(approval.Expires)
+		startTimePassed := !r.At.IsZero() && now.After(r.At)
+
 		if err := runs.Invalidate(tx, r, "alsbot's store was restored since this was requested"); err != nil {
 			return err
 		}
-		if late || r.Cancel != nil || gate.IsEarly(*r) || gate.IsAskedAhead(*r) || !e.rules.NeedsApproval(*r) {
+
+		isObsolete := approvalExpired || startTimePassed || r.Cancel != nil
+		wasRequestedAhead := gate.IsEarly(*r) || gate.IsAskedAhead(*r) // by a sequence or by a schedule
+		if isObsolete || wasRequestedAhead || !e.rules.NeedsApproval(*r) {
 			return nil // No new request replaces the run.
 		}
 
-		r.Next = model.Advise("a new request says what changed: to see it, type %s", model.Typed("run "+again.ID))
+		r.Next = model.Advise("a new request says what changed: to see it, type %s", model.Typed("run "+replacement.ID))
 		r.Next.Offers = r.Next.Commands // Offer the new request in place of the Retry button.
-		return runs.Create(tx, &again)
+		return runs.Create(tx, &replacement)
 	})
-	if err == nil && !ok {
-		e.Kick(again.ID)
+	if err != nil || mayContinue {
+		return mayContinue, err
 	}
 
-	return ok, err
+	e.Kick(replacement.ID)
+	return false, nil
 }
 
-// plan probes the cluster, makes the run's plan and decides what comes next:
-// an end, an approval, the cluster's queue, or, for a read, the steps.
-func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (pause time.Duration, _ error) {
+// plan probes the cluster, makes the run's plan and decides what comes next: an end, an approval, the cluster's queue, or, for a read,
+// the steps. It returns how long the driver may sleep.
+func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (time.Duration, error) {
 	if r.Request.Operation == reply.Daily {
 		return 0, e.reporter.Write(ctx, d, r)
 	}
 
+	// planErr isn't returned at once, because the run may have to wait for contact instead of failing.
 	var cluster model.Cluster
 	var plan model.Plan
-	r, err := e.planner.ResolveLatest(ctx, r)
-	if err == nil {
-		cluster, plan, err = e.planner.BuildForApprovers(ctx, d, r)
+	r, planErr := e.planner.ResolveLatest(ctx, r)
+	if planErr == nil {
+		cluster, plan, planErr = e.planner.BuildForApprovers(ctx, d, r)
 	}
-
-	if errors.Is(err, driver.ErrInterrupted) {
+	if errors.Is(planErr, driver.ErrInterrupted) {
 		return 0, nil // The run is cancelled, or the next start of alsbot plans it again.
 	}
 
-	found := gate.Found{Reading: starter.Reading(r, cluster, plan, err)}
+	found := gate.Found{Reading: starter.Reading(r, cluster, plan, planErr)}
 	if found.Reading.NoContact != "" { // The gate decides whether the run waits for contact or ends.
-		if ans, err := e.queues.ConsultGate(ctx, r, gate.Planning, found); err != nil {
+		ans, err := e.queues.ConsultGate(ctx, r, gate.Planning, found)
+		if err != nil {
 			return 0, err
-		} else if !ans.Starts() {
-			pause = starter.PauseFor(ans, r)
+		}
+		if !ans.Starts() {
+			pause := starter.PauseFor(ans, r)
 			if err := e.starter.Apply(ctx, r, gate.Planning, found); err != nil {
 				return pause, err
 			}
 			return e.planner.AwaitStaging(ctx, d, r, cluster.Tested, pause), nil
 		}
 	}
-	if err != nil {
-		return 0, planner.FailRun(ctx, e.ledger, r.ID, err)
-	}
 
+	if planErr != nil {
+		return 0, planner.FailRun(ctx, e.ledger, r.ID, planErr)
+	}
 	return 0, e.recordPlan(ctx, r, cluster, plan)
 }
 
 // recordPlan stores the first plan of a run, and routes the run to its next state.
 func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster model.Cluster, plan model.Plan) error {
 	unapprovable := "" // why the request can't get enough approvals
-	if !r.Request.Dry && e.rules.NeedsApproval(r) && plan.Nothing == "" && !planner.IsStopped(plan) {
+	willDoWork := !r.Request.Dry && plan.Nothing == "" && !planner.IsStopped(plan)
+	if willDoWork && e.rules.NeedsApproval(r) {
 		unapprovable = e.rights.WhyUnapprovable(ctx, r)
 	}
 
@@ -267,21 +290,22 @@ func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster model.Clust
 		r.Cluster = cluster
 		r.Plan = &plan
 		r.Digest = plan.Digest()
-		err := e.queues.Route(tx, r)
+		if err := e.queues.Route(tx, r); err != nil {
+			return err
+		}
 		if r.State == runs.Awaiting {
 			r.Remark = unapprovable
 		}
-
-		return err
+		return nil
 	})
 
 	return err
 }
 
-// finish follows the end of a run. It wakes the runs in the same queue, and calls Options.Ended.
+// finish is called after a run ended. It wakes the runs that may have waited for that run, and calls Options.Ended.
 func (e *Engine) finish(ctx context.Context, r runs.Run) {
 	e.queues.WakeNight(ctx, r)
-	if r.IsSequence() { // It has no queue, and the metrics have counted the runs of its members.
+	if r.IsSequence() { // A sequence has no queue, and the metrics already counted the runs of its members.
 		return
 	}
 	if !policy.ReadOnly(r) {

@@ -43,13 +43,13 @@ import (
 
 // Engine takes requests and carries runs to their end. New makes it and Run starts it.
 type Engine struct {
-	cfg    *config.Config
-	st     store.Store
-	ledger *runs.Ledger
-	log    *slog.Logger
-	all    model.Catalogue // all commands of this config
-	ended  func(context.Context, runs.Run)
-	moved  chan string // see Progress
+	cfg      *config.Config
+	st       store.Store
+	ledger   *runs.Ledger
+	log      *slog.Logger
+	commands model.Catalogue // commands commands of this config
+	ended    func(context.Context, runs.Run)
+	progress chan string // see Progress
 
 	rules     policy.Rules
 	rights    *access.Rights
@@ -83,55 +83,57 @@ type Options struct {
 	Directory access.Directory
 	Log       *slog.Logger
 	Version   string // the version of this alsbot
-	// Ended, if set, is called with each run that has become final, by the
-	// run's driver and after the end is on the ledger.
+	// Ended, if set, is called with each run that became final. The run's driver calls it, after the end is on the ledger.
 	Ended func(context.Context, runs.Run)
 }
 
+// progressBuffer is how many IDs the channel of Progress holds before it drops further ones.
+const progressBuffer = 256
+
 // New returns an engine that has not started anything.
-func New(o Options) (*Engine, error) {
-	if o.Ledger == nil {
-		o.Ledger = runs.NewLedger(o.Store)
+func New(opts Options) (*Engine, error) {
+	if opts.Ledger == nil {
+		opts.Ledger = runs.NewLedger(opts.Store)
 	}
-	if o.Ended == nil {
-		o.Ended = func(context.Context, runs.Run) {}
+	if opts.Ended == nil {
+		opts.Ended = func(context.Context, runs.Run) {}
 	}
 
-	all, bad := Commands(o.Config)
-	if len(bad) > 0 {
-		return nil, &config.Error{Problems: bad}
+	commands, mistakes := Commands(opts.Config)
+	if len(mistakes) > 0 {
+		return nil, &config.Error{Problems: mistakes}
 	}
 
 	e := &Engine{
-		cfg: o.Config, st: o.Store, ledger: o.Ledger, log: o.Log, all: all, ended: o.Ended,
-		moved: make(chan string, 256), drivers: driver.NewPool(),
+		cfg: opts.Config, st: opts.Store, ledger: opts.Ledger, log: opts.Log, commands: commands, ended: opts.Ended,
+		progress: make(chan string, progressBuffer), drivers: driver.NewPool(),
 	}
 	e.reads = newReadLimiter(e.Kick)
-	e.assemble(o)
+	e.assemble(opts)
 	return e, nil
 }
 
 // assemble makes the parts of the engine, each after those that it uses.
-func (e *Engine) assemble(o Options) {
+func (e *Engine) assemble(opts Options) {
 	contacts := &reach.ContactLog{Config: e.cfg, Store: e.st, Log: e.log}
 	caughtUp := make(chan struct{})
-	e.rules = policy.Rules{Config: e.cfg, Commands: e.all}
-	e.rights = &access.Rights{Config: e.cfg, Directory: o.Directory, Log: e.log}
-	e.prober = reach.NewRecordingProber(o.Runner, contacts)
+	e.rules = policy.Rules{Config: e.cfg, Commands: e.commands}
+	e.rights = &access.Rights{Config: e.cfg, Directory: opts.Directory, Log: e.log}
+	e.prober = reach.NewRecordingProber(opts.Runner, contacts)
 
 	// A download that fails in the background says nothing about a cluster's health, so its prober records no contact.
-	e.library = changelogs.New(e.st, reach.NewProber(e.cfg, o.Runner), e.log)
+	e.library = changelogs.New(e.st, reach.NewProber(e.cfg, opts.Runner), e.log)
 	e.queues = &queue.Manager{
-		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Kick: e.Kick,
+		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.commands, Rules: e.rules, Kick: e.Kick,
 	}
 	e.planner = &planner.Planner{
-		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.all, Rules: e.rules, Rights: e.rights,
-		Queues: e.queues, Prober: e.prober, Version: o.Version, Changelogs: e.library,
+		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.commands, Rules: e.rules, Rights: e.rights,
+		Queues: e.queues, Prober: e.prober, Version: opts.Version, Changelogs: e.library,
 	}
-	e.pins = aptpins.New(e.planner, reach.NewProber(e.cfg, o.Runner), e.log)
+	e.pins = aptpins.New(e.planner, reach.NewProber(e.cfg, opts.Runner), e.log)
 	e.planner.Checked = e.pins.AfterReading
 	e.recheck = &starter.Rechecker{
-		Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Rights: e.rights, Queues: e.queues,
+		Ledger: e.ledger, Log: e.log, Commands: e.commands, Rules: e.rules, Rights: e.rights, Queues: e.queues,
 		Planner: e.planner,
 	}
 	e.starter = &starter.Starter{
@@ -143,36 +145,36 @@ func (e *Engine) assemble(o Options) {
 		Kick: e.Kick,
 	}
 	e.outputs = &output.Reader{Store: e.st, Ledger: e.ledger}
-	e.courier = worker.Courier{Config: e.cfg, Ledger: e.ledger, Log: e.log, Runner: o.Runner, Prober: e.prober}
+	e.courier = worker.Courier{Config: e.cfg, Ledger: e.ledger, Log: e.log, Runner: opts.Runner, Prober: e.prober}
 	surveys := surveyor.Surveyor{Config: e.cfg, Store: e.st, Prober: e.prober}
 	e.worker = &worker.Worker{
-		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Runner: o.Runner,
+		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.commands, Rules: e.rules, Runner: opts.Runner,
 		Prober: e.prober, Contacts: contacts, Outputs: e.outputs, Recheck: e.recheck,
 		Courier: e.courier, Signal: e.signal, Changelogs: e.library, Pins: e.pins, Surveyor: surveys,
 	}
 	e.scheduler = &schedule.Scheduler{
-		Config: e.cfg, Store: e.st, Log: e.log, Commands: e.all, Queues: e.queues, Kick: e.Kick,
+		Config: e.cfg, Store: e.st, Log: e.log, Commands: e.commands, Queues: e.queues, Kick: e.Kick,
 		CaughtUp: caughtUp,
 	}
-	reads := &reader.Reader{Store: e.st, Commands: e.all, Planner: e.planner, Prober: e.prober}
+	reads := &reader.Reader{Store: e.st, Commands: e.commands, Planner: e.planner, Prober: e.prober}
 	e.poller = &groupread.Poller{
-		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Queues: e.queues,
+		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.commands, Rules: e.rules, Queues: e.queues,
 		Planner: e.planner, Reader: reads, Signal: e.signal,
 	}
 	e.reporter = &dailyrun.Reporter{
-		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.all, Rights: e.rights, Queues: e.queues,
+		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.commands, Rights: e.rights, Queues: e.queues,
 		Reader: reads, Prober: e.prober, Surveyor: surveys,
 	}
 	e.builtins = &builtin.Handler{
-		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rights: e.rights,
+		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.commands, Rights: e.rights,
 		Queues: e.queues, Outputs: e.outputs, Kick: e.Kick, ReviewSuspects: e.pins.ReviewSuspects,
 	}
 	e.sequences = &sequence.Conductor{
-		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.all, Rights: e.rights, Queues: e.queues, Kick: e.Kick,
+		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.commands, Rights: e.rights, Queues: e.queues, Kick: e.Kick,
 		Cancel: e.builtins.CancelMember,
 	}
 	e.forms = &forms.Builder{
-		Config: e.cfg, Store: e.st, Commands: e.all, Rules: e.rules, Rights: e.rights, Queues: e.queues,
+		Config: e.cfg, Store: e.st, Commands: e.commands, Rules: e.rules, Rights: e.rights, Queues: e.queues,
 		Planner: e.planner,
 	}
 }
@@ -187,11 +189,19 @@ func (e *Engine) Run(ctx context.Context) error {
 		return nil
 	})
 
-	e.drivers.Open(func(d *driver.Driver) { g.Go(func() error { e.drive(gctx, d); return nil }) })
+	e.drivers.Open(func(d *driver.Driver) {
+		g.Go(func() error {
+			e.drive(gctx, d)
+			return nil
+		})
+	})
 	defer e.drivers.Close()
 
 	g.Go(func() error { return e.library.Run(gctx) })
-	g.Go(func() error { e.pins.Run(gctx); return nil })
+	g.Go(func() error {
+		e.pins.Run(gctx)
+		return nil
+	})
 	g.Go(func() error {
 		if err := e.resume(gctx); err != nil {
 			return err
@@ -207,7 +217,7 @@ func (e *Engine) Run(ctx context.Context) error {
 }
 
 // Commands returns all commands of the engine's config.
-func (e *Engine) Commands() model.Catalogue { return e.all }
+func (e *Engine) Commands() model.Catalogue { return e.commands }
 
 // resume starts a driver for every run that is not final.
 func (e *Engine) resume(ctx context.Context) error {
@@ -235,12 +245,12 @@ func (e *Engine) resume(ctx context.Context) error {
 func (e *Engine) Kick(id string) { e.drivers.Kick(id) }
 
 // Progress returns a channel that receives the IDs of runs that have new output or a new step. A slow reader misses some.
-func (e *Engine) Progress() <-chan string { return e.moved }
+func (e *Engine) Progress() <-chan string { return e.progress }
 
 // signal sends the ID of a run to Progress, unless that channel is full.
 func (e *Engine) signal(run string) {
 	select {
-	case e.moved <- run:
+	case e.progress <- run:
 	default:
 	}
 }

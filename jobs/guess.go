@@ -18,123 +18,137 @@ import (
 	"alsbot/store"
 )
 
-// guess returns what a person probably means with a text that the parser has refused, or has misread.
-// It uses only names that the person may see. Without an idea, it returns the zero Guess.
-func (e *Engine) guess(ctx context.Context, a reply.Ask, why error, isMisread bool) (g grammar.Guess) {
-	no, isRefusal := errors.AsType[*model.Refusal](why)
-	if !isMisread && (!isRefusal || no.Lacks) || isDecisionOrCrontab(a.Text) {
-		return g
+// guess returns what a person probably means with a text that the parser refused with parseErr, or that it misread. It uses only names
+// that the person may see. Without an idea, it returns the zero Guess.
+func (e *Engine) guess(ctx context.Context, ask reply.Ask, parseErr error, isMisread bool) grammar.Guess {
+	refusal, isRefusal := errors.AsType[*model.Refusal](parseErr)
+	isNotUnderstood := isRefusal && !refusal.Lacks // A command that only lacks an argument gets a form instead.
+	needsGuess := isMisread || isNotUnderstood
+	if !needsGuess || isDecisionOrCrontab(ask.Text) {
+		return grammar.Guess{}
 	}
 
-	seen, err := e.rights.Visible(ctx, a.By, access.AllClusters)
+	visible, err := e.rights.Visible(ctx, ask.By, access.AllClusters)
 	if err != nil {
-		return g // The refusal reports that.
+		return grammar.Guess{} // The refusal of the command reports the error.
 	}
 
-	a.Text = grammar.WithoutApostrophes(a.Text)
-	text := e.withMeantCluster(ctx, a, seen)
-	var around grammar.Surroundings
-	var meant access.Clusters
+	ask.Text = grammar.WithoutApostrophes(ask.Text)
+	text := e.withMeantCluster(ctx, ask, visible)
+	surroundings := e.surroundings(ctx, ask, text, visible)
+	guess, _ := grammar.GuessFrom(text, visible.Catalogue(e.commandsFor(ctx, ask, text)), surroundings)
+	return guess
+}
 
-	if name, err := e.rights.ResolveCluster(ctx, a.By, grammar.NamedCluster(text), a.Origin.Channel); err == nil && seen.Has(name) {
-		c, _ := e.cfg.Cluster(name)
-		meant = access.Clusters{c}
+// surroundings returns the names that a guess may recognize in a text: the hosts, services, packages and databases of the clusters that
+// the text is meant for, and the ALS clusters and the schedules that the person may see.
+func (e *Engine) surroundings(ctx context.Context, ask reply.Ask, text string, visible access.Clusters) (around grammar.Surroundings) {
+	var meant access.Clusters
+	named := grammar.NamedCluster(text)
+	if name, err := e.rights.ResolveCluster(ctx, ask.By, named, ask.Origin.Channel); err == nil && visible.Has(name) {
+		cluster, _ := e.cfg.Cluster(name)
+		meant = access.Clusters{cluster}
 		around.LastUpdate = func() string {
-			id, _ := e.planner.LastUpdate(ctx, name) // Without it, the offer opens a form that asks for the run.
+			id, _ := e.planner.LastUpdate(ctx, name) // Without the ID, the offer opens a form that asks for the run.
 			return id
 		}
-	} else if grammar.NamedCluster(text) == "" {
-		meant = e.rights.Near(seen, a.Origin.Channel)
+	} else if named == "" {
+		meant = e.rights.Near(visible, ask.Origin.Channel)
 	}
 
-	for _, c := range meant {
-		around.Hosts = append(around.Hosts, c.HostNames()...)
+	for _, cluster := range meant {
+		around.Hosts = append(around.Hosts, cluster.HostNames()...)
 	}
 
-	known := sync.OnceValue(func() (names []string) {
-		for _, c := range meant {
-			names = append(names, e.namesOn(ctx, c.Name)...)
+	// The store is read only if the guess asks about a word, and then only once.
+	storedNames := sync.OnceValue(func() (names []string) {
+		for _, cluster := range meant {
+			names = append(names, e.namesOn(ctx, cluster.Name)...)
 		}
 		return names
 	})
-
 	around.Knows = func(word string) bool {
-		return slices.ContainsFunc(known(), func(name string) bool { return strings.EqualFold(strings.TrimSuffix(name, ".service"), word) })
-	}
-	for _, c := range seen {
-		if !c.IsHosts() {
-			around.Clusters = append(around.Clusters, c.Name)
-		}
+		isWord := func(name string) bool { return strings.EqualFold(strings.TrimSuffix(name, ".service"), word) }
+		return slices.ContainsFunc(storedNames(), isWord)
 	}
 
-	for _, s := range e.cfg.Schedules {
-		if e.cfg.ScheduleWithin(s, e.rights.Showing(seen)) {
-			around.Schedules = append(around.Schedules, s.Name)
+	for _, cluster := range visible {
+		if !cluster.IsHosts() {
+			around.Clusters = append(around.Clusters, cluster.Name)
 		}
 	}
-
-	g, _ = grammar.GuessFrom(text, seen.Catalogue(e.commandsFor(ctx, a, text)), around)
-	return g
+	for _, sched := range e.cfg.Schedules {
+		if e.cfg.ScheduleWithin(sched, e.rights.Showing(visible)) {
+			around.Schedules = append(around.Schedules, sched.Name)
+		}
+	}
+	return around
 }
 
-// namesOn returns the services, the waiting packages and the databases that the store knows on a cluster.
+// namesOn returns the services, the waiting packages and the databases that the store knows on a cluster. It ignores errors of the
+// store: without the names, a guess is only offered, and not run.
 func (e *Engine) namesOn(ctx context.Context, cluster string) (names []string) {
-	_ = e.st.View(ctx, func(tx store.Tx) error { // Without the names, a guess is only offered.
-		states, err := machinestore.States(tx, cluster)
-		for _, s := range states {
-			names = slices.Concat(names, s.Services.Lasting, s.Services.Failed, s.Updates.Names, s.Updates.Packages)
+	_ = e.st.View(ctx, func(tx store.Tx) error {
+		states, _ := machinestore.States(tx, cluster)
+		for _, state := range states {
+			names = slices.Concat(names, state.Services.Lasting, state.Services.Failed, state.Updates.Names, state.Updates.Packages)
 		}
 
-		current, unread := backupstore.Current(tx, cluster, time.Now())
-		for _, b := range current {
-			if b.Source != nil {
-				names = append(names, b.Source.Database)
+		current, _ := backupstore.Current(tx, cluster, time.Now())
+		for _, backup := range current {
+			if backup.Source != nil {
+				names = append(names, backup.Source.Database)
 			}
 		}
-
-		return errors.Join(err, unread)
+		return nil
 	})
 
 	return names
 }
 
-// isDecisionOrCrontab reports whether a text has an answer of its own.
+// isDecisionOrCrontab reports whether a text is a crontab line, or has a decision such as "approve" among its first two words. Such texts
+// have answers of their own, and need no guess.
 func isDecisionOrCrontab(text string) bool {
-	words := grammar.LooseWords(strings.Trim(text, " `"))
-	_, line := grammar.Crontab(text)
-	return line != "" || slices.ContainsFunc(words[:min(2, len(words))], func(word string) bool {
-		return word == "approve" || word == "reject" || word == "deny"
-	})
-}
-
-// withMeantCluster returns a text with its cluster after an @, if it has the cluster's bare name, or a host of only one cluster.
-func (e *Engine) withMeantCluster(ctx context.Context, a reply.Ask, seen access.Clusters) string {
-	if grammar.NamedCluster(a.Text) != "" {
-		return a.Text
+	if _, line := grammar.Crontab(text); line != "" {
+		return true
 	}
 
-	typed := strings.Fields(a.Text)
-	for i, text := range typed {
-		if name := strings.TrimRight(text, "?!."); i > 0 && seen.Has(name) && !strings.HasPrefix(typed[i-1], "-") {
+	words := grammar.LooseWords(strings.Trim(text, " `"))
+	isDecision := func(word string) bool { return word == "approve" || word == "reject" || word == "deny" }
+	return slices.ContainsFunc(words[:min(2, len(words))], isDecision)
+}
+
+// withMeantCluster returns the text of a command with its cluster after an @. The cluster is the visible one whose bare name is in the
+// text, or else the only visible one with a host that the text names. Any other text is returned unchanged.
+func (e *Engine) withMeantCluster(ctx context.Context, ask reply.Ask, visible access.Clusters) string {
+	if grammar.NamedCluster(ask.Text) != "" {
+		return ask.Text
+	}
+
+	typed := strings.Fields(ask.Text)
+	for i := 1; i < len(typed); i++ { // The first word is the command.
+		name := strings.TrimRight(typed[i], "?!.")
+		isValueOfFlag := strings.HasPrefix(typed[i-1], "-")
+		if visible.Has(name) && !isValueOfFlag {
 			typed[i] = "@" + name
 			return strings.Join(typed, " ")
 		}
 	}
 
-	words := grammar.LooseWords(a.Text)
+	words := grammar.LooseWords(ask.Text)
 	hasHost := func(c config.Cluster) bool {
 		return slices.ContainsFunc(c.Hosts, func(h config.Host) bool { return slices.Contains(words, strings.ToLower(h.Name)) })
 	}
-	usual, _ := e.rights.ResolveCluster(ctx, a.By, "", a.Origin.Channel) // It is "" if the channel has no cluster.
+	defaultCluster, _ := e.rights.ResolveCluster(ctx, ask.By, "", ask.Origin.Channel) // It is "" if the channel has no cluster.
 	var withHost []string
-	for _, c := range seen {
+	for _, c := range visible {
 		if hasHost(c) {
 			withHost = append(withHost, c.Name)
 		}
 	}
 
-	if len(withHost) == 1 && withHost[0] != usual {
-		return a.Text + " @" + withHost[0]
+	if len(withHost) == 1 && withHost[0] != defaultCluster {
+		return ask.Text + " @" + withHost[0]
 	}
-	return a.Text
+	return ask.Text
 }

@@ -16,7 +16,7 @@ func (e *Engine) Promotion(ctx context.Context, r runs.Run) reply.Promotion {
 	if err != nil {
 		e.log.Warn("reading which patches the other clusters have", "run", r.ID, "error", err)
 	}
-	if op, _ := e.all.Find(r.Request.Operation); op.Definition != "" { // A procedure has taken the command's name since.
+	if op, _ := e.commands.Find(r.Request.Operation); op.Definition != "" { // A procedure has taken the command's name since.
 		p.Command = ""
 	}
 	return p
@@ -24,7 +24,7 @@ func (e *Engine) Promotion(ctx context.Context, r runs.Run) reply.Promotion {
 
 // checkLike refuses a new run at once if its --like or --tested-on can't work.
 func (e *Engine) checkLike(ctx context.Context, r runs.Run) error {
-	return e.planner.Promotions().Check(ctx, r, func(cluster string) model.Catalogue { return policy.CommandsOn(e.cfg, e.all, cluster) })
+	return e.planner.Promotions().Check(ctx, r, func(cluster string) model.Catalogue { return policy.CommandsOn(e.cfg, e.commands, cluster) })
 }
 
 // narrowedForm returns a form whose choices fit the --like of its request.
