@@ -19,10 +19,10 @@ type destinations struct {
 }
 
 // channelOf returns the channel of a row's message, which is also the name of its queue. If the message isn't posted yet, that is
-// the channel where it will be posted.
+// the channel where it will be posted. key is the message's key. channelOf returns "" if the row's run can't be loaded.
 func (ds destinations) channelOf(ctx context.Context, key string, row runs.Outgoing) string {
-	if at, ok, err := ds.index.find(ctx, key); err == nil && ok {
-		return at.Channel
+	if location, ok, err := ds.index.find(ctx, key); err == nil && ok {
+		return location.Channel
 	}
 
 	r, _, err := ds.index.engine.Load(ctx, row.Run)
@@ -36,8 +36,8 @@ func (ds destinations) channelOf(ctx context.Context, key string, row runs.Outgo
 	}
 
 	if row.Kind == runs.PostApproval {
-		for _, channel := range ds.approvalChannels(r) {
-			return channel
+		if channels := ds.approvalChannels(r); len(channels) > 0 {
+			return channels[0]
 		}
 	}
 
@@ -45,60 +45,94 @@ func (ds destinations) channelOf(ctx context.Context, key string, row runs.Outgo
 	return channel
 }
 
-// runDestination returns where a run's message goes: where the run was requested, or else to its cluster's channel. A follow-up
-// run goes into the thread of the run that it follows. Repeated failures of a schedule go into the thread of the first failure.
+// runDestination returns where a run's message goes: where the run was requested, or else to its cluster's channel. Unless the run was
+// requested in a thread, it joins the thread of a related message, if there is one: that of its sequence, of the known cause of its
+// failure, of the run that it follows, or of the first of its schedule's failures in a row.
 func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel, thread string) {
 	channel, thread = r.Origin.Channel, r.Origin.Thread
-	own := ds.clusterChannel(r.Request.Cluster)
-	if channel == "" || (own != "" && isChangeByDirectMessage(r)) {
-		channel, thread = own, ""
+	clusterChannel := ds.clusterChannel(r.Request.Cluster)
+	leavesDirectMessage := clusterChannel != "" && isChangeByDirectMessage(r)
+	if channel == "" || leavesDirectMessage {
+		channel, thread = clusterChannel, ""
 	}
 
-	if r.Sequence != nil && thread == "" {
+	if thread != "" {
+		return channel, thread
+	}
+	if r.Sequence != nil {
 		return channel, ds.sequenceThread(ctx, r, channel)
 	}
 
-	if suppression, isSuppressed := ds.index.suppressionOf(ctx, r); isSuppressed && thread == "" {
-		if at, err := ds.index.alertThread(ctx, suppression.Thread, own); err == nil && at.TS != "" {
-			return at.Channel, at.TS
+	if suppression, isSuppressed := ds.index.suppressionOf(ctx, r); isSuppressed {
+		if cause, ok := ds.causeThread(ctx, suppression.Thread, clusterChannel); ok {
+			return cause.Channel, cause.TS
 		}
-		if at, _, err := ds.index.find(ctx, runKey(suppression.Thread)); err == nil && at.TS != "" && at.Channel == own {
-			return at.Channel, at.TS
+	} else if r.Series != "" {
+		firstFailure := runs.Run{ID: r.Series, By: r.By}
+		if _, wasSuppressed := ds.index.suppressionOf(ctx, firstFailure); wasSuppressed {
+			return channel, "" // This failure has another cause than the failures before it.
 		}
-	} else if _, wasSuppressed := ds.index.suppressionOf(ctx, runs.Run{ID: r.Series, By: r.By}); wasSuppressed && r.Series != "" {
-		return channel, thread // This failure has another cause than those before it.
 	}
 
-	// After names the run that this one follows, and Series names the first of a schedule's failures in a row.
-	first := cmp.Or(r.After, r.Series)
-	if first == "" || thread != "" {
-		return channel, thread
-	}
-
-	if at, ok, err := ds.index.find(ctx, runKey(first)); err == nil && ok && at.TS != "" {
-		// That message may itself be a reply, in the thread of a sequence or of an earlier failure.
-		if before, _, err := ds.index.engine.Load(ctx, first); err == nil {
-			if channel, thread := ds.runDestination(ctx, before); channel == at.Channel {
-				return channel, cmp.Or(thread, at.TS)
-			}
+	// After names the run that this run follows, and Series names the first of a schedule's failures in a row.
+	if earlierID := cmp.Or(r.After, r.Series); earlierID != "" {
+		if earlier, ok := ds.earlierRunThread(ctx, earlierID); ok {
+			return earlier.Channel, earlier.TS
 		}
-		return at.Channel, at.TS
 	}
 
 	return channel, ""
 }
 
+// causeThread returns the message in a channel that reported the cause of a suppressed failure. id is the ID of an alert's thread or
+// of a run. It reports false if the channel has no such message, or if the store can't be read.
+func (ds destinations) causeThread(ctx context.Context, id, channel string) (slackapi.MessageRef, bool) {
+	alertLocation, err := ds.index.alertThread(ctx, id, channel)
+	if err == nil && alertLocation.TS != "" {
+		return alertLocation, true
+	}
+
+	runLocation, _, err := ds.index.find(ctx, runKey(id))
+	if err != nil {
+		return slackapi.MessageRef{}, false
+	}
+
+	return runLocation, runLocation.TS != "" && runLocation.Channel == channel
+}
+
+// earlierRunThread returns the thread in which a run continues the message of an earlier run. It reports false if the earlier run has
+// no message, or if the store can't be read.
+func (ds destinations) earlierRunThread(ctx context.Context, earlierID string) (slackapi.MessageRef, bool) {
+	location, _, err := ds.index.find(ctx, runKey(earlierID))
+	if err != nil || location.TS == "" {
+		return slackapi.MessageRef{}, false
+	}
+
+	earlier, _, err := ds.index.engine.Load(ctx, earlierID)
+	if err != nil {
+		return location, true
+	}
+
+	// The earlier message may itself be a reply, in the thread of a sequence or of an earlier failure.
+	if channel, thread := ds.runDestination(ctx, earlier); channel == location.Channel && thread != "" {
+		location.TS = thread
+	}
+	return location, true
+}
+
 // isChangeByDirectMessage reports whether a change was requested in a direct message. Its message goes to the cluster's channel,
 // because the other operators and the approvers must see how it ends.
 func isChangeByDirectMessage(r runs.Run) bool {
-	// In Slack, the ID of a direct conversation begins with D.
-	return strings.HasPrefix(r.Origin.Channel, "D") && r.Effect != model.Read && !r.Request.Dry
+	isDirectMessage := strings.HasPrefix(r.Origin.Channel, "D") // In Slack, the ID of a direct conversation begins with D.
+	isChange := r.Effect != model.Read && !r.Request.Dry
+	return isDirectMessage && isChange
 }
 
 // onlyInDailyReport reports whether a run gets no message of its own. That holds for runs of a schedule with `report: daily`, and
 // their follow-up runs, as long as nothing new is wrong. The first success after failures always gets a message.
 func (ds destinations) onlyInDailyReport(ctx context.Context, r runs.Run) bool {
-	succeededCleanly := r.State == runs.Succeeded && (r.Verdict == nil || !r.Verdict.Concern || r.Attention.Announced)
+	hasNewConcern := r.Verdict != nil && r.Verdict.Concern && !r.Attention.Announced
+	succeededCleanly := r.State == runs.Succeeded && !hasNewConcern
 	if r.State.Final() && !succeededCleanly {
 		return false
 	}
@@ -110,8 +144,8 @@ func (ds destinations) onlyInDailyReport(ctx context.Context, r runs.Run) bool {
 
 	isFollowUp := r.After != ""
 	if isFollowUp {
-		first, _, err := ds.index.engine.Load(ctx, r.After)
-		return err == nil && ds.onlyInDailyReport(ctx, first)
+		earlier, _, err := ds.index.engine.Load(ctx, r.After)
+		return err == nil && ds.onlyInDailyReport(ctx, earlier)
 	}
 
 	return ds.reportsBy(r, config.ReportDaily)
@@ -119,18 +153,22 @@ func (ds destinations) onlyInDailyReport(ctx context.Context, r runs.Run) bool {
 
 // reportsBy reports whether a run belongs to a schedule whose setting `report` has this value.
 func (ds destinations) reportsBy(r runs.Run, value string) bool {
-	return r.By.Source == runs.FromSchedule && slices.ContainsFunc(ds.config.Schedules, func(c config.Schedule) bool {
-		return c.Name == r.By.ID && c.Report == value
+	if r.By.Source != runs.FromSchedule {
+		return false
+	}
+
+	return slices.ContainsFunc(ds.config.Schedules, func(schedule config.Schedule) bool {
+		return schedule.Name == r.By.ID && schedule.Report == value
 	})
 }
 
+// clusterChannel returns the channel of a cluster, or "" if the cluster has none or is unknown.
 func (ds destinations) clusterChannel(name string) string {
 	c, _ := ds.config.Cluster(name)
 	return c.Channel
 }
 
-// approvalChannels returns the channels that an approval request can go to,
-// best first.
+// approvalChannels returns the channels that an approval request can go to, the best first.
 func (ds destinations) approvalChannels(r runs.Run) []string {
 	c, _ := ds.config.Cluster(r.Request.Cluster)
 	var channels []string
@@ -142,24 +180,36 @@ func (ds destinations) approvalChannels(r runs.Run) []string {
 	return channels
 }
 
-// approvalRef returns where a run's approval request is, or the channel it will
-// go to.
+// approvalRef returns where a run's approval request is. If it wasn't sent yet, the result contains only the channel that it will go to.
 func (ds destinations) approvalRef(ctx context.Context, r runs.Run) (slackapi.MessageRef, error) {
-	at, known, err := ds.index.find(ctx, approvalKey(r.ID))
-	if some := ds.approvalChannels(r); !known && len(some) > 0 {
-		at.Channel = some[0]
+	location, wasSent, err := ds.index.find(ctx, approvalKey(r.ID))
+	if err != nil {
+		return slackapi.MessageRef{}, err
 	}
-	return at, err
+
+	location.Channel = ds.requestChannel(r, location, wasSent)
+	return location, nil
+}
+
+// requestChannel returns the channel of a run's approval request: that of its stored location if it was sent, or else the best
+// channel that it can go to.
+func (ds destinations) requestChannel(r runs.Run, location slackapi.MessageRef, wasSent bool) string {
+	if channels := ds.approvalChannels(r); !wasSent && len(channels) > 0 {
+		return channels[0]
+	}
+	return location.Channel
 }
 
 // threadOf returns the thread in which replies about a run are posted. The result has no TS if the run has no message.
 func (s *Sender) threadOf(ctx context.Context, r runs.Run) (slackapi.MessageRef, error) {
-	at, _, err := s.index.find(ctx, runKey(r.ID))
-	if err != nil || at.TS == "" {
+	location, _, err := s.index.find(ctx, runKey(r.ID))
+	if err != nil || location.TS == "" {
 		return slackapi.MessageRef{}, err
 	}
-	if channel, thread := s.runDestination(ctx, r); channel == at.Channel && thread != "" {
-		at.TS = thread // The run's message is itself a reply, and a reply can't have a thread of its own.
+
+	if channel, thread := s.runDestination(ctx, r); channel == location.Channel && thread != "" {
+		location.TS = thread // The run's message is itself a reply, and a reply can't have a thread of its own.
 	}
-	return at, nil
+
+	return location, nil
 }

@@ -2,7 +2,6 @@ package outbox
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -23,63 +22,69 @@ type messageIndex struct {
 // messages is the bucket that maps the keys "run/ID" and "approval/ID" to the location of the message.
 var messages = store.Bucket[slackapi.MessageRef]{Name: "messages"}
 
-// runKey and approvalKey return the keys of a run's message and of its approval
-// request.
+// runKey and approvalKey return the keys of a run's message and of its approval request.
 func runKey(id string) string      { return string(runs.PostRun) + "/" + id }
 func approvalKey(id string) string { return string(runs.PostApproval) + "/" + id }
 
-// find returns where a message is, and whether it was ever sent.
-func (x messageIndex) find(ctx context.Context, key string) (at slackapi.MessageRef, ok bool, err error) {
+// find returns where a message is, and whether it was ever sent. If Slack refused the message, the location has no TS.
+func (x messageIndex) find(ctx context.Context, key string) (location slackapi.MessageRef, ok bool, err error) {
 	err = x.st.View(ctx, func(tx store.Tx) (err error) {
-		at, ok, err = messages.Get(tx, key)
+		location, ok, err = messages.Get(tx, key)
 		return err
 	})
-	return at, ok, err
+	return location, ok, err
 }
 
-// lastPosted returns the digest of the answer that a schedule has posted last.
-func (x messageIndex) lastPosted(ctx context.Context, schedule string) (what string, err error) {
-	err = x.st.View(ctx, func(tx store.Tx) (err error) { what, _, err = lastAnswers.Get(tx, schedule); return err })
-	return what, err
+// lastPosted returns the digest of the answer that a schedule posted last, or "" if it posted none.
+func (x messageIndex) lastPosted(ctx context.Context, schedule string) (digest string, err error) {
+	err = x.st.View(ctx, func(tx store.Tx) (err error) {
+		digest, _, err = lastAnswers.Get(tx, schedule)
+		return err
+	})
+	return digest, err
 }
 
-// ackRows deletes a message's rows from the outbox. The same transaction stores the message's location and runs its inTx. ackRows
-// retries until ctx ends, because a message that Slack has but the store doesn't know of would be sent again.
+// ackRows records in one transaction that a message was sent (see recordSent). It retries until ctx ends, because a message that Slack
+// has but the store doesn't know of would be sent again.
 func (x messageIndex) ackRows(ctx context.Context, msg *message) error {
 	if len(msg.rows) == 0 {
 		return nil // A progress update has no rows.
 	}
 
 	for {
-		err := x.st.Update(ctx, func(tx store.Tx) error {
-			if msg.at != nil {
-				if err := messages.Put(tx, msg.key, *msg.at); err != nil {
-					return err
-				}
-			}
-
-			if msg.inTx != nil {
-				if err := msg.inTx(tx); err != nil {
-					return err
-				}
-			}
-
-			for _, row := range msg.rows {
-				if err := x.engine.Sent(tx, row); err != nil {
-					return err
-				}
-			}
-
-			return nil
-		})
+		err := x.st.Update(ctx, func(tx store.Tx) error { return x.recordSent(tx, msg) })
 		if err == nil {
 			crashpoint.Point(crashpoint.AfterAck)
+			return nil
 		}
 
-		if err == nil || !grace.Sleep(ctx, storePause) {
+		if !grace.Sleep(ctx, storePause) {
 			return err
 		}
 	}
+}
+
+// recordSent stores the new location of a sent message, runs the message's inTx, and deletes its rows from the outbox.
+func (x messageIndex) recordSent(tx store.Tx, msg *message) error {
+	if msg.at != nil {
+		if err := messages.Put(tx, msg.key, *msg.at); err != nil {
+			return err
+		}
+	}
+
+	if msg.inTx != nil {
+		if err := msg.inTx(tx); err != nil {
+			return err
+		}
+	}
+
+	for _, row := range msg.rows {
+		if err := x.engine.Sent(tx, row); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
 const (
@@ -96,39 +101,51 @@ func (s *Sender) sweepDaily(ctx context.Context) {
 	}
 }
 
-// runsBucket has a record for each run. Sweep only looks whether that exists, because decoding all runs would take long.
+// runsBucket contains a record for each run. Sweep only checks whether a record exists, because decoding all runs would take long.
 const runsBucket = "runs"
 
-// Sweep deletes the locations of the messages whose runs are no longer in the store.
+// Sweep deletes the locations of the messages whose runs or alerts are no longer in the store.
 func (s *Sender) Sweep(ctx context.Context) error {
-	var keys []string
-	err := s.st.View(ctx, func(tx store.Tx) error {
-		return tx.Scan(messages.Name, "", "", false, func(key string, _ []byte) bool {
-			_, run, _ := strings.Cut(key, "/")
-			if record, err := tx.Get(runsBucket, run); record == nil && err == nil {
-				keys = append(keys, key)
-			}
-			return true
-		})
-	})
-	if err == nil {
-		err = s.st.Update(ctx, sweepAlerts)
+	keys, err := s.keysWithoutRun(ctx)
+	if err != nil {
+		return err
 	}
 
+	// The messages of runs are swept even if sweeping the alerts fails.
+	alertsErr := s.st.Update(ctx, sweepAlerts)
 	for page := range slices.Chunk(keys, sweepPage) {
 		if err := s.st.Update(ctx, func(tx store.Tx) error { return deleteLocations(tx, page) }); err != nil {
 			return err
 		}
 	}
 
-	return err
+	return alertsErr
 }
 
-func deleteLocations(tx store.Tx, keys []string) (err error) {
+// keysWithoutRun returns the keys of the messages whose runs are no longer in the store. A run that can't be read counts as present.
+func (s *Sender) keysWithoutRun(ctx context.Context) ([]string, error) {
+	const reverse = false
+
+	var keys []string
+	err := s.st.View(ctx, func(tx store.Tx) error {
+		return tx.Scan(messages.Name, "", "", reverse, func(key string, _ []byte) bool {
+			_, run, _ := strings.Cut(key, "/")
+			if record, err := tx.Get(runsBucket, run); err == nil && record == nil {
+				keys = append(keys, key)
+			}
+			return true
+		})
+	})
+	return keys, err
+}
+
+func deleteLocations(tx store.Tx, keys []string) error {
 	for _, key := range keys {
-		err = errors.Join(err, messages.Delete(tx, key))
+		if err := messages.Delete(tx, key); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // EachMessage calls visit with the run and the location of each message that was sent, until visit returns false.

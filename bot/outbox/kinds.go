@@ -9,14 +9,14 @@ import (
 	"alsbot/internal/runs"
 )
 
-// messageKind says how the rows of one kind become messages, and how those are
-// sent.
+// messageKind says how the rows of one kind become messages, and how those messages are sent.
 type messageKind struct {
 	// send sends a message. It sets the message's at, inTx and afterCommit to what must be recorded when the rows are deleted.
 	// After any error other than a refusal by Slack, the message is sent again.
 	send func(s *attempt, ctx context.Context, r runs.Run, a *runs.Approval) error
-	// route returns the key of the message that a row belongs to, and the name of its queue.
-	route func(ctx context.Context, s *Sender, row runs.Outgoing, known map[string]string) (key, queue string)
+	// route returns the key of the message that a row belongs to, and the name of its queue. scanQueues collects the queues that
+	// were found during the present scan, by the key of the message.
+	route func(ctx context.Context, s *Sender, row runs.Outgoing, scanQueues map[string]string) (key, queue string)
 	// maxTexts is how many rows are merged into one message, for kinds whose rows each have their own text. It is 0 for kinds
 	// that show the present state, of which any number of rows are merged.
 	maxTexts int
@@ -31,7 +31,7 @@ const (
 // maxTextsPerMessage is how many texts people can read in one message.
 const maxTextsPerMessage = 20
 
-// messageKinds has an entry for each kind of message.
+// messageKinds contains an entry for each kind of message.
 var messageKinds = map[runs.Kind]messageKind{
 	runs.PostRun:      {send: (*attempt).sendRun, route: toOwnChannel},
 	runs.PostApproval: {send: (*attempt).sendApproval, route: toOwnChannel},
@@ -56,19 +56,19 @@ func kindOf(k runs.Kind) messageKind {
 	if kind, ok := messageKinds[k]; ok {
 		return kind
 	}
-	// A later version of alsbot has written the row.
+	// A later version of alsbot wrote the row.
 	return messageKind{send: (*attempt).sendUnknown, route: toOwnChannel}
 }
 
 // toOwnChannel routes a message to the channel where it is posted, or will be posted.
-func toOwnChannel(ctx context.Context, s *Sender, row runs.Outgoing, known map[string]string) (key, queue string) {
+func toOwnChannel(ctx context.Context, s *Sender, row runs.Outgoing, scanQueues map[string]string) (key, queue string) {
 	key = string(row.Kind) + "/" + row.Run
-	return key, s.queueName(ctx, key, row, known)
+	return key, s.queueName(ctx, key, row, scanQueues)
 }
 
 // toThread routes a reply to the queue of the run's message, so that it is sent after that message.
-func toThread(ctx context.Context, s *Sender, row runs.Outgoing, known map[string]string) (key, queue string) {
-	return string(row.Kind) + "/" + row.Run, s.queueName(ctx, runKey(row.Run), row, known)
+func toThread(ctx context.Context, s *Sender, row runs.Outgoing, scanQueues map[string]string) (key, queue string) {
+	return string(row.Kind) + "/" + row.Run, s.queueName(ctx, runKey(row.Run), row, scanQueues)
 }
 
 // toOwnQueue gives a message a queue of its own, so that no other message waits for it.
@@ -83,25 +83,28 @@ func toClusterChannel(_ context.Context, s *Sender, row runs.Outgoing, _ map[str
 	return "say/" + row.Cluster + "/" + channel, channel
 }
 
-// queueName returns the queue of a run's message. The name is cached for as long as rows of the message wait.
-func (s *Sender) queueName(ctx context.Context, key string, row runs.Outgoing, known map[string]string) string {
-	name, ok := known[key]
-	if !ok {
-		if name, ok = s.queueOf[key]; !ok {
-			name = s.channelOf(ctx, key, row)
-		}
-		known[key] = name
+// queueName returns the queue of the message with a key, and adds it to scanQueues, the queues of the present scan. A queue that this
+// scan or the previous scan found is reused, so a message stays in its queue for as long as its rows wait.
+func (s *Sender) queueName(ctx context.Context, key string, row runs.Outgoing, scanQueues map[string]string) string {
+	if name, ok := scanQueues[key]; ok {
+		return name
 	}
+
+	name, ok := s.queueOf[key]
+	if !ok {
+		name = s.channelOf(ctx, key, row)
+	}
+	scanQueues[key] = name
 	return name
 }
 
-// sendUnknown drops a row that a later version has written.
+// sendUnknown drops a row that a later version of alsbot wrote.
 func (s *attempt) sendUnknown(context.Context, runs.Run, *runs.Approval) error {
 	s.log.Error("the outbox has a message of a kind that this version doesn't know", "kind", s.msg.kind, "row", s.msg.rows[0].Seq)
 	return nil
 }
 
-// texts returns one line for each row of the message.
+// texts returns one line for each row of the message. The line of a row that waited long ends with the row's time.
 func (m *message) texts() []string {
 	var lines []string
 	for _, row := range m.rows {

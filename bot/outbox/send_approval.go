@@ -22,7 +22,7 @@ func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval
 		return nil
 	}
 
-	at, _, err := s.index.find(ctx, s.msg.key)
+	at, wasSent, err := s.index.find(ctx, s.msg.key)
 	if err != nil {
 		return err
 	}
@@ -33,8 +33,8 @@ func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval
 		return err // The rows of the run show all that follows.
 	}
 
-	if expected, _ := s.approvalRef(ctx, r); at.TS == "" && own == at { // The store has just been read without an error.
-		isOne = s.joinsRequest(ctx, r, expected.Channel)
+	if at.TS == "" && own == at {
+		isOne = s.joinsRequest(ctx, r, s.requestChannel(r, at, wasSent))
 	}
 
 	if isOne && !view.IsOpenRequest(r, *a) { // The request has been decided before Slack got it.

@@ -162,8 +162,7 @@ func addPatchTable(card *card, r runs.Run) {
 func addGroupReadButtons(card *card, r runs.Run) {
 	switch {
 	case !r.State.Final():
-		card.noButtonsHint = toCancelType + r.ID + "`."
-		card.add(slack.NewActionBlock("run-"+r.ID, cancelButton(r)))
+		addCancelButton(card, r)
 	case r.State == runs.Succeeded:
 		buttons := suggestedButtons(card, r)
 		buttons = buttons[:min(len(buttons), maxEndButtons-1)]

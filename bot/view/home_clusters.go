@@ -297,24 +297,24 @@ func (c clusterHealth) healthLines(card *card) [][]span {
 // concernLines returns a line for each of a cluster's first problems, and for each thing that is unknown about it. The first line
 // names the cluster. mentionsPatches reports whether one of those problems is about waiting patches.
 func (c clusterHealth) concernLines(card *card) (lines [][]span, mentionsPatches bool) {
-	add := func(icon, clause string, checkedAt ...span) {
+	add := func(icon, clause string, timestamp ...span) {
 		line := []span{card.text(icon + " " + prose.SentenceKeeping(c.Hosts, clause))}
 		if lines == nil {
 			line = []span{card.text(icon + " "), card.bold("@" + c.Name), card.text(": " + clause + ".")}
 		}
-		lines = append(lines, append(line, checkedAt...))
+		lines = append(lines, append(line, timestamp...))
 	}
 
 	for _, shown := range c.shownProblems() {
-		var checkedAt []span
+		var timestamp []span
 		switch {
 		case shown.Kind.Group() == problem.RoleDown:
-			checkedAt = seenAt(card, c.health.Roles)
+			timestamp = seenAt(card, c.health.Roles)
 		case isAboutWaitingPatches(shown):
-			checkedAt = seenAt(card, c.health.Patches)
+			timestamp = seenAt(card, c.health.Patches)
 			mentionsPatches = true
 		}
-		add(min(shown.Level, problem.NeedsYou).Icon(), shown.Text, checkedAt...)
+		add(min(shown.Level, problem.NeedsYou).Icon(), shown.Text, timestamp...)
 	}
 
 	if omitted := len(c.health.Problems) - maxHomeProblems; omitted > 0 {

@@ -5,21 +5,33 @@ import (
 	"alsbot/internal/runs"
 )
 
-// repeatsWarnings reports whether a run's message has the warnings of its open request. The requester may be unable to read the
-// approvers' channel. A request in the same channel isn't repeated.
-func repeatsWarnings(v RunStatus) bool {
-	r := v.Run
-	isElsewhere := v.Request.Refused != "" || v.Request.Channel != "" && v.Request.Channel != r.Origin.Channel
-	return isElsewhere && r.By.Source == runs.FromSlack && r.Plan != nil && v.Approval != nil && IsOpenRequest(r, *v.Approval)
+// repeatsWarnings reports whether a run's message repeats the warnings of its open request, for a person who requested the run in
+// Slack. That person may be unable to read the approvers' channel. A request in the same channel isn't repeated.
+func repeatsWarnings(status RunStatus) bool {
+	r := status.Run
+	hasOpenRequest := status.Approval != nil && IsOpenRequest(r, *status.Approval)
+	if !hasOpenRequest || r.Plan == nil {
+		return false
+	}
+	if r.By.Source != runs.FromSlack {
+		return false
+	}
+
+	isNotPosted := status.Request.Refused != ""
+	isInOtherChannel := status.Request.Channel != "" && status.Request.Channel != r.Origin.Channel
+	return isNotPosted || isInOtherChannel
 }
 
 // addWarningsForRequester shows the requester what the approvers are warned of.
-func addWarningsForRequester(card *card, v RunStatus) {
-	if !repeatsWarnings(v) {
+func addWarningsForRequester(card *card, status RunStatus) {
+	if !repeatsWarnings(status) {
 		return
 	}
-	if risk := impact.Risk(v.Run.Operation(), *v.Run.Plan); risk != "" && nothingToDoYet(v.Run) == "" {
+
+	r := status.Run
+	risk := impact.Risk(r.Operation(), *r.Plan)
+	if risk != "" && nothingToDoYet(r) == "" {
 		card.line(card.text(risk))
 	}
-	addWarnings(card, *v.Run.Plan)
+	addWarnings(card, *r.Plan)
 }

@@ -14,7 +14,7 @@ import (
 // maxRollNames is the length of a list of nodes in a roll's progress. A longer list is abbreviated, so that it fits on a phone.
 const maxRollNames = 100
 
-// maxRollLines is how many lines a roll's progress has for the nodes at work. Nodes that do the same share one.
+// maxRollLines is how many lines a roll's progress has for the nodes at work. Nodes that do the same share a line.
 const maxRollLines = 6
 
 // addRollProgress says how far a roll has come: the nodes that are done, those whose turn it is, and the rest.
@@ -29,43 +29,42 @@ func addRollProgress(card *card, r runs.Run) {
 	}
 
 	var pauseEnds time.Time
-	nodes := map[activity][]string{}
-	var atWork []activity
-	for _, t := range turns {
-		doing := activity{turnIcons[t.Standing], t.Text}
-		if nodes[doing] == nil && doing != done && doing != untouched && doing != leftOut {
+	nodesOf := map[activity][]string{}
+	var atWork []activity // the activities of the nodes whose turn it is, each once
+	for _, turn := range turns {
+		doing := activity{icon: turnIcons[turn.Standing], text: turn.Text}
+		if nodesOf[doing] == nil && doing.isAtWork() {
 			atWork = append(atWork, doing)
 		}
-		nodes[doing] = append(nodes[doing], t.Node)
-		pauseEnds = cmp.Or(pauseEnds, t.PauseEnds)
+		nodesOf[doing] = append(nodesOf[doing], turn.Node)
+		pauseEnds = cmp.Or(pauseEnds, turn.PauseEnds)
 	}
+	slices.SortStableFunc(atWork, func(a, b activity) int { return cmp.Compare(a.rank(), b.rank()) })
 
 	var lines [][]span
-	add := func(doing activity) {
-		if len(nodes[doing]) > 0 {
-			lines = append(lines, []span{card.text(doing.icon + " " + rollNames(r, nodes[doing]) + ": " + doing.text)})
+	addLine := func(doing activity) {
+		if len(nodesOf[doing]) > 0 {
+			lines = append(lines, []span{card.text(doing.icon + " " + rollNames(r, nodesOf[doing]) + ": " + doing.text)})
 		}
 	}
 
-	add(done)
-	slices.SortStableFunc(atWork, func(a, b activity) int { return cmp.Compare(a.rank(), b.rank()) })
+	addLine(activityDone)
 	for _, doing := range atWork[:min(len(atWork), maxRollLines)] {
-		add(doing)
+		addLine(doing)
 	}
-
-	if len(atWork) > maxRollLines {
+	if len(atWork) > maxRollLines { // The remaining activities share one line.
 		for _, doing := range atWork[maxRollLines:] {
-			nodes[otherWork] = append(nodes[otherWork], nodes[doing]...)
+			nodesOf[activityOther] = append(nodesOf[activityOther], nodesOf[doing]...)
 		}
-		add(otherWork)
+		addLine(activityOther)
 	}
 
 	if !pauseEnds.IsZero() {
 		lines = append(lines, []span{card.text("🕒 Pause until "), date(pauseEnds)})
 	}
 
-	add(untouched)
-	add(leftOut)
+	addLine(activityUntouched)
+	addLine(activityLeftOut)
 	card.lines(lines...)
 }
 
@@ -83,18 +82,28 @@ type activity struct{ icon, text string }
 const workIcon = "⏳"
 
 var turnIcons = map[runview.TurnStatus]string{
-	runview.Untouched: untouched.icon, runview.AtWork: workIcon, runview.HeldUp: "⚠️", runview.Stopped: "❌", runview.Unknown: "❓",
-	runview.Done: done.icon, runview.LeftOut: leftOut.icon,
+	runview.Untouched: activityUntouched.icon,
+	runview.AtWork:    workIcon,
+	runview.HeldUp:    "⚠️",
+	runview.Stopped:   "❌",
+	runview.Unknown:   "❓",
+	runview.Done:      activityDone.icon,
+	runview.LeftOut:   activityLeftOut.icon,
 }
 
 var (
-	done      = activity{"✅", "done"}
-	untouched = activity{"•", "untouched"}
-	leftOut   = activity{"⚠️", "left out"}
-	otherWork = activity{workIcon, "at other steps"}
+	activityDone      = activity{"✅", "done"}
+	activityUntouched = activity{"•", "untouched"}
+	activityLeftOut   = activity{"⚠️", "left out"}
+	activityOther     = activity{workIcon, "at other steps"}
 )
 
-// rank puts trouble before work that goes well.
+// isAtWork reports whether an activity is that of nodes whose turn began and isn't done.
+func (a activity) isAtWork() bool {
+	return a != activityDone && a != activityUntouched && a != activityLeftOut
+}
+
+// rank is the key by which activities are sorted. It puts trouble before work that goes well.
 func (a activity) rank() int {
 	if a.icon == workIcon {
 		return 1
@@ -107,18 +116,22 @@ const rollTailLines = 3
 
 // tailLinesOf returns how many lines of output the message of a running run shows.
 func tailLinesOf(r runs.Run) int {
-	if r.Plan != nil && r.Plan.Roll != nil {
+	if isRoll(r) {
 		return rollTailLines
 	}
 	return tailLines
 }
 
-// cancelInRoll says what a cancel does to a running step that it can't simply end. It returns "" for all other steps.
+// isRoll reports whether a run's plan changes its nodes turn by turn.
+func isRoll(r runs.Run) bool { return r.Plan != nil && r.Plan.Roll != nil }
+
+// cancelInRoll explains what Cancel does if it can't simply end the run: a step must not be interrupted, or a roll is in progress.
+// It returns "" in all other cases.
 func cancelInRoll(r runs.Run) string {
-	switch i := r.InFlight(); {
-	case i >= 0 && r.Steps[i].Step.Finishes:
+	if i := r.InFlight(); i >= 0 && r.Steps[i].Step.Finishes {
 		return "alsbot lets the present step finish, because an interruption would damage the node. Then it stops."
-	case r.State == runs.Running && r.Plan != nil && r.Plan.Roll != nil:
+	}
+	if r.State == runs.Running && isRoll(r) {
 		return "alsbot stops the roll where it is. A node may stay drained, and a reboot that has begun goes on."
 	}
 	return ""

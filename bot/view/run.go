@@ -21,7 +21,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// RunStatus has everything that a run's message shows.
+// RunStatus contains everything that a run's message shows.
 type RunStatus struct {
 	Run      runs.Run
 	Approval *runs.Approval
@@ -29,18 +29,18 @@ type RunStatus struct {
 	WaitsFor string          // says what a queued run waits for
 	OnTime   bool            // The queued run waits only for its time.
 	Tail     []byte          // the end of the output of a running run
-	// Approvers has the people and groups who can approve the request that a sequence waits for.
+	// Approvers contains the people and groups who can approve the request that a sequence waits for.
 	Approvers []string
 	// WasRequest is true if the message was the run's request for approval.
 	WasRequest bool
-	// Called has the people and groups whom the message mentions, because the run has failed unattended.
+	// Called contains the people and groups whom the message mentions, because the run failed unattended.
 	Called []string
 }
 
 // RequestLocation says where an approval request was posted, or why it wasn't.
 type RequestLocation struct {
 	Channel string
-	Refused string // the explanation for people, if no channel has accepted the request
+	Refused string // the explanation for people, if no channel accepted the request
 }
 
 const (
@@ -52,15 +52,15 @@ const (
 	maxCommand   = 300 // the length of the command below a headline
 )
 
-// Run renders the one message of a run.
-func (rd Renderer) Run(v RunStatus) Message {
-	r := v.Run
+// Run renders the one message of a run. Sequences, reads on a group, short reports and screens have layouts of their own.
+func (rd Renderer) Run(status RunStatus) Message {
+	r := status.Run
 	if r.IsSequence() {
-		return rd.sequence(v)
+		return rd.sequence(status)
 	}
 
-	// The request is already approved. Mark this copy of the run as stalled, so that it isn't labelled as waiting for approval.
-	if a := v.Approval; a != nil && a.State == runs.ApprovalChecking {
+	// The request is already approved. Mark this copy of the run as stalled, so that it isn't labeled as waiting for approval.
+	if status.Approval != nil && status.Approval.State == runs.ApprovalChecking {
 		r.Unsure = cmp.Or(r.Unsure, r.Asked)
 	}
 
@@ -77,63 +77,106 @@ func (rd Renderer) Run(v RunStatus) Message {
 		return screenMessage(card, r, screen)
 	}
 
-	addHeadline(card, r, urgentMentionsOf(v.Called)...)
-	addRequester(card, r, v.Approval)
-	addSharedNote(card, r)
-	if r.Request.Reason != "" {
-		card.line(card.text("Why: "), card.quote(r.Request.Reason))
-	}
+	status.Run = r
+	return standardMessage(card, status)
+}
 
+// standardMessage renders a run that has no special layout: its headline, who requested it, what it waits for, its progress or its
+// result, and its buttons.
+func standardMessage(card *card, status RunStatus) Message {
+	r := status.Run
+	addHeadline(card, r, urgentMentionsOf(status.Called)...)
+	addRequester(card, r, status.Approval)
+	addSharedNote(card, r)
+	addReason(card, r)
 	addPlace(card, r)
 	addPlanChange(card, r)
-	if r.State == runs.Queued {
-		addWaitReason(card, v)
-	}
-
-	if a := v.Approval; a != nil && r.State == runs.Awaiting && a.State == runs.ApprovalWaiting {
-		addWarningsForRequester(card, v)
-		addRequestLocation(card, v.Request, a.Expires)
-	}
-
-	if r.Remark != "" && !r.State.Final() {
-		card.line(card.text("⚠️ " + prose.Sentence(r.Remark)))
-	}
-	if r.Cancel != nil && !r.State.Final() {
-		card.line(append([]span{card.text(cancelRequestedBy)}, append(principal(card, r.Cancel.By),
-			card.text(cancellationText(r)))...)...)
-	}
+	addOpenRunNotes(card, status)
 
 	// Nth is the run's position among a schedule's failures in a row, and Series names the first of them.
-	if r.Nth > 1 && r.State.Final() && r.State != runs.Succeeded {
+	if r.Nth > 1 && endedWithoutSuccess(r) {
 		card.line(card.text(fmt.Sprintf(failedInARow, r.Nth, r.Series)))
 	}
-	if v.Approval == nil { // Otherwise the approval request has that line.
+	if status.Approval == nil { // Otherwise the approval request contains that line.
 		addElsewhere(card)
 	}
-	if r.Request.Dry && r.State == runs.Succeeded && r.Plan != nil && r.Plan.Nothing == "" && r.Effect != model.Read {
+	if isDryRunWithChanges(r) {
 		addRiskAndExtent(card, r.Operation(), *r.Plan)
 	}
 
 	addRollProgress(card, r)
 	addOutcome(card, r)
 	addHowToResume(card, r)
-	isRepair := len(r.Repair.Steps) > 0 || r.Repair.Host != "" // The warnings from before the failure would bury its buttons.
-	addFindings(card, r, v.Approval != nil || isRepair)
+
+	// Approvers saw the warnings in the request. In a repair, the warnings from before the failure would bury the buttons.
+	isRepair := len(r.Repair.Steps) > 0 || r.Repair.Host != ""
+	onlyStops := status.Approval != nil || isRepair
+	addFindings(card, r, onlyStops)
 	if r.State == runs.Running {
-		card.tail(string(v.Tail), tailLinesOf(r), maxTail)
+		card.tail(string(status.Tail), tailLinesOf(r), maxTail)
 	}
-	if v.WasRequest && r.State != runs.Running && r.State != runs.Failed { // Those two need the room, and `run ID` has the plan.
-		addApproved(card, r, *v.Approval)
+
+	// A running or failed run needs the space of the approved plan. `run ID` still shows that plan.
+	needsSpace := r.State == runs.Running || r.State == runs.Failed
+	if status.WasRequest && !needsSpace {
+		addApproved(card, r, *status.Approval)
 	}
 
 	card.context(smallPrint(r)...)
 	if !r.State.Final() && r.Cancel == nil {
-		card.noButtonsHint = toCancelType + r.ID + "`."
-		card.add(slack.NewActionBlock("run-"+r.ID, cancelButton(r)))
+		addCancelButton(card, r)
 	}
-
 	addEndButtons(card, r)
 	return card.finish(fallbackText(r))
+}
+
+// endedWithoutSuccess reports whether a run ended in any other way than by succeeding.
+func endedWithoutSuccess(r runs.Run) bool { return r.State.Final() && r.State != runs.Succeeded }
+
+// isDryRunWithChanges reports whether a run is a successful dry run whose plan would change something.
+func isDryRunWithChanges(r runs.Run) bool {
+	isSuccessfulDryRun := r.Request.Dry && r.State == runs.Succeeded
+	hasWorkToDo := r.Plan != nil && r.Plan.Nothing == ""
+	return isSuccessfulDryRun && hasWorkToDo && r.Effect != model.Read
+}
+
+// addReason adds the reason that the requester gave, if there is one.
+func addReason(card *card, r runs.Run) {
+	if r.Request.Reason != "" {
+		card.line(card.text("Why: "), card.quote(r.Request.Reason))
+	}
+}
+
+// addCancelButton adds the button that cancels a run, and the command that replaces it if Slack refuses buttons.
+func addCancelButton(card *card, r runs.Run) {
+	card.noButtonsHint = toCancelType + r.ID + "`."
+	card.add(slack.NewActionBlock("run-"+r.ID, cancelButton(r)))
+}
+
+// addOpenRunNotes adds what matters only until a run ends: what it waits for, its remark, and who asked to cancel it.
+func addOpenRunNotes(card *card, status RunStatus) {
+	r := status.Run
+	if r.State.Final() {
+		return
+	}
+
+	if r.State == runs.Queued {
+		addWaitReason(card, status)
+	}
+	if status.Approval != nil && IsOpenRequest(r, *status.Approval) {
+		addWarningsForRequester(card, status)
+		addRequestLocation(card, status.Request, status.Approval.Expires)
+	}
+
+	if r.Remark != "" {
+		card.line(card.text("⚠️ " + prose.Sentence(r.Remark)))
+	}
+	if r.Cancel != nil {
+		line := []span{card.text(cancelRequestedBy)}
+		line = append(line, principal(card, r.Cancel.By)...)
+		line = append(line, card.text(cancellationText(r)))
+		card.line(line...)
+	}
 }
 
 // addSharedNote says when a private result was shared, and how old it is.
@@ -143,8 +186,8 @@ func addSharedNote(card *card, r runs.Run) {
 	}
 }
 
-// addPlanChange says what has changed since the command was requested. Either a new request has replaced the first one, or the
-// run waits with a new plan.
+// addPlanChange says what changed since the command was requested. Either a new request replaced the first request, or the run
+// waits with a new plan.
 func addPlanChange(card *card, r runs.Run) {
 	switch {
 	case r.Replaces != "":
@@ -158,34 +201,39 @@ func addPlanChange(card *card, r runs.Run) {
 // result instead of the command, this line also shows the command.
 func addRequester(card *card, r runs.Run, a *runs.Approval) {
 	var line []span
-	if said := runview.Of(r); said.Headline != "" {
+	if shown := runview.Of(r); shown.Headline != "" {
 		line = []span{card.code(phrase.Shorten(r.Brief(), maxCommand)), card.text("  ")}
-		// Below bad news, "succeeded" would seem to be about the cluster.
-		if isBadNews := r.Effect == model.Read && r.State == runs.Succeeded && r.Verdict != nil && isBad(*r.Verdict); !isBadNews {
-			line = append(line, card.text(said.State+" · "))
+		// Below a headline about a problem, "succeeded" would seem to describe the cluster.
+		isSuccessfulRead := r.Effect == model.Read && r.State == runs.Succeeded
+		readFoundProblem := isSuccessfulRead && r.Verdict != nil && needsAttention(*r.Verdict)
+		if !readFoundProblem {
+			line = append(line, card.text(shown.State+" · "))
 		}
 	}
 
-	line = append(append(line, principal(card, r.By)...), card.text(" asked "), date(r.Asked))
-	last := r.Asked
+	line = append(line, principal(card, r.By)...)
+	line = append(line, card.text(" asked "), date(r.Asked))
+	previousTime := r.Asked
 	if a != nil && a.State == runs.ApprovalGiven {
-		for _, v := range a.Votes {
-			line = append(append(line, card.text(", ")), principal(card, v.By)...)
-			line = append(line, card.text(" approved "), dateAfter(last, v.At))
-			last = v.At
+		for _, vote := range a.Votes {
+			line = append(line, card.text(", "))
+			line = append(line, principal(card, vote.By)...)
+			line = append(line, card.text(" approved "), dateAfter(previousTime, vote.At))
+			previousTime = vote.At
 		}
 	}
 
+	// Once the small print says how long the run took, the start is left out.
 	if !r.Started.IsZero() && elapsed(r) == "" {
-		line = append(line, card.text(", started "), dateAfter(last, r.Started))
+		line = append(line, card.text(", started "), dateAfter(previousTime, r.Started))
 	}
 
 	card.line(line...)
 }
 
-// isBad reports whether a verdict, or the headline of its screen, has found something that needs attention.
-func isBad(v model.Verdict) bool {
-	return v.Concern || runview.HeadlineIcon(v.Screen) != ""
+// needsAttention reports whether a verdict, or the headline of its screen, reports a problem.
+func needsAttention(verdict model.Verdict) bool {
+	return verdict.Concern || runview.HeadlineIcon(verdict.Screen) != ""
 }
 
 // smallPrint returns the last line of a run's message.
@@ -193,40 +241,65 @@ func smallPrint(r runs.Run) []string {
 	return []string{stepProgress(r), exitText(r), elapsed(r), "run " + r.ID}
 }
 
-// addFindings adds the findings of a run's checks. It leaves out what people see elsewhere: findings that the run's error or
-// verdict repeats, warnings that approvers have seen, and the findings of a dry run, whose report has them.
+// addFindings adds the findings of a run's checks that people don't see elsewhere. With onlyStops, it leaves out all warnings.
 func addFindings(card *card, r runs.Run, onlyStops bool) {
-	if r.Plan == nil || r.Request.Dry && r.State != runs.Failed {
+	reportHasFindings := r.Request.Dry && r.State != runs.Failed // The report of a dry run contains them.
+	if r.Plan == nil || reportHasFindings {
 		return
 	}
 
-	found := slices.DeleteFunc(r.Plan.WorstFirst(), func(f model.Finding) bool {
-		warned := f.Level != model.Stop && (onlyStops || !r.State.Final() && f.Key != suspect.FindingKey)
-		said := r.Verdict != nil && slices.Contains(r.Verdict.Said, f.Text)
-		return f.Text == r.Trouble || said || warned || f.Key == precheck.RolesDown && rolesSeenAfter(r)
-	})
-
-	if len(found) > 0 {
-		card.lines(card.fitFindings(findingTexts(card, found), min(maxFindings, card.remaining))...)
+	var findings []model.Finding
+	for _, finding := range r.Plan.WorstFirst() {
+		if showsFinding(r, finding, onlyStops) {
+			findings = append(findings, finding)
+		}
 	}
+
+	if len(findings) > 0 {
+		texts := findingTexts(card, findings)
+		card.lines(card.fitFindings(texts, min(maxFindings, card.remaining))...)
+	}
+}
+
+// showsFinding reports whether a run's message lists a finding of its checks. With onlyStops, it lists no warnings.
+func showsFinding(r runs.Run, finding model.Finding, onlyStops bool) bool {
+	isInVerdict := r.Verdict != nil && slices.Contains(r.Verdict.Said, finding.Text)
+	if isInVerdict || finding.Text == r.Trouble { // The message shows this text already.
+		return false
+	}
+	if finding.Key == precheck.RolesDown && rolesSeenAfter(r) {
+		return false
+	}
+
+	if finding.Level == model.Stop {
+		return true
+	}
+	if onlyStops {
+		return false
+	}
+
+	// A warning appears when the run ends. Only the warning of a suspect update appears earlier.
+	return r.State.Final() || finding.Key == suspect.FindingKey
 }
 
 // rolesSeenAfter reports whether the verdict describes the roles after a change that didn't fail. Findings about the roles from
 // before the change may then be out of date.
 func rolesSeenAfter(r runs.Run) bool {
-	return r.Effect != model.Read && r.State != runs.Failed && r.Verdict != nil && r.Verdict.Data.Roles != nil
+	isChangeWithoutFailure := r.Effect != model.Read && r.State != runs.Failed
+	hasRoles := r.Verdict != nil && r.Verdict.Data.Roles != nil
+	return isChangeWithoutFailure && hasRoles
 }
 
 // addRequestLocation says where the approval request is, and until when it is open.
-func addRequestLocation(card *card, at RequestLocation, until time.Time) {
+func addRequestLocation(card *card, location RequestLocation, expires time.Time) {
 	line := []span{card.text(approvalRequested)}
 	switch {
-	case at.Refused != "":
-		line = []span{card.text(approvalNotRequested + at.Refused + runWaits)}
-	case at.Channel != "":
-		line = append(line, card.text(" in "), channel(at.Channel))
+	case location.Refused != "":
+		line = []span{card.text(approvalNotRequested + location.Refused + runWaits)}
+	case location.Channel != "":
+		line = append(line, card.text(" in "), channel(location.Channel))
 	}
-	card.line(append(line, card.text("; expires "), date(until), card.text("."))...)
+	card.line(append(line, card.text("; expires "), date(expires), card.text("."))...)
 }
 
 // cancellationText explains what a cancellation does before the run has ended.
@@ -244,56 +317,74 @@ func cancellationText(r runs.Run) string {
 
 // addOutcome adds how the run ended: the verdict, the error, the next step and the report.
 func addOutcome(card *card, r runs.Run) {
-	said := runview.Of(r)
-	report := ""
-	var rows [][]string
-	if v := r.Verdict; v != nil {
-		if v.Summary != "" && said.Headline == "" {
-			card.line(card.text(said.Summary.Sentence))
-		}
-		report = v.ReportForPeople()
-		if r.Request.Dry { // Slack converts no time in a block of code.
-			report = prose.InZone(report, r.Cluster.Zone)
-		}
-		rows = v.Table
+	shown := runview.Of(r)
+	hasSummary := r.Verdict != nil && r.Verdict.Summary != ""
+	if hasSummary && shown.Headline == "" {
+		card.line(card.text(shown.Summary.Sentence))
+	}
+	if shown.Trouble.Sentence != shown.Headline {
+		card.line(card.text(shown.Trouble.Sentence))
 	}
 
-	if problem := said.Trouble.Sentence; problem != said.Headline {
-		card.line(card.text(problem))
-	}
-
-	// A check after the run's end has found something other than the verdict.
-	if said.Later.Sentence != "" {
-		card.line(card.text(concernIcon + " " + said.Later.Sentence))
+	// A check after the run's end found something other than the verdict.
+	if shown.Later.Sentence != "" {
+		card.line(card.text(concernIcon + " " + shown.Later.Sentence))
 	}
 	if r.Settled != nil {
 		card.line(append([]span{card.text(acknowledgedBy)}, principal(card, r.Settled.By)...)...)
 	}
-	if said.LogLine != "" {
-		card.pre(said.LogLine, maxLine)
+	if shown.LogLine != "" {
+		card.pre(shown.LogLine, maxLine)
 	}
 
-	addNext(card, r, said.Next)
-	if said.Outcome != "" {
-		report = "Before the undo: " + said.Summary.Sentence + "\n\n" + report
+	addNext(card, r, shown.Next)
+
+	text := reportText(r)
+	if shown.Outcome != "" { // The headline is about an automatic undo.
+		text = "Before the undo: " + shown.Summary.Sentence + "\n\n" + text
+	}
+	addReport(card, r, text)
+}
+
+// reportText returns the report of a run's verdict, or "" if the run has no verdict.
+func reportText(r runs.Run) string {
+	if r.Verdict == nil {
+		return ""
+	}
+
+	text := r.Verdict.ReportForPeople()
+	if r.Request.Dry { // Slack converts no time in a block of code, so the times are written in the cluster's zone.
+		text = prose.InZone(text, r.Cluster.Zone)
+	}
+	return text
+}
+
+// addReport adds the text of a run's report. It folds away what people rarely need.
+func addReport(card *card, r runs.Run, text string) {
+	var rows [][]string
+	if r.Verdict != nil {
+		rows = r.Verdict.Table
 	}
 
 	// Fold the report of a change away if it only confirms a success, or if the summary already explains a failure.
-	evidence := r.State == runs.Succeeded && r.Verdict != nil && !r.Verdict.Concern && rows == nil
-	if r.Effect != model.Read && !r.Request.Dry && (evidence || r.State != runs.Succeeded) {
-		card.folded(wordDetails, func() { card.pre(report, maxReport) })
+	isChange := r.Effect != model.Read && !r.Request.Dry
+	onlyConfirms := r.Verdict != nil && !r.Verdict.Concern && rows == nil
+	isRarelyNeeded := r.State != runs.Succeeded || onlyConfirms
+	if isChange && isRarelyNeeded {
+		card.folded(wordDetails, func() { card.pre(text, maxReport) })
 		return
 	}
 
-	// The lists below the table of `os status` grow with the updates, and the summary has their most urgent facts.
-	if r.Effect == model.Read && r.Verdict != nil && r.Verdict.Data.OS != nil && len(r.Request.Args) == 0 {
-		table, lists, _ := strings.Cut(report, "\n\n")
+	// The lists below the table of `os status` grow with the updates, and the summary contains their most urgent facts.
+	isOSStatus := r.Effect == model.Read && r.Verdict != nil && r.Verdict.Data.OS != nil
+	if isOSStatus && len(r.Request.Args) == 0 {
+		table, lists, _ := strings.Cut(text, "\n\n")
 		card.pre(table, maxReport)
 		card.folded(wordDetails, func() { card.pre(lists, maxReport) })
 		return
 	}
 
-	card.report(report, rows)
+	card.report(text, rows)
 }
 
 // principal shows who did something: a person by their Slack name, a schedule, a local user, or alsbot.
@@ -309,49 +400,61 @@ func principal(card *card, p runs.Principal) []span {
 	return []span{card.text("alsbot")}
 }
 
-// stepProgress says which step of its plan the run is at.
+// stepProgress says which step of its plan a run is at. Before the first step begins, it says how many steps there are. It returns ""
+// for a run that succeeded, or that ended after all its steps began.
 func stepProgress(r runs.Run) string {
 	if r.Plan == nil || len(r.Plan.Steps) == 0 {
 		return ""
 	}
 
+	// The present step is the last begun step of the list. If several nodes work at once, it is the step that began last.
+	isOneAtATime := r.Plan.Roll.AtOnce() == 1
 	begun := 0
-	last := runs.StepRecord{}
-	for _, s := range r.Steps {
-		if !s.Started.IsZero() {
-			begun++
-			if !s.Started.Before(last.Started) || r.Plan.Roll.AtOnce() == 1 {
-				last = s
-			}
+	present := runs.StepRecord{}
+	for _, step := range r.Steps {
+		if step.Started.IsZero() {
+			continue
+		}
+		begun++
+		if isOneAtATime || !step.Started.Before(present.Started) {
+			present = step
 		}
 	}
 
 	total := len(r.Plan.Steps)
+	endedAtLastStep := r.State.Final() && begun == total
 	switch {
 	case begun == 0:
 		return prose.Count(total, "step")
-	case r.State == runs.Succeeded, begun == total && r.State.Final():
+	case r.State == runs.Succeeded || endedAtLastStep:
 		return ""
 	case r.State.Final() || r.Verifying():
 		return fmt.Sprintf("step %d/%d", begun, total)
 	}
 
-	return fmt.Sprintf(stepOf, begun, total, last.Step.Name, last.Step.Node)
+	return fmt.Sprintf(stepOf, begun, total, present.Step.Name, present.Step.Node)
 }
 
-// exitText reports the exit status of the first step that failed, or else of the last step. It returns "" for status 0, and says
-// that the status of a lost step is unknown.
+// exitText describes the exit status of the first step that failed, or else of the last step. It returns "" if that is the status that
+// the step should have, and says that the status of a lost step is unknown.
 func exitText(r runs.Run) string {
 	var decisive *runs.StepRecord
-	for i, s := range r.Steps {
-		if r.State == runs.Lost && s.Exit == nil && !s.Ended.IsZero() {
-			return fmt.Sprintf(exitUnknown, s.Step.Name, s.Step.Node)
-		}
-		if s.Exit == nil || archives.IsSearch(s.Step) && *s.Exit == archives.SearchGoesOn {
+	for i, record := range r.Steps {
+		if record.Exit == nil {
+			if r.State == runs.Lost && !record.Ended.IsZero() {
+				return fmt.Sprintf(exitUnknown, record.Step.Name, record.Step.Node)
+			}
 			continue
 		}
+
+		// A search for a file goes on in the next backup, so this status is no failure.
+		if archives.IsSearch(record.Step) && *record.Exit == archives.SearchGoesOn {
+			continue
+		}
+
 		decisive = &r.Steps[i]
-		if *s.Exit != roll.GoodExit(s.Step) && !s.Step.Tolerate {
+		failed := *record.Exit != roll.GoodExit(record.Step) && !record.Step.Tolerate
+		if failed {
 			break
 		}
 	}

@@ -2,7 +2,6 @@ package view
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"alsbot/bot/phrase"
@@ -13,28 +12,20 @@ import (
 // addHeadline adds the first line of a run's message: the result if there is one, and otherwise the state and the command.
 // The mentions are for a run that didn't succeed.
 func addHeadline(card *card, r runs.Run, mentions ...span) {
-	v := runview.Of(r)
-	icon, words := v.Icon, v.Label
-	if v.Headline != "" {
-		first, rest := phrase.FirstSentence(v.Headline)
-		if r.State == runs.Succeeded {
-			card.line(card.text(icon+" "), card.boldText(first), card.text(rest))
-			return
-		}
-		first, rest = phrase.SplitLongSentence(first, rest)
-		rest = cmp.Or(v.Since, rest)
-		card.line(slices.Concat([]span{card.text(icon + " ")}, mentions, []span{card.boldText(first)})...)
-		card.line(card.text(strings.TrimSpace(rest)))
+	shown := runview.Of(r)
+	if shown.Headline != "" {
+		addResultHeadline(card, r, mentions)
 		return
 	}
 
+	icon, stateLabel := shown.Icon, shown.Label
 	if len(mentions) > 0 {
 		card.line(mentions...)
 	}
 
 	if startsLater(r) {
 		command := card.code(phrase.Shorten(r.BriefWithoutTime(), maxLine))
-		card.line(card.text(icon+" "), card.bold(words), card.text("  "), command, card.text(", "), date(r.At))
+		card.line(card.text(icon+" "), card.bold(stateLabel), card.text("  "), command, card.text(", "), date(r.At))
 		return
 	}
 
@@ -44,31 +35,55 @@ func addHeadline(card *card, r runs.Run, mentions ...span) {
 	}
 
 	command := card.code(phrase.Shorten(text, maxLine))
-	if strings.EqualFold(words, string(r.State)) {
+	// A label that only repeats the name of the state isn't stressed, and follows the command.
+	if strings.EqualFold(stateLabel, string(r.State)) {
 		card.line(card.text(icon+" "), command, card.text("  "), card.text(string(r.State)))
 		return
 	}
 
-	card.line(card.text(icon+" "), card.bold(words), card.text("  "), command)
+	card.line(card.text(icon+" "), card.bold(stateLabel), card.text("  "), command)
 }
 
-// runLabel returns the icon and the words for a run as it is now.
-func runLabel(r runs.Run) (icon, words string) {
-	v := runview.Of(r)
-	return v.Icon, v.Label
+// addResultHeadline adds the headline of a run that has a result, with its first sentence in bold. If the run didn't succeed, the
+// mentions come before that sentence, and the rest gets a line of its own.
+func addResultHeadline(card *card, r runs.Run, mentions []span) {
+	shown := runview.Of(r)
+	first, rest := phrase.FirstSentence(shown.Headline)
+	if r.State == runs.Succeeded {
+		card.line(card.text(shown.Icon+" "), card.boldText(first), card.text(rest))
+		return
+	}
+
+	first, rest = phrase.SplitLongSentence(first, rest)
+	rest = cmp.Or(shown.Since, rest)
+
+	line := []span{card.text(shown.Icon + " ")}
+	line = append(line, mentions...)
+	line = append(line, card.boldText(first))
+	card.line(line...)
+	card.line(card.text(strings.TrimSpace(rest)))
 }
 
-// fallbackText returns a run's message as one line: "ICON State: COMMAND, run ID. SUMMARY". Programs parse this line, so it has
+// runLabel returns the icon and the label of a run's present state.
+func runLabel(r runs.Run) (icon, stateLabel string) {
+	shown := runview.Of(r)
+	return shown.Icon, shown.Label
+}
+
+// fallbackText returns a run's message as one line: "ICON State: COMMAND, run ID. SUMMARY". Programs parse this line, so it contains
 // the state's name and not its label.
 func fallbackText(r runs.Run) string {
-	v := runview.Of(r)
-	s := fallbackPrefix(v.Icon, r)
-	for _, text := range []string{cmp.Or(v.Outcome, v.Summary.Recorded, v.Trouble.Recorded), v.Later.Recorded} {
-		if text != "" {
-			s = strings.TrimSuffix(s, ".") + ". " + text
+	shown := runview.Of(r)
+	summary := cmp.Or(shown.Outcome, shown.Summary.Recorded, shown.Trouble.Recorded)
+
+	line := fallbackPrefix(shown.Icon, r)
+	for _, sentence := range []string{summary, shown.Later.Recorded} {
+		if sentence != "" {
+			line = strings.TrimSuffix(line, ".") + ". " + sentence
 		}
 	}
-	return s
+
+	return line
 }
 
 // fallbackPrefix returns the beginning of the fallback text of any message about a run.

@@ -22,23 +22,25 @@ const (
 
 // sequence renders the one message of a change on a group. Clusters that are done or untouched share a line, so that 50 clusters
 // fit on a phone.
-func (rd Renderer) sequence(v RunStatus) Message {
-	r := withoutHiddenClusters(v.Run)
-	if i := r.Turn(); i < len(r.Members) && r.Members[i].Hidden {
-		v = RunStatus{} // The approvers and their channel would reveal the cluster too.
+func (rd Renderer) sequence(status RunStatus) Message {
+	r := withoutHiddenClusters(status.Run)
+	if isAtHiddenMember(r) {
+		status = RunStatus{} // The approvers and their channel would reveal the cluster too.
 	}
 
-	v.Run = r
+	status.Run = r
+
 	card := rd.newCard()
-	icon, words := sequenceLabel(r)
-	card.line(card.text(icon+" "), card.bold(words), card.text("  "), card.code(phrase.Shorten(r.BriefWithoutTime(), maxCommand)))
-	asked := append(principal(card, r.By), card.text(" asked "), date(r.Asked))
-	if r.Request.Reason != "" {
-		asked = append(asked, card.text(". "+wordWhy+" "), card.quote(r.Request.Reason))
-	}
+	icon, stateLabel := sequenceLabel(r)
+	card.line(card.text(icon+" "), card.bold(stateLabel), card.text("  "), card.code(phrase.Shorten(r.BriefWithoutTime(), maxCommand)))
 
-	card.line(asked...)
-	card.lines(memberLines(card, v)...)
+	askedLine := append(principal(card, r.By), card.text(" asked "), date(r.Asked))
+	if r.Request.Reason != "" {
+		askedLine = append(askedLine, card.text(". "+wordWhy+" "), card.quote(r.Request.Reason))
+	}
+	card.line(askedLine...)
+
+	card.lines(memberLines(card, status)...)
 	card.line(card.text(prose.Sentence(r.Changed)))
 	if r.Cancel != nil {
 		card.line(append([]span{card.text(cancelRequestedBy)}, principal(card, r.Cancel.By)...)...)
@@ -60,26 +62,27 @@ func (rd Renderer) sequence(v RunStatus) Message {
 	return card.finish(strings.TrimSpace(fallbackText(r) + " " + prose.Sentence(r.Trouble)))
 }
 
-// withoutHiddenClusters returns a sequence as its channel may read it. A cluster that not everybody there may see loses its name,
-// and all that is said about it except for its state.
+// withoutHiddenClusters returns a copy of a sequence that its channel may read. If not everybody in the channel may see a cluster, the
+// copy contains neither the name of that cluster nor anything about it except for its state.
 func withoutHiddenClusters(r runs.Run) runs.Run {
 	if !runs.HidesMembers(r) {
 		return r
 	}
 
 	r.Members = slices.Clone(r.Members)
-	for i, m := range r.Members {
-		if m.Hidden {
-			_, state := runview.OfState(m.State)
+	for i, member := range r.Members {
+		if member.Hidden {
+			_, state := runview.OfState(member.State)
 			r.Members[i].Cluster = ""
 			r.Members[i].Note = strings.ToLower(state)
 		}
 	}
 
+	// These texts may be about any of the clusters.
 	r.Remark = ""
 	r.Changed = ""
 	r.Verdict = nil
-	if i := r.Turn(); r.State.Final() && i < len(r.Members) && r.Members[i].Hidden {
+	if r.State.Final() && isAtHiddenMember(r) {
 		r.Trouble = "stopped at " + hiddenCluster
 		r.Next = model.Advise("For the details, type %s.", model.Typed("run "+r.ID))
 	}
@@ -87,9 +90,15 @@ func withoutHiddenClusters(r runs.Run) runs.Run {
 	return r
 }
 
+// isAtHiddenMember reports whether the cluster whose turn it is in a sequence is hidden from the sequence's channel.
+func isAtHiddenMember(r runs.Run) bool {
+	turn := r.Turn()
+	return turn < len(r.Members) && r.Members[turn].Hidden
+}
+
 const hiddenCluster = "a restricted cluster"
 
-// memberName returns the name of a member of a sequence that has passed withoutHiddenClusters.
+// memberName returns how a message names a member of a sequence. The sequence must come from withoutHiddenClusters.
 func memberName(m runs.Member) string {
 	if m.Hidden {
 		return hiddenCluster
@@ -97,111 +106,129 @@ func memberName(m runs.Member) string {
 	return "@" + m.Cluster
 }
 
-// sequenceLabel returns the icon and the words for a sequence as it is now.
-func sequenceLabel(r runs.Run) (icon, words string) {
+// sequenceLabel returns the icon and the label of a sequence's present state.
+func sequenceLabel(r runs.Run) (icon, stateLabel string) {
 	icon, _ = runview.OfState(r.State)
-	i := r.Turn()
-	if i == len(r.Members) {
+	turn := r.Turn()
+	allDone := turn == len(r.Members)
+	if allDone {
 		if r.State == runs.Unconfirmed {
 			return icon, "Not all backups are complete"
 		}
-
 		if slices.ContainsFunc(r.Members, hasWarning) {
 			icon = concernIcon
 		}
-		return icon, "Done on " + prose.Count(i, "cluster")
+		return icon, "Done on " + prose.Count(len(r.Members), "cluster")
 	}
-	at := fmt.Sprintf("%s, %d of %d", memberName(r.Members[i]), i+1, len(r.Members))
+
+	position := fmt.Sprintf("%s, %d of %d", memberName(r.Members[turn]), turn+1, len(r.Members))
 	switch {
 	case r.State == runs.Cancelled:
-		return icon, "Cancelled at " + at
+		return icon, "Cancelled at " + position
 	case r.State.Final():
-		return icon, "Stopped at " + at
+		return icon, "Stopped at " + position
 	}
-	return icon, "Now at " + at
+
+	return icon, "Now at " + position
 }
 
+// hasWarning reports whether a member of a sequence is done, with a warning.
 func hasWarning(m runs.Member) bool { return m.HasDoneItsWork() && m.Warned }
 
-// memberLines says which clusters are done, where the one stands whose turn it is, and which are untouched.
-func memberLines(card *card, v RunStatus) (lines [][]span) {
-	var warned, turn [][]span
-	var done, idle, asking, later, concerned []string
-	now := v.Run.Turn()
-	for i, m := range v.Run.Members {
-		switch name := memberName(m); {
-		case hasWarning(m):
-			concerned = append(concerned, name)
-			warned = append(warned, []span{card.text(concernIcon + " " + name + ": " + phrase.Shorten(m.Note, maxListEntry))})
-		case m.State == runs.Succeeded && m.Began:
-			done = append(done, name)
-		case m.State == runs.Succeeded:
-			idle = append(idle, name)
-		case i == now:
-			turn = append(turn, turnLine(card, v, m))
-		case m.State == runs.Awaiting:
-			asking = append(asking, name)
+// memberLines returns the lines about the clusters of a sequence: which are done, the state of the cluster whose turn it is, and which
+// are still to come. Clusters in the same state share a line, except for those at work and a few with warnings.
+func memberLines(card *card, status RunStatus) [][]span {
+	sequence := status.Run
+	var warningLines, turnLines [][]span
+	var done, unchanged, warned, awaiting, later []string // the names of clusters
+
+	turn := sequence.Turn()
+	for i, member := range sequence.Members {
+		name := memberName(member)
 		// A cluster that was requested before its turn may have started, or be known to stop the sequence.
-		case m.Began, m.Run != "" && m.State.Final() && !v.Run.State.Final() && len(turn) <= maxWarnedLines:
-			turn = append(turn, turnLine(card, RunStatus{}, m))
+		willStopSequence := member.Run != "" && member.State.Final() && !sequence.State.Final()
+		showsStop := willStopSequence && len(turnLines) <= maxWarnedLines
+
+		switch {
+		case hasWarning(member):
+			warned = append(warned, name)
+			warningLines = append(warningLines, []span{card.text(concernIcon + " " + name + ": " + phrase.Shorten(member.Note, maxListEntry))})
+		case member.State == runs.Succeeded && member.Began:
+			done = append(done, name)
+		case member.State == runs.Succeeded:
+			unchanged = append(unchanged, name)
+		case i == turn:
+			turnLines = append(turnLines, turnLine(card, status, member))
+		case member.State == runs.Awaiting:
+			awaiting = append(awaiting, name)
+		case member.Began || showsStop:
+			turnLines = append(turnLines, turnLine(card, RunStatus{}, member)) // The request in status belongs to another cluster.
 		default:
 			later = append(later, name)
 		}
 	}
 
-	list := func(icon string, names []string, words string) [][]span {
-		if len(names) == 0 {
-			return nil
-		}
-		return [][]span{{card.text(icon + " " + phrase.AbbreviateList(names, "clusters", maxRollNames) + ": " + words)}}
+	if len(warningLines) > maxWarnedLines {
+		warningLines = sharedLine(card, concernIcon, warned, "done, with warnings")
 	}
 
-	if len(warned) > maxWarnedLines {
-		warned = list(concernIcon, concerned, "done, with warnings")
+	laterState := "untouched"
+	// After the store was restored, the record that a later cluster started may be lost.
+	if sequence.MayHaveRun {
+		laterState = "not known"
 	}
 
-	rest := "untouched"
-	// After the store was restored, the record that a later cluster has started may be lost.
-	if v.Run.MayHaveRun {
-		rest = "not known"
-	}
-
-	return slices.Concat(list("✅", done, "done"), list("✅", idle, "nothing to do"), warned, turn,
-		list("🔐", asking, "waiting for approval"), list("•", later, rest))
+	return slices.Concat(
+		sharedLine(card, "✅", done, "done"),
+		sharedLine(card, "✅", unchanged, "nothing to do"),
+		warningLines,
+		turnLines,
+		sharedLine(card, "🔐", awaiting, "waiting for approval"),
+		sharedLine(card, "•", later, laterState),
+	)
 }
 
-// turnLine says where the member stands whose turn it is. For an open request, it says who can approve it, and where.
-func turnLine(card *card, v RunStatus, m runs.Member) []span {
-	icon, _ := runview.OfState(m.State)
+// sharedLine returns the one line for the clusters of a sequence that are in the same state, or no line if there are none.
+func sharedLine(card *card, icon string, names []string, state string) [][]span {
+	if len(names) == 0 {
+		return nil
+	}
+	return [][]span{{card.text(icon + " " + phrase.AbbreviateList(names, "clusters", maxRollNames) + ": " + state)}}
+}
+
+// turnLine returns the line about one member of a sequence. If status contains an open request, the line says who can approve it, and
+// in which channel.
+func turnLine(card *card, status RunStatus, member runs.Member) []span {
+	icon, _ := runview.OfState(member.State)
 	switch {
-	case m.State == "": // The member has no run yet.
+	case member.State == "": // The member has no run yet.
 		icon = "•"
-	case m.Run == "": // The run was refused.
+	case member.Run == "": // The run was refused.
 		icon = "⛔"
 	}
 
-	line := []span{card.text(icon + " " + memberName(m) + ": " + phrase.Shorten(m.Note, maxMemberNote))}
-	if v.Request.Refused != "" {
-		return append(line, card.text(". "+approvalNotRequested+v.Request.Refused))
+	line := []span{card.text(icon + " " + memberName(member) + ": " + phrase.Shorten(member.Note, maxMemberNote))}
+	if status.Request.Refused != "" {
+		return append(line, card.text(". "+approvalNotRequested+status.Request.Refused))
 	}
 
-	if mentions := mentionsOf(v.Approvers); len(mentions) > 0 {
-		line = slices.Concat(line, []span{card.text(" by ")}, mentions[:len(mentions)-1])
+	if mentions := mentionsOf(status.Approvers); len(mentions) > 0 {
+		line = append(line, card.text(" by "))
+		line = append(line, mentions[:len(mentions)-1]...) // The last span is a blank.
 	}
-	if v.Request.Channel != "" {
-		line = append(line, card.text(" in "), channel(v.Request.Channel))
+	if status.Request.Channel != "" {
+		line = append(line, card.text(" in "), channel(status.Request.Channel))
 	}
 
 	return line
 }
 
-// addSequenceButtons adds Cancel to an open sequence, and Retry to one that can go on.
+// addSequenceButtons adds Cancel to an open sequence, and Retry to a sequence that stopped and can go on.
 func addSequenceButtons(card *card, r runs.Run) {
 	switch {
 	case !r.State.Final() && r.Cancel == nil:
-		card.noButtonsHint = toCancelType + r.ID + "`."
-		card.add(slack.NewActionBlock("run-"+r.ID, cancelButton(r)))
-	case r.State.Final() && r.State != runs.Succeeded && r.Repeats(): // The command is safe to repeat.
+		addCancelButton(card, r)
+	case endedWithoutSuccess(r) && r.Repeats(): // The command is safe to repeat.
 		card.add(slack.NewActionBlock("again-"+r.ID, button(action.Retry, r.ID+" ", buttonRetry, false)))
 	}
 }
@@ -213,11 +240,16 @@ func addPlace(card *card, r runs.Run) {
 	}
 }
 
-// addHowToResume says how to go on with a sequence that the run of a member has stopped.
+// addHowToResume says how to go on with a sequence, if this run belongs to the sequence and stopped it.
 func addHowToResume(card *card, r runs.Run) {
-	// The advice needs a later cluster in the sequence, and a command that is safe to repeat.
-	if p := r.Sequence; p != nil && r.State.Final() && r.State != runs.Succeeded && p.Nth < p.Of && r.Repeats() && !r.Repair.Works {
-		card.line(card.text(fmt.Sprintf(toRetrySequence, p.Run)))
+	hasLaterClusters := r.Sequence != nil && r.Sequence.Nth < r.Sequence.Of
+	if !hasLaterClusters || !endedWithoutSuccess(r) {
+		return
+	}
+
+	// The advice needs a command that is safe to repeat. It isn't given if the host works in spite of the failure.
+	if r.Repeats() && !r.Repair.Works {
+		card.line(card.text(fmt.Sprintf(toRetrySequence, r.Sequence.Run)))
 	}
 }
 

@@ -15,52 +15,60 @@ import (
 
 // shortReport renders a verdict that consists of a few paragraphs, each with its button. The details are folded, or in the thread.
 func shortReport(card *card, r runs.Run) Message {
-	v := r.Verdict
-	left := r.Offers()
-	for _, paragraph := range runview.Paragraphs(v.Lines) {
+	verdict := r.Verdict
+	offers := r.Offers()
+	addedButton := false
+	for _, paragraph := range runview.Paragraphs(verdict.Lines) {
 		var lines [][]span
-		for _, l := range paragraph {
-			lines = append(lines, reportLine(card, l))
+		for _, line := range paragraph {
+			lines = append(lines, reportLine(card, line))
 		}
-
 		card.lines(lines...)
-		if i := slices.Index(r.Offers(), string(paragraph[0].Do)); i >= 0 {
-			b := offerButton(card, r, i, strings.TrimPrefix(paragraph[0].Head, "@"))
-			if i == 0 {
-				b.Style = slack.StylePrimary
-			}
-			card.add(slack.NewActionBlock("offers-"+r.ID+"-"+strconv.Itoa(i), b))
-			left = nil
+
+		// The first line of a paragraph names its cluster, and the command of its button.
+		position := slices.Index(offers, string(paragraph[0].Do))
+		if position < 0 {
+			continue
 		}
+		b := offerButton(card, r, position, strings.TrimPrefix(paragraph[0].Head, "@"))
+		if position == 0 {
+			b.Style = slack.StylePrimary
+		}
+		card.add(slack.NewActionBlock("offers-"+r.ID+"-"+strconv.Itoa(position), b))
+		addedButton = true
 	}
 
-	if len(left) > 0 { // The lines of a report that an earlier alsbot has stored don't say where its buttons belong.
+	// The lines of a report that an earlier version of alsbot stored don't say where its buttons belong.
+	if len(offers) > 0 && !addedButton {
 		addEndButtons(card, r)
 	}
 
-	for _, ch := range v.Charts {
-		card.chart(ch)
+	for _, chart := range verdict.Charts {
+		card.chart(chart)
 	}
 
-	smallPrint := runview.SmallPrint(v.Lines)
-	if v.Whole {
-		card.folded(wordDetails, func() { card.pre(v.Report, maxReport) })
+	notes := runview.SmallPrint(verdict.Lines)
+	if verdict.Whole { // The report contains all details, so no output is posted in the thread.
+		card.folded(wordDetails, func() { card.pre(verdict.Report, maxReport) })
 	} else {
-		smallPrint = slices.Insert(smallPrint, 0, detailsInThread)
+		notes = slices.Insert(notes, 0, detailsInThread)
 	}
 
-	if isPartial := r.Request.Cluster != "" || (r.Request.Group != "" && r.Request.Group != config.GroupAll); isPartial {
-		smallPrint = append(smallPrint, r.Brief())
+	// A report that covers only some of the clusters shows its command, which names them.
+	isOnSmallerGroup := r.Request.Group != "" && r.Request.Group != config.GroupAll
+	if r.Request.Cluster != "" || isOnSmallerGroup {
+		notes = append(notes, r.Brief())
 	}
 
 	addSharedNote(card, r)
-	card.context(append(smallPrint, "run "+r.ID)...)
+	card.context(append(notes, "run "+r.ID)...)
 	return card.finish(fallbackText(r))
 }
 
-func reportLine(card *card, l model.Line) (line []span) {
-	if l.Icon != "" {
-		line = append(line, card.text(l.Icon+" "))
+// reportLine renders a line of a short report. If the line's text begins with its head, the head isn't repeated.
+func reportLine(card *card, line model.Line) (spans []span) {
+	if line.Icon != "" {
+		spans = append(spans, card.text(line.Icon+" "))
 	}
-	return append(line, card.bold(l.Head), card.text(strings.TrimPrefix(l.Text, l.Head)))
+	return append(spans, card.bold(line.Head), card.text(strings.TrimPrefix(line.Text, line.Head)))
 }

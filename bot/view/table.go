@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Slack's limits of a table. A message has at most one.
+// These are Slack's limits for a table. A message has at most one table.
 const (
 	maxTableRows    = 100
 	maxTableColumns = 20
@@ -24,14 +24,14 @@ const wideCell = 40
 // emptyCell fills a cell without text, which Slack would refuse.
 const emptyCell = "–"
 
-// table appends rows as a table whose first row has the column heads. If Slack wouldn't accept the table or the card has no room
+// table appends rows as a table whose first row contains the column heads. If Slack wouldn't accept the table or the card has no space
 // for it, table appends nothing and reports false.
 func (c *card) table(rows [][]string) bool {
-	if len(rows) < 2 || len(rows) > maxTableRows || c.hasTable {
+	if c.hasTable || !hasTableSize(rows) {
 		return false
 	}
 
-	b := slack.NewTableBlock("")
+	block := slack.NewTableBlock("")
 	length := 0
 	columns := make([]slack.ColumnSetting, len(rows[0]))
 	for j := range columns {
@@ -50,19 +50,17 @@ func (c *card) table(rows [][]string) bool {
 				text = defuseMentions(c.Cleaner.Line(row[j]))
 			}
 
-			n := utf8.RuneCountInString(text)
-			length += n
-			columns[j].IsWrapped = columns[j].IsWrapped || n > wideCell
-			cells[j] = slack.NewTableRawTextCell(text)
-			if at, ok := parseTimeCell(text); ok {
-				cells[j] = slack.NewTableRichTextCell(slack.NewRichTextSection(date(at)...))
+			cellLength := utf8.RuneCountInString(text)
+			length += cellLength
+			if cellLength > wideCell {
+				columns[j].IsWrapped = true
 			}
-			if i == 0 {
-				cells[j] = slack.NewTableRichTextCell(slack.NewRichTextSection(richText(text, &slack.RichTextSectionTextStyle{Bold: true})...))
-			}
+
+			isHead := i == 0
+			cells[j] = tableCell(text, isHead)
 		}
 
-		b.AddRow(cells...)
+		block.AddRow(cells...)
 	}
 
 	if length > min(maxTableText, c.remaining) {
@@ -71,8 +69,22 @@ func (c *card) table(rows [][]string) bool {
 
 	c.remaining -= length
 	c.hasTable = true
-	c.add(b.WithColumnSettings(columns...))
+	c.add(block.WithColumnSettings(columns...))
 	return true
+}
+
+// hasTableSize reports whether there is at least one row below the heads, and no more rows than Slack accepts in a table.
+func hasTableSize(rows [][]string) bool { return len(rows) >= 2 && len(rows) <= maxTableRows }
+
+// tableCell returns the cell for a cleaned text. The head of a column is bold, and a time is shown in the reader's zone.
+func tableCell(text string, isHead bool) slack.TableCell {
+	if isHead {
+		return slack.NewTableRichTextCell(slack.NewRichTextSection(richText(text, &slack.RichTextSectionTextStyle{Bold: true})...))
+	}
+	if t, ok := parseTimeCell(text); ok {
+		return slack.NewTableRichTextCell(slack.NewRichTextSection(date(t)...))
+	}
+	return slack.NewTableRawTextCell(text)
 }
 
 // tableText returns a table as text in columns.
@@ -99,7 +111,7 @@ func tableText(b *slack.TableBlock) string {
 	return prose.Table(rows)
 }
 
-// report appends a run's report, with the rows in it as a table.
+// report appends the text of a run's report. The part of the text that shows rows becomes a table, if Slack accepts that table.
 func (c *card) report(text string, rows [][]string) {
 	before, rows, after := prose.CutTable(text, rows)
 	c.pre(before, maxReport)
@@ -112,61 +124,70 @@ func (c *card) report(text string, rows [][]string) {
 // plainHeads are the heads of columns whose values need no label in a list.
 var plainHeads = []string{"at", "by", "command", "cron", "detail", "requested", "run", "state", "what"}
 
-// parseTimeCell returns the time that a cell holds, if it holds nothing else. Slack shows it in
-// the reader's zone.
-func parseTimeCell(cell string) (at time.Time, ok bool) {
-	for _, form := range []string{"2006-01-02 15:04 UTC", "Mon 2006-01-02 15:04 UTC"} {
-		if at, err := time.Parse(form, cell); err == nil {
-			return at, true
+// parseTimeCell returns the time in a cell, if the cell contains nothing else. Slack shows such a time in the reader's zone.
+func parseTimeCell(cell string) (time.Time, bool) {
+	for _, layout := range []string{"2006-01-02 15:04 UTC", "Mon 2006-01-02 15:04 UTC"} {
+		if t, err := time.Parse(layout, cell); err == nil {
+			return t, true
 		}
 	}
-	return at, false
+	return time.Time{}, false
 }
 
 // lineOnPhone is how many characters a phone shows in a monospaced line.
 const lineOnPhone = 45
 
 // rowList appends a table as a list with one item for each row, if the table's lines would wrap on a phone. It reports whether it
-// has appended the list.
+// appended the list. The rows that don't fit are counted.
 func (c *card) rowList(rows [][]string) bool {
-	wraps := func(line string) bool { return utf8.RuneCountInString(line) > lineOnPhone }
-	wide := slices.ContainsFunc(strings.Split(prose.Table(rows), "\n"), wraps)
-	if len(rows) < 2 || !wide || len(rows) > maxTableRows {
+	if !hasTableSize(rows) {
 		return false
 	}
 
+	wraps := func(line string) bool { return utf8.RuneCountInString(line) > lineOnPhone }
+	tableLines := strings.Split(prose.Table(rows), "\n")
+	if !slices.ContainsFunc(tableLines, wraps) {
+		return false
+	}
+
+	heads, dataRows := rows[0], rows[1:]
 	var items []slack.RichTextElement
-	for n, row := range rows[1:] {
-		need := utf8.RuneCountInString(strings.Join(slices.Concat(row, rows[0]), " · "))
-		if n > 0 && c.remaining < need+omissionLength {
-			items = append(items, slack.NewRichTextSection(c.text("… and "+prose.Count(len(rows)-1-n, "more row"))...))
+	for i, row := range dataRows {
+		length := utf8.RuneCountInString(strings.Join(slices.Concat(row, heads), " · "))
+		if i > 0 && c.remaining < length+omissionLength {
+			items = append(items, slack.NewRichTextSection(c.text("… and "+prose.Count(len(dataRows)-i, "more row"))...))
 			c.truncated = true
 			break
 		}
-
-		line := c.bold(row[0])
-		for i, cell := range row[1:] {
-			if cell == "" || cell == emptyCell {
-				continue
-			}
-
-			between := " · "
-			if head := strings.ToLower(rows[0][i+1]); !slices.Contains(plainHeads, head) {
-				between += head + " "
-			}
-
-			line = append(line, c.text(between)...)
-			if at, ok := parseTimeCell(cell); ok {
-				line = append(line, date(at)...)
-				continue
-			}
-
-			line = append(line, c.styled(cell, nil)...)
-		}
-
-		items = append(items, slack.NewRichTextSection(line...))
+		items = append(items, slack.NewRichTextSection(c.rowItem(heads, row)...))
 	}
 
 	c.add(slack.NewRichTextBlock("", slack.NewRichTextList(slack.RTEListBullet, 0, items...)))
 	return true
+}
+
+// rowItem returns a row of a table as one line: its first cell in bold, and then each other cell that isn't empty. The head of its
+// column stands before a cell, unless the cell is clear without it.
+func (c *card) rowItem(heads, row []string) span {
+	line := c.bold(row[0])
+	for column := 1; column < len(row); column++ {
+		cell := row[column]
+		if cell == "" || cell == emptyCell {
+			continue
+		}
+
+		prefix := " · "
+		if head := strings.ToLower(heads[column]); !slices.Contains(plainHeads, head) {
+			prefix += head + " "
+		}
+		line = append(line, c.text(prefix)...)
+
+		if t, ok := parseTimeCell(cell); ok {
+			line = append(line, date(t)...)
+		} else {
+			line = append(line, c.styled(cell, nil)...)
+		}
+	}
+
+	return line
 }

@@ -10,22 +10,23 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has the words of the views. They are short, in sentence case and without jargon, and give first the state and then
+// This file contains the texts of the views. They are short, in sentence case and without jargon, and give first the state and then
 // what to do. Each state has one icon, and always a word beside it. Sizes are in IEC units, durations look like "4 min", and
 // times are in the reader's time zone.
 
-// concernIcon marks a read that has found a problem.
+// concernIcon marks a read that found a problem.
 const concernIcon = runview.Concern
 
 // urgentIcon marks a problem that needs somebody now.
 const urgentIcon = "❌"
 
 // approvalLabel returns the icon and the headline of an approval.
-func approvalLabel(s runs.ApprovalState) (icon, words string) {
-	return cmp.Or(approvalLabels[s].icon, "•"), cmp.Or(approvalLabels[s].words, string(s))
+func approvalLabel(state runs.ApprovalState) (icon, headline string) {
+	entry := approvalLabels[state]
+	return cmp.Or(entry.icon, "•"), cmp.Or(entry.headline, string(state))
 }
 
-var approvalLabels = map[runs.ApprovalState]struct{ icon, words string }{
+var approvalLabels = map[runs.ApprovalState]struct{ icon, headline string }{
 	runs.ApprovalWaiting:  {"🔐", "Approval needed"},
 	runs.ApprovalChecking: {"🔎", "Approved, checking the cluster again"},
 	runs.ApprovalGiven:    {"✅", "Approved"},
@@ -34,13 +35,13 @@ var approvalLabels = map[runs.ApprovalState]struct{ icon, words string }{
 	runs.ApprovalVoid:     {"♻️", "No longer valid"},
 }
 
-// effectText explains an effect to a person who has to decide.
-func effectText(e model.Effect, onHosts bool) string {
-	if e == model.Restart && onHosts {
+// effectText explains an effect to a person who has to decide. onHosts is true for plain hosts, and false for ALS.
+func effectText(effect model.Effect, onHosts bool) string {
+	if effect == model.Restart && onHosts {
 		return "restarts services or hosts"
 	}
 
-	switch e {
+	switch effect {
 	case model.Read:
 		return "changes nothing"
 	case model.Change:
@@ -51,7 +52,7 @@ func effectText(e model.Effect, onHosts bool) string {
 		return "overwrites or discards data"
 	}
 
-	return string(e)
+	return string(effect)
 }
 
 // cancelText explains what Cancel does to a run as it is now.
@@ -198,10 +199,15 @@ const (
 	requestApproval = "Request approval"
 )
 
-// listLabels has the label of each kind of list in the form.
+// listLabels contains the label of each kind of list in the form.
 var listLabels = map[model.Named]string{
-	model.NamesPatch: "Patch", model.NamesBackup: "Backup", model.NamesSchedule: "Schedule", model.NamesRun: wordRun, model.NamesOpenRun: wordRun,
-	model.NamesUpdate: wordRun, archives.NamesDump: "Backup of the database",
+	model.NamesPatch:    "Patch",
+	model.NamesBackup:   "Backup",
+	model.NamesSchedule: "Schedule",
+	model.NamesRun:      wordRun,
+	model.NamesOpenRun:  wordRun,
+	model.NamesUpdate:   wordRun,
+	archives.NamesDump:  "Backup of the database",
 }
 
 // The texts of requests with a start time.
@@ -262,7 +268,7 @@ const (
 // textPlanComes explains why a request has no Approve button yet.
 const textPlanComes = "the plan is too long for the request, and its file isn't in the request's thread yet"
 
-// outcomeFollows ends the headline of a patch that alsbot has undone by itself.
+// outcomeFollows ends the headline of a patch that alsbot undid by itself.
 const outcomeFollows = " A later message has the outcome of the undo."
 
 const (

@@ -16,8 +16,8 @@ import (
 // Renderer makes messages, modals and the Home tab. It cleans all text from nodes and people.
 type Renderer struct {
 	Cleaner mask.Cleaner
-	Slash   string // the slash command, which is put before commands that people are told to type
-	// Commands is the catalogue with which the commands of buttons are read; nil stands for one without procedures.
+	Slash   string // the slash command, which is put before commands that people are asked to type
+	// Commands is the catalogue with which the commands of buttons are parsed. nil stands for a catalogue without procedures.
 	Commands model.Catalogue
 
 	promotion   reply.Promotion // See WithPromotion.
@@ -25,5 +25,5 @@ type Renderer struct {
 	restoreMode string          // See WithInputs.
 }
 
-// withSlash puts the slash command before the commands that a text tells people to type.
+// withSlash puts the slash command before the commands that a text asks people to type.
 func (rd Renderer) withSlash(s string) string { return action.WithSlash(rd.Slash, s) }
