@@ -12,56 +12,71 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file says what a recovery has found and done.
+// This file prints what a recovery found and did.
 
+// moment formats a time for people, in UTC.
 func moment(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") }
 
-// showFound prints what people need to know before they answer.
+// showFound prints what people need to know before they confirm the recovery.
 func (r *recovery) showFound(snapshot *candidate) {
 	r.noteLockedCopies()
 	r.flush(r.Say)
 	r.showStore(snapshot)
 	for _, l := range r.locations {
-		count, bare := 0, 0
-		for _, f := range l.files {
-			if f.cluster != nil {
-				count++
-			}
-			if f.cluster != nil && f.record == nil {
-				bare++
-			}
-		}
-
-		if !l.isReadable || (count == 0 && l.hasSnapshots) {
-			continue
-		}
-
-		line := fmt.Sprintf("Copies: %d in %s", count, l.Where)
-		if bare > 0 {
-			line += fmt.Sprintf(", of which %d have no record and are read in full", bare)
-		}
-
-		r.Say(line + ".")
+		r.showCopies(l)
 	}
-
 	r.showNodes()
 }
 
+// showCopies prints how many copies of backups a location contains. It prints nothing for a location that can't be read, or that
+// only serves for snapshots.
+func (r *recovery) showCopies(l *location) {
+	count, withoutRecord := 0, 0
+	for _, f := range l.files {
+		if f.cluster == nil {
+			continue
+		}
+		count++
+		if f.record == nil {
+			withoutRecord++
+		}
+	}
+
+	isOnlyForSnapshots := count == 0 && l.hasSnapshots
+	if !l.isReadable || isOnlyForSnapshots {
+		return
+	}
+
+	line := fmt.Sprintf("Copies: %d in %s", count, l.Where)
+	if withoutRecord > 0 {
+		line += fmt.Sprintf(", of which %d have no record and are read in full", withoutRecord)
+	}
+	r.Say(line + ".")
+}
+
+// showStore prints which snapshot will be restored or, if snapshot is nil, why none will.
 func (r *recovery) showStore(snapshot *candidate) {
+	// Texts from a snapshot aren't trusted, so they are made printable and cut to these lengths.
+	const (
+		maxPlace = 400
+		maxHead  = 200
+		maxError = 300
+	)
+
 	switch {
 	case snapshot != nil:
-		r.Say(fmt.Sprintf("Snapshot: %s, of %s (%s old).", printed.Printable(snapshot.place(), 400), moment(snapshot.at),
+		r.Say(fmt.Sprintf("Snapshot: %s, of %s (%s old).", printed.Printable(snapshot.place(), maxPlace), moment(snapshot.at),
 			prose.Age(time.Now(), snapshot.at)))
-		r.Say("  The head of its audit log is " + printed.Printable(snapshot.head.Head().String(), 200) + ".")
+		r.Say("  The head of its audit log is " + printed.Printable(snapshot.head.Head().String(), maxHead) + ".")
 		if snapshot.auditErr != nil {
-			r.Say("  Do not trust it without a check: " + printed.Printable(snapshot.auditErr.Error(), 300) + ".")
+			r.Say("  Do not trust it without a check: " + printed.Printable(snapshot.auditErr.Error(), maxError) + ".")
 		}
 	case r.own.snapshot != "":
-		r.Say("Store: an earlier recovery has restored " + printed.Printable(r.own.snapshot, 400) + ", and it stays.")
+		r.Say("Store: an earlier recovery has restored " + printed.Printable(r.own.snapshot, maxPlace) + ", and it stays.")
 	case r.own.hasRuns:
 		r.Say("Store: it already has runs, so it stays, and no snapshot is restored.")
-		if all, _ := r.candidates(); len(all) > 0 { // Without --snapshot there is no error.
-			r.Say("  The snapshot of " + moment(all[0].at) + " has the earlier runs and the audit log. To get those, do not go on.")
+		if candidates, _ := r.candidates(); len(candidates) > 0 { // Without --snapshot there is no error.
+			r.Say("  The snapshot of " + moment(candidates[0].at) + " has the earlier runs and the audit log. To get those, do not go on.")
 			r.Say("  First " + r.moveAwayAdvice() + ", and " + runAgain + ".")
 		}
 	case !r.seen[badSnapshot]:
@@ -69,16 +84,18 @@ func (r *recovery) showStore(snapshot *candidate) {
 	}
 }
 
+// showNodes prints how many nodes answer, how many backups they contain, and when the old alsbot last used them.
 func (r *recovery) showNodes() {
 	answering := 0
-	files := map[[2]string]bool{} // Several nodes may have mounted the same directory.
+	type fileKey struct{ cluster, name string }
+	files := map[fileKey]bool{} // Several nodes may have mounted the same directory.
 	for _, n := range r.nodes {
 		if n.isReachable {
 			answering++
 		}
 		for _, f := range n.files {
 			if _, isBackup := r.originalOf(n, f); isBackup {
-				files[[2]string{n.cluster.Name, f.name}] = true
+				files[fileKey{n.cluster.Name, f.name}] = true
 			}
 		}
 	}
@@ -89,16 +106,22 @@ func (r *recovery) showNodes() {
 		line += " The old alsbot still owns " + prose.Count(len(held), "node") + "."
 	}
 
-	if held = slices.DeleteFunc(held, func(n *node) bool { return n.holder.idle < 0 }); len(held) > 0 {
-		last := slices.MinFunc(held, func(a, b *node) int { return cmp.Compare(a.holder.idle, b.holder.idle) })
+	var idleTimes []time.Duration
+	for _, n := range held {
+		if n.holder.idle >= 0 {
+			idleTimes = append(idleTimes, n.holder.idle)
+		}
+	}
+	if len(idleTimes) > 0 {
 		now := time.Now()
-		line += " Its last command there is " + prose.Age(now, now.Add(-last.holder.idle)) + " old."
+		lastCommand := now.Add(-slices.Min(idleTimes))
+		line += " Its last command there is " + prose.Age(now, lastCommand) + " old."
 	}
 
 	r.Say(line)
 }
 
-// showAdopted lists the backups that had no record, and counts all.
+// showAdopted prints a table of the backups that had no record, and how many backups and copies each cluster got.
 func (r *recovery) showAdopted(changed []*entry) {
 	rows := [][]string{{"ID", "CLUSTER", "HOST", "WHAT", "TAKEN", "SIZE", "VERDICT"}}
 	adopted, copied := map[string]int{}, map[string]int{}
@@ -138,15 +161,15 @@ func (r *recovery) showAdopted(changed []*entry) {
 	}
 }
 
-// conclude says what is left to do.
+// conclude prints the last findings and the next steps. It returns ErrUnfinished if the recovery is incomplete.
 func (r *recovery) conclude() error {
 	r.flush(r.Say)
-	left := r.nextSteps()
-	if len(left) > 0 {
+	steps := r.nextSteps()
+	if len(steps) > 0 {
 		r.Say("The recovery is incomplete. alsbot can start with what it has, but stop it for the next try.")
 	}
 
-	for _, sentence := range left {
+	for _, sentence := range steps {
 		r.Say("  " + sentence)
 	}
 
@@ -155,7 +178,7 @@ func (r *recovery) conclude() error {
 	}
 
 	r.Say("Next, start alsbot, and list the backups with `alsbot backups`. If a host has lost its data, restore that first.")
-	if len(left) > 0 {
+	if len(steps) > 0 {
 		return ErrUnfinished
 	}
 	return nil

@@ -34,10 +34,10 @@ func (c *cli) auditVerify() *cobra.Command {
 		Example: `  alsbot audit verify
   alsbot audit verify --head "$(cat noted-head)"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			var witness auditlog.AuditHead
+			var notedHead auditlog.AuditHead
 			if head != "" {
 				var err error
-				if witness, err = auditlog.ParseHead(head); err != nil {
+				if notedHead, err = auditlog.ParseHead(head); err != nil {
 					return usageError{fmt.Errorf("--head: %w", err)}
 				}
 			}
@@ -48,19 +48,19 @@ func (c *cli) auditVerify() *cobra.Command {
 			}
 
 			p := working(cmd.ErrOrStderr(), "reading the audit log")
-			found, err := verifyAudit(cmd.Context(), cfg, witness)
+			verified, err := verifyAudit(cmd.Context(), cfg, notedHead)
 			p.end()
-			if err != nil && !errors.As(err, new(advised)) {
-				err = errors.New(err.Error()) // Dropping the error's type makes the exit status 1 in every case.
-			}
-			if err != nil {
+			if errors.As(err, new(advised)) {
 				return err
 			}
-			if asJSON {
-				return printJSON(cmd.OutOrStdout(), found)
+			if err != nil {
+				return errors.New(err.Error()) // Dropping the error's type makes the exit status 1 in every case.
 			}
 
-			return whole(cmd.OutOrStdout(), found)
+			if asJSON {
+				return printJSON(cmd.OutOrStdout(), verified)
+			}
+			return printIntactAudit(cmd.OutOrStdout(), verified)
 		},
 	}
 
@@ -69,34 +69,35 @@ func (c *cli) auditVerify() *cobra.Command {
 	return cmd
 }
 
-// verifyAudit checks the log through the bot or, if no bot runs, on the file.
-func verifyAudit(ctx context.Context, cfg *config.Config, head auditlog.AuditHead) (found runs.Verified, err error) {
+// verifyAudit checks the audit log through the bot or, if no bot runs, on a copy of the store. head may be the zero value.
+func verifyAudit(ctx context.Context, cfg *config.Config, head auditlog.AuditHead) (verified runs.Verified, err error) {
 	path := "/audit"
 	if head != (auditlog.AuditHead{}) {
 		path += "?" + url.Values{"head": {head.String()}}.Encode()
 	}
 
-	err = newLocal(cfg.Admin.Socket).decode(ctx, http.MethodGet, path, nil, &found)
+	err = newLocal(cfg.Admin.Socket).decode(ctx, http.MethodGet, path, nil, &verified)
 	if errors.Is(err, errNotRunning) {
 		err = offlineCopy(cfg, func(st store.Store) (err error) {
-			found, err = app.VerifyAudit(ctx, cfg, st, head)
+			verified, err = app.VerifyAudit(ctx, cfg, st, head)
 			return err
 		})
 	}
 
-	return found, err
+	return verified, err
 }
 
-// whole prints the result of an audit log that is intact.
-func whole(out io.Writer, found runs.Verified) error {
-	text := fmt.Sprintf("the audit log is intact: %d entries\nruns that match it: %d of %d\n", found.Entries, found.Runs,
-		found.Runs+found.Earlier)
-	if found.Earlier > 0 {
-		text += fmt.Sprintf("runs that it doesn't cover, because an earlier version recorded them: %d\n", found.Earlier)
+// printIntactAudit prints the result of checking an audit log that is intact.
+func printIntactAudit(out io.Writer, verified runs.Verified) error {
+	text := fmt.Sprintf("the audit log is intact: %d entries\nruns that match it: %d of %d\n", verified.Entries, verified.Runs,
+		verified.Runs+verified.Earlier)
+	if verified.Earlier > 0 {
+		text += fmt.Sprintf("runs that it doesn't cover, because an earlier version recorded them: %d\n", verified.Earlier)
 	}
-	if found.Entries > 0 {
-		text += fmt.Sprintf("head %s\n", found.Head)
+	if verified.Entries > 0 {
+		text += fmt.Sprintf("head %s\n", verified.Head)
 	}
+
 	_, err := io.WriteString(out, text)
 	return err
 }
@@ -116,7 +117,7 @@ func (c *cli) auditExport() *cobra.Command {
 				return err
 			}
 
-			out := &lastLine{w: cmd.OutOrStdout()}
+			out := &lastLineWriter{w: cmd.OutOrStdout()}
 			if err := exportAudit(cmd.Context(), cfg, out); err != nil {
 				return fmt.Errorf("exporting the audit log: %w. The output is incomplete", err)
 			}
@@ -140,6 +141,7 @@ func (c *cli) auditExport() *cobra.Command {
 	return cmd
 }
 
+// exportAudit writes the audit log to out, through the bot or, if no bot runs, from a copy of the store.
 func exportAudit(ctx context.Context, cfg *config.Config, out io.Writer) error {
 	body, err := newLocal(cfg.Admin.Socket).ask(ctx, http.MethodGet, "/audit/export", nil)
 	if errors.Is(err, errNotRunning) {
@@ -148,37 +150,39 @@ func exportAudit(ctx context.Context, cfg *config.Config, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = io.Copy(out, body)
 	return errors.Join(err, body.Close())
 }
 
-// lastLine passes text on and keeps its last whole line.
-type lastLine struct {
+// lastLineWriter passes text on to w, and keeps the last complete line.
+type lastLineWriter struct {
 	w    io.Writer
 	last []byte // last is the last complete line, without its newline.
 	part []byte // part is the beginning of a line that hasn't ended yet.
 }
 
-func (l *lastLine) Write(p []byte) (int, error) {
+func (lw *lastLineWriter) Write(p []byte) (int, error) {
 	for _, c := range p {
 		if c == '\n' {
-			l.last, l.part = l.part, l.last[:0]
+			lw.last, lw.part = lw.part, lw.last[:0]
 			continue
 		}
-		l.part = append(l.part, c)
+		lw.part = append(lw.part, c)
 	}
-	return l.w.Write(p)
+	return lw.w.Write(p)
 }
 
-// noteTrust records host keys in the audit log before they are added. Before alsbot's first start, there is no log to write to.
-func noteTrust(ctx context.Context, cfg *config.Config, t trust.Addition) error {
+// noteTrust records host keys in the audit log before they are added. It does nothing before alsbot's first start, when no log exists.
+func noteTrust(ctx context.Context, cfg *config.Config, addition trust.Addition) error {
 	var done bool
-	err := newLocal(cfg.Admin.Socket).decode(ctx, http.MethodPost, "/audit/trusted", t, &done)
+	err := newLocal(cfg.Admin.Socket).decode(ctx, http.MethodPost, "/audit/trusted", addition, &done)
 	if !errors.Is(err, errNotRunning) {
 		return err
 	}
+
 	if _, err := os.Stat(cfg.Store.Path); errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
-	return offline(cfg, func(st store.Store) error { return app.NoteIn(ctx, st, t.Entry(app.LocalUser())) })
+	return offline(cfg, func(st store.Store) error { return app.NoteIn(ctx, st, addition.Entry(app.LocalUser())) })
 }

@@ -22,6 +22,7 @@ import (
 	"alsbot/store"
 )
 
+// backup returns `alsbot backup`. Without a subcommand, it takes a backup now.
 func (c *cli) backup() *cobra.Command {
 	cmd := &cobra.Command{Use: "backup", Short: "take a backup now; also print or decrypt an archive",
 		Long: "Take a backup now. On a terminal, alsbot asks first if there is no argument.\n" +
@@ -30,7 +31,8 @@ func (c *cli) backup() *cobra.Command {
 		Example: "  alsbot backup @prod\n  alsbot backup --yes\n  alsbot backup cat k3v9t2m4qd >backup.tgz"}
 	family(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if ask := newAsker(cmd, false); ask.hasTerminal {
+		const asJSON = false
+		if ask := newAsker(cmd, asJSON); ask.hasTerminal {
 			if err := ask.agree(cmd.Context(), "Take a backup now?"); err != nil {
 				return err
 			}
@@ -63,23 +65,26 @@ func (c *cli) backupCat() *cobra.Command {
 				return err
 			}
 
-			of := strings.TrimPrefix(cluster, "@")
-			if args[0] == "latest" && of == "" {
+			clusterName := strings.TrimPrefix(cluster, "@")
+			if args[0] == "latest" && clusterName == "" {
 				if len(cfg.Clusters) != 1 {
 					return usageError{errors.New("`latest` needs a cluster. Add `--cluster NAME`")}
 				}
-				of = cfg.Clusters[0].Name
+				clusterName = cfg.Clusters[0].Name
 			}
 
 			sum := sha256.New()
 			p := working(cmd.ErrOrStderr(), "reading the archive")
-			b, err := catBackup(cmd.Context(), cfg, args[0], of, io.MultiWriter(out, sum, p), p.above(cmd.ErrOrStderr()))
+			errOut := p.above(cmd.ErrOrStderr())
+			backup, err := catBackup(cmd.Context(), cfg, args[0], clusterName, io.MultiWriter(out, sum, p), errOut)
 			p.end()
 			if err != nil {
 				return fmt.Errorf("reading backup %s: %w", args[0], err)
 			}
-			if got := hex.EncodeToString(sum.Sum(nil)); got != b.SHA256 {
-				return fmt.Errorf("this isn't the archive of backup %s: its SHA-256 is %s, but the recorded one is %s. Do not use it. To read the next copy, run this again", args[0], got, b.SHA256)
+
+			if got := hex.EncodeToString(sum.Sum(nil)); got != backup.SHA256 {
+				return fmt.Errorf("this isn't the archive of backup %s: its SHA-256 is %s, but the recorded one is %s. "+
+					"Do not use it. To read the next copy, run this again", args[0], got, backup.SHA256)
 			}
 
 			return nil
@@ -90,38 +95,37 @@ func (c *cli) backupCat() *cobra.Command {
 	return cmd
 }
 
-// catBackup writes an archive through the bot, which has the secrets, or, if no
-// bot runs, by the store's file.
-func catBackup(ctx context.Context, cfg *config.Config, id, cluster string, out, errOut io.Writer) (b runs.Backup, err error) {
+// catBackup writes a backup's archive to out, and returns the backup's record. It asks the bot, which has the secrets for the copies.
+// If no bot runs, it uses the store directly, and may print a warning to errOut.
+func catBackup(ctx context.Context, cfg *config.Config, id, cluster string, out, errOut io.Writer) (backup runs.Backup, err error) {
 	l := newLocal(cfg.Admin.Socket)
 	path := "/backups/" + url.PathEscape(id)
 	query := "?" + url.Values{"cluster": {cluster}}.Encode()
-	err = l.decode(ctx, http.MethodGet, path+query, nil, &b)
-
+	err = l.decode(ctx, http.MethodGet, path+query, nil, &backup)
 	if errors.Is(err, errNotRunning) {
 		err = offlineRead(ctx, cfg, errOut, func(st store.Store) error {
-			if b, err = app.FindBackup(ctx, st, id, cluster); err != nil {
+			if backup, err = app.FindBackup(ctx, st, id, cluster); err != nil {
 				return err
 			}
-			return app.WriteBackup(ctx, st, cfg, app.LocalUser(), b, out)
+			return app.WriteBackup(ctx, st, cfg, app.LocalUser(), backup, out)
 		})
-		return b, err
+		return backup, err
 	}
 	if err != nil {
-		return b, err
+		return backup, err
 	}
 
 	// Ask by ID, because `latest` may mean another backup by now.
-	body, err := l.ask(ctx, http.MethodGet, "/backups/"+url.PathEscape(b.Run)+"/archive"+query, nil)
+	body, err := l.ask(ctx, http.MethodGet, "/backups/"+url.PathEscape(backup.Run)+"/archive"+query, nil)
 	if err != nil {
-		return b, err
+		return backup, err
 	}
 	defer body.Close()
 
-	if _, err = io.Copy(out, body); err != nil {
-		err = fmt.Errorf("the archive ended early, and alsbot's log says why: %w", err)
+	if _, err := io.Copy(out, body); err != nil {
+		return backup, fmt.Errorf("the archive ended early, and alsbot's log says why: %w", err)
 	}
-	return b, err
+	return backup, nil
 }
 
 func (c *cli) backupDecrypt() *cobra.Command {
@@ -135,7 +139,7 @@ func (c *cli) backupDecrypt() *cobra.Command {
 				return usageError{errors.New("an archive can't be shown on a terminal. Redirect the output: `alsbot backup decrypt FILE >ARCHIVE`")}
 			}
 
-			key, err := c.identity(cluster, identity)
+			key, err := c.decryptionKeys(cluster, identity)
 			if err != nil {
 				return err
 			}
@@ -150,16 +154,9 @@ func (c *cli) backupDecrypt() *cobra.Command {
 				in = f
 			}
 
-			plain, err := copies.Decrypt(in, key)
-			if err == nil {
-				p := working(cmd.ErrOrStderr(), "decrypting")
-				_, err = io.Copy(io.MultiWriter(out, p), plain)
-				p.end()
-			}
-			if err != nil {
+			if err := decrypt(in, key, out, cmd.ErrOrStderr()); err != nil {
 				return fmt.Errorf("decrypting: %w", err)
 			}
-
 			return nil
 		},
 	}
@@ -169,8 +166,22 @@ func (c *cli) backupDecrypt() *cobra.Command {
 	return cmd
 }
 
-// identity returns the key to decrypt with.
-func (c *cli) identity(cluster, file string) (string, error) {
+// decrypt writes the decrypted content of in to out, and shows the progress on errOut.
+func decrypt(in io.Reader, key string, out, errOut io.Writer) error {
+	plain, err := copies.Decrypt(in, key)
+	if err != nil {
+		return err
+	}
+
+	p := working(errOut, "decrypting")
+	defer p.end()
+	_, err = io.Copy(io.MultiWriter(out, p), plain)
+	return err
+}
+
+// decryptionKeys returns the age keys to decrypt with, one in each line. They come from file if that is given. Otherwise they come from
+// the config: from the named cluster, or from all clusters if cluster is "".
+func (c *cli) decryptionKeys(cluster, file string) (string, error) {
 	if file != "" {
 		key, err := os.ReadFile(file)
 		return string(key), err
@@ -187,7 +198,9 @@ func (c *cli) identity(cluster, file string) (string, error) {
 	named, _ := cfg.Cluster(strings.TrimPrefix(cluster, "@"))
 	var keys []string
 	for _, cl := range cfg.Clusters {
-		if key := cl.Backup.AgeIdentity.Reveal(); key != "" && (cluster == "" || cl.Name == named.Name) {
+		key := cl.Backup.AgeIdentity.Reveal()
+		isChosen := cluster == "" || cl.Name == named.Name
+		if key != "" && isChosen {
 			keys = append(keys, key)
 		}
 	}

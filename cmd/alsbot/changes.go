@@ -18,7 +18,7 @@ import (
 	"alsbot/store"
 )
 
-// periods are the words that complete a period.
+// periods are the words that shell completion offers for a period.
 var periods = strings.Fields("last-quarter this-quarter last-month this-month last-week last-year this-year yesterday today")
 
 func (c *cli) changes() *cobra.Command {
@@ -38,15 +38,17 @@ func (c *cli) changes() *cobra.Command {
 		ValidArgsFunction: c.completeChanges,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			req, err := changesRequest(args, cluster, since, until, all)
+			if err != nil {
+				return err
+			}
+
 			write := changesTable
-			if byHost && err == nil {
+			if byHost {
 				req.Flags[changes.FlagHosts] = []string{""}
 				write = hostsTable
 			}
 
 			switch {
-			case err != nil:
-				return err
 			case asCSV && asJSON:
 				return usageError{errors.New("--csv and --json are two formats: give one")}
 			case asCSV:
@@ -75,6 +77,7 @@ func (c *cli) changes() *cobra.Command {
 	return cmd
 }
 
+// completeChanges completes the arguments of `alsbot changes`: first a period, and then a cluster.
 func (c *completer) completeChanges(cmd *cobra.Command, args []string, last string) ([]string, cobra.ShellCompDirective) {
 	switch {
 	case len(args) > 0 && args[len(args)-1] == "@": // Bash takes @ for a word of its own.
@@ -85,18 +88,18 @@ func (c *completer) completeChanges(cmd *cobra.Command, args []string, last stri
 	return periods, cobra.ShellCompDirectiveNoFileComp
 }
 
-// changesRequest returns the command line as the request that Slack would have.
-func changesRequest(args []string, cluster, since, until string, all bool) (model.Request, error) {
+// changesRequest turns the arguments and flags of `alsbot changes` into the request that the same command in Slack would make.
+func changesRequest(args []string, cluster, since, until string, withBackups bool) (model.Request, error) {
 	req := model.Request{Operation: changes.Command, Cluster: strings.TrimPrefix(cluster, "@"),
 		Flags: map[string][]string{changes.FlagSince: {since}, changes.FlagUntil: {until}}}
-	if all {
+	if withBackups {
 		req.Flags[changes.FlagAll] = []string{""}
 	}
 
 	for _, word := range args {
-		name, named := strings.CutPrefix(word, "@")
+		name, isCluster := strings.CutPrefix(word, "@")
 		switch {
-		case !named:
+		case !isCluster:
 			req.Args = append(req.Args, word)
 		case req.Cluster != "" || name == "":
 			return req, usageError{errors.New("name one cluster or one group, or none for the changes of all")}
@@ -108,9 +111,9 @@ func changesRequest(args []string, cluster, since, until string, all bool) (mode
 	return req, nil
 }
 
-// printChanges prints the list of the bot or, if no bot runs, that of a copy of its store. It prints the list of a broken chain too,
-// and then fails.
-func (c *cli) printChanges(cmd *cobra.Command, req model.Request, write func(changes.Report, io.Writer) error) error {
+// printChanges gets the list of changes from the bot or, if no bot runs, from a copy of the store, and prints it with writeReport.
+// If the audit log's hash chain is broken, it still prints the list, and then fails.
+func (c *cli) printChanges(cmd *cobra.Command, req model.Request, writeReport func(changes.Report, io.Writer) error) error {
 	cfg, err := c.loadBare()
 	if err != nil {
 		return err
@@ -119,18 +122,18 @@ func (c *cli) printChanges(cmd *cobra.Command, req model.Request, write func(cha
 	endProgress := working(cmd.ErrOrStderr(), "reading the audit log").end
 	defer endProgress()
 
-	use := func(r changes.Report) error {
+	printReport := func(report changes.Report) error {
 		endProgress()
-		if err := write(r, cmd.OutOrStdout()); err != nil {
+		if err := writeReport(report, cmd.OutOrStdout()); err != nil {
 			return fmt.Errorf("listing the changes: %w. The output is incomplete", err)
 		}
-		if !r.Header.Verified {
-			return advised{errors.New("the audit log is not verified: " + r.Header.Problem), "Run `alsbot audit verify`"}
+		if !report.Header.Verified {
+			return advised{errors.New("the audit log is not verified: " + report.Header.Problem), "Run `alsbot audit verify`"}
 		}
 		return nil
 	}
 
-	err = changesOfBot(cmd.Context(), cfg, req, use)
+	err = changesOfBot(cmd.Context(), cfg, req, printReport)
 	if !errors.Is(err, errNotRunning) {
 		return err
 	}
@@ -139,19 +142,21 @@ func (c *cli) printChanges(cmd *cobra.Command, req model.Request, write func(cha
 		cfg = withSecrets
 	}
 
-	return withStore(cfg, func() (store.Store, error) { return app.OpenLowMemoryCopy(cfg) }, func(st store.Store) error {
-		r, err := app.Changes(cmd.Context(), cfg, st, req)
+	openCopy := func() (store.Store, error) { return app.OpenLowMemoryCopy(cfg) }
+	return withStore(cfg, openCopy, func(st store.Store) error {
+		report, err := app.Changes(cmd.Context(), cfg, st, req)
 		if err != nil {
 			return err
 		}
-		return use(r)
+		return printReport(report)
 	})
 }
 
-// unknownPath is how a bot answers a request that its version doesn't have.
+// unknownPath is how a bot answers a request that its version doesn't support.
 const unknownPath = "404 page not found"
 
-func changesOfBot(ctx context.Context, cfg *config.Config, req model.Request, use func(changes.Report) error) error {
+// changesOfBot asks the running bot for the list of changes, and passes it to printReport while the bot's answer is still open.
+func changesOfBot(ctx context.Context, cfg *config.Config, req model.Request, printReport func(changes.Report) error) error {
 	body, err := newLocal(cfg.Admin.Socket).ask(ctx, http.MethodPost, "/changes", req)
 	if err != nil && strings.HasPrefix(err.Error(), unknownPath) {
 		return advised{errors.New("the running alsbot is older than this program, and has no list of changes"),
@@ -162,26 +167,26 @@ func changesOfBot(ctx context.Context, cfg *config.Config, req model.Request, us
 	}
 	defer body.Close()
 
-	r, err := changes.ReadJSON(body)
+	report, err := changes.ReadJSON(body)
 	if err != nil {
 		return fmt.Errorf("reading the answer of the running alsbot: %w", err)
 	}
-	if req.Has(changes.FlagHosts) && !r.Header.ByHost {
+	if req.Has(changes.FlagHosts) && !report.Header.ByHost {
 		return advised{errors.New("the running alsbot is older than this program, and can't list the changes by host"),
 			"Restart it with this version, or stop it. Then run this again"}
 	}
 
-	return use(r)
+	return printReport(report)
 }
 
-// rowsPerTable is how many changes are aligned with each other. A longer list goes on in a new table.
+// rowsPerTable is how many changes are aligned with each other. A longer list continues in a new table.
 const rowsPerTable = 1000
 
-// longTable prints any number of rows below a report's header.
+// longTable prints any number of rows as a series of tables, so that it never keeps more than rowsPerTable rows in memory.
 type longTable struct {
-	out   io.Writer
-	heads []string
-	rows  [][]string
+	out      io.Writer
+	headings []string
+	rows     [][]string
 }
 
 func (t *longTable) add(cells ...string) error {
@@ -192,43 +197,51 @@ func (t *longTable) add(cells ...string) error {
 	return t.flush()
 }
 
+// flush prints the collected rows as one table.
 func (t *longTable) flush() error {
 	if len(t.rows) == 0 {
 		return nil
 	}
-	all := append([][]string{nil, t.heads}, t.rows...)
+
+	rows := append([][]string{nil, t.headings}, t.rows...) // The nil row is an empty line before the table.
 	t.rows = nil
-	return table(t.out, all)
+	return table(t.out, rows)
 }
 
-// fewNames makes a cell of a table name only a few hosts or CVEs. CSV and JSON have them all.
+// fewNames makes a cell of a table name only a few hosts or CVEs. CSV and JSON contain all of them.
 const fewNames = true
 
 // changesTable prints the header, and the changes in columns. The lists come last, because they can be long.
-func changesTable(r changes.Report, out io.Writer) error {
-	show(out, strings.Join(r.Header.Lines(), "\n"))
-	t := longTable{out: out, heads: []string{"STARTED", "RUN", "CLUSTER", "RESULT", "REQUESTER", "APPROVERS", "GLASS", "COMMAND", "REASON",
-		"PATCHES OR PACKAGES", "HOSTS", "CVES"}}
-	zone := r.Header.Location()
-	err := r.Rows(func(row changes.Row) error {
-		c := row.Cells()
+func changesTable(report changes.Report, out io.Writer) error {
+	show(out, strings.Join(report.Header.Lines(), "\n"))
+	t := longTable{out: out, headings: []string{
+		"STARTED", "RUN", "CLUSTER", "RESULT", "REQUESTER", "APPROVERS", "GLASS", "COMMAND", "REASON", "PATCHES OR PACKAGES", "HOSTS", "CVES",
+	}}
+
+	zone := report.Header.Location()
+	err := report.Rows(func(row changes.Row) error {
+		cells := row.Cells()
 		hosts, cves := row.HostsAndCVEs(fewNames)
-		return t.add(row.Started.In(zone).Format("2006-01-02 15:04"), row.Run, c.Cluster, c.Result, c.Requester, c.Approvers,
-			c.BrokenGlass, c.Command, cmp.Or(c.Reason, "-"), cmp.Or(c.Software, "-"), cmp.Or(hosts, "-"), cmp.Or(cves, "-"))
+		started := row.Started.In(zone).Format("2006-01-02 15:04")
+		return t.add(started, row.Run, cells.Cluster, cells.Result, cells.Requester, cells.Approvers, cells.BrokenGlass, cells.Command,
+			cmp.Or(cells.Reason, "-"), cmp.Or(cells.Software, "-"), cmp.Or(hosts, "-"), cmp.Or(cves, "-"))
 	})
 
-	return errors.Join(err, t.flush())
+	return errors.Join(err, t.flush()) // The rows before an error are printed too.
 }
 
 // hostsTable prints the header, and each package on each host.
-func hostsTable(r changes.Report, out io.Writer) error {
-	show(out, strings.Join(r.Header.Lines(), "\n"))
-	t := longTable{out: out, heads: []string{"INSTALLED", "RUN", "CLUSTER", "HOST", "PACKAGE", "OLD", "NEW", "DAYS WAITED", "CVES"}}
-	zone := r.Header.Location()
-	err := r.HostRows(func(row changes.HostRow) error {
-		c := row.Cells(fewNames)
-		return t.add(row.Installed.In(zone).Format("2006-01-02 15:04"), row.Run, row.Cluster, c.Host, row.Package, cmp.Or(c.Old, "-"),
-			row.New, cmp.Or(c.Days, "-"), cmp.Or(c.CVEs, "-"))
+func hostsTable(report changes.Report, out io.Writer) error {
+	show(out, strings.Join(report.Header.Lines(), "\n"))
+	t := longTable{out: out, headings: []string{"INSTALLED", "RUN", "CLUSTER", "HOST", "PACKAGE", "OLD", "NEW", "DAYS WAITED", "CVES"}}
+
+	zone := report.Header.Location()
+	err := report.HostRows(func(row changes.HostRow) error {
+		cells := row.Cells(fewNames)
+		installed := row.Installed.In(zone).Format("2006-01-02 15:04")
+		return t.add(installed, row.Run, row.Cluster, cells.Host, row.Package, cmp.Or(cells.Old, "-"), row.New,
+			cmp.Or(cells.Days, "-"), cmp.Or(cells.CVEs, "-"))
 	})
-	return errors.Join(err, t.flush())
+
+	return errors.Join(err, t.flush()) // The rows before an error are printed too.
 }

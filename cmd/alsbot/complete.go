@@ -24,14 +24,13 @@ const completeWait = 2 * time.Second
 // completer answers a shell's Tab with what the config and the running bot know.
 type completer struct{ configFile }
 
-// names returns the known values of a kind, as suggestions for completion.
-type names func(model.ValueKind, model.Named) []grammar.Suggestion
+// suggestFunc returns the known values of a kind, as suggestions for completion.
+type suggestFunc func(model.ValueKind, model.Named) []grammar.Suggestion
 
-// vocabulary returns all commands, and the names that the running bot's store has for a
-// cluster, "" for the only one. No cluster is asked. Without a bot the names are
-// those in the config, and without a config there are none: a completion has no
-// place for errors.
-func (c *completer) vocabulary(ctx context.Context, cluster string) (model.Catalogue, names) {
+// vocabulary returns all commands, and a function that suggests the names which the running bot knows for a cluster. cluster may be ""
+// if there is only one. No cluster is contacted. A completion can't show errors, so without a bot the names come from the config,
+// and without a config there are none.
+func (c *completer) vocabulary(ctx context.Context, cluster string) (model.Catalogue, suggestFunc) {
 	cfg, err := c.loadBare()
 	if err != nil {
 		return builtin.Operations, func(model.ValueKind, model.Named) []grammar.Suggestion { return nil }
@@ -44,41 +43,48 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (model.Catal
 		commands = commands.For(model.ALSCluster)
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, completeWait)
-	defer cancel()
-
-	var k reply.Names
-	if err := newLocal(cfg.Admin.Socket).decode(ctx, http.MethodGet, "/known?"+url.Values{"cluster": {cluster}}.Encode(), nil, &k); err != nil {
-		k = configured(cfg, cluster)
-	}
-	if k.Nodes == nil { // The bot hasn't surveyed the cluster yet.
-		k.Nodes = configured(cfg, cluster).Nodes
-	}
-
-	return commands, func(kind model.ValueKind, named model.Named) (out []grammar.Suggestion) {
+	names := knownNames(ctx, cfg, cluster)
+	return commands, func(kind model.ValueKind, named model.Named) (suggestions []grammar.Suggestion) {
 		if named == model.NamesCluster || named == namesOneCluster {
 			for _, cl := range cfg.Clusters {
-				out = append(out, grammar.Suggestion{Text: cl.Name, Help: "cluster"})
+				suggestions = append(suggestions, grammar.Suggestion{Text: cl.Name, Help: "cluster"})
 			}
 		}
-
 		if named == model.NamesCluster {
-			out = append(out, groupSuggestions(cfg)...)
+			suggestions = append(suggestions, groupSuggestions(cfg)...)
 		}
 
-		for _, choice := range k.Choices(kind, named) {
-			out = append(out, grammar.Suggestion{Text: choice.Value, Help: strings.TrimLeft(strings.TrimPrefix(choice.Label, choice.Value), ",: ")})
+		for _, choice := range names.Choices(kind, named) {
+			// A label may begin with its value, which the shell shows anyway.
+			help := strings.TrimLeft(strings.TrimPrefix(choice.Label, choice.Value), ",: ")
+			suggestions = append(suggestions, grammar.Suggestion{Text: choice.Value, Help: help})
 		}
-
-		return out
+		return suggestions
 	}
 }
 
-// configured returns the schedules and nodes that the config names. If cluster isn't "", it returns only that cluster's nodes.
-func configured(cfg *config.Config, cluster string) reply.Names {
-	k := reply.Names{Named: map[model.Named][]reply.Choice{}}
+// knownNames asks the running bot for the names that it knows for a cluster. Without an answer, it returns the names in the config.
+func knownNames(ctx context.Context, cfg *config.Config, cluster string) reply.Names {
+	ctx, cancel := context.WithTimeout(ctx, completeWait)
+	defer cancel()
+
+	var names reply.Names
+	path := "/known?" + url.Values{"cluster": {cluster}}.Encode()
+	if err := newLocal(cfg.Admin.Socket).decode(ctx, http.MethodGet, path, nil, &names); err != nil {
+		return namesInConfig(cfg, cluster)
+	}
+
+	if names.Nodes == nil { // The bot hasn't surveyed the cluster yet.
+		names.Nodes = namesInConfig(cfg, cluster).Nodes
+	}
+	return names
+}
+
+// namesInConfig returns the schedules and nodes that the config names. If cluster isn't "", it returns only that cluster's nodes.
+func namesInConfig(cfg *config.Config, cluster string) reply.Names {
+	names := reply.Names{Named: map[model.Named][]reply.Choice{}}
 	for _, s := range cfg.SchedulesAsWritten() {
-		k.Named[model.NamesSchedule] = append(k.Named[model.NamesSchedule], reply.Choice{Value: s.Name, Label: s.Command})
+		names.Named[model.NamesSchedule] = append(names.Named[model.NamesSchedule], reply.Choice{Value: s.Name, Label: s.Command})
 	}
 
 	for _, cl := range cfg.Clusters {
@@ -86,33 +92,34 @@ func configured(cfg *config.Config, cluster string) reply.Names {
 			continue
 		}
 		for _, h := range cl.Hosts {
-			k.AddHost(h.Name, h.Roles)
+			names.AddHost(h.Name, h.Roles)
 		}
 		for ip := range cl.Addresses {
-			k.Nodes = append(k.Nodes, reply.Choice{Value: ip, Label: "node of " + cl.Name})
+			names.Nodes = append(names.Nodes, reply.Choice{Value: ip, Label: "node of " + cl.Name})
 		}
 	}
 
-	return k
+	return names
 }
 
-// completeCommand completes the next word of a command for do, or for the short form.
+// completeCommand completes the next word of a command for `alsbot do`, or for the short form. last is the word being typed.
 func (c *completer) completeCommand(cmd *cobra.Command, args []string, last string) ([]string, cobra.ShellCompDirective) {
-	typed, err := ownFlags(cmd, args)
+	typed, err := parseOwnFlags(cmd, args)
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 
+	// shellPrefix is the beginning of the word that the shell keeps, so the completions must not repeat it.
 	// Bash takes @ for the end of a word, and other shells don't.
-	before := ""
+	shellPrefix := ""
 	if n := len(typed) - 1; n >= 0 && typed[n] == "@" {
 		typed = typed[:n]
 		last = "@" + last
-		before = "@"
+		shellPrefix = "@"
 	}
 
 	if flag, _, ok := strings.Cut(last, "="); ok && strings.HasPrefix(flag, "--") {
-		before = flag + "=" // The shells put the flag back in front of the completion.
+		shellPrefix = flag + "=" // The shells put the flag back in front of the completion.
 	}
 
 	cluster := ""
@@ -122,32 +129,37 @@ func (c *completer) completeCommand(cmd *cobra.Command, args []string, last stri
 		}
 	}
 
-	commands, there := c.vocabulary(cmd.Context(), cluster)
-	suggestions := grammar.CompleteWord(typed, last, commands, there)
-	if cmd.Name() == shortForm && len(typed) > 0 && typed[0] == "patch" {
-		typed = strings.Fields(inFull(strings.Join(typed, " "), commands, false))
-		suggestions = append(suggestions, grammar.CompleteWord(typed, last, commands, there)...)
+	commands, suggest := c.vocabulary(cmd.Context(), cluster)
+	suggestions := grammar.CompleteWord(typed, last, commands, suggest)
+
+	// In the short form, `patch` may also stand for `patch install`.
+	startsWithPatch := len(typed) > 0 && typed[0] == "patch"
+	if cmd.Name() == shortForm && startsWithPatch {
+		const isDry = false
+		typed = strings.Fields(inFull(strings.Join(typed, " "), commands, isDry))
+		suggestions = append(suggestions, grammar.CompleteWord(typed, last, commands, suggest)...)
 	}
 
 	var out []string
 	for _, s := range suggestions {
-		out = append(out, cobra.CompletionWithDesc(strings.TrimPrefix(s.Text, before), s.Help))
+		out = append(out, cobra.CompletionWithDesc(strings.TrimPrefix(s.Text, shellPrefix), s.Help))
 	}
 
 	return prose.Unique(out), cobra.ShellCompDirectiveNoFileComp
 }
 
-// completeNames completes the one argument of a command with names; before stands
-// in front of each.
-func (c *completer) completeNames(named model.Named, before string) cobra.CompletionFunc {
+// completeNames returns a function that completes the only argument of a command with the names of one kind. It puts prefix before
+// each name.
+func (c *completer) completeNames(named model.Named, prefix string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, last string) (out []string, _ cobra.ShellCompDirective) {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		_, there := c.vocabulary(cmd.Context(), "")
-		for _, s := range there(model.KindName, named) {
-			if strings.HasPrefix(before+s.Text, last) {
-				out = append(out, cobra.CompletionWithDesc(before+s.Text, s.Help))
+
+		_, suggest := c.vocabulary(cmd.Context(), "")
+		for _, s := range suggest(model.KindName, named) {
+			if strings.HasPrefix(prefix+s.Text, last) {
+				out = append(out, cobra.CompletionWithDesc(prefix+s.Text, s.Help))
 			}
 		}
 		return out, cobra.ShellCompDirectiveNoFileComp
@@ -164,23 +176,26 @@ func (c *completer) oneClusterFlag(cmd *cobra.Command, cluster *string, usage st
 	c.completedClusterFlag(cmd, cluster, usage, namesOneCluster)
 }
 
+// completedClusterFlag adds --cluster to a command. offered says which names the shell offers for its value.
 func (c *completer) completedClusterFlag(cmd *cobra.Command, cluster *string, usage string, offered model.Named) {
 	cmd.Flags().StringVar(cluster, "cluster", "", usage)
+
+	// Registering fails only for an unknown flag.
 	complete := c.completeNames(offered, "")
 	_ = cmd.RegisterFlagCompletionFunc("cluster", func(cmd *cobra.Command, _ []string, last string) ([]string, cobra.ShellCompDirective) {
 		return complete(cmd, nil, last)
-	}) // Registering fails only for an unknown flag.
+	})
 }
 
-// completeVerb completes the first word of the short form. cobra adds the subcommands.
+// completeVerb completes the first word of the short form. It leaves out alsbot's subcommands, which cobra adds itself.
 func (c *completer) completeVerb(cmd *cobra.Command, args []string, last string) ([]string, cobra.ShellCompDirective) {
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 
-	commands, there := c.vocabulary(cmd.Context(), "")
+	commands, suggest := c.vocabulary(cmd.Context(), "")
 	var out []string
-	for _, s := range grammar.CompleteWord(nil, last, commands, there) {
+	for _, s := range grammar.CompleteWord(nil, last, commands, suggest) {
 		if subcommand(cmd, s.Text) == nil {
 			out = append(out, cobra.CompletionWithDesc(s.Text, s.Help))
 		}

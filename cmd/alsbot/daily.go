@@ -1,7 +1,6 @@
 package main
 
 import (
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"io"
@@ -14,11 +13,9 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/present/runview"
 	"alsbot/internal/runs"
-	"alsbot/jobs/reply"
 )
 
-// daily prints the daily report. With --json it prints the facts behind it, for
-// programs.
+// daily returns `alsbot daily`, which prints the daily report. With --json, it prints the facts behind the report, for programs.
 func (c *cli) daily() *cobra.Command {
 	var asJSON, verbose bool
 	cmd := &cobra.Command{
@@ -33,33 +30,7 @@ func (c *cli) daily() *cobra.Command {
 			}
 
 			l.verbose = verbose
-			ctx := cmd.Context()
-			out := cmd.OutOrStdout()
-			var ans reply.Answer
-			q := map[string]string{"Key": rand.Text(), "Text": strings.Join(append([]string{"daily"}, args...), " ")}
-			if err := l.decode(ctx, http.MethodPost, "/ask", q, &ans); err != nil {
-				return err
-			}
-			if ans.Bad || ans.Run == "" {
-				return advised{errors.New(strings.TrimSuffix(ans.Text, ". "+ans.Next)), ans.Next}
-			}
-
-			const noAnswer = "" // The bot's answer to the command isn't printed, only the report.
-			if !asJSON {
-				return follow(ctx, l, ans.Run, noAnswer, out, cmd.ErrOrStderr())
-			}
-			if err := follow(ctx, l, ans.Run, noAnswer, io.Discard, cmd.ErrOrStderr()); err != nil {
-				return err
-			}
-
-			var r runs.Run
-			if err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(ans.Run), nil, &r); err != nil {
-				return err
-			}
-
-			e := json.NewEncoder(out)
-			e.SetIndent("", "  ")
-			return e.Encode(r.Verdict.Data.Night)
+			return printDaily(cmd, l, args, asJSON)
 		},
 	}
 
@@ -68,27 +39,65 @@ func (c *cli) daily() *cobra.Command {
 	return cmd
 }
 
+// printDaily has the bot make the daily report for the cluster or group in args, and prints it.
+func printDaily(cmd *cobra.Command, l *local, args []string, asJSON bool) error {
+	ctx := cmd.Context()
+	out := cmd.OutOrStdout()
+
+	answer, err := l.submit(ctx, strings.Join(append([]string{"daily"}, args...), " "))
+	if err != nil {
+		return err
+	}
+	if answer.Bad || answer.Run == "" {
+		return advised{errors.New(strings.TrimSuffix(answer.Text, ". "+answer.Next)), answer.Next}
+	}
+
+	const noAnswer = "" // The bot's answer to the command isn't printed, only the report.
+	if !asJSON {
+		return follow(ctx, l, answer.Run, noAnswer, out, cmd.ErrOrStderr())
+	}
+	if err := follow(ctx, l, answer.Run, noAnswer, io.Discard, cmd.ErrOrStderr()); err != nil {
+		return err
+	}
+
+	var r runs.Run
+	if err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(answer.Run), nil, &r); err != nil {
+		return err
+	}
+
+	encoder := json.NewEncoder(out)
+	encoder.SetIndent("", "  ")
+	return encoder.Encode(r.Verdict.Data.Night)
+}
+
 // hasSections reports whether a run's result is a daily report with a title and sections.
 func hasSections(r runs.Run) bool {
 	return r.Verdict != nil && len(r.Verdict.Lines) > 0 && r.Verdict.Lines[0].Opens
 }
 
-// showSections lays out the daily report on a terminal as Slack does, with a command to paste in the place of each button.
+// showSections lays out the daily report on a terminal as Slack does. Instead of each button, it prints a command to paste.
 func showSections(out io.Writer, a advisor, r runs.Run) {
 	s := screenOf(out)
 	var paragraphs []string
 	for _, paragraph := range runview.Paragraphs(r.Verdict.Lines) {
 		var lines []string
-		for _, l := range paragraph {
-			text := s.words(wrap(s.oneLine(runview.Plain(l)), s.columns, len(rowIndent)))
-			lines = append(lines, strings.Replace(text, l.Head, s.styled(bold, l.Head), 1))
+		for _, item := range paragraph {
+			text := wrap(s.oneLine(runview.Plain(item)), s.columns, len(rowIndent))
+			withBoldHead := strings.Replace(s.words(text), item.Head, s.styled(bold, item.Head), 1)
+			lines = append(lines, withBoldHead)
 		}
 		if command := paragraph[0].Do; command != "" {
-			lines = append(lines, rowIndent+s.styled(bold, s.plain(a.forShell(string(command)))))
+			lines = append(lines, rowIndent+a.toPaste(s, string(command)))
 		}
 		paragraphs = append(paragraphs, strings.Join(lines, "\n"))
 	}
 
-	small := append(runview.SmallPrint(r.Verdict.Lines), "--verbose shows the details")
-	line(out, strings.Join(append(paragraphs, s.styled(faint, s.plain(strings.Join(small, " · ")))), "\n\n"))
+	smallPrint := append(runview.SmallPrint(r.Verdict.Lines), "--verbose shows the details")
+	paragraphs = append(paragraphs, s.styled(faint, s.plain(strings.Join(smallPrint, " · "))))
+	line(out, strings.Join(paragraphs, "\n\n"))
+}
+
+// toPaste returns a command in the form for the shell, in bold letters if the screen has them.
+func (a advisor) toPaste(s screen, command string) string {
+	return s.styled(bold, s.plain(a.forShell(command)))
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// demo becomes the alsdemo that is installed beside this program: the simulators stay out of alsbot.
+// demo returns `alsbot demo`, which replaces this process by the program alsdemo beside it. That keeps the simulators out of alsbot.
 func demo() *cobra.Command {
 	var listen string
 	cmd := &cobra.Command{
@@ -20,8 +20,9 @@ func demo() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("looking for alsdemo: %w", err)
 			}
+
 			program := filepath.Join(filepath.Dir(self), "alsdemo")
-			err = syscall.Exec(program, []string{program, "--listen", listen}, os.Environ())
+			err = syscall.Exec(program, []string{program, "--listen", listen}, os.Environ()) // Exec returns only after an error.
 			return advised{fmt.Errorf("starting %s: %w", program, err), "Every package brings it. In a clone, run `make demo`"}
 		},
 	}

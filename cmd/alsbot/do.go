@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -23,7 +24,7 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// do requests a command and, if it becomes a run, follows the run to its end.
+// do returns `alsbot do`, which requests a command and, if that becomes a run, follows the run to its end.
 func (c *cli) do() *cobra.Command {
 	var wait, asJSON, verbose bool
 	cmd := &cobra.Command{
@@ -34,15 +35,20 @@ func (c *cli) do() *cobra.Command {
   alsbot do patch install --no-restart --reason "advisory 12" @prod
   alsbot do help export cluster
   alsbot do --json patch status @prod`,
-		DisableFlagParsing: true, // the command has flags of its own
+		DisableFlagParsing: true, // The bot's command has flags of its own.
 		ValidArgsFunction:  c.completeCommand,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			words, err := ownFlags(cmd, args)
+			words, err := parseOwnFlags(cmd, args)
 			if err != nil {
 				return cmd.FlagErrorFunc()(cmd, err)
 			}
-			if help, err := cmd.Flags().GetBool("help"); help || err != nil {
-				return errors.Join(err, cmd.Help())
+
+			asksHelp, err := cmd.Flags().GetBool("help")
+			if err != nil {
+				return err
+			}
+			if asksHelp {
+				return cmd.Help()
 			}
 			if len(words) == 0 {
 				return wrongUsage(cmd, nil)
@@ -54,7 +60,7 @@ func (c *cli) do() *cobra.Command {
 			}
 
 			l.verbose = verbose
-			return c.giveCommand(cmd, l, grammar.Join(words), wait, asJSON)
+			return c.sendCommand(cmd, l, grammar.Join(words), wait, asJSON)
 		},
 	}
 
@@ -69,162 +75,197 @@ func runFlags(cmd *cobra.Command, wait, asJSON, verbose *bool) {
 	jsonFlag(cmd, asJSON)
 }
 
-// ownFlags parses the flags of do itself, wherever they are, and returns the words
-// of the command, which has others.
-func ownFlags(cmd *cobra.Command, args []string) (words []string, err error) {
+// parseOwnFlags parses the flags that belong to cmd itself, wherever they stand in args. It returns the remaining words, which are
+// the command for the bot with its own flags. --help belongs to cmd only if it comes before that command.
+func parseOwnFlags(cmd *cobra.Command, args []string) (words []string, err error) {
 	cmd.InitDefaultHelpFlag() // This call also merges the root's flags.
-	var own []string
+
+	var ownFlags []string
 	for i := 0; i < len(args); i++ {
-		name, _, valued := strings.Cut(args[i], "=")
+		arg := args[i]
+		if arg == "--" {
+			words = append(words, args[i+1:]...)
+			break
+		}
+
+		name, _, hasValue := strings.Cut(arg, "=")
 		flag := cmd.Flags().Lookup(strings.TrimPrefix(name, "--"))
+		isOwnLongFlag := flag != nil && strings.HasPrefix(name, "--")
+		isOwnYes := arg == "-y" && cmd.Flags().ShorthandLookup("y") != nil
 		asksHelp := name == "--help" || name == "-h"
+
 		switch {
-		case args[i] == "--":
-			return append(words, args[i+1:]...), cmd.Flags().Parse(own)
-		case asksHelp && len(words) == 0, args[i] == "-y" && cmd.Flags().ShorthandLookup("y") != nil:
-			own = append(own, args[i])
-		case asksHelp, flag == nil, !strings.HasPrefix(name, "--"):
-			words = append(words, args[i])
-		case valued || flag.NoOptDefVal != "": // The next word is not this flag's value.
-			own = append(own, args[i])
+		case asksHelp && len(words) == 0, isOwnYes:
+			ownFlags = append(ownFlags, arg)
+		case asksHelp, !isOwnLongFlag:
+			words = append(words, arg)
+		case hasValue || flag.NoOptDefVal != "": // The next word is not this flag's value.
+			ownFlags = append(ownFlags, arg)
 		default:
-			own = append(own, args[i:min(i+2, len(args))]...)
+			ownFlags = append(ownFlags, args[i:min(i+2, len(args))]...)
 			i++
 		}
 	}
 
-	return words, cmd.Flags().Parse(own)
+	return words, cmd.Flags().Parse(ownFlags)
 }
 
-// done is what do prints with --json.
-type done struct {
+// commandResult is what `alsbot do` prints with --json.
+type commandResult struct {
 	Answer string       `json:"answer"`
 	Report string       `json:"report,omitempty"`
 	Table  [][]string   `json:"table,omitempty"`
 	Run    *runjson.Run `json:"run,omitempty"`
 }
 
-// giveCommand sends a command to the bot, and prints what follows from it.
-func (c *cli) giveCommand(cmd *cobra.Command, l *local, text string, wait, asJSON bool) error {
-	var ans reply.Answer
-	question := map[string]string{"Key": rand.Text(), "Text": text}
-	if err := l.decode(cmd.Context(), http.MethodPost, "/ask", question, &ans); err != nil {
+// sendCommand sends a command to the bot, and prints the answer. With wait, it follows the command's run to its end.
+func (c *cli) sendCommand(cmd *cobra.Command, l *local, text string, wait, asJSON bool) error {
+	answer, err := l.submit(cmd.Context(), text)
+	if err != nil {
 		return err
 	}
-	return c.printAnswered(cmd, l, text, ans, wait, asJSON)
+	return c.printAnswerOrChanges(cmd, l, text, answer, wait, asJSON)
 }
 
-// printAnswered prints what follows from the bot's answer to a command.
-func (c *cli) printAnswered(cmd *cobra.Command, l *local, text string, ans reply.Answer, wait, asJSON bool) error {
+// submit sends a command to the bot, and returns the bot's answer.
+func (l *local) submit(ctx context.Context, text string) (answer reply.Answer, err error) {
+	body := map[string]string{"Key": rand.Text(), "Text": text}
+	err = l.decode(ctx, http.MethodPost, "/ask", body, &answer)
+	return answer, err
+}
+
+// readRun reads a run from the bot. The scripts of a very large run are left out.
+func (l *local) readRun(ctx context.Context, id string) (r runs.Run, err error) {
+	err = l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"?brief", nil, &r)
+	return r, err
+}
+
+// printAnswerOrChanges prints the bot's answer to the command text. For the command `changes`, it prints the list of changes.
+func (c *cli) printAnswerOrChanges(cmd *cobra.Command, l *local, text string, answer reply.Answer, wait, asJSON bool) error {
 	switch {
 	// The bot answers the command `changes` with only its request, and the list is fetched separately.
-	case ans.Changes != nil && asJSON:
-		return c.printChanges(cmd, *ans.Changes, changes.Report.WriteJSON)
-	case ans.Changes != nil:
-		return c.printChanges(cmd, *ans.Changes, changesTable)
+	case answer.Changes != nil && asJSON:
+		return c.printChanges(cmd, *answer.Changes, changes.Report.WriteJSON)
+	case answer.Changes != nil:
+		return c.printChanges(cmd, *answer.Changes, changesTable)
 	}
-	return l.printAnswer(cmd, text, ans, wait, asJSON)
+	return l.printAnswer(cmd, text, answer, wait, asJSON)
 }
 
-// printAnswer prints the answer to a command. With wait, it follows the command's run to its end.
-func (l *local) printAnswer(cmd *cobra.Command, text string, ans reply.Answer, wait, asJSON bool) error {
-	ctx := cmd.Context()
+// printAnswer prints the bot's answer to the command text. With wait, it follows the command's run to its end, and returns the run's
+// exit status as an error.
+func (l *local) printAnswer(cmd *cobra.Command, text string, answer reply.Answer, wait, asJSON bool) error {
 	out := cmd.OutOrStdout()
-	said := strings.Join(append([]string{ans.Text}, ans.Channels...), " ")
-	if ans.Bad && asJSON {
-		why := cmp.Or(ans.Why, said) // Only a refusal has its cause apart from its advice.
-		return advised{errors.New(why), cmp.Or(ans.Next, "To see all commands, run `alsbot do help`")}
+	message := strings.Join(append([]string{answer.Text}, answer.Channels...), " ")
+	if answer.Bad && asJSON {
+		why := cmp.Or(answer.Why, message) // Only a refusal has its cause apart from its advice.
+		return advised{errors.New(why), cmp.Or(answer.Next, "To see all commands, run `alsbot do help`")}
 	}
 
+	hasRun := answer.Run != ""
 	if asJSON {
 		out = io.Discard
-	}
-	if ans.Run != "" && ans.Small != "" && !asJSON { // It says how a guess was read.
-		show(cmd.ErrOrStderr(), ans.Small)
-	}
-
-	var end error
-	if ans.Run != "" && wait && !ans.Bad {
-		accepted := said
-		if grammar.ReasonNote(text, builtin.Operations) != "" { // The command is ambiguous, so even a quick run shows how it was read.
-			show(out, said)
-			accepted = ""
-		}
-		end = follow(ctx, l, ans.Run, accepted, out, cmd.ErrOrStderr())
-	} else {
-		l.showAnswer(out, said, ans, grammar.NamedCluster(text))
+	} else if hasRun && answer.Small != "" { // The small print says how the bot understood an unclear command.
+		show(cmd.ErrOrStderr(), answer.Small)
 	}
 
-	if ans.Bad {
+	if answer.Bad {
+		l.showAnswer(out, message, answer, grammar.NamedCluster(text))
 		return exitError(1)
 	}
 
-	// With --json, a run that ended with a bad exit status is still printed.
-	couldNotFollow := end != nil && !errors.As(end, new(exitError))
-	if !asJSON || couldNotFollow {
-		return end
+	var outcome error
+	if hasRun && wait {
+		accepted := message
+		if grammar.ReasonNote(text, builtin.Operations) != "" { // The command is ambiguous, so even a quick run shows how it was read.
+			show(out, message)
+			accepted = ""
+		}
+		outcome = follow(cmd.Context(), l, answer.Run, accepted, out, cmd.ErrOrStderr())
+	} else {
+		l.showAnswer(out, message, answer, grammar.NamedCluster(text))
 	}
 
-	d := done{Answer: said, Report: ans.Pre, Table: ans.Table}
-	if ans.Run != "" {
-		var r runs.Run
-		if err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(ans.Run)+"?brief", nil, &r); err != nil {
+	// With --json, a run that ended with a bad exit status is still printed.
+	couldNotFollow := outcome != nil && !errors.As(outcome, new(exitError))
+	if !asJSON || couldNotFollow {
+		return outcome
+	}
+
+	result := commandResult{Answer: message, Report: answer.Pre, Table: answer.Table}
+	if hasRun {
+		r, err := l.readRun(cmd.Context(), answer.Run)
+		if err != nil {
 			return err
 		}
-		d.Run = new(runjson.Of(r))
+		result.Run = new(runjson.Of(r))
 	}
-
-	return errors.Join(end, printJSON(cmd.OutOrStdout(), d))
+	return errors.Join(outcome, printJSON(cmd.OutOrStdout(), result))
 }
 
-// showAnswer prints an answer that is complete. A terminal gets its times in the zone of a cluster.
-func (l *local) showAnswer(out io.Writer, said string, ans reply.Answer, cluster string) {
+// showAnswer prints an answer for which there is no run to follow. message is its text. A terminal gets the times in the zone of
+// the cluster and, after a refusal, the commands that Slack offers as buttons.
+func (l *local) showAnswer(out io.Writer, message string, answer reply.Answer, cluster string) {
 	if isTerminal(out) && l.cfg != nil {
 		zone := zoneOf(l.cfg, cluster)
-		if len(ans.Screen) > 0 {
-			showScreen(out, l.advisor, ans.Screen, zone)
+		if len(answer.Screen) > 0 {
+			showScreen(out, l.advisor, answer.Screen, zone)
 			return
 		}
-
-		said = prose.InZone(said, zone)
-		before, rows, after := prose.CutTable(ans.Pre+"\n", ans.Table)
-		ans.Table = nil
-		for _, row := range rows {
-			row = slices.Clone(row)
-			for i := range row {
-				row[i] = prose.InZone(row[i], zone)
-			}
-			ans.Table = append(ans.Table, row)
-		}
-
-		ans.Pre = prose.InZone(before, zone) + prose.Table(ans.Table) + prose.InZone(after, zone)
+		message = prose.InZone(message, zone)
+		answer.Pre, answer.Table = reportInZone(answer.Pre, answer.Table, zone)
 	}
 
-	l.advisor.say(out, said)
-	showReport(out, l.advisor.withExample(out, ans.Pre), ans.Table)
-	if s := screenOf(out); s.terminal && ans.Bad {
-		for _, b := range ans.Buttons {
-			line(out, rowIndent+s.styled(bold, s.plain(l.advisor.forShell(b.Command))))
+	l.advisor.showText(out, message)
+	showReport(out, l.advisor.withExample(out, answer.Pre), answer.Table)
+
+	if s := screenOf(out); s.terminal && answer.Bad {
+		for _, button := range answer.Buttons {
+			line(out, rowIndent+l.advisor.toPaste(s, button.Command))
 		}
 	}
 }
 
-// zoneOf returns the zone of a cluster. For any other name, it returns the zone that all clusters have, or else UTC.
+// reportInZone converts the times in a report to a zone. rows is the table that the report contains, if any. The table is laid out
+// again, because its cells may get another width.
+func reportInZone(text string, rows [][]string, zone string) (string, [][]string) {
+	before, rows, after := prose.CutTable(text+"\n", rows)
+
+	var converted [][]string
+	for _, row := range rows {
+		row = slices.Clone(row)
+		for i := range row {
+			row[i] = prose.InZone(row[i], zone)
+		}
+		converted = append(converted, row)
+	}
+
+	return prose.InZone(before, zone) + prose.Table(converted) + prose.InZone(after, zone), converted
+}
+
+// zoneOf returns the zone of a cluster. For any other name, it returns the zone that all clusters share, or else UTC.
 func zoneOf(cfg *config.Config, cluster string) string {
-	if c, known := cfg.Cluster(cluster); known {
+	if c, isKnown := cfg.Cluster(cluster); isKnown {
 		return c.Zone
 	}
-	if len(cfg.Clusters) == 0 || slices.ContainsFunc(cfg.Clusters, func(c config.Cluster) bool { return c.Zone != cfg.Clusters[0].Zone }) {
+	if len(cfg.Clusters) == 0 {
 		return "UTC"
 	}
-	return cfg.Clusters[0].Zone
+
+	zone := cfg.Clusters[0].Zone
+	for _, c := range cfg.Clusters {
+		if c.Zone != zone {
+			return "UTC"
+		}
+	}
+	return zone
 }
 
 func jsonFlag(cmd *cobra.Command, asJSON *bool) {
 	cmd.Flags().BoolVar(asJSON, "json", false, "print JSON; docs/reference/json.md lists the fields")
 }
 
-// wrongUsage is the error of a command with too many or too few words.
+// wrongUsage returns the error for a command with too many or too few arguments.
 func wrongUsage(cmd *cobra.Command, args []string) error {
 	given := "got nothing"
 	if len(args) > 0 {

@@ -15,8 +15,8 @@ import (
 	"alsbot/app"
 )
 
-// botPatience is how long doctor waits for each answer of the running bot.
-const botPatience = 10 * time.Second
+// doctorTimeout is how long `alsbot doctor` waits for each answer of the running bot.
+const doctorTimeout = 10 * time.Second
 
 func (c *cli) doctor() *cobra.Command {
 	var connect bool
@@ -39,7 +39,7 @@ func (c *cli) doctor() *cobra.Command {
 			}
 
 			if file == "-" {
-				show(cmd.OutOrStdout(), c.examine(cmd.Context(), connect))
+				show(cmd.OutOrStdout(), c.doctorReport(cmd.Context(), connect))
 				return nil
 			}
 
@@ -51,7 +51,7 @@ func (c *cli) doctor() *cobra.Command {
 				return fmt.Errorf("writing the report: %w", err)
 			}
 
-			_, err = io.WriteString(f, c.examine(cmd.Context(), connect))
+			_, err = io.WriteString(f, c.doctorReport(cmd.Context(), connect))
 			if err := errors.Join(err, f.Close()); err != nil {
 				return fmt.Errorf("writing the report: %w", err)
 			}
@@ -65,18 +65,23 @@ func (c *cli) doctor() *cobra.Command {
 	return cmd
 }
 
-// examine returns the report. A config that can't be read is part of it.
-func (c *cli) examine(ctx context.Context, connect bool) string {
-	cfg, err := c.loadBare()
-	return app.Doctor(ctx, app.DoctorInput{Config: cfg, Unread: err, Ask: func(ctx context.Context, path string) (string, error) {
-		ctx, cancel := context.WithTimeout(ctx, botPatience)
+// doctorReport returns the report of `alsbot doctor`. If the config can't be read, the report says so.
+func (c *cli) doctorReport(ctx context.Context, connect bool) string {
+	cfg, configErr := c.loadBare()
+
+	askBot := func(ctx context.Context, path string) (string, error) {
+		ctx, cancel := context.WithTimeout(ctx, doctorTimeout)
 		defer cancel()
+
 		body, err := newLocalOfAnyRelease(cfg.Admin.Socket).ask(ctx, http.MethodGet, path, nil)
 		if err != nil {
 			return "", err
 		}
 		defer body.Close()
+
 		text, err := io.ReadAll(body)
 		return string(text), err
-	}}, connect)
+	}
+
+	return app.Doctor(ctx, app.DoctorInput{Config: cfg, Unread: configErr, Ask: askBot}, connect)
 }

@@ -18,7 +18,7 @@ const (
 	// update.
 	restartTime = 10 * time.Second
 
-	// A run is read every pollEvery. A large one costs alsbot more to read, so each of its steps adds pollPerStep.
+	// A run is read every pollEvery. A large run costs alsbot more to read, so each of its steps adds pollPerStep.
 	pollEvery   = 300 * time.Millisecond
 	pollPerStep = 500 * time.Microsecond
 
@@ -27,68 +27,76 @@ const (
 	repeatEvery  = 30 * time.Second // A step's line is repeated with the new size this often.
 )
 
-// follow waits for the end of a run and prints the result; accepted is the bot's answer to the command. The run doesn't
-// depend on follow: if the waiting ends early, the error says how to go on.
+// follow waits for the end of the run id, prints its progress and its result, and returns its exit status as an error. accepted is
+// the bot's answer to the command, which is printed unless the run is quick. The run doesn't depend on follow: if the waiting ends
+// early, the error says how to go on.
 func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.Writer) error {
 	p := working(errOut, "run "+id)
 	defer p.end()
-
 	out = p.above(out)
+
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
 
-	var story progressView = &narrator{out: out, advisor: l.advisor, accepted: accepted}
+	var view progressView = &narrator{out: out, advisor: l.advisor, accepted: accepted}
 	if isTerminal(out) && screenOf(errOut).redraws {
-		story = &board{out: out, progress: p, accepted: accepted}
+		view = &board{out: out, progress: p, accepted: accepted}
 	}
 
-	var archive meter
+	var archive archiveMeter
 	warnings := warner{out: out}
-	answered := time.Now() // This is when the bot last answered.
+	lastAnswerAt := time.Now()
 	for ; ; <-tick.C {
-		var r runs.Run
-		err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"?brief", nil, &r)
-		var cut *url.Error // This error means that the bot stopped in the middle of an answer.
+		r, err := l.readRun(ctx, id)
+		isBotAway := errors.Is(err, errNotRunning) || errors.As(err, &standsByError{})
 		switch {
 		case ctx.Err() != nil:
 			return fmt.Errorf("run %s continues in the background; to see it, run `alsbot do \"run %s\"`", id, id)
-		case (errors.Is(err, errNotRunning) || errors.As(err, &standsByError{})) && time.Since(answered) < restartTime:
-			story.unanswered()
+		case isBotAway && time.Since(lastAnswerAt) < restartTime:
+			view.unanswered()
 			continue
-		case errors.Is(err, errNotRunning):
-			return fmt.Errorf("alsbot has stopped. Run %s isn't lost: commands that it has started on nodes continue, "+
-				"and alsbot will resume it at the next start. Do not request it again; when alsbot is back, run `alsbot do \"run %s\"`", id, id)
-		case errors.As(err, &standsByError{}):
-			return fmt.Errorf("run %s isn't lost: the replica that serves continues it. Do not request it again; "+
-				"on the host that serves, run `alsbot do \"run %s\"`. Here, %w", id, id, err)
-		case errors.As(err, &otherReleaseError{}):
-			return fmt.Errorf("another version of alsbot has taken over run %s. Do not request it again; "+
-				"to see it, run `alsbot do \"run %s\"`", id, id)
-		case errors.As(err, &cut):
+		case errors.As(err, new(*url.Error)): // The bot stopped in the middle of an answer.
 			continue
 		case err != nil:
-			return err
+			return explainLostContact(id, err)
 		}
 
-		answered = time.Now()
+		lastAnswerAt = time.Now()
 		tick.Reset(pollEvery + time.Duration(len(r.Steps))*pollPerStep)
-		story.update(ctx, l, r, answered)
+		view.update(ctx, l, r, lastAnswerAt)
 		warnings.update(ctx, l, r)
 		if r.State.Final() {
 			p.end()
 			return ended(ctx, l, r, out)
 		}
 
-		step := longStep(r, answered)
-		bytes := archive.written(ctx, l, id, step)
-		story.step(id, step, bytes, answered)
-		p.at(step, bytes)
+		step := longStep(r, lastAnswerAt)
+		written := archive.written(ctx, l, id, step)
+		view.step(id, step, written, lastAnswerAt)
+		p.at(step, written)
 	}
+}
+
+// explainLostContact returns the error for a run that can no longer be followed. If the bot stopped or was replaced, the error says
+// that the run isn't lost, so that nobody requests it again. Any other err is returned unchanged.
+func explainLostContact(id string, err error) error {
+	switch {
+	case errors.Is(err, errNotRunning):
+		return fmt.Errorf("alsbot has stopped. Run %s isn't lost: commands that it has started on nodes continue, "+
+			"and alsbot will resume it at the next start. Do not request it again; when alsbot is back, run `alsbot do \"run %s\"`", id, id)
+	case errors.As(err, &standsByError{}):
+		return fmt.Errorf("run %s isn't lost: the replica that serves continues it. Do not request it again; "+
+			"on the host that serves, run `alsbot do \"run %s\"`. Here, %w", id, id, err)
+	case errors.As(err, &otherReleaseError{}):
+		return fmt.Errorf("another version of alsbot has taken over run %s. Do not request it again; "+
+			"to see it, run `alsbot do \"run %s\"`", id, id)
+	}
+	return err
 }
 
 // progressView shows what happens to a run before its result.
 type progressView interface {
-	// update gets each reading of the run, also the last.
+	// update gets each reading of the run, including the last.
 	update(ctx context.Context, l *local, r runs.Run, now time.Time)
 	// step gets the step that takes long, or "", and the size of its archive.
 	step(id, step string, bytes int64, now time.Time)
@@ -96,7 +104,7 @@ type progressView interface {
 	unanswered()
 }
 
-// narrator is the teller for pipes and for terminals that can't redraw. It only adds lines, and none about a quick success.
+// narrator is the progressView for pipes and for terminals that can't redraw. It only adds lines, and none about a quick success.
 type narrator struct {
 	out      io.Writer
 	advisor  advisor
@@ -107,20 +115,21 @@ type narrator struct {
 	lastBytes int64
 	lastAt    time.Time
 
-	lastNotes  []string // lastNotes has what was printed last about each member of a sequence.
-	lastAsking string   // lastAsking is the last member's run that has waited for approval.
+	lastNotes  []string // lastNotes contains what was printed last about each member of a sequence.
+	lastAsking string   // lastAsking is the ID of the last member's run that waited for approval.
 
 	rows earlyRows
 }
 
+// update prints what changed since the last reading of the run: its state, its members, or the first answers of a group.
 func (n *narrator) update(ctx context.Context, l *local, r runs.Run, now time.Time) {
 	if r.IsSequence() {
-		n.members(ctx, l, r)
+		n.showMembers(ctx, l, r)
 		return
 	}
 
 	beginsToWait := r.State == runs.Awaiting && n.lastState != r.State
-	n.state(r, now)
+	n.showState(r, now)
 	if beginsToWait {
 		showPromotion(ctx, l, r, n.out)
 	}
@@ -131,40 +140,50 @@ func (n *narrator) update(ctx context.Context, l *local, r runs.Run, now time.Ti
 
 func (*narrator) unanswered() {}
 
-// state prints a run's state if that has changed.
-func (n *narrator) state(r runs.Run, now time.Time) {
-	if r.State == n.lastState || n.lastState == "" && quiet(r, now) {
+// showState prints a run's state if the state changed. It prints nothing at all as long as the run may be a quick success.
+func (n *narrator) showState(r runs.Run, now time.Time) {
+	isFirstLine := n.lastState == ""
+	if r.State == n.lastState {
 		return
 	}
-	if n.lastState == "" && !quick(r, now) {
-		show(n.out, n.accepted)
+	if isFirstLine && mayBeQuickSuccess(r, now) {
+		return
 	}
 
+	if isFirstLine && !isQuick(r, now) {
+		show(n.out, n.accepted)
+	}
 	n.lastState = r.State
 	show(n.out, "run "+r.ID+": "+string(r.State))
 	if r.State == runs.Awaiting {
-		n.advisor.say(n.out, "Waiting for an approver in Slack; to see open requests, run `alsbot do \"approvals\"`. "+
+		n.advisor.showText(n.out, "Waiting for an approver in Slack; to see open requests, run `alsbot do \"approvals\"`. "+
 			"Ctrl-C leaves it waiting; to withdraw it, run `alsbot do \"cancel "+r.ID+"\"`")
 	}
 }
 
-// quick reports whether a run has ended within quickRun, or still may.
-func quick(r runs.Run, now time.Time) bool {
+// isQuick reports whether a run ended within quickRun, or still may. A run that waits for approval isn't quick.
+func isQuick(r runs.Run, now time.Time) bool {
 	if r.State.Final() {
 		now = r.Ended
 	}
 	return r.State != runs.Awaiting && now.Sub(r.Asked) < quickRun
 }
 
-// quiet reports whether a run's state needn't be printed: the run is quick, and has succeeded or still may.
-func quiet(r runs.Run, now time.Time) bool {
-	return quick(r, now) && (!r.State.Final() || r.State == runs.Succeeded)
+// mayBeQuickSuccess reports whether a run succeeded within quickRun, or still may. The state of such a run needn't be printed.
+func mayBeQuickSuccess(r runs.Run, now time.Time) bool {
+	endedBadly := r.State.Final() && r.State != runs.Succeeded
+	return isQuick(r, now) && !endedBadly
 }
 
-// step prints a step when it is new, and again when its archive has appeared or has grown for a while.
+// step prints a step when it is new, and again when its archive appeared or grew for a while.
 func (n *narrator) step(id, step string, bytes int64, now time.Time) {
-	grown := bytes > n.lastBytes && (n.lastBytes == 0 || now.Sub(n.lastAt) >= repeatEvery)
-	if step == "" || step == n.lastStep && !grown {
+	if step == "" {
+		return
+	}
+
+	isSizeDue := n.lastBytes == 0 || now.Sub(n.lastAt) >= repeatEvery
+	hasNewSize := bytes > n.lastBytes && isSizeDue
+	if step == n.lastStep && !hasNewSize {
 		return
 	}
 
@@ -178,28 +197,30 @@ func (n *narrator) step(id, step string, bytes int64, now time.Time) {
 	show(n.out, "run "+id+": "+step)
 }
 
-// longStep names the step that a run has been at for longer than a moment; "" if there is none.
+// longStep describes the first step of a run that has been running for at least quickRun. It returns "" if there is none.
 func longStep(r runs.Run, now time.Time) string {
 	for i, s := range r.Steps {
-		if !s.Started.IsZero() && s.Ended.IsZero() && now.Sub(s.Started) >= quickRun {
+		isRunning := !s.Started.IsZero() && s.Ended.IsZero()
+		if isRunning && now.Sub(s.Started) >= quickRun {
 			return fmt.Sprintf("step %d/%d: %s on %s", i+1, len(r.Steps), s.Step.Name, s.Step.Node)
 		}
 	}
 	return ""
 }
 
-// meter asks the bot how much of an archive a step has written.
-type meter struct {
+// archiveMeter asks the bot how much of an archive a step has written.
+type archiveMeter struct {
 	step  string
 	bytes int64
-	at    time.Time
+	at    time.Time // at is when the bot was last asked.
 	// failed is true if the node didn't answer or the bot is too old. The step is then shown without a size.
 	failed bool
 }
 
-func (m *meter) written(ctx context.Context, l *local, id, step string) int64 {
+// written returns how many bytes the current step of the run id has written. It asks the bot at most once in measureEvery.
+func (m *archiveMeter) written(ctx context.Context, l *local, id, step string) int64 {
 	if step != m.step {
-		*m = meter{step: step}
+		*m = archiveMeter{step: step}
 	}
 	if step == "" || m.failed || time.Since(m.at) < measureEvery {
 		return m.bytes

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -15,25 +13,26 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// board is the teller for a terminal. It redraws a few lines that say where the run stands, and removes them at the run's end.
+// board is the progressView for a terminal. It redraws a few lines with the run's state, and removes them at the run's end.
 type board struct {
 	out      io.Writer
 	progress *progress
 	accepted string // accepted is printed once the run takes longer than a moment.
-	asking   string // asking is the last run that has waited for approval.
-	now      standing
+	asking   string // asking is the ID of the last run that waited for approval.
+	state    boardState
 }
 
-// standing is what a board shows. It isn't changed after it has been given to the progress.
-type standing struct {
+// boardState is what a board shows. The progress gets a copy of it, so the board can change its own without a lock.
+type boardState struct {
 	label, remark, step string
 	since               time.Time
 	clusters, hosts     []row
 	noun                string // noun is "host" or "node".
 }
 
+// update shows the run's current state. If the run has begun to wait for approval, it also says how to withdraw it.
 func (b *board) update(ctx context.Context, l *local, r runs.Run, now time.Time) {
-	if !quick(r, now) && b.accepted != "" {
+	if !isQuick(r, now) && b.accepted != "" {
 		show(b.out, b.accepted)
 		b.accepted = ""
 	}
@@ -43,38 +42,46 @@ func (b *board) update(ctx context.Context, l *local, r runs.Run, now time.Time)
 	}
 
 	current := currentMember(ctx, l, r)
-	if current.State == runs.Awaiting && !current.Stalled() && b.asking != current.ID {
+	awaitsApprover := current.State == runs.Awaiting && !current.Stalled()
+	if awaitsApprover && b.asking != current.ID {
 		b.asking = current.ID
 		showPromotion(ctx, l, current, b.out)
-		l.advisor.say(b.out, "An approver decides in Slack. Ctrl-C leaves the request open. To withdraw it, run `cancel "+r.ID+"`.")
+		l.advisor.showText(b.out, "An approver decides in Slack. Ctrl-C leaves the request open. To withdraw it, run `cancel "+r.ID+"`.")
 	}
 
-	b.now = standing{
-		label: runview.Of(current).Label, remark: current.Remark, since: r.Asked, clusters: clusterRows(r), noun: nodeNoun(current),
+	b.state = boardState{
+		label:    runview.Of(current).Label,
+		remark:   current.Remark,
+		since:    r.Asked,
+		clusters: clusterRows(r),
+		noun:     nodeNoun(current),
 	}
 	if current.State == runs.Running {
-		b.now.hosts = hostRows(current)
-		b.now.step = longStep(current, now)
+		b.state.hosts = hostRows(current)
+		b.state.step = longStep(current, now)
 	}
 
 	if r.OnGroup() && !r.IsSequence() { // The steps of such a run are its clusters.
-		b.now.label, b.now.step = "Asking the clusters", ""
+		b.state.label, b.state.step = "Asking the clusters", ""
 	}
 
-	b.progress.setView(b.now.lines)
+	b.progress.setView(b.state.lines)
 }
 
 // currentMember returns the run of the cluster whose turn it is in a sequence. If there is none, it returns r.
 func currentMember(ctx context.Context, l *local, r runs.Run) runs.Run {
 	for _, m := range r.Members {
-		var member runs.Run
-		if m.Run != "" && !m.State.Final() && l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(m.Run)+"?brief", nil, &member) == nil {
+		if m.Run == "" || m.State.Final() {
+			continue
+		}
+		if member, err := l.readRun(ctx, m.Run); err == nil {
 			return member
 		}
 	}
 	return r
 }
 
+// nodeNoun returns what people call the machines of a run's cluster.
 func nodeNoun(r runs.Run) string {
 	if r.Cluster.IsHosts() {
 		return "host"
@@ -82,62 +89,78 @@ func nodeNoun(r runs.Run) string {
 	return "node"
 }
 
+// step adds the size of the archive to the step that the board shows.
 func (b *board) step(_, _ string, bytes int64, _ time.Time) {
-	if bytes > 0 && b.now.step != "" {
-		b.now.step += ", " + prose.Size(bytes) + " written"
-		b.progress.setView(b.now.lines)
+	if bytes > 0 && b.state.step != "" {
+		b.state.step += ", " + prose.Size(bytes) + " written"
+		b.progress.setView(b.state.lines)
 	}
 }
 
+// unanswered marks the board as the last known state, if it already shows a run.
 func (b *board) unanswered() {
-	if !b.now.since.IsZero() {
-		b.now.label, b.now.remark = "Waiting for alsbot to come back", "This is the last known state."
-		b.progress.setView(b.now.lines)
+	if !b.state.since.IsZero() {
+		b.state.label, b.state.remark = "Waiting for alsbot to come back", "This is the last known state."
+		b.progress.setView(b.state.lines)
 	}
 }
 
 // lines returns the board for a screen: a headline, and below it the clusters and the hosts.
-func (st standing) lines(s screen, now time.Time) []string {
-	head := []string{st.label}
-	if len(st.hosts) > 0 {
-		done := 0
-		for _, h := range st.hosts {
-			if h.mark == markGood {
-				done++
-			}
-		}
-		head = append(head, fmt.Sprintf("%d of %s done", done, prose.Count(len(st.hosts), st.noun)))
-	}
-
-	lines := []string{s.spinner(now) + " " + s.plain(strings.Join(append(head, prose.Duration(now.Sub(st.since))), " · "))}
-	details := st.remark
-	// A step outside the turns, such as a download, has no row.
-	if details == "" && !slices.ContainsFunc(st.hosts, func(h row) bool { return h.mark == markBusy }) {
-		details = prose.Capitalized(st.step)
-	}
-
-	if details != "" {
+func (st boardState) lines(s screen, now time.Time) []string {
+	lines := []string{s.spinner(now) + " " + s.plain(st.headline(now))}
+	if details := st.details(); details != "" {
 		details = wrap(rowIndent+s.oneLine(details), s.width()-1, len(rowIndent))
 		lines = append(lines, strings.Split(details, "\n")...)
 	}
 
-	space := s.redrawableLines() - len(lines)
+	// If there are hosts, the clusters get at most half of the remaining lines.
+	clusterLines := s.redrawableLines() - len(lines)
 	if len(st.hosts) > 0 {
-		space /= 2
+		clusterLines /= 2
 	}
+	lines = append(lines, s.rows(condensed(st.clusters, clusterLines, "cluster"), now)...)
 
-	lines = append(lines, s.rows(condensed(st.clusters, space, "cluster"), now)...)
 	hosts := condensed(st.hosts, s.redrawableLines()-len(lines), st.noun)
 	if len(st.clusters) == 0 {
 		return append(lines, s.rows(hosts, now)...)
 	}
 
+	// Below clusters, the hosts are indented.
 	s.columns = s.width() - len(rowIndent)
 	for _, host := range s.rows(hosts, now) {
 		lines = append(lines, rowIndent+host)
 	}
-
 	return lines
+}
+
+// headline returns the run's state, how many of its hosts are done, and how long ago it was requested.
+func (st boardState) headline(now time.Time) string {
+	parts := []string{st.label}
+	if len(st.hosts) > 0 {
+		done := 0
+		for _, host := range st.hosts {
+			if host.mark == markGood {
+				done++
+			}
+		}
+		parts = append(parts, fmt.Sprintf("%d of %s done", done, prose.Count(len(st.hosts), st.noun)))
+	}
+
+	parts = append(parts, prose.Duration(now.Sub(st.since)))
+	return strings.Join(parts, " · ")
+}
+
+// details returns the text below the headline: the run's remark, or else a step that no host's row shows, such as a download.
+func (st boardState) details() string {
+	if st.remark != "" {
+		return st.remark
+	}
+
+	hasBusyHost := slices.ContainsFunc(st.hosts, func(host row) bool { return host.mark == markBusy })
+	if hasBusyHost {
+		return ""
+	}
+	return prose.Capitalized(st.step)
 }
 
 // spinner returns a sign that changes with each frame.
@@ -146,5 +169,7 @@ func (s screen) spinner(now time.Time) string {
 	if s.ascii {
 		signs = []rune(`|/-\`)
 	}
-	return string(signs[now.UnixMilli()/redrawEvery.Milliseconds()%int64(len(signs))])
+
+	tick := now.UnixMilli() / redrawEvery.Milliseconds()
+	return string(signs[tick%int64(len(signs))])
 }

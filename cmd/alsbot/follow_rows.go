@@ -2,7 +2,6 @@ package main
 
 import (
 	"io"
-	"slices"
 	"time"
 
 	"alsbot/internal/present/groupresult"
@@ -12,8 +11,8 @@ import (
 
 // earlyRows prints the rows of a read on a group while some of its clusters keep the person waiting.
 type earlyRows struct {
-	first   time.Time       // when the first answer was seen
-	printed map[string]bool // the clusters whose answers are printed; nil before the first table
+	first   time.Time       // first is when the first answer was seen.
+	printed map[string]bool // printed contains the clusters whose answers were printed. It is nil before the first table.
 }
 
 // show prints the whole table once the first answers have waited for a moment. After that it prints each new answer.
@@ -29,18 +28,25 @@ func (e *earlyRows) show(out io.Writer, r runs.Run, now time.Time) {
 		return
 	}
 
-	rows := groupresult.Rows(r)
-	skip := 0
-	if e.printed == nil {
+	isFirstTable := e.printed == nil
+	if isFirstTable {
 		e.printed = map[string]bool{}
-	} else {
-		rows = slices.DeleteFunc(rows, func(row groupresult.Row) bool { return row.State == groupresult.Pending || e.printed[row.Cluster] })
-		skip = 1 // The heads are already printed.
 	}
 
+	var rows []groupresult.Row
+	for _, row := range groupresult.Rows(r) {
+		isNewAnswer := row.State != groupresult.Pending && !e.printed[row.Cluster]
+		if isFirstTable || isNewAnswer {
+			rows = append(rows, row)
+		}
+	}
 	for _, row := range rows {
 		e.printed[row.Cluster] = row.State != groupresult.Pending
 	}
 
-	showRaw(out, prose.Table(groupresult.Table(rows)[skip:]))
+	cells := groupresult.Table(rows)
+	if !isFirstTable {
+		cells = cells[1:] // The headings are already printed.
+	}
+	showRaw(out, prose.Table(cells))
 }

@@ -34,7 +34,7 @@ func TestOnlyASlowRunIsNarrated(t *testing.T) {
 		n := narrator{out: &out, accepted: "accepted"}
 		for _, s := range tt.seen {
 			r := runs.Run{ID: "r1", State: s.state, Asked: askedAt, Ended: askedAt.Add(time.Duration(s.ended) * time.Millisecond)}
-			n.state(r, askedAt.Add(time.Duration(s.at)*time.Millisecond))
+			n.showState(r, askedAt.Add(time.Duration(s.at)*time.Millisecond))
 		}
 		for line := range strings.Lines(out.String()) {
 			if !strings.HasPrefix(line, "Waiting for an approver") {

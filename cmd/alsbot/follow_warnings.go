@@ -45,7 +45,7 @@ func (w *warner) showRequest(l *local, r runs.Run) {
 
 	for _, f := range r.Plan.Warnings() {
 		if text := prose.Sentence(f.Text); text != w.early {
-			l.advisor.say(w.out, strings.TrimSpace("Warning: "+text+" "+f.Fix.Text))
+			l.advisor.showText(w.out, strings.TrimSpace("Warning: "+text+" "+f.Fix.Text))
 		}
 	}
 }

@@ -30,7 +30,7 @@ func (c *cli) problems() *cobra.Command {
 				if cluster != "" {
 					text += " @" + strings.TrimPrefix(cluster, "@")
 				}
-				return c.giveCommand(cmd, l, text, true, false)
+				return c.sendCommand(cmd, l, text, true, false)
 			}
 
 			all, err := l.problems(cmd.Context(), cluster)

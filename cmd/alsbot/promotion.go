@@ -23,8 +23,8 @@ func showPromotion(ctx context.Context, l *local, r runs.Run, out io.Writer) {
 
 	show(out, p.Elsewhere)
 	if grammar.NamedCluster(p.Command) != "" {
-		l.advisor.say(out, model.Advise("To install this on @%s now, type %s.", p.Next, model.Typed(p.Command)).Text)
+		l.advisor.showText(out, model.Advise("To install this on @%s now, type %s.", p.Next, model.Typed(p.Command)).Text)
 	} else if p.Command != "" {
-		l.advisor.say(out, "To do the same on another cluster, run `alsbot do \""+p.Command+" @"+p.Next+"\"`.")
+		l.advisor.showText(out, "To do the same on another cluster, run `alsbot do \""+p.Command+" @"+p.Next+"\"`.")
 	}
 }

@@ -187,7 +187,7 @@ func showClusters(out io.Writer, l *local, r runs.Run) {
 func showNext(out io.Writer, a advisor, r runs.Run) {
 	if next := runview.Of(r).Next; next.Text != "" {
 		_, _ = io.WriteString(out, "\n")
-		a.advise(out, next)
+		a.showAdvice(out, next)
 	}
 }
 

@@ -13,7 +13,7 @@ var marksOfIcons = map[string]mark{model.IconGood: markGood, model.IconWarn: mar
 // showScreen lays out a headline, its rows and its notes on a terminal, with their times in a zone.
 func showScreen(out io.Writer, a advisor, lines []model.Line, zone string) {
 	s := screenOf(out)
-	a.say(out, prose.InZone(lines[0].Text, zone))
+	a.showText(out, prose.InZone(lines[0].Text, zone))
 	width := 0
 	for _, l := range lines[1:] {
 		width = max(width, len([]rune(s.plain(l.Head))))

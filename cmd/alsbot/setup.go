@@ -142,7 +142,7 @@ func (n newService) Ask(ctx context.Context, method, path string, answer any) er
 }
 
 func (n newService) Do(command string) error {
-	return asShown(n.cli.giveCommand(n.cmd, n.local, command, true, false))
+	return asShown(n.cli.sendCommand(n.cmd, n.local, command, true, false))
 }
 
 func (n newService) Follow(ctx context.Context, id string) error {
@@ -154,7 +154,7 @@ func (n newService) Refresh(ctx context.Context, command string) {
 	silent.SetContext(ctx)
 	silent.SetOut(io.Discard)
 	silent.SetErr(io.Discard)
-	_ = n.cli.giveCommand(silent, n.local, command, true, false) // A host with a problem is no failure of setup.
+	_ = n.cli.sendCommand(silent, n.local, command, true, false) // A host with a problem is no failure of setup.
 }
 
 func asShown(err error) error {

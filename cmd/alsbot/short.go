@@ -54,7 +54,7 @@ func (c *cli) short(use, summary, example string) *cobra.Command {
 		if cmd.Name() != shortForm {
 			args = append([]string{cmd.Name()}, args...)
 		}
-		words, err := ownFlags(cmd, args)
+		words, err := parseOwnFlags(cmd, args)
 		if err != nil {
 			return cmd.FlagErrorFunc()(cmd, err)
 		}

@@ -48,11 +48,11 @@ func (c *cli) propose(cmd *cobra.Command, l *local, text string, f shortFlags) e
 
 		offered := offeredCommands(ans.Answer, l.advisor.catalogue())
 		if len(offered) == 0 || !ask.hasTerminal {
-			return c.printAnswered(cmd, l, p.Text, ans.Answer, f.wait, f.asJSON)
+			return c.printAnswerOrChanges(cmd, l, p.Text, ans.Answer, f.wait, f.asJSON)
 		}
 
 		if len(ans.Buttons) == 0 {
-			l.advisor.say(ask.out, ans.Text)
+			l.advisor.showText(ask.out, ans.Text)
 		}
 		if p.Text, err = ask.pick(cmd.Context(), l.advisor, offered); err != nil {
 			return err
@@ -191,6 +191,6 @@ func showRequest(out io.Writer, a advisor, headline string, lines []string) {
 	s := screenOf(out)
 	line(out, s.styled(bold, wrap(s.oneLine(headline), s.columns, 0)))
 	for _, text := range lines {
-		a.say(out, text)
+		a.showText(out, text)
 	}
 }

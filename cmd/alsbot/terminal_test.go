@@ -66,7 +66,7 @@ func TestATableFitsATerminalAndStaysInAPipe(t *testing.T) {
 // A line that the terminal wraps or scrolls away can't be redrawn, and would stay on the screen.
 func TestALargeRollFitsEveryScreen(t *testing.T) {
 	t.Parallel()
-	board := standing{label: "Running", since: askedAt, noun: "host"}
+	board := boardState{label: "Running", since: askedAt, noun: "host"}
 	for i := range 300 {
 		host := row{mark: markIdle, name: fmt.Sprint("web", i), text: "untouched", kind: "untouched"}
 		switch {

@@ -46,7 +46,7 @@ func asksJSON(args []string) bool {
 // printError prints why a command failed: for people, or as an object for programs.
 func printError(out io.Writer, a advisor, err error, asJSON bool) {
 	if !asJSON {
-		a.say(out, "alsbot: "+err.Error())
+		a.showText(out, "alsbot: "+err.Error())
 		return
 	}
 	what, next := apart(err)
