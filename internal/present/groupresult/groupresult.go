@@ -1,5 +1,5 @@
-// Package groupresult sums up what the clusters of a group have answered to one read: a row for each, the worst first, and a verdict on
-// all. It is pure. The engine, Slack and the command line all use it, so they agree, also before every cluster has answered.
+// Package groupresult sums up what the clusters of a group answered to one read: a row for each cluster, the worst first, and a verdict
+// on all. It is pure. The engine, Slack and the command line all use it, so they agree, even before every cluster has answered.
 package groupresult
 
 import (
@@ -18,7 +18,7 @@ import (
 // ShowAfter is how long the first answers wait for the others, before a person sees them.
 const ShowAfter = 3 * time.Second
 
-// State says how a cluster has answered. The states are in the order of the rows.
+// State says how a cluster answered. The states are in the order of the rows.
 type State int
 
 // The states, the worst first.
@@ -29,8 +29,10 @@ const (
 	Fine
 )
 
+var stateWords = [...]string{Failed: "failed", Unhealthy: "warning", Pending: "unknown", Fine: "ok"}
+
 // String returns the state as the command line prints it.
-func (s State) String() string { return [...]string{"failed", "warning", "unknown", "ok"}[s] }
+func (s State) String() string { return stateWords[s] }
 
 // Row is one cluster's line in the answer.
 type Row struct {
@@ -40,33 +42,41 @@ type Row struct {
 	verdict model.Verdict
 }
 
-// Covers reports whether a run is a read or a dry run on a group, whose members have answers of their own.
+// Covers reports whether this package can sum up a run: a read or a dry run on a group, whose members have answers of their own.
 func Covers(r runs.Run) bool {
+	onlyReads := r.Effect == model.Read || r.Request.Dry
+	if !r.OnGroup() || !onlyReads {
+		return false
+	}
+
 	// Such a run has one step for each member. A step on alsbot's own host marks the daily report, which has no such rows.
-	return r.OnGroup() && (r.Effect == model.Read || r.Request.Dry) && len(r.Members) > 0 && len(r.Steps) == len(r.Members) &&
-		r.Steps[0].Step.Node != model.Here
+	hasStepForEachMember := len(r.Members) > 0 && len(r.Steps) == len(r.Members)
+	return hasStepForEachMember && r.Steps[0].Step.Node != model.Here
 }
 
 // Rows returns a row for each cluster of a run, the worst first. Rows that are equally bad keep the group's order.
 func Rows(r runs.Run) []Row {
 	var rows []Row
-	for _, m := range r.Members {
-		row := Row{Cluster: "@" + m.Cluster, State: Pending, Text: "No answer yet."}
+	for _, member := range r.Members {
+		row := Row{Cluster: "@" + member.Cluster, State: Pending, Text: "No answer yet."}
 		if r.State.Final() {
 			row.Text = "No answer before the run ended."
 		}
-		if m.Verdict != nil {
-			row.verdict = *m.Verdict
-			row.State = stateOf(*m.Verdict)
-			row.Text = m.Verdict.Summary
+		if member.Verdict != nil {
+			row.verdict = *member.Verdict
+			row.State = stateOf(*member.Verdict)
+			row.Text = member.Verdict.Summary
 		}
 		rows = append(rows, row)
 	}
 
-	slices.SortStableFunc(rows, func(a, b Row) int { return cmp.Or(cmp.Compare(a.State, b.State), cmp.Compare(b.weight(), a.weight())) })
+	slices.SortStableFunc(rows, func(a, b Row) int {
+		return cmp.Or(cmp.Compare(a.State, b.State), cmp.Compare(b.problemCount(), a.problemCount()))
+	})
 	return rows
 }
 
+// stateOf returns the state of a cluster that answered with a verdict.
 func stateOf(v model.Verdict) State {
 	switch {
 	case v.Outcome != model.Succeeded:
@@ -77,15 +87,15 @@ func stateOf(v model.Verdict) State {
 	return Fine
 }
 
-// weight counts what is wrong in a row: the roles that are down, the urgent patches, or the nodes that are known to lack a fix.
-func (row Row) weight() int {
-	switch d := row.verdict.Data; {
-	case d.Roles != nil:
-		return d.Roles.Down
-	case d.Patches != nil:
-		return d.Patches.Urgent
-	case d.CVE != nil:
-		return d.CVE.Counts[model.FixWaiting] + d.CVE.Counts[model.FixInstalled]
+// problemCount counts what is wrong in a row: the roles that are down, the urgent patches, or the nodes that are known to lack a fix.
+func (row Row) problemCount() int {
+	switch data := row.verdict.Data; {
+	case data.Roles != nil:
+		return data.Roles.Down
+	case data.Patches != nil:
+		return data.Patches.Urgent
+	case data.CVE != nil:
+		return data.CVE.Counts[model.FixWaiting] + data.CVE.Counts[model.FixInstalled]
 	}
 	return 0
 }
@@ -100,71 +110,81 @@ func Answered(r runs.Run) (n int) {
 	return n
 }
 
-// Summary says how the clusters have answered so far, the worst first.
+// Summary says in a few sentences how the clusters have answered so far, the worst first.
 func Summary(r runs.Run) string {
-	names := map[State][]string{}
+	clustersByState := map[State][]string{}
 	for _, row := range Rows(r) {
-		names[row.State] = append(names[row.State], row.Cluster)
+		clustersByState[row.State] = append(clustersByState[row.State], row.Cluster)
 	}
 
-	var says []string
-	say := func(s State, one, many string) {
-		if len(names[s]) == 1 {
-			says = append(says, fmt.Sprintf(one, names[s][0]))
-		} else if len(names[s]) > 1 {
-			says = append(says, fmt.Sprintf(many, nameOrCount(names[s])))
-		}
-	}
-
-	all := prose.Count(len(r.Members), "cluster")
-	switch fixes := fixesOf(r); {
-	case r.Request.Dry:
-		say(Failed, "It can't start on %s.", "It can't start on %s.")
-		say(Unhealthy, "%s has a warning.", "%s have warnings.")
-	case fixes != "":
-		says = append(says, fixes)
-		say(Failed, "%s couldn't be read.", "%s couldn't be read.")
-	default:
-		say(Failed, "%s couldn't be read.", "%s couldn't be read.")
-		say(Unhealthy, "%s needs attention.", "%s need attention.")
-	}
-
-	say(Pending, "%s hasn't answered.", "%s haven't answered.")
+	sentences := describeProblems(r, clustersByState)
+	allClusters := prose.Count(len(r.Members), "cluster")
 	switch {
-	case r.Request.Dry && len(says) > 0:
-		says = append(says, "Nothing ran.")
+	case r.Request.Dry && len(sentences) > 0:
+		sentences = append(sentences, "Nothing ran.")
 	case r.Request.Dry:
-		says = append(says, "This is what would happen on "+all+". Nothing ran.")
-	case len(says) > 0:
+		sentences = append(sentences, "This is what would happen on "+allClusters+". Nothing ran.")
+	case len(sentences) > 0: // The remaining cases are for a read with nothing else to report.
 	case len(r.Members) == 1:
-		says = append(says, names[Fine][0]+" answered.")
+		sentences = append(sentences, clustersByState[Fine][0]+" answered.")
 	case len(r.Members) == 2:
-		says = append(says, "Both clusters answered.")
+		sentences = append(sentences, "Both clusters answered.")
 	default:
-		says = append(says, "All "+all+" answered.")
+		sentences = append(sentences, "All "+allClusters+" answered.")
 	}
 
-	if waiting := waitingPatches(r); waiting != "" {
-		says = append(says, waiting)
+	if sentence := waitingPatches(r); sentence != "" {
+		sentences = append(sentences, sentence)
 	}
-	return strings.Join(says, " ")
+	return strings.Join(sentences, " ")
 }
 
-// fixesOf sums up the answers to a question about a CVE. It returns "" for any other read.
-func fixesOf(r runs.Run) string {
-	all := model.CVEReading{Counts: map[model.FixState]int{}}
-	for _, m := range r.Members {
-		if m.Verdict == nil || m.Verdict.Data.CVE == nil {
-			continue
-		}
-		all.ID = m.Verdict.Data.CVE.ID
-		all.RunsIn = prose.Unique(append(all.RunsIn, m.Verdict.Data.CVE.RunsIn...))
-		for state, count := range m.Verdict.Data.CVE.Counts {
-			all.Counts[state] += count
+// describeProblems returns a sentence for each state other than Fine that some cluster is in. For a question about a CVE, the states
+// of its fix come first, and replace the sentence about unhealthy clusters.
+func describeProblems(r runs.Run, clustersByState map[State][]string) (sentences []string) {
+	describe := func(state State, singular, plural string) {
+		clusters := clustersByState[state]
+		if len(clusters) == 1 {
+			sentences = append(sentences, fmt.Sprintf(singular, clusters[0]))
+		} else if len(clusters) > 1 {
+			sentences = append(sentences, fmt.Sprintf(plural, nameOrCount(clusters)))
 		}
 	}
 
-	sentences := all.Sentences(func(state model.FixState) string { return prose.Count(all.Counts[state], "node") })
+	fixes := describeFixes(r)
+	switch {
+	case r.Request.Dry:
+		describe(Failed, "It can't start on %s.", "It can't start on %s.")
+		describe(Unhealthy, "%s has a warning.", "%s have warnings.")
+	case fixes != "":
+		sentences = append(sentences, fixes)
+		describe(Failed, "%s couldn't be read.", "%s couldn't be read.")
+	default:
+		describe(Failed, "%s couldn't be read.", "%s couldn't be read.")
+		describe(Unhealthy, "%s needs attention.", "%s need attention.")
+	}
+
+	describe(Pending, "%s hasn't answered.", "%s haven't answered.")
+	return sentences
+}
+
+// describeFixes sums up the clusters' answers to a question about a CVE. It returns "" for any other read.
+func describeFixes(r runs.Run) string {
+	total := model.CVEReading{Counts: map[model.FixState]int{}}
+	for _, member := range r.Members {
+		if member.Verdict == nil || member.Verdict.Data.CVE == nil {
+			continue
+		}
+
+		reading := member.Verdict.Data.CVE
+		total.ID = reading.ID
+		total.RunsIn = prose.Unique(append(total.RunsIn, reading.RunsIn...))
+		for state, count := range reading.Counts {
+			total.Counts[state] += count
+		}
+	}
+
+	sentences := total.Sentences(func(state model.FixState) string { return prose.Count(total.Counts[state], "node") })
 	if len(sentences) == 0 {
 		return ""
 	}
@@ -174,18 +194,20 @@ func fixesOf(r runs.Run) string {
 // maxNames is how many clusters a sentence names. More are counted.
 const maxNames = 3
 
+// nameOrCount names a few clusters, as in "@a, @b and @c", and counts them if there are more than maxNames.
 func nameOrCount(clusters []string) string {
-	last := len(clusters) - 1
 	switch {
-	case last >= maxNames:
+	case len(clusters) > maxNames:
 		return prose.Count(len(clusters), "cluster")
-	case last < 1:
+	case len(clusters) <= 1:
 		return strings.Join(clusters, "")
 	}
+
+	last := len(clusters) - 1
 	return strings.Join(clusters[:last], ", ") + " and " + clusters[last]
 }
 
-// Table returns rows as cells below their heads.
+// Table returns rows as the cells of a table, with a row of headings first.
 func Table(rows []Row) [][]string {
 	table := [][]string{{"CLUSTER", "STATE", "ANSWER"}}
 	for _, row := range rows {
@@ -194,47 +216,64 @@ func Table(rows []Row) [][]string {
 	return table
 }
 
-// Verdict judges a run whose clusters have all answered. It fails if one of them has failed, and has a concern if one has.
+// Verdict judges a run whose clusters have all answered. The run fails if any cluster failed, and is a concern unless all are Fine.
 func Verdict(r runs.Run) model.Verdict {
 	rows := Rows(r)
-	v := model.Verdict{Outcome: model.Succeeded, Summary: Summary(r), Concern: rows[0].State != Fine, Table: Table(rows)}
+	worst := rows[0].State
+	v := model.Verdict{Outcome: model.Succeeded, Summary: Summary(r), Concern: worst != Fine, Table: Table(rows)}
+	if worst == Failed {
+		v.Outcome = model.Failed
+	}
+
 	v.Report = prose.Table(v.Table)
 	if patches := PatchesOf(r); len(patches.Names) > 0 {
 		v.Report += "\n" + prose.Table(patches.Table(columnsInTerminal))
 	}
 
-	// The output needn't be shown for a dry run, for an operation on archives, or if each cluster's report has all its output.
-	v.Whole = r.Request.Dry || ops.OperationOf(r.Request).Archives ||
-		!slices.ContainsFunc(rows, func(row Row) bool { return !row.verdict.Whole })
-	if rows[0].State == Failed {
-		v.Outcome = model.Failed
-	}
+	// The output needn't be shown for a dry run, for an operation on archives, or if each cluster's report contains all its output.
+	hasPartialReport := slices.ContainsFunc(rows, func(row Row) bool { return !row.verdict.Whole })
+	v.Whole = r.Request.Dry || ops.OperationOf(r.Request).Archives || !hasPartialReport
 
 	v.Next = nextStep(r, rows)
 	return v.Truncated()
 }
 
-// nextStep returns the advice of the worst row that has any. Among rows that are equally bad, a fix that waits comes first.
-// After a failure the advice always includes `retry`.
-func nextStep(r runs.Run, rows []Row) (next model.Advice) {
-	waiting := slices.DeleteFunc(slices.Clone(rows), func(row Row) bool {
-		return row.verdict.Data.CVE == nil || row.verdict.Data.CVE.Counts[model.FixWaiting] == 0
-	})
-	for _, row := range append(waiting, rows...) {
-		if own := row.verdict.Next.Specific(); !own.Empty() && row.State == rows[0].State {
-			next = own.Ended()
-			next.Reword = false
-			namesCluster := func(command string) bool { return slices.Contains(strings.Fields(command), row.Cluster) }
-			if !slices.ContainsFunc(own.Commands, namesCluster) {
-				next.Text = row.Cluster + ": " + next.Text
-			}
-			break
-		}
-	}
-
+// nextStep returns the advice of a run on a group, whose rows are sorted with the worst first. It is the advice of one of the worst rows.
+// After a failure it always includes `retry`.
+func nextStep(r runs.Run, rows []Row) model.Advice {
+	next := adviceOfWorst(rows)
 	retry := "retry " + r.ID
 	if rows[0].State == Failed && !slices.Contains(next.Commands, retry) {
 		return next.And(model.Advise("To ask all clusters again, type %s.", model.Typed(retry)))
 	}
 	return next
+}
+
+// adviceOfWorst returns the first specific advice among the rows that are as bad as the first row, or an empty advice. It prefers a row
+// on which the fix of a CVE is waiting. Unless a command of the advice names the row's cluster, the text begins with that name.
+func adviceOfWorst(rows []Row) model.Advice {
+	var candidates []Row
+	for _, row := range rows {
+		if cve := row.verdict.Data.CVE; cve != nil && cve.Counts[model.FixWaiting] != 0 {
+			candidates = append(candidates, row)
+		}
+	}
+	candidates = append(candidates, rows...)
+
+	for _, row := range candidates {
+		advice := row.verdict.Next.Specific()
+		if advice.Empty() || row.State != rows[0].State {
+			continue
+		}
+
+		advice = advice.Ended()
+		advice.Reword = false
+		namesCluster := func(command string) bool { return slices.Contains(strings.Fields(command), row.Cluster) }
+		if !slices.ContainsFunc(advice.Commands, namesCluster) {
+			advice.Text = row.Cluster + ": " + advice.Text
+		}
+		return advice
+	}
+
+	return model.Advice{}
 }

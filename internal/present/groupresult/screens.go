@@ -8,12 +8,13 @@ import (
 	"alsbot/internal/runs"
 )
 
-// This file lays out the screens of a few clusters, such as the hosts of `status`, in the place of a sentence for each.
+// This file lays out the screens of a few clusters, such as the hosts of `status`, instead of one sentence for each cluster.
 
-// fewClusters is how many clusters show their screens.
+// fewClusters is the size up to which a group shows the screens of its clusters.
 const fewClusters = 3
 
-// ScreenToKeep returns the part of a member's screen that a run on a group stores. Of many clusters, the summaries have to do.
+// ScreenToKeep returns the part of a member's screen that a run on a group stores: all but the small print. It returns nil for a group
+// of many clusters, which shows only their summaries.
 func ScreenToKeep(r runs.Run, screen []model.Line) []model.Line {
 	if len(r.Members) > fewClusters {
 		return nil
@@ -26,7 +27,7 @@ func HasScreens(r runs.Run) bool {
 	return slices.ContainsFunc(r.Members, func(m runs.Member) bool { return m.Verdict != nil && len(m.Verdict.Screen) > 0 })
 }
 
-// Headline returns what stands behind the cluster's name, above Lines.
+// Headline returns the text that follows the cluster's name, above Lines: the first line of the cluster's screen, or else its summary.
 func (row Row) Headline() string {
 	if len(row.verdict.Screen) == 0 {
 		return row.Text
@@ -34,5 +35,11 @@ func (row Row) Headline() string {
 	return strings.TrimPrefix(row.verdict.Screen[0].Text, row.Cluster+" ")
 }
 
-// Lines returns the rest of the cluster's screen.
-func (row Row) Lines() []model.Line { return row.verdict.Screen[min(1, len(row.verdict.Screen)):] }
+// Lines returns the cluster's screen without its headline.
+func (row Row) Lines() []model.Line {
+	screen := row.verdict.Screen
+	if len(screen) == 0 {
+		return screen
+	}
+	return screen[1:]
+}

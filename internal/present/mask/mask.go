@@ -12,27 +12,30 @@ import (
 )
 
 // Cleaner makes text from nodes and people safe to show. The result can't control a terminal, change the direction of writing,
-// hide characters or show a secret. It has only printable characters, blanks and newlines. Markup is not escaped. The zero value
-// knows no secrets, and masks only what looks like one.
+// hide characters or show a secret. It contains only printable characters, blanks and newlines. Markup is not escaped. The zero value
+// knows no secrets, and masks only what looks like a secret.
 type Cleaner struct {
 	secrets secrets
 }
 
 // Text cleans text of several lines.
 func (c Cleaner) Text(s string) string {
-	return c.text(&multilineSecrets{}, s)
+	return c.cleanPart(&multilineSecrets{}, s)
 }
 
-func (c Cleaner) text(open *multilineSecrets, s string) string {
-	return showHidden(c.secrets.mask(open, normalizeNewlines(printed.StripANSI(s))))
+// cleanPart is like Text, for one part of a longer text. multiline carries the state from part to part.
+func (c Cleaner) cleanPart(multiline *multilineSecrets, s string) string {
+	plain := normalizeNewlines(printed.StripANSI(s))
+	return showHidden(c.secrets.mask(multiline, plain))
 }
 
-// Secrets only masks. A text without a secret keeps each byte, so it may still control a terminal.
-func (c Cleaner) Secrets(s string) string { return c.onlySecrets(&multilineSecrets{}, s) }
+// Secrets masks the secrets in a text, and cleans nothing else. A text without a secret is unchanged, so it may still control a terminal.
+func (c Cleaner) Secrets(s string) string { return c.maskPart(&multilineSecrets{}, s) }
 
-func (c Cleaner) onlySecrets(open *multilineSecrets, s string) string {
-	plain := printed.StripANSI(s) // A colour may stand between a name and its value.
-	if masked := c.secrets.mask(open, plain); masked != plain {
+// maskPart is like Secrets, for one part of a longer text. multiline carries the state from part to part.
+func (c Cleaner) maskPart(multiline *multilineSecrets, s string) string {
+	plain := printed.StripANSI(s) // A color code may stand between a name and its value.
+	if masked := c.secrets.mask(multiline, plain); masked != plain {
 		return masked
 	}
 	return s
@@ -41,7 +44,8 @@ func (c Cleaner) onlySecrets(open *multilineSecrets, s string) string {
 // Command cleans a command that people are asked to approve. It masks only the known secrets, because approvers must see exactly
 // what would run. Commands get their secrets on stdin, and not as arguments.
 func (c Cleaner) Command(s string) string {
-	return showHidden(c.secrets.maskKnown(normalizeNewlines(printed.StripANSI(s))))
+	plain := normalizeNewlines(printed.StripANSI(s))
+	return showHidden(c.secrets.maskKnown(plain))
 }
 
 // Line cleans text and puts it on one line.
@@ -68,12 +72,13 @@ func expandTabs(s string) string {
 
 	var b strings.Builder
 	for piece := range strings.SplitAfterSeq(s, "\t") {
-		piece, tab := strings.CutSuffix(piece, "\t")
+		piece, endsInTab := strings.CutSuffix(piece, "\t")
 		b.WriteString(piece)
-		// Each piece begins at a tab stop, so its length gives the column.
-		if tab {
-			col := utf8.RuneCountInString(piece[strings.LastIndexByte(piece, '\n')+1:])
-			b.WriteString(strings.Repeat(" ", tabWidth-col%tabWidth))
+		if endsInTab {
+			// Each piece begins at a tab stop, so the length of its last line gives the column.
+			lastLine := piece[strings.LastIndexByte(piece, '\n')+1:]
+			column := utf8.RuneCountInString(lastLine)
+			b.WriteString(strings.Repeat(" ", tabWidth-column%tabWidth))
 		}
 	}
 

@@ -7,29 +7,29 @@ import (
 	"sync"
 )
 
-// maskPatterns masks what looks like a secret on one line, whether or not the config has it.
+// maskPatterns masks, line by line, whatever looks like a secret, whether or not the config contains it.
 func maskPatterns(text string) string {
-	all := normalized(text)
-	var likely []pattern
+	// Only the patterns whose markers occur somewhere in the text are tried on its lines.
+	normalizedText := normalized(text)
+	var candidates []pattern
 	for _, p := range patterns {
-		if p.markedIn(all) {
-			likely = append(likely, p)
+		if p.hasMarkerIn(normalizedText) {
+			candidates = append(candidates, p)
 		}
 	}
-
-	if len(likely) == 0 && !nameMarkers.markedIn(all) {
+	if len(candidates) == 0 && !nameMarkers.hasMarkerIn(normalizedText) {
 		return text
 	}
 
 	var b strings.Builder
 	for line := range strings.Lines(text) {
-		markers := normalized(line)
-		for _, p := range likely {
-			if p.markedIn(markers) {
+		normalizedLine := normalized(line)
+		for _, p := range candidates {
+			if p.hasMarkerIn(normalizedLine) {
 				line = p.re().ReplaceAllString(line, "${1}"+placeholder+"${2}")
 			}
 		}
-		if nameMarkers.markedIn(markers) {
+		if nameMarkers.hasMarkerIn(normalizedLine) {
 			line = maskByName(line)
 		}
 		b.WriteString(line)
@@ -38,7 +38,7 @@ func maskPatterns(text string) string {
 	return b.String()
 }
 
-// pattern matches one way in which a secret appears on a line. The expression's two groups are kept before and after the
+// pattern matches one form in which a secret appears on a line. The expression's two groups are kept before and after the
 // placeholder. It is tried only on lines that contain one of the markers, which keeps masking long output fast.
 type pattern struct {
 	markers []string // in the form that normalized returns
@@ -50,12 +50,17 @@ var normalizer = strings.NewReplacer(" ", "", "\t", "", `"`, "", "'", "", `\`, "
 // normalized returns text in lower case and without blanks or quotes, so that every assignment reads name=value.
 func normalized(text string) string { return normalizer.Replace(strings.ToLower(text)) }
 
-func (p pattern) markedIn(text string) bool {
-	return slices.ContainsFunc(p.markers, func(m string) bool { return strings.Contains(text, m) })
+// hasMarkerIn reports whether a result of normalized contains one of the pattern's markers.
+func (p pattern) hasMarkerIn(normalizedText string) bool {
+	return slices.ContainsFunc(p.markers, func(m string) bool { return strings.Contains(normalizedText, m) })
 }
 
-func newPattern(markers, re string) pattern {
-	return pattern{strings.Split(normalized(markers), "|"), sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(re) })}
+// newPattern returns a pattern whose expression is compiled on first use. markers lists its markers, with | between them.
+func newPattern(markers, expression string) pattern {
+	return pattern{
+		markers: strings.Split(normalized(markers), "|"),
+		re:      sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) }),
+	}
 }
 
 // quoted and unquoted match the parts of a value. A shell joins such parts if they touch. The mark ” that closes a quotation in
@@ -111,7 +116,7 @@ var patterns = []pattern{
 	newPattern("-cli", `(\b(?:redis|valkey)-cli\s(?:[^\n|;&]{0,400}?\s)??-a\s{1,4})`+typedValue),
 	newPattern("ldap", `(\bldap[a-z]+\s(?:[^\n|;&]{0,400}?\s)??-w\s{0,4})`+typedValue),
 	newPattern("--", `(?i)(--(?:[a-z]+-){1,3}(?:password|pass|secret|token)\s{1,4}|--(?:api|access|secret|master)-?key\s{1,4})[^\s-]\S*`),
-	// The next patterns match commands that people have typed, as they appear in logs and in kato's history.
+	// The next patterns match commands that people typed, as they appear in logs and in kato's history.
 	newPattern("--pas|--tok|--secret", `(?i)(--(?:pas[a-z]{0,7}|tok(?:en?)?|secret)\s{1,4})`+typedValues),
 	newPattern("firstuser|upstream_proxy", `(\b(?:firstuser|upstream_proxy)\b[^\n]{0,400}?\s-p\s{0,4})`+typedValues),
 	newPattern("license set", `(\blicense set\s{1,4}(?:--\s{1,4})?)`+typedValues),
@@ -122,7 +127,8 @@ var patterns = []pattern{
 	newPattern("k_live_|k_test_|whsec_", `\b(?:[sr]k_(?:live|test)|whsec)_\w{6,}`),
 	newPattern("ghp_|gho_|ghs_|ghu_|ghr_|github_pat_|glpat-|npm_|dop_v1_",
 		`\b(?:(?:gh[posur]|npm|dop_v1)_[A-Za-z0-9]{30,}|(?:github_pat_|glpat-)[\w-]{20,})`),
-	newPattern("sk-|sg.|aiza|hvs.", `\b(?:sk-(?:[a-z]+-[\w-]{40,}|[A-Za-z0-9]{32,})|SG\.[\w-]{16,}\.[\w-]{16,}|AIza[\w-]{35}|hvs\.[\w-]{24,})`),
+	newPattern("sk-|sg.|aiza|hvs.",
+		`\b(?:sk-(?:[a-z]+-[\w-]{40,}|[A-Za-z0-9]{32,})|SG\.[\w-]{16,}\.[\w-]{16,}|AIza[\w-]{35}|hvs\.[\w-]{24,})`),
 	newPattern("age-secret-key-", `\bAGE-SECRET-KEY-[A-Z0-9-]{20,}`),
 	newPattern("eyj", `\beyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*`),
 	newPattern("$", `(?:\$(?:[1567y]|2[abxy]|apr1|argon2(?:id|i|d))\$|\bSCRAM-SHA-256\$)[\w./+=,$:]{20,}`),

@@ -7,32 +7,33 @@ import (
 	"alsbot/internal/runs"
 )
 
-// Run returns a run without the secrets in what it quotes from its hosts. The caller's run stays as it is.
+// Run returns a copy of a run in which the texts that quote its hosts have their secrets masked. The caller's run stays as it is.
 func (c Cleaner) Run(r runs.Run) runs.Run {
 	r.Trouble = c.Secrets(r.Trouble)
-	r.Verdict = c.verdict(r.Verdict)
+	r.Verdict = c.maskVerdict(r.Verdict)
 
 	r.Members = slices.Clone(r.Members)
 	for i := range r.Members {
 		r.Members[i].Note = c.Secrets(r.Members[i].Note)
-		r.Members[i].Verdict = c.verdict(r.Members[i].Verdict)
+		r.Members[i].Verdict = c.maskVerdict(r.Members[i].Verdict)
 	}
 
 	r.Steps = slices.Clone(r.Steps)
 	for i := range r.Steps {
-		r.Steps[i].Services.Journal = c.each(r.Steps[i].Services.Journal)
+		r.Steps[i].Services.Journal = c.maskTexts(r.Steps[i].Services.Journal)
 	}
 	return r
 }
 
-func (c Cleaner) verdict(stored *model.Verdict) *model.Verdict {
+// maskVerdict returns a copy of a verdict with the secrets in its texts masked, or nil for nil.
+func (c Cleaner) maskVerdict(stored *model.Verdict) *model.Verdict {
 	if stored == nil {
 		return nil
 	}
 
 	v := *stored
 	v.Summary = c.Secrets(v.Summary)
-	v.Said = c.each(v.Said)
+	v.Said = c.maskTexts(v.Said)
 	v.Report = c.Secrets(v.Report)
 	v.Sheet = c.Secrets(v.Sheet)
 	if v.Abridged != nil {
@@ -41,14 +42,15 @@ func (c Cleaner) verdict(stored *model.Verdict) *model.Verdict {
 
 	v.Table = slices.Clone(v.Table)
 	for i, row := range v.Table {
-		v.Table[i] = c.each(row)
+		v.Table[i] = c.maskTexts(row)
 	}
-	v.Lines = c.lines(v.Lines)
-	v.Screen = c.lines(v.Screen)
+	v.Lines = c.maskLines(v.Lines)
+	v.Screen = c.maskLines(v.Screen)
 	return &v
 }
 
-func (c Cleaner) each(texts []string) []string {
+// maskTexts returns a copy of some texts with their secrets masked.
+func (c Cleaner) maskTexts(texts []string) []string {
 	texts = slices.Clone(texts)
 	for i, text := range texts {
 		texts[i] = c.Secrets(text)
@@ -56,10 +58,11 @@ func (c Cleaner) each(texts []string) []string {
 	return texts
 }
 
-func (c Cleaner) lines(lines []model.Line) []model.Line {
-	lines = slices.Clone(lines)
-	for i := range lines {
-		lines[i].Text = c.Secrets(lines[i].Text)
+// maskLines returns a copy of some lines with their secrets masked.
+func (c Cleaner) maskLines(maskLines []model.Line) []model.Line {
+	maskLines = slices.Clone(maskLines)
+	for i := range maskLines {
+		maskLines[i].Text = c.Secrets(maskLines[i].Text)
 	}
-	return lines
+	return maskLines
 }

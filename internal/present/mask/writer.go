@@ -7,18 +7,18 @@ import (
 
 // writer cleans output that is too long to hold in memory. It cleans whole lines, and splits a line only if it is very long.
 type writer struct {
-	clean func(*multilineSecrets, string) string
-	to    io.Writer
-	open  multilineSecrets
-	buf   []byte
+	clean     func(*multilineSecrets, string) string
+	to        io.Writer
+	multiline multilineSecrets
+	buf       []byte
 }
 
 // Writer returns a writer that cleans what it gets and passes it on to w. Close flushes the rest.
-func (c Cleaner) Writer(w io.Writer) io.WriteCloser { return &writer{clean: c.text, to: w} }
+func (c Cleaner) Writer(w io.Writer) io.WriteCloser { return &writer{clean: c.cleanPart, to: w} }
 
-// SecretsWriter is Writer for the method Secrets.
+// SecretsWriter is like Writer, but only masks secrets, as the method Secrets does.
 func (c Cleaner) SecretsWriter(w io.Writer) io.WriteCloser {
-	return &writer{clean: c.onlySecrets, to: w}
+	return &writer{clean: c.maskPart, to: w}
 }
 
 const (
@@ -34,28 +34,29 @@ func (w *writer) Write(p []byte) (int, error) {
 		return len(p), nil
 	}
 
-	at := bytes.LastIndexByte(w.buf, '\n') + 1
-	if at == 0 && len(w.buf) >= maxLineBuffer {
-		at = w.safeCut()
+	cut := bytes.LastIndexByte(w.buf, '\n') + 1
+	if cut == 0 { // The buffer contains no complete line.
+		if len(w.buf) < maxLineBuffer {
+			return len(p), nil
+		}
+		cut = w.safeCut()
 	}
 
-	if at == 0 {
-		return len(p), nil
-	}
-
-	err := w.flush(w.buf[:at])
-	w.buf = append(w.buf[:0], w.buf[at:]...)
+	// The cleaned part leaves the buffer even if it couldn't be written.
+	err := w.flush(w.buf[:cut])
+	w.buf = append(w.buf[:0], w.buf[cut:]...)
 	return len(p), err
 }
 
 // safeCut returns where to split a very long line: after a separator before the last cutOverlap bytes, or else just before those
-// bytes. That way no control sequence and no word of normal length is split.
+// bytes. So no control sequence and no word of normal length is split.
 func (w *writer) safeCut() int {
-	old := w.buf[:len(w.buf)-cutOverlap]
-	if at := bytes.LastIndexAny(old[len(old)-cutOverlap:], " \t,;"); at >= 0 {
-		return len(old) - cutOverlap + at + 1
+	latestCut := len(w.buf) - cutOverlap
+	searchFrom := latestCut - cutOverlap
+	if at := bytes.LastIndexAny(w.buf[searchFrom:latestCut], " \t,;"); at >= 0 {
+		return searchFrom + at + 1
 	}
-	return len(old)
+	return latestCut
 }
 
 // Close cleans and writes the rest.
@@ -65,10 +66,11 @@ func (w *writer) Close() error {
 	return err
 }
 
+// flush cleans p and writes it to the underlying writer.
 func (w *writer) flush(p []byte) error {
 	if len(p) == 0 {
 		return nil
 	}
-	_, err := io.WriteString(w.to, w.clean(&w.open, string(p)))
+	_, err := io.WriteString(w.to, w.clean(&w.multiline, string(p)))
 	return err
 }

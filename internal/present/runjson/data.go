@@ -10,9 +10,9 @@ import (
 	"alsbot/internal/runs"
 )
 
-// This file has the figures of a verdict.
+// This file contains the figures of a verdict, and converts them from the stored types.
 
-// Data has what a run has read.
+// Data contains what a run read.
 type Data struct {
 	Roles       *Roles   `json:"role_count,omitempty"`
 	Patches     *Patches `json:"patch_count,omitempty"`
@@ -36,12 +36,12 @@ type Patches struct {
 	Names   []string `json:"names,omitempty"`
 }
 
-// OS has the updates of each node.
+// OS contains the updates of each node.
 type OS struct {
 	Nodes []Node `json:"nodes"`
 }
 
-// Node has the updates of one node.
+// Node contains the updates of one node.
 type Node struct {
 	Node            string   `json:"node"`
 	Release         string   `json:"release,omitempty"`
@@ -57,7 +57,7 @@ type Node struct {
 	ListsAgeSeconds int64    `json:"lists_age_seconds"`
 }
 
-// CVE says how far the fix of one CVE has come.
+// CVE contains the state of one CVE's fix on each node.
 type CVE struct {
 	ID     string                      `json:"id"`
 	Nodes  map[model.FixState][]string `json:"nodes,omitempty"`
@@ -89,26 +89,47 @@ type Backup struct {
 	AgeSeconds int64     `json:"age_seconds"`
 }
 
-func dataOf(d model.Data, now time.Time) Data {
-	out := Data{Roles: RolesOf(d.Roles), Patches: PatchesOf(d.Patches), Maintenance: d.Maintenance, Version: d.Version,
-		OpenItems: ItemsOf(d.OpenItems, now)}
-	if d.CVE != nil {
-		out.CVE = &CVE{ID: d.CVE.ID, Nodes: d.CVE.Nodes, Counts: d.CVE.Counts}
-	}
-	if d.OS == nil {
-		return out
+// dataOf converts the data of a verdict to its JSON form. Ages are counted up to now.
+func dataOf(stored model.Data, now time.Time) Data {
+	data := Data{
+		Roles:       RolesOf(stored.Roles),
+		Patches:     PatchesOf(stored.Patches),
+		Maintenance: stored.Maintenance,
+		Version:     stored.Version,
+		OpenItems:   ItemsOf(stored.OpenItems, now),
 	}
 
-	out.OS = &OS{}
-	for _, n := range d.OS.Nodes {
-		out.OS.Nodes = append(out.OS.Nodes, Node{Node: n.Node, Release: n.Release, Unknown: n.Unknown, Unsupported: n.Unsupported,
-			Security: n.Security, SuspectSecurity: n.SuspectSecurity, HeldSecurity: n.HeldSecurity, Other: n.Other, Names: n.Names,
-			Reboot: string(n.Reboot), OldCode: n.OldCode, ListsAgeSeconds: int64(n.ListsAge.Seconds())})
+	if stored.CVE != nil {
+		data.CVE = &CVE{ID: stored.CVE.ID, Nodes: stored.CVE.Nodes, Counts: stored.CVE.Counts}
 	}
-	return out
+	if stored.OS != nil {
+		data.OS = &OS{}
+		for _, node := range stored.OS.Nodes {
+			data.OS.Nodes = append(data.OS.Nodes, nodeOf(node))
+		}
+	}
+	return data
 }
 
-// RolesOf returns a count of roles, or nil.
+// nodeOf converts the updates of one node to their JSON form.
+func nodeOf(n model.OSNode) Node {
+	return Node{
+		Node:            n.Node,
+		Release:         n.Release,
+		Unknown:         n.Unknown,
+		Unsupported:     n.Unsupported,
+		Security:        n.Security,
+		SuspectSecurity: n.SuspectSecurity,
+		HeldSecurity:    n.HeldSecurity,
+		Other:           n.Other,
+		Names:           n.Names,
+		Reboot:          string(n.Reboot),
+		OldCode:         n.OldCode,
+		ListsAgeSeconds: int64(n.ListsAge.Seconds()),
+	}
+}
+
+// RolesOf converts a count of roles to its JSON form. It returns nil for nil.
 func RolesOf(count *model.RoleCount) *Roles {
 	if count == nil {
 		return nil
@@ -116,7 +137,7 @@ func RolesOf(count *model.RoleCount) *Roles {
 	return &Roles{Down: count.Down, Text: count.Text}
 }
 
-// PatchesOf returns a count of patches, or nil.
+// PatchesOf converts a count of patches to its JSON form. It returns nil for nil.
 func PatchesOf(count *model.PatchCount) *Patches {
 	if count == nil {
 		return nil
@@ -124,28 +145,45 @@ func PatchesOf(count *model.PatchCount) *Patches {
 	return &Patches{Waiting: count.Waiting, Urgent: count.Urgent, Names: count.Names}
 }
 
-// ItemsOf returns some open items.
-func ItemsOf(items []machine.ShownItem, now time.Time) (all []Item) {
+// ItemsOf converts open items to their JSON form. Their ages are counted up to now.
+func ItemsOf(items []machine.ShownItem, now time.Time) (converted []Item) {
 	for _, item := range items {
-		all = append(all, Item{Node: item.Node, Kind: string(item.Kind), Subjects: item.Subjects, Since: item.Since,
-			AgeSeconds: Seconds(now, item.Since), Run: item.Run, Next: item.Next, AtWork: item.AtWork})
+		converted = append(converted, Item{
+			Node:       item.Node,
+			Kind:       string(item.Kind),
+			Subjects:   item.Subjects,
+			Since:      item.Since,
+			AgeSeconds: Seconds(now, item.Since),
+			Run:        item.Run,
+			Next:       item.Next,
+			AtWork:     item.AtWork,
+		})
 	}
-	return all
+	return converted
 }
 
-// BackupOf returns a backup, or nil.
-func BackupOf(a *backups.Archive, now time.Time) *Backup {
-	if a == nil {
+// BackupOf converts a backup to its JSON form, with its age counted up to now. It returns nil for nil.
+func BackupOf(archive *backups.Archive, now time.Time) *Backup {
+	if archive == nil {
 		return nil
 	}
-	return &Backup{ID: a.Run, Node: a.Node, Name: a.File, Path: a.Path, Size: archives.DataSize(*a), SHA256: a.SHA256,
-		Verdict: a.VerdictWord(), At: a.At, AgeSeconds: Seconds(now, a.At)}
+	return &Backup{
+		ID:         archive.Run,
+		Node:       archive.Node,
+		Name:       archive.File,
+		Path:       archive.Path,
+		Size:       archives.DataSize(*archive),
+		SHA256:     archive.SHA256,
+		Verdict:    archive.VerdictWord(),
+		At:         archive.At,
+		AgeSeconds: Seconds(now, archive.At),
+	}
 }
 
-// backupsOf returns the backups that a run has taken.
-func backupsOf(r runs.Run, now time.Time) (all []Backup) {
-	for _, a := range runs.BackupsMadeBy(&r) {
-		all = append(all, *BackupOf(&a, now))
+// backupsOf returns the backups that a run took, in their JSON form.
+func backupsOf(r runs.Run, now time.Time) (taken []Backup) {
+	for _, archive := range runs.BackupsMadeBy(&r) {
+		taken = append(taken, *BackupOf(&archive, now))
 	}
-	return all
+	return taken
 }

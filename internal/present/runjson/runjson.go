@@ -1,4 +1,4 @@
-// Package runjson has a run as `--json` prints it. docs/reference/json.md lists the fields, which later releases keep.
+// Package runjson converts a run to what `--json` prints. docs/reference/json.md lists the fields, which later releases keep.
 // The types are this package's own, so that no change of the stored record reaches a script.
 package runjson
 
@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/runs"
 )
 
-// Run is a run.
+// Run is the JSON form of a run.
 type Run struct {
 	ID        string   `json:"id"`
 	Text      string   `json:"text"`
@@ -33,13 +33,13 @@ type Run struct {
 	Members []Member `json:"members,omitempty"`
 }
 
-// Request says where a run was requested.
+// Request names the cluster or the group on which a run was requested.
 type Request struct {
 	Cluster string `json:"cluster,omitempty"`
 	Group   string `json:"group,omitempty"`
 }
 
-// Person is who has requested or approved a run.
+// Person is who requested or approved a run.
 type Person struct {
 	Source string `json:"source"`
 	ID     string `json:"id"`
@@ -74,27 +74,49 @@ type Member struct {
 	Note      string   `json:"note,omitempty"`
 }
 
-// Of returns a run with the words and the next step that people get. Its ages are those at its end.
+// Of converts a run to its JSON form, with the same summary and next step that people get. Ages are counted up to the run's end, or up
+// to its request if it hasn't ended.
 func Of(r runs.Run) Run {
 	view := runview.Of(r)
-	out := Run{ID: r.ID, Text: r.Text, Effect: string(r.Effect), Request: Request{r.Request.Cluster, r.Request.Group}, By: personOf(r.By),
-		State: string(r.State), Asked: r.Asked, At: r.At, Queued: r.Queued, Started: r.Started, Ended: r.Ended, Trouble: r.Trouble,
-		Next: adviceOf(view.Next)}
+	ageLimit := cmp.Or(r.Ended, r.Asked)
+	out := Run{
+		ID:      r.ID,
+		Text:    r.Text,
+		Effect:  string(r.Effect),
+		Request: Request{Cluster: r.Request.Cluster, Group: r.Request.Group},
+		By:      personOf(r.By),
+		State:   string(r.State),
+		Asked:   r.Asked,
+		At:      r.At,
+		Queued:  r.Queued,
+		Started: r.Started,
+		Ended:   r.Ended,
+		Verdict: verdictOf(r.Verdict, ageLimit),
+		Trouble: r.Trouble,
+		Next:    adviceOf(view.Next),
+	}
 
 	for _, approver := range r.Approvers {
 		out.Approvers = append(out.Approvers, personOf(approver))
 	}
 
-	seen := cmp.Or(r.Ended, r.Asked)
-	if out.Verdict = verdictOf(r.Verdict, seen); out.Verdict != nil {
+	// The view includes what happened after the verdict was stored, such as an automatic undo.
+	if out.Verdict != nil {
 		out.Verdict.Summary = cmp.Or(view.Outcome, view.Summary.Recorded)
-		out.Verdict.Concern, out.Verdict.Next = runview.HasConcern(r), out.Next
-		out.Verdict.Backups = backupsOf(r, seen)
+		out.Verdict.Concern = runview.HasConcern(r)
+		out.Verdict.Next = out.Next
+		out.Verdict.Backups = backupsOf(r, ageLimit)
 	}
 
-	for _, m := range r.Members {
-		out.Members = append(out.Members, Member{Cluster: m.Cluster, Verdict: verdictOf(m.Verdict, seen), Installed: m.Installed, Run: m.Run,
-			State: string(m.State), Note: m.Note})
+	for _, member := range r.Members {
+		out.Members = append(out.Members, Member{
+			Cluster:   member.Cluster,
+			Verdict:   verdictOf(member.Verdict, ageLimit),
+			Installed: member.Installed,
+			Run:       member.Run,
+			State:     string(member.State),
+			Note:      member.Note,
+		})
 	}
 	return out
 }
@@ -105,15 +127,23 @@ func personOf(p runs.Principal) Person {
 
 func adviceOf(a model.Advice) Advice { return Advice{Text: a.Text, Commands: a.Commands} }
 
+// verdictOf converts a verdict to its JSON form, with ages counted up to now. It returns nil for nil.
 func verdictOf(v *model.Verdict, now time.Time) *Verdict {
 	if v == nil {
 		return nil
 	}
-	return &Verdict{Outcome: string(v.Outcome), Summary: v.Summary, Concern: v.Concern, Report: cmp.Or(v.Sheet, v.Report), Table: v.Table,
-		Next: adviceOf(v.Next), Data: dataOf(v.Data, now)}
+	return &Verdict{
+		Outcome: string(v.Outcome),
+		Summary: v.Summary,
+		Concern: v.Concern,
+		Report:  cmp.Or(v.Sheet, v.Report), // On a large cluster, only Sheet has a row for each host.
+		Table:   v.Table,
+		Next:    adviceOf(v.Next),
+		Data:    dataOf(v.Data, now),
+	}
 }
 
-// Seconds returns the age of something. It is 0 for the zero time, and for one in the future.
+// Seconds returns how many whole seconds passed from since to now. It returns 0 if since is the zero time, or is in the future.
 func Seconds(now, since time.Time) int64 {
 	if since.IsZero() {
 		return 0

@@ -6,8 +6,8 @@ import (
 	"alsbot/internal/model"
 )
 
-// HeadlineIcon returns the icon of a screen's worst line, which the headline gets. It returns "" if no line is bad or warns.
-// Planned work has a good row, so it never makes a headline warn.
+// HeadlineIcon returns the icon for a screen's headline: the icon of its worst line, if any line is bad or warns, and otherwise the
+// headline's own icon. Planned work has a good row, so it never makes a headline warn.
 func HeadlineIcon(screen []model.Line) string {
 	for _, icon := range []string{model.IconBad, model.IconWarn} {
 		if slices.ContainsFunc(screen, func(l model.Line) bool { return l.Icon == icon }) {

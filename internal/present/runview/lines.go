@@ -7,20 +7,22 @@ import (
 )
 
 // Paragraphs divides the lines of a verdict into their paragraphs, and leaves out the small print.
-func Paragraphs(lines []model.Line) (all [][]model.Line) {
-	for _, l := range lines {
-		if l.Small {
+func Paragraphs(lines []model.Line) (paragraphs [][]model.Line) {
+	for _, line := range lines {
+		if line.Small {
 			continue
 		}
-		if l.Opens || all == nil {
-			all = append(all, nil)
+		if line.Opens || paragraphs == nil {
+			paragraphs = append(paragraphs, nil)
 		}
-		all[len(all)-1] = append(all[len(all)-1], l)
+
+		last := len(paragraphs) - 1
+		paragraphs[last] = append(paragraphs[last], line)
 	}
-	return all
+	return paragraphs
 }
 
-// SmallPrint returns the texts of the lines that belong below the paragraphs.
+// SmallPrint returns the texts of the lines of small print, which belong below the paragraphs.
 func SmallPrint(lines []model.Line) (texts []string) {
 	for _, l := range lines {
 		if l.Small {

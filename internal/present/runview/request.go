@@ -7,23 +7,27 @@ import (
 	"alsbot/internal/runs"
 )
 
-// Request returns what an approver reads of a planned run, for places without Slack: what it does, and below that the risk, the
-// extent and the warnings.
+// Request returns what an approver reads of a planned run, for places without Slack. The headline says what the run does. The lines
+// give its risk, its extent and its warnings. r must have a plan.
 func Request(r runs.Run) (headline string, lines []string) {
-	p := *r.Plan
-	headline = impact.Question(r.Operation(), r.Request, r.Cluster, p)
+	plan := *r.Plan
+	headline = impact.Question(r.Operation(), r.Request, r.Cluster, plan)
 	if !r.At.IsZero() {
 		headline += ", " + r.Cluster.TitleTime(r.At)
 	}
 
-	if p.Nothing != "" {
-		return headline, []string{impact.NothingYet(r.Request, p)}
+	if plan.Nothing != "" {
+		return headline, []string{impact.NothingYet(r.Request, plan)}
 	}
 
-	extent := strings.Split(impact.Extent(p), "\n")
-	lines = append([]string{strings.TrimSpace(impact.Risk(r.Operation(), p) + " " + extent[0])}, extent[1:]...)
-	for _, f := range p.Warnings() {
-		lines = append(lines, strings.TrimSpace(Concern+" "+about(r, f.Text).Sentence+" "+f.Fix.Text))
+	// The risk shares a line with the first line of the extent.
+	extent := strings.Split(impact.Extent(plan), "\n")
+	lines = []string{strings.TrimSpace(impact.Risk(r.Operation(), plan) + " " + extent[0])}
+	lines = append(lines, extent[1:]...)
+
+	for _, warning := range plan.Warnings() {
+		sentence := statementAbout(r, warning.Text).Sentence
+		lines = append(lines, strings.TrimSpace(Concern+" "+sentence+" "+warning.Fix.Text))
 	}
 
 	return headline, lines

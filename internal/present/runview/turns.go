@@ -17,7 +17,7 @@ import (
 // TurnStatus says how a node's turn in a roll is going.
 type TurnStatus int
 
-// The standings.
+// The values of TurnStatus.
 const (
 	Untouched TurnStatus = iota
 	AtWork
@@ -34,15 +34,15 @@ type Activity struct {
 	Text     string
 }
 
-// Turn is what people are told about one node of a roll.
+// Turn is what people are shown about one node of a roll.
 type Turn struct {
 	Node string
 	Activity
-	// Result says what a complete turn has changed, such as "4 packages, restarted nginx". It is "" if nothing more is known.
+	// Result says what a complete turn changed, such as "4 packages, restarted nginx". It is "" if nothing more is known.
 	Result string
-	// Failure is like Text for a turn that has stopped, and says why. It is "" if no step has failed.
+	// Failure is like Text for a turn that stopped, and says why. It is "" if no step failed.
 	Failure string
-	// Began is zero if this run has sent no step of the turn. Ended is zero while a step is under way.
+	// Began is zero if this run sent no step of the turn. Ended is zero while a step is running.
 	Began, Ended time.Time
 	// PauseEnds is set while the roll pauses after this turn.
 	PauseEnds time.Time
@@ -50,44 +50,29 @@ type Turn struct {
 
 const drainedNote = " (drained)"
 
-// Turns returns the nodes of a roll in their order, and then those that the plan has left out. It returns nil for other runs.
+// Turns returns the nodes of a roll in their order, and then the nodes that the plan left out. It returns nil for other runs, and for
+// a roll on a single node that isn't guarded.
 func Turns(r runs.Run) (turns []Turn) {
-	all := r.RollProgress()
-	if len(all) == 0 || (len(all) == 1 && r.Plan.Roll == nil) {
+	progress := r.RollProgress()
+	isSingleUnguarded := len(progress) == 1 && r.Plan.Roll == nil
+	if len(progress) == 0 || isSingleUnguarded {
 		return nil
 	}
 
-	sent := map[string][]*runs.StepRecord{}
+	sentSteps := map[string][]*runs.StepRecord{}
 	for i := range r.Steps {
-		if s := &r.Steps[i]; s.Sent && s.Step.Turn.Node != "" {
-			sent[s.Step.Turn.Node] = append(sent[s.Step.Turn.Node], s)
+		record := &r.Steps[i]
+		if node := record.Step.Turn.Node; record.Sent && node != "" {
+			sentSteps[node] = append(sentSteps[node], record)
 		}
 	}
 
-	stepsAreOver := r.Verifying() || (r.State.Final() && r.State != runs.Lost)
-	packages := packagesByNode(*r.Plan)
-	for _, at := range all {
-		t := Turn{Node: model.NodeName(at.Node)}
-		var last *runs.StepRecord
-		for _, last = range sent[at.Node] {
-			t.Began = cmp.Or(t.Began, last.Started)
-			t.Failure = cmp.Or(t.Failure, failureOf(*last))
-			if last.Step.Turn.Phase != turn.Pause {
-				t.Ended = last.Ended
-			} else if last.Ended.IsZero() {
-				t.PauseEnds = last.Started.Add(last.Step.Patience)
-			}
-		}
-
-		t.Activity = activityOf(r, at, last, stepsAreOver)
-		if t.Failure != "" && at.Drained {
-			t.Failure += drainedNote
-		}
-		if t.Standing == Done && last != nil {
-			t.Result = resultOf(at, sent[at.Node], packages[at.Node])
-		}
-
-		turns = append(turns, t)
+	hasKnownEnd := r.State.Final() && r.State != runs.Lost
+	stepsAreOver := r.Verifying() || hasKnownEnd
+	packageCounts := packagesByNode(*r.Plan)
+	for _, nodeProgress := range progress {
+		node := nodeProgress.Node
+		turns = append(turns, turnOf(r, nodeProgress, sentSteps[node], packageCounts[node], stepsAreOver))
 	}
 
 	if r.Plan.Roll != nil {
@@ -99,31 +84,62 @@ func Turns(r runs.Run) (turns []Turn) {
 	return turns
 }
 
+// turnOf describes one node's turn. sent contains the steps of the turn that this run sent, in their order, and packageCount is how many
+// packages the plan installs on the node. stepsAreOver is true if no step of the run can still be running.
+func turnOf(r runs.Run, progress turn.Progress, sent []*runs.StepRecord, packageCount int, stepsAreOver bool) Turn {
+	t := Turn{Node: model.NodeName(progress.Node)}
+	var last *runs.StepRecord
+	for _, record := range sent {
+		last = record
+		// The first start and the first failure count.
+		t.Began = cmp.Or(t.Began, record.Started)
+		t.Failure = cmp.Or(t.Failure, failureOf(*record))
+
+		if record.Step.Turn.Phase != turn.Pause {
+			t.Ended = record.Ended
+		} else if record.Ended.IsZero() {
+			t.PauseEnds = record.Started.Add(record.Step.Patience)
+		}
+	}
+
+	t.Activity = activityOf(r, progress, last, stepsAreOver)
+	if t.Failure != "" && progress.Drained {
+		t.Failure += drainedNote
+	}
+	if t.Standing == Done && last != nil {
+		t.Result = resultOf(progress, sent, packageCount)
+	}
+	return t
+}
+
 // packagesByNode counts the packages that a plan installs on each node.
 func packagesByNode(p model.Plan) map[string]int {
 	counts := map[string]int{}
 	if p.Updates == nil {
 		return counts
 	}
-	for _, g := range p.Updates.Groups {
-		for _, node := range g.Nodes {
-			counts[node] = len(g.Packages)
+	for _, group := range p.Updates.Groups {
+		for _, node := range group.Nodes {
+			counts[node] = len(group.Packages)
 		}
 	}
 	return counts
 }
 
-// failureOf says in a few words how a step has failed. It returns "" for a step that hasn't.
+// failureOf says in a few words how a step failed. It returns "" for a step that didn't fail.
 func failureOf(s runs.StepRecord) string {
-	switch {
-	case !s.Bad():
+	if !s.Bad() {
 		return ""
-	case len(s.Services.Lost) > 0 && s.Step.Turn.Phase == turn.Others:
-		return "lost " + s.Services.Lost[0].Subject() + " before its turn"
-	case len(s.Services.Lost) > 0 && s.Services.Relapsed:
-		return "lost " + s.Services.Lost[0].Subject() + " after its turn"
-	case len(s.Services.Lost) > 0:
-		return s.Services.Lost[0].Subject() + " didn't come back"
+	}
+
+	lost := s.Services.Lost
+	switch {
+	case len(lost) > 0 && s.Step.Turn.Phase == turn.Others:
+		return "lost " + lost[0].Subject() + " before its turn"
+	case len(lost) > 0 && s.Services.Relapsed:
+		return "lost " + lost[0].Subject() + " after its turn"
+	case len(lost) > 0:
+		return lost[0].Subject() + " didn't come back"
 	case s.Cause == cause.Unhealthy:
 		return "not healthy"
 	}
@@ -131,20 +147,24 @@ func failureOf(s runs.StepRecord) string {
 	return "stopped at: " + taskName(s.Step)
 }
 
-// resultOf says what the steps of a complete turn have changed.
-func resultOf(at turn.Progress, steps []*runs.StepRecord, packages int) string {
-	var parts, restarted []string
-	if packages > 0 {
-		parts = append(parts, prose.Count(packages, "package"))
+// resultOf says what the steps of a complete turn changed: the number of packages, and the reboot or the restarted services.
+// It doesn't name containers.
+func resultOf(progress turn.Progress, steps []*runs.StepRecord, packageCount int) string {
+	var parts []string
+	if packageCount > 0 {
+		parts = append(parts, prose.Count(packageCount, "package"))
 	}
 
-	for _, s := range steps {
-		for _, unit := range slices.DeleteFunc(slices.Clone(s.Services.Restarted), baseline.IsContainer) {
-			restarted = append(restarted, baseline.Plain(unit))
+	var restarted []string
+	for _, step := range steps {
+		for _, unit := range step.Services.Restarted {
+			if !baseline.IsContainer(unit) {
+				restarted = append(restarted, baseline.Plain(unit))
+			}
 		}
 	}
 
-	if at.Reboot.State == turn.Rebooted {
+	if progress.Reboot.State == turn.Rebooted {
 		parts = append(parts, "rebooted")
 	} else if len(restarted) > 0 {
 		parts = append(parts, "restarted "+prose.UpToThree(prose.Unique(restarted)))
@@ -153,47 +173,71 @@ func resultOf(at turn.Progress, steps []*runs.StepRecord, packages int) string {
 	return strings.Join(parts, ", ")
 }
 
-// activityOf says what is happening to a node. last is the newest step of its turn, or nil.
-func activityOf(r runs.Run, at turn.Progress, last *runs.StepRecord, stepsAreOver bool) Activity {
-	doing := Activity{Standing: AtWork}
+// activityOf says what is happening to a node. last is the newest step of its turn that this run sent, or nil.
+// stepsAreOver is true if no step of the run can still be running.
+func activityOf(r runs.Run, progress turn.Progress, last *runs.StepRecord, stepsAreOver bool) Activity {
+	isRunOver := r.State.Final() && stepsAreOver
+	isIdle := last == nil || isRunOver
 	switch {
-	case at.State == turn.Done:
+	case progress.State == turn.Done:
 		return Activity{Done, "done"}
-	case at.State == turn.LeftOut:
+	case progress.State == turn.LeftOut:
 		return Activity{LeftOut, "left out"}
-	case at.State == turn.Untouched && (last == nil || (r.State.Final() && stepsAreOver)):
+	case progress.State == turn.Untouched && isIdle:
 		return Activity{Untouched, "untouched"}
-	case last == nil && r.State.Final() && stepsAreOver:
-		doing = Activity{Stopped, "stopped"}
-	case last == nil: // An earlier run has begun the turn.
-		doing.Text = "waiting for its turn"
-	case r.State == runs.Lost && !last.Bad(), r.State == runs.Lost && last.Exit == nil:
-		doing = Activity{Unknown, "outcome unknown"}
-	case last.Bad() || stepsAreOver:
-		doing = Activity{Stopped, "stopped"}
-	case slices.Contains(r.Troubled, last.ID):
-		doing = Activity{HeldUp, taskName(last.Step) + ", held up"}
-	case last.Step.Reboots:
-		doing.Text = "rebooting"
-	case last.Step.Turn.Phase == turn.Others:
-		doing.Text = "beginning its turn"
-	case last.Step.Turn.Phase == turn.Baseline:
-		doing.Text = "noting its services"
-	case last.Step.Turn.Phase == turn.Compare:
-		doing.Text = "watching its services"
-	case last.Step.Turn.Phase == turn.Healthy:
-		doing.Text = "waiting until it is healthy"
-	default:
-		doing.Text = taskName(last.Step)
 	}
 
-	if at.Drained {
-		doing.Text += drainedNote
+	var activity Activity
+	switch {
+	case last != nil:
+		activity = activityOfStep(r, last, stepsAreOver)
+	case isRunOver:
+		activity = Activity{Stopped, "stopped"}
+	default: // An earlier run began the turn.
+		activity = Activity{AtWork, "waiting for its turn"}
 	}
-	return doing
+
+	if progress.Drained {
+		activity.Text += drainedNote
+	}
+	return activity
 }
 
-// taskName returns the name of a step without its node, which a step has in its name if it runs on another host.
+// activityOfStep says what is happening in an unfinished turn, judging by its newest step.
+func activityOfStep(r runs.Run, last *runs.StepRecord, stepsAreOver bool) Activity {
+	isKnownToHaveFailed := last.Bad() && last.Exit != nil
+	switch {
+	case r.State == runs.Lost && !isKnownToHaveFailed:
+		return Activity{Unknown, "outcome unknown"}
+	case last.Bad() || stepsAreOver:
+		return Activity{Stopped, "stopped"}
+	case slices.Contains(r.Troubled, last.ID):
+		return Activity{HeldUp, taskName(last.Step) + ", held up"}
+	}
+	return Activity{AtWork, describeWork(last.Step)}
+}
+
+// describeWork says in a few words what a running step of a turn does to its node.
+func describeWork(s model.Step) string {
+	if s.Reboots {
+		return "rebooting"
+	}
+
+	switch s.Turn.Phase {
+	case turn.Others:
+		return "beginning its turn"
+	case turn.Baseline:
+		return "noting its services"
+	case turn.Compare:
+		return "watching its services"
+	case turn.Healthy:
+		return "waiting until it is healthy"
+	default:
+		return taskName(s)
+	}
+}
+
+// taskName returns the name of a step without the node in parentheses, which the name contains if the step runs on another host.
 func taskName(s model.Step) string {
 	return strings.TrimSuffix(s.Name, " ("+model.NodeName(s.Turn.Node)+")")
 }
