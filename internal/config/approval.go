@@ -24,7 +24,7 @@ var effects = []string{"read", "change", "restart", "destroy"}
 // A name that isn't in the config gets the general rules.
 func (c *Config) ApprovalOf(cluster string) Approval {
 	if _, known := c.index[cluster]; known && c.isSealed() {
-		return remembered(&c.machines.approvals, cluster, c.findApproval)
+		return cached(&c.machines.approvals, cluster, c.findApproval)
 	}
 	return c.findApproval(cluster)
 }

@@ -62,7 +62,7 @@ type Config struct {
 	index         map[string]int    `koanf:"-"` // index contains the position of each cluster in Clusters, by name.
 	scheduleIndex map[string]int    `koanf:"-"` // scheduleIndex contains the position of each schedule in Schedules, by name.
 	leftOut       map[string]bool   `koanf:"-"` // leftOut contains the Key of each member of a schedule that doesn't run.
-	machines      *resolved         `koanf:"-"` // Use the method Machines, which notices changes of Clusters.
+	machines      *machineCache     `koanf:"-"` // Use the method Machines, which notices changes of Clusters.
 	withoutSlack  bool              `koanf:"-"` // Use the method HasSlack.
 	loading       bool              `koanf:"-"` // loading is true while Load checks the config. Nothing changes Clusters then.
 }

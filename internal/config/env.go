@@ -22,7 +22,7 @@ func (r *reader) applyEnv(tree map[string]any, environ []string) {
 		switch {
 		case !hasPrefix:
 		case source.IsLink(variable): // A container platform has set it to describe a service called alsbot.
-			r.foreign = append(r.foreign, name)
+			r.platformVariables = append(r.platformVariables, name)
 		default:
 			subkeys := strings.Split(strings.ToLower(rest), "__")
 			r.applyVariable("", name, value, subkeys, tree, reflect.TypeFor[Config]())
@@ -101,7 +101,7 @@ func (r *reader) replaceByVariable(path, name, value string, old any, t reflect.
 	isCollection := !isScalar(t) && t != bastionsType
 	wouldClearValue := old != nil || isCollection
 	if len(source.Split(value)) == 0 && wouldClearValue {
-		r.empty = append(r.empty, name)
+		r.emptyVariables = append(r.emptyVariables, name)
 		return old
 	}
 	if strings.TrimSpace(value) == "" && path != emptiableKey {

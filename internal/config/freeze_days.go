@@ -34,7 +34,7 @@ func (f Freeze) Yearly() bool {
 	return calendar.Yearly(from)
 }
 
-// Ends returns the end of the freeze if a time is in it, and else the zero time. Days are those of that time's zone.
+// Ends returns the end of the freeze if at is within the freeze, and otherwise the zero time. Days are counted in the zone of at.
 func (f Freeze) Ends(at time.Time) time.Time {
 	if begin, end := f.Next(at); !at.Before(begin) {
 		return end
@@ -50,22 +50,25 @@ const leapGap = 8
 func (f Freeze) Next(at time.Time) (begin, end time.Time) {
 	from, _ := calendar.Read(f.From)
 	to, _ := calendar.Read(f.To)
-	// A day without its year is read in the year 0, which is a leap year. In other years, time.Date makes 29 February 1 March.
+
+	// A day without its year is read in the year 0, which is a leap year. In other years, time.Date turns 29 February into 1 March.
 	// That is the right day both for a beginning on 29 February and for the day after 28 February.
-	after := to.AddDate(0, 0, 1)
-	var first, last int // These are added to the year of the freeze's days, so they stay 0 if the days have a year.
+	dayAfter := to.AddDate(0, 0, 1)
+
+	// These years are added to the year of the freeze's days, so they stay 0 if the days have a year.
+	var firstYear, lastYear int
 	if calendar.Yearly(from) {
-		first, last = at.Year()-1, at.Year()+leapGap
+		firstYear, lastYear = at.Year()-1, at.Year()+leapGap
 	}
 
-	overNewYear := 0
-	if to.Before(from) {
-		overNewYear = 1
+	yearsUntilEnd := 0
+	if to.Before(from) { // The freeze spans New Year.
+		yearsUntilEnd = 1
 	}
 
-	for year := first; year <= last; year++ {
+	for year := firstYear; year <= lastYear; year++ {
 		begin = calendar.Begins(year+from.Year(), from.Month(), from.Day(), at.Location())
-		end = calendar.Begins(year+overNewYear+after.Year(), after.Month(), after.Day(), at.Location())
+		end = calendar.Begins(year+yearsUntilEnd+dayAfter.Year(), dayAfter.Month(), dayAfter.Day(), at.Location())
 		if begin.Before(end) && at.Before(end) {
 			return begin, end
 		}

@@ -1,42 +1,46 @@
 package config
 
-// GroupAll is the name of the group that has every cluster.
+// GroupAll is the name of the built-in group that contains every cluster.
 const GroupAll = "all"
 
-// Group returns the clusters of a group, in the group's order. A cluster that has the name, or had it before, wins over a group.
-// The group `all` has each cluster once: of several names for the same core or the same hosts, it takes the first.
+// Group returns the clusters of a group, in the group's order. If name is a cluster's present or former name, it is no group.
+// The group `all` contains each cluster once: of several names for the same core or the same hosts, it takes the first.
 func (c *Config) Group(name string) (members []Cluster, ok bool) {
-	if _, taken := c.Cluster(name); taken {
+	if _, isCluster := c.Cluster(name); isCluster {
 		return nil, false
 	}
-
 	if name == GroupAll {
-		type content struct {
-			isHosts  bool
-			machines string
-		}
-		machines := c.Machines()
-		seen := map[content]bool{}
-
-		for _, one := range c.Clusters {
-			if len(machines.Sharing(one.Name)) > 0 {
-				has := content{one.IsHosts(), machines.Set(one.Name)}
-				if seen[has] {
-					continue
-				}
-				seen[has] = true
-			}
-			members = append(members, one)
-		}
-
-		return members, true
+		return c.distinctClusters(), true
 	}
 
 	for _, member := range c.Groups[name] {
-		if one, known := c.Cluster(member); known {
-			members = append(members, one)
+		if cl, known := c.Cluster(member); known {
+			members = append(members, cl)
 		}
 	}
 
 	return members, len(members) > 0
+}
+
+// distinctClusters returns all clusters, except those that have the same kind and exactly the same machines as an earlier cluster.
+func (c *Config) distinctClusters() (clusters []Cluster) {
+	type identity struct {
+		isHosts  bool
+		machines string
+	}
+	machines := c.Machines()
+	seen := map[identity]bool{}
+
+	for _, cl := range c.Clusters {
+		if len(machines.Sharing(cl.Name)) > 0 {
+			id := identity{isHosts: cl.IsHosts(), machines: machines.Set(cl.Name)}
+			if seen[id] {
+				continue
+			}
+			seen[id] = true
+		}
+		clusters = append(clusters, cl)
+	}
+
+	return clusters
 }

@@ -9,55 +9,61 @@ import (
 
 var groupsType = reflect.TypeFor[map[string][]string]()
 
-// checkGroups checks that each group has a name of its own, and each of its machines once.
+// checkGroups checks that each group has a name of its own, and lists each of its machines only once. clusters contains the names of
+// all clusters.
 func (r *report) checkGroups(c *Config, clusters []string) {
 	for _, name := range slices.Sorted(maps.Keys(c.Groups)) {
-		p := join("groups", name)
-		switch cl, taken := c.Cluster(name); {
+		key := join("groups", name)
+		switch cl, isCluster := c.Cluster(name); {
 		case !nameForm().MatchString(name):
-			r.add(p, "%s %s", shown(name), notAName)
-		case taken && cl.Name == name:
-			r.add(p, "%s is the name of a cluster, so @%s can't mean a group: give the group another name", shown(name), name)
-		case taken:
-			r.add(p, "%s is the former name of the cluster %s, which it still means: give the group another name", shown(name), cl.Name)
+			r.add(key, "%s %s", shown(name), notAName)
+		case isCluster && cl.Name == name:
+			r.add(key, "%s is the name of a cluster, so @%s can't mean a group: give the group another name", shown(name), name)
+		case isCluster:
+			r.add(key, "%s is the former name of the cluster %s, which it still means: give the group another name", shown(name), cl.Name)
 		case name == GroupAll:
-			r.add(p, "is built in, and has every cluster: remove this group, or give it another name")
+			r.add(key, "is built in, and has every cluster: remove this group, or give it another name")
 		case len(c.Groups[name]) == 0:
-			r.add(p, "is empty: list its clusters, such as [prod-eu, prod-us], or remove it")
+			r.add(key, "is empty: list its clusters, such as [prod-eu, prod-us], or remove it")
 		}
 
-		r.checkMembers(c, p, c.Groups[name], clusters)
+		r.checkMembers(c, key, c.Groups[name], clusters)
 	}
 }
 
-func (r *report) checkMembers(c *Config, list string, members, clusters []string) {
-	before := map[string]bool{}
+// checkMembers checks that each member of the group at listKey is a cluster, and that no cluster or machine is in the group twice.
+// clusters contains the names of all clusters.
+func (r *report) checkMembers(c *Config, listKey string, members, clusters []string) {
+	seen := map[string]bool{}
 	for i, name := range members {
-		p := at(list, i)
-		cl, known := c.Cluster(name)
-		_, isGroup := c.Groups[name]
-		twins := c.sharing(cl.Name, func(other *Cluster) bool { return before[other.Name] })
+		key := at(listKey, i)
+		cl, isCluster := c.Cluster(name)
+		_, isDefinedGroup := c.Groups[name]
+		isGroup := isDefinedGroup || name == GroupAll
+		overlapping := c.sharing(cl.Name, func(other *Cluster) bool { return seen[other.Name] })
 
-		// Only the same core in the same spelling is refused. A core may also be a plain host.
-		refused := slices.IndexFunc(twins, func(other Cluster) bool { return other.Core == cl.Core })
+		// An overlap is refused only if both clusters have the same core in the same spelling, or have no core. Any other overlap gets
+		// a warning, because a core may also be a plain host.
+		sameCore := slices.IndexFunc(overlapping, func(other Cluster) bool { return other.Core == cl.Core })
 		switch {
-		case !known && (isGroup || name == GroupAll):
-			r.add(p, "%s is a group, and a group can't be inside a group: list its clusters here", shown(name))
-		case !known && strings.HasPrefix(name, "@"):
-			r.add(p, "%s begins with @: write the cluster's name without it", shown(name))
-		case !known:
-			r.checkClusterName(p, name, clusters)
-		case !before[cl.Name] && refused >= 0:
-			r.add(p, "%s shares a machine with %s, so a command would run there twice: remove one of them", shown(name), twins[refused].Name)
-		case !before[cl.Name]:
-			before[cl.Name] = true
-			if len(twins) > 0 {
-				r.warn(p, "shares a machine with %s, so a command may run there twice: remove one of them", twins[0].Name)
+		case !isCluster && isGroup:
+			r.add(key, "%s is a group, and a group can't be inside a group: list its clusters here", shown(name))
+		case !isCluster && strings.HasPrefix(name, "@"):
+			r.add(key, "%s begins with @: write the cluster's name without it", shown(name))
+		case !isCluster:
+			r.checkClusterName(key, name, clusters)
+		case !seen[cl.Name] && sameCore >= 0:
+			r.add(key, "%s shares a machine with %s, so a command would run there twice: remove one of them",
+				shown(name), overlapping[sameCore].Name)
+		case !seen[cl.Name]:
+			seen[cl.Name] = true
+			if len(overlapping) > 0 {
+				r.warn(key, "shares a machine with %s, so a command may run there twice: remove one of them", overlapping[0].Name)
 			}
 		case slices.Contains(members[:i], name):
-			r.add(p, "%s appears twice: remove one of them", shown(name))
+			r.add(key, "%s appears twice: remove one of them", shown(name))
 		default:
-			r.add(p, "%s appears twice, because %s is its former name: remove that one", shown(cl.Name), cl.Formerly)
+			r.add(key, "%s appears twice, because %s is its former name: remove that one", shown(cl.Name), cl.Formerly)
 		}
 	}
 }

@@ -23,7 +23,7 @@ type Host struct {
 	Identities   *Identities `koanf:"identities" json:",omitempty"`
 }
 
-// Roll has the steps that surround the work on each node, when alsbot works on one node after the other.
+// Roll contains the steps that surround the work on each node, when alsbot works on one node after the other.
 type Roll struct {
 	Drain   []Step        `koanf:"drain"`
 	Healthy []Step        `koanf:"healthy"` // These steps only read.
@@ -31,7 +31,7 @@ type Roll struct {
 	Pause   time.Duration `koanf:"pause"` // Pause is the time between two nodes.
 	// MaxUnavailable is how many plain hosts may be out of service at once, as a number or a percentage. Empty means 1.
 	MaxUnavailable string `koanf:"max_unavailable" json:",omitempty"`
-	// Ignore has patterns of the units, sites, ports and mounts that needn't be back after a plain host's turn.
+	// Ignore contains patterns of the units, sites, ports and mounts that needn't be back after a plain host's turn.
 	Ignore []string `koanf:"ignore" json:",omitempty"`
 	// Observe is how long restarted services must keep running on the first host. 0 stands for the default.
 	Observe time.Duration `koanf:"observe" json:",omitempty"`
@@ -47,8 +47,10 @@ func (c Cluster) Budget() int {
 	if parts == nil || !c.IsHosts() {
 		return 1
 	}
-	budget, _ := strconv.Atoi(parts[1]) // The pattern has matched a few digits.
-	if parts[2] == "%" {
+
+	number, unit := parts[1], parts[2]
+	budget, _ := strconv.Atoi(number) // The pattern matched at most six digits.
+	if unit == "%" {
 		budget = len(c.Hosts) * budget / 100
 	}
 	return max(budget, 1)
@@ -56,11 +58,11 @@ func (c Cluster) Budget() int {
 
 // OS limits what alsbot does to the operating system of a cluster's nodes.
 type OS struct {
-	Exclude     []string `koanf:"exclude"` // Exclude has patterns of package names, as path.Match reads them.
+	Exclude     []string `koanf:"exclude"` // Exclude contains patterns of package names, as path.Match reads them.
 	NeverReboot []string `koanf:"never_reboot"`
 	// RebootSelf lets alsbot reboot the node that it runs on.
 	RebootSelf bool `koanf:"reboot_self" json:",omitempty"`
-	// NeverRestart has names or patterns of services and containers, with or without ".service" and ".container".
+	// NeverRestart contains names or patterns of services and containers, with or without ".service" and ".container".
 	NeverRestart []string `koanf:"never_restart" json:",omitempty"`
 	// RemoveOldKernels lets `os patch` purge a node's old kernels before it installs updates there.
 	RemoveOldKernels bool `koanf:"remove_old_kernels" json:",omitempty"`
@@ -68,7 +70,7 @@ type OS struct {
 	Changelogs *bool `koanf:"changelogs" json:",omitempty"`
 	// MaxAge is how long a security fix may wait before it counts as late.
 	MaxAge time.Duration `koanf:"max_age" json:",omitempty"`
-	// UndoWithin is how long plain hosts keep the packages that `os patch` has replaced. 0 keeps none.
+	// UndoWithin is how long plain hosts keep the packages that `os patch` replaced. 0 keeps none.
 	UndoWithin time.Duration `koanf:"undo_within" json:",omitempty"`
 	// OnFailure says what follows if `os patch` breaks a plain host: "stop" or "undo".
 	OnFailure string `koanf:"on_failure" json:",omitempty"`
@@ -91,7 +93,10 @@ const (
 
 // IsHosts reports whether the cluster consists of plain hosts. A cluster that only lists hosts counts too, so that a mistake in
 // its kind leads to no further problems.
-func (c Cluster) IsHosts() bool { return c.Kind == KindHosts || len(c.Hosts) > 0 && c.Core == "" }
+func (c Cluster) IsHosts() bool {
+	listsOnlyHosts := len(c.Hosts) > 0 && c.Core == ""
+	return c.Kind == KindHosts || listsOnlyHosts
+}
 
 // Host returns the host with this name.
 func (c Cluster) Host(name string) (Host, bool) {

@@ -16,82 +16,112 @@ var (
 	hostsType = reflect.TypeFor[[]Host]()
 )
 
-// spellOutHosts completes the hosts, the cores and the bastions of all clusters. It leaves out the entries that have a mistake.
-func (r *report) spellOutHosts(c *Config) {
+// completeAddresses turns the short forms of the hosts, the cores and the bastions of all clusters into their full forms.
+// It removes the entries of hosts that have a mistake.
+func (r *report) completeAddresses(c *Config) {
 	for i := range c.Clusters {
 		cl := &c.Clusters[i]
-		r.completeIdentities(at("clusters", i), cl.IdentityFile, cl.Identities)
-		list := at("clusters", i) + ".hosts"
-		entries := cl.Hosts
-		cl.Hosts = entries[:0:0]
-		for k, entry := range entries {
-			for _, h := range r.hostsOf(at(list, k), entry) {
-				r.entries[at(list, len(cl.Hosts))] = at(list, k)
-				cl.Hosts = append(cl.Hosts, h)
-			}
-		}
+		key := at("clusters", i)
+		r.completeIdentities(key, cl.IdentityFile, cl.Identities)
+		cl.Hosts = r.expandHostEntries(key+".hosts", cl.Hosts)
 
-		// What can't be read stays as it is, and the checks report it.
-		if core, err := hostform.ParseOne(cl.Core); err == nil && core.User == "" && core.Port == "" {
+		// A core that can't be parsed stays as it is, and the checks report it.
+		core, err := hostform.ParseOne(cl.Core)
+		isBareHost := err == nil && core.User == "" && core.Port == ""
+		if isBareHost {
 			cl.Core = core.Address()
 		}
 
 		for k, b := range cl.Bastions {
-			r.completeIdentities(at(at("clusters", i)+".via", k), b.IdentityFile, b.Identities)
-			hop, err := hostform.ParseOne(b.Host)
-			if isShort := hop.User == "" || hop.Port == ""; err == nil && isShort && cmp.Or(hop.User, cl.User) != "" {
-				cl.Bastions[k].Host = cmp.Or(hop.User, cl.User) + "@" + hop.Address()
-			}
+			r.completeIdentities(at(key+".via", k), b.IdentityFile, b.Identities)
+			cl.Bastions[k].Host = completeBastionHost(b.Host, cl.User)
 		}
 	}
 }
 
-// hostsOf returns the hosts that one entry stands for.
-func (r *report) hostsOf(p string, entry Host) (hosts []Host) {
+// completeBastionHost returns a bastion's address as user@host:port. A missing user is the cluster's user, and a missing port is the
+// default. An address that can't be completed stays as it is, and the checks report it.
+func completeBastionHost(address, clusterUser string) string {
+	hop, err := hostform.ParseOne(address)
+	if err != nil {
+		return address
+	}
+
+	isComplete := hop.User != "" && hop.Port != ""
+	user := cmp.Or(hop.User, clusterUser)
+	if isComplete || user == "" {
+		return address
+	}
+	return user + "@" + hop.Address()
+}
+
+// expandHostEntries returns the hosts that the entries of the list at listKey stand for. It records in r.entries which entry each host
+// came from, so that mistakes are reported at the entry.
+func (r *report) expandHostEntries(listKey string, entries []Host) []Host {
+	hosts := entries[:0:0] // This is nil only if entries is nil.
+	for i, entry := range entries {
+		entryKey := at(listKey, i)
+		for _, host := range r.expandHostEntry(entryKey, entry) {
+			r.entries[at(listKey, len(hosts))] = entryKey
+			hosts = append(hosts, host)
+		}
+	}
+
+	return hosts
+}
+
+// expandHostEntry returns the hosts, each with its name, address and port, that one entry of `hosts` stands for. A range in brackets
+// stands for several hosts. If the entry has a mistake, it reports the mistake and returns nil.
+func (r *report) expandHostEntry(key string, entry Host) (hosts []Host) {
 	entry.IdentityFile = source.InHome(entry.IdentityFile)
-	r.completeIdentities(p, entry.IdentityFile, entry.Identities)
-	if entry.Name != "" && isHostPort(entry.Address) && !strings.Contains(entry.Name, "[") { // The entry is written in full.
+	r.completeIdentities(key, entry.IdentityFile, entry.Identities)
+
+	hasRange := strings.Contains(entry.Name, "[")
+	isComplete := entry.Name != "" && !hasRange && isHostPort(entry.Address)
+	if isComplete {
 		return []Host{entry}
 	}
 
 	names, err := hostform.Expand(entry.Name)
 	if err != nil {
-		r.add(p+".name", "%s %v", shown(entry.Name), err)
+		r.add(key+".name", "%s %v", shown(entry.Name), err)
 		return nil
 	}
 
-	key, text := p+".address", entry.Address
+	// Without an address, the name is the address too.
+	textKey, text := key+".address", entry.Address
 	if text == "" {
-		key, text = p+".name", entry.Name
+		textKey, text = key+".name", entry.Name
 	}
-	if _, isWritten := r.places[key]; !isWritten { // The entry is one text.
-		key = p
+	if _, isWritten := r.places[textKey]; !isWritten { // The entry is written as one text, not as a map.
+		textKey = key
 	}
 
-	found, err := hostform.Parse(text)
+	addresses, err := hostform.Parse(text)
 	switch {
 	case text == "":
-		r.add(p, "has neither a name nor an address: write it like web1, or like {name: web1, address: 10.0.1.11}")
+		r.add(key, "has neither a name nor an address: write it like web1, or like {name: web1, address: 10.0.1.11}")
 		return nil
 	case err != nil:
-		r.add(key, "%s %v", shown(text), err)
+		r.add(textKey, "%s %v", shown(text), err)
 		return nil
-	case entry.Name != "" && len(names) != len(found):
-		r.add(p, "has %d names for %d addresses: write ranges of the same length", len(names), len(found))
+	case entry.Name != "" && len(names) != len(addresses):
+		r.add(key, "has %d names for %d addresses: write ranges of the same length", len(names), len(addresses))
 		return nil
-	case entry.User != "" && found[0].User != "" && entry.User != found[0].User:
-		r.add(p, "has two readings: the address logs in as %s, and user says %s. Remove one of them", found[0].User, shown(entry.User))
+	case entry.User != "" && addresses[0].User != "" && entry.User != addresses[0].User:
+		r.add(key, "has two readings: the address logs in as %s, and user says %s. Remove one of them",
+			addresses[0].User, shown(entry.User))
 		return nil
 	}
 
-	for i, one := range found {
+	for i, address := range addresses {
 		h := entry
-		h.Name = one.Name()
+		h.Name = address.Name()
 		if entry.Name != "" && entry.Address != "" {
 			h.Name = names[i]
 		}
-		h.Address = one.Address()
-		h.User = cmp.Or(entry.User, one.User)
+		h.Address = address.Address()
+		h.User = cmp.Or(entry.User, address.User)
 		hosts = append(hosts, h)
 	}
 

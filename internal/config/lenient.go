@@ -18,9 +18,16 @@ var (
 
 // warnOfMinutes warns of a value such as 6m where the writer may have meant months, as in keep.within.
 func (r *report) warnOfMinutes(path, text string) {
-	const mostMonths = 60
-	if n := span.MinutesOrMonths(text); n > 0 && n <= mostMonths && longKey().MatchString(path) {
-		r.warn(path, "is %s, and m means minutes here. If you mean months, write %dd. If you mean minutes, write %dmin", text, 30*n, n)
+	const (
+		mostMonths   = 60
+		daysPerMonth = 30
+	)
+
+	n := span.MinutesOrMonths(text)
+	couldBeMonths := n > 0 && n <= mostMonths
+	if couldBeMonths && longKey().MatchString(path) {
+		r.warn(path, "is %s, and m means minutes here. If you mean months, write %dd. If you mean minutes, write %dmin",
+			text, daysPerMonth*n, n)
 	}
 }
 

@@ -17,67 +17,66 @@ import (
 // reader turns files and variables into a tree of values.
 type reader struct {
 	*report
-	foreign     []string          // foreign has the variables that a container platform made.
-	empty       []string          // empty has the empty variables, which change no value.
-	referred    map[string]bool   // referred marks the secrets that come from files.
-	secretFiles map[string]uint64 // secretFiles has the fingerprint of each secret's file, by absolute path.
-	cleared     map[string]bool   // cleared marks the lists that are written as "", which inherit nothing from `defaults`.
-	shared      *Cluster          // shared has the section `defaults`, if there is one.
-	credentials string            // credentials is the directory for secret files with a relative name.
+	platformVariables []string          // platformVariables names the variables that a container platform made.
+	emptyVariables    []string          // emptyVariables names the empty variables, which change no value.
+	isFromFile        map[string]bool   // isFromFile marks the paths of the secrets that come from files.
+	secretFiles       map[string]uint64 // secretFiles contains the fingerprint of each secret's file, by absolute path.
+	cleared           map[string]bool   // cleared marks the lists that are written as "", which inherit nothing from `defaults`.
+	shared            *Cluster          // shared is the section `defaults`, if there is one.
+	credentials       string            // credentials is the directory for secret files with a relative name.
 }
 
-// Load reads the YAML file at path ("" means none), and overrides it with the
-// variables of environ that begin with ALSBOT_. environ has the form of
-// os.Environ(). Unless it can't read the file, Load goes on after a mistake
-// and returns an *Error that lists all of them. If only schedules have mistakes,
-// it returns a Config without those, which lists them as Broken. checks find the
-// mistakes that only other packages can tell; they get a Config that may have others.
+// Load reads the YAML file at path ("" means none), and overrides it with the variables of environ that begin with ALSBOT_.
+// environ has the form of os.Environ().
+//
+// Unless it can't read the file, Load continues after a mistake, and returns an *Error that lists all mistakes. If only schedules have
+// mistakes, it returns a Config that lists those schedules in Broken instead of Schedules.
+//
+// checks find the mistakes that only other packages can detect. The Config that they get may have other mistakes.
 func Load(path string, environ []string, checks ...func(*Config) []Mistake) (*Config, error) {
-	return load(path, environ, func(r *reader, c *Config) { r.apply(checks, c) })
+	return load(path, environ, func(r *reader, c *Config) { r.runChecks(checks, c) })
 }
 
 // LoadWithoutSecrets is like Load but allows missing secrets: a supervisor may
 // give them to the bot only.
 func LoadWithoutSecrets(path string, environ []string, checks ...func(*Config) []Mistake) (*Config, error) {
 	return load(path, environ, func(r *reader, c *Config) {
-		r.forgiveMissing(c)
-		r.apply(checks, c)
+		r.allowMissingSecrets(c)
+		r.runChecks(checks, c)
 	})
 }
 
-func (r *reader) apply(checks []func(*Config) []Mistake, c *Config) {
+func (r *reader) runChecks(checks []func(*Config) []Mistake, c *Config) {
 	for _, check := range checks {
-		for _, p := range check(c) {
-			r.add(p.Path, "%s", p.Text)
+		for _, mistake := range check(c) {
+			r.add(mistake.Path, "%s", mistake.Text)
 		}
 	}
 }
 
-// forgiveMissing removes the problems about missing secrets.
-func (r *reader) forgiveMissing(c *Config) {
-	forgive := func(key string, s Secret) {
-		r.problems = slices.DeleteFunc(r.problems, func(p Mistake) bool { return s == "" && p.Path == key })
+// allowMissingSecrets removes the mistakes that were reported for secrets without a value.
+func (r *reader) allowMissingSecrets(c *Config) {
+	allowIfMissing := func(key string, s Secret) {
+		if s == "" {
+			r.problems = slices.DeleteFunc(r.problems, func(m Mistake) bool { return m.Path == key })
+		}
 	}
-	c.eachSecret(forgive)
-	r.eachSharedSecret(forgive)
-	for key := range r.referred { // A map has no entry for a secret whose file can't be read.
+
+	c.eachSecret(allowIfMissing)
+	r.eachSharedSecret(allowIfMissing)
+
+	// The map restic.env has no entry for a secret whose file can't be read, so eachSecret doesn't visit that secret.
+	for key := range r.isFromFile {
 		if strings.Contains(key, ".restic.env.") {
-			forgive(key, c.Secret(key))
+			allowIfMissing(key, c.Secret(key))
 		}
 	}
 }
 
-// load reads, completes and checks the config. It calls more after its own checks, to add or remove problems.
-func load(path string, environ []string, more func(*reader, *Config)) (*Config, error) {
-	r := &reader{referred: map[string]bool{}, cleared: map[string]bool{}, secretFiles: map[string]uint64{}}
-	r.report = &report{places: map[string]string{}, listed: map[[2]string]bool{}, entries: map[string]string{}}
-	for _, v := range environ {
-		if dir, ok := strings.CutPrefix(v, "CREDENTIALS_DIRECTORY="); ok {
-			r.credentials = dir
-		}
-	}
-
-	tree, err := r.file(path)
+// load reads, completes and checks the config. It calls afterChecks after its own checks, to add or remove problems.
+func load(path string, environ []string, afterChecks func(*reader, *Config)) (*Config, error) {
+	r := newReader(environ)
+	tree, err := r.readFile(path)
 	if err != nil {
 		return nil, err
 	}
@@ -85,49 +84,83 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 	r.places[""] = path
 	r.applyEnv(tree, environ)
 	r.procedureFiles(tree)
-	shareErr := r.share(tree)
-	c, err := decode(tree)
-	err = cmp.Or(shareErr, err)
-	if err == nil && path != "" {
-		c.Path, err = filepath.Abs(path)
-	}
+	c, err := r.decodeWithDefaults(tree, path)
 	if err != nil {
 		return nil, fmt.Errorf("reading the configuration %s: %w", path, err)
 	}
 
-	r.spellOutHosts(c)
+	r.completeAddresses(c)
 	r.slackKey = c.slackKey(tree)
 	c.withoutSlack = r.slackKey == ""
 	c.complete()
 	r.completeSources(c)
+
 	r.checkShared()
 	r.check(c)
 	c.expandGroups()
-	more(r, c)
+	afterChecks(r, c)
+
 	r.explainProblems()
 	err = r.err() // This also sorts the problems.
-	outsideSchedules := func(p Mistake) bool { return !strings.HasPrefix(p.Path, "schedules[") }
-	if slices.ContainsFunc(r.problems, outsideSchedules) {
+
+	// A mistake in a schedule disables only that schedule. Any other mistake makes the whole config unusable.
+	isOutsideSchedules := func(m Mistake) bool { return !strings.HasPrefix(m.Path, "schedules[") }
+	if slices.ContainsFunc(r.problems, isOutsideSchedules) {
 		return nil, err
 	}
 
 	c.secretFiles = r.secretFiles
-	for _, d := range r.warnings {
-		c.warnf("%s", d)
+	for _, warning := range r.warnings {
+		c.warnf("%s", warning)
 	}
 
 	c.warnSources(r, path)
 	c.warnNoAgent(environ)
 	c.warn()
 	c.warnOnce(r.report)
-	c.leaveOut(r.problems)
+
+	c.finishSchedules(r.problems)
 	c.loading = false
 	return c, nil
 }
 
-// file reads the config file, if there is one. The error is for a file of which nothing can be used: every key
-// would be reported as missing.
-func (r *reader) file(path string) (map[string]any, error) {
+// newReader returns an empty reader. It takes the directory of systemd's credentials from environ.
+func newReader(environ []string) *reader {
+	r := &reader{isFromFile: map[string]bool{}, cleared: map[string]bool{}, secretFiles: map[string]uint64{}}
+	r.report = &report{places: map[string]string{}, listed: map[[2]string]bool{}, entries: map[string]string{}}
+	for _, variable := range environ {
+		if dir, ok := strings.CutPrefix(variable, "CREDENTIALS_DIRECTORY="); ok {
+			r.credentials = dir
+		}
+	}
+
+	return r
+}
+
+// decodeWithDefaults copies the section `defaults` into the clusters of a tree of values, and decodes the tree. path is the config
+// file, or "".
+func (r *reader) decodeWithDefaults(tree map[string]any, path string) (*Config, error) {
+	if err := r.share(tree); err != nil {
+		return nil, err
+	}
+
+	c, err := decode(tree)
+	if err != nil {
+		return nil, err
+	}
+
+	if path != "" {
+		c.Path, err = filepath.Abs(path)
+		if err != nil {
+			return nil, err
+		}
+	}
+	return c, nil
+}
+
+// readFile reads the config file at path, if there is one, into a tree of values. It collects mistakes in r, and returns an error only
+// if nothing of the file can be used, because every key would then be reported as missing.
+func (r *reader) readFile(path string) (map[string]any, error) {
 	if path == "" {
 		return map[string]any{}, nil
 	}
@@ -150,49 +183,34 @@ func (r *reader) file(path string) (map[string]any, error) {
 	return map[string]any{}, r.err()
 }
 
-// leaveOut moves the schedules that have problems to Broken, and expands the others.
-func (c *Config) leaveOut(problems []Mistake) {
-	whole := c.Schedules[:0:0]
+// finishSchedules moves the schedules that have mistakes to Broken, expands the schedules on groups, and indexes the result by name.
+func (c *Config) finishSchedules(problems []Mistake) {
+	valid := c.Schedules[:0:0]
 	for i, s := range c.Schedules {
-		n := len(c.Broken)
 		s.Name = cmp.Or(s.Name, fmt.Sprint("number ", i+1))
-		for _, p := range problems {
-			if within(p.Path, at("schedules", i)) {
-				c.Broken = append(c.Broken, Broken{s, p})
+
+		isBroken := false
+		for _, mistake := range problems {
+			if within(mistake.Path, at("schedules", i)) {
+				c.Broken = append(c.Broken, Broken{s, mistake})
+				isBroken = true
 			}
 		}
-		if len(c.Broken) == n {
-			whole = append(whole, c.Expand(s)...)
+		if !isBroken {
+			valid = append(valid, c.Expand(s)...)
 		}
 	}
 
-	c.Schedules = whole
+	c.Schedules = valid
 	c.scheduleIndex = map[string]int{}
-	for i, s := range slices.Backward(whole) {
+	for i, s := range slices.Backward(valid) { // The loop goes backward, so that the first schedule of each name wins.
 		c.scheduleIndex[s.Name] = i
 	}
 }
 
 // complete fills in the defaults that depend on other keys. For example, windows and schedules get the zone of their cluster.
 func (c *Config) complete() {
-	files := []*string{&c.Store.Path, &c.Store.Output.URL, &c.Store.Etcd.CertFile, &c.Store.Etcd.KeyFile, &c.Store.Etcd.CAFile, &c.Admin.Socket}
-	for i := range c.Clusters {
-		files = append(files, &c.Clusters[i].IdentityFile, &c.Clusters[i].KnownHosts)
-		for k := range c.Clusters[i].Bastions {
-			files = append(files, &c.Clusters[i].Bastions[k].IdentityFile)
-		}
-		for k := range c.Clusters[i].Backup.Fetch {
-			files = append(files, &c.Clusters[i].Backup.Fetch[k])
-		}
-	}
-
-	for k := range c.Store.Snapshots.To {
-		files = append(files, &c.Store.Snapshots.To[k])
-	}
-
-	for _, f := range files {
-		*f = source.InHome(*f)
-	}
+	c.expandHomePaths()
 
 	c.index = map[string]int{}
 	for i := range c.Clusters {
@@ -200,18 +218,20 @@ func (c *Config) complete() {
 		c.index[cl.Name] = i
 		cl.Via = cl.Bastions.String()
 		cl.Approvals = cmp.Or(cl.Approvals, cl.Channel)
+
 		zone, err := window.ParseZone(cl.Zone)
+		if err != nil {
+			continue // The checks report the zone.
+		}
 		for k := range cl.Windows {
-			if err == nil {
-				cl.Windows[k] = window.InZone(cl.Windows[k], zone)
-			}
+			cl.Windows[k] = window.InZone(cl.Windows[k], zone)
 		}
 	}
 
 	c.machines = c.resolveMachines()
 	c.loading = true
 	c.completeProcedures()
-	c.presentNames()
+	c.replaceFormerNames()
 
 	for i := range c.Schedules {
 		s := &c.Schedules[i]
@@ -222,27 +242,51 @@ func (c *Config) complete() {
 	}
 }
 
-// presentNames replaces a cluster's former name by its present name, wherever the config refers to the cluster.
-func (c *Config) presentNames() {
-	present := func(name *string) {
+// expandHomePaths replaces ~/ by the home directory in the keys that name files on the alsbot host.
+func (c *Config) expandHomePaths() {
+	etcd := &c.Store.Etcd
+	files := []*string{&c.Store.Path, &c.Store.Output.URL, &etcd.CertFile, &etcd.KeyFile, &etcd.CAFile, &c.Admin.Socket}
+	for i := range c.Clusters {
+		cl := &c.Clusters[i]
+		files = append(files, &cl.IdentityFile, &cl.KnownHosts)
+		for k := range cl.Bastions {
+			files = append(files, &cl.Bastions[k].IdentityFile)
+		}
+		for k := range cl.Backup.Fetch {
+			files = append(files, &cl.Backup.Fetch[k])
+		}
+	}
+
+	for k := range c.Store.Snapshots.To {
+		files = append(files, &c.Store.Snapshots.To[k])
+	}
+
+	for _, file := range files {
+		*file = source.InHome(*file)
+	}
+}
+
+// replaceFormerNames replaces a cluster's former name by its present name, wherever the config refers to the cluster.
+func (c *Config) replaceFormerNames() {
+	replace := func(name *string) {
 		if cl, ok := c.Cluster(*name); ok {
 			*name = cl.Name
 		}
 	}
 
 	for i := range c.Schedules {
-		present(&c.Schedules[i].Cluster)
+		replace(&c.Schedules[i].Cluster)
 	}
 
 	for _, list := range c.clusterLists() {
 		for i := range *list {
-			present(&(*list)[i])
+			replace(&(*list)[i])
 		}
 	}
 
 	for _, n := range c.Notices {
 		for i := range n.OwnersOf {
-			present(&n.OwnersOf[i])
+			replace(&n.OwnersOf[i])
 		}
 	}
 }

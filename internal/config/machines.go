@@ -9,17 +9,17 @@ import (
 	"alsbot/internal/machine"
 )
 
-// resolved has the machines of a config, and the keys that they were resolved from.
-type resolved struct {
-	index *machine.Index
-	from  []placement
+// machineCache contains the index of a config's machines, and the addresses that the index was built from.
+type machineCache struct {
+	index     *machine.Index
+	builtFrom []clusterAddresses
 
-	// sealed is the config that has promised not to change. The maps then keep the rules of each cluster that was asked for.
+	// sealed is the config on which Seal was called. The two maps then cache the results of ApprovalOf and WindowsOf, by cluster.
 	sealed             *Config
 	approvals, windows sync.Map
 }
 
-// Seal promises that nobody will change the clusters or the rules of approval any more. Questions about one cluster then take the
+// Seal promises that nobody will change the clusters or the rules of approval any more. A query about one cluster then takes the
 // same time however many clusters there are. Call it before the config is in use. A copy of the config isn't sealed.
 func (c *Config) Seal() {
 	c.machines = c.resolveMachines()
@@ -28,8 +28,8 @@ func (c *Config) Seal() {
 
 func (c *Config) isSealed() bool { return c.machines != nil && c.machines.sealed == c }
 
-// remembered returns the answer for a cluster, and finds it only the first time.
-func remembered[T any](answers *sync.Map, cluster string, find func(string) T) T {
+// cached returns the answer that is stored for a cluster in answers. If there is none yet, it calls find and stores the result.
+func cached[T any](answers *sync.Map, cluster string, find func(string) T) T {
 	answer, known := answers.Load(cluster)
 	if !known {
 		answer, _ = answers.LoadOrStore(cluster, find(cluster))
@@ -38,76 +38,84 @@ func remembered[T any](answers *sync.Map, cluster string, find func(string) T) T
 	return typed
 }
 
-// placement has the keys of a cluster that say where its machines are.
-type placement struct {
+// clusterAddresses contains the keys of a cluster that say where its machines are.
+type clusterAddresses struct {
 	name, core, via string
 	hosts           []Host
 }
 
 // resolveMachines finds out which names in the config are one machine.
-func (c *Config) resolveMachines() *resolved {
-	var all []machine.Listing
-	var from []placement
+func (c *Config) resolveMachines() *machineCache {
+	var listings []machine.Listing
+	var addresses []clusterAddresses
 	for i := range c.Clusters {
 		cl := &c.Clusters[i]
-		all = append(all, cl.listings()...)
-		from = append(from, placement{name: cl.Name, core: cl.Core, via: cl.Via, hosts: slices.Clone(cl.Hosts)})
+		listings = append(listings, cl.listings()...)
+		addresses = append(addresses, clusterAddresses{name: cl.Name, core: cl.Core, via: cl.Via, hosts: slices.Clone(cl.Hosts)})
 	}
-	return &resolved{index: machine.NewIndex(all), from: from}
+	return &machineCache{index: machine.NewIndex(listings), builtFrom: addresses}
 }
 
-func (c *Cluster) listings() (all []machine.Listing) {
+// listings returns an entry for the index of machines for the cluster's core and for each of its hosts.
+func (c *Cluster) listings() (listings []machine.Listing) {
 	add := func(node, address string) {
 		if address != "" {
-			all = append(all, machine.Listing{Cluster: c.Name, Node: node, ID: machine.IDOf(address, c.Via)})
+			listings = append(listings, machine.Listing{Cluster: c.Name, Node: node, ID: machine.IDOf(address, c.Via)})
 		}
 	}
+
 	add(onCore, c.Core)
 	for _, h := range c.Hosts {
 		add(h.Name, h.Address)
 	}
-	return all
+	return listings
 }
 
-// fits reports whether the clusters still have the names and addresses that were resolved.
-func (r *resolved) fits(clusters []Cluster) bool {
-	if r == nil || len(r.from) != len(clusters) {
+// isCurrentFor reports whether the clusters still have the names and addresses that the cache was built from. m may be nil.
+func (m *machineCache) isCurrentFor(clusters []Cluster) bool {
+	if m == nil || len(m.builtFrom) != len(clusters) {
 		return false
 	}
 
 	for i := range clusters {
-		now, then := &clusters[i], &r.from[i]
-		if now.Name != then.name || now.Core != then.core || now.Via != then.via || len(now.Hosts) != len(then.hosts) {
+		if !m.builtFrom[i].matches(&clusters[i]) {
 			return false
 		}
-		for k := range now.Hosts {
-			if now.Hosts[k].Name != then.hosts[k].Name || now.Hosts[k].Address != then.hosts[k].Address {
-				return false
-			}
-		}
+	}
+	return true
+}
+
+// matches reports whether a cluster has this name, core and bastions, and hosts with these names and addresses.
+func (a *clusterAddresses) matches(cl *Cluster) bool {
+	if cl.Name != a.name || cl.Core != a.core || cl.Via != a.via {
+		return false
+	}
+	if len(cl.Hosts) != len(a.hosts) {
+		return false
 	}
 
+	for i := range cl.Hosts {
+		if cl.Hosts[i].Name != a.hosts[i].Name || cl.Hosts[i].Address != a.hosts[i].Address {
+			return false
+		}
+	}
 	return true
 }
 
 // Machines says which names in the config are one machine. Load resolves them once. For a Config that a program has built or
 // changed itself, each call resolves them again.
 func (c *Config) Machines() *machine.Index {
-	if c.loading || c.isSealed() || c.machines.fits(c.Clusters) {
+	cannotChange := c.loading || c.isSealed()
+	if cannotChange || c.machines.isCurrentFor(c.Clusters) {
 		return c.machines.index
 	}
 	return c.resolveMachines().index
 }
 
-// sharing returns the other clusters that have a machine of a cluster, and that matter to the caller. A list of schedules asks for
-// each of its rows, and usually no cluster matters, so that is checked before the machines are.
+// sharing returns the other clusters that share a machine with a cluster, and for which matters returns true.
 func (c *Config) sharing(cluster string, matters func(*Cluster) bool) (others []Cluster) {
-	first := 0
-	for first < len(c.Clusters) && !matters(&c.Clusters[first]) {
-		first++
-	}
-
-	if first == len(c.Clusters) {
+	// A list of schedules calls this function for each of its rows. Usually no cluster matters, and the machines needn't be compared.
+	if !c.anyCluster(matters) {
 		return nil
 	}
 
@@ -120,30 +128,43 @@ func (c *Config) sharing(cluster string, matters func(*Cluster) bool) (others []
 	return others
 }
 
+// anyCluster reports whether some cluster meets a condition. Unlike slices.ContainsFunc, it doesn't copy the clusters, which are large.
+func (c *Config) anyCluster(condition func(*Cluster) bool) bool {
+	for i := range c.Clusters {
+		if condition(&c.Clusters[i]) {
+			return true
+		}
+	}
+	return false
+}
+
 // WindowsOf returns the maintenance windows that apply to a cluster. They are open only while the windows of all clusters that
 // share a machine with it are open too. Windows that would leave no time at all don't apply.
 func (c *Config) WindowsOf(cluster string) []Window {
 	if _, known := c.index[cluster]; known && c.isSealed() {
-		return remembered(&c.machines.windows, cluster, c.findWindows)
+		return cached(&c.machines.windows, cluster, c.findWindows)
 	}
 	return c.findWindows(cluster)
 }
 
+// findWindows computes the result of WindowsOf, without the cache.
 func (c *Config) findWindows(cluster string) []Window {
 	cl, _ := c.Cluster(cluster)
 	windows, _ := c.commonWindows(cl)
 	return windows
 }
 
-// commonWindows is WindowsOf, and also returns the clusters whose windows don't apply.
+// commonWindows narrows the maintenance windows of a cluster to the times at which the clusters that share a machine with it have an
+// open window too. ignored names the clusters whose windows don't apply, because they would leave no time at all.
 func (c *Config) commonWindows(cl Cluster) (windows []Window, ignored []string) {
-	var lists [][]Window
+	var lists [][]Window // lists contains each distinct list of windows that has to be open.
 	if len(cl.Windows) > 0 {
 		lists = append(lists, cl.Windows)
 	}
 
-	var obeyed []string
-	for _, other := range c.sharing(cl.Name, func(other *Cluster) bool { return len(other.Windows) > 0 }) {
+	var obeyed []string // obeyed names the other clusters that narrow the windows.
+	hasWindows := func(other *Cluster) bool { return len(other.Windows) > 0 }
+	for _, other := range c.sharing(cl.Name, hasWindows) {
 		isSame := func(list []Window) bool { return window.Text(list) == window.Text(other.Windows) }
 		switch {
 		case slices.ContainsFunc(lists, isSame):
@@ -164,27 +185,30 @@ func (c *Config) commonWindows(cl Cluster) (windows []Window, ignored []string) 
 	if common := window.Common(lists[0], lists[1:]...); common != nil {
 		return common, ignored
 	}
+
+	// No time suits all clusters together, so only the cluster's own windows apply.
 	return cl.Windows, append(ignored, obeyed...)
 }
 
-// warnShared warns of a cluster that has a machine of an earlier one, and of windows that can't all be obeyed.
-func (c *Config) warnShared(i int) {
+// warnSharedMachines warns if the cluster at index i shares a machine with an earlier cluster, and if the windows of the clusters that
+// share its machines can't all be obeyed.
+func (c *Config) warnSharedMachines(i int) {
 	cl := c.Clusters[i]
-	p := at("clusters", i)
+	key := at("clusters", i)
 	others := c.Machines().Sharing(cl.Name)
 	if len(others) > 0 && c.index[others[0]] < i {
 		switch first := c.Clusters[c.index[others[0]]]; {
 		case cl.IsHosts():
-			c.warnf("%s.hosts: has a host of %s: the two clusters share a queue and their freezes", p, first.Name)
+			c.warnf("%s.hosts: has a host of %s: the two clusters share a queue and their freezes", key, first.Name)
 		case first.IsHosts():
-			c.warnf("%s.core: is also a host of %s: the two clusters share a queue and their freezes", p, first.Name)
+			c.warnf("%s.core: is also a host of %s: the two clusters share a queue and their freezes", key, first.Name)
 		default:
-			c.warnf("%s.core: is also the core of %s: they share a queue, but each has its own runs and backups", p, first.Name)
+			c.warnf("%s.core: is also the core of %s: they share a queue, but each has its own runs and backups", key, first.Name)
 		}
 	}
 
 	if _, ignored := c.commonWindows(cl); len(ignored) > 0 {
 		c.warnf("%s.windows: %s shares machines with %s, and their windows don't overlap, so %s ignores theirs. "+
-			"Give these clusters a common window", p, cl.Name, strings.Join(ignored, ", "), cl.Name)
+			"Give these clusters a common window", key, cl.Name, strings.Join(ignored, ", "), cl.Name)
 	}
 }

@@ -11,7 +11,7 @@ type Notice struct {
 	Channel string        `koanf:"channel"` // Channel is an ID, or "*" for every channel without its own entry.
 	Mention []string      `koanf:"mention"` // Mention lists the final states at which the requester is mentioned.
 	After   time.Duration `koanf:"after"`   // A run that takes longer than After always mentions the requester. 0 turns that off.
-	// OwnersOf has the clusters whose outages are announced there, for the owners of their apps.
+	// OwnersOf lists the clusters whose outages are announced in the channel, for the owners of their apps.
 	OwnersOf []string `koanf:"owners_of" json:",omitempty"`
 }
 
@@ -19,32 +19,35 @@ const everyChannel = "*"
 
 var usualNotice = Notice{After: time.Minute, Mention: []string{"rejected", "expired", "void", "failed", "lost", "unconfirmed"}}
 
-// ends are the states in which a run can end.
-var ends = []string{"succeeded", "unconfirmed", "failed", "cancelled", "lost", "rejected", "expired", "void"}
+// finalStates are the states in which a run can end.
+var finalStates = []string{"succeeded", "unconfirmed", "failed", "cancelled", "lost", "rejected", "expired", "void"}
 
 // NoticeIn returns the rules for mentions in a channel: its own entry, or else the entry for every channel.
 func (c *Config) NoticeIn(channel string) Notice {
-	var found Notice
-	if len(c.Notices) > 0 && !slices.ContainsFunc(c.Notices, func(n Notice) bool { return len(n.OwnersOf) == 0 }) {
-		found = usualNotice // An entry that only adds a channel for owners must not turn mentions off.
+	var fallback Notice
+	isGeneral := func(n Notice) bool { return len(n.OwnersOf) == 0 }
+	allAreForOwners := len(c.Notices) > 0 && !slices.ContainsFunc(c.Notices, isGeneral)
+	if allAreForOwners {
+		fallback = usualNotice // An entry that only adds a channel for owners must not turn mentions off.
 	}
 
 	for _, n := range c.Notices {
-		if len(n.OwnersOf) > 0 && n.Mention == nil && n.After == 0 { // the entry says nothing about mentions
+		setsMentions := n.Mention != nil || n.After != 0
+		if !isGeneral(n) && !setsMentions {
 			continue
 		}
 		if n.Channel == channel {
 			return n
 		}
 		if n.Channel == everyChannel {
-			found = n
+			fallback = n
 		}
 	}
 
-	return found
+	return fallback
 }
 
-// OwnersOf returns the channels of those who own a cluster's apps.
+// OwnersOf returns the channels in which a cluster's outages are announced to the owners of its apps.
 func (c *Config) OwnersOf(cluster string) (channels []string) {
 	for _, n := range c.Notices {
 		if slices.Contains(n.OwnersOf, cluster) {
@@ -56,30 +59,32 @@ func (c *Config) OwnersOf(cluster string) (channels []string) {
 
 // ChannelsOf returns the channels that get messages about a cluster, sorted and each once.
 func (c *Config) ChannelsOf(cluster Cluster) []string {
-	all := append(c.OwnersOf(cluster.Name), cluster.Channel, cluster.Approvals)
+	channels := append(c.OwnersOf(cluster.Name), cluster.Channel, cluster.Approvals)
 	for _, s := range c.Schedules {
 		if c.ScheduleCovers(s, cluster.Name) {
-			all = append(all, s.Channel)
+			channels = append(channels, s.Channel)
 		}
 	}
-	slices.Sort(all)
-	return slices.DeleteFunc(slices.Compact(all), func(channel string) bool { return channel == "" })
+
+	slices.Sort(channels)
+	channels = slices.Compact(channels)
+	return slices.DeleteFunc(channels, func(channel string) bool { return channel == "" })
 }
 
 func (r *report) checkNotices(c *Config) {
 	for i, n := range c.Notices {
-		p := at("notices", i)
-		r.required(p+".channel", n.Channel)
-		r.checkClusterList(c, p+".owners_of", n.OwnersOf)
+		key := at("notices", i)
+		r.required(key+".channel", n.Channel)
+		r.checkClusterList(c, key+".owners_of", n.OwnersOf)
 
 		// The channel may be "*", unless it is for owners: their announcements need a real channel.
 		if n.Channel != everyChannel || len(n.OwnersOf) > 0 {
-			r.checkChannel(p+".channel", n.Channel)
+			r.checkChannel(key+".channel", n.Channel)
 		}
 
-		r.unique(p+".channel", "notices", n.Channel)
+		r.unique(key+".channel", "notices", n.Channel)
 		for k, state := range n.Mention {
-			r.oneOf(at(p+".mention", k), state, ends...)
+			r.oneOf(at(key+".mention", k), state, finalStates...)
 		}
 	}
 }

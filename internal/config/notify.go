@@ -8,7 +8,7 @@ import (
 	"alsbot/internal/config/mailurl"
 )
 
-// Notify is a target beyond Slack: a webhook or mail addresses.
+// Notify is a target for notifications outside Slack: a webhook or mail addresses.
 type Notify struct {
 	Name     string   `koanf:"name"`
 	URL      Secret   `koanf:"url"`      // URL is https://… for a webhook, and smtps://… or smtp://… for mail: see Mail.
@@ -16,8 +16,7 @@ type Notify struct {
 	Clusters []string `koanf:"clusters"` // An empty list means all clusters.
 }
 
-// The events that a target can receive. A run's end is an event if its state is
-// in the list.
+// The events that a target can receive. The end of a run is an event too, if Notify.On lists its final state.
 const (
 	OnMissed    = "missed"     // a schedule missed its time
 	OnOverdue   = "overdue"    // a cluster's last verified backup is too old
@@ -26,7 +25,7 @@ const (
 	OnUnreachable = "unreachable" // a cluster's core can't be reached
 	OnRolesDown   = "roles_down"  // roles of a cluster don't run
 
-	OnDaily = "daily" // a schedule has made the daily report
+	OnDaily = "daily" // a schedule made the daily report
 )
 
 var (
@@ -34,28 +33,40 @@ var (
 	events        = append(slices.Clone(defaultEvents), OnDaily)
 )
 
-// onProblem is the event of the problems that have none of their own.
+// onProblem is the event for all problems that have no event of their own.
 const onProblem = "problem"
 
 // Notified returns the names of the targets that receive an event on a cluster. An empty cluster matches all clusters, and an empty
 // event matches any event.
 func (c *Config) Notified(event, cluster string) (names []string) {
 	for _, n := range c.Notify {
-		wantsEvent := slices.Contains(n.On, event) || event == "" && len(n.On) > 0
-		wantsCluster := cluster == "" || len(n.Clusters) == 0 || slices.Contains(n.Clusters, cluster)
-		if wantsEvent && wantsCluster {
+		receivesEvent := slices.Contains(n.On, event)
+		if event == "" {
+			receivesEvent = len(n.On) > 0
+		}
+
+		coversCluster := cluster == "" || len(n.Clusters) == 0 || slices.Contains(n.Clusters, cluster)
+		if receivesEvent && coversCluster {
 			names = append(names, n.Name)
 		}
 	}
 	return names
 }
 
-// reportsTo reports whether a schedule makes a daily report on one of a target's clusters.
-func (c *Config) reportsTo(n Notify) bool {
-	return slices.ContainsFunc(c.Schedules, func(s Schedule) bool {
-		covers := func(cluster string) bool { return c.ScheduleCovers(s, cluster) }
-		return s.Daily() && (len(n.Clusters) == 0 || slices.ContainsFunc(n.Clusters, covers))
-	})
+// hasDailyReportFor reports whether a schedule makes a daily report on one of a target's clusters.
+func (c *Config) hasDailyReportFor(target Notify) bool {
+	for _, s := range c.Schedules {
+		if !s.Daily() {
+			continue
+		}
+
+		isCovered := func(cluster string) bool { return c.ScheduleCovers(s, cluster) }
+		if len(target.Clusters) == 0 || slices.ContainsFunc(target.Clusters, isCovered) {
+			return true
+		}
+	}
+
+	return false
 }
 
 // Pings reports whether a schedule has a monitor to ping.
@@ -66,26 +77,26 @@ func (c *Config) Pings(schedule string) bool {
 // Mail is where and how mail is sent.
 type Mail = mailurl.Mail
 
-// Mail reads a URL such as smtps://USER:PASSWORD@HOST:PORT/?from=ADDRESS&to=ADDRESS,ADDRESS. ok is false if it isn't one of mail.
-// The error doesn't show the URL.
+// Mail parses the target's URL, such as smtps://USER:PASSWORD@HOST:PORT/?from=ADDRESS&to=ADDRESS,ADDRESS. ok is false if the URL isn't
+// for mail. The error doesn't show the URL.
 func (n Notify) Mail() (m Mail, ok bool, err error) { return mailurl.Parse(n.URL.Reveal(), isHost) }
 
 func (r *report) checkNotify(c *Config) {
 	for i, n := range c.Notify {
-		p := at("notify", i)
-		r.checkName(p, "notify", n.Name)
-		r.requireSecret(p+".url", n.URL, "")
-		if what := problemOfTarget(n); what != "" {
-			r.add(p+".url", "%s (the value isn't shown)", what)
+		key := at("notify", i)
+		r.checkName(key, "notify", n.Name)
+		r.requireSecret(key+".url", n.URL, "")
+		if problem := problemOfTarget(n); problem != "" {
+			r.add(key+".url", "%s (the value isn't shown)", problem)
 		}
 		for k, event := range n.On {
-			r.oneOf(at(p+".on", k), event, events...)
+			r.oneOf(at(key+".on", k), event, events...)
 		}
-		r.checkClusterList(c, p+".clusters", n.Clusters)
+		r.checkClusterList(c, key+".clusters", n.Clusters)
 	}
 }
 
-// problemOfTarget says what is wrong with a target's URL, without showing it.
+// problemOfTarget says what is wrong with a target's URL, without showing the URL. It returns "" if the URL is valid.
 func problemOfTarget(n Notify) string {
 	_, isMail, err := n.Mail()
 	if err != nil {
@@ -96,37 +107,47 @@ func problemOfTarget(n Notify) string {
 	}
 
 	u, err := url.Parse(n.URL.Reveal())
-	if err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !isLoopback(u.Hostname())) {
+	if err != nil || u.Host == "" || !isSecureURL(u) {
 		return "should begin with https:// for a webhook (http:// only to this host), or with smtps:// or smtp:// for mail"
 	}
 	return ""
 }
 
-func (s Schedule) checkPing(r *report, p string) {
+// checkPing checks that a schedule's ping URL uses HTTPS, and has a private IP address only if ping_private allows that.
+func (s Schedule) checkPing(r *report, key string) {
 	if s.Ping == "" {
 		return
 	}
 
 	u, err := url.Parse(s.Ping.Reveal())
 	if err != nil || u.Host == "" || u.Scheme != "https" {
-		r.add(p, "should be a URL that begins with https:// (the value isn't shown)")
+		r.add(key, "should be a URL that begins with https:// (the value isn't shown)")
 		return
 	}
 
-	if ip, err := netip.ParseAddr(u.Hostname()); err == nil && !s.PingPrivate && !IsPublic(ip) {
-		r.add(p, "leads to %s, an address of your own network: to allow that, set ping_private: true", ip)
+	ip, err := netip.ParseAddr(u.Hostname())
+	isPrivateIP := err == nil && !IsPublic(ip)
+	if isPrivateIP && !s.PingPrivate {
+		r.add(key, "leads to %s, an address of your own network: to allow that, set ping_private: true", ip)
 	}
 }
 
-// inner lists internal networks that netip doesn't call private: carrier-grade NAT, and the ranges that a gateway translates to any
-// IPv4 address.
-var inner = []netip.Prefix{netip.MustParsePrefix("100.64.0.0/10"), netip.MustParsePrefix("64:ff9b::/96"),
-	netip.MustParsePrefix("64:ff9b:1::/48"), netip.MustParsePrefix("2002::/16")}
+// internalNetworks lists internal networks that netip doesn't call private: carrier-grade NAT, and the ranges that a gateway translates
+// to any IPv4 address.
+var internalNetworks = []netip.Prefix{
+	netip.MustParsePrefix("100.64.0.0/10"),
+	netip.MustParsePrefix("64:ff9b::/96"),
+	netip.MustParsePrefix("64:ff9b:1::/48"),
+	netip.MustParsePrefix("2002::/16"),
+}
 
-// IsPublic reports whether an address is on the internet, not on this host or in
-// a network of one's own.
+// IsPublic reports whether an address is on the internet, not on this host or in a private network.
 func IsPublic(ip netip.Addr) bool {
 	ip = ip.Unmap()
-	return ip.IsGlobalUnicast() && !ip.IsPrivate() &&
-		!slices.ContainsFunc(inner, func(n netip.Prefix) bool { return n.Contains(ip.WithZone("")) })
+	if !ip.IsGlobalUnicast() || ip.IsPrivate() {
+		return false
+	}
+
+	containsIP := func(network netip.Prefix) bool { return network.Contains(ip.WithZone("")) }
+	return !slices.ContainsFunc(internalNetworks, containsIP)
 }

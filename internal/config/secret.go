@@ -107,7 +107,7 @@ var plusSign = form(`\+[\w.+-]*(@|%40)`)
 // secretFile returns the secret in a file, which is its only line apart from comments that begin with #. age-keygen writes such
 // comments. A relative name refers to one of systemd's credentials.
 func (r *reader) secretFile(path, name string) string {
-	r.referred[path] = true
+	r.isFromFile[path] = true
 	name = source.InHome(name)
 	if !filepath.IsAbs(name) {
 		if r.credentials == "" {

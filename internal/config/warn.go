@@ -22,7 +22,7 @@ func (c *Config) warnSources(r *reader, path string) {
 	secrets := false
 	c.eachSecret(func(key string, s Secret) {
 		key = r.origin(key)
-		hasOwnFile := r.referred[key]
+		hasOwnFile := r.isFromFile[key]
 		setInConfigFile := strings.HasPrefix(r.places[key], path+":")
 		secrets = secrets || s != "" && !hasOwnFile && setInConfigFile
 	})
@@ -37,10 +37,10 @@ func (c *Config) warnSources(r *reader, path string) {
 		c.warnFile(file, hasSecrets)
 	}
 
-	if names := strings.Join(r.empty, ", "); names != "" {
+	if names := strings.Join(r.emptyVariables, ", "); names != "" {
 		c.warnf("environment: alsbot ignores %s, because they are empty. For an empty value, write it in the file", names)
 	}
-	if names := strings.Join(r.foreign, ", "); names != "" {
+	if names := strings.Join(r.platformVariables, ", "); names != "" {
 		c.warnf("environment: alsbot ignores %s, which a container platform set. "+
 			"To remove them, set enableServiceLinks: false or rename the service", names)
 	}
@@ -71,7 +71,7 @@ func (c *Config) warn() {
 	for i, cl := range c.Clusters {
 		p := at("clusters", i)
 		c.warnZone(p+".zone", cl.Zone)
-		c.warnShared(i)
+		c.warnSharedMachines(i)
 		if cl.Channel == "" && c.HasSlack() {
 			c.warnf("%s.channel: isn't set: reports of %s can't be posted", p, cl.Name)
 		}
@@ -110,7 +110,7 @@ func (c *Config) warn() {
 		if len(n.On) == 0 {
 			c.warnf("%s.on: is empty: %s gets no messages", at("notify", i), n.Name)
 		}
-		if slices.Contains(n.On, OnDaily) && !c.reportsTo(n) {
+		if slices.Contains(n.On, OnDaily) && !c.hasDailyReportFor(n) {
 			c.warnf("%s.on: %s gets no daily report, because no schedule makes one for its clusters: "+
 				`add {name: morning, cron: "0 8 * * *", command: daily} to schedules`, at("notify", i), n.Name)
 		}
