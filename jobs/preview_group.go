@@ -12,14 +12,14 @@ import (
 )
 
 // previewGroup checks a command on a group as Ask would, and plans it for the group's first cluster.
-func (e *Engine) previewGroup(ctx context.Context, by runs.Principal, text string, g access.Group) (reply.Preview, error) {
+func (e *Engine) previewGroup(ctx context.Context, by runs.Principal, text string, group access.Group) (reply.Preview, error) {
 	req, op, err := planner.Parse(e.commandsFor(ctx, reply.Ask{By: by}, text), text)
 	if err != nil {
 		return reply.Preview{}, err
 	}
 
 	r := runs.Run{Request: req, Effect: op.Effect(req), By: by}
-	if err := e.addressGroup(ctx, &r, g); err != nil {
+	if err := e.addressGroup(ctx, &r, group); err != nil {
 		return reply.Preview{}, err
 	}
 
@@ -32,7 +32,10 @@ func (e *Engine) previewGroup(ctx context.Context, by runs.Principal, text strin
 	}
 
 	const noChannel = "" // The command of a member names its cluster.
-	p, err := e.forms.Preview(ctx, by, r.Members[0].Command, noChannel)
-	p.Sequence = &r
-	return p, err
+	preview, err := e.forms.Preview(ctx, by, r.Members[0].Command, noChannel)
+	if err != nil {
+		return preview, err
+	}
+	preview.Sequence = &r
+	return preview, nil
 }

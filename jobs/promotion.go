@@ -12,26 +12,28 @@ import (
 // Promotion returns what the messages of a run say about other clusters, from the store alone. A failure is only logged, because
 // the message has to go out anyway.
 func (e *Engine) Promotion(ctx context.Context, r runs.Run) reply.Promotion {
-	p, err := e.planner.Promotions().Of(ctx, r)
+	result, err := e.planner.Promotions().Of(ctx, r)
 	if err != nil {
 		e.log.Warn("reading which patches the other clusters have", "run", r.ID, "error", err)
 	}
-	if op, _ := e.commands.Find(r.Request.Operation); op.Definition != "" { // A procedure has taken the command's name since.
-		p.Command = ""
+	if op, _ := e.commands.Find(r.Request.Operation); op.Definition != "" { // A procedure took the command's name since the run.
+		result.Command = ""
 	}
-	return p
+	return result
 }
 
 // checkLike refuses a new run at once if its --like or --tested-on can't work.
 func (e *Engine) checkLike(ctx context.Context, r runs.Run) error {
-	return e.planner.Promotions().Check(ctx, r, func(cluster string) model.Catalogue { return policy.CommandsOn(e.cfg, e.commands, cluster) })
+	commandsOn := func(cluster string) model.Catalogue { return policy.CommandsOn(e.cfg, e.commands, cluster) }
+	return e.planner.Promotions().Check(ctx, r, commandsOn)
 }
 
 // narrowedForm returns a form whose choices fit the --like of its request.
 func (e *Engine) narrowedForm(ctx context.Context, by runs.Principal, req model.Request, channel string) (reply.Form, error) {
-	f, err := e.forms.Form(ctx, by, req, channel)
-	if err == nil {
-		err = e.planner.Promotions().Narrow(ctx, by, &f)
+	form, err := e.forms.Form(ctx, by, req, channel)
+	if err != nil {
+		return form, err
 	}
-	return f, err
+	err = e.planner.Promotions().Narrow(ctx, by, &form)
+	return form, err
 }

@@ -27,16 +27,16 @@ type semaphore struct {
 
 // waiter is a read that holds semaphores or waits for one. A waiting read has no driver, so it costs only this struct.
 type waiter struct {
-	run   string
-	needs []*semaphore // the semaphores that the read takes, in this order
-	has   int
-	timer *time.Timer // limits the wait
-	late  bool
+	run      string
+	needs    []*semaphore // the semaphores that the read takes, in this order
+	held     int          // how many of needs the read already holds
+	timer    *time.Timer  // limits the wait
+	timedOut bool
 }
 
 // readLimiter limits the concurrent reads of all clusters.
 type readLimiter struct {
-	kick func(run string) // called when a read may proceed, or has waited too long
+	kick func(run string) // called when a read may proceed, or waited too long
 
 	mu         sync.Mutex
 	semaphores map[string]*semaphore // by cluster, and by cluster and person
@@ -48,7 +48,7 @@ func newReadLimiter(kick func(run string)) *readLimiter {
 }
 
 // acquire reports whether a run may proceed. Otherwise the run waits in line, and is kicked when its turn comes. The error is a
-// refusal for a read that has waited too long.
+// refusal for a read that waited too long.
 func (l *readLimiter) acquire(r runs.Run) (ok bool, err error) {
 	if !policy.ReadOnly(r) {
 		return true, nil // Changes aren't limited here.
@@ -58,34 +58,35 @@ func (l *readLimiter) acquire(r runs.Run) (ok bool, err error) {
 	defer l.mu.Unlock()
 
 	w := l.waiters[r.ID]
-	where := cmp.Or(r.Request.Cluster, r.Request.Group) // A read on a group takes one place, however many clusters it asks.
+	target := cmp.Or(r.Request.Cluster, r.Request.Group) // A read on a group takes one place, however many clusters it asks.
 	if w == nil {
-		person := where + "/" + string(r.By.Source) + "/" + r.By.ID
-		w = &waiter{run: r.ID, needs: []*semaphore{l.of(person, readsPerPerson), l.of(where, readsAtOnce)}}
+		personKey := target + "/" + string(r.By.Source) + "/" + r.By.ID
+		needs := []*semaphore{l.semaphoreFor(personKey, readsPerPerson), l.semaphoreFor(target, readsAtOnce)}
+		w = &waiter{run: r.ID, needs: needs}
 		w.timer = time.AfterFunc(reach.ProbeLimit, func() {
 			l.mu.Lock()
 			defer l.mu.Unlock()
-			w.late = true
+			w.timedOut = true
 			l.kick(w.run)
 		})
 		l.waiters[r.ID] = w
 		w.advance()
 	}
 
-	if w.has == len(w.needs) {
+	if w.held == len(w.needs) {
 		return true, nil
 	}
-	if !w.late {
+	if !w.timedOut {
 		return false, nil
 	}
 
 	return false, model.Unanswered(model.Refusal{Next: model.Advise("Check that the cluster's nodes are up, then try again"),
 		Text: fmt.Sprintf("more than %d commands were waiting for @%s, and this one got no turn within %s. Nothing changed",
-			w.needs[w.has].size, where, reach.ProbeLimit)})
+			w.needs[w.held].size, target, reach.ProbeLimit)})
 }
 
-// of returns the semaphore with a key. If there is none yet, it makes one of the given size.
-func (l *readLimiter) of(key string, size int) *semaphore {
+// semaphoreFor returns the semaphore with a key. If there is none yet, it makes one of the given size.
+func (l *readLimiter) semaphoreFor(key string, size int) *semaphore {
 	if l.semaphores[key] == nil {
 		l.semaphores[key] = &semaphore{size: size}
 	}
@@ -95,13 +96,13 @@ func (l *readLimiter) of(key string, size int) *semaphore {
 // advance takes the semaphores that the read still needs, and reports whether it has all of them. At a full semaphore it joins the
 // line.
 func (w *waiter) advance() bool {
-	for _, p := range w.needs[w.has:] {
-		if p.taken == p.size {
-			p.waiting = append(p.waiting, w)
+	for _, sem := range w.needs[w.held:] {
+		if sem.taken == sem.size {
+			sem.waiting = append(sem.waiting, w)
 			return false
 		}
-		p.taken++
-		w.has++
+		sem.taken++
+		w.held++
 	}
 	w.timer.Stop()
 	return true
@@ -119,15 +120,15 @@ func (l *readLimiter) release(run string) bool {
 
 	delete(l.waiters, run)
 	w.timer.Stop()
-	for _, p := range w.needs[:w.has] {
-		p.taken--
-		for p.taken < p.size && len(p.waiting) > 0 {
-			next := p.waiting[0]
-			stillWaits := l.waiters[next.run] == next
+	for _, sem := range w.needs[:w.held] {
+		sem.taken--
+		for sem.taken < sem.size && len(sem.waiting) > 0 {
+			next := sem.waiting[0]
+			stillWaits := l.waiters[next.run] == next // A read that ended while it waited stays in line until here.
 			if stillWaits && next.advance() {
 				l.kick(next.run)
 			}
-			p.waiting = p.waiting[1:]
+			sem.waiting = sem.waiting[1:]
 		}
 	}
 

@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,35 +18,36 @@ import (
 )
 
 // scheduleProblem says why an entry of the config's schedules can't run. A cluster of a group that lacks the command is left out
-// with a warning, so that a new cluster doesn't stop the backups of the others.
-func scheduleProblem(cfg *config.Config, all model.Catalogue, entry config.Schedule) error {
+// with a warning in cfg, so that a new cluster doesn't stop the backups of the others.
+func scheduleProblem(cfg *config.Config, commands model.Catalogue, entry config.Schedule) error {
 	members := cfg.Expand(entry)
 	if !members[0].IsMember() {
-		return commandProblem(cfg, all, members[0])
+		return commandProblem(cfg, commands, members[0])
 	}
 
-	req, err := grammar.ParseForAnyKind(entry.Command, all)
+	req, err := grammar.ParseForAnyKind(entry.Command, commands)
 	if err != nil {
 		return err
 	}
 
 	isMember := func(cluster string) bool {
-		return slices.ContainsFunc(members, func(s config.Schedule) bool { return s.Cluster == cluster })
+		return slices.ContainsFunc(members, func(member config.Schedule) bool { return member.Cluster == cluster })
 	}
-	var lacking []config.Schedule
 
-	for _, s := range members {
-		c, _ := cfg.Cluster(s.Cluster)
-		op, has := grammar.Meant(policy.CommandsOn(cfg, all, c.Name), req.Operation)
-		if !has || planner.RequireOperation(op, c) != nil || planner.MeansRoles(cfg, op.Name, c, isMember) {
-			lacking = append(lacking, s)
+	var lacking []config.Schedule
+	for _, member := range members {
+		cluster, _ := cfg.Cluster(member.Cluster)
+		op, isKnown := grammar.Meant(policy.CommandsOn(cfg, commands, cluster.Name), req.Operation)
+		hasCommand := isKnown && planner.RequireOperation(op, cluster) == nil
+		if !hasCommand || planner.MeansRoles(cfg, op.Name, cluster, isMember) {
+			lacking = append(lacking, member)
 			continue
 		}
 
 		if op.Effect(req) == model.Destroy && !req.Dry {
-			return fmt.Errorf("%q can destroy data, so it takes no group", s.Command)
+			return fmt.Errorf("%q can destroy data, so it takes no group", member.Command)
 		}
-		if err := commandProblem(cfg, all, s); err != nil {
+		if err := commandProblem(cfg, commands, member); err != nil {
 			return err
 		}
 	}
@@ -56,68 +56,77 @@ func scheduleProblem(cfg *config.Config, all model.Catalogue, entry config.Sched
 		return fmt.Errorf("no cluster of @%s has the command `%s`: name another group", entry.Cluster, req.Operation)
 	}
 
-	for _, s := range lacking {
-		lacks := "command `" + req.Operation + "`"
-		if model.ActionOf(req.Operation).Roles == model.RestartsRoles {
-			lacks = "ALS roles"
-		}
-		cfg.LeaveOut(s, "which has no "+lacks+": to end this warning, name a group without it")
+	missing := "command `" + req.Operation + "`"
+	if model.ActionOf(req.Operation).Roles == model.RestartsRoles {
+		missing = "ALS roles"
+	}
+	for _, member := range lacking {
+		cfg.LeaveOut(member, "which has no "+missing+": to end this warning, name a group without it")
 	}
 
 	return nil
 }
 
-// commandProblem says why a schedule's command can't run on its cluster.
-func commandProblem(cfg *config.Config, all model.Catalogue, s config.Schedule) error {
-	r, err := policy.ScheduledRun(cfg, all, s)
-	c, _ := cfg.Cluster(s.Cluster)
-	if c.IsHosts() {
-		if err := unknownHosts(r.Request, c); err != nil {
-			return err
-		}
-	}
-
-	rules := policy.Rules{Config: cfg, Commands: all}
-	if err == nil && rules.OperationOf(r.Request).Scratch && !policy.IsScratch(cfg, s.Cluster) {
-		return fmt.Errorf("%q wipes the cluster, and %s isn't a scratch cluster: set `scratch: true` for it, or remove the schedule",
-			s.Command, s.Cluster)
-	}
+// commandProblem says why a schedule's command can't run on its cluster. For a valid command, it may add a warning to cfg.
+func commandProblem(cfg *config.Config, commands model.Catalogue, sched config.Schedule) error {
+	r, err := policy.ScheduledRun(cfg, commands, sched)
 	if err != nil {
 		return err
 	}
 
-	err = cmp.Or(promotion.Finder{Config: cfg}.TestedProblem(r.Request), rules.AskProblem(s, r))
-	if err == nil && promotion.IsTested(r.Request) {
-		warnOfHiddenTests(cfg, s, r.Request.Flag(model.FlagTestedOn))
+	if cluster, _ := cfg.Cluster(sched.Cluster); cluster.IsHosts() {
+		if err := unknownHosts(r.Request, cluster); err != nil {
+			return err
+		}
 	}
-	return err
+
+	rules := policy.Rules{Config: cfg, Commands: commands}
+	if rules.OperationOf(r.Request).Scratch && !policy.IsScratch(cfg, sched.Cluster) {
+		return fmt.Errorf("%q wipes the cluster, and %s isn't a scratch cluster: set `scratch: true` for it, or remove the schedule",
+			sched.Command, sched.Cluster)
+	}
+	if err := (promotion.Finder{Config: cfg}).TestedProblem(r.Request); err != nil {
+		return err
+	}
+	if err := rules.AskProblem(sched, r); err != nil {
+		return err
+	}
+
+	if promotion.IsTested(r.Request) {
+		warnOfHiddenTests(cfg, sched, r.Request.Flag(model.FlagTestedOn))
+	}
+	return nil
 }
 
-// warnOfHiddenTests warns if a schedule's messages name a cluster that some of their readers may not see.
-func warnOfHiddenTests(cfg *config.Config, s config.Schedule, testedOn string) {
-	own, _ := cfg.Cluster(s.Cluster)
-	other, _ := cfg.Cluster(testedOn)
-	if audience.OfChannel(cfg, own.Channel).MaySee(other.Name) || audience.OfCluster(cfg, own.Name).MaySee(other.Name) {
+// warnOfHiddenTests adds a warning to cfg if some readers of a schedule's messages may not see testedOn, the cluster that its --tested-on
+// names.
+func warnOfHiddenTests(cfg *config.Config, sched config.Schedule, testedOn string) {
+	scheduled, _ := cfg.Cluster(sched.Cluster)
+	testCluster, _ := cfg.Cluster(testedOn)
+	isVisibleInChannel := audience.OfChannel(cfg, scheduled.Channel).MaySee(testCluster.Name)
+	if isVisibleInChannel || audience.OfCluster(cfg, scheduled.Name).MaySee(testCluster.Name) {
 		return
 	}
 
 	text := fmt.Sprintf("schedule %s: the readers of @%s may not see @%s, which its --tested-on names. "+
 		"Its messages show that name, but not why an update is untested: add those people to access.viewer of %[3]s",
-		s.Name, own.Name, other.Name)
+		sched.Name, scheduled.Name, testCluster.Name)
 	if !slices.Contains(cfg.Warnings, text) {
 		cfg.Warnings = append(cfg.Warnings, text)
 	}
 }
 
-// unknownHosts says why the --node and --skip of a request choose no hosts of a cluster.
-func unknownHosts(req model.Request, c config.Cluster) error {
+// unknownHosts returns an error if the --node or --skip of a request names an unknown host of a cluster, or if they choose no host.
+func unknownHosts(req model.Request, cluster config.Cluster) error {
 	for _, flag := range []string{model.FlagNode, model.FlagSkip} {
 		for word := range strings.SplitSeq(req.Flag(flag), ",") {
-			if _, known := c.Host(word); !known && word != "" && !strings.HasPrefix(word, model.RolePrefix) {
-				return fmt.Errorf("@%s has no host %s: write one of %s", c.Name, word, prose.List(c.HostNames()))
+			isHostName := word != "" && !strings.HasPrefix(word, model.RolePrefix)
+			if _, isKnown := cluster.Host(word); isHostName && !isKnown {
+				return fmt.Errorf("@%s has no host %s: write one of %s", cluster.Name, word, prose.List(cluster.HostNames()))
 			}
 		}
 	}
-	_, err := roll.Choose(req, model.Cluster{Name: c.Name, Kind: model.HostsCluster, Nodes: reach.Hosts(c)})
+
+	_, err := roll.Choose(req, model.Cluster{Name: cluster.Name, Kind: model.HostsCluster, Nodes: reach.Hosts(cluster)})
 	return err
 }

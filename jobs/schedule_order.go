@@ -10,17 +10,17 @@ import (
 	"alsbot/jobs/policy"
 )
 
-// withDefaultOrder returns an entry of the config's schedules with the default of one_at_a_time. The default moves no scheduled time,
-// and makes no cluster miss its window.
-func withDefaultOrder(cfg *config.Config, all model.Catalogue, entry config.Schedule) config.Schedule {
+// withDefaultOrder returns an entry of the config's schedules with the default of one_at_a_time. That default is true for a command that
+// interrupts several clusters, but only if it moves no scheduled time, and makes no cluster miss its window.
+func withDefaultOrder(cfg *config.Config, commands model.Catalogue, entry config.Schedule) config.Schedule {
 	members := cfg.Expand(entry)
-	if entry.OneAtATime != nil || !interruptsSeveral(cfg, all, members) {
+	if entry.OneAtATime != nil || !interruptsSeveral(cfg, commands, members) {
 		return entry
 	}
 
 	zone := members[0].Timezone
 	hasOtherZone := func(s config.Schedule) bool { return s.Timezone != zone }
-	if slices.ContainsFunc(members, hasOtherZone) || !windowsOpenInOrder(policy.Rules{Config: cfg, Commands: all}, members) {
+	if slices.ContainsFunc(members, hasOtherZone) || !windowsOpenInOrder(policy.Rules{Config: cfg, Commands: commands}, members) {
 		return entry
 	}
 
@@ -31,28 +31,35 @@ func withDefaultOrder(cfg *config.Config, all model.Catalogue, entry config.Sche
 
 // InterruptsSeveral reports whether the members of one schedule are several clusters, and its command can interrupt their service.
 func InterruptsSeveral(cfg *config.Config, members []config.Schedule) bool {
-	all, _ := Commands(cfg) // Loading the config has reported the mistakes.
-	return interruptsSeveral(cfg, all, members)
+	commands, _ := Commands(cfg) // Loading the config already reported the mistakes.
+	return interruptsSeveral(cfg, commands, members)
 }
 
-func interruptsSeveral(cfg *config.Config, all model.Catalogue, members []config.Schedule) bool {
-	rules := policy.Rules{Config: cfg, Commands: all}
-	return len(members) > 1 && slices.ContainsFunc(members, func(s config.Schedule) bool {
-		r, err := policy.ScheduledRun(cfg, all, s)
-		if err != nil || r.Request.Dry {
-			return false
-		}
+// interruptsSeveral is InterruptsSeveral for a caller that already has the config's commands.
+func interruptsSeveral(cfg *config.Config, commands model.Catalogue, members []config.Schedule) bool {
+	if len(members) < 2 {
+		return false
+	}
 
-		// A command that brings service back must not wait for another cluster. One that destroys data takes no group.
-		return r.Effect == model.Restart && !rules.OperationOf(r.Request).Resumes
-	})
+	rules := policy.Rules{Config: cfg, Commands: commands}
+	for _, member := range members {
+		r, err := policy.ScheduledRun(cfg, commands, member)
+		if err != nil || r.Request.Dry {
+			continue
+		}
+		// A command that brings service back must not wait for another cluster. A command that destroys data takes no group.
+		if r.Effect == model.Restart && !rules.OperationOf(r.Request).Resumes {
+			return true
+		}
+	}
+	return false
 }
 
 // slotsCompared is the number of scheduled times at which windowsOpenInOrder compares the windows. They cover a week of an hourly line.
 const slotsCompared = 7 * 24
 
-// windowsOpenInOrder reports whether no member's window opens earlier than that of a member before it. Such a cluster would spend its
-// window waiting, each time.
+// windowsOpenInOrder reports whether no member's window opens earlier than the window of a member before it. One at a time, such a
+// cluster would spend each of its windows waiting.
 func windowsOpenInOrder(rules policy.Rules, members []config.Schedule) bool {
 	times, err := timetable.Parse(members[0].Cron, members[0].Timezone)
 	if err != nil {

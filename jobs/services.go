@@ -25,29 +25,36 @@ func (e *Engine) Decide(ctx context.Context, id string, approve bool, why string
 	return e.approver.Decide(ctx, id, approve, why, by)
 }
 
-// MayDecide returns the run that a person wants to approve or reject. The answer is a refusal if the person may not do that.
+// MayDecide returns the run that a person is about to approve or reject. The answer is a refusal if the person may not do that.
 func (e *Engine) MayDecide(ctx context.Context, id string, approve bool, by runs.Principal) (runs.Run, reply.Answer, error) {
 	return e.approver.MayDecide(ctx, id, approve, by)
 }
 
-// Form returns what a form offers a person, from the store alone. req is what the person has entered so far.
+// Form returns what a form offers a person, from the store alone. req is what the person entered so far.
 func (e *Engine) Form(ctx context.Context, by runs.Principal, req model.Request, channel string) (reply.Form, error) {
 	if req.Has(model.FlagLike) { // The channel's cluster is usually the one that already has the patches.
 		channel = ""
 	}
-	f, err := e.narrowedForm(ctx, by, req, channel)
-	if err == nil && req.Has(model.FlagLike) && f.Request.Cluster != req.Cluster { // The inputs depend on the cluster.
-		return e.narrowedForm(ctx, by, f.Request, channel)
+	form, err := e.narrowedForm(ctx, by, req, channel)
+	if err != nil {
+		return form, err
 	}
-	return f, err
+
+	// --like may have changed the form's cluster, on which its inputs depend.
+	if req.Has(model.FlagLike) && form.Request.Cluster != req.Cluster {
+		return e.narrowedForm(ctx, by, form.Request, channel)
+	}
+	return form, nil
 }
 
 // Preview plans a command without creating a run. A person who may not request the command gets a refusal.
 func (e *Engine) Preview(ctx context.Context, by runs.Principal, text, channel string) (reply.Preview, error) {
-	if g, isGroup, err := e.rights.ResolveGroup(ctx, by, grammar.NamedCluster(text)); err != nil {
+	group, isGroup, err := e.rights.ResolveGroup(ctx, by, grammar.NamedCluster(text))
+	if err != nil {
 		return reply.Preview{}, err
-	} else if isGroup {
-		return e.previewGroup(ctx, by, text, g)
+	}
+	if isGroup {
+		return e.previewGroup(ctx, by, text, group)
 	}
 	return e.forms.Preview(ctx, by, text, channel)
 }
@@ -72,8 +79,8 @@ func (e *Engine) CheckRoles(ctx context.Context, cluster string) (model.Verdict,
 	return e.planner.CheckRoles(ctx, cluster)
 }
 
-// Waiting says what a queued run waits for. Of a request for approval, it says in which freeze it would start.
-// Otherwise it returns "".
+// Waiting says what a queued run waits for. For a run that awaits approval, it says in which freeze the run would start. Otherwise it
+// returns "".
 func (e *Engine) Waiting(ctx context.Context, id string) (string, error) {
 	return e.queues.Waiting(ctx, id)
 }
@@ -84,7 +91,10 @@ func (e *Engine) StartsOnTime(ctx context.Context, r runs.Run) (bool, error) {
 		return false, nil
 	}
 	ans, err := e.queues.ConsultGate(ctx, r, gate.Forecast, gate.Found{})
-	return !ans.Ends() && ans.For == gate.Time, err
+	if err != nil {
+		return false, err
+	}
+	return !ans.Ends() && ans.For == gate.Time, nil
 }
 
 // FindRuns returns up to n runs that match a request for `runs`. It checks no access, because it serves the alsbot host.
@@ -92,12 +102,12 @@ func (e *Engine) FindRuns(ctx context.Context, by runs.Principal, req model.Requ
 	return e.builtins.FindRuns(ctx, by, req, n)
 }
 
-// Output returns about the last max bytes that the steps of a run printed, and the size of the whole output.
-func (e *Engine) Output(ctx context.Context, id string, max int) (tail []byte, size int64, err error) {
-	return e.outputs.Output(ctx, id, max)
+// Output returns about the last maxBytes bytes that the steps of a run printed, and the size of the whole output.
+func (e *Engine) Output(ctx context.Context, id string, maxBytes int) (tail []byte, size int64, err error) {
+	return e.outputs.Output(ctx, id, maxBytes)
 }
 
-// WriteOutput copies the whole output of a run to w. Unless raw is set, the output of several steps is labelled by step and node.
+// WriteOutput copies the whole output of a run to w. Unless raw is set, the output of several steps is labeled by step and node.
 func (e *Engine) WriteOutput(ctx context.Context, id string, w io.Writer, raw bool) error {
 	if raw {
 		return e.outputs.WriteOutput(ctx, id, w, output.Unchanged)
@@ -110,17 +120,17 @@ func (e *Engine) WritePlainOutput(ctx context.Context, id string, w io.Writer) e
 	return e.outputs.WriteOutput(ctx, id, w, output.Plain)
 }
 
-// WriteFailedOutput is WriteOutput with labels, for only the steps that have failed.
+// WriteFailedOutput is WriteOutput with labels, for only the steps that failed.
 func (e *Engine) WriteFailedOutput(ctx context.Context, id string, w io.Writer) error {
 	return e.outputs.WriteOutput(ctx, id, w, output.Failures)
 }
 
-// WriteFile copies the file that a run has made from its node to w. The error is a *NotThereError if the file is gone or changed.
+// WriteFile copies the file that a run made from its node to w. The error is a *NotThereError if the file is gone or changed.
 func (e *Engine) WriteFile(ctx context.Context, id string, w io.Writer) error {
 	return e.courier.WriteFile(ctx, id, w)
 }
 
-// Delivered removes the file that a run has made from its node, after the requester has received it.
+// Delivered removes the file that a run made from its node, after the requester received it.
 func (e *Engine) Delivered(ctx context.Context, id string) {
 	e.courier.Delivered(ctx, id)
 }

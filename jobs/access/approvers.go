@@ -14,8 +14,7 @@ import (
 	"alsbot/jobs/policy"
 )
 
-// approversLookupLimit is how long alsbot looks up, before it posts a request, who
-// can approve it.
+// approversLookupLimit is how long alsbot may take to find out who can approve a request, before it posts that request.
 const approversLookupLimit = 5 * time.Second
 
 // WhyUnapprovable says why a request can't get enough approvals with the present approvers. It returns "" if it can, or if the
@@ -25,73 +24,86 @@ func (rs *Rights) WhyUnapprovable(ctx context.Context, r runs.Run) string {
 	defer cancel()
 
 	quorum := rs.approvalFor(r).Quorum
-	cluster := r.Request.Cluster
-	able, own, err := rs.approvers(ctx, r, quorum, Cached)
-	if err == nil && able < quorum { // The cache may lack approvers who were added recently.
-		able, own, err = rs.approvers(ctx, r, quorum, Fresh)
+	count, requesterIsApprover, err := rs.countApprovers(ctx, r, quorum, Cached)
+	if err == nil && count < quorum { // The cache may lack approvers who were added recently.
+		count, requesterIsApprover, err = rs.countApprovers(ctx, r, quorum, Fresh)
 	}
-
-	var says string
-	switch {
-	case err != nil:
+	if err != nil {
 		rs.Log.Warn("looking up who can approve", "run", r.ID, "error", err)
 		return ""
-	case able >= quorum:
+	}
+	if count >= quorum {
 		return ""
-	case able > 0:
-		says = fmt.Sprintf("only %d of the %d required approvers can approve on @%s", able, quorum, cluster)
-	case own:
-		says = "no one else can approve this: the requester is the only approver on @" + cluster
+	}
+
+	var text string
+	switch {
+	case count > 0:
+		text = fmt.Sprintf("only %d of the %d required approvers can approve on @%s", count, quorum, r.Request.Cluster)
+	case requesterIsApprover:
+		text = "no one else can approve this: the requester is the only approver on @" + r.Request.Cluster
 	default:
-		says = "no one can approve this: no full member of the workspace is an approver on @" + cluster
+		text = "no one can approve this: no full member of the workspace is an approver on @" + r.Request.Cluster
 	}
+	text += ". It will expire unless someone is added to `access.approver` or its user group"
 
-	says += ". It will expire unless someone is added to `access.approver` or its user group"
-	c, _ := rs.Config.Cluster(cluster)
-	var fix model.Advice
-	if own && able+1 >= quorum {
-		fix = configured.AdviseOwnApprovals(rs.Config, c)
-	} else if line := (policy.Rules{Config: rs.Config}).AdviseNoApproval(r); !line.Empty() && len(c.AccessOf(rs.Config.Access).Approver) == 0 {
-		fix = line.And(model.Advise("Then cancel this request, and type its command again."))
-	}
-
-	return strings.TrimRight(says+". "+fix.Text, ". ")
+	ownVoteWouldSuffice := requesterIsApprover && count+1 >= quorum
+	return strings.TrimRight(text+". "+rs.adviseOtherRules(r, ownVoteWouldSuffice).Text, ". ")
 }
 
-// approvers counts the people who can approve a run, up to most. own is true if the requester is an approver whose approval doesn't
-// count.
-func (rs *Rights) approvers(ctx context.Context, r runs.Run, most int, f Freshness) (able int, own bool, err error) {
+// adviseOtherRules suggests how to change the rules of approval for a run that can't get enough approvals: to let requesters approve their
+// own requests if that would suffice, or to drop the approval if the cluster has no approvers. The advice is empty if neither helps.
+func (rs *Rights) adviseOtherRules(r runs.Run, ownVoteWouldSuffice bool) model.Advice {
+	cluster, _ := rs.Config.Cluster(r.Request.Cluster)
+	if ownVoteWouldSuffice {
+		return configured.AdviseOwnApprovals(rs.Config, cluster)
+	}
+
+	noApproval := policy.Rules{Config: rs.Config}.AdviseNoApproval(r)
+	if noApproval.Empty() || len(cluster.AccessOf(rs.Config.Access).Approver) > 0 {
+		return model.Advice{}
+	}
+	return noApproval.And(model.Advise("Then cancel this request, and type its command again."))
+}
+
+// countApprovers counts the people who can approve a run, and stops at limit. requesterIsApprover is true if it came across the requester
+// as an approver whose own approval doesn't count.
+func (rs *Rights) countApprovers(ctx context.Context, r runs.Run, limit int, f Freshness) (count int, requesterIsApprover bool, err error) {
 	var users []string
 	for _, id := range audience.AccessTo(rs.Config, r.Request.Cluster).Approver {
-		some := []string{id}
-		if id == "*" { // Everybody is an approver.
-			return most, false, nil
-		} else if strings.HasPrefix(id, "S") { // In Slack, the IDs of user groups begin with S.
-			if some, err = rs.Directory.Members(ctx, id, f); err != nil {
+		switch {
+		case id == "*": // Everybody is an approver.
+			return limit, false, nil
+		case isUserGroup(id):
+			members, err := rs.Directory.Members(ctx, id, f)
+			if err != nil {
 				return 0, false, fmt.Errorf("looking up user group %s: %w", id, err)
 			}
+			users = append(users, members...)
+		default:
+			users = append(users, id)
 		}
-		users = append(users, some...)
 	}
 
 	slices.Sort(users)
 	requester, _ := rs.inSlack(r.By)
 	for _, user := range slices.Compact(users) {
-		who, err := rs.Directory.Person(ctx, user, f)
-		switch {
-		case err != nil:
+		person, err := rs.Directory.Person(ctx, user, f)
+		if err != nil {
 			return 0, false, fmt.Errorf("looking up user %s: %w", user, err)
-		case !who.Standing.Counts(): // Guests, bots and other accounts without access can't approve.
-		case user == requester && !rs.approvalFor(r).Self:
-			own = true
-		default:
-			able++
 		}
 
-		if able >= most {
+		switch {
+		case !person.Standing.Counts(): // Guests, bots and other accounts without access can't approve.
+		case user == requester && !rs.approvalFor(r).Self:
+			requesterIsApprover = true
+		default:
+			count++
+		}
+		if count >= limit {
 			break
 		}
 	}
 
-	return able, own, nil
+	return count, requesterIsApprover, nil
 }

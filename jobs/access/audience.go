@@ -1,11 +1,9 @@
 package access
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"alsbot/internal/config"
 	"alsbot/internal/present/audience"
@@ -15,26 +13,32 @@ import (
 
 // SeenByViewersOf returns those of the other clusters that every viewer of a cluster may see too. Only those may be named in the
 // cluster's channels.
-func (rs *Rights) SeenByViewersOf(ctx context.Context, cluster string, others Clusters) (seen Clusters, err error) {
+func (rs *Rights) SeenByViewersOf(ctx context.Context, cluster string, others Clusters) (Clusters, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
 	defer cancel()
 
+	// MaySee calls this function when it needs the members of user groups. It can't return an error, so the first one is kept here.
+	var lookupErr error
 	readers := audience.OfClusterWith(rs.Config, cluster, func(ids []string) []string {
-		users, failed := rs.usersOf(ctx, ids)
-		err = cmp.Or(err, failed)
+		users, err := rs.usersOf(ctx, ids)
+		if lookupErr == nil {
+			lookupErr = err
+		}
 		return users
 	})
 
+	var visible Clusters
 	for _, other := range others {
-		if readers.MaySee(other.Name) {
-			seen = append(seen, other)
+		maySee := readers.MaySee(other.Name)
+		if lookupErr != nil {
+			return nil, lookupErr
 		}
-		if err != nil {
-			return nil, err
+		if maySee {
+			visible = append(visible, other)
 		}
 	}
 
-	return seen, nil
+	return visible, nil
 }
 
 // SeesMoreThan reports whether a person may see a cluster that is hidden in a channel. An answer about all of that person's
@@ -45,20 +49,24 @@ func (rs *Rights) SeesMoreThan(ctx context.Context, by runs.Principal, channel s
 	if !slices.ContainsFunc(rs.Config.Clusters, isHidden) {
 		return false
 	}
-	seen, err := rs.ClustersWithRole(ctx, by, reply.Viewer)
-	return err != nil || slices.ContainsFunc(seen, isHidden)
+
+	visible, err := rs.ClustersWithRole(ctx, by, reply.Viewer)
+	return err != nil || slices.ContainsFunc(visible, isHidden)
 }
 
-// usersOf returns a list with the members of each group in place of the group.
+// usersOf returns a list of IDs with the members of each user group in place of that group.
 func (rs *Rights) usersOf(ctx context.Context, ids []string) (users []string, err error) {
 	for _, id := range ids {
-		some := []string{id}
-		if strings.HasPrefix(id, "S") { // In Slack, the IDs of user groups begin with S.
-			if some, err = rs.Directory.Members(ctx, id, Cached); err != nil {
-				return nil, fmt.Errorf("looking up user group %s: %w", id, err)
-			}
+		if !isUserGroup(id) {
+			users = append(users, id)
+			continue
 		}
-		users = append(users, some...)
+
+		members, err := rs.Directory.Members(ctx, id, Cached)
+		if err != nil {
+			return nil, fmt.Errorf("looking up user group %s: %w", id, err)
+		}
+		users = append(users, members...)
 	}
 	return users, nil
 }

@@ -21,81 +21,84 @@ import (
 // ResolveCluster returns the cluster that a command means: the named one, otherwise the channel's, otherwise the only one. A
 // refusal names only clusters that the person may see, and doesn't reveal whether another name exists.
 func (rs *Rights) ResolveCluster(ctx context.Context, by runs.Principal, named, channel string) (string, error) {
-	if c, ok := clusteridentity.Listed(rs.Config, named); ok {
-		if err := rs.RequireRole(ctx, by, reply.Viewer, c.Name); !IsHidden(err) {
-			return c.Name, err
+	// A cluster that is hidden from the person gets the same refusal as an unknown name, below.
+	if cluster, isListed := clusteridentity.Listed(rs.Config, named); isListed {
+		if err := rs.RequireRole(ctx, by, reply.Viewer, cluster.Name); !IsHidden(err) {
+			return cluster.Name, err
 		}
 	}
 
-	here := rs.ClustersOfChannel(channel)
-	switch {
-	case named != "":
-	case len(here) == 1:
-		return here[0].Name, nil
-	case len(rs.Config.Clusters) == 1:
-		return rs.Config.Clusters[0].Name, nil
+	ofChannel := rs.ClustersOfChannel(channel)
+	if named == "" {
+		if len(ofChannel) == 1 {
+			return ofChannel[0].Name, nil
+		}
+		if len(rs.Config.Clusters) == 1 {
+			return rs.Config.Clusters[0].Name, nil
+		}
 	}
 
-	seen, err := rs.Visible(ctx, by, AllClusters)
+	visible, err := rs.Visible(ctx, by, AllClusters)
 	if err != nil {
 		return "", err
 	}
-
-	here = slices.DeleteFunc(here, func(c config.Cluster) bool { return !seen.Has(c.Name) })
-	return "", ambiguousCluster(named, seen, here, rs.groupsToSuggest(seen, named))
+	return "", ambiguousCluster(named, visible, ofChannel.among(visible), rs.groupsToSuggest(visible, named))
 }
 
-// ClustersOfChannel returns the clusters that a channel belongs to.
-func (rs *Rights) ClustersOfChannel(channel string) (here Clusters) {
+// ClustersOfChannel returns the clusters that use a channel for their messages or for their approvals.
+func (rs *Rights) ClustersOfChannel(channel string) (clusters Clusters) {
+	if channel == "" {
+		return nil
+	}
 	for _, c := range rs.Config.Clusters {
-		if channel != "" && (c.Channel == channel || c.Approvals == channel) {
-			here = append(here, c)
+		if c.Channel == channel || c.Approvals == channel {
+			clusters = append(clusters, c)
 		}
 	}
-	return here
+	return clusters
 }
 
-// Near returns those of a person's clusters that a channel belongs to. If there is none, it returns all of them.
-func (rs *Rights) Near(seen Clusters, channel string) Clusters {
-	if here := slices.DeleteFunc(rs.ClustersOfChannel(channel), func(c config.Cluster) bool { return !seen.Has(c.Name) }); len(here) > 0 {
-		return here
+// Near returns those of a person's visible clusters that a channel belongs to. If there is none, it returns all visible clusters.
+func (rs *Rights) Near(visible Clusters, channel string) Clusters {
+	if near := rs.ClustersOfChannel(channel).among(visible); len(near) > 0 {
+		return near
 	}
-	return seen
+	return visible
 }
 
-// IsHidden reports whether a refusal says that the person may not see a cluster. The caller must then act as if the cluster and its
-// runs didn't exist.
-func IsHidden(refusal error) bool {
-	var no *model.Refusal
-	return errors.As(refusal, &no) && no.Cause.Code == cause.Hidden
+// IsHidden reports whether an error is a refusal because the person may not see a cluster. The caller must then act as if the cluster
+// and its runs didn't exist.
+func IsHidden(err error) bool {
+	refusal, isRefusal := errors.AsType[*model.Refusal](err)
+	return isRefusal && refusal.Cause.Code == cause.Hidden
 }
 
-// ambiguousCluster returns the refusal for a command whose cluster is unknown or unclear. here has the clusters of the command's
-// channel, and groups has the groups that the person may have meant.
-func ambiguousCluster(named string, seen, here Clusters, groups []string) *model.Refusal {
-	no := &model.Refusal{Text: "No cluster named"}
-	names := seen.Names()
+// ambiguousCluster returns the refusal for a command whose cluster is unknown or unclear. ofChannel contains the visible clusters of the
+// command's channel, and groups contains the groups that the person may have meant.
+func ambiguousCluster(named string, visible, ofChannel Clusters, groups []string) *model.Refusal {
+	refusal := &model.Refusal{Text: "No cluster named"}
+	names := visible.Names()
 	switch {
 	case named != "":
-		no.Text = fmt.Sprintf("There is no cluster %s that you can see", model.Code(named))
-	case len(here) > 1:
-		no.Text = "This channel belongs to several clusters"
-		names = here.Names()
+		refusal.Text = fmt.Sprintf("There is no cluster %s that you can see", model.Code(named))
+	case len(ofChannel) > 1:
+		refusal.Text = "This channel belongs to several clusters"
+		names = ofChannel.Names()
 	}
 
-	near := prose.DidYouMean("@"+named, slices.Concat(names, groups))
+	suggestion := prose.DidYouMean("@"+named, slices.Concat(names, groups))
 	switch {
 	case len(names) == 0:
-		no.Next = model.Advise("To see your access, type %s", model.Typed("whoami"))
+		refusal.Next = model.Advise("To see your access, type %s", model.Typed("whoami"))
 	case named == "":
-		no.Next = model.Advise("Add one of %s", strings.Join(names, ", "))
-	case near != "":
-		no.Next = model.Advise("%s To see all, type %s", near, model.Typed("clusters"))
+		refusal.Next = model.Advise("Add one of %s", strings.Join(names, ", "))
+	case suggestion != "":
+		refusal.Next = model.Advise("%s To see all, type %s", suggestion, model.Typed("clusters"))
 	default:
-		no.Next = model.Advise("The clusters are %s", strings.Join(names, ", "))
+		refusal.Next = model.Advise("The clusters are %s", strings.Join(names, ", "))
 	}
 
-	return no
+	return refusal
 }
 
 // Clusters is a subset of the config's clusters.
@@ -111,7 +114,17 @@ func (cs Clusters) Has(name string) bool {
 	return false
 }
 
-// Names returns the clusters as people type them.
+// among returns those of the clusters that others contains too, in their own order.
+func (cs Clusters) among(others Clusters) (common Clusters) {
+	for i := range cs {
+		if others.Has(cs[i].Name) {
+			common = append(common, cs[i])
+		}
+	}
+	return common
+}
+
+// Names returns the names of the clusters as people type them, with an @.
 func (cs Clusters) Names() []string {
 	var names []string
 	for _, c := range cs {
@@ -120,65 +133,81 @@ func (cs Clusters) Names() []string {
 	return names
 }
 
-// Showing returns Shows as a filter for one person's clusters.
-func (rs *Rights) Showing(seen Clusters) func(cluster string) bool {
-	return func(cluster string) bool { return rs.Shows(seen, cluster) }
+// Showing returns Shows as a filter for a person who may see the visible clusters.
+func (rs *Rights) Showing(visible Clusters) func(cluster string) bool {
+	return func(cluster string) bool { return rs.Shows(visible, cluster) }
 }
 
-// Shows reports whether a person who sees these clusters may see something about a cluster. The cluster "" stands for all clusters,
-// and needs access to every one.
-func (rs *Rights) Shows(seen Clusters, cluster string) bool {
+// Shows reports whether a person who may see the visible clusters may see something about a cluster. The cluster "" stands for all
+// clusters, and needs access to every one.
+func (rs *Rights) Shows(visible Clusters, cluster string) bool {
 	if cluster != "" {
-		return seen.Has(cluster)
+		return visible.Has(cluster)
 	}
-	return len(seen) == len(rs.Config.Clusters)
+	return len(visible) == len(rs.Config.Clusters)
 }
 
-// Catalogue returns the operations without the procedures that exist only on other clusters. If all these clusters consist of
-// plain hosts, it returns only their operations.
-func (cs Clusters) Catalogue(all model.Catalogue) model.Catalogue {
+// Catalogue returns those of the commands that concern these clusters. It leaves out the procedures that exist only on other clusters,
+// and the commands for sources if no cluster has any. If all these clusters consist of plain hosts, it returns only their commands.
+func (cs Clusters) Catalogue(commands model.Catalogue) model.Catalogue {
 	if !configured.HaveSources(cs...) {
-		all = all.WithoutSources()
+		commands = commands.WithoutSources()
 	}
 	if cs.onlyHosts() {
-		all = all.For(model.HostsCluster)
+		commands = commands.For(model.HostsCluster)
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(op model.Operation) bool {
-		return len(op.Clusters) > 0 && !slices.ContainsFunc(op.Clusters, cs.Has)
-	})
+
+	available := make(model.Catalogue, 0, len(commands))
+	for _, op := range commands {
+		if len(op.Clusters) == 0 || slices.ContainsFunc(op.Clusters, cs.Has) {
+			available = append(available, op)
+		}
+	}
+	return available
 }
 
+// onlyHosts reports whether there are clusters, and all of them consist of plain hosts.
 func (cs Clusters) onlyHosts() bool {
-	return len(cs) > 0 && !slices.ContainsFunc(cs, func(c config.Cluster) bool { return !c.IsHosts() })
+	for i := range cs {
+		if !cs[i].IsHosts() {
+			return false
+		}
+	}
+	return len(cs) > 0
 }
 
 // CommandsFor returns the commands of the cluster that a person means, by name or by channel. If that is unclear, it returns the
-// commands of all kinds of cluster that are Near.
-func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, all model.Catalogue, named, channel string) model.Catalogue {
-	if !rs.Config.HasHosts() || (all.IsForHosts() && !configured.HaveSources(rs.Config.Clusters...)) {
-		return all
+// commands of all kinds of cluster that are Near. It ignores failed lookups, because the command itself reports them.
+func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, commands model.Catalogue, named, channel string) model.Catalogue {
+	// In these two cases, all clusters have the same commands.
+	if !rs.Config.HasHosts() {
+		return commands
 	}
-	if g, ok, _ := rs.ResolveGroup(ctx, by, named); ok && g.Clusters.onlyHosts() { // The command reports a failed lookup.
-		return all.For(model.HostsCluster)
+	if commands.IsForHosts() && !configured.HaveSources(rs.Config.Clusters...) {
+		return commands
+	}
+
+	if group, isGroup, _ := rs.ResolveGroup(ctx, by, named); isGroup && group.Clusters.onlyHosts() {
+		return commands.For(model.HostsCluster)
 	}
 	if cluster, err := rs.ResolveCluster(ctx, by, named, channel); err == nil {
-		return policy.CommandsOn(rs.Config, all, cluster)
+		return policy.CommandsOn(rs.Config, commands, cluster)
 	}
 
 	if named != "" { // A group may have clusters of other channels.
 		channel = ""
 	}
-	if seen, err := rs.Visible(ctx, by, AllClusters); err == nil && rs.Near(seen, channel).onlyHosts() {
-		return all.For(model.HostsCluster)
+	if visible, err := rs.Visible(ctx, by, AllClusters); err == nil && rs.Near(visible, channel).onlyHosts() {
+		return commands.For(model.HostsCluster)
 	}
-	return all
+	return commands
 }
 
-// Offered returns a filter for the operations to offer to a person: all of them to an operator of any cluster, and only reads to
-// others.
-func (rs *Rights) Offered(ctx context.Context, by runs.Principal, seen Clusters) func(model.Operation) bool {
+// Offered returns a filter for the operations to offer to a person: all of them to an operator of any visible cluster, and only reads to
+// others. Among those others, only approvers are offered the confidential reads. A failed lookup counts as not having the role.
+func (rs *Rights) Offered(ctx context.Context, by runs.Principal, visible Clusters) func(model.Operation) bool {
 	hasRole := func(role reply.Role) bool {
-		return slices.ContainsFunc(seen, func(c config.Cluster) bool {
+		return slices.ContainsFunc(visible, func(c config.Cluster) bool {
 			ok, err := rs.May(ctx, by, role, c.Name, Cached)
 			return ok && err == nil
 		})

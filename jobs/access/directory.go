@@ -38,7 +38,7 @@ type Person struct {
 // Membership is the kind of account that a person has in alsbot's workspace, or in the organization that the workspace belongs to.
 type Membership int
 
-// The standings. The zero value gives no access.
+// The kinds of membership. The zero value gives no access.
 const (
 	Nobody      Membership = iota
 	FullMember             // a member of alsbot's own workspace or organization
@@ -50,12 +50,12 @@ const (
 )
 
 // Counts reports whether the person has the rights that the config gives.
-func (s Membership) Counts() bool { return s == FullMember || s == NotLookedUp }
+func (m Membership) Counts() bool { return m == FullMember || m == NotLookedUp }
 
-// Refusal says why a person with this standing has no access at all. It returns nil if the person can have access.
-func (s Membership) Refusal() *model.Refusal {
+// Refusal says why a person with this membership has no access at all. It returns nil if the person can have access.
+func (m Membership) Refusal() *model.Refusal {
 	what := "is unknown to Slack"
-	switch s {
+	switch m {
 	case FullMember, NotLookedUp:
 		return nil
 	case Guest:

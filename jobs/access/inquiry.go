@@ -13,21 +13,21 @@ import (
 // answer, which is too short for one lookup after another. Only one goroutine may use an inquiry.
 type inquiry struct {
 	user string
-	// person waits until the directory has said who the user is.
-	person  func() (Person, error)
-	arrive  chan membership
-	arrived map[string]membership // by group
+	// person waits until the directory says who the user is.
+	person   func() (Person, error)
+	answers  chan groupAnswer       // gets one answer for each group that is looked up
+	received map[string]groupAnswer // the answers that were taken from that channel, by group
 }
 
-// membership is the directory's answer on whether the user is in a group.
-type membership struct {
-	group  string
-	member bool
-	err    error
+// groupAnswer is the directory's answer on whether the user is in a group.
+type groupAnswer struct {
+	group    string
+	isMember bool
+	err      error
 }
 
-// inquire starts the look-ups that decide whether a user is on each of some lists of user IDs and group IDs. It looks up the
-// groups of a list only if that list doesn't name the user. The look-ups end with ctx.
+// inquire starts the lookups that decide whether a user is on each of some lists of user IDs and group IDs. It looks up the
+// groups of a list only if that list doesn't name the user. The lookups end with ctx.
 func inquire(ctx context.Context, dir Directory, user string, f Freshness, lists ...[]string) *inquiry {
 	var groups []string
 	for _, ids := range lists {
@@ -38,49 +38,51 @@ func inquire(ctx context.Context, dir Directory, user string, f Freshness, lists
 
 	slices.Sort(groups)
 	groups = slices.Compact(groups)
-	q := &inquiry{user: user, arrive: make(chan membership, len(groups)), arrived: map[string]membership{}}
-	lookUp := func() (Person, error) {
-		who, err := dir.Person(ctx, user, f)
+
+	q := &inquiry{user: user, answers: make(chan groupAnswer, len(groups)), received: map[string]groupAnswer{}}
+	lookUpPerson := func() (Person, error) {
+		person, err := dir.Person(ctx, user, f)
 		if err != nil {
-			return who, fmt.Errorf("looking up who %s is: %w", user, err)
+			return person, fmt.Errorf("looking up who %s is: %w", user, err)
 		}
-		return who, nil
+		return person, nil
 	}
 
 	for _, group := range groups {
 		go func() {
 			users, err := dir.Members(ctx, group, f)
-			q.arrive <- membership{group, slices.Contains(users, user), err}
+			q.answers <- groupAnswer{group, slices.Contains(users, user), err}
 		}()
 	}
 
 	if len(groups) > 0 { // Look the person up while the groups are being looked up.
-		lookUp = inBackground(lookUp)
+		lookUpPerson = inBackground(lookUpPerson)
 	}
 
-	q.person = sync.OnceValues(lookUp)
+	q.person = sync.OnceValues(lookUpPerson)
 	return q
 }
 
 // inBackground starts a lookup, and returns a function that waits for its result. It waits on a channel, because simulated time
 // stands still while a goroutine waits for a lock.
 func inBackground(lookUp func() (Person, error)) func() (Person, error) {
-	var who Person
+	var person Person
 	var err error
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		who, err = lookUp()
+		person, err = lookUp()
 	}()
 
 	return func() (Person, error) {
 		<-done
-		return who, err
+		return person, err
 	}
 }
 
-// listed reports whether the user is on one of the inquiry's lists, by name or by group. It returns as soon as one group has the
-// user, so a group that can't be looked up holds up nobody who is in another.
+// listed reports whether the user is on one of the inquiry's lists, by name or by group. It returns as soon as one group contains the
+// user, so a group whose lookup fails or is slow delays nobody who is in another. If no group contains the user, the error joins the
+// errors of all failed lookups.
 func (q *inquiry) listed(ids []string) (bool, error) {
 	if q.user == "" {
 		return false, nil
@@ -89,33 +91,41 @@ func (q *inquiry) listed(ids []string) (bool, error) {
 		return true, nil
 	}
 
+	groups := groupsAmong(ids)
 	for {
-		var trouble error
-		open := false
-		for _, group := range groupsAmong(ids) {
-			m, ok := q.arrived[group]
-			if m.member {
+		var errs []error
+		isWaiting := false
+		for _, group := range groups {
+			answer, isReceived := q.received[group]
+			if answer.isMember {
 				return true, nil
 			}
-			open = open || !ok
-			trouble = errors.Join(trouble, m.err)
+			isWaiting = isWaiting || !isReceived
+			errs = append(errs, answer.err)
+		}
+		if !isWaiting {
+			return false, errors.Join(errs...)
 		}
 
-		if !open {
-			return false, trouble
-		}
-
-		m := <-q.arrive
-		q.arrived[m.group] = m
+		answer := <-q.answers
+		q.received[answer.group] = answer
 	}
 }
 
-// namesUser reports whether a list of IDs has a user, or "*" for everybody. It ignores user groups.
+// namesUser reports whether a list of IDs contains a user, or "*" for everybody. It ignores user groups.
 func namesUser(ids []string, user string) bool {
 	return slices.Contains(ids, user) || slices.Contains(ids, "*")
 }
 
-// groupsAmong returns the IDs of user groups in a list. In Slack, those begin with S.
-func groupsAmong(ids []string) []string {
-	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !strings.HasPrefix(id, "S") })
+// groupsAmong returns the IDs of user groups in a list.
+func groupsAmong(ids []string) (groups []string) {
+	for _, id := range ids {
+		if isUserGroup(id) {
+			groups = append(groups, id)
+		}
+	}
+	return groups
 }
+
+// isUserGroup reports whether a Slack ID is that of a user group. Those IDs begin with S.
+func isUserGroup(id string) bool { return strings.HasPrefix(id, "S") }

@@ -15,10 +15,14 @@ func (rs *Rights) Meant(ctx context.Context, by runs.Principal, req model.Reques
 	if req.Group == "" || req.Group == config.GroupAll {
 		return rs.Visible(ctx, by, req.Cluster)
 	}
-	g, ok, err := rs.ResolveGroup(ctx, by, req.Group)
-	if err == nil && !ok {
-		err = &model.Refusal{Text: "There is no group " + model.Code(req.Group) + " that you can see",
+
+	group, isVisible, err := rs.ResolveGroup(ctx, by, req.Group)
+	if err != nil {
+		return nil, err
+	}
+	if !isVisible {
+		return nil, &model.Refusal{Text: "There is no group " + model.Code(req.Group) + " that you can see",
 			Next: model.Advise("To see the clusters, type %s", model.Typed("clusters"))}
 	}
-	return g.Clusters, err
+	return group.Clusters, nil
 }

@@ -19,7 +19,7 @@ import (
 
 // lookupLimit is how long one round of lookups may take, because Slack and a person wait for the answer. A command takes up to four
 // rounds: the person's name, who may see the cluster, who may operate it, and who may request the procedure. The second round
-// has looked up the groups of the third.
+// already looks up the groups that the third needs.
 const lookupLimit = time.Second
 
 // Rights decides who may do what, from the config and the directory.
@@ -37,8 +37,8 @@ type Rights struct {
 // follow-up runs have the same access, because the config file has been reviewed. In Slack, only full members of the workspace have
 // access, whoever else the config lists.
 func (rs *Rights) Deny(ctx context.Context, p runs.Principal, role reply.Role, cluster string, f Freshness) (*model.Refusal, error) {
-	v := rs.Check(ctx, p, f, Grant{role, cluster})[0]
-	return v.Refusal, v.Err
+	ruling := rs.Check(ctx, p, f, Grant{role, cluster})[0]
+	return ruling.Refusal, ruling.Err
 }
 
 // Grant is a role on a cluster.
@@ -53,56 +53,67 @@ type Ruling struct {
 	Err     error
 }
 
-// Check is Deny for several grants. It makes all lookups at the same time.
+// Check is Deny for several grants, and returns a ruling for each. It makes all lookups at the same time.
 func (rs *Rights) Check(ctx context.Context, p runs.Principal, f Freshness, grants ...Grant) []Ruling {
 	rulings := make([]Ruling, len(grants))
-	if p.Source == runs.FromLocal || p.Source == runs.FromSchedule || p == runs.System {
-		for i, g := range grants {
-			if g.role == reply.Approver {
-				rulings[i].Refusal = MissingRole(g.role, g.cluster)
+
+	// The admin socket, the schedules and alsbot itself have every role except that of an approver.
+	isOnAlsbotHost := p.Source == runs.FromLocal || p.Source == runs.FromSchedule || p == runs.System
+	if isOnAlsbotHost {
+		for i, grant := range grants {
+			if grant.role == reply.Approver {
+				rulings[i].Refusal = MissingRole(grant.role, grant.cluster)
 			}
 		}
 		return rulings
 	}
 
-	lists := make([][]string, len(grants))
-	for i, g := range grants {
-		lists[i] = rs.holders(g)
+	holders := make([][]string, len(grants))
+	for i, grant := range grants {
+		holders[i] = rs.holders(grant)
 	}
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	q := inquire(ctx, rs.Directory, p.ID, f, lists...)
-	for i, g := range grants {
-		if listed, err := q.listed(lists[i]); err != nil {
-			rulings[i].Err = err
-		} else if !listed {
-			rulings[i].Refusal = MissingRole(g.role, g.cluster)
-		} else if who, err := q.person(); err != nil {
-			rulings[i].Err = err
-		} else {
-			rulings[i].Refusal = who.Standing.Refusal()
-		}
+	q := inquire(ctx, rs.Directory, p.ID, f, holders...)
+	for i, grant := range grants {
+		rulings[i] = q.rule(grant, holders[i])
 	}
-
 	return rulings
 }
 
-// holders returns the IDs of the users and groups to which the config gives a grant.
-func (rs *Rights) holders(g Grant) []string {
-	acc := audience.AccessTo(rs.Config, g.cluster)
-	switch g.role {
-	case reply.Operator:
-		return acc.Operator
-	case reply.Viewer:
-		return audience.Viewers(rs.Config, g.cluster)
-	case reply.Approver:
+// rule decides whether the inquiry's user has a grant: the user must be among its holders, and a full member of the workspace.
+func (q *inquiry) rule(grant Grant, holders []string) Ruling {
+	isListed, err := q.listed(holders)
+	if err != nil {
+		return Ruling{Err: err}
 	}
-	return acc.Approver
+	if !isListed {
+		return Ruling{Refusal: MissingRole(grant.role, grant.cluster)}
+	}
+
+	person, err := q.person()
+	if err != nil {
+		return Ruling{Err: err}
+	}
+	return Ruling{Refusal: person.Standing.Refusal()}
 }
 
-// OnEachCluster returns the roles on every cluster of the config, cluster by cluster.
+// holders returns the IDs of the users and groups to which the config gives a grant.
+func (rs *Rights) holders(grant Grant) []string {
+	lists := audience.AccessTo(rs.Config, grant.cluster)
+	switch grant.role {
+	case reply.Operator:
+		return lists.Operator
+	case reply.Viewer:
+		return audience.Viewers(rs.Config, grant.cluster)
+	case reply.Approver:
+	}
+	return lists.Approver
+}
+
+// OnEachCluster returns a grant for each of the roles on every cluster of the config, cluster by cluster.
 func (rs *Rights) OnEachCluster(roles ...reply.Role) (grants []Grant) {
 	for _, c := range rs.Config.Clusters {
 		for _, role := range roles {
@@ -112,14 +123,15 @@ func (rs *Rights) OnEachCluster(roles ...reply.Role) (grants []Grant) {
 	return grants
 }
 
-// MissingRole returns the refusal for a person who lacks a role.
+// MissingRole returns the refusal for a person who lacks a role on a cluster, or anywhere if cluster is "". For the role of a viewer,
+// IsHidden is true of the refusal.
 func MissingRole(role reply.Role, cluster string) *model.Refusal {
-	what := "You need"
+	beginning := "You need"
 	where := ""
-	after := ""
+	ending := ""
 	if role == reply.Approver {
-		what = "To decide this, you need"
-		after = ". Nothing changed"
+		beginning = "To decide this, you need"
+		ending = ". Nothing changed"
 	}
 
 	if cluster != "" {
@@ -131,15 +143,18 @@ func MissingRole(role reply.Role, cluster string) *model.Refusal {
 		why.Code = cause.Hidden
 	}
 
-	return &model.Refusal{Text: fmt.Sprintf("%s %s access%s%s", what, role, where, after), Cause: why,
+	return &model.Refusal{Text: fmt.Sprintf("%s %s access%s%s", beginning, role, where, ending), Cause: why,
 		Next: model.Advise("To see your access, type %s. The %s section of alsbot's config sets it", model.Typed("whoami"),
 			model.Typed("access"))}
 }
 
 // May reports whether a person has a role.
 func (rs *Rights) May(ctx context.Context, p runs.Principal, role reply.Role, cluster string, f Freshness) (bool, error) {
-	no, err := rs.Deny(ctx, p, role, cluster, f)
-	return err == nil && no == nil, err
+	refusal, err := rs.Deny(ctx, p, role, cluster, f)
+	if err != nil {
+		return false, err
+	}
+	return refusal == nil, nil
 }
 
 // WithName adds the name that Slack has for a person's ID, because the name in a delivery can't be trusted. The name stays empty if
@@ -152,17 +167,16 @@ func (rs *Rights) WithName(ctx context.Context, p runs.Principal) runs.Principal
 	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
 	defer cancel()
 
-	who, err := rs.Directory.Person(ctx, p.ID, Cached)
+	person, err := rs.Directory.Person(ctx, p.ID, Cached)
 	if err != nil {
-		who.Name = ""
+		person.Name = ""
 	}
 
-	p.Handle = who.Name
+	p.Handle = person.Name
 	return p
 }
 
-// SamePerson reports whether two principals are one person, who may have an
-// account on alsbot's host beside the one in Slack.
+// SamePerson reports whether two principals are one person, who may have an account on alsbot's host besides the account in Slack.
 func (rs *Rights) SamePerson(p, q runs.Principal) bool { return rs.Account(p) == rs.Account(q) }
 
 // OwnVote returns why an approval doesn't count if it is the requester's own, and "" otherwise. The config links accounts to
@@ -179,7 +193,8 @@ func (rs *Rights) approvalFor(r runs.Run) config.Approval {
 	return policy.Rules{Config: rs.Config}.ApprovalFor(r)
 }
 
-// Account returns the Slack account that the config links to a local user. Other principals are returned without their names.
+// Account returns the principal by which alsbot identifies a person. For a local user, that is the Slack account that the config links to
+// them, if any. Other principals are returned without their names.
 func (rs *Rights) Account(p runs.Principal) runs.Principal {
 	if id := rs.Config.Admin.Users[p.ID]; p.Source == runs.FromLocal && id != "" {
 		return runs.Principal{Source: runs.FromSlack, ID: id}
@@ -190,15 +205,7 @@ func (rs *Rights) Account(p runs.Principal) runs.Principal {
 // Authorize refuses a request that the person may not make, or that lacks a required reason.
 func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op model.Operation, req model.Request) error {
 	effect := op.Effect(req)
-	role := reply.Operator
-	// A viewer may read and make dry runs, unless the checks leave the cluster for another machine, or a read sends its requester a file
-	// (Private).
-	leaves := op.Leaves != nil && op.Leaves(req)
-	if !leaves && (req.Dry || effect == model.Read && !op.Private) {
-		role = reply.Viewer
-	}
-
-	if err := rs.RequireRole(ctx, by, role, req.Cluster); err != nil {
+	if err := rs.RequireRole(ctx, by, roleToRequest(op, req, effect), req.Cluster); err != nil {
 		return err
 	}
 
@@ -208,24 +215,31 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op model.Ope
 		}
 	}
 
-	if ok, err := rs.MayRequest(ctx, by, op, Cached); err != nil {
+	mayRequest, err := rs.MayRequest(ctx, by, op, Cached)
+	if err != nil {
 		return rs.LookupFailed(by, err)
-	} else if !ok {
+	}
+	if !mayRequest {
 		return &model.Refusal{Text: "You aren't on the list of people who can request `" + op.Name + "`",
 			Next: model.Advise("The list is `who` under that procedure in alsbot's config")}
 	}
 
 	if op.Private && !req.Dry {
 		if _, ok := rs.inSlack(by); !ok {
-			return rs.unmapped(by, "`"+op.Name+"` sends its file to the requester by direct message")
+			return rs.refuseWithoutAccount(by, "`"+op.Name+"` sends its file to the requester by direct message")
 		}
 	}
 
-	guarded := !req.Dry && by.Source != runs.FromSchedule && policy.Rules{Config: rs.Config}.Guards(req, effect)
-	if guarded && !rs.Identified(by) {
-		return rs.unmapped(by, "This needs approval from someone other than the requester")
+	// The remaining checks apply only to requests that somebody has to approve.
+	isExempt := req.Dry || by.Source == runs.FromSchedule
+	rules := policy.Rules{Config: rs.Config}
+	if isExempt || !rules.Guards(req, effect) {
+		return nil
 	}
-	if guarded && req.Reason == "" && rs.Config.ApprovalOf(req.Cluster).Reason {
+	if !rs.Identified(by) {
+		return rs.refuseWithoutAccount(by, "This needs approval from someone other than the requester")
+	}
+	if req.Reason == "" && rs.Config.ApprovalOf(req.Cluster).Reason {
 		return &model.Refusal{Text: "This needs approval, and approvers need a reason", Cause: cause.Cause{Code: cause.NoReason},
 			Next: model.Advise("Add --reason \"…\"")}
 	}
@@ -233,9 +247,26 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op model.Ope
 	return nil
 }
 
+// roleToRequest returns the role that a request with the given effect needs. A viewer may read and make dry runs, unless the checks leave
+// the cluster for another machine, or a read sends its requester a file. Everything else needs an operator.
+func roleToRequest(op model.Operation, req model.Request, effect model.Effect) reply.Role {
+	if op.Leaves != nil && op.Leaves(req) {
+		return reply.Operator
+	}
+
+	isPlainRead := effect == model.Read && !op.Private
+	if req.Dry || isPlainRead {
+		return reply.Viewer
+	}
+	return reply.Operator
+}
+
+// requireOperatorOrApprover refuses a confidential read, such as a log, to a person who is neither an operator nor an approver of the
+// cluster.
 func (rs *Rights) requireOperatorOrApprover(ctx context.Context, by runs.Principal, cluster string) error {
 	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
 	defer cancel()
+
 	for _, role := range []reply.Role{reply.Operator, reply.Approver} {
 		hasRole, err := rs.May(ctx, by, role, cluster, Cached)
 		if err != nil {
@@ -251,13 +282,16 @@ func (rs *Rights) requireOperatorOrApprover(ctx context.Context, by runs.Princip
 	return refusal
 }
 
-// MayRequest reports whether a person is on the `who` list of a procedure. An operation without that list is open to everybody.
+// MayRequest reports whether a person is on the `who` list of a procedure. An operation without that list is open to everybody, and the
+// list doesn't apply to schedules or to alsbot itself.
 func (rs *Rights) MayRequest(ctx context.Context, by runs.Principal, op model.Operation, f Freshness) (bool, error) {
 	if len(op.Who) == 0 || by.Source == runs.FromSchedule || by == runs.System {
 		return true, nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
 	defer cancel()
+
 	id, _ := rs.inSlack(by)
 	return inquire(ctx, rs.Directory, id, f, op.Who).listed(op.Who)
 }
@@ -271,12 +305,15 @@ func (rs *Rights) inSlack(p runs.Principal) (id string, ok bool) {
 // Identified reports whether alsbot knows a requester well enough to keep them from approving their own request: it must know their
 // Slack account. Without admin.users, accounts of the alsbot host are exempt, and their requests say so.
 func (rs *Rights) Identified(by runs.Principal) bool {
-	_, ok := rs.inSlack(by)
-	return ok || by.Source == runs.FromLocal && len(rs.Config.Admin.Users) == 0
+	if _, hasSlackAccount := rs.inSlack(by); hasSlackAccount {
+		return true
+	}
+	return by.Source == runs.FromLocal && len(rs.Config.Admin.Users) == 0
 }
 
-// unmapped returns the refusal for a request that needs a Slack account, from a person for whom alsbot knows none.
-func (rs *Rights) unmapped(by runs.Principal, why string) error {
+// refuseWithoutAccount returns the refusal for a request that needs a Slack account, from a person for whom alsbot knows none. why says
+// what the account is needed for, and begins the refusal.
+func (rs *Rights) refuseWithoutAccount(by runs.Principal, why string) error {
 	if by.Source != runs.FromLocal {
 		return &model.Refusal{Text: why + ", and " + by.Name() + " isn't a person in Slack",
 			Next: model.Advise("Have someone request it in Slack")}
@@ -297,12 +334,13 @@ func (rs *Rights) unmapped(by runs.Principal, why string) error {
 func (rs *Rights) RequireRole(ctx context.Context, by runs.Principal, role reply.Role, cluster string) error {
 	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
 	defer cancel()
-	no, err := rs.Deny(ctx, by, role, cluster, Cached)
-	switch {
-	case err != nil:
+
+	refusal, err := rs.Deny(ctx, by, role, cluster, Cached)
+	if err != nil {
 		return rs.LookupFailed(by, err)
-	case no != nil:
-		return no
+	}
+	if refusal != nil { // A nil *model.Refusal must not become an error.
+		return refusal
 	}
 	return nil
 }
@@ -314,19 +352,19 @@ func (rs *Rights) LookupFailed(by runs.Principal, err error) error {
 		Next: AfterFailedLookup(err, "Try again in a minute"), Cause: cause.Cause{Code: cause.NoAnswer}})
 }
 
-// AfterFailedLookup returns the fix of a lasting fault, and otherwise some advice to try again.
-func AfterFailedLookup(err error, again string) model.Advice {
+// AfterFailedLookup returns the advice after a failed lookup: the fix if the error is a lasting fault, and otherwise the text tryAgain.
+func AfterFailedLookup(err error, tryAgain string) model.Advice {
 	if lasting, ok := errors.AsType[*model.LastingError](err); ok {
 		return model.Advise("%s", lasting.Fix)
 	}
-	return model.Advise("%s", again)
+	return model.Advise("%s", tryAgain)
 }
 
 // AllClusters stands for every cluster of the config, where Visible or Shows takes the name of one.
 const AllClusters = ""
 
-// Visible lists the clusters that a person may see, or only the named one. It refuses a person who may see none. It also refuses if
-// any lookup fails, because an incomplete list would mislead.
+// Visible lists the clusters that a person may see. If the parameter only is the name of a cluster, the list contains just that cluster.
+// Visible refuses a person who may see none. It also refuses if any lookup fails, because an incomplete list would mislead.
 func (rs *Rights) Visible(ctx context.Context, by runs.Principal, only string) (Clusters, error) {
 	return rs.RequireAnywhere(ctx, by, reply.Viewer, only)
 }
@@ -336,34 +374,38 @@ func (rs *Rights) RequireAnywhere(ctx context.Context, by runs.Principal, role r
 	if c, ok := rs.Config.Cluster(only); ok {
 		return Clusters{c}, rs.RequireRole(ctx, by, role, only)
 	}
-	seen, err := rs.ClustersWithRole(ctx, by, role)
-	if err == nil && len(seen) == 0 {
+
+	clusters, err := rs.ClustersWithRole(ctx, by, role)
+	if err != nil {
+		return nil, err
+	}
+	if len(clusters) == 0 {
 		// The person has the role on no cluster, so the general access lists decide whether to refuse.
 		return nil, rs.RequireRole(ctx, by, role, "")
 	}
-	return seen, err
+	return clusters, nil
 }
 
 // ClustersWithRole lists the clusters on which a person has a role. It refuses a person whose rights cannot be looked up.
-func (rs *Rights) ClustersWithRole(ctx context.Context, by runs.Principal, role reply.Role) (on Clusters, err error) {
+func (rs *Rights) ClustersWithRole(ctx context.Context, by runs.Principal, role reply.Role) (clusters Clusters, err error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
 	defer cancel()
 
-	for i, v := range rs.Check(ctx, by, Cached, rs.OnEachCluster(role)...) {
-		if v.Err != nil {
-			return nil, rs.LookupFailed(by, v.Err)
+	for i, ruling := range rs.Check(ctx, by, Cached, rs.OnEachCluster(role)...) {
+		if ruling.Err != nil {
+			return nil, rs.LookupFailed(by, ruling.Err)
 		}
-		if v.Refusal == nil {
-			on = append(on, rs.Config.Clusters[i])
+		if ruling.Refusal == nil {
+			clusters = append(clusters, rs.Config.Clusters[i])
 		}
 	}
 
-	return on, nil
+	return clusters, nil
 }
 
 // RecordRefusal writes a refusal to the audit log. A failure is only logged, because the person gets the same answer anyway.
-func RecordRefusal(ctx context.Context, ledger *runs.Ledger, log *slog.Logger, f runs.Refusal) {
-	if err := ledger.Refused(context.WithoutCancel(ctx), f); err != nil {
-		log.Error("noting a refusal in the audit log", "user", f.By.ID, "refused", f.What, "error", err)
+func RecordRefusal(ctx context.Context, ledger *runs.Ledger, log *slog.Logger, refusal runs.Refusal) {
+	if err := ledger.Refused(context.WithoutCancel(ctx), refusal); err != nil {
+		log.Error("noting a refusal in the audit log", "user", refusal.By.ID, "refused", refusal.What, "error", err)
 	}
 }

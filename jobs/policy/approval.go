@@ -38,12 +38,13 @@ func (p Rules) DescribeNeeds(r runs.Run) string {
 	return on + " it needs " + describeApprovals(p.ApprovalFor(r)) + "."
 }
 
-// commandsWith names the commands that have an effect. Reads are left out, because no read waits for approval.
+// commandsWith names the commands that have each effect. Reads are left out, because no read waits for approval.
 var commandsWith = []struct {
 	effect model.Effect
 	noun   string
 }{{model.Change, "ordinary changes"}, {model.Restart, "restarts"}, {model.Destroy, "destructive commands"}}
 
+// describeEffects names the commands that have one of the effects, such as "restarts and destructive commands". It returns "" for none.
 func describeEffects(effects []string) string {
 	var nouns []string
 	for _, c := range commandsWith {
@@ -54,6 +55,7 @@ func describeEffects(effects []string) string {
 	return english.WordSeries(nouns, "and")
 }
 
+// describeApprovals says how many approvals the rules demand and from whom, such as "1 approval from another person, and a reason".
 func describeApprovals(rules config.Approval) string {
 	text := english.Plural(rules.Quorum, "approval", "")
 	if rules.Self {
@@ -67,41 +69,45 @@ func describeApprovals(rules config.Approval) string {
 	return text
 }
 
-// describeRules returns the rest of a sentence that begins with "On @prod, ".
+// describeRules describes the rules of approval, as the rest of a sentence that begins with "On @prod, ".
 func describeRules(rules config.Approval) string {
 	text := "changes need no approval."
 	if guarded := describeEffects(rules.Effects); guarded != "" {
 		text = guarded + " need " + describeApprovals(rules) + "."
 	}
-	if glass := describeEffects(rules.BreakGlass); glass != "" {
-		text += " In an emergency, --break-glass works for " + glass + "."
+	if breakable := describeEffects(rules.BreakGlass); breakable != "" {
+		text += " In an emergency, --break-glass works for " + breakable + "."
 	}
 	return text
 }
 
-// mostNamed is how many clusters with the most common rules are named. More of them are only counted.
-const mostNamed = 3
+// maxNamedClusters is how many clusters with the most common rules are named. More of them are only counted.
+const maxNamedClusters = 3
 
-// DescribeRules says which rules of approval apply to some clusters, in one line for all those that have the same.
+// DescribeRules says which rules of approval apply to some clusters, in one line for all those that have the same rules. The line of the
+// most common rules comes last.
 func (p Rules) DescribeRules(clusters []string) string {
-	var rules []string
-	names := map[string][]string{}
+	var texts []string
+	namesByText := map[string][]string{}
 	for _, name := range clusters {
 		text := describeRules(p.Config.ApprovalOf(name))
-		if names[text] == nil {
-			rules = append(rules, text)
+		if namesByText[text] == nil {
+			texts = append(texts, text)
 		}
-		names[text] = append(names[text], "@"+name)
+		namesByText[text] = append(namesByText[text], "@"+name)
 	}
+	slices.SortStableFunc(texts, func(a, b string) int { return len(namesByText[a]) - len(namesByText[b]) })
 
-	slices.SortStableFunc(rules, func(a, b string) int { return len(names[a]) - len(names[b]) })
 	var lines []string
-	for i, text := range rules {
-		where := english.WordSeries(names[text], "and")
-		if n := len(names[text]); n > mostNamed && len(rules) == 1 {
-			where = fmt.Sprintf("all %d clusters", n)
-		} else if n > mostNamed && i == len(rules)-1 {
-			where = fmt.Sprintf("the other %d clusters", n)
+	for i, text := range texts {
+		names := namesByText[text]
+		where := english.WordSeries(names, "and")
+		isMostCommon := i == len(texts)-1
+		if isMostCommon && len(names) > maxNamedClusters {
+			where = fmt.Sprintf("the other %d clusters", len(names))
+			if len(texts) == 1 {
+				where = fmt.Sprintf("all %d clusters", len(names))
+			}
 		}
 		lines = append(lines, "On "+where+", "+text)
 	}
