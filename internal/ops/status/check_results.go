@@ -20,9 +20,9 @@ func checkResultsOfHosts(hosts []hostState) model.CheckResults {
 	var failedUnits []machine.CheckResult
 	for _, host := range hosts {
 		switch {
-		case host.bad() && host.rebooting:
+		case host.isFailing() && host.rebooting:
 			results.Found = append(results.Found, machine.CheckResult{What: machine.Rebooting, Host: host.name, Name: checkContact})
-		case host.silent:
+		case host.isUnreachable:
 			results.Found = append(results.Found, machine.CheckResult{What: machine.Silent, Host: host.name, Name: checkContact,
 				Cause: printed.Printable(host.cause, maxCause)})
 		default:

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,7 +15,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has the reads that show details of roles, processes and nodes, and the read that runs kato's own health tests.
+// This file contains the commands that show details of roles, processes and nodes, and the command that runs kato's own health tests.
 
 var (
 	stepRoleInfo = probe.KatoStepID("roles")
@@ -23,7 +24,7 @@ var (
 	stepUptime   = model.StepID{Key: "uptime", Label: "ask how long the node has been up"}
 )
 
-// Roles is `roles`, which shows the processes that make up each role.
+// Roles is `roles`, which shows the processes of each role.
 var Roles = model.Operation{
 	Name: "roles", Family: family, Effect: model.FixedEffect(model.Read),
 	Shell:   []string{"role info"},
@@ -48,7 +49,8 @@ var Processes = model.Operation{
 	Judge:   judgeProcesses,
 }
 
-// planProcesses also lists the nodes if the request is for the whole cluster, so that a node which kato leaves out is noticed.
+// planProcesses plans to read kato's list of processes. For the whole cluster, it also reads the list of nodes, so that the verdict
+// notices a node that kato leaves out.
 func planProcesses(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 	if r.Has(model.FlagNode) {
 		return model.NewReadPlan(r, probe.Kato(c, probe.ProcessesID, r.WithNode("process", "list")...)), nil
@@ -56,52 +58,35 @@ func planProcesses(r model.Request, c model.Cluster, _ model.Results) (model.Pla
 	return model.NewReadPlan(r, probe.Kato(c, probe.ProcessesID, "process", "list", "--cluster"), probe.Nodes(c)), nil
 }
 
+// judgeProcesses shows the state of each process, and names those that aren't running. If kato's answer is incomplete, or is about
+// other nodes than requested, the verdict says so and shows what was read.
 func judgeProcesses(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	if _, ok := rs.Of(probe.ProcessesID, ""); !ok {
 		return probe.NoAnswer()
 	}
 
-	processes, err := probe.ProcessesIn(rs, probe.ProcessesID)
-	if len(c.Nodes) == 0 { // The operation has no survey, so the nodes come from the plan's own step.
-		c.Nodes, _ = probe.IfComplete(probe.NodeListIn(rs, probe.NodesID))
-	}
-
-	processes = probe.WithCanonicalNames(c, processes)
-	if err == nil {
-		const checkRolesToo = false // This status has processes in the place of roles.
-		err = missingInStatus(p, rs, processes, checkRolesToo)
-	}
-
-	asked := r.Flag(model.FlagNode)
-	// The answer must be about the requested node alone, unless kato has named no node in it.
-	if err == nil && asked != "" && processes[""] == nil && (len(processes) > 1 || processes[asked] == nil) {
-		err = fmt.Errorf("alsbot asked kato for %s, but got %s", asked, prose.List(processes.Nodes("")))
-	}
+	requestedNode := r.Flag(model.FlagNode)
+	processes, err := readProcesses(c, p, rs, requestedNode)
 
 	rows := [][]string{{"NODE", "PROCESS", "STATE"}}
-	var bad []string
+	var problems []string
 	total, down := 0, 0
 	for _, node := range processes.Nodes("") {
-		name := node
-		if name == "" {
-			name = asked
-		}
-
-		where := model.NodeName(name)
-		alike := map[kato.Condition][]string{}
+		nodeName := model.NodeName(cmp.Or(node, requestedNode))
+		unhealthy := map[kato.Condition][]string{}
 		for _, process := range processes.Roles(node) {
 			total++
 			condition := processes.Of(node, process)
-			rows = append(rows, []string{where, process, string(condition)})
+			rows = append(rows, []string{nodeName, process, string(condition)})
 			if !condition.Healthy() {
 				down++
-				alike[condition] = append(alike[condition], process)
+				unhealthy[condition] = append(unhealthy[condition], process)
 			}
 		}
 
-		for _, condition := range slices.Sorted(maps.Keys(alike)) {
-			names := alike[condition]
-			bad = append(bad, fmt.Sprintf("%s on %s %s %s", prose.List(names), where, prose.IsOrAre(len(names)), condition))
+		for _, condition := range slices.Sorted(maps.Keys(unhealthy)) {
+			names := unhealthy[condition]
+			problems = append(problems, fmt.Sprintf("%s on %s %s %s", prose.List(names), nodeName, prose.IsOrAre(len(names)), condition))
 		}
 	}
 
@@ -114,13 +99,42 @@ func judgeProcesses(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 		return probe.PartialVerdict(err, runningCount(processes, "process"), v)
 	}
 
-	if len(bad) > 0 {
+	if len(problems) > 0 {
 		v.Concern = true
-		v.Summary = fmt.Sprintf("%d of %s %sn't running: %s.", down, prose.Count(total, "process"), prose.IsOrAre(down), strings.Join(bad, "; "))
+		v.Summary = fmt.Sprintf("%d of %s %sn't running: %s.",
+			down, prose.Count(total, "process"), prose.IsOrAre(down), strings.Join(problems, "; "))
 		v.Next = model.Advise("To start a process, start its role. To find its role, type %s.", c.Command("roles"))
 	}
 
 	return v
+}
+
+// readProcesses returns the processes in kato's answer, as a status that has processes in the place of roles. requestedNode is the value
+// of --node, or "". With an error, it still returns the part that was read, for display.
+func readProcesses(c model.Cluster, p model.Plan, rs model.Results, requestedNode string) (kato.Status, error) {
+	if len(c.Nodes) == 0 { // The operation has no survey, so the nodes come from the plan's own step.
+		c.Nodes, _ = probe.IfComplete(probe.NodeListIn(rs, probe.NodesID))
+	}
+
+	processes, err := probe.ProcessesIn(rs, probe.ProcessesID)
+	processes = probe.WithCanonicalNames(c, processes)
+	if err != nil {
+		return processes, err
+	}
+
+	const checkRolesToo = false
+	if err := missingInStatus(p, rs, processes, checkRolesToo); err != nil {
+		return processes, err
+	}
+
+	// The answer must be about the requested node alone, unless kato named no node in it.
+	namesNodes := processes[""] == nil
+	isAboutOtherNodes := len(processes) > 1 || processes[requestedNode] == nil
+	if requestedNode != "" && namesNodes && isAboutOtherNodes {
+		return processes, fmt.Errorf("alsbot asked kato for %s, but got %s", requestedNode, prose.List(processes.Nodes("")))
+	}
+
+	return processes, nil
 }
 
 // Info is `info`, which shows what `kato info` says about a node.
@@ -146,10 +160,11 @@ var Uptime = model.Operation{
 	Judge:       probe.JudgeEveryNode(stepUptime, uptimeRow, ""),
 }
 
-// uptimeRow returns what the command uptime prints after the time of day.
+// uptimeRow returns what the command uptime prints after the word "up". Any uptime counts as healthy.
 func uptimeRow(output []byte) (text string, healthy bool) {
-	_, up, _ := strings.Cut(printed.Printable(strings.Join(printed.Lines(output), " "), 200), " up ")
-	return up, true
+	line := printed.Printable(strings.Join(printed.Lines(output), " "), 200)
+	_, uptime, _ := strings.Cut(line, " up ")
+	return uptime, true
 }
 
 // Inspect is `inspect`, which runs kato's health tests on the core.
@@ -166,14 +181,19 @@ var Inspect = model.Operation{
 // failed, and in old versions not even that.
 func judgeInspect(answer model.Result) model.Verdict {
 	tests, err := probe.ReadAnswer(answer, answer.Step, kato.ReadTests)
-	if answer.Trouble == "" && answer.Exit == 1 && !failure.MissingKato(answer) && !answer.Cut && len(tests.Failed) > 0 {
-		// Status 1 only says that a test has failed, so the answer is valid.
+
+	// Status 1 only says that a test failed, so the answer is still valid.
+	isComplete := answer.Trouble == "" && !answer.Cut && !failure.MissingKato(answer)
+	reportsFailedTests := answer.Exit == 1 && len(tests.Failed) > 0
+	if isComplete && reportsFailedTests {
 		tests, err = kato.ReadTests(answer.Output)
 	}
 
 	// If the layout is unknown and no test was recognized, people get kato's output as it is.
-	if shown, only := probe.ShownAsItIs(answer); err != nil && len(tests.Rows) == 0 && only {
-		return shown
+	if err != nil && len(tests.Rows) == 0 {
+		if v, isShowable := probe.ShownAsItIs(answer); isShowable {
+			return v
+		}
 	}
 
 	v := model.Verdict{Outcome: model.Succeeded, Report: prose.Table(tests.Rows), Summary: fmt.Sprintf("All %d tests passed.", tests.Passed)}
@@ -187,6 +207,6 @@ func judgeInspect(answer model.Result) model.Verdict {
 		v.Summary = fmt.Sprintf("%d of %d tests failed: %s.", len(tests.Failed), tests.Passed+len(tests.Failed), prose.List(tests.Failed))
 	}
 
-	v.Report = ""
+	v.Report = "" // The table is shown only for an answer that was read in part.
 	return v
 }

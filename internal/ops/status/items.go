@@ -20,8 +20,8 @@ const (
 	maxStoredItems = 500
 	// maxListedHosts is the largest cluster whose healthy hosts are listed. Those of a larger one are counted.
 	maxListedHosts = 12
-	// maxOddHosts is how many hosts the report of a larger cluster lists for their problems.
-	maxOddHosts = 8
+	// maxProblemHosts is how many hosts the report of a larger cluster lists for their problems.
+	maxProblemHosts = 8
 	// maxListedOnRequest is the largest cluster whose hosts `nodes --all` lists in its message.
 	maxListedOnRequest = 99
 )
@@ -34,33 +34,52 @@ func itemsOf(c model.Cluster) openitem.List {
 // withItems adds open items to a verdict, with their next step. No item changes the outcome.
 func withItems(v model.Verdict, items openitem.List) model.Verdict {
 	statements := items.Unplanned().Statements()
-	isUnhealthy := len(items.Where(machine.ShownItem.IsUnhealthy).Items) > 0
 	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Problem }); i >= 0 {
 		risks := items.Hazardous().Statements()
 		v.Concern = v.Concern || len(risks) > 0
-		// What is down has to be repaired first. Unless an update is to blame, the verdict's own advice says how.
-		switch w, hasWay := items.RollbackPlan(); {
-		case hasWay && w.Silent:
-			v.Next = failedhost.Advice(w, v.Next)
-		case hasWay:
-			v.Next = failedhost.Advice(w, model.Advice{})
-		case v.Next.Empty() && !statements[i].Kind.IsUnhealthy() && len(risks) > 0:
-			v.Next = risks[0].Advice
-		case v.Next.Empty() && !statements[i].Kind.IsUnhealthy() && statements[i].Kind != machine.LeakingPin && needOf(items).Do != "":
-			v.Next = model.Offer("To go on, type %s.", model.Typed(needOf(items).Do))
-		case v.Next.Empty():
-			v.Next = statements[i].Advice
-		case isUnhealthy && !statements[i].OnlyShows:
-			v.Next = v.Next.And(model.Advise("After the repair, type %s.", statements[i].Do))
-		}
+		v.Next = adviseOnItems(v.Next, items, statements[i], risks)
 	}
 
 	v.Data.OpenItems = items.WithNext()[:min(len(items.Items), maxStoredItems)]
 	return v
 }
 
-// needOf returns why the schedules won't install a cluster's updates in time. It is empty if they will, or if there is none.
-func needOf(items openitem.List) machine.ItemForecast {
+// adviseOnItems returns the next step for a cluster with open items. current is the verdict's advice so far, on what is down now.
+// problem is the most urgent problem among the items, and risks are their restart risks.
+func adviseOnItems(current model.Advice, items openitem.List, problem openitem.Statement, risks []openitem.Statement) model.Advice {
+	// If an update is to blame, its rollback comes first. For a host that doesn't answer, the current advice still helps.
+	if plan, hasPlan := items.RollbackPlan(); hasPlan {
+		if plan.Silent {
+			return failedhost.Advice(plan, current)
+		}
+		return failedhost.Advice(plan, model.Advice{})
+	}
+
+	// What is down has to be repaired before anything else.
+	if !current.Empty() {
+		hasUnhealthyItem := slices.ContainsFunc(items.Items, machine.ShownItem.IsUnhealthy)
+		if hasUnhealthyItem && !problem.OnlyShows {
+			return current.And(model.Advise("After the repair, type %s.", problem.Do))
+		}
+		return current
+	}
+
+	unblockUpdates := lateForecast(items).Do
+	switch {
+	case problem.Kind.IsUnhealthy():
+		return problem.Advice
+	case len(risks) > 0:
+		return risks[0].Advice
+	case unblockUpdates != "" && problem.Kind != machine.LeakingPin:
+		return model.Offer("To go on, type %s.", model.Typed(unblockUpdates))
+	}
+
+	return problem.Advice
+}
+
+// lateForecast returns the first forecast that says why the schedules won't install a cluster's updates in time. It is empty if the
+// schedules will, or if there are no updates.
+func lateForecast(items openitem.List) machine.ItemForecast {
 	for _, item := range items.Items {
 		if item.Forecast.Why != "" {
 			return item.Forecast
@@ -69,8 +88,8 @@ func needOf(items openitem.List) machine.ItemForecast {
 	return machine.ItemForecast{}
 }
 
-// stillOpen returns the open items of plain hosts as this reading leaves them. An acknowledged change is over once its host passes
-// the checks, and the failed services are those of now.
+// stillOpen returns the open items of plain hosts, updated by the state that was just read. An acknowledged change is over once its host
+// passes the checks. The stored failed services are replaced by those that fail now.
 func stillOpen(c model.Cluster, hosts []hostState) openitem.List {
 	byName := map[string]hostState{}
 	for _, h := range hosts {
@@ -79,14 +98,15 @@ func stillOpen(c model.Cluster, hosts []hostState) openitem.List {
 
 	open := itemsOf(c).Where(func(item machine.ShownItem) bool {
 		h, isRead := byName[item.Node]
-		over := item.Kind == machine.Unfinished && item.Acknowledged && isRead && !h.bad()
-		readAnew := item.Kind == machine.FailedService && h.services != nil
-		return !over && !readAnew
+		isAcknowledgedChange := item.Kind == machine.Unfinished && item.Acknowledged
+		isOver := isAcknowledgedChange && isRead && !h.isFailing()
+		isReplaced := item.Kind == machine.FailedService && h.services != nil
+		return !isOver && !isReplaced
 	})
 
 	var unhealthy []string
 	for _, h := range hosts {
-		if h.failed != "" && !h.silent {
+		if h.firstFailedCheck != "" && !h.isUnreachable {
 			unhealthy = append(unhealthy, h.name)
 		}
 		if len(h.failures.Subjects) > 0 {
@@ -101,13 +121,13 @@ func stillOpen(c model.Cluster, hosts []hostState) openitem.List {
 // listedHost is a host with what a table says about its open items.
 type listedHost struct {
 	hostState
-	items openitem.List
-	open  string // open has the labels of its items.
-	next  model.Typed
-	rank  rank
+	items      openitem.List
+	openLabels string      // the labels of the host's items, as one text
+	next       model.Typed // the command for the most urgent item
+	rank       rank
 }
 
-// rank orders the hosts of a table.
+// rank orders the hosts of a table, the worst first.
 type rank int
 
 const (
@@ -118,44 +138,47 @@ const (
 	healthy
 )
 
-// worstFirst returns the hosts in the order of their ranks.
+// worstFirst returns the hosts with their open items, in the order of their ranks.
 func worstFirst(hosts []hostState, items openitem.List) []listedHost {
-	itemsOf := map[string][]machine.ShownItem{}
+	itemsByHost := map[string][]machine.ShownItem{}
 	for _, item := range items.Items {
-		itemsOf[item.Node] = append(itemsOf[item.Node], item)
+		itemsByHost[item.Node] = append(itemsByHost[item.Node], item)
 	}
 
-	all := make([]listedHost, len(hosts))
-	alike := map[string]int{}
+	listed := make([]listedHost, len(hosts))
+	hostsWithLabels := map[string]int{}
 	for i, h := range hosts {
-		all[i] = listedHost{hostState: h, rank: healthy}
-		items.Items = itemsOf[h.name]
-		all[i].items = items
-		if statements := items.Statements(); len(statements) > 0 {
-			all[i].open = labels(statements)
-			all[i].next = statements[0].Do
-			alike[all[i].open]++
+		hostItems := items
+		hostItems.Items = itemsByHost[h.name]
+		listed[i] = listedHost{hostState: h, items: hostItems, rank: healthy}
+		if statements := hostItems.Statements(); len(statements) > 0 {
+			listed[i].openLabels = labels(statements)
+			listed[i].next = statements[0].Do
+			hostsWithLabels[listed[i].openLabels]++
 		}
 	}
 
-	for i, h := range all {
+	isSmallCluster := len(hosts) <= maxListedHosts
+	for i, h := range listed {
+		hasItems := h.openLabels != ""
+		isRare := isSmallCluster || hostsWithLabels[h.openLabels] <= maxNamedHosts
 		switch {
-		case slices.ContainsFunc(itemsOf[h.name], machine.ShownItem.OutOfService):
-			all[i].rank = outOfService
-		case h.bad(), len(h.failures.Subjects) > 0, h.lacksDocker:
-			all[i].rank = failing
-		case h.open != "" && (alike[h.open] <= maxNamedHosts || len(hosts) <= maxListedHosts):
-			all[i].rank = rareItems
-		case h.open != "":
-			all[i].rank = commonItems
+		case slices.ContainsFunc(itemsByHost[h.name], machine.ShownItem.OutOfService):
+			listed[i].rank = outOfService
+		case h.isFailing(), len(h.failures.Subjects) > 0, h.lacksDocker:
+			listed[i].rank = failing
+		case hasItems && isRare:
+			listed[i].rank = rareItems
+		case hasItems:
+			listed[i].rank = commonItems
 		}
 	}
 
-	slices.SortStableFunc(all, func(a, b listedHost) int { return cmp.Compare(a.rank, b.rank) })
-	return all
+	slices.SortStableFunc(listed, func(a, b listedHost) int { return cmp.Compare(a.rank, b.rank) })
+	return listed
 }
 
-// hostTable has the columns of an answer about plain hosts.
+// hostTable describes the columns and the extent of an answer about plain hosts.
 type hostTable struct {
 	heads    []string
 	rowsOf   func(hostState) [][]string
@@ -165,12 +188,16 @@ type hostTable struct {
 	whole *model.Cluster
 }
 
-func (t hostTable) listsAll(hosts int) bool {
-	return hosts <= maxListedHosts || t.listAll && hosts <= maxListedOnRequest
+// listsAll reports whether the answer lists each host of a cluster of this size, and doesn't only count some of them.
+func (t hostTable) listsAll(hostCount int) bool {
+	if t.listAll {
+		return hostCount <= maxListedOnRequest
+	}
+	return hostCount <= maxListedHosts
 }
 
-// fill sets the table and the report of a verdict. If there are open items, each host's first row has them, with the next step.
-// The abridged report of a large cluster has the worst hosts, and a count of the others.
+// fill sets the table and the report of a verdict. If there are open items, each host's first row shows them, with the next step.
+// The table always contains every host. For a large cluster, the message lists only the worst hosts, and counts the others.
 func (t hostTable) fill(v *model.Verdict, hosts []hostState, items openitem.List) {
 	heads := t.heads
 	if len(items.Items) > 0 {
@@ -178,37 +205,42 @@ func (t hostTable) fill(v *model.Verdict, hosts []hostState, items openitem.List
 	}
 
 	v.Table = [][]string{heads}
-	listed := 1
+	listedRows := 1 // how many rows of the table the message shows, with the heading
 	var counted []listedHost
 	listsAll := t.listsAll(len(hosts))
 
-	for nth, h := range worstFirst(hosts, items) {
+	for position, h := range worstFirst(hosts, items) {
 		for i, row := range t.rowsOf(h.hostState) {
-			if i == 0 && h.open != "" {
-				row = append(slices.Clip(row), h.open, string(h.next))
+			if i == 0 && h.openLabels != "" {
+				row = append(slices.Clip(row), h.openLabels, string(h.next))
 			}
-			v.Table = append(v.Table, append(row, make([]string, len(heads)-len(row))...))
+			emptyCells := make([]string, len(heads)-len(row))
+			v.Table = append(v.Table, append(row, emptyCells...))
 		}
 
-		if listsAll || h.rank <= rareItems && nth < maxOddHosts {
-			listed = len(v.Table)
+		isAmongWorst := h.rank <= rareItems && position < maxProblemHosts
+		if listsAll || isAmongWorst {
+			listedRows = len(v.Table)
 		} else {
 			counted = append(counted, h)
 		}
 	}
 
-	if listed > 1 {
-		v.Report = prose.Table(v.Table[:listed])
+	listsAnyHost := listedRows > 1
+	if listsAnyHost {
+		v.Report = prose.Table(v.Table[:listedRows])
 	}
 	if len(counted) == 0 {
 		return
 	}
 
-	if listed > 1 || counted[0].rank != healthy { // Otherwise the summary has said it all.
+	worstCounted := counted[0].rank
+	if listsAnyHost || worstCounted != healthy { // Otherwise the summary already says that all hosts are healthy.
 		v.Report += countHosts(counted)
 	}
 
-	if t.listAll || counted[0].rank <= rareItems {
+	// The whole table goes into a file if the person asked for all hosts, or if a host with a problem is only counted.
+	if t.listAll || worstCounted <= rareItems {
 		v.Sheet = prose.Table(v.Table)
 		v.Report += "The file has each host.\n"
 		return
@@ -218,17 +250,19 @@ func (t hostTable) fill(v *model.Verdict, hosts []hostState, items openitem.List
 	v.Report = prose.Table(v.Table)
 }
 
-// countHosts returns a line for each kind of host that a report doesn't list.
+// countHosts returns lines that count the hosts which a report doesn't list: the healthy hosts, the hosts with each of the first few
+// common sets of open items, and all others.
 func countHosts(hosts []listedHost) (text string) {
 	const various = "failing, or with various open items"
 	var kinds []string
 	count := map[string]int{}
 	for _, h := range hosts {
-		kind := h.open
+		kind := h.openLabels
+		isKindTooMany := count[kind] == 0 && len(kinds) >= maxNamedHosts
 		switch {
 		case h.rank == healthy:
 			kind = "ok, with no open item"
-		case h.rank != commonItems, count[kind] == 0 && len(kinds) >= maxNamedHosts:
+		case h.rank != commonItems || isKindTooMany:
 			kind = various
 		}
 
@@ -246,10 +280,11 @@ func countHosts(hosts []listedHost) (text string) {
 	return text
 }
 
+// labels joins the distinct labels of some statements to one text.
 func labels(statements []openitem.Statement) string {
-	var all []string
+	var texts []string
 	for _, s := range statements {
-		all = append(all, s.Label)
+		texts = append(texts, s.Label)
 	}
-	return prose.JoinAll(prose.Unique(all))
+	return prose.JoinAll(prose.Unique(texts))
 }

@@ -6,7 +6,7 @@ import (
 	"alsbot/internal/model"
 )
 
-// This file has `nodes` for plain hosts. It makes the same checks as `status`, and has one row for each host.
+// This file contains `nodes` for plain hosts. It makes the same checks as `status`, and shows one row for each host.
 
 const flagAllHosts = "all"
 
@@ -21,14 +21,15 @@ var nodesOnHosts = model.Operation{
 	Judge:   judgeHostList,
 }
 
+// judgeHostList returns the verdict of `nodes` on plain hosts: a row for each host, with its roles and the result of its checks.
 func judgeHostList(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	rowsOf := func(h hostState) [][]string {
 		node, _ := c.Node(h.name)
 		state := model.CheckPassed
 		switch {
-		case h.silent:
+		case h.isUnreachable:
 			state = "unreachable"
-		case h.bad():
+		case h.isFailing():
 			state = "unhealthy"
 		}
 		return [][]string{{h.name, strings.Join(node.Roles, " "), state}}

@@ -17,12 +17,14 @@ import (
 // This file writes the answers of `status` and `nodes`: one row for each node, with its worst problem.
 
 const (
-	maxCause     = 160 // A row has this many bytes of what a host or a check has said.
-	maxSmallNeed = 2   // A host that works names this many things that it still needs.
+	maxCause      = 160 // A row shows at most this many bytes of what a host or a check printed.
+	maxNeedsInRow = 2   // The row of a working host names at most this many things that the host still needs.
 )
 
-// screen returns the screen of plain hosts. allWell is the headline if no host needs a person.
-func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.List, allWell string) []model.Line {
+// screen returns the screen of plain hosts: a headline, the hosts' rows with the worst first, and notes on the whole cluster. In a large
+// cluster, only the first few hosts with problems get their own rows, and the others are counted. healthyHeadline is the headline if
+// there is nothing to report.
+func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.List, healthyHeadline string) []model.Line {
 	var rows, counted []model.Line
 	listsAll := t.listsAll(len(hosts))
 	var needy, busy, warned int
@@ -37,8 +39,9 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 			warned++
 		}
 
-		isOdd := h.rank <= rareItems || h.isOdd()
-		if !listsAll && (!isOdd || len(rows) >= maxOddHosts) {
+		standsOut := h.rank <= rareItems || h.mayHaveProblem()
+		isAmongWorst := standsOut && len(rows) < maxProblemHosts
+		if !listsAll && !isAmongWorst {
 			counted = append(counted, row)
 			continue
 		}
@@ -50,27 +53,30 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 		rows = append(rows, row)
 	}
 
-	headline := allWell
+	// A broken host comes before any update.
+	whyUpdatesAreLate := lateForecast(items).Why
+	headline := model.Line{Text: healthyHeadline}
 	switch {
 	case needy > 0:
-		headline = NeedYou(needy, len(hosts))
+		headline.Text = NeedYou(needy, len(hosts))
 	case busy > 0:
-		headline = "A run is at work on " + prose.Count(busy, "host") + "."
+		headline.Text = "A run is at work on " + prose.Count(busy, "host") + "."
+	case whyUpdatesAreLate != "":
+		headline.Icon = model.IconWarn
+		headline.Text = allRun(c) + ", but the updates need you: " + whyUpdatesAreLate + "."
 	case warned > 0 && len(hosts) == 1:
-		headline = allRun(c) + ", but has a warning."
+		headline.Text = allRun(c) + ", but has a warning."
 	case warned > 0:
-		headline = allRun(c) + ", but there is a warning on " + prose.Count(warned, "host") + "."
+		headline.Text = allRun(c) + ", but there is a warning on " + prose.Count(warned, "host") + "."
 	}
 
-	first := model.Line{Text: headline}
-	if why := needOf(items).Why; why != "" && needy+busy == 0 { // A broken host comes before any update.
-		first = model.Line{Icon: model.IconWarn, Text: allRun(c) + ", but the updates need you: " + why + "."}
-	}
-	if rows = append(rows, countRows(counted)...); !listsAll && len(rows) == 1 && rows[0].Icon == model.IconGood {
-		rows = nil // The row would repeat the headline.
+	rows = append(rows, countRows(counted)...)
+	onlyRepeatsHeadline := !listsAll && len(rows) == 1 && rows[0].Icon == model.IconGood
+	if onlyRepeatsHeadline {
+		rows = nil
 	}
 
-	return slices.Concat([]model.Line{first}, rows, notesOnHosts(items))
+	return slices.Concat([]model.Line{headline}, rows, notesOnHosts(items))
 }
 
 // NeedYou says in a sentence how many of a cluster's hosts need a person.
@@ -92,14 +98,23 @@ func allRun(c model.Cluster) string {
 	return prose.Count(len(c.Nodes), "host") + " run"
 }
 
-// countRows returns a row for each of the most urgent kinds of some rows, and one for the rest.
+// countRows merges the rows of hosts that differ only in the host's name, and puts the number of hosts in its place. Only the first few
+// kinds of problem keep their text, and the others are merged as "something else". The rows of healthy hosts come last.
 func countRows(rows []model.Line) (kinds []model.Line) {
-	var counts []int
-	isGood := func(row model.Line) bool { return row.Icon == model.IconGood }
-	good := slices.DeleteFunc(slices.Clone(rows), func(row model.Line) bool { return !isGood(row) })
-	for _, row := range append(slices.DeleteFunc(rows, isGood), good...) {
+	var problems, good []model.Line
+	for _, row := range rows {
+		if row.Icon == model.IconGood {
+			good = append(good, row)
+		} else {
+			problems = append(problems, row)
+		}
+	}
+
+	var counts []int // the number of hosts of each kind
+	for _, row := range slices.Concat(problems, good) {
 		row.Head = ""
-		if !slices.Contains(kinds, row) && len(kinds) >= maxNamedHosts && !isGood(row) {
+		isKindTooMany := !slices.Contains(kinds, row) && len(kinds) >= maxNamedHosts
+		if isKindTooMany && row.Icon != model.IconGood {
 			row = model.Line{Icon: row.Icon, Text: "something else"}
 		}
 
@@ -123,45 +138,56 @@ func countRows(rows []model.Line) (kinds []model.Line) {
 	return kinds
 }
 
-// row returns a host's row. It is Wrong if the host needs a person.
+// row returns a host's row on the screen, which names the host's worst problem. Line.Wrong is set if the host needs a person.
 func (h listedHost) row(c model.Cluster) model.Line {
-	row := model.Line{Icon: model.IconBad, Head: h.name, Wrong: true}
+	// A run that works on the host explains its problems. It explains an unreachable host only during a reboot.
 	statements := h.items.Statements()
-	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.AtWork }); i >= 0 && (h.rebooting || !h.silent) {
-		return model.Line{Icon: model.IconBusy, Head: h.name, Text: statements[i].Label + " (" + string(statements[i].Do) + ")"}
+	atWork := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.AtWork })
+	isLost := h.isUnreachable && !h.rebooting
+	if atWork >= 0 && !isLost {
+		work := statements[atWork]
+		return model.Line{Icon: model.IconBusy, Head: h.name, Text: work.Label + " (" + string(work.Do) + ")"}
 	}
 
-	row.Text = h.outage(statements)
-	if row.Text == "" {
-		row.Icon = model.IconWarn
-		row.Text = h.whyUnknown()
+	icon := model.IconBad
+	problem := h.outage(statements)
+	if problem == "" {
+		icon = model.IconWarn
+		problem = h.whyUnknown()
 	}
 
-	if _, isDrained := h.item(machine.Drained); isDrained && row.Text == "" {
-		row.Text = h.works(c) + ", but is still drained"
-	} else if isDrained {
-		row.Text += "; still drained"
+	_, isDrained := h.findItem(machine.Drained)
+	switch {
+	case isDrained && problem == "":
+		problem = h.workingText(c) + ", but is still drained"
+	case isDrained:
+		problem += "; still drained"
+	case problem == "":
+		return h.workingRow(c)
 	}
 
-	remarks := h.unread // The list of problems adds the disks and the failed units.
-	if row.Text != "" {
-		row.Text = strings.Join(append([]string{row.Text}, remarks...), "; ")
-		return row
-	}
+	// The list of problems adds the disks and the failed units later.
+	clauses := append([]string{problem}, h.unread...)
+	return model.Line{Icon: icon, Head: h.name, Text: strings.Join(clauses, "; "), Wrong: true}
+}
 
+// workingRow returns the row of a host that works. It warns of what the host needs and no schedule will do, and of what couldn't be
+// read. Without such a warning, the row says what the schedules will do.
+func (h listedHost) workingRow(c model.Cluster) model.Line {
+	reboot, _ := h.findItem(machine.NeedsReboot)
 	var needs []string
 	for _, s := range h.items.Unplanned().Statements() {
-		switch reboot, _ := h.item(machine.NeedsReboot); {
+		switch {
 		case s.Kind == machine.NeedsReboot && len(reboot.Blockers) > 0:
 			needs = append(needs, "needs a reboot, but "+prose.Series(reboot.Blockers)+" wouldn't come back")
-		case s.Kind != machine.Suspect: // A note below the rows has the updates that are held back.
+		case s.Kind != machine.Suspect: // A note below the rows names the updates that are held back.
 			needs = append(needs, s.Label)
 		}
 	}
 
-	needs = slices.Concat(needs[:min(len(needs), maxSmallNeed)], remarks)
-	if len(needs) == 0 {
-		clauses := []string{h.works(c)}
+	warnings := slices.Concat(needs[:min(len(needs), maxNeedsInRow)], h.unread)
+	if len(warnings) == 0 {
+		clauses := []string{h.workingText(c)}
 		for _, item := range h.items.Items {
 			if item.Kind != machine.Suspect {
 				clauses = append(clauses, item.Forecast.Plan)
@@ -170,21 +196,23 @@ func (h listedHost) row(c model.Cluster) model.Line {
 		return model.Line{Icon: model.IconGood, Head: h.name, Text: strings.Join(clauses, "; ")}
 	}
 
-	_, isLeftOut := h.item(machine.LeftOut)
-	_, hasLeak := h.item(machine.LeakingPin)
-	needsYou := isLeftOut || hasLeak || len(h.items.Hazardous().Items) > 0
-	return model.Line{Icon: model.IconWarn, Head: h.name, Text: h.works(c) + "; " + strings.Join(needs, ", "), Wrong: needsYou}
+	_, isLeftOut := h.findItem(machine.LeftOut)
+	_, hasLeak := h.findItem(machine.LeakingPin)
+	hasRestartRisk := len(h.items.Hazardous().Items) > 0
+	needsPerson := isLeftOut || hasLeak || hasRestartRisk
+	return model.Line{Icon: model.IconWarn, Head: h.name, Text: h.workingText(c) + "; " + strings.Join(warnings, ", "), Wrong: needsPerson}
 }
 
-// works says that a host works, as far as anything was checked.
-func (h hostState) works(c model.Cluster) string {
+// workingText returns the word for a host without an outage: "works", or only "answers" if nothing but the contact was checked.
+func (h hostState) workingText(c model.Cluster) string {
 	if len(c.Roll.Healthy) == 0 && h.services == nil {
 		return "answers"
 	}
 	return "works"
 }
 
-func (h listedHost) item(kind machine.Kind) (machine.ShownItem, bool) {
+// findItem returns the host's first open item of a kind.
+func (h listedHost) findItem(kind machine.Kind) (machine.ShownItem, bool) {
 	i := slices.IndexFunc(h.items.Items, func(item machine.ShownItem) bool { return item.Kind == kind })
 	if i < 0 {
 		return machine.ShownItem{}, false
@@ -192,24 +220,33 @@ func (h listedHost) item(kind machine.Kind) (machine.ShownItem, bool) {
 	return h.items.Items[i], true
 }
 
-// outage says what doesn't work on a host, and whether an update came before. It returns "" for a host that works.
+// outage says what doesn't work on a host, and whether an update came before. statements describes the host's open items.
+// It returns "" for a host that works.
 func (h listedHost) outage(statements []openitem.Statement) string {
 	afterUpdate := ""
-	if update, found := h.item(machine.Suspect); found && !update.Undone && h.rank == outOfService {
+	update, hasSuspectUpdate := h.findItem(machine.Suspect)
+	isStillInstalled := hasSuspectUpdate && !update.Undone
+	if isStillInstalled && h.rank == outOfService {
 		afterUpdate = " after the update of " + prose.Written(update.Since)
 	}
 
 	cause := printed.Printable(h.cause, maxCause)
-	failsCheck := fmt.Sprintf("fails the check %q", h.failed)
+	failsCheck := fmt.Sprintf("fails the check %q", h.firstFailedCheck)
+	var failedServices string
 	i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Kind == machine.FailedService })
+	hasFailedServices := i >= 0
+	if hasFailedServices {
+		failedServices = statements[i].Label
+	}
+
 	switch {
-	case h.silent:
+	case h.isUnreachable:
 		return "unreachable" + afterUpdate + ": " + cause
-	case i >= 0 && h.failsOtherwise:
-		return statements[i].Label + afterUpdate + "; " + failsCheck
-	case i >= 0:
-		return statements[i].Label + afterUpdate
-	case h.failed != "":
+	case hasFailedServices && h.failsOtherwise:
+		return failedServices + afterUpdate + "; " + failsCheck
+	case hasFailedServices:
+		return failedServices + afterUpdate
+	case h.firstFailedCheck != "":
 		return failsCheck + afterUpdate + ": " + cause
 	}
 
@@ -218,7 +255,7 @@ func (h listedHost) outage(statements []openitem.Statement) string {
 
 // whyUnknown says why a host that shows no outage can't be called healthy, or returns "".
 func (h listedHost) whyUnknown() string {
-	change, isUnfinished := h.item(machine.Unfinished)
+	change, isUnfinished := h.findItem(machine.Unfinished)
 	switch {
 	case h.isUnknown:
 		return "its services can't be read"
@@ -237,7 +274,7 @@ func (h listedHost) whyUnknown() string {
 	return ""
 }
 
-// notesOnHosts returns what is about no single host: the updates that are held back, and changes of the whole cluster.
+// notesOnHosts returns the notes that are about no single host: the updates that are held back, and changes of the whole cluster.
 func notesOnHosts(items openitem.List) (notes []model.Line) {
 	var held []string
 	for _, item := range items.Items {
@@ -246,14 +283,17 @@ func notesOnHosts(items openitem.List) (notes []model.Line) {
 		}
 	}
 
-	if held = prose.Unique(held); len(held) > 1 {
+	// A single update is named with its version, and several only by their packages.
+	held = prose.Unique(held)
+	if len(held) > 1 {
 		held = prose.Unique(machine.PackagesOf(held))
 	}
 	if len(held) > 0 {
 		notes = append(notes, model.Line{Text: "Updates that are held back: " + prose.UpToThree(held) + "."})
 	}
 
-	return append(notes, notesOf(items.Where(func(item machine.ShownItem) bool { return item.Node == "" && item.Kind != machine.Suspect }))...)
+	clusterItems := items.Where(func(item machine.ShownItem) bool { return item.Node == "" && item.Kind != machine.Suspect })
+	return append(notes, notesOf(clusterItems)...)
 }
 
 // notesOf returns a line for each of the most urgent statements about some items.
@@ -273,38 +313,54 @@ func notesOf(items openitem.List) (notes []model.Line) {
 	return notes
 }
 
-// screenOfRoles returns the headline and the rows of an ALS cluster.
+// screenOfRoles returns the headline and a row for each node of an ALS cluster, the nodes with a problem first. In a large cluster, only
+// the first few nodes with a problem get their own rows, and the others are counted.
 func screenOfRoles(status kato.Status, count model.RoleCount) []model.Line {
-	var bad, good []model.Line
-	all := 0
+	var problems, good []model.Line
+	totalRoles := 0
 	for _, node := range status.Nodes("") {
-		var down, running []string
-		for _, role := range status.Roles(node) {
-			all++
-			if state := status.Of(node, role); state.Healthy() {
-				running = append(running, role)
-			} else {
-				down = append(down, role+" is "+string(state))
-			}
-		}
-		if isSilent := !slices.ContainsFunc(status.Roles(node), func(role string) bool { return !status.Of(node, role).Silent() }); isSilent {
-			down = []string{"unreachable"}
-		}
-
-		if len(down) > 0 {
-			bad = append(bad, model.Line{Icon: model.IconBad, Head: model.NodeName(node), Text: prose.JoinAll(down), Wrong: true})
+		totalRoles += len(status.Roles(node))
+		if row := rowOfNode(status, node); row.Wrong {
+			problems = append(problems, row)
 		} else {
-			good = append(good, model.Line{Icon: model.IconGood, Head: model.NodeName(node), Text: strings.Join(running, ", ")})
+			good = append(good, row)
 		}
 	}
+
 	headline := count.Text
 	if count.Down > 0 {
-		headline = fmt.Sprintf("%d of %s %sn't running.", count.Down, prose.Count(all, "role"), prose.IsOrAre(count.Down))
+		headline = fmt.Sprintf("%d of %s %sn't running.", count.Down, prose.Count(totalRoles, "role"), prose.IsOrAre(count.Down))
 	}
-	rows := slices.Concat(bad, good)
+
+	rows := slices.Concat(problems, good)
 	listed := len(rows)
 	if listed > maxListedHosts {
-		listed = min(len(bad), maxOddHosts)
+		listed = min(len(problems), maxProblemHosts)
 	}
+
 	return slices.Concat([]model.Line{{Text: headline}}, rows[:listed], countRows(rows[listed:]))
+}
+
+// rowOfNode returns the row of an ALS node. It names the roles that are down, or all roles if they all run.
+func rowOfNode(status kato.Status, node string) model.Line {
+	var down, running []string
+	answers := false
+	for _, role := range status.Roles(node) {
+		condition := status.Of(node, role)
+		answers = answers || !condition.Silent()
+		if condition.Healthy() {
+			running = append(running, role)
+		} else {
+			down = append(down, role+" is "+string(condition))
+		}
+	}
+
+	if !answers {
+		down = []string{"unreachable"}
+	}
+
+	if len(down) > 0 {
+		return model.Line{Icon: model.IconBad, Head: model.NodeName(node), Text: prose.JoinAll(down), Wrong: true}
+	}
+	return model.Line{Icon: model.IconGood, Head: model.NodeName(node), Text: strings.Join(running, ", ")}
 }

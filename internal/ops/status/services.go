@@ -11,41 +11,46 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has what `status` says about the services and the disks of plain hosts.
+// This file reads the services and the disks of plain hosts for `status`.
 
-// glance is what a host has said about those.
+// glance is what a quick inspection found out about the services and the disks of a host.
 type glance struct {
-	services *baseline.Services // services is nil unless systemd has answered.
-	// isUnknown is true if systemd hasn't answered, although it has before. lacksDocker is the same for Docker, and is also true if
-	// Docker hangs. lacksSites is the same for the program that asks the sites.
+	services *baseline.Services // services is nil unless systemd answered.
+	// isUnknown is true if systemd didn't answer, although it did before. lacksDocker is the same for Docker, and is also true if
+	// Docker hangs. lacksSites is the same for the program that checks the sites.
 	isUnknown, lacksDocker, lacksSites bool
-	// failures is the host's open item after this reading, if it has any Subjects.
+	// failures is the open item with the host's failed services after this inspection. Without Subjects, there is no such item.
 	failures machine.Item
-	// unread has clauses about what couldn't be read, each without the host.
+	// unread contains clauses about what couldn't be read, each without the host's name.
 	unread []string
 	disks  []baseline.Disk
-	// missing has the services that a reboot has lost, and failedUnits the failed units that alsbot has never seen running.
+	// missing contains the services that didn't come back after a reboot. failedUnits contains the failed units that alsbot never saw
+	// running.
 	missing, failedUnits []string
 }
 
-// isOdd reports whether the list of problems may have something to say about the host.
-func (g glance) isOdd() bool {
-	isFull := slices.ContainsFunc(g.disks, func(d baseline.Disk) bool { return d.Percent >= baseline.NearlyFull })
-	return isFull || g.isUnknown || len(g.unread)+len(g.missing)+len(g.failedUnits) > 0
+// mayHaveProblem reports whether the list of problems may contain something about the host.
+func (g glance) mayHaveProblem() bool {
+	hasFullDisk := slices.ContainsFunc(g.disks, func(d baseline.Disk) bool { return d.Percent >= baseline.NearlyFull })
+	hasGaps := g.isUnknown || len(g.unread) > 0
+	hasUnitsDown := len(g.missing) > 0 || len(g.failedUnits) > 0
+	return hasFullDisk || hasGaps || hasUnitsDown
 }
 
+// readGlance parses a host's answer to the probe of planHostStatus, and compares the services with those that the host had before.
+// The result is empty if the cluster doesn't compare services with a baseline.
 func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	if !roll.Compares(c) {
 		return g
 	}
 
-	look := roll.ObservationIn(answer)
-	ignore := roll.RulesOf(c).Ignore
-	g.disks = look.Disks
-	if !look.HasUnits() {
+	observed := roll.ObservationIn(answer)
+	history := c.History.Services[answer.Node]
+	g.disks = observed.Disks
+	if !observed.HasUnits() {
 		switch {
-		case slices.Contains(look.Gaps, baseline.NoSystemd):
-		case len(c.History.Services[answer.Node].Lasting) > 0:
+		case slices.Contains(observed.Gaps, baseline.NoSystemd): // A host without systemd has no services to read.
+		case len(history.Lasting) > 0:
 			g.isUnknown = true
 		default:
 			g.unread = append(g.unread, "the services couldn't be read")
@@ -53,30 +58,32 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 		return g
 	}
 
-	seen := look.Services().Excusing(func(s baseline.Site) bool { return mayBeOwnWork(c, answer.Node, s) })
-	now := c.History.Services[answer.Node].After(seen, answer.Began)
-	g.services = &seen
-	g.failures, _ = now.Item(ignore)
-	hadContainers := slices.ContainsFunc(now.Lasting, baseline.IsContainer)
-	switch gaps := look.GapsFor(ignore); {
-	case slices.Contains(gaps, baseline.DockerHangs), slices.Contains(gaps, baseline.DockerFails) && hadContainers:
+	ignore := roll.RulesOf(c).Ignore
+	services := observed.Services().Excusing(func(s baseline.Site) bool { return mayBeOwnWork(c, answer.Node, s) })
+	updated := history.After(services, answer.Began)
+	g.services = &services
+	g.failures, _ = updated.Item(ignore)
+
+	gaps := observed.GapsFor(ignore)
+	dockerFails := slices.Contains(gaps, baseline.DockerFails)
+	hadContainers := slices.ContainsFunc(updated.Lasting, baseline.IsContainer)
+	switch {
+	case slices.Contains(gaps, baseline.DockerHangs), dockerFails && hadContainers:
 		g.lacksDocker = true
-	case slices.Contains(gaps, baseline.DockerFails):
+	case dockerFails:
 		g.unread = append(g.unread, "the containers couldn't be read")
 	}
+	g.lacksSites = slices.Contains(gaps, baseline.NoSites) && len(updated.Sites) > 0
 
-	if slices.Contains(look.GapsFor(ignore), baseline.NoSites) {
-		g.lacksSites = len(now.Sites) > 0
-	}
-
-	for _, unit := range seen.Failed {
-		// Hosts keep many containers that have ended long ago.
-		if !slices.Contains(now.Failed, unit) && !ignore.HasUnit(unit) && !baseline.IsContainer(unit) {
+	for _, unit := range services.Failed {
+		isInOpenItem := slices.Contains(updated.Failed, unit)
+		isIgnored := ignore.HasUnit(unit) || baseline.IsContainer(unit) // Hosts keep many containers that ended long ago.
+		if !isInOpenItem && !isIgnored {
 			g.failedUnits = append(g.failedUnits, printed.Printable(baseline.Short(unit), 60))
 		}
 	}
 
-	for _, unit := range now.Boots.Missing {
+	for _, unit := range updated.Boots.Missing {
 		if !ignore.HasUnit(unit) {
 			g.missing = append(g.missing, baseline.Short(unit))
 		}
@@ -85,33 +92,43 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	return g
 }
 
-// mayBeOwnWork reports whether alsbot's own work may be why a site fails. A site may depend on any host that has its turn, and the roll
-// decides about it. A drain may put up a page of maintenance, or stop the app.
-func mayBeOwnWork(c model.Cluster, host string, s baseline.Site) bool {
-	return slices.ContainsFunc(c.History.Open, func(item machine.ShownItem) bool {
-		isDrained := item.Kind == machine.Drained && item.Node == host
+// mayBeOwnWork reports whether alsbot's own work may be the reason why a site on a host fails.
+func mayBeOwnWork(c model.Cluster, host string, site baseline.Site) bool {
+	for _, item := range c.History.Open {
+		// The site may depend on any host that has its turn now. The roll itself then judges the site.
 		isInTurn := item.AtWork && (item.Kind == machine.Drained || item.Kind == machine.Unfinished)
-		return isInTurn || isDrained && (s.Status.IsOfGateway() || !s.Status.IsAnswer())
-	})
-}
+		if isInTurn {
+			return true
+		}
 
-// servicesOf returns the services of the hosts whose systemd has answered, for their machines' readings.
-func servicesOf(hosts []hostState) *map[string]baseline.Services {
-	all := map[string]baseline.Services{}
-	for _, h := range hosts {
-		if h.services != nil {
-			all[h.name] = *h.services
+		// A drain of the site's own host may put up a maintenance page, or stop the app.
+		isDrained := item.Kind == machine.Drained && item.Node == host
+		if isDrained && (site.Status.IsOfGateway() || !site.Status.IsAnswer()) {
+			return true
 		}
 	}
-	return &all
+
+	return false
 }
 
-// whyServicesAreUnknown says on which hosts systemd or Docker no longer answers, and which command shows that. Both are "" if there is none.
+// servicesOf returns the services of the hosts whose systemd answered, by host. They are stored in the readings of those machines.
+func servicesOf(hosts []hostState) *map[string]baseline.Services {
+	byHost := map[string]baseline.Services{}
+	for _, h := range hosts {
+		if h.services != nil {
+			byHost[h.name] = *h.services
+		}
+	}
+	return &byHost
+}
+
+// whyServicesAreUnknown says on which hosts systemd, Docker or the check of the sites no longer answers, and returns the shell command
+// that shows the fault. Both results are "" if there is no such host.
 func whyServicesAreUnknown(hosts []hostState) (clause string, check model.Typed) {
 	var noSystemd, noDocker, noSites []string
 	for _, h := range hosts {
 		switch {
-		case h.rebooting:
+		case h.rebooting: // A host that reboots isn't expected to answer.
 		case h.isUnknown:
 			noSystemd = append(noSystemd, h.name)
 		case h.lacksDocker:

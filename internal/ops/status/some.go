@@ -15,7 +15,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has `status --node`. Its reading says nothing about the other hosts, so it is shown and never recorded.
+// This file contains `status --node`. Its result says nothing about the other hosts, so it is shown and never recorded.
 
 // IsOfSome reports whether a request asks for the status of only some hosts or nodes.
 func IsOfSome(r model.Request) bool {
@@ -24,22 +24,26 @@ func IsOfSome(r model.Request) bool {
 
 const statusName = "status"
 
-// narrowed returns the cluster with only the hosts that a request names, and their open items.
-func narrowed(r model.Request, c model.Cluster) (model.Cluster, error) {
+// withChosenHosts returns the cluster with only the hosts that `status --node` names, and their open items. For any other request, it
+// returns the cluster unchanged. If the request names an unknown host, it returns a refusal and a cluster without hosts.
+func withChosenHosts(r model.Request, c model.Cluster) (model.Cluster, error) {
 	if !IsOfSome(r) {
 		return c, nil
 	}
+
 	choice, err := roll.Choose(r, c)
-	isOther := func(name string) bool { return !slices.Contains(choice.Nodes, name) }
-	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(n kato.Node) bool { return isOther(n.Name()) })
-	c.History.Open = slices.DeleteFunc(slices.Clone(c.History.Open), func(item machine.ShownItem) bool { return isOther(item.Node) })
+	isOtherHost := func(n kato.Node) bool { return !slices.Contains(choice.Nodes, n.Name()) }
+	isOfOtherHost := func(item machine.ShownItem) bool { return !slices.Contains(choice.Nodes, item.Node) }
+
+	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), isOtherHost)
+	c.History.Open = slices.DeleteFunc(slices.Clone(c.History.Open), isOfOtherHost)
 	return c, err
 }
 
 // maxNamedServices is how many services or sites the screen of one host names.
 const maxNamedServices = 12
 
-// details returns the rows with what a host has said of its services, sites and disks.
+// details returns the rows that list a host's running services, its working sites and its disks, for the screen of that one host.
 func (h hostState) details() (rows []model.Line) {
 	add := func(head string, names []string) {
 		if more := len(names) - maxNamedServices; more > 0 {
@@ -52,11 +56,16 @@ func (h hostState) details() (rows []model.Line) {
 
 	var services, sites, disks []string
 	if h.services != nil {
-		for _, unit := range prose.Unique(slices.Concat(h.services.Listening, h.services.Running)) { // Those with a port matter most.
+		units := prose.Unique(slices.Concat(h.services.Listening, h.services.Running)) // Those with a port matter most.
+		for _, unit := range units {
 			services = append(services, printed.Printable(baseline.Short(unit), maxCause))
 		}
-		for _, site := range slices.DeleteFunc(slices.Clone(h.services.Sites), func(s baseline.Site) bool { return !s.Works() }) {
-			sites = append(sites, baseline.Plain(baseline.Sites{site}.Names()[0]))
+
+		for _, site := range h.services.Sites {
+			if site.Works() {
+				name := baseline.Sites{site}.Names()[0]
+				sites = append(sites, baseline.Plain(name))
+			}
 		}
 	}
 
@@ -77,14 +86,15 @@ func onlyNode(name string, c model.Cluster, status kato.Status) model.Verdict {
 		return model.Verdict{Outcome: model.Failed, Summary: "kato's status doesn't show " + name + ".",
 			Next: model.Offer("To list the nodes, type %s.", c.Command("nodes"))}
 	}
-	own := kato.Status{name: status[name]}
-	count := judge.CountRoles(own)
+
+	nodeStatus := kato.Status{name: status[name]}
+	count := judge.CountRoles(nodeStatus)
 	rows := [][]string{{"NODE", "ROLE", "STATE"}}
-	for _, role := range own.Roles(name) {
-		rows = append(rows, []string{model.NodeName(name), role, string(own.Of(name, role))})
+	for _, role := range nodeStatus.Roles(name) {
+		rows = append(rows, []string{model.NodeName(name), role, string(nodeStatus.Of(name, role))})
 	}
 
-	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Table: rows, Next: probe.StatusAdvice(c, own)}
-	v.Show(screenOfRoles(own, *count))
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Table: rows, Next: probe.StatusAdvice(c, nodeStatus)}
+	v.Show(screenOfRoles(nodeStatus, *count))
 	return v
 }

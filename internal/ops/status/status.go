@@ -1,8 +1,9 @@
-// Package status has the operations that show how a cluster is: `status` and `nodes` on both kinds of cluster, and the
+// Package status contains the operations that show the state of a cluster: `status` and `nodes` on both kinds of cluster, and the
 // roles, processes, version and history of ALS.
 package status
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -29,40 +30,29 @@ func roleList(roles []string) string {
 // judgeStatus reports which roles run. It compares kato's status with the list of nodes, because kato may leave out a node, and a
 // role that is not in the status is not known to run.
 func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	status, err := probe.RolesIn(rs, probe.RolesID)
-	// The operation has no survey, so the nodes come from the plan's own step.
-	if len(c.Nodes) == 0 {
+	if len(c.Nodes) == 0 { // The operation has no survey, so the nodes come from the plan's own step.
 		c.Nodes, _ = probe.IfComplete(probe.NodeListIn(rs, probe.NodesID))
 	}
+
+	// With an error, the part of the status that was read is still shown.
+	status, err := probe.RolesIn(rs, probe.RolesID)
 	status = probe.WithCanonicalNames(c, status)
 	if IsOfSome(r) && err == nil {
 		return onlyNode(r.Flag(model.FlagNode), c, status)
 	}
-	rows := [][]string{{"NODE", "ROLE", "STATE"}}
-	for _, node := range status.Nodes("") {
-		for _, role := range status.Roles(node) {
-			rows = append(rows, []string{model.NodeName(node), role, string(status.Of(node, role))})
-		}
-	}
-	slices.SortStableFunc(rows[1:], func(a, b []string) int { // Roles that don't run come first.
-		aRuns, bRuns := kato.Condition(a[2]).Healthy(), kato.Condition(b[2]).Healthy()
-		switch {
-		case aRuns == bRuns:
-			return 0
-		case aRuns:
-			return 1
-		}
-		return -1
-	})
+
+	rows := tableOfRoles(status)
 	v := model.Verdict{Outcome: model.Succeeded, Report: prose.Table(rows), Table: rows, Whole: !r.Has("all"),
 		Next: probe.StatusAdvice(c, status)}
-	if err == nil {
-		const checkRolesToo = true
-		err = missingInStatus(p, rs, status, checkRolesToo)
-	}
 	if err != nil {
 		return probe.PartialVerdict(err, runningCount(status, "role"), v)
 	}
+
+	const checkRolesToo = true
+	if err := missingInStatus(p, rs, status, checkRolesToo); err != nil {
+		return probe.PartialVerdict(err, runningCount(status, "role"), v)
+	}
+
 	v.Data.Roles = judge.CountRoles(status)
 	v.Data.Roles.CheckResults = new(checkResultsOfRoles(status))
 	if v.Data.Roles.Down > 0 && onlyReboots(c, status) {
@@ -70,43 +60,74 @@ func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	}
 
 	screen := screenOfRoles(status, *v.Data.Roles)
-	if nodes, unread := probe.IfComplete(probe.NodeListIn(rs, probe.NodesID)); unread == nil {
-		if more := probe.UnlistedNodes(nodes, status); len(more) > 0 {
-			screen = append(screen, model.Line{Icon: model.IconWarn, Text: "In kato's status but not in its list of nodes: " + prose.List(more) + "."})
+	if nodes, err := probe.IfComplete(probe.NodeListIn(rs, probe.NodesID)); err == nil {
+		if unlisted := probe.UnlistedNodes(nodes, status); len(unlisted) > 0 {
+			text := "In kato's status but not in its list of nodes: " + prose.List(unlisted) + "."
+			screen = append(screen, model.Line{Icon: model.IconWarn, Text: text})
 		}
 	}
 
 	v.Show(append(screen, notesOf(itemsOf(c))...))
-	if !v.Whole { // With --all, people want kato's own list.
+	if !v.Whole { // With --all, people get kato's own list instead of the screen.
 		v.Screen = nil
 	}
+
 	return withItems(v, itemsOf(c))
 }
 
-// onlyReboots reports whether the reboots that a run has ordered explain each role that is down. Without the core, no role works.
-func onlyReboots(c model.Cluster, status kato.Status) bool {
-	rebooting := itemsOf(c).Rebooting()
-	if len(rebooting) == 0 || slices.Contains(rebooting, model.Core) {
-		return len(rebooting) > 0
+// tableOfRoles returns a table with a heading, and a row for each role of each node. Roles that don't run come first.
+func tableOfRoles(status kato.Status) [][]string {
+	var down, running [][]string
+	for _, node := range status.Nodes("") {
+		for _, role := range status.Roles(node) {
+			condition := status.Of(node, role)
+			row := []string{model.NodeName(node), role, string(condition)}
+			if condition.Healthy() {
+				running = append(running, row)
+			} else {
+				down = append(down, row)
+			}
+		}
 	}
-	return !slices.ContainsFunc(status.Nodes(""), func(node string) bool {
-		isDown := func(role string) bool { return !status.Of(node, role).Healthy() }
-		return !slices.Contains(rebooting, node) && slices.ContainsFunc(status.Roles(node), isDown)
-	})
+
+	heading := [][]string{{"NODE", "ROLE", "STATE"}}
+	return slices.Concat(heading, down, running)
 }
 
-// runningCount says how many roles or processes run, for a status that could be read only in part.
+// onlyReboots reports whether a run is rebooting nodes, and those reboots explain each role that is down.
+func onlyReboots(c model.Cluster, status kato.Status) bool {
+	rebooting := itemsOf(c).Rebooting()
+	if len(rebooting) == 0 {
+		return false
+	}
+	if slices.Contains(rebooting, model.Core) { // Without the core, no role works.
+		return true
+	}
+
+	for _, node := range status.Nodes("") {
+		isDown := func(role string) bool { return !status.Of(node, role).Healthy() }
+		hasRoleDown := slices.ContainsFunc(status.Roles(node), isDown)
+		if hasRoleDown && !slices.Contains(rebooting, node) {
+			return false
+		}
+	}
+
+	return true
+}
+
+// runningCount says how many roles or processes run, for a status that could be read only in part. noun is "role" or "process".
 func runningCount(status kato.Status, noun string) string {
-	bad, all := probe.Unhealthy(status)
-	return fmt.Sprintf("%d of %s on %s %s running", all-len(bad), prose.Count(all, noun), prose.Count(len(status), "node"),
-		prose.IsOrAre(all-len(bad)))
+	unhealthy, total := probe.Unhealthy(status)
+	running := total - len(unhealthy)
+	return fmt.Sprintf("%d of %s on %s %s running",
+		running, prose.Count(total, noun), prose.Count(len(status), "node"), prose.IsOrAre(running))
 }
 
 // missingInStatus compares a status with the list of nodes. It returns an error if the status lacks a node or the list can't be
-// read. If roles is true, a missing role is an error too.
-func missingInStatus(p model.Plan, rs model.Results, status kato.Status, roles bool) error {
-	if !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == probe.NodesID.Key }) {
-		// A plan for a single node doesn't list the nodes.
+// read. With checkRoles, a missing role is an error too.
+func missingInStatus(p model.Plan, rs model.Results, status kato.Status, checkRoles bool) error {
+	listsNodes := slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == probe.NodesID.Key })
+	if !listsNodes { // A plan for a single node doesn't list the nodes.
 		return nil
 	}
 
@@ -115,12 +136,12 @@ func missingInStatus(p model.Plan, rs model.Results, status kato.Status, roles b
 		return fmt.Errorf("alsbot couldn't check whether these are all nodes: %w", err)
 	}
 
-	absent, missing := status.Lacks(nodes)
+	missingNodes, missingRoles := status.Lacks(nodes)
 	switch {
-	case len(absent) > 0:
-		return fmt.Errorf("kato's status doesn't show %d of %s: %s", len(absent), prose.Count(len(nodes), "node"), prose.List(absent))
-	case len(missing) > 0 && roles:
-		return errors.New("kato's status doesn't show roles that are in its list of nodes: " + prose.List(missing))
+	case len(missingNodes) > 0:
+		return fmt.Errorf("kato's status doesn't show %d of %s: %s", len(missingNodes), prose.Count(len(nodes), "node"), prose.List(missingNodes))
+	case len(missingRoles) > 0 && checkRoles:
+		return errors.New("kato's status doesn't show roles that are in its list of nodes: " + prose.List(missingRoles))
 	}
 
 	return nil
@@ -157,33 +178,40 @@ var nodesOnALS = model.Operation{
 	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		return model.NewReadPlan(r, probe.Kato(c, probe.NodesID, "node", "list")), nil
 	},
-	Judge: func(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
-		nodes, err := probe.NodeListIn(rs, probe.NodesID)
-		rows := [][]string{{"NODE", "CORE", "ROLES"}}
-		var screen []model.Line
-		core := 0
-		for _, n := range nodes {
-			mark := ""
-			if slices.Contains(n.Roles, "primary") {
-				mark = "core"
-				core++
-			}
-			rows = append(rows, []string{n.IP, mark, roleList(n.Roles)})
-			screen = append(screen, model.Line{Head: strings.TrimSpace(n.IP + " " + mark), Text: roleList(n.Roles)})
+	Judge: judgeNodes,
+}
+
+// judgeNodes lists the nodes of an ALS cluster with their roles. It warns unless exactly one node is the core.
+func judgeNodes(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
+	// With an error, the nodes that were read are still shown.
+	nodes, err := probe.NodeListIn(rs, probe.NodesID)
+
+	rows := [][]string{{"NODE", "CORE", "ROLES"}}
+	var screen []model.Line
+	cores := 0
+	for _, n := range nodes {
+		mark := ""
+		if slices.Contains(n.Roles, "primary") {
+			mark = "core"
+			cores++
 		}
-		v := model.Verdict{Outcome: model.Succeeded, Report: prose.Table(rows), Table: rows, Whole: true}
-		headline := model.Line{Text: prose.Count(len(nodes), "node") + "."}
-		switch {
-		case err != nil:
-			return probe.PartialVerdict(err, prose.Count(len(nodes), "node"), v)
-		// The core's line may be missing from kato's output.
-		case core != 1:
-			headline.Icon = model.IconWarn
-			headline.Text = fmt.Sprintf("%s, %d of them with the role primary: normally only one has it.", prose.Count(len(nodes), "node"), core)
-		}
-		v.Show(slices.Concat([]model.Line{headline}, screen, notesOf(itemsOf(c))))
-		return withItems(v, itemsOf(c))
-	},
+		rows = append(rows, []string{n.IP, mark, roleList(n.Roles)})
+		screen = append(screen, model.Line{Head: strings.TrimSpace(n.IP + " " + mark), Text: roleList(n.Roles)})
+	}
+
+	v := model.Verdict{Outcome: model.Succeeded, Report: prose.Table(rows), Table: rows, Whole: true}
+	if err != nil {
+		return probe.PartialVerdict(err, prose.Count(len(nodes), "node"), v)
+	}
+
+	headline := model.Line{Text: prose.Count(len(nodes), "node") + "."}
+	if cores != 1 { // The core's line may be missing from kato's output.
+		headline.Icon = model.IconWarn
+		headline.Text = fmt.Sprintf("%s, %d of them with the role primary: normally only one has it.", prose.Count(len(nodes), "node"), cores)
+	}
+
+	v.Show(slices.Concat([]model.Line{headline}, screen, notesOf(itemsOf(c))))
+	return withItems(v, itemsOf(c))
 }
 
 // Version is `version`, which shows kato's version and the generation that alsbot takes it for.
@@ -195,24 +223,27 @@ var Version = model.Operation{
 	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		return model.NewReadPlan(r, probe.Kato(c, probe.VersionID, "version")), nil
 	},
-	Judge: func(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
-		version, err := probe.ReadPart(rs, probe.VersionID, kato.ReadVersion)
-		if err != nil && version != "" {
-			return probe.PartialVerdict(err, version, model.Verdict{Report: version + "\n"})
-		}
-		if err != nil {
-			return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
-		}
-		generation := c.Generation
-		if generation == "" {
-			generation = probe.GenerationOf(version)
-		}
-		if generation == "" {
-			return model.Verdict{Outcome: model.Succeeded, Whole: true, Concern: true,
-				Summary: "kato " + version + ", a version that alsbot doesn't know.",
-				Next:    probe.FixGeneration}
-		}
-		return model.Verdict{Outcome: model.Succeeded, Whole: true, Data: model.Data{Version: version},
-			Summary: "kato " + version + ", which behaves as " + string(generation) + "."}
-	},
+	Judge: judgeVersion,
+}
+
+// judgeVersion shows kato's version, and its generation, which comes from the cluster or else from the version. A version of no known
+// generation is a concern.
+func judgeVersion(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
+	version, err := probe.ReadPart(rs, probe.VersionID, kato.ReadVersion)
+	if err != nil && version != "" {
+		return probe.PartialVerdict(err, version, model.Verdict{Report: version + "\n"})
+	}
+	if err != nil {
+		return probe.UnreadVerdict(model.FindingOf(model.Stop, err))
+	}
+
+	generation := cmp.Or(c.Generation, probe.GenerationOf(version))
+	if generation == "" {
+		return model.Verdict{Outcome: model.Succeeded, Whole: true, Concern: true,
+			Summary: "kato " + version + ", a version that alsbot doesn't know.",
+			Next:    probe.FixGeneration}
+	}
+
+	return model.Verdict{Outcome: model.Succeeded, Whole: true, Data: model.Data{Version: version},
+		Summary: "kato " + version + ", which behaves as " + string(generation) + "."}
 }

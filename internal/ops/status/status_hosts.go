@@ -16,7 +16,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has `status` for plain hosts: contact with each host, its services, and the checks of the config's roll.healthy.
+// This file contains `status` for plain hosts: contact with each host, its services, and the checks of the config's roll.healthy.
 
 var stepHealthy = model.StepID{Key: "healthy", Label: "check"}
 
@@ -37,10 +37,11 @@ var statusOnHosts = model.Operation{
 	Judge:   judgeHostStatus,
 }
 
-// planHostStatus returns probes that are independent of each other, so that a dead host delays no other.
+// planHostStatus plans, for each chosen host, a probe that makes contact and the checks of roll.healthy. The probes are independent of
+// each other, so that a dead host delays no other host.
 func planHostStatus(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 	p := model.NewReadPlan(r)
-	chosen, err := narrowed(r, c)
+	chosen, err := withChosenHosts(r, c)
 	if err != nil {
 		return p, err
 	}
@@ -48,7 +49,8 @@ func planHostStatus(r model.Request, c model.Cluster, _ model.Results) (model.Pl
 	for _, host := range chosen.NodeNames() {
 		contact := probe.Contact(host)
 		if roll.Compares(c) { // One session proves the contact, and reads the services.
-			contact.Argv = baseline.GlanceCommand(append(roll.AllSites(c, host), c.History.Services[host].Boots.Subjects()...)...)
+			subjects := append(roll.AllSites(c, host), c.History.Services[host].Boots.Subjects()...)
+			contact.Argv = baseline.GlanceCommand(subjects...)
 		}
 
 		p.Steps = append(p.Steps, contact)
@@ -63,21 +65,22 @@ func planHostStatus(r model.Request, c model.Cluster, _ model.Results) (model.Pl
 	return p, nil
 }
 
+// healthID returns the ID of the step that runs a check of roll.healthy.
 func healthID(t model.Task) model.StepID { return stepHealthy.For(t.Name, ": "+t.Name) }
 
-// hostState is what `status` has found of one host.
+// hostState is what `status` found out about one host.
 type hostState struct {
-	name   string
-	rows   [][]string // the host's rows in the table
-	silent bool       // The host doesn't answer.
-	failed string     // the first check of roll.healthy that has failed, or ""
-	cause  string
-	fix    model.Advice
-	// failedChecks has all checks that have failed.
+	name             string
+	rows             [][]string   // the host's rows in the table
+	isUnreachable    bool         // The host doesn't answer.
+	firstFailedCheck string       // the name of the first check of roll.healthy that failed, or ""
+	cause            string       // why the host is unreachable, or why that check failed
+	fix              model.Advice // what to do about an unreachable host
+	// failedChecks contains all checks that failed.
 	failedChecks []machine.CheckResult
 	// failsOtherwise is true if a failed check is about something other than the host's failed services.
 	failsOtherwise bool
-	// rebooting is true while a run waits for the host to return from a reboot. It is no outage that such a host fails.
+	// rebooting is true while a run waits for the host to return from a reboot. A failure of such a host is no outage.
 	rebooting bool
 	glance
 }
@@ -86,8 +89,8 @@ type hostState struct {
 func readHost(c model.Cluster, host string, byNode map[string]model.Results) hostState {
 	h := hostState{name: host}
 	answer, _ := byNode[host].Of(probe.ContactID, host)
-	if f, bad := failure.Why(answer, failure.ExpectationOf(probe.Contact(host))); bad {
-		h.silent = true
+	if f, failed := failure.Why(answer, failure.ExpectationOf(probe.Contact(host))); failed {
+		h.isUnreachable = true
 		h.cause = f.Reason
 		h.fix = f.Fix
 		h.rows = [][]string{{host, checkContact, "unreachable"}}
@@ -103,14 +106,18 @@ func readHost(c model.Cluster, host string, byNode map[string]model.Results) hos
 
 		res, _ := byNode[check.Node].Find(check.Key, check.Node)
 		state := model.CheckPassed
-		if f, bad := failure.Why(res, failure.ExpectationOf(model.Step{Expect: &t.Expect})); bad {
+		if f, failed := failure.Why(res, failure.ExpectationOf(model.Step{Expect: &t.Expect})); failed {
 			state = "failed"
 			service := askedService(check, host, slices.Concat(h.failures.Subjects, h.missing))
-			h.failedChecks = append(h.failedChecks,
-				machine.CheckResult{What: machine.FailedCheck, Host: host, Name: t.Name, Cause: printed.Printable(f.Reason, maxCause), Service: service})
-			h.failed = cmp.Or(h.failed, t.Name)
+			h.failedChecks = append(h.failedChecks, machine.CheckResult{
+				What: machine.FailedCheck, Host: host, Name: t.Name, Cause: printed.Printable(f.Reason, maxCause), Service: service,
+			})
+
+			h.firstFailedCheck = cmp.Or(h.firstFailedCheck, t.Name)
 			h.cause = cmp.Or(h.cause, f.Reason)
-			h.failsOtherwise = h.failsOtherwise || !slices.Contains(h.failures.Subjects, service)
+			if !slices.Contains(h.failures.Subjects, service) {
+				h.failsOtherwise = true
+			}
 		}
 
 		h.rows = append(h.rows, []string{host, t.Name, state})
@@ -122,85 +129,116 @@ func readHost(c model.Cluster, host string, byNode map[string]model.Results) hos
 	return h
 }
 
-// askedService returns the one of a host's services about which a check asks systemd, or "".
+// askedService returns the service that a check names, if the check runs systemctl on the host itself and the service is among services.
+// Otherwise it returns "".
 func askedService(check model.Step, host string, services []string) string {
-	i := slices.IndexFunc(check.Argv, func(word string) bool { return slices.Contains(services, baseline.Short(word)) })
-	if i < 0 || check.Node != host || !slices.Contains(check.Argv, "systemctl") {
+	if check.Node != host || !slices.Contains(check.Argv, "systemctl") {
 		return ""
 	}
-	return baseline.Short(check.Argv[i])
+
+	for _, word := range check.Argv {
+		if name := baseline.Short(word); slices.Contains(services, name) {
+			return name
+		}
+	}
+
+	return ""
 }
 
-// bad reports whether the host is unreachable or fails a check.
-func (h hostState) bad() bool { return h.silent || h.failed != "" }
+// isFailing reports whether the host is unreachable or fails a check.
+func (h hostState) isFailing() bool { return h.isUnreachable || h.firstFailedCheck != "" }
 
+// judgeHostStatus returns the verdict of `status` on plain hosts: a row for each check of each host that the request chose.
 func judgeHostStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	table := hostTable{heads: []string{"HOST", "CHECK", "STATE"}, rowsOf: func(h hostState) [][]string { return h.rows }}
 	if IsOfSome(r) {
 		table.whole = &c
 	}
-	chosen, _ := narrowed(r, c) // The plan has refused an unknown host.
+	chosen, _ := withChosenHosts(r, c) // The plan already refused an unknown host.
 	return judgeHosts(chosen, rs, table)
 }
 
-// judgeHosts says how the hosts are, and what they still need.
+// judgeHosts returns the verdict on the state of plain hosts and on what they still need, in the layout that table describes.
+// The run fails only if no host of the whole cluster answers.
 func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdict {
-	var hosts, bad []hostState
-	var away []string
+	wholeCluster := c
+	if table.whole != nil {
+		wholeCluster = *table.whole
+	}
+
+	var hosts, failingHosts []hostState
+	var awayForReboot []string
 	rebooting := itemsOf(c).Rebooting()
 	byNode := rs.ByNode()
 	for _, host := range c.NodeNames() {
-		h := readHost(*cmp.Or(table.whole, &c), host, byNode)
+		h := readHost(wholeCluster, host, byNode)
 		h.rebooting = slices.Contains(rebooting, host)
 		switch {
-		case h.bad() && h.rebooting:
+		case h.isFailing() && h.rebooting:
 			h.rows = [][]string{{host, checkContact, model.CheckRebooting}}
-			away = append(away, host)
-		case h.bad():
-			bad = append(bad, h)
+			awayForReboot = append(awayForReboot, host)
+		case h.isFailing():
+			failingHosts = append(failingHosts, h)
 		}
 		hosts = append(hosts, h)
 	}
-	items := stillOpen(c, hosts)
-	count := &model.RoleCount{Healthy: new([]string), Down: len(bad), Text: hostsSentence(c, bad), Services: servicesOf(hosts)}
-	for _, h := range hosts {
-		if !h.bad() {
-			*count.Healthy = append(*count.Healthy, h.name)
-		}
+
+	anyAnswers := slices.ContainsFunc(hosts, func(h hostState) bool { return !h.isUnreachable })
+	isClusterDown := table.whole == nil && !anyAnswers
+	if isClusterDown && len(failingHosts) > 0 {
+		return noHostAnswers(c, failingHosts[0])
 	}
-	count.CheckResults = new(checkResultsOfHosts(hosts))
-	doubt, check := whyServicesAreUnknown(hosts)
-	if doubt != "" && len(bad) == 0 {
-		count.WhyUncertain = doubt
-		count.Text = prose.Sentence(doubt)
+
+	count := countHealth(c, hosts, failingHosts)
+	whyUnknown, checkCommand := whyServicesAreUnknown(hosts)
+	if whyUnknown != "" && len(failingHosts) == 0 {
+		count.WhyUncertain = whyUnknown
+		count.Text = prose.Sentence(whyUnknown)
 	}
 	if len(rs) > 0 {
 		count.At = rs[0].Began
 	}
 
+	items := stillOpen(c, hosts)
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Data: model.Data{Roles: count}}
 	table.fill(&v, hosts, items)
+
 	screen := table.screen(c, hosts, items, count.Text)
-	if table.whole != nil && len(hosts) == 1 {
+	if table.whole != nil && len(hosts) == 1 { // --node names a single host.
 		screen = append(screen, hosts[0].details()...)
 	}
 	v.Show(screen)
 
 	switch {
-	case len(bad) > 0:
-		v.Next = bad[0].advice(c)
+	case len(failingHosts) > 0:
+		v.Next = failingHosts[0].advice(c)
 	case count.WhyUncertain != "":
-		v.Next = model.Advise("Check that %s answers there. Then type %s.", check, c.Command("status"))
-	case len(away) > 0:
-		count.WhyUncertain = prose.NameOrCount(away, "host") + " rebooted during the last check"
+		v.Next = model.Advise("Check that %s answers there. Then type %s.", checkCommand, c.Command("status"))
+	case len(awayForReboot) > 0:
+		count.WhyUncertain = prose.NameOrCount(awayForReboot, "host") + " rebooted during the last check"
 		count.Text = screen[0].Text
 	}
 
-	allSilent := !slices.ContainsFunc(hosts, func(h hostState) bool { return !h.silent })
-	if len(bad) > 0 && allSilent && table.whole == nil {
-		return noHostAnswers(c, bad[0])
-	}
 	return withItems(v, items)
+}
+
+// countHealth returns the health of plain hosts as a verdict stores it. failingHosts contains those of the hosts that are unreachable
+// or fail a check, without the hosts that a run is rebooting.
+func countHealth(c model.Cluster, hosts, failingHosts []hostState) *model.RoleCount {
+	var healthyHosts []string
+	for _, h := range hosts {
+		if !h.isFailing() {
+			healthyHosts = append(healthyHosts, h.name)
+		}
+	}
+
+	return &model.RoleCount{
+		Healthy:      &healthyHosts,
+		Down:         len(failingHosts),
+		Text:         hostsSentence(c, failingHosts),
+		Services:     servicesOf(hosts),
+		CheckResults: new(checkResultsOfHosts(hosts)),
+	}
 }
 
 // advice says what to do about a host that is unreachable, or fails a check.
@@ -212,6 +250,7 @@ func (h hostState) advice(c model.Cluster) model.Advice {
 	return h.fix.Or(model.Advise("To read the log of a service, type %s.", c.Command("logs", unit, "--node", h.name)))
 }
 
+// noHostAnswers returns the failed verdict on a cluster whose hosts are all unreachable. It gives the cause for the first host.
 func noHostAnswers(c model.Cluster, first hostState) model.Verdict {
 	state := "@" + c.Name + " is unreachable"
 	if c.InList {
@@ -225,42 +264,42 @@ func noHostAnswers(c model.Cluster, first hostState) model.Verdict {
 // maxNamedHosts is how many unhealthy hosts a sentence names.
 const maxNamedHosts = 3
 
-// hostsSentence says in one sentence how the hosts are.
-func hostsSentence(c model.Cluster, bad []hostState) string {
-	all := len(c.Nodes)
-	checked := len(c.Roll.Healthy) > 0
+// hostsSentence sums up the state of the hosts in one sentence. failingHosts contains those that are unreachable or fail a check.
+func hostsSentence(c model.Cluster, failingHosts []hostState) string {
+	total := len(c.Nodes)
+	hasChecks := len(c.Roll.Healthy) > 0
 	switch {
-	case len(bad) > maxNamedHosts:
+	case len(failingHosts) > maxNamedHosts:
 		var names []string
-		for _, h := range bad {
+		for _, h := range failingHosts {
 			names = append(names, h.name)
 		}
-		return fmt.Sprintf("%d of %d hosts are unreachable or unhealthy: %s.", len(bad), all, prose.UpToThree(names))
-	case len(bad) > 0:
-		return problemsSentence(bad)
-	case all == 1 && checked:
+		return fmt.Sprintf("%d of %d hosts are unreachable or unhealthy: %s.", len(failingHosts), total, prose.UpToThree(names))
+	case len(failingHosts) > 0:
+		return problemsSentence(failingHosts)
+	case total == 1 && hasChecks:
 		return c.Nodes[0].Name() + " is healthy."
-	case all == 1:
+	case total == 1:
 		return c.Nodes[0].Name() + " answers."
-	case checked:
-		return fmt.Sprintf("All %d hosts are healthy.", all)
+	case hasChecks:
+		return fmt.Sprintf("All %d hosts are healthy.", total)
 	}
 
-	return fmt.Sprintf("All %d hosts answer.", all)
+	return fmt.Sprintf("All %d hosts answer.", total)
 }
 
 // problemsSentence names what is wrong with a few hosts. Hosts with the same problem share a clause.
-func problemsSentence(bad []hostState) string {
+func problemsSentence(failingHosts []hostState) string {
 	var checks, clauses []string
-	hosts := map[string][]string{}
-	for _, h := range bad {
-		checks = append(checks, h.failed)
-		hosts[h.failed] = append(hosts[h.failed], h.name)
+	hostsByCheck := map[string][]string{}
+	for _, h := range failingHosts {
+		checks = append(checks, h.firstFailedCheck)
+		hostsByCheck[h.firstFailedCheck] = append(hostsByCheck[h.firstFailedCheck], h.name)
 	}
 
 	for _, check := range prose.Unique(checks) {
-		switch names := hosts[check]; {
-		// A host that has a problem without a failed check is one that gave no answer.
+		switch names := hostsByCheck[check]; {
+		// A failing host without a failed check is unreachable.
 		case check == "":
 			clauses = append(clauses, prose.UpToThree(names)+" "+prose.IsOrAre(len(names))+" unreachable")
 		case len(names) == 1:

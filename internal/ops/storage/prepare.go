@@ -81,33 +81,47 @@ var storageTasks = procedure.Procedure{
 
 // storageWords returns the placeholders of storageTasks. It refuses a device outside /dev, and a directory of the operating system.
 func storageWords(r model.Request, c model.Cluster, rs model.Results) (model.Placeholders, error) {
-	to := r.Arg(0)
+	mountPoint := r.Arg(0)
 	device := r.Flag(flagDevice)
 	if !strings.HasPrefix(device, "/dev/") {
 		return nil, model.Refuse(model.Advise("Name it as %s on the node does, such as /dev/vdb.", model.Typed("lsblk")),
 			"%s isn't a device", device)
 	}
-	if s, own := precheck.SystemDir(to); own {
+	if systemDir, isSystem := precheck.SystemDir(mountPoint); isSystem {
 		return nil, model.Refuse(model.Advise("Choose another directory, such as /mnt/data."),
-			"%s is part of the node's operating system (%s)", to, s)
+			"%s is part of the node's operating system (%s)", mountPoint, systemDir)
 	}
 
 	ip, err := r.NamedNode(c)
-	node, _ := c.Node(ip)
-	probe, _ := rs.Find(volumeMounted.Key, c.StepNode(ip))
+	if err != nil {
+		return nil, err
+	}
 
-	// Each kind of data on the node gets a directory, unless the mount point itself is named after one kind.
-	var directories []string
-	for _, what := range []string{"services", "droplets", "containers"} {
-		if path.Base(to) == what {
-			directories = nil
-			break
-		}
-		if slices.ContainsFunc(dataRoles["relocate "+what], func(role string) bool { return slices.Contains(node.Roles, role) }) {
-			directories = append(directories, what)
+	node, _ := c.Node(ip)
+	volumeCheck, _ := rs.Find(volumeMounted.Key, c.StepNode(ip))
+	return model.Placeholders{
+		"{NODE}":        {ip},
+		"{DEVICE}":      {device},
+		"{MOUNT}":       {mountPoint},
+		"{HOLDS}":       {model.KeyValues(volumeCheck.Output)["device"]},
+		"{DIRECTORIES}": {strings.Join(dataDirectories(mountPoint, node.Roles), " ")},
+	}, nil
+}
+
+// dataDirectories returns the directories to create below a mount point: one for each kind of data that a node with these roles holds.
+// It returns none if the mount point itself is named after a kind of data.
+func dataDirectories(mountPoint string, nodeRoles []string) (directories []string) {
+	kinds := []string{"services", "droplets", "containers"}
+	if slices.Contains(kinds, path.Base(mountPoint)) {
+		return nil
+	}
+
+	isOnNode := func(role string) bool { return slices.Contains(nodeRoles, role) }
+	for _, kind := range kinds {
+		if slices.ContainsFunc(dataRoles["relocate "+kind], isOnNode) {
+			directories = append(directories, kind)
 		}
 	}
 
-	return model.Placeholders{"{NODE}": {ip}, "{DEVICE}": {device}, "{MOUNT}": {to}, "{HOLDS}": {model.KeyValues(probe.Output)["device"]},
-		"{DIRECTORIES}": {strings.Join(directories, " ")}}, err
+	return directories
 }
