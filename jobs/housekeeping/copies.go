@@ -63,7 +63,7 @@ func (k *copyKeeper) retentionTime(ctx context.Context, now time.Time) (time.Tim
 	var last time.Time
 	var isStored bool
 	err := k.st.View(ctx, func(tx store.Tx) (err error) {
-		last, isStored, err = lastPrune.Get(tx, "old by")
+		last, isStored, err = lastPrune.Get(tx, lastPruneKey)
 		return err
 	})
 	if err != nil {

@@ -14,7 +14,8 @@ import (
 	"alsbot/store"
 )
 
-// rechecks holds when to check the roles that a run has restarted once more. A role that ran at the run's end may crash soon after.
+// rechecks contains the times at which to check again the roles that a run restarted. A role that was running at the end of the run may
+// crash soon after.
 var rechecks = store.Bucket[time.Time]{Name: "second.looks"} // The key is the run's ID.
 
 const (
@@ -27,7 +28,8 @@ const (
 // planRecheck is the EndHook that plans a recheck for a run that restarted roles and didn't fail.
 func planRecheck(tx store.Tx, r *runs.Run) error {
 	hasRestarted := r.Effect == model.Restart && !r.Request.Dry && len(r.Steps) > 0
-	if !hasRestarted || r.Cluster.IsHosts() || (r.State != runs.Succeeded && r.State != runs.Unconfirmed) {
+	hasEndedWell := r.State == runs.Succeeded || r.State == runs.Unconfirmed
+	if !hasRestarted || !hasEndedWell || r.Cluster.IsHosts() {
 		return nil
 	}
 	return rechecks.Put(tx, r.ID, r.Ended.Add(recheckAfter))
@@ -48,16 +50,16 @@ func (hk *Housekeeper) recheckRoles(ctx context.Context) (pending bool, _ error)
 		return pending, err
 	}
 
-	var bad error
+	var errs []error // One run's failure doesn't stop the other rechecks.
 	for _, id := range due {
-		bad = errors.Join(bad, hk.recheckRun(ctx, id))
+		errs = append(errs, hk.recheckRun(ctx, id))
 	}
 
-	return pending, bad
+	return pending, errors.Join(errs...)
 }
 
-// recheckRun reads the roles again after a run. If some have failed since, that is stored with the run and posted in its thread.
-// The result is dropped if another run has changed the cluster in the meantime.
+// recheckRun reads the roles again after a run. If some failed since, that is stored with the run and posted in its thread.
+// The result is dropped if another run changed the cluster in the meantime. A recheck isn't repeated, even if the roles can't be read.
 func (hk *Housekeeper) recheckRun(ctx context.Context, id string) error {
 	r, _, err := hk.ledger.Load(ctx, id)
 	if err != nil {
@@ -65,11 +67,11 @@ func (hk *Housekeeper) recheckRun(ctx context.Context, id string) error {
 	}
 
 	began := time.Now().UTC().Round(0)
-	fallen := ""
-	if r.Plan != nil && began.Sub(r.Ended) < recheckAfter+recheckBy {
-		fallen, err = hk.fallenSince(ctx, r)
+	failedRoles := ""
+	isInTime := began.Sub(r.Ended) < recheckAfter+recheckBy
+	if r.Plan != nil && isInTime {
+		failedRoles, err = hk.describeFailedRoles(ctx, r)
 	}
-
 	if ctx.Err() != nil {
 		return nil
 	}
@@ -78,39 +80,60 @@ func (hk *Housekeeper) recheckRun(ctx context.Context, id string) error {
 	}
 
 	_, err = hk.ledger.Transition(ctx, id, runs.System, func(tx store.Tx, r *runs.Run) error {
-		if fallen == "" {
-			return rechecks.Delete(tx, id)
-		}
-
-		lastChange, err := runs.LastChange(tx, r.Request.Cluster)
-		holder, bad := runs.Holder(tx, r.Request.Cluster, id) // The holder is another run that is running or lost there.
-		err = errors.Join(err, bad, rechecks.Delete(tx, id))
-		if lastChange != id || holder != "" {
+		if err := rechecks.Delete(tx, id); err != nil {
 			return err
 		}
-
-		text := fmt.Sprintf("%s after run %s (%s) ended, %s. To see all roles, type `status @%s`; for the cause, `logs @%s`.",
-			began.Sub(r.Ended).Round(time.Second), id, r.Brief(), fallen, r.Request.Cluster, r.Request.Cluster)
-		r.Rechecked = &runs.Later{At: began, Text: text}
-		cluster := readings.Cluster{Name: r.Request.Cluster, Core: r.Cluster.Core}
-		return errors.Join(err, cluster.SeeFallen(tx, readings.Event{Run: id, At: began}, text),
-			runs.Record(tx, runs.System, "looked again", id, text),
-			runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: id}),
-			runs.Post(tx, runs.Outgoing{Kind: runs.PostFollowUp, Run: id, Text: text}))
+		if failedRoles == "" {
+			return nil
+		}
+		return recordFailedRoles(tx, r, failedRoles, began)
 	})
 
 	return err
 }
 
-// fallenSince says which roles have failed since a run ended, or returns "".
-func (hk *Housekeeper) fallenSince(ctx context.Context, r runs.Run) (string, error) {
-	t, err := hk.prober.Target(r.Cluster, model.Core)
-	if err != nil || r.Plan.Moved(reach.TargetOf(model.Core, t)) != "" { // The config may now name another machine.
-		return "", err
+// recordFailedRoles stores with a run, and posts, that a recheck at a time found failed roles. failedRoles is a clause that names them.
+// It does nothing if another run changed the cluster since, or is changing it.
+func recordFailedRoles(tx store.Tx, r *runs.Run, failedRoles string, at time.Time) error {
+	lastChange, err := runs.LastChange(tx, r.Request.Cluster)
+	if err != nil {
+		return err
 	}
-	seen, err := hk.prober.Probe(ctx, r.Cluster, probe.RoleProbes(r.Cluster))
+	holder, err := runs.Holder(tx, r.Request.Cluster, r.ID) // The holder is another run that is running or lost there.
+	if err != nil {
+		return err
+	}
+	if lastChange != r.ID || holder != "" {
+		return nil
+	}
+
+	text := fmt.Sprintf("%s after run %s (%s) ended, %s. To see all roles, type `status @%s`; for the cause, `logs @%s`.",
+		at.Sub(r.Ended).Round(time.Second), r.ID, r.Brief(), failedRoles, r.Request.Cluster, r.Request.Cluster)
+	r.Rechecked = &runs.Later{At: at, Text: text}
+
+	cluster := readings.Cluster{Name: r.Request.Cluster, Core: r.Cluster.Core}
+	if err := cluster.SeeFallen(tx, readings.Event{Run: r.ID, At: at}, text); err != nil {
+		return err
+	}
+	if err := runs.Record(tx, runs.System, "looked again", r.ID, text); err != nil {
+		return err
+	}
+	return postAll(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}, runs.Outgoing{Kind: runs.PostFollowUp, Run: r.ID, Text: text})
+}
+
+// describeFailedRoles reads the roles, and returns a clause that says which failed since a run ended. It returns "" if none did.
+func (hk *Housekeeper) describeFailedRoles(ctx context.Context, r runs.Run) (string, error) {
+	core, err := hk.prober.Target(r.Cluster, model.Core)
 	if err != nil {
 		return "", err
 	}
-	return probe.Fallen(r.Cluster, *r.Plan, seen)
+	if r.Plan.Moved(reach.TargetOf(model.Core, core)) != "" { // The config now names another machine.
+		return "", nil
+	}
+
+	results, err := hk.prober.Probe(ctx, r.Cluster, probe.RoleProbes(r.Cluster))
+	if err != nil {
+		return "", err
+	}
+	return probe.Fallen(r.Cluster, *r.Plan, results)
 }

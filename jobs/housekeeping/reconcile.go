@@ -24,9 +24,9 @@ import (
 type Reconciled struct {
 	Nodes  []string      `json:"nodes"`  // Nodes names the nodes that answered, each with its cluster.
 	Known  int           `json:"known"`  // Known counts the commands on which a node and the store agree.
-	Found  []NodeCommand `json:"found"`  // Found has the other commands, ordered by node and ID.
-	Silent []string      `json:"silent"` // Silent has the error for each node that could not be asked.
-	// Unnamed has a sentence for each cluster that didn't list its nodes: the reason, and which nodes were asked instead. Such a
+	Found  []NodeCommand `json:"found"`  // Found contains the other commands, ordered by node and ID.
+	Silent []string      `json:"silent"` // Silent contains the error for each node that could not be asked.
+	// Unnamed contains a sentence for each cluster that didn't list its nodes: the reason, and which nodes were asked instead. Such a
 	// cluster may have more nodes.
 	Unnamed []string `json:"unnamed"`
 }
@@ -59,18 +59,18 @@ type reconciler struct {
 // snapshot, the difference is what the store has forgotten. Reconcile runs
 // nothing and changes nothing.
 func (rc reconciler) Reconcile(ctx context.Context) (Reconciled, error) {
-	var found Reconciled
-	all, err := rc.everyNode(ctx, &found)
+	var result Reconciled
+	targets, err := rc.everyNode(ctx, &result)
 	if err != nil {
-		return found, err
+		return result, err
 	}
 
 	var mu sync.Mutex
 	g, gctx := errgroup.WithContext(ctx)
 	g.SetLimit(probesAtOnce)
-	for _, t := range all {
+	for _, target := range targets {
 		g.Go(func() error {
-			held, err := rc.exec.List(gctx, t)
+			held, err := rc.exec.List(gctx, target)
 			if gctx.Err() != nil {
 				return gctx.Err()
 			}
@@ -78,132 +78,138 @@ func (rc reconciler) Reconcile(ctx context.Context) (Reconciled, error) {
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				found.Silent = append(found.Silent, err.Error())
+				result.Silent = append(result.Silent, err.Error())
 				return nil
 			}
 
-			found.Nodes = append(found.Nodes, t.Name)
-			return rc.compare(gctx, t.Name, held, &found)
+			result.Nodes = append(result.Nodes, target.Name)
+			return rc.compare(gctx, target.Name, held, &result)
 		})
 	}
 
 	err = g.Wait()
-	slices.Sort(found.Nodes)
-	slices.Sort(found.Silent)
-	slices.Sort(found.Unnamed)
-	slices.SortFunc(found.Found, func(a, b NodeCommand) int {
+	slices.Sort(result.Nodes)
+	slices.Sort(result.Silent)
+	slices.Sort(result.Unnamed)
+	slices.SortFunc(result.Found, func(a, b NodeCommand) int {
 		return strings.Compare(a.Node+" "+a.ID, b.Node+" "+b.ID)
 	})
-	return found, err
+	return result, err
 }
 
-// everyNode returns the target of every node once. If a cluster doesn't list its nodes, it uses those that the last run saw.
-func (rc reconciler) everyNode(ctx context.Context, found *Reconciled) ([]executor.Target, error) {
-	all := map[executor.Target]executor.Target{} // Several clusters may share nodes.
+// everyNode returns the target of every node once. If a cluster doesn't list its nodes, it uses the nodes that the last run saw. It notes
+// such clusters in result, and also the nodes that have no valid target.
+func (rc reconciler) everyNode(ctx context.Context, result *Reconciled) ([]executor.Target, error) {
+	targets := map[executor.Target]executor.Target{} // Several clusters may share nodes.
 	for _, c := range rc.cfg.Clusters {
-		nodes, err := rc.prober.Nodes(ctx, c)
-		if err != nil {
-			var instead string
-			if nodes, instead, err = rc.nodesSeen(ctx, c.Name, err); err != nil {
+		nodes, listErr := rc.prober.Nodes(ctx, c)
+		if listErr != nil {
+			lastSeen, explanation, err := rc.lastSeenNodes(ctx, c.Name, listErr)
+			if err != nil {
 				return nil, err
 			}
-			found.Unnamed = append(found.Unnamed, instead)
+			nodes = lastSeen
+			result.Unnamed = append(result.Unnamed, explanation)
 		}
 
 		var names []string
 		if !c.IsHosts() {
 			names = []string{model.Core}
 		}
-
 		for _, n := range nodes {
 			names = append(names, n.Name())
 		}
 
 		for _, name := range names {
-			t, err := reach.Target(c, nodes, name)
+			target, err := reach.Target(c, nodes, name)
 			if err != nil {
-				found.Silent = append(found.Silent, err.Error())
+				result.Silent = append(result.Silent, err.Error())
 				continue
 			}
-			same := t.InCluster("")
-			same.Name = ""
-			if _, ok := all[same]; !ok {
-				all[same] = t
+
+			// Without the names of its cluster and its node, a target is the same for all names of one machine.
+			key := target.InCluster("")
+			key.Name = ""
+			if _, ok := targets[key]; !ok {
+				targets[key] = target
 			}
 		}
 	}
 
-	return slices.Collect(maps.Values(all)), nil
+	return slices.Collect(maps.Values(targets)), nil
 }
 
-// nodesSeen returns the nodes from the last run of a cluster that saw any. says explains this fallback to people.
-func (rc reconciler) nodesSeen(ctx context.Context, cluster string, why error) (nodes []kato.Node, says string, err error) {
-	says = fmt.Sprintf("@%s didn't list its nodes (%v)", cluster, why)
+// lastSeenNodes returns the nodes from the last run of a cluster that saw any. It is the fallback if the cluster doesn't list its nodes,
+// which failed with listErr. explanation describes this fallback to people.
+func (rc reconciler) lastSeenNodes(ctx context.Context, cluster string, listErr error) (nodes []kato.Node, explanation string, err error) {
 	var last runs.Run
 	err = rc.st.View(ctx, func(tx store.Tx) error {
-		return runs.Latest(tx, cluster, func(r runs.Run) bool {
+		return runs.Latest(tx, cluster, func(r runs.Run) (goOn bool) {
 			last = r
 			return len(r.Cluster.Nodes) == 0
 		})
 	})
-
-	nodes = last.Cluster.Nodes
-	if len(nodes) == 0 {
-		return nil, says + ". No recorded run has seen any, so alsbot tried only its core", err
+	if err != nil {
+		return nil, "", err
 	}
-	return nodes, fmt.Sprintf("%s. alsbot tried the nodes that run %s saw at %s, but no newer ones",
-		says, last.ID, last.Asked.UTC().Format("2006-01-02 15:04 MST")), err
+
+	reason := fmt.Sprintf("@%s didn't list its nodes (%v)", cluster, listErr)
+	if len(last.Cluster.Nodes) == 0 {
+		return nil, reason + ". No recorded run has seen any, so alsbot tried only its core", nil
+	}
+	return last.Cluster.Nodes, fmt.Sprintf("%s. alsbot tried the nodes that run %s saw at %s, but no newer ones",
+		reason, last.ID, last.Asked.UTC().Format("2006-01-02 15:04 MST")), nil
 }
 
-// compare looks up each command that a node holds. It reads the store after the
-// node has answered, so a command that began in between is not unknown.
-func (rc reconciler) compare(ctx context.Context, node string, held []executor.Held, found *Reconciled) error {
+// compare compares each command that a node holds with the store, and adds it to result. It reads the store after the node answered, so
+// a command that began in between is not unknown.
+func (rc reconciler) compare(ctx context.Context, node string, held []executor.Held, result *Reconciled) error {
 	return rc.st.View(ctx, func(tx store.Tx) error {
-		for _, h := range held {
-			run, _, _ := strings.Cut(h.ID, "-")
-			r, ok, err := runs.Get(tx, run)
+		for _, command := range held {
+			runID, _, _ := strings.Cut(command.ID, "-")
+			r, ok, err := runs.Get(tx, runID)
 			if err != nil {
 				return err
 			}
 
-			says := "unknown"
+			stateInStore := "unknown"
 			if ok {
-				says = storedState(r, h)
+				stateInStore = disagreement(r, command)
 			}
-
-			if says == "" {
-				found.Known++
+			if stateInStore == "" {
+				result.Known++
 				continue
 			}
 
-			found.Found = append(found.Found, NodeCommand{
-				Node: node, ID: h.ID, Run: run, Command: h.Command, State: h.State, Status: h.Status, Size: h.Size, At: h.At, Store: says,
-			})
+			result.Found = append(result.Found, NodeCommand{Node: node, ID: command.ID, Run: runID, Command: command.Command,
+				State: command.State, Status: command.Status, Size: command.Size, At: command.At, Store: stateInStore})
 		}
 
 		return nil
 	})
 }
 
-// storedState returns the run's state in the store if it disagrees with the node, and otherwise "".
-func storedState(r runs.Run, h executor.Held) string {
-	i := slices.IndexFunc(r.Steps, func(s runs.StepRecord) bool { return s.ID == h.ID })
+// disagreement describes a run's state in the store if it disagrees with what a node says of the run's command. Otherwise it returns "".
+func disagreement(r runs.Run, command executor.Held) string {
+	i := slices.IndexFunc(r.Steps, func(s runs.StepRecord) bool { return s.ID == command.ID })
+	neverRan := command.State == executor.Revoked || command.State == executor.Prepared || command.State == executor.NotBegun
 	switch {
-	case h.State == executor.Revoked || h.State == executor.Prepared || h.State == executor.NotBegun:
-		return "" // The command never ran.
+	case neverRan:
+		return ""
 	case i < 0:
 		return string(r.State) + ", not begun"
 	case r.State == runs.Running:
 		return ""
-	case h.State != executor.Finished:
+	case command.State != executor.Finished:
 		// A lost run agrees with a node on which the command is no longer alive and has no exit status.
-		if r.State == runs.Lost && h.State != executor.Running && h.State != executor.Orphan {
+		isAlive := command.State == executor.Running || command.State == executor.Orphan
+		if r.State == runs.Lost && !isAlive {
 			return ""
 		}
 		return string(r.State)
 	case r.Steps[i].Exit == nil:
 		return string(r.State) + ", without an exit status"
-	case *r.Steps[i].Exit != h.Status:
+	case *r.Steps[i].Exit != command.Status:
 		return fmt.Sprintf("%s, exit %d", r.State, *r.Steps[i].Exit)
 	}
 

@@ -12,41 +12,57 @@ import (
 	"alsbot/store"
 )
 
-// slowRepair is how long people hear nothing of a failed patch while alsbot undoes it. A step may wait for a silent host for days.
+// slowRepair is how long people aren't notified of a failed patch while alsbot undoes it. A step may wait for a silent host for days.
 const slowRepair = 10 * time.Minute
 
-// reportSlowRepairs raises one alarm for each patch whose automatic undo hasn't ended in time.
+// reportSlowRepairs raises one alarm for each patch whose automatic undo didn't end in time.
 func (hk *Housekeeper) reportSlowRepairs(ctx context.Context) error {
-	var steps []runs.Run
-	err := hk.st.View(ctx, func(tx store.Tx) error {
-		ids, err := runs.Active(tx)
-		for _, id := range ids {
-			r, _, unread := runs.Head(tx, id)
-			err = errors.Join(err, unread)
-			if r.By == runs.System { // The head doesn't name the run that this one follows.
-				r, _, unread = runs.Get(tx, id)
-				err = errors.Join(err, unread)
-			}
-			if escalation.IsRepairStep(r) {
-				steps = append(steps, r)
-			}
-		}
-
+	var repairs []runs.Run
+	readErr := hk.st.View(ctx, func(tx store.Tx) (err error) {
+		repairs, err = activeRepairs(tx)
 		return err
 	})
 
-	for _, step := range steps {
-		_, unsaid := hk.ledger.Transition(ctx, step.After, runs.System, func(tx store.Tx, patch *runs.Run) error {
-			if !patch.Repair.InProgress() || patch.Repair.Late || time.Since(patch.Ended) < slowRepair {
-				return runs.ErrUnchanged
-			}
-			patch.Repair.Late = true
-			text := fmt.Sprintf("❌ `%s` has failed on %s, and its undo hasn't ended after %s. To follow it, type `run %s`.",
-				patch.BriefWithoutTime(), patch.Repair.Host, prose.Duration(time.Since(patch.Ended)), step.ID)
-			return runs.Alarm(tx, patch, text, hk.cfg.Notified(string(runs.Failed), patch.Request.Cluster))
-		})
-		err = errors.Join(err, unsaid)
+	errs := []error{readErr} // No error may keep people from getting the other alarms.
+	for _, repair := range repairs {
+		errs = append(errs, hk.alarmIfSlow(ctx, repair))
+	}
+	return errors.Join(errs...)
+}
+
+// activeRepairs returns the open runs that are steps of an automatic undo. A damaged record doesn't hide the others: the list is returned
+// along with the error.
+func activeRepairs(tx store.Tx) (repairs []runs.Run, err error) {
+	ids, err := runs.Active(tx)
+	errs := []error{err}
+	for _, id := range ids {
+		r, _, err := runs.Head(tx, id)
+		errs = append(errs, err)
+		if r.By == runs.System { // The head doesn't name the run that this run follows.
+			r, _, err = runs.Get(tx, id)
+			errs = append(errs, err)
+		}
+
+		if escalation.IsRepairStep(r) {
+			repairs = append(repairs, r)
+		}
 	}
 
+	return repairs, errors.Join(errs...)
+}
+
+// alarmIfSlow raises an alarm, once, for the failed patch that the run repair is undoing, if the undo takes longer than slowRepair.
+func (hk *Housekeeper) alarmIfSlow(ctx context.Context, repair runs.Run) error {
+	_, err := hk.ledger.Transition(ctx, repair.After, runs.System, func(tx store.Tx, patch *runs.Run) error {
+		isSlow := patch.Repair.InProgress() && time.Since(patch.Ended) >= slowRepair
+		if !isSlow || patch.Repair.Late {
+			return runs.ErrUnchanged
+		}
+
+		patch.Repair.Late = true
+		text := fmt.Sprintf("❌ `%s` has failed on %s, and its undo hasn't ended after %s. To follow it, type `run %s`.",
+			patch.BriefWithoutTime(), patch.Repair.Host, prose.Duration(time.Since(patch.Ended)), repair.ID)
+		return runs.Alarm(tx, patch, text, hk.cfg.Notified(string(runs.Failed), patch.Request.Cluster))
+	})
 	return err
 }

@@ -18,40 +18,41 @@ const (
 	pruneAtOnce = 200
 )
 
-// lastPrune holds one row: the last result of retentionTime.
+// lastPrune contains one row, at lastPruneKey: the last result of retentionTime.
 var lastPrune = store.Bucket[time.Time]{Name: "house"}
+
+const lastPruneKey = "old by"
 
 // retentionTime returns the time from which retention measures age. That is now, but it advances by at most twice the time that has
 // passed for alsbot since the last call. A clock that jumps a year ahead therefore can't make records expire early by more than an
 // hour. After a long stop, the time catches up gradually.
-func (hk *Housekeeper) retentionTime(ctx context.Context, now time.Time, passed time.Duration) (by time.Time, err error) {
+func (hk *Housekeeper) retentionTime(ctx context.Context, now time.Time, passed time.Duration) (result time.Time, err error) {
 	err = hk.st.Update(ctx, func(tx store.Tx) error {
-		last, ok, err := lastPrune.Get(tx, "old by")
+		last, isStored, err := lastPrune.Get(tx, lastPruneKey)
 		if err != nil {
 			return err
 		}
-
-		if !ok {
+		if !isStored {
 			if last, err = lastRequest(tx, now); err != nil {
 				return err
 			}
 		}
 
-		by = last.Add(2 * passed)
-		if now.Before(by) {
-			by = now
+		result = last.Add(2 * passed)
+		if now.Before(result) {
+			result = now
 		}
 
-		if ok && !by.After(last) {
+		if isStored && !result.After(last) {
 			return nil // A clock that is behind must not move the stored time back.
 		}
-		return lastPrune.Put(tx, "old by", by.UTC().Round(0))
+		return lastPrune.Put(tx, lastPruneKey, result.UTC().Round(0))
 	})
 
-	return by, err
+	return result, err
 }
 
-// lastRequest returns when the last run was requested, now if there is none.
+// lastRequest returns when the last run was requested, or now if there is no run.
 func lastRequest(tx store.Tx, now time.Time) (at time.Time, err error) {
 	at = now
 	const allClusters = ""
@@ -62,14 +63,14 @@ func lastRequest(tx store.Tx, now time.Time) (at time.Time, err error) {
 	return at, err
 }
 
-// prune removes runs that ended longer ago than keep_runs, with their output,
-// old answers, old backups and old slots. The audit log is kept for ever, and
-// has an entry for each run that was removed.
+// prune removes runs that ended longer ago than keep_runs, with their output, and then old answers, backups and slots. The audit log is
+// kept forever, and gets an entry for each run that is removed.
 func (hk *Housekeeper) prune(ctx context.Context, now time.Time) error {
 	limit := now.Add(-hk.cfg.Store.KeepRuns)
 	for {
 		old, err := hk.ledger.EndedBefore(ctx, limit, pruneAtOnce)
 		if err != nil || len(old) == 0 {
+			// The other records are pruned even if the old runs can't be listed.
 			return errors.Join(err, hk.pruneRest(ctx, now, limit))
 		}
 
@@ -87,35 +88,42 @@ func (hk *Housekeeper) prune(ctx context.Context, now time.Time) error {
 	}
 }
 
+// forgetRuns removes runs from the store, with what this package recorded about them.
 func forgetRuns(tx store.Tx, old []runs.Run) error {
 	for _, r := range old {
-		if err := errors.Join(remoteFilesOf.Delete(tx, r.ID), rechecks.Delete(tx, r.ID)); err != nil {
+		if err := remoteFilesOf.Delete(tx, r.ID); err != nil {
+			return err
+		}
+		if err := rechecks.Delete(tx, r.ID); err != nil {
 			return err
 		}
 	}
 	return runs.Forget(tx, old)
 }
 
-// pruneRest removes old answers, records of backups and slots, a limited number in each call.
+// pruneRest removes old answers, records of backups, suppressions, changelogs and slots, a limited number in each call. limit is the time
+// before which runs are removed. Each kind has its own transaction, so that one failure doesn't stop the others.
 func (hk *Housekeeper) pruneRest(ctx context.Context, now, limit time.Time) error {
 	update := func(fn func(store.Tx) error) error { return hk.st.Update(ctx, fn) }
-	bad := []error{
+	errs := []error{
 		update(func(tx store.Tx) error { return builtin.ForgetAnswers(tx, now.Add(-keepAnswers), 10*pruneAtOnce) }),
 		update(func(tx store.Tx) error { return runs.ForgetBackups(tx, limit, pruneAtOnce) }),
 		update(func(tx store.Tx) error { return forgetSuppressions(tx, pruneAtOnce) }),
 		update(func(tx store.Tx) error { return changelogstore.Forget(tx, now) }),
 	}
-	for _, s := range hk.cfg.Schedules {
-		bad = append(bad, update(func(tx store.Tx) error { return runs.ForgetSlots(tx, s.Key(), keepSlots, 10*pruneAtOnce) }))
+	for _, schedule := range hk.cfg.Schedules {
+		errs = append(errs, update(func(tx store.Tx) error { return runs.ForgetSlots(tx, schedule.Key(), keepSlots, 10*pruneAtOnce) }))
 	}
 
-	return errors.Join(bad...)
+	return errors.Join(errs...)
 }
 
 // indexBackups renews the index of the backups' records. An earlier release may have changed the records, and keeps no index.
-func (hk *Housekeeper) indexBackups(ctx context.Context) (err error) {
+func (hk *Housekeeper) indexBackups(ctx context.Context) error {
+	var errs []error // One cluster's failure doesn't stop the others.
 	for _, c := range hk.cfg.Clusters {
-		err = errors.Join(err, hk.st.Update(ctx, func(tx store.Tx) error { return backupstore.Index(tx, c.Name) }))
+		err := hk.st.Update(ctx, func(tx store.Tx) error { return backupstore.Index(tx, c.Name) })
+		errs = append(errs, err)
 	}
-	return err
+	return errors.Join(errs...)
 }

@@ -10,7 +10,7 @@ import (
 	"alsbot/store"
 )
 
-// takeSnapshots writes a snapshot of the store to each location whose last one is a day old, or has failed.
+// takeSnapshots writes a snapshot of the store to each location whose last snapshot is a day old, or failed.
 func (hk *Housekeeper) takeSnapshots(ctx context.Context) error {
 	var due []string
 	err := hk.st.View(ctx, func(tx store.Tx) (err error) {
@@ -26,5 +26,6 @@ func (hk *Housekeeper) takeSnapshots(ctx context.Context) error {
 		hk.log.Warn("removing old snapshots", "reason", warning)
 	}
 
+	// The alerts are updated after an error too, because a failed snapshot is one of alsbot's own problems.
 	return errors.Join(err, hk.updateOwnAlerts(ctx))
 }

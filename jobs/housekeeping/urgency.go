@@ -1,7 +1,6 @@
 package housekeeping
 
 import (
-	"errors"
 	"slices"
 	"strconv"
 
@@ -20,142 +19,176 @@ import (
 	"alsbot/store"
 )
 
-// This file decides whether the successful run of a schedule has anything new that needs a person.
+// This file decides whether the successful run of a schedule found anything new that needs a person.
 
-// announced has the warnings of each schedule's last successful run. The key is that of the schedule.
+// announced contains the warnings of each schedule's last successful run. The key is that of the schedule.
 var announced = store.Bucket[[]string]{Name: "schedules.announced"}
 
-// judgeUrgency is the EndHook that says how much a result needs people: that of a schedule, of a read of the updates,
-// or of a tested patch that was requested in Slack.
-// It needs the records that the run's end has written.
+// judgeUrgency is the EndHook that sets how urgently people need to see a successful result: that of a schedule, of a read of the
+// updates, or of a tested patch that was requested in Slack. It needs the records that the run's end wrote.
 func judgeUrgency(cfg *config.Config) runs.EndHook {
-	return func(tx store.Tx, ended *runs.Run) (err error) {
-		r := *ended
-		in, isConfigured := cfg.Cluster(r.Request.Cluster)
-		isScheduled := r.By.Source == runs.FromSchedule
-		if followup.IsPrune(r) && r.State == runs.Succeeded && r.Verdict != nil {
-			return judgePrune(tx, r)
-		}
-		if r.State != runs.Succeeded || r.Verdict == nil || r.Verdict.Lines != nil || !isConfigured || r.Request.Dry {
+	return func(tx store.Tx, r *runs.Run) error {
+		if r.State != runs.Succeeded || r.Verdict == nil {
 			return nil
 		}
+		if followup.IsPrune(*r) {
+			return judgePrune(tx, *r)
+		}
 
-		isTested := r.By.Source == runs.FromSlack && r.Cluster.Tested != nil && !r.Started.IsZero()
-		warnings, shouldNotify := warningsOf(r), r.Verdict.ShouldNotify
-		if isAboutWaitingUpdates(r, in) && (isScheduled || isTested || r.Effect == model.Read) {
-			// If the list can't be read, the run keeps its own warning.
-			if h, unread := healthOf(tx, cfg, in); unread == nil {
-				showUpdates(&r, h.List, isScheduled || isTested)
-				var carries bool
-				carries, err = alert.Carry(tx, cfg, h.List.In(problem.OfPatches), isScheduled)
-				shouldNotify = shouldNotify || carries
-				if !h.List.Facts.UpdatesUnknown {
-					warnings = nil
-				}
+		c, isConfigured := cfg.Cluster(r.Request.Cluster)
+		isDailyReport := r.Verdict.Lines != nil
+		if !isConfigured || isDailyReport || r.Request.Dry {
+			return nil
+		}
+		return setAttention(tx, cfg, c, *r)
+	}
+}
+
+// setAttention stores with a successful run whether its warnings are on plan, or were announced before.
+func setAttention(tx store.Tx, cfg *config.Config, c config.Cluster, r runs.Run) error {
+	isScheduled := r.By.Source == runs.FromSchedule
+	isTestedPatch := r.By.Source == runs.FromSlack && r.Cluster.Tested != nil && !r.Started.IsZero()
+	warnings := warningsOf(r)
+	shouldNotify := r.Verdict.ShouldNotify
+
+	isJudged := isScheduled || isTestedPatch || r.Effect == model.Read
+	if isAboutWaitingUpdates(r, c) && isJudged {
+		// If the list can't be read, the run keeps its own warning.
+		if health, err := healthOf(tx, cfg, c); err == nil {
+			replacesNext := isScheduled || isTestedPatch
+			showUpdates(&r, health.List, replacesNext)
+
+			hasNewProblem, err := alert.Carry(tx, cfg, health.List.In(problem.OfPatches), isScheduled)
+			if err != nil {
+				return err
+			}
+			shouldNotify = shouldNotify || hasNewProblem
+			if !health.List.Facts.UpdatesUnknown { // The list of problems takes care of these warnings.
+				warnings = nil
 			}
 		}
+	}
 
-		if isScheduled && isAboutGoneDatabases(tx, cfg, in, r) {
+	if isScheduled {
+		if isAboutGoneDatabases(tx, cfg, c, r) {
 			warnings = nil
 		}
-		if isScheduled {
-			warnsAnew, unwritten := noteWarnings(tx, cfg.ScheduleKey(r.By.ID, in.Name), warnings)
-			err = errors.Join(err, unwritten)
-			r.Attention.Announced = r.Verdict.Concern && !shouldNotify && !warnsAnew
-		}
 
-		if r.Attention == (runs.Attention{}) {
+		hasNewWarning, err := noteWarnings(tx, cfg.ScheduleKey(r.By.ID, c.Name), warnings)
+		if err != nil {
 			return err
 		}
-		return errors.Join(err, runs.SetAttention(tx, r.ID, r.Attention, r.Next))
+		r.Attention.Announced = r.Verdict.Concern && !shouldNotify && !hasNewWarning
 	}
+
+	if r.Attention == (runs.Attention{}) {
+		return nil
+	}
+	return runs.SetAttention(tx, r.ID, r.Attention, r.Next)
 }
 
 // judgePrune lets the automatic prunes of a cluster announce a lasting warning only once.
 func judgePrune(tx store.Tx, r runs.Run) error {
-	shouldNotify, err := noteWarnings(tx, r.Request.Operation+" @"+r.Request.Cluster, warningsOf(r))
-	if shouldNotify || err != nil || r.Verdict.Lasting == "" {
+	hasNewWarning, err := noteWarnings(tx, r.Request.Operation+" @"+r.Request.Cluster, warningsOf(r))
+	if err != nil {
 		return err
+	}
+	if hasNewWarning || r.Verdict.Lasting == "" {
+		return nil
 	}
 	return runs.SetAttention(tx, r.ID, runs.Attention{Announced: true}, r.Next)
 }
 
-// noteWarnings stores the warnings of a schedule's run, and reports whether the run before it lacked one of them.
-func noteWarnings(tx store.Tx, schedule string, warnings []string) (shouldNotify bool, err error) {
+// noteWarnings stores the warnings of a schedule's run, which come from warningsOf. It reports whether the run before lacked one of them.
+func noteWarnings(tx store.Tx, schedule string, warnings []string) (hasNewWarning bool, err error) {
 	before, _, err := announced.Get(tx, schedule)
 	if err != nil || slices.Equal(before, warnings) {
 		return false, err
 	}
 
-	// 1.6.0 has stored sentences, which can't be compared.
+	// alsbot 1.6.0 stored sentences, which can't be compared. Its lists lack anyWarning.
 	areComparable := len(before) == 0 || slices.Contains(before, anyWarning)
-	shouldNotify = areComparable && slices.ContainsFunc(warnings, func(one string) bool { return !slices.Contains(before, one) })
-	return shouldNotify, announced.Put(tx, schedule, warnings)
+	isNew := func(warning string) bool { return !slices.Contains(before, warning) }
+	hasNewWarning = areComparable && slices.ContainsFunc(warnings, isNew)
+	return hasNewWarning, announced.Put(tx, schedule, warnings)
 }
 
+// anyWarning is the first key of each run that warns.
 const anyWarning = "warns"
 
-// warningsOf returns keys that tell the warnings of a run from those of another night. Their words can't, because figures change.
+// warningsOf returns keys by which the warnings of a run can be compared with those of another run. The texts of the warnings can't be
+// compared, because their figures change.
 func warningsOf(r runs.Run) []string {
-	v := r.Verdict
-	if !v.Concern {
+	verdict := r.Verdict
+	if !verdict.Concern {
 		return nil
 	}
 
 	keys := []string{anyWarning}
-	for i := range v.Warnings {
+	for i := range verdict.Warnings {
 		keys = append(keys, "remark "+strconv.Itoa(i))
 	}
-	if v.Lasting != "" {
+	if verdict.Lasting != "" {
 		keys = append(keys, "lasting")
 	}
 
-	for _, row := range v.Screen {
-		if row.Head != "" && row.Icon != "" && row.Icon != model.IconGood {
+	for _, row := range verdict.Screen {
+		isWarning := row.Icon != "" && row.Icon != model.IconGood
+		if row.Head != "" && isWarning {
 			keys = append(keys, "row "+row.Head+" "+row.Icon)
 		}
 	}
-	for _, a := range v.Archives {
-		for _, n := range a.Notes.AtLeast(source.Concern) {
-			keys = append(keys, "note "+a.Series()+" "+string(n.Kind))
+	for _, archive := range verdict.Archives {
+		for _, note := range archive.Notes.AtLeast(source.Concern) {
+			keys = append(keys, "note "+archive.Series()+" "+string(note.Kind))
 		}
 	}
 	if r.Plan != nil {
-		for _, f := range r.Plan.Warnings() {
-			keys = append(keys, "finding "+f.Key)
+		for _, finding := range r.Plan.Warnings() {
+			keys = append(keys, "finding "+finding.Key)
 		}
 	}
 	return keys
 }
 
-// isAboutWaitingUpdates reports whether a run warns of nothing but the updates or patches that the list of problems has.
-func isAboutWaitingUpdates(r runs.Run, in config.Cluster) bool {
-	if !r.Verdict.Concern || len(r.Verdict.Warnings) > 0 || r.Request.Definition != "" || r.Plan == nil {
+// isAboutWaitingUpdates reports whether a run warns of nothing but the updates or patches that the list of problems contains.
+func isAboutWaitingUpdates(r runs.Run, c config.Cluster) bool {
+	hasOnlyMainWarning := r.Verdict.Concern && len(r.Verdict.Warnings) == 0
+	isProcedure := r.Request.Definition != ""
+	if !hasOnlyMainWarning || isProcedure || r.Plan == nil {
 		return false
 	}
+
 	switch r.Request.Operation {
 	case alspatch.Status.Name, osupdates.Status.Name:
-		return report.ReadsWaitingUpdates(r.Request, in, *r.Verdict)
+		return report.ReadsWaitingUpdates(r.Request, c, *r.Verdict)
 	case osupdates.Patch.Name:
-		return in.IsHosts() && skipped.Waits(*r.Plan)
+		return c.IsHosts() && skipped.Waits(*r.Plan)
 	}
 	return skipped.Waits(*r.Plan) && r.Started.IsZero()
 }
 
-// showUpdates gives such a run what the list says of the updates. If replacesNext, the list's step takes the place of the run's own.
+// showUpdates sets a run's Attention to what the list of problems says of the waiting updates. If replacesNext is true, the list's next
+// step takes the place of the run's own.
 func showUpdates(r *runs.Run, list problem.List, replacesNext bool) {
-	said := list.OnUpdates(r.Next)
-	r.Attention = runs.Attention{OnPlan: said.NeedsNobody, Text: said.Text}
+	updates := list.OnUpdates(r.Next)
+	r.Attention = runs.Attention{OnPlan: updates.NeedsNobody, Text: updates.Text}
 	if replacesNext {
-		r.Next = said.Next
+		r.Next = updates.Next
 	}
 }
 
-// isAboutGoneDatabases reports whether a backup warns of nothing but databases that have vanished. Those get an alert with buttons.
-func isAboutGoneDatabases(tx store.Tx, cfg *config.Config, in config.Cluster, r runs.Run) bool {
-	if v := r.Verdict; !ops.TakesBackup(r.Request) || !v.Concern || len(v.Warnings) > 0 || v.Lasting != "" {
+// isAboutGoneDatabases reports whether a backup warns of nothing but databases that vanished. These get an alert with buttons.
+func isAboutGoneDatabases(tx store.Tx, cfg *config.Config, c config.Cluster, r runs.Run) bool {
+	verdict := r.Verdict
+	hasOnlyMainWarning := verdict.Concern && len(verdict.Warnings) == 0 && verdict.Lasting == ""
+	if !ops.TakesBackup(r.Request) || !hasOnlyMainWarning {
 		return false
 	}
-	h, err := healthOf(tx, cfg, in)
-	return err == nil && slices.ContainsFunc(h.List.All, func(p problem.Problem) bool { return p.Kind == problem.DataGone })
+
+	health, err := healthOf(tx, cfg, c)
+	if err != nil {
+		return false
+	}
+	return slices.ContainsFunc(health.List.All, func(p problem.Problem) bool { return p.Kind == problem.DataGone })
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"time"
 
@@ -25,12 +24,12 @@ import (
 	"alsbot/store"
 )
 
-// This file has the second half of the way that package expedite begins: from a patch of staging to the cluster that tests there.
+// This file contains the second half of the route that package expedite begins: from a patch of staging to the cluster that tests there.
 
-// onward offers what a person has patched on staging for the clusters whose schedules test there. It also does so if staging had all
-// of that already. The command names no cluster if there are several, or if some readers of the run may not see the only one.
-func (f Finder) onward(ctx context.Context, r runs.Run) (p reply.Promotion, err error) {
-	if !isByHand(r) || !hasWorked(r) {
+// offerFromStaging offers what a person patched on staging for the clusters whose schedules test there. It also does so if staging had
+// all of that already. The command names no cluster if there are several, or if some readers of the run may not see the only one.
+func (f Finder) offerFromStaging(ctx context.Context, r runs.Run) (p reply.Promotion, err error) {
+	if !isManualPatch(r) || !hasWorked(r) {
 		return p, nil
 	}
 
@@ -40,105 +39,155 @@ func (f Finder) onward(ctx context.Context, r runs.Run) (p reply.Promotion, err 
 	}
 
 	var waiting access.Clusters
-	err = f.Store.View(ctx, func(tx store.Tx) error {
-		isHeld, err := namesASuspect(tx, r.Request)
-		for _, c := range f.peers(r.Request.Cluster) {
-			if test := stages[c.Name].Test; isHeld || test == nil || test.On != r.Request.Cluster {
-				continue
-			}
-			lacks, unread := mayLack(tx, c.Name, r)
-			err = errors.Join(err, unread)
-			if lacks {
-				waiting = append(waiting, c)
-			}
-		}
-
+	err = f.Store.View(ctx, func(tx store.Tx) (err error) {
+		waiting, err = f.clustersWaitingFor(tx, r, stages)
 		return err
 	})
 	if err != nil || len(waiting) == 0 {
 		return p, err
 	}
 
-	same := model.Request{Operation: r.Request.Operation, Args: r.Request.Args, Flags: r.Request.FlagsAmong("all")}
-	stage := stages[waiting[0].Name]
+	next := waiting[0].Name
+	request := model.Request{Operation: r.Request.Operation, Args: r.Request.Args, Flags: r.Request.FlagsAmong("all")}
+	stage := stages[next]
 	if visible, _ := f.Rights.SeenByViewersOf(ctx, r.Request.Cluster, waiting); len(waiting) == 1 && len(visible) == 1 {
-		same.Cluster = waiting[0].Name
+		request.Cluster = next
 	} else {
-		stage.Limits = nil // They name the hosts of one cluster.
+		stage.Limits = nil // The limits name the hosts of one cluster.
 	}
 
 	// The fix of a CVE is whole only with all packages of its source.
-	withUntestable := stage.Test.WithUntestable && len(same.Args) == 0 || len(changelog.CVEsAmong(same.Args)) > 0
-	if withUntestable && !same.Has("all") { // The flag would puzzle an approver if it had no effect.
-		withUntestable, err = f.hasUntestableFix(ctx, waiting[0].Name, r.Request.Cluster)
+	namesCVE := len(changelog.CVEsAmong(request.Args)) > 0
+	followsSchedule := stage.Test.WithUntestable && len(request.Args) == 0
+	withUntestable := namesCVE || followsSchedule
+	if withUntestable && !request.Has("all") { // The flag would puzzle an approver if it had no effect.
+		withUntestable, err = f.hasUntestableFix(ctx, next, r.Request.Cluster) // The offer is made in spite of an error.
 	}
-	return reply.Promotion{Command: expedite.Promoted(same, stage, withUntestable).Command(), Next: waiting[0].Name}, err
+
+	return reply.Promotion{Command: expedite.Promoted(request, stage, withUntestable).Command(), Next: next}, err
 }
 
-// hasUntestableFix reports whether a cluster waits for the fix of a package that staging lacks.
+// clustersWaitingFor returns the clusters that test on the cluster of a run, and may still need what the run asked for. It returns none if
+// the request names a package that is held back.
+func (f Finder) clustersWaitingFor(tx store.Tx, r runs.Run, stages map[string]model.Stage) (waiting access.Clusters, err error) {
+	isHeld, err := namesASuspect(tx, r.Request)
+	if err != nil || isHeld {
+		return nil, err
+	}
+
+	for _, c := range f.peers(r.Request.Cluster) {
+		if test := stages[c.Name].Test; test == nil || test.On != r.Request.Cluster {
+			continue
+		}
+
+		lacks, err := mayLack(tx, c.Name, r)
+		if err != nil {
+			return nil, err
+		}
+		if lacks {
+			waiting = append(waiting, c)
+		}
+	}
+
+	return waiting, nil
+}
+
+// hasUntestableFix reports whether a cluster waits for the fix of a package that staging lacks. With an error, the answer is based on the
+// records that could be read.
 func (f Finder) hasUntestableFix(ctx context.Context, cluster, staging string) (found bool, err error) {
 	err = f.Store.View(ctx, func(tx store.Tx) error {
-		t := &model.Tested{On: staging}
-		err := f.AddTrials(tx, t, versionage.Packages, time.Now(), versionage.AnyNode)
-		states, unread := machinestore.States(tx, cluster)
-		for _, s := range states {
-			found = found || slices.ContainsFunc(s.Updates.Packages, func(name string) bool { return !t.Has(name) })
+		tested := &model.Tested{On: staging}
+		trialsErr := f.AddTrials(tx, tested, versionage.Packages, time.Now(), versionage.AnyNode)
+		states, statesErr := machinestore.States(tx, cluster)
+
+		isUntestable := func(name string) bool { return !tested.Has(name) }
+		for _, state := range states {
+			found = found || slices.ContainsFunc(state.Updates.Packages, isUntestable)
 		}
-		return errors.Join(err, unread)
+		return errors.Join(trialsErr, statesErr)
 	})
 	return found, err
 }
 
-// namesASuspect reports whether a request names a package that is held back anywhere. The same name would release it there.
+// namesASuspect reports whether a request names a package that is held back anywhere. The same name in an offered command would release
+// the package on that cluster.
 func namesASuspect(tx store.Tx, req model.Request) (bool, error) {
-	all, err := machinestore.Suspects(tx)
-	for _, item := range slices.Concat(slices.Collect(maps.Values(all))...) {
-		if slices.ContainsFunc(machine.PackagesOf(item.Subjects), func(name string) bool { return slices.Contains(req.Args, name) }) {
-			return true, err
+	itemsByCluster, err := machinestore.Suspects(tx)
+	if err != nil {
+		return false, err
+	}
+
+	isNamed := func(name string) bool { return slices.Contains(req.Args, name) }
+	for _, items := range itemsByCluster {
+		for _, item := range items {
+			if slices.ContainsFunc(machine.PackagesOf(item.Subjects), isNamed) {
+				return true, nil
+			}
 		}
 	}
-	return false, err
+	return false, nil
 }
 
-// isByHand reports whether a person has asked for the newest packages of one cluster.
-func isByHand(r runs.Run) bool {
-	return osupdates.IsPatch(r.Request) && !r.Request.Dry && r.By.Source != runs.FromSchedule && r.By != runs.System &&
-		r.Sequence == nil && r.Cluster.Like == nil
+// isManualPatch reports whether a person asked for the newest packages of one cluster.
+func isManualPatch(r runs.Run) bool {
+	isPatch := osupdates.IsPatch(r.Request) && !r.Request.Dry
+	isByPerson := r.By.Source != runs.FromSchedule && r.By != runs.System
+	standsAlone := r.Sequence == nil && r.Cluster.Like == nil
+	return isPatch && isByPerson && standsAlone
 }
 
-// hasWorked reports whether a run has succeeded, and has either changed something or has found all done.
+// hasWorked reports whether a run succeeded, and either changed something or found that everything was already installed.
 func hasWorked(r runs.Run) bool {
-	return r.State == runs.Succeeded && (r.Plan.Nothing == "" || !skipped.Waits(*r.Plan) && !osupdates.LeavesFixUnknown(*r.Plan))
+	if r.State != runs.Succeeded {
+		return false
+	}
+	if hadWorkToDo := r.Plan.Nothing == ""; hadWorkToDo {
+		return true
+	}
+	return !skipped.Waits(*r.Plan) && !osupdates.LeavesFixUnknown(*r.Plan)
 }
 
-// mayLack reports whether a cluster may still need what a run on staging has asked for.
+// mayLack reports whether a cluster may still need what a run on staging asked for.
 func mayLack(tx store.Tx, cluster string, r runs.Run) (bool, error) {
 	if installed := ops.SoftwareOf(*r.Plan); len(installed) > 0 {
-		has, err := report.HoldingOf(tx, cluster, installed)
-		return !has.Whole, err
+		holding, err := report.HoldingOf(tx, cluster, installed)
+		if err != nil {
+			return false, err
+		}
+		return !holding.Whole, nil
 	}
 
+	// The run installed nothing, so there are no versions to compare. Any security fix that isn't held back counts.
 	states, err := machinestore.States(tx, cluster)
-	for _, s := range states {
-		if s.Updates.Security > s.Updates.SuspectSecurity {
-			return true, err
+	if err != nil {
+		return false, err
+	}
+	for _, state := range states {
+		if state.Updates.Security > state.Updates.SuspectSecurity {
+			return true, nil
 		}
 	}
 
-	return len(r.Request.Args) > 0, err
+	namesPackages := len(r.Request.Args) > 0
+	return namesPackages, nil
 }
 
-// shorterTest says that a request gives its updates less time on staging than the cluster's schedule does; "" if it doesn't.
+// shorterTest returns a warning if a request gives its updates less time on staging than the cluster's schedule does, and otherwise "".
 func (f Finder) shorterTest(r runs.Run) string {
 	if !osupdates.IsPatch(r.Request) || r.By.Source == runs.FromSchedule {
 		return ""
 	}
 
-	usual, own := cmp.Or(configured.Stages(f.Config)[r.Request.Cluster].Test, &model.Tested{}), r.Cluster.Tested
-	starts := slices.MaxFunc([]time.Time{r.Asked, r.At}, time.Time.Compare)
-	// For readers who may not see staging, only the terms count.
-	hasHadItsTime := !own.Hidden && (own.Since.IsZero() || starts.Sub(own.Since) >= usual.For)
-	if own.For >= usual.For || hasHadItsTime {
+	usual := cmp.Or(configured.Stages(f.Config)[r.Request.Cluster].Test, &model.Tested{})
+	requested := r.Cluster.Tested
+	if requested.For >= usual.For {
+		return ""
+	}
+
+	// The updates may have had the usual time anyway. For readers who may not see staging, only the requested time counts.
+	start := slices.MaxFunc([]time.Time{r.Asked, r.At}, time.Time.Compare)
+	hadUsualTime := requested.Since.IsZero() || start.Sub(requested.Since) >= usual.For
+	if hadUsualTime && !requested.Hidden {
 		return ""
 	}
 	return "The test is shorter than the usual " + usual.Time() + "."

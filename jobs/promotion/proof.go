@@ -1,12 +1,10 @@
-// Package promotion carries patches and package versions from one cluster to the next. It finds what the run in --like has proved
-// and what has passed on the cluster in --tested-on. It says where else a request's patches are installed, and
+// Package promotion carries patches and package versions from one cluster to the next. It finds what the run in --like proved
+// and what passed on the cluster in --tested-on. It says where else a request's patches are installed, and
 // chooses the clusters that can get the same. It only reads the store.
 package promotion
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -30,23 +28,28 @@ type Finder struct {
 	Commands model.Catalogue
 }
 
-// Check refuses a new run whose --like or --tested-on can't work, on its cluster or on a member of its group.
+// Check refuses a new run whose --like or --tested-on can't work, on its cluster or on a member of its group. commands returns the
+// catalog with which the command of a member is parsed.
 func (f Finder) Check(ctx context.Context, r runs.Run, commands func(cluster string) model.Catalogue) error {
-	if !slices.ContainsFunc([]string{model.FlagLike, model.FlagTestedOn, model.FlagTestedFor, model.FlagWithUntestable}, r.Request.Has) {
+	promotionFlags := []string{model.FlagLike, model.FlagTestedOn, model.FlagTestedFor, model.FlagWithUntestable}
+	if !slices.ContainsFunc(promotionFlags, r.Request.Has) {
 		return nil
 	}
 
 	if !r.OnGroup() {
+		if err := f.CheckTested(ctx, r); err != nil {
+			return err
+		}
 		_, err := f.Proof(ctx, r)
-		return cmp.Or(f.CheckTested(ctx, r), err)
+		return err
 	}
 
-	for _, m := range r.Members {
-		req, err := grammar.Parse(m.Command, commands(m.Cluster))
-		if err == nil {
-			err = f.Check(ctx, runs.Run{By: r.By, Request: req}, commands)
-		}
+	for _, member := range r.Members {
+		req, err := grammar.Parse(member.Command, commands(member.Cluster))
 		if err != nil {
+			return err
+		}
+		if err := f.Check(ctx, runs.Run{By: r.By, Request: req}, commands); err != nil {
 			return err
 		}
 	}
@@ -54,8 +57,8 @@ func (f Finder) Check(ctx context.Context, r runs.Run, commands func(cluster str
 	return nil
 }
 
-// Proof returns what the run that a request names with --like has proved; nil without that flag. A run that is planned again keeps
-// its proof, even after retention has removed the earlier run. No refusal names the earlier run's cluster, because the readers of
+// Proof returns what the run that a request names with --like proved, or nil without that flag. A run that is planned again keeps
+// its proof, even after retention removed the earlier run. No refusal names the earlier run's cluster, because the readers of
 // the request's channel may not be allowed to see it.
 func (f Finder) Proof(ctx context.Context, r runs.Run) (*model.Proof, error) {
 	if !ops.InstallsSoftware(r.Request) || !r.Request.Has(model.FlagLike) {
@@ -70,10 +73,10 @@ func (f Finder) Proof(ctx context.Context, r runs.Run) (*model.Proof, error) {
 	var earlier runs.Run
 	var kept bool
 	err := f.Store.View(ctx, func(tx store.Tx) (err error) {
-		earlier, kept, err = runs.Get(tx, id)
-		if kept && err == nil {
-			earlier, err = completedBy(tx, earlier)
+		if earlier, kept, err = runs.Get(tx, id); err != nil || !kept {
+			return err
 		}
+		earlier, err = completedBy(tx, earlier)
 		return err
 	})
 	if err != nil {
@@ -98,77 +101,96 @@ func (f Finder) Proof(ctx context.Context, r runs.Run) (*model.Proof, error) {
 	return proof, f.requireStillInstalled(ctx, earlier, *proof)
 }
 
-// completedBy returns the retry that has completed a roll which had stopped. For any other run, it returns that run.
+// completedBy returns the retry that completed a roll which had stopped. For any other run, it returns that run.
 func completedBy(tx store.Tx, stopped runs.Run) (runs.Run, error) {
-	if !stopped.State.Final() || stopped.State == runs.Succeeded || stopped.Plan == nil || stopped.Plan.Roll == nil {
+	endedBadly := stopped.State.Final() && stopped.State != runs.Succeeded
+	isRoll := stopped.Plan != nil && stopped.Plan.Roll != nil
+	if !endedBadly || !isRoll {
 		return stopped, nil
 	}
 
-	var later []string
-	err := runs.LatestSince(tx, stopped.Request.Cluster, stopped.Asked, runs.Head, func(h runs.Run) bool {
-		if h.State == runs.Succeeded && h.Request.Operation == stopped.Request.Operation {
-			later = append(later, h.ID)
+	var laterSuccesses []string // The newest comes first.
+	err := runs.LatestSince(tx, stopped.Request.Cluster, stopped.Asked, runs.Head, func(head runs.Run) bool {
+		if head.State == runs.Succeeded && head.Request.Operation == stopped.Request.Operation {
+			laterSuccesses = append(laterSuccesses, head.ID)
 		}
 		return true
 	})
+	if err != nil {
+		return runs.Run{}, err
+	}
 
-	for _, id := range slices.Backward(later) {
-		retry, _, unread := runs.Get(tx, id)
-		continued, unreadBefore := runs.Continued(tx, retry)
-		err = errors.Join(err, unread, unreadBefore)
-		_, proves := report.Proved(retry)
-		if proves && slices.ContainsFunc(continued, func(r runs.Run) bool { return r.ID == stopped.ID }) {
-			return retry, err
+	for _, id := range slices.Backward(laterSuccesses) {
+		retry, _, err := runs.Get(tx, id)
+		if err != nil {
+			return runs.Run{}, err
+		}
+		continued, err := runs.Continued(tx, retry)
+		if err != nil {
+			return runs.Run{}, err
+		}
+
+		_, isProved := report.Proved(retry)
+		continuesStopped := slices.ContainsFunc(continued, func(r runs.Run) bool { return r.ID == stopped.ID })
+		if isProved && continuesStopped {
+			return retry, nil
 		}
 	}
 
-	return stopped, err
+	return stopped, nil
 }
 
-// requireVisible gives the same refusal for a run that the store lacks and for one that the person may not see.
+// requireVisible refuses the earlier run with an ID unless it is stored (kept) and the person may see it. Both refusals are the same, so
+// that nobody learns of a hidden run.
 func (f Finder) requireVisible(ctx context.Context, by runs.Principal, id string, earlier runs.Run, kept bool) error {
-	seen, err := f.Rights.Visible(ctx, by, access.AllClusters)
-	if err != nil || kept && f.Rights.ShowsRun(seen, earlier) {
+	visible, err := f.Rights.Visible(ctx, by, access.AllClusters)
+	if err != nil {
 		return err
+	}
+	if kept && f.Rights.ShowsRun(visible, earlier) {
+		return nil
 	}
 	return refuse(model.Advise("Old runs are removed. To see the latest, type %s", model.Typed("runs")), "There is no run %s", model.Code(id))
 }
 
-// provedFor returns what an earlier run has proved, or says why a request can't use it.
+// provedFor returns what an earlier run proved, or a refusal that says why a request can't use that run.
 func provedFor(req model.Request, earlier runs.Run) (model.Proof, error) {
-	proof, ok := report.Proved(earlier)
+	proof, isProved := report.Proved(earlier)
 	id := earlier.ID
 	show := model.Typed("run " + earlier.ID)
-	other := model.Advise("Name a run of %s that has succeeded. To see the latest runs, type %s", model.Code(req.Operation), model.Typed("runs"))
+	nameAnother := model.Advise("Name a run of %s that has succeeded. To see the latest runs, type %s",
+		model.Code(req.Operation), model.Typed("runs"))
+	isProcedure := earlier.Request.Definition != ""
 
 	switch {
 	case earlier.OnGroup():
 		return proof, refuse(model.Advise("Name the run of one cluster. To list them, type %s", show), "Run %s was for a group of clusters", id)
-	case earlier.Request.Operation != req.Operation || earlier.Request.Definition != "": // Only a procedure has a definition.
-		return proof, refuse(other, "Run %s was %s, and this is %s", id, model.Code(earlier.Request.Operation), model.Code(req.Operation))
+	case earlier.Request.Operation != req.Operation || isProcedure:
+		return proof, refuse(nameAnother, "Run %s was %s, and this is %s", id, model.Code(earlier.Request.Operation), model.Code(req.Operation))
 	case !earlier.State.Final():
 		return proof, refuse(model.Advise("Wait until it has succeeded. To see its state, type %s", show), "Run %s hasn't ended yet", id)
 	case earlier.State != runs.Succeeded:
 		return proof, refuse(model.Advise("Name a run that has. To see how this one ended, type %s", show), "Run %s hasn't succeeded", id)
-	case !ok:
-		return proof, refuse(other, "Run %s installed nothing", id)
+	case !isProved:
+		return proof, refuse(nameAnother, "Run %s installed nothing", id)
 	}
 
 	return proof, nil
 }
 
-// requireStillInstalled refuses a proof that somebody has taken back, because they may have had a reason.
+// requireStillInstalled refuses a proof whose software somebody reverted since, because they may have had a reason.
 func (f Finder) requireStillInstalled(ctx context.Context, earlier runs.Run, proof model.Proof) error {
 	return f.Store.View(ctx, func(tx store.Tx) error {
-		gone, err := report.Reverted(tx, earlier, proof)
-		if err != nil || len(gone) == 0 {
+		reverted, err := report.Reverted(tx, earlier, proof)
+		if err != nil || len(reverted) == 0 {
 			return err
 		}
 		return refuse(model.Advise("Find out why. Then install it there again, or leave out --like"),
-			"Since run %s, %s has been reverted or is missing on a node of that run's cluster", earlier.ID, prose.UpToThree(gone))
+			"Since run %s, %s has been reverted or is missing on a node of that run's cluster", earlier.ID, prose.UpToThree(reverted))
 	})
 }
 
+// refuse returns a refusal with a formatted text, and with the next step for the person.
 func refuse(next model.Advice, format string, args ...any) error {
 	return &model.Refusal{Text: fmt.Sprintf(format, args...), Next: next}
 }

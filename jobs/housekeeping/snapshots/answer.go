@@ -1,6 +1,6 @@
 package snapshots
 
-// Answer is what the running bot tells the command line about a snapshot that at least one location has got.
+// Answer is what the running bot returns to the command line about a snapshot that at least one location received.
 type Answer struct {
 	Taken
 	Failure string `json:"failure,omitempty"` // Failure says why other locations lack the snapshot.

@@ -31,12 +31,14 @@ import (
 )
 
 const (
-	// every is a little less than a day, so that an hourly check doesn't let the time drift.
-	every = 23*time.Hour + 30*time.Minute
-	// patience is how long after the last snapshot a new one still waits for running changes. They would count as lost in it.
-	patience = 24*time.Hour + 30*time.Minute
+	// interval is a little less than a day, so that an hourly check doesn't let the time drift.
+	interval = 23*time.Hour + 30*time.Minute
+	// maxInterval is how long after the last snapshot a new snapshot still waits for running changes, which would count as lost in it.
+	maxInterval = 24*time.Hour + 30*time.Minute
 	// writeLimit is how long one location may take.
 	writeLimit = 50 * time.Minute
+	// maxReasonLength limits the stored reason of a failure.
+	maxReasonLength = 300
 )
 
 // Due returns the locations that need a new snapshot now.
@@ -45,29 +47,50 @@ func Due(tx store.Tx, cfg *config.Config, now time.Time) (due []string, err erro
 	if err != nil {
 		return nil, err
 	}
-
 	status, err := snapshotstore.Get(tx)
-	hasRuns, unread := HasRuns(tx)
-	isBusy := false
-	err = errors.Join(err, unread, runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
-		isBusy = isBusy || r.Effect != model.Read
-		return nil
-	}))
+	if err != nil {
+		return nil, err
+	}
+	hasRuns, err := HasRuns(tx)
+	if err != nil {
+		return nil, err
+	}
+	isBusy, err := isChangeRunning(tx)
+	if err != nil {
+		return nil, err
+	}
+
 	for _, where := range cfg.Store.Snapshots.To {
 		if slices.Contains(closed, where) {
 			continue
 		}
-		l := status.Locations[where]
-		age := now.Sub(l.Good)
+
+		last := status.Locations[where]
+		age := now.Sub(last.Good)
 		// A negative age comes from a clock that was ahead.
-		if age < 0 || age >= patience || !l.Failing.IsZero() || (!isBusy && (age >= every || (l.Empty && hasRuns))) {
+		isUrgent := age < 0 || age >= maxInterval || !last.Failing.IsZero()
+		lacksFirstRuns := last.Empty && hasRuns
+		isWanted := age >= interval || lacksFirstRuns
+		canBeTakenNow := isWanted && !isBusy
+		if isUrgent || canBeTakenNow {
 			due = append(due, where)
 		}
 	}
-	return due, err
+
+	return due, nil
 }
 
-// HasRuns reports whether a store has a run.
+// isChangeRunning reports whether a run other than a read is running.
+func isChangeRunning(tx store.Tx) (found bool, err error) {
+	isRunning := func(state runs.State) bool { return state == runs.Running }
+	err = runs.EachActive(tx, isRunning, func(r runs.Run) error {
+		found = found || r.Effect != model.Read
+		return nil
+	})
+	return found, err
+}
+
+// HasRuns reports whether a store contains any run.
 func HasRuns(tx store.Tx) (has bool, err error) {
 	const allClusters = ""
 	err = runs.LatestHeads(tx, allClusters, func(runs.Run) bool {
@@ -77,22 +100,24 @@ func HasRuns(tx store.Tx) (has bool, err error) {
 	return has, err
 }
 
-// taking holds a lock for each store, because two snapshots at once would share their temporary file.
+// taking contains a lock for each store, because two snapshots at once would share their temporary file.
 var taking sync.Map
 
-// Taken is what Take has achieved.
+// Taken is what Take achieved.
 type Taken struct {
-	Places []string `json:"places"` // Places has the new files.
-	// Warnings say why old snapshots stay in a location that has got the new one.
+	Places []string `json:"places"` // Places contains the new files.
+	// Warnings say why old snapshots stay in a location that received the new snapshot.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// Take writes a snapshot to some locations, and records how that went in each. The error is about those that lack it.
+// Take writes a snapshot to the locations in to, records how that went in each, and removes their old snapshots. by is who appears in the
+// audit log. The error is about the locations that lack the snapshot, and taken is valid along with it.
 func Take(ctx context.Context, cfg *config.Config, st store.Store, by runs.Principal, to []string) (taken Taken, err error) {
-	lock, _ := taking.LoadOrStore(cfg.Store.Path, make(chan struct{}, 1))
+	stored, _ := taking.LoadOrStore(cfg.Store.Path, make(chan struct{}, 1))
+	lock := stored.(chan struct{})
 	select {
-	case lock.(chan struct{}) <- struct{}{}:
-		defer func() { <-lock.(chan struct{}) }()
+	case lock <- struct{}{}:
+		defer func() { <-lock }()
 	case <-ctx.Done():
 		return taken, ctx.Err()
 	}
@@ -107,79 +132,68 @@ func Take(ctx context.Context, cfg *config.Config, st store.Store, by runs.Princ
 	}
 
 	s := snapshot{cfg: cfg, dir: cfg.Store.Path + ".snapshot"}
-	defer os.RemoveAll(s.dir) //nolint:errcheck // The next snapshot removes what is left.
-	unmade := s.make(ctx, st, by, to)
+	defer os.RemoveAll(s.dir)              //nolint:errcheck // The next snapshot removes what is left.
+	createErr := s.create(ctx, st, by, to) // This error is recorded as the failure of each location.
+
+	var errs []error // One location's failure doesn't stop the others.
 	for _, where := range to {
 		if slices.Contains(closed, where) {
-			u := plainfiles.Undecided{Location: where}
-			err = errors.Join(err, fmt.Errorf("%s. %s", u, backups.ChooseEncryption(u.Section())))
+			undecided := plainfiles.Undecided{Location: where}
+			errs = append(errs, fmt.Errorf("%s. %s", undecided, backups.ChooseEncryption(undecided.Section())))
 			continue
 		}
-		failure := unmade
+
+		failure := createErr
 		if failure == nil {
-			failure = s.store(ctx, where)
+			failure = s.copyTo(ctx, where)
 		}
 		if ctx.Err() != nil {
 			return taken, ctx.Err()
 		}
-		err = errors.Join(err, failure, st.Update(ctx, func(tx store.Tx) error { return s.note(tx, where, failure) }))
+
+		recordErr := st.Update(ctx, func(tx store.Tx) error { return s.recordResult(tx, where, failure) })
+		errs = append(errs, failure, recordErr)
 		if failure != nil {
 			continue
 		}
+
 		taken.Places = append(taken.Places, where+"/"+s.record.File)
-		if left := s.prune(ctx, where); errors.Is(left, copies.ErrUndeletable) {
-			taken.Warnings = append(taken.Warnings, offsite.Undeletable(where, left))
-		} else if left != nil {
-			taken.Warnings = append(taken.Warnings, fmt.Sprintf("old snapshots stay in %s: %v", where, left))
+		if err := s.prune(ctx, where); errors.Is(err, copies.ErrUndeletable) {
+			taken.Warnings = append(taken.Warnings, offsite.Undeletable(where, err))
+		} else if err != nil {
+			taken.Warnings = append(taken.Warnings, fmt.Sprintf("old snapshots stay in %s: %v", where, err))
 		}
 	}
-	return taken, err
+
+	return taken, errors.Join(errs...)
 }
 
-// snapshot is one snapshot on its way to the locations.
+// snapshot is one snapshot while it is written to the locations.
 type snapshot struct {
 	cfg    *config.Config
-	dir    string         // dir has the temporary file.
-	record offsite.Record // record lacks what differs between the locations.
-	before snapshotstore.Status
-	point  string // point is the mount point of the location that was written last.
+	dir    string               // dir contains the temporary file.
+	record offsite.Record       // record lacks what differs between the locations.
+	before snapshotstore.Status // before is the status of the locations before this snapshot.
+	point  string               // point is the mount point of the location that was written last.
 }
 
+// file returns the path of the temporary file.
 func (s *snapshot) file() string { return filepath.Join(s.dir, "records") }
 
-// make writes the snapshot into the temporary file, and checks that file as a start of alsbot would.
-func (s *snapshot) make(ctx context.Context, st store.Store, by runs.Principal, to []string) error {
+// create writes the snapshot into the temporary file, and checks that file as a start of alsbot would. by and to go into the audit log.
+func (s *snapshot) create(ctx context.Context, st store.Store, by runs.Principal, to []string) error {
 	about := &offsite.Snapshot{Time: time.Now().UTC().Round(0)}
 	s.record = offsite.Record{Version: offsite.Version, Snapshot: about, Keys: offsite.Fingerprints(s.cfg.Store.Snapshots.AgeRecipients)}
 	for _, c := range s.cfg.Clusters {
 		about.Clusters = append(about.Clusters, c.Name)
 	}
 
-	// A log that ends in a snapshot's entry, and has no head beside it, would count as a restored snapshot.
-	_ = changes.HeadFile(s.cfg).Keep(ctx, st) // The bot reports a head that can't be written.
-	err := st.Update(ctx, func(tx store.Tx) error {
-		status, err := snapshotstore.Get(tx)
-		if status.Since.IsZero() {
-			status.Since = about.Time
-		}
-
-		s.before = status
-		hasRuns, unread := HasRuns(tx)
-		about.Empty = !hasRuns
-		id, unnamed := installation.Ensure(tx)
-		s.record.Identity = id
-		last, unlogged := auditlog.LastEntry(tx)
-		if last.Seq > 0 { // An empty log has no head yet.
-			unlogged = auditlog.Note(tx, auditlog.Entry{By: by, Action: auditlog.ActionSnapshot, Detail: strings.Join(to, ", ")})
-		}
-
-		return errors.Join(err, unread, unnamed, unlogged, snapshotstore.Put(tx, status))
-	})
-	if err = errors.Join(err, os.RemoveAll(s.dir), os.Mkdir(s.dir, 0o700)); err != nil {
+	if err := s.prepare(ctx, st, by, to); err != nil {
 		return fmt.Errorf("preparing the snapshot: %w", err)
 	}
 
-	s.record.File = name(about.Time, s.record.Name, len(s.record.Keys) > 0)
+	isEncrypted := len(s.record.Keys) > 0
+	s.record.File = fileName(about.Time, s.record.Name, isEncrypted)
 	f, err := os.OpenFile(s.file(), os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
@@ -188,14 +202,65 @@ func (s *snapshot) make(ctx context.Context, st store.Store, by runs.Principal, 
 		return fmt.Errorf("writing the snapshot beside the store: %w", err)
 	}
 
-	sum := &counter{Hash: sha256.New()}
-	err = store.CopySparingly(s.file(), sum)
+	sum := &countingHash{Hash: sha256.New()}
+	if err := store.CopySparingly(s.file(), sum); err != nil {
+		return err
+	}
 	about.Size, about.SHA256 = sum.size, hex.EncodeToString(sum.Sum(nil))
-	return err
+	return nil
 }
 
-// store writes the snapshot to a location, reads it back, and then gives it its record.
-func (s *snapshot) store(ctx context.Context, where string) error {
+// prepare notes the snapshot in the store, and makes an empty directory for the temporary file.
+func (s *snapshot) prepare(ctx context.Context, st store.Store, by runs.Principal, to []string) error {
+	// A log that ends in a snapshot's entry, and has no head beside it, would count as a restored snapshot.
+	_ = changes.HeadFile(s.cfg).Keep(ctx, st) // The bot reports a head that can't be written.
+	if err := st.Update(ctx, func(tx store.Tx) error { return s.recordStart(tx, by, to) }); err != nil {
+		return err
+	}
+
+	if err := os.RemoveAll(s.dir); err != nil {
+		return err
+	}
+	return os.Mkdir(s.dir, 0o700)
+}
+
+// recordStart writes to the audit log that by takes a snapshot for the locations in to. It also completes the snapshot's record from
+// the store.
+func (s *snapshot) recordStart(tx store.Tx, by runs.Principal, to []string) error {
+	status, err := snapshotstore.Get(tx)
+	if err != nil {
+		return err
+	}
+	if status.Since.IsZero() {
+		status.Since = s.record.Snapshot.Time
+	}
+	s.before = status
+
+	hasRuns, err := HasRuns(tx)
+	if err != nil {
+		return err
+	}
+	s.record.Snapshot.Empty = !hasRuns
+
+	if s.record.Identity, err = installation.Ensure(tx); err != nil {
+		return err
+	}
+
+	last, err := auditlog.LastEntry(tx)
+	if err != nil {
+		return err
+	}
+	if last.Seq > 0 { // An empty log has no head yet.
+		if err := auditlog.Note(tx, auditlog.Entry{By: by, Action: auditlog.ActionSnapshot, Detail: strings.Join(to, ", ")}); err != nil {
+			return err
+		}
+	}
+
+	return snapshotstore.Put(tx, status)
+}
+
+// copyTo writes the snapshot to a location, reads it back, and then writes its record there.
+func (s *snapshot) copyTo(ctx context.Context, where string) error {
 	ctx, cancel := context.WithTimeout(ctx, writeLimit)
 	defer cancel()
 
@@ -210,7 +275,8 @@ func (s *snapshot) store(ctx context.Context, where string) error {
 	}
 
 	s.point = space.Point
-	if disk := (backups.Copy{Point: s.before.Locations[where].Point}).Unmounted(s.point); disk != "" {
+	lastCopy := backups.Copy{Point: s.before.Locations[where].Point}
+	if disk := lastCopy.Unmounted(s.point); disk != "" {
 		return fmt.Errorf("nothing is mounted at %s now, and the last snapshot in %s was on a mount. "+
 			"Mount it, or set another directory in store.snapshots.to", disk, where)
 	}
@@ -236,70 +302,101 @@ func (s *snapshot) store(ctx context.Context, where string) error {
 		return err
 	}
 
-	if err = Read(ctx, location, record, s.cfg.Store.Snapshots.AgeIdentity.Reveal(), io.Discard); err == nil || errors.Is(err, ErrLocked) {
-		err = location.Write(ctx, record)
-	} else {
-		err = fmt.Errorf("reading %s back: %w", location.PlaceOf(record.File), err)
+	err = s.verifyAndDescribe(ctx, location, record)
+	if err == nil {
+		return nil
 	}
 
-	// A file that can't be read back may be sound. The first one stays, and later ones would fill the location.
-	if errors.Is(err, ErrUnreadable) && s.before.Locations[where].Failing.IsZero() {
+	// A file that can't be read back may be sound. The first such file stays, but later ones would fill the location.
+	isFirstFailure := s.before.Locations[where].Failing.IsZero()
+	if errors.Is(err, ErrUnreadable) && isFirstFailure {
 		return errors.Join(err, location.Write(ctx, record))
 	}
-	if err != nil { // Each hour would leave another such file.
-		return errors.Join(err, location.RemoveNote(ctx, record.File))
-	}
-	return nil
+
+	// The file is removed, because each hour would leave another.
+	return errors.Join(err, location.RemoveNote(ctx, record.File))
 }
 
-// note records how the snapshot has gone in a location.
-func (s *snapshot) note(tx store.Tx, where string, failure error) error {
+// verifyAndDescribe reads a snapshot back from a location, and then writes its record there. Without the key for an encrypted snapshot,
+// its checksum is enough.
+func (s *snapshot) verifyAndDescribe(ctx context.Context, location offsite.Location, record offsite.Record) error {
+	err := Read(ctx, location, record, s.cfg.Store.Snapshots.AgeIdentity.Reveal(), io.Discard)
+	if err != nil && !errors.Is(err, ErrLocked) {
+		return fmt.Errorf("reading %s back: %w", location.PlaceOf(record.File), err)
+	}
+	return location.Write(ctx, record)
+}
+
+// recordResult stores whether a location received the snapshot. failure is nil if it did.
+func (s *snapshot) recordResult(tx store.Tx, where string, failure error) error {
 	status, err := snapshotstore.Get(tx)
-	l := status.Locations[where]
-	switch about := s.record.Snapshot; {
-	case failure == nil:
-		l = snapshotstore.Location{Good: about.Time, Size: about.Size, Empty: about.Empty, Point: s.point, Encrypted: len(s.record.Keys) > 0}
-	case l.Failing.IsZero():
-		l.Failing = about.Time
-		fallthrough
-	default:
-		l.Why = strings.TrimSuffix(printed.Printable(failure.Error(), 300), ".")
+	if err != nil {
+		return err
 	}
 
-	status.Locations[where] = l
-	return errors.Join(err, snapshotstore.Put(tx, status))
+	about := s.record.Snapshot
+	if failure == nil {
+		status.Locations[where] = snapshotstore.Location{Good: about.Time, Size: about.Size, Empty: about.Empty, Point: s.point,
+			Encrypted: len(s.record.Keys) > 0}
+		return snapshotstore.Put(tx, status)
+	}
+
+	state := status.Locations[where]
+	if state.Failing.IsZero() {
+		state.Failing = about.Time
+	}
+	state.Why = strings.TrimSuffix(printed.Printable(failure.Error(), maxReasonLength), ".")
+	status.Locations[where] = state
+	return snapshotstore.Put(tx, status)
 }
 
-// prune removes this installation's oldest snapshots from a location that has got a new one. Those of a lost installation stay.
+// prune removes this installation's oldest snapshots from a location that received a new snapshot. Those of a lost installation stay,
+// and so do those that a bucket has locked. Each removal gets its try, whatever failed before.
 func (s *snapshot) prune(ctx context.Context, where string) error {
 	location, err := offsite.Open(s.cfg, where)
 	if err != nil {
 		return err
 	}
 
-	files, err := location.Files(ctx)
-	var own []offsite.Record
+	records, listErr := s.ownRecords(ctx, location)
+	errs := []error{listErr}
+	var refusal error // Of the refusals, only the last is reported.
+
+	kept := min(len(records), s.cfg.Store.Snapshots.Keep)
+	for _, record := range records[kept:] {
+		err := location.Remove(ctx, record.File, record.Copy(location))
+		switch {
+		case err == nil:
+			errs = append(errs, location.Forget(ctx, record.File))
+		case errors.Is(err, copies.ErrUndeletable):
+			refusal = err
+		case !errors.As(err, new(*copies.LockedError)):
+			errs = append(errs, err)
+		}
+	}
+
+	// Unfinished copies of archives may be there too, and they wait a week to be resumed.
+	aWeekAgo := time.Now().AddDate(0, 0, -7)
+	return errors.Join(refusal, errors.Join(errs...), location.Tidy(ctx, aWeekAgo))
+}
+
+// ownRecords returns the records of this installation's snapshots in a location, up to the present snapshot, the newest first. With an
+// error, it returns those that it could list.
+func (s *snapshot) ownRecords(ctx context.Context, location offsite.Location) (records []offsite.Record, err error) {
+	files, listErr := location.Files(ctx)
 	for file := range files {
-		if at, of, ok := ParseName(file); ok && of == s.record.Name && !at.After(s.record.Snapshot.Time) {
-			// Without a record, nothing proves that the file is still alsbot's.
-			if r, unread := location.Read(ctx, file); unread == nil && r.Snapshot != nil {
-				own = append(own, r)
-			}
+		at, takenBy, ok := ParseName(file)
+		isOwn := ok && takenBy == s.record.Name
+		if !isOwn || at.After(s.record.Snapshot.Time) {
+			continue
+		}
+
+		// Without a record, nothing proves that the file is still alsbot's.
+		if record, err := location.Read(ctx, file); err == nil && record.Snapshot != nil {
+			records = append(records, record)
 		}
 	}
 
-	slices.SortFunc(own, func(a, b offsite.Record) int { return strings.Compare(b.File, a.File) })
-	var refusal error
-	for _, r := range own[min(len(own), s.cfg.Store.Snapshots.Keep):] {
-		switch bad := location.Remove(ctx, r.File, r.Copy(location)); {
-		case bad == nil:
-			err = errors.Join(err, location.Forget(ctx, r.File))
-		case errors.Is(bad, copies.ErrUndeletable):
-			refusal = bad
-		case !errors.As(bad, new(*copies.LockedError)):
-			err = errors.Join(err, bad)
-		}
-	}
-
-	return errors.Join(refusal, err, location.Tidy(ctx, time.Now().AddDate(0, 0, -7))) // Unfinished copies may be there too.
+	slices.SortFunc(records, func(a, b offsite.Record) int { return strings.Compare(b.File, a.File) })
+	return records, listErr
 }
