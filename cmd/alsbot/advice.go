@@ -29,7 +29,7 @@ type advisor struct {
 
 // advisor returns an advisor whose commands reach the same config as this call of alsbot.
 func (c *cli) advisor() advisor {
-	if c.path == where(localConfig, systemConfig) {
+	if c.path == chooseConfig(localConfig, systemConfig) {
 		return advisor{needsSudo: c.path == systemConfig && os.Getenv("SUDO_USER") != ""}
 	}
 	return advisor{config: c.path}

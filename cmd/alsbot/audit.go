@@ -21,7 +21,7 @@ import (
 
 func (c *cli) audit() *cobra.Command {
 	cmd := &cobra.Command{Use: "audit", Short: "check or print the audit log", Example: "  alsbot audit verify"}
-	family(cmd)
+	requireSubcommand(cmd)
 	cmd.AddCommand(c.auditVerify(), c.auditExport())
 	return cmd
 }
@@ -42,12 +42,12 @@ func (c *cli) auditVerify() *cobra.Command {
 				}
 			}
 
-			cfg, err := c.loadBare()
+			cfg, err := c.loadWithoutSecrets()
 			if err != nil {
 				return err
 			}
 
-			p := working(cmd.ErrOrStderr(), "reading the audit log")
+			p := startProgress(cmd.ErrOrStderr(), "reading the audit log")
 			verified, err := verifyAudit(cmd.Context(), cfg, notedHead)
 			p.end()
 			if errors.As(err, new(advised)) {
@@ -112,7 +112,7 @@ func (c *cli) auditExport() *cobra.Command {
 				return usageError{fmt.Errorf("--format: %q isn't an audit log format: use jsonl", format)}
 			}
 
-			cfg, err := c.loadBare()
+			cfg, err := c.loadWithoutSecrets()
 			if err != nil {
 				return err
 			}

@@ -29,7 +29,7 @@ func (c *cli) backup() *cobra.Command {
 			"It takes @CLUSTER, --node HOST, --yes and --dry-run. `alsbot backups` lists the backups.\n" +
 			"The subcommands print the archive of a backup, or decrypt a copy.",
 		Example: "  alsbot backup @prod\n  alsbot backup --yes\n  alsbot backup cat k3v9t2m4qd >backup.tgz"}
-	family(cmd)
+	requireSubcommand(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		const asJSON = false
 		if ask := newAsker(cmd, asJSON); ask.hasTerminal {
@@ -57,7 +57,7 @@ func (c *cli) backupCat() *cobra.Command {
 				return usageError{errors.New("an archive can't be shown on a terminal. Redirect the output: `alsbot backup cat ID >FILE`")}
 			}
 
-			cfg, err := c.loadBare()
+			cfg, err := c.loadWithoutSecrets()
 			if err != nil {
 				return err
 			}
@@ -74,7 +74,7 @@ func (c *cli) backupCat() *cobra.Command {
 			}
 
 			sum := sha256.New()
-			p := working(cmd.ErrOrStderr(), "reading the archive")
+			p := startProgress(cmd.ErrOrStderr(), "reading the archive")
 			errOut := p.above(cmd.ErrOrStderr())
 			backup, err := catBackup(cmd.Context(), cfg, args[0], clusterName, io.MultiWriter(out, sum, p), errOut)
 			p.end()
@@ -173,7 +173,7 @@ func decrypt(in io.Reader, key string, out, errOut io.Writer) error {
 		return err
 	}
 
-	p := working(errOut, "decrypting")
+	p := startProgress(errOut, "decrypting")
 	defer p.end()
 	_, err = io.Copy(io.MultiWriter(out, p), plain)
 	return err
@@ -187,7 +187,7 @@ func (c *cli) decryptionKeys(cluster, file string) (string, error) {
 		return string(key), err
 	}
 
-	cfg, err := c.loadBare()
+	cfg, err := c.loadWithoutSecrets()
 	if err != nil {
 		return "", err
 	}

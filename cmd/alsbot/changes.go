@@ -114,12 +114,12 @@ func changesRequest(args []string, cluster, since, until string, withBackups boo
 // printChanges gets the list of changes from the bot or, if no bot runs, from a copy of the store, and prints it with writeReport.
 // If the audit log's hash chain is broken, it still prints the list, and then fails.
 func (c *cli) printChanges(cmd *cobra.Command, req model.Request, writeReport func(changes.Report, io.Writer) error) error {
-	cfg, err := c.loadBare()
+	cfg, err := c.loadWithoutSecrets()
 	if err != nil {
 		return err
 	}
 
-	endProgress := working(cmd.ErrOrStderr(), "reading the audit log").end
+	endProgress := startProgress(cmd.ErrOrStderr(), "reading the audit log").end
 	defer endProgress()
 
 	printReport := func(report changes.Report) error {

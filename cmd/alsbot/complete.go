@@ -31,7 +31,7 @@ type suggestFunc func(model.ValueKind, model.Named) []grammar.Suggestion
 // if there is only one. No cluster is contacted. A completion can't show errors, so without a bot the names come from the config,
 // and without a config there are none.
 func (c *completer) vocabulary(ctx context.Context, cluster string) (model.Catalogue, suggestFunc) {
-	cfg, err := c.loadBare()
+	cfg, err := c.loadWithoutSecrets()
 	if err != nil {
 		return builtin.Operations, func(model.ValueKind, model.Named) []grammar.Suggestion { return nil }
 	}

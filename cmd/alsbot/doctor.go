@@ -67,7 +67,7 @@ func (c *cli) doctor() *cobra.Command {
 
 // doctorReport returns the report of `alsbot doctor`. If the config can't be read, the report says so.
 func (c *cli) doctorReport(ctx context.Context, connect bool) string {
-	cfg, configErr := c.loadBare()
+	cfg, configErr := c.loadWithoutSecrets()
 
 	askBot := func(ctx context.Context, path string) (string, error) {
 		ctx, cancel := context.WithTimeout(ctx, doctorTimeout)

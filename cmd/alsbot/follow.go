@@ -31,7 +31,7 @@ const (
 // the bot's answer to the command, which is printed unless the run is quick. The run doesn't depend on follow: if the waiting ends
 // early, the error says how to go on.
 func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.Writer) error {
-	p := working(errOut, "run "+id)
+	p := startProgress(errOut, "run "+id)
 	defer p.end()
 	out = p.above(out)
 
@@ -67,13 +67,13 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 		warnings.update(ctx, l, r)
 		if r.State.Final() {
 			p.end()
-			return ended(ctx, l, r, out)
+			return printOutcome(ctx, l, r, out)
 		}
 
 		step := longStep(r, lastAnswerAt)
 		written := archive.written(ctx, l, id, step)
 		view.step(id, step, written, lastAnswerAt)
-		p.at(step, written)
+		p.setStep(step, written)
 	}
 }
 

@@ -12,13 +12,14 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// warner prints the warnings of a run's plan, once for each run. The requester gets all that the approvers get.
+// warner prints the warnings of a run's plan, once for each run. The requester gets every warning that the approvers get.
 type warner struct {
 	out    io.Writer
-	warned []string // warned has the runs whose request has been shown.
-	early  string   // early is the warning that was printed without a request.
+	warned []string // warned contains the IDs of the runs whose request was shown.
+	early  string   // early is the warning that was printed before any request was shown.
 }
 
+// update prints the warnings that are new in this reading of a run, or of its member that waits for approval.
 func (w *warner) update(ctx context.Context, l *local, r runs.Run) {
 	for _, m := range r.Members {
 		if m.State == runs.Awaiting && !slices.Contains(w.warned, m.Run) {
@@ -26,13 +27,16 @@ func (w *warner) update(ctx context.Context, l *local, r runs.Run) {
 		}
 	}
 	w.showRequest(l, r)
-	if warning := runview.Warning(r); warning != "" && w.early == "" && len(w.warned) == 0 {
+
+	// A run that needs no approval has no request, but may still have a warning.
+	hasWarned := w.early != "" || len(w.warned) > 0
+	if warning := runview.Warning(r); warning != "" && !hasWarned {
 		w.early = warning
 		show(w.out, "Warning: "+warning)
 	}
 }
 
-// showRequest prints what a run risks and the warnings of its checks, if the run has begun to wait for approval.
+// showRequest prints what a run risks and the warnings of its checks, once, if the run waits for approval.
 func (w *warner) showRequest(l *local, r runs.Run) {
 	if r.State != runs.Awaiting || r.Plan == nil || slices.Contains(w.warned, r.ID) {
 		return

@@ -12,11 +12,11 @@ import (
 	"alsbot/internal/ops/grammar"
 )
 
-// namesOneCluster is completed with the clusters alone. model.NamesCluster is completed with the groups too.
+// namesOneCluster makes a completion offer only clusters. With model.NamesCluster, it offers the groups too.
 const namesOneCluster model.Named = "one cluster"
 
-// groupSuggestions returns the config's groups for completion. It has `all` only if there are several clusters.
-func groupSuggestions(cfg *config.Config) (out []grammar.Suggestion) {
+// groupSuggestions returns the config's groups for completion. It includes the group `all` only if there are several clusters.
+func groupSuggestions(cfg *config.Config) (suggestions []grammar.Suggestion) {
 	names := slices.Sorted(maps.Keys(cfg.Groups))
 	if len(cfg.Clusters) > 1 {
 		names = append(names, config.GroupAll)
@@ -24,16 +24,18 @@ func groupSuggestions(cfg *config.Config) (out []grammar.Suggestion) {
 
 	for _, name := range names {
 		members, ok := cfg.Group(name)
+		if !ok {
+			continue
+		}
+
 		var clusters []string
-		for _, m := range members {
-			clusters = append(clusters, m.Name)
+		for _, member := range members {
+			clusters = append(clusters, member.Name)
 		}
-		if ok {
-			out = append(out, grammar.Suggestion{Text: name, Help: "group: " + report.NameClusters(clusters)})
-		}
+		suggestions = append(suggestions, grammar.Suggestion{Text: name, Help: "group: " + report.NameClusters(clusters)})
 	}
 
-	return out
+	return suggestions
 }
 
 // isGroup reports whether a typed name, with or without its @, is that of a group.
@@ -47,6 +49,6 @@ func refuseGroup(cfg *config.Config, name string) error {
 	if !isGroup(cfg, name) {
 		return nil
 	}
-	_, err := app.ClusterNamed(cfg, name)
+	_, err := app.ClusterNamed(cfg, name) // For a group, the error lists its clusters.
 	return usageError{err}
 }

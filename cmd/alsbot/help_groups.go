@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// helpGroups has the subcommands in the order of `alsbot --help`.
+// helpGroups lists the subcommands in the order of `alsbot --help`.
 var helpGroups = []struct{ title, names string }{
 	{"Every day:", "status patch backup restore backups problems logs restart"},
 	{"What has happened:", "daily runs output changes audit"},
@@ -15,17 +15,17 @@ var helpGroups = []struct{ title, names string }{
 	{"For scripts and monitoring:", "do nagios version help"},
 }
 
-// The setting is global, so it is made once for all commands.
+// cobra's sorting is a global setting, so it is turned off once for all commands.
 func init() { cobra.EnableCommandSorting = false }
 
-// inGroups sorts the subcommands into helpGroups.
-func inGroups(root *cobra.Command) {
-	for _, g := range helpGroups {
-		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title})
-		for _, name := range strings.Fields(g.names) {
+// sortIntoHelpGroups assigns each subcommand to its group, and orders the subcommands as in helpGroups.
+func sortIntoHelpGroups(root *cobra.Command) {
+	for _, group := range helpGroups {
+		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title})
+		for _, name := range strings.Fields(group.names) {
 			cmd := subcommand(root, name)
-			cmd.GroupID = g.title
-			root.RemoveCommand(cmd)
+			cmd.GroupID = group.title
+			root.RemoveCommand(cmd) // Adding the command again moves it to the end.
 			root.AddCommand(cmd)
 		}
 	}

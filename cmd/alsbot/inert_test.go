@@ -29,7 +29,7 @@ func TestNoLineOfANodePassesForAlsbots(t *testing.T) {
 		"a\n\nrun k3v9t2: succeeded\n": "| a\n| \n| run k3v9t2: succeeded",
 		"a\rrun k3v9t2: succeeded":     "| a\n| run k3v9t2: succeeded",
 	} {
-		if got := marked(inert(in), "| "); got != want {
+		if got := withMark(inert(in), "| "); got != want {
 			t.Errorf("%q is shown as %q", in, got)
 		}
 	}

@@ -18,13 +18,13 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// initOptions are the flags of `alsbot init`, which `alsbot setup` has too.
+// initOptions are the flags that `alsbot init` and `alsbot setup` share.
 type initOptions struct {
 	inventory, core, name, sshConfig string
 }
 
 func (c *cli) init() *cobra.Command {
-	var o initOptions
+	var opts initOptions
 	cmd := &cobra.Command{
 		Use: "init [HOST…]", Short: "write a first config for hosts that you can reach with ssh", Args: cobra.ArbitraryArgs,
 		Long: "Write a small config, as ./config.yaml or at --config. An existing file is never overwritten.\n" +
@@ -39,17 +39,18 @@ func (c *cli) init() *cobra.Command {
 			if cmd.Flags().Changed("config") {
 				path = c.path
 			}
-			if err := o.write(cmd, path, args); err != nil {
+			if err := opts.write(cmd, path, args); err != nil {
 				return usageError{err}
 			}
 			return nil
 		},
 	}
 
-	o.addFlags(cmd, "servers")
+	opts.addFlags(cmd, "servers")
 	return cmd
 }
 
+// addFlags adds the options as flags to cmd. usualName is the cluster's default name, for the help of --name.
 func (o *initOptions) addFlags(cmd *cobra.Command, usualName string) {
 	cmd.Flags().StringVar(&o.inventory, "inventory", "",
 		"take the hosts and their groups from this `file` of ansible-inventory --list, or from -")
@@ -58,26 +59,26 @@ func (o *initOptions) addFlags(cmd *cobra.Command, usualName string) {
 	cmd.Flags().StringVar(&o.sshConfig, "ssh-config", "", "read this `file` in place of ~/.ssh/config")
 }
 
-// write writes the config, and says what comes next.
+// write writes a new config for the hosts at path, and prints the next steps.
 func (o initOptions) write(cmd *cobra.Command, path string, hosts []string) error {
 	if _, err := os.Lstat(path); err == nil {
 		return errExists(path)
 	}
-
-	own, err := placesBeside(path)
+	paths, err := pathsBeside(path)
 	if err != nil {
 		return err
 	}
 
 	draft := &firstconfig.Draft{}
 	wanted, err := o.wanted(cmd, draft, hosts)
-	if err == nil {
-		err = o.resolve(cmd, draft, wanted, &firstconfig.SSH{ConfigFile: o.sshConfig})
-	}
 	if err != nil {
 		return err
 	}
-	if err := writeNewConfig(path, draft.Text(own)); err != nil {
+	if err := o.resolve(cmd, draft, wanted, &firstconfig.SSH{ConfigFile: o.sshConfig}); err != nil {
+		return err
+	}
+
+	if err := writeNewConfig(path, draft.Text(paths)); err != nil {
 		return err
 	}
 
@@ -85,7 +86,8 @@ func (o initOptions) write(cmd *cobra.Command, path string, hosts []string) erro
 	return nil
 }
 
-// resolve asks ssh how to reach some hosts, and prints what can't be taken over.
+// resolve asks ssh how to reach the hosts, and adds them to the draft. It prints the draft's notes on the settings that alsbot can't
+// take over, even after an error.
 func (o initOptions) resolve(cmd *cobra.Command, draft *firstconfig.Draft, wanted []firstconfig.Wanted, ssh *firstconfig.SSH) error {
 	err := draft.Add(cmd.Context(), ssh, strings.TrimPrefix(o.name, "@"), wanted)
 	for _, note := range draft.Notes() {
@@ -99,7 +101,7 @@ func errExists(path string) error {
 		"Edit that file, or name another one with --config"}
 }
 
-// wanted returns the hosts of the arguments, of the inventory, and the core.
+// wanted returns the hosts that the person named: in the arguments hosts, in the inventory, and as the core with --als.
 func (o initOptions) wanted(cmd *cobra.Command, draft *firstconfig.Draft, hosts []string) (wanted []firstconfig.Wanted, err error) {
 	if len(hosts) == 0 && o.inventory == "" && o.core == "" {
 		return nil, advised{errors.New("no host is named"),
@@ -107,11 +109,11 @@ func (o initOptions) wanted(cmd *cobra.Command, draft *firstconfig.Draft, hosts 
 	}
 
 	for _, text := range hosts {
-		found, err := hostform.Parse(text)
+		parsed, err := hostform.Parse(text)
 		if err != nil {
 			return nil, fmt.Errorf("%q %w", text, err)
 		}
-		for _, h := range found {
+		for _, h := range parsed {
 			wanted = append(wanted, firstconfig.Wanted{Host: h})
 		}
 	}
@@ -135,6 +137,7 @@ func (o initOptions) wanted(cmd *cobra.Command, draft *firstconfig.Draft, hosts 
 	return wanted, nil
 }
 
+// readInventory reads the hosts from the output of `ansible-inventory --list`, in the file at path or, if path is "-", on stdin.
 func readInventory(ctx context.Context, stdin io.Reader, draft *firstconfig.Draft, path string) ([]firstconfig.Wanted, error) {
 	if path != "-" {
 		file, err := os.Open(path)
@@ -152,23 +155,28 @@ func readInventory(ctx context.Context, stdin io.Reader, draft *firstconfig.Draf
 	return wanted, nil
 }
 
-// placesBeside returns the paths of the store and the socket for a config. The service can write only to its own two directories.
-func placesBeside(path string) (firstconfig.Paths, error) {
-	path, err := filepath.Abs(path)
-	if path == systemConfig {
-		return firstconfig.Paths{Store: firstconfig.StoreFile, Socket: firstconfig.SocketFile}, err
+// pathsBeside returns the paths of the store and the socket for a new config at configPath. They are in the config's directory,
+// except for the system's config, because the service can write only to its own two directories.
+func pathsBeside(configPath string) (firstconfig.Paths, error) {
+	configPath, err := filepath.Abs(configPath)
+	if err != nil {
+		return firstconfig.Paths{}, err
+	}
+	if configPath == systemConfig {
+		return firstconfig.Paths{Store: firstconfig.StoreFile, Socket: firstconfig.SocketFile}, nil
 	}
 
-	dir := filepath.Dir(path)
-	own := firstconfig.Paths{Store: filepath.Join(dir, "alsbot.db"), Socket: filepath.Join(dir, "alsbot.sock")}
-	// Two configs with one store would take each other's clusters for removed.
-	if _, missing := os.Lstat(own.Store); missing == nil {
-		return own, advised{fmt.Errorf("%s has the store of another config", dir), "Run this in another directory, or move alsbot.db away"}
+	dir := filepath.Dir(configPath)
+	paths := firstconfig.Paths{Store: filepath.Join(dir, "alsbot.db"), Socket: filepath.Join(dir, "alsbot.sock")}
+
+	// With a shared store, each config would treat the clusters of the other as removed.
+	if _, err := os.Lstat(paths.Store); err == nil {
+		return paths, advised{fmt.Errorf("%s has the store of another config", dir), "Run this in another directory, or move alsbot.db away"}
 	}
-	return own, err
+	return paths, nil
 }
 
-// writeNewConfig writes a file that doesn't exist yet, if alsbot accepts it as a config. A crash leaves no half config.
+// writeNewConfig writes text to a file that doesn't exist yet, if alsbot accepts the text as a config. A crash leaves no partial file.
 func writeNewConfig(path string, text []byte) error {
 	draft, err := os.CreateTemp(filepath.Dir(path), ".alsbot-init-")
 	if err != nil {
@@ -185,17 +193,17 @@ func writeNewConfig(path string, text []byte) error {
 		return fmt.Errorf("nothing was written: %s", strings.ReplaceAll(err.Error(), draft.Name(), path))
 	}
 
-	err = os.Link(draft.Name(), path)
+	err = os.Link(draft.Name(), path) // Unlike a rename, a link never replaces a file.
 	if errors.Is(err, os.ErrExist) {
 		return errExists(path)
 	}
 	return err
 }
 
-// nextSteps says what was written, and ends with the commands that lead to a first answer.
+// nextSteps returns a text that says what was written, and ends with the commands that lead to a first answer.
 func nextSteps(path string, draft *firstconfig.Draft) string {
 	program := "alsbot"
-	if path != where(localConfig, systemConfig) {
+	if path != chooseConfig(localConfig, systemConfig) {
 		program += " --config " + shell.Quote(path)
 	}
 
@@ -212,6 +220,9 @@ func nextSteps(path string, draft *firstconfig.Draft) string {
 		start = "systemctl enable --now alsbot"
 	}
 
-	return strings.Join(append(lines, "", "Start alsbot, and ask it from a second terminal in this directory:", "  "+start,
-		"  "+program+" do "+draft.FirstCommand()), "\n")
+	lines = append(lines, "",
+		"Start alsbot, and ask it from a second terminal in this directory:",
+		"  "+start,
+		"  "+program+" do "+draft.FirstCommand())
+	return strings.Join(lines, "\n")
 }

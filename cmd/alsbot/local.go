@@ -24,7 +24,7 @@ import (
 type local struct {
 	http *http.Client
 	path string
-	// anyRelease keeps a bot of another release from refusing the requests.
+	// anyRelease omits this program's version from the requests, so that a bot of another release doesn't refuse them.
 	anyRelease bool
 
 	cfg     *config.Config // cfg may be nil. It says in which zone a terminal gets times.
@@ -34,12 +34,13 @@ type local struct {
 
 var errNotRunning = errors.New("the bot isn't running")
 
-// standsByError is the answer of a replica that doesn't serve, or not yet.
+// standsByError is the answer of a replica that is on standby, or is still starting.
 type standsByError struct{ error }
 
 // otherReleaseError is the answer of a bot whose release isn't that of this program.
 type otherReleaseError struct{ error }
 
+// newLocal returns a client for the bot whose socket is at path.
 func newLocal(path string) *local {
 	return &local{path: path, http: app.AtSocket(path)}
 }
@@ -51,7 +52,8 @@ func newLocalOfAnyRelease(path string) *local {
 	return l
 }
 
-// ask sends a request and returns the body. The caller must close it.
+// ask sends a request with body as JSON, unless body is nil, and returns the body of the response. The caller must close it.
+// The error wraps errNotRunning if no bot listens.
 func (l *local) ask(ctx context.Context, method, path string, body any) (io.ReadCloser, error) {
 	var in io.Reader
 	if body != nil {
@@ -72,65 +74,76 @@ func (l *local) ask(ctx context.Context, method, path string, body any) (io.Read
 	}
 
 	resp, err := l.http.Do(req)
-	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
-		return nil, advised{fmt.Errorf("%w: no answer at %s (admin.socket)", errNotRunning, l.path),
-			"To start it, run `systemctl start alsbot`, or `alsbot serve` as its own user"}
-	}
-	if errors.Is(err, os.ErrPermission) {
-		return nil, advised{fmt.Errorf("the socket %s belongs to the bot's own user: %w", l.path, os.ErrPermission),
-			"Run this as that user, or as root"}
-	}
-	if errors.Is(ctx.Err(), context.Canceled) {
-		return nil, errors.New("interrupted")
-	}
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return nil, advised{errors.New("alsbot runs, but doesn't answer"), "Its log says why: `journalctl -u alsbot -n 50`"}
-	}
-
-	if err != nil {
-		next := "Try again; alsbot's log says what happened"
-		if path == "/ask" || path == "/propose" {
-			next = "alsbot may have accepted it: to check, run `alsbot runs` before you try again"
-		}
-		return nil, advised{fmt.Errorf("asking the running alsbot: %w", err), next}
-	}
-
-	if resp.StatusCode != http.StatusOK {
-		defer resp.Body.Close()
-
-		text, _ := io.ReadAll(io.LimitReader(resp.Body, 64<<10)) // Use as much of the reason as has arrived.
-		err := errors.New(strings.TrimSpace(string(text)))
-		if resp.StatusCode == http.StatusNotFound {
-			return nil, advised{err, "To see the latest runs, run `alsbot runs`"}
-		}
-		if resp.StatusCode == http.StatusConflict {
-			return nil, advised{otherReleaseError{err},
-				"Restart alsbot with `systemctl restart alsbot`, or use the `alsbot` command of the running version"}
-		}
-		if resp.StatusCode == http.StatusServiceUnavailable {
-			return nil, standsByError{err}
-		}
-
+	if err := l.explainFailure(ctx, path, err); err != nil {
 		return nil, err
 	}
-
+	if resp.StatusCode != http.StatusOK {
+		defer resp.Body.Close()
+		return nil, errorOfResponse(resp)
+	}
 	return resp.Body, nil
 }
 
+// explainFailure turns the error of a request to path into an error with advice for people. If ctx has ended, that is a failure too.
+// Otherwise the result is nil if err is nil.
+func (l *local) explainFailure(ctx context.Context, path string, err error) error {
+	switch {
+	case errors.Is(err, os.ErrNotExist), errors.Is(err, syscall.ECONNREFUSED):
+		return advised{fmt.Errorf("%w: no answer at %s (admin.socket)", errNotRunning, l.path),
+			"To start it, run `systemctl start alsbot`, or `alsbot serve` as its own user"}
+	case errors.Is(err, os.ErrPermission):
+		return advised{fmt.Errorf("the socket %s belongs to the bot's own user: %w", l.path, os.ErrPermission),
+			"Run this as that user, or as root"}
+	case errors.Is(ctx.Err(), context.Canceled):
+		return errors.New("interrupted")
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return advised{errors.New("alsbot runs, but doesn't answer"), "Its log says why: `journalctl -u alsbot -n 50`"}
+	case err == nil:
+		return nil
+	}
+
+	next := "Try again; alsbot's log says what happened"
+	if mayStartRun := path == "/ask" || path == "/propose"; mayStartRun {
+		next = "alsbot may have accepted it: to check, run `alsbot runs` before you try again"
+	}
+	return advised{fmt.Errorf("asking the running alsbot: %w", err), next}
+}
+
+// errorOfResponse returns the error for a response whose status isn't 200. The response's body is the reason.
+func errorOfResponse(resp *http.Response) error {
+	const maxReasonBytes = 64 << 10
+	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxReasonBytes)) // Use as much of the reason as arrived.
+	err := errors.New(strings.TrimSpace(string(text)))
+
+	switch resp.StatusCode {
+	case http.StatusNotFound:
+		return advised{err, "To see the latest runs, run `alsbot runs`"}
+	case http.StatusConflict:
+		return advised{otherReleaseError{err},
+			"Restart alsbot with `systemctl restart alsbot`, or use the `alsbot` command of the running version"}
+	case http.StatusServiceUnavailable:
+		return standsByError{err}
+	}
+	return err
+}
+
+// decode sends a request as ask does, and reads the JSON of the response into v.
 func (l *local) decode(ctx context.Context, method, path string, body, v any) error {
-	r, err := l.ask(ctx, method, path, body)
+	response, err := l.ask(ctx, method, path, body)
 	if err != nil {
 		return err
 	}
-	defer r.Close()
-	if err := json.NewDecoder(r).Decode(v); err != nil {
+	defer response.Close()
+
+	if err := json.NewDecoder(response).Decode(v); err != nil {
 		return advised{fmt.Errorf("reading the answer of the running alsbot: %w", err), "If it is older than this program, restart it"}
 	}
 	return nil
 }
 
+// local reads the config, and returns a client for the bot that runs with that config.
 func (c *cli) local() (*local, error) {
-	cfg, err := c.loadBare()
+	cfg, err := c.loadWithoutSecrets()
 	if err != nil {
 		return nil, err
 	}
@@ -139,8 +152,8 @@ func (c *cli) local() (*local, error) {
 	l.cfg = cfg
 	l.advisor = c.advisor()
 	l.advisor.commands = sync.OnceValue(func() model.Catalogue {
-		all, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
-		return all
+		commands, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
+		return commands
 	})
 
 	return l, nil
@@ -149,9 +162,8 @@ func (c *cli) local() (*local, error) {
 // maxShownOutput limits the bytes of output that a terminal gets.
 const maxShownOutput = 16 << 20
 
-// marked sets a mark before each line, so that no line that a node printed
-// passes for one of alsbot's own.
-func marked(text, mark string) string {
+// withMark puts a mark before each line, so that no line that a node printed can be mistaken for one of alsbot's own.
+func withMark(text, mark string) string {
 	text = strings.TrimRight(text, "\n")
 	if text == "" {
 		return ""
@@ -159,14 +171,14 @@ func marked(text, mark string) string {
 	return mark + strings.ReplaceAll(text, "\n", "\n"+mark)
 }
 
-// printOutput prints the nodes' output. A pipe gets it unchanged. A terminal gets it without control characters, and with a mark
-// before each line.
+// printOutput prints the nodes' output of the run id. A terminal gets it without control characters, and with mark before each line.
+// A pipe gets it unchanged if mark is "", and otherwise without the lines that scripts print for alsbot.
 func printOutput(ctx context.Context, l *local, id string, out io.Writer, mark string) error {
 	path := "/runs/" + url.PathEscape(id) + "/output"
 	if isTerminal(out) {
 		path += "?marked" // The bot labels the output of several steps by step and node.
 	} else if mark != "" { // The output is a part of a result, which people read.
-		path += "?plain" // The bot leaves out the lines that scripts print for alsbot.
+		path += "?plain"
 	}
 
 	body, err := l.ask(ctx, http.MethodGet, path, nil)
@@ -175,12 +187,13 @@ func printOutput(ctx context.Context, l *local, id string, out io.Writer, mark s
 	}
 	defer body.Close()
 
-	if isTerminal(out) {
-		all, err := io.ReadAll(io.LimitReader(body, maxShownOutput))
-		showRaw(out, marked(inert(string(all)), mark))
+	if !isTerminal(out) {
+		_, err = io.Copy(out, body)
 		return err
 	}
 
-	_, err = io.Copy(out, body)
+	// The output that arrived before an error is still shown.
+	output, err := io.ReadAll(io.LimitReader(body, maxShownOutput))
+	showRaw(out, withMark(inert(string(output)), mark))
 	return err
 }

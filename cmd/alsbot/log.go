@@ -11,31 +11,31 @@ import (
 )
 
 // logHandler returns the handler that the config asks for.
-func logHandler(out io.Writer, how config.Log) slog.Handler {
-	o := &slog.HandlerOptions{Level: how.Level}
-	if how.Format == "json" {
-		return slog.NewJSONHandler(out, o)
+func logHandler(out io.Writer, settings config.Log) slog.Handler {
+	opts := &slog.HandlerOptions{Level: settings.Level}
+	if settings.Format == "json" {
+		return slog.NewJSONHandler(out, opts)
 	}
-	return slog.NewTextHandler(out, o)
+	return slog.NewTextHandler(out, opts)
 }
 
-// logPipe writes the log to a file whose reader may be gone, or may stop
-// reading: then lines are lost and counted, and the bot goes on.
+// logPipe writes the log to a file whose reader may be gone, or may stop reading. Lines are then dropped and counted, so that
+// the bot is never blocked.
 type logPipe struct {
 	to    io.Writer
 	lines chan []byte
 	lost  atomic.Int64
 }
 
-// logAhead is how many lines wait for a slow reader, and flushWait how long
-// the end of the process waits for it.
+// logBufferLines is how many lines may wait for a slow reader. flushWait is how long the end of the process waits for that reader.
 const (
-	logAhead  = 4096
-	flushWait = 2 * time.Second
+	logBufferLines = 4096
+	flushWait      = 2 * time.Second
 )
 
+// newLogPipe returns a logPipe, and starts the goroutine that writes its lines.
 func newLogPipe(to io.Writer) *logPipe {
-	p := &logPipe{to: to, lines: make(chan []byte, logAhead)}
+	p := &logPipe{to: to, lines: make(chan []byte, logBufferLines)}
 	go func() {
 		for line := range p.lines {
 			p.write(line)
@@ -44,6 +44,7 @@ func newLogPipe(to io.Writer) *logPipe {
 	return p
 }
 
+// write writes one line, after a notice of the lines that were lost before it. A nil line is only a marker of flush.
 func (p *logPipe) write(line []byte) {
 	if line == nil {
 		return
@@ -60,7 +61,7 @@ func (p *logPipe) write(line []byte) {
 	}
 }
 
-// Write takes a line and never waits.
+// Write queues a line, and never waits. It drops the line if the queue is full.
 func (p *logPipe) Write(line []byte) (int, error) {
 	select {
 	case p.lines <- append([]byte{}, line...):
@@ -70,18 +71,19 @@ func (p *logPipe) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// flush waits a moment until what was logged is written.
+// flush waits until the queued lines are written. If the reader is slow, it gives up after twice flushWait at most.
 func (p *logPipe) flush() {
 	until := time.Now().Add(flushWait)
 	for len(p.lines) > 0 && time.Now().Before(until) {
 		time.Sleep(5 * time.Millisecond)
 	}
 
+	// An empty queue may still leave one line being written. The writer takes the marker nil only after it wrote that line.
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		select {
-		case p.lines <- nil: // The writer takes nil only after it has written the previous line.
+		case p.lines <- nil:
 			for len(p.lines) > 0 {
 				time.Sleep(time.Millisecond)
 			}

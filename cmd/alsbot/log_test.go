@@ -13,7 +13,7 @@ func TestALogThatNobodyReads(t *testing.T) {
 	r, w := io.Pipe()
 	log := newLogPipe(w)
 	const more = 100
-	for i := range logAhead + more {
+	for i := range logBufferLines + more {
 		if _, err := fmt.Fprintf(log, "line %d\n", i); err != nil {
 			t.Fatal(err)
 		}

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"os"
@@ -28,16 +29,17 @@ import (
 	"alsbot/store"
 )
 
-// These are the exit statuses, besides 0 and, for any other error, 1.
+// These are the exit statuses, besides 0 for success and 1 for any other error.
 const (
-	exitConfig  = 2 // the config or the command line is wrong
-	exitHeld    = 3 // another alsbot has the store
-	exitDamaged = 4 // the store's file is damaged, has moved, or is from a newer program
+	exitConfig  = 2 // The config or the command line is wrong.
+	exitHeld    = 3 // Another alsbot uses the store.
+	exitDamaged = 4 // The store's file is damaged, was moved, or is from a newer program.
 )
 
 func main() {
 	// alsbot checks the store's file in a child process. If this process is that child, it ends here.
 	store.CheckMain()
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	c := &cli{}
 	root := c.root()
@@ -48,22 +50,21 @@ func main() {
 		return
 	}
 
-	if !errors.As(err, new(exitError)) { // An exitError has already been printed.
+	if !errors.As(err, new(exitError)) { // For an exitError, everything was printed already.
 		printError(os.Stderr, c.advisor(), err, asksJSON(os.Args[1:]))
 	}
 
-	os.Exit(status(err))
+	os.Exit(exitStatus(err))
 }
 
-// status returns the exit status for an error.
-func status(err error) int {
-	var bad *config.Error
-	var usage usageError
-	var coded exitError
+// exitStatus returns the exit status for an error.
+func exitStatus(err error) int {
+	if status, ok := errors.AsType[exitError](err); ok {
+		return int(status)
+	}
+
 	switch {
-	case errors.As(err, &coded):
-		return int(coded)
-	case errors.As(err, &bad), errors.As(err, &usage):
+	case errors.As(err, new(*config.Error)), errors.As(err, new(usageError)):
 		return exitConfig
 	case errors.Is(err, store.ErrHeld):
 		return exitHeld
@@ -79,11 +80,10 @@ type usageError struct{ error }
 
 func (u usageError) Unwrap() error { return u.error }
 
-// exitError ends the program with a status and prints nothing: everything has
-// been printed already.
+// exitError ends the program with an exit status. No message is printed for it, because everything was printed already.
 type exitError int
 
-func (c exitError) Error() string { return fmt.Sprintf("exit status %d", int(c)) }
+func (e exitError) Error() string { return fmt.Sprintf("exit status %d", int(e)) }
 
 // systemConfig is the path that deploy/alsbot.service uses. With it, the
 // commands that messages name work in any directory of the alsbot host.
@@ -92,9 +92,9 @@ const systemConfig = firstconfig.ConfigFile
 // localConfig is the config of the working directory.
 const localConfig = "config.yaml"
 
-// where chooses between the config of the working directory and that of the system. It prefers one that is seen to exist. If the
-// system's directory is closed to this user, it chooses that config, so that the error is about the permission.
-func where(local, system string) string {
+// chooseConfig chooses between the config of the working directory and that of the system. It prefers a config that exists, the local
+// one first. If this user may not read the system's directory, it chooses that config, so that the error is about the permission.
+func chooseConfig(local, system string) string {
 	if _, err := os.Stat(local); err == nil {
 		return local
 	}
@@ -129,25 +129,30 @@ func (c *cli) root() *cobra.Command {
 		SilenceUsage:      true,
 		SilenceErrors:     true,
 	}
-	root.PersistentFlags().StringVar(&c.path, "config", where(localConfig, systemConfig),
+
+	root.PersistentFlags().StringVar(&c.path, "config", chooseConfig(localConfig, systemConfig),
 		"the configuration `file`: ./config.yaml if it exists, or else "+systemConfig)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return usageError{advised{err, "For help, run `" + cmd.CommandPath() + " --help`"}}
 	})
-	root.AddCommand(c.init(), c.serve(), c.check(), c.trust(), c.do(), c.runs(), c.output(), c.backup(), c.audit(), c.changes(),
-		c.daily(), c.problems(), c.snapshot(), c.recover(), c.reconcile(), c.nagios(), c.doctor(), c.manifest(), c.procedures(), c.reload(),
-		c.setup(), c.setupAsRoot(), c.replicas(), c.store(), demo(), version())
+
+	root.AddCommand(
+		c.init(), c.serve(), c.check(), c.trust(), c.do(), c.runs(), c.output(), c.backup(), c.audit(), c.changes(),
+		c.daily(), c.problems(), c.snapshot(), c.recover(), c.reconcile(), c.nagios(), c.doctor(), c.manifest(),
+		c.procedures(), c.reload(), c.setup(), c.setupAsRoot(), c.replicas(), c.store(), demo(), version(),
+	)
 	root.AddCommand(c.shortCommands()...)
+
 	root.SetVersionTemplate("alsbot {{.Version}}\n")
-	family(root)
-	answerUsage(root)
-	inOneVoice(root)
-	inGroups(root)
+	requireSubcommand(root)
+	showUsageOnWrongArgs(root)
+	rewordCobraCommands(root)
+	sortIntoHelpGroups(root)
 	return root
 }
 
-// inOneVoice gives the commands that cobra adds texts in our style.
-func inOneVoice(root *cobra.Command) {
+// rewordCobraCommands gives the commands that cobra adds, help and completion, texts in alsbot's style.
+func rewordCobraCommands(root *cobra.Command) {
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	for _, cmd := range root.Commands() {
@@ -165,17 +170,18 @@ func inOneVoice(root *cobra.Command) {
 	}
 }
 
-// family marks a command that does nothing without a subcommand. Alone it
-// shows its help; with an unknown word it suggests a subcommand.
-func family(cmd *cobra.Command) {
+// requireSubcommand sets up a command that does nothing by itself. Without arguments, the command shows its help. With an unknown
+// word, it suggests a subcommand.
+func requireSubcommand(cmd *cobra.Command) {
 	cmd.SuggestionsMinimumDistance = 2
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return nil
 		}
+
 		next := fmt.Sprintf("To see all, run `%s --help`", cmd.CommandPath())
-		if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
-			next = fmt.Sprintf("Did you mean `%s %s`? %s", cmd.CommandPath(), near[0], next)
+		if similar := cmd.SuggestionsFor(args[0]); len(similar) > 0 {
+			next = fmt.Sprintf("Did you mean `%s %s`? %s", cmd.CommandPath(), similar[0], next)
 		}
 		return usageError{advised{fmt.Errorf("there is no command %q", args[0]), next}}
 	}
@@ -184,50 +190,53 @@ func family(cmd *cobra.Command) {
 	cmd.DisableFlagsInUseLine = true
 }
 
-// answerUsage makes every command answer too many or too few words with its
-// usage. A command that accepts any words, as a Nagios plugin does, checks
-// them itself.
-func answerUsage(cmd *cobra.Command) {
+// showUsageOnWrongArgs makes cmd and all commands below it answer too many or too few arguments with their usage. A command without
+// a validator, such as the Nagios plugin, checks its arguments itself.
+func showUsageOnWrongArgs(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
-		answerUsage(sub)
+		showUsageOnWrongArgs(sub)
 	}
 
-	fits := cmd.Args
-	if cmd.HasSubCommands() || fits == nil {
+	validate := cmd.Args
+	if cmd.HasSubCommands() || validate == nil {
 		return
 	}
 
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
-		if fits(cmd, args) == nil {
-			return nil
+		if err := validate(cmd, args); err != nil {
+			return wrongUsage(cmd, args)
 		}
-		return wrongUsage(cmd, args)
+		return nil
 	}
 }
 
+// load reads the config with its secrets, and checks the commands in it.
 func (c *configFile) load() (*config.Config, error) {
-	return c.loadBy(func(path string, environ []string) (*config.Config, error) {
+	return c.loadWith(func(path string, environ []string) (*config.Config, error) {
 		cfg, err := config.Load(path, environ, jobs.CheckCommands)
-		if err == nil {
-			cfg.Seal()
+		if err != nil {
+			return nil, err
 		}
-		return cfg, err
+		cfg.Seal()
+		return cfg, nil
 	})
 }
 
-// loadBare is like load but needs no secrets: people who type commands on the
-// alsbot host don't have them, and these commands don't use them.
-func (c *configFile) loadBare() (*config.Config, error) {
-	return c.loadBy(func(path string, environ []string) (*config.Config, error) {
+// loadWithoutSecrets reads the config for the commands that use no secrets. People who type commands on the alsbot host usually
+// don't have the secrets.
+func (c *configFile) loadWithoutSecrets() (*config.Config, error) {
+	return c.loadWith(func(path string, environ []string) (*config.Config, error) {
 		return config.LoadWithoutSecrets(path, environ)
 	})
 }
 
-func (c *configFile) loadBy(load func(string, []string) (*config.Config, error)) (*config.Config, error) {
+// loadWith reads the config with load, which gets the file's path and the environment. Every error is a usageError.
+func (c *configFile) loadWith(load func(string, []string) (*config.Config, error)) (*config.Config, error) {
 	// Leave out the variables that are meant for cobra and not for the config.
 	environ := slices.DeleteFunc(os.Environ(), func(kv string) bool {
 		return strings.HasPrefix(kv, "ALSBOT_ACTIVE_HELP=") || strings.HasPrefix(kv, "ALSBOT_COMPLETION_")
 	})
+
 	cfg, err := load(c.path, environ)
 	if errors.Is(err, os.ErrPermission) {
 		err = advised{err, "It belongs to the bot's own user: run this with sudo, or as that user"}
@@ -240,55 +249,10 @@ func (c *configFile) loadBy(load func(string, []string) (*config.Config, error))
 }
 
 func (c *cli) serve() *cobra.Command {
-	var how app.Start
 	cmd := &cobra.Command{
 		Use: "serve", Short: "run the bot until it gets SIGTERM or SIGINT", Args: cobra.NoArgs,
 		Example: "  alsbot serve --config /etc/alsbot/config.yaml",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := c.load()
-			if err != nil {
-				return err
-			}
-
-			out := newLogPipe(os.Stderr)
-			defer out.flush()
-
-			log := slog.New(logHandler(out, cfg.Log))
-			slog.SetDefault(log) // The logging of libraries must not block on a slow reader either.
-			for _, w := range cfg.Warnings {
-				log.Warn(w)
-			}
-
-			r := &app.Reloader{Load: c.load, Log: log, Running: cfg}
-			how.Reload = r.Reload
-			how.Changed = func() bool { return r.Changed(cfg) }
-			err = r.Run(cmd.Context(), func(ctx context.Context) error {
-				defer outlive(r)()
-
-				go r.TakeUpSecrets(ctx, cfg)
-				if err := how.StandBy(ctx, cfg, log); ctx.Err() != nil {
-					return nil
-				} else if err != nil {
-					return err
-				}
-
-				a, err := app.New(cfg, log, how)
-				if err == nil {
-					r.Serves(a)
-					err = a.Run(ctx)
-					log.Info("alsbot has stopped; commands on nodes keep running")
-				}
-
-				out.flush()
-				return err
-			})
-			if err == nil {
-				return nil
-			}
-
-			show(out, "alsbot: "+err.Error())
-			return exitError(status(err))
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.runServe(cmd.Context()) },
 	}
 
 	for _, name := range []string{"accept-restored", "new-store"} { // Existing units and scripts may still pass these flags.
@@ -301,13 +265,71 @@ func (c *cli) serve() *cobra.Command {
 	return cmd
 }
 
-// outlive keeps two signals from ending the bot until the returned function is called. SIGPIPE comes when the reader of the log is
-// gone. SIGHUP comes when the terminal is gone, and reloads the config.
-func outlive(r *app.Reloader) (end func()) {
+// runServe runs the bot until ctx ends. A reload replaces the process. Errors after the config was read go into the log.
+func (c *cli) runServe(ctx context.Context) error {
+	cfg, err := c.load()
+	if err != nil {
+		return err
+	}
+
+	out := newLogPipe(os.Stderr)
+	defer out.flush()
+
+	log := slog.New(logHandler(out, cfg.Log))
+	slog.SetDefault(log) // The logging of libraries must not block on a slow reader either.
+	for _, warning := range cfg.Warnings {
+		log.Warn(warning)
+	}
+
+	reloader := &app.Reloader{Load: c.load, Log: log, Running: cfg}
+	err = reloader.Run(ctx, func(ctx context.Context) error { return runBot(ctx, cfg, reloader, log, out) })
+	if err != nil {
+		show(out, "alsbot: "+err.Error())
+		return exitError(exitStatus(err))
+	}
+	return nil
+}
+
+// runBot waits until this process may serve, and then runs the bot until ctx ends. out is the pipe behind log.
+func runBot(ctx context.Context, cfg *config.Config, reloader *app.Reloader, log *slog.Logger, out *logPipe) error {
+	stopReloadingOnSignal := catchSignals(reloader)
+	defer stopReloadingOnSignal()
+	go reloader.TakeUpSecrets(ctx, cfg)
+
+	start := app.Start{
+		Reload:  reloader.Reload,
+		Changed: func() bool { return reloader.Changed(cfg) },
+	}
+	err := start.StandBy(ctx, cfg, log)
+	if ctx.Err() != nil { // A stop or a reload during the standby is no failure.
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	// A reload replaces the process, so the caller's flush wouldn't run.
+	defer out.flush()
+
+	bot, err := app.New(cfg, log, start)
+	if err != nil {
+		return err
+	}
+	reloader.Serves(bot)
+
+	err = bot.Run(ctx)
+	log.Info("alsbot has stopped; commands on nodes keep running")
+	return err
+}
+
+// catchSignals keeps two signals from ending the bot. SIGPIPE comes when the reader of the log is gone, and is ignored. SIGHUP comes
+// when the terminal is gone, and reloads the config until end is called.
+func catchSignals(r *app.Reloader) (end func()) {
 	hup := make(chan os.Signal, 1)
 	pipe := make(chan os.Signal, 1)
 	signal.Notify(hup, syscall.SIGHUP)
 	signal.Notify(pipe, syscall.SIGPIPE) // Child processes would inherit signal.Ignore.
+
 	done := make(chan struct{})
 	go func() {
 		for {
@@ -323,8 +345,11 @@ func outlive(r *app.Reloader) (end func()) {
 	return func() { close(done) }
 }
 
+// checkOptions are the flags of `alsbot check`.
+type checkOptions struct{ connect, notify, verbose, asJSON bool }
+
 func (c *cli) check() *cobra.Command {
-	var connect, targets, verbose, asJSON bool
+	var opts checkOptions
 	cmd := &cobra.Command{
 		Use: "check", Short: "check the config and, with --connect, Slack and every node", Args: cobra.NoArgs,
 		Example: `  alsbot check
@@ -335,81 +360,110 @@ func (c *cli) check() *cobra.Command {
 			if err != nil {
 				return err
 			}
-
-			p := checking(cmd.OutOrStdout(), cmd.ErrOrStderr(), asJSON)
-			defer p.end()
-
-			var found []app.Checked
-			passed := 0
-			line := app.PrintChecks(wrapped{p.above(cmd.OutOrStdout())})
-			tell := func(c app.Checked) {
-				switch {
-				case asJSON:
-					found = append(found, c)
-				// The check of which answers of kato alsbot understands is shown even if it has passed.
-				case c.Result == "ok" && !verbose && strings.HasSuffix(c.What, app.KatoAnswers):
-					show(p.above(cmd.OutOrStdout()), c.What+": "+c.Text)
-				case c.Result == "ok" && connect && !verbose && (c.What != "slack" || cfg.HasSlack()):
-					passed++
-				default:
-					line(c)
-				}
-			}
-
-			good := app.CheckWithProgress(cmd.Context(), cfg, connect, tell, p.atNodes)
-			good = app.CheckNames(cfg, coresOnRecord(cmd.Context(), cfg, connect), tell) && good
-			if targets {
-				good = app.CheckNotify(cmd.Context(), cfg, tell) && good
-			}
-
-			switch {
-			case asJSON:
-				err = printJSON(p.above(cmd.OutOrStdout()), checks{good, found})
-			case passed > 0:
-				show(p.above(cmd.OutOrStdout()), fmt.Sprintf("%d checks passed. To list them, add --verbose.", passed))
-			case !connect && !cfg.HasSlack():
-				show(p.above(cmd.OutOrStdout()), "The nodes weren't checked. To check them, run `alsbot check --connect`.")
-			case !connect:
-				show(p.above(cmd.OutOrStdout()), "Slack and the nodes weren't checked. To check them, run `alsbot check --connect`.")
-			}
-
-			hasBrokenSchedules := len(cfg.Broken) > 0
-			if err == nil && hasBrokenSchedules {
-				return exitError(exitConfig)
-			}
-			if err == nil && !good {
-				return exitError(1)
-			}
-			return err
+			return runChecks(cmd, cfg, opts)
 		},
 	}
 
-	cmd.Flags().BoolVar(&connect, "connect", false, "also check the Slack app's scopes and channels, and log in to every node")
-	cmd.Flags().BoolVar(&verbose, "verbose", false, "with --connect, also list the checks that passed")
-	cmd.Flags().BoolVar(&targets, "notify", false, "also send a test message to every target in the config's notify section")
-	jsonFlag(cmd, &asJSON)
+	cmd.Flags().BoolVar(&opts.connect, "connect", false, "also check the Slack app's scopes and channels, and log in to every node")
+	cmd.Flags().BoolVar(&opts.verbose, "verbose", false, "with --connect, also list the checks that passed")
+	cmd.Flags().BoolVar(&opts.notify, "notify", false, "also send a test message to every target in the config's notify section")
+	jsonFlag(cmd, &opts.asJSON)
 	return cmd
 }
 
-// answerTime is how long the check waits for the running bot.
-const answerTime = 5 * time.Second
+// runChecks runs the checks of `alsbot check`, prints their results, and returns the exit status as an error.
+func runChecks(cmd *cobra.Command, cfg *config.Config, opts checkOptions) error {
+	ctx := cmd.Context()
+	p := startCheckProgress(cmd.OutOrStdout(), cmd.ErrOrStderr(), opts.asJSON)
+	defer p.end()
+	printer := &checkPrinter{out: p.above(cmd.OutOrStdout()), opts: opts, hasSlack: cfg.HasSlack()}
+
+	configPassed := app.CheckWithProgress(ctx, cfg, opts.connect, printer.add, p.setNodes)
+	namesPassed := app.CheckNames(cfg, coresOnRecord(ctx, cfg, opts.connect), printer.add)
+	passed := configPassed && namesPassed
+	if opts.notify && !app.CheckNotify(ctx, cfg, printer.add) {
+		passed = false
+	}
+	if err := printer.finish(passed); err != nil {
+		return err
+	}
+
+	if hasBrokenSchedules := len(cfg.Broken) > 0; hasBrokenSchedules {
+		return exitError(exitConfig)
+	}
+	if !passed {
+		return exitError(1)
+	}
+	return nil
+}
+
+// checkPrinter prints the results of `alsbot check` in the form that its flags ask for.
+type checkPrinter struct {
+	out      io.Writer
+	opts     checkOptions
+	hasSlack bool
+
+	results []app.Checked // results collects the results for --json.
+	hidden  int           // hidden counts the checks that passed and weren't printed.
+}
+
+// add prints one result. With --connect and without --verbose, most checks that passed are only counted.
+func (p *checkPrinter) add(c app.Checked) {
+	isQuietSuccess := c.Result == "ok" && !p.opts.verbose
+	saysNoSlack := c.What == "slack" && !p.hasSlack
+
+	switch {
+	case p.opts.asJSON:
+		p.results = append(p.results, c)
+	case isQuietSuccess && strings.HasSuffix(c.What, app.KatoAnswers):
+		// The check of which answers of kato alsbot understands is shown even if it passed.
+		show(p.out, c.What+": "+c.Text)
+	case isQuietSuccess && p.opts.connect && !saysNoSlack:
+		p.hidden++
+	default:
+		printCheck := app.PrintChecks(wrapped{p.out})
+		printCheck(c)
+	}
+}
+
+// finish prints the JSON, or else a last line about what wasn't shown or wasn't checked. passed is true if no check is bad.
+func (p *checkPrinter) finish(passed bool) error {
+	switch {
+	case p.opts.asJSON:
+		return printJSON(p.out, checkReport{Good: passed, Checks: p.results})
+	case p.hidden > 0:
+		show(p.out, fmt.Sprintf("%d checks passed. To list them, add --verbose.", p.hidden))
+	case !p.opts.connect && !p.hasSlack:
+		show(p.out, "The nodes weren't checked. To check them, run `alsbot check --connect`.")
+	case !p.opts.connect:
+		show(p.out, "Slack and the nodes weren't checked. To check them, run `alsbot check --connect`.")
+	}
+	return nil
+}
+
+// coresTimeout is how long the check waits for the running bot to name the recorded cores.
+const coresTimeout = 5 * time.Second
 
 // coresOnRecord returns the result of runs.Cores, from the running bot or its store. It returns nil if neither can be read.
 // etcd is asked only with connect.
 func coresOnRecord(ctx context.Context, cfg *config.Config, connect bool) (cores map[string][]string) {
-	asking, stop := context.WithTimeout(ctx, answerTime)
-	defer stop()
-	err := newLocal(cfg.Admin.Socket).decode(asking, http.MethodGet, "/cores", nil, &cores)
-	if err != nil && cfg.Store.Engine == "bolt" {
-		cores, _ = runs.CoresAt(ctx, cfg.Store.Path) // The check of the store reports the error.
-	} else if err != nil && connect {
+	askCtx, cancel := context.WithTimeout(ctx, coresTimeout)
+	defer cancel()
+	if err := newLocal(cfg.Admin.Socket).decode(askCtx, http.MethodGet, "/cores", nil, &cores); err == nil {
+		return cores
+	}
+
+	// The check of the store reports the errors of reading it.
+	if cfg.Store.Engine == "bolt" {
+		cores, _ = runs.CoresAt(ctx, cfg.Store.Path)
+	} else if connect {
 		cores, _ = app.CoresInEtcd(ctx, cfg)
 	}
 	return cores
 }
 
-// checks is what check prints with --json.
-type checks struct {
+// checkReport is what `alsbot check` prints with --json.
+type checkReport struct {
 	Good   bool          `json:"good"` // Good is true if no check is bad.
 	Checks []app.Checked `json:"checks"`
 }
@@ -420,18 +474,18 @@ func (c *cli) manifest() *cobra.Command {
 		Example: "  alsbot manifest --config /etc/alsbot/config.yaml",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			path := c.path
-			_, err := os.Stat(path)
-			if errors.Is(err, os.ErrPermission) && path == systemConfig && !cmd.Flags().Changed("config") {
+			isDefaultSystemConfig := path == systemConfig && !cmd.Flags().Changed("config")
+			if _, err := os.Stat(path); errors.Is(err, os.ErrPermission) && isDefaultSystemConfig {
 				show(cmd.ErrOrStderr(), "This is the manifest for the default settings, because you have no permission to read "+path+".")
 				path = localConfig // This file is missing, and a missing file stands for the defaults.
 			}
 
-			m, err := app.Manifest(path, os.Environ())
+			manifest, err := app.Manifest(path, os.Environ())
 			if err != nil {
 				return err
 			}
 
-			_, err = cmd.OutOrStdout().Write(m)
+			_, err = cmd.OutOrStdout().Write(manifest)
 			return err
 		},
 	}

@@ -16,11 +16,11 @@ import (
 	"alsbot/internal/ops/monitor"
 )
 
-// nagiosPatience limits a check. Nagios and NRPE may kill a plugin after 10 s, and then nobody learns why.
-const nagiosPatience = 8 * time.Second
+// nagiosTimeout limits a check. Nagios and NRPE may kill a plugin after 10 s, and then nobody learns why.
+const nagiosTimeout = 8 * time.Second
 
-// nagios is a Nagios plugin. It prints one line with performance data after a |, and returns the state as its exit status. It asks
-// the bot and contacts no node. Any error is UNKNOWN, except that a missing bot is CRITICAL in the check of alsbot itself.
+// nagios returns `alsbot nagios`, a Nagios plugin. It prints one line with performance data after a |, and returns the state as its
+// exit status. It asks the bot, and contacts no node.
 func (c *cli) nagios() *cobra.Command {
 	var cluster, socket string
 	cmd := &cobra.Command{
@@ -34,9 +34,9 @@ func (c *cli) nagios() *cobra.Command {
 		Example:   "  alsbot nagios backup --cluster prod",
 		ValidArgs: monitor.NagiosChecks,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, cancel := context.WithTimeout(cmd.Context(), nagiosPatience)
+			ctx, cancel := context.WithTimeout(cmd.Context(), nagiosTimeout)
 			defer cancel()
-			return c.plugin(ctx, cmd.OutOrStdout(), args, cluster, socket)
+			return c.runNagiosCheck(ctx, cmd.OutOrStdout(), args, cluster, socket)
 		},
 	}
 
@@ -57,34 +57,37 @@ func printFinding(out io.Writer, check string, f nagios.Finding) error {
 	return exitError(f.State)
 }
 
-func (c *cli) plugin(ctx context.Context, out io.Writer, args []string, cluster, socket string) error {
+// runNagiosCheck runs the check that args names, prints its line, and returns its state as the exit status. Any error is UNKNOWN,
+// except that a missing bot is CRITICAL in the check of alsbot itself.
+func (c *cli) runNagiosCheck(ctx context.Context, out io.Writer, args []string, cluster, socket string) error {
 	if len(args) != 1 || !slices.Contains(monitor.NagiosChecks, args[0]) {
-		return printFinding(out, "", nagios.Finding{State: nagios.Unknown, Text: "name one check: " + strings.Join(monitor.NagiosChecks, ", ")})
+		usage := "name one check: " + strings.Join(monitor.NagiosChecks, ", ")
+		return printFinding(out, "", nagios.Finding{State: nagios.Unknown, Text: usage})
 	}
 
 	check := args[0]
-	f, err := c.findingOf(ctx, check, cluster, socket)
+	finding, err := c.findingOf(ctx, check, cluster, socket)
 	if err != nil {
-		f = nagios.Finding{State: nagios.Unknown, Text: err.Error()}
+		finding = nagios.Finding{State: nagios.Unknown, Text: err.Error()}
 	}
 	if errors.Is(err, errNotRunning) && check == monitor.CheckOwn {
-		f.State = nagios.Critical
+		finding.State = nagios.Critical
 	}
-	return printFinding(out, check, f)
+	return printFinding(out, check, finding)
 }
 
-// findingOf asks the bot. Nagios's user need not be able to read the config, which may hold tokens, nor have the bot's environment:
-// the socket is enough.
-func (c *cli) findingOf(ctx context.Context, check, cluster, socket string) (f nagios.Finding, err error) {
+// findingOf asks the bot for the result of a check. If socket is given, the config isn't read. Nagios's user then needs neither
+// the config, which may contain tokens, nor the bot's environment.
+func (c *cli) findingOf(ctx context.Context, check, cluster, socket string) (finding nagios.Finding, err error) {
 	if socket == "" {
-		cfg, err := c.loadBare()
+		cfg, err := c.loadWithoutSecrets()
 		if err != nil {
-			return f, err
+			return finding, err
 		}
 		socket = cfg.Admin.Socket
 	}
 
 	query := url.Values{"check": {check}, "cluster": {strings.TrimPrefix(cluster, "@")}}
-	err = newLocal(socket).decode(ctx, http.MethodGet, "/nagios?"+query.Encode(), nil, &f)
-	return f, err
+	err = newLocal(socket).decode(ctx, http.MethodGet, "/nagios?"+query.Encode(), nil, &finding)
+	return finding, err
 }

@@ -16,13 +16,13 @@ import (
 // A plugin that is killed after 10 s tells nobody that alsbot doesn't answer.
 func TestNagiosHearsWhenAlsbotIsSilent(t *testing.T) {
 	t.Parallel()
-	if nagiosPatience > 8*time.Second {
-		t.Errorf("the plugin may take %v", nagiosPatience)
+	if nagiosTimeout > 8*time.Second {
+		t.Errorf("the plugin may take %v", nagiosTimeout)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	var out bytes.Buffer
-	err := new(cli).plugin(ctx, &out, []string{"alsbot"}, "prod", silentBot(t))
+	err := new(cli).runNagiosCheck(ctx, &out, []string{"alsbot"}, "prod", silentBot(t))
 	if !errors.Is(err, exitError(nagios.Unknown)) || !strings.Contains(out.String(), "UNKNOWN - alsbot runs, but doesn't answer") {
 		t.Errorf("%v, %s", err, out.String())
 	}

@@ -33,7 +33,7 @@ func closedDirectory(t *testing.T) string {
 func TestWhatCannotBeReadIsNotCalledMissing(t *testing.T) {
 	local := filepath.Join(t.TempDir(), "config.yaml")
 	closed := filepath.Join(closedDirectory(t), "sub", "config.yaml")
-	_, loading := (&configFile{path: where(local, closed)}).loadBare()
+	_, loading := (&configFile{path: chooseConfig(local, closed)}).loadWithoutSecrets()
 	for what, err := range map[string]error{
 		"the config": loading,
 		"the store":  hasFile(closed),
@@ -47,7 +47,7 @@ func TestWhatCannotBeReadIsNotCalledMissing(t *testing.T) {
 	if err := os.WriteFile(local, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got := where(closed, local); got != local {
+	if got := chooseConfig(closed, local); got != local {
 		t.Errorf("a closed working directory hides the system's config: %s", got)
 	}
 }

@@ -30,14 +30,15 @@ func (c *cli) problems() *cobra.Command {
 				if cluster != "" {
 					text += " @" + strings.TrimPrefix(cluster, "@")
 				}
-				return c.sendCommand(cmd, l, text, true, false)
+				const wait = true
+				return c.sendCommand(cmd, l, text, wait, asJSON)
 			}
 
-			all, err := l.problems(cmd.Context(), cluster)
+			entries, err := l.problems(cmd.Context(), cluster)
 			if err != nil {
 				return err
 			}
-			return printJSON(cmd.OutOrStdout(), all)
+			return printJSON(cmd.OutOrStdout(), entries)
 		},
 	}
 
@@ -46,8 +47,9 @@ func (c *cli) problems() *cobra.Command {
 	return cmd
 }
 
-// problems asks the bot for the problems of a cluster, or for all.
-func (l *local) problems(ctx context.Context, cluster string) (all []problem.Entry, err error) {
-	err = l.decode(ctx, http.MethodGet, "/problems?cluster="+url.QueryEscape(strings.TrimPrefix(cluster, "@")), nil, &all)
-	return all, err
+// problems asks the bot for the problems of a cluster or, if cluster is "", for all problems.
+func (l *local) problems(ctx context.Context, cluster string) (entries []problem.Entry, err error) {
+	path := "/problems?cluster=" + url.QueryEscape(strings.TrimPrefix(cluster, "@"))
+	err = l.decode(ctx, http.MethodGet, path, nil, &entries)
+	return entries, err
 }

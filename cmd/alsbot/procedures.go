@@ -6,7 +6,7 @@ import (
 	"alsbot/app/proceduretrial"
 )
 
-// procedures are the commands about the config's own commands.
+// procedures returns `alsbot procedures`, which tests the commands that the config defines.
 func (c *cli) procedures() *cobra.Command {
 	root := &cobra.Command{Use: "procedures", Short: "test the procedures (your own commands) in the config",
 		Example: "  alsbot procedures test trials.yaml"}
@@ -14,22 +14,22 @@ func (c *cli) procedures() *cobra.Command {
 		Use: "test FILE", Short: "test procedures against sample output from FILE, without running anything", Args: cobra.ExactArgs(1),
 		Example: "  alsbot procedures test trials.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cfg, err := c.loadBare()
+			cfg, err := c.loadWithoutSecrets()
 			if err != nil {
 				return err
 			}
 
-			good, err := proceduretrial.Run(cfg, args[0], cmd.OutOrStdout())
+			passed, err := proceduretrial.Run(cfg, args[0], cmd.OutOrStdout())
 			if err != nil {
 				return err
 			}
-			if !good {
+			if !passed {
 				return exitError(1)
 			}
 			return nil
 		},
 	})
 
-	family(root)
+	requireSubcommand(root)
 	return root
 }

@@ -14,44 +14,46 @@ import (
 // redrawEvery is how often progress is drawn.
 const redrawEvery = 200 * time.Millisecond
 
-// progress shows on a terminal that a command is at work, once that takes
-// longer than a moment: what it does, for how long, and how many bytes came.
+// progress shows on a terminal that a command is at work, once that takes longer than a second. It shows what the command does,
+// for how long, and how many bytes arrived.
 type progress struct {
-	out   io.Writer
-	what  string
-	began time.Time
-	stop  chan struct{}
-	once  sync.Once
-	over  sync.WaitGroup
+	out     io.Writer
+	what    string
+	began   time.Time
+	stop    chan struct{}
+	once    sync.Once
+	drawing sync.WaitGroup
 
 	mu    sync.Mutex
 	step  string
 	bytes int64
 	view  func(screen, time.Time) []string // view draws several lines in place of the usual one, if it isn't nil.
-	shown string                           // shown is what stands on the screen now.
+	shown string                           // shown is the frame that is on the screen now.
 }
 
-// working begins to show progress on errOut, if that is a terminal. The caller
-// must call end.
-func working(errOut io.Writer, what string) *progress {
+// startProgress begins to show progress on errOut, if that is a terminal that can redraw. what names the work. The caller must call end.
+func startProgress(errOut io.Writer, what string) *progress {
 	p := &progress{out: errOut, what: what, began: time.Now(), stop: make(chan struct{})}
 	if screenOf(errOut).redraws {
-		p.over.Go(p.run)
+		p.drawing.Go(p.run)
 	}
 	return p
 }
 
-// checking begins to show the progress of `check`, unless a program reads the results. The caller must call end.
-func checking(out, errOut io.Writer, asJSON bool) *progress {
+// startCheckProgress begins to show the progress of `check`, unless a program reads the results. The caller must call end.
+func startCheckProgress(out, errOut io.Writer, asJSON bool) *progress {
 	if asJSON || !screenOf(out).terminal {
 		errOut = io.Discard
 	}
-	return working(errOut, "checking")
+	return startProgress(errOut, "checking")
 }
 
-// atNodes sets how many nodes are done.
-func (p *progress) atNodes(done, all int) { p.at(fmt.Sprintf("%d of %d nodes", done, all), 0) }
+// setNodes shows how many nodes are done.
+func (p *progress) setNodes(done, total int) {
+	p.setStep(fmt.Sprintf("%d of %d nodes", done, total), 0)
+}
 
+// run redraws the progress until end is called. It first waits a second, so that a quick command shows none.
 func (p *progress) run() {
 	for pause := time.Second; ; pause = redrawEvery {
 		select {
@@ -63,9 +65,11 @@ func (p *progress) run() {
 	}
 }
 
+// draw writes the current frame, unless that frame is already on the screen.
 func (p *progress) draw(s screen, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	lines := []string{p.usualLine(now)}
 	if p.view != nil {
 		lines = p.view(s, now)
@@ -76,6 +80,7 @@ func (p *progress) draw(s screen, now time.Time) {
 	}
 }
 
+// usualLine returns the progress as one line. The caller must hold p.mu.
 func (p *progress) usualLine(now time.Time) string {
 	text := fmt.Sprintf("%s: %s", p.what, now.Sub(p.began).Round(time.Second))
 	if p.step != "" {
@@ -87,14 +92,15 @@ func (p *progress) usualLine(now time.Time) string {
 	return text
 }
 
-// frame returns the sequence that draws lines over those of the frame before. It leaves the cursor on the first line. If a resized
-// terminal wraps the lines anew, the next frame still begins at the right place.
+// frame returns the escape sequence that draws lines over the previous frame. It leaves the cursor on the first line, so the next frame
+// begins at the right place even if a resized terminal wraps the lines anew.
 func frame(s screen, lines []string) string {
 	lines = lines[:min(len(lines), s.redrawableLines())]
 	var fitted []string
 	for _, text := range lines {
 		fitted = append(fitted, s.cut(text, s.width()-1)) // Some terminals wrap as soon as the last column is written.
 	}
+
 	text := "\r" + strings.Join(fitted, ansi.EraseLineRight+"\r\n") + ansi.EraseScreenBelow
 	if len(lines) > 1 {
 		text += "\r" + ansi.CursorUp(len(lines)-1)
@@ -109,15 +115,15 @@ func (p *progress) setView(view func(screen, time.Time) []string) {
 	p.view = view
 }
 
-// at sets the step that the command is at, and the bytes of that step.
-func (p *progress) at(step string, bytes int64) {
+// setStep sets the command's current step, and the bytes of that step.
+func (p *progress) setStep(step string, bytes int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.step = inert(step)
 	p.bytes = bytes
 }
 
-// clear makes room for other text.
+// clear erases the progress from the screen, so that other text can be printed.
 func (p *progress) clear() {
 	if p.shown != "" {
 		_, _ = io.WriteString(p.out, "\r"+ansi.EraseScreenBelow)
@@ -128,11 +134,11 @@ func (p *progress) clear() {
 // end removes the progress. It may be called more than once.
 func (p *progress) end() {
 	p.once.Do(func() { close(p.stop) })
-	p.over.Wait()
+	p.drawing.Wait()
 	p.clear()
 }
 
-// Write counts bytes that go elsewhere.
+// Write only counts the bytes, which the caller writes elsewhere.
 func (p *progress) Write(b []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -140,15 +146,16 @@ func (p *progress) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// above returns an output whose lines stand above the progress.
-func (p *progress) above(out io.Writer) io.Writer { return above{p, out} }
+// above returns a writer to out whose lines appear above the progress.
+func (p *progress) above(out io.Writer) io.Writer { return aboveProgress{p, out} }
 
-type above struct {
+// aboveProgress erases the progress before each write. The progress is then drawn again below the new text.
+type aboveProgress struct {
 	p   *progress
 	out io.Writer
 }
 
-func (a above) Write(b []byte) (int, error) {
+func (a aboveProgress) Write(b []byte) (int, error) {
 	a.p.mu.Lock()
 	defer a.p.mu.Unlock()
 	a.p.clear()

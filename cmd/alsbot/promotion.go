@@ -13,18 +13,23 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// showPromotion prints where the patches of a request are already installed, or how to do the same as a successful run elsewhere.
+// showPromotion prints where the patches of a request are already installed, or how to repeat a successful run on another cluster.
+// It prints nothing for a run that installs no software.
 func showPromotion(ctx context.Context, l *local, r runs.Run, out io.Writer) {
-	var p reply.Promotion
-	// The run's own result doesn't depend on the answer, so an error is ignored.
-	if !ops.InstallsSoftware(r.Request) || l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(r.ID)+"/promotion", nil, &p) != nil {
+	if !ops.InstallsSoftware(r.Request) {
 		return
 	}
 
-	show(out, p.Elsewhere)
-	if grammar.NamedCluster(p.Command) != "" {
-		l.advisor.showText(out, model.Advise("To install this on @%s now, type %s.", p.Next, model.Typed(p.Command)).Text)
-	} else if p.Command != "" {
-		l.advisor.showText(out, "To do the same on another cluster, run `alsbot do \""+p.Command+" @"+p.Next+"\"`.")
+	var promotion reply.Promotion
+	if err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(r.ID)+"/promotion", nil, &promotion); err != nil {
+		return // The run's own result doesn't depend on the answer.
+	}
+
+	show(out, promotion.Elsewhere)
+	if grammar.NamedCluster(promotion.Command) != "" {
+		advice := model.Advise("To install this on @%s now, type %s.", promotion.Next, model.Typed(promotion.Command))
+		l.advisor.showText(out, advice.Text)
+	} else if promotion.Command != "" {
+		l.advisor.showText(out, "To do the same on another cluster, run `alsbot do \""+promotion.Command+" @"+promotion.Next+"\"`.")
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +15,7 @@ import (
 	"alsbot/jobs/housekeeping"
 )
 
-// reconcile compares the nodes with the store; see docs/reference/operating.md.
+// reconcile returns `alsbot reconcile`, which compares the commands on the nodes with the store. See docs/reference/operating.md.
 func (c *cli) reconcile() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
@@ -26,19 +27,21 @@ func (c *cli) reconcile() *cobra.Command {
 				return err
 			}
 
-			var found housekeeping.Reconciled
-			p := working(cmd.ErrOrStderr(), "asking every node")
-			err = l.decode(cmd.Context(), http.MethodGet, "/reconcile", nil, &found)
+			var result housekeeping.Reconciled
+			p := startProgress(cmd.ErrOrStderr(), "asking every node")
+			err = l.decode(cmd.Context(), http.MethodGet, "/reconcile", nil, &result)
 			p.end()
 			if err != nil {
 				return err
 			}
+
 			if !asJSON {
-				return reconciled(cmd.OutOrStdout(), found)
+				return printReconciled(cmd.OutOrStdout(), result)
 			}
 
-			end := reconciled(io.Discard, found)
-			return errors.Join(end, printJSON(cmd.OutOrStdout(), found))
+			// With --json, the exit status is the same.
+			status := printReconciled(io.Discard, result)
+			return errors.Join(status, printJSON(cmd.OutOrStdout(), result))
 		},
 	}
 
@@ -46,75 +49,74 @@ func (c *cli) reconcile() *cobra.Command {
 	return cmd
 }
 
-// reconciled prints the result. It exits with 1 unless everything is known.
-func reconciled(out io.Writer, found housekeeping.Reconciled) error {
-	// Each of these sentences is about a cluster that didn't list its nodes, and so may have more than were asked.
-	for _, s := range found.Unnamed {
-		show(out, s)
-	}
+// printReconciled prints the result of `alsbot reconcile`. It returns the exit status 1 unless every node was asked, and the store
+// knows every command.
+func printReconciled(out io.Writer, result housekeeping.Reconciled) error {
+	showAskedNodes(out, result)
 
-	tried := len(found.Nodes) + len(found.Silent)
-	if len(found.Nodes) == 0 {
-		show(out, fmt.Sprintf("none of %d nodes answered", tried))
-	} else {
-		show(out, fmt.Sprintf("asked %d of %d nodes: %s", len(found.Nodes), tried, strings.Join(found.Nodes, ", ")))
-	}
-
-	for _, s := range found.Silent {
-		show(out, "no answer: "+s)
-	}
-
-	if len(found.Found) > 0 {
-		rows := [][]string{{"NODE", "ID", "THERE", "SINCE", "EXIT", "BYTES", "STORE", "COMMAND"}}
-		for _, f := range found.Found {
-			exit := "-"
-			what := f.Command
-			since := "?"
-			if !f.At.IsZero() {
-				since = f.At.Format("2006-01-02 15:04 MST")
-			}
-			if f.State == executor.Finished {
-				exit = strconv.Itoa(f.Status)
-			}
-			if what == "" {
-				what = "(cleaned)"
-			}
-
-			rows = append(rows, []string{f.Node, f.ID, string(f.State), since, exit, strconv.FormatInt(f.Size, 10), f.Store, what})
-		}
-
-		if err := table(out, rows); err != nil {
+	if len(result.Found) > 0 {
+		if err := showUnknownCommands(out, result); err != nil {
 			return err
 		}
-
-		show(out, fmt.Sprintf("%d of %d commands on %d nodes don't match the store. alsbot reran none of them and won't", len(found.Found), len(found.Found)+found.Known, len(found.Nodes)))
-		advise(out, found)
-		again(out, found)
-		return exitError(1)
+	} else if len(result.Nodes) > 0 {
+		show(out, fmt.Sprintf("all %d commands on %d nodes are known", result.Known, len(result.Nodes)))
 	}
 
-	if len(found.Nodes) > 0 {
-		show(out, fmt.Sprintf("all %d commands on %d nodes are known", found.Known, len(found.Nodes)))
+	// The list is complete if every node answered and every cluster listed its nodes.
+	isComplete := len(result.Silent) == 0 && len(result.Unnamed) == 0
+	if !isComplete {
+		show(out, "This list is incomplete. To see why, run `alsbot check --connect`. Fix that, then run `alsbot reconcile` again")
 	}
-	if again(out, found) {
+
+	if len(result.Found) > 0 || !isComplete {
 		return exitError(1)
 	}
 	return nil
 }
 
-// again prints advice if the list is incomplete, and reports whether it is.
-func again(out io.Writer, found housekeeping.Reconciled) bool {
-	// The list is complete if every node has answered and every cluster has listed its nodes.
-	if len(found.Silent)+len(found.Unnamed) == 0 {
-		return false
+// showAskedNodes prints which nodes answered, and which didn't.
+func showAskedNodes(out io.Writer, result housekeeping.Reconciled) {
+	// Each of these sentences is about a cluster that didn't list its nodes, and so may have more than were asked.
+	for _, sentence := range result.Unnamed {
+		show(out, sentence)
 	}
-	show(out, "This list is incomplete. To see why, run `alsbot check --connect`. Fix that, then run `alsbot reconcile` again")
-	return true
+
+	tried := len(result.Nodes) + len(result.Silent)
+	if len(result.Nodes) == 0 {
+		show(out, fmt.Sprintf("none of %d nodes answered", tried))
+	} else {
+		show(out, fmt.Sprintf("asked %d of %d nodes: %s", len(result.Nodes), tried, strings.Join(result.Nodes, ", ")))
+	}
+
+	for _, reason := range result.Silent {
+		show(out, "no answer: "+reason)
+	}
 }
 
-// advise prints what a person can do about the result.
-func advise(out io.Writer, found housekeeping.Reconciled) {
+// showUnknownCommands prints a table of the commands on nodes that don't match the store, and what a person can do about them.
+func showUnknownCommands(out io.Writer, result housekeeping.Reconciled) error {
+	rows := [][]string{{"NODE", "ID", "THERE", "SINCE", "EXIT", "BYTES", "STORE", "COMMAND"}}
+	for _, command := range result.Found {
+		since := "?"
+		if !command.At.IsZero() {
+			since = command.At.Format("2006-01-02 15:04 MST")
+		}
+		exit := "-"
+		if command.State == executor.Finished {
+			exit = strconv.Itoa(command.Status)
+		}
+		size := strconv.FormatInt(command.Size, 10)
+		text := cmp.Or(command.Command, "(cleaned)")
+		rows = append(rows, []string{command.Node, command.ID, string(command.State), since, exit, size, command.Store, text})
+	}
+	if err := table(out, rows); err != nil {
+		return err
+	}
+
+	show(out, fmt.Sprintf("%d of %d commands on %d nodes don't match the store. alsbot reran none of them and won't",
+		len(result.Found), len(result.Found)+result.Known, len(result.Nodes)))
 	show(out, "Next: check each cluster (`alsbot do \"status @CLUSTER\"`). For the outcome of a run that the store doesn't know, "+
 		"see its message in Slack: search for its ID, without the dash and what follows")
 	show(out, "`backups` doesn't list archives that such runs exported. They may still be on their nodes: look in the backup directory")
+	return nil
 }

@@ -14,7 +14,7 @@ import (
 )
 
 func (c *cli) recover() *cobra.Command {
-	var o recovery.Options
+	var opts recovery.Options
 	var yes bool
 	cmd := &cobra.Command{
 		Use: "recover", Short: "bring alsbot back on a new machine, from its config and its keys", Args: cobra.NoArgs,
@@ -24,50 +24,57 @@ func (c *cli) recover() *cobra.Command {
 			"It never replaces a store that has runs. If you run it again, it does what is left. See docs/recovery.md.",
 		Example: "  alsbot recover\n  alsbot recover --yes --snapshot /backup/alsbot.db",
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if o.Config, err = c.load(); err != nil {
+			if opts.Config, err = c.load(); err != nil {
 				return err
 			}
 
-			if strings.Contains(o.Snapshot, "/") && !strings.HasPrefix(o.Snapshot, "s3://") {
-				if o.Snapshot, err = filepath.Abs(o.Snapshot); err != nil {
+			isLocalPath := strings.Contains(opts.Snapshot, "/") && !strings.HasPrefix(opts.Snapshot, "s3://")
+			if isLocalPath {
+				if opts.Snapshot, err = filepath.Abs(opts.Snapshot); err != nil {
 					return err
 				}
 			}
 
-			p := working(cmd.ErrOrStderr(), "recovering")
-			defer func() { p.end() }()
-
-			o.Say = func(line string) { show(p.above(cmd.OutOrStdout()), line) }
-			o.Table = func(rows [][]string) { showRaw(p.above(cmd.OutOrStdout()), prose.Table(rows)) }
-			o.Progress = func(step string, done, all int) {
-				if all > 0 {
-					step += fmt.Sprintf(", %d of %d", done, all)
-				}
-				p.at(step, 0)
-			}
-
-			o.Confirm = func() error {
-				if yes {
-					return nil
-				}
-				p.end()
-				defer func() { p = working(cmd.ErrOrStderr(), "recovering") }()
-				return askWhetherOff(cmd)
-			}
-			if err = recovery.Run(cmd.Context(), o); errors.Is(err, recovery.ErrUnfinished) {
-				return exitError(1)
-			}
-
-			return err
+			return runRecovery(cmd, opts, yes)
 		},
 	}
 
 	cmd.Flags().BoolVar(&yes, "yes", false, "don't ask whether the old alsbot is off")
-	cmd.Flags().StringVar(&o.Snapshot, "snapshot", "",
+	cmd.Flags().StringVar(&opts.Snapshot, "snapshot", "",
 		"the `name` or path of the snapshot to restore, or none; default: the newest sound one")
-	cmd.Flags().StringArrayVar(&o.Installations, "installation", nil, "the `name` of the lost installation, if there are several")
-	cmd.Flags().BoolVar(&o.Verify, "verify", false, "also read every adopted file in full, so that retention applies to it")
+	cmd.Flags().StringArrayVar(&opts.Installations, "installation", nil, "the `name` of the lost installation, if there are several")
+	cmd.Flags().BoolVar(&opts.Verify, "verify", false, "also read every adopted file in full, so that retention applies to it")
 	return cmd
+}
+
+// runRecovery connects a recovery to the terminal, and runs it. With yes, it doesn't ask whether the old alsbot is off.
+func runRecovery(cmd *cobra.Command, opts recovery.Options, yes bool) error {
+	// The question ends the progress and starts a new one, so every function below uses the current value of p.
+	p := startProgress(cmd.ErrOrStderr(), "recovering")
+	defer func() { p.end() }()
+
+	opts.Say = func(line string) { show(p.above(cmd.OutOrStdout()), line) }
+	opts.Table = func(rows [][]string) { showRaw(p.above(cmd.OutOrStdout()), prose.Table(rows)) }
+	opts.Progress = func(step string, done, total int) {
+		if total > 0 {
+			step += fmt.Sprintf(", %d of %d", done, total)
+		}
+		p.setStep(step, 0)
+	}
+	opts.Confirm = func() error {
+		if yes {
+			return nil
+		}
+		p.end()
+		defer func() { p = startProgress(cmd.ErrOrStderr(), "recovering") }()
+		return askWhetherOff(cmd)
+	}
+
+	err := recovery.Run(cmd.Context(), opts)
+	if errors.Is(err, recovery.ErrUnfinished) { // The recovery already printed what is left to do.
+		return exitError(1)
+	}
+	return err
 }
 
 // askWhetherOff returns an error unless the person says that the old alsbot is off.
@@ -75,7 +82,7 @@ func askWhetherOff(cmd *cobra.Command) error {
 	show(cmd.OutOrStdout(), "Is the old alsbot off, and does it stay off? To go on, type yes.")
 	answer := make(chan string, 1)
 	go func() {
-		line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // The end of the input is no yes.
+		line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // The end of the input doesn't count as yes.
 		answer <- strings.ToLower(strings.TrimSpace(line))
 	}()
 

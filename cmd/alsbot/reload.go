@@ -14,7 +14,7 @@ import (
 	"alsbot/jobs"
 )
 
-// reload tells the running bot to take up a changed config.
+// reload returns `alsbot reload`, which makes the running bot use a changed config.
 func (c *cli) reload() *cobra.Command {
 	return &cobra.Command{
 		Use: "reload", Short: "make the running bot reload its config", Args: cobra.NoArgs,
@@ -22,66 +22,81 @@ func (c *cli) reload() *cobra.Command {
 			"A mistake in a schedule stops only that schedule. The exit status is 2 in both cases.",
 		Example: "  alsbot check && alsbot reload",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := c.loadBy(func(path string, environ []string) (*config.Config, error) {
+			cfg, err := c.loadWith(func(path string, environ []string) (*config.Config, error) {
 				return config.LoadWithoutSecrets(path, environ, jobs.CheckCommands)
 			})
 			if err != nil {
 				return err
 			}
-
-			l := newLocalOfAnyRelease(cfg.Admin.Socket)
-			old := l.predecessor(cmd.Context(), cfg.Store.Engine == "etcd")
-			var mistakes string
-			err = l.decode(cmd.Context(), http.MethodPost, "/reload", nil, &mistakes)
-			var said advised
-			if errors.Is(err, errNotRunning) && errors.As(err, &said) {
-				said.next += ". If it runs and you have changed admin.socket, restart it"
-				return said
-			}
-			if err != nil {
-				return err
-			}
-			if mistakes != "" {
-				return usageError{errors.New(mistakes)}
-			}
-
-			_, err = fmt.Fprintln(cmd.OutOrStdout(), "alsbot reloads its config. Runs continue.")
-			for _, b := range cfg.Broken {
-				show(cmd.ErrOrStderr(), b.Says())
-			}
-
-			if !l.awaitSuccessor(cmd.Context(), old) {
-				return advised{errors.New("alsbot has accepted the config, but doesn't answer yet"), "Its log says why: `journalctl -u alsbot -n 50`"}
-			}
-			if len(cfg.Broken) > 0 {
-				return exitError(exitConfig)
-			}
-			return err
+			return reloadBot(cmd, cfg)
 		},
 	}
 }
 
+// reloadBot asks the running bot to reload its config, and waits until the bot answers again. cfg is the changed config.
+func reloadBot(cmd *cobra.Command, cfg *config.Config) error {
+	l := newLocalOfAnyRelease(cfg.Admin.Socket)
+	isReplica := cfg.Store.Engine == "etcd"
+	old := l.predecessor(cmd.Context(), isReplica)
+
+	var mistakes string
+	err := l.decode(cmd.Context(), http.MethodPost, "/reload", nil, &mistakes)
+	if withAdvice, ok := errors.AsType[advised](err); ok && errors.Is(err, errNotRunning) {
+		withAdvice.next += ". If it runs and you have changed admin.socket, restart it"
+		return withAdvice
+	}
+	if err != nil {
+		return err
+	}
+	if mistakes != "" {
+		return usageError{errors.New(mistakes)}
+	}
+
+	// The reload is under way, so its result matters more than an error of printing.
+	_, printErr := fmt.Fprintln(cmd.OutOrStdout(), "alsbot reloads its config. Runs continue.")
+	for _, broken := range cfg.Broken {
+		show(cmd.ErrOrStderr(), broken.Says())
+	}
+
+	if !l.awaitSuccessor(cmd.Context(), old) {
+		return advised{errors.New("alsbot has accepted the config, but doesn't answer yet"), "Its log says why: `journalctl -u alsbot -n 50`"}
+	}
+	if len(cfg.Broken) > 0 {
+		return exitError(exitConfig)
+	}
+	return printErr
+}
+
 const (
-	reloadTime = 30 * time.Second      // how long reload waits for the bot to come back
-	reloadPoll = 50 * time.Millisecond // how often it checks
+	reloadTimeout = 30 * time.Second      // This is how long `alsbot reload` waits for the bot to come back.
+	reloadPoll    = 50 * time.Millisecond // This is how often it checks.
 )
 
-// predecessor describes the bot before a reload. Every start creates the socket anew, so the socket's file tells that bot
+// predecessor describes the bot before a reload. Every start creates the socket anew, so the socket's file distinguishes that bot
 // from the bot after the reload.
 type predecessor struct {
-	socket   os.FileInfo // nil if there is no socket
+	socket   os.FileInfo // socket is nil if there was no socket.
 	standsBy bool
 }
 
+// predecessor describes the bot that listens now. Only a replica can be on standby.
 func (l *local) predecessor(ctx context.Context, isReplica bool) predecessor {
 	socket, _ := os.Stat(l.path) // The request to reload reports a missing socket.
-	return predecessor{socket, isReplica && l.httpStatus(ctx) == http.StatusServiceUnavailable}
+	standsBy := isReplica && l.httpStatus(ctx) == http.StatusServiceUnavailable
+	return predecessor{socket: socket, standsBy: standsBy}
 }
 
-// isReplaced reports whether there is a new socket. It also compares the times, because a new file may get a removed file's inode.
+// isReplaced reports whether there is a new socket at path. It also compares the times, because a new file may get the inode of
+// a removed file.
 func (old predecessor) isReplaced(path string) bool {
-	now, err := os.Stat(path)
-	return err == nil && (old.socket == nil || !os.SameFile(now, old.socket) || !now.ModTime().Equal(old.socket.ModTime()))
+	current, err := os.Stat(path)
+	if err != nil {
+		return false
+	}
+	if old.socket == nil {
+		return true
+	}
+	return !os.SameFile(current, old.socket) || !current.ModTime().Equal(old.socket.ModTime())
 }
 
 // httpStatus returns the status with which the bot answers an empty request, or 0 if it doesn't answer.
@@ -104,22 +119,28 @@ func (l *local) httpStatus(ctx context.Context) int {
 	return resp.StatusCode
 }
 
-// awaitSuccessor waits until a bot other than old answers, and reports whether that happened within reloadTime. A replica that
-// served stands by for a moment before it serves again. If it keeps standing by, another replica has taken over.
+// awaitSuccessor waits until a bot other than old answers, and reports whether that happened within reloadTimeout. A replica that
+// served is on standby for a moment before it serves again. If it stays on standby, another replica has taken over.
 func (l *local) awaitSuccessor(ctx context.Context, old predecessor) bool {
-	ctx, cancel := context.WithTimeout(ctx, reloadTime)
+	ctx, cancel := context.WithTimeout(ctx, reloadTimeout)
 	defer cancel()
 
-	away := time.Now() // This is when the bot last gave no answer.
+	const noAnswer = 0
+	lastUnanswered := time.Now()
 	for {
-		answer := 0
+		status := noAnswer
 		if old.isReplaced(l.path) {
-			answer = l.httpStatus(ctx)
+			status = l.httpStatus(ctx)
 		}
 
-		if answer == 0 {
-			away = time.Now()
-		} else if answer != http.StatusServiceUnavailable || old.standsBy || time.Since(away) > restartTime {
+		switch status {
+		case noAnswer:
+			lastUnanswered = time.Now()
+		case http.StatusServiceUnavailable: // The new bot is on standby.
+			if old.standsBy || time.Since(lastUnanswered) > restartTime {
+				return true
+			}
+		default:
 			return true
 		}
 

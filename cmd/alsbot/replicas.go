@@ -17,37 +17,38 @@ func (c *cli) replicas() *cobra.Command {
 		Example: `  alsbot replicas
   alsbot replicas --json | jq -r '.[] | select(.serves) | .host'`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := c.loadBare()
+			cfg, err := c.loadWithoutSecrets()
 			if err != nil {
 				return err
 			}
 
-			all, err := app.Replicas(cmd.Context(), cfg)
+			replicas, err := app.Replicas(cmd.Context(), cfg)
 			if err != nil {
 				return err
 			}
 			if asJSON {
-				return printJSON(cmd.OutOrStdout(), all)
+				return printJSON(cmd.OutOrStdout(), replicas)
 			}
 
-			if len(all) == 0 {
+			if len(replicas) == 0 {
 				show(cmd.ErrOrStderr(), "no replica is running")
 				return nil
 			}
 
+			// A terminal gets a header. A pipe gets none, so its cells say what they contain.
 			var rows [][]string
-			version, since := "version ", "since "
+			versionLabel, sinceLabel := "version ", "since "
 			if isTerminal(cmd.OutOrStdout()) {
 				rows = [][]string{{"HOST", "ROLE", "VERSION", "SINCE"}}
-				version, since = "", ""
+				versionLabel, sinceLabel = "", ""
 			}
 
-			for _, r := range all {
+			for _, r := range replicas {
 				role := "stands by"
 				if r.Serves {
 					role = "serves"
 				}
-				rows = append(rows, []string{r.Host, role, version + r.Version, since + r.Since.Format(time.RFC3339)})
+				rows = append(rows, []string{r.Host, role, versionLabel + r.Version, sinceLabel + r.Since.Format(time.RFC3339)})
 			}
 
 			return table(cmd.OutOrStdout(), rows)

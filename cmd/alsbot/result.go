@@ -19,26 +19,25 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// unconfirmedStatus is the exit status of do for a run whose steps ended and
-// whose effect could not be seen.
+// unconfirmedStatus is the exit status for a run whose steps ended, but whose effect couldn't be confirmed.
 const unconfirmedStatus = 5
 
 const (
-	maxResultRows = 12 // The result of a roll on more hosts counts those that are alike.
-	failureLines  = 12 // So many of the last lines of a failed step are shown.
-	// maxStrippedLine is the longest line that loses its escape sequences in one piece.
+	maxResultRows = 12 // In the result of a roll on more hosts, hosts with the same outcome share a row.
+	failureLines  = 12 // This many of the last lines of a failed step are shown.
+	// maxStrippedLine is the longest line whose escape sequences are removed in one piece.
 	maxStrippedLine = 64 << 10
 	outputMark      = "| "
 )
 
-// ended prints the result of a run that has ended, and returns the command's exit status as an error.
-func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
-	printResult := resultForPipe
+// printOutcome prints the result of a run that ended, and returns the command's exit status as an error.
+func printOutcome(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
+	printer := resultForPipe
 	if isTerminal(out) {
-		printResult = resultForTerminal
+		printer = resultForTerminal
 	}
 
-	if err := printResult(ctx, l, r, out); err != nil {
+	if err := printer(ctx, l, r, out); err != nil {
 		return err
 	}
 
@@ -53,27 +52,27 @@ func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 	}
 }
 
-// resultForPipe prints the same result as a terminal gets, with a table in the place of a screen, and with the raw output.
+// resultForPipe prints the same result as a terminal gets, but with a table instead of a screen, and with the raw output.
 func resultForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
-	said := runview.Of(r)
+	view := runview.Of(r)
 	if r.Verdict != nil {
-		show(out, cmp.Or(said.Outcome, said.Summary.Recorded))
+		show(out, cmp.Or(view.Outcome, view.Summary.Recorded))
 		showRaw(out, cmp.Or(r.Verdict.Sheet, r.Verdict.ReportForPeople()))
 	}
 
-	show(out, said.Trouble.Recorded)
+	show(out, view.Trouble.Recorded)
 	if reportLacksOutput(r) {
 		if err := printOutputForPipe(ctx, l, r, out); err != nil {
 			return err
 		}
 	}
 
-	show(out, said.Next.Text)
+	show(out, view.Next.Text)
 	return nil
 }
 
-// printOutputForPipe prints the output below a result. That of a failed installation loses its escape sequences, because it is for
-// people, who get it from cron or from a CI job. `alsbot output` has every byte.
+// printOutputForPipe prints the nodes' output below a result. It removes the escape sequences from the output of a failed installation,
+// because people read that in a mail of cron or in a CI job. `alsbot output` prints every byte.
 func printOutputForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 	if r.State == runs.Succeeded || !ops.InstallsSoftware(r.Request) {
 		return printOutput(ctx, l, r.ID, out, outputMark)
@@ -85,66 +84,57 @@ func printOutputForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer
 	}
 	defer body.Close()
 
-	for lines := bufio.NewReaderSize(body, maxStrippedLine); ; {
-		text, unread := lines.ReadSlice('\n')
-		if _, err := io.WriteString(out, printed.StripANSI(string(text))); err != nil || errors.Is(unread, io.EOF) {
+	lines := bufio.NewReaderSize(body, maxStrippedLine)
+	for {
+		// ReadSlice can return text together with an error.
+		text, readErr := lines.ReadSlice('\n')
+		if _, err := io.WriteString(out, printed.StripANSI(string(text))); err != nil {
 			return err
 		}
-		if unread != nil && !errors.Is(unread, bufio.ErrBufferFull) {
-			return unread
+
+		if errors.Is(readErr, io.EOF) {
+			return nil
+		}
+		if readErr != nil && !errors.Is(readErr, bufio.ErrBufferFull) {
+			return readErr
 		}
 	}
 }
 
+// reportLacksOutput reports whether a run's output has to be printed too, because no verdict covers all of it.
 func reportLacksOutput(r runs.Run) bool { return r.Verdict == nil || !r.Verdict.Whole }
 
-// resultForTerminal prints what may be long first, so that the result and the next step stay in sight.
+// resultForTerminal prints a run's result on a terminal. It prints what may be long first, so that the verdict and the next step
+// stay visible.
 func resultForTerminal(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
-	if r.Request.Dry && r.State == runs.Succeeded && r.Plan != nil && r.Plan.Nothing == "" && r.Effect != model.Read && !l.verbose {
-		showPlan(out, l.advisor, r)
+	if !l.verbose && showOwnLayout(out, l, r) {
 		return nil
 	}
 
-	if groupresult.HasScreens(r) && r.Verdict != nil && l.cfg != nil && !l.verbose {
-		showClusters(out, l, r)
-		return nil
+	var hosts []row
+	if !r.Started.IsZero() {
+		hosts = hostRows(r)
 	}
 
-	if hasSections(r) && !l.verbose {
-		showSections(out, l.advisor, r)
-		return nil
-	}
-
-	if lines := runview.ScreenOf(r); lines != nil && !l.verbose && r.Verdict.Sheet == "" {
-		showScreen(out, l.advisor, lines, r.Cluster.Zone)
-		showNext(out, l.advisor, r)
-		return nil
-	}
-
-	s := screenOf(out)
-	hosts := hostRows(r)
-	if r.Started.IsZero() {
-		hosts = nil
-	}
-
-	// What an installer prints is only of interest if it has failed. The output of other commands may be their answer.
-	noisy := !r.Request.Dry && (len(hosts) > 0 || r.IsSequence() || ops.InstallsSoftware(r.Request))
-	var err error
+	// What an installer prints is only of interest if it failed. The output of other commands may be their answer.
+	runsInstaller := len(hosts) > 0 || r.IsSequence() || ops.InstallsSoftware(r.Request)
+	isNoisy := runsInstaller && !r.Request.Dry
 	switch {
-	case l.verbose, !noisy && reportLacksOutput(r):
-		err = printOutput(ctx, l, r.ID, out, outputMark)
-	case noisy && r.State != runs.Succeeded:
-		err = printFailure(ctx, l, r.ID, out)
-	}
-	if err != nil {
-		return err
+	case l.verbose, !isNoisy && reportLacksOutput(r):
+		if err := printOutput(ctx, l, r.ID, out, outputMark); err != nil {
+			return err
+		}
+	case isNoisy && r.State != runs.Succeeded:
+		if err := printFailure(ctx, l, r.ID, out); err != nil {
+			return err
+		}
 	}
 
 	if !l.verbose {
 		hosts = condensed(hosts, maxResultRows, nodeNoun(r))
 	}
 	if len(hosts) > 0 {
-		_, _ = io.WriteString(out, strings.Join(s.rows(hosts, r.Ended), "\n")+"\n\n")
+		_, _ = io.WriteString(out, strings.Join(screenOf(out).rows(hosts, r.Ended), "\n")+"\n\n")
 	}
 
 	showVerdict(out, r, l.verbose)
@@ -152,38 +142,89 @@ func resultForTerminal(ctx context.Context, l *local, r runs.Run, out io.Writer)
 	return nil
 }
 
+// showOwnLayout prints a result that has a layout of its own on a terminal: a plan, the screens of several clusters, the daily report,
+// or one screen. For any other result, it prints nothing and returns false.
+func showOwnLayout(out io.Writer, l *local, r runs.Run) bool {
+	switch {
+	case isPlanOfChange(r):
+		showPlan(out, l.advisor, r)
+		return true
+	case groupresult.HasScreens(r) && r.Verdict != nil && l.cfg != nil:
+		showClusters(out, l, r)
+		return true
+	case hasSections(r):
+		showSections(out, l.advisor, r)
+		return true
+	}
+
+	lines := runview.ScreenOf(r)
+	if lines == nil || r.Verdict.Sheet != "" {
+		return false
+	}
+	showScreen(out, l.advisor, lines, r.Cluster.Zone)
+	showNext(out, l.advisor, r)
+	return true
+}
+
+// isPlanOfChange reports whether a run is a successful dry run of a change that has something to do.
+func isPlanOfChange(r runs.Run) bool {
+	hasWork := r.Plan != nil && r.Plan.Nothing == ""
+	isSuccessfulDryRun := r.Request.Dry && r.State == runs.Succeeded
+	return isSuccessfulDryRun && hasWork && r.Effect != model.Read
+}
+
 // showPlan prints the steps of a dry run, and below them all that an approver would read.
 func showPlan(out io.Writer, a advisor, r runs.Run) {
-	p := *r.Plan
-	p.Steps = p.SharedSteps()
-	showRaw(out, prose.InZone(p.Text(), r.Cluster.Zone))
+	plan := *r.Plan
+	plan.Steps = plan.SharedSteps()
+	showRaw(out, prose.InZone(plan.Text(), r.Cluster.Zone))
 	_, _ = io.WriteString(out, "\n")
+
 	headline, lines := runview.Request(r)
 	showRequest(out, a, headline, lines)
 	_, _ = io.WriteString(out, "\n")
+
 	show(out, prose.InZone(r.Verdict.Summary, r.Cluster.Zone))
 }
 
-// showClusters prints the screen of each cluster that a read has covered, the worst first.
+// showClusters prints the screen of each cluster that a read covered, the worst first. A cluster without a screen gets one line.
 func showClusters(out io.Writer, l *local, r runs.Run) {
 	s := screenOf(out)
-	rows := groupresult.Rows(r)
-	for i, row := range rows {
-		if i > 0 && len(row.Lines())+len(rows[i-1].Lines()) > 0 {
+	clusters := groupresult.Rows(r)
+	for i, cluster := range clusters {
+		// An empty line sets each screen apart from its neighbors.
+		hasScreen := len(cluster.Lines()) > 0
+		if i > 0 && (hasScreen || len(clusters[i-1].Lines()) > 0) {
 			_, _ = io.WriteString(out, "\n")
 		}
-		icon := map[groupresult.State]string{groupresult.Fine: model.IconGood, groupresult.Failed: model.IconBad}[row.State]
-		head := model.Line{Text: row.Cluster + ": " + row.Headline()}
-		if len(row.Lines()) == 0 {
-			line(out, s.mark(marksOfIcons[cmp.Or(icon, model.IconWarn)])+" "+wrap(s.oneLine(head.Text), s.columns-len(rowIndent), len(rowIndent)))
+
+		headline := cluster.Cluster + ": " + cluster.Headline()
+		if !hasScreen {
+			text := wrap(s.oneLine(headline), s.columns-len(rowIndent), len(rowIndent))
+			line(out, s.mark(markOfCluster(cluster.State))+" "+text)
 			continue
 		}
-		showScreen(out, l.advisor, append([]model.Line{head}, row.Lines()...), zoneOf(l.cfg, strings.TrimPrefix(row.Cluster, "@")))
+
+		lines := append([]model.Line{{Text: headline}}, cluster.Lines()...)
+		showScreen(out, l.advisor, lines, zoneOf(l.cfg, strings.TrimPrefix(cluster.Cluster, "@")))
 	}
 
 	showNext(out, l.advisor, r)
 }
 
+// markOfCluster returns the mark for a cluster's answer in the result of a read on a group.
+func markOfCluster(state groupresult.State) mark {
+	switch state {
+	case groupresult.Fine:
+		return markGood
+	case groupresult.Failed:
+		return markBad
+	default:
+		return markWarning
+	}
+}
+
+// showNext prints the next step after a run, if there is one.
 func showNext(out io.Writer, a advisor, r runs.Run) {
 	if next := runview.Of(r).Next; next.Text != "" {
 		_, _ = io.WriteString(out, "\n")
@@ -194,16 +235,19 @@ func showNext(out io.Writer, a advisor, r runs.Run) {
 // showVerdict lays out on a terminal how a run went: the sentences of its result, and its report.
 func showVerdict(out io.Writer, r runs.Run, verbose bool) {
 	s := screenOf(out)
-	said := runview.Of(r)
-	result := prose.InZone(cmp.Or(said.Outcome, strings.TrimSpace(said.Summary.Sentence+" "+said.Trouble.Sentence)), r.Cluster.Zone)
-	if said.Headline == "" && !r.Request.Dry {
-		result = strings.TrimSpace(said.Label + ". " + result)
+	view := runview.Of(r)
+	sentences := cmp.Or(view.Outcome, strings.TrimSpace(view.Summary.Sentence+" "+view.Trouble.Sentence))
+	result := prose.InZone(sentences, r.Cluster.Zone)
+	if view.Headline == "" && !r.Request.Dry {
+		result = strings.TrimSpace(view.Label + ". " + result)
 	}
 
-	if isAnswer := r.Effect == model.Read || r.Request.Dry; isAnswer && r.State == runs.Succeeded {
+	// A successful read or dry run answers a question, and needs no mark.
+	isAnswer := r.Effect == model.Read || r.Request.Dry
+	if isAnswer && r.State == runs.Succeeded {
 		show(out, result)
 	} else {
-		sign := s.mark(markOf(r.State, said.Icon == runview.Concern))
+		sign := s.mark(markOf(r.State, view.Icon == runview.Concern))
 		text := wrap(rowIndent+s.plain(result), s.columns, len(rowIndent))
 		line(out, sign+" "+s.words(strings.TrimPrefix(text, rowIndent)))
 	}
@@ -213,12 +257,13 @@ func showVerdict(out io.Writer, r runs.Run, verbose bool) {
 	}
 
 	report := cmp.Or(r.Verdict.Sheet, r.Verdict.ReportForPeople())
-	// The sheet of a roll has a table of all hosts, which the rows have summed up.
-	if r.Plan != nil && r.Plan.Roll != nil && !r.Started.IsZero() && !verbose {
+	// The sheet of a roll contains a table of all hosts, which the rows above already sum up.
+	isStartedRoll := r.Plan != nil && r.Plan.Roll != nil && !r.Started.IsZero()
+	if isStartedRoll && !verbose {
 		report = r.Verdict.ReportForPeople()
 	}
 
-	if r.Request.Dry { // A plan has commands for the nodes, which people may copy.
+	if r.Request.Dry { // A plan contains commands for the nodes, which people may copy.
 		showRaw(out, prose.InZone(report, r.Cluster.Zone))
 		return
 	}
@@ -226,7 +271,7 @@ func showVerdict(out io.Writer, r runs.Run, verbose bool) {
 	showReport(out, report, r.Verdict.Table)
 }
 
-// printFailure prints the last lines of the steps that have failed, and how to get all output.
+// printFailure prints the last lines of the steps that failed, and how to get all output.
 func printFailure(ctx context.Context, l *local, id string, out io.Writer) error {
 	body, err := l.ask(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"/output?marked&failed", nil)
 	if err != nil {
@@ -234,23 +279,27 @@ func printFailure(ctx context.Context, l *local, id string, out io.Writer) error
 	}
 	defer body.Close()
 
-	all, err := io.ReadAll(io.LimitReader(body, maxShownOutput))
-	if tail := lastLines(string(all), failureLines); tail != "" {
-		showRaw(out, marked(inert(tail), outputMark))
-		s := screenOf(out)
-		_, _ = io.WriteString(out, "All output: "+s.styled(bold, s.plain(l.advisor.forShell("alsbot output "+id)))+"\n\n")
+	// The output that arrived before an error is still shown.
+	output, err := io.ReadAll(io.LimitReader(body, maxShownOutput))
+	if tail := lastLines(string(output), failureLines); tail != "" {
+		showRaw(out, withMark(inert(tail), outputMark))
+		_, _ = io.WriteString(out, "All output: "+l.advisor.toPaste(screenOf(out), "alsbot output "+id)+"\n\n")
 	}
 
 	return err
 }
 
-// lastLines returns the end of an output. Of a line that overwrites itself, as apt's progress does, it keeps the last state.
+// lastLines returns the last n lines of an output that aren't empty. Of a line that overwrites itself, as apt's progress does, it keeps
+// the last state.
 func lastLines(output string, n int) string {
 	var lines []string
-	for l := range strings.Lines(printed.WithoutDpkgProgress(output)) {
-		if l = strings.TrimRight(l, "\r\n"); l != "" {
-			lines = append(lines, l[strings.LastIndexByte(l, '\r')+1:])
+	for text := range strings.Lines(printed.WithoutDpkgProgress(output)) {
+		text = strings.TrimRight(text, "\r\n")
+		if text == "" {
+			continue
 		}
+		lastState := text[strings.LastIndexByte(text, '\r')+1:]
+		lines = append(lines, lastState)
 	}
 	return strings.Join(lines[max(0, len(lines)-n):], "\n")
 }

@@ -74,7 +74,7 @@ func (c *cli) runs() *cobra.Command {
 		Example: `  alsbot runs failed --by schedules --since Monday --cluster prod
   alsbot runs --json -n 100 | jq -r '.[] | select(.state == "failed") | .id'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cfg, err := c.loadBare()
+			cfg, err := c.loadWithoutSecrets()
 			if err != nil {
 				return err
 			}

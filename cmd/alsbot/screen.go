@@ -28,7 +28,7 @@ type screen struct {
 }
 
 func screenOf(out io.Writer) screen {
-	if a, ok := out.(above); ok {
+	if a, ok := out.(aboveProgress); ok {
 		out = a.out
 	}
 

@@ -156,8 +156,8 @@ func begins(commands model.Catalogue, word string) bool {
 
 // commandsOf returns the commands of the bot, with the procedures of a config if that can be read.
 func commandsOf(path string) model.Catalogue {
-	file := configFile{cmp.Or(path, where(localConfig, systemConfig))}
-	cfg, err := file.loadBare()
+	file := configFile{cmp.Or(path, chooseConfig(localConfig, systemConfig))}
+	cfg, err := file.loadWithoutSecrets()
 	if err != nil {
 		return builtin.Operations
 	}
@@ -240,7 +240,7 @@ func inFull(text string, commands model.Catalogue, isDry bool) string {
 // showHelp explains a command of the bot, which needn't be running. Without a config, it explains the command for plain hosts.
 func (c *cli) showHelp(cmd *cobra.Command, words []string) error {
 	commands := builtin.Operations.For(model.HostsCluster)
-	if cfg, err := c.loadBare(); err == nil {
+	if cfg, err := c.loadWithoutSecrets(); err == nil {
 		commands, _ = jobs.Commands(cfg) // A procedure with a mistake is left out.
 		named, isNamed := cfg.Cluster(grammar.NamedCluster(grammar.Join(words)))
 		if isNamed && named.IsHosts() || !isNamed && cfg.HasHosts() {

@@ -91,7 +91,7 @@ func (l *local) send(cmd *cobra.Command, p reply.Proposal, f shortFlags) (ans pr
 		return ans, err
 	}
 
-	waiting := working(cmd.ErrOrStderr(), "checking the servers")
+	waiting := startProgress(cmd.ErrOrStderr(), "checking the servers")
 	defer waiting.end()
 
 	err = l.decode(cmd.Context(), http.MethodPost, "/propose", p, &ans)

@@ -29,7 +29,7 @@ func (c *cli) snapshot() *cobra.Command {
 			"Without FILE, the running bot writes one to each location of store.snapshots now.",
 		Example: "  alsbot snapshot /backup/alsbot-$(date +%F).db",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cfg, err := c.loadBare()
+			cfg, err := c.loadWithoutSecrets()
 			if err != nil {
 				return err
 			}
@@ -37,7 +37,7 @@ func (c *cli) snapshot() *cobra.Command {
 				return snapshotToLocations(cmd, cfg)
 			}
 
-			p := working(cmd.ErrOrStderr(), "copying the store")
+			p := startProgress(cmd.ErrOrStderr(), "copying the store")
 			err = takeSnapshot(cmd.Context(), cfg, args[0], p)
 			p.end()
 			if err != nil {
@@ -63,7 +63,7 @@ func snapshotToLocations(cmd *cobra.Command, cfg *config.Config) error {
 	}
 
 	var answer snapshots.Answer
-	p := working(cmd.ErrOrStderr(), "copying the store")
+	p := startProgress(cmd.ErrOrStderr(), "copying the store")
 	err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodPost, "/snapshots", nil, &answer)
 	p.end()
 	for _, place := range answer.Places {

@@ -15,7 +15,7 @@ import (
 
 func (c *cli) store() *cobra.Command {
 	cmd := &cobra.Command{Use: "store", Short: "move the store to another engine", Example: "  alsbot store copy --from bolt:alsbot.db --to etcd:"}
-	family(cmd)
+	requireSubcommand(cmd)
 	cmd.AddCommand(c.storeCopy())
 	return cmd
 }
@@ -32,12 +32,12 @@ func (c *cli) storeCopy() *cobra.Command {
   alsbot store copy --from etcd: --to bolt:/var/lib/alsbot/alsbot.db
   alsbot store copy --from bolt:/backup/alsbot.db --to etcd: --replace    # restores a snapshot`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := c.loadBare()
+			cfg, err := c.loadWithoutSecrets()
 			if err != nil {
 				return err
 			}
 
-			p := working(cmd.ErrOrStderr(), "copying the store")
+			p := startProgress(cmd.ErrOrStderr(), "copying the store")
 			n, err := app.CopyStore(cmd.Context(), cfg, from, to, replace, p)
 			p.end()
 			if err != nil {

@@ -20,7 +20,7 @@ func (c *cli) trust() *cobra.Command {
   alsbot trust prod --yes    # … and accept them`,
 		ValidArgsFunction: c.completeNames(namesOneCluster, ""),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cfg, err := c.loadBare()
+			cfg, err := c.loadWithoutSecrets()
 			if err != nil {
 				return err
 			}
@@ -32,7 +32,7 @@ func (c *cli) trust() *cobra.Command {
 				return err
 			}
 
-			p := working(cmd.ErrOrStderr(), "asking the nodes")
+			p := startProgress(cmd.ErrOrStderr(), "asking the nodes")
 			defer p.end()
 
 			out := io.Writer(shown{p.above(cmd.OutOrStdout())})
