@@ -1,9 +1,9 @@
 // Package outbox turns the rows of the engine's outbox into Slack messages. It chooses the channel, keeps the order within
 // each channel, retries until Slack has a message or refuses it for good, and records where each message is.
 //
-// kinds.go lists the kinds of rows, and the send_*.go files have the code for each kind.
+// kinds.go lists the kinds of rows, and the send_*.go files contain the code for each kind.
 //
-// For `changes`, a row has only the query, and the list is computed when the message is sent.
+// For `changes`, a row contains only the query, and the list is computed when the message is sent.
 package outbox
 
 import (
@@ -31,7 +31,7 @@ import (
 // Engine has the methods of jobs.Engine that the sender calls. They are documented there.
 type Engine interface {
 	Load(ctx context.Context, id string) (runs.Run, *runs.Approval, error)
-	Output(ctx context.Context, id string, max int) (tail []byte, size int64, err error)
+	Output(ctx context.Context, id string, maxBytes int) (tail []byte, size int64, err error)
 	WriteOutput(ctx context.Context, id string, w io.Writer, raw bool) error
 	WriteFile(ctx context.Context, id string, w io.Writer) error
 	Delivered(ctx context.Context, id string)
@@ -45,7 +45,7 @@ type Engine interface {
 	Sent(tx store.Tx, row runs.Outgoing) error
 }
 
-// Options has what a sender works with. All fields are required.
+// Options contains what a sender works with. All fields are required.
 type Options struct {
 	Config     *config.Config
 	Client     *slackapi.Client
@@ -53,7 +53,7 @@ type Options struct {
 	Store      store.Store
 	Log        *slog.Logger
 	Renderer   view.Renderer
-	Health     *slackapi.Health // is told whether messages can be sent
+	Health     *slackapi.Health // records whether messages can be sent
 	RetryFirst time.Duration    // the wait before the first retry; later waits double
 }
 
@@ -73,17 +73,17 @@ type Sender struct {
 	retryFirst time.Duration
 	destinations
 
-	queues     map[string]*channelQueue
-	finished   chan result
-	active     int
-	files      map[string]int       // the number of running uploads from nodes, by cluster; allClusters has the total
-	inFlight   map[string]bool      // the keys of the messages that are being sent
-	updates    *rate.Limiter        // the rate limit of chat.update, for the whole workspace
-	dirty      map[string]time.Time // the keys of messages with new progress, and when each was last updated
-	shownAt    map[string]time.Time // when the progress of each message was last shown
-	queueOf    map[string]string    // the queue of each message whose rows are waiting, by key
-	hasBacklog bool                 // So many rows are waiting that the outbox isn't scanned at every change.
-	nextScan   time.Time            // the earliest time for the next scan of a backlog
+	queues     map[string]*channelQueue // by name, which is usually the ID of a channel
+	finished   chan result              // receives the result of each attempt
+	active     int                      // the number of attempts in progress
+	files      map[string]int           // the number of running uploads from nodes, by cluster; allClusters counts all
+	inFlight   map[string]bool          // the keys of the messages that are being sent
+	updates    *rate.Limiter            // the rate limit of chat.update, for the whole workspace
+	dirty      map[string]time.Time     // the keys of messages with new progress, and when each was last updated
+	shownAt    map[string]time.Time     // when the progress of each message was last shown
+	queueOf    map[string]string        // the queue of each message whose rows are waiting, by key
+	hasBacklog bool                     // So many rows are waiting that the outbox isn't scanned at every change.
+	nextScan   time.Time                // the earliest time for the next scan of a backlog
 }
 
 const (
@@ -106,9 +106,9 @@ const (
 // allClusters is the key in Sender.files that counts the uploads of all clusters together.
 const allClusters = ""
 
-// channelQueue has the messages that wait for one channel.
+// channelQueue contains the messages that wait for one channel.
 type channelQueue struct {
-	busy       bool
+	busy       bool          // A message of this queue is being sent.
 	notBefore  time.Time     // the earliest time for the next attempt
 	backoff    time.Duration // the wait after the last failure
 	answerLost bool          // Slack didn't answer the last attempt, so it may have the message already.
@@ -116,15 +116,16 @@ type channelQueue struct {
 	counts     map[string]*attemptCounts // by the key of the message
 	messages   []*message
 
-	notDigested string // the key of a first message that is sent by itself, because a digest has failed
+	notDigested string // the key of a first message that is sent by itself, because a digest failed
 }
 
-// attemptCounts counts what has happened in the attempts to send one message.
+// attemptCounts counts what happened in the attempts to send one message.
 type attemptCounts struct {
-	pieces           int    // the pieces of output that Slack has accepted
-	piecesOf         string // what the pieces belong to, if that is a plan
-	unread           int    // the failed attempts to read the output
-	failed, deferred int    // the failed uploads or calls of a response URL, and the uploads that Slack has put off
+	pieces      int    // the pieces of output that Slack accepted
+	piecesOf    string // what the pieces belong to, if that is a plan
+	failedReads int    // the failed attempts to read the output
+	failed      int    // the failed uploads or calls of a response URL
+	deferred    int    // the uploads that Slack put off
 }
 
 // message is one message to send, with the outbox rows that are deleted once it is sent.
@@ -141,10 +142,10 @@ type message struct {
 	at          *slackapi.MessageRef
 	inTx        func(store.Tx) error
 	afterCommit func()
-	hosts       int // how many hosts the run has whose progress was shown
+	hosts       int // the number of hosts of the run, if its progress was shown
 }
 
-// result says how an attempt to send a message has ended.
+// result says how an attempt to send a message ended.
 type result struct {
 	msg *message
 	err error
@@ -153,10 +154,24 @@ type result struct {
 // NewSender returns a sender that has started nothing yet.
 func NewSender(o Options) *Sender {
 	return &Sender{
-		cfg: o.Config, client: o.Client, engine: o.Engine, st: o.Store, log: o.Log, render: o.Renderer, health: o.Health,
-		retryFirst: o.RetryFirst, queues: map[string]*channelQueue{}, files: map[string]int{}, finished: make(chan result, maxActive),
-		destinations: destinations{o.Config, messageIndex{st: o.Store, engine: o.Engine}}, updates: rate.NewLimiter(updateRate, updateBurst),
-		inFlight: map[string]bool{}, dirty: map[string]time.Time{}, shownAt: map[string]time.Time{}, queueOf: map[string]string{},
+		cfg:          o.Config,
+		client:       o.Client,
+		engine:       o.Engine,
+		st:           o.Store,
+		log:          o.Log,
+		render:       o.Renderer,
+		health:       o.Health,
+		retryFirst:   o.RetryFirst,
+		destinations: destinations{config: o.Config, index: messageIndex{st: o.Store, engine: o.Engine}},
+
+		queues:   map[string]*channelQueue{},
+		finished: make(chan result, maxActive),
+		files:    map[string]int{},
+		inFlight: map[string]bool{},
+		updates:  rate.NewLimiter(updateRate, updateBurst),
+		dirty:    map[string]time.Time{},
+		shownAt:  map[string]time.Time{},
+		queueOf:  map[string]string{},
 	}
 }
 
@@ -169,34 +184,39 @@ func (s *Sender) Run(ctx context.Context) error {
 	changed := s.engine.OutboxChanged(ctx)
 	progress := s.engine.Progress()
 	s.resync(ctx)
-	wake := time.NewTimer(0)
-	defer wake.Stop()
+
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+
 	scanNow := true
-	var due time.Time // when the next scan is due
+	var scanDue time.Time // when the next scan is due
 	for ctx.Err() == nil {
 		if scanNow {
-			due = time.Now().Add(s.scan(ctx))
-		} else if s.hasBacklog && s.nextScan.Before(due) {
+			scanDue = time.Now().Add(s.scan(ctx))
+		} else if s.hasBacklog && s.nextScan.Before(scanDue) {
 			// A backlog is too long to scan after each event. Only bring the next scan forward.
-			due = s.nextScan
+			scanDue = s.nextScan
 		}
-		wake.Reset(time.Until(due))
+
+		timer.Reset(time.Until(scanDue))
 		select {
 		case <-ctx.Done():
 		case <-changed:
 			scanNow = !s.hasBacklog
-		case <-wake.C:
+		case <-timer.C:
 			scanNow = true
-		case o := <-s.finished:
-			s.finish(o)
+		case outcome := <-s.finished:
+			s.finish(outcome)
 			scanNow = !s.hasBacklog
-			if !scanNow && o.err == nil {
-				s.continueQueue(ctx, o.msg)
+			if !scanNow && outcome.err == nil {
+				s.continueQueue(ctx, outcome.msg)
 			}
-		case id := <-progress:
-			scanNow = s.markDirty(runKey(id)) && !s.hasBacklog
+		case runID := <-progress:
+			isNewlyDirty := s.markDirty(runKey(runID))
+			scanNow = isNewlyDirty && !s.hasBacklog
 		}
 	}
+
 	for s.active > 0 {
 		s.finish(<-s.finished)
 	}
@@ -215,86 +235,96 @@ func (s *Sender) scan(ctx context.Context) time.Duration {
 	}
 
 	s.enqueue(ctx, rows)
+
 	now := time.Now()
-	again := slackapi.RetryMax
+	wait := slackapi.RetryMax
 	for name, q := range s.queues {
 		switch {
-		case q.busy:
+		case q.busy: // The queue goes on when its attempt ends.
 		case len(q.messages) == 0:
 			// An empty queue is kept until its rate limit has recovered, because a new queue would allow a full burst.
 			if q.posts.Tokens() >= postBurst-1 {
 				delete(s.queues, name)
 			}
 		case q.notBefore.After(now):
-			again = min(again, q.notBefore.Sub(now))
+			wait = min(wait, q.notBefore.Sub(now))
 		default:
 			s.startNext(ctx, q)
 		}
 	}
 
-	again = min(again, s.showDirty(ctx, now))
+	wait = min(wait, s.showDirty(ctx, now))
 	s.hasBacklog = len(rows) > backlog
 	s.nextScan = now.Add(time.Duration(len(rows)) * rescanPerRow)
-	return again
+	return wait
 }
 
-// startNext starts the next message of an idle queue, if there is room for it.
+// startNext starts the next message of an idle queue, unless too many messages or uploads are in progress.
 func (s *Sender) startNext(ctx context.Context, q *channelQueue) {
-	msg := q.nextMessage(time.Now())
 	if s.active >= maxActive {
 		return
 	}
-	if msg.kind == runs.PostFile && (s.files[allClusters] >= maxFiles || s.files[msg.rows[0].Cluster] >= maxFilesPerCluster) {
-		return
+
+	msg := q.nextMessage(time.Now())
+	if msg.kind == runs.PostFile {
+		cluster := msg.rows[0].Cluster
+		if s.files[allClusters] >= maxFiles || s.files[cluster] >= maxFilesPerCluster {
+			return
+		}
 	}
+
 	s.start(ctx, q, msg)
 }
 
 // continueQueue starts the next message of a queue after one was sent. It uses the result of the last scan, so that a backlog
 // isn't read again for each row.
 func (s *Sender) continueQueue(ctx context.Context, sent *message) {
-	gone := map[uint64]bool{}
+	isSent := map[uint64]bool{}
 	for _, row := range sent.rows {
-		gone[row.Seq] = true
+		isSent[row.Seq] = true
 	}
 
+	// Remove the sent rows from the queue, and then the messages that have no rows left.
 	q := s.queue(sent.queue)
-	q.messages = slices.DeleteFunc(q.messages, func(m *message) bool {
-		m.rows = slices.DeleteFunc(m.rows, func(row runs.Outgoing) bool { return gone[row.Seq] })
-		return len(m.rows) == 0
-	})
+	for _, msg := range q.messages {
+		msg.rows = slices.DeleteFunc(msg.rows, func(row runs.Outgoing) bool { return isSent[row.Seq] })
+	}
+	q.messages = slices.DeleteFunc(q.messages, func(msg *message) bool { return len(msg.rows) == 0 })
 
-	// If nearly all slots are in use, leave the free one to the next scan, because other queues may be waiting for it.
-	if len(gone) > 0 && len(q.messages) > 0 && s.active < maxActive-1 {
+	// If only one more attempt may start, leave it to the next scan, because other queues may be waiting for it.
+	hasSpareAttempts := s.active < maxActive-1
+	madeProgress := len(isSent) > 0
+	if madeProgress && len(q.messages) > 0 && hasSpareAttempts {
 		s.startNext(ctx, q)
 	}
 }
 
-// enqueue puts the rows into their queues and merges rows about the same
-// message.
+// enqueue replaces the messages of all queues by those that the rows ask for. Rows about the same message are merged.
 func (s *Sender) enqueue(ctx context.Context, rows []runs.Outgoing) {
 	for _, q := range s.queues {
 		q.messages = nil
 	}
 
-	known := make(map[string]string, len(s.queueOf))
-	merged := make(map[string]*message)
+	scanQueues := make(map[string]string, len(s.queueOf))
+	messageByID := make(map[string]*message)
 	for _, row := range rows {
-		msg := s.messageOf(ctx, row, known)
+		msg := s.messageOf(ctx, row, scanQueues)
 		id := msg.queue + "\x00" + msg.key
 		maxRows := cmp.Or(kindOf(row.Kind).maxTexts, scanLimit)
-		if same := merged[id]; same != nil && len(same.rows) < maxRows {
-			same.rows = append(same.rows, row)
+		if earlier := messageByID[id]; earlier != nil && len(earlier.rows) < maxRows {
+			earlier.rows = append(earlier.rows, row)
 			continue
 		}
-		merged[id] = msg
+
+		messageByID[id] = msg
 		q := s.queue(msg.queue)
 		q.messages = append(q.messages, msg)
 	}
 
-	s.queueOf = known
+	s.queueOf = scanQueues
 }
 
+// queue returns the queue with a name, and creates it if it doesn't exist.
 func (s *Sender) queue(name string) *channelQueue {
 	q := s.queues[name]
 	if q == nil {
@@ -304,22 +334,22 @@ func (s *Sender) queue(name string) *channelQueue {
 	return q
 }
 
-// messageOf returns the message that a row asks for, with its queue.
-func (s *Sender) messageOf(ctx context.Context, row runs.Outgoing, known map[string]string) *message {
+// messageOf returns the message that a row asks for, with its queue. scanQueues collects the queues of the present scan.
+func (s *Sender) messageOf(ctx context.Context, row runs.Outgoing, scanQueues map[string]string) *message {
 	msg := &message{kind: row.Kind, run: row.Run, rows: []runs.Outgoing{row}}
-	msg.key, msg.queue = kindOf(row.Kind).route(ctx, s, row, known)
+	msg.key, msg.queue = kindOf(row.Kind).route(ctx, s, row, scanQueues)
 	return msg
 }
 
-// countFile adds n to the numbers of running uploads from nodes, if the message is such an upload.
-func (s *Sender) countFile(msg *message, n int) {
+// countFile adds delta to the numbers of running uploads from nodes, if the message is such an upload.
+func (s *Sender) countFile(msg *message, delta int) {
 	if msg.kind != runs.PostFile {
 		return
 	}
-	s.files[allClusters] += n
+	s.files[allClusters] += delta
 	// The rows of earlier versions name no cluster.
 	if cluster := msg.rows[0].Cluster; cluster != "" {
-		s.files[cluster] += n
+		s.files[cluster] += delta
 	}
 }
 
@@ -329,7 +359,10 @@ func (s *Sender) start(ctx context.Context, q *channelQueue, msg *message) {
 	s.active++
 	s.countFile(msg, 1)
 	s.inFlight[msg.key] = true
-	q.counts[msg.key] = cmp.Or(q.counts[msg.key], &attemptCounts{})
+	if q.counts[msg.key] == nil {
+		q.counts[msg.key] = &attemptCounts{}
+	}
+
 	try := &attempt{Sender: s, q: q, msg: msg, counts: q.counts[msg.key]}
 	go func() {
 		var err error
@@ -344,60 +377,68 @@ func (s *Sender) start(ctx context.Context, q *channelQueue, msg *message) {
 	}()
 }
 
-// finish records the result of an attempt. After an error, it decides when the queue tries again.
-func (s *Sender) finish(done result) {
+// finish records the result of an attempt, and frees its queue.
+func (s *Sender) finish(outcome result) {
+	msg := outcome.msg
 	s.active--
-	s.countFile(done.msg, -1)
-	delete(s.inFlight, done.msg.key)
-	s.slowDownProgress(done.msg)
-	q := s.queue(done.msg.queue)
+	s.countFile(msg, -1)
+	delete(s.inFlight, msg.key)
+	s.slowDownProgress(msg)
+	q := s.queue(msg.queue)
 	q.busy = false
 
-	if done.err == nil {
-		q.backoff = 0
-		q.answerLost = false
-		delete(q.counts, done.msg.key)
-		s.client.Outages.Recovered()
-		s.health.SetSendError(nil)
-		if done.msg.misplaced {
-			s.markDirty(runKey(done.msg.run)) // The run's message names the channel of the request, so it must be updated.
-		}
+	if outcome.err != nil {
+		s.scheduleRetry(q, msg, outcome.err)
 		return
 	}
 
-	if errors.Is(done.err, context.Canceled) {
+	q.backoff = 0
+	q.answerLost = false
+	delete(q.counts, msg.key)
+	s.client.Outages.Recovered()
+	s.health.SetSendError(nil)
+	if msg.misplaced {
+		s.markDirty(runKey(msg.run)) // The run's message names the channel of the request, so it must be updated.
+	}
+}
+
+// scheduleRetry decides when a queue tries again after sending a message failed with err, and records what err says about Slack.
+func (s *Sender) scheduleRetry(q *channelQueue, msg *message, err error) {
+	if errors.Is(err, context.Canceled) {
 		return // alsbot is stopping. The message is sent after the next start.
 	}
 
-	failure := slackapi.Classify(done.err)
-	if done.msg.kind == kindProgress {
+	failure := slackapi.Classify(err)
+	if msg.kind == kindProgress {
 		if failure.Class != slackapi.Refused {
-			s.dirty[done.msg.key] = time.Now() // Try again soon, because the run may print nothing new for a long time.
+			s.dirty[msg.key] = time.Now() // Try again soon, because the run may print nothing new for a long time.
 		}
 		return
 	}
 
 	if failure.Class == slackapi.RateLimited {
 		q.notBefore = time.Now().Add(failure.RetryAfter)
-		s.log.Info("Slack rate-limited alsbot; waiting", "lane", done.msg.queue, "seconds", failure.RetryAfter.Seconds())
+		s.log.Info("Slack rate-limited alsbot; waiting", "lane", msg.queue, "seconds", failure.RetryAfter.Seconds())
 		return
 	}
 
 	q.backoff = min(max(q.backoff*2, s.retryFirst), slackapi.RetryMax)
 	q.notBefore = time.Now().Add(q.backoff)
-	q.answerLost = q.answerLost || failure.Class == slackapi.Unanswered
-
-	// A failure of the store says nothing about Slack, and neither does a failed upload.
-	storeFailed := errors.Is(done.err, store.ErrUnavailable) || errors.Is(done.err, store.ErrLost)
-	isUpload := done.msg.kind == runs.PostPlan || done.msg.kind == runs.PostFile || done.msg.kind == runs.PostChanges
-	if !storeFailed && !isUpload {
-		s.health.SetSendError(slackapi.Explain(done.err))
+	if failure.Class == slackapi.Unanswered {
+		q.answerLost = true
 	}
 
-	if slackapi.IsUnreachable(done.err) {
-		s.client.Outages.Failed(done.err)
+	// A failure of the store says nothing about Slack, and neither does a failed upload.
+	storeFailed := errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrLost)
+	isUpload := msg.kind == runs.PostPlan || msg.kind == runs.PostFile || msg.kind == runs.PostChanges
+	if !storeFailed && !isUpload {
+		s.health.SetSendError(slackapi.Explain(err))
+	}
+
+	if slackapi.IsUnreachable(err) {
+		s.client.Outages.Failed(err)
 		return
 	}
 
-	s.log.Warn("posting to Slack failed, trying again", "what", done.msg.key, "rows", len(done.msg.rows), "in", q.backoff, "error", done.err)
+	s.log.Warn("posting to Slack failed, trying again", "what", msg.key, "rows", len(msg.rows), "in", q.backoff, "error", err)
 }

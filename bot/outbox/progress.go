@@ -10,9 +10,9 @@ import (
 	"alsbot/internal/runs"
 )
 
-// markDirty records that a message is out of date. It reports whether that is news, so that a scan is needed.
+// markDirty records that a message is out of date. It reports whether that wasn't known yet, so that a scan is needed.
 func (s *Sender) markDirty(key string) bool {
-	if _, known := s.dirty[key]; known {
+	if _, isDirty := s.dirty[key]; isDirty {
 		return false
 	}
 	s.dirty[key] = s.shownAt[key]
@@ -22,40 +22,51 @@ func (s *Sender) markDirty(key string) bool {
 // showDirty starts the updates of outdated messages that are due, and returns the time until the next one is due. Progress has
 // the lowest priority: it uses only idle queues, and leaves a part of the rate limit to changes of state.
 func (s *Sender) showDirty(ctx context.Context, now time.Time) time.Duration {
-	again := slackapi.RetryMax
-	for key, last := range s.dirty {
-		if wait := last.Add(progressEvery).Sub(now); wait > 0 {
-			again = min(again, wait)
+	wait := slackapi.RetryMax
+	for key, lastShown := range s.dirty {
+		if untilDue := lastShown.Add(progressEvery).Sub(now); untilDue > 0 {
+			wait = min(wait, untilDue)
 			continue
 		}
 
 		if s.inFlight[key] {
-			again = min(again, time.Second) // The update that is being sent may be older than the new progress.
+			wait = min(wait, time.Second) // The update that is being sent may be older than the new progress.
 			continue
 		}
 
-		at, ok, err := s.index.find(ctx, key)
-		if err != nil || !ok || at.TS == "" {
+		location, _, err := s.index.find(ctx, key)
+		if err != nil || location.TS == "" {
 			delete(s.dirty, key) // The message isn't posted yet. It will be up to date when its row is sent.
 			continue
 		}
 
-		q := s.queue(at.Channel)
-		busy := q.busy || len(q.messages) > 0 || q.notBefore.After(now) || s.active >= maxActive
-		if busy || s.updates.Tokens() < reservedUpdates || s.client.PausedFor(slackapi.MethodUpdate) > 0 {
+		q := s.queue(location.Channel)
+		if !s.mayShowProgress(q, now) {
 			// Don't scan before the queue's next attempt: during an outage, each scan reads a long outbox.
-			again = min(again, max(time.Second, q.notBefore.Sub(now)))
+			wait = min(wait, max(time.Second, q.notBefore.Sub(now)))
 			continue
 		}
 
 		delete(s.dirty, key)
 		maps.DeleteFunc(s.shownAt, func(_ string, at time.Time) bool { return now.Sub(at) > progressEvery })
 		s.shownAt[key] = now
-		_, id, _ := strings.Cut(key, "/")
-		s.start(ctx, q, &message{queue: at.Channel, key: key, kind: kindProgress, run: id})
+		_, runID, _ := strings.Cut(key, "/")
+		s.start(ctx, q, &message{queue: location.Channel, key: key, kind: kindProgress, run: runID})
 	}
 
-	return again
+	return wait
+}
+
+// mayShowProgress reports whether an update of progress can be sent in a queue now, without delaying any other message.
+func (s *Sender) mayShowProgress(q *channelQueue, now time.Time) bool {
+	isQueueIdle := !q.busy && len(q.messages) == 0 && !q.notBefore.After(now)
+	if !isQueueIdle || s.active >= maxActive {
+		return false
+	}
+
+	hasSpareUpdates := s.updates.Tokens() >= reservedUpdates
+	isRateLimited := s.client.PausedFor(slackapi.MethodUpdate) > 0
+	return hasSpareUpdates && !isRateLimited
 }
 
 // showProgress updates the message or the approval request of a run that hasn't ended. The end of a run is shown through a row in
@@ -66,34 +77,42 @@ func (s *attempt) showProgress(ctx context.Context, r runs.Run, a *runs.Approval
 	}
 
 	s.msg.hosts = len(r.Cluster.Nodes)
-	at, ok, err := s.index.find(ctx, s.msg.key)
-	if err != nil || !ok || at.TS == "" {
+	location, _, err := s.index.find(ctx, s.msg.key)
+	if err != nil {
 		return err
+	}
+	if location.TS == "" {
+		return nil
 	}
 
 	if s.msg.key == approvalKey(r.ID) {
-		isOne, err := s.index.hasOneMessage(ctx, r.ID)
-		if a == nil || isOne || err != nil { // One message is updated under the key of its run.
+		isShared, err := s.index.hasOneMessage(ctx, r.ID)
+		if err != nil {
 			return err
 		}
-		return s.update(ctx, at, s.approvalMessage(ctx, r, *a, isOne))
+		if a == nil || isShared { // A message that the run and its request share is updated under the run's key.
+			return nil
+		}
+		return s.update(ctx, location, s.approvalMessage(ctx, r, *a, isShared))
 	}
 
 	m, err := s.runMessage(ctx, r, a)
 	if err != nil {
 		return err
 	}
-	return s.update(ctx, at, m)
+	return s.update(ctx, location, m)
 }
 
-// slowDownProgress puts off the next update of a message that has just shown the progress of a run on very many hosts.
+// slowDownProgress delays the next update of a message that just showed the progress of a run on very many hosts. Each update reads
+// the whole run, so the pause grows with the number of hosts.
 func (s *Sender) slowDownProgress(shown *message) {
-	longer := time.Duration(shown.hosts)*progressPerHost - progressEvery
-	if longer <= 0 {
+	extraPause := time.Duration(shown.hosts)*progressPerHost - progressEvery
+	if extraPause <= 0 {
 		return
 	}
-	s.shownAt[shown.key] = time.Now().Add(longer)
-	if _, waits := s.dirty[shown.key]; waits {
+
+	s.shownAt[shown.key] = time.Now().Add(extraPause)
+	if _, isDirty := s.dirty[shown.key]; isDirty {
 		s.dirty[shown.key] = s.shownAt[shown.key]
 	}
 }
@@ -104,11 +123,12 @@ func (s *Sender) slowDownProgress(shown *message) {
 //
 // The messages are updated like progress, when their queues are idle. If alsbot stops before that, the next start does it.
 func (s *Sender) resync(ctx context.Context) {
-	open, err := s.engine.InProgress(ctx)
+	openRuns, err := s.engine.InProgress(ctx)
 	if err != nil && ctx.Err() == nil {
 		s.log.Error("reading the open runs; their messages may be out of date until the runs change", "error", err)
 	}
-	for _, r := range open {
+
+	for _, r := range openRuns {
 		if r.State == runs.Awaiting {
 			s.markDirty(approvalKey(r.ID))
 		}

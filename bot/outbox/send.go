@@ -22,7 +22,7 @@ type attempt struct {
 	q        *channelQueue
 	msg      *message
 	counts   *attemptCounts
-	graceCtx context.Context // outlives a shutdown for a moment, so that a message that Slack has accepted is also recorded
+	graceCtx context.Context // outlives a shutdown for a moment, so that a message that Slack accepted is also recorded
 }
 
 // send sends a message and deletes its rows. It returns an error if the message has to be sent again.
@@ -40,42 +40,65 @@ func (s *attempt) send(ctx context.Context) error {
 	s.graceCtx, cancel = grace.Extend(ctx, grace.Period)
 	defer cancel()
 
-	var r runs.Run
-	var a *runs.Approval
-	var err error
-
-	// News for a channel is posted even if its run is no longer in the store.
-	if s.msg.run != "" && s.msg.kind != runs.PostChannel {
-		r, a, err = s.engine.Load(ctx, s.msg.run)
-	}
-	if err == nil {
-		err = kindOf(s.msg.kind).send(s, ctx, r, a)
-	}
-
-	if isUnknownRun(err) {
-		s.log.Warn("the run of this message is no longer in the store", "run", s.msg.run, "kind", s.msg.kind)
-	} else if err != nil && (s.msg.kind == kindProgress || !s.rejected(err, s.msg.queue)) {
+	err := s.sendByKind(ctx)
+	if err != nil && !s.dropsAfter(err) {
 		return err
 	}
 
-	err = s.index.ackRows(s.graceCtx, s.msg)
-	if err == nil && s.msg.afterCommit != nil {
+	if err := s.index.ackRows(s.graceCtx, s.msg); err != nil {
+		return err
+	}
+	if s.msg.afterCommit != nil {
 		s.msg.afterCommit()
 	}
-	return err
+	return nil
+}
+
+// sendByKind loads the run of the message, if it needs one, and calls the function that sends messages of its kind.
+func (s *attempt) sendByKind(ctx context.Context) error {
+	send := kindOf(s.msg.kind).send
+
+	// A text for a channel is posted even if its run is no longer in the store.
+	if s.msg.run == "" || s.msg.kind == runs.PostChannel {
+		return send(s, ctx, runs.Run{}, nil)
+	}
+
+	r, approval, err := s.engine.Load(ctx, s.msg.run)
+	if err != nil {
+		return err
+	}
+	return send(s, ctx, r, approval)
+}
+
+// dropsAfter reports whether the message is given up after an error, because another attempt can't succeed. If so, it logs why.
+func (s *attempt) dropsAfter(err error) bool {
+	if isUnknownRun(err) {
+		s.log.Warn("the run of this message is no longer in the store", "run", s.msg.run, "kind", s.msg.kind)
+		return true
+	}
+	if s.msg.kind == kindProgress { // scheduleRetry decides about an update of progress.
+		return false
+	}
+
+	return s.logIfRefused(err, s.msg.queue)
 }
 
 // isUnknownRun reports whether err says that the store has no such run.
-func isUnknownRun(err error) bool { return errors.As(err, new(*runs.NotFoundError)) }
+func isUnknownRun(err error) bool {
+	_, ok := errors.AsType[*runs.NotFoundError](err)
+	return ok
+}
 
-// rejected reports whether Slack has refused the message for good. If so, it logs the error and how to fix it.
-func (s *attempt) rejected(err error, channel string) bool {
-	t := slackapi.Classify(err)
-	if t.Class == slackapi.Refused {
-		s.log.Error("Slack rejected a message", "kind", s.msg.kind, "run", s.msg.run, "channel", channel,
-			"code", t.Code, "next", slackapi.Advice(t.Code), "text", strings.Join(s.msg.texts(), " "))
+// logIfRefused reports whether err says that Slack refused the message for good. If so, it logs the error and how to fix it.
+func (s *attempt) logIfRefused(err error, channel string) (isRefused bool) {
+	failure := slackapi.Classify(err)
+	if failure.Class != slackapi.Refused {
+		return false
 	}
-	return t.Class == slackapi.Refused
+
+	s.log.Error("Slack rejected a message", "kind", s.msg.kind, "run", s.msg.run, "channel", channel,
+		"code", failure.Code, "next", slackapi.Advice(failure.Code), "text", strings.Join(s.msg.texts(), " "))
+	return true
 }
 
 // post posts a new message as soon as Slack's rate limits allow it.
@@ -86,6 +109,8 @@ func (s *attempt) post(ctx context.Context, to slackapi.MessageRef, m view.Messa
 	if err := s.waitFor(ctx, slackapi.MethodPost); err != nil {
 		return slackapi.MessageRef{}, err
 	}
+
+	// The metadata of a message names its run. Texts for a channel and alerts belong to no single run.
 	if s.msg.kind != runs.PostChannel && s.msg.kind != alert.PostAlert {
 		m.Run, m.Kind = s.msg.run, s.msg.kind
 	}
@@ -98,22 +123,23 @@ func (s *attempt) update(ctx context.Context, at slackapi.MessageRef, m view.Mes
 	return s.updateAs(ctx, s.msg.key, at, m)
 }
 
-// updateAs is update for the message with a certain key.
+// updateAs is like update, for the message with a certain key. The key gives the run and the kind for the message's metadata.
 func (s *attempt) updateAs(ctx context.Context, key string, at slackapi.MessageRef, m view.Message) error {
-	// The debt is limited to one burst, so that many updates don't hold back progress for long.
+	// The rate limiter may go into debt by at most one burst, so that many updates don't hold back progress for long.
 	if s.updates.Tokens() > -updateBurst {
 		s.updates.ReserveN(time.Now(), 1)
 	}
 	if err := s.waitFor(ctx, slackapi.MethodUpdate); err != nil {
 		return err
 	}
+
 	kind, run, _ := strings.Cut(key, "/")
 	m.Run, m.Kind = run, cmp.Or(m.Kind, runs.Kind(kind))
 	return s.client.Update(s.graceCtx, at, m)
 }
 
 // waitFor waits until Slack allows calls of a method. It then checks that this replica still has the store. If another replica
-// has taken over, nobody would correct a message that this one sends.
+// took over, nobody would correct a message that this replica sends.
 func (s *Sender) waitFor(ctx context.Context, method string) error {
 	if !grace.Sleep(ctx, s.client.PausedFor(method)) {
 		return ctx.Err()
@@ -121,24 +147,32 @@ func (s *Sender) waitFor(ctx context.Context, method string) error {
 	return s.st.View(ctx, func(store.Tx) error { return nil })
 }
 
-// sendRun shows the present state of a run.
+// sendRun shows the present state of a run, and keeps the run's approval request in step with it.
 func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) error {
-	isOne, err := s.index.hasOneMessage(ctx, r.ID)
-	if err != nil || isOne && a != nil && a.Outdated && view.IsOpenRequest(r, *a) {
-		return err // A row of the request shows the new plan.
+	isShared, err := s.index.hasOneMessage(ctx, r.ID)
+	if err != nil {
+		return err
 	}
+
+	hasOutdatedRequest := a != nil && a.Outdated && view.IsOpenRequest(r, *a)
+	if isShared && hasOutdatedRequest {
+		return nil // A row of the request shows the new plan in the shared message.
+	}
+
 	if err := s.showRun(ctx, r, a); err != nil {
 		return err
 	}
 
-	if isOne && s.msg.at != nil && s.msg.at.TS != "" { // Somebody has deleted the message, and it was posted anew.
+	// If somebody deleted the shared message, it was posted anew, and the request gets the new location too.
+	wasPostedAnew := s.msg.at != nil && s.msg.at.TS != ""
+	if isShared && wasPostedAnew {
 		s.msg.andThen(func(tx store.Tx) error { return messages.Put(tx, approvalKey(r.ID), *s.msg.at) })
 	}
+
 	return s.closeRequest(ctx, r, a)
 }
 
-// showRun posts or updates the run's one message. If the channel where a change was requested refuses the
-// message, it is posted in the cluster's channel, so that people learn how the change ended.
+// showRun posts or updates the run's one message. It posts nothing for a run that needs no message, or none yet.
 func (s *attempt) showRun(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	m, err := s.runMessage(ctx, r, a)
 	if err != nil {
@@ -153,146 +187,227 @@ func (s *attempt) showRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 		return nil // The run was requested on the command line, and its cluster has no channel.
 	}
 
-	at, _, err := s.index.find(ctx, s.msg.key)
+	location, _, err := s.index.find(ctx, s.msg.key)
 	if err != nil {
 		return err
 	}
-
-	if at.TS == "" {
-		if waits, err := s.awaitsRequest(ctx, r); waits || err != nil {
+	if location.TS == "" {
+		requestComesFirst, err := s.awaitsRequest(ctx, r)
+		if err != nil {
 			return err
+		}
+		if requestComesFirst {
+			return nil
 		}
 	}
 
 	// The result was a direct message until it was shared. Post it anew in the channel.
-	if r.Shared != nil && at.Channel != channel {
-		at = slackapi.MessageRef{}
+	if r.Shared != nil && location.Channel != channel {
+		location = slackapi.MessageRef{}
 	}
+	isPosted := location.TS != ""
 
 	s.renewFailure(ctx, r, a)
-	if suppression, isSuppressed := s.index.suppressionOf(ctx, r); isSuppressed && suppression.Thread == "" { // People haven't heard of the failures.
-		if at.TS == "" && r.State.Final() && r.State != runs.Succeeded {
+
+	// A suppression without a thread means that people weren't notified of the schedule's failures. A further failure then gets no
+	// message, and a success doesn't count as the end of a series of failures.
+	suppression, isSuppressed := s.index.suppressionOf(ctx, r)
+	if isSuppressed && suppression.Thread == "" {
+		hasFailed := r.State.Final() && r.State != runs.Succeeded
+		if !isPosted && hasFailed {
 			return nil
 		}
 		r.Series = ""
 	}
 
-	if at.TS == "" && (s.onlyInDailyReport(ctx, r) || s.waitsForOutcome(ctx, r) || s.isSilentCopy(ctx, r, thread)) {
+	if !isPosted && s.isReportedElsewhere(ctx, r, thread) {
 		return nil
 	}
-	if news, err := s.shouldNotify(ctx, r, channel); err != nil || at.TS == "" && !news {
+
+	// This is also asked for a posted message, because it records a schedule's answer.
+	shouldNotify, err := s.shouldNotify(ctx, r, channel)
+	if err != nil {
+		return err
+	}
+	if !isPosted && !shouldNotify {
+		return nil
+	}
+
+	return s.deliverRun(ctx, r, a, m, location, slackapi.MessageRef{Channel: channel, TS: thread})
+}
+
+// isReportedElsewhere reports whether a run needs no message of its own, because the daily report or another message covers it.
+// thread is the thread that its message would go to, or "".
+func (s *attempt) isReportedElsewhere(ctx context.Context, r runs.Run, thread string) bool {
+	return s.onlyInDailyReport(ctx, r) || s.waitsForOutcome(ctx, r) || s.isSilentCopy(ctx, r, thread)
+}
+
+// deliverRun sends m, the message of a run. It updates the message at location or, if location has no TS, posts m in the channel
+// or thread of destination.
+func (s *attempt) deliverRun(
+	ctx context.Context, r runs.Run, a *runs.Approval, m view.Message, location, destination slackapi.MessageRef,
+) error {
+	channel := destination.Channel
+
+	var err error
+	if location.TS == "" && destination.TS == "" {
+		err = s.postRun(ctx, r, a, channel, m)
+	} else {
+		err = s.updateOrPost(ctx, location, destination, s.messageBesideEscalation(ctx, r, a, m), m)
+	}
+	if s.logIfRefused(err, channel) {
+		refusal := slackapi.MessageRef{Channel: channel, Refused: slackapi.Classify(err).Code}
+		isFirstRefusal := location.Refused == ""
+		return s.handleRefusedRun(ctx, r, m, refusal, isFirstRefusal)
+	}
+	if err != nil {
 		return err
 	}
 
-	if at.TS == "" && thread == "" {
-		err = s.postRun(ctx, r, a, channel, m)
-	} else {
-		err = s.updateOrPost(ctx, at, slackapi.MessageRef{Channel: channel, TS: thread}, s.besideCall(ctx, r, a, m), m)
-	}
-
-	failure := slackapi.Classify(err)
-	if err == nil && r.State.Final() && isChangeByDirectMessage(r) && channel != r.Origin.Channel && r.Sequence == nil {
-		// The result went to the cluster's channel. Tell the requester too, who asked in a direct message.
+	// If the result went to the cluster's channel, a requester who asked in a direct message is notified too.
+	leftDirectMessage := isChangeByDirectMessage(r) && channel != r.Origin.Channel
+	if leftDirectMessage && r.State.Final() && r.Sequence == nil {
 		const noRefusal = "" // No error code of Slack has to be explained.
 		s.notifyRequester(s.graceCtx, r, m, noRefusal)
 	}
 
-	if !s.rejected(err, channel) {
-		return err
+	return nil
+}
+
+// handleRefusedRun handles a channel's refusal of m, the message of a run. It notifies the requester, and records refusal as the
+// message's location. Unless the run is a person's read, it then posts m in another channel, so that people learn how the run ends.
+func (s *attempt) handleRefusedRun(
+	ctx context.Context, r runs.Run, m view.Message, refusal slackapi.MessageRef, isFirstRefusal bool,
+) error {
+	// The requester is notified of the channel's first refusal, and again when the run ends.
+	if isFirstRefusal || r.State.Final() {
+		s.notifyRequester(s.graceCtx, r, m, refusal.Refused)
 	}
 
-	// The requester is told of the channel's first refusal, and again when the run has ended.
-	if at.Refused == "" || r.State.Final() {
-		s.notifyRequester(s.graceCtx, r, m, failure.Code)
+	s.msg.at = &refusal
+	s.msg.inTx = nil // Nobody read the message, so don't record it as a schedule's last answer.
+
+	changesNothing := r.Effect == model.Read || r.Request.Dry
+	if changesNothing && r.By.Source != runs.FromSchedule {
+		return nil
 	}
 
-	// Nobody has read the message, so don't record it as a schedule's last answer.
-	s.msg.at = &slackapi.MessageRef{Channel: channel, Refused: failure.Code}
-	s.msg.inTx = nil
 	fallback := s.clusterChannel(r.Request.Cluster)
 	if isChangeByDirectMessage(r) {
 		fallback = r.Origin.Channel
 	}
-
-	readByPerson := (r.Effect == model.Read || r.Request.Dry) && r.By.Source != runs.FromSchedule
-	if fallback == "" || fallback == channel || readByPerson {
+	if fallback == "" || fallback == refusal.Channel {
 		return nil
 	}
-	return s.updateOrPost(ctx, slackapi.MessageRef{}, slackapi.MessageRef{Channel: fallback}, m, m)
+
+	return s.postNew(ctx, fallback, m)
 }
 
-// updateOrPost replaces the message at the location at with m. If there is no such message or it can't be updated, it posts fresh
-// at the location to and records that. fresh must not refer to replies in its thread.
-func (s *attempt) updateOrPost(ctx context.Context, at, to slackapi.MessageRef, m, fresh view.Message) error {
-	if at.TS != "" {
-		err := s.update(ctx, at, m)
-		if about := slackapi.Classify(err).Scope(); about != slackapi.ScopeTarget && about != slackapi.ScopeLayout {
-			return err
+// updateOrPost replaces the message at location with updated. If there is no such message or it can't be updated any more, it posts
+// fresh at destination, and records the new location in s.msg.at. fresh must not refer to replies in its thread.
+func (s *attempt) updateOrPost(ctx context.Context, location, destination slackapi.MessageRef, updated, fresh view.Message) error {
+	if location.TS != "" {
+		err := s.update(ctx, location, updated)
+		scope := slackapi.Classify(err).Scope()
+		newMessageMayHelp := scope == slackapi.ScopeTarget || scope == slackapi.ScopeLayout
+		if !newMessageMayHelp {
+			return err // This is nil if the update succeeded.
 		}
 		s.log.Warn("a message can't be updated any more; posting a new one", "run", s.msg.run, "kind", s.msg.kind, "error", err)
 	}
 
-	now, err := s.post(ctx, to, fresh)
-	if err == nil {
-		s.msg.at = &now
+	posted, err := s.post(ctx, destination, fresh)
+	if err != nil {
+		return err
 	}
-	return err
+
+	s.msg.at = &posted
+	return nil
 }
 
-// notifyRequester tells the requester privately what the channel doesn't show. It uses the response URL if there is a valid one,
-// and a direct message otherwise.
-func (s *Sender) notifyRequester(ctx context.Context, r runs.Run, m view.Message, code string) {
+// notifyRequester privately sends the requester m, which the channel doesn't show. Until the run ends, it sends only an explanation of
+// refusalCode, which is Slack's error code. It uses the response URL if there is a valid one, and a direct message otherwise.
+func (s *Sender) notifyRequester(ctx context.Context, r runs.Run, m view.Message, refusalCode string) {
 	if !r.State.Final() {
-		m = s.render.Text(textNotShown(r.ID, slackapi.Advice(code)))
+		m = s.render.Text(textNotShown(r.ID, slackapi.Advice(refusalCode)))
 	}
-	if s.respondToRequester(ctx, r, m) || r.By.Source != runs.FromSlack {
+
+	responded := s.respondToRequester(ctx, r, m)
+	if responded || r.By.Source != runs.FromSlack {
 		return
 	}
+
 	if err := s.client.PostDirect(ctx, r.By.ID, m); err != nil {
 		s.log.Warn("notifying the requester by direct message", "run", r.ID, "error", err)
 	}
 }
 
-// runMessage renders a run as it is now.
+// runMessage renders a run as it is now. If the run shares its message with its open approval request, that request is rendered.
 func (s *Sender) runMessage(ctx context.Context, r runs.Run, a *runs.Approval) (view.Message, error) {
 	if r.IsSequence() {
 		return s.sequenceMessage(ctx, r)
 	}
 
-	v := view.RunStatus{Run: r, Approval: a}
-	var err error
+	status := view.RunStatus{Run: r, Approval: a}
 	if a != nil {
-		if v.WasRequest, err = s.index.hasOneMessage(ctx, r.ID); err != nil {
+		isShared, err := s.index.hasOneMessage(ctx, r.ID)
+		if err != nil {
 			return view.Message{}, err
 		}
+		if isShared && view.IsOpenRequest(r, *a) {
+			return s.approvalMessage(ctx, r, *a, isShared), nil
+		}
+		status.WasRequest = isShared
 	}
 
-	if v.WasRequest && view.IsOpenRequest(r, *a) {
-		return s.approvalMessage(ctx, r, *a, v.WasRequest), nil
+	if err := s.addStateDetails(ctx, &status); err != nil {
+		return view.Message{}, err
 	}
 
+	return s.render.WithPromotion(s.engine.Promotion(ctx, r)).Run(status), nil
+}
+
+// addStateDetails adds to status what the message of its run shows only in the run's present state: where its approval request is,
+// what it waits for in the queue, or the end of its output.
+func (s *Sender) addStateDetails(ctx context.Context, status *view.RunStatus) error {
+	const tailBytes = 16 << 10
+
+	r := status.Run
+	var err error
 	switch r.State {
 	case runs.Awaiting:
-		var at slackapi.MessageRef
-		at, err = s.approvalRef(ctx, r)
-		v.Request.Channel = at.Channel
-		if at.Refused != "" {
-			v.Request.Refused = slackapi.Advice(at.Refused)
+		if status.Request, err = s.requestLocation(ctx, r); err != nil {
+			return err
 		}
 	case runs.Queued:
-		v.WaitsFor, err = s.engine.Waiting(ctx, r.ID)
-		if err == nil {
-			v.OnTime, err = s.engine.StartsOnTime(ctx, r)
+		if status.WaitsFor, err = s.engine.Waiting(ctx, r.ID); err != nil {
+			return err
+		}
+		if status.OnTime, err = s.engine.StartsOnTime(ctx, r); err != nil {
+			return err
 		}
 	case runs.Running:
-		var bad error
 		// If the output can't be read, show the run without it.
-		if v.Tail, _, bad = s.engine.Output(ctx, r.ID, 16<<10); bad != nil {
-			s.log.Warn("reading the output of a run that goes on", "run", r.ID, "error", bad)
+		if status.Tail, _, err = s.engine.Output(ctx, r.ID, tailBytes); err != nil {
+			s.log.Warn("reading the output of a run that goes on", "run", r.ID, "error", err)
 		}
 	case runs.Planned, runs.Succeeded, runs.Unconfirmed, runs.Failed, runs.Cancelled, runs.Lost, runs.Rejected, runs.Expired, runs.Void:
-		// In these states, the run itself has everything that its message shows.
+		// In these states, the run itself contains everything that its message shows.
 	}
 
-	return s.render.WithPromotion(s.engine.Promotion(ctx, r)).Run(v), err
+	return nil
+}
+
+// requestLocation returns what a message says about a run's approval request: its channel, and why it wasn't posted if Slack refused it.
+func (s *Sender) requestLocation(ctx context.Context, r runs.Run) (view.RequestLocation, error) {
+	request, err := s.approvalRef(ctx, r)
+	if err != nil {
+		return view.RequestLocation{}, err
+	}
+
+	location := view.RequestLocation{Channel: request.Channel}
+	if request.Refused != "" {
+		location.Refused = slackapi.Advice(request.Refused)
+	}
+	return location, nil
 }

@@ -14,77 +14,89 @@ import (
 
 // This file posts the messages of alerts, and finds their threads.
 
-// alertThreads has where the messages of the alerts are. The key is message/channel. A thread has the ID of its first message.
+// alertThreads contains the locations of the messages of alerts. The key is the message's ID, a slash and the channel. A thread has the
+// ID of its first message.
 var alertThreads = store.Bucket[slackapi.MessageRef]{Name: "messages.alerts"}
 
-// toAlertChannel routes each row of an alert as a message of its own, except that the edits of one message are merged. It waits in the
-// queue of the runs that it may have to explain.
+// toAlertChannel routes each row of an alert as a message of its own, except that the edits of one message are merged. The message
+// waits in the queue of its cluster's channel, in order with the runs whose failures it may explain.
 func toAlertChannel(_ context.Context, s *Sender, row runs.Outgoing, _ map[string]string) (key, queue string) {
-	if m, err := alert.MessageIn(row); err == nil && m.IsEdit {
-		return string(row.Kind) + "/" + m.ID + "/" + row.Cluster, s.clusterChannel(row.Cluster)
+	queue = s.clusterChannel(row.Cluster)
+	if content, err := alert.MessageIn(row); err == nil && content.IsEdit {
+		return string(row.Kind) + "/" + content.ID + "/" + row.Cluster, queue
 	}
-	return string(row.Kind) + "/" + strconv.FormatUint(row.Seq, 10), s.clusterChannel(row.Cluster)
+	return string(row.Kind) + "/" + strconv.FormatUint(row.Seq, 10), queue
 }
 
-// alertThread returns a message of an alert in a channel. It has no TS if there is none.
-func (x messageIndex) alertThread(ctx context.Context, thread, channel string) (at slackapi.MessageRef, err error) {
+// alertThread returns the location of an alert's message in a channel, by the ID of the message or its thread. Without one, it has no TS.
+func (x messageIndex) alertThread(ctx context.Context, id, channel string) (location slackapi.MessageRef, err error) {
 	err = x.st.View(ctx, func(tx store.Tx) (err error) {
-		at, _, err = alertThreads.Get(tx, thread+"/"+channel)
+		location, _, err = alertThreads.Get(tx, id+"/"+channel)
 		return err
 	})
-	return at, err
+	return location, err
 }
 
-// sendAlert posts a message in its alert's thread. If the thread has no message yet, this one opens it.
+// sendAlert posts a message in its alert's thread. If the thread has no message yet, this message opens it.
 func (s *attempt) sendAlert(ctx context.Context, _ runs.Run, _ *runs.Approval) error {
-	row, channel := s.msg.rows[len(s.msg.rows)-1], s.msg.queue
-	said, err := alert.MessageIn(row)
+	row := s.msg.rows[len(s.msg.rows)-1] // Of several edits, only the last matters.
+	channel := s.msg.queue
+	content, err := alert.MessageIn(row)
 	if err != nil || channel == "" {
 		s.log.Warn("an alert can't be posted", "cluster", row.Cluster, "text", row.Text, "error", err)
 		return nil
 	}
-	if said.IsEdit {
-		return s.editAlert(ctx, said, row.Cluster, channel)
+	if content.IsEdit {
+		return s.editAlert(ctx, content, row.Cluster, channel)
 	}
 
-	first, err := s.index.alertThread(ctx, said.Thread, channel)
+	thread, err := s.index.alertThread(ctx, content.Thread, channel)
 	if err != nil {
 		return err
 	}
-	m := s.render.Alert(said, row.Cluster, runs.AsOf(row.At))
-	m.Broadcast = first.TS != "" && (said.IsLoud || said.Opens)
-	at, err := s.post(ctx, slackapi.MessageRef{Channel: channel, TS: first.TS}, m)
-	if first.TS != "" && slackapi.Classify(err).Class == slackapi.Refused { // Somebody may have deleted the first message.
-		first, m.Broadcast = slackapi.MessageRef{}, false
-		at, err = s.post(ctx, slackapi.MessageRef{Channel: channel}, m)
+
+	isReply := thread.TS != ""
+	mustBeSeen := content.IsLoud || content.Opens
+	m := s.render.Alert(content, row.Cluster, runs.AsOf(row.At))
+	m.Broadcast = isReply && mustBeSeen
+	posted, err := s.post(ctx, slackapi.MessageRef{Channel: channel, TS: thread.TS}, m)
+	if isReply && slackapi.Classify(err).Class == slackapi.Refused {
+		// Somebody may have deleted the thread's first message. This message then opens a new thread.
+		isReply = false
+		m.Broadcast = false
+		posted, err = s.post(ctx, slackapi.MessageRef{Channel: channel}, m)
 	}
 	if err != nil {
 		return err
 	}
 
 	s.msg.inTx = func(tx store.Tx) error {
-		if said.ID != "" {
-			if err := alertThreads.Put(tx, said.ID+"/"+channel, at); err != nil {
+		if content.ID != "" {
+			if err := alertThreads.Put(tx, content.ID+"/"+channel, posted); err != nil {
 				return err
 			}
 		}
-		if first.TS != "" {
+		if isReply {
 			return nil
 		}
-		return alertThreads.Put(tx, said.Thread+"/"+channel, at)
+		return alertThreads.Put(tx, content.Thread+"/"+channel, posted)
 	}
 	return nil
 }
 
-// editAlert changes a message that has been posted. One that Slack has refused, or that somebody has deleted, stays away.
-func (s *attempt) editAlert(ctx context.Context, said alert.Message, cluster, channel string) error {
-	at, err := s.index.alertThread(ctx, said.ID, channel)
-	if err != nil || at.TS == "" {
+// editAlert changes a posted message of an alert. If Slack refused that message, or somebody deleted it, it isn't posted again.
+func (s *attempt) editAlert(ctx context.Context, content alert.Message, cluster, channel string) error {
+	location, err := s.index.alertThread(ctx, content.ID, channel)
+	if err != nil {
 		return err
 	}
+	if location.TS == "" {
+		return nil
+	}
 
-	const noRun, isOnTime = "", ""
-	err = s.updateAs(ctx, noRun, at, s.render.Alert(said, cluster, isOnTime))
+	const noKey = ""       // The message belongs to no run.
+	const noTimestamp = "" // An edit doesn't say that it is late.
+	err = s.updateAs(ctx, noKey, location, s.render.Alert(content, cluster, noTimestamp))
 	if slackapi.Classify(err).Class == slackapi.Refused {
 		s.log.Info("an alert can't be edited", "cluster", cluster, "error", err)
 		return nil
@@ -92,28 +104,31 @@ func (s *attempt) editAlert(ctx context.Context, said alert.Message, cluster, ch
 	return err
 }
 
-// suppressionOf says why people hear little of a run. If the store can't be read, they hear of it as usual.
-func (x messageIndex) suppressionOf(ctx context.Context, r runs.Run) (h problemstore.Suppression, isSuppressed bool) {
+// suppressionOf returns why people needn't be notified of a run's failure, and whether there is such a reason. If the store can't be
+// read, it reports false, so that people are notified as usual.
+func (x messageIndex) suppressionOf(ctx context.Context, r runs.Run) (suppression problemstore.Suppression, isSuppressed bool) {
 	err := x.st.View(ctx, func(tx store.Tx) (err error) {
-		h, isSuppressed, err = alert.SuppressionOf(tx, r)
+		suppression, isSuppressed, err = alert.SuppressionOf(tx, r)
 		return err
 	})
-	return h, isSuppressed && err == nil
+	return suppression, isSuppressed && err == nil
 }
 
-// sweepAlerts forgets the threads of the alerts that are no longer in the store.
+// sweepAlerts deletes up to sweepPage locations of messages whose alerts are no longer in the store.
 func sweepAlerts(tx store.Tx) error {
 	inUse := map[string]bool{}
-	if err := problemstore.AlertsBucket.Scan(tx, store.Range{}, func(_ string, a problemstore.Alert) bool {
-		inUse[a.Thread], inUse[a.ID] = true, true
+	err := problemstore.AlertsBucket.Scan(tx, store.Range{}, func(_ string, stored problemstore.Alert) bool {
+		inUse[stored.Thread] = true
+		inUse[stored.ID] = true
 		return true
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 
 	return alertThreads.DeleteFunc(tx, store.Range{}, sweepPage, func(key string, _ slackapi.MessageRef) bool {
-		message, _, _ := strings.Cut(key, "/")
-		id, _, _ := strings.Cut(message, "#")
-		return !inUse[id]
+		messageID, _, _ := strings.Cut(key, "/")
+		alertID, _, _ := strings.Cut(messageID, "#")
+		return !inUse[alertID]
 	})
 }

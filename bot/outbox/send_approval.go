@@ -2,7 +2,6 @@ package outbox
 
 import (
 	"context"
-	"errors"
 
 	"alsbot/bot/slackapi"
 	"alsbot/bot/view"
@@ -15,89 +14,120 @@ import (
 // (send_plan.go). Once Slack has the file, the message gets its button. If an update of alsbot changes the plan, all this happens
 // again.
 
-// sendApproval shows the present state of an approval in its message. If the approvers' channel refuses the message, it goes to
-// the next channel that accepts it, because nobody can approve a request that they don't see.
+// sendApproval shows the present state of an approval in its message. If the run shares that message and the request is decided, it
+// leaves the message to the rows of the run.
 func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	if a == nil {
 		return nil
 	}
 
-	at, wasSent, err := s.index.find(ctx, s.msg.key)
+	location, wasSent, err := s.index.find(ctx, s.msg.key)
+	if err != nil {
+		return err
+	}
+	runLocation, _, err := s.index.find(ctx, runKey(r.ID))
 	if err != nil {
 		return err
 	}
 
-	own, _, err := s.index.find(ctx, runKey(r.ID))
-	isOne := at.TS != "" && at == own
-	if err != nil || isOne && !view.IsOpenRequest(r, *a) {
-		return err // The rows of the run show all that follows.
+	// The run and the request share a message if they have the same location, or if neither is posted and they go to the same place.
+	isPosted := location.TS != ""
+	isShared := location == runLocation
+	if isShared && !isPosted {
+		isShared = s.joinsRequest(ctx, r, s.requestChannel(r, location, wasSent))
 	}
 
-	if at.TS == "" && own == at {
-		isOne = s.joinsRequest(ctx, r, s.requestChannel(r, at, wasSent))
-	}
-
-	if isOne && !view.IsOpenRequest(r, *a) { // The request has been decided before Slack got it.
-		s.msg.inTx = func(tx store.Tx) error { return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}) }
+	if isShared && !view.IsOpenRequest(r, *a) {
+		if !isPosted { // The request was decided before Slack got it, so the run needs a row for its first message.
+			s.msg.inTx = func(tx store.Tx) error { return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}) }
+		}
 		return nil
 	}
 
+	return s.showApproval(ctx, r, *a, location, isShared)
+}
+
+// showApproval updates the request at location, or posts it if location has no TS. isShared is true if the run has no other message.
+// If the approvers' channel refuses the request, it goes to the next channel that accepts it, because nobody can approve a request that
+// they don't see. If all channels refuse it, the requester is notified.
+func (s *attempt) showApproval(ctx context.Context, r runs.Run, a runs.Approval, location slackapi.MessageRef, isShared bool) error {
 	channels := s.approvalChannels(r)
-	if at.TS != "" {
-		channels = append([]string{at.Channel}, channels...)
+	if location.TS != "" {
+		channels = append([]string{location.Channel}, channels...)
 	}
 
-	m := s.approvalMessage(ctx, r, *a, isOne)
-	// A newly posted message has no file with the plan in its thread yet, so fresh is rendered without one.
+	updated := s.approvalMessage(ctx, r, a, isShared)
+	// A newly posted message has no file with the plan in its thread yet, so fresh is rendered without the file.
 	a.Unshown = s.render.WhyPlanIsIncomplete(r)
 	a.Filed = false
-	fresh := s.approvalMessage(ctx, r, *a, isOne)
-	code := noApprovalChannel
-
+	fresh := s.approvalMessage(ctx, r, a, isShared)
 	// The same holds for an outdated request, whose message and file show an earlier plan.
 	if a.Outdated {
-		m = fresh
+		updated = fresh
 	}
 
+	refusalCode := noApprovalChannel
 	for _, channel := range channels {
-		err := s.updateOrPost(ctx, at, slackapi.MessageRef{Channel: channel}, m, fresh)
-		if posted := s.msg.at; posted != nil {
-			s.msg.misplaced = posted.Channel != channels[0]
-			s.msg.inTx = func(tx store.Tx) error {
-				return errors.Join(runs.SetPosted(tx, r.ID, posted.Channel), recordUnshown(tx, *a))
-			}
-			// Another channel may have refused the request. The run's own message is on its way then, and stays.
-			if isOne && s.joinsRequest(ctx, r, posted.Channel) {
-				s.msg.andThen(func(tx store.Tx) error { return messages.Put(tx, runKey(r.ID), *posted) })
-			}
-		} else if a.Outdated && err == nil {
-			s.msg.inTx = func(tx store.Tx) error { return recordUnshown(tx, *a) }
+		err := s.updateOrPost(ctx, location, slackapi.MessageRef{Channel: channel}, updated, fresh)
+		if s.logIfRefused(err, channel) {
+			refusalCode = slackapi.Classify(err).Code
+			location = slackapi.MessageRef{}
+			continue
 		}
-
-		if !s.rejected(err, channel) {
+		if err != nil {
 			return err
 		}
 
-		code = slackapi.Classify(err).Code
-		at = slackapi.MessageRef{}
+		if posted := s.msg.at; posted != nil {
+			s.msg.misplaced = posted.Channel != channels[0]
+			s.recordNewRequest(ctx, r, a, *posted, isShared)
+		} else if a.Outdated { // The message was updated, and now shows the new plan.
+			s.msg.inTx = func(tx store.Tx) error { return recordUnshown(tx, a) }
+		}
+		return nil
 	}
 
-	s.notifyRequester(s.graceCtx, r, fresh, code)
-	s.msg.at = &slackapi.MessageRef{Channel: s.msg.queue, Refused: code}
+	s.notifyRequester(s.graceCtx, r, fresh, refusalCode)
+	s.msg.at = &slackapi.MessageRef{Channel: s.msg.queue, Refused: refusalCode}
 	s.msg.misplaced = true
 	return nil
+}
+
+// recordNewRequest arranges what is stored when the rows of a newly posted request are deleted: its channel, whether it shows the
+// whole plan, and that it is also the run's message if isShared is true. shown is the approval as the message shows it.
+func (s *attempt) recordNewRequest(ctx context.Context, r runs.Run, shown runs.Approval, posted slackapi.MessageRef, isShared bool) {
+	s.msg.inTx = func(tx store.Tx) error {
+		if err := runs.SetPosted(tx, r.ID, posted.Channel); err != nil {
+			return err
+		}
+		return recordUnshown(tx, shown)
+	}
+
+	// If the expected channel refused the request, it is in another channel now. The run then gets a message of its own.
+	if isShared && s.joinsRequest(ctx, r, posted.Channel) {
+		s.msg.andThen(func(tx store.Tx) error { return messages.Put(tx, runKey(r.ID), posted) })
+	}
 }
 
 // recordUnshown records whether a request's message shows the whole of its new plan. If it doesn't, recordUnshown adds a row for
 // the file with the whole plan. shown is the approval as the message shows it.
 func recordUnshown(tx store.Tx, shown runs.Approval) error {
-	if current, err := runs.SetCurrent(tx, shown.Run, shown.Digest); err != nil || !current {
-		return err // If the plan has changed meanwhile, another row of the outbox shows the newer plan.
-	}
-	const filed = false // The file with this plan isn't posted yet.
-	if _, err := runs.SetShown(tx, shown.Run, shown.Unshown, filed); err != nil || shown.Unshown == "" {
+	isCurrent, err := runs.SetCurrent(tx, shown.Run, shown.Digest)
+	if err != nil {
 		return err
 	}
+	if !isCurrent {
+		return nil // The plan changed meanwhile, and another row of the outbox shows the newer plan.
+	}
+
+	const filed = false // The file with this plan isn't posted yet.
+	if _, err := runs.SetShown(tx, shown.Run, shown.Unshown, filed); err != nil {
+		return err
+	}
+	if shown.Unshown == "" {
+		return nil
+	}
+
 	return runs.Post(tx, runs.Outgoing{Kind: runs.PostPlan, Run: shown.Run})
 }
 
@@ -107,13 +137,13 @@ func (s *Sender) approvers(r runs.Run) []string {
 	return c.AccessOf(s.cfg.Access).Approver
 }
 
-// approvalMessage renders a request that mentions its approvers. Slack notifies them only when it is first posted.
-// isOne is true if the run has no other message.
-func (s *Sender) approvalMessage(ctx context.Context, r runs.Run, a runs.Approval, isOne bool) view.Message {
+// approvalMessage renders a request that mentions its approvers. Slack notifies them only when it is first posted. For an approved
+// run that ended, it renders the outcome instead. isShared is true if the run has no other message.
+func (s *Sender) approvalMessage(ctx context.Context, r runs.Run, a runs.Approval, isShared bool) view.Message {
 	if r.State.Final() && a.State == runs.ApprovalGiven {
-		own, _, _ := s.index.find(ctx, runKey(r.ID)) // Without the location, the outcome has no link.
+		runLocation, _, _ := s.index.find(ctx, runKey(r.ID)) // Without the location, the outcome has no link.
 		_, thread := s.runDestination(ctx, r)
-		return s.render.Outcome(r, a, s.client.Link(own, thread))
+		return s.render.Outcome(r, a, s.client.Link(runLocation, thread))
 	}
 
 	frozen, err := s.engine.Waiting(ctx, r.ID)
@@ -123,7 +153,7 @@ func (s *Sender) approvalMessage(ctx context.Context, r runs.Run, a runs.Approva
 
 	render := s.render.WithPromotion(s.engine.Promotion(ctx, r)).WithFreeze(frozen)
 	m := render.ApprovalWithMentions(r, a, s.approvers(r))
-	if isOne {
+	if isShared {
 		m = m.WithCancelButton(r)
 	}
 

@@ -11,18 +11,21 @@ import (
 	"alsbot/store"
 )
 
-// lastAnswers holds, by the key of a schedule, the digest of the answer that the schedule has posted last.
+// lastAnswers holds, by the key of a schedule, the digest of the answer that the schedule posted last.
 var lastAnswers = store.Bucket[string]{Name: "messages.said"}
 
-// postsOnlyChanges reports whether a run belongs to a schedule that posts an answer only if it has changed. The schedule's setting can
-// ask for that, and so can the operation, if its answer is the same on most days.
+// postsOnlyChanges reports whether a run belongs to a schedule that posts an answer only if the answer changed. The schedule's setting
+// can ask for that, and so can the operation, if its answer is the same on most days.
 func (ds destinations) postsOnlyChanges(r runs.Run) bool {
-	return ds.reportsBy(r, config.ReportChanges) || r.By.Source == runs.FromSchedule && ops.OperationOf(r.Request).PostsOnlyChanges
+	if r.By.Source != runs.FromSchedule {
+		return false
+	}
+	return ds.reportsBy(r, config.ReportChanges) || ops.OperationOf(r.Request).PostsOnlyChanges
 }
 
-// shouldNotify reports whether a run deserves a new message. For a schedule that posts only news, that holds for a failure, for the
-// first success after failures, and for an answer that differs from the last one. The answer is recorded once Slack has the
-// message.
+// shouldNotify reports whether a run deserves a new message in a channel. For a schedule that posts only changes, that holds for a
+// failure, for the first success after failures, and for an answer that differs from the last answer. Such an answer is recorded
+// once Slack has the message.
 func (s *attempt) shouldNotify(ctx context.Context, r runs.Run, channel string) (bool, error) {
 	if !s.postsOnlyChanges(r) {
 		return true, nil
@@ -32,26 +35,33 @@ func (s *attempt) shouldNotify(ctx context.Context, r runs.Run, channel string) 
 	}
 
 	schedule := s.cfg.ScheduleKey(r.By.ID, r.Request.Cluster)
-	known, err := s.index.lastPosted(ctx, schedule)
+	lastDigest, err := s.index.lastPosted(ctx, schedule)
 	if err != nil {
 		return false, err
 	}
 
-	sum := sha256.New()
-	sum.Write([]byte(channel + "\n" + r.Text + "\n" + r.Verdict.Summary + "\n" + r.Verdict.Report))
-	readable := true
-
-	// If the report doesn't contain the output, as with a procedure, the output is part of the answer.
-	if !r.Verdict.Whole && s.reportsBy(r, config.ReportChanges) {
-		readable = s.copyOutput(ctx, r.ID, sum) == nil
-	}
-
-	answer := hex.EncodeToString(sum.Sum(nil))
+	digest, isComplete := s.answerDigest(ctx, r, channel)
+	isUnchanged := isComplete && digest == lastDigest
 	followsFailures := r.Series != ""
-	if answer == known && readable && !followsFailures {
+	if isUnchanged && !followsFailures {
 		return false, nil
 	}
 
-	s.msg.inTx = func(tx store.Tx) error { return lastAnswers.Put(tx, schedule, answer) }
+	s.msg.inTx = func(tx store.Tx) error { return lastAnswers.Put(tx, schedule, digest) }
 	return true, nil
+}
+
+// answerDigest returns a hash of the answer that a run with a verdict posts in a channel. isComplete is false if the run's output
+// belongs to the answer but couldn't be read.
+func (s *attempt) answerDigest(ctx context.Context, r runs.Run, channel string) (digest string, isComplete bool) {
+	hash := sha256.New()
+	hash.Write([]byte(channel + "\n" + r.Text + "\n" + r.Verdict.Summary + "\n" + r.Verdict.Report))
+
+	// If the report doesn't contain the output, as with a procedure, the output is part of the answer.
+	isComplete = true
+	if !r.Verdict.Whole && s.reportsBy(r, config.ReportChanges) {
+		isComplete = s.copyOutput(ctx, r.ID, hash) == nil
+	}
+
+	return hex.EncodeToString(hash.Sum(nil)), isComplete
 }

@@ -3,7 +3,6 @@ package outbox
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -27,47 +26,59 @@ func toChangesQueue(_ context.Context, _ *Sender, row runs.Outgoing, _ map[strin
 	return fmt.Sprintf("%s/%d", row.Kind, row.Seq), string(row.Kind)
 }
 
-// sendChanges makes the list of changes that a person has asked for, and sends it by direct message: a CSV file with the summary as
-// its comment. If that keeps failing, the person is told why.
+// sendChanges makes the list of changes that a person asked for, and sends it by direct message: a CSV file with the summary as
+// its comment. If that keeps failing, the person gets a text that says why.
 func (s *attempt) sendChanges(ctx context.Context, _ runs.Run, _ *runs.Approval) error {
-	var order changes.PendingQuery
-	if err := json.Unmarshal([]byte(s.msg.rows[0].Text), &order); err != nil {
+	var request changes.PendingQuery
+	if err := json.Unmarshal([]byte(s.msg.rows[0].Text), &request); err != nil {
 		s.log.Error("a request for the list of changes can't be read", "row", s.msg.rows[0].Seq, "error", err)
 		return nil
 	}
 
-	direct, openErr := s.client.OpenDirect(ctx, order.By.ID)
+	// If Slack refuses the direct conversation, the list is still made, so that the person gets its summary.
+	direct, openErr := s.client.OpenDirect(ctx, request.By.ID)
 	if openErr != nil && slackapi.Classify(openErr).Class != slackapi.Refused {
 		return openErr
 	}
 
-	tell := func(text string) error { return s.postToAsker(ctx, order.By, direct, text) }
-	report, err := changes.Source{Config: s.cfg, Store: s.st, Clean: s.render.Cleaner.Line}.Find(ctx, order.Query)
+	source := changes.Source{Config: s.cfg, Store: s.st, Clean: s.render.Cleaner.Line}
+	report, err := source.Find(ctx, request.Query)
 	if err != nil {
-		s.counts.unread++
-		if ctx.Err() != nil || s.counts.unread < maxAttempts {
+		s.counts.failedReads++
+		if ctx.Err() != nil || s.counts.failedReads < maxAttempts {
 			return err
 		}
-		return tell(fmt.Sprintf(changesNotRead, err))
+		return s.postToAsker(ctx, request.By, direct, fmt.Sprintf(changesNotRead, err))
 	}
 
-	err = openErr
-	if err == nil {
-		err = s.uploadChanges(ctx, direct, report)
+	if openErr != nil {
+		return s.handleUnsentChanges(ctx, request.By, direct, report, openErr)
+	}
+	if err := s.uploadChanges(ctx, direct, report); err != nil {
+		return s.handleUnsentChanges(ctx, request.By, direct, report, err)
 	}
 
-	failure := slackapi.Classify(err)
-	if err == nil || ctx.Err() != nil || failure.Class == slackapi.RateLimited {
-		return err
+	return nil
+}
+
+// handleUnsentChanges handles cause, the error of sending the file with the changes. It returns cause if another attempt may succeed.
+// Otherwise it sends the person the summary of the report, and says why the file is missing.
+func (s *attempt) handleUnsentChanges(
+	ctx context.Context, by runs.Principal, direct slackapi.MessageRef, report changes.Report, cause error,
+) error {
+	// A shutdown or a rate limit doesn't count as a failed attempt.
+	failure := slackapi.Classify(cause)
+	if ctx.Err() != nil || failure.Class == slackapi.RateLimited {
+		return cause
 	}
 
 	s.counts.failed++
 	if failure.Class != slackapi.Refused && s.counts.failed < maxAttempts {
-		return err
+		return cause
 	}
 
-	s.log.Error("the file with the changes could not be sent", "user", order.By.ID, "error", err)
-	return tell(report.Header.Summary() + "\n" + fmt.Sprintf(changesNotSent, slackapi.Explain(err)))
+	s.log.Error("the file with the changes could not be sent", "user", by.ID, "error", cause)
+	return s.postToAsker(ctx, by, direct, report.Header.Summary()+"\n"+fmt.Sprintf(changesNotSent, slackapi.Explain(cause)))
 }
 
 // uploadChanges writes the CSV file beside the store, because Slack needs its size first, and uploads it.
@@ -79,35 +90,38 @@ func (s *attempt) uploadChanges(ctx context.Context, to slackapi.MessageRef, rep
 	defer func() { _ = f.Close() }()
 
 	// The file loses its name at once, so that a crash leaves nothing behind.
-	if err := errors.Join(os.Remove(f.Name()), report.WriteCSV(f)); err != nil {
+	if err := os.Remove(f.Name()); err != nil {
 		return err
 	}
-
+	if err := report.WriteCSV(f); err != nil {
+		return err
+	}
 	size, err := f.Seek(0, io.SeekCurrent)
 	if err != nil {
 		return err
 	}
 
 	name := report.Header.FileName()
-	return s.client.Upload(ctx, to, slack.UploadFileParameters{
-		Filename: name, Title: name, FileSize: int(size), InitialComment: view.Escape(s.render.Cleaner.Text(report.Header.Summary())),
-	}, func(_ context.Context, w io.Writer) error {
+	comment := view.Escape(s.render.Cleaner.Text(report.Header.Summary()))
+	file := slack.UploadFileParameters{Filename: name, Title: name, FileSize: int(size), InitialComment: comment}
+	return s.client.Upload(ctx, to, file, func(_ context.Context, w io.Writer) error {
 		_, err := io.Copy(w, io.NewSectionReader(f, 0, size))
 		return err
 	})
 }
 
-// postToAsker sends a text to the person who asked for a list of changes, and to nobody else. Without a direct conversation, it
-// answers where the person asked.
+// postToAsker sends a text to the person who asked for a list of changes, and to nobody else. If there is no direct conversation, or
+// Slack refuses the text there, it answers privately where the person asked.
 func (s *attempt) postToAsker(ctx context.Context, by runs.Principal, direct slackapi.MessageRef, text string) error {
 	m := s.render.Text(text)
-	origin := s.msg.rows[0].Origin
 	if direct.Channel != "" {
-		if _, err := s.client.Post(ctx, direct, m); slackapi.Classify(err).Class != slackapi.Refused {
-			return err
+		_, err := s.client.Post(ctx, direct, m)
+		if slackapi.Classify(err).Class != slackapi.Refused {
+			return err // This is nil if the text was posted.
 		}
 	}
 
+	origin := s.msg.rows[0].Origin
 	if origin.ResponseURL != "" && s.client.Respond(ctx, origin.ResponseURL, m) == nil {
 		return nil
 	}

@@ -2,7 +2,6 @@ package outbox
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"alsbot/bot/slackapi"
@@ -22,77 +21,102 @@ const (
 // nextMessage returns what the queue sends next. Approval requests come first. Otherwise it is the oldest message or, after an
 // outage, a digest.
 func (q *channelQueue) nextMessage(now time.Time) *message {
-	if i := slices.IndexFunc(q.messages, func(m *message) bool { return m.kind == runs.PostApproval }); i >= 0 {
-		return q.messages[i]
+	for _, msg := range q.messages {
+		if msg.kind == runs.PostApproval {
+			return msg
+		}
 	}
-	head := q.messages[0]
-	if len(q.messages) < digestFrom || now.Sub(head.rows[0].At) < digestAge || head.kind != runs.PostRun || q.notDigested == head.key {
-		return head
+
+	oldest := q.messages[0]
+	isBacklog := len(q.messages) >= digestFrom && now.Sub(oldest.rows[0].At) >= digestAge
+	mayStartDigest := oldest.kind == runs.PostRun && oldest.key != q.notDigested
+	if !isBacklog || !mayStartDigest {
+		return oldest
 	}
-	return &message{queue: head.queue, key: string(kindDigest), kind: kindDigest, rows: head.rows, candidates: q.messages}
+
+	return &message{queue: oldest.queue, key: string(kindDigest), kind: kindDigest, rows: oldest.rows, candidates: q.messages}
 }
 
-// sendDigest lists the runs in the queue that have ended and have no message
-// yet. If there are too few, the first message is sent by itself.
+// sendDigest posts one list of the runs in the queue that ended and have no message yet. If there are too few, or Slack refuses the
+// list, the next scan sends the first message by itself.
 func (s *attempt) sendDigest(ctx context.Context, _ runs.Run, _ *runs.Approval) error {
 	var ended []runs.Run
-	digested := make(map[string]bool)
-	for _, other := range s.msg.candidates {
-		if other.kind != runs.PostRun || len(ended) == digestRuns {
+	isListed := make(map[string]bool)
+	for _, candidate := range s.msg.candidates {
+		if len(ended) == digestRuns {
+			break
+		}
+		if candidate.kind != runs.PostRun {
 			continue
 		}
 
-		r, ok, err := s.digestible(ctx, other)
+		r, ok, err := s.digestible(ctx, candidate)
 		if err != nil {
 			return err
 		}
-
 		if ok {
 			ended = append(ended, r)
-			digested[r.ID] = true
+			isListed[r.ID] = true
 		}
 	}
 
 	if len(ended) < digestMin {
-		s.q.notDigested = s.msg.candidates[0].key
-		s.msg.rows = nil
-		return nil // The next scan sends the first message by itself.
+		s.abandonDigest()
+		return nil
 	}
 
 	_, err := s.post(ctx, slackapi.MessageRef{Channel: s.msg.queue}, s.render.Digest(ended))
-	if t := slackapi.Classify(err); t.Class == slackapi.Refused {
-		s.q.notDigested = s.msg.candidates[0].key
-		s.msg.rows = nil
+	if slackapi.Classify(err).Class == slackapi.Refused {
+		s.abandonDigest()
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 
+	// The digest replaces the messages and the output of the listed runs, so their rows are deleted.
 	s.msg.rows = nil
-	for _, other := range s.msg.candidates {
-		if digested[other.run] && (other.kind == runs.PostRun || other.kind == runs.PostOutput) {
-			s.msg.rows = append(s.msg.rows, other.rows...)
+	for _, candidate := range s.msg.candidates {
+		isReplacedKind := candidate.kind == runs.PostRun || candidate.kind == runs.PostOutput
+		if isListed[candidate.run] && isReplacedKind {
+			s.msg.rows = append(s.msg.rows, candidate.rows...)
 		}
 	}
 
 	return nil
 }
 
+// abandonDigest gives up a digest without deleting any row. The queue then sends its first message by itself.
+func (s *attempt) abandonDigest() {
+	s.q.notDigested = s.msg.candidates[0].key
+	s.msg.rows = nil
+}
+
 // digestible returns the run of a message, and reports whether a digest may list it. The run must have ended, have no message in
-// Slack yet, and belong into the channel itself.
+// Slack yet, and belong in the channel itself.
 func (s *Sender) digestible(ctx context.Context, msg *message) (runs.Run, bool, error) {
 	r, a, err := s.engine.Load(ctx, msg.run)
 	if isUnknownRun(err) {
 		return r, false, nil
 	}
-
-	belongsInThread := r.Origin.Thread != "" || r.After != ""
-	hasRequestToClose := a != nil && a.State == runs.ApprovalGiven
-	if err != nil || !r.State.Final() || hasRequestToClose || belongsInThread || isPrivate(r) || s.postsOnlyChanges(r) {
+	if err != nil {
 		return r, false, err
 	}
 
-	at, _, err := s.index.find(ctx, msg.key)
-	return r, at.TS == "", err
+	hasRequestToClose := a != nil && a.State == runs.ApprovalGiven
+	if !r.State.Final() || hasRequestToClose {
+		return r, false, nil
+	}
+
+	belongsInThread := r.Origin.Thread != "" || r.After != ""
+	belongsInChannel := !belongsInThread && !isPrivate(r)
+	if !belongsInChannel || s.postsOnlyChanges(r) {
+		return r, false, nil
+	}
+
+	location, _, err := s.index.find(ctx, msg.key)
+	if err != nil {
+		return r, false, err
+	}
+	return r, location.TS == "", nil
 }

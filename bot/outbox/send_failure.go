@@ -1,7 +1,6 @@
 package outbox
 
 import (
-	"cmp"
 	"context"
 
 	"alsbot/bot/slackapi"
@@ -14,135 +13,183 @@ import (
 	"alsbot/store"
 )
 
-// This file calls people to a run that has failed unattended. They get one new message: the run's own if it has none yet, and otherwise
-// a short one beside it.
+// This file escalates a run that failed unattended. People get one new message that mentions them: the run's own message if it has
+// none yet, and otherwise a short message beside it.
 
+// failureKey returns the key of the short message that escalates a run's failure.
 func failureKey(id string) string { return string(runs.PostFailure) + "/" + id }
 
-// called returns those who have requested or approved a run in Slack, or else its cluster's approvers, or else its operators.
-func (s *Sender) called(r runs.Run, a *runs.Approval) (ids []string) {
-	people := []runs.Principal{r.By}
-	for _, vote := range cmp.Or(a, &runs.Approval{}).Votes {
-		people = append(people, vote.By)
-	}
-
-	for _, p := range people {
-		if linked := s.cfg.Admin.Users[p.ID]; p.Source == runs.FromLocal && linked != "" {
-			ids = append(ids, linked)
-		} else if p.Source == runs.FromSlack {
-			ids = append(ids, p.ID)
+// escalationTargets returns the Slack IDs to mention for a run that failed unattended: the people who requested or approved it, or else
+// its cluster's approvers, or else its operators, or else "*" for the whole channel.
+func (s *Sender) escalationTargets(r runs.Run, a *runs.Approval) []string {
+	involved := []runs.Principal{r.By}
+	if a != nil {
+		for _, vote := range a.Votes {
+			involved = append(involved, vote.By)
 		}
 	}
 
-	c, _ := s.cfg.Cluster(r.Request.Cluster)
-	for _, some := range [][]string{prose.Unique(ids), s.approvers(r), c.AccessOf(s.cfg.Access).Operator} {
-		if len(some) > 0 {
-			return some
+	var ids []string
+	for _, person := range involved {
+		if person.Source == runs.FromSlack {
+			ids = append(ids, person.ID)
 		}
+		// The config maps users of the command line to their Slack IDs.
+		if slackID := s.cfg.Admin.Users[person.ID]; person.Source == runs.FromLocal && slackID != "" {
+			ids = append(ids, slackID)
+		}
+	}
+
+	if ids = prose.Unique(ids); len(ids) > 0 {
+		return ids
+	}
+	if approvers := s.approvers(r); len(approvers) > 0 {
+		return approvers
+	}
+	cluster, _ := s.cfg.Cluster(r.Request.Cluster)
+	if operators := cluster.AccessOf(s.cfg.Access).Operator; len(operators) > 0 {
+		return operators
 	}
 
 	return []string{"*"}
 }
 
-// waitsForOutcome reports whether a run that has no message gets none for now, because the outcome of an automatic undo will say it all.
+// waitsForOutcome reports whether a run without a message gets none for now, because the outcome of an automatic undo will cover it.
+// That holds for a run whose repair is in progress, and for a step of a repair if the run before that step has no message.
 func (s *attempt) waitsForOutcome(ctx context.Context, r runs.Run) bool {
 	if !escalation.IsRepairStep(r) {
 		return r.Repair.InProgress()
 	}
-	at, _, err := s.index.find(ctx, runKey(r.After))
-	return err == nil && at.TS == ""
+
+	earlierLocation, _, err := s.index.find(ctx, runKey(r.After))
+	return err == nil && earlierLocation.TS == ""
 }
 
-// isSilentCopy reports whether an automatic copy gets no message, because people already know that copies are missing.
+// isSilentCopy reports whether an automatic copy of backups gets no message, because people already know that copies are missing.
+// thread is the thread that its message would go to, or "".
 func (s *attempt) isSilentCopy(ctx context.Context, r runs.Run, thread string) bool {
-	switch {
-	case !followup.IsCopy(r), r.State == runs.Lost, r.Verdict != nil && r.Verdict.ShouldNotify:
-		return false
-	case followup.IsCatchUp(r):
-		return true
-	case r.State != runs.Failed || thread != "":
+	if !followup.IsCopy(r) {
 		return false
 	}
-	waiting, err := s.waitingEscalations(ctx, r)
-	return err == nil && len(waiting) == 0
+
+	verdictMustBePosted := r.Verdict != nil && r.Verdict.ShouldNotify
+	if r.State == runs.Lost || verdictMustBePosted {
+		return false
+	}
+	if followup.IsCatchUp(r) {
+		return true
+	}
+	if r.State != runs.Failed || thread != "" {
+		return false
+	}
+
+	// A failed copy that would be posted in the channel itself gets a message only if its failure is escalated.
+	escalations, err := s.waitingEscalations(ctx, r)
+	return err == nil && len(escalations) == 0
 }
 
-// waitingEscalations returns the calls about a run that wait in the outbox.
-func (s *attempt) waitingEscalations(ctx context.Context, r runs.Run) (waiting []runs.Outgoing, err error) {
-	if !r.State.Final() || r.State == runs.Succeeded || r.Effect == model.Read {
+// waitingEscalations returns the rows in the outbox that escalate a run. Only a change that ended without success can have such rows.
+func (s *attempt) waitingEscalations(ctx context.Context, r runs.Run) (rows []runs.Outgoing, err error) {
+	endedWithoutSuccess := r.State.Final() && r.State != runs.Succeeded
+	if !endedWithoutSuccess || r.Effect == model.Read {
 		return nil, nil
 	}
 
 	err = s.st.View(ctx, func(tx store.Tx) error {
 		return runs.EachUnsent(tx, runs.PostFailure, func(row runs.Outgoing) {
 			if row.Run == r.ID {
-				waiting = append(waiting, row)
+				rows = append(rows, row)
 			}
 		})
 	})
-
-	return waiting, err
+	return rows, err
 }
 
-// besideCall returns what a run's own message shows if that isn't the call itself. m is the whole message.
-func (s *attempt) besideCall(ctx context.Context, r runs.Run, a *runs.Approval, m view.Message) view.Message {
+// messageBesideEscalation returns what a run's own message shows after an update. That is full, the whole message, unless an
+// escalation reports the outcome of the run's repair. The run's message then doesn't repeat that outcome.
+func (s *attempt) messageBesideEscalation(ctx context.Context, r runs.Run, a *runs.Approval, full view.Message) view.Message {
 	if !r.Repair.Over || r.Verdict == nil {
-		return m
+		return full
 	}
-	// If the store can't be read, the message only repeats the outcome.
-	waiting, _ := s.waitingEscalations(ctx, r)
-	if _, isPosted, _ := s.index.find(ctx, failureKey(r.ID)); isPosted || len(waiting) > 0 {
+
+	// The errors are ignored: if the store can't be read, the message only repeats the outcome.
+	escalations, _ := s.waitingEscalations(ctx, r)
+	_, isEscalated, _ := s.index.find(ctx, failureKey(r.ID))
+	if isEscalated || len(escalations) > 0 {
 		return s.render.BesideOutcome(r, a)
 	}
-	return m
+
+	return full
 }
 
-// postRun posts the first message of a run. If a call about that run waits in the outbox, this message takes its place.
+// postRun posts m, the first message of a run. If an escalation of that run waits in the outbox, the message mentions its targets and
+// takes its place.
 func (s *attempt) postRun(ctx context.Context, r runs.Run, a *runs.Approval, channel string, m view.Message) error {
-	waiting, err := s.waitingEscalations(ctx, r)
+	escalations, err := s.waitingEscalations(ctx, r)
 	if err != nil {
 		return err
 	}
-
-	if len(waiting) > 0 {
-		m = s.render.Run(view.RunStatus{Run: r, Approval: a, Called: s.called(r, a)})
+	if len(escalations) > 0 {
+		m = s.render.Run(view.RunStatus{Run: r, Approval: a, Called: s.escalationTargets(r, a)})
 	}
 
-	err = s.updateOrPost(ctx, slackapi.MessageRef{}, slackapi.MessageRef{Channel: channel}, m, m)
-	if err == nil {
-		s.msg.rows = append(s.msg.rows, waiting...)
+	if err := s.postNew(ctx, channel, m); err != nil {
+		return err
 	}
-	return err
+
+	s.msg.rows = append(s.msg.rows, escalations...) // These rows are deleted together with the run's rows.
+	return nil
 }
 
-// sendFailure posts the short message in the run's channel, or else in the first channel of the approvers that accepts it.
-func (s *attempt) sendFailure(ctx context.Context, r runs.Run, a *runs.Approval) (err error) {
+// postNew posts m in a channel, outside any thread, and records its location in s.msg.at.
+func (s *attempt) postNew(ctx context.Context, channel string, m view.Message) error {
+	return s.updateOrPost(ctx, slackapi.MessageRef{}, slackapi.MessageRef{Channel: channel}, m, m)
+}
+
+// sendFailure posts the short message that escalates a failure: in the run's channel, or else in the first channel of the approvers
+// that accepts it. If all channels refuse the message, it returns the last refusal.
+func (s *attempt) sendFailure(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	row := s.msg.rows[0]
-	m := s.render.Failure(r, s.called(r, a), row.Text, runs.AsOf(row.At))
-	own, _ := s.runDestination(ctx, r)
-	for _, channel := range prose.Unique(append([]string{own}, s.approvalChannels(r)...)) {
+	m := s.render.Failure(r, s.escalationTargets(r, a), row.Text, runs.AsOf(row.At))
+	runChannel, _ := s.runDestination(ctx, r)
+	channels := append([]string{runChannel}, s.approvalChannels(r)...)
+
+	var lastRefusal error
+	for _, channel := range prose.Unique(channels) {
 		if channel == "" {
 			continue
 		}
-		err = s.updateOrPost(ctx, slackapi.MessageRef{}, slackapi.MessageRef{Channel: channel}, m, m)
+
+		err := s.postNew(ctx, channel, m)
 		if slackapi.Classify(err).Class != slackapi.Refused {
-			break
+			return err // This is nil if the message was posted.
 		}
+		lastRefusal = err
 	}
 
-	return err
+	return lastRefusal
 }
 
-// renewFailure gives the short message the run's present buttons, which change as a repair goes on.
+// renewFailure gives the short message of an escalation the run's present buttons, which change as a repair goes on. It only logs
+// errors, because the run's own message matters more and must not wait for the short message.
 func (s *attempt) renewFailure(ctx context.Context, r runs.Run, a *runs.Approval) {
 	if r.Next.Buttons == nil || r.Effect == model.Read {
 		return
 	}
-	at, _, err := s.index.find(ctx, failureKey(r.ID))
-	if err == nil && at.TS != "" {
-		err = s.updateAs(ctx, failureKey(r.ID), at, s.render.Failure(r, s.called(r, a), "", ""))
+
+	warn := func(err error) { s.log.Warn("updating the buttons of a failure", "run", r.ID, "error", err) }
+	location, _, err := s.index.find(ctx, failureKey(r.ID))
+	if err != nil {
+		warn(err)
+		return
 	}
-	if err != nil { // The run's own message matters more, and must not wait for this one.
-		s.log.Warn("updating the buttons of a failure", "run", r.ID, "error", err)
+	if location.TS == "" {
+		return
+	}
+
+	const noText, noTimestamp = "", ""
+	m := s.render.Failure(r, s.escalationTargets(r, a), noText, noTimestamp)
+	if err := s.updateAs(ctx, failureKey(r.ID), location, m); err != nil {
+		warn(err)
 	}
 }

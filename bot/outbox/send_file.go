@@ -27,55 +27,61 @@ func (s *attempt) sendAttachment(ctx context.Context, r runs.Run, _ *runs.Approv
 		return nil
 	}
 
-	at, err := s.directTo(ctx, r)
-	if err != nil && slackapi.Classify(err).Class != slackapi.Refused {
-		return err
-	}
-
-	if err != nil {
+	direct, err := s.directTo(ctx, r)
+	if slackapi.Classify(err).Class == slackapi.Refused {
 		s.keepFile(ctx, r, err)
 		return nil
 	}
+	if err != nil {
+		return err
+	}
 
-	return s.uploadAttachment(ctx, at, r)
+	return s.uploadAttachment(ctx, direct, r)
 }
 
-// directTo opens the direct conversation with the requester of a run.
+// directTo opens the direct conversation with the requester of a run. It fails if the requester has no Slack ID.
 func (s *Sender) directTo(ctx context.Context, r runs.Run) (slackapi.MessageRef, error) {
-	to := r.By.ID
-	if r.By.Source == runs.FromLocal {
-		to = s.cfg.Admin.Users[r.By.ID] // The config maps users of the command line to their Slack IDs.
+	slackID := ""
+	if r.By.Source == runs.FromSlack {
+		slackID = r.By.ID
 	}
-	if to == "" || r.By.Source != runs.FromSlack && r.By.Source != runs.FromLocal {
+	if r.By.Source == runs.FromLocal {
+		slackID = s.cfg.Admin.Users[r.By.ID] // The config maps users of the command line to their Slack IDs.
+	}
+	if slackID == "" {
 		return slackapi.MessageRef{}, slackapi.ErrNoRecipient
 	}
-	return s.client.OpenDirect(ctx, to)
+
+	return s.client.OpenDirect(ctx, slackID)
 }
 
 // keepFile saves a file that couldn't be sent beside the store, where only alsbot's user can read it. If the node doesn't deliver
 // the file, it stays on the node. A follow-up message says why the file wasn't sent and where it is.
 func (s *attempt) keepFile(ctx context.Context, r runs.Run, cause error) {
 	why := slackapi.Explain(cause).Error()
-	if t := slackapi.Classify(cause); t.Code == "missing_scope" {
+	if slackapi.Classify(cause).Code == "missing_scope" {
 		why = filesNeedScope
 	}
 
-	place := r.Verdict.File.Place
+	location := r.Verdict.File.Place
 	path, err := s.saveFile(ctx, r)
 	if err == nil {
-		place = path + " on the alsbot host"
+		location = path + " on the alsbot host"
 		s.msg.afterCommit = func() { s.engine.Delivered(s.graceCtx, r.ID) }
 	}
 
-	s.log.Error("a run's file could not be sent", "run", r.ID, "file", place, "error", errors.Join(cause, err))
-	text := fmt.Sprintf(fileNotSent, r.ID, why, place)
+	// The log gets both errors: why the file wasn't sent, and why it wasn't saved.
+	s.log.Error("a run's file could not be sent", "run", r.ID, "file", location, "error", errors.Join(cause, err))
+	text := fmt.Sprintf(fileNotSent, r.ID, why, location)
 	s.msg.inTx = func(tx store.Tx) error {
 		return runs.Post(tx, runs.Outgoing{Kind: runs.PostFollowUp, Run: r.ID, Text: text})
 	}
 }
 
-func (s *Sender) saveFile(ctx context.Context, r runs.Run) (path string, err error) {
-	if path, err = filepath.Abs(filepath.Join(filepath.Dir(s.cfg.Store.Path), r.Verdict.File.Name)); err != nil {
+// saveFile copies the file of a run's verdict from its node into the directory of the store, and returns its absolute path.
+func (s *Sender) saveFile(ctx context.Context, r runs.Run) (string, error) {
+	path, err := filepath.Abs(filepath.Join(filepath.Dir(s.cfg.Store.Path), r.Verdict.File.Name))
+	if err != nil {
 		return "", err
 	}
 
@@ -91,49 +97,55 @@ func (s *Sender) saveFile(ctx context.Context, r runs.Run) (path string, err err
 	return path, f.CloseAtomicallyReplace()
 }
 
-// uploadAttachment uploads the file, and calls keepFile if that is hopeless. It returns an error if the upload should be tried again.
-func (s *attempt) uploadAttachment(ctx context.Context, at slackapi.MessageRef, r runs.Run) error {
-	f := r.Verdict.File
-	var lost error // why reading the file from the node has failed
-	err := s.client.Upload(ctx, at, slack.UploadFileParameters{
-		Filename: f.Name, Title: f.Name, FileSize: int(f.Size),
-		InitialComment: view.Escape(fmt.Sprintf(fileOf, r.ID, prose.Size(f.Size), f.SHA256)),
-	}, func(ctx context.Context, w io.Writer) error {
-		lost = s.engine.WriteFile(ctx, r.ID, w)
-		return lost
-	})
+// uploadAttachment streams the file of a run's verdict from its node into a direct conversation. It returns an error if the upload
+// should be tried again. If that is hopeless, or failed too often, it calls keepFile.
+func (s *attempt) uploadAttachment(ctx context.Context, direct slackapi.MessageRef, r runs.Run) error {
+	file := r.Verdict.File
+	upload := slack.UploadFileParameters{
+		Filename: file.Name, Title: file.Name, FileSize: int(file.Size),
+		InitialComment: view.Escape(fmt.Sprintf(fileOf, r.ID, prose.Size(file.Size), file.SHA256)),
+	}
 
-	failure := slackapi.Classify(err)
-	switch {
-	case err == nil:
+	var readErr error // why reading the file from the node failed
+	err := s.client.Upload(ctx, direct, upload, func(ctx context.Context, w io.Writer) error {
+		readErr = s.engine.WriteFile(ctx, r.ID, w)
+		return readErr
+	})
+	if err == nil {
 		s.msg.afterCommit = func() { s.engine.Delivered(s.graceCtx, r.ID) }
 		return nil
-	case ctx.Err() != nil, failure.Class == slackapi.RateLimited:
+	}
+
+	// A shutdown or a rate limit doesn't count as a failed attempt.
+	failure := slackapi.Classify(err)
+	if ctx.Err() != nil || failure.Class == slackapi.RateLimited {
 		return err
 	}
 
 	s.counts.failed++
-	if errors.Is(lost, io.ErrClosedPipe) {
-		lost = nil // Slack has stopped reading, so the node is not at fault.
+	if errors.Is(readErr, io.ErrClosedPipe) {
+		readErr = nil // Slack stopped reading, so the node is not at fault.
 	}
 
-	var missing *worker.NotThereError
-	hopeless := errors.As(lost, &missing) || lost == nil && failure.Class == slackapi.Refused
-	if !hopeless && s.counts.failed < maxAttempts {
-		return cmp.Or(lost, err) // Slack refuses a file that breaks off, but the next attempt may succeed.
+	// Slack also refuses a file that breaks off, but then the next attempt may succeed.
+	_, isMissingOnNode := errors.AsType[*worker.NotThereError](readErr)
+	isRefused := readErr == nil && failure.Class == slackapi.Refused
+	isHopeless := isMissingOnNode || isRefused
+	if !isHopeless && s.counts.failed < maxAttempts {
+		return cmp.Or(readErr, err)
 	}
 
-	s.keepFile(ctx, r, uploadError(lost, failure))
+	s.keepFile(ctx, r, uploadError(readErr, failure))
 	return nil
 }
 
-// uploadError explains why a file wasn't sent. lost is the error from reading it on the node, if there was one.
-func uploadError(lost error, t slackapi.Failure) error {
+// uploadError explains why a file wasn't sent. readErr is the error from reading it on the node, if there was one.
+func uploadError(readErr error, failure slackapi.Failure) error {
 	switch {
-	case lost != nil:
-		return lost
-	case t.Code != "":
-		return errors.New("Slack rejected it (" + t.Code + ")")
+	case readErr != nil:
+		return readErr
+	case failure.Code != "":
+		return errors.New("Slack rejected it (" + failure.Code + ")")
 	}
 	return errors.New("Slack didn't answer") //nolint:staticcheck // a name begins it
 }

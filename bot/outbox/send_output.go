@@ -78,8 +78,8 @@ func (s *attempt) sendOutput(ctx context.Context, r runs.Run, _ *runs.Approval) 
 // postUnreadable handles output that can't be read from the store. After maxAttempts it posts the error instead, because the
 // channel's other messages are waiting.
 func (s *attempt) postUnreadable(ctx context.Context, at slackapi.MessageRef, r runs.Run, why error) error {
-	s.counts.unread++
-	if ctx.Err() != nil || s.counts.unread < maxAttempts {
+	s.counts.failedReads++
+	if ctx.Err() != nil || s.counts.failedReads < maxAttempts {
 		return why
 	}
 	s.log.Error("the output of a run cannot be read", "run", r.ID, "error", why)
