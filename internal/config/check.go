@@ -145,12 +145,12 @@ func (s Store) check(r *report) {
 }
 
 // checkLocalUsers checks the map from local users to Slack user IDs. It removes the names that stand for unidentified users.
-func (r *report) checkLocalUsers(key string, checkLocalUsers map[string]string) {
-	for _, name := range slices.Sorted(maps.Keys(checkLocalUsers)) {
-		r.match(join(key, name), checkLocalUsers[name], userForm, "isn't a Slack user ID (U… or W…)")
+func (r *report) checkLocalUsers(key string, users map[string]string) {
+	for _, name := range slices.Sorted(maps.Keys(users)) {
+		r.match(join(key, name), users[name], userForm, "isn't a Slack user ID (U… or W…)")
 		if strings.HasPrefix(name, "(") { // A name such as "(unknown account)" stands for anyone whom alsbot can't identify.
 			r.warn(join(key, name), "isn't a user on this host, so alsbot ignores it")
-			delete(checkLocalUsers, name)
+			delete(users, name)
 		} else if !accountForm().MatchString(name) {
 			r.warn(join(key, name), "doesn't look like a user on this host: write the name that `id -un` prints")
 		}
@@ -164,8 +164,8 @@ func (a Access) check(r *report, key string) {
 }
 
 // checkMemberIDs checks that each element of a list is a Slack user ID, a user group's ID, or "*".
-func (r *report) checkMemberIDs(key string, checkMemberIDs []string) {
-	for i, id := range checkMemberIDs {
+func (r *report) checkMemberIDs(key string, ids []string) {
+	for i, id := range ids {
 		if id != "*" && !memberForm().MatchString(id) {
 			r.add(at(key, i), `%s is neither a Slack user ID (U… or W…), nor a user group's (S…), nor "*" for everyone`, shown(id))
 		}
@@ -229,9 +229,9 @@ func (r *report) unique(key, list, value string) {
 const notAName = "isn't a name: use up to 64 lower-case letters, digits, dots, - and _, with a letter or digit first"
 
 // checkName checks that the name of the list element at key has the usual form, and is unique in the list.
-func (r *report) checkName(key, list, checkName string) {
-	r.match(key+".name", checkName, nameForm, notAName)
-	r.unique(key+".name", list, checkName)
+func (r *report) checkName(key, list, name string) {
+	r.match(key+".name", name, nameForm, notAName)
+	r.unique(key+".name", list, name)
 }
 
 // checkClusterName reports a name that isn't among the configured clusters. If there are no clusters at all, it reports nothing,

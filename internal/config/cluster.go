@@ -122,12 +122,12 @@ func (b Backup) check(r *report, key string) {
 }
 
 // checkAddresses checks the map from the IP addresses of nodes to the host and port at which alsbot reaches each node.
-func (r *report) checkAddresses(key string, checkAddresses map[string]string) {
-	for _, node := range slices.Sorted(maps.Keys(checkAddresses)) {
+func (r *report) checkAddresses(key string, addresses map[string]string) {
+	for _, node := range slices.Sorted(maps.Keys(addresses)) {
 		if _, err := netip.ParseAddr(node); err != nil {
 			r.add(join(key, node), "%s isn't a node's IP address", shown(node))
 		}
-		r.checkHostPort(join(key, node), checkAddresses[node])
+		r.checkHostPort(join(key, node), addresses[node])
 	}
 }
 

@@ -60,7 +60,7 @@ func (r *reader) applyVariable(path, name, value string, subkeys []string, old a
 	}
 
 	subkey := subkeys[0]
-	valueType := r.key(name, path, subkey, t)
+	valueType := r.typeOfKey(name, path, subkey, t)
 	if valueType == nil {
 		return section
 	}
@@ -124,13 +124,13 @@ func envName(path string) string {
 func (r *reader) parseVariable(path, value string, t reflect.Type) any {
 	switch {
 	case isScalar(t):
-		return r.scalar(path, value, t)
+		return r.readScalar(path, value, t)
 	case hasShortForm(t):
 		return expandShortForm(value, t)
 	case t.Kind() == reflect.Slice && isScalar(t.Elem()):
 		list := []any{}
 		for i, part := range source.Split(value) {
-			list = append(list, r.scalar(at(path, i), part, t.Elem()))
+			list = append(list, r.readScalar(at(path, i), part, t.Elem()))
 		}
 		return list
 	case t == groupsType:

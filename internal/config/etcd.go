@@ -66,6 +66,6 @@ func (s Store) checkOutput(r *report) {
 	case s.Engine != "etcd":
 		r.add(key, "needs engine etcd: engine bolt keeps output beside store.path")
 	default:
-		r.checkPlace(key, s.Output.URL, "/mnt/nas/alsbot")
+		r.checkLocation(key, s.Output.URL, "/mnt/nas/alsbot")
 	}
 }

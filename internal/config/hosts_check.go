@@ -111,14 +111,14 @@ func (r Roll) parts() []rollPart {
 // checkRoll checks the section `roll` at key: its limits, and its steps for drain, healthy and undrain.
 func (c Cluster) checkRoll(r *report, key string) {
 	c.checkBudget(r, key+".max_unavailable")
-	c.checkComparison(r, key)
-	commands := tasks{report: r, forNode: true}
+	c.checkObserveAndIgnore(r, key)
+	commands := commandChecker{report: r, forNode: true}
 	for _, part := range c.Roll.parts() {
 		for i, s := range part.steps {
 			stepKey := at(key+"."+part.key, i)
 			// Names are unique in the whole roll, because secrets are found by name.
 			commands.check(stepKey, key, s.Name, onAll, s.Run)
-			commands.expect(stepKey, s.Expect)
+			commands.checkExpect(stepKey, s.Expect)
 			r.checkPatience(stepKey, s)
 			c.checkFor(r, stepKey+".for", s.For)
 

@@ -83,7 +83,7 @@ func load(path string, environ []string, afterChecks func(*reader, *Config)) (*C
 
 	r.places[""] = path
 	r.applyEnv(tree, environ)
-	r.procedureFiles(tree)
+	r.readProcedureFiles(tree)
 	c, err := r.decodeWithDefaults(tree, path)
 	if err != nil {
 		return nil, fmt.Errorf("reading the configuration %s: %w", path, err)
@@ -117,7 +117,7 @@ func load(path string, environ []string, afterChecks func(*reader, *Config)) (*C
 	c.warnSources(r, path)
 	c.warnNoAgent(environ)
 	c.warn()
-	c.warnOnce(r.report)
+	c.mergeInheritedWarnings(r.report)
 
 	c.finishSchedules(r.problems)
 	c.loading = false
@@ -140,7 +140,7 @@ func newReader(environ []string) *reader {
 // decodeWithDefaults copies the section `defaults` into the clusters of a tree of values, and decodes the tree. path is the config
 // file, or "".
 func (r *reader) decodeWithDefaults(tree map[string]any, path string) (*Config, error) {
-	if err := r.share(tree); err != nil {
+	if err := r.moveDefaultsToClusters(tree); err != nil {
 		return nil, err
 	}
 

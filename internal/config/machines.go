@@ -50,14 +50,14 @@ func (c *Config) resolveMachines() *machineCache {
 	var addresses []clusterAddresses
 	for i := range c.Clusters {
 		cl := &c.Clusters[i]
-		listings = append(listings, cl.listings()...)
+		listings = append(listings, cl.machineListings()...)
 		addresses = append(addresses, clusterAddresses{name: cl.Name, core: cl.Core, via: cl.Via, hosts: slices.Clone(cl.Hosts)})
 	}
 	return &machineCache{index: machine.NewIndex(listings), builtFrom: addresses}
 }
 
-// listings returns an entry for the index of machines for the cluster's core and for each of its hosts.
-func (c *Cluster) listings() (listings []machine.Listing) {
+// machineListings returns one entry of the index of machines for the cluster's core and for each of its hosts.
+func (c *Cluster) machineListings() (listings []machine.Listing) {
 	add := func(node, address string) {
 		if address != "" {
 			listings = append(listings, machine.Listing{Cluster: c.Name, Node: node, ID: machine.IDOf(address, c.Via)})

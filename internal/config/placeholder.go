@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// shortestID is how many characters Slack's IDs have at least.
+// shortestID is the least number of characters in a real Slack ID.
 const shortestID = 9
 
 // Placeholders finds values that are still those of config.example.yaml. It returns the keys of such tokens, and the Slack IDs that
@@ -17,17 +17,19 @@ func (c *Config) Placeholders() (tokens, ids []string) {
 		}
 	})
 
-	var all []string
+	var configured []string
 	for _, cl := range c.Clusters {
-		all = append(all, cl.Channel, cl.Approvals)
+		configured = append(configured, cl.Channel, cl.Approvals)
 	}
 
 	for _, s := range c.Schedules {
-		all = append(all, s.Channel)
+		configured = append(configured, s.Channel)
 	}
 
-	for _, id := range append(all, c.members()...) {
-		if id != "" && id != "*" && len(id) < shortestID && !slices.Contains(ids, id) {
+	configured = append(configured, c.members()...)
+	for _, id := range configured {
+		isTooShort := id != "" && id != "*" && len(id) < shortestID
+		if isTooShort && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
 	}

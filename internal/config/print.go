@@ -13,20 +13,20 @@ import (
 // Masked returns the whole config as YAML: the file's values, the environment's and the defaults.
 // Secrets are masked, and so are users and passwords in URLs. Secrets that aren't set are left out.
 func (c *Config) Masked() (string, error) {
-	told := *c
+	printed := *c
 	if len(c.Schedules) > 0 {
-		told.Schedules = c.SchedulesAsWritten()
+		printed.Schedules = c.SchedulesAsWritten()
 	}
 
-	tree, err := written(reflect.ValueOf(told))
+	tree, err := toYAML(reflect.ValueOf(printed))
 	if err != nil {
 		return "", fmt.Errorf("printing the config: %w", err)
 	}
 
 	var out strings.Builder
-	e := yaml.NewEncoder(&out)
-	e.SetIndent(2)
-	if err := e.Encode(tree); err != nil {
+	encoder := yaml.NewEncoder(&out)
+	encoder.SetIndent(2)
+	if err := encoder.Encode(tree); err != nil {
 		return "", fmt.Errorf("printing the config: %w", err)
 	}
 	return MaskURLs(out.String()), nil
@@ -34,48 +34,52 @@ func (c *Config) Masked() (string, error) {
 
 var secretsType = reflect.TypeFor[map[string]Secret]()
 
-// written turns a part of the config into a YAML node, with the keys of the config file. It leaves out unset secrets.
-func written(v reflect.Value) (*yaml.Node, error) {
-	n := &yaml.Node{}
+// toYAML turns a part of the config into a YAML node, with the keys of the config file. It omits unset secrets.
+func toYAML(v reflect.Value) (*yaml.Node, error) {
+	node := &yaml.Node{}
 	switch {
 	case v.Type() == spanType:
-		return n, n.Encode(span.Text(v.Interface().([4]int)))
+		return node, node.Encode(span.Text(v.Interface().([4]int)))
 	case v.Type() == bastionsType && v.Interface().(Bastions).IsZero():
-		return n, n.Encode(v.Interface().(Bastions).String())
+		return node, node.Encode(v.Interface().(Bastions).String())
 	case v.Kind() == reflect.Slice && v.IsNil(): // An unset list of access differs from an empty list, so it isn't printed as [].
-		return n, n.Encode(nil)
+		return node, node.Encode(nil)
 	case v.Type() == secretsType && v.IsNil():
-		return n, n.Encode(nil)
+		return node, node.Encode(nil)
 	case isScalar(v.Type()) || v.Kind() == reflect.Map:
-		return n, n.Encode(v.Interface())
+		return node, node.Encode(v.Interface())
 	case v.Kind() == reflect.Slice:
-		n.Kind = yaml.SequenceNode
+		node.Kind = yaml.SequenceNode
 		if v.Len() == 0 || isScalar(v.Type().Elem()) {
-			n.Style = yaml.FlowStyle
+			node.Style = yaml.FlowStyle
 		}
 
-		for _, one := range v.Seq2() {
-			item, err := written(one)
+		for _, element := range v.Seq2() {
+			item, err := toYAML(element)
 			if err != nil {
 				return nil, err
 			}
-			n.Content = append(n.Content, item)
+			node.Content = append(node.Content, item)
 		}
 
-		return n, nil
+		return node, nil
 	}
 
-	n.Kind = yaml.MappingNode
-	for f, value := range v.Fields() {
-		if f.Tag.Get("koanf") == "-" || value.Type() == secretType && value.IsZero() {
+	// What remains is a struct, which is a section of the config.
+	node.Kind = yaml.MappingNode
+	for field, value := range v.Fields() {
+		key := field.Tag.Get("koanf")
+		isUnsetSecret := value.Type() == secretType && value.IsZero()
+		if key == "-" || isUnsetSecret {
 			continue
 		}
-		item, err := written(value)
+
+		item, err := toYAML(value)
 		if err != nil {
 			return nil, err
 		}
-		n.Content = append(n.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: f.Tag.Get("koanf")}, item)
+		node.Content = append(node.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: key}, item)
 	}
 
-	return n, nil
+	return node, nil
 }

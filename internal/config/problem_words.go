@@ -2,13 +2,12 @@ package config
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/hbollon/go-edlib"
 )
 
-// This file has the mistakes of a config as people read them.
+// This file formats the mistakes of a config for people.
 
 // Mistake is one mistake in the configuration.
 type Mistake struct {
@@ -17,8 +16,15 @@ type Mistake struct {
 	Text  string // Text says what is wrong, and what to write instead.
 }
 
-func (p Mistake) String() string {
-	return strings.Join(slices.DeleteFunc([]string{p.Place, p.Path, p.Text}, func(s string) bool { return s == "" }), ": ")
+// String returns the place, the path and the text, separated by colons. It omits empty parts.
+func (m Mistake) String() string {
+	var parts []string
+	for _, part := range []string{m.Place, m.Path, m.Text} {
+		if part != "" {
+			parts = append(parts, part)
+		}
+	}
+	return strings.Join(parts, ": ")
 }
 
 // Error lists every mistake in the configuration.
@@ -27,8 +33,8 @@ type Error struct{ Problems []Mistake }
 // Error returns one line for each problem.
 func (e *Error) Error() string {
 	lines := make([]string, len(e.Problems))
-	for i, p := range e.Problems {
-		lines[i] = p.String()
+	for i, mistake := range e.Problems {
+		lines[i] = mistake.String()
 	}
 	return strings.Join(lines, "\n")
 }
@@ -48,14 +54,19 @@ func suggest(typed string, known []string) string {
 // nearest returns the known word of which typed may be a misspelling, or "".
 func nearest(typed string, known []string) string {
 	best := ""
-	bestDistance := max(2, len(typed)/3) + 1
+	maxTypos := max(2, len(typed)/3) // Longer words may have more typos.
+	bestDistance := maxTypos + 1
 	typed = strings.ToLower(typed)
+
 	for _, candidate := range known {
 		word := strings.ToLower(candidate)
 		if len(typed) > longestCompared || len(word) > longestCompared {
 			continue
 		}
-		if distance := edlib.LevenshteinDistance(typed, word); distance < bestDistance && distance < len(candidate) {
+
+		// A short candidate doesn't count if all its letters would have to change.
+		distance := edlib.LevenshteinDistance(typed, word)
+		if distance < bestDistance && distance < len(candidate) {
 			best, bestDistance = candidate, distance
 		}
 	}

@@ -15,10 +15,9 @@ import (
 	"alsbot/internal/config/source"
 )
 
-// Procedure is a command that the config defines. procedure.Procedure says how it is
-// run.
+// Procedure is a command that the config defines. procedure.Procedure says how it is run.
 type Procedure struct {
-	Name     string         `koanf:"name"` // Name has the words that people type.
+	Name     string         `koanf:"name"` // Name contains the words that people type.
 	Summary  string         `koanf:"summary"`
 	Effect   string         `koanf:"effect"`
 	Clusters []string       `koanf:"clusters"` // Clusters limits the procedure to these clusters. An empty list means all.
@@ -68,11 +67,11 @@ type Step struct {
 	Reboots  bool          `koanf:"reboots" json:",omitempty"` // Reboots is true if the command reboots its node.
 	Expect   Expect        `koanf:"expect" json:",omitzero"`
 	Patience time.Duration `koanf:"patience" json:",omitempty"` // Patience is how long alsbot waits for the expected result.
-	// For limits a step of a roll to the turns of some nodes. It has names and role:NAME.
+	// For limits a step of a roll to the turns of some nodes. It contains names and role:NAME.
 	For []string `koanf:"for" json:",omitempty"`
 }
 
-// Verification is a command that shows whether a procedure has worked. It only reads.
+// Verification is a command that shows whether a procedure worked. It only reads.
 type Verification struct {
 	Name     string        `koanf:"name"`
 	On       string        `koanf:"on"`
@@ -98,20 +97,21 @@ type Hook struct {
 	Clusters []string `koanf:"clusters" json:",omitempty"`
 }
 
-// What the failure of a hook's step does.
+// The values of Hook.OnFailure, which say what happens if a step of the hook fails.
 const (
 	HookStops = "stop"
 	HookWarns = "warn"
 )
 
-// SecretOf returns the path under which Config.Secret finds the secret of a
-// procedure's step. It has names, not numbers: a run that is under way must not
-// get another step's secret after the config has changed.
+// SecretOf returns the path under which Config.Secret finds the secret of a procedure's step, or "" if the step has none. The path
+// contains names instead of indexes, because an active run must not get another step's secret after the config has changed.
 func (p Procedure) SecretOf(s Step) string { return secretOf("procedures", p.Name, s) }
 
 // SecretOf returns the path under which Config.Secret finds the secret of a hook's step, or "" if the step has none.
 func (h Hook) SecretOf(s Step) string { return secretOf("hooks", h.Around, s) }
 
+// secretOf returns the path of a step's secret, such as procedures[NAME].STEP.secret, or "" if the step has none. list is the section of
+// the config, and name identifies the procedure, hook or cluster in it.
 func secretOf(list, name string, s Step) string {
 	if s.Secret == "" {
 		return ""
@@ -119,8 +119,8 @@ func secretOf(list, name string, s Step) string {
 	return fmt.Sprintf("%s[%s].%s.secret", list, name, s.Name)
 }
 
-// taskSecret returns the secret of a step of a procedure, a hook or a roll.
-func (c *Config) taskSecret(path string) Secret {
+// stepSecret returns the secret of a step of a procedure, a hook or a roll, or "". path is a result of one of the methods SecretOf.
+func (c *Config) stepSecret(path string) Secret {
 	for _, p := range c.Procedures {
 		for _, s := range p.Steps {
 			if s.Secret != "" && p.SecretOf(s) == path {
@@ -148,9 +148,9 @@ func (c *Config) taskSecret(path string) Secret {
 	return ""
 }
 
-// procedureFiles adds what the *.yaml files of procedures_dir define to the tree.
-// Each has one procedure, or a list of them.
-func (r *reader) procedureFiles(tree map[string]any) {
+// readProcedureFiles adds the procedures in the *.yaml files of procedures_dir to the tree of values. Each file contains one procedure,
+// or a list of procedures.
+func (r *reader) readProcedureFiles(tree map[string]any) {
 	dir, _ := tree["procedures_dir"].(string)
 	dir = source.InHome(dir)
 	if dir == "" {
@@ -163,13 +163,13 @@ func (r *reader) procedureFiles(tree map[string]any) {
 		return
 	}
 
-	all, _ := tree["procedures"].([]any)
-	for _, e := range entries {
-		if filepath.Ext(e.Name()) != ".yaml" || strings.HasPrefix(e.Name(), ".") {
+	procedures, _ := tree["procedures"].([]any)
+	for _, entry := range entries {
+		if filepath.Ext(entry.Name()) != ".yaml" || strings.HasPrefix(entry.Name(), ".") {
 			continue
 		}
 
-		file := filepath.Join(dir, e.Name())
+		file := filepath.Join(dir, entry.Name())
 		raw, err := source.Read(file)
 		if err != nil {
 			r.add("procedures_dir", "can't be read: %v", err)
@@ -182,13 +182,13 @@ func (r *reader) procedureFiles(tree map[string]any) {
 			continue
 		}
 
-		all = r.list(file, "procedures", all, elements(doc), reflect.TypeFor[Procedure]())
+		procedures = r.list(file, "procedures", procedures, elements(doc), reflect.TypeFor[Procedure]())
 	}
 
-	tree["procedures"] = all
+	tree["procedures"] = procedures
 }
 
-// elements returns the elements of a document that is a list, else its one value.
+// elements returns the elements of a document that is a list. For any other document, it returns the document's single value.
 func elements(doc yaml.Node) []*yaml.Node {
 	if len(doc.Content) == 1 && doc.Content[0].Kind == yaml.SequenceNode {
 		return doc.Content[0].Content
@@ -196,34 +196,35 @@ func elements(doc yaml.Node) []*yaml.Node {
 	return doc.Content
 }
 
-// completeProcedures fills in defaults: a task runs on the core, or on all nodes in a roll, and a failed check stops the procedure.
+// completeProcedures fills in the defaults of procedures and hooks. A command runs on the core, or on all nodes if its procedure is
+// a roll. A failed check stops its procedure, and a failed step of a hook stops the command.
 func (c *Config) completeProcedures() {
-	steps := func(list []Step, on string) {
-		for i := range list {
-			list[i].On = cmp.Or(list[i].On, on)
+	setDefaultOn := func(steps []Step, on string) {
+		for i := range steps {
+			steps[i].On = cmp.Or(steps[i].On, on)
 		}
 	}
 
-	for _, p := range c.Procedures {
-		on := onCore
-		if p.Roll {
-			on = onAll
+	for _, proc := range c.Procedures {
+		defaultOn := onCore
+		if proc.Roll {
+			defaultOn = onAll
 		}
 
-		for i := range p.Checks {
-			p.Checks[i].On = cmp.Or(p.Checks[i].On, on)
-			p.Checks[i].Level = cmp.Or(p.Checks[i].Level, "stop")
+		for i := range proc.Checks {
+			proc.Checks[i].On = cmp.Or(proc.Checks[i].On, defaultOn)
+			proc.Checks[i].Level = cmp.Or(proc.Checks[i].Level, "stop")
 		}
 
-		steps(p.Steps, on)
-		for i := range p.Verify {
-			p.Verify[i].On = cmp.Or(p.Verify[i].On, on)
+		setDefaultOn(proc.Steps, defaultOn)
+		for i := range proc.Verify {
+			proc.Verify[i].On = cmp.Or(proc.Verify[i].On, defaultOn)
 		}
 	}
 
 	for i, h := range c.Hooks {
-		steps(h.Before, onCore)
-		steps(h.After, onCore)
+		setDefaultOn(h.Before, onCore)
+		setDefaultOn(h.After, onCore)
 		c.Hooks[i].OnFailure = cmp.Or(h.OnFailure, HookStops)
 	}
 }
@@ -236,32 +237,33 @@ const (
 
 // ProcedureRoles returns the roles that procedures name with role:NAME.
 func (c *Config) ProcedureRoles() (roles []string) {
-	add := func(on string) {
+	addRole := func(on string) {
 		if role, ok := strings.CutPrefix(on, "role:"); ok && !slices.Contains(roles, role) {
 			roles = append(roles, role)
 		}
 	}
 
-	for _, p := range c.Procedures {
-		for _, t := range p.Checks {
-			add(t.On)
+	for _, proc := range c.Procedures {
+		for _, check := range proc.Checks {
+			addRole(check.On)
 		}
-		for _, t := range p.Steps {
-			add(t.On)
+		for _, step := range proc.Steps {
+			addRole(step.On)
 		}
-		for _, t := range p.Verify {
-			add(t.On)
+		for _, verification := range proc.Verify {
+			addRole(verification.On)
 		}
 	}
 
 	return roles
 }
 
-// warnProcedures warns of procedures whose effect no one will see.
+// warnProcedures warns of each procedure that changes something, but has no `verify` to confirm the change.
 func (c *Config) warnProcedures() {
 	for i, p := range c.Procedures {
 		if p.Effect != "read" && len(p.Verify) == 0 {
-			c.warnf("%s.verify: isn't set: alsbot can't confirm that `%s` has worked, and will say so after each run", at("procedures", i), p.Name)
+			c.warnf("%s.verify: isn't set: alsbot can't confirm that `%s` has worked, and will say so after each run",
+				at("procedures", i), p.Name)
 		}
 	}
 }

@@ -21,34 +21,39 @@ var (
 // longestObservation limits roll.observe, because the first host is out of service for that time.
 const longestObservation = time.Hour
 
-func (c Cluster) checkComparison(r *report, p string) {
+// checkObserveAndIgnore checks the keys `observe` and `ignore` of the roll at key, which control how a host is compared with its baseline.
+// An entry of `ignore` is a port, a mount point, or the name or pattern of a unit or a site.
+func (c Cluster) checkObserveAndIgnore(r *report, key string) {
 	if c.Roll.Observe < time.Second || c.Roll.Observe > longestObservation {
-		r.add(p+".observe", "must be between 1s and 1h, such as 30s")
+		r.add(key+".observe", "must be between 1s and 1h, such as 30s")
 	}
 
 	for i, entry := range c.Roll.Ignore {
-		own := at(p+".ignore", i)
+		entryKey := at(key+".ignore", i)
 		port, err := strconv.Atoi(entry)
+		isNumber := err == nil
 		isPort := port >= 1 && port <= math.MaxUint16 && strconv.Itoa(port) == entry
 		_, isHost := c.Host(entry)
 
 		switch {
-		case isPort, ignoredMountForm().MatchString(entry):
-		case err == nil, almostPortForm().MatchString(entry):
-			r.add(own, `%s isn't a port: write one number from 1 to 65535, or a pattern such as "80??"`, shown(entry))
+		case isPort, ignoredMountForm().MatchString(entry): // The entry is valid.
+		case isNumber, almostPortForm().MatchString(entry):
+			r.add(entryKey, `%s isn't a port: write one number from 1 to 65535, or a pattern such as "80??"`, shown(entry))
 		case !ignoredUnitForm().MatchString(entry), strings.HasPrefix(entry, "role:"):
-			r.add(own, `%s isn't a unit, a port or a mount point: write it like "worker*", 8080 or /mnt/usb, one in each entry`, shown(entry))
+			r.add(entryKey, `%s isn't a unit, a port or a mount point: write it like "worker*", 8080 or /mnt/usb, one in each entry`,
+				shown(entry))
 		case strings.HasSuffix(entry, ".mount"):
-			r.add(own, "%s is the unit of a mount: write its mount point, such as /mnt/usb", shown(entry))
+			r.add(entryKey, "%s is the unit of a mount: write its mount point, such as /mnt/usb", shown(entry))
 		case isHost && !strings.Contains(entry, "."): // A site may have the full name of its host.
-			r.add(own, "%s is a host, and this key lists units: write %s.service if a service has that name", shown(entry), entry)
+			r.add(entryKey, "%s is a host, and this key lists units: write %s.service if a service has that name", shown(entry), entry)
 		}
 	}
 }
 
-// checkFor checks the nodes to which a step of a roll is limited. Those of an ALS cluster are known only when a run is planned.
-func (c Cluster) checkFor(r *report, p string, words []string) {
-	if len(words) == 0 {
+// checkFor checks a list that selects nodes by name or by role:NAME, such as the key `for` of a roll's step. For an ALS cluster, it
+// checks only the form, because the nodes are known only when a run is planned.
+func (c Cluster) checkFor(r *report, listKey string, selectors []string) {
+	if len(selectors) == 0 {
 		return
 	}
 
@@ -57,27 +62,34 @@ func (c Cluster) checkFor(r *report, p string, words []string) {
 		roles = append(roles, h.Roles...)
 	}
 
-	for i, word := range words {
-		role, isRole := strings.CutPrefix(word, "role:")
-		_, isHost := c.Host(word)
-		_, notIP := netip.ParseAddr(word)
-		switch own := at(p, i); {
-		case !c.IsHosts() && !isRole && notIP != nil:
-			r.add(own, "%s isn't a node's IP address or a role: write it like 10.0.0.12 or role:dea", shown(word))
-		case !c.IsHosts(), isHost, isRole && slices.Contains(roles, role):
+	for i, selector := range selectors {
+		key := at(listKey, i)
+		role, isRole := strings.CutPrefix(selector, "role:")
+		if !c.IsHosts() {
+			if _, err := netip.ParseAddr(selector); err != nil && !isRole {
+				r.add(key, "%s isn't a node's IP address or a role: write it like 10.0.0.12 or role:dea", shown(selector))
+			}
+			continue
+		}
+
+		_, isHost := c.Host(selector)
+		switch {
+		case isHost, isRole && slices.Contains(roles, role): // The selector is valid.
 		case isRole:
-			r.add(own, "no host of @%s has the role %s%s: correct it, or add it to the roles of a host", c.Name, shown(role), suggest(role, roles))
-		case slices.Contains(roles, word):
-			r.add(own, "%s is a role: write role:%s", shown(word), word)
+			r.add(key, "no host of @%s has the role %s%s: correct it, or add it to the roles of a host",
+				c.Name, shown(role), suggest(role, roles))
+		case slices.Contains(roles, selector):
+			r.add(key, "%s is a role: write role:%s", shown(selector), selector)
 		default:
-			r.add(own, "%s isn't a host of @%s%s: write one name or role:NAME in each entry", shown(word), c.Name, suggest(word, c.HostNames()))
+			r.add(key, "%s isn't a host of @%s%s: write one name or role:NAME in each entry",
+				shown(selector), c.Name, suggest(selector, c.HostNames()))
 		}
 	}
 }
 
 // refuseFor reports `for` in a step of a procedure or a hook.
-func (r *report) refuseFor(p string, s Step) {
+func (r *report) refuseFor(key string, s Step) {
 	if len(s.For) > 0 {
-		r.add(p+".for", "is only for the steps of a cluster's roll: choose the nodes with `on`")
+		r.add(key+".for", "is only for the steps of a cluster's roll: choose the nodes with `on`")
 	}
 }

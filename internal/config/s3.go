@@ -8,8 +8,7 @@ import (
 	"filippo.io/age"
 )
 
-// S3 sets how alsbot reaches the object storage that places of the form
-// s3://bucket/prefix are in.
+// S3 sets how alsbot reaches the object storage for locations of the form s3://bucket/prefix.
 type S3 struct {
 	Endpoint  string `koanf:"endpoint"` // The default endpoint is Amazon S3.
 	Region    string `koanf:"region"`   // Without a region, alsbot asks the endpoint.
@@ -23,10 +22,9 @@ var (
 	prefixForm = form(`^[A-Za-z0-9_.+@=-]+(/[A-Za-z0-9_.+@=-]+)*$`)
 )
 
-// Bucket returns the parts of s3://bucket/prefix. remote is false for a
-// directory.
-func Bucket(place string) (bucket, prefix string, remote bool) {
-	rest, remote := strings.CutPrefix(place, "s3://")
+// Bucket returns the parts of a location of the form s3://bucket/prefix. remote is false for a directory.
+func Bucket(location string) (bucket, prefix string, remote bool) {
+	rest, remote := strings.CutPrefix(location, "s3://")
 	if !remote {
 		return "", "", false
 	}
@@ -34,66 +32,96 @@ func Bucket(place string) (bucket, prefix string, remote bool) {
 	return bucket, prefix, true
 }
 
-// checkS3 checks the storage if a cluster uses it.
+// checkS3 checks the endpoint of the section `s3`. If some location is in S3, it also checks that both keys are set, or neither.
 func (r *report) checkS3(c *Config) {
-	if e := c.S3.Endpoint; e != "" {
-		u, err := url.Parse(e)
-		isHTTP := err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http")
-		if !isHTTP || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
-			r.add("s3.endpoint", "%s should be a URL without a path, such as https://s3.example.com", shown(e))
-		}
+	if endpoint := c.S3.Endpoint; endpoint != "" && !isS3Endpoint(endpoint) {
+		r.add("s3.endpoint", "%s should be a URL without a path, such as https://s3.example.com", shown(endpoint))
 	}
 
-	isRemote := func(place string) bool { _, _, remote := Bucket(place); return remote }
-	uses := isRemote(c.Store.Output.URL) || slices.ContainsFunc(c.Store.Snapshots.To, isRemote) ||
-		slices.ContainsFunc(c.Clusters, func(cl Cluster) bool { return slices.ContainsFunc(cl.Backup.Fetch, isRemote) })
-
 	// If neither key is set, the credentials come from the environment or the host's role.
-	if uses && (c.S3.AccessKey != "" || c.S3.SecretKey != "") {
+	hasSomeKey := c.S3.AccessKey != "" || c.S3.SecretKey != ""
+	if hasSomeKey && c.usesS3() {
 		r.requireSecret("s3.access_key", c.S3.AccessKey, " with s3.secret_key")
 		r.requireSecret("s3.secret_key", c.S3.SecretKey, " with s3.access_key")
 	}
 }
 
-// check checks where copies of archives go.
-func (places Locations) check(r *report, p string) {
-	for i, place := range places {
-		r.checkPlace(at(p, i), place, "/var/backups/als")
-		r.unique(at(p, i), p, place)
+// isS3Endpoint reports whether a text is an HTTP or HTTPS URL with nothing but a host and a port.
+func isS3Endpoint(endpoint string) bool {
+	u, err := url.Parse(endpoint)
+	if err != nil {
+		return false
+	}
+
+	isHTTP := u.Scheme == "https" || u.Scheme == "http"
+	hasPath := strings.Trim(u.Path, "/") != ""
+	return isHTTP && isBaseURL(u) && !hasPath
+}
+
+// usesS3 reports whether the output of commands, the snapshots of the store, or the copies of some cluster's backups go to S3.
+func (c *Config) usesS3() bool {
+	isRemote := func(location string) bool {
+		_, _, remote := Bucket(location)
+		return remote
+	}
+	if isRemote(c.Store.Output.URL) || slices.ContainsFunc(c.Store.Snapshots.To, isRemote) {
+		return true
+	}
+
+	hasRemoteCopies := func(cl Cluster) bool { return slices.ContainsFunc(cl.Backup.Fetch, isRemote) }
+	return slices.ContainsFunc(c.Clusters, hasRemoteCopies)
+}
+
+// check checks that each location in the list at key is valid, and is listed only once.
+func (locations Locations) check(r *report, key string) {
+	for i, location := range locations {
+		r.checkLocation(at(key, i), location, "/var/backups/als")
+		r.unique(at(key, i), key, location)
 	}
 }
 
-// checkPlace checks a location for files: an absolute directory, or s3://bucket/prefix.
-func (r *report) checkPlace(p, place, example string) {
-	bucket, prefix, remote := Bucket(place)
-	switch {
-	case remote && (!bucketForm().MatchString(bucket) || prefix != "" && !prefixForm().MatchString(prefix) || strings.HasSuffix(place, "/")):
-		r.add(p, "%s should be a bucket and a prefix, such as s3://bucket/als", shown(place))
-	case !remote && !isCleanPath(place):
-		r.add(p, "%s should be a clean absolute path, such as %s, or s3://bucket/prefix", shown(place), example)
+// checkLocation checks a location for files: an absolute directory, or s3://bucket/prefix. example is a directory for the message.
+func (r *report) checkLocation(key, location, example string) {
+	bucket, prefix, remote := Bucket(location)
+	if !remote {
+		if !isCleanPath(location) {
+			r.add(key, "%s should be a clean absolute path, such as %s, or s3://bucket/prefix", shown(location), example)
+		}
+		return
+	}
+
+	isValidPrefix := prefix == "" || prefixForm().MatchString(prefix)
+	if !bucketForm().MatchString(bucket) || !isValidPrefix || strings.HasSuffix(location, "/") {
+		r.add(key, "%s should be a bucket and a prefix, such as s3://bucket/als", shown(location))
 	}
 }
 
 func (s Snapshots) check(r *report) {
-	const p = "store.snapshots"
-	s.To.check(r, p+".to")
-	Backup{AgeRecipients: s.AgeRecipients, AgeIdentity: s.AgeIdentity}.checkAge(r, p)
-	r.checkEncrypt(p, s.AgeRecipients, s.Encrypt)
+	const key = "store.snapshots"
+	s.To.check(r, key+".to")
+
+	// Snapshots are encrypted like the copies of backups, so their keys get the same checks.
+	Backup{AgeRecipients: s.AgeRecipients, AgeIdentity: s.AgeIdentity}.checkAge(r, key)
+	r.checkEncrypt(key, s.AgeRecipients, s.Encrypt)
+
 	if s.Keep < 1 {
-		r.add(p+".keep", "must be at least 1, such as 14")
+		r.add(key+".keep", "must be at least 1, such as 14")
 	}
-	if len(s.To) == 0 && (len(s.AgeRecipients) > 0 || s.AgeIdentity != "") {
-		r.add(p+".to", "is missing: name a directory or s3://bucket/prefix for the snapshots")
+
+	hasAgeKeys := len(s.AgeRecipients) > 0 || s.AgeIdentity != ""
+	if hasAgeKeys && len(s.To) == 0 {
+		r.add(key+".to", "is missing: name a directory or s3://bucket/prefix for the snapshots")
 	}
 }
 
-// checkAge checks the keys that copies are encrypted with. An identity that
-// belongs to none of the recipients could read no copy.
-func (b Backup) checkAge(r *report, p string) {
+// checkAge checks the age keys that encrypt and decrypt the copies. The identity has to belong to one of the recipients, or alsbot
+// could read no copy.
+func (b Backup) checkAge(r *report, key string) {
 	var recipients []string
 	for i, text := range b.AgeRecipients {
 		if _, err := age.ParseRecipients(strings.NewReader(text)); err != nil {
-			r.add(at(p+".age_recipients", i), "%s isn't an age recipient: it must begin with age1; to print it, run `age-keygen -y`", shown(text))
+			r.add(at(key+".age_recipients", i),
+				"%s isn't an age recipient: it must begin with age1; to print it, run `age-keygen -y`", shown(text))
 			continue
 		}
 		recipients = append(recipients, text)
@@ -103,21 +131,21 @@ func (b Backup) checkAge(r *report, p string) {
 		return
 	}
 
-	ids, err := age.ParseIdentities(strings.NewReader(b.AgeIdentity.Reveal()))
+	identities, err := age.ParseIdentities(strings.NewReader(b.AgeIdentity.Reveal()))
 	if err != nil {
-		r.add(p+".age_identity", "isn't an age identity: it must begin with AGE-SECRET-KEY-; to make one, run `age-keygen` (the value isn't shown)")
+		r.add(key+".age_identity",
+			"isn't an age identity: it must begin with AGE-SECRET-KEY-; to make one, run `age-keygen` (the value isn't shown)")
 		return
 	}
 
-	own := recipientOf(ids[0])
+	ownRecipient := recipientOf(identities[0])
 	allValid := len(recipients) > 0 && len(recipients) == len(b.AgeRecipients)
-	if own != "" && allValid && !slices.Contains(recipients, own) {
-		r.add(p+".age_identity", "belongs to %s, which isn't in age_recipients: alsbot couldn't read its own copies", own)
+	if ownRecipient != "" && allValid && !slices.Contains(recipients, ownRecipient) {
+		r.add(key+".age_identity", "belongs to %s, which isn't in age_recipients: alsbot couldn't read its own copies", ownRecipient)
 	}
 }
 
-// recipientOf returns the recipient that an identity belongs to, "" if it can't
-// be told.
+// recipientOf returns the recipient that an identity belongs to, or "" for an unknown type of identity.
 func recipientOf(id age.Identity) string {
 	switch id := id.(type) {
 	case *age.X25519Identity:

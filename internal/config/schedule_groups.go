@@ -22,8 +22,9 @@ func (s Schedule) Key() string {
 	return s.Name
 }
 
-// Expand returns the schedules that one entry of the config stands for.
-func (c *Config) Expand(s Schedule) (all []Schedule) {
+// Expand returns the schedules that one entry of the config stands for. A schedule on a group becomes one schedule for each cluster
+// of the group, unless it makes the daily report. Any other schedule is returned as it is.
+func (c *Config) Expand(s Schedule) (expanded []Schedule) {
 	members, isGroup := c.Group(s.Cluster)
 	if !isGroup || len(members) == 0 {
 		return []Schedule{s}
@@ -33,28 +34,28 @@ func (c *Config) Expand(s Schedule) (all []Schedule) {
 		s.Group = s.Cluster
 		s.Cluster = ""
 		s.Timezone = cmp.Or(s.Timezone, members[0].Zone, "UTC")
-		if s.Group == GroupAll { // The report without a cluster already covers all.
+		if s.Group == GroupAll { // A report without a cluster or a group already covers all clusters.
 			s.Group = ""
 		}
 		return []Schedule{s}
 	}
 
-	for _, m := range members {
-		zone := m.Zone
+	for _, cluster := range members {
+		zone := cluster.Zone
 		if s.TakesOneAtATime() { // The members share each scheduled time.
 			zone = members[0].Zone
 		}
 
-		one := s
-		one.Cluster = m.Name
-		one.Group = s.Cluster
-		one.Timezone = cmp.Or(s.Timezone, zone, "UTC")
-		if !c.leftOut[one.Key()] { // A check of the config may have removed this member, with LeaveOut.
-			all = append(all, one)
+		member := s
+		member.Cluster = cluster.Name
+		member.Group = s.Cluster
+		member.Timezone = cmp.Or(s.Timezone, zone, "UTC")
+		if !c.leftOut[member.Key()] { // A check of the config may have removed this member, with LeaveOut.
+			expanded = append(expanded, member)
 		}
 	}
 
-	return all
+	return expanded
 }
 
 // LeaveOut removes one cluster from a schedule on a group, with a warning. It is for the checks that Load calls.
@@ -66,30 +67,35 @@ func (c *Config) LeaveOut(member Schedule, why string) {
 	c.warnf("schedule %s leaves out @%s, %s", member.Name, member.Cluster, why)
 }
 
-// SchedulesAsWritten undoes Expand: it returns one schedule for each entry of the config. Timezone is empty if the members' differ.
-func (c *Config) SchedulesAsWritten() (all []Schedule) {
+// SchedulesAsWritten undoes Expand: it returns one schedule for each entry of the config. Timezone is empty if the members of a schedule
+// have different zones.
+func (c *Config) SchedulesAsWritten() (entries []Schedule) {
 	for _, s := range c.Schedules {
-		if last := len(all) - 1; s.IsMember() && last >= 0 && all[last].Name == s.Name {
-			if all[last].Timezone != s.Timezone {
-				all[last].Timezone = ""
+		last := len(entries) - 1
+		continuesLastEntry := s.IsMember() && last >= 0 && entries[last].Name == s.Name
+		if continuesLastEntry {
+			if entries[last].Timezone != s.Timezone {
+				entries[last].Timezone = ""
 			}
 			continue
 		}
+
 		s.Cluster = cmp.Or(s.Group, s.Cluster)
 		s.Group = ""
-		all = append(all, s)
+		entries = append(entries, s)
 	}
 
-	return all
+	return entries
 }
 
-// ScheduleOn returns the position in Schedules of the schedule with a name, or -1 if there is none. Of a schedule on a group, it
-// finds the member for a cluster.
+// ScheduleOn returns the position in Schedules of the schedule with a name, or -1 if there is none. For a schedule on a group, it
+// returns the position of the member for the given cluster.
 func (c *Config) ScheduleOn(name, cluster string) int {
 	i := c.ScheduleIndex(name)
 	if i < 0 || !c.Schedules[i].IsMember() {
 		return i
 	}
+
 	for ; i < len(c.Schedules) && c.Schedules[i].Name == name; i++ { // Expand keeps the members of a schedule together.
 		if c.Schedules[i].Cluster == cluster {
 			return i
@@ -98,10 +104,15 @@ func (c *Config) ScheduleOn(name, cluster string) int {
 	return -1
 }
 
-// ScheduleKey returns the Key of the schedule to which a scheduled run on a cluster counts. A run never counts for another cluster,
-// even if the config has changed since its request.
+// ScheduleKey returns the Key under which a run of the named schedule on a cluster is recorded. A run never counts for another cluster,
+// even if the config has changed since the run was requested.
 func (c *Config) ScheduleKey(name, cluster string) string {
-	if i := c.ScheduleIndex(name); i >= 0 && cluster != "" && (c.Schedules[i].IsMember() || c.Schedules[i].Cluster != cluster) {
+	i := c.ScheduleIndex(name)
+	if i < 0 || cluster == "" {
+		return name
+	}
+
+	if s := &c.Schedules[i]; s.IsMember() || s.Cluster != cluster {
 		return name + " @" + cluster
 	}
 	return name
@@ -113,18 +124,23 @@ func (c *Config) ClustersOf(s Schedule) (names []string) {
 	if !isGroup {
 		return []string{s.Cluster}
 	}
-	for _, m := range members {
-		names = append(names, m.Name)
+	for _, member := range members {
+		names = append(names, member.Name)
 	}
 	return names
 }
 
 // ScheduleWithin reports whether every cluster that a schedule is about meets a condition.
-func (c *Config) ScheduleWithin(s Schedule, is func(cluster string) bool) bool {
-	return !slices.ContainsFunc(c.ClustersOf(s), func(name string) bool { return !is(name) })
+func (c *Config) ScheduleWithin(s Schedule, condition func(cluster string) bool) bool {
+	for _, name := range c.ClustersOf(s) {
+		if !condition(name) {
+			return false
+		}
+	}
+	return true
 }
 
-// ScheduleCovers reports whether a schedule is about a cluster.
+// ScheduleCovers reports whether a schedule is about a cluster. A schedule without a cluster or a group is about every cluster.
 func (c *Config) ScheduleCovers(s Schedule, cluster string) bool {
 	return slices.ContainsFunc(c.ClustersOf(s), func(name string) bool { return name == "" || name == cluster })
 }

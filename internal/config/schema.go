@@ -39,6 +39,7 @@ func isScalar(t reflect.Type) bool {
 	return true
 }
 
+// join returns the path of a key inside the section at path. The empty path is the top of the config.
 func join(path, key string) string {
 	if path == "" {
 		return key
@@ -46,11 +47,13 @@ func join(path, key string) string {
 	return path + "." + key
 }
 
+// at returns the path of element i of the list at path, such as clusters[0].
 func at(path string, i int) string { return fmt.Sprintf("%s[%d]", path, i) }
 
-// parse reads the text of one value as type t. Its error is a clause that follows the value in a message.
-func parse(text string, t reflect.Type) (any, error) {
-	switch p := reflect.New(t); v := p.Interface().(type) {
+// parseScalar reads the text of one value as type t. Its error is a clause that follows the value in a message.
+func parseScalar(text string, t reflect.Type) (any, error) {
+	pointer := reflect.New(t)
+	switch v := pointer.Interface().(type) {
 	case *time.Duration:
 		return span.ParseDuration(text)
 	case *[4]int:
@@ -62,17 +65,19 @@ func parse(text string, t reflect.Type) (any, error) {
 		return *v, nil
 	case encoding.TextUnmarshaler:
 		err := v.UnmarshalText([]byte(text))
-		return p.Elem().Interface(), err
+		return pointer.Elem().Interface(), err
 	case *int:
-		if n, err := strconv.Atoi(text); err == nil {
-			return n, nil
+		number, err := strconv.Atoi(text)
+		if err != nil {
+			return nil, errors.New("isn't a whole number")
 		}
-		return nil, errors.New("isn't a whole number")
+		return number, nil
 	case *float64:
-		if n, err := strconv.ParseFloat(text, 64); err == nil && !math.IsNaN(n) && !math.IsInf(n, 0) {
-			return n, nil
+		number, err := strconv.ParseFloat(text, 64)
+		if err != nil || math.IsNaN(number) || math.IsInf(number, 0) {
+			return nil, errors.New("isn't a number")
 		}
-		return nil, errors.New("isn't a number")
+		return number, nil
 	case *bool:
 		text = strings.ToLower(text)
 		if text == "true" || text == "false" {
@@ -84,13 +89,14 @@ func parse(text string, t reflect.Type) (any, error) {
 	return text, nil
 }
 
-// scalar returns the text of one value if it fits type t. Otherwise it reports it, and returns nil.
-func (r *reader) scalar(path, text string, t reflect.Type) any {
+// readScalar returns the text that the tree of values keeps for the key at path, if the text is valid for type t. Otherwise it reports
+// a mistake, and returns nil. It also warns of sizes and durations that are easy to misread.
+func (r *reader) readScalar(path, text string, t reflect.Type) any {
 	if t == secretType {
-		return r.secretValue(path, text)
+		return r.readSecret(path, text)
 	}
 
-	if _, err := parse(text, t); err != nil {
+	if _, err := parseScalar(text, t); err != nil {
 		r.add(path, "%s %v", shown(text), err)
 		return nil
 	}
@@ -105,64 +111,79 @@ func (r *reader) scalar(path, text string, t reflect.Type) any {
 	return withoutEndingSlash(path, text)
 }
 
-// key returns the type of the value at a key of t. It reports a key that doesn't exist, and returns nil. It doesn't
-// show the value, which may be a token under a misspelt name.
-func (r *reader) key(place, path, key string, t reflect.Type) reflect.Type {
+// typeOfKey returns the type of the value at a key of the section at path, whose type is t. If there is no such key, it reports a
+// mistake at place, and returns nil. The mistake doesn't show the value, which may be a token under a misspelled name.
+func (r *reader) typeOfKey(place, path, key string, t reflect.Type) reflect.Type {
 	if t.Kind() == reflect.Map {
 		return t.Elem()
 	}
 
-	var names []string
-	for f := range t.Fields() {
-		switch name := f.Tag.Get("koanf"); {
-		case name == "-" || isOwnKey(join(path, name)): // The field is no key, or `defaults` may not have it.
+	var validKeys []string
+	for field := range t.Fields() {
+		switch name := field.Tag.Get("koanf"); {
+		case name == "-" || isUnsharableKey(join(path, name)): // The field is no key, or `defaults` may not have it.
 		case name != key:
-			names = append(names, name)
+			validKeys = append(validKeys, name)
 		case join(path, name) == sharedSection: // The section `defaults` has the keys of a cluster.
 			return reflect.TypeFor[Cluster]()
-		case f.Type.Kind() == reflect.Pointer:
-			return f.Type.Elem()
+		case field.Type.Kind() == reflect.Pointer:
+			return field.Type.Elem()
 		default:
-			return f.Type
+			return field.Type
 		}
 	}
 
-	r.meant = append(r.meant, path+"."+nearest(key, names))
-	text := fmt.Sprintf("isn't a key%s; use one of %s", suggest(key, names), strings.Join(names, ", "))
-	if isOwnKey(join(path, key)) {
+	r.misspelled = append(r.misspelled, path+"."+nearest(key, validKeys))
+	text := fmt.Sprintf("isn't a key%s; use one of %s", suggest(key, validKeys), strings.Join(validKeys, ", "))
+	if isUnsharableKey(join(path, key)) {
 		text = "identifies one cluster or its machines, so clusters can't share it: move it to its cluster"
 	}
 
-	r.problems = append(r.problems, Mistake{Place: place, Path: join(path, strings.Trim(shown(key), `"`)), Text: text})
+	safeKey := strings.Trim(shown(key), `"`) // The key itself may be very long, or be a token.
+	r.problems = append(r.problems, Mistake{Place: place, Path: join(path, safeKey), Text: text})
 	return nil
 }
 
-// decode turns a tree that fits the schema into a Config. Each section gets its defaults on the way.
+// decode turns a tree of values that fits the schema into a Config, and fills in the defaults.
 func decode(tree map[string]any) (*Config, error) {
-	c := &Config{}
-	k, err := layered(defaults, tree)
+	merged, err := mergeOver(defaults, tree)
 	if err != nil {
 		return nil, err
 	}
 
-	hook := func(_, t reflect.Type, v any) (any, error) {
-		if text, ok := v.(string); ok {
-			return parse(text, t)
-		}
-		if element, ok := v.(map[string]any); ok && elementDefaults[t] != nil {
-			k, err := layered(elementDefaults[t], element)
-			return k.Raw(), err
-		}
-		return v, nil
-	}
-
-	return c, k.UnmarshalWithConf("", c, koanf.UnmarshalConf{DecoderConfig: &mapstructure.DecoderConfig{
-		Result: c, TagName: "koanf", ErrorUnused: true, DecodeHook: hook,
-	}})
+	c := &Config{}
+	decoder := &mapstructure.DecoderConfig{Result: c, TagName: "koanf", ErrorUnused: true, DecodeHook: decodeValue}
+	err = merged.UnmarshalWithConf("", c, koanf.UnmarshalConf{DecoderConfig: decoder})
+	return c, err
 }
 
-// layered returns base overridden by set: it merges maps and replaces everything else.
-func layered(base, set map[string]any) (*koanf.Koanf, error) {
-	k := koanf.New("\x00") // The delimiter can't be a dot, because the keys of addresses are IPs.
-	return k, errors.Join(k.Load(confmap.Provider(base, ""), nil), k.Load(confmap.Provider(set, ""), nil))
+// decodeValue is the hook that mapstructure calls for each value of the tree, before it stores the value in a field of type t.
+// It parses texts, and adds the defaults to each element of a list that has some.
+func decodeValue(_, t reflect.Type, value any) (any, error) {
+	if text, ok := value.(string); ok {
+		return parseScalar(text, t)
+	}
+
+	element, isMap := value.(map[string]any)
+	if !isMap || elementDefaults[t] == nil {
+		return value, nil
+	}
+
+	merged, err := mergeOver(elementDefaults[t], element)
+	if err != nil {
+		return nil, err
+	}
+	return merged.Raw(), nil
+}
+
+// mergeOver returns base with the values of overrides. It merges maps, and replaces everything else.
+func mergeOver(base, overrides map[string]any) (*koanf.Koanf, error) {
+	merged := koanf.New("\x00") // The delimiter can't be a dot, because the keys of addresses are IPs.
+	if err := merged.Load(confmap.Provider(base, ""), nil); err != nil {
+		return nil, err
+	}
+	if err := merged.Load(confmap.Provider(overrides, ""), nil); err != nil {
+		return nil, err
+	}
+	return merged, nil
 }

@@ -29,24 +29,27 @@ func (c *Config) Secret(path string) Secret {
 	if path == "" { // Most steps have no secret, and the search would visit every host.
 		return ""
 	}
-	var found Secret
-	c.eachSecret(func(at string, s Secret) {
-		if at == path {
-			found = s
+
+	var value Secret
+	c.eachSecret(func(key string, s Secret) {
+		if key == path {
+			value = s
 		}
 	})
-	return cmp.Or(found, c.taskSecret(path), c.resticSecret(path))
+
+	// The secrets of steps and of restic also have paths with names, which eachSecret doesn't produce.
+	return cmp.Or(value, c.stepSecret(path), c.resticSecret(path))
 }
 
 // Secrets returns all secrets that are set.
 func (c *Config) Secrets() []Secret {
-	var all []Secret
+	var secrets []Secret
 	c.eachSecret(func(_ string, s Secret) {
 		if s != "" {
-			all = append(all, s)
+			secrets = append(secrets, s)
 		}
 	})
-	return all
+	return secrets
 }
 
 // eachSecret calls fn for every secret, set or not.
@@ -58,8 +61,8 @@ func secretsIn(v reflect.Value, path string, fn func(path string, s Secret)) {
 	case v.Type() == secretType:
 		fn(path, Secret(v.String()))
 	case v.Kind() == reflect.Struct:
-		for f, value := range v.Fields() {
-			secretsIn(value, join(path, f.Tag.Get("koanf")), fn)
+		for field, value := range v.Fields() {
+			secretsIn(value, join(path, field.Tag.Get("koanf")), fn)
 		}
 	case v.Kind() == reflect.Slice:
 		for i := range v.Len() {
@@ -72,10 +75,11 @@ func secretsIn(v reflect.Value, path string, fn func(path string, s Secret)) {
 	}
 }
 
-// secretValue reads a secret: as it was written, or from its file.
-func (r *reader) secretValue(path, text string) any {
-	if name, referred := strings.CutPrefix(text, "file:"); referred {
-		text = r.secretFile(path, name)
+// readSecret returns the secret for the key at path: text itself, or the content of a file if text is file:NAME. If the secret can't be
+// read, or contains white space, it reports a mistake and returns nil. Only restic's passphrase may contain spaces.
+func (r *reader) readSecret(path, text string) any {
+	if name, isFile := strings.CutPrefix(text, "file:"); isFile {
+		text = r.readSecretFile(path, name)
 		if text == "" {
 			return nil
 		}
@@ -92,26 +96,36 @@ func (r *reader) secretValue(path, text string) any {
 	}
 
 	isURL := strings.HasSuffix(path, ".url") || strings.HasSuffix(path, ".ping") // alsbot parses no other secret as a URL.
-	u, err := url.Parse(text)
-	misread := err != nil || strings.Contains(u.Fragment, "@") || plusSign().MatchString(u.RawQuery)
-	if isURL && misread {
+	if isURL && isMisreadAsURL(text) {
 		r.warn(path, "has a character that means something else in a URL. In a password or an address, "+
 			"write %% as %%25, # as %%23, / as %%2F, ? as %%3F, @ as %%40 and + as %%2B")
 	}
 	return text
 }
 
-// plusSign matches an address such as ann+x@example.com, in which a URL has a blank.
+// isMisreadAsURL reports whether a text is no valid URL, or has a # or a + that was probably meant as part of a password or an address.
+func isMisreadAsURL(text string) bool {
+	u, err := url.Parse(text)
+	if err != nil {
+		return true
+	}
+	return strings.Contains(u.Fragment, "@") || plusSign().MatchString(u.RawQuery)
+}
+
+// plusSign matches a mail address such as ann+x@example.com. In the query of a URL, its + is read as a space.
 var plusSign = form(`\+[\w.+-]*(@|%40)`)
 
-// secretFile returns the secret in a file, which is its only line apart from comments that begin with #. age-keygen writes such
-// comments. A relative name refers to one of systemd's credentials.
-func (r *reader) secretFile(path, name string) string {
+// readSecretFile returns the secret for the key at path from the file with a name. The secret is the file's only line, apart from comments
+// that begin with #, as age-keygen writes them. A relative name refers to one of systemd's credentials. After a mistake, which it
+// reports, it returns "".
+func (r *reader) readSecretFile(path, name string) string {
 	r.isFromFile[path] = true
 	name = source.InHome(name)
 	if !filepath.IsAbs(name) {
 		if r.credentials == "" {
-			r.add(path, "file:%s is relative to $CREDENTIALS_DIRECTORY, which isn't set: write an absolute path, or load the credential in the unit", name)
+			r.add(path,
+				"file:%s is relative to $CREDENTIALS_DIRECTORY, which isn't set: write an absolute path, or load the credential in the unit",
+				name)
 			return ""
 		}
 		name = filepath.Join(r.credentials, name)
@@ -124,25 +138,26 @@ func (r *reader) secretFile(path, name string) string {
 		return ""
 	}
 
-	var found []string
+	var lines []string
 	for line := range strings.Lines(string(raw)) {
 		line = strings.TrimSpace(line)
 		if line != "" && !strings.HasPrefix(line, "#") {
-			found = append(found, line)
+			lines = append(lines, line)
 		}
 	}
 
-	if len(found) != 1 {
+	if len(lines) != 1 {
 		r.add(path, "%s should have the secret on one line, and nothing else (the value isn't shown)", name)
 		return ""
 	}
 
-	return found[0]
+	return lines[0]
 }
 
 // seed makes fingerprints useless outside this process.
 var seed = maphash.MakeSeed()
 
+// fingerprint returns a hash of a secret's file, by which alsbot notices that the file changed.
 func fingerprint(secret []byte) uint64 { return maphash.Bytes(seed, secret) }
 
 // NewSecrets reads the files of secrets again. It returns 0 if they are unchanged since c was loaded, or if one can't be read.
@@ -154,13 +169,13 @@ func (c *Config) NewSecrets() (state uint64) {
 		if err != nil {
 			return 0
 		}
-		now := fingerprint(raw)
-		changed = changed || now != c.secretFiles[file]
-		state = state*31 + now
+		current := fingerprint(raw)
+		changed = changed || current != c.secretFiles[file]
+		state = state*31 + current // This combines the fingerprints of all files into one.
 	}
 
 	if !changed {
 		return 0
 	}
-	return max(state, 1)
+	return max(state, 1) // 0 would mean that nothing changed.
 }

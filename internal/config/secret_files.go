@@ -6,13 +6,13 @@ import (
 	"slices"
 )
 
-// SecretFiles returns the absolute paths of the files on the alsbot host that have, or may have, a secret of this config.
+// SecretFiles returns the absolute paths of the files on the alsbot host that contain, or may contain, a secret of this config.
 func (c *Config) SecretFiles() []string {
 	files := append(slices.Collect(maps.Keys(c.secretFiles)), c.Path, c.Store.Etcd.KeyFile)
-	addKeys := func(file string, more *Identities) {
+	addKeys := func(file string, identities *Identities) {
 		files = append(files, file)
-		if more != nil {
-			files = append(files, more.Files...)
+		if identities != nil {
+			files = append(files, identities.Files...)
 		}
 	}
 
@@ -28,10 +28,14 @@ func (c *Config) SecretFiles() []string {
 
 	var paths []string
 	for _, file := range files {
-		if path, err := filepath.Abs(file); file != "" && err == nil {
+		if file == "" {
+			continue
+		}
+		if path, err := filepath.Abs(file); err == nil {
 			paths = append(paths, path)
 		}
 	}
+
 	slices.Sort(paths)
 	return slices.Compact(paths)
 }

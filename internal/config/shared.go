@@ -6,28 +6,28 @@ import (
 	"strings"
 )
 
-// The section `defaults` has the keys that all clusters share. The reader copies them into each cluster before it decodes the tree, so
-// nothing after Load knows of the section. Only reports of mistakes have to point back to it.
+// The section `defaults` contains the keys that all clusters share. The reader copies them into each cluster before it decodes the tree,
+// so nothing after Load knows of the section. Only reports of mistakes have to point back to it.
 
 const sharedSection = "defaults"
 
 var (
-	// ownKeys identify a cluster or its machines, so they can't be shared.
-	ownKeys = []string{"name", "formerly", "core", "hosts", "addresses", "nodes", "os.never_reboot"}
+	// unsharableKeys identify a cluster or its machines, so they can't be shared.
+	unsharableKeys = []string{"name", "formerly", "core", "hosts", "addresses", "nodes", "os.never_reboot"}
 	// keysOfALS are passed on only to ALS clusters.
 	keysOfALS = []string{"kato", "generation", "scratch"}
 
 	clusterPath = form(`^clusters\[\d+\]`)
 )
 
-// isOwnKey reports whether a path names a key of `defaults` that only a cluster may have.
-func isOwnKey(path string) bool {
-	key, shared := strings.CutPrefix(path, sharedSection+".")
-	return shared && slices.Contains(ownKeys, key)
+// isUnsharableKey reports whether a path names a key of `defaults` that only a cluster may have.
+func isUnsharableKey(path string) bool {
+	key, isInDefaults := strings.CutPrefix(path, sharedSection+".")
+	return isInDefaults && slices.Contains(unsharableKeys, key)
 }
 
-// share moves the keys of `defaults` into the clusters of a tree. It keeps the section in r.shared for the checks.
-func (r *reader) share(tree map[string]any) error {
+// moveDefaultsToClusters moves the keys of `defaults` into the clusters of a tree. It keeps the section in r.shared for the checks.
+func (r *reader) moveDefaultsToClusters(tree map[string]any) error {
 	shared, _ := tree[sharedSection].(map[string]any)
 	delete(tree, sharedSection)
 	if shared == nil {
@@ -36,35 +36,48 @@ func (r *reader) share(tree map[string]any) error {
 
 	clusters, _ := tree["clusters"].([]any)
 	for i, element := range clusters {
-		own, _ := element.(map[string]any)
-		if own == nil {
+		cluster, _ := element.(map[string]any)
+		if cluster == nil {
 			continue
 		}
-		hosts := own["kind"] == KindHosts || own["kind"] == nil && shared["kind"] == KindHosts
+
+		kind := cluster["kind"]
+		if kind == nil {
+			kind = shared["kind"]
+		}
+
 		for key, value := range shared {
-			if !hosts || !slices.Contains(keysOfALS, key) {
-				r.inherit(at("clusters", i), own, key, value)
+			if kind == KindHosts && slices.Contains(keysOfALS, key) {
+				continue
 			}
+			r.inherit(at("clusters", i), cluster, key, value)
 		}
 	}
 
-	alone, err := decode(map[string]any{"clusters": []any{shared}})
-	if err == nil {
-		r.shared = &alone.Clusters[0]
+	// The section has the keys of a cluster, so it is decoded as the only cluster of a config.
+	decoded, err := decode(map[string]any{"clusters": []any{shared}})
+	if err != nil {
+		return err
 	}
-	return err
+	r.shared = &decoded.Clusters[0]
+	return nil
 }
 
-// inherit gives the map at path a key that it lacks. Maps merge. A list or a value that is set stays, even an empty one.
-func (r *reader) inherit(path string, own map[string]any, key string, value any) {
+// inherit passes one key of `defaults`, with its value, to section, which is the part of a cluster at path. If both have a map at that
+// key, the maps are merged. Any other value that the cluster sets stays, even if it is empty.
+func (r *reader) inherit(path string, section map[string]any, key string, value any) {
 	path = join(path, key)
-	section, isSection := value.(map[string]any)
-	if below, merges := own[key].(map[string]any); merges && isSection {
-		for name, v := range section {
-			r.inherit(path, below, name, v)
+	sharedMap, isSharedMap := value.(map[string]any)
+	ownMap, isOwnMap := section[key].(map[string]any)
+	if isSharedMap && isOwnMap {
+		for subkey, subvalue := range sharedMap {
+			r.inherit(path, ownMap, subkey, subvalue)
 		}
-	} else if own[key] == nil && !r.cleared[path] { // A list that is written as "" is nil too, but inherits nothing.
-		own[key] = value
+		return
+	}
+
+	if section[key] == nil && !r.cleared[path] { // A list that is written as "" is nil too, but inherits nothing.
+		section[key] = value
 		r.inherited = append(r.inherited, path)
 	}
 }
@@ -74,9 +87,10 @@ func (r *reader) checkShared() {
 	if r.shared == nil {
 		return
 	}
+
 	c := *r.shared
 	r.oneOf(sharedSection+".kind", c.Kind, KindALS, KindHosts)
-	c.Kind = KindHosts // What only plain hosts allow is checked for each cluster that inherits it.
+	c.Kind = KindHosts // The rules for ALS are stricter. They are checked for each ALS cluster that inherits a key.
 	c.checkSharable(r.report, sharedSection)
 	if c.User != "" {
 		r.checkLogin(sharedSection+".user", c.User)
@@ -92,10 +106,10 @@ func (r *reader) eachSharedSecret(fn func(path string, s Secret)) {
 
 // isInherited reports whether a key of a cluster has its value from `defaults`.
 func (r *report) isInherited(path string) bool {
-	return slices.ContainsFunc(r.inherited, func(p string) bool { return within(path, p) })
+	return slices.ContainsFunc(r.inherited, func(inherited string) bool { return within(path, inherited) })
 }
 
-// origin returns the path at which a key's value is written.
+// origin returns the path at which a key's value is written. For an inherited key of a cluster, that is its path in `defaults`.
 func (r *report) origin(path string) string {
 	if r.isInherited(path) {
 		return clusterPath().ReplaceAllLiteralString(path, sharedSection)
@@ -103,25 +117,30 @@ func (r *report) origin(path string) string {
 	return path
 }
 
-// lacksShared reports whether a cluster lacks a key only because that key has a mistake in `defaults`, or is misspelt there.
-func (r *report) lacksShared(path string) bool {
-	shared := clusterPath().ReplaceAllLiteralString(path, sharedSection)
-	if _, own := r.places[path]; own || shared == path || isOwnKey(shared) {
+// isMissingThroughDefaults reports whether a cluster lacks the key at path only because that key has a mistake in `defaults`, or is
+// misspelled there.
+func (r *report) isMissingThroughDefaults(path string) bool {
+	sharedPath := clusterPath().ReplaceAllLiteralString(path, sharedSection)
+	isKeyOfCluster := sharedPath != path
+	_, isSet := r.places[path]
+	if isSet || !isKeyOfCluster || isUnsharableKey(sharedPath) {
 		return false
 	}
-	hasMistake := slices.ContainsFunc(r.problems, func(p Mistake) bool { return p.Path == shared || p.Path == sharedSection })
-	return hasMistake || slices.Contains(r.meant, shared)
+
+	isAboutKey := func(m Mistake) bool { return m.Path == sharedPath || m.Path == sharedSection }
+	return slices.ContainsFunc(r.problems, isAboutKey) || slices.Contains(r.misspelled, sharedPath)
 }
 
-// warnOnce makes the warnings about inherited keys name `defaults`, and removes those that are the same then.
-func (c *Config) warnOnce(r *report) {
-	all := c.Warnings
+// mergeInheritedWarnings rewrites each warning about an inherited key so that it names `defaults` instead of a cluster, and removes
+// the duplicates.
+func (c *Config) mergeInheritedWarnings(r *report) {
+	warnings := c.Warnings
 	c.Warnings = nil
-	for _, w := range all {
-		path, _, _ := strings.Cut(w, ": ")
-		w = r.origin(path) + w[len(path):]
-		if !slices.Contains(c.Warnings, w) {
-			c.Warnings = append(c.Warnings, w)
+	for _, warning := range warnings {
+		path, _, _ := strings.Cut(warning, ": ")
+		warning = r.origin(path) + warning[len(path):]
+		if !slices.Contains(c.Warnings, warning) {
+			c.Warnings = append(c.Warnings, warning)
 		}
 	}
 }

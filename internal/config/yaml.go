@@ -76,7 +76,7 @@ func (r *reader) singleValue(file, path string, n *yaml.Node, t reflect.Type) an
 		if n.Style == 0 { // YAML knows only straight quotation marks, so it leaves curly ones in a plain value.
 			text = curly().ReplaceAllString(text, "$1")
 		}
-		return r.scalar(path, text, t)
+		return r.readScalar(path, text, t)
 	}
 
 	if n.Value == "" {
@@ -155,7 +155,7 @@ func (r *reader) mapping(file, path string, n *yaml.Node, t reflect.Type) map[st
 				continue
 			}
 
-			valueType := r.key(r.places[keyPath], path, key.Value, t)
+			valueType := r.typeOfKey(r.places[keyPath], path, key.Value, t)
 			if valueType == nil {
 				continue
 			}
