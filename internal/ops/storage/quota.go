@@ -20,7 +20,7 @@ var (
 	quotaNode  = model.NodeFlag("the node; required if the cluster has several")
 )
 
-// expectFilesystem expects an answer about the filesystem of a directory.
+// expectFilesystem expects that place_probe.sh found the filesystem of a directory. also contains further expectations.
 func expectFilesystem(also ...model.Expect) model.Expect {
 	return model.Expect{Match: "^mount=/", Else: "there is no directory {PATH} on {HERE}", Fix: "Mount the filesystem first", Also: also}
 }
@@ -69,8 +69,12 @@ var quotaTasks = procedure.Procedure{
 	Once:   true,
 	Words: func(r model.Request, c model.Cluster, rs model.Results) (model.Placeholders, error) {
 		node, err := r.NamedNode(c)
-		seen, _ := rs.Find(quotasOn.Key, c.StepNode(node))
-		return model.Placeholders{"{NODE}": {node}, "{MOUNT}": {model.KeyValues(seen.Output)["mount"]}}, err
+		if err != nil {
+			return nil, err
+		}
+
+		res, _ := rs.Find(quotasOn.Key, c.StepNode(node))
+		return model.Placeholders{"{NODE}": {node}, "{MOUNT}": {model.KeyValues(res.Output)["mount"]}}, nil
 	},
 	Facts: []model.Fact{{Key: "node", Name: "node", Value: "{NODE}"}, {Key: "filesystem", Name: "filesystem", Value: "{MOUNT}"}},
 	Checks: []model.Task{
@@ -98,27 +102,38 @@ var QuotaStatus = model.Operation{
 	Flags:   quotaNode,
 	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		node, err := r.NamedNode(c)
-		return model.NewReadPlan(r, model.StepID{Key: quotasOn.Key, Label: "look at the filesystem"}.Probe(c.StepNode(node),
-			placeProbe.Command(r.Arg(0)))), err
+		if err != nil {
+			return model.Plan{}, err
+		}
+
+		id := model.StepID{Key: quotasOn.Key, Label: "look at the filesystem"}
+		return model.NewReadPlan(r, id.Probe(c.StepNode(node), placeProbe.Command(r.Arg(0)))), nil
 	},
-	Judge: func(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
-		probe, _ := rs.Find(quotasOn.Key, "")
-		want := procedure.FillExpect(expectFilesystem(), model.Placeholders{"{PATH}": r.Args})
-		if f, failed := failure.Why(probe, failure.ExpectationOf(model.Step{Expect: want})); failed {
-			return model.Verdict{Outcome: model.Failed, Summary: prose.Sentence(f.Reason), Next: f.Fix.Or(model.ReadOutput)}
-		}
-		var rows [][]string
-		seen := model.KeyValues(probe.Output)
-		for _, key := range slices.Sorted(maps.Keys(seen)) {
-			rows = append(rows, []string{key, printed.Printable(seen[key], 160)})
-		}
-		v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Summary: prose.Capitalized(quotasOn.Name) + "."}
-		if f, off := failure.Why(probe, failure.ExpectationOf(model.Step{Expect: &quotasOn.Expect})); off {
-			v.Concern = true
-			v.Summary = prose.Sentence(f.Reason)
-			v.Next = model.Offer("To turn them on, type %s.",
-				c.Command(model.Request{Operation: "quota enable", Args: r.Args, Flags: r.Flags}.Command()))
-		}
-		return v
-	},
+	Judge: judgeQuotaStatus,
+}
+
+// judgeQuotaStatus shows what the probe found out about a directory's filesystem. The run fails if there is no such directory.
+// Quotas that are off, now or after a reboot, are a concern.
+func judgeQuotaStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
+	res, _ := rs.Find(quotasOn.Key, "")
+	exists := procedure.FillExpect(expectFilesystem(), model.Placeholders{"{PATH}": r.Args})
+	if f, failed := failure.Why(res, failure.ExpectationOf(model.Step{Expect: exists})); failed {
+		return model.Verdict{Outcome: model.Failed, Summary: prose.Sentence(f.Reason), Next: f.Fix.Or(model.ReadOutput)}
+	}
+
+	var rows [][]string
+	values := model.KeyValues(res.Output)
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		rows = append(rows, []string{key, printed.Printable(values[key], 160)})
+	}
+
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Summary: prose.Capitalized(quotasOn.Name) + "."}
+	if f, areOff := failure.Why(res, failure.ExpectationOf(model.Step{Expect: &quotasOn.Expect})); areOff {
+		enable := model.Request{Operation: "quota enable", Args: r.Args, Flags: r.Flags}
+		v.Concern = true
+		v.Summary = prose.Sentence(f.Reason)
+		v.Next = model.Offer("To turn them on, type %s.", c.Command(enable.Command()))
+	}
+
+	return v
 }

@@ -1,4 +1,4 @@
-// Package storage has the operations on the disks of a node: they prepare a volume, move data to it, and turn on quotas.
+// Package storage contains the operations on the disks of a node: they prepare a volume, move data to it, and turn on quotas.
 package storage
 
 import (
@@ -23,8 +23,8 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Relocation: `kato relocate` moves data to another filesystem. kato stops the
-// node's roles first and starts none of them again, so the plan does.
+// `kato relocate` moves data to another filesystem. kato stops the node's roles first and doesn't start them again, so the plan
+// starts them.
 
 var placeProbe = nodescript.Load("als/place_probe.sh")
 
@@ -44,15 +44,15 @@ var (
 	probeDataAfter  = model.StepID{Key: "data-after", Label: "look at the old place again"}
 )
 
-// dataStep returns the step that measures the first directory that exists. It
-// may take long on a big disk, so it tolerates a failure: the move is possible
-// without a figure.
-func dataStep(id model.StepID, node string, places ...string) model.Step {
-	return id.Probe(node, dataProbe.Command(places...)).Tolerated().WithLimit(10 * time.Minute)
+// dataStep returns the step that measures the first of some directories that exists. That may take long on a big disk, so the step
+// tolerates a failure: the move is possible without the size.
+func dataStep(id model.StepID, node string, dirs ...string) model.Step {
+	return id.Probe(node, dataProbe.Command(dirs...)).Tolerated().WithLimit(10 * time.Minute)
 }
 
 // RelocateServices is the operation `relocate services`.
-var RelocateServices = relocateOp("services", "move the data services' files on a node to another filesystem", "/mnt/ebs/services --node 10.0.0.11").
+var RelocateServices = relocateOp("services", "move the data services' files on a node to another filesystem",
+	"/mnt/ebs/services --node 10.0.0.11").
 	WithListing(model.TopicSetup, 50, "move service data")
 
 // RelocateDroplets is the operation `relocate droplets`.
@@ -65,32 +65,37 @@ var RelocateContainers = relocateOp("containers", "move the containers on a DEA 
 	"/mnt/containers --node 10.0.0.12").
 	WithListing(model.TopicSetup, 70, "move DEA containers")
 
-// relocateOp returns a relocation. It is proven by measuring both places and
-// by a new status.
-func relocateOp(what, summary, example string) model.Operation {
+// relocateOp returns the operation that relocates one kind of data: "services", "droplets" or "containers". example contains the
+// arguments of its example. Measuring the old and the new directory, and a new status, prove success.
+func relocateOp(dataKind, summary, example string) model.Operation {
 	return model.Operation{
-		Name: "relocate " + what, Family: familyStorage, Effect: model.FixedEffect(model.Restart), Survey: true,
+		Name: "relocate " + dataKind, Family: familyStorage, Effect: model.FixedEffect(model.Restart), Survey: true,
 		Summary: summary,
 		Detail: "alsbot first checks that the data fits. " +
 			"It then stops all roles on the node, moves the data, and starts the roles again, even after a failure.\n" +
 			"The filesystem must be mounted already. " +
 			"`storage prepare` formats and mounts an empty volume, and `quota enable` turns quotas on.\n" +
-			"If PATH has a subdirectory named " + what + ", the data goes there.",
+			"If PATH has a subdirectory named " + dataKind + ", the data goes there.",
 		Proof: "the new location has as much data as the old one had, the old location is empty or links to the new one, and a " +
 			"new `kato status` shows the roles running.",
-		Example: "relocate " + what + " " + example + " @prod",
-		Asks:    "Move the " + what + " of {target} to {PATH}",
+		Example: "relocate " + dataKind + " " + example + " @prod",
+		Asks:    "Move the " + dataKind + " of {target} to {PATH}",
 		Params: []model.Param{{Name: "PATH", Kind: model.KindPath,
-			Help: "an existing directory on the node: empty, or with a subdirectory named " + what}},
+			Help: "an existing directory on the node: empty, or with a subdirectory named " + dataKind}},
 		Flags: model.NodeFlag("the node; required if several nodes have this data"),
 		Checks: func(r model.Request, c model.Cluster) ([]model.Step, error) {
 			ip, err := dataNode(r, c)
 			if err != nil {
 				return nil, err
 			}
-			probes := []model.Step{probePlace.Probe(c.StepNode(ip), placeProbe.Command(r.Arg(0), what)), probe.Roles(c),
-				dataStep(probeData, c.StepNode(ip), precheck.DataDirs(what)...)}
-			return append(probes, precheck.Probes(c, precheck.NoOtherJobs(c.StepNode(ip)))...), nil
+
+			node := c.StepNode(ip)
+			probes := []model.Step{
+				probePlace.Probe(node, placeProbe.Command(r.Arg(0), dataKind)),
+				probe.Roles(c),
+				dataStep(probeData, node, precheck.DataDirs(dataKind)...),
+			}
+			return append(probes, precheck.Probes(c, precheck.NoOtherJobs(node))...), nil
 		},
 		Plan:  planRelocate,
 		Judge: judge.ByDesiredState(relocateWording),
@@ -105,39 +110,43 @@ var dataRoles = map[string][]string{
 	"relocate containers": {"dea"},
 }
 
-// dataNode returns the node that holds what is moved. If several do, the
-// request must name one.
+// dataNode returns the node that holds the data which a request relocates. If several nodes do, the request must name one. It also
+// refuses a target directory that belongs to the operating system.
 func dataNode(r model.Request, c model.Cluster) (string, error) {
 	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return "", err
 	}
-	if s, own := precheck.SystemDir(r.Arg(0)); own {
+	if systemDir, isSystem := precheck.SystemDir(r.Arg(0)); isSystem {
 		return "", model.Refuse(model.Advise("Choose a mounted directory, e.g. /mnt/data."), "%s is part of the node's operating system (%s)",
-			r.Arg(0), s)
+			r.Arg(0), systemDir)
 	}
 
-	var have []string
+	var holders []string
 	for _, n := range c.Nodes {
 		if slices.ContainsFunc(dataRoles[r.Operation], func(role string) bool { return slices.Contains(n.Roles, role) }) {
-			have = append(have, n.IP)
+			holders = append(holders, n.IP)
 		}
 	}
 
-	what := strings.TrimPrefix(r.Operation, "relocate ")
-	switch ip := r.Flag(model.FlagNode); {
-	case ip != "" && len(have) > 0 && !slices.Contains(have, ip):
-		return "", model.Refuse(model.Advise("Choose one of %s.", prose.List(have)), "node %s holds no %s", ip, what)
+	dataKind := strings.TrimPrefix(r.Operation, "relocate ")
+	ip := r.Flag(model.FlagNode)
+	holdsNoData := len(holders) > 0 && !slices.Contains(holders, ip) // If no node is known to hold the data, any node is accepted.
+	switch {
+	case ip != "" && holdsNoData:
+		return "", model.Refuse(model.Advise("Choose one of %s.", prose.List(holders)), "node %s holds no %s", ip, dataKind)
 	case ip != "":
 		return ip, nil
-	case len(have) == 1:
-		return have[0], nil
-	case len(have) == 0:
-		return "", model.Refuse(model.Advise("Name the node with --node IP."), "alsbot knows no node that holds %s", what)
+	case len(holders) == 1:
+		return holders[0], nil
+	case len(holders) == 0:
+		return "", model.Refuse(model.Advise("Name the node with --node IP."), "alsbot knows no node that holds %s", dataKind)
 	}
 
-	return "", model.Refuse(model.AskForNode(r, have), "%d nodes hold %s", len(have), what)
+	return "", model.Refuse(model.AskForNode(r, holders), "%d nodes hold %s", len(holders), dataKind)
 }
 
+// planRelocate checks the target directory, and plans the move on one node: stop the node's roles, measure the data, move it, measure
+// it again, and start the roles, even after a failure.
 func planRelocate(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Restart)
 	p.Patience = probe.RolePatience
@@ -146,20 +155,22 @@ func planRelocate(r model.Request, c model.Cluster, rs model.Results) (model.Pla
 		return p, err
 	}
 
-	what := strings.TrimPrefix(r.Operation, "relocate ")
-	probed, _ := rs.Of(probePlace, "")
-	seen := model.KeyValues(probed.Output)
-	to := r.Arg(0)
+	node := c.StepNode(ip)
+	dataKind := strings.TrimPrefix(r.Operation, "relocate ")
+	targetResult, _ := rs.Of(probePlace, "")
+	target := model.KeyValues(targetResult.Output)
 
-	// PATH has a subdirectory that is named after the data, so the data goes there.
-	if seen["inside"] == "yes" {
-		to = path.Join(to, what)
+	// If PATH has a subdirectory that is named after the data, the data goes there.
+	targetDir := r.Arg(0)
+	if target["inside"] == "yes" {
+		targetDir = path.Join(targetDir, dataKind)
 	}
 
 	source := readMeasure(rs, probeData)
-	p.Findings = append(placeFindings(probed, seen, to, what, c.Command("quota", "enable", to, "--node", ip)),
-		freeSpaceFindings(seen, source, to, what)...)
-	precheck.Apply(&p, c, precheck.NoOtherJobs(c.StepNode(ip)), rs)
+	enableQuotas := c.Command("quota", "enable", targetDir, "--node", ip)
+	p.Findings = append(placeFindings(targetResult, target, targetDir, dataKind, enableQuotas),
+		freeSpaceFindings(target, source, targetDir, dataKind)...)
+	precheck.Apply(&p, c, precheck.NoOtherJobs(node), rs)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
@@ -169,70 +180,87 @@ func planRelocate(r model.Request, c model.Cluster, rs model.Results) (model.Pla
 		p.Findings.Add(model.FindingOf(model.Warn, err))
 	}
 
-	all := c.RolesOnNodes([]string{ip}, status)
-	if len(all) == 0 {
+	roles := c.RolesOnNodes([]string{ip}, status)
+	if len(roles) == 0 {
 		p.Findings.Stop("alsbot doesn't know which roles "+model.NodeName(ip)+" has, and all of them would stop",
 			model.Advise("To check, type %s and %s.", c.Command("nodes"), c.Command("status")))
 		return p, nil
 	}
 
-	pairs, stop, start := stopAndStart(c, all, status)
-	if what == "droplets" && len(c.NodesWith("controller")) > 1 {
+	if dataKind == "droplets" && len(c.NodesWith("controller")) > 1 {
 		p.Findings.Warn("several controllers share the droplets: this moves them for all",
 			model.Advise("Check that every controller sees the new place."))
 	}
 
-	node := c.StepNode(ip)
-	p.Facts = append([]model.Fact{{Key: "node", Name: "node", Value: model.NodeName(ip)}, {Key: "from", Name: "from", Value: what},
-		{Key: "to", Name: "to", Value: to + " on " + printed.QuotedName(seen["mount"], 100)}}, pausedFacts(all, pairs)...)
+	running, stop, start := stopAndStart(c, roles, status)
+	p.Roles = running
+	p.Facts = []model.Fact{
+		{Key: "node", Name: "node", Value: model.NodeName(ip)},
+		{Key: "from", Name: "from", Value: dataKind},
+		{Key: "to", Name: "to", Value: targetDir + " on " + printed.QuotedName(target["mount"], 100)},
+	}
+	p.Facts = append(p.Facts, pausedFacts(roles, running)...)
+
 	p.Steps = []model.Step{
 		stepStopNode.Step(node, stop),
-		dataStep(stepBefore, node, precheck.DataDirs(what)...),
-		stepRelocate.Step(node, c.KatoArgv("relocate", what, to)),
-		dataStep(stepAfter, node, to),
+		dataStep(stepBefore, node, precheck.DataDirs(dataKind)...),
+		stepRelocate.Step(node, c.KatoArgv("relocate", dataKind, targetDir)),
+		dataStep(stepAfter, node, targetDir),
 	}
-	if len(pairs) > 0 {
+	if len(running) > 0 {
 		p.Steps = append(p.Steps, stepStartNode.Step(node, start).AsCleanup())
 	}
 
-	p.Verify = []model.Step{dataStep(probePlaceAfter, node, to), dataStep(probeDataAfter, node, precheck.DataDirs(what)...),
-		probe.Kato(c, probe.RolesAfterID, "status")}
-	p.Roles = pairs
-	judge.SetDesiredState(&p, c, rs, "", append(desiredAfterRelocate(seen["real"], seen["device"]), judge.DesiredRoles(pairs, "running")...)...)
+	p.Verify = []model.Step{
+		dataStep(probePlaceAfter, node, targetDir),
+		dataStep(probeDataAfter, node, precheck.DataDirs(dataKind)...),
+		probe.Kato(c, probe.RolesAfterID, "status"),
+	}
+	desired := append(desiredAfterRelocate(target["real"], target["device"]), judge.DesiredRoles(running, "running")...)
+	judge.SetDesiredState(&p, c, rs, "", desired...)
+
 	if source.known {
 		p.Note(model.SubjectBytes, strconv.FormatInt(source.bytes, 10))
 	}
-
-	p.Notes = append(p.DurationNote(c), sizeNotes(source, seen["free"])...)
+	p.Notes = append(p.DurationNote(c), sizeNotes(source, target["free"])...)
 	return p, nil
 }
 
-// pausedFacts says which of a node's roles stop and start, and which stay stopped.
-func pausedFacts(all, running []model.RoleOnNode) []model.Fact {
+// pausedFacts returns the facts that say which of a node's roles stop and start, and which stay stopped. running is a subset of roles.
+func pausedFacts(roles, running []model.RoleOnNode) []model.Fact {
 	facts := []model.Fact{{Key: "stopping-roles", Name: "roles that stop and start", Value: prose.TextOrNone(model.AllRoleWords(running))}}
-	if len(running) >= len(all) {
+	if len(running) >= len(roles) {
 		return facts
 	}
-	stopped := slices.DeleteFunc(all, func(w model.RoleOnNode) bool { return slices.Contains(running, w) })
+
+	var stopped []model.RoleOnNode
+	for _, role := range roles {
+		if !slices.Contains(running, role) {
+			stopped = append(stopped, role)
+		}
+	}
+
 	return append(facts, model.Fact{Key: "stopped-roles", Name: "roles that are stopped, and stay so", Value: model.AllRoleWords(stopped)})
 }
 
-// stopAndStart returns the running roles, and the commands that stop and start them. If some roles are already stopped, the
-// commands name the others, because a plain `kato start` would start all.
-func stopAndStart(c model.Cluster, all []model.RoleOnNode, status kato.Status) (pairs []model.RoleOnNode, stop, start []string) {
-	pairs = slices.DeleteFunc(slices.Clone(all), func(w model.RoleOnNode) bool {
-		return len(status) > 0 && status.Of(w.Node, w.Role).Down()
-	})
+// stopAndStart returns those of a node's roles that run, and the commands that stop and start them. Without a status, all roles count
+// as running. If some roles are already stopped, the commands name the others, because a plain `kato start` would start all.
+func stopAndStart(c model.Cluster, roles []model.RoleOnNode, status kato.Status) (running []model.RoleOnNode, stop, start []string) {
+	isDown := func(pair model.RoleOnNode) bool { return len(status) > 0 && status.Of(pair.Node, pair.Role).Down() }
+	running = slices.DeleteFunc(slices.Clone(roles), isDown)
+
 	stop, start = c.KatoArgv("stop"), c.KatoArgv("start")
-	if len(pairs) < len(all) {
-		for _, w := range pairs {
-			start, stop = append(start, w.Role), append(stop, w.Role)
+	if len(running) < len(roles) {
+		for _, pair := range running {
+			start = append(start, pair.Role)
+			stop = append(stop, pair.Role)
 		}
 	}
-	return pairs, stop, start
+
+	return running, stop, start
 }
 
-// sizeNotes says how much moves, and how much is free there.
+// sizeNotes says how much data moves, and how much space is free at the target. free is a number of bytes, as the probe printed it.
 func sizeNotes(source measure, free string) (notes []string) {
 	if source.known {
 		notes = append(notes, fmt.Sprintf("%s in %s will move.", prose.Size(source.bytes), entriesWords(source.entries)))
@@ -243,12 +271,12 @@ func sizeNotes(source measure, free string) (notes []string) {
 	return notes
 }
 
-// checkRolesStopped keeps data from being moved while roles still run. Old versions of kato exit with status 0 even if they can't
-// stop them.
-func checkRolesStopped(c model.Cluster, p model.Plan, after model.Step, rs model.Results) (why string, waits bool) {
-	r, _ := rs.Find(after.ResultKey(), after.Node)
-	if said := kato.Complaint(r.Output); said != "" {
-		return said, false
+// checkRolesStopped says why the move must not go on after a step, or "" if it may. waits is true if the roles may still stop. It keeps
+// data from being moved while roles still run, because old versions of kato exit with status 0 even if they can't stop the roles.
+func checkRolesStopped(c model.Cluster, p model.Plan, step model.Step, rs model.Results) (why string, waits bool) {
+	res, _ := rs.Find(step.ResultKey(), step.Node)
+	if complaint := kato.Complaint(res.Output); complaint != "" {
+		return complaint, false
 	}
 
 	// The error is ignored, because kato may not answer while the core's roles are stopped.
@@ -259,65 +287,67 @@ func checkRolesStopped(c model.Cluster, p model.Plan, after model.Step, rs model
 		pairs = c.RolesOnNodes([]string{pairs[0].Node}, status)
 	}
 
-	st := judge.StopStateOf(status, pairs)
-	if left := slices.Concat(st.Running, st.Moving); len(left) > 0 {
-		return "not stopped: " + prose.List(left), len(st.Running) == 0
+	stopState := judge.StopStateOf(status, pairs)
+	if notStopped := slices.Concat(stopState.Running, stopState.Moving); len(notStopped) > 0 {
+		return "not stopped: " + prose.List(notStopped), len(stopState.Running) == 0
 	}
 	return "", false
 }
 
-// placeFindings checks the new place against what a move needs. quotas is the command that turns them on there.
-func placeFindings(probe model.Result, seen map[string]string, path, what string, quotas model.Typed) []model.Finding {
-	var out model.Findings
-	add := func(l model.Level, fix model.Advice, format string, args ...any) {
-		out = append(out, model.Finding{Level: l, Text: fmt.Sprintf(format, args...), Fix: fix, Nodes: []string{probe.Node}})
+// placeFindings checks the target directory dir against what a move of a kind of data needs. res is the result of place_probe.sh, and
+// values contains its key=value lines. enableQuotas is the command that turns on the quotas there.
+func placeFindings(res model.Result, values map[string]string, dir, dataKind string, enableQuotas model.Typed) []model.Finding {
+	var findings model.Findings
+	add := func(level model.Level, fix model.Advice, format string, args ...any) {
+		findings = append(findings, model.Finding{Level: level, Text: fmt.Sprintf(format, args...), Fix: fix, Nodes: []string{res.Node}})
 	}
-	who := model.NodeName(probe.Node)
+	node := model.NodeName(res.Node)
 
-	switch seen["state"] {
+	switch values["state"] {
 	case "missing":
-		add(model.Stop, model.Advise("Mount the filesystem and make the directory first."), "there is no directory %s on %s", path, who)
-		return out
+		add(model.Stop, model.Advise("Mount the filesystem and make the directory first."), "there is no directory %s on %s", dir, node)
+		return findings
 	case "":
-		if f, bad := failure.Why(probe, failure.CleanExit); bad {
-			return append(out, f.Finding)
+		if f, failed := failure.Why(res, failure.CleanExit); failed {
+			return append(findings, f.Finding)
 		}
-		add(model.Stop, model.Advise("Try again."), "%s on %s couldn't be checked", path, who)
-		return out
+		add(model.Stop, model.Advise("Try again."), "%s on %s couldn't be checked", dir, node)
+		return findings
 	}
 
-	if s, own := precheck.SystemDir(seen["real"]); own {
-		add(model.Stop, model.Advise("Choose a mounted directory."), "%s is %s, which is part of the node's operating system (%s)", path,
-			printed.QuotedName(seen["real"], 200), s)
-		out[len(out)-1].Fix.Reword = true
+	// The directory may be a link into the operating system.
+	if systemDir, isSystem := precheck.SystemDir(values["real"]); isSystem {
+		add(model.Stop, model.Advise("Choose a mounted directory."), "%s is %s, which is part of the node's operating system (%s)", dir,
+			printed.QuotedName(values["real"], 200), systemDir)
+		findings[len(findings)-1].Fix.Reword = true
 	}
 
-	if seen["state"] == "readonly" {
-		add(model.Stop, model.Advise("Let the system user write there, or mount it for writing."), "%s on %s isn't writable", path, who)
+	if values["state"] == "readonly" {
+		add(model.Stop, model.Advise("Let the system user write there, or mount it for writing."), "%s on %s isn't writable", dir, node)
 	}
-	if seen["entries"] != "0" {
-		add(model.Stop, model.Advise("Make an empty directory for them."), "%s on %s isn't empty", path, who)
+	if values["entries"] != "0" {
+		add(model.Stop, model.Advise("Make an empty directory for them."), "%s on %s isn't empty", dir, node)
 	}
-	if (backups.Mount{Type: seen["type"]}).InMemory() {
-		add(model.Stop, model.Advise("Choose a filesystem on a disk."), "%s on %s is in memory, and empty after a reboot", path, who)
+	if (backups.Mount{Type: values["type"]}).InMemory() {
+		add(model.Stop, model.Advise("Choose a filesystem on a disk."), "%s on %s is in memory, and empty after a reboot", dir, node)
 	}
-	if seen["mount"] == "/" {
-		add(model.Warn, model.Advise("Mount the filesystem first, or the move gains nothing."), "%s is on the node's root filesystem", path)
+	if values["mount"] == "/" {
+		add(model.Warn, model.Advise("Mount the filesystem first, or the move gains nothing."), "%s is on the node's root filesystem", dir)
 	}
 
-	if seen["fstab"] == "no" {
+	if values["fstab"] == "no" {
 		add(model.Stop, model.Advise("Add it to /etc/fstab on the node first."),
 			"/etc/fstab doesn't mount %s after a reboot: the %s would be missing then",
-			printed.QuotedName(seen["mount"], 100), what)
+			printed.QuotedName(values["mount"], 100), dataKind)
 	}
 
-	if seen["quotas"] != "on" {
-		add(model.Warn, model.Advise("To turn them on, type %s.", quotas),
-			"quotas are off for the filesystem of %s, so nothing limits disk use", path)
+	if values["quotas"] != "on" {
+		add(model.Warn, model.Advise("To turn them on, type %s.", enableQuotas),
+			"quotas are off for the filesystem of %s, so nothing limits disk use", dir)
 	}
-	if what == "services" && strings.HasPrefix(seen["type"], "nfs") {
-		add(model.Warn, model.Advise("Use block storage or SSHFS."), "%s is on NFS, which the filesystem service must not use", path)
+	if dataKind == "services" && strings.HasPrefix(values["type"], "nfs") {
+		add(model.Warn, model.Advise("Use block storage or SSHFS."), "%s is on NFS, which the filesystem service must not use", dir)
 	}
 
-	return out
+	return findings
 }

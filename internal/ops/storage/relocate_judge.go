@@ -13,7 +13,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file checks that the data fits at the new place, and that all of it has arrived. The data is measured before and after the
+// This file checks that the data fits into the target directory, and that all of it arrived. The data is measured before and after the
 // move, while the roles are stopped.
 
 // measure is how much data a directory holds.
@@ -28,16 +28,28 @@ type measure struct {
 	device  string
 }
 
-// readMeasure returns what a step that dataStep has made found in its directory.
+// readMeasure parses the result of a step from dataStep: how much data the step found in its directory.
 func readMeasure(rs model.Results, step model.StepID) measure {
-	r, _ := rs.Of(step, "")
-	seen := model.KeyValues(r.Output)
-	entries, entriesErr := strconv.Atoi(seen["entries"])
-	files, _ := strconv.Atoi(seen["files"])
-	length, _ := strconv.ParseInt(seen["length"], 10, 64)
-	bytes, bytesErr := strconv.ParseInt(seen["bytes"], 10, 64)
-	return measure{known: r.OK() && entriesErr == nil && bytesErr == nil, partly: seen["partly"] == "yes", entries: entries, files: files,
-		bytes: bytes, length: length, real: seen["real"], device: seen["device"]}
+	res, _ := rs.Of(step, "")
+	values := model.KeyValues(res.Output)
+
+	entries, entriesErr := strconv.Atoi(values["entries"])
+	bytes, bytesErr := strconv.ParseInt(values["bytes"], 10, 64)
+
+	// These two may be unknown, and then are 0.
+	files, _ := strconv.Atoi(values["files"])
+	length, _ := strconv.ParseInt(values["length"], 10, 64)
+
+	return measure{
+		known:   res.OK() && entriesErr == nil && bytesErr == nil,
+		partly:  values["partly"] == "yes",
+		entries: entries,
+		files:   files,
+		bytes:   bytes,
+		length:  length,
+		real:    values["real"],
+		device:  values["device"],
+	}
 }
 
 func (m measure) String() string {
@@ -57,36 +69,39 @@ func entriesWords(n int) string {
 	return fmt.Sprintf("%d entries", n)
 }
 
-// freeSpaceFindings compares the size of what moves with what is free. Within one
-// filesystem nothing is copied.
-func freeSpaceFindings(seen map[string]string, source measure, path, what string) []model.Finding {
-	free, err := strconv.ParseInt(seen["free"], 10, 64)
+// freeSpaceFindings checks that the data, whose size is source, fits into the target directory dir and isn't moved into itself.
+// target contains the key=value lines that place_probe.sh printed about dir.
+func freeSpaceFindings(target map[string]string, source measure, dir, dataKind string) []model.Finding {
+	free, err := strconv.ParseInt(target["free"], 10, 64)
+	isInsideSource := source.real != "" && strings.HasPrefix(target["real"]+"/", source.real+"/")
+	isSameFilesystem := source.device != "" && source.device == target["device"]
+
 	switch {
 	case !source.known:
 		return []model.Finding{{Level: model.Warn,
-			Text: "alsbot couldn't find or measure the " + what + ", so it can't tell whether they fit",
-			Fix:  model.Advise("Check with %s that they are smaller than the free space at %s.", model.Typed("du"), path)}}
-	case source.real != "" && strings.HasPrefix(seen["real"]+"/", source.real+"/"):
+			Text: "alsbot couldn't find or measure the " + dataKind + ", so it can't tell whether they fit",
+			Fix:  model.Advise("Check with %s that they are smaller than the free space at %s.", model.Typed("du"), dir)}}
+	case isInsideSource:
 		return []model.Finding{{Level: model.Stop,
 			Text: fmt.Sprintf("%s is in %s, where the %s are now: a directory can't move into itself",
-				path, printed.QuotedName(source.real, 200), what),
+				dir, printed.QuotedName(source.real, 200), dataKind),
 			Fix: model.Advise("Choose a directory elsewhere.").NeedingOtherWords()}}
-	case source.device == seen["device"] && source.device != "":
+	case isSameFilesystem: // Nothing is copied.
 		return nil
 	case err != nil:
-		return []model.Finding{{Level: model.Warn, Key: "unseen-free-space", Text: "the free space at " + path + " couldn't be read",
+		return []model.Finding{{Level: model.Warn, Key: "unseen-free-space", Text: "the free space at " + dir + " couldn't be read",
 			Fix: model.Advise("Check with %s on the node.", model.Typed("df"))}}
 	case source.bytes > free:
 		return []model.Finding{{Level: model.Stop, Key: "free-space", Volatile: true,
-			Text: fmt.Sprintf("the %s take up %s, but %s has only %s free", what,
-				prose.Size(source.bytes), path, prose.Size(free)), Fix: model.Advise("Choose a bigger filesystem.")}}
+			Text: fmt.Sprintf("the %s take up %s, but %s has only %s free", dataKind,
+				prose.Size(source.bytes), dir, prose.Size(free)), Fix: model.Advise("Choose a bigger filesystem.")}}
 	case source.partly:
 		return []model.Finding{{Level: model.Warn, Key: "partly-measured",
-			Text: fmt.Sprintf("not all of the %s can be read: they take up at least %s, and %s has %s free", what, prose.Size(source.bytes), path,
+			Text: fmt.Sprintf("not all of the %s can be read: they take up at least %s, and %s has %s free", dataKind, prose.Size(source.bytes), dir,
 				prose.Size(free)), Fix: model.Advise("Check with %s that they fit.", model.Typed("sudo du"))}}
-	case source.bytes > free/10*9:
+	case source.bytes > free/10*9: // The data takes more than 90 % of the free space.
 		return []model.Finding{{Level: model.Warn, Key: "free-space", Volatile: true,
-			Text: fmt.Sprintf("space is tight: the %s take up %s, and %s has %s free", what, prose.Size(source.bytes), path, prose.Size(free))}}
+			Text: fmt.Sprintf("space is tight: the %s take up %s, and %s has %s free", dataKind, prose.Size(source.bytes), dir, prose.Size(free))}}
 	}
 
 	return nil
@@ -94,15 +109,14 @@ func freeSpaceFindings(seen map[string]string, source measure, path, what string
 
 var findTheData = model.Advise("Find the data on the node before you try again.")
 
-// desiredAfterRelocate wants the new place to be the one that the plan checked: a filesystem that isn't mounted any more
-// leaves an empty directory.
-func desiredAfterRelocate(place, device string) (desired []state.Desired) {
-	for _, w := range []state.Desired{{Subject: state.Subject{Kind: factPlace}, Value: place},
-		{Subject: state.Subject{Kind: factDevice}, Value: device}} {
-		if w.Value != "" {
-			w.Value = printed.QuotedName(w.Value, 200)
-			desired = append(desired, w)
-		}
+// desiredAfterRelocate returns the desired state that the target is still the directory and the device that the plan checked.
+// A filesystem that is no longer mounted would leave an empty directory on another device. Unknown values are left out.
+func desiredAfterRelocate(realPath, device string) (desired []state.Desired) {
+	if realPath != "" {
+		desired = append(desired, state.Desired{Subject: state.Subject{Kind: factPlace}, Value: printed.QuotedName(realPath, 200)})
+	}
+	if device != "" {
+		desired = append(desired, state.Desired{Subject: state.Subject{Kind: factDevice}, Value: printed.QuotedName(device, 200)})
 	}
 	return desired
 }
@@ -113,60 +127,70 @@ const (
 	linksThere = "a link to the new one"
 )
 
-// relocateWording adds what can be known only once the roles have stopped: how much there was to move.
+// relocateWording returns the texts for the verdict on a move, and the facts that were measured. It also adds the part of the desired
+// state that is known only once the roles have stopped: how much data there was to move.
 func relocateWording(_ model.Request, _ model.Cluster, _ model.Plan, rs model.Results, _ state.State) judge.Wording {
-	facts := state.State{}
+	// before and after were measured while the roles were stopped. newDir and oldDir were measured at the end of the run.
 	before, after := readMeasure(rs, stepBefore), readMeasure(rs, stepAfter)
-	there, old := readMeasure(rs, probePlaceAfter), readMeasure(rs, probeDataAfter)
+	newDir, oldDir := readMeasure(rs, probePlaceAfter), readMeasure(rs, probeDataAfter)
 	if !after.known {
-		after = there
+		after = newDir
 	}
 
+	facts := state.State{}
 	facts[state.Subject{Kind: factPlace}] = after.fact(printed.QuotedName(after.real, 200))
-	devices := []string{printed.QuotedName(cmp.Or(after.device, there.device), 200), printed.QuotedName(there.device, 200)}
-	facts[state.Subject{Kind: factDevice}] = there.fact(strings.Join(prose.Unique(devices), ", then "))
 
-	// The old place should link to the new one. If it was only emptied, the run is unconfirmed instead of failed.
-	link := state.Desired{Subject: state.Subject{Kind: judge.SubjectOldPlace}, Value: linksThere, MissIsUnconfirmed: old.entries == 0 && before.entries > 0}
-	facts[link.Subject] = old.fact(old.String())
+	// The device must be the same in both measurements of the new directory.
+	devices := []string{printed.QuotedName(cmp.Or(after.device, newDir.device), 200), printed.QuotedName(newDir.device, 200)}
+	facts[state.Subject{Kind: factDevice}] = newDir.fact(strings.Join(prose.Unique(devices), ", then "))
+
+	// The old directory should link to the new one. If it was only emptied, the run is unconfirmed instead of failed.
+	wasEmptied := oldDir.entries == 0 && before.entries > 0
+	link := state.Desired{Subject: state.Subject{Kind: judge.SubjectOldPlace}, Value: linksThere, MissIsUnconfirmed: wasEmptied}
 	switch {
-	case !there.known:
-		facts[link.Subject] = there.fact("")
-	case old.known && old.real == there.real:
+	case !newDir.known:
+		facts[link.Subject] = newDir.fact("")
+	case oldDir.known && oldDir.real == newDir.real:
 		facts[link.Subject] = state.Fact{Value: linksThere}
+	default:
+		facts[link.Subject] = oldDir.fact(oldDir.String())
 	}
 
 	desired := append(desiredAtDestination(before, after, facts), link)
 	return judge.Wording{Done: "The data has moved", Again: findTheData, Facts: facts, Desired: desired}
 }
 
-// desiredAtDestination wants as much at the new place as there was before the move. It adds what is there to facts.
+// desiredAtDestination returns the desired state that the new directory holds at least as much after the move as the old one held
+// before. It adds the amounts that arrived to facts.
 func desiredAtDestination(before, after measure, facts state.State) (desired []state.Desired) {
-	want := func(unit string, was, is int64) {
+	requireAtLeast := func(unit string, minimum, actual int64) {
 		subject := state.Subject{Kind: unit, Name: judge.SubjectArrived}
-		facts[subject] = after.fact(fmt.Sprintf("%d %s", is, unit))
-		desired = append(desired, state.Desired{Subject: subject, Relation: state.AtLeast, Value: fmt.Sprintf("%d %s", was, unit)})
+		facts[subject] = after.fact(fmt.Sprintf("%d %s", actual, unit))
+		desired = append(desired, state.Desired{Subject: subject, Relation: state.AtLeast, Value: fmt.Sprintf("%d %s", minimum, unit)})
 	}
 
-	want("entries", int64(before.entries), int64(after.entries))
+	requireAtLeast("entries", int64(before.entries), int64(after.entries))
 	// Missing entries explain the failure. Don't report the missing files and bytes as well.
 	if after.known && after.entries < before.entries {
 		return desired
 	}
 
-	if !before.known || before.partly || after.partly {
+	isComparable := before.known && !before.partly && !after.partly
+	if !isComparable {
 		facts[state.Subject{Kind: judge.SubjectArrived}] = state.Fact{Unread: "alsbot couldn't measure everything"}
 		return append(desired, state.Desired{Subject: state.Subject{Kind: judge.SubjectArrived}, Value: "all"})
 	}
 
-	want("files", int64(before.files), int64(after.files))
-	want("bytes", before.length, after.length)
-	// The same files take more or less space on another filesystem.
-	want("bytes on the disk", max(0, before.bytes-max(before.bytes/20, 1<<20)), after.bytes)
+	requireAtLeast("files", int64(before.files), int64(after.files))
+	requireAtLeast("bytes", before.length, after.length)
+
+	// The same files take more or less space on another filesystem, so allow 5 % less, and at least 1 MiB less.
+	tolerance := max(before.bytes/20, 1<<20)
+	requireAtLeast("bytes on the disk", max(0, before.bytes-tolerance), after.bytes)
 	return desired
 }
 
-// fact returns the value as a fact, or an unknown fact if the directory couldn't be measured.
+// fact returns the value as a fact, or an unknown fact if the directory couldn't be measured or the value is empty.
 func (m measure) fact(value string) state.Fact {
 	if !m.known || value == "" {
 		return state.Fact{Unread: "it couldn't be measured"}

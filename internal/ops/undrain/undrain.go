@@ -1,4 +1,4 @@
-// Package undrain has the operation that puts a drained node back in service.
+// Package undrain contains the operation that puts a drained node back in service.
 package undrain
 
 import (
@@ -10,10 +10,11 @@ import (
 	"alsbot/internal/patch/roll"
 )
 
-// Undrain is `undrain`. It ends the turn of a node that a roll has left drained.
+// Undrain is `undrain`. It ends the turn of a node that a roll left drained.
 var Undrain = model.Both(operation("node", "10.0.0.12", model.KindIP), operation("host", "web1", model.KindHost))
 
-// operation returns `undrain` for a kind of cluster. noun is what that kind calls a machine.
+// operation returns `undrain` for a kind of cluster. noun is what that kind calls a machine, example is the name of such a machine,
+// and kind is the form of that name.
 func operation(noun, example string, kind model.ValueKind) model.Operation {
 	return model.Operation{
 		Name: "undrain", Family: "operating system", Effect: model.FixedEffect(model.Change),
@@ -34,13 +35,20 @@ func operation(noun, example string, kind model.ValueKind) model.Operation {
 	}
 }
 
+// nodeOf returns the node that a request names, under the name that it has in the list of nodes.
 func nodeOf(r model.Request, c model.Cluster) string { return c.CanonicalName(r.Args[0]) }
 
+// checks returns the probes that show whether the requested node is healthy. It refuses an unknown node.
 func checks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	node := nodeOf(r, c)
-	return roll.ChecksOf(c, node), c.RequireListedNode(node)
+	if err := c.RequireListedNode(node); err != nil {
+		return nil, err
+	}
+	return roll.ChecksOf(c, node), nil
 }
 
+// plan plans the steps of roll.undrain for a node that a run left drained. The plan is stopped if the node is unhealthy, or if it was
+// drained under another cluster and this cluster can't undrain it.
 func plan(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
 	node := nodeOf(r, c)
@@ -49,22 +57,22 @@ func plan(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error
 	}
 
 	name := model.NodeName(node)
-	// Somebody may have drained the node without alsbot, so the sentence is about what alsbot has done.
+	// Somebody may have drained the node without alsbot, so the sentence is only about what alsbot did.
 	if !c.History.Machines[c.StepNode(node)].Has(machine.Drained) {
 		p.Nothing = "no run has left " + name + " drained"
 		return p, nil
 	}
 
-	if f, elsewhere := roll.DrainedElsewhere(c, node); elsewhere && !roll.CanUndrain(c, node) {
-		f.Level = model.Stop
-		p.Findings.Add(f)
+	if finding, elsewhere := roll.DrainedElsewhere(c, node); elsewhere && !roll.CanUndrain(c, node) {
+		finding.Level = model.Stop
+		p.Findings.Add(finding)
 		return p, nil
 	}
 
-	if f, unhealthy := roll.Unhealthy(c, node, rs); unhealthy {
-		f.Text += ". It stays drained"
-		f.Fix = f.Fix.Or(model.Advise("Repair %s first.", name)).And(model.Advise("Then type %s.", c.Command("undrain", node)))
-		p.Findings.Add(f)
+	if finding, unhealthy := roll.Unhealthy(c, node, rs); unhealthy {
+		finding.Text += ". It stays drained"
+		finding.Fix = finding.Fix.Or(model.Advise("Repair %s first.", name)).And(model.Advise("Then type %s.", c.Command("undrain", node)))
+		p.Findings.Add(finding)
 		return p, nil
 	}
 
@@ -77,14 +85,18 @@ func plan(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error
 	return p, nil
 }
 
-// unfinished returns statements about the changes that haven't finished on a node, and that nobody has acknowledged.
+// unfinished returns statements about the changes that didn't finish on a node, and that nobody acknowledged or is working on.
 func unfinished(c model.Cluster, node string) []openitem.Statement {
-	all := openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: c.History.Open}
-	return all.Of(c.StepNode(node)).Where(func(item machine.ShownItem) bool {
+	open := openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: c.History.Open}
+	needsPerson := func(item machine.ShownItem) bool {
 		return item.Kind == machine.Unfinished && !item.Acknowledged && !item.AtWork
-	}).Passed().Statements()
+	}
+
+	changes := open.Of(c.StepNode(node)).Where(needsPerson)
+	return changes.Passed().Statements()
 }
 
+// judge says whether the node is back in service. After a success, it adds remarks on what is still open on that node.
 func judge(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	node := nodeOf(r, c)
 	if _, stopped := roll.StoppedAt(p, rs); stopped {
@@ -92,8 +104,8 @@ func judge(r model.Request, c model.Cluster, p model.Plan, rs model.Results) mod
 	}
 
 	v := model.Verdict{Outcome: model.Succeeded, Account: model.VerdictContent{Result: model.NodeName(node) + " is back in service"}}
-	if f, elsewhere := roll.DrainedElsewhere(c, node); elsewhere {
-		v.AddRemark(f.Text, f.Fix)
+	if finding, elsewhere := roll.DrainedElsewhere(c, node); elsewhere {
+		v.AddRemark(finding.Text, finding.Fix)
 	}
 
 	for _, s := range unfinished(c, node) {

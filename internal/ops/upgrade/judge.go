@@ -11,67 +11,81 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// desiredAfterUpgrade wants every node to be above the lowest earlier version, or within the requested version, and all nodes to agree.
-// Version numbers of ALS and of Stackato can't be compared, so across them only a change of version is wanted.
+// desiredAfterUpgrade returns the desired state after an upgrade of some nodes: each has its new version, the roles run, all nodes have
+// the same version, and no upgrade is in progress. before is the state before the run.
 func desiredAfterUpgrade(r model.Request, nodes []string, before state.State, roles []model.RoleOnNode) []state.Desired {
-	// With --resume, a node may have reached the new version before the interruption, so an unchanged version is no failure.
-	want := state.Desired{Relation: state.Above, MissIsUnconfirmed: r.Has("resume")}
-	var were []string
-	for _, ip := range nodes {
-		if v := before[state.Subject{Kind: judge.SubjectVersion, Node: ip}].Value; v != "" {
-			were = append(were, v)
-		}
-	}
-
-	slices.SortFunc(were, func(a, b string) int {
-		order, _ := state.Compare(a, b)
-		return order
-	})
-
-	if len(were) > 0 {
-		want.Value = were[0]
-	}
-
-	if r.Has("rollback") {
-		want.Relation = state.Below
-		want.Value = strings.Join(were[max(0, len(were)-1):], "")
-	}
-
-	to := judge.WithNumbering(r.Flag("version"))
-	sameNumbering := want.Value == "" || strings.HasPrefix(to, "ALS") == strings.HasPrefix(want.Value, "ALS")
-	if to != "" && sameNumbering {
-		want.Relation = state.Within
-		want.Value = to
-	}
-
 	var desired []state.Desired
+	version := desiredVersion(r, nodes, before)
 	for _, ip := range nodes {
-		want.Subject = state.Subject{Kind: judge.SubjectVersion, Node: ip}
-		desired = append(desired, want)
+		version.Subject = state.Subject{Kind: judge.SubjectVersion, Node: ip}
+		desired = append(desired, version)
 	}
 
 	desired = append(desired, judge.DesiredRoles(roles, "running")...)
+
 	// Versions that differ fail the run. An upgrade that kato still shows as in progress fails it only with --resume, and otherwise
 	// leaves it unconfirmed, as do nodes that kato's list lacks.
-	desired = append(desired, judge.DesiredNone(judge.SubjectVersions, false), judge.DesiredNone(judge.SubjectUpgrading, !r.Has("resume")))
+	const missFails, missIsUnconfirmed = false, true
+	desired = append(desired, judge.DesiredNone(judge.SubjectVersions, missFails))
+	desired = append(desired, judge.DesiredNone(judge.SubjectUpgrading, !r.Has("resume")))
 	if r.Operation == "upgrade cluster" {
-		desired = append(desired, judge.DesiredNone(judge.SubjectUnlisted, true))
+		desired = append(desired, judge.DesiredNone(judge.SubjectUnlisted, missIsUnconfirmed))
 	}
 
 	return desired
 }
 
+// desiredVersion returns the version that each node must have after the run, without a Subject. That is the version of --version.
+// Otherwise it is any version above the lowest earlier one, or for --rollback below the highest.
+func desiredVersion(r model.Request, nodes []string, before state.State) state.Desired {
+	var earlier []string
+	for _, ip := range nodes {
+		if version := before[state.Subject{Kind: judge.SubjectVersion, Node: ip}].Value; version != "" {
+			earlier = append(earlier, version)
+		}
+	}
+
+	slices.SortFunc(earlier, func(a, b string) int {
+		order, _ := state.Compare(a, b)
+		return order
+	})
+
+	var lowest, highest string
+	if len(earlier) > 0 {
+		lowest, highest = earlier[0], earlier[len(earlier)-1]
+	}
+
+	// With --resume, a node may have reached the new version before the interruption, so an unchanged version is no failure.
+	desired := state.Desired{Relation: state.Above, Value: lowest, MissIsUnconfirmed: r.Has("resume")}
+	if r.Has("rollback") {
+		desired.Relation = state.Below
+		desired.Value = highest
+	}
+
+	// Version numbers of ALS and of Stackato can't be compared. Across them, the version only has to change.
+	requested := judge.WithNumbering(r.Flag("version"))
+	hasSameNumbering := desired.Value == "" || strings.HasPrefix(requested, "ALS") == strings.HasPrefix(desired.Value, "ALS")
+	if requested != "" && hasSameNumbering {
+		desired.Relation = state.Within
+		desired.Value = requested
+	}
+
+	return desired
+}
+
+// upgradeWording returns the texts for the verdict on an upgrade. now is the state that was observed after the run.
 func upgradeWording(r model.Request, c model.Cluster, _ model.Plan, rs model.Results, now state.State) judge.Wording {
 	nodes := upgradeNodes(r, c)
+	version := now[state.Subject{Kind: judge.SubjectVersion, Node: nodes[0]}].Value
 	return judge.Wording{
-		Done:  prose.CountIs(len(nodes), "node") + " at " + now[state.Subject{Kind: judge.SubjectVersion, Node: nodes[0]}].Value,
+		Done:  prose.CountIs(len(nodes), "node") + " at " + version,
 		Next:  model.Offer("To check for patches for the new version, type %s.", c.Command("patch", "status")),
 		Again: upgradeAgain(r, c, rs),
 		Idle:  !r.Has("version") && nothingNewer(rs),
 	}
 }
 
-// nothingNewer reports whether kato has answered that there is no newer version.
+// nothingNewer reports whether kato answered that there is no newer version.
 func nothingNewer(rs model.Results) bool {
 	r, ok := rs.Of(stepUpgrade, "")
 	return ok && r.OK() && kato.NothingNewer(r.Output)

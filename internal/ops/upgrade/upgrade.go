@@ -1,4 +1,4 @@
-// Package upgrade has the operations that upgrade a cluster or a node to another version, and show the progress.
+// Package upgrade contains the operations that upgrade a cluster or a node to another version, and show the progress.
 package upgrade
 
 import (
@@ -48,10 +48,11 @@ var Node = upgradeOp("upgrade node", "upgrade one node to a new version",
 	[]model.Flag{{Name: model.FlagNode, Kind: model.KindIP, Help: "the node; default: the core"}}).
 	WithListing(model.TopicPatch, 90, "upgrade one node")
 
-// katoUpgrade has the commands of kato that an upgrade stands for. Since ALS 1.3, kato upgrades the whole cluster without --cluster.
+// katoUpgrade contains the commands of kato that an upgrade stands for. Since ALS 1.3, kato upgrades the whole cluster without --cluster.
 var katoUpgrade = map[string][]string{"upgrade cluster": {"node upgrade --cluster", "node upgrade"}}
 
-// upgradeOp returns an upgrade. The version that every node reports and a new status prove success.
+// upgradeOp returns the operation `upgrade cluster` or `upgrade node`, with some flags of its own. The version that every node reports
+// and a new status prove success.
 func upgradeOp(name, summary string, flags []model.Flag) model.Operation {
 	return model.Operation{
 		Name: name, Shell: katoUpgrade[name], Family: familyUpgrade, Effect: model.FixedEffect(model.Restart), Changes: model.ChangesPatches,
@@ -72,9 +73,7 @@ func upgradeOp(name, summary string, flags []model.Flag) model.Operation {
 	}
 }
 
-// upgradeNodes returns the nodes to upgrade, in kato's order: DEAs,
-// controllers, routers, all others, the core. Up to Stackato 3.0 and ALS 1.0
-// the core goes before the others.
+// upgradeNodes returns the nodes that a request upgrades, in the order in which kato upgrades them.
 func upgradeNodes(r model.Request, c model.Cluster) []string {
 	if r.Operation == "upgrade node" {
 		if r.Has(model.FlagNode) {
@@ -83,30 +82,43 @@ func upgradeNodes(r model.Request, c model.Cluster) []string {
 		return []string{c.CoreIP()}
 	}
 
-	rank := func(ip string) int {
-		n, _ := c.Node(ip)
-		for i, role := range []string{"dea", "controller", "router"} {
-			if slices.Contains(n.Roles, role) && ip != c.CoreIP() {
-				return i
-			}
-		}
-
-		switch {
-		case ip != c.CoreIP():
-			return 4
-		case c.Generation == model.ALS10:
-			return 3
-		}
-
-		return 5
-	}
-
-	out := c.NodeNames()
-	slices.SortStableFunc(out, func(a, b string) int { return rank(a) - rank(b) })
-	return out
+	nodes := c.NodeNames()
+	slices.SortStableFunc(nodes, func(a, b string) int { return upgradeRank(c, a) - upgradeRank(c, b) })
+	return nodes
 }
 
-func upgradeAllowed(r model.Request, c model.Cluster) error {
+// upgradeRank returns a node's position in kato's order of upgrading: DEAs, controllers, routers, all other nodes, and the core.
+// Up to Stackato 3.0 and ALS 1.0, the core goes right after the routers.
+func upgradeRank(c model.Cluster, ip string) int {
+	const (
+		rankDEA = iota
+		rankController
+		rankRouter
+		rankCoreOfALS10
+		rankOther
+		rankCore
+	)
+
+	n, _ := c.Node(ip)
+	isCore := ip == c.CoreIP()
+	switch {
+	case isCore && c.Generation == model.ALS10:
+		return rankCoreOfALS10
+	case isCore:
+		return rankCore
+	case slices.Contains(n.Roles, "dea"):
+		return rankDEA
+	case slices.Contains(n.Roles, "controller"):
+		return rankController
+	case slices.Contains(n.Roles, "router"):
+		return rankRouter
+	}
+
+	return rankOther
+}
+
+// checkUpgradeRequest refuses an upgrade that kato can't do: flags that don't fit, a version that needs an import, or an unknown node.
+func checkUpgradeRequest(r model.Request, c model.Cluster) error {
 	if r.Has("rollback") && c.Generation != model.ALS10 {
 		return model.Refuse(model.Advise("Restore a backup or snapshots instead."), "%s has no --rollback", c.KatoName())
 	}
@@ -127,19 +139,23 @@ func upgradeAllowed(r model.Request, c model.Cluster) error {
 	return c.RequireNode(r.Flag(model.FlagNode))
 }
 
-// notInPlace reports whether the handbook rules the upgrade out. It knows only
-// ALS's own version numbers, not those of Stackato, which kato may print too.
+// notInPlace reports whether the handbook rules out an upgrade in place from one version to another: from 1.x to 2.x, and from 1.0 or
+// 1.1 to 1.3. It knows only ALS's own version numbers, not those of Stackato, which kato may print too.
 func notInPlace(from, to string) bool {
-	if !strings.HasPrefix(from, "1.") {
+	rest, isVersion1 := strings.CutPrefix(from, "1.")
+	if !isVersion1 {
 		return false
 	}
-	minor, _, _ := strings.Cut(from[2:], ".")
+
+	minor, _, _ := strings.Cut(rest, ".")
 	toVersion2 := to == "2" || strings.HasPrefix(to, "2.")
 	toVersion13 := to == "1.3" || strings.HasPrefix(to, "1.3.")
-	return toVersion2 || toVersion13 && (minor == "0" || minor == "1")
+	skipsVersion12 := toVersion13 && (minor == "0" || minor == "1")
+	return toVersion2 || skipsVersion12
 }
 
-// versionStep returns the probe that asks kato on the core for a node's version.
+// versionStep returns the probe that asks kato on the core for a node's version. A node without an IP address can only be the core
+// itself. The probe may fail.
 func versionStep(c model.Cluster, id model.StepID, ip string) model.Step {
 	s := probe.Kato(c, probe.NodeVersionID(id, ip), "node", "version", ip)
 	if !kato.IsIP(ip) {
@@ -149,8 +165,10 @@ func versionStep(c model.Cluster, id model.StepID, ip string) model.Step {
 	return s
 }
 
+// upgradeChecks returns the probes that planning an upgrade needs: the maintenance mode, the preconditions, the version of every node,
+// the free memory of the DEAs, and for --resume the progress so far.
 func upgradeChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
-	if err := upgradeAllowed(r, c); err != nil {
+	if err := checkUpgradeRequest(r, c); err != nil {
 		return nil, err
 	}
 
@@ -171,7 +189,7 @@ func upgradeChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	return model.UniqueSteps(steps), nil
 }
 
-// otherNodes returns the nodes that are not among these: kato may upgrade them, too.
+// otherNodes returns the cluster's nodes that are not among the given ones. kato may upgrade them too.
 func otherNodes(c model.Cluster, nodes []string) []string {
 	return slices.DeleteFunc(c.NodeNames(), func(ip string) bool { return slices.Contains(nodes, ip) })
 }
@@ -184,8 +202,8 @@ func upgradeNeeds(c model.Cluster, nodes []string) []precheck.Need {
 		{Check: precheck.RolesRun, Node: model.Core, Warn: true}}
 	for _, ip := range nodes {
 		disk, memory := RequiredSpace(c, ip)
-		for _, k := range []precheck.Check{precheck.FreeDisk(disk), precheck.FreeMemory(memory), precheck.SudoAsksNothing} {
-			needs = append(needs, precheck.Need{Check: k, Node: c.StepNode(ip)})
+		for _, check := range []precheck.Check{precheck.FreeDisk(disk), precheck.FreeMemory(memory), precheck.SudoAsksNothing} {
+			needs = append(needs, precheck.Need{Check: check, Node: c.StepNode(ip)})
 		}
 	}
 	return needs
@@ -200,41 +218,45 @@ func RequiredSpace(c model.Cluster, ip string) (disk, memory int64) {
 	return upgradeDisk, upgradeMemory
 }
 
-// deaMemoryNotes notes how much memory the DEAs have free for each other's
-// applications.
+// deaMemoryNotes returns a note on how much memory each DEA has free, if one of the upgraded nodes is a DEA. While a DEA is upgraded,
+// the others run its applications.
 func deaMemoryNotes(c model.Cluster, rs model.Results, nodes []string) []string {
 	var free []string
-	empties := false
+	upgradesDEA := false
 	for _, n := range c.NodesWith("dea") {
-		empties = empties || slices.Contains(nodes, n.IP)
-		r, _ := rs.Of(precheck.SpaceID, c.StepNode(n.IP))
-		words := "unknown"
-		if bytes, err := strconv.ParseInt(model.KeyValues(r.Output)["memory"], 10, 64); err == nil {
-			words = prose.Size(bytes)
+		upgradesDEA = upgradesDEA || slices.Contains(nodes, n.IP)
+
+		res, _ := rs.Of(precheck.SpaceID, c.StepNode(n.IP))
+		size := "unknown"
+		if bytes, err := strconv.ParseInt(model.KeyValues(res.Output)["memory"], 10, 64); err == nil {
+			size = prose.Size(bytes)
 		}
-		free = append(free, n.IP+" "+words)
+		free = append(free, n.IP+" "+size)
 	}
 
 	// No note is needed if no DEA is upgraded. upgradeFindings warns if there is only one DEA.
-	if !empties || len(free) == 1 {
+	if !upgradesDEA || len(free) == 1 {
 		return nil
 	}
 	return []string{"Each DEA is emptied in turn: the others must have room for its applications. Free memory now: " + prose.List(free) + "."}
 }
 
+// planUpgrade checks the preconditions, and plans one `kato node upgrade` in maintenance mode. The plan has nothing to do if all its
+// nodes have the requested version already.
 func planUpgrade(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Restart)
 	p.Patience = 2 * probe.RolePatience
-	if err := upgradeAllowed(r, c); err != nil {
+	if err := checkUpgradeRequest(r, c); err != nil {
 		return p, err
 	}
 
 	nodes := upgradeNodes(r, c)
 	precheck.Apply(&p, c, upgradeNeeds(c, nodes), rs)
-	// The error is ignored, because the precondition RolesRun has already reported it.
+
+	// The error is ignored, because the precondition RolesRun already reported it.
 	status, _ := probe.ReadStatus(c, rs, probe.RolesID)
 	p.Findings.Add(upgradeFindings(c, nodes, status)...)
-	if under, err := probe.ReadStep(rs, probe.UpgradeID, kato.ReadUpgrade); r.Has("resume") && err == nil && len(under) == 0 {
+	if r.Has("resume") && showsNoUpgrade(rs) {
 		p.Findings.Stop("no upgrade is in progress, so there is none to resume",
 			model.Advise("To begin one, type %s.", c.Command(r.WithNode(r.Operation)...)).NeedingOtherWords())
 	}
@@ -243,25 +265,16 @@ func planUpgrade(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 		return p, nil
 	}
 
-	var versions []string
-	for _, ip := range nodes {
-		v, err := probe.ReadStep(rs, probe.NodeVersionID(probe.VersionID, ip), kato.ReadVersion)
-		if err != nil {
-			v = "unknown"
-		}
-		versions = append(versions, ip+" "+v)
-		p.Verify = append(p.Verify, versionStep(c, probe.VersionAfterID, ip))
-	}
-
-	to := r.Flag("version")
-	differs := func(version string) bool { return !strings.HasSuffix(version, " "+to) }
-	if to != "" && !r.Has("resume") && !slices.ContainsFunc(versions, differs) {
-		p.Verify = nil
-		p.Nothing = prose.CountIs(len(nodes), "node") + " at " + to + " already"
+	versions := nodesWithVersions(nodes, rs)
+	requested := r.Flag("version")
+	hasOtherVersion := func(nodeAndVersion string) bool { return !strings.HasSuffix(nodeAndVersion, " "+requested) }
+	isDone := requested != "" && !slices.ContainsFunc(versions, hasOtherVersion)
+	if isDone && !r.Has("resume") {
+		p.Nothing = prose.CountIs(len(nodes), "node") + " at " + requested + " already"
 		return p, nil
 	}
 
-	for _, ip := range otherNodes(c, nodes) {
+	for _, ip := range slices.Concat(nodes, otherNodes(c, nodes)) {
 		p.Verify = append(p.Verify, versionStep(c, probe.VersionAfterID, ip))
 	}
 
@@ -280,11 +293,30 @@ func planUpgrade(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 
 	desired := desiredAfterUpgrade(r, nodes, judge.ReadState(c, rs, judge.ReadingBefore, nil), p.Roles)
 	judge.SetDesiredState(&p, c, rs, "", append(desired, judge.DesiredModes(p)...)...)
+
 	p.Notes = append(p.Notes, p.DurationNote(c)...)
 	p.Notes = append(p.Notes, upgradeLoses,
 		"Nodes restart. The core downloads from the vendor's hosts; if it needs a proxy, set it in the environment of kato's user.")
 	p.Notes = append(p.Notes, deaMemoryNotes(c, rs, nodes)...)
 	return p, nil
+}
+
+// showsNoUpgrade reports whether kato answered that no upgrade is in progress. It is false if the answer couldn't be read.
+func showsNoUpgrade(rs model.Results) bool {
+	progress, err := probe.ReadStep(rs, probe.UpgradeID, kato.ReadUpgrade)
+	return err == nil && len(progress) == 0
+}
+
+// nodesWithVersions returns each node followed by its version before the upgrade, such as "10.0.0.12 3.4.1" or "10.0.0.13 unknown".
+func nodesWithVersions(nodes []string, rs model.Results) (texts []string) {
+	for _, ip := range nodes {
+		version, err := probe.ReadStep(rs, probe.NodeVersionID(probe.VersionID, ip), kato.ReadVersion)
+		if err != nil {
+			version = "unknown"
+		}
+		texts = append(texts, ip+" "+version)
+	}
+	return texts
 }
 
 // upgradeArgv returns the command `kato node upgrade`. It always has --cluster or --node: without either, some versions of kato
@@ -301,15 +333,16 @@ func upgradeArgv(r model.Request, c model.Cluster, nodes []string) []string {
 		argv = append(argv, "--version", r.Flag("version"))
 	}
 
-	for _, f := range []string{"resume", "rollback"} {
-		if r.Has(f) {
-			argv = append(argv, "--"+f)
+	for _, flag := range []string{"resume", "rollback"} {
+		if r.Has(flag) {
+			argv = append(argv, "--"+flag)
 		}
 	}
 
 	return append(argv, "--skip-confirmation")
 }
 
+// targetVersion says to which version a request upgrades, for the plan's facts.
 func targetVersion(r model.Request) string {
 	switch {
 	case r.Has("rollback"):
@@ -321,14 +354,15 @@ func targetVersion(r model.Request) string {
 }
 
 // upgradeFindings warns if the only DEA is upgraded, and says how old the backup is that could undo the upgrade.
-func upgradeFindings(c model.Cluster, nodes []string, s kato.Status) []model.Finding {
-	var out model.Findings
-	if deas := c.NodesWithRole(s, "dea"); len(deas) == 1 && slices.Contains(nodes, deas[0]) {
-		out.Warn("there is only one DEA: applications stop while it is upgraded", model.Advise("Add a DEA first if that matters."))
+func upgradeFindings(c model.Cluster, nodes []string, status kato.Status) []model.Finding {
+	var findings model.Findings
+	if deas := c.NodesWithRole(status, "dea"); len(deas) == 1 && slices.Contains(nodes, deas[0]) {
+		findings.Warn("there is only one DEA: applications stop while it is upgraded", model.Advise("Add a DEA first if that matters."))
 	}
+
 	why := "only a backup can undo this"
 	if c.Generation == model.ALS10 {
 		why = "only a backup or --rollback can undo this"
 	}
-	return append(out, archives.BackupFinding(c, why))
+	return append(findings, archives.BackupFinding(c, why))
 }

@@ -7,13 +7,14 @@ import (
 	"alsbot/internal/model"
 )
 
-// Same reports whether two runs do the same on the same machines. Two commands can be typed differently, and have the same plan.
+// Same reports whether two runs do the same on the same machines. Two commands that are typed differently count as the same if they
+// have the same plan.
 func (w Work) Same(other Work) bool {
 	isTypedAlike := typedAlike(w.request, other.request)
 	switch {
 	case w.Verb != other.Verb:
 		return false
-	case len(w.plan.Steps) == 0 || len(other.plan.Steps) == 0:
+	case len(w.plan.Steps) == 0 || len(other.plan.Steps) == 0: // Without both plans, only the commands can be compared.
 		return isTypedAlike
 	case isTypedAlike: // A retry is typed like its first run, and may cover fewer nodes.
 		return slices.Equal(nodesOf(w.plan), nodesOf(other.plan))
@@ -46,20 +47,36 @@ func (w Work) Covers(other Work) bool { return w.Reaches(other) && includes(w.Da
 
 // Reaches reports whether a run has the operation of another one, and works on all its machines.
 func (w Work) Reaches(other Work) bool {
+	if w.request.Operation != other.request.Operation {
+		return false
+	}
+
 	needed := without(other.Machines, other.Skipped)
 	skippedHereOnly := without(w.Skipped, other.Skipped)
-	skipsOne := len(skippedHereOnly) > 0 && overlap(skippedHereOnly, needed)
-	return w.request.Operation == other.request.Operation && includes(w.Machines, needed) && !skipsOne
+	skipsNeeded := len(skippedHereOnly) > 0 && overlap(skippedHereOnly, needed)
+	return includes(w.Machines, needed) && !skipsNeeded
 }
 
-// includes reports whether a list has all items of another one. An empty list stands for everything.
+// includes reports whether a list contains all items of another list. An empty list stands for everything.
 func includes(list, other []string) bool {
-	return len(list) == 0 || len(other) > 0 && len(without(other, list)) == 0
+	if len(list) == 0 {
+		return true
+	}
+	if len(other) == 0 {
+		return false
+	}
+	return len(without(other, list)) == 0
 }
 
 // overlap reports whether two lists have an item in common. An empty list stands for everything.
-func overlap(a, b []string) bool { return len(a) == 0 || len(b) == 0 || len(without(a, b)) < len(a) }
+func overlap(a, b []string) bool {
+	if len(a) == 0 || len(b) == 0 {
+		return true
+	}
+	return len(without(a, b)) < len(a)
+}
 
+// without returns a copy of a list without the items of others.
 func without(list, others []string) []string {
 	isOther := make(map[string]bool, len(others))
 	for _, name := range others {
@@ -84,7 +101,7 @@ func typedAlike(a, b model.Request) bool {
 	return a.Plain().Command() == b.Plain().Command()
 }
 
-// FactWindow is the key of the fact that has a plan's maintenance windows.
+// FactWindow is the key of the fact that contains a plan's maintenance windows.
 const FactWindow = "window"
 
 // factsWithoutTime returns the facts of a plan, apart from those that say when it starts.

@@ -1,11 +1,11 @@
-// Package work says what a run works on: its verb, its machines and its data. That value says whether two runs work on the same.
+// Package work describes what a run works on: its verb, its machines and its data. With that value, two runs can be compared.
 //
-// Five questions differ on purpose:
+// There are five comparisons, which differ on purpose:
 //
 //	Same       Would the second run only repeat the first?
 //	Displaces  Does one restore replace the data that the other one was meant for?
 //	Overlaps   Do two runs have a machine and some data in common?
-//	Covers     Does a success make up for a run that didn't finish?
+//	Covers     Does a success replace a run that didn't finish?
 //	Reaches    Does a run work on all machines of another one?
 package work
 
@@ -23,9 +23,10 @@ import (
 type Work struct {
 	// Verb is the operation without the word that chooses between a cluster and a node, such as "import".
 	Verb string
-	// Machines has the nodes that the run is limited to. It is empty for the whole cluster. Skipped has those that --skip leaves out.
+	// Machines contains the nodes that the run is limited to. It is empty for the whole cluster. Skipped contains the nodes that --skip
+	// leaves out.
 	Machines, Skipped []string
-	// Data has the roles, packages, databases or other things that the run is limited to. It is empty for all.
+	// Data contains the roles, packages, databases or other things that the run is limited to. It is empty for all.
 	Data []string
 
 	op      model.Operation
@@ -41,29 +42,32 @@ func Of(r model.Request, c model.Cluster, plan *model.Plan) Work {
 	}
 
 	if w.restoresSource() {
-		into := w.plan.Series[0]
-		w.Machines = []string{into.Node}
-		w.Data = []string{restoredData(r, into)}
+		target := w.plan.Series[0]
+		w.Machines = []string{target.Node}
+		w.Data = []string{restoredData(r, target)}
 		return w
 	}
 
 	w.Machines = machinesOf(c, r.Flag(model.FlagNode))
 	w.Skipped = machinesOf(c, r.Flag(model.FlagSkip))
 	if len(w.Machines) == 0 {
-		w.Machines = w.usualMachines(c)
+		w.Machines = w.defaultMachines(c)
 	}
 
-	w.Data = w.named()
-	if isList := len(w.op.Params) > 0 && w.op.Params[0].Many; !isList && len(w.Data) > 0 {
-		w.Data = []string{strings.Join(w.Data, " ")} // The words mean something only together.
+	// Unless the arguments are a list, they mean something only together, and so count as one item.
+	w.Data = slices.Concat(archives.ExportFlags(r), w.arguments())
+	takesList := len(w.op.Params) > 0 && w.op.Params[0].Many
+	if !takesList && len(w.Data) > 0 {
+		w.Data = []string{strings.Join(w.Data, " ")}
 	}
+
 	return w
 }
 
-// OfRequest returns what a request alone says of its work.
+// OfRequest returns the work of a request as far as the request alone shows it, without its cluster and its plan.
 func OfRequest(r model.Request) Work { return Of(r, model.Cluster{}, nil) }
 
-// VerbOf returns the Verb of a request's work.
+// VerbOf returns a request's operation without a last word "cluster" or "node", such as "import".
 func VerbOf(r model.Request) string {
 	return strings.TrimSuffix(strings.TrimSuffix(r.Operation, " cluster"), " node")
 }
@@ -85,8 +89,8 @@ func machinesOf(c model.Cluster, list string) (machines []string) {
 	return machines
 }
 
-// usualMachines returns the Machines of a request without --node.
-func (w Work) usualMachines(c model.Cluster) []string {
+// defaultMachines returns the Machines of a request without --node.
+func (w Work) defaultMachines(c model.Cluster) []string {
 	isForOneNode := strings.HasSuffix(w.op.Name, " node") || w.request.Has(probe.FlagOnlyThis)
 	switch {
 	case !isForOneNode, w.restores(): // A restore of the core replaces the data of the whole cluster.
@@ -98,19 +102,16 @@ func (w Work) usualMachines(c model.Cluster) []string {
 }
 
 // restoredData names what a restore on a plain host writes. A database takes the place of the live one, whichever backup it comes
-// from. Files, accounts and a database beside the live one replace nothing, so each of their backups is other data.
-func restoredData(r model.Request, into model.SeriesWork) string {
+// from. Files, accounts and a database beside the live one replace nothing, so their names include the backup.
+func restoredData(r model.Request, target model.SeriesWork) string {
 	if r.Has(archives.FlagFile) {
 		return r.Flag(archives.FlagFile) + " from " + r.Arg(0)
 	}
-	if into.Part.Database != "" && !r.Has(archives.FlagBeside) {
-		return into.Part.Name()
+	if target.Part.Database != "" && !r.Has(archives.FlagBeside) {
+		return target.Part.Name()
 	}
-	return into.Part.Name() + " from " + into.Backup
+	return target.Part.Name() + " from " + target.Backup
 }
-
-// named returns the contents and the arguments that the request names.
-func (w Work) named() []string { return slices.Concat(archives.ExportFlags(w.request), w.arguments()) }
 
 // arguments returns the arguments of the request, unless they only say where the data of a restore comes from.
 func (w Work) arguments() []string {
@@ -129,15 +130,24 @@ func (w Work) restoresSource() bool { return w.restores() && len(w.plan.Series) 
 // OnlyBacksUp reports whether the run does nothing but take a backup, or copy or prune backups as alsbot does by itself.
 // A procedure counts only if each step of its plan produces a file.
 func (w Work) OnlyBacksUp() bool {
-	if w.request.Definition == "" {
+	isProcedure := w.request.Definition != ""
+	if !isProcedure {
 		return w.op.Purpose == model.TakesBackup || w.op.Automatic
 	}
-	// A step that makes a file is followed by the one that reads it, which has the file's path in Produces.
-	readings := len(slices.DeleteFunc(slices.Clone(w.plan.Steps), func(s model.Step) bool { return s.Produces == "" }))
-	return w.plan.Effect == model.Change && readings > 0 && len(w.plan.Steps) == 2*readings
+
+	// Each step that makes a file is followed by a step that reads it, which has the file's path in Produces.
+	files := 0
+	for _, s := range w.plan.Steps {
+		if s.Produces != "" {
+			files++
+		}
+	}
+
+	onlyMakesFiles := files > 0 && len(w.plan.Steps) == 2*files
+	return w.plan.Effect == model.Change && onlyMakesFiles
 }
 
-// Target returns the machines and the data as one text, which is "" for the whole cluster. The store has this form.
+// Target returns the machines and the data as one text, which is "" for the whole cluster. This text is stored, so its form must stay.
 func (w Work) Target() string {
 	if w.restoresSource() {
 		return strings.Join(slices.Concat(w.Machines, w.Data), " ")
@@ -145,7 +155,7 @@ func (w Work) Target() string {
 	return strings.Join(slices.Concat(archives.ExportFlags(w.request), w.request.Flags[model.FlagNode], w.arguments()), " ")
 }
 
-// Extent returns those choices of the request on which the run's duration depends, as one text. The store has this form.
+// Extent returns the choices of the request on which the run's duration depends, as one text. This text is stored, so its form must stay.
 func (w Work) Extent() string {
 	words := slices.Concat(archives.ExportFlags(w.request), w.request.Flags[model.FlagNode])
 	if w.request.Has(probe.FlagNoRestart) {
@@ -156,7 +166,8 @@ func (w Work) Extent() string {
 	}
 
 	isProcedure := w.op.Name == ""
-	if isProcedure || len(w.op.Params) > 0 && slices.Contains([]model.ValueKind{model.KindRole, model.KindUnit}, w.op.Params[0].Kind) {
+	takesRoleOrUnit := len(w.op.Params) > 0 && (w.op.Params[0].Kind == model.KindRole || w.op.Params[0].Kind == model.KindUnit)
+	if isProcedure || takesRoleOrUnit {
 		words = append(words, w.request.Args...)
 	}
 
