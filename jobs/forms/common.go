@@ -14,51 +14,54 @@ import (
 
 const (
 	maxCommon = 5   // A form begins with this many operations, which fit on a phone.
-	maxRecent = 200 // They are counted among this many runs.
+	maxRecent = 200 // The uses of operations are counted among this many recent runs.
 )
 
-// usual has the operations that most people need, the most needed first. They stand in until a cluster has a history.
-var usual = []string{"status", "patch status", "patch install", "backups", "backups take", "export cluster", "logs", "restart"}
+// usualOperations are the operations that most people need, the most needed first. They stand in until a cluster has a history.
+var usualOperations = []string{"status", "patch status", "patch install", "backups", "backups take", "export cluster", "logs", "restart"}
 
-// addCommon gives a form without an operation those that people have requested most on its cluster. near has the clusters of
-// the form's channel.
-func addCommon(f *reply.Form, tx store.Tx, near access.Clusters) (err error) {
-	if f.Request.Operation != "" {
+// addCommon gives a form without an operation the operations that people requested most on its cluster. near contains the clusters of
+// the form's channel. If the runs can't be read, the form still gets a list along with the error.
+func addCommon(form *reply.Form, tx store.Tx, near access.Clusters) (err error) {
+	if form.Request.Operation != "" {
 		return nil
 	}
 
-	fitting := f.Operations
-	if f.Request.Cluster == "" && !slices.ContainsFunc(near, func(c config.Cluster) bool { return !c.IsHosts() }) {
+	fitting := form.Operations
+	anyNearIsALS := slices.ContainsFunc(near, func(c config.Cluster) bool { return !c.IsHosts() })
+	if form.Request.Cluster == "" && !anyNearIsALS {
 		fitting = fitting.For(model.HostsCluster)
 	}
 
 	var names []string
 	uses := map[string]int{}
-	add := func(name string) {
-		if op, offered := grammar.Meant(fitting, name); offered {
-			if !slices.Contains(names, op.Name) {
-				names = append(names, op.Name)
-			}
-			uses[op.Name]++
+	countUse := func(name string) {
+		op, isOffered := grammar.Meant(fitting, name)
+		if !isOffered {
+			return
 		}
+		if uses[op.Name] == 0 {
+			names = append(names, op.Name)
+		}
+		uses[op.Name]++
+	}
+	for _, name := range usualOperations {
+		countUse(name)
 	}
 
-	for _, name := range usual {
-		add(name)
-	}
-
-	if slices.Contains(f.Clusters, f.Request.Cluster) {
-		read := 0
-		err = runs.LatestHeads(tx, f.Request.Cluster, func(r runs.Run) bool {
-			if r.By.Source == runs.FromSlack && !r.Retry && r.After == "" {
-				add(r.Request.Operation)
+	if slices.Contains(form.Clusters, form.Request.Cluster) {
+		searched := 0
+		err = runs.LatestHeads(tx, form.Request.Cluster, func(r runs.Run) bool {
+			isRetryOrFollowUp := r.Retry || r.After != ""
+			if r.By.Source == runs.FromSlack && !isRetryOrFollowUp {
+				countUse(r.Request.Operation)
 			}
-			read++
-			return read < maxRecent
+			searched++
+			return searched < maxRecent
 		})
 	}
 
 	slices.SortStableFunc(names, func(a, b string) int { return uses[b] - uses[a] })
-	f.Common = names[:min(len(names), maxCommon)]
+	form.Common = names[:min(len(names), maxCommon)]
 	return err
 }

@@ -44,155 +44,197 @@ type Builder struct {
 // maxRunsRead is how many runs of other clusters a form reads at most, because Slack waits only three seconds for it.
 const maxRunsRead = 300
 
-// Form returns what a form offers a person, from the store alone. req is what the person has entered so far, and may be empty. A
-// person without any access gets a refusal.
+// Form returns what a form offers a person, from the store alone. req is what the person entered so far, and may be empty. A
+// person without any access gets a refusal. After an error of the store, the form still contains the choices that could be read.
 func (b *Builder) Form(ctx context.Context, by runs.Principal, req model.Request, channel string) (reply.Form, error) {
-	seen, err := b.Rights.Visible(ctx, by, access.AllClusters)
+	visible, err := b.Rights.Visible(ctx, by, access.AllClusters)
 	if err != nil {
 		return reply.Form{}, err
 	}
 
-	f := reply.Form{Request: req, Several: len(b.Config.Clusters) > 1,
-		Named: map[model.Named][]reply.Choice{}}
-	groups := b.groupsOf(seen)
-	within := seen
-	chosen := slices.IndexFunc(groups, func(g access.Group) bool { return g.Name == req.Cluster })
+	form := reply.Form{Request: req, Several: len(b.Config.Clusters) > 1, Named: map[model.Named][]reply.Choice{}}
+	for _, cluster := range visible {
+		form.Clusters = append(form.Clusters, cluster.Name)
+	}
 
-	if chosen >= 0 {
-		within = groups[chosen].Clusters
+	groups := b.groupsOf(visible)
+	groupIndex := slices.IndexFunc(groups, func(group access.Group) bool { return group.Name == req.Cluster })
+	isForGroup := groupIndex >= 0
+	within := visible
+	if isForGroup {
+		within = groups[groupIndex].Clusters
 	} else {
-		f.Request.Cluster, err = b.Rights.ResolveCluster(ctx, by, req.Cluster, channel)
-		if err != nil || !seen.Has(f.Request.Cluster) {
-			f.Request.Cluster = "" // Let the person choose a cluster.
+		form.Request.Cluster, err = b.Rights.ResolveCluster(ctx, by, req.Cluster, channel)
+		if err != nil || !visible.Has(form.Request.Cluster) {
+			form.Request.Cluster = "" // Let the person choose a cluster.
 		}
 	}
 
-	for _, c := range seen {
-		f.Clusters = append(f.Clusters, c.Name)
+	rules := b.rulesOf(form.Request.Cluster, visible)
+	form.NeedReason = rules.Reason
+	isOffered := b.Rights.Offered(ctx, by, visible)
+	commands := b.commandsOf(&form, visible, within)
+	form.Operations = operationsForForm(commands, isOffered, rules)
+
+	if isForGroup {
+		b.fitToGroup(&form, within)
 	}
+	b.offerGroups(&form, groups)
 
-	rules := b.rulesOf(f.Request.Cluster, seen)
-	f.NeedReason = rules.Reason
-	offered := b.Rights.Offered(ctx, by, seen)
-	commands := b.commandsOf(&f, seen, within)
-
-	for _, op := range commands {
-		if words := len(op.Params) > 0 && op.Params[0].Kind == model.KindWords; !words && offered(op) {
-			if !slices.Contains(rules.BreakGlass, string(op.Effect(model.Request{Operation: op.Name}))) {
-				op.Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl model.Flag) bool { return fl.Name == model.FlagBreakGlass })
-			}
-			f.Operations = append(f.Operations, op)
-		}
-	}
-
-	if chosen >= 0 {
-		b.fitToGroup(&f, within)
-	}
-
-	b.offerGroups(&f, groups)
+	// The lists of choices are independent, so a list that can't be read doesn't keep the others from the form.
 	err = b.Store.View(ctx, func(tx store.Tx) error {
-		return errors.Join(fillForm(&f, tx, b.Config, b.Rights, seen), addCommon(&f, tx, b.Rights.Near(seen, channel)))
+		b.addSchedules(&form, visible)
+		return errors.Join(
+			addBackupChoices(&form, tx, visible),
+			addFromRecentRuns(&form, tx, visible),
+			addCommon(&form, tx, b.Rights.Near(visible, channel)),
+		)
 	})
-	return f, err
+	return form, err
 }
 
-// rulesOf returns the rules that shape the form of a cluster. Until a cluster is chosen, the form demands only what all clusters
+// operationsForForm returns the commands that a form offers. It leaves out the commands whose argument is another command, and
+// removes --break-glass where the rules don't allow it.
+func operationsForForm(commands model.Catalogue, isOffered func(model.Operation) bool, rules config.Approval) (offered model.Catalogue) {
+	for _, op := range commands {
+		takesCommand := len(op.Params) > 0 && op.Params[0].Kind == model.KindWords
+		if takesCommand || !isOffered(op) {
+			continue
+		}
+
+		effect := op.Effect(model.Request{Operation: op.Name})
+		if !slices.Contains(rules.BreakGlass, string(effect)) {
+			op.Flags = flagsWhere(op.Flags, func(flag model.Flag) bool { return flag.Name != model.FlagBreakGlass })
+		}
+		offered = append(offered, op)
+	}
+	return offered
+}
+
+// flagsWhere returns a new list with the flags for which keep is true.
+func flagsWhere(flags []model.Flag, keep func(model.Flag) bool) (kept []model.Flag) {
+	for _, flag := range flags {
+		if keep(flag) {
+			kept = append(kept, flag)
+		}
+	}
+	return kept
+}
+
+// rulesOf returns the rules that shape the form of a cluster. Until a cluster is chosen, the form demands only what all visible clusters
 // demand, and offers what any of them allows.
-func (b *Builder) rulesOf(cluster string, seen access.Clusters) config.Approval {
-	all := config.Approval{Reason: true}
-	for _, c := range seen {
+func (b *Builder) rulesOf(cluster string, visible access.Clusters) config.Approval {
+	combined := config.Approval{Reason: true}
+	for _, c := range visible {
 		if cluster == "" || c.Name == cluster {
 			rules := b.Config.ApprovalOf(c.Name)
-			all.Reason = all.Reason && rules.Reason && len(rules.Effects) > 0
-			all.BreakGlass = append(all.BreakGlass, rules.BreakGlass...)
+			demandsReason := rules.Reason && len(rules.Effects) > 0
+			combined.Reason = combined.Reason && demandsReason
+			combined.BreakGlass = append(combined.BreakGlass, rules.BreakGlass...)
 		}
 	}
-	return all
+	return combined
 }
 
-// commandsOf returns the commands of a form's cluster. It also adds what the config knows of plain hosts to the form. within
-// has the clusters of the form's group, or else all that the person may see.
-func (b *Builder) commandsOf(f *reply.Form, seen, within access.Clusters) model.Catalogue {
-	commands := within.Catalogue(policy.CommandsOn(b.Config, b.Commands, f.Request.Cluster))
-	if op, ok := grammar.Meant(commands, f.Request.Operation); ok {
-		f.Request.Operation = op.Name
-	} else if op, ok := seen.Catalogue(b.Commands).Find(f.Request.Operation); ok { // The person can still choose another cluster.
+// commandsOf returns the commands of a form's cluster. It also changes the form: its operation gets the name that it has on that cluster,
+// and the cluster's plain hosts are added as choices. within contains the clusters of the form's group, or else all visible clusters.
+func (b *Builder) commandsOf(form *reply.Form, visible, within access.Clusters) model.Catalogue {
+	commands := within.Catalogue(policy.CommandsOn(b.Config, b.Commands, form.Request.Cluster))
+	if op, ok := grammar.Meant(commands, form.Request.Operation); ok {
+		form.Request.Operation = op.Name
+	} else if op, ok := visible.Catalogue(b.Commands).Find(form.Request.Operation); ok { // The person can still choose another cluster.
 		commands = append(commands, op)
 	}
 
-	c, _ := b.Config.Cluster(f.Request.Cluster)
-	for _, h := range c.Hosts {
-		f.AddHost(h.Name, h.Roles)
+	cluster, _ := b.Config.Cluster(form.Request.Cluster)
+	for _, host := range cluster.Hosts {
+		form.AddHost(host.Name, host.Roles)
 	}
 
 	return commands
 }
 
-// fillForm adds what the store knows of the chosen cluster.
-func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights, seen access.Clusters) error {
-	offered := map[string]bool{}
-	for _, s := range cfg.Schedules {
-		if cfg.ScheduleWithin(s, rs.Showing(seen)) && !offered[s.Name] {
-			offered[s.Name] = true
-			s.Cluster = cmp.Or(s.Group, s.Cluster)
-			addChoice(f, model.NamesSchedule, s.Name, s.Name+": "+schedule.CommandOf(s))
+// addSchedules offers the schedules that the person may see. A schedule on a group is offered once, with the group in its label.
+func (b *Builder) addSchedules(form *reply.Form, visible access.Clusters) {
+	isAdded := map[string]bool{}
+	for _, sched := range b.Config.Schedules {
+		if b.Config.ScheduleWithin(sched, b.Rights.Showing(visible)) && !isAdded[sched.Name] {
+			isAdded[sched.Name] = true
+			sched.Cluster = cmp.Or(sched.Group, sched.Cluster)
+			addChoice(form, model.NamesSchedule, sched.Name, sched.Name+": "+schedule.CommandOf(sched))
 		}
+	}
+}
+
+// addBackupChoices offers the backups that the form's operation can take: `latest` where that works, the backups of the form's cluster,
+// and for some operations those of the other visible clusters. A cluster whose backups can't be read doesn't hide the others.
+func addBackupChoices(form *reply.Form, tx store.Tx, visible access.Clusters) error {
+	op, _ := form.Operations.Find(form.Request.Operation)
+	if op.Name == alsrestore.Rehearse.Name && op.Kinds == model.OnHosts {
+		addChoice(form, model.NamesBackup, model.Latest, "the latest of every series")
+	} else if op.Name == archives.RestoreSource && op.Definition == "" {
+		addChoice(form, model.NamesBackup, model.Latest, "the newest that has it")
 	}
 
 	const noPrefix = ""
-	if op, _ := f.Operations.Find(f.Request.Operation); op.Name == alsrestore.Rehearse.Name && op.Kinds == model.OnHosts {
-		addChoice(f, model.NamesBackup, model.Latest, "the latest of every series")
-	} else if op.Name == archives.RestoreSource && op.Definition == "" {
-		addChoice(f, model.NamesBackup, model.Latest, "the newest that has it")
-	}
-
-	err := addBackups(f, tx, f.Request.Cluster, noPrefix)
-	if op, _ := f.Operations.Find(f.Request.Operation); op.AnyCluster { // A new cluster is restored from the backup of another one.
-		for _, c := range seen {
-			if c.Name != f.Request.Cluster {
-				err = errors.Join(err, addBackups(f, tx, c.Name, "@"+c.Name+": "))
+	errs := []error{addBackups(form, tx, form.Request.Cluster, noPrefix)}
+	if op.AnyCluster { // A new cluster is restored from the backup of another one.
+		for _, cluster := range visible {
+			if cluster.Name != form.Request.Cluster {
+				errs = append(errs, addBackups(form, tx, cluster.Name, "@"+cluster.Name+": "))
 			}
 		}
 	}
+	return errors.Join(errs...)
+}
 
-	read := 0
-	bad := runs.Latest(tx, f.Request.Cluster, func(r runs.Run) bool {
-		read++
-		if seen.Has(r.Request.Cluster) {
-			label := fmt.Sprintf("%s, %s: %s", r.ID, r.State, r.Text)
-			addChoice(f, model.NamesRun, r.ID, label)
-			if osupdates.IsPatch(r.Request) && r.State.Final() && !r.Started.IsZero() {
-				addChoice(f, model.NamesUpdate, r.ID, fmt.Sprintf("%s, %s: %s", r.ID, r.State, cmp.Or(updatedBy(r), r.Text)))
-			}
-			if !r.State.Final() {
-				addChoice(f, model.NamesOpenRun, r.ID, label)
-			}
+// addFromRecentRuns offers the recent runs that the person may see. From the runs on the form's own cluster, it also takes the newest
+// list of nodes and the newest list of patches.
+func addFromRecentRuns(form *reply.Form, tx store.Tx, visible access.Clusters) error {
+	searched := 0
+	return runs.Latest(tx, form.Request.Cluster, func(r runs.Run) bool {
+		searched++
+		if visible.Has(r.Request.Cluster) {
+			addRun(form, r)
 		}
 
-		if r.Request.Cluster == "" || r.Request.Cluster != f.Request.Cluster {
-			return read < maxRunsRead
-		}
-		if f.Nodes == nil && !r.Cluster.IsHosts() {
-			addSurvey(f, r.Cluster)
+		isOnFormsCluster := r.Request.Cluster != "" && r.Request.Cluster == form.Request.Cluster
+		if !isOnFormsCluster {
+			return searched < maxRunsRead
 		}
 
-		if r.Verdict != nil && r.Verdict.Data.Patches != nil && f.Named[model.NamesPatch] == nil {
+		if form.Nodes == nil && !r.Cluster.IsHosts() {
+			addSurvey(form, r.Cluster)
+		}
+		listsPatches := r.Verdict != nil && r.Verdict.Data.Patches != nil
+		if listsPatches && form.Named[model.NamesPatch] == nil {
 			for _, name := range r.Verdict.Data.Patches.Names {
-				addChoice(f, model.NamesPatch, name, name)
+				addChoice(form, model.NamesPatch, name, name)
 			}
 		}
-
-		return read < reply.MaxChoices
+		return searched < reply.MaxChoices
 	})
+}
 
-	return errors.Join(err, bad)
+// addRun offers a run in each list that it belongs to: all runs, the updates that ran, and the open runs.
+func addRun(form *reply.Form, r runs.Run) {
+	label := fmt.Sprintf("%s, %s: %s", r.ID, r.State, r.Text)
+	addChoice(form, model.NamesRun, r.ID, label)
+
+	hasRun := r.State.Final() && !r.Started.IsZero()
+	if hasRun && osupdates.IsPatch(r.Request) {
+		addChoice(form, model.NamesUpdate, r.ID, fmt.Sprintf("%s, %s: %s", r.ID, r.State, cmp.Or(updatedBy(r), r.Text)))
+	}
+	if !r.State.Final() {
+		addChoice(form, model.NamesOpenRun, r.ID, label)
+	}
 }
 
 // updatedBy names the packages of a run's plan, with the day of its start. It returns "" if the plan has none.
 func updatedBy(r runs.Run) string {
 	var names []string
-	for _, one := range osupdates.PlannedPackages(*r.Plan) {
-		names = append(names, one.Name)
+	for _, pkg := range osupdates.PlannedPackages(*r.Plan) {
+		names = append(names, pkg.Name)
 	}
 	if len(names) == 0 {
 		return ""
@@ -200,68 +242,81 @@ func updatedBy(r runs.Run) string {
 	return prose.UpToThree(prose.Unique(names)) + ", " + r.Cluster.TitleTime(r.Started)
 }
 
-// addBackups offers the usable backups of a cluster, the newest first.
-func addBackups(f *reply.Form, tx store.Tx, cluster, prefix string) error {
-	all, err := runs.Backups(tx, cluster)
-	slices.Reverse(all)
-	for _, b := range all {
-		label := fmt.Sprintf("%s, %s, %s", b.At.UTC().Format("2 Jan 15:04 MST"), humanize.IBytes(uint64(max(archives.DataSize(b), 0))),
-			b.Operation)
-		if b.File != "" && model.IsHostName(b.Node) {
-			label = fmt.Sprintf("%s, %s: %s", b.At.UTC().Format("2 Jan 15:04 MST"), b.Node, b.File)
-		}
-		if b.FailedRehearsal() {
-			label += ", didn't load in its rehearsal"
-		}
+// addBackups offers the usable backups of a cluster, the newest first. prefix begins each label, and is "" for the form's own cluster.
+// After an error, the backups that could be read are still offered.
+func addBackups(form *reply.Form, tx store.Tx, cluster, prefix string) error {
+	stored, err := runs.Backups(tx, cluster)
+	for _, backup := range slices.Backward(stored) {
+		label := backupLabel(backup)
 
-		if !archives.IsUsable(b) && b.Gone == "" && b.Seen == backups.Missing { // The file may be back, and the planner checks again.
-			b.Seen = ""
+		// A file that was missing may be back, and the planner checks again.
+		wasMissing := backup.Gone == "" && backup.Seen == backups.Missing
+		if wasMissing && !archives.IsUsable(backup) {
+			backup.Seen = ""
 			label += ", was missing"
 		}
+		if !archives.IsUsable(backup) || !fitsForm(*form, backup) {
+			continue
+		}
 
-		if archives.IsUsable(b) && fitsForm(*f, b) {
-			addChoice(f, model.NamesBackup, b.Run, prefix+label)
-			if b.Source != nil && b.Source.Database != "" && prefix == "" {
-				addChoice(f, archives.NamesDump, b.Run, label)
-			}
+		addChoice(form, model.NamesBackup, backup.Run, prefix+label)
+		isDump := backup.Source != nil && backup.Source.Database != ""
+		if isDump && prefix == "" {
+			addChoice(form, archives.NamesDump, backup.Run, label)
 		}
 	}
 
 	return err
 }
 
+// backupLabel describes a backup in a list of choices: by its host and file if it has those, and otherwise by its size and operation.
+func backupLabel(backup runs.Backup) string {
+	at := backup.At.UTC().Format("2 Jan 15:04 MST")
+	size := humanize.IBytes(uint64(max(archives.DataSize(backup), 0)))
+	label := fmt.Sprintf("%s, %s, %s", at, size, backup.Operation)
+	if backup.File != "" && model.IsHostName(backup.Node) {
+		label = fmt.Sprintf("%s, %s: %s", at, backup.Node, backup.File)
+	}
+
+	if backup.FailedRehearsal() {
+		label += ", didn't load in its rehearsal"
+	}
+	return label
+}
+
 // fitsForm reports whether a form's command can take a backup. Only the restores of plain hosts take the sources of other
 // clusters, and they take nothing but sources.
-func fitsForm(f reply.Form, b runs.Backup) bool {
-	op, _ := f.Operations.Find(f.Request.Operation)
+func fitsForm(form reply.Form, backup runs.Backup) bool {
+	op, _ := form.Operations.Find(form.Request.Operation)
 	if op.NeedsSources && op.Kinds == model.OnHosts {
-		return b.Source != nil
+		return backup.Source != nil
 	}
-	return b.Source == nil || b.Cluster == f.Request.Cluster
+	return backup.Source == nil || backup.Cluster == form.Request.Cluster
 }
 
-func addChoice(f *reply.Form, what model.Named, value, label string) {
-	if len(f.Named[what]) < reply.MaxChoices {
-		f.Named[what] = append(f.Named[what], reply.Choice{Value: value, Label: label})
+// addChoice adds a choice to one of a form's lists, unless that list is full.
+func addChoice(form *reply.Form, list model.Named, value, label string) {
+	if len(form.Named[list]) < reply.MaxChoices {
+		form.Named[list] = append(form.Named[list], reply.Choice{Value: value, Label: label})
 	}
 }
 
-// addSurvey offers the nodes, the roles and kato's flags of a cluster as it was surveyed.
-func addSurvey(f *reply.Form, c model.Cluster) {
-	for i, op := range f.Operations {
-		f.Operations[i].Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl model.Flag) bool { return !c.HasFlag(fl) })
+// addSurvey offers the nodes and the roles of a cluster as a run found them. It also removes the flags that the cluster's kato lacks.
+func addSurvey(form *reply.Form, c model.Cluster) {
+	for i, op := range form.Operations {
+		form.Operations[i].Flags = flagsWhere(op.Flags, c.HasFlag)
 	}
 
 	var roles []string
-	for _, n := range c.Nodes[:min(len(c.Nodes), reply.MaxChoices)] {
-		f.Nodes = append(f.Nodes, reply.Choice{Value: n.Name(), Label: n.Name()})
-		roles = append(roles, n.Roles...)
+	for _, node := range c.Nodes[:min(len(c.Nodes), reply.MaxChoices)] {
+		form.Nodes = append(form.Nodes, reply.Choice{Value: node.Name(), Label: node.Name()})
+		roles = append(roles, node.Roles...)
 	}
 
 	slices.Sort(roles)
 	for _, role := range slices.Compact(roles) {
-		if len(f.Roles) < reply.MaxChoices {
-			f.Roles = append(f.Roles, reply.Choice{Value: role, Label: role})
+		if len(form.Roles) < reply.MaxChoices {
+			form.Roles = append(form.Roles, reply.Choice{Value: role, Label: role})
 		}
 	}
 }
@@ -274,7 +329,8 @@ func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel 
 	ctx, cancel := context.WithTimeout(ctx, previewLimit)
 	defer cancel()
 
-	req, op, err := planner.Parse(b.Rights.CommandsFor(ctx, by, b.Commands, grammar.NamedCluster(text), channel), text)
+	commands := b.Rights.CommandsFor(ctx, by, b.Commands, grammar.NamedCluster(text), channel)
+	req, op, err := planner.Parse(commands, text)
 	if err != nil {
 		return reply.Preview{}, err
 	}
@@ -300,21 +356,27 @@ func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel 
 	return reply.Preview{Run: r, Guarded: b.Rules.NeedsApproval(r)}, nil
 }
 
-// Plan gives a run its plan, and stores neither.
-func (b *Builder) Plan(ctx context.Context, r runs.Run) (_ runs.Run, err error) {
+// Plan returns a run with its plan, and stores neither. If planning fails, the error is a refusal that explains why.
+func (b *Builder) Plan(ctx context.Context, r runs.Run) (runs.Run, error) {
 	if err := b.Queues.Admit(ctx, &r); err != nil {
 		return r, err
 	}
 
-	var plan model.Plan
-	if r, err = b.Planner.WithBackupID(ctx, r); err == nil {
-		r.Cluster, plan, err = b.Planner.Build(ctx, r)
-	}
+	r, err := b.Planner.WithBackupID(ctx, r)
 	if err != nil {
-		why, next := reach.Explain(err)
-		return r, &model.Refusal{Text: why, Next: next}
+		return r, explainedRefusal(err)
+	}
+	var plan model.Plan
+	if r.Cluster, plan, err = b.Planner.Build(ctx, r); err != nil {
+		return r, explainedRefusal(err)
 	}
 
 	r.Plan = &plan
 	return r, nil
+}
+
+// explainedRefusal turns an error of planning into a refusal that gives the cause and the next step.
+func explainedRefusal(err error) error {
+	why, next := reach.Explain(err)
+	return &model.Refusal{Text: why, Next: next}
 }

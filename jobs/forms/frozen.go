@@ -1,8 +1,6 @@
 package forms
 
 import (
-	"errors"
-
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/grammar"
@@ -21,36 +19,45 @@ func (b *Builder) Frozen(tx store.Tx, r runs.Run) (string, error) {
 	return ans.Why, nil
 }
 
-// markForbidden finds the commands of Home's buttons that a freeze would refuse.
-func (b *Builder) markForbidden(tx store.Tx, by runs.Principal, h *reply.Home) (err error) {
-	h.Forbidden = map[string]bool{}
-	mark := func(command, cluster string) {
-		catalogue := policy.CommandsOn(b.Config, b.Commands, cluster)
-		req, bad := grammar.Parse(command, catalogue)
-		op, known := catalogue.Find(req.Operation)
-		if bad != nil || !known || op.Builtin || cluster == "" || req.Has(model.FlagAt) {
-			return
+// markForbidden fills home.Forbidden with the commands of Home's buttons that a freeze would refuse.
+func (b *Builder) markForbidden(tx store.Tx, by runs.Principal, home *reply.Home) error {
+	type button struct{ command, cluster string }
+	var buttons []button
+	for _, cluster := range home.Clusters {
+		buttons = append(buttons, button{string(cluster.BackUp()), cluster.Name})
+	}
+	for _, sched := range home.Schedules {
+		buttons = append(buttons, button{sched.Command, sched.Cluster})
+	}
+	for _, r := range home.Mine {
+		buttons = append(buttons, button{r.Text, r.Request.Cluster})
+	}
+
+	home.Forbidden = map[string]bool{}
+	for _, btn := range buttons {
+		isForbidden, err := b.freezeRefuses(tx, by, btn.command, btn.cluster)
+		if err != nil {
+			return err
 		}
-
-		req.Cluster = cluster
-		why, unread := b.Frozen(tx, runs.Run{By: by, Request: req, Effect: op.Effect(req), State: runs.Planned})
-		err = errors.Join(err, unread)
-		if why != "" {
-			h.Forbidden[command] = true
+		if isForbidden {
+			home.Forbidden[btn.command] = true
 		}
 	}
+	return nil
+}
 
-	for _, c := range h.Clusters {
-		mark(string(c.BackUp()), c.Name)
+// freezeRefuses reports whether a freeze would refuse a person's command on a cluster now. It is false for a command that is invalid or
+// built in, that has no cluster, or that starts at a time of its own.
+func (b *Builder) freezeRefuses(tx store.Tx, by runs.Principal, command, cluster string) (bool, error) {
+	catalogue := policy.CommandsOn(b.Config, b.Commands, cluster)
+	req, parseErr := grammar.Parse(command, catalogue)
+	op, isKnown := catalogue.Find(req.Operation)
+	becomesRun := parseErr == nil && isKnown && !op.Builtin
+	if !becomesRun || cluster == "" || req.Has(model.FlagAt) {
+		return false, nil
 	}
 
-	for _, s := range h.Schedules {
-		mark(s.Command, s.Cluster)
-	}
-
-	for _, r := range h.Mine {
-		mark(r.Text, r.Request.Cluster)
-	}
-
-	return err
+	req.Cluster = cluster
+	why, err := b.Frozen(tx, runs.Run{By: by, Request: req, Effect: op.Effect(req), State: runs.Planned})
+	return why != "", err
 }

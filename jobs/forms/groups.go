@@ -13,56 +13,65 @@ import (
 )
 
 // groupsOf returns the groups that a person may choose in a form, with `all` last.
-func (b *Builder) groupsOf(seen access.Clusters) []access.Group {
-	groups := b.Rights.NamedGroups(seen)
-	if _, taken := b.Config.Cluster(config.GroupAll); !taken && len(seen) > 1 {
-		groups = append(groups, access.Group{Name: config.GroupAll, Clusters: seen})
+func (b *Builder) groupsOf(visible access.Clusters) []access.Group {
+	groups := b.Rights.NamedGroups(visible)
+	if _, isClusterName := b.Config.Cluster(config.GroupAll); !isClusterName && len(visible) > 1 {
+		groups = append(groups, access.Group{Name: config.GroupAll, Clusters: visible})
 	}
 	return groups
 }
 
 // offerGroups adds the groups that can take the form's operation. If the chosen group can't, the person has to choose again.
-func (b *Builder) offerGroups(f *reply.Form, groups []access.Group) {
-	op, chosen := f.Operations.Find(f.Request.Operation)
-	for _, g := range groups {
-		if !chosen || b.canTake(g, op, f.Request) {
-			f.Groups = append(f.Groups, reply.Choice{Value: g.Name, Label: "@" + g.Name + " (group)"})
-		} else if f.Request.Cluster == g.Name {
-			f.Request.Cluster = ""
+func (b *Builder) offerGroups(form *reply.Form, groups []access.Group) {
+	op, hasOperation := form.Operations.Find(form.Request.Operation)
+	for _, group := range groups {
+		if !hasOperation || b.canTake(group, op, form.Request) {
+			form.Groups = append(form.Groups, reply.Choice{Value: group.Name, Label: "@" + group.Name + " (group)"})
+		} else if form.Request.Cluster == group.Name {
+			form.Request.Cluster = ""
 		}
 	}
 }
 
 // fitToGroup adapts a form to the group that is chosen in it. One cluster that demands a reason is enough, and a change on a group
 // names no node.
-func (b *Builder) fitToGroup(f *reply.Form, members access.Clusters) {
-	f.NeedReason = slices.ContainsFunc(members, func(c config.Cluster) bool { return b.rulesOf(c.Name, access.Clusters{c}).Reason })
-	for i, op := range f.Operations {
-		if op.Effect(model.Request{Operation: op.Name}) != model.Read && !needsOneCluster(op) {
-			f.Operations[i].Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl model.Flag) bool { return isNode(fl.Kind) })
+func (b *Builder) fitToGroup(form *reply.Form, members access.Clusters) {
+	demandsReason := func(c config.Cluster) bool { return b.rulesOf(c.Name, access.Clusters{c}).Reason }
+	form.NeedReason = slices.ContainsFunc(members, demandsReason)
+
+	for i, op := range form.Operations {
+		isChange := op.Effect(model.Request{Operation: op.Name}) != model.Read
+		if isChange && !needsOneCluster(op) {
+			form.Operations[i].Flags = flagsWhere(op.Flags, func(flag model.Flag) bool { return !namesNode(flag.Kind) })
 		}
 	}
 }
 
-func isNode(k model.ValueKind) bool {
-	return k == model.KindIP || k == model.KindHost || k == model.KindHosts
+// namesNode reports whether a value of this kind names nodes or hosts.
+func namesNode(kind model.ValueKind) bool {
+	return kind == model.KindIP || kind == model.KindHost || kind == model.KindHosts
 }
 
 // canTake reports whether a group is worth offering for an operation. The engine still checks the command that is sent.
-func (b *Builder) canTake(g access.Group, op model.Operation, req model.Request) bool {
+func (b *Builder) canTake(group access.Group, op model.Operation, req model.Request) bool {
 	if op.Builtin {
 		return true
 	}
 
+	effect := op.Effect(req)
+	if effect == model.Destroy {
+		return false
+	}
 	// A group is Partial if it has clusters that the person may not see. Only a read may leave those out.
-	if effect := op.Effect(req); effect == model.Destroy || effect != model.Read && (g.Partial || needsOneCluster(op)) {
+	isOnlyForReads := group.Partial || needsOneCluster(op)
+	if effect != model.Read && isOnlyForReads {
 		return false
 	}
 
-	type sort struct{ hosts, sources bool }
-	kindHasCommand := map[sort]bool{} // The catalogue of each kind of cluster is built only once.
-	for _, c := range g.Clusters {
-		kind := sort{c.IsHosts(), configured.HaveSources(c)}
+	type clusterKind struct{ hosts, sources bool }
+	kindHasCommand := map[clusterKind]bool{} // The catalogue of each kind of cluster is built only once.
+	for _, c := range group.Clusters {
+		kind := clusterKind{c.IsHosts(), configured.HaveSources(c)}
 		if _, known := kindHasCommand[kind]; !known {
 			_, kindHasCommand[kind] = grammar.Meant(policy.CommandsOn(b.Config, b.Commands, c.Name), op.Name)
 		}
@@ -77,8 +86,18 @@ func (b *Builder) canTake(g access.Group, op model.Operation, req model.Request)
 
 // needsOneCluster reports whether an operation can't be requested without naming a node or a backup, which belongs to one cluster.
 func needsOneCluster(op model.Operation) bool {
-	return slices.ContainsFunc(op.Flags, func(f model.Flag) bool { return f.Required && isNode(f.Kind) }) ||
-		slices.ContainsFunc(op.Params, func(p model.Param) bool {
-			return !p.Optional && (isNode(p.Kind) || p.Names == model.NamesBackup || p.Files != "")
-		})
+	for _, flag := range op.Flags {
+		if flag.Required && namesNode(flag.Kind) {
+			return true
+		}
+	}
+
+	for _, param := range op.Params {
+		namesBackup := param.Names == model.NamesBackup || param.Files != ""
+		belongsToCluster := namesBackup || namesNode(param.Kind)
+		if belongsToCluster && !param.Optional {
+			return true
+		}
+	}
+	return false
 }

@@ -3,32 +3,31 @@ package forms
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
 	"alsbot/internal/config"
 	"alsbot/internal/health/report"
-	"alsbot/internal/model"
 	"alsbot/internal/runs"
 	"alsbot/jobs/access"
+	"alsbot/jobs/policy"
 	"alsbot/jobs/reply"
 	"alsbot/jobs/schedule"
 	"alsbot/store"
 )
 
 // Watched returns what the store knows of a cluster. The error is a *NotClusterError if the config has no such cluster.
-func (b *Builder) Watched(ctx context.Context, cluster string) (w report.Cluster, err error) {
+func (b *Builder) Watched(ctx context.Context, cluster string) (known report.Cluster, err error) {
 	c, ok := b.Config.Cluster(cluster)
 	if !ok {
-		return w, &NotClusterError{cluster}
+		return known, &NotClusterError{cluster}
 	}
 
 	err = b.Store.View(ctx, func(tx store.Tx) (err error) {
-		w, err = report.ReadWhole(tx, b.Config, c, time.Now())
+		known, err = report.ReadWhole(tx, b.Config, c, time.Now())
 		return err
 	})
-	return w, err
+	return known, err
 }
 
 // NotClusterError says that the config has no cluster of a name.
@@ -37,39 +36,57 @@ type NotClusterError struct{ Name string }
 func (n *NotClusterError) Error() string { return "the config names no cluster " + n.Name }
 
 const (
-	homeRuns     = 5
-	homeReadBack = 500 // how many recent runs are searched for the person's own
+	maxOwnRuns      = 5   // how many of the person's own runs Home shows
+	maxRunsSearched = 500 // how many recent runs are searched for the person's own
 )
 
 // Home returns the overview for a person, from the store alone.
-func (b *Builder) Home(ctx context.Context, by runs.Principal) (h reply.Home, err error) {
-	seen, err := b.Rights.Visible(ctx, by, access.AllClusters)
+func (b *Builder) Home(ctx context.Context, by runs.Principal) (home reply.Home, err error) {
+	visible, err := b.Rights.Visible(ctx, by, access.AllClusters)
 	if err != nil {
-		return h, err
+		return home, err
+	}
+	home.Roles = b.rolesOf(ctx, by, visible)
+
+	err = b.Store.View(ctx, func(tx store.Tx) (err error) {
+		if home.Clusters, err = report.ReadAll(tx, b.Config, visible, time.Now()); err != nil {
+			return err
+		}
+		if home.Coming, err = b.Queues.Coming(tx, b.Rights.Showing(visible)); err != nil {
+			return err
+		}
+		home.Schedules = schedulesIn(b.Config, home.Coming)
+
+		if err := b.addOpenRuns(tx, by, visible, &home); err != nil {
+			return err
+		}
+		if home.Mine, err = b.lastOwnRuns(tx, by, visible); err != nil {
+			return err
+		}
+		return b.markForbidden(tx, by, &home)
+	})
+	if err != nil {
+		return home, err
 	}
 
-	h.Roles = map[string][]reply.Role{}
-	for _, c := range seen {
+	// The requests that the person may decide come first, and then those that expire soonest.
+	slices.SortStableFunc(home.Waiting, func(x, y reply.Request) int {
+		return cmp.Or(trueFirst(x.May, y.May), x.Approval.Expires.Compare(y.Approval.Expires))
+	})
+	return home, nil
+}
+
+// rolesOf returns a person's roles on some clusters, by cluster. A role whose lookup fails is left out.
+func (b *Builder) rolesOf(ctx context.Context, by runs.Principal, clusters access.Clusters) map[string][]reply.Role {
+	roles := map[string][]reply.Role{}
+	for _, cluster := range clusters {
 		for _, role := range []reply.Role{reply.Viewer, reply.Operator, reply.Approver} {
-			if ok, err := b.Rights.May(ctx, by, role, c.Name, access.Cached); err == nil && ok {
-				h.Roles[c.Name] = append(h.Roles[c.Name], role)
+			if ok, err := b.Rights.May(ctx, by, role, cluster.Name, access.Cached); err == nil && ok {
+				roles[cluster.Name] = append(roles[cluster.Name], role)
 			}
 		}
 	}
-
-	err = b.Store.View(ctx, func(tx store.Tx) error {
-		if h.Clusters, err = report.ReadAll(tx, b.Config, seen, time.Now()); err != nil {
-			return err
-		}
-		h.Coming, err = b.Queues.Coming(tx, b.Rights.Showing(seen))
-		h.Schedules = schedulesIn(b.Config, h.Coming)
-		return errors.Join(err, b.homeRuns(tx, by, seen, &h), b.markForbidden(tx, by, &h))
-	})
-
-	slices.SortStableFunc(h.Waiting, func(x, y reply.Request) int {
-		return cmp.Or(trueFirst(x.May, y.May), x.Approval.Expires.Compare(y.Approval.Expires))
-	})
-	return h, err
+	return roles
 }
 
 // trueFirst compares two booleans so that true sorts first.
@@ -83,54 +100,77 @@ func trueFirst(a, b bool) int {
 	return 1
 }
 
-// homeRuns adds to a Home page the requests that wait for approval, the open changes, and the person's own last runs.
-func (b *Builder) homeRuns(tx store.Tx, by runs.Principal, seen access.Clusters, h *reply.Home) error {
-	err := runs.EachActive(tx, func(runs.State) bool { return true }, func(r runs.Run) error {
-		if !seen.Has(r.Request.Cluster) {
+// addOpenRuns adds to a Home page the requests that wait for approval, and the other open changes, on the visible clusters. home.Roles
+// must be set.
+func (b *Builder) addOpenRuns(tx store.Tx, by runs.Principal, visible access.Clusters, home *reply.Home) error {
+	anyState := func(runs.State) bool { return true }
+	return runs.EachActive(tx, anyState, func(r runs.Run) error {
+		if !visible.Has(r.Request.Cluster) {
 			return nil
 		}
 
-		a, ok, err := runs.GetApproval(tx, r.ID)
-		switch {
-		case r.State == runs.Awaiting && ok && a.State == runs.ApprovalWaiting:
-			may := slices.Contains(h.Roles[r.Request.Cluster], reply.Approver) &&
-				b.Rights.OwnVote(by, r) == ""
-			frozen, unread := b.Frozen(tx, r)
-			err = errors.Join(err, unread)
-			h.Waiting = append(h.Waiting, reply.Request{Run: r, Approval: a, May: may, Frozen: frozen})
-		case r.Effect != model.Read && !r.Request.Dry:
-			h.Running = append(h.Running, r)
+		approval, exists, err := runs.GetApproval(tx, r.ID)
+		if err != nil {
+			return err
+		}
+		needsDecision := r.State == runs.Awaiting && exists && approval.State == runs.ApprovalWaiting
+		if !needsDecision {
+			if !policy.ReadOnly(r) {
+				home.Running = append(home.Running, r)
+			}
+			return nil
 		}
 
-		return err
+		frozen, err := b.Frozen(tx, r)
+		if err != nil {
+			return err
+		}
+		isApprover := slices.Contains(home.Roles[r.Request.Cluster], reply.Approver)
+		mayDecide := isApprover && b.Rights.OwnVote(by, r) == ""
+		home.Waiting = append(home.Waiting, reply.Request{Run: r, Approval: approval, May: mayDecide, Frozen: frozen})
+		return nil
 	})
+}
 
-	read := 0
+// lastOwnRuns returns the last ended runs that a person requested on the visible clusters, the newest first.
+func (b *Builder) lastOwnRuns(tx store.Tx, by runs.Principal, visible access.Clusters) ([]runs.Run, error) {
+	var ids []string
+	searched := 0
 	const everyCluster = ""
-	unlisted := runs.LatestHeads(tx, everyCluster, func(head runs.Run) bool {
-		if b.Rights.SamePerson(by, head.By) && head.State.Final() && seen.Has(head.Request.Cluster) {
-			r, _, unread := runs.Get(tx, head.ID)
-			h.Mine = append(h.Mine, r)
-			err = errors.Join(err, unread)
+	err := runs.LatestHeads(tx, everyCluster, func(head runs.Run) bool {
+		isOwnEndedRun := b.Rights.SamePerson(by, head.By) && head.State.Final()
+		if isOwnEndedRun && visible.Has(head.Request.Cluster) {
+			ids = append(ids, head.ID)
 		}
-		read++
-		return len(h.Mine) < homeRuns && read < homeReadBack
+		searched++
+		return len(ids) < maxOwnRuns && searched < maxRunsSearched
 	})
+	if err != nil {
+		return nil, err
+	}
 
-	return errors.Join(err, unlisted)
+	var own []runs.Run
+	for _, id := range ids {
+		r, _, err := runs.Get(tx, id)
+		if err != nil {
+			return nil, err
+		}
+		own = append(own, r)
+	}
+	return own, nil
 }
 
 // schedulesIn returns the schedules in a list of what is coming, with the paused ones last.
 func schedulesIn(cfg *config.Config, coming []report.Event) (next []reply.NextRun) {
 	commands := map[string]string{}
-	for _, s := range cfg.Schedules {
-		commands[s.Name+" @"+s.Cluster] = schedule.CommandOf(s)
+	for _, sched := range cfg.Schedules {
+		commands[sched.Name+" @"+sched.Cluster] = schedule.CommandOf(sched)
 	}
 
-	for _, e := range coming {
-		if e.Schedule != "" {
-			next = append(next, reply.NextRun{Name: e.Schedule, Command: commands[e.Schedule+" @"+e.Cluster], Cluster: e.Cluster,
-				Next: e.At, Paused: e.Paused})
+	for _, event := range coming {
+		if event.Schedule != "" {
+			command := commands[event.Schedule+" @"+event.Cluster]
+			next = append(next, reply.NextRun{Name: event.Schedule, Command: command, Cluster: event.Cluster, Next: event.At, Paused: event.Paused})
 		}
 	}
 
@@ -141,12 +181,13 @@ func schedulesIn(cfg *config.Config, coming []report.Event) (next []reply.NextRu
 // Coming returns the runs that wait and the next time of each schedule, on the clusters that a person may see. Runs that are in
 // a queue come first, and the rest is in the order in which it will start. Requests that still need approval aren't listed.
 func (b *Builder) Coming(ctx context.Context, by runs.Principal) (events []report.Event, err error) {
-	seen, err := b.Rights.Visible(ctx, by, access.AllClusters)
+	visible, err := b.Rights.Visible(ctx, by, access.AllClusters)
 	if err != nil {
 		return nil, err
 	}
+
 	err = b.Store.View(ctx, func(tx store.Tx) error {
-		events, err = b.Queues.Coming(tx, b.Rights.Showing(seen))
+		events, err = b.Queues.Coming(tx, b.Rights.Showing(visible))
 		return err
 	})
 	return events, err

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
-	"slices"
 	"strings"
 	"time"
 
@@ -31,7 +30,7 @@ const (
 	maxOneLine = 100 // Output of a single line with up to this many bytes is shown in the row.
 )
 
-// answer is all that one cluster has answered.
+// answer is all that one cluster answered.
 type answer struct {
 	verdict   model.Verdict
 	results   model.Results
@@ -39,60 +38,64 @@ type answer struct {
 	guarded   bool     // Only some people may read the output, so it stays out of the row.
 }
 
-// ask asks one member of a run, and stores the details of its answer.
+// ask asks member i of a run, and stores the details of its answer. A failure on the cluster becomes the member's verdict. The arrival has
+// an error only if the read was interrupted, or if the store failed.
 func (p *Poller) ask(ctx context.Context, r runs.Run, i int) arrival {
-	a := arrival{index: i, member: r.Members[i], step: r.Steps[i]}
-	a.step.Started = time.Now().UTC().Round(0)
-	got, err := p.answerOf(ctx, r, a.member)
+	result := arrival{index: i, member: r.Members[i], step: r.Steps[i]}
+	result.step.Started = time.Now().UTC().Round(0)
+	ans, err := p.answerOf(ctx, r, result.member)
 	if driver.WaitsForStore(err) || ctx.Err() != nil {
-		a.err = errors.Join(err, ctx.Err())
-		return a
+		result.err = errors.Join(err, ctx.Err()) // Either of the two may be nil.
+		return result
 	}
-	if err != nil && got.verdict.Outcome == "" {
-		got.verdict = failure(r.ID, err)
+	if err != nil && ans.verdict.Outcome == "" {
+		ans.verdict = failure(r.ID, err)
 	}
 
-	details := got.details()
-	a.member.Verdict = got.row()
-	a.member.Installed = got.installed
-	a.step.Size = int64(len(details))
-	a.step.Ended = time.Now().UTC().Round(0)
+	details := ans.details()
+	result.member.Verdict = ans.row()
+	result.member.Installed = ans.installed
+	result.step.Size = int64(len(details))
+	result.step.Ended = time.Now().UTC().Round(0)
 	if err == nil {
-		a.step.Exit = new(0)
+		result.step.Exit = new(0)
 	} else {
-		a.step.Trouble = a.member.Verdict.Summary
+		result.step.Trouble = result.member.Verdict.Summary
 	}
 
-	a.err = p.storeDetails(ctx, a.step.Blob, details)
-	return a
+	result.err = p.storeDetails(ctx, result.step.Blob, details)
+	return result
 }
 
-// storeDetails replaces whatever an attempt before a restart has left in a blob.
+// storeDetails writes the details of an answer into a blob. It replaces whatever an attempt before a restart left there.
 func (p *Poller) storeDetails(ctx context.Context, blob string, details []byte) error {
-	left, err := p.Store.BlobSize(ctx, blob)
-	if err == nil && left > 0 {
-		err = p.Store.DeleteBlob(ctx, blob)
-	}
+	oldSize, err := p.Store.BlobSize(ctx, blob)
 	if err != nil {
 		return err
+	}
+	if oldSize > 0 {
+		if err := p.Store.DeleteBlob(ctx, blob); err != nil {
+			return err
+		}
 	}
 	return p.Store.WriteBlob(ctx, blob, 0, details)
 }
 
-// answerOf runs a member's command. A panic fails only this cluster's row.
-func (p *Poller) answerOf(ctx context.Context, r runs.Run, m runs.Member) (got answer, err error) {
+// answerOf runs a member's command. The answer may contain a verdict even if there is an error. A panic fails only this cluster's row.
+func (p *Poller) answerOf(ctx context.Context, r runs.Run, member runs.Member) (ans answer, err error) {
 	defer func() {
-		if cause := recover(); cause != nil {
-			p.Log.Error("panic", "run", r.ID, "cluster", m.Cluster, "panic", cause, "stack", string(debug.Stack()))
-			got, err = answer{}, &model.Refusal{Text: "alsbot stopped this read because of an internal error",
+		if panicValue := recover(); panicValue != nil {
+			p.Log.Error("panic", "run", r.ID, "cluster", member.Cluster, "panic", panicValue, "stack", string(debug.Stack()))
+			ans = answer{}
+			err = &model.Refusal{Text: "alsbot stopped this read because of an internal error",
 				Next: model.Advise("Report it with the log lines that name run %s", r.ID)}
 		}
 	}()
 
-	req, op, err := p.requestOf(r, m)
+	req, op, err := p.requestOf(r, member)
 	switch {
 	case err != nil:
-		return got, err
+		return ans, err
 	case req.Dry:
 		return p.forecast(ctx, r, req, op)
 	case req.Operation == groupresult.PatchStatus:
@@ -103,7 +106,8 @@ func (p *Poller) answerOf(ctx context.Context, r runs.Run, m runs.Member) (got a
 	return answer{verdict: reading.Verdict, results: reading.Results, guarded: len(op.Who) > 0}, err
 }
 
-// read reads one cluster, and gives its verdict what the list of problems says.
+// read reads one cluster, and completes its verdict with what the list of problems says. The caller shows the verdict even if completing it
+// fails.
 func (p *Poller) read(ctx context.Context, r runs.Run, req model.Request) (reader.Result, error) {
 	reading, err := p.Reader.Read(ctx, r, req)
 	if err != nil || reading.Run.Plan == nil {
@@ -116,65 +120,73 @@ func (p *Poller) read(ctx context.Context, r runs.Run, req model.Request) (reade
 }
 
 // requestOf returns a member's request. The config may have been reloaded since the run was requested.
-func (p *Poller) requestOf(r runs.Run, m runs.Member) (model.Request, model.Operation, error) {
-	c, ok := p.Config.Cluster(m.Cluster)
+func (p *Poller) requestOf(r runs.Run, member runs.Member) (model.Request, model.Operation, error) {
+	cluster, ok := p.Config.Cluster(member.Cluster)
 	if !ok {
 		return model.Request{}, model.Operation{}, &model.Refusal{Text: "No longer in alsbot's config"}
 	}
-	req, op, err := planner.Parse(policy.CommandsOn(p.Config, p.Commands, c.Name), m.Command)
-	req.Cluster = c.Name
-	req.Definition = r.Request.Definition // The planner refuses a procedure whose definition has changed.
+
+	req, op, err := planner.Parse(policy.CommandsOn(p.Config, p.Commands, cluster.Name), member.Command)
+	req.Cluster = cluster.Name
+	req.Definition = r.Request.Definition // The planner refuses a procedure whose definition changed.
 	return req, op, err
 }
 
-// failure returns the verdict on a cluster that gave no answer to judge.
+// failure returns the verdict on a cluster that gave no answer to judge, because of err. run is the ID of the run on the group.
 func failure(run string, err error) model.Verdict {
-	v := model.Verdict{Outcome: model.Failed, Whole: true}
-	v.Summary, v.Next = reach.Explain(err)
-	if away, ok := errors.AsType[*reach.UnreachableError](err); ok {
-		v.Summary, v.Next = prose.Capitalized(away.Clause), away.NextStep(run)
-	} else if node, ok := errors.AsType[*executor.Error](err); ok && node.Node != "" {
-		v.Summary = reach.NodeName(node) + ": " + v.Summary
+	verdict := model.Verdict{Outcome: model.Failed, Whole: true}
+	verdict.Summary, verdict.Next = reach.Explain(err)
+	if unreachable, ok := errors.AsType[*reach.UnreachableError](err); ok {
+		verdict.Summary, verdict.Next = prose.Capitalized(unreachable.Clause), unreachable.NextStep(run)
+	} else if nodeErr, ok := errors.AsType[*executor.Error](err); ok && nodeErr.Node != "" {
+		verdict.Summary = reach.NodeName(nodeErr) + ": " + verdict.Summary
 	}
-	v.Summary = sentence(v.Summary)
-	v.Next = v.Next.AsSentence()
-	return v
+
+	verdict.Summary = sentence(verdict.Summary)
+	verdict.Next = verdict.Next.AsSentence()
+	return verdict
 }
 
+// sentence adds a period to a text, unless the text already ends with one.
 func sentence(text string) string { return strings.TrimSuffix(text, ".") + "." }
 
-// row returns the part of a verdict that the run's record keeps, which has to hold those of all clusters. Whole is true if the row
-// answers the question without the details.
+// row returns the part of a verdict that the run's record keeps. It is small, because the record contains the rows of all clusters.
+// Its field Whole is true if the row answers the question without the details.
 func (a answer) row() *model.Verdict {
-	v := a.verdict
-	d := v.Data
-	hasFigures := d.Roles != nil || d.Patches != nil || d.OS != nil || d.Maintenance != "" || d.Version != ""
-	d.OS = nil // It has an entry for each node.
-	if d.CVE != nil {
-		hasFigures = namesEachNode(*d.CVE) && len(v.Summary) <= maxRow
-		d.CVE = &model.CVEReading{ID: d.CVE.ID, Counts: d.CVE.Counts, RunsIn: d.CVE.RunsIn}
+	verdict := a.verdict
+	data := verdict.Data
+	hasFigures := data.Roles != nil || data.Patches != nil || data.OS != nil || data.Maintenance != "" || data.Version != ""
+	data.OS = nil // It has an entry for each node.
+	if data.CVE != nil {
+		hasFigures = namesEachNode(*data.CVE) && len(verdict.Summary) <= maxRow
+		data.CVE = &model.CVEReading{ID: data.CVE.ID, Counts: data.CVE.Counts, RunsIn: data.CVE.RunsIn}
 	}
 
-	row := &model.Verdict{Outcome: model.Failed, Summary: printed.Printable(v.Summary, maxRow), Concern: v.Concern, Next: v.Next,
-		Data: d, Whole: true}
-	if v.Outcome != model.Succeeded {
+	row := &model.Verdict{Outcome: model.Failed, Summary: printed.Printable(verdict.Summary, maxRow), Concern: verdict.Concern,
+		Next: verdict.Next, Data: data, Whole: true}
+	if verdict.Outcome != model.Succeeded {
 		return row
 	}
 
 	row.Outcome = model.Succeeded
-	row.Screen = v.Screen
-	row.Whole = hasFigures || v.Whole && v.ReportForPeople() == ""
+	row.Screen = verdict.Screen
+	summarySaysAll := verdict.Whole && verdict.ReportForPeople() == ""
+	row.Whole = hasFigures || summarySaysAll
 
 	// A single short line of output replaces the summary, unless the verdict already has the whole answer or a warning.
-	if line := a.onlyLine(); !row.Whole && !v.Whole && !v.Concern && !a.guarded && line != "" {
+	summaryMustStay := row.Whole || verdict.Whole || verdict.Concern
+	if summaryMustStay || a.guarded {
+		return row
+	}
+	if line := a.onlyLine(); line != "" {
 		row.Summary = line
 		row.Whole = true
 	}
-
 	return row
 }
 
-// namesEachNode reports whether a reading's summary leaves no doubt about any node: it names the nodes of all answers but one.
+// namesEachNode reports whether a reading's summary shows the answer of every node. That is so if it only counts the nodes of one answer
+// at most, and names the nodes of all other answers.
 func namesEachNode(reading model.CVEReading) bool {
 	counted := 0
 	for _, nodes := range reading.Nodes {
@@ -185,12 +197,17 @@ func namesEachNode(reading model.CVEReading) bool {
 	return counted <= 1
 }
 
-// onlyLine returns the output in quotation marks if a single command has printed a single short line, and otherwise "".
+// onlyLine returns the output in quotation marks if a single command printed a single short line, and otherwise "".
 func (a answer) onlyLine() string {
-	if len(a.results) != 1 || len(a.results[0].Output) > maxOneLine || a.results[0].Cut {
+	if len(a.results) != 1 {
 		return ""
 	}
-	line := strings.TrimSpace(string(a.results[0].Output))
+	result := a.results[0]
+	if len(result.Output) > maxOneLine || result.Cut {
+		return ""
+	}
+
+	line := strings.TrimSpace(string(result.Output))
 	if strings.ContainsAny(line, "\r\n") {
 		return ""
 	}
@@ -199,19 +216,23 @@ func (a answer) onlyLine() string {
 
 // details returns what a read of this cluster alone would have shown.
 func (a answer) details() []byte {
-	v := a.verdict
-	text := bytes.NewBufferString(v.Summary + "\n")
-	for _, part := range []string{v.ReportForPeople(), v.Next.Specific().Text} {
+	verdict := a.verdict
+	text := bytes.NewBufferString(verdict.Summary + "\n")
+	for _, part := range []string{verdict.ReportForPeople(), verdict.Next.Specific().Text} {
 		if part != "" {
 			text.WriteString(strings.TrimRight(part, "\n") + "\n")
 		}
 	}
 
-	if v.Whole && v.Outcome == model.Succeeded { // The verdict has all that the output says.
+	if verdict.Whole && verdict.Outcome == model.Succeeded { // The verdict contains all that the output says.
 		return text.Bytes()
 	}
 
-	for _, res := range slices.DeleteFunc(slices.Clone(a.results), func(res model.Result) bool { return len(res.Output) == 0 }) {
+	for _, res := range a.results {
+		if len(res.Output) == 0 {
+			continue
+		}
+
 		output := res.Output
 		if res.Cut { // The first line is incomplete, and masking wouldn't recognize half a secret.
 			_, output, _ = bytes.Cut(output, []byte("\n"))

@@ -13,44 +13,46 @@ import (
 
 // forecast plans a dry run on one cluster. Its row says what the command would do, when, and which approval it needs.
 func (p *Poller) forecast(ctx context.Context, r runs.Run, req model.Request, op model.Operation) (answer, error) {
-	one := runs.Run{ID: r.ID, Text: req.Command(), Request: req, Effect: op.Effect(req), By: r.By, Asked: r.Asked, State: runs.Planned}
-	err := p.Queues.Admit(ctx, &one)
-	if err == nil {
-		one, err = p.Planner.WithBackupID(ctx, one)
+	trial := runs.Run{ID: r.ID, Text: req.Command(), Request: req, Effect: op.Effect(req), By: r.By, Asked: r.Asked, State: runs.Planned}
+	if err := p.Queues.Admit(ctx, &trial); err != nil {
+		return answer{}, err
 	}
+	trial, err := p.Planner.WithBackupID(ctx, trial)
 	if err != nil {
 		return answer{}, err
 	}
 
-	c, plan, err := p.Planner.Build(ctx, one)
+	c, plan, err := p.Planner.Build(ctx, trial)
 	if err != nil {
 		return answer{}, err
 	}
-	if f, stopped := plan.Stopped(); stopped {
-		return answer{}, &model.Refusal{Text: f.Text, Next: f.Fix}
+	if finding, stopped := plan.Stopped(); stopped {
+		return answer{}, &model.Refusal{Text: finding.Text, Next: finding.Fix}
 	}
 
-	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: sentence("Nothing to do: " + plan.Nothing)}
+	verdict := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	if plan.Nothing != "" {
-		return answer{verdict: v}, nil
+		verdict.Summary = sentence("Nothing to do: " + plan.Nothing)
+		return answer{verdict: verdict}, nil
 	}
 
-	one.Request.Dry = false
-	v.Summary = sentence(impact.Question(ops.OperationOn(c.Kind, req), one.Request, c, plan)) + " " + p.conditions(one)
-	v.Report = queue.DescribePlan(plan)
-	if found := plan.Warnings(); len(found) > 0 {
-		v.Summary += " Warning: " + sentence(found[0].Text)
-		v.Concern = true
+	trial.Request.Dry = false // The row describes the real command.
+	question := impact.Question(ops.OperationOn(c.Kind, req), trial.Request, c, plan)
+	verdict.Summary = sentence(question) + " " + p.conditions(trial)
+	verdict.Report = queue.DescribePlan(plan)
+	if warnings := plan.Warnings(); len(warnings) > 0 {
+		verdict.Summary += " Warning: " + sentence(warnings[0].Text)
+		verdict.Concern = true
 	}
 
-	return answer{verdict: v}, nil
+	return answer{verdict: verdict}, nil
 }
 
 // conditions says which approval a run would need, and when it would start if that isn't at once.
-func (p *Poller) conditions(meant runs.Run) string {
-	text := strings.Replace(p.Rules.DescribeNeeds(meant), "On @"+meant.Request.Cluster+" it", "It", 1) // The row has the name.
-	if when := p.Rules.StartClause(meant); when != "" {
-		text += " It starts" + when + "."
+func (p *Poller) conditions(r runs.Run) string {
+	text := strings.Replace(p.Rules.DescribeNeeds(r), "On @"+r.Request.Cluster+" it", "It", 1) // The row already names the cluster.
+	if clause := p.Rules.StartClause(r); clause != "" {
+		text += " It starts" + clause + "."
 	}
 	return text
 }

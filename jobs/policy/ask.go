@@ -12,75 +12,82 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file has the requests of schedules with `ask`.
+// This file contains the requests of schedules with `ask`.
 
 // RequestFor returns the run of a schedule for one of its times, without an ID. With `ask`, that is a request with --at, which
-// needs approval whatever its effect.
-func (p Rules) RequestFor(s config.Schedule, slot time.Time) (runs.Run, error) {
-	r, err := ScheduledRun(p.Config, p.Commands, s)
+// needs approval whatever its effect. The run's Slot is set even if the schedule's command is refused.
+func (p Rules) RequestFor(sched config.Schedule, slot time.Time) (runs.Run, error) {
+	r, err := ScheduledRun(p.Config, p.Commands, sched)
 	r.Slot = slot.UTC()
-	if s.Ask > 0 && err == nil {
+	if err != nil {
+		return r, err
+	}
+
+	if sched.Ask > 0 {
 		r.At = r.Slot
 		r.Request = withTime(r.Request, model.FlagAt, slot)
 		r.Text = r.Request.Command()
 		r.Quorum = p.ApprovalFor(r).Quorum
 	}
-	return r, err
+	return r, nil
 }
 
-// StillAsks reports whether the config's schedule would make a request that it has made earlier.
+// StillAsks reports whether the schedule that requested a run would make the same request with the present config.
 func (p Rules) StillAsks(r runs.Run) bool {
 	i := p.ScheduleOf(r)
 	if i < 0 {
 		return false
 	}
 
-	s := p.Config.Schedules[i]
-	times, err := timetable.Parse(s.Cron, s.Timezone)
+	sched := p.Config.Schedules[i]
+	times, err := timetable.Parse(sched.Cron, sched.Timezone)
 	if err != nil {
 		return false
 	}
 
-	now, err := p.RequestFor(s, times.Next(r.Slot.Add(-time.Second)))
-	return err == nil && now.Text == asRequested(r)
+	slot := times.Next(r.Slot.Add(-time.Second)) // This is the run's own slot, if the cron line still has that time.
+	present, err := p.RequestFor(sched, slot)
+	return err == nil && present.Text == asRequested(r)
 }
 
 // timesCompared is how many times of a cron line are compared with `ask`. They cover a year of a daily line.
 const timesCompared = 400
 
-// AskProblem says why a schedule can't ask for approval of its run.
-func (p Rules) AskProblem(s config.Schedule, r runs.Run) error {
+// AskProblem says why a schedule can't ask for approval of its run r. It returns nil if it can, or if the schedule has no `ask`.
+func (p Rules) AskProblem(sched config.Schedule, r runs.Run) error {
 	switch {
-	case s.Ask == 0:
+	case sched.Ask == 0:
 		return nil
 	case !p.Config.HasSlack():
 		return errors.New("`ask` needs Slack, where people approve: connect Slack, or remove `ask`")
 	case ReadOnly(r):
-		return fmt.Errorf("%q changes nothing, so nobody has to approve it: remove `ask`", s.Command)
-	case s.Ask > maxAhead:
+		return fmt.Errorf("%q changes nothing, so nobody has to approve it: remove `ask`", sched.Command)
+	case sched.Ask > maxAhead:
 		return errors.New("`ask` is more than 31 days: shorten it")
 	}
 
 	// In UTC every day has 24 hours, so a daily line may ask a day ahead.
-	plain, err := timetable.Parse(s.Cron, "UTC")
-	local, unknownZone := timetable.Parse(s.Cron, s.Timezone)
-	if err != nil || unknownZone != nil {
+	timesInUTC, utcErr := timetable.Parse(sched.Cron, "UTC")
+	localTimes, localErr := timetable.Parse(sched.Cron, sched.Timezone)
+	if utcErr != nil || localErr != nil {
 		return nil //nolint:nilerr // The config reports those mistakes at their own keys.
 	}
 
+	// If the run needs a window, at least one of the schedule's times has to lie in one.
 	rules := p.GatePolicy(r)
 	canStart := !rules.Windowed(r)
-	for i, at := 0, plain.Next(time.Now()); i < timesCompared && !at.IsZero(); i++ {
-		next := plain.Next(at)
-		if gap := next.Sub(at); gap < s.Ask && !next.IsZero() {
+	at := timesInUTC.Next(time.Now())
+	for i := 0; i < timesCompared && !at.IsZero(); i++ {
+		next := timesInUTC.Next(at)
+		if gap := next.Sub(at); gap < sched.Ask && !next.IsZero() {
 			return fmt.Errorf("`ask` is longer than the time between two runs, which is %s: shorten it", prose.Duration(gap))
 		}
-		canStart = canStart || rules.Cluster.Opens(local.Next(at)) == 0
+		canStart = canStart || rules.Cluster.Opens(localTimes.Next(at)) == 0
 		at = next
 	}
 
 	if !canStart {
-		return fmt.Errorf("with `ask`, a run starts only at its time, which is outside the windows of @%s: change `cron`", s.Cluster)
+		return fmt.Errorf("with `ask`, a run starts only at its time, which is outside the windows of @%s: change `cron`", sched.Cluster)
 	}
 	return nil
 }

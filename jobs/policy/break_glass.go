@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -12,30 +11,43 @@ import (
 )
 
 // breaksGlass reports whether a run starts without the approval that it would need, and outside the cluster's windows. A run that
-// has had to ask for approval breaks no glass any more.
+// once had to ask for approval breaks no glass any more.
 func (p Rules) breaksGlass(r runs.Run) bool {
 	neverNeededApproval := r.Quorum == 0
-	return r.Request.Has(model.FlagBreakGlass) && neverNeededApproval && slices.Contains(p.ApprovalFor(r).BreakGlass, string(r.Effect))
+	return r.Request.Has(model.FlagBreakGlass) && neverNeededApproval && p.allowsBreakGlass(r)
+}
+
+// allowsBreakGlass reports whether the config allows --break-glass for the effect of a run on its cluster.
+func (p Rules) allowsBreakGlass(r runs.Run) bool {
+	return slices.Contains(p.ApprovalFor(r).BreakGlass, string(r.Effect))
 }
 
 // CheckGlassNeeded refuses --break-glass for a run that needs neither approval nor a maintenance window.
 func (p Rules) CheckGlassNeeded(r runs.Run) error {
-	usual := r
-	usual.Request = r.Request.Plain()
-	if !r.Request.Has(model.FlagBreakGlass) || p.Guards(r.Request, r.Effect) || p.GatePolicy(usual).Windowed(usual) {
+	if !r.Request.Has(model.FlagBreakGlass) {
+		return nil
+	}
+
+	withoutFlag := r
+	withoutFlag.Request = r.Request.Plain()
+	if p.Guards(r.Request, r.Effect) || p.GatePolicy(withoutFlag).Windowed(withoutFlag) {
 		return nil
 	}
 	return &model.Refusal{Text: "This needs no approval, so there is no glass to break", Next: requestAsUsual(r)}
 }
 
+// requestAsUsual offers a run's command without --break-glass and the other flags that say how it starts.
 func requestAsUsual(r runs.Run) model.Advice {
 	return model.Offer("To request it as usual, type %s.", model.Typed(r.Request.Plain().Command()))
 }
 
 // CheckGlassRequest refuses --break-glass together with --at, or without a reason.
 func CheckGlassRequest(r runs.Run) error {
+	if !r.Request.Has(model.FlagBreakGlass) {
+		return nil
+	}
+
 	switch {
-	case !r.Request.Has(model.FlagBreakGlass):
 	case r.Request.Has(model.FlagAt):
 		return &model.Refusal{Text: "What starts later can wait for an approver", Next: model.Advise("Leave out --break-glass or --at.")}
 	case r.Request.Reason == "":
@@ -58,8 +70,13 @@ func (p Rules) AnnounceBreakGlass(tx store.Tx, r *runs.Run) error {
 
 	text := fmt.Sprintf("⚠️ %s started `%s` without approval: %s. ", r.By.Name(), r.Brief(), model.Code(r.Request.Reason)) +
 		fmt.Sprintf(review, r.ID)
+
+	if err := runs.Record(tx, r.By, "broke_glass", r.ID, r.Request.Reason); err != nil {
+		return err
+	}
+	if err := report.Unreviewed.Put(tx, r.Request.Cluster+"/"+r.ID, report.RunOf(*r)); err != nil {
+		return err
+	}
 	const anyEvent = ""
-	return errors.Join(runs.Record(tx, r.By, "broke_glass", r.ID, r.Request.Reason),
-		report.Unreviewed.Put(tx, r.Request.Cluster+"/"+r.ID, report.RunOf(*r)),
-		runs.Alarm(tx, r, text, p.Config.Notified(anyEvent, r.Request.Cluster)))
+	return runs.Alarm(tx, r, text, p.Config.Notified(anyEvent, r.Request.Cluster))
 }

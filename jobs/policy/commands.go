@@ -6,21 +6,22 @@ import (
 	"alsbot/internal/ops/configured"
 )
 
-// CommandsOn returns the commands that a cluster has. If the config has no such cluster, it returns all.
-func CommandsOn(cfg *config.Config, all model.Catalogue, cluster string) model.Catalogue {
-	switch c, ok := cfg.Cluster(cluster); {
-	case !ok:
-		return all
+// CommandsOn returns those of the commands that a cluster has. If the config has no such cluster, it returns all of them.
+func CommandsOn(cfg *config.Config, commands model.Catalogue, cluster string) model.Catalogue {
+	c, isKnown := cfg.Cluster(cluster)
+	switch {
+	case !isKnown:
+		return commands
 	case c.IsHosts() && !configured.HaveSources(c):
-		return all.WithoutSources().For(model.HostsCluster)
+		return commands.WithoutSources().For(model.HostsCluster)
 	case c.IsHosts():
-		return all.For(model.HostsCluster)
+		return commands.For(model.HostsCluster)
 	}
-	return all.For(model.ALSCluster)
+	return commands.For(model.ALSCluster)
 }
 
-// OperationOf returns the operation or the procedure of a request, as its cluster has it. If the config no longer has that, it
-// returns the zero Operation.
+// OperationOf returns the operation or the procedure of a request, in the form that its cluster has. If the config no longer has that
+// operation, it returns the zero Operation.
 func (p Rules) OperationOf(req model.Request) model.Operation {
 	op, _ := p.Commands.Find(req.Operation)
 	c, _ := p.Config.Cluster(req.Cluster)

@@ -27,22 +27,23 @@ func (p Rules) MaySendStep(r runs.Run, i int) gate.Answer {
 // GatePolicy returns what the config and the catalogue say about a run, in the form that the gate takes.
 func (p Rules) GatePolicy(r runs.Run) gate.Policy {
 	op := p.OperationOf(r.Request)
-	out := gate.Policy{
+	result := gate.Policy{
 		NeedsApproval: p.NeedsApproval(r), Quorum: p.ApprovalFor(r).Quorum, BreaksGlass: p.breaksGlass(r),
 		Backup: op.Purpose.OnlyHandlesBackups(), Resumes: op.Resumes, NeedsBackup: op.Relies || r.Effect == model.Destroy,
 	}
-	out.Cluster = p.WithWindows(r.Request.Cluster)
+	result.Cluster = p.WithWindows(r.Request.Cluster)
 
 	if i := p.ScheduleOf(r); i >= 0 {
-		s := p.Config.Schedules[i]
-		out.CatchUp = s.CatchUp
-		out.AskAhead = s.Ask
-		if times, err := timetable.Parse(s.Cron, s.Timezone); err == nil { // The config has checked the line.
-			out.NextSlot = times.Next(slices.MaxFunc([]time.Time{r.Asked, r.Slot}, time.Time.Compare))
+		sched := p.Config.Schedules[i]
+		result.CatchUp = sched.CatchUp
+		result.AskAhead = sched.Ask
+		if times, err := timetable.Parse(sched.Cron, sched.Timezone); err == nil { // The config has checked the line.
+			latest := slices.MaxFunc([]time.Time{r.Asked, r.Slot}, time.Time.Compare)
+			result.NextSlot = times.Next(latest)
 		}
 	}
 
-	return out
+	return result
 }
 
 // WithWindows returns a cluster with the windows that apply to it in place of its own, or the zero Cluster for an unknown name.
@@ -52,7 +53,7 @@ func (p Rules) WithWindows(cluster string) config.Cluster {
 	return c
 }
 
-// ScheduleOf returns the index in the config of the schedule that has requested a run; -1 if there is none.
+// ScheduleOf returns the index in the config of the schedule that requested a run, or -1 if there is none.
 func (p Rules) ScheduleOf(r runs.Run) int {
 	if r.By.Source != runs.FromSchedule {
 		return -1
@@ -66,20 +67,24 @@ func (p Rules) TakesOneAtATime(r runs.Run) bool {
 	return i >= 0 && p.Config.Schedules[i].TakesOneAtATime()
 }
 
-// BackupAt returns a schedule that takes a backup of a cluster at exactly a time.
+// BackupAt returns the first schedule that takes a backup of a cluster at exactly a time. It ignores schedules with mistakes.
 func (p Rules) BackupAt(cluster string, at time.Time) (s config.Schedule, found bool) {
-	for _, s := range p.Config.Schedules {
-		if s.Cluster != cluster {
+	for _, sched := range p.Config.Schedules {
+		if sched.Cluster != cluster {
 			continue
 		}
-		r, refused := ScheduledRun(p.Config, p.Commands, s)
-		times, err := timetable.Parse(s.Cron, s.Timezone)
-		if refused == nil && err == nil && !r.Request.Dry && p.TakesBackup(r) && times.Next(at.Add(-time.Second)).Equal(at) {
-			return s, true
+
+		r, err := ScheduledRun(p.Config, p.Commands, sched)
+		if err != nil || r.Request.Dry || !p.TakesBackup(r) {
+			continue
+		}
+		times, err := timetable.Parse(sched.Cron, sched.Timezone)
+		if err == nil && times.Next(at.Add(-time.Second)).Equal(at) {
+			return sched, true
 		}
 	}
 
-	return s, false
+	return config.Schedule{}, false
 }
 
 // TakesBackup reports whether a run makes a new backup.
@@ -88,52 +93,73 @@ func (p Rules) TakesBackup(r runs.Run) bool {
 }
 
 // ScheduledRun returns the run that a schedule requests, without an ID or a time. It refuses a command that can't be scheduled.
-func ScheduledRun(cfg *config.Config, all model.Catalogue, s config.Schedule) (runs.Run, error) {
-	catalogue := CommandsOn(cfg, all, s.Cluster)
-	req, err := grammar.Parse(s.Command, catalogue)
+func ScheduledRun(cfg *config.Config, commands model.Catalogue, sched config.Schedule) (runs.Run, error) {
+	catalogue := CommandsOn(cfg, commands, sched.Cluster)
+	req, err := grammar.Parse(sched.Command, catalogue)
 	if err != nil {
 		return runs.Run{}, err
 	}
 
 	op, _ := catalogue.Find(req.Operation)
-	switch {
-	case op.Builtin && !req.Dry:
-		return runs.Run{}, fmt.Errorf("%q answers a person, so it can't be scheduled", s.Command)
-	case op.Private && !req.Dry:
-		return runs.Run{}, fmt.Errorf("%q sends its file to the requester, so it can't be scheduled: "+
-			"remove the schedule and request it in Slack", s.Command)
-	case ops.InstallsSoftware(req) && req.Has(model.FlagLike):
-		return runs.Run{}, fmt.Errorf("%q would install the same each time, so it can't be scheduled: leave out --like, "+
-			"use --tested-on, or request it once with --at", s.Command)
-	case op.Name == osupdates.Undo.Name && op.Definition == "":
-		return runs.Run{}, fmt.Errorf("%q takes back one run, so it can't be scheduled: remove the schedule, and see os.on_failure", s.Command)
-	case len(req.Plain().Flags) < len(req.Flags): // The command has a flag that says how it starts, such as --at.
-		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", req.Plain().Command())
-	case req.Cluster != "" && s.Cluster == "" && s.Group == "":
-		return runs.Run{}, fmt.Errorf("%q names @%s, but the schedule has no cluster: add `cluster: %[2]s`", s.Command, req.Cluster)
-	case req.Cluster != "" && req.Cluster != s.Cluster && req.Cluster != s.Group:
-		return runs.Run{}, fmt.Errorf("%q names @%s, but the schedule's cluster is %s: leave @%s out", s.Command, req.Cluster,
-			cmp.Or(s.Group, s.Cluster), req.Cluster)
+	if err := checkSchedulable(sched, req, op); err != nil {
+		return runs.Run{}, err
+	}
+	if err := checkNamedCluster(sched, req.Cluster); err != nil {
+		return runs.Run{}, err
 	}
 
-	req.Cluster = s.Cluster
+	req.Cluster = sched.Cluster
 	var members []runs.Member
-	if s.Group != "" && !s.IsMember() { // The daily report on a group is one run.
-		req.Group = s.Group
-		for _, name := range cfg.ClustersOf(s) {
+	if sched.Group != "" && !sched.IsMember() { // The daily report on a group is one run.
+		req.Group = sched.Group
+		for _, name := range cfg.ClustersOf(sched) {
 			members = append(members, runs.Member{Cluster: name, Command: model.Request{Operation: req.Operation, Cluster: name}.Command()})
 		}
 	}
 
-	effect := op.Effect(req)
 	// An operation that runs only on a scratch cluster destroys nothing of value.
-	if effect == model.Destroy && !op.Scratch && !req.Dry {
+	effect := op.Effect(req)
+	destroysData := effect == model.Destroy && !op.Scratch
+	if destroysData && !req.Dry {
 		return runs.Run{}, fmt.Errorf("%q can destroy data, so it can't be scheduled: remove the schedule and request it in Slack",
-			s.Command)
+			sched.Command)
 	}
 
 	return runs.Run{
 		Text: req.Command(), Request: req, Effect: effect, State: runs.Planned, Members: members,
-		By: runs.Principal{Source: runs.FromSchedule, ID: s.Name}, Origin: runs.Origin{Channel: s.Channel},
+		By: runs.Principal{Source: runs.FromSchedule, ID: sched.Name}, Origin: runs.Origin{Channel: sched.Channel},
 	}, nil
+}
+
+// checkSchedulable refuses a schedule whose command needs a person, or makes sense only once. req and op are the parsed command.
+func checkSchedulable(sched config.Schedule, req model.Request, op model.Operation) error {
+	switch {
+	case op.Builtin && !req.Dry:
+		return fmt.Errorf("%q answers a person, so it can't be scheduled", sched.Command)
+	case op.Private && !req.Dry:
+		return fmt.Errorf("%q sends its file to the requester, so it can't be scheduled: "+
+			"remove the schedule and request it in Slack", sched.Command)
+	case ops.InstallsSoftware(req) && req.Has(model.FlagLike):
+		return fmt.Errorf("%q would install the same each time, so it can't be scheduled: leave out --like, "+
+			"use --tested-on, or request it once with --at", sched.Command)
+	case op.Name == osupdates.Undo.Name && op.Definition == "":
+		return fmt.Errorf("%q takes back one run, so it can't be scheduled: remove the schedule, and see os.on_failure", sched.Command)
+	case len(req.Plain().Flags) < len(req.Flags): // The command has a flag that says how it starts, such as --at.
+		return fmt.Errorf("a schedule starts by its cron line, without approval: write %q", req.Plain().Command())
+	}
+	return nil
+}
+
+// checkNamedCluster refuses a schedule whose command names another cluster or group than the schedule's own. named is the name in the
+// command, or "".
+func checkNamedCluster(sched config.Schedule, named string) error {
+	if named == "" || named == sched.Cluster || named == sched.Group {
+		return nil
+	}
+
+	target := cmp.Or(sched.Group, sched.Cluster)
+	if target == "" {
+		return fmt.Errorf("%q names @%s, but the schedule has no cluster: add `cluster: %[2]s`", sched.Command, named)
+	}
+	return fmt.Errorf("%q names @%s, but the schedule's cluster is %s: leave @%s out", sched.Command, named, target, named)
 }

@@ -20,76 +20,98 @@ func (p Rules) CheckApprovable(r runs.Run) error {
 	if p.Config.HasSlack() || r.Request.Dry || !p.NeedsApproval(r) {
 		return nil
 	}
-	next := p.adviseBeside(r).And(p.adviseFile(r)).And(p.AdviseNoApproval(r)).And(p.adviseBreakGlass(r)).
+
+	next := p.adviseBeside(r).
+		And(p.adviseFile(r)).
+		And(p.AdviseNoApproval(r)).
+		And(p.adviseBreakGlass(r)).
 		And(model.Advise("Connect Slack to get approvals: see docs/slack.md"))
 	return model.NothingStarted(model.Refusal{Text: "`" + r.Request.Operation + "` needs approval, and approvals need Slack", Next: next})
 }
 
-// adviseBeside offers the restore that replaces nothing, if that needs no approval.
+// adviseBeside handles a restore of a database: it offers the variant that loads the backup beside the live database, and so replaces
+// nothing. The advice is empty for other runs, and if that variant needs approval too.
 func (p Rules) adviseBeside(r runs.Run) model.Advice {
-	beside, ok := hostbackup.Beside(r.Request)
+	beside, isRestore := hostbackup.Beside(r.Request)
+	cluster, _ := p.Config.Cluster(beside.Cluster)
+	hasDatabases := slices.ContainsFunc(cluster.Backup.Sources, func(source config.Source) bool { return len(source.Paths) == 0 })
+	if !isRestore || !hasDatabases {
+		return model.Advice{}
+	}
+
 	r.Request = beside
 	r.Effect = model.Change
-	c, _ := p.Config.Cluster(r.Request.Cluster)
-	hasDatabases := slices.ContainsFunc(c.Backup.Sources, func(s config.Source) bool { return len(s.Paths) == 0 })
-	if !ok || !hasDatabases || p.NeedsApproval(r) {
+	if p.NeedsApproval(r) {
 		return model.Advice{}
 	}
 	return model.Advise("To get single tables of a database back on its own host, run `%s`. That replaces nothing, and needs no approval.",
 		forShell(beside))
 }
 
-// adviseFile offers the restore of one file or folder, if that needs no approval.
+// adviseFile handles a restore of a path: it offers the variant that only unpacks that file or folder. The advice is empty for other
+// runs, and if that variant needs approval too.
 func (p Rules) adviseFile(r runs.Run) model.Advice {
-	only, ok := hostbackup.OnlyFile(r.Request)
-	r.Request = only
-	r.Effect = model.Change
-	if !ok || p.NeedsApproval(r) {
+	onlyFile, isRestore := hostbackup.OnlyFile(r.Request)
+	if !isRestore {
 		return model.Advice{}
 	}
-	return model.Advise("To unpack only that path on its own host, run `%s`. That needs no approval.", forShell(only))
+
+	r.Request = onlyFile
+	r.Effect = model.Change
+	if p.NeedsApproval(r) {
+		return model.Advice{}
+	}
+	return model.Advise("To unpack only that path on its own host, run `%s`. That needs no approval.", forShell(onlyFile))
 }
 
-// AdviseNoApproval gives the line with which a request would need no approval, which is also the line that `alsbot check` gives.
-// It doesn't advise that for destroying data if the config already allows --break-glass for that.
+// AdviseNoApproval gives the line of the config with which a request would need no approval. `alsbot check` gives the same line.
+// There is no such advice for destroying data if the config already allows --break-glass for that.
 func (p Rules) AdviseNoApproval(r runs.Run) model.Advice {
 	// No list of effects lifts an approval that is needed for another reason than the effect.
 	const noEffect = ""
 	hasOtherReason := p.Guards(r.Request, noEffect) || r.By.Source == runs.FromSchedule
-	if hasOtherReason || r.Effect == model.Destroy && slices.Contains(p.ApprovalFor(r).BreakGlass, string(r.Effect)) {
+	if hasOtherReason {
 		return model.Advice{}
 	}
-	c, _ := p.Config.Cluster(r.Request.Cluster)
-	return configured.AdviseNoApprovals(p.Config, c)
+	if r.Effect == model.Destroy && p.allowsBreakGlass(r) {
+		return model.Advice{}
+	}
+
+	cluster, _ := p.Config.Cluster(r.Request.Cluster)
+	return configured.AdviseNoApprovals(p.Config, cluster)
 }
 
-// adviseBreakGlass gives the command that starts a run without approval, and first the setting that the config lacks for it.
+// adviseBreakGlass gives the command that starts a run without approval. If the config doesn't allow that yet, it first gives the setting
+// that is needed.
 func (p Rules) adviseBreakGlass(r runs.Run) model.Advice {
 	if r.Effect == model.Read { // The config can't allow --break-glass for reads.
 		return model.Advice{}
 	}
 
-	alone := r.Request.Plain()
-	if alone.Flags == nil {
-		alone.Flags = map[string][]string{}
+	withFlag := r.Request.Plain()
+	if withFlag.Flags == nil {
+		withFlag.Flags = map[string][]string{}
 	}
+	withFlag.Flags[model.FlagBreakGlass] = []string{""}
+	withFlag.Reason = cmp.Or(withFlag.Reason, "no approver without Slack")
 
-	alone.Flags[model.FlagBreakGlass] = []string{""}
-	alone.Reason = cmp.Or(alone.Reason, "no approver without Slack")
-	if slices.Contains(p.ApprovalFor(r).BreakGlass, string(r.Effect)) {
-		return model.Advise("To start it alone now, run `%s`.", forShell(alone))
+	if p.allowsBreakGlass(r) {
+		return model.Advise("To start it alone now, run `%s`.", forShell(withFlag))
 	}
 	return model.Advise("To start it alone now, %s in %s, and run `alsbot reload`. Then run `%s`.",
-		p.allowBreakGlass(r), p.Config.Path, forShell(alone))
+		p.describeEditForBreakGlass(r), p.Config.Path, forShell(withFlag))
 }
 
-// allowBreakGlass says which edit of the config allows --break-glass for a run. A cluster's own list replaces the general one, and
-// clusters that share a machine get the strictest of their lists.
-func (p Rules) allowBreakGlass(r runs.Run) string {
+// describeEditForBreakGlass says which edit of the config allows --break-glass for a run. A cluster's own list replaces the general one,
+// and clusters that share a machine get the strictest of their lists.
+func (p Rules) describeEditForBreakGlass(r runs.Run) string {
 	effect := string(r.Effect)
 	var strict []string
-	for _, name := range append([]string{r.Request.Cluster}, p.Config.Machines().Sharing(r.Request.Cluster)...) {
-		if c, _ := p.Config.Cluster(name); c.Approval.BreakGlass != nil && !slices.Contains(c.Approval.BreakGlass, effect) {
+	sharing := p.Config.Machines().Sharing(r.Request.Cluster)
+	for _, name := range append([]string{r.Request.Cluster}, sharing...) {
+		cluster, _ := p.Config.Cluster(name)
+		hasOwnList := cluster.Approval.BreakGlass != nil
+		if hasOwnList && !slices.Contains(cluster.Approval.BreakGlass, effect) {
 			strict = append(strict, "@"+name)
 		}
 	}
@@ -100,8 +122,8 @@ func (p Rules) allowBreakGlass(r runs.Run) string {
 
 	const noCluster = ""
 	general := p.Config.ApprovalOf(noCluster)
-	return fmt.Sprintf("set `approval: {effects: [%s], break_glass: [%s]}`",
-		strings.Join(general.Effects, ", "), strings.Join(append(slices.Clone(general.BreakGlass), effect), ", "))
+	allowed := append(slices.Clone(general.BreakGlass), effect)
+	return fmt.Sprintf("set `approval: {effects: [%s], break_glass: [%s]}`", strings.Join(general.Effects, ", "), strings.Join(allowed, ", "))
 }
 
 // plainForShell matches a command in which a shell changes nothing that matters: only its reason is quoted.

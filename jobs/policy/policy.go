@@ -6,7 +6,6 @@ package policy
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"time"
 
@@ -29,46 +28,74 @@ type Rules struct {
 // Guards reports whether a request with this effect needs approval, whoever makes it. An operation that only wipes a scratch
 // cluster needs none.
 func (p Rules) Guards(req model.Request, effect model.Effect) bool {
-	c, _ := p.Config.Cluster(req.Cluster)
-	op := ops.OperationOn(configured.Kind(c), req) // No procedure is guarded, or limited to scratch clusters.
+	cluster, _ := p.Config.Cluster(req.Cluster)
+	op := ops.OperationOn(configured.Kind(cluster), req) // No procedure is guarded, or limited to scratch clusters.
+
 	// Some operations need approval whatever the config says: always, or with the flag that GuardedWith names.
-	if op.Guarded || op.GuardedWith != "" && req.Has(op.GuardedWith) {
+	hasGuardedFlag := op.GuardedWith != "" && req.Has(op.GuardedWith)
+	if op.Guarded || hasGuardedFlag {
 		return true
 	}
 
-	// The config itself names the address of every plain host, as it does for a core.
-	if !c.IsHosts() && (SendsSecret(p.Config, req.Operation) || sendsBackup(p.Config, req.Operation)) {
-		return true
+	// This doesn't apply to plain hosts, because the config itself names the address of each, as it does for a core.
+	if !cluster.IsHosts() {
+		if SendsSecret(p.Config, req.Operation) || sendsBackup(p.Config, req.Operation) {
+			return true
+		}
 	}
-	return slices.Contains(p.Config.ApprovalOf(req.Cluster).Effects, string(effect)) && (!op.Scratch || !c.Scratch)
+
+	onlyWipesScratch := op.Scratch && cluster.Scratch
+	return slices.Contains(p.Config.ApprovalOf(req.Cluster).Effects, string(effect)) && !onlyWipesScratch
 }
 
-// SendsSecret reports whether a command sends a secret to another node than the core. An approver has to see where the secret goes,
-// because the core decides which machine a node's name stands for. That holds even for an address in the config, which the core may
-// claim as its own.
+// SendsSecret reports whether a command, as a procedure or through its hooks, sends a secret to another node than the core. An approver
+// has to see where the secret goes, because the core decides which machine a node's name stands for. That is true even for an address in
+// the config, which the core may claim as its own.
 func SendsSecret(cfg *config.Config, operation string) bool {
-	sends := func(steps []config.Step) bool {
-		return slices.ContainsFunc(steps, func(s config.Step) bool { return s.Secret != "" && s.On != model.Core })
+	for _, procedure := range cfg.Procedures {
+		if procedure.Name == operation && anySendsSecret(procedure.Steps) {
+			return true
+		}
 	}
-	return slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool { return p.Name == operation && sends(p.Steps) }) ||
-		slices.ContainsFunc(cfg.Hooks, func(h config.Hook) bool { return h.Around == operation && (sends(h.Before) || sends(h.After)) })
+
+	for _, hook := range cfg.Hooks {
+		if hook.Around != operation {
+			continue
+		}
+		if anySendsSecret(hook.Before) || anySendsSecret(hook.After) {
+			return true
+		}
+	}
+	return false
+}
+
+// anySendsSecret reports whether one of the steps sends a secret to another node than the core.
+func anySendsSecret(steps []config.Step) bool {
+	return slices.ContainsFunc(steps, func(step config.Step) bool { return step.Secret != "" && step.On != model.Core })
 }
 
 // IsScratch reports whether a cluster holds nothing of value. Every entry of the config that leads to the same core must say
 // `scratch`.
 func IsScratch(cfg *config.Config, name string) bool {
-	c, ok := cfg.Cluster(name)
-	return ok && c.Scratch && !slices.ContainsFunc(cfg.Machines().Sharing(c.Name), func(name string) bool {
-		other, _ := cfg.Cluster(name)
-		return !other.Scratch && !other.IsHosts() // Plain hosts have no key `scratch`.
-	})
+	cluster, isKnown := cfg.Cluster(name)
+	if !isKnown || !cluster.Scratch {
+		return false
+	}
+
+	for _, otherName := range cfg.Machines().Sharing(cluster.Name) {
+		other, _ := cfg.Cluster(otherName)
+		if !other.Scratch && !other.IsHosts() { // Plain hosts have no key `scratch`.
+			return false
+		}
+	}
+	return true
 }
 
 // NeedsApproval reports whether a run needs approval. A scheduled run needs none as long as the config has its schedule unchanged.
-// Follow-up runs, which alsbot requests itself, and break-glass runs need none either. A run that has needed approval once keeps
+// Follow-up runs, which alsbot requests itself, and break-glass runs need none either. A run that once needed approval keeps
 // needing it.
 func (p Rules) NeedsApproval(r runs.Run) bool {
-	if r.Quorum > 0 { // The run has needed approval before.
+	if r.Quorum > 0 { // The run needed approval before.
 		return true
 	}
 	if !p.Guards(r.Request, r.Effect) {
@@ -78,14 +105,20 @@ func (p Rules) NeedsApproval(r runs.Run) bool {
 	return !exempt
 }
 
-// fromCurrentSchedule reports whether the config still has the schedule that requested a run, with the same command.
+// fromCurrentSchedule reports whether the config still has the schedule that requested a run, with the same cluster and command, and
+// without `ask`. The config then stands for the run's approval.
 func (p Rules) fromCurrentSchedule(r runs.Run) bool {
 	i := p.ScheduleOf(r)
-	if i < 0 || p.Config.Schedules[i].Cluster != r.Request.Cluster {
+	if i < 0 {
 		return false
 	}
-	now, err := ScheduledRun(p.Config, p.Commands, p.Config.Schedules[i])
-	return err == nil && now.Text == asRequested(r) && p.Config.Schedules[i].Ask == 0
+	sched := p.Config.Schedules[i]
+	if sched.Cluster != r.Request.Cluster || sched.Ask != 0 {
+		return false
+	}
+
+	present, err := ScheduledRun(p.Config, p.Commands, sched)
+	return err == nil && present.Text == asRequested(r)
 }
 
 // Quorum returns how many approvals a request needs: the number at the time of the request or the present number, whichever is
@@ -96,21 +129,29 @@ func (p Rules) Quorum(r runs.Run, a runs.Approval) int { return max(a.Quorum, p.
 func (p Rules) RequestApproval(tx store.Tx, r *runs.Run) error {
 	p.KeepRules(r)
 	rules := p.ApprovalFor(*r)
-	open := gate.OpenFor(*r, time.Now(), rules.ExpiresAfter)
+	openFor := gate.OpenFor(*r, time.Now(), rules.ExpiresAfter)
 	r.Unstall()
-	return errors.Join(runs.Dequeue(tx, r), runs.RequestApproval(tx, r, rules.Quorum, open))
+
+	if err := runs.Dequeue(tx, r); err != nil {
+		return err
+	}
+	return runs.RequestApproval(tx, r, rules.Quorum, openFor)
 }
 
 // RequestMore reopens the request of an approved run, because it needs more approvals now. Approvers see the present plan.
-func (p Rules) RequestMore(tx store.Tx, r *runs.Run, a runs.Approval) error {
+func (p Rules) RequestMore(tx store.Tx, r *runs.Run, approval runs.Approval) error {
 	now := time.Now().UTC().Round(0)
-	a.State = runs.ApprovalWaiting
-	a.Quorum = p.Quorum(*r, a)
-	a.Digest = r.Digest
-	a.Expires = now.Add(gate.OpenFor(*r, now, p.ApprovalFor(*r).ExpiresAfter))
+	approval.State = runs.ApprovalWaiting
+	approval.Quorum = p.Quorum(*r, approval)
+	approval.Digest = r.Digest
+	approval.Expires = now.Add(gate.OpenFor(*r, now, p.ApprovalFor(*r).ExpiresAfter))
 	r.State = runs.Awaiting
 	r.Unstall()
-	return errors.Join(runs.Dequeue(tx, r), runs.PutApproval(tx, a))
+
+	if err := runs.Dequeue(tx, r); err != nil {
+		return err
+	}
+	return runs.PutApproval(tx, approval)
 }
 
 // asRequested returns a run's command as it was requested, with `latest` if it had that word.
@@ -122,23 +163,36 @@ func ReadOnly(r runs.Run) bool { return r.Effect == model.Read || r.Request.Dry 
 // sendsBackup reports whether a procedure may bring a backup to another node than the core. As with
 // `backups put --node`, an approver has to see where the backup goes.
 func sendsBackup(cfg *config.Config, operation string) bool {
-	return slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool {
-		return p.Name == operation && slices.ContainsFunc(p.Params, func(param config.Param) bool { return param.Files != "" }) &&
-			slices.ContainsFunc(p.Steps, func(s config.Step) bool { return s.On != model.Core })
-	})
+	takesBackup := func(param config.Param) bool { return param.Files != "" }
+	isOffCore := func(step config.Step) bool { return step.On != model.Core }
+	for _, procedure := range cfg.Procedures {
+		if procedure.Name != operation {
+			continue
+		}
+		if slices.ContainsFunc(procedure.Params, takesBackup) && slices.ContainsFunc(procedure.Steps, isOffCore) {
+			return true
+		}
+	}
+	return false
 }
 
-// AnswersPrivately reports whether the result of a read is shown only to the person who typed it.
-func (p Rules) AnswersPrivately(a reply.Ask, req model.Request, effect model.Effect) bool {
-	person := a.By.Source == runs.FromSlack || a.By.Source == runs.FromLocal
+// AnswersPrivately reports whether the result of a read is shown only to the person who typed it. That is so if the config makes the
+// reads of its cluster private, or those of any cluster if the request names none.
+func (p Rules) AnswersPrivately(ask reply.Ask, req model.Request, effect model.Effect) bool {
 	// A mention is answered in its thread, which others see.
-	isInThread := a.Origin.Thread != "" && !p.OperationOf(req).Confidential
+	isInThread := ask.Origin.Thread != "" && !p.OperationOf(req).Confidential
 	isChange := effect != model.Read && !req.Dry
-	if isChange || !person || isInThread {
+	if isChange || !isPerson(ask.By) || isInThread {
 		return false
 	}
 
 	return slices.ContainsFunc(p.Config.Clusters, func(c config.Cluster) bool {
-		return (req.Cluster == "" || c.Name == req.Cluster) && c.Reads == config.ReadsPrivate
+		isMeant := req.Cluster == "" || c.Name == req.Cluster
+		return isMeant && c.Reads == config.ReadsPrivate
 	})
+}
+
+// isPerson reports whether a requester is a person, in Slack or on the command line.
+func isPerson(by runs.Principal) bool {
+	return by.Source == runs.FromSlack || by.Source == runs.FromLocal
 }

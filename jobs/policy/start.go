@@ -17,18 +17,21 @@ import (
 // maxAhead is how far ahead a run may start. An approver can't judge how the cluster will be months later.
 const maxAhead = 31 * 24 * time.Hour
 
-// Refusal adds the next step to the gate's refusal of a request.
+// Refusal turns the gate's refusal of a request into a refusal with a next step.
 func (p Rules) Refusal(r runs.Run, ans gate.Answer) *model.Refusal {
-	switch c := p.WithWindows(r.Request.Cluster); {
+	switch {
 	case ans.Rule == gate.GlassAllowed:
 		return model.NothingStarted(model.Refusal{Text: ans.Why, Next: requestAsUsual(r)})
 	case ans.Rule == gate.TimeInWindow:
-		next := withTime(r.Request, model.FlagAt, r.At.Add(c.Opens(r.At)).In(c.Now().Location()))
+		cluster := p.WithWindows(r.Request.Cluster)
+		nextOpening := r.At.Add(cluster.Opens(r.At)).In(cluster.Now().Location())
+		next := withTime(r.Request, model.FlagAt, nextOpening)
 		return &model.Refusal{Text: ans.Why, Next: model.Offer("For the next one, type %s.", model.Typed(next.Command()))}
 	case p.StartsIn(r) > 0:
 		return &model.Refusal{Text: "When this would start, " + ans.Why, Next: model.Advise("Choose another time with --at.")}
 	}
 
+	// Any other refusal is taken to be due to a freeze.
 	return model.NothingStarted(model.Refusal{Text: ans.Why,
 		Next: model.Offer("If it can't wait, type %s.", model.Typed("unfreeze @"+cmp.Or(ans.Frozen, r.Request.Cluster)))})
 }
@@ -41,13 +44,14 @@ func (p Rules) SetStart(r *runs.Run) error {
 
 	c, _ := p.Config.Cluster(r.Request.Cluster)
 	at, err := FlagTime(r.Request, model.FlagAt, when.Start, c.Now())
-	switch no, refused := errors.AsType[*model.Refusal](err); {
-	case refused && p.TimeHasPassed(r.Request):
-		no.Next = model.Offer("To start it now, type %s. For another time, change --at.", model.Typed(r.Request.Plain().Command()))
-		return no
-	case err != nil:
+	if err != nil {
+		if refusal, isRefusal := errors.AsType[*model.Refusal](err); isRefusal && p.TimeHasPassed(r.Request) {
+			refusal.Next = model.Offer("To start it now, type %s. For another time, change --at.", model.Typed(r.Request.Plain().Command()))
+			return refusal
+		}
 		return err
-	case time.Until(at) > maxAhead:
+	}
+	if time.Until(at) > maxAhead {
 		return &model.Refusal{Text: when.Full(at) + " is more than 31 days ahead", Next: model.Advise("Request it nearer to that day.")}
 	}
 
@@ -61,33 +65,39 @@ func (p Rules) SetStart(r *runs.Run) error {
 func (p Rules) TimeHasPassed(req model.Request) bool {
 	c, _ := p.Config.Cluster(req.Cluster)
 	_, err := when.Start(req.Flag(model.FlagAt), c.Now())
-	doubt, isTime := errors.AsType[*when.AmbiguousError](err)
-	return isTime && !slices.ContainsFunc(doubt.Readings, time.Now().Before)
+	ambiguous, isAmbiguous := errors.AsType[*when.AmbiguousError](err) // The error lists the times that the flag could mean.
+	if !isAmbiguous {
+		return false
+	}
+	anyIsFuture := slices.ContainsFunc(ambiguous.Readings, time.Now().Before)
+	return !anyIsFuture
 }
 
-// FlagTime reads the time in a flag. If the time is ambiguous, the refusal offers the command with each meaning that lies in the
-// future.
+// FlagTime reads the time in a flag with the function read, such as when.Start, relative to now. If the time is ambiguous, the refusal
+// offers the command with each meaning that lies in the future.
 func FlagTime(req model.Request, flag string, read func(string, time.Time) (time.Time, error), now time.Time) (time.Time, error) {
 	at, err := read(req.Flag(flag), now)
 	if err == nil {
 		return at, nil
 	}
 
-	no := &model.Refusal{Text: model.Code(req.Flag(flag)) + " " + err.Error(),
-		Next: model.Advise(`Type it like "Sat 02:00", "27 Dec 2am" or "2h".`)}
-	if doubt, ok := errors.AsType[*when.AmbiguousError](err); ok {
-		var commands []model.Typed
-		for _, t := range doubt.Readings {
-			if t.After(now) {
-				commands = append(commands, model.Typed(withTime(req, flag, t).Command()))
-				no.Next = model.Offer("Type it in full: %s.", commands...)
+	var commands []model.Typed
+	if ambiguous, isAmbiguous := errors.AsType[*when.AmbiguousError](err); isAmbiguous {
+		for _, meaning := range ambiguous.Readings {
+			if meaning.After(now) {
+				commands = append(commands, model.Typed(withTime(req, flag, meaning).Command()))
 			}
 		}
 	}
 
-	return at, no
+	next := model.Advise(`Type it like "Sat 02:00", "27 Dec 2am" or "2h".`)
+	if len(commands) > 0 {
+		next = model.Offer("Type it in full: %s.", commands...)
+	}
+	return at, &model.Refusal{Text: model.Code(req.Flag(flag)) + " " + err.Error(), Next: next}
 }
 
+// withTime returns a copy of a request in which a flag has a time, written in full.
 func withTime(req model.Request, flag string, t time.Time) model.Request {
 	flags := map[string][]string{}
 	maps.Copy(flags, req.Flags)
@@ -105,7 +115,8 @@ func (p Rules) StartsIn(r runs.Run) time.Duration {
 // StartClause returns the end of a sentence that says when a run starts, such as " on Sat 02:00". It returns "" if the run is due.
 func (p Rules) StartClause(r runs.Run) string {
 	now := time.Now()
-	switch at := gate.StartsAt(r, now, p.GatePolicy(r)); {
+	at := gate.StartsAt(r, now, p.GatePolicy(r))
+	switch {
 	case now.Before(r.At):
 		return " on " + r.Request.Flag(model.FlagAt)
 	case gate.IsEarly(r):
