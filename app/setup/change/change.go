@@ -126,7 +126,7 @@ func Apply(present Present, options Options) (Result, error) {
 	}
 
 	e.Text = e.doc.String()
-	e.noteLeft()
+	e.noteDataWithoutSource()
 	return e.Result, nil
 }
 

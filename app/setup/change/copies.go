@@ -28,7 +28,7 @@ func firstCopyLocation(cfg *config.Config) string {
 // clustersToCopy returns the clusters that have backups, or get them in this call: plain hosts with sources, and then all ALS clusters
 // that aren't scratch clusters.
 func (e *editor) clustersToCopy() []config.Cluster {
-	clusters := e.backedUp()
+	clusters := e.backedUpClusters()
 	for _, cl := range e.Config.Clusters {
 		if !cl.IsHosts() && !cl.Scratch {
 			clusters = append(clusters, cl)
@@ -129,7 +129,7 @@ func copyKindOf(location string) string {
 // Otherwise the old copies would become a source.
 func (e *editor) ignoreFormerCopies(dir string) error {
 	isSearched := slices.ContainsFunc(coverage.Roots, func(root string) bool { return source.IsWithin(dir, root) })
-	for _, cl := range e.backedUp() {
+	for _, cl := range e.backedUpClusters() {
 		if ownHosts := e.ownHosts(cl); isSearched && len(ownHosts) > 0 {
 			return e.ignoreEntry(ownHosts[0] + ":" + dir)
 		}

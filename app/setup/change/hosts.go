@@ -454,7 +454,7 @@ func (e *editor) moveHosts(from config.Cluster, names []string) error {
 	if len(names) > 0 && e.Old != nil {
 		e.Notes = append(e.Notes, "The settings of @"+from.Name+", such as its health checks, no longer apply to "+prose.List(names)+".")
 	}
-	return e.takeOut(from.Name, names)
+	return e.removeFromCluster(from.Name, names)
 }
 
 // idOf identifies the machine of a plain host.

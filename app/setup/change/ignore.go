@@ -27,7 +27,7 @@ func (e *editor) addIgnored() error {
 
 	for _, entry := range e.Ignore.Adds {
 		host, _ := coverage.SplitEntry(entry)
-		if host != "" && !anyHasHost(e.backedUp(), host) {
+		if host != "" && !anyHasHost(e.backedUpClusters(), host) {
 			return fmt.Errorf("%q is about %s, which is no plain host with backups", entry, host)
 		}
 		if !e.mayMatch(entry) {
@@ -44,8 +44,8 @@ func (e *editor) addIgnored() error {
 
 // dataWithoutSource names the data on the requested hosts that has no source yet.
 func (e *editor) dataWithoutSource() (names []string) {
-	for _, cl := range e.backedUp() {
-		for _, find := range e.finds(cl, nil, everyHost).Finds {
+	for _, cl := range e.backedUpClusters() {
+		for _, find := range e.coverageOf(cl, nil, everyHost).Finds {
 			names = append(names, find.String())
 		}
 	}
@@ -59,7 +59,7 @@ func everyHost(string) bool { return true }
 // of that cluster's sources.
 func (e *editor) ignoreEntry(entry string) error {
 	host, pattern := coverage.SplitEntry(entry)
-	for _, cl := range e.backedUp() {
+	for _, cl := range e.backedUpClusters() {
 		if host != "" && !slices.Contains(cl.HostNames(), host) {
 			continue
 		}
@@ -115,7 +115,7 @@ func (e *editor) withoutInStacks(s source.Source, hosts []string, onlyHost, patt
 // applies to are new and were inspected, and the entry matches nothing on them.
 func (e *editor) mayMatch(entry string) bool {
 	host, pattern := coverage.SplitEntry(entry)
-	for _, cl := range e.backedUp() {
+	for _, cl := range e.backedUpClusters() {
 		for _, h := range cl.Hosts {
 			if host != "" && host != h.Name {
 				continue
@@ -185,7 +185,7 @@ func withoutData(s source.Source, pattern string, mayBeDatabase bool) (_ source.
 	}
 
 	// A part of the source's data becomes an exclusion.
-	isInsideDirectory := hasBelow(s, pattern) && s.ExcludedBy(pattern) == ""
+	isInsideDirectory := containsPath(s, pattern) && s.ExcludedBy(pattern) == ""
 	isOneOfAllDatabases := len(s.Names) == 0 && mayBeDatabase && !strings.Contains(pattern, "/")
 	if isInsideDirectory || isOneOfAllDatabases {
 		s.Exclude = prose.Unique(append(slices.Clone(s.Exclude), pattern))
@@ -252,7 +252,7 @@ func (e *editor) clearIgnored() error {
 		return nil
 	}
 
-	for _, cl := range e.backedUp() {
+	for _, cl := range e.backedUpClusters() {
 		e.reviseSources(cl, "", func(s source.Source) (source.Source, bool) {
 			isForIgnored := func(exclusion string) bool { return standsForEntry(s, exclusion, cl.Backup.Ignore) }
 			s.Exclude = slices.DeleteFunc(slices.Clone(s.Exclude), isForIgnored)
@@ -285,7 +285,7 @@ func (e *editor) clearPaths() error {
 
 	for _, entry := range e.NamedPaths {
 		host, name := coverage.SplitEntry(entry)
-		for _, cl := range e.backedUp() {
+		for _, cl := range e.backedUpClusters() {
 			e.reviseSources(cl, host, func(s source.Source) (source.Source, bool) {
 				isFromEntry := s.Kind == source.Paths && slices.Equal(s.Names, []string{name})
 				return s, !isFromEntry

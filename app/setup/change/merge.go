@@ -13,7 +13,7 @@ import (
 )
 
 // This file replaces the sources for single sites, volumes and containers by sources for a whole directory or stack, which also cover what
-// is added there later. It only removes the single sources. addFinds then gives their data a source, as on a new host.
+// is added there later. It only removes the single sources. addMissingSources then gives their data a source, as on a new host.
 
 // mergeSources lists the sources that could be merged in Result.Mergeable. With Options.Merges, it also merges them. It only handles
 // requested hosts whose data is completely known.
@@ -22,7 +22,7 @@ func (e *editor) mergeSources() error {
 		return nil
 	}
 
-	for _, known := range e.backedUp() {
+	for _, known := range e.backedUpClusters() {
 		for _, h := range known.Hosts {
 			server, isRequested := e.requestedServer(known, h)
 			if !isRequested || server.Data.WhyIncomplete != "" {
@@ -162,7 +162,7 @@ func isBelowRootWithData(name string, survey coverage.Survey) bool {
 func (e *editor) withKeptExclusions(s source.Source, host string, patterns []string) []string {
 	for _, pattern := range e.keptExclusions[host] {
 		isInStack := s.Kind == source.Compose && isBelowStackPath(pattern, e.servers[host].Data)
-		if isInStack || hasBelow(s, pattern) {
+		if isInStack || containsPath(s, pattern) {
 			patterns = append(patterns, pattern)
 		}
 	}

@@ -22,13 +22,14 @@ import (
 
 // This file describes a config for the person's process, which may read neither that file nor its secrets.
 
-// Overview is what setup's questions and screens need of a config.
+// Overview is what setup's questions and screens need to know about a config. It contains no secret.
 type Overview struct {
 	Hosts        []Host
 	Patches      []Patch
 	Ignore       []string
 	Copies, Zone string
 
+	// HasTarget is true if `notify` has a target, and HasPing if a schedule pings a monitor.
 	HasSlack, HasTarget, HasPing bool
 	// IsUndecided is true if a location waits for a choice about encryption. KeysUnsaved is admin.keys_unsaved.
 	IsUndecided, KeysUnsaved bool
@@ -40,7 +41,7 @@ type Host struct {
 	Cluster, KnownHosts string
 	Terms               coverage.Terms
 	IsStaging, IsOwn    bool
-	// RebootsSelf is its cluster's os.reboot_self.
+	// RebootsSelf is os.reboot_self of the host's cluster.
 	RebootsSelf bool
 }
 
@@ -59,11 +60,12 @@ func (h Host) Paths() (paths []string) {
 
 // Patch is a schedule that patches a cluster.
 type Patch struct {
-	Cluster, Cron, Zone                           string
+	Cluster, Cron, Zone string
+	// IsTested is true if the schedule waits for staging. Asks is true if it asks for an approval first.
 	IsALS, IsStaging, IsTested, Asks, InstallsAll bool
 }
 
-// Host returns the first host that is a server's machine.
+// Host returns the first host of the config that is on the same machine as a server, and is of the same kind: a core or a plain host.
 func (o Overview) Host(s firstconfig.Server) (h Host, isKnown bool) {
 	id := s.ID()
 	i := slices.IndexFunc(o.Hosts, func(h Host) bool { return h.ID() == id && h.IsCore == s.IsCore })
@@ -73,34 +75,47 @@ func (o Overview) Host(s firstconfig.Server) (h Host, isKnown bool) {
 	return o.Hosts[i], true
 }
 
-// Describe returns the overview of a config. isOwn recognizes the alsbot host.
+// Describe returns the overview of a config. isOwn reports whether a target is the alsbot host.
 func Describe(cfg *config.Config, isOwn func(executor.Target) bool) Overview {
-	o := Overview{Copies: firstCopyLocation(cfg), Zone: cfg.Clusters[0].Zone, HasSlack: cfg.HasSlack(), HasTarget: len(cfg.Notify) > 0,
-		IsUndecided: len(cfg.Undecided()) > 0, KeysUnsaved: cfg.Admin.KeysUnsaved}
-	o.HasPing = slices.ContainsFunc(cfg.Schedules, func(s config.Schedule) bool { return s.Ping != "" })
+	overview := Overview{
+		Copies:      firstCopyLocation(cfg),
+		Zone:        cfg.Clusters[0].Zone,
+		HasSlack:    cfg.HasSlack(),
+		HasTarget:   len(cfg.Notify) > 0,
+		HasPing:     slices.ContainsFunc(cfg.Schedules, func(s config.Schedule) bool { return s.Ping != "" }),
+		IsUndecided: len(cfg.Undecided()) > 0,
+		KeysUnsaved: cfg.Admin.KeysUnsaved,
+	}
+
 	for _, cl := range cfg.Clusters {
 		staging := isStaging(cfg, cl)
-		o.Ignore = prose.Unique(append(o.Ignore, cl.Backup.Ignore...))
+		overview.Ignore = prose.Unique(append(overview.Ignore, cl.Backup.Ignore...))
 		for _, s := range patchSchedules(cfg, cl) {
-			o.Patches = append(o.Patches, Patch{Cluster: cl.Name, Cron: s.Cron, Zone: s.Timezone, IsALS: !cl.IsHosts(), IsStaging: staging,
-				IsTested: s.Request.Has(model.FlagTestedOn), Asks: s.Ask > 0, InstallsAll: flagAll.MatchString(s.Command)})
+			overview.Patches = append(overview.Patches, Patch{
+				Cluster: cl.Name, Cron: s.Cron, Zone: s.Timezone, IsALS: !cl.IsHosts(), IsStaging: staging,
+				IsTested: s.Request.Has(model.FlagTestedOn), Asks: s.Ask > 0, InstallsAll: installsAll(s),
+			})
 		}
 
 		if !cl.IsHosts() {
-			o.Hosts = append(o.Hosts, Host{Cluster: cl.Name, KnownHosts: cl.KnownHosts,
-				Name: cl.Name, Address: cl.Core, User: cl.User, Via: cl.Via, KeyFile: cl.IdentityFile, IsCore: true})
+			overview.Hosts = append(overview.Hosts, Host{
+				Name: cl.Name, Address: cl.Core, User: cl.User, Via: cl.Via, KeyFile: cl.IdentityFile, IsCore: true,
+				Cluster: cl.Name, KnownHosts: cl.KnownHosts,
+			})
 		}
 
 		terms := configured.Terms(cfg, cl)
 		for _, h := range cl.Hosts {
-			t, _ := reach.Target(cl, nil, h.Name) // The cluster has the host.
-			o.Hosts = append(o.Hosts, Host{Cluster: cl.Name, KnownHosts: cl.KnownHosts, Terms: terms[h.Name], IsStaging: staging,
-				IsOwn: isOwn(t), RebootsSelf: cl.OS.RebootSelf,
-				Name: h.Name, Address: h.Address, User: cmp.Or(h.User, cl.User), Via: cl.Via, KeyFile: t.IdentityFile})
+			target, _ := reach.Target(cl, nil, h.Name) // The cluster has the host.
+			overview.Hosts = append(overview.Hosts, Host{
+				Name: h.Name, Address: h.Address, User: cmp.Or(h.User, cl.User), Via: cl.Via, KeyFile: target.IdentityFile,
+				Cluster: cl.Name, KnownHosts: cl.KnownHosts, Terms: terms[h.Name],
+				IsStaging: staging, IsOwn: isOwn(target), RebootsSelf: cl.OS.RebootSelf,
+			})
 		}
 	}
 
-	return o
+	return overview
 }
 
 // Line is a line that a change removes from the config, or adds to it.
@@ -110,37 +125,43 @@ type Line struct {
 	Text    string
 }
 
-// token matches the secrets that a line may have although the config doesn't use them, as in a comment.
+// token matches the secrets that a line may contain although the config doesn't use them, as in a comment.
 var token = regexp.MustCompile(`(xox[a-z]|xapp|AGE-SECRET-KEY)-[\w-]+`)
 
-// Difference returns the lines in which the result differs from an old text, with their secrets masked.
+// Difference returns the lines in which the new config differs from an old text, with their secrets masked. Without an old text, it returns
+// all lines of the new config.
 func (r Result) Difference(old string) (lines []Line) {
+	if old == "" {
+		for i, text := range strings.Split(strings.TrimSpace(r.Text), "\n") {
+			lines = append(lines, Line{Number: i + 1, IsAdded: true, Text: text})
+		}
+		return lines
+	}
+
 	secrets := r.Config.Secrets()
 	if r.Old != nil {
 		secrets = append(secrets, r.Old.Secrets()...)
 	}
 
-	ended := func(text string) []byte { return []byte(strings.TrimRight(text, "\n") + "\n") }
-	if old == "" {
-		for i, text := range strings.Split(strings.TrimSpace(r.Text), "\n") {
-			lines = append(lines, Line{i + 1, true, text})
-		}
-		return lines
-	}
+	withFinalNewline := func(text string) []byte { return []byte(strings.TrimRight(text, "\n") + "\n") }
+	unified := diff.Diff("old", withFinalNewline(old), "new", withFinalNewline(r.Text))
 
 	var oldNumber, newNumber, length int
-	for text := range strings.Lines(string(diff.Diff("old", ended(old), "new", ended(r.Text)))) {
-		if n, _ := fmt.Sscanf(text, "@@ -%d,%d +%d", &oldNumber, &length, &newNumber); n == 3 || oldNumber == 0 {
+	for text := range strings.Lines(string(unified)) {
+		// The header of each hunk sets the line numbers.
+		n, _ := fmt.Sscanf(text, "@@ -%d,%d +%d", &oldNumber, &length, &newNumber)
+		isHunkHeader, isBeforeFirstHunk := n == 3, oldNumber == 0
+		if isHunkHeader || isBeforeFirstHunk {
 			continue
 		}
 
-		shown := masked(strings.TrimRight(text[1:], "\r\n"), secrets)
+		shown := maskSecrets(strings.TrimRight(text[1:], "\r\n"), secrets)
 		switch text[0] {
 		case '-':
-			lines = append(lines, Line{oldNumber, false, shown})
+			lines = append(lines, Line{Number: oldNumber, Text: shown})
 			oldNumber++
 		case '+':
-			lines = append(lines, Line{newNumber, true, shown})
+			lines = append(lines, Line{Number: newNumber, IsAdded: true, Text: shown})
 			newNumber++
 		default:
 			oldNumber++
@@ -151,10 +172,11 @@ func (r Result) Difference(old string) (lines []Line) {
 	return lines
 }
 
-func masked(text string, secrets []config.Secret) string {
-	for _, s := range secrets {
-		if _, isMail, _ := (config.Notify{URL: s}).Mail(); !isMail { // Only the login of a mail server is secret.
-			text = strings.ReplaceAll(text, s.Reveal(), s.String())
+// maskSecrets hides the given secrets in a text, and also the secret parts of URLs, and anything that has the form of a token.
+func maskSecrets(text string, secrets []config.Secret) string {
+	for _, secret := range secrets {
+		if _, isMail, _ := (config.Notify{URL: secret}).Mail(); !isMail { // Of a mail URL, only the login is secret, and MaskURLs hides that.
+			text = strings.ReplaceAll(text, secret.Reveal(), secret.String())
 		}
 	}
 	return token.ReplaceAllString(config.MaskURLs(text), config.Secret("token").String())

@@ -22,40 +22,42 @@ import (
 // largeTree is the size from which setup offers restic, even if the archives fit.
 const largeTree = 5 << 30
 
-// Tree is the files of one source on a host that this call has looked at.
+// Tree is the files of one source, on a host that this call inspected.
 type Tree struct {
 	Host, Name string
 	Bytes      int64
-	// IsLarge is true if it has more than 5 GiB, or is the largest one of a host whose archives won't fit.
+	// IsLarge is true if the tree has more than 5 GiB, or is the largest one on a host whose archives won't fit on its disk.
 	IsLarge, IsIncremental bool
 }
 
 func (t Tree) String() string { return t.Name + " on " + t.Host + " (" + prose.Size(t.Bytes) + ")" }
 
-// Restic is the wish to send some trees to a repository. The password is used unless the service has one.
+// Restic is the option to send some trees to a restic repository. Password is used unless the service already has one.
 type Restic struct {
 	Repository, Password string
-	// IsChosen is true if the password is the person's own.
+	// IsChosen is true if the password is the person's own, and no random one.
 	IsChosen bool
 	Env      map[string]string
 	Trees    []Tree
 }
 
-// treeOf measures a source on a host. /etc stays an archive, because a new host needs it before it has restic.
-func (e *editor) treeOf(cl config.Cluster, h config.Host, s source.Source) (t Tree, isTree bool) {
+// treeOf measures the files of a source on a host. isTree is false if the host wasn't inspected, if the source isn't on that host, or if
+// restic can't take the source. That is so for databases, and for /etc, which a new host needs before it has restic.
+func (e *editor) treeOf(cl config.Cluster, h config.Host, s source.Source) (tree Tree, isTree bool) {
 	server, isRequested := e.requestedServer(cl, h)
-	if !isRequested || s.Kind.HasServers() || !s.IsOn(h.Name, h.Roles) || slices.Contains(s.Names, "/etc") {
-		return t, false
+	staysArchive := s.Kind.HasServers() || slices.Contains(s.Names, "/etc")
+	if !isRequested || !s.IsOn(h.Name, h.Roles) || staysArchive {
+		return Tree{}, false
 	}
-	t = Tree{Host: h.Name, Name: s.Scope().Name(), IsIncremental: s.Incremental,
-		Bytes: sizeOfFiles(server, configured.Terms(e.Config, cl)[h.Name], []source.Source{s})}
-	t.IsLarge = t.Bytes > largeTree
-	return t, true
+
+	terms := configured.Terms(e.Config, cl)[h.Name]
+	size := sizeOfFiles(server, terms, []source.Source{s})
+	return Tree{Host: h.Name, Name: s.Scope().Name(), Bytes: size, IsLarge: size > largeTree, IsIncremental: s.Incremental}, true
 }
 
-// findTrees lists the trees of the wished hosts, the largest of each host first.
+// findTrees lists the trees of the requested hosts in Result.Trees, the largest of each host first.
 func (e *editor) findTrees() error {
-	for _, cl := range e.backedUp() {
+	for _, cl := range e.backedUpClusters() {
 		for _, h := range cl.Hosts {
 			var trees []Tree
 			for _, s := range configured.Sources(cl) {
@@ -65,8 +67,11 @@ func (e *editor) findTrees() error {
 			}
 
 			slices.SortStableFunc(trees, func(a, b Tree) int { return cmp.Compare(b.Bytes, a.Bytes) })
-			if i := slices.IndexFunc(trees, func(t Tree) bool { return !t.IsIncremental && t.Bytes > 0 }); i >= 0 && !e.fits(cl, h) {
-				trees[i].IsLarge = true
+
+			// If the archives don't fit on the host, its largest archived tree counts as large, whatever its size.
+			largest := slices.IndexFunc(trees, func(t Tree) bool { return !t.IsIncremental && t.Bytes > 0 })
+			if largest >= 0 && !e.archivesFit(cl, h) {
+				trees[largest].IsLarge = true
 			}
 
 			e.Trees = append(e.Trees, trees...)
@@ -76,16 +81,22 @@ func (e *editor) findTrees() error {
 	return nil
 }
 
-// fits reports whether the fewest archives that a host can keep have room there. Those that it has already count as room.
-func (e *editor) fits(cl config.Cluster, h config.Host) bool {
-	s := e.servers[h.Name]
-	size := sizeOfNight(s, configured.Terms(e.Config, cl)[h.Name])
-	disk := capacity.Disk{UsableSpace: s.Scale.DiskOf(cl.Backup.Directory).UsableSpace + s.Scale.Sizes[cl.Backup.Directory],
-		Series: []capacity.Series{{Size: size}}}
-	return len(s.Scale.Disks) == 0 || capacity.CanFit(backups.Keep(cl.Backup.Keep), disk)
+// archivesFit reports whether a host has enough space for the fewest archives that it can keep. The archives that it already has count as
+// free space. If the host's disks are unknown, the answer is true.
+func (e *editor) archivesFit(cl config.Cluster, h config.Host) bool {
+	server := e.servers[h.Name]
+	if len(server.Scale.Disks) == 0 {
+		return true
+	}
+
+	size := sizeOfNight(server, configured.Terms(e.Config, cl)[h.Name])
+	space := server.Scale.DiskOf(cl.Backup.Directory).UsableSpace + server.Scale.Sizes[cl.Backup.Directory]
+	disk := capacity.Disk{UsableSpace: space, Series: []capacity.Series{{Size: size}}}
+	return capacity.CanFit(backups.Keep(cl.Backup.Keep), disk)
 }
 
-// useRestic makes the sources of the wished trees incremental, and gives the repository to the clusters of this call that use restic.
+// useRestic applies Options.Restic: it makes the sources of the chosen trees incremental. It gives the repository to each cluster that has
+// an incremental source and a requested host.
 func (e *editor) useRestic() error {
 	if e.Restic == nil {
 		return nil
@@ -95,21 +106,9 @@ func (e *editor) useRestic() error {
 			"or has a tab or a line break. Choose another one. For a repository that exists, add one with `restic key add`")
 	}
 
-	for _, cl := range e.backedUp() {
-		isUsed := false
-		isMeant := slices.ContainsFunc(cl.Hosts, func(h config.Host) bool { _, isRequested := e.requestedServer(cl, h); return isRequested })
-		for k, s := range configured.Sources(cl) {
-			isRequested := slices.ContainsFunc(e.Restic.Trees, func(t Tree) bool {
-				return t.Name == s.Scope().Name() && slices.Contains(hostsOf(cl, s), t.Host) && !s.Kind.HasServers()
-			})
-			if isRequested && !s.Incremental {
-				e.doc.Set(e.sourceList(cl).To(k, "incremental"), "true")
-				e.Notes = append(e.Notes, "restic takes the backups of "+s.Scope().Name()+" on "+prose.List(hostsOf(cl, s))+
-					". Such a host gets the repository's password, and can delete its snapshots.")
-			}
-			isUsed = isUsed || isRequested || s.Incremental
-		}
-		if !isUsed || !isMeant {
+	for _, cl := range e.backedUpClusters() {
+		usesRestic := e.makeIncremental(cl)
+		if !usesRestic || !e.hasRequestedHost(cl) {
 			continue
 		}
 		if err := e.setRepository(cl); err != nil {
@@ -119,32 +118,62 @@ func (e *editor) useRestic() error {
 	return nil
 }
 
-// fitsInFile reports whether the config reads a password from its file as it was written. A line with # is a comment there.
-func fitsInFile(password string) bool {
-	return password == strings.TrimSpace(password) && !strings.HasPrefix(password, "#") && !strings.ContainsAny(password, "\t\r\n")
+// makeIncremental sets `incremental: true` in those sources of a cluster that belong to the trees in Options.Restic. It reports whether the
+// cluster has any incremental source afterwards.
+func (e *editor) makeIncremental(cl config.Cluster) (usesRestic bool) {
+	for i, s := range configured.Sources(cl) {
+		if s.Incremental {
+			usesRestic = true
+			continue
+		}
+
+		name, hosts := s.Scope().Name(), hostsOf(cl, s)
+		isChosen := slices.ContainsFunc(e.Restic.Trees, func(tree Tree) bool { return tree.Name == name && slices.Contains(hosts, tree.Host) })
+		if !isChosen || s.Kind.HasServers() {
+			continue
+		}
+
+		e.doc.Set(e.sourceList(cl).To(i, "incremental"), "true")
+		e.Notes = append(e.Notes, "restic takes the backups of "+name+" on "+prose.List(hosts)+
+			". Such a host gets the repository's password, and can delete its snapshots.")
+		usesRestic = true
+	}
+	return usesRestic
 }
 
+// fitsInFile reports whether the config would read a password from its file exactly as it was written. The config trims blanks there, and
+// takes a line that begins with # for a comment.
+func fitsInFile(password string) bool {
+	hasOuterBlank := password != strings.TrimSpace(password)
+	isComment := strings.HasPrefix(password, "#")
+	hasTabOrLineBreak := strings.ContainsAny(password, "\t\r\n")
+	return !hasOuterBlank && !isComment && !hasTabOrLineBreak
+}
+
+// setRepository writes a cluster's section backup.restic. It keeps the password that the service has, and returns an error if the person
+// chose another one.
 func (e *editor) setRepository(cl config.Cluster) error {
-	now, section := cl.Backup.Restic, e.pathOf(cl, "backup", "restic")
-	stored := cmp.Or(now.Password.Reveal(), strings.TrimSpace(e.present.ResticPassword))
-	if e.Restic.IsChosen && stored != "" && stored != e.Restic.Password {
+	current, section := cl.Backup.Restic, e.pathOf(cl, "backup", "restic")
+	storedPassword := cmp.Or(current.Password.Reveal(), strings.TrimSpace(e.present.ResticPassword))
+	differsFromStored := storedPassword != "" && storedPassword != e.Restic.Password
+	if e.Restic.IsChosen && differsFromStored {
 		return errors.New("RESTIC_PASSWORD isn't the password that alsbot has. If no backup needs that one, put yours into " +
 			firstconfig.OfRestic + ", or wherever backup.restic.password points")
 	}
 
-	if now.Repository != e.Restic.Repository {
-		if now.Repository != "" {
-			e.Notes = append(e.Notes, "The new repository replaces "+source.WithoutLogin(now.Repository)+" for all of @"+cl.Name+
+	if current.Repository != e.Restic.Repository {
+		if current.Repository != "" {
+			e.Notes = append(e.Notes, "The new repository replaces "+source.WithoutLogin(current.Repository)+" for all of @"+cl.Name+
 				". alsbot can only restore the snapshots that are in the new one.")
 		}
-		if e.doc.Get(section) == nil {
+		if e.doc.Get(section) == nil { // Begin the section in YAML's block style.
 			e.doc.Set(section, "\nrepository: \"\"")
 		}
 		e.doc.Set(section.To("repository"), yamledit.Scalar(e.Restic.Repository))
 	}
 
-	if now.Password == "" {
-		e.setSecret(section.To("password"), firstconfig.OfRestic, cmp.Or(stored, e.Restic.Password))
+	if current.Password == "" {
+		e.setSecret(section.To("password"), firstconfig.OfRestic, cmp.Or(storedPassword, e.Restic.Password))
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(e.Restic.Env)) {

@@ -20,10 +20,13 @@ import (
 // This file adds and changes schedules.
 
 const (
-	quietly = ", report: daily"
+	// reportDaily is the key, in a schedule's flow map, that leaves the schedule's successes to the daily report.
+	reportDaily = ", report: daily"
+	// askTime is how long before its time a schedule asks for an approval.
 	askTime = "24h"
 )
 
+// setZone sets the default time zone. Clusters and schedules that name the former zone get the new one too.
 func (e *editor) setZone() error {
 	if e.Zone == "" {
 		return nil
@@ -42,59 +45,86 @@ func (e *editor) setZone() error {
 	return nil
 }
 
-func (e *editor) schedule(name, cluster, cron, command, more string) {
+// appendSchedule adds a schedule for a cluster or a group. If its name is taken, it gets the cluster's name as a suffix. moreKeys is "", or
+// further keys as YAML that begins with a comma.
+func (e *editor) appendSchedule(name, cluster, cron, command, moreKeys string) {
+	name = e.freeName("schedules", name, name+"-"+cluster)
 	e.doc.Append(at("schedules"), fmt.Sprintf("{name: %s, cluster: %s, cron: %q, command: %s%s}",
-		e.freeName("schedules", name, name+"-"+cluster), yamledit.Scalar(cluster), cron, command, more))
+		name, yamledit.Scalar(cluster), cron, command, moreKeys))
 }
 
 func (e *editor) setCommand(schedule yamledit.Path, command string) {
 	e.doc.Set(schedule.To("command"), yamledit.Scalar(command))
 }
 
-// addSchedules gives the clusters that get their first backups the usual routine, unless a schedule of a group covers them.
+// addSchedules adds the usual schedules for the clusters that get their first backups. With the first plain hosts, it adds a daily check
+// for updates, and with the first config, the daily report.
 func (e *editor) addSchedules() error {
-	how := quietly
-	if e.Old != nil && !slices.ContainsFunc(e.Config.Schedules, config.Schedule.Daily) {
-		how = ""
-	}
-
-	need := func(cl config.Cluster, name, cron, command, more string, operations ...string) {
-		if len(configured.Schedules(e.Config, cl, operations...)) == 0 {
-			e.schedule(name, cl.Name, cron, command, how+more)
-		}
+	isFirstConfig := e.Old == nil
+	reportKey := ""
+	if isFirstConfig || slices.ContainsFunc(e.Config.Schedules, config.Schedule.Daily) {
+		reportKey = reportDaily
 	}
 
 	for _, cl := range e.clustersToCopy() {
-		if e.Old != nil {
-			if old, isKnown := e.Old.Cluster(cl.Name); isKnown && (!cl.IsHosts() || configured.HaveSources(old)) {
-				continue
-			}
+		if !e.hadBackups(cl) {
+			e.addBackupSchedules(cl, reportKey)
 		}
-
-		if cl.IsHosts() {
-			need(cl, "backup", "0 3 * * *", "backup", ", catch_up: 6h", "backup")
-			need(cl, "rehearsal", "0 5 * * Sun", "backups rehearse latest", "", "backups rehearse")
-			continue
-		}
-
-		need(cl, "backup", "0 3 * * *", "backup", ", catch_up: 6h", "backup", "export cluster")
-		if len(cl.Backup.Fetch) > 0 { // A rehearsal would need a cluster that may be wiped.
-			need(cl, "verify", "0 5 * * Sun", "backups verify latest --copy "+copyKindOf(cl.Backup.Fetch[0]), "", "backups verify")
-		}
-
-		need(cl, "patch-check", "15 6 * * *", "patch status", "", "patch status")
 	}
 
-	if e.Config.HasHosts() && (e.Old == nil || !e.Old.HasHosts()) && e.pathByName("schedules", "updates") == nil {
-		e.schedule("updates", config.GroupAll, "30 6 * * *", "os status", how)
+	hadPlainHosts := !isFirstConfig && e.Old.HasHosts()
+	getsFirstPlainHosts := e.Config.HasHosts() && !hadPlainHosts
+	if getsFirstPlainHosts && e.pathByName("schedules", "updates") == nil {
+		e.appendSchedule("updates", config.GroupAll, "30 6 * * *", "os status", reportKey)
 	}
-	if e.Old == nil {
+	if isFirstConfig {
 		e.addReport()
 	}
 
 	return nil
 }
 
+// hadBackups reports whether the old config had a cluster, and for plain hosts also a source in it.
+func (e *editor) hadBackups(cl config.Cluster) bool {
+	if e.Old == nil {
+		return false
+	}
+	old, isKnown := e.Old.Cluster(cl.Name)
+	if !isKnown {
+		return false
+	}
+	return !cl.IsHosts() || configured.HaveSources(old)
+}
+
+// addBackupSchedules gives a cluster a nightly backup and a weekly test of it. An ALS cluster also gets a daily check for patches.
+// It leaves out what a schedule covers already, such as that of a group. reportKey is reportDaily or "".
+func (e *editor) addBackupSchedules(cl config.Cluster, reportKey string) {
+	isScheduled := func(operations ...string) bool { return len(configured.Schedules(e.Config, cl, operations...)) > 0 }
+	backupKeys := reportKey + ", catch_up: 6h"
+
+	if cl.IsHosts() {
+		if !isScheduled("backup") {
+			e.appendSchedule("backup", cl.Name, "0 3 * * *", "backup", backupKeys)
+		}
+		if !isScheduled("backups rehearse") {
+			e.appendSchedule("rehearsal", cl.Name, "0 5 * * Sun", "backups rehearse latest", reportKey)
+		}
+		return
+	}
+
+	if !isScheduled("backup", "export cluster") {
+		e.appendSchedule("backup", cl.Name, "0 3 * * *", "backup", backupKeys)
+	}
+	// A rehearsal of ALS would need a cluster that may be wiped, so the copy is only verified.
+	if len(cl.Backup.Fetch) > 0 && !isScheduled("backups verify") {
+		e.appendSchedule("verify", cl.Name, "0 5 * * Sun", "backups verify latest --copy "+copyKindOf(cl.Backup.Fetch[0]), reportKey)
+	}
+	if !isScheduled("patch status") {
+		e.appendSchedule("patch-check", cl.Name, "15 6 * * *", "patch status", reportKey)
+	}
+}
+
+// addReport adds the schedule of the daily report, with the time zone and the channel of the first cluster.
 func (e *editor) addReport() {
 	first := e.Config.Clusters[0]
 	channel := ""
@@ -105,6 +135,7 @@ func (e *editor) addReport() {
 		e.freeName("schedules", "report"), yamledit.Scalar(first.Zone), channel))
 }
 
+// patchCommand returns the command that patches a cluster of this kind.
 func patchCommand(cl config.Cluster) string {
 	if cl.IsHosts() {
 		return "os patch"
@@ -112,101 +143,155 @@ func patchCommand(cl config.Cluster) string {
 	return "patch install"
 }
 
-// patchSchedules returns the schedules that patch a whole cluster.
-func patchSchedules(cfg *config.Config, cl config.Cluster) []configured.Schedule {
-	return slices.DeleteFunc(configured.Schedules(cfg, cl, patchCommand(cl)), func(s configured.Schedule) bool {
-		return len(s.Request.Args) > 0 || s.Request.Has(model.FlagNode)
-	})
+// patchSchedules returns the schedules that patch a whole cluster. It leaves out those that name packages, patches or nodes.
+func patchSchedules(cfg *config.Config, cl config.Cluster) (schedules []configured.Schedule) {
+	for _, s := range configured.Schedules(cfg, cl, patchCommand(cl)) {
+		if len(s.Request.Args) == 0 && !s.Request.Has(model.FlagNode) {
+			schedules = append(schedules, s)
+		}
+	}
+	return schedules
 }
 
-// chosen returns the clusters that --patch and --all are about. Without hosts, --name chooses one.
-func (e *editor) chosen() (clusters []config.Cluster, isOne bool) {
-	isOne = e.Cluster != "" && len(e.Servers) == 0
-	return slices.DeleteFunc(slices.Clone(e.Config.Clusters), func(cl config.Cluster) bool {
-		return cl.Scratch || isOne && cl.Name != e.Cluster
-	}), isOne
+// chosenClusterName returns the one cluster to which --name limits this call, or "". In a call that names servers, --name limits nothing,
+// because it names the cluster for those servers.
+func (e *editor) chosenClusterName() string {
+	if len(e.Servers) > 0 {
+		return ""
+	}
+	return e.Cluster
 }
 
-// setPatching moves the time at which production is patched, and gives new clusters that time.
+// chosenClusters returns the clusters that --patch and --all apply to: the one that --name chooses, or else all.
+// Scratch clusters never count.
+func (e *editor) chosenClusters() (clusters []config.Cluster) {
+	chosen := e.chosenClusterName()
+	for _, cl := range e.Config.Clusters {
+		isChosen := chosen == "" || cl.Name == chosen
+		if isChosen && !cl.Scratch {
+			clusters = append(clusters, cl)
+		}
+	}
+	return clusters
+}
+
+// setPatching applies --patch: it moves, adds or deletes the schedules that patch production. Also without --patch, new clusters get the
+// time of the existing schedules.
 func (e *editor) setPatching() error {
-	clusters, isOne := e.chosen()
-	if isOne && (e.Patch != nil || e.All != nil) {
+	clusters := e.chosenClusters()
+	isOneCluster := e.chosenClusterName() != ""
+	changesPatching := e.Patch != nil || e.All != nil
+	if isOneCluster && changesPatching {
 		if len(clusters) == 0 {
 			return fmt.Errorf("the config has no cluster %q", e.Cluster)
 		}
-		for _, s := range patchSchedules(e.Config, clusters[0]) {
-			if s.Group != "" {
-				return fmt.Errorf("the schedule %s is for the whole group @%s. Leave --name out, or give @%s a schedule of its own in %s",
-					s.Name, s.Group, e.Cluster, firstconfig.ConfigFile)
-			}
+		if err := e.refuseGroupSchedule(clusters[0]); err != nil {
+			return err
 		}
 	}
 
-	if e.Patch != nil && *e.Patch == "" {
-		for _, cl := range clusters {
-			for _, s := range patchSchedules(e.Config, cl) {
-				if path := e.pathByName("schedules", s.Name); path != nil { // The members of a group share their schedule.
-					e.doc.Delete(path)
-				}
-			}
-		}
+	if e.Patch != nil && *e.Patch == "" { // The time is "never".
+		e.deletePatchSchedules(clusters)
 		return nil
 	}
 
-	if !isOne {
+	if !isOneCluster { // testOnStaging chooses the time for staging.
 		clusters = slices.DeleteFunc(clusters, func(cl config.Cluster) bool { return isStaging(e.Config, cl) })
 	}
+	if err := e.setPatchTime(clusters); err != nil {
+		return err
+	}
 
+	if err := e.reload(); err != nil {
+		return err
+	}
+	e.testOnStaging()
+	return nil
+}
+
+// refuseGroupSchedule returns an error if the schedule of a group patches a cluster, because a change would affect the whole group.
+func (e *editor) refuseGroupSchedule(cl config.Cluster) error {
+	for _, s := range patchSchedules(e.Config, cl) {
+		if s.Group != "" {
+			return fmt.Errorf("the schedule %s is for the whole group @%s. Leave --name out, or give @%s a schedule of its own in %s",
+				s.Name, s.Group, e.Cluster, firstconfig.ConfigFile)
+		}
+	}
+	return nil
+}
+
+// deletePatchSchedules deletes the schedules that patch the given clusters.
+func (e *editor) deletePatchSchedules(clusters []config.Cluster) {
+	for _, cl := range clusters {
+		for _, s := range patchSchedules(e.Config, cl) {
+			if path := e.pathByName("schedules", s.Name); path != nil { // The members of a group share a schedule, which may be gone already.
+				e.doc.Delete(path)
+			}
+		}
+	}
+}
+
+// setPatchTime moves the patch schedules of some clusters to the time of --patch. It adds a schedule for each new cluster, or for all of
+// them if none is patched yet. Without --patch, the time is that of the first existing schedule.
+func (e *editor) setPatchTime(clusters []config.Cluster) error {
 	var existing []configured.Schedule
 	for _, cl := range clusters {
 		existing = append(existing, patchSchedules(e.Config, cl)...)
 	}
 
 	var cron string
-	if len(existing) > 0 {
-		cron = existing[0].Cron
-	}
-
 	if e.Patch != nil {
 		cron = *e.Patch
 		if err := e.movePatchSchedules(existing, cron); err != nil {
 			return err
 		}
+	} else if len(existing) > 0 {
+		cron = existing[0].Cron
+	}
+	if cron == "" {
+		return nil
 	}
 
+	beginsPatching := len(existing) == 0
 	for _, cl := range clusters {
-		isDue := slices.Contains(e.addedClusters, cl.Name) || e.Patch != nil && len(existing) == 0
-		if cron != "" && isDue && len(patchSchedules(e.Config, cl)) == 0 {
+		needsSchedule := beginsPatching || slices.Contains(e.addedClusters, cl.Name)
+		if needsSchedule && len(patchSchedules(e.Config, cl)) == 0 {
 			e.addPatchSchedule(cl, cron)
 		}
 	}
-
-	return cmp.Or(e.reload(), e.testOnStaging())
+	return nil
 }
 
-// movePatchSchedules gives schedules a new time. The night on staging moves with them, if it has the time that setup would choose.
-func (e *editor) movePatchSchedules(all []configured.Schedule, cron string) error {
+// movePatchSchedules gives patch schedules a new cron line. It refuses schedules that have different times. The nightly schedule on staging
+// moves with them, if it still has the time that setup chose.
+func (e *editor) movePatchSchedules(schedules []configured.Schedule, cron string) error {
 	var names []string
-	for _, s := range all {
+	for _, s := range schedules {
 		names = prose.Unique(append(names, s.Name))
 	}
 
-	if slices.ContainsFunc(all, func(s configured.Schedule) bool { return !strings.EqualFold(s.Cron, all[0].Cron) }) {
+	haveDifferentTimes := slices.ContainsFunc(schedules, func(s configured.Schedule) bool {
+		return !strings.EqualFold(s.Cron, schedules[0].Cron)
+	})
+	if haveDifferentTimes {
 		return fmt.Errorf("the schedules %s patch at different times. Choose a cluster with --name, or change their cron lines in %s",
 			prose.List(names), firstconfig.ConfigFile)
 	}
 
-	for _, s := range all {
+	for _, s := range schedules {
 		if strings.EqualFold(s.Cron, cron) {
 			continue
 		}
 
 		e.setInSchedule(s.Name, "cron", strconv.Quote(cron))
-		if staging, isTested := e.Config.Cluster(s.Request.Flag(model.FlagTestedOn)); isTested {
-			for _, night := range patchSchedules(e.Config, staging) {
-				if night.Cron == eachNightBefore(s.Cron) {
-					e.setInSchedule(night.Name, "cron", strconv.Quote(eachNightBefore(cron)))
-				}
+		staging, isTested := e.Config.Cluster(s.Request.Flag(model.FlagTestedOn))
+		if !isTested {
+			continue
+		}
+
+		for _, nightly := range patchSchedules(e.Config, staging) {
+			if nightly.Cron == eachNightBefore(s.Cron) {
+				e.setInSchedule(nightly.Name, "cron", strconv.Quote(eachNightBefore(cron)))
 			}
 		}
 	}
@@ -214,53 +299,65 @@ func (e *editor) movePatchSchedules(all []configured.Schedule, cron string) erro
 	return nil
 }
 
-// setInSchedule sets a key of the schedule with a name. For a schedule that only variables define, the edit is refused.
+// setInSchedule sets a key of the schedule with the given name. If only variables define that schedule, the edit ends up as refused.
 func (e *editor) setInSchedule(name, key, value string) {
 	path := e.pathByName("schedules", name)
 	if path == nil {
-		path = at("schedules", len(e.doc.List(at("schedules"))))
+		path = at("schedules", len(e.doc.List(at("schedules")))) // The document refuses an edit of an element that it doesn't have.
 	}
 	e.doc.Set(path.To(key), value)
 }
 
+// addPatchSchedule adds a schedule that patches a cluster. If production needs approvals in Slack, the schedule asks for one beforehand.
 func (e *editor) addPatchSchedule(cl config.Cluster, cron string) {
-	how := quietly
-	if e.Config.HasSlack() && len(e.Config.ApprovalOf(cl.Name).Effects) > 0 && !isStaging(e.Config, cl) {
-		how = ", ask: " + askTime
+	moreKeys := reportDaily
+	needsApproval := e.Config.HasSlack() && len(e.Config.ApprovalOf(cl.Name).Effects) > 0
+	if needsApproval && !isStaging(e.Config, cl) {
+		moreKeys = ", ask: " + askTime
 	}
-	e.schedule("patching", cl.Name, cron, patchCommand(cl), how)
+	e.appendSchedule("patching", cl.Name, cron, patchCommand(cl), moreKeys)
 }
 
-// testOnStaging makes production wait for staging, if either the staging cluster or production's schedule is new.
-func (e *editor) testOnStaging() error {
-	all := e.plainClusters(true)
-	if len(all) == 0 {
-		return nil
+// testOnStaging makes production's patch schedules wait for the first staging cluster, if either that cluster or the schedule is new.
+// Then, and also if any other staging cluster is new, each staging cluster without a patch schedule gets a nightly one.
+func (e *editor) testOnStaging() {
+	stagingClusters := e.stagingClusters()
+	if len(stagingClusters) == 0 {
+		return
 	}
 
-	cron := ""
-	for _, cl := range e.plainClusters(false) {
+	isAdded := func(cl config.Cluster) bool { return slices.Contains(e.addedClusters, cl.Name) }
+	firstStaging := stagingClusters[0]
+	hasNewStaging := slices.ContainsFunc(stagingClusters, isAdded)
+
+	productionCron := ""
+	for _, cl := range e.productionClusters() {
 		for _, s := range patchSchedules(e.Config, cl) {
-			isNew := e.Old == nil || e.Old.ScheduleIndex(s.Name) < 0 || slices.Contains(e.addedClusters, all[0].Name)
-			if isNew && s.Group == "" && !s.Request.Has(model.FlagTestedOn) {
-				e.setInSchedule(s.Name, "command", yamledit.Scalar(s.Command+" --tested-on "+all[0].Name+" --tested-for 2d --with-untestable"))
-				cron = cmp.Or(cron, s.Cron)
-			} else if slices.ContainsFunc(all, func(cl config.Cluster) bool { return slices.Contains(e.addedClusters, cl.Name) }) {
-				cron = cmp.Or(cron, s.Cron)
+			isNewSchedule := e.Old == nil || e.Old.ScheduleIndex(s.Name) < 0
+			isNewPair := isNewSchedule || isAdded(firstStaging)
+			getsTest := isNewPair && s.Group == "" && !s.Request.Has(model.FlagTestedOn)
+			if getsTest {
+				command := s.Command + " --tested-on " + firstStaging.Name + " --tested-for 2d --with-untestable"
+				e.setInSchedule(s.Name, "command", yamledit.Scalar(command))
+			}
+			if getsTest || hasNewStaging {
+				productionCron = cmp.Or(productionCron, s.Cron)
 			}
 		}
 	}
-
-	for _, cl := range all {
-		if cron != "" && len(patchSchedules(e.Config, cl)) == 0 {
-			e.schedule("staging", cl.Name, eachNightBefore(cron), "os patch", quietly)
-		}
+	if productionCron == "" {
+		return
 	}
 
-	return nil
+	for _, cl := range stagingClusters {
+		if len(patchSchedules(e.Config, cl)) == 0 {
+			e.appendSchedule("staging", cl.Name, eachNightBefore(productionCron), "os patch", reportDaily)
+		}
+	}
 }
 
-// eachNightBefore returns the cron line for two hours before another one, on every day. Two nights on staging then make full two days.
+// eachNightBefore returns a cron line for every day, two hours before the time of another line. Updates that were two nights on staging
+// have then been there for two full days. For a line without a single hour, it returns 01:00.
 func eachNightBefore(cron string) string {
 	if fields := strings.Fields(cron); len(fields) == 5 {
 		if hour, err := strconv.Atoi(fields[1]); err == nil {
@@ -272,44 +369,52 @@ func eachNightBefore(cron string) string {
 
 var flagAll = regexp.MustCompile(` --all( |$)`)
 
-// setAll chooses between all updates and the security updates. Staging that is new follows the schedules that it tests for.
+// installsAll reports whether a schedule's command has the flag --all.
+func installsAll(s configured.Schedule) bool { return flagAll.MatchString(s.Command) }
+
+// setAll applies --all, which chooses between all updates and the security updates, to the schedules that patch plain hosts.
+// Without --all, only the schedule of a new staging cluster changes: it installs all updates if any other schedule does.
 func (e *editor) setAll() error {
-	clusters, _ := e.chosen()
-	var all []configured.Schedule
-	for _, cl := range clusters {
+	var schedules []configured.Schedule
+	for _, cl := range e.chosenClusters() {
 		if cl.IsHosts() {
-			all = append(all, patchSchedules(e.Config, cl)...)
+			schedules = append(schedules, patchSchedules(e.Config, cl)...)
 		}
 	}
 
-	hasAll := func(s configured.Schedule) bool { return flagAll.MatchString(s.Command) }
-	wantsAll := slices.ContainsFunc(all, hasAll)
-	if e.All != nil {
-		wantsAll = *e.All
-	} else {
-		all = slices.DeleteFunc(all, func(s configured.Schedule) bool {
+	if e.All == nil {
+		anyInstallsAll := slices.ContainsFunc(schedules, installsAll)
+		for _, s := range schedules {
 			cl, _ := e.Config.Cluster(s.Cluster)
-			return !slices.Contains(e.addedClusters, cl.Name) || !isStaging(e.Config, cl)
-		})
+			if slices.Contains(e.addedClusters, cl.Name) && isStaging(e.Config, cl) {
+				e.setAllFlag(s, anyInstallsAll)
+			}
+		}
+		return nil
 	}
 
-	if e.All != nil && wantsAll && len(all) == 0 {
+	if *e.All && len(schedules) == 0 {
 		return errors.New("--all is for the schedules that patch plain hosts, and there is none. Add --patch 'Thu 03:00'")
 	}
-
-	for _, s := range all {
-		if wantsAll && !hasAll(s) {
-			e.setInSchedule(s.Name, "command", yamledit.Scalar(s.Command+" --all"))
-		} else if !wantsAll && hasAll(s) {
-			e.setInSchedule(s.Name, "command", yamledit.Scalar(flagAll.ReplaceAllString(s.Command, "$1")))
-		}
+	for _, s := range schedules {
+		e.setAllFlag(s, *e.All)
 	}
-
 	return nil
 }
 
-// pinged returns the schedule that has a monitor, or else the first one that takes backups. Without either, it has no name.
-func (e *editor) pinged() string {
+// setAllFlag adds --all to a schedule's command, or removes it.
+func (e *editor) setAllFlag(s configured.Schedule, isOn bool) {
+	switch {
+	case isOn && !installsAll(s):
+		e.setInSchedule(s.Name, "command", yamledit.Scalar(s.Command+" --all"))
+	case !isOn && installsAll(s):
+		e.setInSchedule(s.Name, "command", yamledit.Scalar(flagAll.ReplaceAllString(s.Command, "$1")))
+	}
+}
+
+// scheduleToPing returns the name of the schedule that pings the monitor: the one that setup chose earlier, or else the first that takes
+// backups, or else the first that checks for updates. It returns "" if there is none.
+func (e *editor) scheduleToPing() string {
 	for _, s := range e.Config.Schedules {
 		if e.doc.Text(e.pathByName("schedules", s.Name).To("ping")) == "file:"+firstconfig.OfPing {
 			return s.Name
@@ -318,8 +423,8 @@ func (e *editor) pinged() string {
 
 	for _, operations := range [][]string{{"backup", "export cluster"}, {"os status", "patch status"}} {
 		for _, cl := range e.Config.Clusters {
-			if found := configured.Schedules(e.Config, cl, operations...); len(found) > 0 {
-				return found[0].Name
+			if schedules := configured.Schedules(e.Config, cl, operations...); len(schedules) > 0 {
+				return schedules[0].Name
 			}
 		}
 	}
@@ -327,12 +432,13 @@ func (e *editor) pinged() string {
 	return ""
 }
 
+// setPing applies --ping: it makes one schedule ping the monitor, or removes the monitor.
 func (e *editor) setPing() error {
 	if e.Ping == nil {
 		return nil
 	}
 
-	name := e.pinged()
+	name := e.scheduleToPing()
 	path := e.pathByName("schedules", name)
 	switch {
 	case path == nil && e.Ping.URL != "":

@@ -13,19 +13,20 @@ import (
 
 // This file connects Slack, and disconnects it.
 
-const worksAlone = "    # Remove this line when a colleague can approve."
+const worksAloneComment = "    # Remove this line when a colleague can approve."
 
-// These patterns match the comments that setup has written, and that would be wrong after a change.
+// These patterns match the comments that setup wrote, and that would be wrong after a change.
 var (
-	ofNoApprovals = regexp.MustCompile(regexp.QuoteMeta(noApprovals))
-	ofWorksAlone  = regexp.MustCompile(regexp.QuoteMeta(worksAlone))
-	ofPeople      = regexp.MustCompile(`(?m)^access:    # @[^\r\n]*`)
-	ofChannel     = regexp.MustCompile(`    # This is #[^\r\n]*`)
+	noApprovalsPattern = regexp.MustCompile(regexp.QuoteMeta(noApprovals))
+	worksAlonePattern  = regexp.MustCompile(regexp.QuoteMeta(worksAloneComment))
+	peoplePattern      = regexp.MustCompile(`(?m)^access:    # @[^\r\n]*`)
+	channelPattern     = regexp.MustCompile(`    # This is #[^\r\n]*`)
 )
 
-// comment keeps a name from Slack on its line.
-func comment(name string) string { return prose.Visible(strings.Join(strings.Fields(name), " ")) }
+// forComment returns a name from Slack on one line and without control characters, so that it can't break out of a YAML comment.
+func forComment(name string) string { return prose.Visible(strings.Join(strings.Fields(name), " ")) }
 
+// setSlack connects Slack if the call paired with it, and disconnects it for --no-slack.
 func (e *editor) setSlack() error {
 	switch {
 	case e.Slack != nil:
@@ -36,67 +37,86 @@ func (e *editor) setSlack() error {
 	return nil
 }
 
-func (e *editor) connectSlack(s Slack) {
-	if e.doc.Get(at("slack")) == nil {
+// connectSlack writes the tokens, the people and the channel. If the config had no Slack before, it also turns the approvals on.
+func (e *editor) connectSlack(slack Slack) {
+	if e.doc.Get(at("slack")) == nil { // Begin the section in YAML's block style.
 		e.doc.Set(at("slack"), "\napp_token: file:"+firstconfig.OfApp)
 	}
-	e.setSecret(at("slack", "app_token"), firstconfig.OfApp, s.AppToken)
-	e.setSecret(at("slack", "bot_token"), firstconfig.OfBot, s.BotToken)
+	e.setSecret(at("slack", "app_token"), firstconfig.OfApp, slack.AppToken)
+	e.setSecret(at("slack", "bot_token"), firstconfig.OfBot, slack.BotToken)
 	e.doc.Delete(at("slack", "mode"))
 	e.doc.Delete(at("slack", "command"))
-	if s.APIURL != "" {
-		e.doc.Set(at("slack", "api_url"), yamledit.Scalar(s.APIURL))
+	if slack.APIURL != "" {
+		e.doc.Set(at("slack", "api_url"), yamledit.Scalar(slack.APIURL))
 	}
-	e.setPeople(s)
 
-	if former := e.Config.Clusters[0].Channel; former != "" && former != s.Channel.ID {
-		e.doc.Reword(ofChannel, "")
-		e.doc.Replace(former, s.Channel.ID)
-	} else if former == "" {
-		e.doc.Set(at("defaults", "channel"), yamledit.Scalar(s.Channel.ID)+"    # This is "+comment(s.Channel.Name)+".")
+	e.setPeople(slack)
+
+	switch former := e.Config.Clusters[0].Channel; former {
+	case "":
+		e.doc.Set(at("defaults", "channel"), yamledit.Scalar(slack.Channel.ID)+"    # This is "+forComment(slack.Channel.Name)+".")
+	case slack.Channel.ID: // The channel stays.
+	default:
+		e.doc.Reword(channelPattern, "")
+		e.doc.Replace(former, slack.Channel.ID)
 	}
+
 	for _, schedule := range e.Config.Schedules {
-		if schedule.Daily() && schedule.Cluster == "" && schedule.Channel == "" {
-			e.setInSchedule(schedule.Name, "channel", yamledit.Scalar(s.Channel.ID))
+		isGeneralReport := schedule.Daily() && schedule.Cluster == ""
+		if isGeneralReport && schedule.Channel == "" {
+			e.setInSchedule(schedule.Name, "channel", yamledit.Scalar(slack.Channel.ID))
 		}
 	}
+
 	if !e.Config.HasSlack() {
 		e.requireApprovals()
 	}
 }
 
-func (e *editor) setPeople(s Slack) {
+// setPeople makes the people from Slack the operators and the approvers. The first of them also stands for the login on the alsbot host.
+func (e *editor) setPeople(slack Slack) {
 	var ids, names []string
-	for _, p := range s.People {
-		ids = append(ids, p.ID)
-		names = append(names, comment(p.Name))
+	for _, person := range slack.People {
+		ids = append(ids, person.ID)
+		names = append(names, forComment(person.Name))
 	}
-	heading := "    # " + strings.Join(names, ", ")
+
+	namesComment := "    # " + strings.Join(names, ", ")
 	if e.doc.Get(at("access")) == nil {
-		e.doc.Set(at("access"), heading+"\noperator: "+yamledit.List(ids...))
+		e.doc.Set(at("access"), namesComment+"\noperator: "+yamledit.List(ids...))
 	}
-	e.doc.Reword(ofPeople, "access:"+heading)
+	e.doc.Reword(peoplePattern, "access:"+namesComment)
+
 	e.doc.Set(at("access", "operator"), yamledit.List(ids...))
 	e.doc.Set(at("access", "approver"), yamledit.List(ids...))
-	e.doc.Set(at("admin", "users", s.Login), yamledit.Scalar(ids[0]))
+	e.doc.Set(at("admin", "users", slack.Login), yamledit.Scalar(ids[0]))
+	e.setApproval(slack)
+}
 
+// setApproval removes the setting that turns approvals off. It lets people approve their own requests only if there is just one person.
+func (e *editor) setApproval(slack Slack) {
 	if effects, isList := e.doc.Get(at("approval", "effects")).([]any); isList && len(effects) == 0 {
-		e.doc.Reword(ofNoApprovals, "")
+		e.doc.Reword(noApprovalsPattern, "")
 		e.doc.Delete(at("approval", "effects"))
 	}
-	if !s.IsAlone() {
-		e.doc.Reword(ofWorksAlone, "")
+
+	if !slack.IsAlone() {
+		e.doc.Reword(worksAlonePattern, "")
 		e.doc.Delete(at("approval", "self"))
+		e.deleteIfEmpty(at("approval"))
+		return
 	}
+
 	e.deleteIfEmpty(at("approval"))
-	if s.IsAlone() && e.doc.Get(at("approval")) == nil {
-		e.doc.Set(at("approval"), "{self: true}"+worksAlone)
-	} else if s.IsAlone() {
+	if e.doc.Get(at("approval")) == nil {
+		e.doc.Set(at("approval"), "{self: true}"+worksAloneComment)
+	} else {
 		e.doc.Set(at("approval", "self"), "true")
 	}
 }
 
-// requireApprovals makes the patches of production ask, and lets mail report an outage of Slack.
+// requireApprovals makes the patch schedules of production ask for an approval, and exempts staging. It also has the mail target report an
+// outage of Slack.
 func (e *editor) requireApprovals() {
 	e.Notes = append(e.Notes, "From now on, patches, restarts and restores need an approval in Slack, except for patches on staging.")
 	for _, cl := range e.Config.Clusters {
@@ -110,7 +130,7 @@ func (e *editor) requireApprovals() {
 		for _, s := range patchSchedules(e.Config, cl) {
 			if s.Ask == 0 && s.Group == "" {
 				e.setInSchedule(s.Name, "ask", askTime)
-				e.deleteWhere(e.pathByName("schedules", s.Name).To("report"), func(how string) bool { return how == config.ReportDaily })
+				e.deleteWhere(e.pathByName("schedules", s.Name).To("report"), func(report string) bool { return report == config.ReportDaily })
 			}
 		}
 	}
@@ -120,13 +140,13 @@ func (e *editor) requireApprovals() {
 	}
 }
 
-// disconnectSlack removes each key that needs Slack.
+// disconnectSlack removes each key that needs Slack, and turns the approvals off. Schedules that asked for an approval now run without.
 func (e *editor) disconnectSlack() {
-	for _, pattern := range []*regexp.Regexp{ofWorksAlone, ofChannel} {
+	for _, pattern := range []*regexp.Regexp{worksAlonePattern, channelPattern} {
 		e.doc.Reword(pattern, "")
 	}
 
-	e.doc.Reword(ofPeople, "access:")
+	e.doc.Reword(peoplePattern, "access:")
 	for _, key := range []string{"slack", "http", "access", "notices", "approval"} {
 		e.doc.Delete(at(key))
 	}
@@ -134,6 +154,7 @@ func (e *editor) disconnectSlack() {
 	e.doc.Set(at("approval"), "{effects: []}"+noApprovals)
 	e.doc.Delete(at("admin", "users"))
 	e.doc.Delete(at("watch", "mention"))
+
 	sections := []yamledit.Path{at("defaults")}
 	for _, cl := range e.Config.Clusters {
 		sections = append(sections, e.pathOf(cl))

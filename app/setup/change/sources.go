@@ -17,21 +17,35 @@ import (
 
 // This file gives the data of plain hosts its sources.
 
-// backedUp returns the clusters of plain hosts that have sources, or get their first ones.
-func (e *editor) backedUp() []config.Cluster {
-	return slices.DeleteFunc(e.plainClusters(false), func(cl config.Cluster) bool {
-		isNamed := slices.ContainsFunc(cl.Hosts, func(h config.Host) bool { _, isRequested := e.requestedServer(cl, h); return isRequested })
-		return !configured.HaveSources(cl) && !slices.Contains(e.addedClusters, cl.Name) && (!isNamed || e.isCautious())
-	})
+// backedUpClusters returns the production clusters of plain hosts that have sources, or get their first ones in this call.
+func (e *editor) backedUpClusters() (clusters []config.Cluster) {
+	for _, cl := range e.productionClusters() {
+		isNew := slices.Contains(e.addedClusters, cl.Name)
+		isRequested := e.hasRequestedHost(cl) && !e.isCautious()
+		if configured.HaveSources(cl) || isNew || isRequested {
+			clusters = append(clusters, cl)
+		}
+	}
+	return clusters
 }
 
-// requestedServer returns the server of this call that a host stands for.
+// hasRequestedHost reports whether this call names one of a cluster's hosts.
+func (e *editor) hasRequestedHost(cl config.Cluster) bool {
+	for _, h := range cl.Hosts {
+		if _, isRequested := e.requestedServer(cl, h); isRequested {
+			return true
+		}
+	}
+	return false
+}
+
+// requestedServer returns the server of this call that has the same name and the same machine as a host of the config.
 func (e *editor) requestedServer(cl config.Cluster, h config.Host) (s Server, isRequested bool) {
 	s, isRequested = e.servers[h.Name]
 	return s, isRequested && s.ID() == idOf(cl, h)
 }
 
-// dataOf returns what this call has seen of a host's data. That is nothing if it hasn't looked.
+// dataOf returns the data that this call found on a host. The survey is empty if the host wasn't inspected.
 func (e *editor) dataOf(host string) coverage.Survey {
 	if s, isRequested := e.servers[host]; isRequested {
 		return s.Data
@@ -40,16 +54,25 @@ func (e *editor) dataOf(host string) coverage.Survey {
 }
 
 // ownHosts returns the names that a cluster has for the alsbot host.
-func (e *editor) ownHosts(cl config.Cluster) []string {
-	return slices.DeleteFunc(cl.HostNames(), func(name string) bool {
-		if s, isRequested := e.servers[name]; isRequested {
-			return !s.IsOwn
+func (e *editor) ownHosts(cl config.Cluster) (names []string) {
+	for _, name := range cl.HostNames() {
+		if e.isOwnHost(cl, name) {
+			names = append(names, name)
 		}
-		t, err := reach.Target(cl, nil, name)
-		return err != nil || !e.present.IsOwn(t)
-	})
+	}
+	return names
 }
 
+// isOwnHost reports whether a host of a cluster is the alsbot host. If this call inspected the host, that inspection decides.
+func (e *editor) isOwnHost(cl config.Cluster, name string) bool {
+	if server, isRequested := e.servers[name]; isRequested {
+		return server.IsOwn
+	}
+	target, err := reach.Target(cl, nil, name)
+	return err == nil && e.present.IsOwn(target)
+}
+
+// hostsOf returns the hosts of a cluster that a source applies to.
 func hostsOf(cl config.Cluster, s source.Source) (names []string) {
 	for _, h := range cl.Hosts {
 		if s.IsOn(h.Name, h.Roles) {
@@ -59,96 +82,125 @@ func hostsOf(cl config.Cluster, s source.Source) (names []string) {
 	return names
 }
 
+// sourceList returns the path of a cluster's own list of sources. An inherited list is first copied into the cluster.
 func (e *editor) sourceList(cl config.Cluster) yamledit.Path {
 	return e.ownList(cl, "backup", "sources")
 }
 
+// addSources makes all changes to the sources and to the other settings of backups.
 func (e *editor) addSources() error {
-	for _, step := range []func() error{e.clearPaths, e.clearIgnored, e.addIgnored, e.mergeSources, e.addFinds, e.useRestic, e.fitDisks,
-		e.excludeCopies, e.findTrees} {
-		if err := step(); err != nil {
-			return err
-		}
-		if err := e.reload(); err != nil {
-			return err
-		}
+	return e.runSteps(e.clearPaths, e.clearIgnored, e.addIgnored, e.mergeSources, e.addMissingSources, e.useRestic, e.fitDisks,
+		e.excludeCopies, e.findTrees)
+}
+
+// addMissingSources adds a source for the data that was found on the requested hosts, for each path of --paths, and for /etc.
+func (e *editor) addMissingSources() error {
+	if err := e.checkNamedPaths(); err != nil {
+		return err
+	}
+
+	for _, cl := range e.backedUpClusters() {
+		named := append(e.sourcesForNamedPaths(cl), e.sourcesForEtc(cl)...)
+		found := e.sourcesForFoundData(cl, named)
+		e.writeSources(cl, append(found, named...))
 	}
 	return nil
 }
 
-// addFinds adds a source for the data that the look has found, for each path of --paths, and for /etc in a cluster without sources.
-func (e *editor) addFinds() error {
+// checkNamedPaths returns an error if an entry of --paths isn't an absolute path, or applies to no host with backups.
+func (e *editor) checkNamedPaths() error {
 	for _, entry := range e.Paths.Adds {
 		host, name := coverage.SplitEntry(entry)
-		hasHost := slices.ContainsFunc(e.backedUp(), func(cl config.Cluster) bool { return host == "" || slices.Contains(cl.HostNames(), host) })
+		clusters := e.backedUpClusters()
+		hasHost := len(clusters) > 0
+		if host != "" {
+			hasHost = anyHasHost(clusters, host)
+		}
+
 		if !hasHost || !path.IsAbs(name) {
 			return fmt.Errorf("%q is no path on a plain host with backups. Write one such as /home or web1:/opt/shop", entry)
 		}
 	}
-
-	for _, cl := range e.backedUp() {
-		named := e.namedSources(cl)
-		var found []source.Source
-		isAskedFor := func(host string) bool { return !e.isCautious() || e.isNew(host) || e.Ignore.Clears || e.Staging.Clears }
-		for _, f := range e.finds(cl, named, isAskedFor).Finds {
-			if f.NeedsNoDecision() {
-				f.Source.On = f.Hosts
-				for _, host := range f.Hosts {
-					f.Source.Exclude = e.withKeptExclusions(f.Source, host, f.Source.Exclude)
-				}
-				found = append(found, f.Source)
-				e.Proposed = append(e.Proposed, f.String())
-			}
-		}
-
-		e.writeSources(cl, append(found, named...))
-	}
-
 	return nil
 }
 
-// namedSources returns the new sources of a cluster that no look has found.
-func (e *editor) namedSources(cl config.Cluster) (sources []source.Source) {
-	for _, entry := range e.Paths.Adds {
-		host, name := coverage.SplitEntry(entry)
-		s := source.Source{Kind: source.Paths, Names: []string{name}, On: strings.Fields(host)}
-		wanted := hostsOf(cl, s)
-		lacking := withoutPath(cl, wanted, name)
-		if len(lacking) < len(wanted) {
-			s.On = lacking
+// sourcesForFoundData returns sources for the data on a cluster's requested hosts that neither the config nor the sources in named cover.
+// It leaves out data that needs a person's decision, and lists the rest in Result.Proposed.
+func (e *editor) sourcesForFoundData(cl config.Cluster, named []source.Source) (sources []source.Source) {
+	flagAsksForSources := e.Ignore.Clears || e.Staging.Clears
+	mayGetSources := func(host string) bool { return !e.isCautious() || e.isNew(host) || flagAsksForSources }
+
+	for _, find := range e.coverageOf(cl, named, mayGetSources).Finds {
+		if !find.NeedsNoDecision() {
+			continue
 		}
 
-		for _, one := range lacking { // An archive of a server's files would be torn, and a restore would bring them back.
-			s.Exclude = prose.Unique(append(s.Exclude, e.dataOf(one).Below(name, e.dataOf(one).Live)...))
+		find.Source.On = find.Hosts
+		for _, host := range find.Hosts {
+			find.Source.Exclude = e.withKeptExclusions(find.Source, host, find.Source.Exclude)
 		}
-
-		if len(lacking) > 0 {
-			sources = append(sources, s)
-			e.NamedPaths = prose.Unique(append(slices.Clone(e.NamedPaths), entry))
-		}
-	}
-
-	etc := source.Source{Kind: source.Paths, Names: []string{"/etc"}}
-	if !configured.HaveSources(cl) {
-		return append(sources, etc)
-	}
-
-	// If the source for /etc lists its hosts, a new host has to be added.
-	if lacking := withoutPath(cl, cl.HostNames(), "/etc"); len(lacking) < len(cl.Hosts) {
-		etc.On = slices.DeleteFunc(lacking, func(host string) bool {
-			_, isRequested := e.servers[host]
-			return !isRequested || !e.isNew(host) || slices.Contains(cl.Backup.Ignore, host+":/etc")
-		})
-	}
-
-	if len(etc.On) > 0 {
-		sources = append(sources, etc)
+		sources = append(sources, find.Source)
+		e.Proposed = append(e.Proposed, find.String())
 	}
 	return sources
 }
 
-// withoutPath returns those of some hosts on which no source names a path.
-func withoutPath(cl config.Cluster, hosts []string, name string) []string {
+// sourcesForNamedPaths returns a source for each entry of --paths, limited to those hosts of a cluster that have none for that path yet.
+// It notes those entries in Result.NamedPaths.
+func (e *editor) sourcesForNamedPaths(cl config.Cluster) (sources []source.Source) {
+	for _, entry := range e.Paths.Adds {
+		host, name := coverage.SplitEntry(entry)
+		s := source.Source{Kind: source.Paths, Names: []string{name}, On: strings.Fields(host)} // Without a host, On is empty.
+		hosts := hostsOf(cl, s)
+		lacking := hostsLackingPath(cl, hosts, name)
+		if len(lacking) == 0 {
+			continue
+		}
+		if len(lacking) < len(hosts) {
+			s.On = lacking
+		}
+
+		// An archive of a running database's files would be inconsistent, and a restore would bring those files back.
+		for _, lackingHost := range lacking {
+			survey := e.dataOf(lackingHost)
+			s.Exclude = prose.Unique(append(s.Exclude, survey.Below(name, survey.Live)...))
+		}
+
+		sources = append(sources, s)
+		e.NamedPaths = prose.Unique(append(slices.Clone(e.NamedPaths), entry))
+	}
+	return sources
+}
+
+// sourcesForEtc returns the source for /etc that a cluster needs, if any. A cluster without sources gets one for all its hosts.
+// If the present source for /etc lists its hosts, the new hosts get one too, unless backup.ignore names their /etc.
+func (e *editor) sourcesForEtc(cl config.Cluster) []source.Source {
+	etc := source.Source{Kind: source.Paths, Names: []string{"/etc"}}
+	if !configured.HaveSources(cl) {
+		return []source.Source{etc}
+	}
+
+	lacking := hostsLackingPath(cl, cl.HostNames(), "/etc")
+	if len(lacking) == len(cl.Hosts) { // The cluster does without a backup of /etc.
+		return nil
+	}
+
+	for _, host := range lacking {
+		_, isRequested := e.servers[host]
+		isIgnored := slices.Contains(cl.Backup.Ignore, host+":/etc")
+		if isRequested && e.isNew(host) && !isIgnored {
+			etc.On = append(etc.On, host)
+		}
+	}
+
+	if len(etc.On) == 0 {
+		return nil
+	}
+	return []source.Source{etc}
+}
+
+// hostsLackingPath returns those of the given hosts on which no source of the cluster lists the path name.
+func hostsLackingPath(cl config.Cluster, hosts []string, name string) (lacking []string) {
 	hasPath := map[string]bool{}
 	for _, s := range configured.Sources(cl) {
 		if s.Kind == source.Paths && slices.Contains(s.Names, name) {
@@ -157,49 +209,60 @@ func withoutPath(cl config.Cluster, hosts []string, name string) []string {
 			}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return hasPath[host] })
+
+	for _, host := range hosts {
+		if !hasPath[host] {
+			lacking = append(lacking, host)
+		}
+	}
+	return lacking
 }
 
-// finds compares the data of some wished hosts with the config, to which some sources are about to be added.
-func (e *editor) finds(cl config.Cluster, added []source.Source, counts func(host string) bool) coverage.Cluster {
+// coverageOf compares the data on a cluster's requested hosts with their sources, and so finds the data without a backup.
+// The sources in planned count as if the config had them. Only the hosts that includes accepts are compared.
+func (e *editor) coverageOf(cl config.Cluster, planned []source.Source, includes func(host string) bool) coverage.Cluster {
 	surveys := map[string]coverage.Survey{}
 	terms := configured.Terms(e.Config, cl)
 	var names []string
 	for _, h := range cl.Hosts {
-		if s, isRequested := e.requestedServer(cl, h); isRequested && counts(h.Name) {
-			t := terms[h.Name]
-			t.Sources = append(t.Sources, slices.DeleteFunc(slices.Clone(added), func(s source.Source) bool { return !s.IsOn(h.Name, h.Roles) })...)
-			terms[h.Name] = t
-			surveys[h.Name] = s.Data
-			names = append(names, h.Name)
+		server, isRequested := e.requestedServer(cl, h)
+		if !isRequested || !includes(h.Name) {
+			continue
 		}
+
+		hostTerms := terms[h.Name]
+		for _, s := range planned {
+			if s.IsOn(h.Name, h.Roles) {
+				hostTerms.Sources = append(hostTerms.Sources, s)
+			}
+		}
+
+		terms[h.Name] = hostTerms
+		surveys[h.Name] = server.Data
+		names = append(names, h.Name)
 	}
 
 	return coverage.OfCluster(names, surveys, terms)
 }
 
-// writeSources adds sources. Those that differ only in their hosts share a line.
-func (e *editor) writeSources(cl config.Cluster, sources []source.Source) {
-	lineOf := func(s source.Source) string {
-		s.On = nil
-		return coverage.Line(s)
-	}
-
-	all := configured.Sources(cl)
-	for _, s := range sources {
-		k := slices.IndexFunc(all, func(had source.Source) bool { return lineOf(had) == lineOf(s) && len(had.On) > 0 && len(s.On) > 0 })
+// writeSources adds new sources to a cluster. Sources that differ only in their hosts share a line, also with a source of the config.
+func (e *editor) writeSources(cl config.Cluster, newSources []source.Source) {
+	sources := configured.Sources(cl) // The new sources get appended behind those of the config.
+	inConfig := len(cl.Backup.Sources)
+	for _, s := range newSources {
+		i := slices.IndexFunc(sources, func(other source.Source) bool { return canShareLine(other, s) })
 		switch {
-		case k < 0:
-			all = append(all, s)
-		case k < len(cl.Backup.Sources):
-			e.doc.Append(e.sourceList(cl).To(k, "on"), yamledit.Scalars(s.On...)...)
+		case i < 0:
+			sources = append(sources, s)
+		case i < inConfig:
+			e.doc.Append(e.sourceList(cl).To(i, "on"), yamledit.Scalars(s.On...)...)
 		default:
-			all[k].On = prose.Unique(slices.Concat(all[k].On, s.On))
+			sources[i].On = prose.Unique(slices.Concat(sources[i].On, s.On))
 		}
 	}
 
 	var lines []string
-	for _, s := range all[len(cl.Backup.Sources):] {
+	for _, s := range sources[inConfig:] {
 		lines = append(lines, coverage.Line(s))
 	}
 
@@ -208,20 +271,33 @@ func (e *editor) writeSources(cl config.Cluster, sources []source.Source) {
 	}
 }
 
-// excludeCopies keeps the copies out of the backups of the alsbot host.
+// canShareLine reports whether two sources both list their hosts, and differ in nothing else.
+func canShareLine(a, b source.Source) bool {
+	if len(a.On) == 0 || len(b.On) == 0 {
+		return false
+	}
+	a.On, b.On = nil, nil
+	return coverage.Line(a) == coverage.Line(b)
+}
+
+// excludeCopies excludes the directories of copies from the sources of the alsbot host that contain them. It only changes a source if that
+// source is new there, or if this call names a location for copies.
 func (e *editor) excludeCopies() error {
-	for _, cl := range e.backedUp() {
-		own := e.ownHosts(cl)
+	for _, cl := range e.backedUpClusters() {
+		ownHosts := e.ownHosts(cl)
 		for k, s := range configured.Sources(cl) {
-			isDue := func(host string) bool {
-				return slices.Contains(own, host) && (e.Copies != "" || !e.hadPaths(cl.Name, host, s.Names))
-			}
-			if !slices.ContainsFunc(hostsOf(cl, s), isDue) {
+			mayChange := slices.ContainsFunc(hostsOf(cl, s), func(host string) bool {
+				if !slices.Contains(ownHosts, host) {
+					return false
+				}
+				return e.Copies != "" || !e.hadPaths(cl.Name, host, s.Names)
+			})
+			if !mayChange {
 				continue
 			}
 
 			for _, dir := range cl.Backup.Fetch {
-				if hasBelow(s, dir) && s.ExcludedBy(dir) == "" {
+				if containsPath(s, dir) && s.ExcludedBy(dir) == "" {
 					e.addMissing(e.sourceList(cl).To(k, "exclude"), dir)
 					e.Notes = prose.Unique(append(e.Notes, dir+" stays out of the backups, because it has alsbot's copies."))
 				}
@@ -232,33 +308,40 @@ func (e *editor) excludeCopies() error {
 	return nil
 }
 
-// hadPaths reports whether a host had a source with some paths before this call.
+// hadPaths reports whether a host had a source with exactly these paths before this call.
 func (e *editor) hadPaths(cluster, host string, paths []string) bool {
 	if e.Old == nil {
 		return false
 	}
+
 	cl, _ := e.Old.Cluster(cluster)
 	h, isListed := cl.Host(host)
-	return isListed && slices.ContainsFunc(configured.Sources(cl), func(s source.Source) bool {
+	if !isListed {
+		return false
+	}
+	return slices.ContainsFunc(configured.Sources(cl), func(s source.Source) bool {
 		return slices.Equal(s.Names, paths) && s.IsOn(h.Name, h.Roles)
 	})
 }
 
-// hasBelow reports whether a path is inside one of the directories of a source.
-func hasBelow(s source.Source, name string) bool {
-	return s.Kind == source.Paths && slices.ContainsFunc(s.Names, func(dir string) bool { return dir != name && source.IsWithin(name, dir) })
+// containsPath reports whether a path lies below one of the directories of a source. The directory itself doesn't count.
+func containsPath(s source.Source, name string) bool {
+	if s.Kind != source.Paths {
+		return false
+	}
+	return slices.ContainsFunc(s.Names, func(dir string) bool { return dir != name && source.IsWithin(name, dir) })
 }
 
-// noteLeft names the data of the wished hosts that has no source in the end.
-func (e *editor) noteLeft() {
-	for _, cl := range e.backedUp() {
-		left := e.finds(cl, nil, func(string) bool { return true })
-		for _, f := range left.Finds {
-			fix := f.Fix()
-			if f.NeedsNoDecision() {
-				fix = "With --yes, setup adds no source for a known host to an edited config. To add it:\n  alsbot setup " + f.Hosts[0]
+// noteDataWithoutSource adds a sentence to Result.Left for the data on the requested hosts that still has no source, with its fix.
+func (e *editor) noteDataWithoutSource() {
+	for _, cl := range e.backedUpClusters() {
+		left := e.coverageOf(cl, nil, everyHost)
+		for _, find := range left.Finds {
+			fix := find.Fix()
+			if find.NeedsNoDecision() { // Only isCautious keeps such data from getting a source.
+				fix = "With --yes, setup adds no source for a known host to an edited config. To add it:\n  alsbot setup " + find.Hosts[0]
 			}
-			e.Left = append(e.Left, f.String()+". "+fix)
+			e.Left = append(e.Left, find.String()+". "+fix)
 		}
 		e.Left = append(e.Left, left.UnsearchedSentences()...)
 	}

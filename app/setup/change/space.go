@@ -18,46 +18,67 @@ import (
 
 // This file chooses backup.directory and backup.keep_on_host, so that retention fits on the hosts that get their first backup.
 
-// dumpRatio is how many times smaller than its server's files a dump is taken to be.
+// dumpRatio is the estimate of how many times smaller a dump is than the files of its database server.
 const dumpRatio = 10
 
+// fitDisks chooses backup.directory and backup.keep_on_host for each cluster in which a host gets its first backup.
 func (e *editor) fitDisks() error {
-	for _, cl := range e.backedUp() {
-		hadSources := false
-		if e.Old != nil {
-			old, _ := e.Old.Cluster(cl.Name)
-			hadSources = configured.HaveSources(old)
+	for _, cl := range e.backedUpClusters() {
+		hadSources := e.hadBackups(cl)
+		var hosts []config.Host
+		for _, h := range cl.Hosts {
+			server, isRequested := e.requestedServer(cl, h)
+			if !isRequested || len(server.Scale.Disks) == 0 {
+				continue
+			}
+			if !hadSources || e.isNew(h.Name) {
+				hosts = append(hosts, h)
+			}
+		}
+		if len(hosts) == 0 || !configured.HaveSources(cl) {
+			continue
 		}
 
-		hosts := slices.DeleteFunc(slices.Clone(cl.Hosts), func(h config.Host) bool {
-			s, isRequested := e.requestedServer(cl, h)
-			return !isRequested || hadSources && !e.isNew(h.Name) || len(s.Scale.Disks) == 0
-		})
-
-		if len(hosts) > 0 && configured.HaveSources(cl) {
-			isSet := e.doc.Get(e.pathOf(cl, "backup", "directory")) != nil || e.doc.Get(at("defaults", "backup", "directory")) != nil
-			e.fit(cl, hosts, !hadSources && !isSet)
+		// A cluster that has backups keeps its directory, because retention doesn't follow the backups to another one.
+		isDirectorySet := e.doc.Get(e.pathOf(cl, "backup", "directory")) != nil || e.hasDefault("backup", "directory")
+		directories := []string{cl.Backup.Directory}
+		if !hadSources && !isDirectorySet {
+			directories = prose.Unique(append(directories, e.otherDirectories(cl, hosts)...))
 		}
+		e.fitCluster(cl, hosts, directories)
 	}
 
 	return nil
 }
 
-// fit changes as little as it can. A cluster that has backups keeps its directory, because retention doesn't follow them to another.
-func (e *editor) fit(cl config.Cluster, hosts []config.Host, mayMove bool) {
-	terms := configured.Terms(e.Config, cl)
-	directories := []string{cl.Backup.Directory}
-	sizes := map[string]int64{}
+// otherDirectories returns a possible directory for backups on each suitable disk of some hosts, except for the disk of the cluster's
+// present directory.
+func (e *editor) otherDirectories(cl config.Cluster, hosts []config.Host) (directories []string) {
 	for _, h := range hosts {
-		s := e.servers[h.Name]
-		sizes[h.Name] = sizeOfNight(s, terms[h.Name])
-		for _, d := range s.Scale.Disks {
-			dir := path.Join(d.Mount, "alsbot-backups")
-			isOfServer := slices.ContainsFunc(s.Data.Live, func(live string) bool { return source.IsWithin(dir, live) })
-			if mayMove && d.IsOpen && !isOfServer && d != s.Scale.DiskOf(cl.Backup.Directory) && plainDirectory.MatchString(dir) {
-				directories = prose.Unique(append(directories, dir))
+		server := e.servers[h.Name]
+		presentDisk := server.Scale.DiskOf(cl.Backup.Directory)
+		for _, disk := range server.Scale.Disks {
+			if !disk.IsOpen || disk == presentDisk {
+				continue
+			}
+
+			dir := path.Join(disk.Mount, "alsbot-backups")
+			isInsideDatabase := slices.ContainsFunc(server.Data.Live, func(live string) bool { return source.IsWithin(dir, live) })
+			if !isInsideDatabase && plainDirectory.MatchString(dir) {
+				directories = append(directories, dir)
 			}
 		}
+	}
+	return directories
+}
+
+// fitCluster chooses one of the directories for a cluster's backups, and lowers keep_on_host if retention doesn't fit on the given hosts.
+// It changes as little as it can. The first directory is the present one.
+func (e *editor) fitCluster(cl config.Cluster, hosts []config.Host, directories []string) {
+	terms := configured.Terms(e.Config, cl)
+	sizes := map[string]int64{}
+	for _, h := range hosts {
+		sizes[h.Name] = sizeOfNight(e.servers[h.Name], terms[h.Name])
 	}
 
 	var options [][]capacity.Disk
@@ -70,53 +91,65 @@ func (e *editor) fit(cl config.Cluster, hosts []config.Host, mayMove bool) {
 		options = append(options, disks)
 	}
 
-	chosen, onHost := capacity.Choose(backups.Keep(cl.Backup.Keep), len(cl.Backup.Fetch) > 0, options)
+	hasCopies := len(cl.Backup.Fetch) > 0
+	chosen, keepOnHost := capacity.Choose(backups.Keep(cl.Backup.Keep), hasCopies, options)
 	if chosen > 0 {
 		e.doc.Set(e.pathOf(cl, "backup", "directory"), yamledit.Scalar(directories[chosen]))
 		e.Notes = append(e.Notes, "The backups of @"+cl.Name+" go to "+directories[chosen]+", because "+directories[0]+" has too little room.")
 	}
 
-	if onHost > 0 && cl.Backup.KeepOnHost == nil && len(cl.Backup.Fetch) > 0 {
-		e.doc.Set(e.pathOf(cl, "backup", "keep_on_host"), strconv.Itoa(onHost))
-		e.Notes = append(e.Notes, "The hosts of @"+cl.Name+" keep only "+prose.Count(onHost, "backup")+" of each thing, "+
+	mayLimit := hasCopies && cl.Backup.KeepOnHost == nil
+	if keepOnHost > 0 && mayLimit {
+		e.doc.Set(e.pathOf(cl, "backup", "keep_on_host"), strconv.Itoa(keepOnHost))
+		e.Notes = append(e.Notes, "The hosts of @"+cl.Name+" keep only "+prose.Count(keepOnHost, "backup")+" of each thing, "+
 			"because more wouldn't fit. The older ones stay as copies.")
 	}
 }
 
-// sizeOfNight estimates the bytes of one night's backups of a host. It takes files as they are, because photos don't compress.
-func sizeOfNight(s Server, t coverage.Terms) (total int64) {
-	for _, live := range s.Data.Live {
-		total += s.Scale.Sizes[live] / dumpRatio
+// sizeOfNight estimates the bytes of one night's dumps and archives of a host. It counts files at their full size, because some, such as
+// photos, don't compress.
+func sizeOfNight(server Server, terms coverage.Terms) (total int64) {
+	for _, dataDir := range server.Data.Live {
+		total += server.Scale.Sizes[dataDir] / dumpRatio
 	}
-	return total + sizeOfFiles(s, t, slices.DeleteFunc(slices.Clone(t.Sources), func(one source.Source) bool { return one.Incremental }))
+
+	var archived []source.Source
+	for _, s := range terms.Sources {
+		if !s.Incremental {
+			archived = append(archived, s)
+		}
+	}
+	return total + sizeOfFiles(server, terms, archived)
 }
 
-// sizeOfFiles returns the bytes of the files that some of a host's sources have, without those that they leave to restic.
-func sizeOfFiles(s Server, t coverage.Terms, sources []source.Source) (total int64) {
-	var paths, inRestic []string
-	for _, one := range t.Sources {
-		if one.Incremental && !slices.ContainsFunc(sources, func(own source.Source) bool { return own.Incremental }) {
-			inRestic = append(inRestic, one.Scope().Paths...)
+// sizeOfFiles returns the bytes of the files in some of a host's sources. terms contains all sources of the host. Unless one of the given
+// sources is incremental itself, the paths that restic backs up don't count.
+func sizeOfFiles(server Server, terms coverage.Terms, sources []source.Source) (total int64) {
+	var inRestic []string
+	measuresRestic := slices.ContainsFunc(sources, func(s source.Source) bool { return s.Incremental })
+	for _, s := range terms.Sources {
+		if s.Incremental && !measuresRestic {
+			inRestic = append(inRestic, s.Scope().Paths...)
 		}
 	}
 
-	t.Sources = sources
-	for _, item := range coverage.Archived(s.Data, t) {
+	var paths []string
+	terms.Sources = sources
+	for _, item := range coverage.Archived(server.Data, terms) {
 		paths = append(paths, item.Path)
 	}
-
-	for _, one := range sources {
-		paths = append(paths, one.Scope().Paths...)
+	for _, s := range sources {
+		paths = append(paths, s.Scope().Paths...)
 	}
 
 	for _, name := range prose.Unique(paths) {
 		if !slices.Contains(inRestic, name) {
-			total += s.Scale.Sizes[name]
+			total += server.Scale.Sizes[name]
 		}
 	}
 
 	return total
 }
 
-// plainDirectory matches the paths that backup.directory takes.
+// plainDirectory matches the paths that are valid for backup.directory.
 var plainDirectory = regexp.MustCompile(`^[\w./+@=-]+$`)

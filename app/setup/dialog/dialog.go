@@ -14,13 +14,13 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Dialog is the person at the terminal, or the program that reads the output.
+// Dialog talks to the person at the terminal, or to the program that reads the output.
 type Dialog struct {
 	In  *os.File
 	Out io.Writer
 	// Show prints a text for the screen. It leaves an indented line as it is.
 	Show func(text string)
-	// TakesDefaults leaves out the questions that have a default.
+	// TakesDefaults answers each question with its default, without asking.
 	TakesDefaults bool
 }
 
@@ -30,7 +30,7 @@ func (d *Dialog) HasTerminal() bool { return term.IsTerminal(int(d.In.Fd())) }
 // Asks reports whether the questions with a default are asked.
 func (d *Dialog) Asks() bool { return d.HasTerminal() && !d.TakesDefaults }
 
-// Say prints lines after an empty one.
+// Say prints an empty line, and then the given lines.
 func (d *Dialog) Say(lines ...string) { d.Show("\n" + strings.Join(lines, "\n")) }
 
 // List prints a heading and its items, or nothing if there are no items.
@@ -40,10 +40,11 @@ func (d *Dialog) List(heading string, items []string) {
 	}
 }
 
-// Question has an explanation, a short prompt, and the answer for which Enter stands.
+// Question consists of an explanation, a short prompt, and the default answer that Enter gives.
 type Question struct{ About, Prompt, Default string }
 
-// Ask repeats a question until take accepts the answer. If nobody is asked, take gets the default.
+// Ask repeats a question until take accepts the answer by returning nil. It shows each error of take, except for a cancellation, which it
+// returns. If nobody can be asked, take gets the default, and Ask returns take's error.
 func (d *Dialog) Ask(ctx context.Context, q Question, take func(answer string) error) error {
 	if !d.Asks() {
 		return take(q.Default)
@@ -73,7 +74,7 @@ func (d *Dialog) Ask(ctx context.Context, q Question, take func(answer string) e
 	}
 }
 
-// Confirm asks a question whose answer is yes or no.
+// Confirm asks a question whose answer is yes or no. With an error, isYes is false.
 func (d *Dialog) Confirm(ctx context.Context, q Question) (isYes bool, err error) {
 	err = d.Ask(ctx, q, func(answer string) error {
 		switch strings.ToLower(answer) {
@@ -94,7 +95,8 @@ func (d *Dialog) Secret(ctx context.Context, prompt string) (string, error) {
 	return d.read(ctx, "", func(t *term.Terminal) (string, error) { return t.ReadPassword(prompt + " (stays hidden): ") })
 }
 
-// read switches the terminal's echo off before the prompt appears, and restores the terminal on every way out.
+// read shows a prompt, and reads one line with readLine. It returns context.Canceled for Ctrl-C and at the end of the input.
+// It switches the terminal's echo off before the prompt appears, and always restores the terminal.
 func (d *Dialog) read(ctx context.Context, prompt string, readLine func(*term.Terminal) (string, error)) (string, error) {
 	fd := int(d.In.Fd())
 	before, err := term.MakeRaw(fd)
@@ -103,11 +105,12 @@ func (d *Dialog) read(ctx context.Context, prompt string, readLine func(*term.Te
 	}
 	defer term.Restore(fd, before) //nolint:errcheck // Only a terminal that is gone can't be restored.
 
-	editor := term.NewTerminal(keys{d.In, d.Out}, prompt)
+	editor := term.NewTerminal(byteWiseTerminal{d.In, d.Out}, prompt)
 	if columns, lines, err := term.GetSize(fd); err == nil && columns > 0 {
-		_ = editor.SetSize(columns, lines) // The first read reports an output that fails.
+		_ = editor.SetSize(columns, lines) // If the output is broken, the first read fails too.
 	}
 
+	// The read blocks, so it runs in a goroutine while this one also waits for ctx.
 	typed := make(chan string, 1)
 	go func() {
 		defer close(typed)
@@ -128,10 +131,10 @@ func (d *Dialog) read(ctx context.Context, prompt string, readLine func(*term.Te
 	return "", context.Canceled
 }
 
-// keys reads one byte at a time, so that the second of two pasted lines is left for the next question.
-type keys struct {
+// byteWiseTerminal is a terminal that is read one byte at a time, so that the second of two pasted lines is left for the next question.
+type byteWiseTerminal struct {
 	in io.Reader
 	io.Writer
 }
 
-func (k keys) Read(p []byte) (int, error) { return k.in.Read(p[:min(len(p), 1)]) }
+func (t byteWiseTerminal) Read(p []byte) (int, error) { return t.in.Read(p[:min(len(p), 1)]) }

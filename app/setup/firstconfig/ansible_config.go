@@ -12,41 +12,30 @@ import (
 
 // This file asks `ansible-config` what ansible.cfg and the ANSIBLE_* variables set. No inventory has those settings.
 
-// AnsibleConfig has the settings that apply to a host unless its inventory has others.
+// AnsibleConfig contains Ansible's settings, which apply to a host unless the inventory overrides them.
 type AnsibleConfig struct {
-	// values has ansible-config's names: those of the ssh plugin in lower case, and the general ones in upper case.
+	// values uses ansible-config's names: those of the ssh plugin in lower case, and the general ones in upper case.
 	values variables
 }
 
-// dumped is a setting that ansible-config has printed, or the list of the ssh plugin's settings.
-type dumped struct {
-	Name  string   `json:"name"`
-	Value text     `json:"value"`
-	SSH   []dumped `json:"ssh"`
+// dumpedSetting is one element of ansible-config's output: a setting, or the list of the ssh plugin's settings.
+type dumpedSetting struct {
+	Name  string          `json:"name"`
+	Value text            `json:"value"`
+	SSH   []dumpedSetting `json:"ssh"`
 }
 
-// AskAnsible returns the config that Ansible has in the current directory. It adds a note if Ansible can't say, or if another ansible.cfg
-// lies beside the inventory.
+// AskAnsible returns the config that Ansible has in the current directory. It adds a note to the draft if ansible-config fails, or if an
+// ansible.cfg that Ansible doesn't use lies beside the inventory file.
 func (d *Draft) AskAnsible(ctx context.Context, inventory string) AnsibleConfig {
-	general, err := dumpAnsibleConfig(ctx)
-	var ofSSH []dumped
-	if err == nil {
-		ofSSH, err = dumpAnsibleConfig(ctx, "--type", "connection", "ssh")
-	}
+	values, err := readAnsibleSettings(ctx)
 	if err != nil {
-		why := "`ansible-config dump --format json` has failed" // Its complaint could quote a password.
+		why := "`ansible-config dump --format json` has failed" // Its error message could quote a password.
 		if errors.Is(err, exec.ErrNotFound) {
 			why = "ansible-config isn't installed"
 		}
 		d.notes.add("ansible.cfg and ANSIBLE_*", "not read, because "+why+". If they set a user, key, port or bastion, add that to the config")
 		return AnsibleConfig{}
-	}
-
-	values := variables{}
-	for _, entry := range slices.Concat(general, ofSSH) {
-		for _, one := range append(entry.SSH, entry) {
-			values[one.Name] = one.Value
-		}
 	}
 
 	beside := filepath.Join(filepath.Dir(inventory), "ansible.cfg")
@@ -58,13 +47,38 @@ func (d *Draft) AskAnsible(ctx context.Context, inventory string) AnsibleConfig 
 	return AnsibleConfig{values}
 }
 
-func dumpAnsibleConfig(ctx context.Context, args ...string) (all []dumped, err error) {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
-	defer cancel()
-	output, err := exec.CommandContext(ctx, "ansible-config", append([]string{"dump", "--only-changed", "--format", "json"}, args...)...).Output()
+// readAnsibleSettings returns the general settings and those of the ssh plugin that differ from Ansible's defaults.
+func readAnsibleSettings(ctx context.Context) (variables, error) {
+	general, err := dumpAnsibleConfig(ctx)
 	if err != nil {
 		return nil, err
 	}
-	err = json.Unmarshal(output, &all)
-	return all, err
+	ofSSH, err := dumpAnsibleConfig(ctx, "--type", "connection", "ssh")
+	if err != nil {
+		return nil, err
+	}
+
+	values := variables{}
+	for _, entry := range slices.Concat(general, ofSSH) {
+		for _, nested := range entry.SSH {
+			values[nested.Name] = nested.Value
+		}
+		values[entry.Name] = entry.Value
+	}
+	return values, nil
+}
+
+// dumpAnsibleConfig runs `ansible-config dump` with further arguments, and returns the settings that differ from Ansible's defaults.
+func dumpAnsibleConfig(ctx context.Context, moreArgs ...string) (changed []dumpedSetting, err error) {
+	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	defer cancel()
+
+	args := append([]string{"dump", "--only-changed", "--format", "json"}, moreArgs...)
+	output, err := exec.CommandContext(ctx, "ansible-config", args...).Output()
+	if err != nil {
+		return nil, err
+	}
+
+	err = json.Unmarshal(output, &changed)
+	return changed, err
 }

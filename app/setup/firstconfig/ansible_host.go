@@ -19,21 +19,24 @@ type ansibleHost struct {
 	name   string
 	vars   variables
 	config AnsibleConfig
-	asked  []string // asked has the names that were looked up, so that the others can get a note.
+	asked  []string // asked contains the names that were looked up, so that the other variables can get a note.
 	notes  []string
 }
 
-// lookUp returns the first of some names that is set, with its value. Names that begin with ansible_ are variables, and the others are
-// settings of ansible-config. source is the name as a note shows it.
+// lookUp returns the value of the first of the names that is set. Names that begin with ansible_ are variables of the inventory, and the
+// others are settings of ansible-config. source is the name that was found, as a note shows it.
 func (h *ansibleHost) lookUp(names ...string) (value, source string) {
 	h.asked = append(h.asked, names...)
 	for _, name := range names {
-		mayBeEmpty := strings.HasSuffix(name, "_args") // Empty arguments switch off those of ansible.cfg.
-		if found, isSet := h.vars[name]; isSet && strings.HasPrefix(name, "ansible_") && (found != "" || mayBeEmpty) {
-			return h.vars.filled(found), name
+		variable, isSet := h.vars[name]
+		isVariable := isSet && strings.HasPrefix(name, "ansible_")
+		counts := variable != "" || strings.HasSuffix(name, "_args") // Empty arguments switch off those of ansible.cfg.
+		if isVariable && counts {
+			return h.vars.filled(variable), name
 		}
-		if found := h.config.values[name]; found != "" {
-			return h.vars.filled(found), "Ansible's setting " + strings.ToLower(strings.TrimPrefix(name, "DEFAULT_"))
+
+		if configured := h.config.values[name]; configured != "" {
+			return h.vars.filled(configured), "Ansible's setting " + strings.ToLower(strings.TrimPrefix(name, "DEFAULT_"))
 		}
 	}
 
@@ -42,7 +45,7 @@ func (h *ansibleHost) lookUp(names ...string) (value, source string) {
 
 const needsJinja = "only Ansible can fill in its value, so ssh's config decides"
 
-// optional is like lookUp for a value that ssh can do without. It returns "" for a value that only Ansible knows, and adds a note.
+// optional is like lookUp, for a value that ssh can do without. If only Ansible can work the value out, it adds a note, and returns "".
 func (h *ansibleHost) optional(names ...string) string {
 	value, source := h.lookUp(names...)
 	if isUnknown(value) {
@@ -54,8 +57,8 @@ func (h *ansibleHost) optional(names ...string) string {
 
 const errTemplate = leftOutError("a template says where it is, and only Ansible can fill that in")
 
-// wanted returns how Ansible reaches the host. The error is a clause that says why alsbot can't do the same.
-func (h *ansibleHost) wanted() (w Wanted, err error) {
+// toWanted returns how Ansible reaches the host. An error is a clause that says why alsbot can't reach the host in the same manner.
+func (h *ansibleHost) toWanted() (w Wanted, err error) {
 	if err := h.checkConnection(); err != nil {
 		return w, err
 	}
@@ -66,11 +69,15 @@ func (h *ansibleHost) wanted() (w Wanted, err error) {
 		return w, errTemplate
 	}
 
-	inAddress, address, _ := hostform.CutUser(cmp.Or(address, h.name))
-	w.Host, err = hostform.ParseOne("[" + address + "]" + strings.TrimSuffix(":"+port, ":"))
+	userInAddress, address, _ := hostform.CutUser(cmp.Or(address, h.name))
+	portSuffix := strings.TrimSuffix(":"+port, ":") // Without a port, this is "".
+	w.Host, err = hostform.ParseOne("[" + address + "]" + portSuffix)
 	w.Name = h.name
-	w.User = cmp.Or(h.optional("ansible_ssh_user", "ansible_user", "remote_user"), inAddress)
-	if err != nil || w.User != "" && !hostform.IsUser(w.User) || inAddress != "" && !hostform.IsUserBeforeHost(inAddress) {
+	w.User = cmp.Or(h.optional("ansible_ssh_user", "ansible_user", "remote_user"), userInAddress)
+
+	hasInvalidUser := w.User != "" && !hostform.IsUser(w.User)
+	hasInvalidUserInAddress := userInAddress != "" && !hostform.IsUserBeforeHost(userInAddress)
+	if err != nil || hasInvalidUser || hasInvalidUserInAddress {
 		return w, leftOutError("alsbot doesn't accept its address, its port or its user")
 	}
 
@@ -94,36 +101,40 @@ func (h *ansibleHost) wanted() (w Wanted, err error) {
 	return w, nil
 }
 
-// plugin returns the name of a plugin without its collection.
-func plugin(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
+// pluginName returns the name of an Ansible plugin without its collection: "ssh" for "ansible.builtin.ssh".
+func pluginName(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
 
+// checkConnection returns an error if Ansible doesn't reach the host over SSH, or if the host runs Windows.
 func (h *ansibleHost) checkConnection() error {
-	switch connection, source := h.lookUp("ansible_connection", "DEFAULT_TRANSPORT"); plugin(connection) {
+	connection, source := h.lookUp("ansible_connection", "DEFAULT_TRANSPORT")
+	switch pluginName(connection) {
 	case "", "ssh", "smart":
 	case "paramiko", "paramiko_ssh", "libssh":
-		h.notes = append(h.notes, notTakenOver(source, "alsbot has read the settings for ssh, and not those for "+plugin(connection)))
+		h.notes = append(h.notes, notTakenOver(source, "alsbot has read the settings for ssh, and not those for "+pluginName(connection)))
 	case unknownValue:
 		return errTemplate
 	default:
 		return leftOutError("Ansible doesn't reach it over SSH")
 	}
 
-	if shell, _ := h.lookUp("ansible_shell_type"); plugin(shell) == "powershell" || plugin(shell) == "cmd" {
+	if shell, _ := h.lookUp("ansible_shell_type"); pluginName(shell) == "powershell" || pluginName(shell) == "cmd" {
 		return leftOutError("its ansible_shell_type is that of Windows")
 	}
 	return nil
 }
 
-// arguments returns the options in one of Ansible's lists of arguments for ssh.
+// arguments returns the options in one of Ansible's lists of arguments for ssh, such as ssh_common_args. An option with a template gets a
+// note, and is left out. If a template may decide which machine ssh reaches, the error is errTemplate.
 func (h *ansibleHost) arguments(name string) (known []option, err error) {
 	line, source := h.lookUp("ansible_"+name, name)
 	words, err := shlex.Split(line)
+	isMalformed := err != nil // The words before the mistake are still used.
+
 	options, rest := cutOptions(words)
 	if slices.ContainsFunc(rest, isUnknown) {
 		return nil, errTemplate
 	}
-
-	if err != nil || len(rest) > 0 {
+	if isMalformed || len(rest) > 0 {
 		h.notes = append(h.notes, notTakenOver("the end of "+source, "it is no option of ssh, so check its quotation marks"))
 	}
 
@@ -147,7 +158,8 @@ const (
 	needsKey   = "alsbot can't log in with a password, so the host needs your public key"
 )
 
-// unsupportedOfAnsible has the settings that alsbot's config has no key for. With one of the usual values, a setting needs no note.
+// unsupportedOfAnsible lists the settings that alsbot's config has no key for. names are the synonyms of one setting, usual are the values
+// that need no note, and instead says what alsbot does. Blanks separate the names and the values.
 var unsupportedOfAnsible = []struct{ names, usual, instead string }{
 	{"ansible_ssh_password ansible_ssh_pass ansible_password CONNECTION_PASSWORD_FILE", "", needsKey},
 	{"DEFAULT_ASK_PASS", falseWords, needsKey},
@@ -169,21 +181,24 @@ var unsupportedOfAnsible = []struct{ names, usual, instead string }{
 
 var (
 	connectionVariable = regexp.MustCompile(`^ansible_(ssh|paramiko|libssh)_`)
-	// unrelatedToRoute matches the variables about how Ansible sends its modules, and the facts that it has gathered.
+	// unrelatedToRoute matches the variables about how Ansible sends its modules, and the facts that Ansible gathered.
 	unrelatedToRoute = regexp.MustCompile(`^ansible_ssh_(pipelining|transfer_method|use_tty|verbosity|host_key_.*)$`)
 )
 
-// noteUnsupported names the settings that aren't taken over, without their values. It has to be the last lookup.
+// noteUnsupported adds a note for each setting that isn't taken over, without its value. It has to come after all other calls of lookUp,
+// because it also notes the connection variables that nobody looked up.
 func (h *ansibleHost) noteUnsupported() {
-	for _, one := range unsupportedOfAnsible {
-		value, source := h.lookUp(strings.Fields(one.names)...)
-		if value != "" && !slices.Contains(strings.Fields(one.usual), strings.ToLower(value)) {
-			h.notes = append(h.notes, notTakenOver(source, one.instead))
+	for _, entry := range unsupportedOfAnsible {
+		value, source := h.lookUp(strings.Fields(entry.names)...)
+		isUsual := slices.Contains(strings.Fields(entry.usual), strings.ToLower(value))
+		if value != "" && !isUsual {
+			h.notes = append(h.notes, notTakenOver(source, entry.instead))
 		}
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(h.vars)) {
-		if connectionVariable.MatchString(name) && !unrelatedToRoute.MatchString(name) && !slices.Contains(h.asked, name) {
+		isAboutRoute := connectionVariable.MatchString(name) && !unrelatedToRoute.MatchString(name)
+		if isAboutRoute && !slices.Contains(h.asked, name) {
 			h.notes = append(h.notes, notTakenOver(name, "alsbot has no such setting"))
 		}
 	}

@@ -68,7 +68,7 @@ func (d *Draft) ReadInventory(in io.Reader, config AnsibleConfig) (wanted []Want
 
 	for _, name := range names {
 		h := ansibleHost{name: name, vars: variablesOf(name, memberOf[name], groups, depth), config: config}
-		w, err := h.wanted()
+		w, err := h.toWanted()
 		if err != nil {
 			d.notes.add(name, "left out, because "+err.Error())
 			continue
