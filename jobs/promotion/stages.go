@@ -9,47 +9,50 @@ import (
 
 // This file reads from the config which clusters get their updates before others.
 
-// stagesBefore returns the clusters that come before one. A schedule's --tested-on says so, and so does the order of a group, unless
-// a schedule or another group says the opposite.
-func (f Finder) stagesBefore(cluster string) []string {
-	tested := map[string][]string{}
-	for _, s := range f.Config.Schedules {
-		if r, err := policy.ScheduledRun(f.Config, f.Commands, s); err == nil && IsTested(r.Request) {
-			other, _ := f.Config.Cluster(r.Request.Flag(model.FlagTestedOn))
-			tested[s.Cluster] = append(tested[s.Cluster], other.Name)
+// stagesBefore returns the clusters that get their updates before a cluster. A schedule's --tested-on says so, and so does the order of
+// a group, unless a schedule or another group says the opposite.
+func (f Finder) stagesBefore(cluster string) (stages []string) {
+	// Both maps contain, by cluster, the clusters that come directly before it.
+	byTests := map[string][]string{}
+	byTestsOrGroups := map[string][]string{}
+	for _, schedule := range f.Config.Schedules {
+		if r, err := policy.ScheduledRun(f.Config, f.Commands, schedule); err == nil && IsTested(r.Request) {
+			staging, _ := f.Config.Cluster(r.Request.Flag(model.FlagTestedOn))
+			byTests[schedule.Cluster] = append(byTests[schedule.Cluster], staging.Name)
+			byTestsOrGroups[schedule.Cluster] = append(byTestsOrGroups[schedule.Cluster], staging.Name)
 		}
-	}
-
-	all := map[string][]string{}
-	for name, before := range tested {
-		all[name] = slices.Clone(before)
 	}
 
 	for group := range f.Config.Groups {
 		members, _ := f.Config.Group(group)
 		for i := 1; i < len(members); i++ {
-			all[members[i].Name] = append(all[members[i].Name], members[i-1].Name)
+			name := members[i].Name
+			byTestsOrGroups[name] = append(byTestsOrGroups[name], members[i-1].Name)
 		}
 	}
 
-	byTests := reachable(tested, cluster)
-	return slices.DeleteFunc(reachable(all, cluster), func(other string) bool {
-		return !slices.Contains(byTests, other) && slices.Contains(reachable(all, other), cluster)
-	})
+	testedOn := reachable(byTests, cluster)
+	for _, other := range reachable(byTestsOrGroups, cluster) {
+		alsoComesAfter := slices.Contains(reachable(byTestsOrGroups, other), cluster)
+		if slices.Contains(testedOn, other) || !alsoComesAfter {
+			stages = append(stages, other)
+		}
+	}
+	return stages
 }
 
-// reachable returns the clusters to which some steps lead from one.
-func reachable(steps map[string][]string, from string) []string {
-	found := []string{from}
-	seen := map[string]bool{from: true}
-	for i := 0; i < len(found); i++ {
-		for _, next := range steps[found[i]] {
-			if !seen[next] {
-				seen[next] = true
-				found = append(found, next)
+// reachable returns the clusters that can be reached from a cluster by following edges, without that cluster itself.
+func reachable(edges map[string][]string, from string) []string {
+	queue := []string{from}
+	isQueued := map[string]bool{from: true}
+	for i := 0; i < len(queue); i++ {
+		for _, next := range edges[queue[i]] {
+			if !isQueued[next] {
+				isQueued[next] = true
+				queue = append(queue, next)
 			}
 		}
 	}
 
-	return found[1:]
+	return queue[1:]
 }

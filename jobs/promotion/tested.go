@@ -1,7 +1,6 @@
 package promotion
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -17,18 +16,19 @@ import (
 	"alsbot/store"
 )
 
-// This file checks --tested-on, and says from the store what has passed on that cluster.
+// This file checks --tested-on, and reads from the store what passed on that cluster.
 
-// IsTested reports whether a request takes only what another cluster has run.
+// IsTested reports whether a request installs only what another cluster has run, because it has --tested-on.
 func IsTested(req model.Request) bool {
 	return ops.InstallsSoftware(req) && req.Has(model.FlagTestedOn)
 }
 
+// noSuchCluster returns the refusal of a --tested-on whose cluster doesn't exist, or is hidden from the requester.
 func noSuchCluster(name string) error {
 	return refuse(model.Advise("To see the clusters, type %s", model.Typed("clusters")), "--tested-on names no cluster: %s", model.Code(name))
 }
 
-// TestedProblem says why a request's --tested-on or --tested-for can't work. It needs only the config.
+// TestedProblem returns a refusal if a request's --tested-on or --tested-for can't work, and otherwise nil. It needs only the config.
 func (f Finder) TestedProblem(req model.Request) error {
 	if !IsTested(req) {
 		for _, flag := range []string{model.FlagTestedFor, model.FlagWithUntestable} {
@@ -39,77 +39,89 @@ func (f Finder) TestedProblem(req model.Request) error {
 		return nil
 	}
 
-	own, _ := f.Config.Cluster(req.Cluster)
-	other, known := f.Config.Cluster(req.Flag(model.FlagTestedOn))
-	another := model.Advise("Name a cluster that gets the updates before @%s", own.Name)
+	target, _ := f.Config.Cluster(req.Cluster)
+	staging, known := f.Config.Cluster(req.Flag(model.FlagTestedOn))
+	nameAnother := model.Advise("Name a cluster that gets the updates before @%s", target.Name)
+
 	switch {
 	case req.Has(model.FlagLike):
 		return refuse(model.Advise("Leave out one of them"), "--tested-on and --like both choose what to install")
 	case !known:
 		return noSuchCluster(req.Flag(model.FlagTestedOn))
-	case other.Name == own.Name:
-		return refuse(another, "--tested-on names @%s itself", own.Name)
-	case other.IsHosts() != own.IsHosts():
-		return refuse(another, "--tested-on names @%s, which is another kind of cluster", other.Name)
-	case other.Scratch:
-		return refuse(another, "--tested-on names @%s, which is a scratch cluster and tests nothing", other.Name)
-	case !f.peers(own.Name).Has(other.Name):
-		return refuse(another, "--tested-on names @%s, which shares machines with @%s", other.Name, own.Name)
+	case staging.Name == target.Name:
+		return refuse(nameAnother, "--tested-on names @%s itself", target.Name)
+	case staging.IsHosts() != target.IsHosts():
+		return refuse(nameAnother, "--tested-on names @%s, which is another kind of cluster", staging.Name)
+	case staging.Scratch:
+		return refuse(nameAnother, "--tested-on names @%s, which is a scratch cluster and tests nothing", staging.Name)
+	case !f.peers(target.Name).Has(staging.Name):
+		return refuse(nameAnother, "--tested-on names @%s, which shares machines with @%s", staging.Name, target.Name)
 	}
 
 	return nil
 }
 
-// CheckTested is TestedProblem for a requester. A cluster that they may not see gets the refusal of one that doesn't exist.
+// CheckTested is TestedProblem for a requester. A cluster that they may not see gets the same refusal as a cluster that doesn't exist.
 func (f Finder) CheckTested(ctx context.Context, r runs.Run) error {
 	if IsTested(r.Request) {
-		other, _ := f.Config.Cluster(r.Request.Flag(model.FlagTestedOn))
-		seen, err := f.Rights.ClustersWithRole(ctx, r.By, reply.Viewer)
-		if err != nil || !seen.Has(other.Name) {
-			return cmp.Or(err, noSuchCluster(r.Request.Flag(model.FlagTestedOn)))
+		name := r.Request.Flag(model.FlagTestedOn)
+		visible, err := f.Rights.ClustersWithRole(ctx, r.By, reply.Viewer)
+		if err != nil {
+			return err
+		}
+		if staging, _ := f.Config.Cluster(name); !visible.Has(staging.Name) {
+			return noSuchCluster(name)
 		}
 	}
 	return f.TestedProblem(r.Request)
 }
 
-// Benches returns the nodes of the cluster that --tested-on names, and what the store knows of each one's machine.
+// Benches returns the nodes of the cluster that --tested-on names, and what the store knows of the machine of each node.
 func (f Finder) Benches(tx store.Tx, cluster string, kind versionage.Kind) ([]versionage.Node, []versionage.Bench, error) {
 	c, _ := f.Config.Cluster(cluster)
 	items, err := report.OpenItems(tx, f.Config, c)
-	nodes, benches, unread := versionage.Benches(tx, c, kind, items)
-	return nodes, benches, errors.Join(err, unread)
+	if err != nil {
+		return nil, nil, err
+	}
+	return versionage.Benches(tx, c, kind, items)
 }
 
-// AddTrials fills in how the software of the other cluster will stand at a time. Only the nodes that counts accepts can pass a version.
-func (f Finder) AddTrials(tx store.Tx, t *model.Tested, kind versionage.Kind, at time.Time, counts func(node string) bool) error {
-	c, _ := f.Config.Cluster(t.On)
-	items, err := report.OpenItems(tx, f.Config, c)
-	staging, unread := versionage.StagingOf(tx, c, kind, items)
-	staging.AddTrials(t, at, counts)
-	return errors.Join(err, unread)
+// AddTrials fills in how far the software on the cluster tested.On will have come in its test at a time. A version can pass only on the
+// nodes for which counts returns true. After an error, tested still contains what could be read.
+func (f Finder) AddTrials(tx store.Tx, tested *model.Tested, kind versionage.Kind, at time.Time, counts func(node string) bool) error {
+	c, _ := f.Config.Cluster(tested.On)
+	items, itemsErr := report.OpenItems(tx, f.Config, c)
+	staging, stagingErr := versionage.StagingOf(tx, c, kind, items)
+	staging.AddTrials(tested, at, counts)
+	return errors.Join(itemsErr, stagingErr)
 }
 
-// AddOffers fills in for how long any machine of a cluster has been offered each update, for a run at a time.
-func AddOffers(tx store.Tx, t *model.Tested, cluster string, at time.Time) error {
-	if !t.WithUntestable {
+// AddOffers fills in for how long any machine of a cluster has been offered each update, for a run that starts at a time. Only a request
+// with --with-untestable needs that.
+func AddOffers(tx store.Tx, tested *model.Tested, cluster string, at time.Time) error {
+	if !tested.WithUntestable {
 		return nil
 	}
 
 	states, err := machinestore.States(tx, cluster)
-	t.Offered = map[string]time.Duration{}
-	t.Ahead = max(time.Until(at), 0)
-	for _, s := range states {
-		for _, offer := range s.Updates.Offers {
+	if err != nil {
+		return err
+	}
+
+	tested.Offered = map[string]time.Duration{}
+	tested.Ahead = max(time.Until(at), 0)
+	for _, state := range states {
+		for _, offer := range state.Updates.Offers {
 			for _, version := range offer.Versions {
-				t.Offered[version] = max(t.Offered[version], time.Since(offer.Since))
+				tested.Offered[version] = max(tested.Offered[version], time.Since(offer.Since))
 			}
 		}
 	}
 
-	return err
+	return nil
 }
 
-// KindOf says which record has the software that a request installs.
+// KindOf returns the kind of software that a request installs: patches of ALS, or packages.
 func KindOf(req model.Request) versionage.Kind {
 	if req.Action().Patches == model.InstallsPatches {
 		return versionage.Patches
@@ -117,12 +129,13 @@ func KindOf(req model.Request) versionage.Kind {
 	return versionage.Packages
 }
 
-// testedSince says since when the other cluster has run all that a request installs, if the request's readers may see that cluster.
-func (f Finder) testedSince(ctx context.Context, cluster string, t model.Tested) (string, error) {
-	other, _ := f.Config.Cluster(t.On)
-	visible, err := f.Rights.SeenByViewersOf(ctx, cluster, access.Clusters{other})
-	if len(visible) == 0 || t.Since.IsZero() {
+// testedSince returns a sentence that says since when the cluster tested.On has run all that a request on cluster installs. It returns ""
+// if that is unknown, or if the request's readers may not see the test cluster.
+func (f Finder) testedSince(ctx context.Context, cluster string, tested model.Tested) (string, error) {
+	staging, _ := f.Config.Cluster(tested.On)
+	visible, err := f.Rights.SeenByViewersOf(ctx, cluster, access.Clusters{staging})
+	if len(visible) == 0 || tested.Since.IsZero() {
 		return "", err
 	}
-	return "Running on @" + t.On + " since " + t.Since.UTC().Format("2006-01-02 15:04 MST") + ".", nil
+	return "Running on @" + tested.On + " since " + tested.Since.UTC().Format("2006-01-02 15:04 MST") + ".", nil
 }

@@ -2,7 +2,6 @@ package promotion
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -14,17 +13,17 @@ import (
 	"alsbot/store"
 )
 
-// attemptsWithin is how long before a successful run an unsuccessful one counts as an attempt at the same work.
+// attemptsWithin is how long before a successful run an unsuccessful run counts as an attempt at the same work.
 const attemptsWithin = 14 * 24 * time.Hour
 
-// unproved is what a cluster got around the time of a successful run, and what is no part of that run's proof.
+// unproved is software that a cluster got around the time of a successful run, but that is no part of that run's proof.
 type unproved struct {
 	software []model.Software
 	origin   string // origin says where the software came from, as the end of a sentence.
 }
 
-// WarnOfUnproved adds to the plan of a request with --like what it leaves out although people may expect it: what an attempt before
-// the proof's run has installed, and what was installed beside that run's plan. proof is nil for a request without the flag.
+// WarnOfUnproved warns in the plan of a request with --like of what it leaves out although people may expect it: what an attempt before
+// the proof's run installed, and what was installed beside that run's plan. proof is nil for a request without the flag.
 func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *model.Proof, plan *model.Plan) error {
 	if proof == nil {
 		return nil
@@ -32,65 +31,92 @@ func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *model
 
 	return f.Store.View(ctx, func(tx store.Tx) error {
 		earlier, kept, err := runs.Get(tx, proof.Run)
-		if err != nil || !kept || earlier.Verdict == nil {
+		if err != nil {
 			return err
 		}
-
-		all, err := attemptsBefore(tx, earlier, proof.Software())
-		all = append(all, unproved{ops.UnplannedPatches(*earlier.Verdict), "installed without a plan during run " + earlier.ID})
-		for _, u := range all {
-			names, unread := onlyOn(tx, earlier.Request.Cluster, cluster, u.software)
-			err = errors.Join(err, unread)
-			if len(names) > 0 {
-				plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Key: "like-unproved", Volatile: true,
-					Text: "Left out: " + prose.UpToThree(names) + ", " + u.origin, Fix: model.Advise("To get that too, request it by name.")})
-			}
+		if !kept || earlier.Verdict == nil {
+			return nil
 		}
 
-		return err
+		candidates, err := attemptsBefore(tx, earlier, proof.Software())
+		if err != nil {
+			return err
+		}
+		candidates = append(candidates,
+			unproved{software: ops.UnplannedPatches(*earlier.Verdict), origin: "installed without a plan during run " + earlier.ID})
+
+		for _, candidate := range candidates {
+			names, err := onlyOn(tx, earlier.Request.Cluster, cluster, candidate.software)
+			if err != nil {
+				return err
+			}
+			if len(names) == 0 {
+				continue
+			}
+
+			plan.Findings = append(plan.Findings, model.Finding{Level: model.Warn, Key: "like-unproved", Volatile: true,
+				Text: "Left out: " + prose.UpToThree(names) + ", " + candidate.origin,
+				Fix:  model.Advise("To get that too, request it by name.")})
+		}
+
+		return nil
 	})
 }
 
-// attemptsBefore returns what the unsuccessful runs of the same command before a run had planned, the newest first. It leaves out what
-// is proved, and what a later run had planned too.
+// attemptsBefore returns what the unsuccessful runs of the same command before the run r planned, the newest first. It leaves out what
+// is proved, and what a later run planned too.
 func attemptsBefore(tx store.Tx, r runs.Run, proved []model.Software) (attempts []unproved, err error) {
 	var ids []string
-	err = runs.LatestSince(tx, r.Request.Cluster, r.Started.Add(-attemptsWithin), runs.Head, func(h runs.Run) bool {
-		if h.Request.Operation == r.Request.Operation && !h.Request.Dry && !h.Started.IsZero() && h.Started.Before(r.Started) {
-			ids = append(ids, h.ID)
+	err = runs.LatestSince(tx, r.Request.Cluster, r.Started.Add(-attemptsWithin), runs.Head, func(head runs.Run) bool {
+		isSameCommand := head.Request.Operation == r.Request.Operation && !head.Request.Dry
+		startedBefore := !head.Started.IsZero() && head.Started.Before(r.Started)
+		if isSameCommand && startedBefore {
+			ids = append(ids, head.ID)
 		}
 		return true
 	})
+	if err != nil {
+		return nil, err
+	}
+
+	plannedLater := slices.Clone(proved)
+	isPlannedLater := func(software model.Software) bool {
+		return slices.ContainsFunc(plannedLater, func(later model.Software) bool { return later.Name == software.Name })
+	}
 
 	for _, id := range ids {
-		before, _, unread := runs.Get(tx, id)
-		err = errors.Join(err, unread)
-		if before.Plan == nil {
+		attempt, _, err := runs.Get(tx, id)
+		if err != nil {
+			return nil, err
+		}
+		if attempt.Plan == nil {
 			continue
 		}
 
-		own := slices.DeleteFunc(ops.SoftwareOf(*before.Plan), func(one model.Software) bool {
-			return slices.ContainsFunc(proved, func(later model.Software) bool { return later.Name == one.Name })
-		})
-		proved = append(proved, own...)
-		if before.State != runs.Succeeded {
-			attempts = append(attempts, unproved{own, "from an earlier attempt that didn't succeed (run " + id + ")"})
+		software := slices.DeleteFunc(ops.SoftwareOf(*attempt.Plan), isPlannedLater)
+		plannedLater = append(plannedLater, software...)
+		if attempt.State != runs.Succeeded {
+			attempts = append(attempts, unproved{software: software, origin: "from an earlier attempt that didn't succeed (run " + id + ")"})
 		}
 	}
 
-	return attempts, err
+	return attempts, nil
 }
 
-// onlyOn names the software that one cluster has, and that another isn't known to have.
+// onlyOn returns the names of the software in a list that one cluster has, and that the other cluster isn't known to have.
 func onlyOn(tx store.Tx, cluster, other string, list []model.Software) (names []string, err error) {
-	for _, one := range list {
-		here, err := report.HoldingOf(tx, cluster, []model.Software{one})
-		there, unread := report.HoldingOf(tx, other, []model.Software{one})
-		if err = errors.Join(err, unread); err != nil {
+	for _, software := range list {
+		onCluster, err := report.HoldingOf(tx, cluster, []model.Software{software})
+		if err != nil {
 			return nil, err
 		}
-		if here.Count > 0 && !there.Whole {
-			names = append(names, one.String())
+		onOther, err := report.HoldingOf(tx, other, []model.Software{software})
+		if err != nil {
+			return nil, err
+		}
+
+		if onCluster.Count > 0 && !onOther.Whole {
+			names = append(names, software.String())
 		}
 	}
 

@@ -13,9 +13,9 @@ import (
 	"alsbot/store"
 )
 
-// This file makes up the scheduled reads and backups that have failed. Package alert decides when that is due.
+// This file catches up on the scheduled reads and backups that failed. Package housekeeping decides when that is due.
 
-// catchUpDue requests the runs that are due again. Most calls only read.
+// catchUpDue requests the further tries of failed runs that are due. Most calls only read the store.
 func (sc *Scheduler) catchUpDue(ctx context.Context) {
 	now := time.Now().UTC().Round(0)
 	var due []string
@@ -29,57 +29,95 @@ func (sc *Scheduler) catchUpDue(ctx context.Context) {
 		})
 	})
 
+	errs := []error{err} // One schedule's failure doesn't stop the others.
 	for _, key := range due {
-		id := ""
-		failed := sc.Store.Update(ctx, func(tx store.Tx) (err error) {
-			id, err = sc.catchUp(tx, key, now)
+		runID := ""
+		err := sc.Store.Update(ctx, func(tx store.Tx) (err error) {
+			runID, err = sc.catchUp(tx, key, now)
 			return err
 		})
-		err = errors.Join(err, failed)
-		if failed == nil && id != "" {
-			sc.Kick(id)
+		if err != nil {
+			errs = append(errs, err)
+		} else if runID != "" {
+			sc.Kick(runID)
 		}
 	}
-	if err != nil && ctx.Err() == nil {
+
+	if err := errors.Join(errs...); err != nil && ctx.Err() == nil {
 		sc.Log.Error("making up a scheduled run", "error", err)
 	}
 }
 
-// catchUp requests a schedule's failed run again, and returns the new ID. It requests nothing if the schedule has gone on, has changed or
-// is paused, or if a freeze forbids the run.
+// catchUp requests the failed run of the schedule with a key again, and returns the new run's ID. It requests nothing if the schedule ran
+// since, changed or is paused, or if a freeze forbids the run.
 func (sc *Scheduler) catchUp(tx store.Tx, key string, now time.Time) (id string, err error) {
 	again, _, err := problemstore.FurtherTries.Get(tx, key)
-	st, _, unread := runs.Schedules.Get(tx, key)
-	if err = errors.Join(err, unread); err != nil || !again.IsDue(now) {
+	if err != nil {
 		return "", err
 	}
-
-	var s config.Schedule
-	for _, one := range sc.Config.Schedules {
-		if one.Key() == key {
-			s = one
-		}
+	state, _, err := runs.Schedules.Get(tx, key)
+	if err != nil {
+		return "", err
+	}
+	if !again.IsDue(now) {
+		return "", nil
 	}
 
-	r, invalid := sc.Queues.Rules.RequestFor(s, again.Slot)
-	if s.Name == "" || invalid != nil || st.Paused != nil || st.Failing == "" || !policy.ReadOnly(r) && now.Sub(again.Slot) > s.CatchUp {
+	r, isWanted, err := sc.catchUpRequest(tx, key, state, again.Slot, now)
+	if err != nil {
+		return "", err
+	}
+	if !isWanted {
 		return "", problemstore.FurtherTries.Delete(tx, key)
 	}
 
-	if !policy.ReadOnly(r) {
-		if answer, err := sc.Queues.AskGate(tx, r, gate.Request, gate.Found{}); err != nil || !answer.Starts() {
-			return "", errors.Join(err, problemstore.FurtherTries.Delete(tx, key))
-		}
-	}
-
 	again.IsRequested = true
-	// The run of a later slot takes the place of this try.
-	if err := problemstore.FurtherTries.Put(tx, key, again); err != nil || st.Run != again.Run {
+	if err := problemstore.FurtherTries.Put(tx, key, again); err != nil {
 		return "", err
+	}
+	if state.Run != again.Run { // The run of a later slot takes the place of this try.
+		return "", nil
 	}
 
 	r.ID, r.Asked = runs.NewID("again/"+again.Run), now
-	r.Series, r.Nth = st.Failing, st.Failures+1
-	st.Run = r.ID
-	return r.ID, errors.Join(sc.Queues.Create(tx, &r), runs.Schedules.Put(tx, key, st))
+	r.Series, r.Nth = state.Failing, state.Failures+1
+	if err := sc.Queues.Create(tx, &r); err != nil {
+		return "", err
+	}
+
+	state.Run = r.ID
+	return r.ID, runs.Schedules.Put(tx, key, state)
+}
+
+// catchUpRequest returns the run, without an ID, that catches up on a slot of the schedule with a key. isWanted is false if the schedule
+// is no longer configured, is paused or no longer fails, or if the run is a change that is too late or that the gate doesn't allow.
+func (sc *Scheduler) catchUpRequest(tx store.Tx, key string, state runs.Schedule, slot, now time.Time) (r runs.Run, isWanted bool,
+	err error) {
+	var schedule config.Schedule
+	for _, s := range sc.Config.Schedules {
+		if s.Key() == key {
+			schedule = s
+		}
+	}
+
+	isActive := schedule.Name != "" && state.Paused == nil
+	if !isActive || state.Failing == "" {
+		return r, false, nil
+	}
+
+	if r, err = sc.Queues.Rules.RequestFor(schedule, slot); err != nil {
+		return r, false, nil //nolint:nilerr // The config no longer allows the command, so the try is dropped.
+	}
+	if policy.ReadOnly(r) {
+		return r, true, nil
+	}
+	if now.Sub(slot) > schedule.CatchUp {
+		return r, false, nil
+	}
+
+	answer, err := sc.Queues.AskGate(tx, r, gate.Request, gate.Found{})
+	if err != nil {
+		return r, false, err
+	}
+	return r, answer.Starts(), nil
 }

@@ -1,7 +1,6 @@
 package schedule
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
@@ -26,67 +25,89 @@ func storedSchedules(tx store.Tx) (map[string][]runs.Schedule, error) {
 // moveRecords gives each schedule the record that it had under another key. A key changes when a schedule goes from a cluster to
 // a group or back, and when a member's cluster is renamed. The record keeps its slots, so that none runs twice or is lost.
 func (sc *Scheduler) moveRecords(tx store.Tx, stored map[string][]runs.Schedule) error {
-	keys := map[string]string{}
-	for _, s := range sc.Config.Schedules {
+	newKeys := map[string]string{}
+	for _, schedule := range sc.Config.Schedules {
+		if schedule.Cluster == "" {
+			continue
+		}
+
 		// A rename has already put the cluster's present name into the stored command.
-		own := slices.DeleteFunc(slices.Clone(stored[s.Name]), func(old runs.Schedule) bool {
-			return s.Cluster == "" || !strings.HasSuffix(old.Command, " @"+s.Cluster)
-		})
-		own = lastInUse(own)
-		hasRecord := slices.ContainsFunc(own, func(old runs.Schedule) bool { return old.Name == s.Key() })
-		if len(own) > 0 && !hasRecord {
-			keys[own[0].Name] = s.Key()
+		var records []runs.Schedule
+		for _, record := range stored[schedule.Name] {
+			if strings.HasSuffix(record.Command, " @"+schedule.Cluster) {
+				records = append(records, record)
+			}
+		}
+		records = lastInUse(records)
+
+		hasRightKey := slices.ContainsFunc(records, func(record runs.Schedule) bool { return record.Name == schedule.Key() })
+		if len(records) > 0 && !hasRightKey {
+			newKeys[records[0].Name] = schedule.Key()
 		}
 	}
 
-	return runs.MoveSchedules(tx, keys)
+	return runs.MoveSchedules(tx, newKeys)
 }
 
-// lastInUse returns the records that the previous config had. If it had none of them, it returns all.
+// lastInUse returns the records of the schedules that the previous config contained. If it contained none of them, it returns all.
 func lastInUse(records []runs.Schedule) []runs.Schedule {
-	if used := slices.DeleteFunc(slices.Clone(records), func(s runs.Schedule) bool { return s.Gone }); len(used) > 0 {
-		return used
+	var inUse []runs.Schedule
+	for _, record := range records {
+		if !record.Gone {
+			inUse = append(inUse, record)
+		}
 	}
-	return records
+
+	if len(inUse) == 0 {
+		return records
+	}
+	return inUse
 }
 
 // commonPause returns a schedule's pause if it was paused on all its clusters, and otherwise nil. A cluster that joins such a
-// schedule begins paused, because people were told that the schedule won't run.
+// schedule begins paused, because people were notified that the schedule won't run.
 func commonPause(records []runs.Schedule) *runs.Vote {
 	records = lastInUse(records)
-	if len(records) == 0 || slices.ContainsFunc(records, func(s runs.Schedule) bool { return s.Paused == nil }) {
+	isActive := func(record runs.Schedule) bool { return record.Paused == nil }
+	if len(records) == 0 || slices.ContainsFunc(records, isActive) {
 		return nil
 	}
 	return records[0].Paused
 }
 
-// othersAtWork reports whether another member of a schedule on a group has an open run.
-func (sc *Scheduler) othersAtWork(tx store.Tx, s config.Schedule) (bool, error) {
+// isOtherMemberBusy reports whether another member of a schedule on a group has an open run.
+func (sc *Scheduler) isOtherMemberBusy(tx store.Tx, schedule config.Schedule) (bool, error) {
 	for _, other := range sc.Config.Schedules {
-		if other.Name != s.Name || other.Cluster == s.Cluster {
+		if other.Name != schedule.Name || other.Cluster == schedule.Cluster {
 			continue
 		}
-		st, _, err := runs.Schedules.Get(tx, other.Key())
-		if st.Run == "" && err == nil {
+
+		state, _, err := runs.Schedules.Get(tx, other.Key())
+		if err != nil {
+			return false, err
+		}
+		if state.Run == "" {
 			continue
 		}
-		if _, open, unread := runs.ActiveState(tx, st.Run); open || err != nil || unread != nil {
-			return open, errors.Join(err, unread)
+
+		if _, isOpen, err := runs.ActiveState(tx, state.Run); err != nil || isOpen {
+			return isOpen, err
 		}
 	}
 
 	return false, nil
 }
 
-// pingStart tells a schedule's monitor that a run starts. The runs of a group that overlap are one start, because monitors accept
+// pingStart notifies a schedule's monitor that a run starts. The runs of a group that overlap count as one start, because monitors accept
 // only a few pings a minute.
 func (sc *Scheduler) pingStart(tx store.Tx, s config.Schedule, r runs.Run) error {
 	if s.Ping == "" {
 		return nil
 	}
-	if told, err := sc.othersAtWork(tx, s); told || err != nil {
+	if wasPinged, err := sc.isOtherMemberBusy(tx, s); err != nil || wasPinged {
 		return err
 	}
+
 	return runs.Notify(tx, runs.Notification{Signal: runs.SignalStart, Run: r.ID, Cluster: s.Cluster,
 		Text: "Started: " + r.Text + ", run " + r.ID}, runs.PingOf(s.Name))
 }

@@ -1,7 +1,6 @@
 package schedule
 
 import (
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -11,6 +10,9 @@ import (
 	"alsbot/jobs/reply"
 	"alsbot/store"
 )
+
+// missExplainer returns a clause that says why a slot, which is found late at now, was missed.
+type missExplainer func(slot, now time.Time) string
 
 // slotChecks records when the slots of a timer were checked, so that alsbot can say why a slot was missed.
 type slotChecks struct {
@@ -26,52 +28,60 @@ func newSlotChecks() *slotChecks {
 	return &slotChecks{start: now, last: now}
 }
 
-// done records how a check at now has ended.
-func (l *slotChecks) done(now time.Time, err error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.failed = err
+// record stores the result of a check at now.
+func (c *slotChecks) record(now time.Time, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.failed = err
 	if err == nil {
-		l.last = now.Round(0)
+		c.last = now.Round(0)
 	}
 }
 
-func (l *slotChecks) lastGood() time.Time {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.last
+// lastGood returns the time of the last check that went well.
+func (c *slotChecks) lastGood() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.last
 }
 
-// why says why a slot that is found late at now was missed, in the slot's zone.
-func (l *slotChecks) why(slot, now time.Time) string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+// whyMissed is the missExplainer of a timer. It gives times in the slot's zone.
+func (c *slotChecks) whyMissed(slot, now time.Time) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	clock := func(t time.Time) string { return t.In(slot.Location()).Format(reply.TimeLayout) }
+
 	switch {
-	case slot.Before(l.start):
-		return "alsbot started later, at " + clock(l.start)
-	case l.failed != nil:
-		return fmt.Sprintf("alsbot couldn't record it (%v)", l.failed)
+	case slot.Before(c.start):
+		return "alsbot started later, at " + clock(c.start)
+	case c.failed != nil:
+		return fmt.Sprintf("alsbot couldn't record it (%v)", c.failed)
 	}
 	return "alsbot only got to it at " + clock(now) + ": its host was suspended or busy, or its clock was set forward"
 }
 
-// reportMissed tells the schedule's channel about a slot that should have run and didn't. A missed slot is also sent to the
-// notification targets outside Slack.
-func (sc *Scheduler) reportMissed(tx store.Tx, s config.Schedule, zone *time.Location, row runs.Slot, paused bool, n int) error {
-	if row.Outcome == runs.SlotRan || paused || row.Frozen {
+// reportMissed notifies the schedule's channel of a slot that should have run and didn't, unless a pause or a freeze explains that. A
+// missed slot is also sent to the notification targets outside Slack. earlierSlots counts the slots before it that didn't run either.
+func (sc *Scheduler) reportMissed(tx store.Tx, s config.Schedule, zone *time.Location, row runs.Slot, isPaused bool,
+	earlierSlots int) error {
+	if row.Outcome == runs.SlotRan || isPaused || row.Frozen {
 		return nil
 	}
-	text := MissedText(row, s.Key(), zone, n-1)
-	err := runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: s.Cluster, Origin: runs.Origin{Channel: s.Channel}, Text: text})
-	if row.Outcome == runs.SlotMissed {
-		err = errors.Join(err, runs.Notify(tx, runs.Notification{Cluster: s.Cluster, Text: text},
-			sc.Config.Notified(config.OnMissed, s.Cluster)...))
+
+	text := MissedText(row, s.Key(), zone, earlierSlots)
+	message := runs.Outgoing{Kind: runs.PostChannel, Cluster: s.Cluster, Origin: runs.Origin{Channel: s.Channel}, Text: text}
+	if err := runs.Post(tx, message); err != nil {
+		return err
 	}
-	return err
+	if row.Outcome != runs.SlotMissed {
+		return nil
+	}
+
+	targets := sc.Config.Notified(config.OnMissed, s.Cluster)
+	return runs.Notify(tx, runs.Notification{Cluster: s.Cluster, Text: text}, targets...)
 }
 
-// MissedText says that a slot didn't run, why, and what to type. n is the number of missed slots before it.
+// MissedText says that a slot of the schedule with a name didn't run, why, and what to type. n is the number of missed slots before it.
 func MissedText(row runs.Slot, name string, zone *time.Location, n int) string {
 	how := "missed its run"
 	if row.Outcome == runs.SlotSkipped {

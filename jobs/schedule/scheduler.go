@@ -8,10 +8,8 @@ package schedule
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"strings"
 	"time"
 
@@ -40,10 +38,14 @@ type Scheduler struct {
 	CaughtUp chan struct{}
 }
 
-// NextTimes returns the next times of a schedule in its zone, as people read them.
+// NextTimes returns the next n times of a schedule in its zone, as people read them. It returns none for an invalid cron line.
 func NextTimes(s config.Schedule, now time.Time, n int) (times []string) {
-	at, err := timetable.Parse(s.Cron, s.Timezone)
-	for t := at.Next(now); err == nil && len(times) < n && !t.IsZero(); t = at.Next(t) {
+	table, err := timetable.Parse(s.Cron, s.Timezone)
+	if err != nil {
+		return nil
+	}
+
+	for t := table.Next(now); len(times) < n && !t.IsZero(); t = table.Next(t) {
 		times = append(times, strings.TrimSuffix(t.Format("Mon 2006-01-02 15:04:05"), ":00"))
 	}
 	return times
@@ -51,31 +53,45 @@ func NextTimes(s config.Schedule, now time.Time, n int) (times []string) {
 
 // timer is one cron line in one zone, and the schedules that share it.
 type timer struct {
-	at        timetable.Timetable
+	times     timetable.Timetable
 	schedules []config.Schedule
 	checks    *slotChecks
-	// quietFrom is the time of the last check, if that has found nothing to settle.
+	// quietFrom is the time of the last check, if that check found no slot to settle.
 	quietFrom time.Time
 }
 
-// bells returns the times at which the timer has work: its slots, and the times at which its schedules ask.
-func (t *timer) bells() []gocron.Cron {
-	all := []gocron.Cron{t.at}
+// wakeTimes returns the timetables by which the timer has work: that of its slots, and those by which its schedules ask for approval.
+func (t *timer) wakeTimes() []gocron.Cron {
+	tables := []gocron.Cron{t.times}
 	for _, s := range t.schedules {
 		if s.Ask > 0 {
-			all = append(all, earlier{t.at, s.Ask})
+			tables = append(tables, advancedTimetable{Timetable: t.times, by: s.Ask})
 		}
 	}
-	return all
+	return tables
 }
 
-// quiet reports whether a check would find nothing again. That is no longer known once the clock has been set back.
-func (t *timer) quiet(now time.Time) bool {
-	return !t.quietFrom.IsZero() && !now.Before(t.quietFrom) && now.Before(t.at.Next(t.quietFrom))
+// isQuiet reports whether a check would again find no slot, because none has come since the last check. That is no longer known once the
+// clock was set back.
+func (t *timer) isQuiet(now time.Time) bool {
+	if t.quietFrom.IsZero() || now.Before(t.quietFrom) {
+		return false
+	}
+	return now.Before(t.times.Next(t.quietFrom))
 }
 
-// idle reports whether no slot has come since the timer's schedules were last settled.
-func (t *timer) idle() bool { return t.at.Next(t.checks.lastGood()).After(time.Now()) }
+// isIdle reports whether no slot has come since the timer's schedules were last settled.
+func (t *timer) isIdle() bool { return t.times.Next(t.checks.lastGood()).After(time.Now()) }
+
+// withNewSlots returns the timers that aren't idle.
+func withNewSlots(timers []*timer) (busy []*timer) {
+	for _, t := range timers {
+		if !t.isIdle() {
+			busy = append(busy, t)
+		}
+	}
+	return busy
+}
 
 // gocronLog passes gocron's messages to alsbot's log. Its info messages become debug messages, because operators don't need them.
 type gocronLog struct{ *slog.Logger }
@@ -89,23 +105,25 @@ func (sc *Scheduler) Run(ctx context.Context) error {
 		return err
 	}
 
-	sched, err := gocron.NewScheduler(gocron.WithLogger(gocronLog{sc.Log}))
+	cron, err := gocron.NewScheduler(gocron.WithLogger(gocronLog{sc.Log}))
 	if err != nil {
 		return fmt.Errorf("making the scheduler: %w", err)
 	}
 
-	// Every timer rings the same bell, so that the schedules of one moment are settled together and in order.
-	bell := make(chan struct{}, 1)
-	ring := gocron.NewTask(func() {
+	// All timers signal on the same channel, so that the schedules of one moment are settled together and in order.
+	wake := make(chan struct{}, 1)
+	wakeUp := gocron.NewTask(func() {
 		select {
-		case bell <- struct{}{}:
+		case wake <- struct{}{}:
 		default:
 		}
 	})
 
 	for _, t := range timers {
-		for _, at := range t.bells() {
-			if _, err := sched.NewJob(gocron.CronJob("", false), ring, gocron.WithCronImplementation(at)); err != nil {
+		for _, table := range t.wakeTimes() {
+			// The timetable takes the place of the cron line, which stays empty.
+			const withSeconds = false
+			if _, err := cron.NewJob(gocron.CronJob("", withSeconds), wakeUp, gocron.WithCronImplementation(table)); err != nil {
 				return fmt.Errorf("scheduling %s: %w", t.schedules[0].Name, err)
 			}
 		}
@@ -113,7 +131,7 @@ func (sc *Scheduler) Run(ctx context.Context) error {
 
 	sc.settleDue(ctx, timers)
 	close(sc.CaughtUp)
-	sched.Start()
+	cron.Start()
 
 	// Timers run on the monotonic clock. When the wall clock jumps or a zone's rules change, this
 	// ticker finds the slots that have become due.
@@ -125,72 +143,83 @@ func (sc *Scheduler) Run(ctx context.Context) error {
 		sc.catchUpDue(ctx)
 		select {
 		case <-ctx.Done():
-		case <-bell:
-			sc.settleDue(ctx, slices.DeleteFunc(slices.Clone(timers), (*timer).idle))
+		case <-wake:
+			sc.settleDue(ctx, withNewSlots(timers))
 		case <-tick.C:
 			sc.settleDue(ctx, timers)
 		}
 	}
 
-	if err := sched.Shutdown(); err != nil {
+	if err := cron.Shutdown(); err != nil {
 		sc.Log.Warn("stopping the scheduler", "error", err)
 	}
 	return nil
 }
 
-// registerSchedules stores the config's schedules and returns their timers. For a schedule that is new, is back in the config or
-// has another cron line, slots count from now on. A changed command resets the count of failures.
+// registerSchedules stores the config's schedules, marks those that it no longer contains, and returns their timers.
 func (sc *Scheduler) registerSchedules(ctx context.Context) ([]*timer, error) {
 	now := time.Now().UTC().Round(0)
-	if err := sc.Store.Update(ctx, func(tx store.Tx) error {
+	err := sc.Store.Update(ctx, func(tx store.Tx) error {
 		stored, err := storedSchedules(tx)
-		if err = errors.Join(err, sc.moveRecords(tx, stored)); err != nil {
+		if err != nil {
+			return err
+		}
+		if err := sc.moveRecords(tx, stored); err != nil {
 			return err
 		}
 
-		for _, s := range sc.Config.Schedules {
-			known, ok, err := runs.Schedules.Get(tx, s.Key())
-			if err != nil {
-				return err
-			}
-
-			before := known
-			if !ok || known.Gone {
-				known.Paused = cmp.Or(known.Paused, commonPause(stored[s.Name]))
-			}
-
-			if known.Command != "" && known.Command != CommandOf(s) {
-				known.Failing = ""
-				known.Failures = 0
-				known.Good = time.Time{}
-				known.From = now
-			}
-
-			known.Command = CommandOf(s)
-			if line := cronLineOf(s); !ok || known.Gone || known.Line != line {
-				known.Name = s.Key()
-				known.Line = line
-				known.Since = now
-				known.Last = now
-				known.Gone = false
-			}
-
-			if known == before {
-				continue
-			}
-			if err := runs.Schedules.Put(tx, s.Key(), known); err != nil {
+		for _, schedule := range sc.Config.Schedules {
+			if err := registerSchedule(tx, schedule, stored[schedule.Name], now); err != nil {
 				return err
 			}
 		}
-
 		return sc.markRemoved(tx)
-	}); err != nil {
+	})
+	if err != nil {
 		return nil, err
 	}
 
 	return sc.timers()
 }
 
+// registerSchedule brings the stored state of one schedule in line with the config. For a schedule that is new, is back in the config or
+// has another cron line, slots count from now on. A changed command resets the count of failures. siblings contains the stored records
+// with the schedule's name, one for each cluster.
+func registerSchedule(tx store.Tx, schedule config.Schedule, siblings []runs.Schedule, now time.Time) error {
+	before, isStored, err := runs.Schedules.Get(tx, schedule.Key())
+	if err != nil {
+		return err
+	}
+
+	state := before
+	isNew := !isStored || state.Gone
+	if isNew && state.Paused == nil {
+		state.Paused = commonPause(siblings)
+	}
+
+	if state.Command != "" && state.Command != CommandOf(schedule) {
+		state.Failing = ""
+		state.Failures = 0
+		state.Good = time.Time{}
+		state.From = now
+	}
+	state.Command = CommandOf(schedule)
+
+	if line := cronLineOf(schedule); isNew || state.Line != line {
+		state.Name = schedule.Key()
+		state.Line = line
+		state.Since = now
+		state.Last = now
+		state.Gone = false
+	}
+
+	if state == before {
+		return nil
+	}
+	return runs.Schedules.Put(tx, schedule.Key(), state)
+}
+
+// cronLineOf returns a schedule's cron line with its zone, as runs.Schedule.Line stores it.
 func cronLineOf(s config.Schedule) string { return s.Cron + " " + s.Timezone }
 
 // timers returns a timer for each cron line and zone of the config.
@@ -200,11 +229,11 @@ func (sc *Scheduler) timers() ([]*timer, error) {
 	for _, s := range sc.Config.Schedules {
 		line := cronLineOf(s)
 		if byLine[line] == nil {
-			at, err := timetable.Parse(s.Cron, s.Timezone)
+			times, err := timetable.Parse(s.Cron, s.Timezone)
 			if err != nil {
 				return nil, err
 			}
-			byLine[line] = &timer{at: at, checks: newSlotChecks()}
+			byLine[line] = &timer{times: times, checks: newSlotChecks()}
 			timers = append(timers, byLine[line])
 		}
 		byLine[line].schedules = append(byLine[line].schedules, s)
@@ -213,7 +242,7 @@ func (sc *Scheduler) timers() ([]*timer, error) {
 	return timers, nil
 }
 
-// markRemoved marks the stored schedules that the config no longer has.
+// markRemoved marks the stored schedules that the config no longer contains.
 func (sc *Scheduler) markRemoved(tx store.Tx) error {
 	present := map[string]bool{}
 	for _, s := range sc.Config.Schedules {
@@ -227,13 +256,17 @@ func (sc *Scheduler) markRemoved(tx store.Tx) error {
 		}
 		return true
 	})
+	if err != nil {
+		return err
+	}
 
 	for _, s := range gone {
 		s.Gone = true
-		err = errors.Join(err, runs.Schedules.Put(tx, s.Name, s))
+		if err := runs.Schedules.Put(tx, s.Name, s); err != nil {
+			return err
+		}
 	}
-
-	return err
+	return nil
 }
 
 // CommandOf returns a schedule's command as a person would type it.

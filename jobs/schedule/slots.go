@@ -2,7 +2,6 @@ package schedule
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,14 +24,14 @@ import (
 // dueAtOnce is how many schedules are settled at the same time, and so share a commit.
 const dueAtOnce = 1000
 
-// dueSlots are the slots of one schedule that have come and are not on the ledger.
+// dueSlots are the slots of one schedule that have come and aren't recorded yet.
 type dueSlots struct {
 	schedule config.Schedule
 	timer    *timer
-	last     time.Time   // the ledger has every slot up to this time
+	last     time.Time   // every slot up to this time is recorded
 	times    []time.Time // the newest slots, as timetable.Between limits them
 	more     int         // the number of earlier slots
-	err      error
+	err      error       // why the slots couldn't be read or settled
 }
 
 func (d *dueSlots) newest() time.Time { return d.times[len(d.times)-1] }
@@ -40,15 +39,15 @@ func (d *dueSlots) newest() time.Time { return d.times[len(d.times)-1] }
 // settleDue settles the slots of some timers up to now: it records each slot once, and creates the runs that are due.
 func (sc *Scheduler) settleDue(ctx context.Context, timers []*timer) {
 	now := time.Now()
-	var all []*dueSlots
+	var allDue []*dueSlots
 	for _, t := range timers {
-		if t.quiet(now) {
+		if t.isQuiet(now) {
 			continue
 		}
 		t.quietFrom = now.Round(0)
-		for _, s := range t.schedules {
-			if d := sc.findDue(ctx, s, t, now); len(d.times) > 0 || d.err != nil {
-				all = append(all, d)
+		for _, schedule := range t.schedules {
+			if due := sc.findDue(ctx, schedule, t, now); len(due.times) > 0 || due.err != nil {
+				allDue = append(allDue, due)
 				t.quietFrom = time.Time{}
 			}
 		}
@@ -56,241 +55,287 @@ func (sc *Scheduler) settleDue(ctx context.Context, timers []*timer) {
 
 	var g errgroup.Group
 	g.SetLimit(dueAtOnce)
-	for _, series := range sc.inOrder(all) {
+	for _, series := range sc.inOrder(allDue) {
 		g.Go(func() error {
-			for _, d := range series {
-				d.err = sc.settleSlots(ctx, d, now)
+			for _, due := range series {
+				due.err = sc.settleSlots(ctx, due, now)
 			}
 			return nil
 		})
 	}
 
 	_ = g.Wait() // Each schedule has its own error.
-	failed := map[*timer]error{}
-	for _, d := range all {
-		if err := d.err; err != nil && ctx.Err() == nil {
-			sc.Log.Error("keeping a schedule", "schedule", d.schedule.Key(), "error", err)
-			failed[d.timer] = err
+
+	errByTimer := map[*timer]error{}
+	for _, due := range allDue {
+		if err := due.err; err != nil && ctx.Err() == nil {
+			sc.Log.Error("keeping a schedule", "schedule", due.schedule.Key(), "error", err)
+			errByTimer[due.timer] = err
 		}
 	}
 
 	for _, t := range timers {
-		t.checks.done(now, failed[t])
+		t.checks.record(now, errByTimer[t])
 	}
 }
 
-// findDue returns the slots of a schedule that are to be settled.
-func (sc *Scheduler) findDue(ctx context.Context, s config.Schedule, t *timer, now time.Time) *dueSlots {
-	d := &dueSlots{schedule: s, timer: t}
-	d.err = sc.Store.View(ctx, func(tx store.Tx) error {
-		known, _, err := runs.Schedules.Get(tx, s.Key())
-		d.last = known.Last
+// findDue returns the slots of a schedule that are to be settled. An error is in the result.
+func (sc *Scheduler) findDue(ctx context.Context, schedule config.Schedule, t *timer, now time.Time) *dueSlots {
+	due := &dueSlots{schedule: schedule, timer: t}
+	due.err = sc.Store.View(ctx, func(tx store.Tx) error {
+		state, _, err := runs.Schedules.Get(tx, schedule.Key())
+		due.last = state.Last
 		return err
 	})
+	if due.err != nil {
+		return due
+	}
 
-	from := d.last
+	from := due.last
 	if from.After(now) { // The clock was ahead, or is behind.
 		from = t.checks.lastGood()
 	}
-	if d.err == nil {
-		d.times, d.more = timetable.Between(ctx, t.at, from, now) // Years of seconds take a while, so this is not in the transaction.
-	}
 
-	return d
+	// Listing years of slots, one each second, takes a while, so this is not in the transaction.
+	due.times, due.more = timetable.Between(ctx, t.times, from, now)
+	return due
 }
 
-// inOrder returns the schedules that have slots, in series that can be settled at the same time. The changes of clusters
-// that shared machines link are one series in the gate's order, because their runs join the queue as they are created.
-func (sc *Scheduler) inOrder(all []*dueSlots) (series [][]*dueSlots) {
+// inOrder divides the schedules that have due slots into series. The series can be settled concurrently, each in its order. The changes
+// of clusters that share machines form one series in the gate's order, because their runs join the queue as they are created.
+func (sc *Scheduler) inOrder(allDue []*dueSlots) (series [][]*dueSlots) {
 	machines := sc.Config.Machines()
-	changes := map[string][]*dueSlots{}
+	changesByCircle := map[string][]*dueSlots{}
 	positions := map[*dueSlots]gate.Position{}
-	for _, d := range all {
-		if len(d.times) == 0 {
+	for _, due := range allDue {
+		if len(due.times) == 0 {
 			continue
 		}
 
-		r, err := policy.ScheduledRun(sc.Config, sc.Commands, d.schedule)
+		r, err := policy.ScheduledRun(sc.Config, sc.Commands, due.schedule)
 		if err != nil || policy.ReadOnly(r) {
-			series = append(series, []*dueSlots{d})
+			series = append(series, []*dueSlots{due})
 			continue
 		}
 
-		r.Slot = d.newest()
-		circle := machines.Circle(d.schedule.Cluster)
-		changes[circle] = append(changes[circle], d)
-		positions[d] = sc.Queues.Position(r)
+		r.Slot = due.newest()
+		circle := machines.Circle(due.schedule.Cluster)
+		changesByCircle[circle] = append(changesByCircle[circle], due)
+		positions[due] = sc.Queues.Position(r)
 	}
 
-	for _, ofCluster := range changes {
-		slices.SortFunc(ofCluster, func(a, b *dueSlots) int { return gate.Compare(positions[a], positions[b]) })
-		series = append(series, ofCluster)
+	for _, changes := range changesByCircle {
+		slices.SortFunc(changes, func(a, b *dueSlots) int { return gate.Compare(positions[a], positions[b]) })
+		series = append(series, changes)
 	}
 
 	return series
 }
 
 // settleSlots records the due slots of a schedule, and starts the driver of the newest slot's run, if it has one.
-func (sc *Scheduler) settleSlots(ctx context.Context, d *dueSlots, now time.Time) error {
-	s := d.schedule
-	id := ""
+func (sc *Scheduler) settleSlots(ctx context.Context, due *dueSlots, now time.Time) error {
 	if ctx.Err() != nil { // The list of slots may be incomplete.
 		return ctx.Err()
 	}
 
+	runID := ""
 	err := sc.Store.Update(ctx, func(tx store.Tx) error {
-		id = ""
-		st, ok, err := runs.Schedules.Get(tx, s.Key())
-		if err != nil || !ok || !st.Last.Equal(d.last) {
-			return err // Somebody else has settled them.
+		runID = ""
+		state, ok, err := runs.Schedules.Get(tx, due.schedule.Key())
+		if err != nil {
+			return err
+		}
+		if !ok || !state.Last.Equal(due.last) { // Somebody else settled the slots.
+			return nil
 		}
 
-		if late := now.Sub(d.newest()); late > onTime && late <= s.CatchUp && st.Paused == nil && st.Run != "" {
-			// The last run may have ended while alsbot was down, which only its node knows.
-			if state, _, err := runs.ActiveState(tx, st.Run); err != nil || state == runs.Running {
+		// The last run may have ended while alsbot was down, which only its node knows. So a catch-up waits while it counts as running.
+		late := now.Sub(due.newest())
+		isCatchUp := late > onTime && late <= due.schedule.CatchUp && state.Paused == nil
+		if isCatchUp && state.Run != "" {
+			if runState, _, err := runs.ActiveState(tx, state.Run); err != nil || runState == runs.Running {
 				return err
 			}
 		}
 
-		id, err = sc.settle(tx, s, st, d.timer, now, d.times, d.more)
+		runID, err = sc.recordSlots(tx, due, state, now)
 		return err
 	})
-	if err == nil && id != "" {
-		sc.Kick(id)
+	if err != nil {
+		return err
 	}
 
-	return err
+	if runID != "" {
+		sc.Kick(runID)
+	}
+	return nil
 }
 
-// settle writes the rows of some slots, of which only the newest may run, and
-// returns the run's ID. more counts the slots before them.
-func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t *timer, now time.Time, times []time.Time,
-	more int) (id string, err error) {
-	newest, older := times[len(times)-1], times[:len(times)-1]
-	why := t.checks.why
-	if now.Sub(times[0]) > onTime {
-		if shared, err := sc.sharesNight(tx, s, newest); err != nil {
+// recordSlots writes a row for each due slot of a schedule, and updates the schedule's state. Only the newest slot may run. It returns the
+// ID of that run, or "".
+func (sc *Scheduler) recordSlots(tx store.Tx, due *dueSlots, state runs.Schedule, now time.Time) (runID string, err error) {
+	schedule := due.schedule
+	whyMissed := missExplainer(due.timer.checks.whyMissed)
+	if isLate := now.Sub(due.times[0]) > onTime; isLate {
+		if schedule.CatchUp, whyMissed, err = sc.termsWhenLate(tx, due, state); err != nil {
 			return "", err
-		} else if shared {
-			s.CatchUp = max(s.CatchUp, gate.StartBy)
-		}
-
-		if id, since, err := sc.Queues.RebootingSelf(tx); err != nil {
-			return "", err
-		} else if id != "" && newest.After(since.Add(-onTime)) { // alsbot's own reboot costs no schedule its run.
-			s.CatchUp = max(s.CatchUp, roll.RebootPatience+gate.StartBy)
-		}
-
-		if restored, err := auditlog.RestoredSince(tx, st.Last); err != nil {
-			return "", err
-		} else if restored {
-			why = func(time.Time, time.Time) string {
-				return "alsbot's store was restored since, so it may have run all the same"
-			}
-			if r, err := policy.ScheduledRun(sc.Config, sc.Commands, s); err != nil || r.Effect != model.Read {
-				s.CatchUp = 0 // Don't catch up on a change that may already have run.
-			}
 		}
 	}
 
-	last, err := sc.decideSlot(tx, s, st, newest, now, why)
+	newestRow, err := sc.decideSlot(tx, schedule, state, due.newest(), now, whyMissed)
 	if err != nil {
 		return "", err
 	}
 
+	older := due.times[:len(due.times)-1]
 	for i, at := range older {
-		row := runs.Slot{At: at.UTC(), Outcome: runs.SlotMissed, Why: why(at, now)}
-		if last.Outcome == runs.SlotSkipped {
-			row.Outcome, row.Why = last.Outcome, last.Why
+		row := runs.Slot{At: at.UTC(), Outcome: runs.SlotMissed, Why: whyMissed(at, now)}
+		if newestRow.Outcome == runs.SlotSkipped {
+			row.Outcome, row.Why = newestRow.Outcome, newestRow.Why
 		}
-		if i == 0 {
-			row.More = more
+		if i == 0 { // The oldest row also stands for the slots that aren't listed.
+			row.More = due.more
 		}
-		if err := runs.PutSlot(tx, s.Key(), row); err != nil {
+		if err := runs.PutSlot(tx, schedule.Key(), row); err != nil {
 			return "", err
 		}
 	}
 
-	if last.Outcome != runs.SlotSkipped {
-		st.Missed += len(older) + more
+	olderCount := len(older) + due.more
+	if newestRow.Outcome != runs.SlotSkipped {
+		state.Missed += olderCount
 	}
-	if last.Outcome == runs.SlotMissed {
-		st.Missed++
+	if newestRow.Outcome == runs.SlotMissed {
+		state.Missed++
+	}
+	state.Last = due.newest().UTC()
+	if newestRow.Run != "" {
+		state.Run = newestRow.Run
 	}
 
-	st.Last = newest.UTC()
-	if last.Run != "" {
-		st.Run = last.Run
+	isPaused := state.Paused != nil
+	if err := sc.reportMissed(tx, schedule, zones.Current(due.timer.times.Zone), newestRow, isPaused, olderCount); err != nil {
+		return "", err
 	}
-
-	return last.Run, errors.Join(
-		sc.reportMissed(tx, s, zones.Current(t.at.Zone), last, st.Paused != nil, len(times)+more),
-		runs.PutSlot(tx, s.Key(), last), runs.Schedules.Put(tx, s.Key(), st))
+	if err := runs.PutSlot(tx, schedule.Key(), newestRow); err != nil {
+		return "", err
+	}
+	return newestRow.Run, runs.Schedules.Put(tx, schedule.Key(), state)
 }
 
-// decideSlot decides what becomes of a slot that has come.
-func (sc *Scheduler) decideSlot(tx store.Tx, s config.Schedule, st runs.Schedule, at, now time.Time,
-	why func(slot, now time.Time) string) (runs.Slot, error) {
-	row := runs.Slot{At: at.UTC(), Paused: st.Paused != nil}
-	r, err := sc.Queues.Rules.RequestFor(s, at)
+// termsWhenLate returns, for slots that are found late, how late the newest slot may still run, and the explanation for missed slots.
+// catchUp is the schedule's own limit, unless the cause of the delay calls for another.
+func (sc *Scheduler) termsWhenLate(tx store.Tx, due *dueSlots, state runs.Schedule) (catchUp time.Duration, whyMissed missExplainer,
+	err error) {
+	catchUp = due.schedule.CatchUp
+	sharesNight, err := sc.sharesNight(tx, due.schedule, due.newest())
+	if err != nil {
+		return 0, nil, err
+	}
+	if sharesNight {
+		catchUp = max(catchUp, gate.StartBy)
+	}
+
+	rebootRun, rebootedAt, err := sc.Queues.RebootingSelf(tx)
+	if err != nil {
+		return 0, nil, err
+	}
+	if rebootRun != "" && due.newest().After(rebootedAt.Add(-onTime)) { // alsbot's own reboot costs no schedule its run.
+		catchUp = max(catchUp, roll.RebootPatience+gate.StartBy)
+	}
+
+	isRestored, err := auditlog.RestoredSince(tx, state.Last)
+	if err != nil {
+		return 0, nil, err
+	}
+	if !isRestored {
+		return catchUp, due.timer.checks.whyMissed, nil
+	}
+
+	if r, err := policy.ScheduledRun(sc.Config, sc.Commands, due.schedule); err != nil || r.Effect != model.Read {
+		catchUp = 0 // Don't catch up on a change that may already have run.
+	}
+	whyMissed = func(time.Time, time.Time) string {
+		return "alsbot's store was restored since, so it may have run all the same"
+	}
+	return catchUp, whyMissed, nil
+}
+
+// decideSlot decides whether the slot at a time runs, is skipped or is missed, and returns its row. If the slot runs, it creates the run.
+func (sc *Scheduler) decideSlot(tx store.Tx, schedule config.Schedule, state runs.Schedule, at, now time.Time,
+	whyMissed missExplainer) (runs.Slot, error) {
+	row := runs.Slot{At: at.UTC(), Paused: state.Paused != nil}
+	r, err := sc.Queues.Rules.RequestFor(schedule, at)
 	if err != nil {
 		return row, err
 	}
 
-	ans := gate.Answer{Verdict: gate.Start}
+	answer := gate.Answer{Verdict: gate.Start}
 	if !policy.ReadOnly(r) {
-		ans, err = sc.Queues.AskGate(tx, r, gate.Request, gate.Found{})
-	}
-
-	switch late := now.Sub(at); {
-	case !ans.Starts():
-		row.Outcome = runs.SlotSkipped
-		row.Why = ans.Why
-		row.Frozen = ans.Rule == gate.NotFrozen
-		return row, err
-	case st.Paused != nil:
-		row.Outcome, row.Why = runs.SlotSkipped, "paused by "+st.Paused.By.Name()
-		return row, nil
-	case st.AskedFor.Equal(at):
-		return sc.slotOfRequest(tx, s, st, now, why)
-	case late > onTime && (late > s.CatchUp || s.Ask > 0):
-		row.Outcome, row.Why = runs.SlotMissed, why(at, now)
-		return row, nil
-	}
-
-	if st.Run != "" {
-		if state, busy, err := runs.ActiveState(tx, st.Run); err != nil {
+		if answer, err = sc.Queues.AskGate(tx, r, gate.Request, gate.Found{}); err != nil {
 			return row, err
-		} else if busy {
-			row.Outcome, row.Why = runs.SlotSkipped,
-				fmt.Sprintf("its last run, %s, was still %s", st.Run, strings.ReplaceAll(string(state), "_", " "))
+		}
+	}
+
+	// A schedule that asks for approval never catches up.
+	late := now.Sub(at)
+	mayCatchUp := late <= schedule.CatchUp && schedule.Ask <= 0
+	switch {
+	case !answer.Starts():
+		row.Outcome = runs.SlotSkipped
+		row.Why = answer.Why
+		row.Frozen = answer.Rule == gate.NotFrozen
+		return row, nil
+	case state.Paused != nil:
+		row.Outcome, row.Why = runs.SlotSkipped, "paused by "+state.Paused.By.Name()
+		return row, nil
+	case state.AskedFor.Equal(at):
+		return sc.slotOfRequest(tx, schedule, state, now, whyMissed)
+	case late > onTime && !mayCatchUp:
+		row.Outcome, row.Why = runs.SlotMissed, whyMissed(at, now)
+		return row, nil
+	}
+
+	if state.Run != "" {
+		runState, isOpen, err := runs.ActiveState(tx, state.Run)
+		if err != nil {
+			return row, err
+		}
+		if isOpen {
+			row.Outcome = runs.SlotSkipped
+			row.Why = fmt.Sprintf("its last run, %s, was still %s", state.Run, strings.ReplaceAll(string(runState), "_", " "))
 			return row, nil
 		}
 	}
 
-	if s.Ask > 0 {
+	if schedule.Ask > 0 {
 		row.Outcome, row.Why = runs.SlotMissed, "alsbot couldn't request approval in time"
 		return row, nil
 	}
 
-	created, err := sc.create(tx, s, st, &r, now)
-	row.Outcome, row.Run = runs.SlotRan, r.ID
-	if !created {
+	created, err := sc.create(tx, schedule, state, &r, now)
+	if err != nil {
 		return row, err
 	}
-	return row, errors.Join(err, sc.pingStart(tx, s, r))
+
+	row.Outcome, row.Run = runs.SlotRan, r.ID
+	if !created {
+		return row, nil
+	}
+	return row, sc.pingStart(tx, schedule, r)
 }
 
-// create gives a run the ID of its slot, and stores the run unless that slot has one.
-func (sc *Scheduler) create(tx store.Tx, s config.Schedule, st runs.Schedule, r *runs.Run, now time.Time) (created bool, err error) {
-	if r.ID, err = runs.SlotID(tx, s.Key(), r.Slot); err != nil {
+// create gives a run the ID of its slot, and stores the run. created is false if the slot already has a run.
+func (sc *Scheduler) create(tx store.Tx, schedule config.Schedule, state runs.Schedule, r *runs.Run,
+	now time.Time) (created bool, err error) {
+	if r.ID, err = runs.SlotID(tx, schedule.Key(), r.Slot); err != nil {
 		return false, err
 	}
 
 	r.Asked = now.UTC().Round(0)
-	if st.Failing != "" { // The last runs have failed, so this run reports in the thread of the first failure.
-		r.Series = st.Failing
-		r.Nth = st.Failures + 1
+	if state.Failing != "" { // The last runs failed, so this run reports in the thread of the first failure.
+		r.Series = state.Failing
+		r.Nth = state.Failures + 1
 	}
 
 	if _, exists, err := runs.Get(tx, r.ID); exists || err != nil {

@@ -17,10 +17,10 @@ import (
 // Admit completes a new sequence. It refuses the sequence if its command takes no group, or if its first run would be refused.
 func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 	for i := range seq.Members {
-		m := &seq.Members[i]
-		cluster, _ := c.Config.Cluster(m.Cluster)
-		m.Hidden = seq.Origin.Channel != "" && !audience.OfChannel(c.Config, seq.Origin.Channel).MaySee(cluster.Name)
-		if m.State == runs.Succeeded {
+		member := &seq.Members[i]
+		cluster, _ := c.Config.Cluster(member.Cluster)
+		member.Hidden = seq.Origin.Channel != "" && !audience.OfChannel(c.Config, seq.Origin.Channel).MaySee(cluster.Name)
+		if member.State == runs.Succeeded {
 			continue
 		}
 
@@ -28,14 +28,15 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 		if err != nil {
 			return err
 		}
-		if what := forOneCluster(*seq, op, r.Request); what != "" {
-			return model.AndNothingStarted(model.Refusal{Text: what + ", so it takes no group",
-				Next: model.Advise("Name one cluster, such as @%s", m.Cluster)})
+		if reason := whyOnlyOneCluster(*seq, op, r.Request); reason != "" {
+			return model.AndNothingStarted(model.Refusal{Text: reason + ", so it takes no group",
+				Next: model.Advise("Name one cluster, such as @%s", member.Cluster)})
 		}
 
-		if i < len(seq.Members)-1 && c.isNeverConfirmed(op) {
+		isLast := i == len(seq.Members)-1
+		if !isLast && c.isNeverConfirmed(op) {
 			return model.NothingStarted(model.Refusal{
-				Text: fmt.Sprintf("`%s` verifies nothing, so alsbot would never go on after @%s", op.Name, m.Cluster),
+				Text: fmt.Sprintf("`%s` verifies nothing, so alsbot would never go on after @%s", op.Name, member.Cluster),
 				Next: model.Advise("Add `verify` to the procedure in alsbot's config, or name one cluster at a time")})
 		}
 
@@ -53,8 +54,8 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 			}
 		}
 
-		m.Command = actOf(r.Request)
-		m.Note = untouched
+		member.Command = bareCommand(r.Request)
+		member.Note = untouched
 	}
 
 	seq.State = runs.Running
@@ -70,28 +71,32 @@ func (c *Conductor) isNeverConfirmed(op model.Operation) bool {
 	return slices.ContainsFunc(c.Config.Procedures, func(p config.Procedure) bool { return p.Name == op.Name && len(p.Verify) == 0 })
 }
 
-// forOneCluster says which part of a member's request makes sense on one cluster only. It returns "" if there is none.
-func forOneCluster(seq runs.Run, op model.Operation, req model.Request) string {
+// whyOnlyOneCluster returns a clause that says which part of a member's request makes sense on one cluster only, or "" if no part does.
+func whyOnlyOneCluster(seq runs.Run, op model.Operation, req model.Request) string {
 	if seq.Request.Has(model.FlagBreakGlass) {
 		return "--" + model.FlagBreakGlass + " is for an emergency on one cluster"
 	}
 
-	isNode := func(k model.ValueKind) bool { return k == model.KindIP || k == model.KindHost }
-	for _, f := range op.Flags {
-		// A role may exist in every cluster of a group.
-		namesHost := f.Kind == model.KindHosts && slices.ContainsFunc(strings.Split(req.Flag(f.Name), ","), func(word string) bool {
-			return !strings.HasPrefix(word, model.RolePrefix)
-		})
-		if req.Has(f.Name) && (isNode(f.Kind) || namesHost) {
-			return "--" + f.Name + " names a node of one cluster"
+	isNode := func(kind model.ValueKind) bool { return kind == model.KindIP || kind == model.KindHost }
+	isHostName := func(word string) bool { return !strings.HasPrefix(word, model.RolePrefix) } // A role may exist in every cluster.
+	for _, flag := range op.Flags {
+		if !req.Has(flag.Name) {
+			continue
+		}
+
+		words := strings.Split(req.Flag(flag.Name), ",")
+		namesHost := flag.Kind == model.KindHosts && slices.ContainsFunc(words, isHostName)
+		if isNode(flag.Kind) || namesHost {
+			return "--" + flag.Name + " names a node of one cluster"
 		}
 	}
 
-	for _, p := range op.Params[:min(len(op.Params), len(req.Args))] {
+	givenParams := op.Params[:min(len(op.Params), len(req.Args))]
+	for _, param := range givenParams {
 		switch {
-		case isNode(p.Kind):
+		case isNode(param.Kind):
 			return "`" + op.Name + "` names a node of one cluster"
-		case p.Names == model.NamesBackup || p.Files != "":
+		case param.Names == model.NamesBackup || param.Files != "":
 			return "`" + op.Name + "` names a backup of one cluster"
 		}
 	}
@@ -99,8 +104,8 @@ func forOneCluster(seq runs.Run, op model.Operation, req model.Request) string {
 	return ""
 }
 
-// actOf returns what a request does, without its cluster, its time and its reason.
-func actOf(req model.Request) string {
+// bareCommand returns the command of a request without its cluster, its time and its reason.
+func bareCommand(req model.Request) string {
 	req.Cluster = ""
 	req.Group = ""
 	req.Reason = ""
@@ -109,20 +114,19 @@ func actOf(req model.Request) string {
 
 // Create stores a new sequence. It refuses one that would repeat what an open sequence has yet to do on some cluster.
 func (c *Conductor) Create(tx store.Tx, seq *runs.Run) error {
-	err := runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(other runs.Run) error {
-		twoTimes := !seq.At.IsZero() && !other.At.IsZero() && !seq.At.Equal(other.At)
-		if !other.IsSequence() || other.Cancel != nil || twoTimes {
+	isRunning := func(state runs.State) bool { return state == runs.Running }
+	err := runs.EachActive(tx, isRunning, func(other runs.Run) error {
+		isOpenSequence := other.IsSequence() && other.Cancel == nil
+		haveDifferentTimes := !seq.At.IsZero() && !other.At.IsZero() && !seq.At.Equal(other.At)
+		if !isOpenSequence || haveDifferentTimes {
 			return nil
 		}
 
-		for _, m := range seq.Members {
-			if m.State != runs.Succeeded && slices.ContainsFunc(other.Members, func(o runs.Member) bool {
-				return o.State != runs.Succeeded && o.Cluster == m.Cluster && o.Command == m.Command
-			}) {
-				return refuseDuplicate(other.ID, m)
+		for _, member := range seq.Members {
+			if member.State != runs.Succeeded && hasYetToDo(other, member) {
+				return refuseDuplicate(other.ID, member)
 			}
 		}
-
 		return nil
 	})
 	if err != nil {
@@ -130,6 +134,17 @@ func (c *Conductor) Create(tx store.Tx, seq *runs.Run) error {
 	}
 
 	return runs.Create(tx, seq)
+}
+
+// hasYetToDo reports whether a sequence has yet to run the command of another sequence's member on that member's cluster.
+func hasYetToDo(seq runs.Run, member runs.Member) bool {
+	for _, m := range seq.Members {
+		isSameWork := m.Cluster == member.Cluster && m.Command == member.Command
+		if isSameWork && m.State != runs.Succeeded {
+			return true
+		}
+	}
+	return false
 }
 
 // refuseDuplicate returns the refusal of a member's command because another run is going to do the same.
@@ -141,17 +156,19 @@ func refuseDuplicate(run string, m runs.Member) error {
 // frozenLater warns of the first freeze that would stop a sequence at a later member. It returns "" if there is none.
 func (c *Conductor) frozenLater(tx store.Tx, seq runs.Run) (string, error) {
 	for i := seq.Turn() + 1; i < len(seq.Members); i++ {
-		r, _, refused := c.runOf(seq, i)
-		if refused != nil || seq.Members[i].State == runs.Succeeded {
+		r, _, refusal := c.runOf(seq, i)
+		if refusal != nil || seq.Members[i].State == runs.Succeeded {
 			continue
 		}
 
-		r.Sequence.Early = false // The forecast assumes that its turn has come.
+		r.Sequence.Early = false // The forecast assumes that the member's turn has come.
 		r.At = seq.At            // No member starts before this time.
-		if ans, err := c.Queues.Forecast(tx, r); err != nil {
+		answer, err := c.Queues.Forecast(tx, r)
+		if err != nil {
 			return "", err
-		} else if ans.Rule == gate.NotFrozen {
-			return fmt.Sprintf("%s. If that still holds at its turn, this stops before @%s", clause(ans.Why), r.Request.Cluster), nil
+		}
+		if answer.Rule == gate.NotFrozen {
+			return fmt.Sprintf("%s. If that still holds at its turn, this stops before @%s", clause(answer.Why), r.Request.Cluster), nil
 		}
 	}
 

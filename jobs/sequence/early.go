@@ -8,10 +8,11 @@ import (
 	"alsbot/store"
 )
 
-// This file has the members of a sequence with --at whose runs are requested before their turns. Their approvers are then asked by
-// day, and what brings service back doesn't depend on other clusters. The gate keeps those runs in the group's order.
+// This file handles the members of a sequence with --at whose runs are requested before their turns. Their approvers are then asked
+// during the day, and what brings service back doesn't depend on other clusters. The gate keeps these runs in the group's order.
 
-// requestEarly creates the run of one member before its turn, and reports whether it has. A member that would be refused waits for its turn.
+// requestEarly creates, before its turn, the run of the next member that needs approval or brings service back. It reports whether it
+// created one. A member that would be refused waits for its turn.
 func (c *Conductor) requestEarly(ctx context.Context, seq runs.Run) (requested bool, err error) {
 	if seq.At.IsZero() || seq.Cancel != nil {
 		return false, nil
@@ -21,11 +22,16 @@ func (c *Conductor) requestEarly(ctx context.Context, seq runs.Run) (requested b
 		if seq.Members[i].Run != "" {
 			continue
 		}
-		r, op, refused := c.runOf(seq, i)
-		if refused != nil || (!op.Resumes && !c.Queues.Rules.NeedsApproval(r)) {
+
+		r, op, refusal := c.runOf(seq, i)
+		if refusal != nil {
 			continue
 		}
-		if r, refused = c.admitted(ctx, seq, i); refused == nil {
+		if !op.Resumes && !c.Queues.Rules.NeedsApproval(r) {
+			continue
+		}
+
+		if r, refusal = c.admittedRun(ctx, seq, i); refusal == nil {
 			return true, c.create(ctx, seq, i, r)
 		}
 	}
@@ -33,36 +39,43 @@ func (c *Conductor) requestEarly(ctx context.Context, seq runs.Run) (requested b
 	return false, nil
 }
 
-// followEarly copies the states of the later members' runs into the sequence. moved is true if one of them is news, and open if one
-// of them has yet to end.
-func (c *Conductor) followEarly(ctx context.Context, seq runs.Run) (moved, open bool, err error) {
+// followEarly copies the states of the later members' runs, which were requested early, into the sequence. If the sequence is cancelled,
+// it cancels one of these runs. hasChanged is true if it changed anything, and anyOpen if one of the runs has yet to end.
+func (c *Conductor) followEarly(ctx context.Context, seq runs.Run) (hasChanged, anyOpen bool, err error) {
 	members := slices.Clone(seq.Members)
 	for i := seq.Turn() + 1; i < len(members); i++ {
 		if members[i].Run == "" || members[i].State.Final() {
 			continue
 		}
 
-		r, a, err := c.Ledger.Load(ctx, members[i].Run)
+		r, approval, err := c.Ledger.Load(ctx, members[i].Run)
 		if err != nil {
 			return false, false, err
 		}
-		if !r.State.Final() && r.Cancel == nil && seq.Cancel != nil {
+
+		isOpen := !r.State.Final()
+		lacksCancellation := seq.Cancel != nil && r.Cancel == nil
+		if isOpen && lacksCancellation {
 			return true, true, c.Cancel(ctx, r.ID, *seq.Cancel)
 		}
 
-		members[i] = standing(members[i], r, a, "waiting for its turn")
-		if r.State.Final() && r.Started.IsZero() && (hasEnded(members[seq.Turn()]) || seq.Cancel != nil) && r.State != runs.Succeeded {
+		members[i] = standing(members[i], r, approval, "waiting for its turn")
+
+		// A run that ended only because the sequence stopped before it is shown like a member without a run.
+		endedWithoutStart := !isOpen && r.Started.IsZero() && r.State != runs.Succeeded
+		sequenceStops := hasEnded(members[seq.Turn()]) || seq.Cancel != nil
+		if endedWithoutStart && sequenceStops {
 			members[i].Note = untouched
 		}
 
-		open = open || !r.State.Final()
+		anyOpen = anyOpen || isOpen
 	}
 
 	if slices.EqualFunc(members, seq.Members, standsAlike) {
-		return false, open, nil
+		return false, anyOpen, nil
 	}
 
-	return true, open, c.change(ctx, seq, func(_ store.Tx, seq *runs.Run) error {
+	return true, anyOpen, c.change(ctx, seq, func(_ store.Tx, seq *runs.Run) error {
 		seq.Members = members
 		return nil
 	})

@@ -24,7 +24,7 @@ func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) e
 	seq.Continues = old.ID
 	if !seq.IsSequence() {
 		return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("the config has made `%s` a read since run %s", seq.Request.Operation, old.ID),
-			Next: model.Advise("To run it as it is now, type %s", model.Typed(actOf(old.Request)+" @"+old.Request.Group))})
+			Next: model.Advise("To run it as it is now, type %s", model.Typed(bareCommand(old.Request)+" @"+old.Request.Group))})
 	}
 
 	var gone []string
@@ -53,7 +53,7 @@ func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) e
 	}
 	if seq.Turn() == len(seq.Members) {
 		return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("no cluster of run %s is left to do", old.ID),
-			Next: model.Advise("To repeat it on all of them, type %s", model.Typed(actOf(old.Request)+" @"+old.Request.Group))})
+			Next: model.Advise("To repeat it on all of them, type %s", model.Typed(bareCommand(old.Request)+" @"+old.Request.Group))})
 	}
 	return c.authorize(ctx, *seq)
 }
@@ -89,7 +89,7 @@ func (c *Conductor) CheckRetryAlone(ctx context.Context, old runs.Run) error {
 		}
 	}
 
-	m := runs.Member{Cluster: old.Request.Cluster, Command: actOf(old.Request)}
+	m := runs.Member{Cluster: old.Request.Cluster, Command: bareCommand(old.Request)}
 	done, err := c.doneSince(ctx, m, old.Asked)
 	if err != nil || done.ID == "" {
 		return err
@@ -109,7 +109,7 @@ func (c *Conductor) doneSince(ctx context.Context, m runs.Member, since time.Tim
 			return err
 		}
 		return runs.LatestHeads(tx, m.Cluster, func(r runs.Run) bool {
-			if !r.Asked.Before(since) && actOf(r.Request) == m.Command {
+			if !r.Asked.Before(since) && bareCommand(r.Request) == m.Command {
 				same = append(same, r)
 			}
 			return !r.Asked.Before(since)
