@@ -45,7 +45,7 @@ func (a advisor) showAdvice(out io.Writer, advice model.Advice) {
 		show(out, advice.Text)
 		return
 	}
-	line(out, a.layOut(s, advice))
+	printLine(out, a.layOut(s, advice))
 }
 
 // upToCommandSentence matches a text up to the end of the first sentence that contains back-ticks.
@@ -160,6 +160,11 @@ func (a advisor) forShell(command string) string {
 		program += "do "
 	}
 	return program + command
+}
+
+// toPaste returns a command in the form for the shell, in bold letters if the screen has them.
+func (a advisor) toPaste(s screen, command string) string {
+	return s.styled(bold, s.plain(a.forShell(command)))
 }
 
 // programFor returns the words that call alsbot for a command, with sudo and --config where they are needed. They end with a blank.

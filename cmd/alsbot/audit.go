@@ -50,7 +50,7 @@ func (c *cli) auditVerify() *cobra.Command {
 			p := startProgress(cmd.ErrOrStderr(), "reading the audit log")
 			verified, err := verifyAudit(cmd.Context(), cfg, notedHead)
 			p.end()
-			if errors.As(err, new(advised)) {
+			if errors.As(err, new(advisedError)) {
 				return err
 			}
 			if err != nil {
@@ -78,7 +78,7 @@ func verifyAudit(ctx context.Context, cfg *config.Config, head auditlog.AuditHea
 
 	err = newLocal(cfg.Admin.Socket).decode(ctx, http.MethodGet, path, nil, &verified)
 	if errors.Is(err, errNotRunning) {
-		err = offlineCopy(cfg, func(st store.Store) (err error) {
+		err = withStoreCopy(cfg, func(st store.Store) (err error) {
 			verified, err = app.VerifyAudit(ctx, cfg, st, head)
 			return err
 		})
@@ -145,7 +145,7 @@ func (c *cli) auditExport() *cobra.Command {
 func exportAudit(ctx context.Context, cfg *config.Config, out io.Writer) error {
 	body, err := newLocal(cfg.Admin.Socket).ask(ctx, http.MethodGet, "/audit/export", nil)
 	if errors.Is(err, errNotRunning) {
-		return offlineCopy(cfg, func(st store.Store) error { return auditlog.ExportAudit(ctx, st, out) })
+		return withStoreCopy(cfg, func(st store.Store) error { return auditlog.ExportAudit(ctx, st, out) })
 	}
 	if err != nil {
 		return err
@@ -184,5 +184,5 @@ func noteTrust(ctx context.Context, cfg *config.Config, addition trust.Addition)
 	if _, err := os.Stat(cfg.Store.Path); errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
-	return offline(cfg, func(st store.Store) error { return app.NoteIn(ctx, st, addition.Entry(app.LocalUser())) })
+	return withIdleStore(cfg, func(st store.Store) error { return app.NoteIn(ctx, st, addition.Entry(app.LocalUser())) })
 }

@@ -103,7 +103,7 @@ func catBackup(ctx context.Context, cfg *config.Config, id, cluster string, out,
 	query := "?" + url.Values{"cluster": {cluster}}.Encode()
 	err = l.decode(ctx, http.MethodGet, path+query, nil, &backup)
 	if errors.Is(err, errNotRunning) {
-		err = offlineRead(ctx, cfg, errOut, func(st store.Store) error {
+		err = withStoreForReading(ctx, cfg, errOut, func(st store.Store) error {
 			if backup, err = app.FindBackup(ctx, st, id, cluster); err != nil {
 				return err
 			}

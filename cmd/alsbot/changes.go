@@ -128,7 +128,7 @@ func (c *cli) printChanges(cmd *cobra.Command, req model.Request, writeReport fu
 			return fmt.Errorf("listing the changes: %w. The output is incomplete", err)
 		}
 		if !report.Header.Verified {
-			return advised{errors.New("the audit log is not verified: " + report.Header.Problem), "Run `alsbot audit verify`"}
+			return advisedError{errors.New("the audit log is not verified: " + report.Header.Problem), "Run `alsbot audit verify`"}
 		}
 		return nil
 	}
@@ -159,7 +159,7 @@ const unknownPath = "404 page not found"
 func changesOfBot(ctx context.Context, cfg *config.Config, req model.Request, printReport func(changes.Report) error) error {
 	body, err := newLocal(cfg.Admin.Socket).ask(ctx, http.MethodPost, "/changes", req)
 	if err != nil && strings.HasPrefix(err.Error(), unknownPath) {
-		return advised{errors.New("the running alsbot is older than this program, and has no list of changes"),
+		return advisedError{errors.New("the running alsbot is older than this program, and has no list of changes"),
 			"Restart it with this version, or stop it. Then run this again"}
 	}
 	if err != nil {
@@ -172,7 +172,7 @@ func changesOfBot(ctx context.Context, cfg *config.Config, req model.Request, pr
 		return fmt.Errorf("reading the answer of the running alsbot: %w", err)
 	}
 	if req.Has(changes.FlagHosts) && !report.Header.ByHost {
-		return advised{errors.New("the running alsbot is older than this program, and can't list the changes by host"),
+		return advisedError{errors.New("the running alsbot is older than this program, and can't list the changes by host"),
 			"Restart it with this version, or stop it. Then run this again"}
 	}
 

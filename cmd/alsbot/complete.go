@@ -136,7 +136,7 @@ func (c *completer) completeCommand(cmd *cobra.Command, args []string, last stri
 	startsWithPatch := len(typed) > 0 && typed[0] == "patch"
 	if cmd.Name() == shortForm && startsWithPatch {
 		const isDry = false
-		typed = strings.Fields(inFull(strings.Join(typed, " "), commands, isDry))
+		typed = strings.Fields(expandShortForm(strings.Join(typed, " "), commands, isDry))
 		suggestions = append(suggestions, grammar.CompleteWord(typed, last, commands, suggest)...)
 	}
 

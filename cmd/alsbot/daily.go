@@ -49,7 +49,7 @@ func printDaily(cmd *cobra.Command, l *local, args []string, asJSON bool) error 
 		return err
 	}
 	if answer.Bad || answer.Run == "" {
-		return advised{errors.New(strings.TrimSuffix(answer.Text, ". "+answer.Next)), answer.Next}
+		return advisedError{errors.New(strings.TrimSuffix(answer.Text, ". "+answer.Next)), answer.Next}
 	}
 
 	const noAnswer = "" // The bot's answer to the command isn't printed, only the report.
@@ -83,7 +83,7 @@ func showSections(out io.Writer, a advisor, r runs.Run) {
 		var lines []string
 		for _, item := range paragraph {
 			text := wrap(s.oneLine(runview.Plain(item)), s.columns, len(rowIndent))
-			withBoldHead := strings.Replace(s.words(text), item.Head, s.styled(bold, item.Head), 1)
+			withBoldHead := strings.Replace(s.formatSentence(text), item.Head, s.styled(bold, item.Head), 1)
 			lines = append(lines, withBoldHead)
 		}
 		if command := paragraph[0].Do; command != "" {
@@ -94,10 +94,5 @@ func showSections(out io.Writer, a advisor, r runs.Run) {
 
 	smallPrint := append(runview.SmallPrint(r.Verdict.Lines), "--verbose shows the details")
 	paragraphs = append(paragraphs, s.styled(faint, s.plain(strings.Join(smallPrint, " · "))))
-	line(out, strings.Join(paragraphs, "\n\n"))
-}
-
-// toPaste returns a command in the form for the shell, in bold letters if the screen has them.
-func (a advisor) toPaste(s screen, command string) string {
-	return s.styled(bold, s.plain(a.forShell(command)))
+	printLine(out, strings.Join(paragraphs, "\n\n"))
 }

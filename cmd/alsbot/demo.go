@@ -23,7 +23,7 @@ func demo() *cobra.Command {
 
 			program := filepath.Join(filepath.Dir(self), "alsdemo")
 			err = syscall.Exec(program, []string{program, "--listen", listen}, os.Environ()) // Exec returns only after an error.
-			return advised{fmt.Errorf("starting %s: %w", program, err), "Every package brings it. In a clone, run `make demo`"}
+			return advisedError{fmt.Errorf("starting %s: %w", program, err), "Every package brings it. In a clone, run `make demo`"}
 		},
 	}
 

@@ -2,13 +2,9 @@ package main
 
 import (
 	"cmp"
-	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -18,7 +14,6 @@ import (
 	"alsbot/internal/ops/grammar"
 	"alsbot/internal/present/changes"
 	"alsbot/internal/present/runjson"
-	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/builtin"
 	"alsbot/jobs/reply"
@@ -127,19 +122,6 @@ func (c *cli) sendCommand(cmd *cobra.Command, l *local, text string, wait, asJSO
 	return c.printAnswerOrChanges(cmd, l, text, answer, wait, asJSON)
 }
 
-// submit sends a command to the bot, and returns the bot's answer.
-func (l *local) submit(ctx context.Context, text string) (answer reply.Answer, err error) {
-	body := map[string]string{"Key": rand.Text(), "Text": text}
-	err = l.decode(ctx, http.MethodPost, "/ask", body, &answer)
-	return answer, err
-}
-
-// readRun reads a run from the bot. The scripts of a very large run are left out.
-func (l *local) readRun(ctx context.Context, id string) (r runs.Run, err error) {
-	err = l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"?brief", nil, &r)
-	return r, err
-}
-
 // printAnswerOrChanges prints the bot's answer to the command text. For the command `changes`, it prints the list of changes.
 func (c *cli) printAnswerOrChanges(cmd *cobra.Command, l *local, text string, answer reply.Answer, wait, asJSON bool) error {
 	switch {
@@ -159,7 +141,7 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, answer reply.Answer
 	message := strings.Join(append([]string{answer.Text}, answer.Channels...), " ")
 	if answer.Bad && asJSON {
 		why := cmp.Or(answer.Why, message) // Only a refusal has its cause apart from its advice.
-		return advised{errors.New(why), cmp.Or(answer.Next, "To see all commands, run `alsbot do help`")}
+		return advisedError{errors.New(why), cmp.Or(answer.Next, "To see all commands, run `alsbot do help`")}
 	}
 
 	hasRun := answer.Run != ""
@@ -221,7 +203,7 @@ func (l *local) showAnswer(out io.Writer, message string, answer reply.Answer, c
 
 	if s := screenOf(out); s.terminal && answer.Bad {
 		for _, button := range answer.Buttons {
-			line(out, rowIndent+l.advisor.toPaste(s, button.Command))
+			printLine(out, rowIndent+l.advisor.toPaste(s, button.Command))
 		}
 	}
 }
@@ -271,5 +253,5 @@ func wrongUsage(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		given = fmt.Sprintf("got %q", args)
 	}
-	return usageError{advised{fmt.Errorf("usage: %s; %s", cmd.UseLine(), given), "For help, run `" + cmd.CommandPath() + " --help`"}}
+	return usageError{advisedError{fmt.Errorf("usage: %s; %s", cmd.UseLine(), given), "For help, run `" + cmd.CommandPath() + " --help`"}}
 }

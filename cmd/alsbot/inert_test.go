@@ -16,7 +16,7 @@ func TestInert(t *testing.T) {
 		"10%\r20%\r\ndone":       "10%\n20%\ndone",
 		"two\nlines\tand a tab":  "two\nlines\tand a tab",
 	} {
-		if got := inert(in); got != want {
+		if got := sanitize(in); got != want {
 			t.Errorf("%q is shown as %q, not %q", in, got, want)
 		}
 	}
@@ -29,7 +29,7 @@ func TestNoLineOfANodePassesForAlsbots(t *testing.T) {
 		"a\n\nrun k3v9t2: succeeded\n": "| a\n| \n| run k3v9t2: succeeded",
 		"a\rrun k3v9t2: succeeded":     "| a\n| run k3v9t2: succeeded",
 	} {
-		if got := withMark(inert(in), "| "); got != want {
+		if got := withMark(sanitize(in), "| "); got != want {
 			t.Errorf("%q is shown as %q", in, got)
 		}
 	}

@@ -97,14 +97,14 @@ func (o initOptions) resolve(cmd *cobra.Command, draft *firstconfig.Draft, wante
 }
 
 func errExists(path string) error {
-	return advised{fmt.Errorf("%s exists already, and alsbot init overwrites nothing", path),
+	return advisedError{fmt.Errorf("%s exists already, and alsbot init overwrites nothing", path),
 		"Edit that file, or name another one with --config"}
 }
 
 // wanted returns the hosts that the person named: in the arguments hosts, in the inventory, and as the core with --als.
 func (o initOptions) wanted(cmd *cobra.Command, draft *firstconfig.Draft, hosts []string) (wanted []firstconfig.Wanted, err error) {
 	if len(hosts) == 0 && o.inventory == "" && o.core == "" {
-		return nil, advised{errors.New("no host is named"),
+		return nil, advisedError{errors.New("no host is named"),
 			"Name them as you do for ssh: `alsbot init web1 web2`. Or use --inventory or --als"}
 	}
 
@@ -171,7 +171,7 @@ func pathsBeside(configPath string) (firstconfig.Paths, error) {
 
 	// With a shared store, each config would treat the clusters of the other as removed.
 	if _, err := os.Lstat(paths.Store); err == nil {
-		return paths, advised{fmt.Errorf("%s has the store of another config", dir), "Run this in another directory, or move alsbot.db away"}
+		return paths, advisedError{fmt.Errorf("%s has the store of another config", dir), "Run this in another directory, or move alsbot.db away"}
 	}
 	return paths, nil
 }
@@ -180,7 +180,7 @@ func pathsBeside(configPath string) (firstconfig.Paths, error) {
 func writeNewConfig(path string, text []byte) error {
 	draft, err := os.CreateTemp(filepath.Dir(path), ".alsbot-init-")
 	if err != nil {
-		return advised{fmt.Errorf("%s can't be written: %w", path, errors.Unwrap(err)),
+		return advisedError{fmt.Errorf("%s can't be written: %w", path, errors.Unwrap(err)),
 			"Create its directory, or name a file in a directory of your own with --config"}
 	}
 	defer os.Remove(draft.Name()) //nolint:errcheck // The config has its own name by then.

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,7 +18,9 @@ import (
 	"alsbot/app"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
+	"alsbot/internal/runs"
 	"alsbot/jobs"
+	"alsbot/jobs/reply"
 )
 
 // local sends requests to the running bot over its socket.
@@ -89,15 +92,15 @@ func (l *local) ask(ctx context.Context, method, path string, body any) (io.Read
 func (l *local) explainFailure(ctx context.Context, path string, err error) error {
 	switch {
 	case errors.Is(err, os.ErrNotExist), errors.Is(err, syscall.ECONNREFUSED):
-		return advised{fmt.Errorf("%w: no answer at %s (admin.socket)", errNotRunning, l.path),
+		return advisedError{fmt.Errorf("%w: no answer at %s (admin.socket)", errNotRunning, l.path),
 			"To start it, run `systemctl start alsbot`, or `alsbot serve` as its own user"}
 	case errors.Is(err, os.ErrPermission):
-		return advised{fmt.Errorf("the socket %s belongs to the bot's own user: %w", l.path, os.ErrPermission),
+		return advisedError{fmt.Errorf("the socket %s belongs to the bot's own user: %w", l.path, os.ErrPermission),
 			"Run this as that user, or as root"}
 	case errors.Is(ctx.Err(), context.Canceled):
 		return errors.New("interrupted")
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return advised{errors.New("alsbot runs, but doesn't answer"), "Its log says why: `journalctl -u alsbot -n 50`"}
+		return advisedError{errors.New("alsbot runs, but doesn't answer"), "Its log says why: `journalctl -u alsbot -n 50`"}
 	case err == nil:
 		return nil
 	}
@@ -106,7 +109,7 @@ func (l *local) explainFailure(ctx context.Context, path string, err error) erro
 	if mayStartRun := path == "/ask" || path == "/propose"; mayStartRun {
 		next = "alsbot may have accepted it: to check, run `alsbot runs` before you try again"
 	}
-	return advised{fmt.Errorf("asking the running alsbot: %w", err), next}
+	return advisedError{fmt.Errorf("asking the running alsbot: %w", err), next}
 }
 
 // errorOfResponse returns the error for a response whose status isn't 200. The response's body is the reason.
@@ -117,9 +120,9 @@ func errorOfResponse(resp *http.Response) error {
 
 	switch resp.StatusCode {
 	case http.StatusNotFound:
-		return advised{err, "To see the latest runs, run `alsbot runs`"}
+		return advisedError{err, "To see the latest runs, run `alsbot runs`"}
 	case http.StatusConflict:
-		return advised{otherReleaseError{err},
+		return advisedError{otherReleaseError{err},
 			"Restart alsbot with `systemctl restart alsbot`, or use the `alsbot` command of the running version"}
 	case http.StatusServiceUnavailable:
 		return standsByError{err}
@@ -136,9 +139,22 @@ func (l *local) decode(ctx context.Context, method, path string, body, v any) er
 	defer response.Close()
 
 	if err := json.NewDecoder(response).Decode(v); err != nil {
-		return advised{fmt.Errorf("reading the answer of the running alsbot: %w", err), "If it is older than this program, restart it"}
+		return advisedError{fmt.Errorf("reading the answer of the running alsbot: %w", err), "If it is older than this program, restart it"}
 	}
 	return nil
+}
+
+// submit sends a command to the bot, and returns the bot's answer.
+func (l *local) submit(ctx context.Context, text string) (answer reply.Answer, err error) {
+	body := map[string]string{"Key": rand.Text(), "Text": text}
+	err = l.decode(ctx, http.MethodPost, "/ask", body, &answer)
+	return answer, err
+}
+
+// readRun reads a run from the bot. The scripts of a very large run are left out.
+func (l *local) readRun(ctx context.Context, id string) (r runs.Run, err error) {
+	err = l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"?brief", nil, &r)
+	return r, err
 }
 
 // local reads the config, and returns a client for the bot that runs with that config.
@@ -194,6 +210,6 @@ func printOutput(ctx context.Context, l *local, id string, out io.Writer, mark s
 
 	// The output that arrived before an error is still shown.
 	output, err := io.ReadAll(io.LimitReader(body, maxShownOutput))
-	showRaw(out, withMark(inert(string(output)), mark))
+	showRaw(out, withMark(sanitize(string(output)), mark))
 	return err
 }

@@ -133,7 +133,7 @@ func (c *cli) root() *cobra.Command {
 	root.PersistentFlags().StringVar(&c.path, "config", chooseConfig(localConfig, systemConfig),
 		"the configuration `file`: ./config.yaml if it exists, or else "+systemConfig)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		return usageError{advised{err, "For help, run `" + cmd.CommandPath() + " --help`"}}
+		return usageError{advisedError{err, "For help, run `" + cmd.CommandPath() + " --help`"}}
 	})
 
 	root.AddCommand(
@@ -183,7 +183,7 @@ func requireSubcommand(cmd *cobra.Command) {
 		if similar := cmd.SuggestionsFor(args[0]); len(similar) > 0 {
 			next = fmt.Sprintf("Did you mean `%s %s`? %s", cmd.CommandPath(), similar[0], next)
 		}
-		return usageError{advised{fmt.Errorf("there is no command %q", args[0]), next}}
+		return usageError{advisedError{fmt.Errorf("there is no command %q", args[0]), next}}
 	}
 
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
@@ -239,7 +239,7 @@ func (c *configFile) loadWith(load func(string, []string) (*config.Config, error
 
 	cfg, err := load(c.path, environ)
 	if errors.Is(err, os.ErrPermission) {
-		err = advised{err, "It belongs to the bot's own user: run this with sudo, or as that user"}
+		err = advisedError{err, "It belongs to the bot's own user: run this with sudo, or as that user"}
 	}
 	if err != nil {
 		return nil, usageError{err}
@@ -421,7 +421,7 @@ func (p *checkPrinter) add(c app.Checked) {
 	case isQuietSuccess && p.opts.connect && !saysNoSlack:
 		p.hidden++
 	default:
-		printCheck := app.PrintChecks(wrapped{p.out})
+		printCheck := app.PrintChecks(wrappingWriter{p.out})
 		printCheck(c)
 	}
 }

@@ -36,7 +36,7 @@ func TestWhatCannotBeReadIsNotCalledMissing(t *testing.T) {
 	_, loading := (&configFile{path: chooseConfig(local, closed)}).loadWithoutSecrets()
 	for what, err := range map[string]error{
 		"the config": loading,
-		"the store":  hasFile(closed),
+		"the store":  checkStoreExists(closed),
 		"a snapshot": takeSnapshot(t.Context(), &config.Config{}, closed, nil),
 	} {
 		if !errors.Is(err, os.ErrPermission) {

@@ -119,7 +119,7 @@ func (p *progress) setView(view func(screen, time.Time) []string) {
 func (p *progress) setStep(step string, bytes int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.step = inert(step)
+	p.step = sanitize(step)
 	p.bytes = bytes
 }
 

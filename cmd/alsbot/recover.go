@@ -94,5 +94,5 @@ func askWhetherOff(cmd *cobra.Command) error {
 	case <-cmd.Context().Done():
 	}
 
-	return advised{errors.New("nothing was changed"), "When the old alsbot is off, run this again, and type yes or add --yes"}
+	return advisedError{errors.New("nothing was changed"), "When the old alsbot is off, run this again, and type yes or add --yes"}
 }

@@ -41,7 +41,7 @@ func reloadBot(cmd *cobra.Command, cfg *config.Config) error {
 
 	var mistakes string
 	err := l.decode(cmd.Context(), http.MethodPost, "/reload", nil, &mistakes)
-	if withAdvice, ok := errors.AsType[advised](err); ok && errors.Is(err, errNotRunning) {
+	if withAdvice, ok := errors.AsType[advisedError](err); ok && errors.Is(err, errNotRunning) {
 		withAdvice.next += ". If it runs and you have changed admin.socket, restart it"
 		return withAdvice
 	}
@@ -59,7 +59,8 @@ func reloadBot(cmd *cobra.Command, cfg *config.Config) error {
 	}
 
 	if !l.awaitSuccessor(cmd.Context(), old) {
-		return advised{errors.New("alsbot has accepted the config, but doesn't answer yet"), "Its log says why: `journalctl -u alsbot -n 50`"}
+		return advisedError{errors.New("alsbot has accepted the config, but doesn't answer yet"),
+			"Its log says why: `journalctl -u alsbot -n 50`"}
 	}
 	if len(cfg.Broken) > 0 {
 		return exitError(exitConfig)

@@ -201,7 +201,7 @@ func showClusters(out io.Writer, l *local, r runs.Run) {
 		headline := cluster.Cluster + ": " + cluster.Headline()
 		if !hasScreen {
 			text := wrap(s.oneLine(headline), s.columns-len(rowIndent), len(rowIndent))
-			line(out, s.mark(markOfCluster(cluster.State))+" "+text)
+			printLine(out, s.mark(markOfCluster(cluster.State))+" "+text)
 			continue
 		}
 
@@ -249,7 +249,7 @@ func showVerdict(out io.Writer, r runs.Run, verbose bool) {
 	} else {
 		sign := s.mark(markOf(r.State, view.Icon == runview.Concern))
 		text := wrap(rowIndent+s.plain(result), s.columns, len(rowIndent))
-		line(out, sign+" "+s.words(strings.TrimPrefix(text, rowIndent)))
+		printLine(out, sign+" "+s.formatSentence(strings.TrimPrefix(text, rowIndent)))
 	}
 
 	if r.Verdict == nil {
@@ -282,7 +282,7 @@ func printFailure(ctx context.Context, l *local, id string, out io.Writer) error
 	// The output that arrived before an error is still shown.
 	output, err := io.ReadAll(io.LimitReader(body, maxShownOutput))
 	if tail := lastLines(string(output), failureLines); tail != "" {
-		showRaw(out, withMark(inert(tail), outputMark))
+		showRaw(out, withMark(sanitize(tail), outputMark))
 		_, _ = io.WriteString(out, "All output: "+l.advisor.toPaste(screenOf(out), "alsbot output "+id)+"\n\n")
 	}
 

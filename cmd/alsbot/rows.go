@@ -13,7 +13,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// mark says at a glance how a host, a cluster or a run stands. The marks are sorted by how much they need a reader's attention.
+// mark shows at a glance the state of a host, a cluster or a run. The marks that most need a reader's attention come first.
 type mark int
 
 const (
@@ -25,19 +25,23 @@ const (
 )
 
 var markStyles = map[mark]struct{ sign, ascii, style string }{
-	markBad: {"✗", "x", red}, markWarning: {"!", "!", yellow}, markBusy: {"›", ">", bold}, markGood: {"✓", "+", green},
-	markIdle: {"·", "-", faint},
+	markBad:     {"✗", "x", red},
+	markWarning: {"!", "!", yellow},
+	markBusy:    {"›", ">", bold},
+	markGood:    {"✓", "+", green},
+	markIdle:    {"·", "-", faint},
 }
 
+// mark returns the sign of a mark, in the characters and the color that the screen can show.
 func (s screen) mark(m mark) string {
-	look := markStyles[m]
+	symbols := markStyles[m]
 	if s.ascii {
-		return s.styled(look.style, look.ascii)
+		return s.styled(symbols.style, symbols.ascii)
 	}
-	return s.styled(look.style, look.sign)
+	return s.styled(symbols.style, symbols.sign)
 }
 
-// markOf returns the mark for the state of a run.
+// markOf returns the mark for the state of a run. concern is true if the run warned of something, even though it succeeded.
 func markOf(state runs.State, concern bool) mark {
 	switch {
 	case state == "":
@@ -57,7 +61,7 @@ func markOf(state runs.State, concern bool) mark {
 type row struct {
 	mark       mark
 	name, text string
-	kind       string // Rows of one kind share a line if there is no room for all. That line has the kind as its text.
+	kind       string // Rows of one kind share a line if not all rows fit. That line has the kind as its text.
 	// began is zero if the row shows no duration. ended is zero while the duration grows.
 	began, ended time.Time
 }
@@ -70,14 +74,17 @@ var turnMarks = map[runview.TurnStatus]mark{
 // hostRows returns a row for each host of a roll.
 func hostRows(r runs.Run) (rows []row) {
 	turns := runview.Turns(r)
-	// If no turn explains a failure, the final check has found it, and that may be about any host.
-	inDoubt := (r.State == runs.Failed || r.State == runs.Unconfirmed) &&
-		!slices.ContainsFunc(turns, func(t runview.Turn) bool { return t.Standing != runview.Done && t.Standing != runview.LeftOut })
+	// If no turn explains a failure, the final check found it, and that may be about any host.
+	hasFailed := r.State == runs.Failed || r.State == runs.Unconfirmed
+	hasUnfinishedTurn := slices.ContainsFunc(turns, func(t runview.Turn) bool {
+		return t.Standing != runview.Done && t.Standing != runview.LeftOut
+	})
+	isEveryHostSuspect := hasFailed && !hasUnfinishedTurn
 
 	for _, t := range turns {
 		next := row{mark: turnMarks[t.Standing], name: t.Node, text: cmp.Or(t.Result, t.Text), kind: t.Text, began: t.Began, ended: t.Ended}
 		switch {
-		case t.Standing == runview.Done && inDoubt:
+		case t.Standing == runview.Done && isEveryHostSuspect:
 			next.mark = markIdle
 			next.text = "steps finished"
 			next.kind = next.text
@@ -119,67 +126,73 @@ func clusterRows(r runs.Run) (rows []row) {
 	return rows
 }
 
-// condensed returns at most so many rows. First the rows that need no attention share lines. If that isn't enough, the least important
-// lines give way to a count.
-func condensed(rows []row, most int, noun string) []row {
-	most = max(most, 1)
-	for least := markIdle; least >= markBad && len(rows) > most; least-- {
-		rows = merged(rows, least, noun)
+// condensed returns at most limit rows. First, rows of the same kind share a line, beginning with the rows that need the least attention.
+// If that isn't enough, the least important lines are replaced by their count. noun says what a row is, such as "host".
+func condensed(rows []row, limit int, noun string) []row {
+	limit = max(limit, 1)
+	for current := markIdle; current >= markBad && len(rows) > limit; current-- {
+		rows = mergeRows(rows, current, noun)
 	}
-	if len(rows) <= most {
+	if len(rows) <= limit {
 		return rows
 	}
+
 	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.mark, b.mark) })
-	return append(rows[:most-1], row{mark: markIdle, name: "…", text: prose.Count(len(rows)-most+1, "more line")})
+	kept := limit - 1
+	return append(rows[:kept], row{mark: markIdle, name: "…", text: prose.Count(len(rows)-kept, "more line")})
 }
 
-// merged returns new rows in which those with one mark are counted by their kind.
-func merged(rows []row, m mark, noun string) (fewer []row) {
-	count := map[string]int{}
+// mergeRows returns new rows, in which the rows with the mark m and the same kind are replaced by one row with their count.
+func mergeRows(rows []row, m mark, noun string) (merged []row) {
+	countByKind := map[string]int{}
 	for _, r := range rows {
 		if r.mark == m {
-			count[r.kind]++
+			countByKind[r.kind]++
 		}
 	}
 
+	isMerged := map[string]bool{}
 	for _, r := range rows {
-		switch n := count[r.kind]; {
-		case r.mark != m || n == 1:
-			fewer = append(fewer, r)
-		case n > 1:
-			fewer = append(fewer, row{mark: m, name: prose.Count(n, noun), text: r.kind})
-			count[r.kind] = 0
+		count := countByKind[r.kind]
+		switch {
+		case r.mark != m || count == 1:
+			merged = append(merged, r)
+		case !isMerged[r.kind]:
+			merged = append(merged, row{mark: m, name: prose.Count(count, noun), text: r.kind})
+			isMerged[r.kind] = true
 		}
 	}
-
-	return fewer
+	return merged
 }
 
-// rows lays out rows in columns, one line for each. It shortens the texts, so that the durations stay in sight.
+// rows lays out rows in columns, one line for each. It shortens the texts, so that the durations stay visible.
 func (s screen) rows(rows []row, now time.Time) (lines []string) {
 	const (
 		markWidth     = len("x ")
 		durationWidth = len("  1 h 30 min")
 		steadyWidth   = 32 // The texts change while a run goes on, and the durations shouldn't jump.
 	)
-	var names, reserved int
-	texts := steadyWidth
 
+	var nameWidth, reservedWidth int
+	textWidth := steadyWidth
 	for _, r := range rows {
-		names = max(names, ansi.StringWidth(s.oneLine(r.name)))
-		texts = max(texts, ansi.StringWidth(s.oneLine(r.text)))
+		nameWidth = max(nameWidth, ansi.StringWidth(s.oneLine(r.name)))
+		textWidth = max(textWidth, ansi.StringWidth(s.oneLine(r.text)))
 		if !r.began.IsZero() {
-			reserved = durationWidth
+			reservedWidth = durationWidth
 		}
 	}
 
-	texts = min(texts, max(minLastColumn/2, s.width()-1-markWidth-names-columnGap-reserved))
+	available := s.width() - 1 - markWidth - nameWidth - columnGap - reservedWidth
+	textWidth = min(textWidth, max(minLastColumn/2, available))
+
 	for _, r := range rows {
-		text := s.cut(s.oneLine(r.text), texts)
+		text := s.cut(s.oneLine(r.text), textWidth)
 		if !r.began.IsZero() {
-			text = padded(text, texts+columnGap) + s.styled(faint, prose.Duration(cmp.Or(r.ended, now).Sub(r.began)))
+			duration := cmp.Or(r.ended, now).Sub(r.began)
+			text = padded(text, textWidth+columnGap) + s.styled(faint, prose.Duration(duration))
 		}
-		lines = append(lines, s.mark(r.mark)+" "+padded(s.oneLine(r.name), names+columnGap)+text)
+		lines = append(lines, s.mark(r.mark)+" "+padded(s.oneLine(r.name), nameWidth+columnGap)+text)
 	}
 
 	return lines

@@ -10,37 +10,47 @@ import (
 
 var marksOfIcons = map[string]mark{model.IconGood: markGood, model.IconWarn: markWarning, model.IconBad: markBad}
 
-// showScreen lays out a headline, its rows and its notes on a terminal, with their times in a zone.
+// showScreen lays out a screen on a terminal, with its times in a zone. The first line is the headline. Each other line is a row if it
+// has a head, and otherwise a note.
 func showScreen(out io.Writer, a advisor, lines []model.Line, zone string) {
 	s := screenOf(out)
 	a.showText(out, prose.InZone(lines[0].Text, zone))
-	width := 0
-	for _, l := range lines[1:] {
-		width = max(width, len([]rune(s.plain(l.Head))))
-	}
 
-	width = min(width, maxHeadColumns)
-	for _, l := range lines[1:] {
-		text := s.oneLine(prose.InZone(l.Text, zone))
+	headWidth := 0
+	for _, line := range lines[1:] {
+		headWidth = max(headWidth, len([]rune(s.plain(line.Head))))
+	}
+	headWidth = min(headWidth, maxHeadColumns)
+
+	for _, line := range lines[1:] {
+		text := s.oneLine(prose.InZone(line.Text, zone))
 		switch {
-		case l.Small:
-			line(out, s.styled(faint, wrap(prose.Sentence(text), s.columns, 0)))
-		case l.Head == "":
+		case line.Small:
+			printLine(out, s.styled(faint, wrap(prose.Sentence(text), s.columns, 0)))
+		case line.Head == "":
 			show(out, text)
 		default:
-			sign, known := marksOfIcons[l.Icon]
-			if !known {
-				sign = markIdle
-			}
-			head := s.plain(l.Head)
-			head += strings.Repeat(" ", max(0, width-len([]rune(head)))+columnGap)
-			indent := len(rowIndent) + width + columnGap
-			// The blanks are put in after the wrapping, which would join them.
-			space := strings.Repeat("x", len(rowIndent)+len([]rune(head))-1)
-			line(out, s.mark(sign)+" "+head+strings.TrimPrefix(wrap(space+" "+text, s.columns, indent), space+" "))
+			printLine(out, s.screenRow(line, text, headWidth))
 		}
 	}
 }
 
-// maxHeadColumns is the widest name after which all rows are aligned.
+// screenRow lays out one row of a screen: the line's mark, its head padded to headWidth, and text, which wraps below itself.
+func (s screen) screenRow(line model.Line, text string, headWidth int) string {
+	rowMark, hasMark := marksOfIcons[line.Icon]
+	if !hasMark {
+		rowMark = markIdle
+	}
+
+	head := s.plain(line.Head)
+	head += strings.Repeat(" ", max(0, headWidth-len([]rune(head)))+columnGap)
+
+	// The text is wrapped behind a placeholder as wide as the mark and the head, because wrapping could break at the head's blanks.
+	placeholder := strings.Repeat("x", len(rowIndent)+len([]rune(head))-1) + " "
+	indent := len(rowIndent) + headWidth + columnGap
+	wrapped := strings.TrimPrefix(wrap(placeholder+text, s.columns, indent), placeholder)
+	return s.mark(rowMark) + " " + head + wrapped
+}
+
+// maxHeadColumns limits the width of the heads' column. A longer head moves only the text of its own row.
 const maxHeadColumns = 28

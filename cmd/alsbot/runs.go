@@ -36,11 +36,11 @@ func (c *cli) output() *cobra.Command {
 				return printOutput(cmd.Context(), l, args[0], cmd.OutOrStdout(), noMark)
 			}
 
-			var r runs.Run
-			if err := l.decode(cmd.Context(), http.MethodGet, "/runs/"+url.PathEscape(args[0])+"?brief", nil, &r); err != nil {
+			r, err := l.readRun(cmd.Context(), args[0])
+			if err != nil {
 				return err
 			}
-			return printJSON(cmd.OutOrStdout(), printedBy(r))
+			return printJSON(cmd.OutOrStdout(), stepOutputsOf(r))
 		},
 	}
 
@@ -48,7 +48,7 @@ func (c *cli) output() *cobra.Command {
 	return cmd
 }
 
-// stepOutput says what a step of a run has printed, without the output itself.
+// stepOutput describes the output of a run's step, without the output itself.
 type stepOutput struct {
 	Step  string    `json:"step"`
 	Node  string    `json:"node"`
@@ -57,7 +57,8 @@ type stepOutput struct {
 	Ended time.Time `json:"ended,omitzero"`
 }
 
-func printedBy(r runs.Run) []stepOutput {
+// stepOutputsOf describes the output of each step of a run. The result is never nil, so its JSON is always an array.
+func stepOutputsOf(r runs.Run) []stepOutput {
 	steps := []stepOutput{}
 	for _, s := range r.Steps {
 		steps = append(steps, stepOutput{Step: s.Step.Name, Node: s.Step.Node, Exit: s.Exit, Bytes: s.Size, Ended: s.Ended})
@@ -66,7 +67,7 @@ func printedBy(r runs.Run) []stepOutput {
 }
 
 func (c *cli) runs() *cobra.Command {
-	var n int
+	var limit int
 	var cluster, by, since string
 	var asJSON bool
 	cmd := &cobra.Command{
@@ -79,42 +80,50 @@ func (c *cli) runs() *cobra.Command {
 				return err
 			}
 
-			var list []runs.Run
-			q := url.Values{"n": {fmt.Sprint(n)}, "cluster": {strings.TrimPrefix(cluster, "@")},
-				"state": args, "by": {strings.TrimPrefix(by, "@")}, "since": {since}, "brief": {""}}
-			if err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodGet, "/runs?"+q.Encode(), nil, &list); err != nil {
+			var listedRuns []runs.Run
+			query := url.Values{
+				"n":       {fmt.Sprint(limit)},
+				"cluster": {strings.TrimPrefix(cluster, "@")},
+				"state":   args,
+				"by":      {strings.TrimPrefix(by, "@")},
+				"since":   {since},
+				"brief":   {""},
+			}
+			if err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodGet, "/runs?"+query.Encode(), nil, &listedRuns); err != nil {
 				return err
 			}
 
-			// A cluster that was removed from the config may still have runs.
-			if len(list) == 0 && cluster != "" && !isGroup(cfg, cluster) {
+			// The name is checked only now, because a cluster that was removed from the config may still have runs.
+			namesCluster := cluster != "" && !isGroup(cfg, cluster)
+			if len(listedRuns) == 0 && namesCluster {
 				if _, err := app.ClusterNamed(cfg, cluster); err != nil {
 					return err
 				}
 			}
 
 			if asJSON {
-				all := []runjson.Run{}
-				for _, r := range list {
-					all = append(all, runjson.Of(r))
+				records := []runjson.Run{}
+				for _, r := range listedRuns {
+					records = append(records, runjson.Of(r))
 				}
-				return printJSON(cmd.OutOrStdout(), all)
+				return printJSON(cmd.OutOrStdout(), records)
 			}
 
-			if len(list) == 0 {
+			if len(listedRuns) == 0 {
 				text := "no run matches"
-				if len(args) == 0 && by == "" && since == "" {
+				isFiltered := len(args) > 0 || by != "" || since != ""
+				if !isFiltered {
 					text = "there are no runs yet"
 				}
 				show(cmd.ErrOrStderr(), text)
 				return nil
 			}
 
-			return table(cmd.OutOrStdout(), rowsOfRuns(list, isTerminal(cmd.OutOrStdout()), time.Now()))
+			return table(cmd.OutOrStdout(), rowsOfRuns(listedRuns, isTerminal(cmd.OutOrStdout()), time.Now()))
 		},
 	}
 
-	cmd.Flags().IntVarP(&n, "number", "n", 20, "the number of runs to list")
+	cmd.Flags().IntVarP(&limit, "number", "n", 20, "the number of runs to list")
 	cmd.Flags().StringVar(&by, "by", "", "only runs requested by a person, me, schedules, or the schedule with this name")
 	cmd.Flags().StringVar(&since, "since", "", "only runs that were active since this time: yesterday, Monday, 2h")
 	c.clusterFlag(cmd, &cluster, "only this cluster or group")
@@ -122,19 +131,19 @@ func (c *cli) runs() *cobra.Command {
 	return cmd
 }
 
-// rowsOfRuns returns a row for each run. A terminal gets a header and short cells, so that the commands have room in 80 columns.
-func rowsOfRuns(list []runs.Run, isTerminal bool, now time.Time) (rows [][]string) {
-	if isTerminal {
+// rowsOfRuns returns a row for each run. A terminal gets a header and short cells, so that the commands fit into 80 columns.
+func rowsOfRuns(listedRuns []runs.Run, forTerminal bool, now time.Time) (rows [][]string) {
+	if forTerminal {
 		rows = [][]string{{"RUN", "STATE", "AGE", "BY", "COMMAND"}}
 	}
 
-	for _, r := range list {
+	for _, r := range listedRuns {
 		state, asked := string(r.State), r.Asked.Format(time.RFC3339)
 		by := r.By.Name()
-		if isTerminal {
+		if forTerminal {
 			state, asked = runview.Of(r).State, prose.Age(now, r.Asked)
 		}
-		if isTerminal && r.By.Source == runs.FromLocal {
+		if forTerminal && r.By.Source == runs.FromLocal {
 			by = r.By.ID
 		}
 		rows = append(rows, []string{r.ID, state, asked, by, r.Text})

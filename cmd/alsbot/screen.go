@@ -16,17 +16,17 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// screen is what the terminal behind an output can show. A file or a pipe has
-// the zero screen, and gets all text as it is.
+// screen describes what the terminal behind an output can show. A file or a pipe has the zero screen, and gets all text as it is.
 type screen struct {
 	terminal bool
 	redraws  bool // redraws is true if the terminal can move its cursor and erase lines.
-	colours  bool
+	colors   bool
 	ascii    bool // ascii is true if the locale isn't UTF-8.
 	// columns and lines are 0 if the size is unknown.
 	columns, lines int
 }
 
+// screenOf finds out from the file and the environment what out can show.
 func screenOf(out io.Writer) screen {
 	if a, ok := out.(aboveProgress); ok {
 		out = a.out
@@ -45,10 +45,14 @@ func screenOf(out io.Writer) screen {
 	locale := strings.ToLower(cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_CTYPE"), os.Getenv("LANG")))
 	term := os.Getenv("TERM")
 	redraws := term != "" && term != "dumb"
+	isUTF8 := strings.Contains(locale, "utf-8") || strings.Contains(locale, "utf8")
 	return screen{
-		terminal: true, columns: int(size.Col), lines: int(size.Row),
-		redraws: redraws, colours: redraws && os.Getenv("NO_COLOR") == "",
-		ascii: !strings.Contains(locale, "utf-8") && !strings.Contains(locale, "utf8"),
+		terminal: true,
+		redraws:  redraws,
+		colors:   redraws && os.Getenv("NO_COLOR") == "",
+		ascii:    !isUTF8,
+		columns:  int(size.Col),
+		lines:    int(size.Row),
 	}
 }
 
@@ -64,8 +68,8 @@ const (
 	normal = "\x1b[0m"
 )
 
-// colourOf has the words that stand out: states of runs and results of checks.
-var colourOf = map[string]string{
+// colorOf contains the words that stand out: states of runs and results of checks.
+var colorOf = map[string]string{
 	string(runs.Succeeded): green, string(runs.Unconfirmed): yellow, string(runs.Awaiting): yellow,
 	string(runs.Failed): red, string(runs.Lost): red,
 	"ok": green, "warn": yellow, "warning": yellow, "bad": red,
@@ -77,42 +81,43 @@ var (
 	stateLine = regexp.MustCompile(`^(run \w+: )(\w+)$`)
 )
 
-// words formats one of alsbot's sentences for the screen. Back-ticks mark commands. If the terminal has bold letters, those replace
-// the back-ticks, which a shell would execute when they are pasted.
-func (s screen) words(text string) string {
+// formatSentence formats one of alsbot's sentences for the screen. It colors the result of a check and the state of a run. If the
+// terminal has bold letters, those replace the back-ticks around commands, which a shell would execute when they are pasted.
+func (s screen) formatSentence(text string) string {
 	text = s.plain(text)
-	if !s.colours {
+	if !s.colors {
 		return text
 	}
 
 	text = inTicks.ReplaceAllString(text, bold+"$1"+normal)
-	if m := checkLine.FindStringSubmatch(text); m != nil {
-		text = s.paint(m[1]) + strings.TrimPrefix(text, m[1])
+	if match := checkLine.FindStringSubmatch(text); match != nil {
+		text = s.paint(match[1]) + strings.TrimPrefix(text, match[1])
 	}
-	if m := stateLine.FindStringSubmatch(text); m != nil {
-		text = m[1] + s.paint(m[2])
+	if match := stateLine.FindStringSubmatch(text); match != nil {
+		text = match[1] + s.paint(match[2])
 	}
 
 	return text
 }
 
-func (s screen) paint(word string) string { return s.styled(colourOf[word], word) }
+// paint returns a word in its color, if it has one in colorOf.
+func (s screen) paint(word string) string { return s.styled(colorOf[word], word) }
 
-// styled returns text in a style, such as bold, if the screen has colours.
+// styled returns text in a style, such as bold, if the screen has colors.
 func (s screen) styled(style, text string) string {
-	if !s.colours || style == "" || text == "" {
+	if !s.colors || style == "" || text == "" {
 		return text
 	}
 	return style + text + normal
 }
 
-// asASCII has what alsbot's own texts use beside ASCII.
+// asASCII replaces the characters outside ASCII that alsbot's own texts use.
 var asASCII = strings.NewReplacer("…", "...", "→", "->", "·", "-", "–", "-", "—", "-", "’", "'", "“", `"`, "”", `"`, "⚠️", "!", "⚠", "!",
 	"✅", "ok", "⛔", "stop:", "❌", "x", "❓", "?", "✓", "+", "✗", "x", "•", "-")
 
 // plain returns text without control sequences, and in characters that the terminal can show.
 func (s screen) plain(text string) string {
-	text = inert(text)
+	text = sanitize(text)
 	if !s.ascii {
 		return text
 	}
@@ -130,33 +135,33 @@ func (s screen) plain(text string) string {
 }
 
 // show prints a text of alsbot's own. On a terminal, it wraps the text at words.
-func show(out io.Writer, text string) { line(out, screenOf(out).paragraphs(text)) }
+func show(out io.Writer, text string) { printLine(out, screenOf(out).paragraphs(text)) }
 
-// showRaw prints text in which back-ticks are only characters: what a node has
-// printed, or a table.
-func showRaw(out io.Writer, text string) { line(out, screenOf(out).plain(text)) }
+// showRaw prints a text in which back-ticks are ordinary characters, such as a node's output or a table. It doesn't wrap the text.
+func showRaw(out io.Writer, text string) { printLine(out, screenOf(out).plain(text)) }
 
-func line(out io.Writer, text string) {
+// printLine prints text with exactly one newline at its end. It prints nothing for an empty text.
+func printLine(out io.Writer, text string) {
 	text = strings.TrimRight(text, "\n")
 	if text != "" {
-		_, _ = fmt.Fprintln(out, text) // SIGPIPE ends the process if the pipe is closed
+		_, _ = fmt.Fprintln(out, text) // SIGPIPE ends the process if the pipe is closed.
 	}
 }
 
-// shown is an output for lines of alsbot's own, as show prints them.
-type shown struct{ out io.Writer }
+// formattingWriter formats alsbot's own lines for a terminal, without wrapping them. A pipe gets them unchanged.
+type formattingWriter struct{ out io.Writer }
 
-func (s shown) Write(p []byte) (int, error) {
-	if !isTerminal(s.out) {
-		return s.out.Write(p)
+func (w formattingWriter) Write(p []byte) (int, error) {
+	if !isTerminal(w.out) {
+		return w.out.Write(p)
 	}
-	_, err := io.WriteString(s.out, screenOf(s.out).words(string(p)))
+	_, err := io.WriteString(w.out, screenOf(w.out).formatSentence(string(p)))
 	return len(p), err
 }
 
-// inert removes escape sequences from text, and shows what is invisible by its
-// code.
-func inert(text string) string {
+// sanitize makes a text safe for a terminal. It removes escape sequences, turns carriage returns into newlines, and shows invisible
+// characters by their codes.
+func sanitize(text string) string {
 	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(printed.StripANSI(text))
 	return prose.Visible(text)
 }

@@ -17,9 +17,11 @@ import (
 )
 
 func (c *cli) setup() *cobra.Command {
-	var o initOptions
+	var opts initOptions
 	var installsAll bool
-	s := setup.Setup{Dialog: &dialog.Dialog{In: os.Stdin, Out: os.Stdout, Show: func(text string) { show(os.Stdout, text) }}}
+	showOnStdout := func(text string) { show(os.Stdout, text) }
+	s := setup.Setup{Dialog: &dialog.Dialog{In: os.Stdin, Out: os.Stdout, Show: showOnStdout}}
+
 	cmd := &cobra.Command{
 		Use: "setup [HOST…]", Short: "set up the service, or change its hosts and settings", Args: cobra.ArbitraryArgs,
 		Long: "Set up alsbot as a service for the hosts that you reach with ssh. Run this as yourself: it calls sudo when it needs to.\n" +
@@ -34,30 +36,31 @@ func (c *cli) setup() *cobra.Command {
   alsbot setup --als helion@10.0.0.10`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if cmd.Flags().Changed("config") && c.path != systemConfig {
-				return usageError{advised{errors.New("setup writes only " + systemConfig), "For another file, use `alsbot init`"}}
+				return usageError{advisedError{errors.New("setup writes only " + systemConfig), "For another file, use `alsbot init`"}}
 			}
 
 			draft := &firstconfig.Draft{}
-			if len(args) > 0 || o.inventory != "" || o.core != "" {
-				if s.Wanted, err = o.wanted(cmd, draft, args); err != nil {
+			namesHosts := len(args) > 0 || opts.inventory != "" || opts.core != ""
+			if namesHosts {
+				if s.Wanted, err = opts.wanted(cmd, draft, args); err != nil {
 					return usageError{err}
 				}
 			}
 
 			s.Resolve = func(wanted []firstconfig.Wanted) (*firstconfig.Draft, error) {
-				return draft, o.resolve(cmd, draft, wanted, &firstconfig.SSH{ConfigFile: o.sshConfig, IsForOneLogin: true})
+				return draft, opts.resolve(cmd, draft, wanted, &firstconfig.SSH{ConfigFile: opts.sshConfig, IsForOneLogin: true})
 			}
 			if cmd.Flags().Changed("all") {
 				s.All = &installsAll
 			}
 
-			s.Cluster = strings.TrimPrefix(o.name, "@")
+			s.Cluster = strings.TrimPrefix(opts.name, "@")
 			err = s.Run(cmd.Context())
 			return endOfSetup(cmd.ErrOrStderr(), err, s.HasBegun)
 		},
 	}
 
-	o.addFlags(cmd, "production")
+	opts.addFlags(cmd, "production")
 	flags := cmd.Flags()
 	flags.StringVar(&s.Copies, "copies", "", "keep copies of the backups in this `directory`, or in s3://BUCKET/PREFIX")
 	flags.StringVar(&s.Patch, "patch", "", "patch at this `time`: a cron line, 'Thu 03:00', or never")
@@ -83,7 +86,8 @@ func (c *cli) setup() *cobra.Command {
 	return cmd
 }
 
-// endOfSetup prints why setup has stopped, and whether it has changed anything.
+// endOfSetup prints why setup stopped and whether it changed anything, and returns the exit status as an error. hasBegun is true if
+// setup began to make changes.
 func endOfSetup(out io.Writer, err error, hasBegun bool) error {
 	if err == nil {
 		return nil
@@ -105,7 +109,7 @@ func endOfSetup(out io.Writer, err error, hasBegun bool) error {
 	return status
 }
 
-// setupAsRoot is what setup calls through sudo.
+// setupAsRoot returns the hidden subcommand that `alsbot setup` calls through sudo, for the steps that need root.
 func (c *cli) setupAsRoot() *cobra.Command {
 	return &cobra.Command{
 		Use: service.Subcommand + " STEP", Short: "do one step for setup", Hidden: true, Args: cobra.MinimumNArgs(1),
@@ -115,7 +119,7 @@ func (c *cli) setupAsRoot() *cobra.Command {
 			root.Connect = func(cfg *config.Config) service.Bot {
 				l := newLocalOfAnyRelease(cfg.Admin.Socket)
 				l.cfg, l.advisor = cfg, c.advisor()
-				return newService{c, cmd, l}
+				return startedService{cli: c, cmd: cmd, local: l}
 			}
 
 			switch err := root.Do(cmd.Context(), args[0], args[1:]...); {
@@ -130,33 +134,41 @@ func (c *cli) setupAsRoot() *cobra.Command {
 	}
 }
 
-// newService shows the runs of the service that setup has started, as `alsbot do` would.
-type newService struct {
+// startedService implements service.Bot for the service that setup started. It shows runs as `alsbot do` would.
+type startedService struct {
 	cli   *cli
 	cmd   *cobra.Command
 	local *local
 }
 
-func (n newService) Ask(ctx context.Context, method, path string, answer any) error {
-	return n.local.decode(ctx, method, path, nil, answer)
+// Ask sends a request without a body to the bot, and reads its JSON into answer.
+func (s startedService) Ask(ctx context.Context, method, path string, answer any) error {
+	return s.local.decode(ctx, method, path, nil, answer)
 }
 
-func (n newService) Do(command string) error {
-	return asShown(n.cli.sendCommand(n.cmd, n.local, command, true, false))
+// Do sends a command to the bot, and follows its run to the end.
+func (s startedService) Do(command string) error {
+	const wait, asJSON = true, false
+	return asShown(s.cli.sendCommand(s.cmd, s.local, command, wait, asJSON))
 }
 
-func (n newService) Follow(ctx context.Context, id string) error {
-	return asShown(follow(ctx, n.local, id, "", n.cmd.OutOrStdout(), n.cmd.ErrOrStderr()))
+// Follow waits for the end of the run id, and prints its result.
+func (s startedService) Follow(ctx context.Context, id string) error {
+	return asShown(follow(ctx, s.local, id, "", s.cmd.OutOrStdout(), s.cmd.ErrOrStderr()))
 }
 
-func (n newService) Refresh(ctx context.Context, command string) {
+// Refresh runs a command without printing anything, and ignores its result.
+func (s startedService) Refresh(ctx context.Context, command string) {
 	silent := &cobra.Command{}
 	silent.SetContext(ctx)
 	silent.SetOut(io.Discard)
 	silent.SetErr(io.Discard)
-	_ = n.cli.sendCommand(silent, n.local, command, true, false) // A host with a problem is no failure of setup.
+
+	const wait, asJSON = true, false
+	_ = s.cli.sendCommand(silent, s.local, command, wait, asJSON) // A host with a problem is no failure of setup.
 }
 
+// asShown turns an exit status into service.ErrShown, which means that the failure was already printed.
 func asShown(err error) error {
 	if errors.As(err, new(exitError)) {
 		return service.ErrShown

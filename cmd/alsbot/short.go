@@ -17,16 +17,17 @@ import (
 	"alsbot/jobs/builtin"
 )
 
-// This file has the short form, in which the bot's commands work without `do`. Unlike `do`, it asks before a restart or a replacement
-// of data that nobody else has to approve.
+// This file contains the short form, in which the bot's commands work without `do`. Unlike `do`, it asks before a restart or
+// a replacement of data that nobody else has to approve.
 
-// shortForm is the hidden subcommand to which main hands those commands.
+// shortForm is the name of the hidden subcommand to which main passes the commands in the short form.
 const shortForm = "short-form"
 
-// everyDay has the commands of the bot that `alsbot --help` lists, besides `backup`.
-var everyDay = []struct{ use, short, example string }{
+// everydayCommands are the commands of the bot that `alsbot --help` lists, besides `backup`.
+var everydayCommands = []struct{ use, short, example string }{
 	{"status", "show how the servers are", "  alsbot status\n  alsbot status --node web1"},
-	{"patch", "install the security updates, or the patches of ALS", "  alsbot patch --dry-run\n  alsbot patch --node web1\n  alsbot os status"},
+	{"patch", "install the security updates, or the patches of ALS",
+		"  alsbot patch --dry-run\n  alsbot patch --node web1\n  alsbot os status"},
 	{"restore", "get a file, a database or an ALS cluster back from a backup",
 		"  alsbot restore latest --file /srv/shop/index.html\n  alsbot restore latest --of shop --beside"},
 	{"backups", "list the backups", "  alsbot backups"},
@@ -34,21 +35,24 @@ var everyDay = []struct{ use, short, example string }{
 	{"restart", "restart a service or a role", "  alsbot restart nginx --node web1"},
 }
 
-// shortCommands returns the hidden subcommand, and one for each of everyDay.
+// shortCommands returns the hidden subcommand, and a subcommand for each of everydayCommands.
 func (c *cli) shortCommands() []*cobra.Command {
-	all := []*cobra.Command{c.short(shortForm+" COMMAND", "run a command of the bot", "  alsbot status")}
-	all[0].Hidden = true
-	for _, one := range everyDay {
-		all = append(all, c.short(one.use, one.short, one.example))
+	hidden := c.short(shortForm+" COMMAND", "run a command of the bot", "  alsbot status")
+	hidden.Hidden = true
+
+	commands := []*cobra.Command{hidden}
+	for _, command := range everydayCommands {
+		commands = append(commands, c.short(command.use, command.short, command.example))
 	}
-	return all
+	return commands
 }
 
 // shortFlags are the flags of the short form itself.
 type shortFlags struct{ yes, dryRun, wait, asJSON, verbose bool }
 
+// short returns a subcommand that passes its words to the bot. Its own name is the first word, except for the hidden subcommand.
 func (c *cli) short(use, summary, example string) *cobra.Command {
-	var f shortFlags
+	var flags shortFlags
 	cmd := &cobra.Command{Use: use, Short: summary, Example: example, DisableFlagParsing: true, ValidArgsFunction: c.completeCommand}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if cmd.Name() != shortForm {
@@ -58,177 +62,269 @@ func (c *cli) short(use, summary, example string) *cobra.Command {
 		if err != nil {
 			return cmd.FlagErrorFunc()(cmd, err)
 		}
-		return c.runShort(cmd, words, f)
+		return c.runShort(cmd, words, flags)
 	}
 
-	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "answer yes to the question before a restart or a replacement of data")
-	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "only show what the command would do")
+	cmd.Flags().BoolVarP(&flags.yes, "yes", "y", false, "answer yes to the question before a restart or a replacement of data")
+	cmd.Flags().BoolVar(&flags.dryRun, "dry-run", false, "only show what the command would do")
 	cmd.Flags().BoolP("help", "h", false, "show this help")
-	runFlags(cmd, &f.wait, &f.asJSON, &f.verbose)
+	runFlags(cmd, &flags.wait, &flags.asJSON, &flags.verbose)
 	return cmd
 }
 
-// withShortForm returns the arguments of alsbot, with the hidden subcommand before a command of the bot. commands is called only if the
-// words are none of a subcommand.
+// withShortForm returns the arguments of alsbot. If they are a command for the bot, it inserts the hidden subcommand before that
+// command. commands returns the bot's commands for the value of --config. It is called only if the words fit no subcommand.
 func withShortForm(root *cobra.Command, args []string, commands func(config string) model.Catalogue) []string {
-	at := 0
-	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
-		at = 1
+	// For a completion, the shell puts cobra's hidden command first, and the word that is being typed last.
+	isCompletion := len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd)
+	start := 0
+	if isCompletion {
+		start = 1
 	}
 
-	words, config := withoutCommonFlags(args[at:])
-	if at == 1 && len(words) < 2 || !isShortForm(root, words, func() model.Catalogue { return commands(config) }) {
+	words, configPath := withoutCommonFlags(args[start:])
+	if isCompletion && len(words) < 2 {
+		return args // The first word is still being typed.
+	}
+	if !isShortForm(root, words, func() model.Catalogue { return commands(configPath) }) {
 		return args
 	}
-	if at == 1 && isFamily(root, words[0]) && len(words) == 2 && !strings.HasPrefix(words[1], "@") && !strings.HasPrefix(words[1], "-") {
-		return args // The word that is being completed may become a subcommand.
+	if isCompletion && mayBecomeSubcommand(root, words) {
+		return args
 	}
-	return slices.Insert(slices.Clone(args), at, shortForm)
+	return slices.Insert(slices.Clone(args), start, shortForm)
 }
 
-// withoutCommonFlags returns the words that tell which command is meant, and the value of --config.
-func withoutCommonFlags(args []string) (words []string, config string) {
+// mayBecomeSubcommand reports whether the last of the words, which is being completed, may become a subcommand of the first word.
+func mayBecomeSubcommand(root *cobra.Command, words []string) bool {
+	if len(words) != 2 || !hasSubcommands(root, words[0]) {
+		return false
+	}
+	return !strings.HasPrefix(words[1], "@") && !strings.HasPrefix(words[1], "-")
+}
+
+// withoutCommonFlags returns the words that show which command is meant, and the value of --config. It drops --config anywhere, and
+// the flags of the short form before the first word.
+func withoutCommonFlags(args []string) (words []string, configPath string) {
 	for i := 0; i < len(args); i++ {
-		switch value, isConfig := strings.CutPrefix(args[i], "--config="); {
-		case isConfig:
-			config = value
+		value, isConfigWithValue := strings.CutPrefix(args[i], "--config=")
+		isShortFormFlag := slices.Contains([]string{"--yes", "-y", "--dry-run"}, args[i])
+
+		switch {
+		case isConfigWithValue:
+			configPath = value
 		case args[i] == "--config" && i+1 < len(args):
 			i++
-			config = args[i]
-		case len(words) == 0 && slices.Contains([]string{"--yes", "-y", "--dry-run"}, args[i]):
+			configPath = args[i]
+		case isShortFormFlag && len(words) == 0:
+			continue
 		default:
 			words = append(words, args[i])
 		}
 	}
 
-	return words, config
+	return words, configPath
 }
 
+// subcommand returns the direct subcommand of root with this name, or nil.
 func subcommand(root *cobra.Command, name string) *cobra.Command {
-	if i := slices.IndexFunc(root.Commands(), func(cmd *cobra.Command) bool { return cmd.Name() == name }); i >= 0 {
-		return root.Commands()[i]
+	for _, cmd := range root.Commands() {
+		if cmd.Name() == name {
+			return cmd
+		}
 	}
 	return nil
 }
 
-func isFamily(root *cobra.Command, name string) bool {
+// hasSubcommands reports whether name is a subcommand of root that has subcommands itself.
+func hasSubcommands(root *cobra.Command, name string) bool {
 	cmd := subcommand(root, name)
 	return cmd != nil && cmd.HasSubCommands()
 }
 
-// isShortForm reports whether some words are a command for the bot. A subcommand keeps all words that it accepts.
+// isShortForm reports whether the words are a command for the bot, and not for one of alsbot's own subcommands. Where both have
+// the same name, the subcommand keeps all words that it accepts.
 func isShortForm(root *cobra.Command, words []string, commands func() model.Catalogue) bool {
 	if len(words) == 0 || strings.HasPrefix(words[0], "-") {
 		return false
 	}
 
-	name, _, _ := strings.Cut(words[0], " ")
-	rest := words[1:]
-	switch own := subcommand(root, name); {
-	case name != words[0]: // A subcommand is never quoted together with its arguments.
-		return begins(commands(), name)
-	case own == nil:
-		return begins(commands(), name) || len(root.SuggestionsFor(name)) == 0 && grammar.MayMean(strings.Join(words, " "), commands())
-	case own.DisableFlagParsing:
-		return name != "do" && name != shortForm && name != "nagios"
-	case name == "help":
-		return len(rest) > 0 && !strings.HasPrefix(rest[0], "-") && (subcommand(root, rest[0]) == nil || subcommand(root, rest[0]).DisableFlagParsing &&
-			rest[0] != "do" && rest[0] != "nagios")
-	case name == "backup" || name == "audit":
-		others := slices.DeleteFunc(slices.Clone(rest), func(word string) bool { return word == "--help" || word == "-h" })
-		return len(others) > 0 && !slices.ContainsFunc(others, func(word string) bool { return subcommand(own, word) != nil }) &&
-			len(own.SuggestionsFor(others[0])) == 0
-	case name == "runs" || name == "problems" || name == "version" || name == "output":
-		isCluster := func(word string) bool { return strings.HasPrefix(word, "@") }
-		i := slices.IndexFunc(rest, isCluster)
-		return i == 0 || i > 0 && !strings.HasPrefix(rest[i-1], "--")
+	name, _, isQuoted := strings.Cut(words[0], " ")
+	if isQuoted { // A subcommand is never quoted together with its arguments.
+		return beginsCommand(commands(), name)
 	}
 
+	sub := subcommand(root, name)
+	if sub == nil {
+		if beginsCommand(commands(), name) {
+			return true
+		}
+		// A mistyped word goes to the bot, unless it resembles a subcommand.
+		return len(root.SuggestionsFor(name)) == 0 && grammar.MayMean(strings.Join(words, " "), commands())
+	}
+	if sub.DisableFlagParsing {
+		return passesWordsToBot(sub) && name != shortForm
+	}
+
+	rest := words[1:]
+	switch name {
+	case "help":
+		return asksHelpOfBot(root, rest)
+	case "backup", "audit":
+		return namesNoSubcommand(sub, rest)
+	case "runs", "problems", "version", "output":
+		return hasClusterArgument(rest)
+	}
 	return false
 }
 
-// begins reports whether a word is the first of a command, or another word for one.
-func begins(commands model.Catalogue, word string) bool {
-	return word == "kato" || slices.ContainsFunc(commands, func(op model.Operation) bool {
-		return strings.HasPrefix(op.Name+" ", word+" ") || op.Alias == word || slices.Contains(strings.Fields(op.Also), word)
-	})
+// passesWordsToBot reports whether a subcommand belongs to the short form. Those turn off cobra's parsing of flags. `do` and `nagios`
+// never belong to it.
+func passesWordsToBot(sub *cobra.Command) bool {
+	return sub.DisableFlagParsing && sub.Name() != "do" && sub.Name() != "nagios"
 }
 
-// commandsOf returns the commands of the bot, with the procedures of a config if that can be read.
+// asksHelpOfBot reports whether the arguments of `alsbot help` name a command of the bot, and not one of alsbot's own subcommands.
+func asksHelpOfBot(root *cobra.Command, args []string) bool {
+	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
+		return false
+	}
+	sub := subcommand(root, args[0])
+	return sub == nil || passesWordsToBot(sub)
+}
+
+// namesNoSubcommand reports whether cmd has arguments besides --help, and none of them is one of its subcommands. The first must not
+// resemble a subcommand either.
+func namesNoSubcommand(cmd *cobra.Command, args []string) bool {
+	var words []string
+	for _, arg := range args {
+		if subcommand(cmd, arg) != nil {
+			return false
+		}
+		if !isHelpFlag(arg) {
+			words = append(words, arg)
+		}
+	}
+	return len(words) > 0 && len(cmd.SuggestionsFor(words[0])) == 0
+}
+
+// hasClusterArgument reports whether args contain a @CLUSTER. The first such word doesn't count if it is the value of a flag.
+func hasClusterArgument(args []string) bool {
+	for i, arg := range args {
+		if strings.HasPrefix(arg, "@") {
+			return i == 0 || !strings.HasPrefix(args[i-1], "--")
+		}
+	}
+	return false
+}
+
+func isHelpFlag(word string) bool { return word == "--help" || word == "-h" }
+
+// beginsCommand reports whether a word is the first word of one of the commands, or an alias or a synonym of a command.
+func beginsCommand(commands model.Catalogue, word string) bool {
+	if word == "kato" {
+		return true
+	}
+
+	for _, op := range commands {
+		isFirstWord := strings.HasPrefix(op.Name+" ", word+" ")
+		isSynonym := slices.Contains(strings.Fields(op.Also), word)
+		if isFirstWord || op.Alias == word || isSynonym {
+			return true
+		}
+	}
+	return false
+}
+
+// commandsOf returns the commands of the bot, with the procedures of the config at path if that can be read. If path is "", it uses
+// the default config.
 func commandsOf(path string) model.Catalogue {
 	file := configFile{cmp.Or(path, chooseConfig(localConfig, systemConfig))}
 	cfg, err := file.loadWithoutSecrets()
 	if err != nil {
 		return builtin.Operations
 	}
-	own, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
-	return slices.Concat(own, builtin.Operations)
+
+	commands, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
+	return slices.Concat(commands, builtin.Operations)
 }
 
-// runShort gives the bot a command in the short form.
-func (c *cli) runShort(cmd *cobra.Command, words []string, f shortFlags) error {
+// runShort sends the bot a command in the short form, or shows its help.
+func (c *cli) runShort(cmd *cobra.Command, words []string, flags shortFlags) error {
 	if len(words) == 0 {
 		return wrongUsage(cmd, nil)
 	}
 	if isAboutRoles(words) {
-		return usageError{advised{fmt.Errorf("`%s` needs a service, a role or a cluster", words[0]),
+		return usageError{advisedError{fmt.Errorf("`%s` needs a service, a role or a cluster", words[0]),
 			fmt.Sprintf("To %[1]s alsbot itself, run `systemctl %[1]s alsbot`", words[0])}}
 	}
 
-	asksHelp := func(word string) bool { return word == "--help" || word == "-h" }
-	if words[0] == "help" || slices.ContainsFunc(words, asksHelp) {
-		return c.showHelp(cmd, slices.DeleteFunc(slices.Clone(words), func(word string) bool { return asksHelp(word) || word == "help" }))
+	if words[0] == "help" || slices.ContainsFunc(words, isHelpFlag) {
+		var topic []string
+		for _, word := range words {
+			if word != "help" && !isHelpFlag(word) {
+				topic = append(topic, word)
+			}
+		}
+		return c.showHelp(cmd, topic)
 	}
 
 	l, err := c.local()
 	if err != nil {
 		return err
 	}
-	if words[0] == "restore" && (len(words) == 1 || len(words) == 2 && strings.HasPrefix(words[1], "@")) {
-		return usageError{advised{errors.New("`restore` needs to know what is to come back"), restoreModes(l.cfg, grammar.Join(words))}}
+	if isBareRestore(words) {
+		return usageError{advisedError{errors.New("`restore` needs to know what is to come back"), restoreModes(l.cfg, grammar.Join(words))}}
 	}
 
-	l.verbose = f.verbose
-	return c.propose(cmd, l, inFull(grammar.Join(words), l.advisor.commands(), f.dryRun), f)
+	l.verbose = flags.verbose
+	return c.propose(cmd, l, expandShortForm(grammar.Join(words), l.advisor.commands(), flags.dryRun), flags)
 }
 
-// restoreModes is what the form of Slack asks first. The ways that replace nothing come first.
+// isBareRestore reports whether the words are `restore` with nothing else than a cluster.
+func isBareRestore(words []string) bool {
+	if words[0] != "restore" {
+		return false
+	}
+	hasOnlyCluster := len(words) == 2 && strings.HasPrefix(words[1], "@")
+	return len(words) == 1 || hasOnlyCluster
+}
+
+// restoreModes returns advice with the command for each kind of restore, as the form in Slack offers them. The kinds that replace
+// nothing come first. If the typed command names a cluster, the advice is only for that cluster.
 func restoreModes(cfg *config.Config, typed string) string {
-	clusters, where := cfg.Clusters, ""
+	clusters, suffix := cfg.Clusters, ""
 	if named, isNamed := cfg.Cluster(grammar.NamedCluster(typed)); isNamed {
-		clusters, where = []config.Cluster{named}, " @"+named.Name
+		clusters, suffix = []config.Cluster{named}, " @"+named.Name
 	}
 
-	var ways []string
-	add := func(purpose, command string) { ways = append(ways, purpose+", run `alsbot "+command+where+"`") }
+	var modes []string
+	add := func(purpose, command string) { modes = append(modes, purpose+", run `alsbot "+command+suffix+"`") }
 	if slices.ContainsFunc(clusters, config.Cluster.IsHosts) {
 		add("For one file or folder", "restore latest --file PATH")
 		add("To load a database beside the live one", "restore latest --of NAME --beside")
 		add("To replace a database", "restore latest --of NAME")
 	}
 
-	if slices.ContainsFunc(clusters, func(c config.Cluster) bool { return !c.IsHosts() }) {
+	isALS := func(c config.Cluster) bool { return !c.IsHosts() }
+	if slices.ContainsFunc(clusters, isALS) {
 		add("To replace all data of an ALS cluster", "restore latest")
 	}
 
 	add("To list the backups", "backups")
-	return strings.Join(ways, ". ")
+	return strings.Join(modes, ". ")
 }
 
-// isAboutRoles reports whether a command means all roles of an ALS cluster, although people type it for alsbot's own service.
+// isAboutRoles reports whether a command is a bare start, stop or restart. To the bot, that means all roles of an ALS cluster, but on
+// the command line people probably mean alsbot's own service.
 func isAboutRoles(words []string) bool {
 	return len(words) == 1 && slices.Contains([]string{"start", "stop", "restart"}, words[0])
 }
 
-// inFull returns a command as the bot reads it. `patch` is `patch install`, which plain hosts take for `os patch`.
-func inFull(text string, commands model.Catalogue, isDry bool) string {
-	words := strings.Fields(text)
-	isLonger := func(op model.Operation) bool {
-		name := strings.Fields(op.Name)
-		return name[0] == "patch" && (len(name) == 1 || len(words) > 1 && len(prose.Nearest(words[1], name[1:2])) > 0)
-	}
-
-	if len(words) > 0 && words[0] == "patch" && !slices.ContainsFunc(slices.Concat(commands, builtin.Operations), isLonger) {
+// expandShortForm returns a command as the bot reads it. A bare `patch` becomes `patch install`, which plain hosts take for `os patch`.
+// With isDry, the command is only planned.
+func expandShortForm(text string, commands model.Catalogue, isDry bool) string {
+	if isBarePatch(strings.Fields(text), commands) {
 		text = strings.Replace(text, "patch", "patch install", 1)
 	}
 	if isDry && !strings.HasPrefix(text, "plan ") {
@@ -237,25 +333,43 @@ func inFull(text string, commands model.Catalogue, isDry bool) string {
 	return text
 }
 
-// showHelp explains a command of the bot, which needn't be running. Without a config, it explains the command for plain hosts.
-func (c *cli) showHelp(cmd *cobra.Command, words []string) error {
-	commands := builtin.Operations.For(model.HostsCluster)
-	if cfg, err := c.loadWithoutSecrets(); err == nil {
-		commands, _ = jobs.Commands(cfg) // A procedure with a mistake is left out.
-		named, isNamed := cfg.Cluster(grammar.NamedCluster(grammar.Join(words)))
-		if isNamed && named.IsHosts() || !isNamed && cfg.HasHosts() {
-			commands = commands.For(model.HostsCluster)
-		}
+// isBarePatch reports whether the words begin with `patch`, but name no command that begins with it, such as `patch status`.
+// A mistyped second word counts as naming the command.
+func isBarePatch(words []string, commands model.Catalogue) bool {
+	if len(words) == 0 || words[0] != "patch" {
+		return false
 	}
 
-	topic := inFull(grammar.Join(words), commands, false)
+	for _, op := range slices.Concat(commands, builtin.Operations) {
+		name := strings.Fields(op.Name)
+		if name[0] != "patch" {
+			continue
+		}
+		if len(name) == 1 { // A command is itself called `patch`.
+			return false
+		}
+		if len(words) > 1 && len(prose.Nearest(words[1], name[1:2])) > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// showHelp explains the command of the bot that the words name. The bot needn't be running.
+func (c *cli) showHelp(cmd *cobra.Command, words []string) error {
+	commands := c.commandsForHelp(words)
+
+	const isDry = false
+	topic := expandShortForm(grammar.Join(words), commands, isDry)
 	if req, err := grammar.Parse(topic+" --help", commands); err == nil && len(req.Args) > 0 {
-		topic = strings.Join(req.Args, " ")
+		topic = strings.Join(req.Args, " ") // The parser found the command's name among the words.
 	}
 
 	text, err := grammar.Help(commands, topic)
 	if err != nil {
-		if text, _ = grammar.Help(builtin.Operations, topic); text == "" {
+		// The topic may be a built-in command that commands lacks.
+		text, _ = grammar.Help(builtin.Operations, topic)
+		if text == "" {
 			return usageError{err}
 		}
 	}
@@ -263,4 +377,23 @@ func (c *cli) showHelp(cmd *cobra.Command, words []string) error {
 	out := cmd.OutOrStdout()
 	showRaw(out, c.advisor().withExample(out, text)+"\nFlags of the command line:\n"+cmd.LocalFlags().FlagUsages())
 	return nil
+}
+
+// commandsForHelp returns the commands in the form for the cluster that the words name. If they name none, it prefers the form for
+// plain hosts, unless the config has no such hosts.
+func (c *cli) commandsForHelp(words []string) model.Catalogue {
+	cfg, err := c.loadWithoutSecrets()
+	if err != nil {
+		return builtin.Operations.For(model.HostsCluster)
+	}
+
+	commands, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
+	isForHosts := cfg.HasHosts()
+	if named, isNamed := cfg.Cluster(grammar.NamedCluster(grammar.Join(words))); isNamed {
+		isForHosts = named.IsHosts()
+	}
+	if isForHosts {
+		return commands.For(model.HostsCluster)
+	}
+	return commands
 }

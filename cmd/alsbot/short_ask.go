@@ -20,7 +20,7 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// This file has the questions of the short form.
+// This file contains the questions of the short form.
 
 // proposed is the answer to POST /propose.
 type proposed struct {
@@ -28,53 +28,54 @@ type proposed struct {
 	Question *reply.Question
 }
 
-// propose sends a command, asks what the bot wants to know, and follows the run.
-func (c *cli) propose(cmd *cobra.Command, l *local, text string, f shortFlags) error {
-	ask := newAsker(cmd, f.asJSON)
-	p := reply.Proposal{Text: text}
+// propose sends a command to the bot, and follows its run. If the bot needs the person's consent, propose asks for it, and sends the
+// command again. If the bot refuses and offers other commands, the person at a terminal can choose one.
+func (c *cli) propose(cmd *cobra.Command, l *local, text string, flags shortFlags) error {
+	ask := newAsker(cmd, flags.asJSON)
+	proposal := reply.Proposal{Text: text}
 	for {
-		ans, err := l.send(cmd, p, f)
+		answer, err := l.send(cmd, proposal, flags)
 		if err != nil {
 			return err
 		}
 
-		if ans.Question != nil {
-			if err := ask.confirm(cmd.Context(), l, *ans.Question); err != nil {
+		if answer.Question != nil {
+			if err := ask.confirm(cmd.Context(), l, *answer.Question); err != nil {
 				return err
 			}
-			p.At, p.Digest = ans.Question.At, ans.Question.Digest
+			proposal.At, proposal.Digest = answer.Question.At, answer.Question.Digest
 			continue
 		}
 
-		offered := offeredCommands(ans.Answer, l.advisor.catalogue())
+		offered := offeredCommands(answer.Answer, l.advisor.catalogue())
 		if len(offered) == 0 || !ask.hasTerminal {
-			return c.printAnswerOrChanges(cmd, l, p.Text, ans.Answer, f.wait, f.asJSON)
+			return c.printAnswerOrChanges(cmd, l, proposal.Text, answer.Answer, flags.wait, flags.asJSON)
 		}
 
-		if len(ans.Buttons) == 0 {
-			l.advisor.showText(ask.out, ans.Text)
+		if len(answer.Buttons) == 0 {
+			l.advisor.showText(ask.out, answer.Text)
 		}
-		if p.Text, err = ask.pick(cmd.Context(), l.advisor, offered); err != nil {
+		chosen, err := ask.pick(cmd.Context(), l.advisor, offered)
+		if err != nil {
 			return err
 		}
-
-		p = reply.Proposal{Text: inFull(p.Text, l.advisor.commands(), f.dryRun)}
+		proposal = reply.Proposal{Text: expandShortForm(chosen, l.advisor.commands(), flags.dryRun)}
 	}
 }
 
-// offeredCommands returns the commands of which a person can choose one in the place of a refused command. An offer that only fills a
-// form is none.
-func offeredCommands(ans reply.Answer, all model.Catalogue) (commands []string) {
-	if !ans.Bad {
+// offeredCommands returns the commands that a person can choose instead of a refused command. The list ends before the first offer
+// that is no complete command, and only fills a form in Slack.
+func offeredCommands(answer reply.Answer, catalogue model.Catalogue) (commands []string) {
+	if !answer.Bad {
 		return nil
 	}
 
-	for _, b := range ans.Buttons {
+	for _, b := range answer.Buttons {
 		commands = append(commands, b.Command)
 	}
 
-	for _, form := range ans.Forms {
-		if _, err := grammar.ParseForAnyKind(form.Command, all); err != nil {
+	for _, form := range answer.Forms {
+		if _, err := grammar.ParseForAnyKind(form.Command, catalogue); err != nil {
 			return commands
 		}
 		commands = append(commands, form.Command)
@@ -83,24 +84,24 @@ func offeredCommands(ans reply.Answer, all model.Catalogue) (commands []string) 
 	return commands
 }
 
-// send gives the bot a command. With --yes, it is the same as for `do`.
-func (l *local) send(cmd *cobra.Command, p reply.Proposal, f shortFlags) (ans proposed, err error) {
-	p.Key = rand.Text()
-	if f.yes {
-		err = l.decode(cmd.Context(), http.MethodPost, "/ask", p, &ans)
-		return ans, err
+// send sends a proposal to the bot. With --yes, it is sent as `do` sends a command, so the bot asks no question.
+func (l *local) send(cmd *cobra.Command, proposal reply.Proposal, flags shortFlags) (answer proposed, err error) {
+	proposal.Key = rand.Text()
+	if flags.yes {
+		err = l.decode(cmd.Context(), http.MethodPost, "/ask", proposal, &answer)
+		return answer, err
 	}
 
 	waiting := startProgress(cmd.ErrOrStderr(), "checking the servers")
 	defer waiting.end()
 
-	err = l.decode(cmd.Context(), http.MethodPost, "/propose", p, &ans)
+	err = l.decode(cmd.Context(), http.MethodPost, "/propose", proposal, &answer)
 	if err != nil && strings.HasPrefix(err.Error(), unknownPath) {
-		err = advised{errors.New("the running alsbot is older than this program, and has no short form"),
+		return answer, advisedError{errors.New("the running alsbot is older than this program, and has no short form"),
 			"Restart it with this version, or put `do` before the command"}
 	}
 
-	return ans, err
+	return answer, err
 }
 
 // asker asks the person at the terminal. Its questions go to stderr, so that they stay out of a result that is redirected.
@@ -110,25 +111,29 @@ type asker struct {
 	hasTerminal bool
 }
 
+// newAsker returns an asker for a command. It can ask only if both stdin and stderr are a terminal, and no JSON is wanted.
 func newAsker(cmd *cobra.Command, asJSON bool) asker {
-	in, isFile := cmd.InOrStdin().(*os.File)
+	stdin, isFile := cmd.InOrStdin().(*os.File)
+	readsTerminal := isFile && term.IsTerminal(int(stdin.Fd()))
+
 	a := asker{in: bufio.NewReader(cmd.InOrStdin()), out: cmd.ErrOrStderr()}
-	a.hasTerminal = isFile && term.IsTerminal(int(in.Fd())) && isTerminal(a.out) && !asJSON
+	a.hasTerminal = readsTerminal && isTerminal(a.out) && !asJSON
 	if asJSON {
-		a.out = io.Discard // Programs read the error there.
+		a.out = io.Discard // Programs read the JSON of an error from stderr.
 	}
 	return a
 }
 
 var errDeclined = errors.New("nothing started")
 
-// read returns the answer to a question, in lower case.
+// read asks a question, and returns the answer in lower case. It returns errDeclined if the input or ctx ends first.
 func (a asker) read(ctx context.Context, question string) (string, error) {
 	s := screenOf(a.out)
 	_, _ = io.WriteString(a.out, s.styled(bold, s.plain(question))+" ")
+
 	typed := make(chan string, 1)
 	go func() {
-		text, _ := a.in.ReadString('\n') // The end of the input is no yes.
+		text, _ := a.in.ReadString('\n') // The end of the input doesn't count as yes.
 		typed <- text
 	}()
 
@@ -147,25 +152,28 @@ func (a asker) read(ctx context.Context, question string) (string, error) {
 // agree returns an error unless the person answers a question with yes.
 func (a asker) agree(ctx context.Context, question string) error {
 	answer, err := a.read(ctx, question+" [y/N]")
-	if err == nil && answer != "y" && answer != "yes" {
+	if err != nil {
+		return err
+	}
+	if answer != "y" && answer != "yes" {
 		return errDeclined
 	}
-	return err
+	return nil
 }
 
 // confirm shows what a command is going to do, and returns an error unless the person agrees.
 func (a asker) confirm(ctx context.Context, l *local, q reply.Question) error {
 	showRequest(a.out, l.advisor, q.Headline, q.Lines)
 	if !a.hasTerminal {
-		return usageError{advised{errors.New("nothing started, because there is no terminal to ask"), "To answer yes, add --yes"}}
+		return usageError{advisedError{errors.New("nothing started, because there is no terminal to ask"), "To answer yes, add --yes"}}
 	}
 	return a.agree(ctx, "Go ahead?")
 }
 
-// pick returns the command that the person chooses by its number or by its cluster.
-func (a asker) pick(ctx context.Context, shell advisor, commands []string) (string, error) {
+// pick returns the command that the person chooses by its number or by its cluster. A single command only needs a yes.
+func (a asker) pick(ctx context.Context, adv advisor, commands []string) (string, error) {
 	if len(commands) == 1 {
-		return commands[0], a.agree(ctx, "Run "+shell.forShell(commands[0])+"?")
+		return commands[0], a.agree(ctx, "Run "+adv.forShell(commands[0])+"?")
 	}
 
 	for i, command := range commands {
@@ -177,8 +185,11 @@ func (a asker) pick(ctx context.Context, shell advisor, commands []string) (stri
 		if err != nil || answer == "" {
 			return "", errDeclined
 		}
+
 		for i, command := range commands {
-			if cluster := grammar.NamedCluster(command); answer == strconv.Itoa(i+1) || cluster != "" && answer == cluster || answer == "@"+cluster {
+			cluster := grammar.NamedCluster(command)
+			namesCluster := answer == cluster || answer == "@"+cluster
+			if answer == strconv.Itoa(i+1) || namesCluster {
 				return command, nil
 			}
 		}
@@ -189,7 +200,7 @@ func (a asker) pick(ctx context.Context, shell advisor, commands []string) (stri
 // showRequest prints what an approver would read of a plan.
 func showRequest(out io.Writer, a advisor, headline string, lines []string) {
 	s := screenOf(out)
-	line(out, s.styled(bold, wrap(s.oneLine(headline), s.columns, 0)))
+	printLine(out, s.styled(bold, wrap(s.oneLine(headline), s.columns, 0)))
 	for _, text := range lines {
 		a.showText(out, text)
 	}

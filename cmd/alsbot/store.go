@@ -19,8 +19,7 @@ import (
 	"alsbot/store"
 )
 
-// The commands below work on the whole store: through the bot or, if no bot
-// runs, on the file.
+// This file works on the whole store: through the bot or, if no bot runs, directly.
 
 func (c *cli) snapshot() *cobra.Command {
 	return &cobra.Command{
@@ -44,19 +43,20 @@ func (c *cli) snapshot() *cobra.Command {
 				return fmt.Errorf("taking a snapshot: %w", err)
 			}
 
-			whole, err := filepath.Abs(args[0])
+			absPath, err := filepath.Abs(args[0])
 			if err != nil {
 				return err
 			}
 
-			_, err = fmt.Fprintf(shown{cmd.OutOrStdout()}, "%s is a copy of the store. To restore it, %s\nthen start it and run `alsbot reconcile`\n",
-				args[0], restoreLines(cfg.Store.Engine, whole, cfg.Store.Path))
+			_, err = fmt.Fprintf(formattingWriter{cmd.OutOrStdout()},
+				"%s is a copy of the store. To restore it, %s\nthen start it and run `alsbot reconcile`\n",
+				args[0], restoreAdvice(cfg.Store.Engine, absPath, cfg.Store.Path))
 			return err
 		},
 	}
 }
 
-// snapshotToLocations has the running bot write a snapshot to the locations of store.snapshots.
+// snapshotToLocations asks the running bot to write a snapshot to the locations of store.snapshots.
 func snapshotToLocations(cmd *cobra.Command, cfg *config.Config) error {
 	if len(cfg.Store.Snapshots.To) == 0 {
 		return wrongUsage(cmd, nil)
@@ -66,6 +66,10 @@ func snapshotToLocations(cmd *cobra.Command, cfg *config.Config) error {
 	p := startProgress(cmd.ErrOrStderr(), "copying the store")
 	err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodPost, "/snapshots", nil, &answer)
 	p.end()
+	if err != nil {
+		return err
+	}
+
 	for _, place := range answer.Places {
 		show(cmd.OutOrStdout(), "Written and read back: "+place)
 	}
@@ -77,22 +81,21 @@ func snapshotToLocations(cmd *cobra.Command, cfg *config.Config) error {
 	if answer.Failure != "" {
 		return errors.New(answer.Failure)
 	}
-	return err
+	return nil
 }
 
-// takeSnapshot writes the complete file, or leaves an existing one as it is. It
-// counts the bytes on p.
+// takeSnapshot writes a snapshot of the store to file, and counts the bytes on p. After an error, an existing file stays as it is.
 func takeSnapshot(ctx context.Context, cfg *config.Config, file string, p *progress) error {
 	if isDir(file) {
 		return fmt.Errorf("%s is a directory: name a file in it", file)
 	}
 	if _, err := os.Stat(file); errors.Is(err, os.ErrPermission) {
-		return advised{fmt.Errorf("can't write %s: %w", file, os.ErrPermission), "Name a file in a directory that you may write to"}
+		return advisedError{fmt.Errorf("can't write %s: %w", file, os.ErrPermission), "Name a file in a directory that you may write to"}
 	}
 	if dir := filepath.Dir(file); !isDir(dir) {
 		return fmt.Errorf("there is no directory %s", dir)
 	}
-	if same(file, cfg.Store.Path) { // The bot would keep writing to a file that has been replaced.
+	if sameFile(file, cfg.Store.Path) { // The bot would keep writing to a file that was replaced.
 		return fmt.Errorf("%s is the store itself (store.path): name another file", file)
 	}
 
@@ -102,41 +105,48 @@ func takeSnapshot(ctx context.Context, cfg *config.Config, file string, p *progr
 	}
 	defer f.Cleanup() //nolint:errcheck // only removes the temporary file
 
-	whole, err := filepath.Abs(file)
-	if err != nil {
+	if err := writeSnapshot(ctx, cfg, file, io.MultiWriter(f, p)); err != nil {
 		return err
 	}
-
-	body, err := newLocalOfAnyRelease(cfg.Admin.Socket).ask(ctx, http.MethodGet, "/snapshot?"+url.Values{"file": {whole}}.Encode(), nil)
-	switch {
-	case errors.Is(err, errNotRunning):
-		err = copyStore(ctx, cfg, io.MultiWriter(f, p))
-	case err == nil:
-		_, err = io.Copy(io.MultiWriter(f, p), body)
-		err = errors.Join(err, body.Close())
-	}
-	if err != nil {
-		return err
-	}
-
 	return f.CloseAtomicallyReplace()
 }
 
-// copyStore copies the store while no bot runs, and leaves it as it is.
+// writeSnapshot writes a snapshot to w, through the bot or, if no bot runs, from the store. file is the snapshot's name, which the bot
+// records in the audit log.
+func writeSnapshot(ctx context.Context, cfg *config.Config, file string, w io.Writer) error {
+	absPath, err := filepath.Abs(file)
+	if err != nil {
+		return err
+	}
+
+	path := "/snapshot?" + url.Values{"file": {absPath}}.Encode()
+	body, err := newLocalOfAnyRelease(cfg.Admin.Socket).ask(ctx, http.MethodGet, path, nil)
+	if errors.Is(err, errNotRunning) {
+		return copyStore(ctx, cfg, w)
+	}
+	if err != nil {
+		return err
+	}
+
+	_, err = io.Copy(w, body)
+	return errors.Join(err, body.Close())
+}
+
+// copyStore writes a snapshot of the store to w while no bot runs. The store stays as it is.
 func copyStore(ctx context.Context, cfg *config.Config, w io.Writer) error {
 	if cfg.Store.Engine == "bolt" {
-		if err := hasFile(cfg.Store.Path); err != nil {
+		if err := checkStoreExists(cfg.Store.Path); err != nil {
 			return err
 		}
 	}
 	return app.WriteRecords(ctx, cfg, w)
 }
 
-// same reports whether both names exist and refer to the same file.
-func same(a, b string) bool {
-	one, err := os.Stat(a)
-	other, err2 := os.Stat(b)
-	return err == nil && err2 == nil && os.SameFile(one, other)
+// sameFile reports whether both names exist and refer to the same file.
+func sameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
 
 func isDir(path string) bool {
@@ -144,21 +154,23 @@ func isDir(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// offline opens the store directly, for when no bot runs.
-func offline(cfg *config.Config, fn func(store.Store) error) error {
-	return withStore(cfg, func() (store.Store, error) { return app.OpenStore(cfg) }, func(st store.Store) error {
+// withIdleStore calls fn with the store itself, while no bot runs. Afterwards it updates the audit log's head file, even if fn failed,
+// because fn may have written an entry.
+func withIdleStore(cfg *config.Config, fn func(store.Store) error) error {
+	open := func() (store.Store, error) { return app.OpenStore(cfg) }
+	return withStore(cfg, open, func(st store.Store) error {
 		return errors.Join(fn(st), app.KeepHead(cfg, st))
 	})
 }
 
-// offlineCopy is offline for what only reads: fn gets a copy.
-func offlineCopy(cfg *config.Config, fn func(store.Store) error) error {
+// withStoreCopy calls fn with a temporary copy of the store, while no bot runs. It is for commands that only read.
+func withStoreCopy(cfg *config.Config, fn func(store.Store) error) error {
 	return withStore(cfg, func() (store.Store, error) { return app.OpenCopy(cfg) }, fn)
 }
 
-// offlineRead is offline for a reading that the audit log records. A store of an earlier schema stays as it is: fn then gets
-// a copy, and a warning goes to errOut.
-func offlineRead(ctx context.Context, cfg *config.Config, errOut io.Writer, fn func(store.Store) error) error {
+// withStoreForReading works like withIdleStore, for a read that the audit log records. It doesn't migrate a store of an earlier schema:
+// fn then gets a copy, and a warning goes to errOut.
+func withStoreForReading(ctx context.Context, cfg *config.Config, errOut io.Writer, fn func(store.Store) error) error {
 	copied := false
 	open := func() (st store.Store, err error) {
 		st, copied, err = app.OpenToRead(ctx, cfg)
@@ -175,12 +187,14 @@ func offlineRead(ctx context.Context, cfg *config.Config, errOut io.Writer, fn f
 	})
 }
 
+// withStore opens the store with open, calls fn with it, and closes it. It fails if the store's file doesn't exist.
 func withStore(cfg *config.Config, open func() (store.Store, error), fn func(store.Store) error) error {
 	if cfg.Store.Engine == "bolt" {
-		if err := hasFile(cfg.Store.Path); err != nil {
+		if err := checkStoreExists(cfg.Store.Path); err != nil {
 			return err
 		}
 	}
+
 	st, err := open()
 	if err != nil {
 		return err
@@ -188,15 +202,15 @@ func withStore(cfg *config.Config, open func() (store.Store, error), fn func(sto
 	return errors.Join(fn(st), st.Close())
 }
 
-// hasFile returns an error if there is no store at path, which OpenStore would
-// create.
-func hasFile(path string) error {
+// checkStoreExists returns an error if there is no store at path. Without this check, OpenStore would create an empty store.
+func checkStoreExists(path string) error {
 	_, err := os.Stat(path)
-	if !errors.Is(err, os.ErrNotExist) {
-		if err != nil {
-			err = fmt.Errorf("looking for the store: %w", err)
-		}
-		return err
+	if errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("there is no store at %s (store.path): `alsbot serve` creates it at its first start. "+
+			"If there should be one, check the directory and --config", path)
 	}
-	return fmt.Errorf("there is no store at %s (store.path): `alsbot serve` creates it at its first start. If there should be one, check the directory and --config", path)
+	if err != nil {
+		return fmt.Errorf("looking for the store: %w", err)
+	}
+	return nil
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/dustin/go-humanize"
@@ -14,7 +15,10 @@ import (
 )
 
 func (c *cli) store() *cobra.Command {
-	cmd := &cobra.Command{Use: "store", Short: "move the store to another engine", Example: "  alsbot store copy --from bolt:alsbot.db --to etcd:"}
+	cmd := &cobra.Command{
+		Use: "store", Short: "move the store to another engine",
+		Example: "  alsbot store copy --from bolt:alsbot.db --to etcd:",
+	}
 	requireSubcommand(cmd)
 	cmd.AddCommand(c.storeCopy())
 	return cmd
@@ -38,26 +42,13 @@ func (c *cli) storeCopy() *cobra.Command {
 			}
 
 			p := startProgress(cmd.ErrOrStderr(), "copying the store")
-			n, err := app.CopyStore(cmd.Context(), cfg, from, to, replace, p)
+			copied, err := app.CopyStore(cmd.Context(), cfg, from, to, replace, p)
 			p.end()
 			if err != nil {
 				return fmt.Errorf("copying the store: %w", err)
 			}
 
-			records := "all records"
-			if n.Records > 0 {
-				records = english.Plural(n.Records, "record", "")
-			}
-
-			engine, _, _ := strings.Cut(to, ":")
-			next := "Do not start it with the old store again: that store lacks the later runs"
-			if n.Moved != "" {
-				next = "The old store is now " + n.Moved
-			}
-
-			_, err = fmt.Fprintf(shown{cmd.OutOrStdout()}, "Copied and compared: %s, and the output of %s (%s).\nSet store.engine to %s, then start alsbot. %s\n",
-				records, english.Plural(n.Outputs, "step", ""), humanize.IBytes(uint64(n.Bytes)), engine, next)
-			return err
+			return printCopied(cmd.OutOrStdout(), copied, to)
 		},
 	}
 
@@ -67,8 +58,27 @@ func (c *cli) storeCopy() *cobra.Command {
 	return cmd
 }
 
-// restoreLines say how a snapshot is put back.
-func restoreLines(engine, snapshot, path string) string {
+// printCopied prints what was copied into the store to, such as "etcd:", and how to start alsbot with that store.
+func printCopied(out io.Writer, copied app.Copied, to string) error {
+	records := "all records"
+	if copied.Records > 0 {
+		records = english.Plural(copied.Records, "record", "")
+	}
+
+	engine, _, _ := strings.Cut(to, ":")
+	next := "Do not start it with the old store again: that store lacks the later runs"
+	if copied.Moved != "" {
+		next = "The old store is now " + copied.Moved
+	}
+
+	_, err := fmt.Fprintf(formattingWriter{out},
+		"Copied and compared: %s, and the output of %s (%s).\nSet store.engine to %s, then start alsbot. %s\n",
+		records, english.Plural(copied.Outputs, "step", ""), humanize.IBytes(uint64(copied.Bytes)), engine, next)
+	return err
+}
+
+// restoreAdvice says how to restore the file snapshot as the store at path.
+func restoreAdvice(engine, snapshot, path string) string {
 	if engine == "etcd" {
 		return "stop all replicas and run\n  alsbot store copy --from " + shell.Quote("bolt:"+snapshot) + " --to etcd: --replace"
 	}

@@ -14,7 +14,7 @@ import (
 
 const (
 	columnGap = 2
-	rowIndent = "  " // A row that is too long for one line goes on with this indentation.
+	rowIndent = "  " // A row that is too long for one line continues with this indentation.
 	// minLastColumn is the narrowest last column that is still easy to read when it is wrapped.
 	minLastColumn = 24
 )
@@ -25,58 +25,69 @@ func table(out io.Writer, rows [][]string) error {
 	return err
 }
 
-// header matches a row that has only the names of columns.
-var header = regexp.MustCompile(`^[A-Z]{2}[A-Z ]*$`)
+// headerRow matches a row that contains only the names of columns.
+var headerRow = regexp.MustCompile(`^[A-Z]{2}[A-Z ]*$`)
 
-// table lays out rows. On a terminal that is too narrow, it wraps the last column. If the other columns leave no room for that, a row
-// goes on in indented lines.
+// table lays out rows in columns. On a terminal that is too narrow, it wraps the last column. If the other columns leave too little
+// space for that, a row continues in indented lines.
 func (s screen) table(rows [][]string) string {
-	measure := ansi.StringWidth
-	if !s.terminal { // Programs may cut a pipe's columns by counting characters.
-		measure = utf8.RuneCountInString
-	}
-
-	var width []int
+	var widths []int
 	cells := make([][]string, len(rows))
 	for r, row := range rows {
 		for i, cell := range row {
-			cells[r] = append(cells[r], strings.ReplaceAll(s.plain(cell), "\n", " "))
-			if i == len(width) {
-				width = append(width, 0)
+			cell = strings.ReplaceAll(s.plain(cell), "\n", " ")
+			cells[r] = append(cells[r], cell)
+			if i == len(widths) {
+				widths = append(widths, 0)
 			}
-			width[i] = max(width[i], measure(cells[r][i]))
+			widths[i] = max(widths[i], s.cellWidth(cell))
 		}
 	}
 
 	var b strings.Builder
 	for _, row := range cells {
-		isHeader := header.MatchString(strings.Join(row, " "))
-		var at, pad int // at is the cursor's column, and pad is the number of blanks before the next cell.
-		for i, cell := range row {
-			start := at + pad
-			wrapsInPlace := i == len(row)-1 && s.columns-start >= max(minLastColumn, longestWord(cell))
-			if at > 0 && s.columns > 0 && start+measure(cell) > s.columns && !wrapsInPlace {
-				b.WriteByte('\n')
-				start, pad = len(rowIndent), len(rowIndent)
-			}
-
-			text := strings.ReplaceAll(wrap(cell, s.columns-start, 0), "\n", "\n"+strings.Repeat(" ", start))
-			if isHeader {
-				text = s.styled(bold, text)
-			}
-
-			b.WriteString(strings.Repeat(" ", pad) + s.paint(text))
-			at = start + measure(cell)
-			pad = width[i] - measure(cell) + columnGap
-		}
-
-		b.WriteByte('\n')
+		s.writeRow(&b, row, widths)
 	}
-
 	return b.String()
 }
 
-// showReport prints a text in columns. If rows is a table in that text, a terminal gets the table fitted to its width.
+// cellWidth returns how many columns a cell takes. For a pipe it counts characters, because programs may cut columns in that way.
+func (s screen) cellWidth(cell string) int {
+	if !s.terminal {
+		return utf8.RuneCountInString(cell)
+	}
+	return ansi.StringWidth(cell)
+}
+
+// writeRow writes one row of a table whose columns have these widths. A cell that doesn't fit moves to an indented new line, unless it
+// is the last cell and has enough space to wrap where it stands.
+func (s screen) writeRow(b *strings.Builder, row []string, widths []int) {
+	isHeader := headerRow.MatchString(strings.Join(row, " "))
+	var cursor, pad int // cursor is the current column, and pad is the number of blanks before the next cell.
+	for i, cell := range row {
+		start := cursor + pad
+		width := s.cellWidth(cell)
+		overflows := s.columns > 0 && start+width > s.columns
+		wrapsInPlace := i == len(row)-1 && s.columns-start >= max(minLastColumn, longestWord(cell))
+		if cursor > 0 && overflows && !wrapsInPlace {
+			b.WriteByte('\n')
+			start, pad = len(rowIndent), len(rowIndent)
+		}
+
+		text := wrap(cell, s.columns-start, 0)
+		text = strings.ReplaceAll(text, "\n", "\n"+strings.Repeat(" ", start))
+		if isHeader {
+			text = s.styled(bold, text)
+		}
+		b.WriteString(strings.Repeat(" ", pad) + s.paint(text))
+
+		cursor = start + width
+		pad = widths[i] - width + columnGap
+	}
+	b.WriteByte('\n')
+}
+
+// showReport prints a text that is laid out in columns. If rows is a table in that text, a terminal gets the table fitted to its width.
 func showReport(out io.Writer, text string, rows [][]string) {
 	s := screenOf(out)
 	if !s.terminal {
@@ -85,20 +96,20 @@ func showReport(out io.Writer, text string, rows [][]string) {
 	}
 
 	text = strings.TrimRight(text, "\n") + "\n"
-	if before, shown, after := prose.CutTable(text, rows); shown != nil {
-		line(out, s.report(before)+s.table(shown)+s.report(after))
+	if before, tableRows, after := prose.CutTable(text, rows); tableRows != nil {
+		printLine(out, s.report(before)+s.table(tableRows)+s.report(after))
 		return
 	}
 
-	line(out, s.report(text))
+	printLine(out, s.report(text))
 }
 
-// report wraps a text in columns, and makes its headers stand out.
+// report wraps a text that is laid out in columns, and makes its headers stand out. An example stays whole, so that it can be copied.
 func (s screen) report(text string) string {
 	lines := strings.Split(s.plain(text), "\n")
 	for i, l := range lines {
 		switch {
-		case header.MatchString(l):
+		case headerRow.MatchString(l):
 			lines[i] = s.styled(bold, l)
 		case !strings.HasPrefix(l, grammar.ExampleLabel):
 			lines[i] = s.hanging(l)

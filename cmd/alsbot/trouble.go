@@ -11,27 +11,27 @@ import (
 	"alsbot/internal/model"
 )
 
-// advised is an error and what to do about it.
-type advised struct {
+// advisedError is an error together with what to do about it.
+type advisedError struct {
 	error
 	next string // next is the advice, in whole sentences.
 }
 
-func (a advised) Error() string { return a.error.Error() + ". " + a.next }
-func (a advised) Unwrap() error { return a.error }
+func (a advisedError) Error() string { return a.error.Error() + ". " + a.next }
+func (a advisedError) Unwrap() error { return a.error }
 
-// apart splits an error into the problem and the advice. next is "" if the error has no separate advice.
-func apart(err error) (what, next string) {
-	var own advised
-	var refused *model.Refusal
-	var node *executor.Error
+// splitAdvice splits an error's text into the problem and the advice. next is "" if the error has no separate advice.
+func splitAdvice(err error) (what, next string) {
+	var withAdvice advisedError
+	var refusal *model.Refusal
+	var nodeErr *executor.Error
 	switch {
-	case errors.As(err, &own):
-		next = own.next
-	case errors.As(err, &refused):
-		next = refused.Next.Text
-	case errors.As(err, &node):
-		next = node.Next
+	case errors.As(err, &withAdvice):
+		next = withAdvice.next
+	case errors.As(err, &refusal):
+		next = refusal.Next.Text
+	case errors.As(err, &nodeErr):
+		next = nodeErr.Next
 	}
 
 	return strings.TrimRight(strings.TrimSuffix(err.Error(), next), ".;: "), next
@@ -49,16 +49,18 @@ func printError(out io.Writer, a advisor, err error, asJSON bool) {
 		a.showText(out, "alsbot: "+err.Error())
 		return
 	}
-	what, next := apart(err)
-	_ = printJSON(out, struct {
+
+	what, next := splitAdvice(err)
+	failure := struct {
 		Error string `json:"error"`
 		Next  string `json:"next,omitempty"`
-	}{inert(what), inert(next)}) // A write error is ignored, because the exit status reports the failure too.
+	}{sanitize(what), sanitize(next)}
+	_ = printJSON(out, failure) // A write error is ignored, because the exit status reports the failure too.
 }
 
 // printJSON prints a value on one line.
 func printJSON(out io.Writer, v any) error {
-	e := json.NewEncoder(out)
-	e.SetEscapeHTML(false)
-	return e.Encode(v)
+	encoder := json.NewEncoder(out)
+	encoder.SetEscapeHTML(false)
+	return encoder.Encode(v)
 }

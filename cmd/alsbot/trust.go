@@ -10,6 +10,7 @@ import (
 	"alsbot/app"
 	"alsbot/app/trust"
 	"alsbot/executor"
+	"alsbot/internal/config"
 )
 
 func (c *cli) trust() *cobra.Command {
@@ -24,43 +25,51 @@ func (c *cli) trust() *cobra.Command {
 			if err != nil {
 				return err
 			}
-
-			hasAdded := false
-			note := func(t trust.Addition) error {
-				err := noteTrust(cmd.Context(), cfg, t)
-				hasAdded = err == nil && t.Failed == ""
-				return err
-			}
-
-			p := startProgress(cmd.ErrOrStderr(), "asking the nodes")
-			defer p.end()
-
-			out := io.Writer(shown{p.above(cmd.OutOrStdout())})
-			keys := []map[string]string{}
-			each := func(k executor.HostKeyOf) {
-				_, _ = fmt.Fprintf(out, "%-9s  %-22s  %-20s  %s\n", k.Standing, k.Addr, k.Type, k.Fingerprint)
-				key := map[string]string{"standing": string(k.Standing), "address": k.Addr, "type": k.Type, "fingerprint": k.Fingerprint}
-				if k.Note != "" {
-					_, _ = fmt.Fprintf(out, "%-9s  %s\n", "", k.Note)
-					key["note"] = k.Note
-				}
-				keys = append(keys, key)
-			}
-
-			if !asJSON {
-				return app.Trust(cmd.Context(), cfg, args[0], yes, note, each, out)
-			}
-
-			out = io.Discard
-			err = app.Trust(cmd.Context(), cfg, args[0], yes, note, each, out)
-			if err != nil && !hasAdded {
-				return err
-			}
-			return errors.Join(err, printJSON(cmd.OutOrStdout(), keys))
+			return trustKeys(cmd, cfg, args[0], yes, asJSON)
 		},
 	}
 
 	jsonFlag(cmd, &asJSON)
 	cmd.Flags().BoolVar(&yes, "yes", false, "add the keys; first compare the fingerprints with the nodes' consoles")
 	return cmd
+}
+
+// trustKeys shows the host keys of a cluster, as lines or as JSON. With add, it also adds the unknown keys to known_hosts.
+func trustKeys(cmd *cobra.Command, cfg *config.Config, cluster string, add, asJSON bool) error {
+	hasAdded := false
+	note := func(addition trust.Addition) error {
+		err := noteTrust(cmd.Context(), cfg, addition)
+		hasAdded = err == nil && addition.Failed == ""
+		return err
+	}
+
+	p := startProgress(cmd.ErrOrStderr(), "asking the nodes")
+	defer p.end()
+
+	var out io.Writer = formattingWriter{p.above(cmd.OutOrStdout())}
+	if asJSON {
+		out = io.Discard
+	}
+
+	keys := []map[string]string{}
+	onKey := func(k executor.HostKeyOf) {
+		_, _ = fmt.Fprintf(out, "%-9s  %-22s  %-20s  %s\n", k.Standing, k.Addr, k.Type, k.Fingerprint)
+		key := map[string]string{"standing": string(k.Standing), "address": k.Addr, "type": k.Type, "fingerprint": k.Fingerprint}
+		if k.Note != "" {
+			_, _ = fmt.Fprintf(out, "%-9s  %s\n", "", k.Note)
+			key["note"] = k.Note
+		}
+		keys = append(keys, key)
+	}
+
+	err := app.Trust(cmd.Context(), cfg, cluster, add, note, onKey, out)
+	if !asJSON {
+		return err
+	}
+	if err != nil && !hasAdded {
+		return err
+	}
+
+	// Keys that were added are listed even after an error.
+	return errors.Join(err, printJSON(cmd.OutOrStdout(), keys))
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/charmbracelet/x/ansi"
 )
 
-// A terminal that doesn't report its size is assumed to have this one.
+// A terminal that doesn't report its size is assumed to have this size.
 const usualColumns, usualLines = 80, 24
 
-// width returns the number of columns for a layout that can't do without one.
+// width returns the number of columns, or the usual number if the terminal doesn't report it.
 func (s screen) width() int { return cmp.Or(s.columns, usualColumns) }
 
 // redrawableLines returns how many lines can be redrawn. The cursor can't return to a line that has scrolled away.
@@ -32,23 +32,23 @@ func padded(cell string, width int) string {
 // unbreakable matches a word with the blanks before it. A command in back-ticks counts as a part of one word.
 var unbreakable = regexp.MustCompile(" *(?:`[^`]+`|[^ ])+")
 
-// wrap breaks a line at blanks, and indents the lines after the first. A word that is too long stays whole, so that it can be copied.
-// ansi.Wordwrap can't do this job: it also breaks at hyphens, which would tear flags and the names of hosts.
+// wrap breaks a line at blanks so that it fits width, and indents the lines after the first. A word that is too long stays whole, so that
+// it can be copied. ansi.Wordwrap can't do this job: it also breaks at hyphens, which would tear flags and the names of hosts.
 func wrap(text string, width, indent int) string {
 	if width <= 0 || ansi.StringWidth(text) <= width {
 		return text
 	}
 
 	var b strings.Builder
-	at := 0
+	column := 0
 	for _, word := range unbreakable.FindAllString(text, -1) {
-		if at > indent && at+ansi.StringWidth(word) > width {
+		if column > indent && column+ansi.StringWidth(word) > width {
 			b.WriteByte('\n')
 			word = strings.Repeat(" ", indent) + strings.TrimLeft(word, " ")
-			at = 0
+			column = 0
 		}
 		b.WriteString(word)
-		at += ansi.StringWidth(word)
+		column += ansi.StringWidth(word)
 	}
 
 	return b.String()
@@ -57,7 +57,7 @@ func wrap(text string, width, indent int) string {
 // synopsis matches the optional flags in the description of a command's form.
 var synopsis = regexp.MustCompile(` \[--\w`)
 
-// longestWord returns the width below which wrap can't bring a text.
+// longestWord returns the width of the longest word of a text. wrap can't make the text narrower than that.
 func longestWord(text string) (width int) {
 	for _, word := range unbreakable.FindAllString(text, -1) {
 		width = max(width, ansi.StringWidth(strings.TrimLeft(word, " ")))
@@ -68,51 +68,60 @@ func longestWord(text string) (width int) {
 // paragraphs formats alsbot's own text for the screen. An indented line is something to copy, and is never wrapped.
 func (s screen) paragraphs(text string) string {
 	lines := strings.Split(s.plain(text), "\n")
-	for i, l := range lines {
-		if s.terminal { // Nobody pastes a synopsis, so it may be wrapped.
-			l = inTicks.ReplaceAllStringFunc(l, func(span string) string {
-				if synopsis.MatchString(span) {
-					return strings.Trim(span, "`")
-				}
-				return span
-			})
+	for i, line := range lines {
+		if s.terminal {
+			line = inTicks.ReplaceAllStringFunc(line, unquoteSynopsis)
 		}
 
-		if strings.HasPrefix(l, "- ") {
-			lines[i] = wrap(l, s.columns, len("- "))
-		} else if !strings.HasPrefix(l, " ") && !strings.HasPrefix(l, "\t") {
-			lines[i] = wrap(l, s.columns, 0)
+		isIndented := strings.HasPrefix(line, " ") || strings.HasPrefix(line, "\t")
+		switch {
+		case strings.HasPrefix(line, "- "):
+			lines[i] = wrap(line, s.columns, len("- "))
+		case !isIndented:
+			lines[i] = wrap(line, s.columns, 0)
 		}
 	}
 
-	return s.words(strings.Join(lines, "\n"))
+	return s.formatSentence(strings.Join(lines, "\n"))
+}
+
+// unquoteSynopsis removes the back-ticks around a synopsis, and returns any other span unchanged. Nobody pastes a synopsis, so it may be
+// wrapped.
+func unquoteSynopsis(span string) string {
+	if synopsis.MatchString(span) {
+		return strings.Trim(span, "`")
+	}
+	return span
 }
 
 // lastColumn matches the part of a line that stands before its last column, or else its indentation and its bullet.
 var lastColumn = regexp.MustCompile(`^.*[^ ]  +|^ *(?:[-•] )?`)
 
-// hanging wraps each line of a text in columns, so that its last column goes on below itself.
+// hanging wraps each line of a text that is laid out in columns, so that its last column continues below itself. If that column is too
+// narrow, the line continues with a small indentation instead.
 func (s screen) hanging(text string) string {
 	lines := strings.Split(text, "\n")
-	for i, l := range lines {
-		head := lastColumn.FindString(l)
+	for i, line := range lines {
+		head := lastColumn.FindString(line)
 		indent := ansi.StringWidth(head)
-		if s.columns-indent < max(minLastColumn, longestWord(l[len(head):])) {
-			indent = len(l) - len(strings.TrimLeft(l, " ")) + len(rowIndent)
+		neededWidth := max(minLastColumn, longestWord(line[len(head):]))
+		if s.columns-indent < neededWidth {
+			leadingBlanks := len(line) - len(strings.TrimLeft(line, " "))
+			indent = leadingBlanks + len(rowIndent)
 		}
-		lines[i] = wrap(l, s.columns, indent)
+		lines[i] = wrap(line, s.columns, indent)
 	}
 	return strings.Join(lines, "\n")
 }
 
-// wrapped is like shown, for whole lines whose last column may be too long for the terminal.
-type wrapped struct{ out io.Writer }
+// wrappingWriter works like formattingWriter, but also wraps the last column of each line. Each write must consist of whole lines.
+type wrappingWriter struct{ out io.Writer }
 
-func (w wrapped) Write(p []byte) (int, error) {
+func (w wrappingWriter) Write(p []byte) (int, error) {
 	s := screenOf(w.out)
 	if !s.terminal {
 		return w.out.Write(p)
 	}
-	_, err := io.WriteString(w.out, s.words(s.hanging(s.plain(string(p)))))
+	_, err := io.WriteString(w.out, s.formatSentence(s.hanging(s.plain(string(p)))))
 	return len(p), err
 }
