@@ -1,4 +1,4 @@
-// Package action names what people can do in Slack. It has the IDs and values that travel to Slack with a button or a modal
+// Package action names what people can do in Slack. It contains the IDs and values that travel to Slack with a button or a modal
 // and come back with a press, and the commands that the buttons stand for. Views write these IDs, and the inbox reads them.
 //
 // Messages stay in Slack for years, so an ID must never change. In the bot, only commands.go and package label name operations.
@@ -44,7 +44,7 @@ const (
 // ChooseCluster is the action ID of the menu on the Home tab. The value of an option is a cluster's name.
 const ChooseCluster = "choose-cluster"
 
-// The prefixes of action IDs. A suffix follows, because Slack wants each ID to be unique in its block.
+// The prefixes of action IDs. A suffix follows, because Slack requires each ID to be unique in its block.
 const (
 	// OfferPrefix marks a command that a run's verdict suggests. The value is the run's ID and the number of the suggestion.
 	OfferPrefix = "offer-"
@@ -86,12 +86,12 @@ const NoRun = "-"
 const digestPrefixLen = 12
 
 // DigestPrefix returns the part of a digest that is shown to people and stored in buttons.
-func DigestPrefix(d string) string { return d[:min(len(d), digestPrefixLen)] }
+func DigestPrefix(digest string) string { return digest[:min(len(digest), digestPrefixLen)] }
 
 // ButtonValue returns the value of a button that is about one plan of a run.
 func ButtonValue(run, digest string) string { return run + " " + DigestPrefix(digest) }
 
-// CommandDigest returns a short digest of a command. With it, a press can be refused if the command has changed since the button
+// CommandDigest returns a short digest of a command. With this digest, a press can be refused if the command changed since the button
 // was shown.
 func CommandDigest(command string) string {
 	sum := sha256.Sum256([]byte(command))
@@ -107,16 +107,17 @@ func ShownPlan(r runs.Run) string {
 }
 
 // ParseShown decodes a result of ShownPlan. It returns the zero value for any other text.
-func ParseShown(text string) (p reply.ShownPlan) {
-	stamp, digest, _ := strings.Cut(strings.TrimPrefix(text, ShownPrefix), "/")
-	if n, err := strconv.ParseInt(stamp, 10, 64); err == nil {
-		p = reply.ShownPlan{At: time.Unix(0, n), Digest: digest}
+func ParseShown(text string) reply.ShownPlan {
+	timestamp, digest, _ := strings.Cut(strings.TrimPrefix(text, ShownPrefix), "/")
+	nanoseconds, err := strconv.ParseInt(timestamp, 10, 64)
+	if err != nil {
+		return reply.ShownPlan{}
 	}
-	return p
+	return reply.ShownPlan{At: time.Unix(0, nanoseconds), Digest: digest}
 }
 
-// Inputs has the values that a person has entered in a modal, by block ID.
+// Inputs contains the values that a person entered in a modal, by block ID.
 type Inputs map[string][]string
 
-// First returns the first value of a block without surrounding blanks, or "" if there is none.
-func (f Inputs) First(block string) string { return strings.TrimSpace(cmp.Or(f[block]...)) }
+// First returns the first value of a block that isn't empty, without surrounding blanks, or "" if there is none.
+func (in Inputs) First(block string) string { return strings.TrimSpace(cmp.Or(in[block]...)) }

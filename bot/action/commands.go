@@ -6,10 +6,13 @@ import (
 	"strings"
 )
 
-// homeCommands has the command of each button about a cluster or a schedule.
+// homeCommands contains the command of each button about a cluster or a schedule, by action ID. %s stands for the name.
 var homeCommands = map[string]string{
-	Status: "status @%s", Backup: "export cluster @%s",
-	RunNow: "schedule run %s", Pause: "schedule pause %s", Resume: "schedule resume %s",
+	Status: "status @%s",
+	Backup: "export cluster @%s",
+	RunNow: "schedule run %s",
+	Pause:  "schedule pause %s",
+	Resume: "schedule resume %s",
 }
 
 // IsHomeButton reports whether an action ID belongs to a button about a cluster or a schedule.
@@ -32,10 +35,13 @@ func IsRunButton(id string) bool {
 	return id == Retry || id == Output || id == Acknowledge || id == Cancel
 }
 
-// StartsRun reports whether a press of a button starts a new run.
-func StartsRun(action string) bool {
-	return action == Retry || action == Backup || action == RunNow || strings.HasPrefix(action, OfferPrefix) ||
-		strings.HasPrefix(action, StepPrefix)
+// StartsRun reports whether a press of the button with an action ID starts a new run.
+func StartsRun(id string) bool {
+	switch id {
+	case Retry, Backup, RunNow:
+		return true
+	}
+	return strings.HasPrefix(id, OfferPrefix) || strings.HasPrefix(id, StepPrefix)
 }
 
 var (

@@ -7,18 +7,21 @@ import (
 	"time"
 )
 
-// Period is how long work in progress may take after the shutdown has begun.
+// Period is how long work in progress may take after the shutdown began.
 const Period = 3 * time.Second
 
-// Extend returns a context that outlives ctx by d, so that work in progress
-// can finish.
+// Extend returns a context that outlives ctx by d, so that work in progress can finish. The returned function ends it at once.
 func Extend(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
-	long, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stop := context.AfterFunc(ctx, func() {
-		t := time.AfterFunc(d, cancel)
-		context.AfterFunc(long, func() { t.Stop() })
+	extended, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stopWatching := context.AfterFunc(ctx, func() {
+		timer := time.AfterFunc(d, cancel)
+		context.AfterFunc(extended, func() { timer.Stop() }) // Release the timer if the caller cancels first.
 	})
-	return long, func() { stop(); cancel() }
+
+	return extended, func() {
+		stopWatching()
+		cancel()
+	}
 }
 
 // Sleep waits for d. It returns false if ctx ends first.

@@ -1,7 +1,7 @@
-// Package label words the buttons that stand for commands: `os reboot --node web1 @web` becomes "Reboot web1".
+// Package label writes the labels of the buttons that stand for commands: `os reboot --node web1 @web` becomes "Reboot web1".
 //
 // A label says if its command is only a plan, destroys data, skips the approval or names another cluster than the message.
-// Those words stay when a long label is cut. words.go has the words of each operation.
+// Those words stay when a long label is cut. words.go contains the words of each operation.
 package label
 
 import (
@@ -21,7 +21,7 @@ import (
 
 const (
 	maxLabel   = 75 // Slack's limit, in code points
-	maxCluster = 32 // leaves room for a verb beside all warnings
+	maxCluster = 32 // the length of a cluster's name in a label; it leaves space for a verb beside all warnings
 )
 
 // Button is a command and what is known of its place in a message.
@@ -36,20 +36,24 @@ type Button struct {
 
 // Set gives the buttons of one message labels that differ. Its zero value knows alsbot's own commands.
 type Set struct {
-	Commands model.Catalogue // has the procedures of the config too
+	Commands model.Catalogue // contains the procedures of the config too
 	taken    []string
 }
 
-// Add returns the label of one more button. If another button has that label, it gets its cluster, or else a number.
+// Add returns the label of one more button. If another button has that label already, the new label also names its cluster. If that
+// doesn't make it unique, it gets a number instead.
 func (s *Set) Add(b Button) string {
-	d := s.draft(b)
-	text := d.text(b.Here, "")
+	const noCluster = "" // The text beside the button is taken to name no cluster, so the label has to.
+
+	parts := s.draft(b)
+	text := parts.text(b.Here, "")
 	if slices.Contains(s.taken, text) {
-		text = d.text("", "")
+		text = parts.text(noCluster, "")
 	}
 	for n := 2; slices.Contains(s.taken, text); n++ {
-		text = d.text(b.Here, " ("+strconv.Itoa(n)+")")
+		text = parts.text(b.Here, " ("+strconv.Itoa(n)+")")
 	}
+
 	s.taken = append(s.taken, text)
 	return text
 }
@@ -57,6 +61,7 @@ func (s *Set) Add(b Button) string {
 // draft is a label in parts. Only its words may be cut.
 type draft struct{ warning, words, cluster string }
 
+// draft returns the parts of a button's label: the warnings about its command, the words that describe it, and its cluster.
 func (s *Set) draft(b Button) draft {
 	if s.Commands == nil {
 		s.Commands = builtin.Operations
@@ -66,7 +71,7 @@ func (s *Set) draft(b Button) draft {
 	}
 
 	req, err := grammar.ParseForAnyKind(b.Command, s.Commands)
-	if err != nil { // The command is incomplete, or its procedure has left the config. Other words could be wrong.
+	if err != nil { // The command is incomplete, or its procedure was removed from the config. Other words could be wrong.
 		return draft{words: cmp.Or(b.Words, prose.Capitalized(b.Command)), cluster: grammar.NamedCluster(b.Command)}
 	}
 
@@ -76,34 +81,52 @@ func (s *Set) draft(b Button) draft {
 		words = "undo: " + words
 	}
 
-	d := draft{warning: warningOf(op, req), cluster: req.Cluster}
-	if d.warning == "" {
+	warning := warningOf(op, req)
+	if warning == "" { // The words begin the label.
 		words = prose.Capitalized(words)
 	}
 
-	d.words = cmp.Or(b.Words, words)
-	return d
+	return draft{warning: warning, words: cmp.Or(b.Words, words), cluster: req.Cluster}
 }
 
-// warningOf returns what has to come first, because a phone cuts off the end of a label.
-func warningOf(op model.Operation, req model.Request) (warning string) {
+// warningOf returns the warnings with which the label of a command begins, or "". They come first, because a phone cuts off the end of
+// a label.
+func warningOf(op model.Operation, req model.Request) string {
 	if req.Dry {
 		return "Plan only: "
 	}
+
+	warning := ""
 	if req.Has(model.FlagBreakGlass) {
 		warning = "No approval: "
 	}
-	if op.Effect != nil && op.Effect(req) == model.Destroy && !op.Scratch && !hostbackup.MayNameOwnHost(req) {
+	if isDestructive(op, req) {
 		warning += "Destructive: "
 	}
 	return warning
 }
 
-// text joins the parts, and names the cluster unless it is here.
-func (d draft) text(here, end string) string {
-	fit := func() string { return phrase.Shorten(d.warning+d.words, maxLabel-utf8.RuneCountInString(end)) + end }
-	if d.cluster != "" && d.cluster != here && !slices.Contains(strings.Fields(fit()), "@"+d.cluster) {
-		end = " @" + phrase.Shorten(d.cluster, maxCluster) + end
+// isDestructive reports whether the label of a request warns that the request destroys data. It doesn't for an operation on
+// a scratch cluster, or for a restore beside the live data whose effect depends on whether --node is the backup's own host.
+func isDestructive(op model.Operation, req model.Request) bool {
+	destroys := op.Effect != nil && op.Effect(req) == model.Destroy
+	return destroys && !op.Scratch && !hostbackup.MayNameOwnHost(req)
+}
+
+// text joins the parts to a label that ends with suffix. It adds the cluster before the suffix, unless the label names the cluster
+// already, or the cluster is knownCluster, which the text beside the button is about.
+func (d draft) text(knownCluster, suffix string) string {
+	text := d.fit(suffix)
+	needsCluster := d.cluster != "" && d.cluster != knownCluster
+	namesCluster := slices.Contains(strings.Fields(text), "@"+d.cluster)
+	if !needsCluster || namesCluster {
+		return text
 	}
-	return fit()
+
+	return d.fit(" @" + phrase.Shorten(d.cluster, maxCluster) + suffix)
+}
+
+// fit returns the warning and the words, followed by suffix. It cuts the words so that the result has at most maxLabel code points.
+func (d draft) fit(suffix string) string {
+	return phrase.Shorten(d.warning+d.words, maxLabel-utf8.RuneCountInString(suffix)) + suffix
 }

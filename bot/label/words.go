@@ -12,14 +12,15 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// wording has the words of an operation. ARGS stands for the arguments, and HOSTS for the value of --node.
+// wording contains the words of an operation. ARGS stands for the arguments, and HOSTS for the value of --node.
 // WHERE stands for those hosts, or else for the cluster. Arguments and hosts without a placeholder follow the words.
 type wording struct {
 	words    string
 	withArgs string // replaces words if the request has arguments
-	noun     string // what the arguments are counted as if there are many; "" if they are no list
+	noun     string // what the arguments are counted as if there are many; "" if they aren't a list
 }
 
+// wordings contains the wording of each of alsbot's own operations, by its name.
 var wordings = map[string]wording{
 	"status":    {words: "check WHERE"},
 	"logs":      {words: "logs of WHERE", withArgs: "log of ARGS"},
@@ -109,66 +110,89 @@ var wordings = map[string]wording{
 	"whoami": {words: "show my access"},
 }
 
-// flagWords has the words of the flags whose names don't read well in a label.
+// flagWords contains the words of the flags whose names don't read well in a label.
 var flagWords = map[string]string{
 	model.FlagAt: "on", model.FlagLike: "like run", "skip": "except", "undo": "undoing run", "version": "to", "device": "with",
 }
 
-// wordsOf returns the words for a request, beginning in lower case.
+// wordsOf returns the words that describe a request in a label, beginning in lower case. With saysWhen, the words for an installation
+// or a restart say that it starts now.
 func wordsOf(op model.Operation, req model.Request, saysWhen bool) string {
-	w, known := wordings[op.Name]
-	if !known || op.Definition != "" { // A procedure may have the name of one of alsbot's operations.
-		w = wording{words: "run " + op.Name}
+	template, isKnown := wordings[op.Name]
+	isProcedure := op.Definition != "" // A procedure may have the name of one of alsbot's operations.
+	if !isKnown || isProcedure {
+		template = wording{words: "run " + op.Name}
 	} else if op.Name == failedhost.UndoName { // The text beside the button names the run and the packages.
-		req.Args, saysWhen = nil, false
+		req.Args = nil
+		saysWhen = false
 	}
 
-	words := w.fill(req)
-	if saysWhen && !req.Dry && !req.Has(model.FlagAt) && !op.Builtin && (ops.InstallsSoftware(req) || op.Effect(req) == model.Restart) {
+	words := template.fill(req)
+	if saysWhen && installsOrRestartsNow(op, req) {
 		words += " now"
 	}
 	return words + flagsOf(req)
 }
 
-// fill puts the arguments, the hosts and the cluster of a request into the words.
+// installsOrRestartsNow reports whether a request installs software or restarts something, and has no later start time.
+func installsOrRestartsNow(op model.Operation, req model.Request) bool {
+	startsNow := !req.Dry && !req.Has(model.FlagAt)
+	if !startsNow || op.Builtin {
+		return false
+	}
+	return ops.InstallsSoftware(req) || op.Effect(req) == model.Restart
+}
+
+// fill returns the words with the arguments, the hosts and the cluster of a request in place of their placeholders.
 func (w wording) fill(req model.Request) string {
-	words, args := w.words, strings.Join(req.Args, " ")
+	template := w.words
+	args := strings.Join(req.Args, " ")
 	if args != "" {
-		if words = cmp.Or(w.withArgs, words); !strings.Contains(words, "ARGS") {
-			words += " ARGS"
+		template = cmp.Or(w.withArgs, w.words)
+		if !strings.Contains(template, "ARGS") {
+			template += " ARGS"
 		}
 	}
-
 	if w.noun != "" {
 		args = prose.NameOrCount(req.Args, w.noun)
 	}
 
-	named := strings.FieldsFunc(strings.Join(req.Flags[model.FlagNode], ","), func(r rune) bool { return r == ',' })
-	hosts, cluster := prose.NameOrCount(named, "host"), "the cluster"
-	if hosts != "" && !strings.Contains(words, "WHERE") && !strings.Contains(words, "HOSTS") {
-		words += " on HOSTS"
+	// --node may be given several times, and each value may be a list.
+	hostList := strings.Join(req.Flags[model.FlagNode], ",")
+	hostNames := strings.FieldsFunc(hostList, func(r rune) bool { return r == ',' })
+	hosts := prose.NameOrCount(hostNames, "host")
+	hasPlaceForHosts := strings.Contains(template, "WHERE") || strings.Contains(template, "HOSTS")
+	if hosts != "" && !hasPlaceForHosts {
+		template += " on HOSTS"
 	}
 
+	cluster := "the cluster"
 	if req.Cluster != "" {
 		cluster = "@" + req.Cluster
 	} else if hosts == "" {
-		words = strings.Replace(strings.TrimSuffix(words, " of WHERE"), "check WHERE", "status", 1)
+		// The request names no target, so the label of a read names none either: "logs" and "status".
+		template = strings.TrimSuffix(template, " of WHERE")
+		template = strings.Replace(template, "check WHERE", "status", 1)
 	}
 
-	return strings.NewReplacer("ARGS", args, "HOSTS", cmp.Or(hosts, "all hosts"), "WHERE", cmp.Or(hosts, cluster)).Replace(words)
+	replacer := strings.NewReplacer("ARGS", args, "HOSTS", cmp.Or(hosts, "all hosts"), "WHERE", cmp.Or(hosts, cluster))
+	return replacer.Replace(template)
 }
 
-// flagsOf words the flags that the rest of a label doesn't cover. None is left out, because a flag can reverse a command's meaning.
+// flagsOf describes the flags that the rest of a label doesn't cover: first those with a value, then the others in parentheses. None is
+// left out, because a flag can reverse a command's meaning.
 func flagsOf(req model.Request) (words string) {
 	var switches []string
 	for _, name := range slices.Sorted(maps.Keys(req.Flags)) {
-		said := cmp.Or(flagWords[name], strings.ReplaceAll(name, "-", " "))
-		switch {
-		case name == model.FlagNode, name == model.FlagBreakGlass:
-		case req.Flag(name) == "":
-			switches = append(switches, said)
-		default:
-			words += " " + said + " " + strings.Join(req.Flags[name], ", ")
+		if name == model.FlagNode || name == model.FlagBreakGlass { // The words and the warning cover these flags.
+			continue
+		}
+
+		description := cmp.Or(flagWords[name], strings.ReplaceAll(name, "-", " "))
+		if req.Flag(name) == "" {
+			switches = append(switches, description)
+		} else {
+			words += " " + description + " " + strings.Join(req.Flags[name], ", ")
 		}
 	}
 

@@ -9,18 +9,21 @@ import (
 	"alsbot/internal/runs"
 )
 
-// textContinuesInDirect stands below the first rows of a group's answer, where the person has asked.
+// textContinuesInDirect stands below the first rows of a group's answer, where the person asked.
 const textContinuesInDirect = "This message doesn't change. The answer is completed in a direct message from alsbot."
 
 // sendGrowing sends the private answer of a group whose clusters don't all answer at once. Slack can't update a message that only
 // one person in a channel sees. So the answer is a direct message, and the person also gets its first rows where they asked.
-// It reports false if the answer is complete and has no message yet, which makes it an ordinary private answer.
+// handled is false for a run on no group, and for a complete answer that has no message yet. Those are ordinary private answers.
 func (s *attempt) sendGrowing(ctx context.Context, r runs.Run, m view.Message) (handled bool, err error) {
-	at, _, err := s.index.find(ctx, s.msg.key)
+	location, _, err := s.index.find(ctx, s.msg.key)
 	if err != nil {
 		return true, err
 	}
-	if !groupresult.Covers(r) || (r.State.Final() && at.TS == "") {
+
+	isFirstMessage := location.TS == ""
+	isCompleteAtOnce := r.State.Final() && isFirstMessage
+	if !groupresult.Covers(r) || isCompleteAtOnce {
 		return false, nil
 	}
 
@@ -28,24 +31,28 @@ func (s *attempt) sendGrowing(ctx context.Context, r runs.Run, m view.Message) (
 		m = m.WithShareButton(r.ID)
 	}
 
-	direct, err := s.client.OpenDirect(ctx, r.By.ID)
-	if err == nil {
-		err = s.updateOrPost(ctx, at, direct, m, m)
+	direct, err := s.sendDirect(ctx, r.By.ID, location, m)
+	if slackapi.Classify(err).Class == slackapi.Refused {
+		s.showFirstRows(r, m) // The complete answer will also follow where the person asked.
 	}
-
-	switch {
-	case slackapi.Classify(err).Class == slackapi.Refused: // The complete answer will follow where the person has asked.
-	case err == nil && at.TS == "" && direct.Channel != r.Origin.Channel:
-		m = m.WithNote(textContinuesInDirect)
-	default:
+	if err != nil {
 		return true, err
 	}
 
-	if !s.respondToRequester(s.graceCtx, r, m) && r.Origin.Channel != "" {
-		if bad := s.client.PostEphemeral(s.graceCtx, r.Origin.Channel, r.By.ID, m); bad != nil {
-			s.log.Warn("showing the first rows of an answer", "run", r.ID, "error", bad)
-		}
+	if isFirstMessage && direct.Channel != r.Origin.Channel {
+		s.showFirstRows(r, m.WithNote(textContinuesInDirect))
+	}
+	return true, nil
+}
+
+// showFirstRows shows m, the answer of a group so far, only to the requester, where they asked. It only logs errors.
+func (s *attempt) showFirstRows(r runs.Run, m view.Message) {
+	responded := s.respondToRequester(s.graceCtx, r, m)
+	if responded || r.Origin.Channel == "" {
+		return
 	}
 
-	return true, err
+	if err := s.client.PostEphemeral(s.graceCtx, r.Origin.Channel, r.By.ID, m); err != nil {
+		s.log.Warn("showing the first rows of an answer", "run", r.ID, "error", err)
+	}
 }

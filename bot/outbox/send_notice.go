@@ -13,111 +13,149 @@ import (
 // Slack notifies nobody when a message is edited. People who should know about a change therefore get a short reply that mentions
 // them, in the message's thread. If something went wrong, the reply also appears in the channel.
 
-// sendEndNotice tells the requester that a run has ended, or tells a channel that a schedule works again.
+// sendEndNotice notifies the requester that a run ended, or notifies a channel that a schedule works again.
 func (s *attempt) sendEndNotice(ctx context.Context, r runs.Run, _ *runs.Approval) error {
-	at, err := s.threadOf(ctx, r)
-	if err != nil || at.TS == "" {
-		return err // If the run has no message, the requester was told privately.
+	thread, err := s.threadOf(ctx, r)
+	if err != nil {
+		return err
 	}
-	m := s.render.EndNotice(r, runs.AsOf(s.msg.rows[0].At))
+	if thread.TS == "" {
+		return nil // The run has no message, so the requester was notified privately.
+	}
+
+	// A failure also appears in the channel, and so does the first success after failures.
 	followsFailures := r.Series != ""
+	concernsChannel := r.State != runs.Succeeded || followsFailures
+	wasRequestedInThread := r.Origin.Thread != ""
 	_, isSuppressed := s.index.suppressionOf(ctx, r)
-	m.Broadcast = r.Origin.Thread == "" && !isSuppressed && (r.State != runs.Succeeded || followsFailures)
-	_, err = s.post(ctx, at, m)
+
+	m := s.render.EndNotice(r, runs.AsOf(s.msg.rows[0].At))
+	m.Broadcast = concernsChannel && !wasRequestedInThread && !isSuppressed
+	_, err = s.post(ctx, thread, m)
 	return err
 }
 
-// sendReminder mentions those who can approve a request that is still open.
+// sendReminder mentions those who can approve a request that is still open, in the request's thread and in its channel.
 func (s *attempt) sendReminder(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	if a == nil || !view.IsOpenRequest(r, *a) {
 		return nil
 	}
 
-	at, _, err := s.index.find(ctx, approvalKey(r.ID))
-	if err != nil || at.TS == "" {
+	request, _, err := s.index.find(ctx, approvalKey(r.ID))
+	if err != nil {
 		return err
+	}
+	if request.TS == "" {
+		return nil
 	}
 
 	m := s.render.Reminder(r, *a, s.approvers(r))
 	m.Broadcast = true
-	_, err = s.post(ctx, at, m)
+	_, err = s.post(ctx, request, m)
 	return err
 }
 
-// sendAlarm mentions the requester and the approvers of a run, in the first of their channels that accepts the message.
-func (s *attempt) sendAlarm(ctx context.Context, r runs.Run, _ *runs.Approval) (err error) {
+// sendAlarm mentions the requester and the approvers of a run, in the first of their channels that accepts the message. If all
+// channels refuse the message, it returns the last refusal.
+func (s *attempt) sendAlarm(ctx context.Context, r runs.Run, _ *runs.Approval) error {
 	if r.IsSequence() { // The alarm of a sequence is about one of its clusters.
 		r.Request.Cluster = s.msg.rows[0].Cluster
 	}
 	m := s.render.Alarm(r, s.msg.texts()[0], s.approvers(r))
+
+	var lastRefusal error
 	for _, channel := range s.approvalChannels(r) {
-		if _, err = s.post(ctx, slackapi.MessageRef{Channel: channel}, m); slackapi.Classify(err).Class != slackapi.Refused {
-			break
+		_, err := s.post(ctx, slackapi.MessageRef{Channel: channel}, m)
+		if slackapi.Classify(err).Class != slackapi.Refused {
+			return err // This is nil if the message was posted.
 		}
+		lastRefusal = err
 	}
-	return err
+
+	return lastRefusal
 }
 
-// sendFollowUp reports in a run's thread what happened after the run's end, such as a role that has stopped. If the run has no
-// message, the report goes to the channel itself.
+// sendFollowUp reports in a run's thread what happened after the run's end, such as a role that stopped. If the run has no message,
+// the report goes to the channel itself, or to the requester if the run is private.
 func (s *attempt) sendFollowUp(ctx context.Context, r runs.Run, _ *runs.Approval) error {
-	at, err := s.threadOf(ctx, r)
+	destination, err := s.threadOf(ctx, r)
 	if err != nil {
 		return err
 	}
 
 	m := s.render.FollowUp(r, strings.Join(s.msg.texts(), "\n"))
-	switch {
-	case at.TS == "" && isPrivate(r):
-		at, err = s.directTo(ctx, r)
-		switch {
-		case err == nil:
-		case slackapi.Classify(err).Class != slackapi.Refused:
-			return err
-		case r.By.Source == runs.FromLocal && r.Verdict != nil && r.Verdict.File != nil:
-			// The text says where a file with passwords was left, and nothing about its content. Post it in the channel, because
-			// somebody has to delete that file.
-			at.Channel, _ = s.runDestination(ctx, r)
-		default:
-			s.respondToRequester(s.graceCtx, r, m)
-			return nil
+	if destination.TS == "" {
+		if isPrivate(r) {
+			return s.sendPrivateFollowUp(ctx, r, m)
 		}
-	case at.TS == "":
-		at.Channel, _ = s.runDestination(ctx, r)
+		destination.Channel, _ = s.runDestination(ctx, r)
 	}
 
-	if at.Channel == "" {
+	return s.postFollowUp(ctx, r, destination, m)
+}
+
+// sendPrivateFollowUp sends m, the follow-up of a private run, by direct message. If that is impossible, it uses the response URL.
+func (s *attempt) sendPrivateFollowUp(ctx context.Context, r runs.Run, m view.Message) error {
+	direct, err := s.directTo(ctx, r)
+	if err == nil {
+		return s.postFollowUp(ctx, r, direct, m)
+	}
+	if slackapi.Classify(err).Class != slackapi.Refused {
+		return err
+	}
+
+	// The text says where a file with passwords was left, and nothing about its content. If a user of the command line can't get it,
+	// post it in the channel, because somebody has to delete that file.
+	hasFile := r.Verdict != nil && r.Verdict.File != nil
+	if hasFile && r.By.Source == runs.FromLocal {
+		channel, _ := s.runDestination(ctx, r)
+		return s.postFollowUp(ctx, r, slackapi.MessageRef{Channel: channel}, m)
+	}
+
+	s.respondToRequester(s.graceCtx, r, m)
+	return nil
+}
+
+// postFollowUp posts m, the follow-up of a run, at destination. If Slack refuses it there, the requester gets it privately.
+func (s *attempt) postFollowUp(ctx context.Context, r runs.Run, destination slackapi.MessageRef, m view.Message) error {
+	if destination.Channel == "" {
 		s.log.Warn("there is no channel for an update about a finished run", "run", r.ID, "text", m.Text)
 		return nil
 	}
 
-	_, err = s.post(ctx, at, m)
-	if t := slackapi.Classify(err); t.Class == slackapi.Refused {
-		s.notifyRequester(s.graceCtx, r, m, t.Code)
+	_, err := s.post(ctx, destination, m)
+	if failure := slackapi.Classify(err); failure.Class == slackapi.Refused {
+		s.notifyRequester(s.graceCtx, r, m, failure.Code)
 	}
 	return err
 }
 
 // sendChannelTexts posts the texts that wait for a cluster's channel as one message.
 func (s *attempt) sendChannelTexts(ctx context.Context, _ runs.Run, _ *runs.Approval) error {
-	if s.msg.queue == "" {
-		s.log.Warn("no channel is configured for a cluster's message", "cluster", s.msg.rows[0].Cluster, "text", s.msg.rows[0].Text,
+	channel := s.msg.queue
+	cluster := s.msg.rows[0].Cluster
+	if channel == "" {
+		s.log.Warn("no channel is configured for a cluster's message", "cluster", cluster, "text", s.msg.rows[0].Text,
 			"next", "name a channel for it under clusters in the config")
 		return nil
 	}
 
 	lines := s.msg.texts()
 	text := strings.Join(lines, "\n")
-	if n := len(lines); n > 1 {
-		text = fmt.Sprintf("@%s, %d updates:\n%s", s.msg.rows[0].Cluster, n, text)
+	if len(lines) > 1 {
+		text = fmt.Sprintf("@%s, %d updates:\n%s", cluster, len(lines), text)
 	}
 
-	_, err := s.post(ctx, slackapi.MessageRef{Channel: s.msg.queue}, s.render.Text(text))
+	_, err := s.post(ctx, slackapi.MessageRef{Channel: channel}, s.render.Text(text))
+	if slackapi.Classify(err).Class != slackapi.Refused {
+		return err // This is nil if the message was posted.
+	}
+
 	// If a schedule's own channel refuses the message, use the cluster's channel.
-	own := s.clusterChannel(s.msg.rows[0].Cluster)
-	if slackapi.Classify(err).Class == slackapi.Refused && own != "" && own != s.msg.queue {
-		_, err = s.post(ctx, slackapi.MessageRef{Channel: own}, s.render.Text(text))
+	fallback := s.clusterChannel(cluster)
+	if fallback == "" || fallback == channel {
+		return err
 	}
-
+	_, err = s.post(ctx, slackapi.MessageRef{Channel: fallback}, s.render.Text(text))
 	return err
 }

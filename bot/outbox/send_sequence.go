@@ -2,43 +2,48 @@ package outbox
 
 import (
 	"context"
-	"slices"
 
-	"alsbot/bot/slackapi"
 	"alsbot/bot/view"
 	"alsbot/internal/runs"
 )
 
-// sequenceMessage renders a change on a group as it is now, with the approvers that its open member waits for.
-func (s *Sender) sequenceMessage(ctx context.Context, seq runs.Run) (view.Message, error) {
-	v := view.RunStatus{Run: seq}
-	if i := seq.Turn(); i < len(seq.Members) && seq.Members[i].State == runs.Awaiting {
-		r, a, err := s.engine.Load(ctx, seq.Members[i].Run)
-		if err != nil {
-			return view.Message{}, err
-		}
+// sequenceMessage renders a change on a group as it is now. If the cluster whose turn it is waits for approval, the message says where
+// its request is, and who can approve it.
+func (s *Sender) sequenceMessage(ctx context.Context, sequence runs.Run) (view.Message, error) {
+	status := view.RunStatus{Run: sequence}
+	turn := sequence.Turn()
+	awaitsApproval := turn < len(sequence.Members) && sequence.Members[turn].State == runs.Awaiting
+	if !awaitsApproval {
+		return s.render.Run(status), nil
+	}
 
-		if a != nil && view.IsOpenRequest(r, *a) {
-			at, err := s.approvalRef(ctx, r)
-			if err != nil {
-				return view.Message{}, err
-			}
-			v.Request.Channel = at.Channel
-			if at.Refused != "" {
-				v.Request.Refused = slackapi.Advice(at.Refused)
-			}
-			v.Approvers = slices.DeleteFunc(slices.Clone(s.approvers(r)), func(id string) bool { return id == r.By.ID })
+	memberRun, approval, err := s.engine.Load(ctx, sequence.Members[turn].Run)
+	if err != nil {
+		return view.Message{}, err
+	}
+	if approval == nil || !view.IsOpenRequest(memberRun, *approval) {
+		return s.render.Run(status), nil
+	}
+
+	status.Request, err = s.requestLocation(ctx, memberRun)
+	if err != nil {
+		return view.Message{}, err
+	}
+	for _, approver := range s.approvers(memberRun) {
+		if approver != memberRun.By.ID { // The requester isn't named as an approver.
+			status.Approvers = append(status.Approvers, approver)
 		}
 	}
 
-	return s.render.Run(v), nil
+	return s.render.Run(status), nil
 }
 
-// sequenceThread returns the thread of a member's sequence if that is in the given channel, and "" otherwise. The runs of 50
-// clusters would push the message of their sequence out of sight.
+// sequenceThread returns the thread of the sequence that a run belongs to, if the sequence's message is in the given channel, and ""
+// otherwise. In the channel itself, the runs of 50 clusters would push the message of their sequence off the screen.
 func (ds destinations) sequenceThread(ctx context.Context, r runs.Run, channel string) string {
-	if at, ok, err := ds.index.find(ctx, runKey(r.Sequence.Run)); err == nil && ok && at.Channel == channel {
-		return at.TS
+	location, _, err := ds.index.find(ctx, runKey(r.Sequence.Run))
+	if err != nil || location.Channel != channel {
+		return ""
 	}
-	return ""
+	return location.TS
 }

@@ -30,7 +30,7 @@ const (
 // textInDirect points a person to an answer that came as a direct message.
 const textInDirect = "The answer to `%s` is in a direct message, with its output."
 
-// textNotShown tells a person privately why their channel shows nothing.
+// textNotShown explains to a person why their channel doesn't show a run.
 func textNotShown(run, why string) string {
 	return fmt.Sprintf("Run `%s` continues, but alsbot can't post in this channel: %s. To see it, type `run %s`.", run, why, run)
 }

@@ -9,105 +9,117 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file makes text fit into its room: it divides the room, abbreviates lists and cuts long text.
+// This file makes text fit into its space: it divides the space, abbreviates lists and cuts long text.
 
-// AbbreviateList joins items in at most max code points. If they don't fit, it gives their number and the first few. noun follows
-// the number if it is a single word in the plural.
-func AbbreviateList(items []string, noun string, max int) string {
+// omissionNoteLength is how many code points a cut text keeps free for the note on what was left out.
+const omissionNoteLength = 40
+
+// AbbreviateList joins items in at most maxLength code points. If they don't fit, it gives their number and the first few, as in
+// "12 nodes, of which a, b, …". noun follows the number if it is a single word in the plural.
+func AbbreviateList(items []string, noun string, maxLength int) string {
 	whole := strings.Join(items, ", ")
-	if utf8.RuneCountInString(whole) <= max {
+	if utf8.RuneCountInString(whole) <= maxLength {
 		return whole
 	}
 	if len(items) == 1 {
-		return Shorten(whole, max)
+		return Shorten(whole, maxLength)
 	}
 
-	s := fmt.Sprint(len(items))
-	if !strings.ContainsAny(noun, " ,") && strings.HasSuffix(noun, "s") {
-		s += " " + noun
+	text := fmt.Sprint(len(items))
+	isPluralWord := !strings.ContainsAny(noun, " ,") && strings.HasSuffix(noun, "s")
+	if isPluralWord {
+		text += " " + noun
 	}
 
+	const ending = ", …"
+	namesItems := false
 	for i, item := range items {
-		between := ", "
+		separator := ", "
 		if i == 0 {
-			between = ", of which "
+			separator = ", of which "
 		}
-		if utf8.RuneCountInString(s+between+item) > max-3 {
+		if utf8.RuneCountInString(text+separator+item+ending) > maxLength {
 			break
 		}
-		s += between + item
+		text += separator + item
+		namesItems = true
 	}
 
-	if strings.Contains(s, ", of which ") {
-		s += ", …"
+	if namesItems {
+		text += ending
 	}
-	return Shorten(s, max)
+	return Shorten(text, maxLength)
 }
 
 // TotalLength returns the number of code points in lines, with one newline for each.
 func TotalLength(lines []string) (n int) {
-	for _, l := range lines {
-		n += utf8.RuneCountInString(l) + 1
+	for _, line := range lines {
+		n += utf8.RuneCountInString(line) + 1
 	}
 	return n
 }
 
-// DivideSpace divides room fairly among parts with these needs. A part that needs less than its share leaves the rest to the others.
+// DivideSpace divides space fairly among parts, given how much each part needs, and returns the share of each. A part that needs less
+// than an equal share leaves the rest to the others.
 func DivideSpace(needs []int, space int) []int {
+	// The parts with the smallest needs are served first, so that the others can use what those leave.
 	order := make([]int, len(needs))
-	share := make([]int, len(needs))
 	for i := range order {
 		order[i] = i
 	}
-
 	slices.SortStableFunc(order, func(a, b int) int { return needs[a] - needs[b] })
-	for k, i := range order {
-		share[i] = min(needs[i], max(space, 0)/(len(order)-k))
-		space -= share[i]
+
+	shares := make([]int, len(needs))
+	for served, part := range order {
+		equalShare := max(space, 0) / (len(order) - served)
+		shares[part] = min(needs[part], equalShare)
+		space -= shares[part]
 	}
 
-	return share
+	return shares
 }
 
-// Cut shortens a text to at most max code points, at the end of a line if
-// possible, and says how much it left out.
-func Cut(s string, max int) string {
-	if utf8.RuneCountInString(s) <= max {
+// Cut shortens a text to at most maxLength code points, and says how much it left out. It cuts at the end of a line, unless that would
+// lose half of what fits.
+func Cut(s string, maxLength int) string {
+	if utf8.RuneCountInString(s) <= maxLength {
 		return s
 	}
-	const space = 40 // is kept free for the omission note
-	keep := FirstRunes(s, max-space)
-	if i := strings.LastIndexByte(keep, '\n'); i > len(keep)/2 {
-		keep = keep[:i]
+
+	kept := FirstRunes(s, maxLength-omissionNoteLength)
+	if lineEnd := strings.LastIndexByte(kept, '\n'); lineEnd > len(kept)/2 {
+		kept = kept[:lineEnd]
 	}
-	return keep + "\n" + OmissionNote(s[len(keep):])
+	return kept + "\n" + OmissionNote(s[len(kept):])
 }
 
 // CutStart is like Cut, but keeps the end of the text.
-func CutStart(s string, max int) string {
-	n := utf8.RuneCountInString(s)
-	if n <= max {
+func CutStart(s string, maxLength int) string {
+	length := utf8.RuneCountInString(s)
+	if length <= maxLength {
 		return s
 	}
 
-	const space = 40
-	keep := s[len(FirstRunes(s, n-max+space)):]
-	goesOn := ""
-	if i := strings.IndexByte(keep, '\n'); i >= 0 && i < len(keep)/2 {
-		keep = keep[i+1:]
+	dropped := FirstRunes(s, length-maxLength+omissionNoteLength)
+	kept := s[len(dropped):]
+
+	// Begin with a whole line, unless that would lose half of what fits.
+	continuationMark := ""
+	if lineEnd := strings.IndexByte(kept, '\n'); lineEnd >= 0 && lineEnd < len(kept)/2 {
+		kept = kept[lineEnd+1:]
 	} else {
-		goesOn = "…" // Mark the rest of a cut line, so that it can't pass for a whole line.
+		continuationMark = "…" // Mark the rest of a cut line, so that it can't pass for a whole line.
 	}
 
-	return OmissionNote(s[:len(s)-len(keep)]) + "\n" + goesOn + keep
+	return OmissionNote(s[:len(s)-len(kept)]) + "\n" + continuationMark + kept
 }
 
-// Shorten cuts a line to at most max code points, and marks the cut with an ellipsis.
-func Shorten(s string, max int) string {
-	if utf8.RuneCountInString(s) <= max {
+// Shorten cuts a line to at most maxLength code points, and marks the cut with an ellipsis.
+func Shorten(s string, maxLength int) string {
+	if utf8.RuneCountInString(s) <= maxLength {
 		return s
 	}
-	return FirstRunes(s, max-1) + "…"
+	return FirstRunes(s, maxLength-1) + "…"
 }
 
 // FirstRunes returns the first n code points of s.
@@ -127,20 +139,21 @@ func FirstRunes(s string, n int) string {
 // LastLines returns the last n lines of s.
 func LastLines(s string, n int) string {
 	s = strings.TrimRight(s, "\r\n")
-	at := len(s)
+	lineBreak := len(s)
 	for range n {
-		at = strings.LastIndexByte(s[:at], '\n')
-		if at < 0 {
+		lineBreak = strings.LastIndexByte(s[:lineBreak], '\n')
+		if lineBreak < 0 {
 			return s
 		}
 	}
-	return s[at+1:]
+	return s[lineBreak+1:]
 }
 
-// OmissionNote says how much a cut has left out.
-func OmissionNote(s string) string {
-	if lines := strings.Count(strings.Trim(s, "\n"), "\n") + 1; lines > 1 {
-		return fmt.Sprintf("[%d more lines, %s]", lines, prose.Size(int64(len(s))))
+// OmissionNote returns the note that stands for the text that a cut left out. It gives the size of that text, and the number of its
+// lines if there are several.
+func OmissionNote(omitted string) string {
+	if lines := strings.Count(strings.Trim(omitted, "\n"), "\n") + 1; lines > 1 {
+		return fmt.Sprintf("[%d more lines, %s]", lines, prose.Size(int64(len(omitted))))
 	}
-	return fmt.Sprintf("[%s more]", prose.Size(int64(len(s))))
+	return fmt.Sprintf("[%s more]", prose.Size(int64(len(omitted))))
 }

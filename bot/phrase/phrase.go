@@ -5,23 +5,35 @@ import (
 	"strings"
 )
 
-// FirstSentence splits a text behind its first sentence. A command in back-ticks stays whole.
+// FirstSentence splits a text after its first sentence. rest begins with the blank between the sentences. If that split would fall
+// into a command in back-ticks, the text stays whole.
 func FirstSentence(s string) (first, rest string) {
-	i := strings.Index(s, ". ")
-	if i < 0 || strings.Count(s[:i], "`")%2 == 1 {
+	period := strings.Index(s, ". ")
+	if period < 0 || endsInCode(s[:period]) {
 		return s, ""
 	}
-	return s[:i+1], s[i+1:]
+	return s[:period+1], s[period+1:]
 }
+
+// endsInCode reports whether a text ends between an opening back-tick and its closing back-tick.
+func endsInCode(s string) bool { return strings.Count(s, "`")%2 == 1 }
 
 // firstLineWords is the longest first line, in words, that a person can take in at a glance.
 const firstLineWords = 20
 
-// SplitLongSentence ends an overlong first sentence at its colon, and moves the remainder to the start of rest.
+// SplitLongSentence takes the results of FirstSentence, and returns them divided anew: an overlong first sentence ends at its colon,
+// and its remainder moves to the start of rest.
 func SplitLongSentence(first, rest string) (string, string) {
-	head, tail, has := strings.Cut(first, ": ")
-	if !has || len(strings.Fields(first)) <= firstLineWords || strings.Count(head, "`")%2 == 1 || strings.Contains(head, "“") {
+	head, tail, hasColon := strings.Cut(first, ": ")
+	isLong := len(strings.Fields(first)) > firstLineWords
+	if !hasColon || !isLong {
 		return first, rest
 	}
+
+	// The colon may belong to a command or to a quotation.
+	if endsInCode(head) || strings.Contains(head, "“") {
+		return first, rest
+	}
+
 	return head + ":", tail + rest
 }

@@ -15,6 +15,7 @@ var (
 	errNotInvited = errors.New("alsbot isn't in the channel. Type `/invite @alsbot` there")
 )
 
+// Announce posts a text in the channel of a command, and describes that channel. It fails if alsbot can't work there.
 func (c *connection) Announce(ctx context.Context, command Command, text string) (Channel, error) {
 	channel, err := c.inspect(ctx, command)
 	if err != nil {
@@ -24,8 +25,12 @@ func (c *connection) Announce(ctx context.Context, command Command, text string)
 	return channel, c.explainChannel(err)
 }
 
-// inspect finds out about a command's channel without posting. The scopes for that are optional.
+// inspect checks that alsbot can work in a command's channel, and describes the channel, without posting. The app's scopes for
+// reading a channel are optional. Without them, inspect relies on what the command says about the channel.
 func (c *connection) inspect(ctx context.Context, command Command) (Channel, error) {
+	const maxNameLength = 80
+
+	// In Slack, the ID of a direct conversation begins with D, and the name of one among several people with "mpdm-".
 	name := command.ChannelName
 	if strings.HasPrefix(command.Channel, "D") || strings.HasPrefix(name, "mpdm-") {
 		return Channel{}, errDirect
@@ -53,18 +58,23 @@ func (c *connection) inspect(ctx context.Context, command Command) (Channel, err
 		}
 	}
 
-	return Channel{Name: printed.Printable(cmp.Or(name, command.Channel), 80), Warning: warning}, nil
+	return Channel{Name: printed.Printable(cmp.Or(name, command.Channel), maxNameLength), Warning: warning}, nil
 }
 
 // explainChannel explains the error of a call about a channel that is known to exist. It accepts nil.
 func (c *connection) explainChannel(err error) error {
-	switch t := slackapi.Classify(err); {
-	case err == nil:
+	if err == nil {
 		return nil
-	case t.Code == "not_in_channel", t.Code == "channel_not_found":
-		return errNotInvited
-	case t.Scope() == slackapi.ScopeChannel:
-		return errors.New(slackapi.Advice(t.Code))
 	}
-	return c.failed(err)
+
+	failure := slackapi.Classify(err)
+	// The channel exists, so Slack doesn't find it only if alsbot isn't a member.
+	if failure.Code == "not_in_channel" || failure.Code == "channel_not_found" {
+		return errNotInvited
+	}
+	if failure.Scope() == slackapi.ScopeChannel {
+		return errors.New(slackapi.Advice(failure.Code))
+	}
+
+	return c.requestError(err)
 }

@@ -10,33 +10,37 @@ import (
 	"alsbot/jobs/access"
 )
 
+// Typist returns the name of the person who typed a command. It fails unless that person is a full member of this workspace.
 func (c *connection) Typist(ctx context.Context, command Command) (string, error) {
 	if command.IsForeign {
 		return "", errors.New("the line was typed in another workspace. Switch to " + c.Name())
 	}
-	return c.member(ctx, command.User, "Let a full member take over")
+	return c.fullMemberName(ctx, command.User, "Let a full member take over")
 }
 
+// Colleague returns the name of a user or a user group that a command mentions, given its ID. It fails unless the user is a full
+// member of the workspace, or the group contains a full member besides the person who typed the command.
 func (c *connection) Colleague(ctx context.Context, command Command, id string) (string, error) {
 	const fix = "Leave that mention out"
 	if !slackapi.IsGroup(id) {
-		return c.member(ctx, id, fix)
+		return c.fullMemberName(ctx, id, fix)
 	}
 
 	name := c.client.GroupLabel(ctx, id)
 	users, err := c.client.Members(ctx, id, access.Fresh)
 	if slackapi.IsPermanent(err) {
 		return "", fmt.Errorf("alsbot can't read the user group %s: %w. %s", name, c.clean(err), fix)
-	} else if err != nil {
-		return "", c.failed(err)
+	}
+	if err != nil {
+		return "", c.requestError(err)
 	}
 
 	for _, user := range users {
-		a, err := c.client.Account(ctx, user)
+		account, err := c.client.Account(ctx, user)
 		if err != nil {
-			return "", c.failed(err)
+			return "", c.requestError(err)
 		}
-		if a.Standing == access.FullMember && user != command.User {
+		if account.Standing == access.FullMember && user != command.User {
 			return fmt.Sprintf("%s (user group with %s)", name, prose.Count(len(users), "member")), nil
 		}
 	}
@@ -44,14 +48,14 @@ func (c *connection) Colleague(ctx context.Context, command Command, id string) 
 	return "", fmt.Errorf("the user group %s has no colleague who is a full member of the workspace. %s", name, fix)
 }
 
-// member returns the name of a full member. For anybody else, the error ends with fix.
-func (c *connection) member(ctx context.Context, user, fix string) (string, error) {
-	a, err := c.client.Account(ctx, user)
+// fullMemberName returns the name of a user who is a full member of the workspace. For anybody else, the error ends with the advice fix.
+func (c *connection) fullMemberName(ctx context.Context, user, fix string) (string, error) {
+	account, err := c.client.Account(ctx, user)
 	if err != nil {
-		return "", c.failed(err)
+		return "", c.requestError(err)
 	}
-	if a.Standing != access.FullMember {
-		return "", fmt.Errorf("%s, and only full members of the workspace can use alsbot. %s", a.Describe(), fix)
+	if account.Standing != access.FullMember {
+		return "", fmt.Errorf("%s, and only full members of the workspace can use alsbot. %s", account.Describe(), fix)
 	}
-	return a.Label, nil
+	return account.Label, nil
 }
