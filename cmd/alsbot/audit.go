@@ -76,7 +76,7 @@ func verifyAudit(ctx context.Context, cfg *config.Config, head auditlog.AuditHea
 		path += "?" + url.Values{"head": {head.String()}}.Encode()
 	}
 
-	err = newLocal(cfg.Admin.Socket).decode(ctx, http.MethodGet, path, nil, &verified)
+	err = newBotClient(cfg.Admin.Socket).decode(ctx, http.MethodGet, path, nil, &verified)
 	if errors.Is(err, errNotRunning) {
 		err = withStoreCopy(cfg, func(st store.Store) (err error) {
 			verified, err = app.VerifyAudit(ctx, cfg, st, head)
@@ -143,7 +143,7 @@ func (c *cli) auditExport() *cobra.Command {
 
 // exportAudit writes the audit log to out, through the bot or, if no bot runs, from a copy of the store.
 func exportAudit(ctx context.Context, cfg *config.Config, out io.Writer) error {
-	body, err := newLocal(cfg.Admin.Socket).ask(ctx, http.MethodGet, "/audit/export", nil)
+	body, err := newBotClient(cfg.Admin.Socket).ask(ctx, http.MethodGet, "/audit/export", nil)
 	if errors.Is(err, errNotRunning) {
 		return withStoreCopy(cfg, func(st store.Store) error { return auditlog.ExportAudit(ctx, st, out) })
 	}
@@ -176,7 +176,7 @@ func (lw *lastLineWriter) Write(p []byte) (int, error) {
 // noteTrust records host keys in the audit log before they are added. It does nothing before alsbot's first start, when no log exists.
 func noteTrust(ctx context.Context, cfg *config.Config, addition trust.Addition) error {
 	var done bool
-	err := newLocal(cfg.Admin.Socket).decode(ctx, http.MethodPost, "/audit/trusted", addition, &done)
+	err := newBotClient(cfg.Admin.Socket).decode(ctx, http.MethodPost, "/audit/trusted", addition, &done)
 	if !errors.Is(err, errNotRunning) {
 		return err
 	}

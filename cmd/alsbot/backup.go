@@ -98,10 +98,10 @@ func (c *cli) backupCat() *cobra.Command {
 // catBackup writes a backup's archive to out, and returns the backup's record. It asks the bot, which has the secrets for the copies.
 // If no bot runs, it uses the store directly, and may print a warning to errOut.
 func catBackup(ctx context.Context, cfg *config.Config, id, cluster string, out, errOut io.Writer) (backup runs.Backup, err error) {
-	l := newLocal(cfg.Admin.Socket)
+	client := newBotClient(cfg.Admin.Socket)
 	path := "/backups/" + url.PathEscape(id)
 	query := "?" + url.Values{"cluster": {cluster}}.Encode()
-	err = l.decode(ctx, http.MethodGet, path+query, nil, &backup)
+	err = client.decode(ctx, http.MethodGet, path+query, nil, &backup)
 	if errors.Is(err, errNotRunning) {
 		err = withStoreForReading(ctx, cfg, errOut, func(st store.Store) error {
 			if backup, err = app.FindBackup(ctx, st, id, cluster); err != nil {
@@ -116,7 +116,7 @@ func catBackup(ctx context.Context, cfg *config.Config, id, cluster string, out,
 	}
 
 	// Ask by ID, because `latest` may mean another backup by now.
-	body, err := l.ask(ctx, http.MethodGet, "/backups/"+url.PathEscape(backup.Run)+"/archive"+query, nil)
+	body, err := client.ask(ctx, http.MethodGet, "/backups/"+url.PathEscape(backup.Run)+"/archive"+query, nil)
 	if err != nil {
 		return backup, err
 	}

@@ -157,7 +157,7 @@ const unknownPath = "404 page not found"
 
 // changesOfBot asks the running bot for the list of changes, and passes it to printReport while the bot's answer is still open.
 func changesOfBot(ctx context.Context, cfg *config.Config, req model.Request, printReport func(changes.Report) error) error {
-	body, err := newLocal(cfg.Admin.Socket).ask(ctx, http.MethodPost, "/changes", req)
+	body, err := newBotClient(cfg.Admin.Socket).ask(ctx, http.MethodPost, "/changes", req)
 	if err != nil && strings.HasPrefix(err.Error(), unknownPath) {
 		return advisedError{errors.New("the running alsbot is older than this program, and has no list of changes"),
 			"Restart it with this version, or stop it. Then run this again"}

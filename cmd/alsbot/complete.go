@@ -70,7 +70,7 @@ func knownNames(ctx context.Context, cfg *config.Config, cluster string) reply.N
 
 	var names reply.Names
 	path := "/known?" + url.Values{"cluster": {cluster}}.Encode()
-	if err := newLocal(cfg.Admin.Socket).decode(ctx, http.MethodGet, path, nil, &names); err != nil {
+	if err := newBotClient(cfg.Admin.Socket).decode(ctx, http.MethodGet, path, nil, &names); err != nil {
 		return namesInConfig(cfg, cluster)
 	}
 

@@ -24,13 +24,13 @@ func (c *cli) daily() *cobra.Command {
   alsbot daily @prod --json | jq '.clusters[].backup'`,
 		ValidArgsFunction: c.completeNames(model.NamesCluster, "@"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			l, err := c.local()
+			client, err := c.client()
 			if err != nil {
 				return err
 			}
 
-			l.verbose = verbose
-			return printDaily(cmd, l, args, asJSON)
+			client.verbose = verbose
+			return printDaily(cmd, client, args, asJSON)
 		},
 	}
 
@@ -40,11 +40,11 @@ func (c *cli) daily() *cobra.Command {
 }
 
 // printDaily has the bot make the daily report for the cluster or group in args, and prints it.
-func printDaily(cmd *cobra.Command, l *local, args []string, asJSON bool) error {
+func printDaily(cmd *cobra.Command, client *botClient, args []string, asJSON bool) error {
 	ctx := cmd.Context()
 	out := cmd.OutOrStdout()
 
-	answer, err := l.submit(ctx, strings.Join(append([]string{"daily"}, args...), " "))
+	answer, err := client.submit(ctx, strings.Join(append([]string{"daily"}, args...), " "))
 	if err != nil {
 		return err
 	}
@@ -54,14 +54,14 @@ func printDaily(cmd *cobra.Command, l *local, args []string, asJSON bool) error 
 
 	const noAnswer = "" // The bot's answer to the command isn't printed, only the report.
 	if !asJSON {
-		return follow(ctx, l, answer.Run, noAnswer, out, cmd.ErrOrStderr())
+		return follow(ctx, client, answer.Run, noAnswer, out, cmd.ErrOrStderr())
 	}
-	if err := follow(ctx, l, answer.Run, noAnswer, io.Discard, cmd.ErrOrStderr()); err != nil {
+	if err := follow(ctx, client, answer.Run, noAnswer, io.Discard, cmd.ErrOrStderr()); err != nil {
 		return err
 	}
 
 	var r runs.Run
-	if err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(answer.Run), nil, &r); err != nil {
+	if err := client.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(answer.Run), nil, &r); err != nil {
 		return err
 	}
 

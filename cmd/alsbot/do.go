@@ -49,13 +49,13 @@ func (c *cli) do() *cobra.Command {
 				return wrongUsage(cmd, nil)
 			}
 
-			l, err := c.local()
+			client, err := c.client()
 			if err != nil {
 				return err
 			}
 
-			l.verbose = verbose
-			return c.sendCommand(cmd, l, grammar.Join(words), wait, asJSON)
+			client.verbose = verbose
+			return c.sendCommand(cmd, client, grammar.Join(words), wait, asJSON)
 		},
 	}
 
@@ -114,16 +114,16 @@ type commandResult struct {
 }
 
 // sendCommand sends a command to the bot, and prints the answer. With wait, it follows the command's run to its end.
-func (c *cli) sendCommand(cmd *cobra.Command, l *local, text string, wait, asJSON bool) error {
-	answer, err := l.submit(cmd.Context(), text)
+func (c *cli) sendCommand(cmd *cobra.Command, client *botClient, text string, wait, asJSON bool) error {
+	answer, err := client.submit(cmd.Context(), text)
 	if err != nil {
 		return err
 	}
-	return c.printAnswerOrChanges(cmd, l, text, answer, wait, asJSON)
+	return c.printAnswerOrChanges(cmd, client, text, answer, wait, asJSON)
 }
 
 // printAnswerOrChanges prints the bot's answer to the command text. For the command `changes`, it prints the list of changes.
-func (c *cli) printAnswerOrChanges(cmd *cobra.Command, l *local, text string, answer reply.Answer, wait, asJSON bool) error {
+func (c *cli) printAnswerOrChanges(cmd *cobra.Command, client *botClient, text string, answer reply.Answer, wait, asJSON bool) error {
 	switch {
 	// The bot answers the command `changes` with only its request, and the list is fetched separately.
 	case answer.Changes != nil && asJSON:
@@ -131,12 +131,12 @@ func (c *cli) printAnswerOrChanges(cmd *cobra.Command, l *local, text string, an
 	case answer.Changes != nil:
 		return c.printChanges(cmd, *answer.Changes, changesTable)
 	}
-	return l.printAnswer(cmd, text, answer, wait, asJSON)
+	return client.printAnswer(cmd, text, answer, wait, asJSON)
 }
 
 // printAnswer prints the bot's answer to the command text. With wait, it follows the command's run to its end, and returns the run's
 // exit status as an error.
-func (l *local) printAnswer(cmd *cobra.Command, text string, answer reply.Answer, wait, asJSON bool) error {
+func (client *botClient) printAnswer(cmd *cobra.Command, text string, answer reply.Answer, wait, asJSON bool) error {
 	out := cmd.OutOrStdout()
 	message := strings.Join(append([]string{answer.Text}, answer.Channels...), " ")
 	if answer.Bad && asJSON {
@@ -152,7 +152,7 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, answer reply.Answer
 	}
 
 	if answer.Bad {
-		l.showAnswer(out, message, answer, grammar.NamedCluster(text))
+		client.showAnswer(out, message, answer, grammar.NamedCluster(text))
 		return exitError(1)
 	}
 
@@ -163,9 +163,9 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, answer reply.Answer
 			show(out, message)
 			accepted = ""
 		}
-		outcome = follow(cmd.Context(), l, answer.Run, accepted, out, cmd.ErrOrStderr())
+		outcome = follow(cmd.Context(), client, answer.Run, accepted, out, cmd.ErrOrStderr())
 	} else {
-		l.showAnswer(out, message, answer, grammar.NamedCluster(text))
+		client.showAnswer(out, message, answer, grammar.NamedCluster(text))
 	}
 
 	// With --json, a run that ended with a bad exit status is still printed.
@@ -176,7 +176,7 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, answer reply.Answer
 
 	result := commandResult{Answer: message, Report: answer.Pre, Table: answer.Table}
 	if hasRun {
-		r, err := l.readRun(cmd.Context(), answer.Run)
+		r, err := client.readRun(cmd.Context(), answer.Run)
 		if err != nil {
 			return err
 		}
@@ -187,23 +187,23 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, answer reply.Answer
 
 // showAnswer prints an answer for which there is no run to follow. message is its text. A terminal gets the times in the zone of
 // the cluster and, after a refusal, the commands that Slack offers as buttons.
-func (l *local) showAnswer(out io.Writer, message string, answer reply.Answer, cluster string) {
-	if isTerminal(out) && l.cfg != nil {
-		zone := zoneOf(l.cfg, cluster)
+func (client *botClient) showAnswer(out io.Writer, message string, answer reply.Answer, cluster string) {
+	if isTerminal(out) && client.cfg != nil {
+		zone := zoneOf(client.cfg, cluster)
 		if len(answer.Screen) > 0 {
-			showScreen(out, l.advisor, answer.Screen, zone)
+			showScreen(out, client.advisor, answer.Screen, zone)
 			return
 		}
 		message = prose.InZone(message, zone)
 		answer.Pre, answer.Table = reportInZone(answer.Pre, answer.Table, zone)
 	}
 
-	l.advisor.showText(out, message)
-	showReport(out, l.advisor.withExample(out, answer.Pre), answer.Table)
+	client.advisor.showText(out, message)
+	showReport(out, client.advisor.withExample(out, answer.Pre), answer.Table)
 
 	if s := screenOf(out); s.terminal && answer.Bad {
 		for _, button := range answer.Buttons {
-			printLine(out, rowIndent+l.advisor.toPaste(s, button.Command))
+			printLine(out, rowIndent+client.advisor.toPaste(s, button.Command))
 		}
 	}
 }

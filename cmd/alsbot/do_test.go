@@ -27,7 +27,7 @@ func asksA(t *testing.T, h http.HandlerFunc) string {
 	cmd := &cobra.Command{}
 	cmd.SetContext(t.Context())
 	cmd.SetOut(io.Discard)
-	err = new(cli).sendCommand(cmd, newLocal(path), "restart @prod", true, true)
+	err = new(cli).sendCommand(cmd, newBotClient(path), "restart @prod", true, true)
 	if err == nil {
 		t.Fatal("do has succeeded")
 	}

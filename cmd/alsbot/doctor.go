@@ -73,7 +73,7 @@ func (c *cli) doctorReport(ctx context.Context, connect bool) string {
 		ctx, cancel := context.WithTimeout(ctx, doctorTimeout)
 		defer cancel()
 
-		body, err := newLocalOfAnyRelease(cfg.Admin.Socket).ask(ctx, http.MethodGet, path, nil)
+		body, err := newAnyReleaseClient(cfg.Admin.Socket).ask(ctx, http.MethodGet, path, nil)
 		if err != nil {
 			return "", err
 		}

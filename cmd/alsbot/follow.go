@@ -30,7 +30,7 @@ const (
 // follow waits for the end of the run id, prints its progress and its result, and returns its exit status as an error. accepted is
 // the bot's answer to the command, which is printed unless the run is quick. The run doesn't depend on follow: if the waiting ends
 // early, the error says how to go on.
-func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.Writer) error {
+func follow(ctx context.Context, client *botClient, id, accepted string, out, errOut io.Writer) error {
 	p := startProgress(errOut, "run "+id)
 	defer p.end()
 	out = p.above(out)
@@ -38,7 +38,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
 
-	var view progressView = &narrator{out: out, advisor: l.advisor, accepted: accepted}
+	var view progressView = &narrator{out: out, advisor: client.advisor, accepted: accepted}
 	if isTerminal(out) && screenOf(errOut).redraws {
 		view = &board{out: out, progress: p, accepted: accepted}
 	}
@@ -47,7 +47,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 	warnings := warner{out: out}
 	lastAnswerAt := time.Now()
 	for ; ; <-tick.C {
-		r, err := l.readRun(ctx, id)
+		r, err := client.readRun(ctx, id)
 		isBotAway := errors.Is(err, errNotRunning) || errors.As(err, &standsByError{})
 		switch {
 		case ctx.Err() != nil:
@@ -63,15 +63,15 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 
 		lastAnswerAt = time.Now()
 		tick.Reset(pollEvery + time.Duration(len(r.Steps))*pollPerStep)
-		view.update(ctx, l, r, lastAnswerAt)
-		warnings.update(ctx, l, r)
+		view.update(ctx, client, r, lastAnswerAt)
+		warnings.update(ctx, client, r)
 		if r.State.Final() {
 			p.end()
-			return printOutcome(ctx, l, r, out)
+			return printOutcome(ctx, client, r, out)
 		}
 
 		step := longStep(r, lastAnswerAt)
-		written := archive.written(ctx, l, id, step)
+		written := archive.written(ctx, client, id, step)
 		view.step(id, step, written, lastAnswerAt)
 		p.setStep(step, written)
 	}
@@ -97,7 +97,7 @@ func explainLostContact(id string, err error) error {
 // progressView shows what happens to a run before its result.
 type progressView interface {
 	// update gets each reading of the run, including the last.
-	update(ctx context.Context, l *local, r runs.Run, now time.Time)
+	update(ctx context.Context, client *botClient, r runs.Run, now time.Time)
 	// step gets the step that takes long, or "", and the size of its archive.
 	step(id, step string, bytes int64, now time.Time)
 	// unanswered is called while the bot is away.
@@ -122,16 +122,16 @@ type narrator struct {
 }
 
 // update prints what changed since the last reading of the run: its state, its members, or the first answers of a group.
-func (n *narrator) update(ctx context.Context, l *local, r runs.Run, now time.Time) {
+func (n *narrator) update(ctx context.Context, client *botClient, r runs.Run, now time.Time) {
 	if r.IsSequence() {
-		n.showMembers(ctx, l, r)
+		n.showMembers(ctx, client, r)
 		return
 	}
 
 	beginsToWait := r.State == runs.Awaiting && n.lastState != r.State
 	n.showState(r, now)
 	if beginsToWait {
-		showPromotion(ctx, l, r, n.out)
+		showPromotion(ctx, client, r, n.out)
 	}
 	if !r.State.Final() {
 		n.rows.show(n.out, r, now)
@@ -218,7 +218,7 @@ type archiveMeter struct {
 }
 
 // written returns how many bytes the current step of the run id has written. It asks the bot at most once in measureEvery.
-func (m *archiveMeter) written(ctx context.Context, l *local, id, step string) int64 {
+func (m *archiveMeter) written(ctx context.Context, client *botClient, id, step string) int64 {
 	if step != m.step {
 		*m = archiveMeter{step: step}
 	}
@@ -226,7 +226,7 @@ func (m *archiveMeter) written(ctx context.Context, l *local, id, step string) i
 		return m.bytes
 	}
 
-	if err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"/written", nil, &m.bytes); err != nil {
+	if err := client.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"/written", nil, &m.bytes); err != nil {
 		m.bytes = 0
 		m.failed = true
 	}

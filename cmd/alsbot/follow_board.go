@@ -31,7 +31,7 @@ type boardState struct {
 }
 
 // update shows the run's current state. If the run has begun to wait for approval, it also says how to withdraw it.
-func (b *board) update(ctx context.Context, l *local, r runs.Run, now time.Time) {
+func (b *board) update(ctx context.Context, client *botClient, r runs.Run, now time.Time) {
 	if !isQuick(r, now) && b.accepted != "" {
 		show(b.out, b.accepted)
 		b.accepted = ""
@@ -41,12 +41,12 @@ func (b *board) update(ctx context.Context, l *local, r runs.Run, now time.Time)
 		return
 	}
 
-	current := currentMember(ctx, l, r)
+	current := currentMember(ctx, client, r)
 	awaitsApprover := current.State == runs.Awaiting && !current.Stalled()
 	if awaitsApprover && b.asking != current.ID {
 		b.asking = current.ID
-		showPromotion(ctx, l, current, b.out)
-		l.advisor.showText(b.out, "An approver decides in Slack. Ctrl-C leaves the request open. To withdraw it, run `cancel "+r.ID+"`.")
+		showPromotion(ctx, client, current, b.out)
+		client.advisor.showText(b.out, "An approver decides in Slack. Ctrl-C leaves the request open. To withdraw it, run `cancel "+r.ID+"`.")
 	}
 
 	b.state = boardState{
@@ -69,12 +69,12 @@ func (b *board) update(ctx context.Context, l *local, r runs.Run, now time.Time)
 }
 
 // currentMember returns the run of the cluster whose turn it is in a sequence. If there is none, it returns r.
-func currentMember(ctx context.Context, l *local, r runs.Run) runs.Run {
+func currentMember(ctx context.Context, client *botClient, r runs.Run) runs.Run {
 	for _, m := range r.Members {
 		if m.Run == "" || m.State.Final() {
 			continue
 		}
-		if member, err := l.readRun(ctx, m.Run); err == nil {
+		if member, err := client.readRun(ctx, m.Run); err == nil {
 			return member
 		}
 	}

@@ -20,13 +20,13 @@ type warner struct {
 }
 
 // update prints the warnings that are new in this reading of a run, or of its member that waits for approval.
-func (w *warner) update(ctx context.Context, l *local, r runs.Run) {
+func (w *warner) update(ctx context.Context, client *botClient, r runs.Run) {
 	for _, m := range r.Members {
 		if m.State == runs.Awaiting && !slices.Contains(w.warned, m.Run) {
-			w.showRequest(l, currentMember(ctx, l, r))
+			w.showRequest(client, currentMember(ctx, client, r))
 		}
 	}
-	w.showRequest(l, r)
+	w.showRequest(client, r)
 
 	// A run that needs no approval has no request, but may still have a warning.
 	hasWarned := w.early != "" || len(w.warned) > 0
@@ -37,7 +37,7 @@ func (w *warner) update(ctx context.Context, l *local, r runs.Run) {
 }
 
 // showRequest prints what a run risks and the warnings of its checks, once, if the run waits for approval.
-func (w *warner) showRequest(l *local, r runs.Run) {
+func (w *warner) showRequest(client *botClient, r runs.Run) {
 	if r.State != runs.Awaiting || r.Plan == nil || slices.Contains(w.warned, r.ID) {
 		return
 	}
@@ -49,7 +49,7 @@ func (w *warner) showRequest(l *local, r runs.Run) {
 
 	for _, f := range r.Plan.Warnings() {
 		if text := prose.Sentence(f.Text); text != w.early {
-			l.advisor.showText(w.out, strings.TrimSpace("Warning: "+text+" "+f.Fix.Text))
+			client.advisor.showText(w.out, strings.TrimSpace("Warning: "+text+" "+f.Fix.Text))
 		}
 	}
 }

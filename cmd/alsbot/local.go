@@ -23,8 +23,8 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// local sends requests to the running bot over its socket.
-type local struct {
+// botClient sends requests to the running bot over its socket.
+type botClient struct {
 	http *http.Client
 	path string
 	// anyRelease omits this program's version from the requests, so that a bot of another release doesn't refuse them.
@@ -43,21 +43,21 @@ type standsByError struct{ error }
 // otherReleaseError is the answer of a bot whose release isn't that of this program.
 type otherReleaseError struct{ error }
 
-// newLocal returns a client for the bot whose socket is at path.
-func newLocal(path string) *local {
-	return &local{path: path, http: app.AtSocket(path)}
+// newBotClient returns a client for the bot whose socket is at path.
+func newBotClient(path string) *botClient {
+	return &botClient{path: path, http: app.AtSocket(path)}
 }
 
-// newLocalOfAnyRelease is newLocal for the commands that have to work between an upgrade and the restart of the bot.
-func newLocalOfAnyRelease(path string) *local {
-	l := newLocal(path)
-	l.anyRelease = true
-	return l
+// newAnyReleaseClient is newBotClient for the commands that have to work between an upgrade and the restart of the bot.
+func newAnyReleaseClient(path string) *botClient {
+	client := newBotClient(path)
+	client.anyRelease = true
+	return client
 }
 
 // ask sends a request with body as JSON, unless body is nil, and returns the body of the response. The caller must close it.
 // The error wraps errNotRunning if no bot listens.
-func (l *local) ask(ctx context.Context, method, path string, body any) (io.ReadCloser, error) {
+func (client *botClient) ask(ctx context.Context, method, path string, body any) (io.ReadCloser, error) {
 	var in io.Reader
 	if body != nil {
 		b, err := json.Marshal(body)
@@ -72,12 +72,12 @@ func (l *local) ask(ctx context.Context, method, path string, body any) (io.Read
 		return nil, fmt.Errorf("preparing the request: %w", err)
 	}
 
-	if !l.anyRelease {
+	if !client.anyRelease {
 		req.Header.Set(app.VersionHeader, app.Version())
 	}
 
-	resp, err := l.http.Do(req)
-	if err := l.explainFailure(ctx, path, err); err != nil {
+	resp, err := client.http.Do(req)
+	if err := client.explainFailure(ctx, path, err); err != nil {
 		return nil, err
 	}
 	if resp.StatusCode != http.StatusOK {
@@ -89,13 +89,13 @@ func (l *local) ask(ctx context.Context, method, path string, body any) (io.Read
 
 // explainFailure turns the error of a request to path into an error with advice for people. If ctx has ended, that is a failure too.
 // Otherwise the result is nil if err is nil.
-func (l *local) explainFailure(ctx context.Context, path string, err error) error {
+func (client *botClient) explainFailure(ctx context.Context, path string, err error) error {
 	switch {
 	case errors.Is(err, os.ErrNotExist), errors.Is(err, syscall.ECONNREFUSED):
-		return advisedError{fmt.Errorf("%w: no answer at %s (admin.socket)", errNotRunning, l.path),
+		return advisedError{fmt.Errorf("%w: no answer at %s (admin.socket)", errNotRunning, client.path),
 			"To start it, run `systemctl start alsbot`, or `alsbot serve` as its own user"}
 	case errors.Is(err, os.ErrPermission):
-		return advisedError{fmt.Errorf("the socket %s belongs to the bot's own user: %w", l.path, os.ErrPermission),
+		return advisedError{fmt.Errorf("the socket %s belongs to the bot's own user: %w", client.path, os.ErrPermission),
 			"Run this as that user, or as root"}
 	case errors.Is(ctx.Err(), context.Canceled):
 		return errors.New("interrupted")
@@ -131,8 +131,8 @@ func errorOfResponse(resp *http.Response) error {
 }
 
 // decode sends a request as ask does, and reads the JSON of the response into v.
-func (l *local) decode(ctx context.Context, method, path string, body, v any) error {
-	response, err := l.ask(ctx, method, path, body)
+func (client *botClient) decode(ctx context.Context, method, path string, body, v any) error {
+	response, err := client.ask(ctx, method, path, body)
 	if err != nil {
 		return err
 	}
@@ -145,34 +145,34 @@ func (l *local) decode(ctx context.Context, method, path string, body, v any) er
 }
 
 // submit sends a command to the bot, and returns the bot's answer.
-func (l *local) submit(ctx context.Context, text string) (answer reply.Answer, err error) {
+func (client *botClient) submit(ctx context.Context, text string) (answer reply.Answer, err error) {
 	body := map[string]string{"Key": rand.Text(), "Text": text}
-	err = l.decode(ctx, http.MethodPost, "/ask", body, &answer)
+	err = client.decode(ctx, http.MethodPost, "/ask", body, &answer)
 	return answer, err
 }
 
 // readRun reads a run from the bot. The scripts of a very large run are left out.
-func (l *local) readRun(ctx context.Context, id string) (r runs.Run, err error) {
-	err = l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"?brief", nil, &r)
+func (client *botClient) readRun(ctx context.Context, id string) (r runs.Run, err error) {
+	err = client.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"?brief", nil, &r)
 	return r, err
 }
 
-// local reads the config, and returns a client for the bot that runs with that config.
-func (c *cli) local() (*local, error) {
+// client reads the config, and returns a client for the bot that runs with that config.
+func (c *cli) client() (*botClient, error) {
 	cfg, err := c.loadWithoutSecrets()
 	if err != nil {
 		return nil, err
 	}
 
-	l := newLocal(cfg.Admin.Socket)
-	l.cfg = cfg
-	l.advisor = c.advisor()
-	l.advisor.commands = sync.OnceValue(func() model.Catalogue {
+	client := newBotClient(cfg.Admin.Socket)
+	client.cfg = cfg
+	client.advisor = c.advisor()
+	client.advisor.commands = sync.OnceValue(func() model.Catalogue {
 		commands, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
 		return commands
 	})
 
-	return l, nil
+	return client, nil
 }
 
 // maxShownOutput limits the bytes of output that a terminal gets.
@@ -189,7 +189,7 @@ func withMark(text, mark string) string {
 
 // printOutput prints the nodes' output of the run id. A terminal gets it without control characters, and with mark before each line.
 // A pipe gets it unchanged if mark is "", and otherwise without the lines that scripts print for alsbot.
-func printOutput(ctx context.Context, l *local, id string, out io.Writer, mark string) error {
+func printOutput(ctx context.Context, client *botClient, id string, out io.Writer, mark string) error {
 	path := "/runs/" + url.PathEscape(id) + "/output"
 	if isTerminal(out) {
 		path += "?marked" // The bot labels the output of several steps by step and node.
@@ -197,7 +197,7 @@ func printOutput(ctx context.Context, l *local, id string, out io.Writer, mark s
 		path += "?plain"
 	}
 
-	body, err := l.ask(ctx, http.MethodGet, path, nil)
+	body, err := client.ask(ctx, http.MethodGet, path, nil)
 	if err != nil {
 		return err
 	}

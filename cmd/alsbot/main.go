@@ -449,7 +449,7 @@ const coresTimeout = 5 * time.Second
 func coresOnRecord(ctx context.Context, cfg *config.Config, connect bool) (cores map[string][]string) {
 	askCtx, cancel := context.WithTimeout(ctx, coresTimeout)
 	defer cancel()
-	if err := newLocal(cfg.Admin.Socket).decode(askCtx, http.MethodGet, "/cores", nil, &cores); err == nil {
+	if err := newBotClient(cfg.Admin.Socket).decode(askCtx, http.MethodGet, "/cores", nil, &cores); err == nil {
 		return cores
 	}
 

@@ -88,6 +88,6 @@ func (c *cli) findingOf(ctx context.Context, check, cluster, socket string) (fin
 	}
 
 	query := url.Values{"check": {check}, "cluster": {strings.TrimPrefix(cluster, "@")}}
-	err = newLocal(socket).decode(ctx, http.MethodGet, "/nagios?"+query.Encode(), nil, &finding)
+	err = newBotClient(socket).decode(ctx, http.MethodGet, "/nagios?"+query.Encode(), nil, &finding)
 	return finding, err
 }

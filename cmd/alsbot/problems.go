@@ -20,7 +20,7 @@ func (c *cli) problems() *cobra.Command {
 		Example: "  alsbot problems\n  alsbot problems --cluster prod --json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			l, err := c.local()
+			client, err := c.client()
 			if err != nil {
 				return err
 			}
@@ -31,10 +31,10 @@ func (c *cli) problems() *cobra.Command {
 					text += " @" + strings.TrimPrefix(cluster, "@")
 				}
 				const wait = true
-				return c.sendCommand(cmd, l, text, wait, asJSON)
+				return c.sendCommand(cmd, client, text, wait, asJSON)
 			}
 
-			entries, err := l.problems(cmd.Context(), cluster)
+			entries, err := client.problems(cmd.Context(), cluster)
 			if err != nil {
 				return err
 			}
@@ -48,8 +48,8 @@ func (c *cli) problems() *cobra.Command {
 }
 
 // problems asks the bot for the problems of a cluster or, if cluster is "", for all problems.
-func (l *local) problems(ctx context.Context, cluster string) (entries []problem.Entry, err error) {
+func (client *botClient) problems(ctx context.Context, cluster string) (entries []problem.Entry, err error) {
 	path := "/problems?cluster=" + url.QueryEscape(strings.TrimPrefix(cluster, "@"))
-	err = l.decode(ctx, http.MethodGet, path, nil, &entries)
+	err = client.decode(ctx, http.MethodGet, path, nil, &entries)
 	return entries, err
 }

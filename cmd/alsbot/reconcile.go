@@ -22,14 +22,14 @@ func (c *cli) reconcile() *cobra.Command {
 		Use: "reconcile", Short: "after you restore a snapshot, list the commands on nodes that the store doesn't know", Args: cobra.NoArgs,
 		Example: "  alsbot reconcile",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			l, err := c.local()
+			client, err := c.client()
 			if err != nil {
 				return err
 			}
 
 			var result housekeeping.Reconciled
 			p := startProgress(cmd.ErrOrStderr(), "asking every node")
-			err = l.decode(cmd.Context(), http.MethodGet, "/reconcile", nil, &result)
+			err = client.decode(cmd.Context(), http.MethodGet, "/reconcile", nil, &result)
 			p.end()
 			if err != nil {
 				return err

@@ -35,12 +35,12 @@ func (c *cli) reload() *cobra.Command {
 
 // reloadBot asks the running bot to reload its config, and waits until the bot answers again. cfg is the changed config.
 func reloadBot(cmd *cobra.Command, cfg *config.Config) error {
-	l := newLocalOfAnyRelease(cfg.Admin.Socket)
+	client := newAnyReleaseClient(cfg.Admin.Socket)
 	isReplica := cfg.Store.Engine == "etcd"
-	old := l.predecessor(cmd.Context(), isReplica)
+	old := client.predecessor(cmd.Context(), isReplica)
 
 	var mistakes string
-	err := l.decode(cmd.Context(), http.MethodPost, "/reload", nil, &mistakes)
+	err := client.decode(cmd.Context(), http.MethodPost, "/reload", nil, &mistakes)
 	if withAdvice, ok := errors.AsType[advisedError](err); ok && errors.Is(err, errNotRunning) {
 		withAdvice.next += ". If it runs and you have changed admin.socket, restart it"
 		return withAdvice
@@ -58,7 +58,7 @@ func reloadBot(cmd *cobra.Command, cfg *config.Config) error {
 		show(cmd.ErrOrStderr(), broken.Says())
 	}
 
-	if !l.awaitSuccessor(cmd.Context(), old) {
+	if !client.awaitSuccessor(cmd.Context(), old) {
 		return advisedError{errors.New("alsbot has accepted the config, but doesn't answer yet"),
 			"Its log says why: `journalctl -u alsbot -n 50`"}
 	}
@@ -81,9 +81,9 @@ type predecessor struct {
 }
 
 // predecessor describes the bot that listens now. Only a replica can be on standby.
-func (l *local) predecessor(ctx context.Context, isReplica bool) predecessor {
-	socket, _ := os.Stat(l.path) // The request to reload reports a missing socket.
-	standsBy := isReplica && l.httpStatus(ctx) == http.StatusServiceUnavailable
+func (client *botClient) predecessor(ctx context.Context, isReplica bool) predecessor {
+	socket, _ := os.Stat(client.path) // The request to reload reports a missing socket.
+	standsBy := isReplica && client.httpStatus(ctx) == http.StatusServiceUnavailable
 	return predecessor{socket: socket, standsBy: standsBy}
 }
 
@@ -101,7 +101,7 @@ func (old predecessor) isReplaced(path string) bool {
 }
 
 // httpStatus returns the status with which the bot answers an empty request, or 0 if it doesn't answer.
-func (l *local) httpStatus(ctx context.Context) int {
+func (client *botClient) httpStatus(ctx context.Context) int {
 	ctx, cancel := context.WithTimeout(ctx, restartTime)
 	defer cancel()
 
@@ -110,8 +110,8 @@ func (l *local) httpStatus(ctx context.Context) int {
 		return 0
 	}
 
-	l.http.CloseIdleConnections() // An earlier connection may lead to the bot before the reload.
-	resp, err := l.http.Do(req)
+	client.http.CloseIdleConnections() // An earlier connection may lead to the bot before the reload.
+	resp, err := client.http.Do(req)
 	if err != nil {
 		return 0
 	}
@@ -122,7 +122,7 @@ func (l *local) httpStatus(ctx context.Context) int {
 
 // awaitSuccessor waits until a bot other than old answers, and reports whether that happened within reloadTimeout. A replica that
 // served is on standby for a moment before it serves again. If it stays on standby, another replica has taken over.
-func (l *local) awaitSuccessor(ctx context.Context, old predecessor) bool {
+func (client *botClient) awaitSuccessor(ctx context.Context, old predecessor) bool {
 	ctx, cancel := context.WithTimeout(ctx, reloadTimeout)
 	defer cancel()
 
@@ -130,8 +130,8 @@ func (l *local) awaitSuccessor(ctx context.Context, old predecessor) bool {
 	lastUnanswered := time.Now()
 	for {
 		status := noAnswer
-		if old.isReplaced(l.path) {
-			status = l.httpStatus(ctx)
+		if old.isReplaced(client.path) {
+			status = client.httpStatus(ctx)
 		}
 
 		switch status {

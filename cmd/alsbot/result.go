@@ -31,17 +31,17 @@ const (
 )
 
 // printOutcome prints the result of a run that ended, and returns the command's exit status as an error.
-func printOutcome(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
+func printOutcome(ctx context.Context, client *botClient, r runs.Run, out io.Writer) error {
 	printer := resultForPipe
 	if isTerminal(out) {
 		printer = resultForTerminal
 	}
 
-	if err := printer(ctx, l, r, out); err != nil {
+	if err := printer(ctx, client, r, out); err != nil {
 		return err
 	}
 
-	showPromotion(ctx, l, r, out)
+	showPromotion(ctx, client, r, out)
 	switch r.State {
 	case runs.Succeeded:
 		return nil
@@ -53,7 +53,7 @@ func printOutcome(ctx context.Context, l *local, r runs.Run, out io.Writer) erro
 }
 
 // resultForPipe prints the same result as a terminal gets, but with a table instead of a screen, and with the raw output.
-func resultForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
+func resultForPipe(ctx context.Context, client *botClient, r runs.Run, out io.Writer) error {
 	view := runview.Of(r)
 	if r.Verdict != nil {
 		show(out, cmp.Or(view.Outcome, view.Summary.Recorded))
@@ -62,7 +62,7 @@ func resultForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer) err
 
 	show(out, view.Trouble.Recorded)
 	if reportLacksOutput(r) {
-		if err := printOutputForPipe(ctx, l, r, out); err != nil {
+		if err := printOutputForPipe(ctx, client, r, out); err != nil {
 			return err
 		}
 	}
@@ -73,12 +73,12 @@ func resultForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer) err
 
 // printOutputForPipe prints the nodes' output below a result. It removes the escape sequences from the output of a failed installation,
 // because people read that in a mail of cron or in a CI job. `alsbot output` prints every byte.
-func printOutputForPipe(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
+func printOutputForPipe(ctx context.Context, client *botClient, r runs.Run, out io.Writer) error {
 	if r.State == runs.Succeeded || !ops.InstallsSoftware(r.Request) {
-		return printOutput(ctx, l, r.ID, out, outputMark)
+		return printOutput(ctx, client, r.ID, out, outputMark)
 	}
 
-	body, err := l.ask(ctx, http.MethodGet, "/runs/"+url.PathEscape(r.ID)+"/output?plain", nil)
+	body, err := client.ask(ctx, http.MethodGet, "/runs/"+url.PathEscape(r.ID)+"/output?plain", nil)
 	if err != nil {
 		return err
 	}
@@ -106,8 +106,8 @@ func reportLacksOutput(r runs.Run) bool { return r.Verdict == nil || !r.Verdict.
 
 // resultForTerminal prints a run's result on a terminal. It prints what may be long first, so that the verdict and the next step
 // stay visible.
-func resultForTerminal(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
-	if !l.verbose && showOwnLayout(out, l, r) {
+func resultForTerminal(ctx context.Context, client *botClient, r runs.Run, out io.Writer) error {
+	if !client.verbose && showOwnLayout(out, client, r) {
 		return nil
 	}
 
@@ -120,40 +120,40 @@ func resultForTerminal(ctx context.Context, l *local, r runs.Run, out io.Writer)
 	runsInstaller := len(hosts) > 0 || r.IsSequence() || ops.InstallsSoftware(r.Request)
 	isNoisy := runsInstaller && !r.Request.Dry
 	switch {
-	case l.verbose, !isNoisy && reportLacksOutput(r):
-		if err := printOutput(ctx, l, r.ID, out, outputMark); err != nil {
+	case client.verbose, !isNoisy && reportLacksOutput(r):
+		if err := printOutput(ctx, client, r.ID, out, outputMark); err != nil {
 			return err
 		}
 	case isNoisy && r.State != runs.Succeeded:
-		if err := printFailure(ctx, l, r.ID, out); err != nil {
+		if err := printFailure(ctx, client, r.ID, out); err != nil {
 			return err
 		}
 	}
 
-	if !l.verbose {
+	if !client.verbose {
 		hosts = condensed(hosts, maxResultRows, nodeNoun(r))
 	}
 	if len(hosts) > 0 {
 		_, _ = io.WriteString(out, strings.Join(screenOf(out).rows(hosts, r.Ended), "\n")+"\n\n")
 	}
 
-	showVerdict(out, r, l.verbose)
-	showNext(out, l.advisor, r)
+	showVerdict(out, r, client.verbose)
+	showNext(out, client.advisor, r)
 	return nil
 }
 
 // showOwnLayout prints a result that has a layout of its own on a terminal: a plan, the screens of several clusters, the daily report,
 // or one screen. For any other result, it prints nothing and returns false.
-func showOwnLayout(out io.Writer, l *local, r runs.Run) bool {
+func showOwnLayout(out io.Writer, client *botClient, r runs.Run) bool {
 	switch {
 	case isPlanOfChange(r):
-		showPlan(out, l.advisor, r)
+		showPlan(out, client.advisor, r)
 		return true
-	case groupresult.HasScreens(r) && r.Verdict != nil && l.cfg != nil:
-		showClusters(out, l, r)
+	case groupresult.HasScreens(r) && r.Verdict != nil && client.cfg != nil:
+		showClusters(out, client, r)
 		return true
 	case hasSections(r):
-		showSections(out, l.advisor, r)
+		showSections(out, client.advisor, r)
 		return true
 	}
 
@@ -161,8 +161,8 @@ func showOwnLayout(out io.Writer, l *local, r runs.Run) bool {
 	if lines == nil || r.Verdict.Sheet != "" {
 		return false
 	}
-	showScreen(out, l.advisor, lines, r.Cluster.Zone)
-	showNext(out, l.advisor, r)
+	showScreen(out, client.advisor, lines, r.Cluster.Zone)
+	showNext(out, client.advisor, r)
 	return true
 }
 
@@ -188,7 +188,7 @@ func showPlan(out io.Writer, a advisor, r runs.Run) {
 }
 
 // showClusters prints the screen of each cluster that a read covered, the worst first. A cluster without a screen gets one line.
-func showClusters(out io.Writer, l *local, r runs.Run) {
+func showClusters(out io.Writer, client *botClient, r runs.Run) {
 	s := screenOf(out)
 	clusters := groupresult.Rows(r)
 	for i, cluster := range clusters {
@@ -206,10 +206,10 @@ func showClusters(out io.Writer, l *local, r runs.Run) {
 		}
 
 		lines := append([]model.Line{{Text: headline}}, cluster.Lines()...)
-		showScreen(out, l.advisor, lines, zoneOf(l.cfg, strings.TrimPrefix(cluster.Cluster, "@")))
+		showScreen(out, client.advisor, lines, zoneOf(client.cfg, strings.TrimPrefix(cluster.Cluster, "@")))
 	}
 
-	showNext(out, l.advisor, r)
+	showNext(out, client.advisor, r)
 }
 
 // markOfCluster returns the mark for a cluster's answer in the result of a read on a group.
@@ -272,8 +272,8 @@ func showVerdict(out io.Writer, r runs.Run, verbose bool) {
 }
 
 // printFailure prints the last lines of the steps that failed, and how to get all output.
-func printFailure(ctx context.Context, l *local, id string, out io.Writer) error {
-	body, err := l.ask(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"/output?marked&failed", nil)
+func printFailure(ctx context.Context, client *botClient, id string, out io.Writer) error {
+	body, err := client.ask(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"/output?marked&failed", nil)
 	if err != nil {
 		return err
 	}
@@ -283,7 +283,7 @@ func printFailure(ctx context.Context, l *local, id string, out io.Writer) error
 	output, err := io.ReadAll(io.LimitReader(body, maxShownOutput))
 	if tail := lastLines(string(output), failureLines); tail != "" {
 		showRaw(out, withMark(sanitize(tail), outputMark))
-		_, _ = io.WriteString(out, "All output: "+l.advisor.toPaste(screenOf(out), "alsbot output "+id)+"\n\n")
+		_, _ = io.WriteString(out, "All output: "+client.advisor.toPaste(screenOf(out), "alsbot output "+id)+"\n\n")
 	}
 
 	return err

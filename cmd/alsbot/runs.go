@@ -26,17 +26,17 @@ func (c *cli) output() *cobra.Command {
   alsbot output k3v9t2m4qd --json   # its steps and their exit statuses`,
 		ValidArgsFunction: c.completeNames(model.NamesRun, ""),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			l, err := c.local()
+			client, err := c.client()
 			if err != nil {
 				return err
 			}
 
 			if !asJSON {
 				const noMark = "" // Nothing is put before the lines, because alsbot prints none of its own here.
-				return printOutput(cmd.Context(), l, args[0], cmd.OutOrStdout(), noMark)
+				return printOutput(cmd.Context(), client, args[0], cmd.OutOrStdout(), noMark)
 			}
 
-			r, err := l.readRun(cmd.Context(), args[0])
+			r, err := client.readRun(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -89,7 +89,7 @@ func (c *cli) runs() *cobra.Command {
 				"since":   {since},
 				"brief":   {""},
 			}
-			if err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodGet, "/runs?"+query.Encode(), nil, &listedRuns); err != nil {
+			if err := newBotClient(cfg.Admin.Socket).decode(cmd.Context(), http.MethodGet, "/runs?"+query.Encode(), nil, &listedRuns); err != nil {
 				return err
 			}
 

@@ -117,9 +117,9 @@ func (c *cli) setupAsRoot() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			root := service.Root{Show: func(text string) { show(cmd.OutOrStdout(), text) }, NoteTrust: noteTrust}
 			root.Connect = func(cfg *config.Config) service.Bot {
-				l := newLocalOfAnyRelease(cfg.Admin.Socket)
-				l.cfg, l.advisor = cfg, c.advisor()
-				return startedService{cli: c, cmd: cmd, local: l}
+				client := newAnyReleaseClient(cfg.Admin.Socket)
+				client.cfg, client.advisor = cfg, c.advisor()
+				return startedService{cli: c, cmd: cmd, client: client}
 			}
 
 			switch err := root.Do(cmd.Context(), args[0], args[1:]...); {
@@ -136,25 +136,25 @@ func (c *cli) setupAsRoot() *cobra.Command {
 
 // startedService implements service.Bot for the service that setup started. It shows runs as `alsbot do` would.
 type startedService struct {
-	cli   *cli
-	cmd   *cobra.Command
-	local *local
+	cli    *cli
+	cmd    *cobra.Command
+	client *botClient
 }
 
 // Ask sends a request without a body to the bot, and reads its JSON into answer.
 func (s startedService) Ask(ctx context.Context, method, path string, answer any) error {
-	return s.local.decode(ctx, method, path, nil, answer)
+	return s.client.decode(ctx, method, path, nil, answer)
 }
 
 // Do sends a command to the bot, and follows its run to the end.
 func (s startedService) Do(command string) error {
 	const wait, asJSON = true, false
-	return asShown(s.cli.sendCommand(s.cmd, s.local, command, wait, asJSON))
+	return asShown(s.cli.sendCommand(s.cmd, s.client, command, wait, asJSON))
 }
 
 // Follow waits for the end of the run id, and prints its result.
 func (s startedService) Follow(ctx context.Context, id string) error {
-	return asShown(follow(ctx, s.local, id, "", s.cmd.OutOrStdout(), s.cmd.ErrOrStderr()))
+	return asShown(follow(ctx, s.client, id, "", s.cmd.OutOrStdout(), s.cmd.ErrOrStderr()))
 }
 
 // Refresh runs a command without printing anything, and ignores its result.
@@ -165,7 +165,7 @@ func (s startedService) Refresh(ctx context.Context, command string) {
 	silent.SetErr(io.Discard)
 
 	const wait, asJSON = true, false
-	_ = s.cli.sendCommand(silent, s.local, command, wait, asJSON) // A host with a problem is no failure of setup.
+	_ = s.cli.sendCommand(silent, s.client, command, wait, asJSON) // A host with a problem is no failure of setup.
 }
 
 // asShown turns an exit status into service.ErrShown, which means that the failure was already printed.

@@ -269,16 +269,16 @@ func (c *cli) runShort(cmd *cobra.Command, words []string, flags shortFlags) err
 		return c.showHelp(cmd, topic)
 	}
 
-	l, err := c.local()
+	client, err := c.client()
 	if err != nil {
 		return err
 	}
 	if isBareRestore(words) {
-		return usageError{advisedError{errors.New("`restore` needs to know what is to come back"), restoreModes(l.cfg, grammar.Join(words))}}
+		return usageError{advisedError{errors.New("`restore` needs to know what is to come back"), restoreModes(client.cfg, grammar.Join(words))}}
 	}
 
-	l.verbose = flags.verbose
-	return c.propose(cmd, l, expandShortForm(grammar.Join(words), l.advisor.commands(), flags.dryRun), flags)
+	client.verbose = flags.verbose
+	return c.propose(cmd, client, expandShortForm(grammar.Join(words), client.advisor.commands(), flags.dryRun), flags)
 }
 
 // isBareRestore reports whether the words are `restore` with nothing else than a cluster.

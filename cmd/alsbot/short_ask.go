@@ -30,36 +30,36 @@ type proposed struct {
 
 // propose sends a command to the bot, and follows its run. If the bot needs the person's consent, propose asks for it, and sends the
 // command again. If the bot refuses and offers other commands, the person at a terminal can choose one.
-func (c *cli) propose(cmd *cobra.Command, l *local, text string, flags shortFlags) error {
+func (c *cli) propose(cmd *cobra.Command, client *botClient, text string, flags shortFlags) error {
 	ask := newAsker(cmd, flags.asJSON)
 	proposal := reply.Proposal{Text: text}
 	for {
-		answer, err := l.send(cmd, proposal, flags)
+		answer, err := client.send(cmd, proposal, flags)
 		if err != nil {
 			return err
 		}
 
 		if answer.Question != nil {
-			if err := ask.confirm(cmd.Context(), l, *answer.Question); err != nil {
+			if err := ask.confirm(cmd.Context(), client, *answer.Question); err != nil {
 				return err
 			}
 			proposal.At, proposal.Digest = answer.Question.At, answer.Question.Digest
 			continue
 		}
 
-		offered := offeredCommands(answer.Answer, l.advisor.catalogue())
+		offered := offeredCommands(answer.Answer, client.advisor.catalogue())
 		if len(offered) == 0 || !ask.hasTerminal {
-			return c.printAnswerOrChanges(cmd, l, proposal.Text, answer.Answer, flags.wait, flags.asJSON)
+			return c.printAnswerOrChanges(cmd, client, proposal.Text, answer.Answer, flags.wait, flags.asJSON)
 		}
 
 		if len(answer.Buttons) == 0 {
-			l.advisor.showText(ask.out, answer.Text)
+			client.advisor.showText(ask.out, answer.Text)
 		}
-		chosen, err := ask.pick(cmd.Context(), l.advisor, offered)
+		chosen, err := ask.pick(cmd.Context(), client.advisor, offered)
 		if err != nil {
 			return err
 		}
-		proposal = reply.Proposal{Text: expandShortForm(chosen, l.advisor.commands(), flags.dryRun)}
+		proposal = reply.Proposal{Text: expandShortForm(chosen, client.advisor.commands(), flags.dryRun)}
 	}
 }
 
@@ -85,17 +85,17 @@ func offeredCommands(answer reply.Answer, catalogue model.Catalogue) (commands [
 }
 
 // send sends a proposal to the bot. With --yes, it is sent as `do` sends a command, so the bot asks no question.
-func (l *local) send(cmd *cobra.Command, proposal reply.Proposal, flags shortFlags) (answer proposed, err error) {
+func (client *botClient) send(cmd *cobra.Command, proposal reply.Proposal, flags shortFlags) (answer proposed, err error) {
 	proposal.Key = rand.Text()
 	if flags.yes {
-		err = l.decode(cmd.Context(), http.MethodPost, "/ask", proposal, &answer)
+		err = client.decode(cmd.Context(), http.MethodPost, "/ask", proposal, &answer)
 		return answer, err
 	}
 
 	waiting := startProgress(cmd.ErrOrStderr(), "checking the servers")
 	defer waiting.end()
 
-	err = l.decode(cmd.Context(), http.MethodPost, "/propose", proposal, &answer)
+	err = client.decode(cmd.Context(), http.MethodPost, "/propose", proposal, &answer)
 	if err != nil && strings.HasPrefix(err.Error(), unknownPath) {
 		return answer, advisedError{errors.New("the running alsbot is older than this program, and has no short form"),
 			"Restart it with this version, or put `do` before the command"}
@@ -162,8 +162,8 @@ func (a asker) agree(ctx context.Context, question string) error {
 }
 
 // confirm shows what a command is going to do, and returns an error unless the person agrees.
-func (a asker) confirm(ctx context.Context, l *local, q reply.Question) error {
-	showRequest(a.out, l.advisor, q.Headline, q.Lines)
+func (a asker) confirm(ctx context.Context, client *botClient, q reply.Question) error {
+	showRequest(a.out, client.advisor, q.Headline, q.Lines)
 	if !a.hasTerminal {
 		return usageError{advisedError{errors.New("nothing started, because there is no terminal to ask"), "To answer yes, add --yes"}}
 	}

@@ -64,7 +64,7 @@ func snapshotToLocations(cmd *cobra.Command, cfg *config.Config) error {
 
 	var answer snapshots.Answer
 	p := startProgress(cmd.ErrOrStderr(), "copying the store")
-	err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodPost, "/snapshots", nil, &answer)
+	err := newBotClient(cfg.Admin.Socket).decode(cmd.Context(), http.MethodPost, "/snapshots", nil, &answer)
 	p.end()
 	if err != nil {
 		return err
@@ -120,7 +120,7 @@ func writeSnapshot(ctx context.Context, cfg *config.Config, file string, w io.Wr
 	}
 
 	path := "/snapshot?" + url.Values{"file": {absPath}}.Encode()
-	body, err := newLocalOfAnyRelease(cfg.Admin.Socket).ask(ctx, http.MethodGet, path, nil)
+	body, err := newAnyReleaseClient(cfg.Admin.Socket).ask(ctx, http.MethodGet, path, nil)
 	if errors.Is(err, errNotRunning) {
 		return copyStore(ctx, cfg, w)
 	}
