@@ -2,7 +2,7 @@ package app
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// Ownership lets tests call ownership directly: as root, they meet no
+// Ownership lets tests call withOwnershipAdvice directly: as root, they meet no
 // permission error.
 var Ownership = withOwnershipAdvice
 
