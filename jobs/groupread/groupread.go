@@ -1,9 +1,8 @@
 // Package groupread carries a read or a dry run on a group to its end. It asks all clusters at once, and stores each answer in the
-// group's run as soon as it arrives. After a restart it asks only the clusters that haven't just answered.
+// group's run as soon as it arrives. After a restart it asks only the clusters that didn't answer recently.
 package groupread
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -43,16 +42,16 @@ type Poller struct {
 // Prepare refuses a read whose answer can't be a row. Otherwise it gives the new run a step for each cluster, whose output will be
 // the details of that cluster's answer.
 func Prepare(r *runs.Run, op model.Operation) error {
-	single := r.Request
-	single.Cluster, single.Group = r.Members[0].Cluster, ""
 	if why := WhySingle(r.Request, op); why != "" {
+		example := r.Request
+		example.Cluster, example.Group = r.Members[0].Cluster, ""
 		return model.AndNothingStarted(model.Refusal{Text: fmt.Sprintf("`%s` %s, so it takes no group", op.Name, why),
-			Next: model.Advise("Name one cluster, as in %s", model.Typed(single.Command()))})
+			Next: model.Advise("Name one cluster, as in %s", model.Typed(example.Command()))})
 	}
 
-	for i, m := range r.Members {
+	for i, member := range r.Members {
 		id := fmt.Sprintf("%s-%d", r.ID, i+1)
-		step := model.Step{Key: "cluster", Name: op.Name, Node: "@" + m.Cluster, Repeatable: true}
+		step := model.Step{Key: "cluster", Name: op.Name, Node: "@" + member.Cluster, Repeatable: true}
 		r.Steps = append(r.Steps, runs.StepRecord{Step: step, ID: id, Blob: id})
 	}
 
@@ -61,17 +60,22 @@ func Prepare(r *runs.Run, op model.Operation) error {
 
 // WhySingle says why a read is for one cluster only, as the rest of a sentence about its command. It returns "" for most reads.
 func WhySingle(req model.Request, op model.Operation) string {
-	switch {
-	case req.Dry:
-	case op.Private:
+	if req.Dry {
+		return ""
+	}
+	if op.Private {
 		return "sends you a file"
-	case slices.ContainsFunc(op.Params, func(p model.Param) bool { return p.Names == model.NamesBackup || p.Files != "" }):
+	}
+
+	namesBackup := func(param model.Param) bool { return param.Names == model.NamesBackup || param.Files != "" }
+	if slices.ContainsFunc(op.Params, namesBackup) {
 		return "reads one backup"
 	}
 	return ""
 }
 
-// arrival is the answer of the member with an index, as the run stores it. err is an error of the store.
+// arrival is the answer of the member with an index, as the run stores it. err is set if the store failed, or if the read was
+// interrupted.
 type arrival struct {
 	index  int
 	member runs.Member
@@ -89,23 +93,23 @@ func (p *Poller) Poll(ctx context.Context, d *driver.Driver, r runs.Run) error {
 	var asking sync.WaitGroup
 	defer asking.Wait()
 
-	reading, stop := d.CancelOnDecision(ctx, p.Ledger, r)
+	readCtx, stop := d.CancelOnDecision(ctx, p.Ledger, r)
 	defer stop()
 
 	arrivals := make(chan arrival, len(r.Members))
-	for i, m := range r.Members {
-		if m.Verdict == nil {
-			asking.Go(func() { arrivals <- p.ask(reading, r, i) })
+	for i, member := range r.Members {
+		if member.Verdict == nil {
+			asking.Go(func() { arrivals <- p.ask(readCtx, r, i) })
 		}
 	}
 
-	return p.collect(reading, r, arrivals)
+	return p.collect(readCtx, r, arrivals)
 }
 
-// forgetStale removes the answers that an earlier alsbot has stored too long ago.
+// forgetStale removes the answers that were stored more than staleAfter ago, before a restart. It returns the run without them.
 func (p *Poller) forgetStale(ctx context.Context, r runs.Run) (runs.Run, error) {
-	stale := func(s runs.StepRecord) bool { return !s.Ended.IsZero() && time.Since(s.Ended) > staleAfter }
-	if !slices.ContainsFunc(r.Steps, stale) {
+	isStale := func(s runs.StepRecord) bool { return !s.Ended.IsZero() && time.Since(s.Ended) > staleAfter }
+	if !slices.ContainsFunc(r.Steps, isStale) {
 		return r, nil
 	}
 
@@ -114,11 +118,11 @@ func (p *Poller) forgetStale(ctx context.Context, r runs.Run) (runs.Run, error) 
 			return runs.ErrUnchanged
 		}
 
-		for i, s := range r.Steps {
-			if stale(s) {
+		for i, step := range r.Steps {
+			if isStale(step) {
 				r.Members[i].Verdict = nil
 				r.Members[i].Installed = nil
-				r.Steps[i] = runs.StepRecord{Step: s.Step, ID: s.ID, Blob: s.Blob}
+				r.Steps[i] = runs.StepRecord{Step: step.Step, ID: step.ID, Blob: step.Blob}
 			}
 		}
 
@@ -126,69 +130,80 @@ func (p *Poller) forgetStale(ctx context.Context, r runs.Run) (runs.Run, error) 
 	})
 }
 
-// collect stores the answers as they arrive, and all that are waiting in one transaction. A private answer has no message until its
-// end, so collect requests one if some clusters keep the person waiting.
-func (p *Poller) collect(ctx context.Context, r runs.Run, arrivals chan arrival) (err error) {
+// collect stores the answers as they arrive, until the run ends. Answers that wait at the same time are stored in one transaction. A
+// private answer has no message until its end, so collect requests one if some clusters keep the person waiting.
+// The end of ctx is no error.
+func (p *Poller) collect(ctx context.Context, r runs.Run, arrivals chan arrival) error {
 	var overdue <-chan time.Time
-	for !r.State.Final() && err == nil && ctx.Err() == nil {
-		if overdue == nil && r.Private && groupresult.Answered(r) > 0 {
+	for !r.State.Final() && ctx.Err() == nil {
+		isPartlyAnswered := groupresult.Answered(r) > 0
+		if overdue == nil && r.Private && isPartlyAnswered {
 			overdue = time.After(groupresult.ShowAfter)
 		}
 
+		var err error
 		select {
 		case <-ctx.Done():
 		case <-overdue:
 			err = p.Store.Update(ctx, func(tx store.Tx) error { return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID}) })
 		case first := <-arrivals:
-			some := []arrival{first}
+			batch := []arrival{first}
 			for len(arrivals) > 0 {
-				some = append(some, <-arrivals)
+				batch = append(batch, <-arrivals)
 			}
-			r, err = p.store(ctx, r.ID, some)
+			r, err = p.storeAnswers(ctx, r.ID, batch)
+		}
+		if err != nil && ctx.Err() == nil {
+			return err
 		}
 	}
 
-	if ctx.Err() != nil {
-		return nil
-	}
-	return err
+	return nil
 }
 
-// store adds answers to a run. The transaction that adds the last one ends the run.
-func (p *Poller) store(ctx context.Context, id string, some []arrival) (runs.Run, error) {
+// storeAnswers adds answers to the run with an ID, and returns that run. The transaction that adds the last answer ends the run.
+func (p *Poller) storeAnswers(ctx context.Context, id string, batch []arrival) (runs.Run, error) {
 	r, err := p.Ledger.Transition(ctx, id, runs.System, func(_ store.Tx, r *runs.Run) error {
 		if r.State.Final() {
 			return runs.ErrUnchanged
 		}
 
-		for _, a := range some {
-			if err := cmp.Or(a.err, ctx.Err()); err != nil { // An interrupted read says nothing about its cluster.
+		for _, arrived := range batch {
+			if arrived.err != nil {
+				return arrived.err
+			}
+			if err := ctx.Err(); err != nil { // An interrupted read says nothing about its cluster.
 				return err
 			}
-			r.Members[a.index] = a.member
-			r.Steps[a.index] = a.step
+			r.Members[arrived.index] = arrived.member
+			r.Steps[arrived.index] = arrived.step
 		}
 
-		if groupresult.Answered(*r) < len(r.Members) {
-			return nil
+		if groupresult.Answered(*r) >= len(r.Members) {
+			conclude(r)
 		}
-
-		v := groupresult.Verdict(*r)
-		r.State = runs.Succeeded
-		r.Verdict = &v
-		r.Next = v.Next
-		if v.Outcome != model.Succeeded {
-			r.State = runs.Failed
-		}
-		if !r.Request.Dry { // A dry run with a start would count as a change.
-			r.Started = r.Asked
-		}
-
 		return nil
 	})
-	if err == nil && !r.State.Final() {
-		p.Signal(id)
+	if err != nil {
+		return r, err
 	}
 
-	return r, err
+	if !r.State.Final() {
+		p.Signal(id)
+	}
+	return r, nil
+}
+
+// conclude gives a run its verdict and its final state, after all its members answered.
+func conclude(r *runs.Run) {
+	verdict := groupresult.Verdict(*r)
+	r.State = runs.Succeeded
+	r.Verdict = &verdict
+	r.Next = verdict.Next
+	if verdict.Outcome != model.Succeeded {
+		r.State = runs.Failed
+	}
+	if !r.Request.Dry { // A dry run with a start would count as a change.
+		r.Started = r.Asked
+	}
 }

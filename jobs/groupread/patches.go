@@ -24,34 +24,34 @@ func WithoutTableFlags(req model.Request) model.Request {
 	return req
 }
 
-// readPatches reads the waiting patches of a cluster and, at the same time, all that it knows. It takes both lists, because older
-// versions of kato don't say in the list of all patches which are installed.
+// readPatches reads the waiting patches of a cluster and, at the same time, all patches that the cluster knows. It needs both lists to
+// find the installed patches, because older versions of kato don't mark those in the list of all patches.
 func (p *Poller) readPatches(ctx context.Context, r runs.Run, req model.Request) (answer, error) {
 	var known kato.PatchList
-	var listed bool
-	var both errgroup.Group
-	both.Go(func() error {
-		known, listed = p.knownPatches(ctx, r, req)
+	var isListed bool
+	var background errgroup.Group
+	background.Go(func() error {
+		known, isListed = p.knownPatches(ctx, r, req)
 		return nil
 	})
 
 	waiting, err := p.read(ctx, r, req)
-	_ = both.Wait() // Without the list of all patches, the table says "unknown".
-	got := answer{verdict: waiting.Verdict, results: waiting.Results}
+	_ = background.Wait() // Without the list of all patches, the table says "unknown".
+	ans := answer{verdict: waiting.Verdict, results: waiting.Results}
 	if err != nil {
-		return got, err
+		return ans, err
 	}
 
-	got.installed = installed(known, waiting)
-	if !listed || got.installed == nil {
-		got.installed = nil
-		got.verdict.Concern = true
-		got.verdict.Summary += " Which patches are installed is unknown."
-	} else if len(got.installed) > 0 {
-		got.verdict.Report += "installed: " + strings.Join(got.installed, ", ") + "\n"
+	ans.installed = installed(known, waiting)
+	if !isListed || ans.installed == nil {
+		ans.installed = nil
+		ans.verdict.Concern = true
+		ans.verdict.Summary += " Which patches are installed is unknown."
+	} else if len(ans.installed) > 0 {
+		ans.verdict.Report += "installed: " + strings.Join(ans.installed, ", ") + "\n"
 	}
 
-	return got, nil
+	return ans, nil
 }
 
 // knownPatches returns the list of `patch status --all`. A failure isn't recorded, because the cluster's health depends only on the
@@ -63,33 +63,49 @@ func (p *Poller) knownPatches(ctx context.Context, r runs.Run, req model.Request
 		return list, false
 	}
 
-	seen, err := p.Reader.Prober.Probe(ctx, c, plan.Steps)
-	for i, res := range seen {
-		if err != nil || !res.OK() || res.Cut {
+	results, err := p.Reader.Prober.Probe(ctx, c, plan.Steps)
+	if err != nil {
+		return list, false
+	}
+
+	for i, result := range results {
+		if !result.OK() || result.Cut {
 			break
 		}
+		patches, err := kato.ReadPatches(result.Output)
+		if err != nil {
+			continue
+		}
+
 		// A further result comes from a second source. Some versions of kato print an empty list there, whatever they know.
-		if list, unread := kato.ReadPatches(res.Output); unread == nil && (i == 0 || len(list.Patches) > 0) {
-			return list, true
+		isSecondSource := i > 0
+		if !isSecondSource || len(patches.Patches) > 0 {
+			return patches, true
 		}
 	}
 
 	return list, false
 }
 
-// installed returns the known patches that don't wait. It returns nil if the two lists don't allow that conclusion.
+// installed returns the names of the known patches that don't wait. It returns nil if the list of waiting patches is uncertain or
+// incomplete, or if the two lists contradict each other. An empty list means that no patch is installed.
 func installed(known kato.PatchList, waiting reader.Result) []string {
 	count := waiting.Verdict.Data.Patches
-	if count == nil || count.WhyUncertain != "" || len(count.Names) < count.Waiting {
+	if count == nil {
+		return nil
+	}
+	namesAllWaiting := len(count.Names) >= count.Waiting
+	if count.WhyUncertain != "" || !namesAllWaiting {
 		return nil
 	}
 
 	names := []string{}
 	for _, patch := range known.Patches {
-		switch waits := slices.Contains(count.Names, patch.Name); {
-		case patch.Nodes && patch.Pending() != waits: // The lists contradict each other.
+		waits := slices.Contains(count.Names, patch.Name)
+		if patch.Nodes && patch.Pending() != waits { // Nodes is true if kato says on which nodes the patch is.
 			return nil
-		case !waits:
+		}
+		if !waits {
 			names = append(names, printed.Printable(patch.Name, maxOneLine))
 		}
 	}

@@ -13,8 +13,9 @@ import (
 func withoutMarkers(r runs.Run, i int, from io.Reader) io.Reader {
 	isMarker := r.Steps[i].Step.MarkerTest()
 	isProcedure := r.Request.Definition != ""
-	if r.OnGroup() && r.Request.Operation == "os status" && !isProcedure {
-		// A step of a read on a group has the output of all steps on one cluster, indented.
+	isOSStatus := r.Request.Operation == "os status" && !isProcedure
+	if r.OnGroup() && isOSStatus {
+		// A step of a read on a group contains the output of all steps on one cluster, indented.
 		isMarker = func(line []byte) bool { return bytes.HasPrefix(line, []byte("  apt:")) }
 	}
 	if isMarker == nil {
@@ -28,10 +29,10 @@ type markerFilter struct {
 	from     *bufio.Reader
 	isMarker func(line []byte) bool
 
-	pending  []byte // pending has passed the filter, and hasn't been read yet.
+	pending  []byte // pending passed the filter, and wasn't read yet.
 	inLine   bool   // inLine is true if the next bytes continue a line.
-	dropping bool
-	err      error
+	dropping bool   // dropping is true if the present line is a marker.
+	err      error  // err ended the input, and is returned once pending is empty.
 }
 
 func (f *markerFilter) Read(p []byte) (int, error) {

@@ -1,4 +1,4 @@
-// Package output reads back from the store what the steps of a run have printed. Judges and programs get it unchanged.
+// Package output reads back from the store what the steps of a run printed. Judges and programs get it unchanged.
 // People get it without the lines that are meant for alsbot.
 package output
 
@@ -23,17 +23,17 @@ type Reader struct {
 	Ledger *runs.Ledger
 }
 
-// Output returns the end of what the run's steps printed, about max bytes, and
-// how many bytes there are in all. It is for messages, so it leaves out dpkg's lines of progress.
-func (rd *Reader) Output(ctx context.Context, id string, max int) (tail []byte, size int64, err error) {
-	tail, size, _, err = rd.excerpt(ctx, id, max, withoutProgress)
+// Output returns the end of what the run's steps printed, about maxBytes of it, and how many bytes there are in all. It is for messages,
+// so it leaves out dpkg's lines of progress.
+func (rd *Reader) Output(ctx context.Context, id string, maxBytes int) (tail []byte, size int64, err error) {
+	tail, size, _, err = rd.excerpt(ctx, id, maxBytes, withoutProgress)
 	return tail, size, err
 }
 
-// Excerpt returns about max bytes of a run's output, with dpkg's progress. It also returns how many bytes there are in all, and
+// Excerpt returns about maxBytes of a run's output, with dpkg's progress. It also returns how many bytes there are in all, and
 // whether the excerpt contains all of them.
-func (rd *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte, size int64, whole bool, err error) {
-	return rd.excerpt(ctx, id, max, withProgress)
+func (rd *Reader) Excerpt(ctx context.Context, id string, maxBytes int) (tail []byte, size int64, whole bool, err error) {
+	return rd.excerpt(ctx, id, maxBytes, withProgress)
 }
 
 // progress says whether an excerpt contains dpkg's "Reading database" lines.
@@ -44,8 +44,9 @@ const (
 	withoutProgress progress = false
 )
 
-// excerpt gives each step a share of max, so that no step can push out the output of the others.
-func (rd *Reader) excerpt(ctx context.Context, id string, max int, dpkg progress) (tail []byte, size int64, whole bool, err error) {
+// excerpt implements Output and Excerpt. It gives each step a share of maxBytes, so that no step can push out the output of the others.
+// On a large cluster, only the most important steps get a share.
+func (rd *Reader) excerpt(ctx context.Context, id string, maxBytes int, dpkg progress) (tail []byte, size int64, whole bool, err error) {
 	r, _, err := rd.Ledger.Load(ctx, id)
 	if err != nil {
 		return nil, 0, false, err
@@ -53,24 +54,24 @@ func (rd *Reader) excerpt(ctx context.Context, id string, max int, dpkg progress
 
 	if len(r.Steps) > maxSteps && r.Cluster.IsLarge() {
 		size = r.Printed()
-		tail, _, _, err = rd.excerptOf(ctx, r, newestSteps(r), max, dpkg)
+		tail, _, _, err = rd.excerptOf(ctx, r, mostImportantSteps(r), maxBytes, dpkg)
 		return tail, size, false, err
 	}
 
-	all := make([]int, len(r.Steps))
-	for i := range all {
-		all[i] = i
+	allSteps := make([]int, len(r.Steps))
+	for i := range allSteps {
+		allSteps[i] = i
 	}
 
-	return rd.excerptOf(ctx, r, all, max, dpkg)
+	return rd.excerptOf(ctx, r, allSteps, maxBytes, dpkg)
 }
 
 // maxSteps is how many steps of a run on a large cluster share an excerpt.
 const maxSteps = 20
 
-// newestSteps returns the indexes of the maxSteps steps whose output matters most: those that have failed, and those that began last.
-// The most important one is last.
-func newestSteps(r runs.Run) (indexes []int) {
+// mostImportantSteps returns the indexes of the maxSteps steps whose output matters most: those that failed, and those that began last.
+// The most important step is last.
+func mostImportantSteps(r runs.Run) (indexes []int) {
 	for i := range r.Steps {
 		if r.Steps[i].Sent && !r.Steps[i].Step.Turn.Waits() {
 			indexes = append(indexes, i)
@@ -78,7 +79,8 @@ func newestSteps(r runs.Run) (indexes []int) {
 	}
 
 	slices.SortStableFunc(indexes, func(a, b int) int {
-		switch aFailed, bFailed := r.Steps[a].Bad(), r.Steps[b].Bad(); {
+		aFailed, bFailed := r.Steps[a].Bad(), r.Steps[b].Bad()
+		switch {
 		case aFailed == bFailed:
 			return r.Steps[a].Started.Compare(r.Steps[b].Started)
 		case aFailed:
@@ -91,91 +93,116 @@ func newestSteps(r runs.Run) (indexes []int) {
 }
 
 // excerptOf is excerpt for the steps with some indexes.
-func (rd *Reader) excerptOf(ctx context.Context, r runs.Run, indexes []int, max int, dpkg progress) (
+func (rd *Reader) excerptOf(ctx context.Context, r runs.Run, indexes []int, maxBytes int, dpkg progress) (
 	tail []byte, size int64, whole bool, err error) {
 	whole = true
-	parts := make([][]byte, len(indexes))
-	rooms := make([]int, len(indexes))
-	for k, i := range indexes {
-		s := r.Steps[i]
-		if s.Size, err = rd.Store.BlobSize(ctx, s.Blob); err != nil {
+	var parts [][]byte
+	for _, i := range indexes {
+		part, stepSize, isWhole, err := rd.excerptOfStep(ctx, r, i, maxBytes)
+		if err != nil {
 			return nil, 0, false, err
 		}
-		if parts[k], err = rd.Tail(ctx, s, max); err != nil {
-			return nil, 0, false, err
-		}
-
-		unread := s.Size - int64(len(parts[k]))
-		whole = whole && unread == 0
-		if parts[k], err = io.ReadAll(withoutMarkers(r, i, bytes.NewReader(parts[k]))); err != nil {
-			return nil, 0, false, err
-		}
-
-		size += unread + int64(len(parts[k]))
+		size += stepSize
+		whole = whole && isWhole
 
 		// This comes before the labels, so that a step which printed only progress gets no heading.
 		if dpkg == withoutProgress {
-			parts[k] = []byte(printed.WithoutDpkgProgress(string(parts[k])))
+			part = []byte(printed.WithoutDpkgProgress(string(part)))
 		}
-		if len(r.Steps) == 1 {
-			return parts[k], size, whole, nil
+		if len(r.Steps) == 1 { // A single step needs no labels.
+			return part, size, whole, nil
 		}
 
-		var b bytes.Buffer
-		if err := writeLabelled(&b, r, i, bytes.NewReader(parts[k])); err != nil {
+		var withLabels bytes.Buffer
+		if err := writeLabelled(&withLabels, r, i, bytes.NewReader(part)); err != nil {
 			return nil, 0, false, err
 		}
-
-		parts[k] = b.Bytes()
-		rooms[k] = slackSize(b.Bytes())
+		parts = append(parts, withLabels.Bytes())
 	}
 
-	// Share out max, the smallest output first, so that what a step doesn't need goes to the larger ones.
-	most := 0 // the largest share of a step with which all steps fit
-	for i, n := range slices.Sorted(slices.Values(rooms)) {
-		most = max / (len(rooms) - i)
-		max -= min(n, most)
+	tail, wasCut := joinWithin(parts, maxBytes)
+	return tail, size, whole && !wasCut, nil
+}
+
+// excerptOfStep returns the last maxBytes of what step i of a run printed, without the lines that are meant for alsbot. size is the length
+// of that text plus the number of bytes before it that weren't read. whole is true if there are no such bytes.
+func (rd *Reader) excerptOfStep(ctx context.Context, r runs.Run, i, maxBytes int) (text []byte, size int64, whole bool, err error) {
+	step := r.Steps[i]
+	if step.Size, err = rd.Store.BlobSize(ctx, step.Blob); err != nil {
+		return nil, 0, false, err
+	}
+	raw, err := rd.Tail(ctx, step, maxBytes)
+	if err != nil {
+		return nil, 0, false, err
+	}
+	if text, err = io.ReadAll(withoutMarkers(r, i, bytes.NewReader(raw))); err != nil {
+		return nil, 0, false, err
 	}
 
-	for i, p := range parts {
-		if rooms[i] > most {
-			whole = false
-			p = shortened(p, most)
+	skipped := step.Size - int64(len(raw))
+	return text, skipped + int64(len(text)), skipped == 0, nil
+}
+
+// joinWithin joins the labeled outputs of steps, and shortens the largest ones so that all fit into about maxBytes of a message to Slack.
+// wasCut is true if it shortened any.
+func joinWithin(parts [][]byte, maxBytes int) (joined []byte, wasCut bool) {
+	sizes := make([]int, len(parts))
+	for i, part := range parts {
+		sizes[i] = slackSize(part)
+	}
+
+	// Share out the bytes, the smallest output first, so that what a step doesn't need goes to the larger ones.
+	share := 0 // the largest share of a step with which all steps fit
+	remaining := maxBytes
+	for i, size := range slices.Sorted(slices.Values(sizes)) {
+		share = remaining / (len(sizes) - i)
+		remaining -= min(size, share)
+	}
+
+	for i, part := range parts {
+		if sizes[i] > share {
+			wasCut = true
+			part = shortened(part, share)
 		}
-		tail = append(tail, p...)
+		joined = append(joined, part...)
 	}
-
-	return tail, size, whole, nil
+	return joined, wasCut
 }
 
-// slackSize returns how many bytes a text takes in a message to Slack.
+// slackSize returns how many bytes a text takes in a message to Slack, where it is a JSON string.
 func slackSize(text []byte) int {
-	sent, _ := json.Marshal(prose.Visible(string(text)))
-	return len(sent) - len(`""`) + 7*bytes.Count(text, []byte("\t"))
+	const extraPerTab = 7 // A tab is shown as up to eight spaces.
+	encoded, _ := json.Marshal(prose.Visible(string(text)))
+	return len(encoded) - len(`""`) + extraPerTab*bytes.Count(text, []byte("\t"))
 }
 
-// shortened cuts the labelled output of a step to its heading and its last lines. If even the last line is too long, only its end
-// stays.
-func shortened(part []byte, most int) []byte {
+// shortened cuts the labeled output of a step to its heading and its last lines, so that it takes about maxBytes in Slack. If even the last
+// line is too long, only its end stays.
+func shortened(part []byte, maxBytes int) []byte {
 	lines := bytes.SplitAfter(bytes.TrimSuffix(part, []byte("\n")), []byte("\n"))
-	at := len(lines)
-	for left := most - slackSize(lines[0]); at > 1; at-- {
-		left -= slackSize(lines[at-1])
-		if left < 0 {
+
+	// Go back from the end for as long as the lines fit. lines[0] is the heading.
+	firstKept := len(lines)
+	remaining := maxBytes - slackSize(lines[0])
+	for firstKept > 1 {
+		remaining -= slackSize(lines[firstKept-1])
+		if remaining < 0 {
 			break
 		}
+		firstKept--
 	}
 
-	if at == len(lines) {
-		at--
-		prefix, line, _ := bytes.Cut(lines[at], []byte(labelEnd))
-		for slackSize(line) > most {
+	if firstKept == len(lines) { // No line fits, so halve the last one until it does.
+		firstKept--
+		label, line, _ := bytes.Cut(lines[firstKept], []byte(labelEnd))
+		for slackSize(line) > maxBytes {
 			line = dropPartialStart(line[(len(line)+1)/2:])
 		}
-		lines[at] = slices.Concat(prefix, []byte(labelEnd), line)
+		lines[firstKept] = slices.Concat(label, []byte(labelEnd), line)
 	}
 
-	return append(bytes.Join(append(lines[:1], lines[at:]...), nil), '\n')
+	kept := append(lines[:1], lines[firstKept:]...)
+	return append(bytes.Join(kept, nil), '\n')
 }
 
 // labelEnd stands between a node's name and what it printed.
@@ -184,10 +211,16 @@ const labelEnd = " | "
 // writeLabelled copies the output of a run's step i to w, below a heading and with the node's name before each line. A node
 // therefore can't print a line that seems to come from another node, or from alsbot.
 func writeLabelled(w io.Writer, r runs.Run, i int, from io.Reader) error {
-	s := r.Steps[i].Step
-	m := &labeller{to: w, head: fmt.Sprintf("Step %d, %q on %s:\n", i+1, s.Name, s.Node), prefix: s.Node + labelEnd, last: '\n'}
-	if _, err := io.Copy(m, from); err != nil || m.last == '\n' {
+	step := r.Steps[i].Step
+	heading := fmt.Sprintf("Step %d, %q on %s:\n", i+1, step.Name, step.Node)
+	out := &labeller{to: w, head: heading, prefix: step.Node + labelEnd, last: '\n'}
+	if _, err := io.Copy(out, from); err != nil {
 		return err
+	}
+
+	// End the last line, so that the next heading begins a line of its own.
+	if out.last == '\n' {
+		return nil
 	}
 	_, err := io.WriteString(w, "\n")
 	return err
@@ -198,66 +231,70 @@ func writeLabelled(w io.Writer, r runs.Run, i int, from io.Reader) error {
 type labeller struct {
 	to           io.Writer
 	head, prefix string
-	last         byte
+	last         byte // the byte that was written last
 }
 
-func (m *labeller) Write(p []byte) (int, error) {
+func (l *labeller) Write(p []byte) (int, error) {
 	var b bytes.Buffer
 	for _, c := range p {
-		if m.last == '\n' || m.last == '\r' && c != '\n' {
-			b.WriteString(m.head + m.prefix)
-			m.head = ""
+		followsLoneReturn := l.last == '\r' && c != '\n'
+		if l.last == '\n' || followsLoneReturn {
+			b.WriteString(l.head + l.prefix)
+			l.head = ""
 		}
 		b.WriteByte(c)
-		m.last = c
+		l.last = c
 	}
 
-	_, err := m.to.Write(b.Bytes())
+	_, err := l.to.Write(b.Bytes())
 	return len(p), err
 }
 
-// dropPartialStart removes the incomplete first line of a text that was cut, or else its incomplete first word. Masking wouldn't
-// recognize half a secret.
-func dropPartialStart(p []byte) []byte {
-	for _, ends := range []string{"\n\r", " \t"} {
-		if i := bytes.IndexAny(p, ends); i >= 0 && i < len(p)-1 {
-			return p[i+1:]
+// dropPartialStart removes the incomplete first line of a text that was cut, or else its incomplete first word, or else its first
+// kibibyte. Masking wouldn't recognize half a secret.
+func dropPartialStart(text []byte) []byte {
+	for _, separators := range []string{"\n\r", " \t"} {
+		if i := bytes.IndexAny(text, separators); i >= 0 && i < len(text)-1 {
+			return text[i+1:]
 		}
 	}
-	return p[min(len(p), 1<<10):]
+
+	const maxDropped = 1 << 10
+	return text[min(len(text), maxDropped):]
 }
 
-// Tail reads the last max bytes of a step's output. It leaves out the start of a line that it cuts.
-func (rd *Reader) Tail(ctx context.Context, s runs.StepRecord, max int) ([]byte, error) {
-	p := make([]byte, min(s.Size, int64(max)))
-	n := 0
-	for n < len(p) {
-		m, err := rd.Store.ReadBlob(ctx, s.Blob, s.Size-int64(len(p)-n), p[n:])
-		n += m
+// Tail reads the last maxBytes bytes of a step's output. If that cuts a line, it leaves out the rest of that line.
+func (rd *Reader) Tail(ctx context.Context, step runs.StepRecord, maxBytes int) ([]byte, error) {
+	tail := make([]byte, min(step.Size, int64(maxBytes)))
+	start := step.Size - int64(len(tail))
+	filled := 0
+	for filled < len(tail) {
+		n, err := rd.Store.ReadBlob(ctx, step.Blob, start+int64(filled), tail[filled:])
+		filled += n
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		if err != nil {
-			return nil, fmt.Errorf("reading the output of %s: %w", s.ID, err)
+			return nil, fmt.Errorf("reading the output of %s: %w", step.ID, err)
 		}
 	}
 
-	p = p[:n]
-	if int64(n) < s.Size {
-		p = dropPartialStart(p)
+	tail = tail[:filled]
+	if int64(filled) < step.Size {
+		tail = dropPartialStart(tail)
 	}
-	return p, nil
+	return tail, nil
 }
 
 // Form says how WriteOutput presents the output of a run.
 type Form int
 
-// The forms. The output of a group is always labelled, because only the labels name its clusters.
+// The forms. The output of a group is always labeled, because only the labels name its clusters.
 const (
 	Unchanged Form = iota // every byte, for programs
 	Plain                 // without the lines that are meant for alsbot
-	Labelled              // like Plain, and the output of several steps is labelled by step and node
-	Failures              // like Labelled, but only the steps that have failed or whose outcome is unknown
+	Labelled              // like Plain, and the output of several steps is labeled by step and node
+	Failures              // like Labelled, but only the steps that failed or whose outcome is unknown
 )
 
 // WriteOutput copies the whole output of a run to w, in the order of the steps.
@@ -270,18 +307,19 @@ func (rd *Reader) WriteOutput(ctx context.Context, id string, w io.Writer, form 
 		return rd.writeMembers(ctx, r, w, form)
 	}
 
-	for i, s := range r.Steps {
-		if form == Failures && !s.Bad() && !s.InFlight() {
+	for i, step := range r.Steps {
+		failedOrUnknown := step.Bad() || step.InFlight()
+		if form == Failures && !failedOrUnknown {
 			continue
 		}
 
-		var from io.Reader = &blobReader{st: rd.Store, ctx: ctx, name: s.Blob}
+		var from io.Reader = &blobReader{st: rd.Store, ctx: ctx, name: step.Blob}
 		if form != Unchanged {
 			from = withoutMarkers(r, i, from)
 		}
 
-		labelled := form == Labelled || form == Failures || r.OnGroup()
-		if !labelled || len(r.Steps) == 1 {
+		needsLabels := form == Labelled || form == Failures || r.OnGroup()
+		if !needsLabels || len(r.Steps) == 1 {
 			_, err = io.Copy(w, from)
 		} else {
 			err = writeLabelled(w, r, i, from)

@@ -1,5 +1,5 @@
 // Package reader runs a read on one cluster for a run that reads many: the daily report, or a read on a group. It records what the
-// read has found for the cluster's health, as the end of a run of its own would.
+// read found for the cluster's health, as the end of a run of its own would.
 package reader
 
 import (
@@ -25,96 +25,104 @@ type Reader struct {
 	Prober   *reach.Prober
 }
 
-// Result is what a read has found on one cluster.
+// Result is what a read found on one cluster.
 type Result struct {
 	// Verdict has no outcome if the read ended before there was anything to judge.
 	Verdict model.Verdict
-	// Results has what the read's commands have printed.
+	// Results contains what the read's commands printed.
 	Results model.Results
 	// Run stands for the read, with its cluster and its plan. It isn't stored.
 	Run runs.Run
 }
 
-// Read runs a request on its cluster, as a part of the run `of`. Any failure is an error, and that includes a verdict that isn't a
+// Read runs a request on its cluster, as a part of the run parent. Any failure is an error, and that includes a verdict that isn't a
 // success. A failure is recorded too, unless ctx was cancelled.
-func (rd *Reader) Read(ctx context.Context, of runs.Run, req model.Request) (Result, error) {
-	one := runs.Run{ID: of.ID, By: of.By, Asked: of.Asked, Request: req, Effect: model.Read, Started: time.Now().UTC().Round(0)}
-	got, failure := rd.read(ctx, &one, of.OnGroup())
+func (rd *Reader) Read(ctx context.Context, parent runs.Run, req model.Request) (Result, error) {
+	r := runs.Run{ID: parent.ID, By: parent.By, Asked: parent.Asked, Request: req, Effect: model.Read, Started: time.Now().UTC().Round(0)}
+	isShown := parent.OnGroup()
+	result, readErr := rd.read(ctx, &r, isShown)
 	if errors.Is(ctx.Err(), context.Canceled) {
-		return got, ctx.Err()
+		return result, ctx.Err()
 	}
 
-	if failure == nil && got.Verdict.Outcome != model.Succeeded {
-		failure = errors.New(got.Verdict.Summary)
+	// readErr is returned only at the end, because a failed read is recorded too.
+	if readErr == nil && result.Verdict.Outcome != model.Succeeded {
+		readErr = errors.New(result.Verdict.Summary)
 	}
-	if err := rd.record(context.WithoutCancel(ctx), one, got, failure != nil); err != nil {
-		return Result{Results: got.Results}, err
+	if err := rd.record(context.WithoutCancel(ctx), r, result, readErr != nil); err != nil {
+		return Result{Results: result.Results}, err
 	}
 
-	rd.Planner.Checked(ctx, req.Cluster, got.Verdict.Data, got.Results.Unreached())
-	return got, failure
+	rd.Planner.Checked(ctx, req.Cluster, result.Verdict.Data, result.Results.Unreached())
+	return result, readErr
 }
 
-// read plans a read, runs its steps and judges them. It sets the run's cluster. isShown is true if people get its verdict.
-func (rd *Reader) read(ctx context.Context, one *runs.Run, isShown bool) (got Result, err error) {
+// read plans a read, runs its steps and judges them. It sets the cluster and the plan of r. isShown is true if people get the verdict,
+// which then also needs the cluster's open items. After an error, the result still contains what the steps printed.
+func (rd *Reader) read(ctx context.Context, r *runs.Run, isShown bool) (result Result, err error) {
 	var plan model.Plan
-	if one.Cluster, plan, err = rd.Planner.Build(ctx, *one); err != nil {
-		return got, err
+	if r.Cluster, plan, err = rd.Planner.Build(ctx, *r); err != nil {
+		return result, err
 	}
-	op, err := planner.OperationOf(rd.Commands, one.Request, one.Cluster.Kind)
+	op, err := planner.OperationOf(rd.Commands, r.Request, r.Cluster.Kind)
 	if err != nil {
-		return got, err
+		return result, err
 	}
 
-	one.Cluster.InList = true
-	if f, stopped := plan.Stopped(); stopped {
-		return got, &model.Refusal{Text: f.Text, Next: f.Fix}
+	r.Cluster.InList = true
+	if finding, stopped := plan.Stopped(); stopped {
+		return result, &model.Refusal{Text: finding.Text, Next: finding.Fix}
 	}
 	if plan.Effect != model.Read {
-		return got, &model.Refusal{Text: "`" + op.Name + "` is no longer a read, so it didn't run"}
+		return result, &model.Refusal{Text: "`" + op.Name + "` is no longer a read, so it didn't run"}
 	}
 	if plan.Nothing != "" {
 		return Result{Verdict: model.Verdict{Outcome: model.Succeeded, Summary: "Nothing to do: " + plan.Nothing, Whole: true}}, nil
 	}
 
-	if got.Results, err = rd.runSteps(ctx, one.Cluster, plan.Steps); err != nil {
-		return got, err
+	if result.Results, err = rd.runSteps(ctx, r.Cluster, plan.Steps); err != nil {
+		return result, err
 	}
 	if isShown {
-		if err := rd.Planner.AddOpenItems(ctx, one); err != nil {
-			return got, err
+		if err := rd.Planner.AddOpenItems(ctx, r); err != nil {
+			return result, err
 		}
 	}
 
-	verdict, err := rd.judge(ctx, op, *one, plan, got.Results)
+	verdict, err := rd.judge(ctx, op, *r, plan, result.Results)
 	if err != nil {
-		return got, err
+		return result, err
 	}
-	one.Plan = &plan
-	got.Verdict, got.Run = queue.WithWorstFinding(verdict, plan), *one
-	return got, nil
+
+	r.Plan = &plan
+	result.Verdict = queue.WithWorstFinding(verdict, plan)
+	result.Run = *r
+	return result, nil
 }
 
-// record stores what monitoring takes from a read. A verdict has only figures that could be read, so those of a failed one count too.
-func (rd *Reader) record(ctx context.Context, one runs.Run, got Result, failed bool) error {
-	if status.IsOfSome(one.Request) {
+// record stores what monitoring takes from a read, and that the read failed if it did. A verdict contains only figures that could be read,
+// so those of a failed verdict count too. The status of only some hosts isn't recorded.
+func (rd *Reader) record(ctx context.Context, r runs.Run, result Result, failed bool) error {
+	if status.IsOfSome(r.Request) {
 		return nil
 	}
 
-	v := got.Verdict
-	if err := rd.Planner.RecordReading(ctx, one.ID, one.Cluster, v.Data, got.Results); err != nil {
+	verdict := result.Verdict
+	if err := rd.Planner.RecordReading(ctx, r.ID, r.Cluster, verdict.Data, result.Results); err != nil {
 		return err
 	}
-	if !failed && len(v.Archives) == 0 {
+	if !failed && len(verdict.Archives) == 0 {
 		return nil
 	}
 
-	one.Ended = time.Now().UTC().Round(0)
+	r.Ended = time.Now().UTC().Round(0)
 	return rd.Store.Update(ctx, func(tx store.Tx) error {
-		err := runs.RecordBackupReadings(tx, one.Request.Cluster, v.Archives, one.Ended)
-		if failed {
-			err = errors.Join(err, report.RecordFailure(tx, one.ID, one.Request.Cluster, one.Request.Operation, one.Started))
+		if err := runs.RecordBackupReadings(tx, r.Request.Cluster, verdict.Archives, r.Ended); err != nil {
+			return err
 		}
-		return err
+		if !failed {
+			return nil
+		}
+		return report.RecordFailure(tx, r.ID, r.Request.Cluster, r.Request.Operation, r.Started)
 	})
 }

@@ -1,7 +1,6 @@
 package reader
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -12,15 +11,15 @@ import (
 	"alsbot/internal/runs"
 )
 
-// This file runs the steps of a read in the order that the worker keeps. Their output stays in memory.
+// This file runs the steps of a read in the same order as package worker would. Their output stays in memory.
 
 // askAgainAfter is the pause before a command is repeated whose result isn't yet as expected.
 const askAgainAfter = 3 * time.Second
 
-// runSteps runs together the steps that may, and the others in order. After a failure only clean-up steps run. The error is that of
-// the first step that had to answer and didn't.
-func (rd *Reader) runSteps(ctx context.Context, c model.Cluster, steps []model.Step) (all model.Results, failure error) {
-	broken := false
+// runSteps runs steps in order, and at the same time those neighbors that may run together. After a failure only clean-up steps run.
+// It returns the results of all steps that ran, and the error of the first step that had to answer and didn't.
+func (rd *Reader) runSteps(ctx context.Context, c model.Cluster, steps []model.Step) (results model.Results, firstErr error) {
+	hasFailed := false
 	for len(steps) > 0 {
 		n := 1
 		for n < len(steps) && steps[n].RunsWith(steps[0]) {
@@ -29,67 +28,91 @@ func (rd *Reader) runSteps(ctx context.Context, c model.Cluster, steps []model.S
 
 		round := steps[:n]
 		steps = steps[n:]
-		if broken && !round[0].Always {
+		if hasFailed && !round[0].Always {
 			continue
 		}
 
-		seen, err := rd.runRound(ctx, c, round)
-		failure = cmp.Or(failure, err)
-		broken = broken || err != nil
-		for i, s := range round {
-			broken = broken || !s.Tolerate && (seen[i].Trouble != "" || seen[i].Exit != roll.GoodExit(s))
+		roundResults, err := rd.runRound(ctx, c, round)
+		if firstErr == nil {
+			firstErr = err
 		}
-
-		all = append(all, seen...)
+		if err != nil || anyFailed(round, roundResults) {
+			hasFailed = true
+		}
+		results = append(results, roundResults...)
 	}
 
-	return all, failure
+	return results, firstErr
 }
 
-// runRound runs steps together. It repeats them while one that has patience left doesn't answer as expected.
+// anyFailed reports whether a step that doesn't tolerate failure had trouble, or ended with another exit status than expected. results
+// begins with a result for each step.
+func anyFailed(steps []model.Step, results model.Results) bool {
+	for i, step := range steps {
+		if step.Tolerate {
+			continue
+		}
+		if results[i].Trouble != "" || results[i].Exit != roll.GoodExit(step) {
+			return true
+		}
+	}
+	return false
+}
+
+// runRound runs steps together. It repeats all of them for as long as a step doesn't answer as expected and has patience left.
 func (rd *Reader) runRound(ctx context.Context, c model.Cluster, round []model.Step) (model.Results, error) {
-	for began := time.Now(); ; {
-		seen, err := rd.Prober.Probe(ctx, c, round)
-		waits := false
-		for i, s := range round {
-			if err != nil || seen[i].Trouble != "" {
-				waits = waits || time.Since(began) < s.Patience
-			} else if why := roll.Unmet(s, seen[i]); why != "" {
-				waits = waits || time.Since(began) < s.Patience
-				if s.Enforced { // Such a step fails if its result isn't as expected.
-					seen[i].Trouble = why
+	began := time.Now()
+	for {
+		results, err := rd.Prober.Probe(ctx, c, round)
+		shouldRepeat := false
+		for i, step := range round {
+			hasAnswered := err == nil && results[i].Trouble == ""
+			if hasAnswered {
+				unmet := roll.Unmet(step, results[i])
+				if unmet == "" {
+					continue
 				}
+				if step.Enforced { // Such a step fails if its result isn't as expected.
+					results[i].Trouble = unmet
+				}
+			}
+			if time.Since(began) < step.Patience {
+				shouldRepeat = true
 			}
 		}
 
-		if !waits || !pause(ctx) {
-			return seen, err
+		if !shouldRepeat || !pause(ctx) {
+			return results, err
 		}
 	}
 }
 
-// judge verifies a read until its verdict is clear, or the plan's patience is over.
-func (rd *Reader) judge(ctx context.Context, op model.Operation, one runs.Run, plan model.Plan,
-	results model.Results) (model.Verdict, error) {
+// judge returns the verdict on a read, from the results of its steps and of the plan's verifying probes. It repeats those probes until the
+// verdict is clear, or the plan's patience is over.
+func (rd *Reader) judge(ctx context.Context, op model.Operation, r runs.Run, plan model.Plan,
+	stepResults model.Results) (model.Verdict, error) {
 	probes := slices.Clone(plan.Verify)
 	for i := range probes {
 		probes[i].Tolerate = true
 	}
 
-	for began := time.Now(); ; {
-		seen, _ := rd.Prober.Probe(ctx, one.Cluster, probes) // These probes report a failure in their results.
-		seen = slices.Concat(results, seen)
-		if err := rd.Planner.Changelogs.Consult(ctx, ctx, op, one.Request, &one.Cluster, seen); err != nil {
+	began := time.Now()
+	for {
+		probeResults, _ := rd.Prober.Probe(ctx, r.Cluster, probes) // These probes report a failure in their results.
+		results := slices.Concat(stepResults, probeResults)
+		if err := rd.Planner.Changelogs.Consult(ctx, ctx, op, r.Request, &r.Cluster, results); err != nil {
 			return model.Verdict{}, err
 		}
-		v := verdicts.Conclude(op, one.Request, one.Cluster, plan, seen)
-		if v.Outcome != model.Waiting || time.Since(began) > plan.Patience || !pause(ctx) {
-			return v, nil
+
+		verdict := verdicts.Conclude(op, r.Request, r.Cluster, plan, results)
+		shouldRepeat := verdict.Outcome == model.Waiting && time.Since(began) <= plan.Patience
+		if !shouldRepeat || !pause(ctx) {
+			return verdict, nil
 		}
 	}
 }
 
-// pause waits before a command is repeated. It returns false if ctx has ended.
+// pause waits before a command is repeated. It returns false if ctx ended first.
 func pause(ctx context.Context) bool {
 	select {
 	case <-ctx.Done():

@@ -1,4 +1,4 @@
-// Package reply has the values that pass between the engine and its user interfaces: a command and its answer, a form, a preview
+// Package reply contains the values that pass between the engine and its user interfaces: a command and its answer, a form, a preview
 // and the Home page. It has no state and calls nothing, so a view can import it without depending on the engine.
 package reply
 
@@ -21,9 +21,9 @@ type Ask struct {
 	By     runs.Principal
 	Text   string
 	Origin runs.Origin
-	// Shown is the plan that a form has shown for the command. It is zero if the command didn't come from a form.
+	// Shown is the plan that a form showed for the command. It is zero if the command didn't come from a form.
 	Shown ShownPlan
-	// Offered is true if the command is that of a button which a run has offered.
+	// Offered is true if the command comes from a button that a run offered.
 	Offered bool
 	// NeedsConsent makes a restart or a replacement of data that nobody else approves end in a *Question. The engine decides which
 	// commands those are, so a mistake of the command line can't start one unasked.
@@ -39,10 +39,10 @@ type ShownPlan struct {
 // Answer is the immediate reply to a command. It is stored and sent as JSON under its Go names, so its fields can't be renamed.
 type Answer struct {
 	Text string // a sentence or a short paragraph, plain text
-	// Channels has the IDs of channels that follow Text. Slack shows each as a link.
+	// Channels contains the IDs of channels that follow Text. Slack shows each as a link.
 	Channels []string `json:",omitempty"`
 	Pre      string   // several lines, monospace, plain text; may be empty
-	// Table has the rows of Pre if Pre is a table. The first row has the headings.
+	// Table contains the rows of Pre if Pre is a table. The first row contains the headings.
 	Table [][]string `json:",omitempty"`
 	// Screen is what people get in the place of Text and Pre, as in a verdict.
 	Screen []model.Line `json:",omitempty"`
@@ -51,7 +51,7 @@ type Answer struct {
 	// Why and Next are the parts of a refusal's Text that give its cause, and say what to do. Not every refusal has them.
 	Why  string `json:",omitempty"`
 	Next string `json:",omitempty"`
-	// Forms are commands that the person may want. Slack shows each as a button that opens a filled form.
+	// Forms are commands that may help the person. Slack shows each as a button that opens a filled form.
 	Forms []Filled `json:",omitempty"`
 	// Buttons are commands that the person may choose. Slack shows each as a button that sends the command at once.
 	Buttons []Filled `json:",omitempty"`
@@ -93,17 +93,15 @@ func OneLine(text string) string {
 
 // Refused turns a refusal or an unknown run ID into an answer. Any other error is alsbot's own, and is returned as it is.
 func Refused(err error) (Answer, error) {
-	var ref *model.Refusal
-	var unknown *runs.NotFoundError
-	switch {
-	case errors.As(err, &ref):
+	if refusal, isRefusal := errors.AsType[*model.Refusal](err); isRefusal {
 		var forms []Filled
-		for _, command := range ref.Next.Offers {
-			forms = append(forms, Filled{command, command})
+		for _, command := range refusal.Next.Offers {
+			forms = append(forms, Filled{Label: command, Command: command})
 		}
-		return Answer{Text: ref.Error(), Why: ref.Text, Next: ref.Next.Text, Bad: true, Forms: forms}, nil
-	case errors.As(err, &unknown):
-		return Answer{Text: unknown.Error(), Bad: true}, nil
+		return Answer{Text: refusal.Error(), Why: refusal.Text, Next: refusal.Next.Text, Bad: true, Forms: forms}, nil
+	}
+	if notFound, isNotFound := errors.AsType[*runs.NotFoundError](err); isNotFound {
+		return Answer{Text: notFound.Error(), Bad: true}, nil
 	}
 
 	return Answer{}, err

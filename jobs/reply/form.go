@@ -13,21 +13,21 @@ const MaxChoices = 1000
 // Daily is the name of the command that writes the daily report.
 const Daily = "daily"
 
-// Form has what a person can fill in instead of typing a command.
+// Form contains what a person can fill in instead of typing a command.
 type Form struct {
 	Request    model.Request   // the command, as far as it is filled in
 	Operations model.Catalogue // the operations that the person may request on at least one cluster
 	Clusters   []string        // the clusters that the person may see
 	Groups     []Choice        // the groups that can take the operation; Request.Cluster may name one of them
 	Several    bool            // more than one cluster is configured, so a command has to name one
-	// Common has the names of the operations that people request most on the cluster, the most frequent first. It is set only
+	// Common contains the names of the operations that people request most on the cluster, the most frequent first. It is set only
 	// while no operation is chosen.
 	Common     []string
 	NeedReason bool // a request that needs approval must give a reason
 	Names
 }
 
-// Names has the values that the store knows for the arguments of commands.
+// Names contains the values that the store knows for the arguments of commands.
 type Names struct {
 	Nodes []Choice                 `json:"nodes,omitempty"`
 	Roles []Choice                 `json:"roles,omitempty"`
@@ -41,12 +41,14 @@ const (
 )
 
 // AddHost offers a plain host and its roles. Named must not be nil.
-func (k Names) AddHost(name string, roles []string) {
-	add := func(what model.Named, value string) {
-		if choice := (Choice{value, value}); !slices.Contains(k.Named[what], choice) && len(k.Named[what]) < MaxChoices {
-			k.Named[what] = append(k.Named[what], choice)
+func (n Names) AddHost(name string, roles []string) {
+	add := func(list model.Named, value string) {
+		choice := Choice{Value: value, Label: value}
+		if !slices.Contains(n.Named[list], choice) && len(n.Named[list]) < MaxChoices {
+			n.Named[list] = append(n.Named[list], choice)
 		}
 	}
+
 	add(namesHost, name)
 	for _, role := range roles {
 		add(namesHostRole, role)
@@ -59,39 +61,39 @@ type Choice struct {
 	Label string `json:"label"`
 }
 
-// ChoicesOf returns the known values of an argument.
+// ChoicesOf returns the known values of an argument: its fixed values if it has any, and otherwise those that the store knows.
 func (f Form) ChoicesOf(p model.Param) []Choice {
-	var all []Choice
-	for _, v := range p.OneOf {
-		all = append(all, Choice{v, v})
+	if len(p.OneOf) == 0 {
+		return f.Choices(p.Kind, p.Names)
 	}
-	if all != nil {
-		return all[:min(len(all), MaxChoices)]
+
+	var choices []Choice
+	for _, value := range p.OneOf {
+		choices = append(choices, Choice{Value: value, Label: value})
 	}
-	return f.Choices(p.Kind, p.Names)
+	return choices[:min(len(choices), MaxChoices)]
 }
 
-// Choices returns the known values of an argument or a flag. If there are none, the person types the value.
-func (k Names) Choices(kind model.ValueKind, names model.Named) []Choice {
-	if kind == model.KindIP {
-		return k.Nodes
-	}
-	if kind == model.KindRole {
-		return k.Roles
-	}
-
-	if kind == model.KindHosts {
+// Choices returns the known values of an argument or a flag. Its kind decides, and for other kinds than nodes, hosts and roles, names
+// says which list to take. If there are no values, the person types one.
+func (n Names) Choices(kind model.ValueKind, names model.Named) []Choice {
+	switch kind {
+	case model.KindIP:
+		return n.Nodes
+	case model.KindRole:
+		return n.Roles
+	case model.KindHosts: // A list of hosts may also contain roles, which come first.
 		var roles []Choice
-		for _, role := range k.Named[namesHostRole] {
-			roles = append(roles, Choice{model.RolePrefix + role.Value, model.RolePrefix + role.Value})
+		for _, role := range n.Named[namesHostRole] {
+			value := model.RolePrefix + role.Value
+			roles = append(roles, Choice{Value: value, Label: value})
 		}
-		return append(roles, k.Named[namesHost]...)
+		return append(roles, n.Named[namesHost]...)
+	case model.KindHost, model.KindHostRole:
+		return n.Named[model.Named(kind)]
+	default:
+		return n.Named[names]
 	}
-
-	if kind == model.KindHost || kind == model.KindHostRole {
-		return k.Named[model.Named(kind)]
-	}
-	return k.Named[names]
 }
 
 // Preview is what a command would do, as a form shows it before it is sent.

@@ -26,7 +26,7 @@ type Home struct {
 	Schedules []NextRun
 	Mine      []runs.Run        // the person's last runs
 	Roles     map[string][]Role // the person's roles, by cluster
-	Chosen    string            // the cluster whose details the person has asked for, or ""
+	Chosen    string            // the cluster whose details the person asked for, or ""
 	Forbidden map[string]bool   // the commands of buttons that a freeze would refuse now
 }
 

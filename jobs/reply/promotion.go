@@ -7,7 +7,7 @@ type Promotion struct {
 	// clusters that everybody may see who sees the run.
 	Elsewhere string `json:"elsewhere,omitempty"`
 	// Command does the same as a successful run, once a cluster is added; "" if there is no cluster for that. After a patch of staging,
-	// it has --tested-on, and it may have its cluster already.
+	// the command contains --tested-on, and may already name its cluster.
 	Command string `json:"command,omitempty"`
 	// Next is a cluster for Command. Only the command line may show it, because the readers of a channel may not see that cluster.
 	Next string `json:"next,omitempty"`

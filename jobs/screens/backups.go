@@ -2,13 +2,13 @@ package screens
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
 
 	"alsbot/internal/backup"
 	"alsbot/internal/backup/archives"
+	"alsbot/internal/config"
 	"alsbot/internal/health/problem"
 	"alsbot/internal/health/report"
 	"alsbot/internal/health/series"
@@ -21,99 +21,129 @@ import (
 	"alsbot/store"
 )
 
-// addSeries gives a list of backups its row for each thing that is backed up. The rows have the standing that health has too,
-// with the files that this run has found missing or out of reach.
-func (w Writer) addSeries(ctx context.Context, r runs.Run, results model.Results, v *model.Verdict) error {
-	in, isConfigured := w.Config.Cluster(r.Request.Cluster)
-	if !isConfigured || !backup.ShowsSeries(r.Request, r.Cluster) || v.Outcome != model.Succeeded {
+// addSeries gives the screen of `backups` a row for each thing that is backed up. A row shows the same state as the cluster's health, but
+// also takes into account the files that this run found missing or unreachable.
+func (w Writer) addSeries(ctx context.Context, r runs.Run, results model.Results, verdict *model.Verdict) error {
+	cluster, isConfigured := w.Config.Cluster(r.Request.Cluster)
+	listsSeries := isConfigured && backup.ShowsSeries(r.Request, r.Cluster)
+	if !listsSeries || verdict.Outcome != model.Succeeded {
 		return nil
 	}
-	now := time.Now()
-	states := archives.States(results, archives.ListID, backups.OnNodes(archives.Listed(r.Cluster)))
-	var known report.Cluster
-	var nights series.Nights
-	if err := w.Store.View(ctx, func(tx store.Tx) (err error) {
-		all, unread := backupstore.Current(tx, in.Name, now)
-		seen, _ := archives.WithStates(model.Cluster{Asked: now, History: model.History{Archives: all}}, states)
-		if known, err = report.ReadWhole(tx, w.Config, in, now); err == nil {
-			known.Series, err = series.Read(tx, w.Config, in, seen.History.Archives, now)
-		}
-		var unlisted error
-		nights, unlisted = series.ReadNights(tx, in.Name, now)
-		return errors.Join(err, unread, unlisted)
-	}); err != nil {
+
+	known, nights, err := w.readSeries(ctx, cluster, r, results)
+	if err != nil {
 		return err
 	}
 
-	list := known.Health(in.Now()).List
+	problems := known.Health(cluster.Now()).List
 	switch {
-	case v.Table != nil && len(known.Series) > 0:
-		showSeries(v, r, known, list)
-		if missing := configured.MissingBackupSchedule(w.Config, in); !missing.Empty() && v.Screen[0].Icon == "" {
-			v.Screen[0] = unscheduled(known.Series)
-			v.Screen = append(v.Screen, model.Line{Text: missing.Text})
+	case verdict.Table != nil && len(known.Series) > 0:
+		showSeries(verdict, r, known, problems)
+		missingSchedule := configured.MissingBackupSchedule(w.Config, cluster)
+		if !missingSchedule.Empty() && verdict.Screen[0].Icon == "" { // A headline with an icon already reports something else.
+			verdict.Screen[0] = unscheduledHeadline(known.Series)
+			verdict.Screen = append(verdict.Screen, model.Line{Text: missingSchedule.Text})
 		}
 	case len(known.Coverage.Finds) > 0: // There is no backup yet.
-		v.Screen = append([]model.Line{{Icon: model.IconWarn, Text: v.Summary}}, series.FindRows(known.Coverage)...)
+		verdict.Screen = append([]model.Line{{Icon: model.IconWarn, Text: verdict.Summary}}, series.FindRows(known.Coverage)...)
 	default: // If the config makes no backups any more, only the files can be listed.
-		v.Screen = nil
+		verdict.Screen = nil
 	}
-	adviseOnFinds(v, known.Coverage)
-	list.MarkBackups(v)
-	nights.AddTo(v.Screen, known.Series) // The summary has no use for them.
+
+	adviseOnFinds(verdict, known.Coverage)
+	problems.MarkBackups(verdict)
+	nights.AddTo(verdict.Screen, known.Series) // This comes last, because the summary has no use for the nights.
 	return nil
 }
 
-func showSeries(v *model.Verdict, r runs.Run, known report.Cluster, list problem.List) {
-	rows := list.Facts.Backups.Screen(known.Coverage)
-	v.Screen = slices.Concat(rows, v.Screen, []model.Line{{Small: true, Text: series.NightsLegend},
-		{Small: true, Text: "For each backup and its ID, add --all"}})
+// readSeries returns what the store knows of a cluster, and the last nights of its backups. The states of the series are computed with
+// the states of the files in results, which the store doesn't have yet.
+func (w Writer) readSeries(ctx context.Context, cluster config.Cluster, r runs.Run, results model.Results) (
+	known report.Cluster, nights series.Nights, err error,
+) {
+	now := time.Now()
+	fileStates := archives.States(results, archives.ListID, backups.OnNodes(archives.Listed(r.Cluster)))
+	err = w.Store.View(ctx, func(tx store.Tx) error {
+		stored, err := backupstore.Current(tx, cluster.Name, now)
+		if err != nil {
+			return err
+		}
+		updated, _ := archives.WithStates(model.Cluster{Asked: now, History: model.History{Archives: stored}}, fileStates)
 
-	if needy := list.In(problem.OfBackup).Needy().Lines(); len(needy) > 0 && v.Next.Empty() {
-		switch worst := needy[0]; worst.Next {
-		case r.Cluster.Command("backups"): // This screen has the cure in a row.
+		if known, err = report.ReadWhole(tx, w.Config, cluster, now); err != nil {
+			return err
+		}
+		if known.Series, err = series.Read(tx, w.Config, cluster, updated.History.Archives, now); err != nil {
+			return err
+		}
+		nights, err = series.ReadNights(tx, cluster.Name, now)
+		return err
+	})
+	return known, nights, err
+}
+
+// showSeries puts the rows of the series above a verdict's screen, and a legend below it. A verdict without advice gets the most urgent
+// next step: that of the worst problem, or else a first backup, or else a missing copy.
+func showSeries(verdict *model.Verdict, r runs.Run, known report.Cluster, problems problem.List) {
+	rows := problems.Facts.Backups.Screen(known.Coverage)
+	legend := []model.Line{{Small: true, Text: series.NightsLegend}, {Small: true, Text: "For each backup and its ID, add --all"}}
+	verdict.Screen = slices.Concat(rows, verdict.Screen, legend)
+
+	needPerson := problems.In(problem.OfBackup).Needy().Lines()
+	if len(needPerson) > 0 && verdict.Next.Empty() {
+		switch worst := needPerson[0]; worst.Next {
+		case r.Cluster.Command("backups"): // That command shows this screen, which has the fix in a row.
 		case "":
-			v.Next = model.Advice{Text: worst.ByHand}
+			verdict.Next = model.Advice{Text: worst.ByHand}
 		default:
-			v.Next = model.Offer("Type %s.", worst.Next)
+			verdict.Next = model.Offer("Type %s.", worst.Next)
 		}
 	}
-	if i := slices.IndexFunc(known.Series, func(s series.State) bool { return s.Last == "" && s.Command != "" }); i >= 0 && v.Next.Empty() {
-		v.Next = model.Offer("To take the first backup, type %s.", r.Cluster.Command(known.Series[i].Command))
+
+	lacksFirstBackup := func(state series.State) bool { return state.Last == "" && state.Command != "" }
+	if i := slices.IndexFunc(known.Series, lacksFirstBackup); i >= 0 && verdict.Next.Empty() {
+		verdict.Next = model.Offer("To take the first backup, type %s.", r.Cluster.Command(known.Series[i].Command))
 	}
-	if i := slices.IndexFunc(rows, func(row model.Line) bool { return row.Do != "" }); i >= 0 && v.Next.Empty() {
-		v.Next = model.Offer("To make the missing copy, type %s.", r.Cluster.Command(string(rows[i].Do)))
+
+	hasCommand := func(row model.Line) bool { return row.Do != "" }
+	if i := slices.IndexFunc(rows, hasCommand); i >= 0 && verdict.Next.Empty() {
+		verdict.Next = model.Offer("To make the missing copy, type %s.", r.Cluster.Command(string(rows[i].Do)))
 	}
 }
 
-// adviseOnFinds completes the report of a list of backups, and says what follows a change of the config.
-func adviseOnFinds(v *model.Verdict, found coverage.Cluster) {
+// adviseOnFinds adds to the report of `backups` what the surveys found on the hosts. If there is data without a backup, it also says what
+// to do after adding that data to the config.
+func adviseOnFinds(verdict *model.Verdict, found coverage.Cluster) {
 	if sentences := found.Sentences(); len(sentences) > 0 {
-		v.Report += "\n" + strings.Join(sentences, "\n") + "\n"
-		*v = v.Truncated()
+		verdict.Report += "\n" + strings.Join(sentences, "\n") + "\n"
+		*verdict = verdict.Truncated()
 	}
 	if len(found.Finds) > 0 {
-		v.Next = v.Next.And(model.Advise("After you have added the lines, run %s. %s", model.Code("alsbot reload"), found.HowToIgnore()))
+		reload := model.Advise("After you have added the lines, run %s. %s", model.Code("alsbot reload"), found.HowToIgnore())
+		verdict.Next = verdict.Next.And(reload)
 	}
 }
 
-// unscheduled is the headline of good backups that no schedule renews.
-func unscheduled(all []series.State) model.Line {
-	if slices.ContainsFunc(all, func(s series.State) bool { return s.Copies() > 0 }) {
+// unscheduledHeadline returns the headline for good backups that no schedule renews.
+func unscheduledHeadline(states []series.State) model.Line {
+	if slices.ContainsFunc(states, func(state series.State) bool { return state.Copies() > 0 }) {
 		return model.Line{Icon: model.IconWarn, Text: "The backups are good, but none is scheduled."}
 	}
 	return model.Line{Icon: model.IconWarn, Text: "No backup has a copy, and none is scheduled."}
 }
 
-// addNights gives the list of an ALS cluster's archives its last nights.
-func (w Writer) addNights(ctx context.Context, r runs.Run, v *model.Verdict) error {
-	if !backup.ShowsExports(r.Request, r.Cluster) || len(v.Screen) == 0 {
+// addNights adds the results of the last nights to the list of an ALS cluster's archives: a line below the headline, and a legend at the
+// end. After an error, it still adds the nights that could be read.
+func (w Writer) addNights(ctx context.Context, r runs.Run, verdict *model.Verdict) error {
+	if !backup.ShowsExports(r.Request, r.Cluster) || len(verdict.Screen) == 0 {
 		return nil
 	}
+
 	return w.Store.View(ctx, func(tx store.Tx) error {
 		nights, err := series.ReadNights(tx, r.Request.Cluster, time.Now())
 		if signs := nights.OfExports(); signs != "" {
-			v.Screen = append(slices.Insert(slices.Clone(v.Screen), 1, model.Line{Text: signs}), model.Line{Small: true, Text: series.NightsLegend})
+			screen := slices.Insert(slices.Clone(verdict.Screen), 1, model.Line{Text: signs})
+			verdict.Screen = append(screen, model.Line{Small: true, Text: series.NightsLegend})
 		}
 		return err
 	})

@@ -20,31 +20,37 @@ type Writer struct {
 	Store  store.Store
 }
 
-// CompleteRow is Complete for one cluster's answer to a read on a group, whose reading is on record by now. It also says whether the
-// updates that wait need a person, as the end of a run on one cluster does.
-func (w Writer) CompleteRow(ctx context.Context, r runs.Run, results model.Results, v *model.Verdict) error {
-	in, _ := w.Config.Cluster(r.Request.Cluster)
-	if !report.ReadsWaitingUpdates(r.Request, in, *v) {
-		return w.Complete(ctx, r, results, v)
+// CompleteRow is Complete for one cluster's answer to a read on a group, whose reading is already stored. For a read of waiting updates,
+// it says instead whether those updates need a person, as the end of a run on one cluster does.
+func (w Writer) CompleteRow(ctx context.Context, r runs.Run, results model.Results, verdict *model.Verdict) error {
+	cluster, _ := w.Config.Cluster(r.Request.Cluster)
+	if !report.ReadsWaitingUpdates(r.Request, cluster, *verdict) {
+		return w.Complete(ctx, r, results, verdict)
 	}
 
 	return w.Store.View(ctx, func(tx store.Tx) error {
-		known, err := report.ReadWhole(tx, w.Config, in, time.Now())
+		known, err := report.ReadWhole(tx, w.Config, cluster, time.Now())
 		if err != nil {
 			return err
 		}
 
-		said := known.Health(in.Now()).List.OnUpdates(v.Next)
-		v.Concern = !said.NeedsNobody
-		v.Summary = strings.TrimSpace(v.Summary + " " + said.Text)
-		if r.By.Source == runs.FromSchedule { // A person who asks keeps the way to install them now.
-			v.Next = said.Next
+		assessment := known.Health(cluster.Now()).List.OnUpdates(verdict.Next)
+		verdict.Concern = !assessment.NeedsNobody
+		verdict.Summary = strings.TrimSpace(verdict.Summary + " " + assessment.Text)
+		if r.By.Source == runs.FromSchedule { // A person who asks keeps the advice on how to install the updates now.
+			verdict.Next = assessment.Next
 		}
 		return nil
 	})
 }
 
-// Complete changes the verdict of a read that has one of those screens, and leaves any other as it is.
-func (w Writer) Complete(ctx context.Context, r runs.Run, results model.Results, v *model.Verdict) error {
-	return errors.Join(w.markProblems(ctx, r, v), w.describeHost(ctx, r, v), w.addSeries(ctx, r, results, v), w.addNights(ctx, r, v))
+// Complete adds what the store knows to the verdict of `status` or `backups`, and leaves the verdict of any other read as it is.
+func (w Writer) Complete(ctx context.Context, r runs.Run, results model.Results, verdict *model.Verdict) error {
+	// Each addition gets its try, because a read on a group shows the verdict even after an error.
+	return errors.Join(
+		w.markProblems(ctx, r, verdict),
+		w.describeHost(ctx, r, verdict),
+		w.addSeries(ctx, r, results, verdict),
+		w.addNights(ctx, r, verdict),
+	)
 }

@@ -3,7 +3,6 @@ package screens
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -20,65 +19,84 @@ import (
 	"alsbot/store"
 )
 
-// markProblems gives the screen of `status` the levels of the problems that its reading leaves. The store gets that reading only later.
-func (w Writer) markProblems(ctx context.Context, r runs.Run, v *model.Verdict) error {
-	in, isConfigured := w.Config.Cluster(r.Request.Cluster)
-	checkResults, isStatus := v.Data.CheckResults()
-	if !isConfigured || !isStatus || len(v.Screen) == 0 {
+// markProblems marks the rows of `status` with the levels of the problems that follow from its reading. It finds those problems from the
+// verdict, because the store gets the reading only later.
+func (w Writer) markProblems(ctx context.Context, r runs.Run, verdict *model.Verdict) error {
+	cluster, isConfigured := w.Config.Cluster(r.Request.Cluster)
+	checkResults, isStatus := verdict.Data.CheckResults()
+	hasStatusScreen := isStatus && len(verdict.Screen) > 0
+	if !isConfigured || !hasStatusScreen {
 		return nil
 	}
 
-	f := problem.Facts{Cluster: in.Name, Hosts: in.HostNames(), Now: in.Now(), Roles: v.Data.Roles,
-		Items: openitem.List{Cluster: in.Name, Hosts: in.IsHosts(), Items: v.Data.OpenItems}}
+	facts := problem.Facts{Cluster: cluster.Name, Hosts: cluster.HostNames(), Now: cluster.Now(), Roles: verdict.Data.Roles,
+		Items: openitem.List{Cluster: cluster.Name, Hosts: cluster.IsHosts(), Items: verdict.Data.OpenItems}}
 	err := w.Store.View(ctx, func(tx store.Tx) (err error) {
-		f.AlertHistory, err = problem.ReadAlertHistory(tx, in.Name, time.Now())
-		before, unread := problemstore.CheckResultsOf(tx, in.Name)
-		check := problemstore.Check{Cluster: in.Name, At: time.Now(), CheckResults: checkResults, IsBackingUp: func() bool { return r.Cluster.Busy != "" }}
-		all, unknown := check.After(tx, before.All)
-		f.CheckResults = all
-		return errors.Join(err, unread, unknown)
+		if facts.AlertHistory, err = problem.ReadAlertHistory(tx, cluster.Name, time.Now()); err != nil {
+			return err
+		}
+		before, err := problemstore.CheckResultsOf(tx, cluster.Name)
+		if err != nil {
+			return err
+		}
+
+		isBackingUp := func() bool { return r.Cluster.Busy != "" }
+		check := problemstore.Check{Cluster: cluster.Name, At: time.Now(), CheckResults: checkResults, IsBackingUp: isBackingUp}
+		facts.CheckResults, err = check.After(tx, before.All)
+		return err
 	})
-
-	if status.IsOfSome(r.Request) {
-		f.Hosts = hostsRead(r)
-		f.CheckResults = slices.DeleteFunc(f.CheckResults, func(s machine.CheckResult) bool { return !slices.Contains(f.Hosts, s.Host) })
+	if err != nil {
+		return err
 	}
 
-	if err == nil {
-		problem.Find(f).MarkStatus(v)
+	if status.IsOfSome(r.Request) { // Only the hosts that were read count.
+		facts.Hosts = hostsRead(r)
+		isOfOtherHost := func(result machine.CheckResult) bool { return !slices.Contains(facts.Hosts, result.Host) }
+		facts.CheckResults = slices.DeleteFunc(facts.CheckResults, isOfOtherHost)
 	}
-	return err
+
+	problem.Find(facts).MarkStatus(verdict)
+	return nil
 }
 
-// hostsRead returns the plain hosts that `status --node` has asked.
+// hostsRead returns the plain hosts that `status --node` asked.
 func hostsRead(r runs.Run) []string {
-	choice, _ := roll.Choose(r.Request, r.Cluster) // The plan has refused an unknown host.
+	choice, _ := roll.Choose(r.Request, r.Cluster) // Planning already refused an unknown host.
 	return choice.Nodes
 }
 
-// describeHost adds to the status of one plain host what the store knows of its updates and backups.
-func (w Writer) describeHost(ctx context.Context, r runs.Run, v *model.Verdict) error {
-	in, _ := w.Config.Cluster(r.Request.Cluster)
-	if !status.IsOfSome(r.Request) || !in.IsHosts() || len(v.Screen) == 0 || len(hostsRead(r)) != 1 {
+// describeHost adds to the status of one plain host what the store knows of its updates and backups. It adds its two lines even after
+// an error, from what could be read.
+func (w Writer) describeHost(ctx context.Context, r runs.Run, verdict *model.Verdict) error {
+	cluster, _ := w.Config.Cluster(r.Request.Cluster)
+	isStatusOfSomeHosts := status.IsOfSome(r.Request) && cluster.IsHosts()
+	if !isStatusOfSomeHosts || len(verdict.Screen) == 0 {
+		return nil
+	}
+	hosts := hostsRead(r)
+	if len(hosts) != 1 {
 		return nil
 	}
 
 	return w.Store.View(ctx, func(tx store.Tx) error {
-		known, err := report.ReadWhole(tx, w.Config, in, time.Now())
-		health := known.Health(in.Now())
-		h := health.List.Host(hostsRead(r)[0])
-		updates, backup := cmp.Or(h.Fixes, "no fix is waiting"), "none"
-		if h.Fixes == "" && health.Patches.Why != "" {
+		known, err := report.ReadWhole(tx, w.Config, cluster, time.Now())
+		health := known.Health(cluster.Now())
+		host := health.List.Host(hosts[0])
+
+		updates := cmp.Or(host.Fixes, "no fix is waiting")
+		if host.Fixes == "" && health.Patches.Why != "" {
 			updates = "unknown"
 		}
-		if !h.Patched.IsZero() {
-			updates += "; patched " + prose.Age(time.Now(), h.Patched) + " ago"
-		}
-		if !h.BackedUp.IsZero() {
-			backup = prose.Age(time.Now(), h.BackedUp) + " old"
+		if !host.Patched.IsZero() {
+			updates += "; patched " + prose.Age(time.Now(), host.Patched) + " ago"
 		}
 
-		v.Screen = append(v.Screen, model.Line{Head: "Updates", Text: updates}, model.Line{Head: "Backup", Text: backup})
+		lastBackup := "none"
+		if !host.BackedUp.IsZero() {
+			lastBackup = prose.Age(time.Now(), host.BackedUp) + " old"
+		}
+
+		verdict.Screen = append(verdict.Screen, model.Line{Head: "Updates", Text: updates}, model.Line{Head: "Backup", Text: lastBackup})
 		return err
 	})
 }

@@ -1,4 +1,4 @@
-// Package surveyor looks for the data on plain hosts, and records it for the cluster's health.
+// Package surveyor searches plain hosts for their data, and records it for the cluster's health.
 package surveyor
 
 import (
@@ -25,32 +25,37 @@ type Surveyor struct {
 	Prober *reach.Prober
 }
 
-// Survey looks at all hosts of a cluster, until probing ends. A host that fails is recorded as such. What is new gets the time at.
-// The caller has just waited in vain for the hosts in silent, so they aren't tried again.
-func (s Surveyor) Survey(ctx, probing context.Context, cluster string, at time.Time, silent []string) error {
-	in, _ := s.Config.Cluster(cluster)
-	if !configured.HaveSources(in) {
+// Survey searches all hosts of a cluster for data, until the context probing ends, and records the result of each host. A host that fails
+// is recorded as failed. Data that is found for the first time gets the time at. The caller just waited in vain for the hosts in
+// unreachable, so they aren't tried again.
+func (s Surveyor) Survey(ctx, probing context.Context, name string, at time.Time, unreachable []string) error {
+	cluster, _ := s.Config.Cluster(name)
+	if !configured.HaveSources(cluster) {
 		return nil
 	}
 
-	terms := configured.Terms(s.Config, in)
-	c := model.Cluster{Name: in.Name, Kind: model.HostsCluster, Nodes: reach.Hosts(in)}
-	hosts := slices.DeleteFunc(in.HostNames(), func(host string) bool { return slices.Contains(silent, host) })
-	results, _ := s.Prober.Probe(probing, c, hostbackup.SurveyProbes(hosts, terms)) // Each result has its own error.
+	terms := configured.Terms(s.Config, cluster)
+	target := model.Cluster{Name: cluster.Name, Kind: model.HostsCluster, Nodes: reach.Hosts(cluster)}
+	hosts := slices.DeleteFunc(cluster.HostNames(), func(host string) bool { return slices.Contains(unreachable, host) })
+	results, _ := s.Prober.Probe(probing, target, hostbackup.SurveyProbes(hosts, terms)) // Each result has its own error.
 
-	// A cancelled search is recorded as failed, because its run may still succeed and must not say "everything".
+	// Only the end of ctx keeps the results from being recorded. If probing alone was cancelled, the search is recorded as failed,
+	// because its run may still succeed, and must not say that everything has a backup.
 	if ctx.Err() != nil {
 		return nil
 	}
 
-	found := hostbackup.ReadSurveys(results)
-	for _, host := range silent {
-		found[host] = coverage.Unreachable
+	surveys := hostbackup.ReadSurveys(results)
+	for _, host := range unreachable {
+		surveys[host] = coverage.Unreachable
 	}
 
-	failures := make([]error, len(in.Hosts))
-	fanout.Each(in.HostNames(), func(host string) string { return host }, func(i int, host string) {
-		failures[i] = s.Store.Update(ctx, func(tx store.Tx) error { return surveystore.Record(tx, in.Name, host, found[host], terms[host], at) })
+	// Each host has its own transaction, so a failure to record one host doesn't lose the others.
+	errs := make([]error, len(cluster.Hosts))
+	fanout.Each(cluster.HostNames(), func(host string) string { return host }, func(i int, host string) {
+		errs[i] = s.Store.Update(ctx, func(tx store.Tx) error {
+			return surveystore.Record(tx, cluster.Name, host, surveys[host], terms[host], at)
+		})
 	})
-	return errors.Join(failures...)
+	return errors.Join(errs...)
 }
