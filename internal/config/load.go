@@ -114,9 +114,9 @@ func load(path string, environ []string, afterChecks func(*reader, *Config)) (*C
 		c.warnf("%s", warning)
 	}
 
-	c.warnSources(r, path)
+	c.warnOfFilesAndVariables(r, path)
 	c.warnNoAgent(environ)
-	c.warn()
+	c.warnOfOddSettings()
 	c.mergeInheritedWarnings(r.report)
 
 	c.finishSchedules(r.problems)
@@ -173,9 +173,9 @@ func (r *reader) readFile(path string) (map[string]any, error) {
 		return nil, fmt.Errorf("reading the configuration: %w", err)
 	}
 
-	if root := r.document(path, raw); root != nil {
+	if root := r.parseDocument(path, raw); root != nil {
 		r.places[""] = lineOf(path, root.Line)
-		if tree, ok := r.node(path, "", root, reflect.TypeFor[Config]()).(map[string]any); ok {
+		if tree, ok := r.readNode(path, "", root, reflect.TypeFor[Config]()).(map[string]any); ok {
 			return tree, nil
 		}
 	}

@@ -178,11 +178,11 @@ func (r *reader) readProcedureFiles(tree map[string]any) {
 
 		var doc yaml.Node
 		if err := yaml.Unmarshal(raw, &doc); err != nil {
-			r.syntax(file, raw, err)
+			r.reportSyntaxError(file, raw, err)
 			continue
 		}
 
-		procedures = r.list(file, "procedures", procedures, elements(doc), reflect.TypeFor[Procedure]())
+		procedures = r.readList(file, "procedures", procedures, elements(doc), reflect.TypeFor[Procedure]())
 	}
 
 	tree["procedures"] = procedures

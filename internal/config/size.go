@@ -12,15 +12,15 @@ import (
 	"alsbot/internal/config/source"
 )
 
-// warnOfSize warns of a size that has another value in some countries.
+// warnOfSize warns of a size such as 1,500GB, whose separator means something else in some countries.
 func (r *report) warnOfSize(path, text string) {
-	if doubt := sizeWarning(text); doubt != "" {
-		r.warn(path, "%s", doubt)
+	if warning := sizeWarning(text); warning != "" {
+		r.warn(path, "%s", warning)
 	}
 }
 
-// Size is a number of bytes. It is written with a unit, such as 1TiB. A plain number counts only if it
-// can't be meant in a larger unit.
+// Size is a number of bytes. It is written with a unit, such as 1TiB. A number without a unit is accepted only if it is too large to be
+// meant in a larger unit.
 type Size int64
 
 // MarshalText writes what UnmarshalText reads.
@@ -33,8 +33,8 @@ var (
 	threeDigits = source.Form(`^([1-9]\d{0,2})([.,])(\d{3})([^\d.,].*)$`)
 )
 
-// plainLeast is the least number that is taken for bytes without a unit.
-const plainLeast = 1 << 20
+// minWithoutUnit is the smallest number that is accepted as bytes without a unit.
+const minWithoutUnit = 1 << 20
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (s *Size) UnmarshalText(text []byte) error {
@@ -45,7 +45,8 @@ func (s *Size) UnmarshalText(text []byte) error {
 
 	n, err := humanize.ParseBytes(written)
 	lacksUnit := strings.Trim(written, "0123456789., ") == ""
-	if err != nil || n > math.MaxInt64 || lacksUnit && n < plainLeast {
+	isAmbiguous := lacksUnit && n < minWithoutUnit
+	if err != nil || n > math.MaxInt64 || isAmbiguous {
 		return errors.New("isn't a size: write a number and a unit, such as 500GiB or 1.5TiB")
 	}
 
@@ -53,15 +54,21 @@ func (s *Size) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// sizeWarning returns a warning for a size that has another value in some countries, and "" for any other.
+// sizeWarning returns a warning for a size such as 1,500GB, whose separator means something else in some countries, or else "".
 func sizeWarning(text string) string {
-	m := threeDigits().FindStringSubmatch(text)
-	if m == nil {
+	match := threeDigits().FindStringSubmatch(text)
+	if match == nil {
 		return ""
 	}
-	read, other := m[1]+m[3], strings.TrimSuffix(strings.TrimRight(m[1]+"."+m[3], "0"), ".")
-	if m[2] == "." {
-		read, other = other, read
+	before, after := match[1], match[3]
+	separator, unit := match[2], match[4]
+
+	asThousands := before + after
+	asFraction := strings.TrimSuffix(strings.TrimRight(before+"."+after, "0"), ".")
+
+	read, other := asThousands, asFraction
+	if separator == "." {
+		read, other = asFraction, asThousands
 	}
-	return fmt.Sprintf("is %s, which alsbot reads as %s. If you mean %s, write that", secret.Shown(text), read+m[4], other+m[4])
+	return fmt.Sprintf("is %s, which alsbot reads as %s. If you mean %s, write that", secret.Shown(text), read+unit, other+unit)
 }

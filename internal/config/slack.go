@@ -4,13 +4,14 @@ import (
 	"slices"
 )
 
-// This file decides whether alsbot runs with Slack. A config that names anything of Slack needs the tokens too. Otherwise an
-// installation whose tokens got lost would start, and nobody would hear from it.
+// This file decides whether alsbot runs with Slack. A config that sets any key for Slack needs the tokens too. Otherwise an
+// installation whose tokens got lost would start, and would notify nobody.
 
-// HasSlack reports whether alsbot connects to Slack. Without Slack, the command line and the schedules are the only ways to run a command.
+// HasSlack reports whether alsbot connects to Slack. Without Slack, only the command line and the schedules can run a command.
 func (c *Config) HasSlack() bool { return !c.withoutSlack }
 
-// slackKey returns the first key that only makes sense with Slack, or "" if the config has none. tree has the keys that are written.
+// slackKey returns the first key that only makes sense with Slack, or "" if the config has none. tree contains the keys that the file
+// and the environment set, without the defaults.
 func (c *Config) slackKey(tree map[string]any) string {
 	for _, section := range []string{"slack", "http", "access", "notices"} {
 		if tree[section] != nil {
@@ -23,13 +24,13 @@ func (c *Config) slackKey(tree map[string]any) string {
 	}
 
 	for i, cl := range c.Clusters {
-		switch p := at("clusters", i); {
+		switch key := at("clusters", i); {
 		case cl.Channel != "":
-			return p + ".channel"
+			return key + ".channel"
 		case cl.Approvals != "":
-			return p + ".approvals"
+			return key + ".approvals"
 		case len(cl.Access.Viewer)+len(cl.Access.Operator)+len(cl.Access.Approver) > 0:
-			return p + ".access"
+			return key + ".access"
 		}
 	}
 

@@ -32,42 +32,54 @@ type Source struct {
 	Incremental bool `koanf:"incremental" json:",omitempty"`
 }
 
-// byKind returns the names of the keys that are set.
+// byKind returns the databases, paths or projects that the entry lists, by kind. It omits the kinds whose key isn't set.
 func (s Source) byKind() map[source.Kind][]string {
-	all := map[source.Kind][]string{source.PostgreSQL: s.PostgreSQL, source.MariaDB: s.MariaDB, source.MySQL: s.MySQL,
-		source.Paths: s.Paths, source.Compose: s.Compose}
-	maps.DeleteFunc(all, func(_ source.Kind, names []string) bool { return len(names) == 0 })
-	return all
+	namesByKind := map[source.Kind][]string{
+		source.PostgreSQL: s.PostgreSQL,
+		source.MariaDB:    s.MariaDB,
+		source.MySQL:      s.MySQL,
+		source.Paths:      s.Paths,
+		source.Compose:    s.Compose,
+	}
+	maps.DeleteFunc(namesByKind, func(_ source.Kind, names []string) bool { return len(names) == 0 })
+	return namesByKind
 }
 
-// Resolved returns the entry as operations take it.
+// Resolved returns the entry in the form that operations use. The word "all" becomes nil, and paths are clean, sorted and distinct.
 func (s Source) Resolved() source.Source {
-	unlessAll := func(words []string) []string {
+	nilIfAll := func(words []string) []string {
 		if slices.Equal(words, []string{onAll}) {
 			return nil
 		}
 		return words
 	}
 
-	one := source.Source{Kind: source.Paths, Exclude: s.Exclude, On: unlessAll(s.On), Container: s.Container, SkipShares: s.SkipShares,
-		Incremental: s.Incremental}
+	resolved := source.Source{
+		Kind:        source.Paths,
+		Exclude:     s.Exclude,
+		On:          nilIfAll(s.On),
+		Container:   s.Container,
+		SkipShares:  s.SkipShares,
+		Incremental: s.Incremental,
+	}
 	for kind, names := range s.byKind() {
 		if kind != source.Paths {
-			one.Kind, one.Names = kind, unlessAll(names)
-			return one
+			resolved.Kind, resolved.Names = kind, nilIfAll(names)
+			return resolved
 		}
 	}
 
 	for _, name := range s.Paths {
-		one.Names = append(one.Names, path.Clean(name))
+		resolved.Names = append(resolved.Names, path.Clean(name))
 	}
 
-	slices.Sort(one.Names)
-	one.Names = slices.Compact(one.Names)
-	return one
+	slices.Sort(resolved.Names)
+	resolved.Names = slices.Compact(resolved.Names)
+	return resolved
 }
 
-// completeSources gives a cluster with sources its directory. An ALS cluster inherits no sources from `defaults`.
+// completeSources gives each cluster with sources the default backup.directory, if it has none. It also removes the sources that an
+// ALS cluster inherited from `defaults`.
 func (r *report) completeSources(c *Config) {
 	for i := range c.Clusters {
 		backup := &c.Clusters[i].Backup
@@ -80,162 +92,193 @@ func (r *report) completeSources(c *Config) {
 	}
 }
 
-func (c Cluster) checkSources(r *report, list string) {
+// checkSources checks backup.sources, which is the list at listKey.
+func (c Cluster) checkSources(r *report, listKey string) {
 	if len(c.Backup.Sources) > 0 && !c.IsHosts() {
-		r.add(list, "is only for clusters with `kind: hosts`: remove it. On ALS, `export cluster` takes the backup")
+		r.add(listKey, "is only for clusters with `kind: hosts`: remove it. On ALS, `export cluster` takes the backup")
 		return
 	}
 
 	for i, s := range c.Backup.Sources {
-		p := at(list, i)
-		if len(s.byKind()) != 1 {
-			r.add(p, "needs exactly one of postgresql, mariadb, mysql, paths and compose: write it like {postgresql: all} or {paths: [/etc]}")
-		}
-
-		for kind, names := range s.byKind() {
-			if kind.HasServers() {
-				r.checkDatabases(p+"."+string(kind), names, s.Exclude)
-			}
-		}
-
-		r.checkContainer(p+".container", s)
-		r.checkStacks(p+".compose", s.Compose)
-		if s.SkipShares && len(s.Paths) == 0 {
-			r.add(p+".skip_shares", "is only for paths: remove it. A stack's shares always stay out")
-		}
-		if s.Incremental && len(s.Paths)+len(s.Compose) == 0 {
-			r.add(p+".incremental", "is only for paths and compose: remove it. A database gets a full dump")
-		}
-
-		for k, one := range s.Paths {
-			r.checkSourcePath(at(p+".paths", k), one, c.Backup.Directory)
-		}
-
-		for k, pattern := range s.Exclude {
-			if _, err := path.Match(pattern, ""); err != nil || !isSourceName(pattern) {
-				r.add(at(p+".exclude", k), `%s isn't a pattern: write it like "*.log"`, shown(pattern))
-			}
-			r.warnOfPattern(at(p+".exclude", k), pattern)
-		}
-
-		if len(c.Hosts) > 0 && !slices.Equal(s.On, []string{onAll}) { // `defaults` has no hosts.
-			c.checkFor(r, p+".on", s.On)
-		}
+		c.checkSource(r, at(listKey, i), s)
 	}
 
 	if least := c.leastSeries(); least > source.MaxSeries {
-		r.warn(list, "has at least %d series, and `backup` takes at most %d: divide the cluster", least, source.MaxSeries)
+		r.warn(listKey, "has at least %d series, and `backup` takes at most %d: divide the cluster", least, source.MaxSeries)
+	}
+}
+
+// checkSource checks the entry of backup.sources at key.
+func (c Cluster) checkSource(r *report, key string, s Source) {
+	if len(s.byKind()) != 1 {
+		r.add(key, "needs exactly one of postgresql, mariadb, mysql, paths and compose: write it like {postgresql: all} or {paths: [/etc]}")
+	}
+
+	for kind, names := range s.byKind() {
+		if kind.HasServers() {
+			r.checkDatabases(key+"."+string(kind), names, s.Exclude)
+		}
+	}
+
+	r.checkContainer(key+".container", s)
+	r.checkStacks(key+".compose", s.Compose)
+	if s.SkipShares && len(s.Paths) == 0 {
+		r.add(key+".skip_shares", "is only for paths: remove it. A stack's shares always stay out")
+	}
+	if s.Incremental && len(s.Paths)+len(s.Compose) == 0 {
+		r.add(key+".incremental", "is only for paths and compose: remove it. A database gets a full dump")
+	}
+
+	for i, name := range s.Paths {
+		r.checkSourcePath(at(key+".paths", i), name, c.Backup.Directory)
+	}
+
+	for i, pattern := range s.Exclude {
+		patternKey := at(key+".exclude", i)
+		if _, err := path.Match(pattern, ""); err != nil || !isSourceName(pattern) {
+			r.add(patternKey, `%s isn't a pattern: write it like "*.log"`, shown(pattern))
+		}
+		r.warnOfPattern(patternKey, pattern)
+	}
+
+	if len(c.Hosts) > 0 && !slices.Equal(s.On, []string{onAll}) { // `defaults` has no hosts.
+		c.checkFor(r, key+".on", s.On)
 	}
 }
 
 var containerID = form(`^([0-9a-f]{12}|[0-9a-f]{64})$`)
 
-func (r *report) checkContainer(p string, s Source) {
+// checkContainer checks the key `container` of a source, which names the Docker container of a database server.
+func (r *report) checkContainer(key string, s Source) {
 	switch {
 	case s.Container == "":
 	case len(s.Compose) > 0:
-		r.add(p, "is only for databases: remove it. A stack's database containers are found each night")
+		r.add(key, "is only for databases: remove it. A stack's database containers are found each night")
 	case len(s.Paths) > 0:
-		r.add(p, "is only for databases: remove it, and list the volume's path on the host, as `backups` offers it")
+		r.add(key, "is only for databases: remove it, and list the volume's path on the host, as `backups` offers it")
 	case !source.IsContainerName(s.Container):
-		r.add(p, "%s isn't the name of a container: write one name as `docker ps` shows it, such as shop-db-1", shown(s.Container))
+		r.add(key, "%s isn't the name of a container: write one name as `docker ps` shows it, such as shop-db-1", shown(s.Container))
 	case containerID().MatchString(s.Container):
-		r.warn(p, "looks like an ID, and alsbot finds a container only by its name: write the name that `docker ps` shows")
+		r.warn(key, "looks like an ID, and alsbot finds a container only by its name: write the name that `docker ps` shows")
 	}
 }
 
-func (r *report) checkStacks(p string, names []string) {
+// checkStacks checks the key `compose` of a source, which lists projects of Docker Compose, or is the one word "all".
+func (r *report) checkStacks(key string, names []string) {
 	if slices.Contains(names, onAll) && len(names) > 1 {
-		r.add(p, "has `all` beside names: write only all, or only the names")
+		r.add(key, "has `all` beside names: write only all, or only the names")
 	}
 
 	for i, name := range names {
+		probablyMeansAll := slices.Contains([]string{onAll, "true", "yes", "1"}, strings.ToLower(name))
 		switch {
 		case !source.IsContainerName(name):
-			r.add(at(p, i), "%s isn't the name of a project: write all, or names as `docker compose ls` shows them", shown(name))
-		case name != onAll && slices.Contains([]string{onAll, "true", "yes", "1"}, strings.ToLower(name)):
-			r.warn(at(p, i), "names one project called %s: for all projects, write all", shown(name))
+			r.add(at(key, i), "%s isn't the name of a project: write all, or names as `docker compose ls` shows them", shown(name))
+		case name != onAll && probablyMeansAll:
+			r.warn(at(key, i), "names one project called %s: for all projects, write all", shown(name))
 		}
 	}
 }
 
-// leastSeries counts the series that the config alone tells.
+// leastSeries counts the series of backups that follow from the config alone. The cluster may have more, because the databases and
+// projects that "all" stands for are known only on the hosts.
 func (c Cluster) leastSeries() (count int) {
-	for _, h := range c.Hosts {
-		names := map[string]bool{}
-		for _, entry := range c.Backup.Sources {
-			if s := entry.Resolved(); s.IsOn(h.Name, h.Roles) {
-				for _, part := range append(s.Named(), source.Part{Kind: s.Kind, Server: source.ServerIn(s.Container), Accounts: true}) {
-					if s.Kind.HasServers() || !part.Accounts {
-						names[part.Name()] = true
-					}
-				}
-			}
-		}
-
-		count += len(names)
+	for _, host := range c.Hosts {
+		count += c.leastSeriesOn(host)
 	}
-
 	return count
 }
 
-// warnOfList warns of one value that has several, with commas between them. It reports whether it has warned.
-func (r *report) warnOfList(p, value string) bool {
+// leastSeriesOn counts the distinct series of backups that the config names for one host.
+func (c Cluster) leastSeriesOn(host Host) int {
+	names := map[string]bool{}
+	for _, entry := range c.Backup.Sources {
+		s := entry.Resolved()
+		if !s.IsOn(host.Name, host.Roles) {
+			continue
+		}
+
+		for _, part := range s.Named() {
+			names[part.Name()] = true
+		}
+		if s.Kind.HasServers() { // The accounts of a database server are a series of their own.
+			accounts := source.Part{Kind: s.Kind, Server: source.ServerIn(s.Container), Accounts: true}
+			names[accounts.Name()] = true
+		}
+	}
+
+	return len(names)
+}
+
+// warnOfList warns of a single value that contains commas, and so was probably meant as a list. It reports whether it warned.
+func (r *report) warnOfList(key, value string) bool {
 	parts := listSeparator().Split(value, -1)
+	if len(parts) <= 1 {
+		return false
+	}
+
 	for i, part := range parts {
 		parts[i] = strconv.Quote(part)
 	}
-	if len(parts) > 1 {
-		r.warn(p, "is one value with a comma in it: for several, write [%s]", strings.Join(parts, ", "))
-	}
-	return len(parts) > 1
+	r.warn(key, "is one value with a comma in it: for several, write [%s]", strings.Join(parts, ", "))
+	return true
 }
 
 var listSeparator = form(` *, *`)
 
-func (r *report) warnOfPattern(p, pattern string) {
-	if rest, ok := strings.CutPrefix(pattern, "./"); !r.warnOfList(p, pattern) && ok {
-		r.warn(p, "begins with ./ and matches nothing: write %s, or the file's absolute path", strconv.Quote(rest))
+// warnOfPattern warns of a pattern in `exclude` that probably doesn't match what was meant: it contains commas, or begins with ./.
+func (r *report) warnOfPattern(key, pattern string) {
+	if r.warnOfList(key, pattern) {
+		return
+	}
+	if rest, ok := strings.CutPrefix(pattern, "./"); ok {
+		r.warn(key, "begins with ./ and matches nothing: write %s, or the file's absolute path", strconv.Quote(rest))
 	}
 }
 
+// isSourceName reports whether a text can name a database or a path: it isn't empty, and contains no control character.
 func isSourceName(name string) bool {
 	return name != "" && !strings.ContainsFunc(name, unicode.IsControl)
 }
 
-func (r *report) checkDatabases(p string, names, exclude []string) {
+// checkDatabases checks a source's list of databases at key, which has names or the one word "all". exclude is the source's `exclude`.
+func (r *report) checkDatabases(key string, names, exclude []string) {
 	switch isAll := slices.Contains(names, onAll); {
 	case isAll && len(names) > 1:
-		r.add(p, "has `all` beside names: write only all, or only the names")
+		r.add(key, "has `all` beside names: write only all, or only the names")
 	case !isAll && len(names) > 0 && len(exclude) > 0:
-		r.add(p, "lists its databases, so exclude has no use: remove exclude, or write all")
+		r.add(key, "lists its databases, so exclude has no use: remove exclude, or write all")
 	}
 
 	for i, name := range names {
 		if !isSourceName(name) {
-			r.add(at(p, i), "%s isn't the name of a database: write it on one line", shown(name))
+			r.add(at(key, i), "%s isn't the name of a database: write it on one line", shown(name))
 		}
+
+		probablyMeansAll := strings.EqualFold(name, onAll) || slices.Contains([]string{"*", "%", "true", "yes", "1"}, strings.ToLower(name))
 		switch {
-		case name == onAll, r.warnOfList(at(p, i), name):
-		case strings.EqualFold(name, onAll), slices.Contains([]string{"*", "%", "true", "yes", "1"}, strings.ToLower(name)):
-			r.warn(at(p, i), "names one database called %s: for all databases, write all", shown(name))
+		case name == onAll:
+		case r.warnOfList(at(key, i), name): // One warning is enough.
+		case probablyMeansAll:
+			r.warn(at(key, i), "names one database called %s: for all databases, write all", shown(name))
 		case strings.Contains(name, "*"):
-			r.warn(at(p, i), "is no pattern, and names one database called %s: write each name, or all with exclude", shown(name))
+			r.warn(at(key, i), "is no pattern, and names one database called %s: write each name, or all with exclude", shown(name))
 		}
 	}
 }
 
-func (r *report) checkSourcePath(p, name, directory string) {
+// checkSourcePath checks one path that a source backs up. backupDir is backup.directory, which must not contain the path.
+func (r *report) checkSourcePath(key, name, backupDir string) {
 	switch clean := path.Clean(name); {
 	case !path.IsAbs(name) || !isSourceName(name):
-		r.add(p, "%s should be an absolute path, such as /var/www", shown(name))
+		r.add(key, "%s should be an absolute path, such as /var/www", shown(name))
 	case clean == "/":
-		r.add(p, "would include /proc and every mounted disk: list the directories, such as [/etc, /home]")
-	case directory != "" && strings.HasPrefix(clean+"/", directory+"/"):
-		r.add(p, "%s is in the directory that holds the backups: remove it, or change backup.directory", shown(name))
-	case r.warnOfList(p, name):
+		r.add(key, "would include /proc and every mounted disk: list the directories, such as [/etc, /home]")
+	case backupDir != "" && strings.HasPrefix(clean+"/", backupDir+"/"):
+		r.add(key, "%s is in the directory that holds the backups: remove it, or change backup.directory", shown(name))
+	case r.warnOfList(key, name): // One warning is enough.
 	case strings.ContainsAny(name, "*?"):
-		r.warn(p, "is no pattern, and names one path with that character: write each path, or %s with exclude",
-			path.Dir(name[:strings.IndexAny(name, "*?")+1]))
+		upToWildcard := name[:strings.IndexAny(name, "*?")+1]
+		r.warn(key, "is no pattern, and names one path with that character: write each path, or %s with exclude", path.Dir(upToWildcard))
 	}
 }

@@ -17,17 +17,20 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// warnSources warns of the files and variables that the config came from.
-func (c *Config) warnSources(r *reader, path string) {
-	secrets := false
+// warnOfFilesAndVariables warns of what the config was read from: files with loose permissions, variables that were ignored, and
+// `scratch` in the section `defaults`. path is the config file.
+func (c *Config) warnOfFilesAndVariables(r *reader, path string) {
+	configHasSecrets := false
 	c.eachSecret(func(key string, s Secret) {
 		key = r.origin(key)
 		hasOwnFile := r.isFromFile[key]
 		setInConfigFile := strings.HasPrefix(r.places[key], path+":")
-		secrets = secrets || s != "" && !hasOwnFile && setInConfigFile
+		if s != "" && setInConfigFile && !hasOwnFile {
+			configHasSecrets = true
+		}
 	})
 
-	c.warnFile(path, secrets)
+	c.warnFile(path, configHasSecrets)
 	if r.shared != nil && r.shared.Scratch {
 		c.warnf("defaults.scratch: lets rehearsals wipe every ALS cluster, also one that is added later: set it for each cluster instead")
 	}
@@ -46,47 +49,34 @@ func (c *Config) warnSources(r *reader, path string) {
 	}
 }
 
-// warnNoAgent warns of clusters that have nothing to log in with. Only the bot sees its own
-// environment, so its log has to say this.
+// warnNoAgent warns of clusters that have no SSH key to log in with, if there is no SSH agent either. Only the running bot sees its own
+// environment, so the warning has to appear in its log.
 func (c *Config) warnNoAgent(environ []string) {
-	const agent = "SSH_AUTH_SOCK="
-	if slices.ContainsFunc(environ, func(v string) bool { return strings.HasPrefix(v, agent) && v != agent }) {
+	const agentPrefix = "SSH_AUTH_SOCK="
+	namesAgent := func(variable string) bool { return strings.HasPrefix(variable, agentPrefix) && variable != agentPrefix }
+	if slices.ContainsFunc(environ, namesAgent) {
 		return
 	}
+
+	lacksKey := func(h Host) bool { return h.IdentityFile == "" && !h.Identities.namesKeys() }
 	for i, cl := range c.Clusters {
-		lacksKey := func(h Host) bool { return h.IdentityFile == "" && !h.Identities.namesKeys() }
-		if cl.IdentityFile == "" && !cl.Identities.namesKeys() && (!cl.IsHosts() || slices.ContainsFunc(cl.Hosts, lacksKey)) {
+		hasKey := cl.IdentityFile != "" || cl.Identities.namesKeys()
+		needsKey := !cl.IsHosts() || slices.ContainsFunc(cl.Hosts, lacksKey)
+		if needsKey && !hasKey {
 			c.warnf("%s.identity_file: neither it nor SSH_AUTH_SOCK is set: alsbot can't log in to %s", at("clusters", i), cl.Name)
 		}
 	}
 }
 
-// warn collects settings that are odd but may be intended.
-func (c *Config) warn() {
+// warnOfOddSettings adds a warning for each setting that is odd, but may be intended.
+func (c *Config) warnOfOddSettings() {
 	c.eachSecret(c.warnSecret)
 	if len(c.members()) == 0 && c.HasSlack() {
 		c.warnf("access: no one can do anything until viewer, operator and approver name someone")
 	}
 
-	for i, cl := range c.Clusters {
-		p := at("clusters", i)
-		c.warnZone(p+".zone", cl.Zone)
-		c.warnSharedMachines(i)
-		if cl.Channel == "" && c.HasSlack() {
-			c.warnf("%s.channel: isn't set: reports of %s can't be posted", p, cl.Name)
-		}
-
-		c.warnApproval(p, cl)
-		c.warnKeepOnHost(p+".backup.keep_on_host", cl)
-		if len(cl.Hosts) > machine.MaxHosts {
-			c.warnf("%s.hosts: %s has %d hosts, and a roll takes up to %d: choose hosts with --node, or divide the cluster",
-				p, cl.Name, len(cl.Hosts), machine.MaxHosts)
-		}
-
-		// Rehearsals wipe a scratch cluster. Without a list of allowed nodes, its core may name those of another cluster.
-		if cl.Scratch && len(cl.Nodes) == 0 {
-			c.warnf("%s.nodes: is empty: if %s was cloned from another cluster, a rehearsal could wipe that one", p, cl.Name)
-		}
+	for i := range c.Clusters {
+		c.warnCluster(i)
 	}
 
 	c.warnProcedures()
@@ -96,16 +86,49 @@ func (c *Config) warn() {
 	}
 
 	c.warnEffects("approval.effects", c.Approval.Effects)
-	daily := slices.ContainsFunc(c.Schedules, Schedule.Daily)
+	c.warnSchedules()
+	c.warnNotify()
+	c.warnUnencrypted()
+}
+
+// warnCluster warns of the odd settings of the cluster at index i.
+func (c *Config) warnCluster(i int) {
+	cl := c.Clusters[i]
+	key := at("clusters", i)
+	c.warnZone(key+".zone", cl.Zone)
+	c.warnSharedMachines(i)
+	if cl.Channel == "" && c.HasSlack() {
+		c.warnf("%s.channel: isn't set: reports of %s can't be posted", key, cl.Name)
+	}
+
+	c.warnApproval(key, cl)
+	c.warnKeepOnHost(key+".backup.keep_on_host", cl)
+	if len(cl.Hosts) > machine.MaxHosts {
+		c.warnf("%s.hosts: %s has %d hosts, and a roll takes up to %d: choose hosts with --node, or divide the cluster",
+			key, cl.Name, len(cl.Hosts), machine.MaxHosts)
+	}
+
+	// Rehearsals wipe a scratch cluster. Without a list of allowed nodes, its core may name the nodes of another cluster.
+	if cl.Scratch && len(cl.Nodes) == 0 {
+		c.warnf("%s.nodes: is empty: if %s was cloned from another cluster, a rehearsal could wipe that one", key, cl.Name)
+	}
+}
+
+// warnSchedules warns of schedules whose successes are reported nowhere, and of time zones that are probably not the intended ones.
+func (c *Config) warnSchedules() {
+	hasDailyReport := slices.ContainsFunc(c.Schedules, Schedule.Daily)
 	for i, s := range c.Schedules {
-		if s.Report == ReportDaily && !daily {
+		if s.Report == ReportDaily && !hasDailyReport {
 			c.warnf("%s.report: successful runs of %s aren't reported, because no schedule has the command daily", at("schedules", i), s.Name)
 		}
-		if cl, _ := c.Cluster(s.Cluster); s.Timezone != cl.Zone {
+		if cl, _ := c.Cluster(s.Cluster); s.Timezone != cl.Zone { // warnCluster has checked the cluster's zone.
 			c.warnZone(at("schedules", i)+".timezone", s.Timezone)
 		}
 	}
+}
 
+// warnNotify warns of targets that receive no events, or wait for a daily report that no schedule makes.
+func (c *Config) warnNotify() {
 	for i, n := range c.Notify {
 		if len(n.On) == 0 {
 			c.warnf("%s.on: is empty: %s gets no messages", at("notify", i), n.Name)
@@ -115,7 +138,10 @@ func (c *Config) warn() {
 				`add {name: morning, cron: "0 8 * * *", command: daily} to schedules`, at("notify", i), n.Name)
 		}
 	}
+}
 
+// warnUnencrypted warns if alsbot reaches S3 on another host without encryption, or if other hosts can reach the admin listener.
+func (c *Config) warnUnencrypted() {
 	if u, err := url.Parse(c.S3.Endpoint); err == nil && u.Scheme == "http" && !isLoopback(u.Hostname()) {
 		c.warnf("s3.endpoint: %s has no encryption: anyone on the network path can read archives that aren't encrypted", c.S3.Endpoint)
 	}
@@ -124,18 +150,26 @@ func (c *Config) warn() {
 	}
 }
 
-// meant has the zones that people probably mean who write names without summer time.
-var meant = map[string]string{"EST": "America/New_York", "MST": "America/Denver", "HST": "Pacific/Honolulu"}
+// intendedZones maps the names of zones without summer time to the zones that people probably mean by them.
+var intendedZones = map[string]string{"EST": "America/New_York", "MST": "America/Denver", "HST": "Pacific/Honolulu"}
 
-// warnZone warns of a zone that is probably another one than was meant: Etc/GMT+2 is behind UTC.
+// warnZone warns of a time zone that is probably not the intended one. EST has no summer time, and the sign in Etc/GMT+2 is reversed:
+// that zone is behind UTC.
 func (c *Config) warnZone(path, name string) {
-	probably := meant[name]
+	intended := intendedZones[name]
 	if strings.HasPrefix(name, "Etc/GMT") {
-		probably = strings.NewReplacer("+", "-", "-", "+").Replace(name)
+		intended = strings.NewReplacer("+", "-", "-", "+").Replace(name)
 	}
-	if zone, err := window.ParseZone(name); err == nil && probably != "" && probably != name {
-		c.warnf("%s: %s is UTC%s all year. If that's not what you mean, write %s", path, name, time.Now().In(zone).Format("-07:00"), probably)
+	if intended == "" || intended == name {
+		return
 	}
+
+	zone, err := window.ParseZone(name)
+	if err != nil {
+		return // The checks report an unknown zone.
+	}
+	offset := time.Now().In(zone).Format("-07:00")
+	c.warnf("%s: %s is UTC%s all year. If that's not what you mean, write %s", path, name, offset, intended)
 }
 
 // warnUsers warns of local users who have no Slack identity, or whose identity may be another person's.
@@ -153,17 +187,22 @@ func (c *Config) warnf(format string, args ...any) {
 	c.Warnings = append(c.Warnings, fmt.Sprintf(format, args...))
 }
 
-// warnFile warns of a config file that others can read or change.
-func (c *Config) warnFile(path string, secrets bool) {
+// warnFile warns of a file of the config that other users can change, or that contains secrets and that everyone can read.
+func (c *Config) warnFile(path string, hasSecrets bool) {
 	info, err := os.Stat(path)
 	if path == "" || err != nil || !info.Mode().IsRegular() {
 		return
 	}
-	if info.Mode().Perm()&0o022 != 0 {
+
+	const (
+		writableByGroupOrOthers = 0o022
+		readableByOthers        = 0o004
+	)
+	if info.Mode().Perm()&writableByGroupOrOthers != 0 {
 		c.warnf("%s: others can change it and give themselves access: run chmod go-w %s", path, shell.Names(path))
 	}
-	if info.Mode().Perm()&0o004 != 0 && secrets {
-		c.warnf("%s: everyone on this host can read it, and it has secrets in it: run %s", path, closingCommand(path, info))
+	if info.Mode().Perm()&readableByOthers != 0 && hasSecrets {
+		c.warnf("%s: everyone on this host can read it, and it has secrets in it: run %s", path, commandToHideFile(path, info))
 	}
 }
 
@@ -176,22 +215,26 @@ func serviceGroup() string {
 	return group.Gid
 }
 
-// closingCommand returns the command that hides a file from other users. The service reads a file of root's only through its group.
-func closingCommand(path string, info os.FileInfo) string {
+// commandToHideFile returns the shell command that makes a file unreadable for other users. The service can read a file that root owns
+// only through the file's group, so the command also sets that group if necessary.
+func commandToHideFile(path string, info os.FileInfo) string {
 	owner, hasOwner := info.Sys().(*syscall.Stat_t)
-	if group := serviceGroup(); hasOwner && owner.Uid == 0 && group != "" && group != fmt.Sprint(owner.Gid) {
+	isOwnedByRoot := hasOwner && owner.Uid == 0
+	group := serviceGroup()
+	if isOwnedByRoot && group != "" && group != fmt.Sprint(owner.Gid) {
 		return fmt.Sprintf("sudo chgrp alsbot %s && sudo chmod g+r,o-rwx %[1]s", shell.Names(path))
 	}
 	return "chmod o-rwx " + shell.Names(path)
 }
 
-// Maskable is how many characters a secret needs to be masked wherever it is shown: a
-// shorter one would be found in many words.
+// Maskable is how many characters a secret needs, so that it is masked wherever it is shown. A shorter secret would be found in
+// many words.
 const Maskable = 6
 
-// tokenPrefixes show tokens that were swapped.
+// tokenPrefixes contains how each of Slack's tokens begins, by key. They reveal tokens that were swapped.
 var tokenPrefixes = map[string]string{"slack.app_token": "xapp-", "slack.bot_token": "xoxb-"}
 
+// warnSecret warns of a Slack token with the wrong prefix, and of any secret that is too short to be masked.
 func (c *Config) warnSecret(key string, s Secret) {
 	if s != "" && !strings.HasPrefix(s.Reveal(), tokenPrefixes[key]) {
 		c.warnf("%s: doesn't begin with %s: Slack will probably refuse it", key, tokenPrefixes[key])
@@ -201,11 +244,11 @@ func (c *Config) warnSecret(key string, s Secret) {
 	}
 }
 
-// members returns everyone whom a list of access names.
+// members returns the entries of all lists of viewers, operators and approvers, both the general lists and those of the clusters.
 func (c *Config) members() []string {
-	all := slices.Concat(c.Access.Viewer, c.Access.Operator, c.Access.Approver)
+	ids := slices.Concat(c.Access.Viewer, c.Access.Operator, c.Access.Approver)
 	for _, cl := range c.Clusters {
-		all = append(all, slices.Concat(cl.Access.Viewer, cl.Access.Operator, cl.Access.Approver)...)
+		ids = append(ids, slices.Concat(cl.Access.Viewer, cl.Access.Operator, cl.Access.Approver)...)
 	}
-	return all
+	return ids
 }

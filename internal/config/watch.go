@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// Watch sets how alsbot checks the clusters' contact and roles by itself.
+// Watch sets the periodic checks of whether the clusters are reachable, and whether their roles run.
 type Watch struct {
-	Every time.Duration `koanf:"every"` // 0 turns the checks off
-	// Mention has the people and groups whom an urgent alert mentions. If it is nil, it mentions the cluster's approvers.
+	Every time.Duration `koanf:"every"` // Every is the interval. 0 turns the checks off.
+	// Mention lists the people and groups whom an urgent alert mentions. If it is nil, the alert mentions the cluster's approvers.
 	Mention []string `koanf:"mention"`
 }
 
 const (
 	usualWatchEvery = 5 * time.Minute
-	// shortWatchEvery is the interval below which a role's ordinary start can last for two checks, which is an alert.
+	// shortWatchEvery is the interval below which a role's ordinary start can last for two checks, which causes an alert.
 	shortWatchEvery = time.Minute
 	// leastWatchEvery keeps a wrong unit, as in 5ms, from flooding the nodes with checks.
 	leastWatchEvery = time.Second
@@ -27,6 +27,7 @@ func (w Watch) check(r *report) {
 	}
 }
 
+// warnWatch warns of checks that are so frequent that they cause false alerts, and of targets that wait for checks that are turned off.
 func (c *Config) warnWatch() {
 	if every := c.Watch.Every; every > 0 && every < shortWatchEvery {
 		c.warnf("watch.every: is only %s: a role that is starting, or a short network failure, can cause an alert", every)
@@ -36,8 +37,9 @@ func (c *Config) warnWatch() {
 	}
 
 	for _, event := range []string{OnUnreachable, OnRolesDown} {
-		asksForIt := func(n Notify) bool { return slices.Contains(n.On, event) && !slices.Equal(n.On, defaultEvents) }
-		if i := slices.IndexFunc(c.Notify, asksForIt); i >= 0 {
+		// A target with the default events didn't ask for this event in particular.
+		asksForEvent := func(n Notify) bool { return slices.Contains(n.On, event) && !slices.Equal(n.On, defaultEvents) }
+		if i := slices.IndexFunc(c.Notify, asksForEvent); i >= 0 {
 			c.warnf("watch.every: is 0, which turns the checks off: %s never gets the event %s", c.Notify[i].Name, event)
 		}
 	}

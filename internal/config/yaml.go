@@ -14,22 +14,29 @@ import (
 	"alsbot/internal/config/source"
 )
 
-// document returns the root of a file; nil if it has only comments, or isn't YAML, which is reported.
-func (r *reader) document(file string, raw []byte) *yaml.Node {
-	dec := yaml.NewDecoder(bytes.NewReader(raw))
-	var doc, more yaml.Node
-	switch err := dec.Decode(&doc); {
-	case errors.Is(err, io.EOF):
-	case err != nil:
-		r.syntax(file, raw, err)
-	case !errors.Is(dec.Decode(&more), io.EOF):
-		const text = "a second document begins here: remove the line --- above it"
-		r.problems = append(r.problems, Mistake{Place: lineOf(file, max(more.Line, 1)), Text: text})
-	default:
-		return doc.Content[0]
+// parseDocument returns the root node of a YAML file. It returns nil if the file contains only comments. It also returns nil if the file
+// isn't YAML or contains several documents, which it reports.
+func (r *reader) parseDocument(file string, raw []byte) *yaml.Node {
+	decoder := yaml.NewDecoder(bytes.NewReader(raw))
+
+	var first yaml.Node
+	err := decoder.Decode(&first)
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	if err != nil {
+		r.reportSyntaxError(file, raw, err)
+		return nil
 	}
 
-	return nil
+	var second yaml.Node
+	if err := decoder.Decode(&second); !errors.Is(err, io.EOF) {
+		const text = "a second document begins here: remove the line --- above it"
+		r.problems = append(r.problems, Mistake{Place: lineOf(file, max(second.Line, 1)), Text: text})
+		return nil
+	}
+
+	return first.Content[0]
 }
 
 func lineOf(file string, line int) string { return fmt.Sprintf("%s:%d", file, line) }
@@ -37,33 +44,35 @@ func lineOf(file string, line int) string { return fmt.Sprintf("%s:%d", file, li
 // curly matches a value in typographic quotation marks.
 var curly = form(`^[“”„«»‘’‚](.*)[“”«»‘’]$`)
 
-// node reads a piece of YAML as type t. It returns nil for an empty value, and for a wrong value, which it reports.
+// readNode reads the YAML of the key at path as type t. It returns nil for an empty value, and for a wrong value, which it reports.
 // The recursion follows the schema, so an anchor that refers to itself can't make it endless.
-func (r *reader) node(file, path string, n *yaml.Node, t reflect.Type) any {
+func (r *reader) readNode(file, path string, n *yaml.Node, t reflect.Type) any {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
 
 	if n.Kind == yaml.ScalarNode {
-		return r.singleValue(file, path, n, t)
+		return r.readSingleValue(file, path, n, t)
 	}
 
+	needsList := !isScalar(t) && t.Kind() == reflect.Slice
+	needsMap := !isScalar(t) && t.Kind() != reflect.Slice
 	switch {
 	case t == bastionsType && n.Kind == yaml.MappingNode: // A single bastion needs no list around it.
-		return r.list(file, path, nil, []*yaml.Node{n}, t.Elem())
-	case !isScalar(t) && t.Kind() == reflect.Slice && n.Kind == yaml.SequenceNode:
-		return r.list(file, path, []any{}, n.Content, t.Elem())
-	case !isScalar(t) && t.Kind() != reflect.Slice && n.Kind == yaml.MappingNode:
-		return r.mapping(file, path, n, t)
+		return r.readList(file, path, nil, []*yaml.Node{n}, t.Elem())
+	case needsList && n.Kind == yaml.SequenceNode:
+		return r.readList(file, path, []any{}, n.Content, t.Elem())
+	case needsMap && n.Kind == yaml.MappingNode:
+		return r.readMapping(file, path, n, t)
 	}
 
-	r.wrongShape(path, t)
+	r.reportWrongShape(path, t)
 	return nil
 }
 
-// singleValue reads a YAML scalar as type t. Some types with several values may be written as one value too.
+// readSingleValue reads a YAML scalar as type t. Some types with several values may be written as one value too.
 // It returns nil for an empty value, and for a wrong value, which it reports.
-func (r *reader) singleValue(file, path string, n *yaml.Node, t reflect.Type) any {
+func (r *reader) readSingleValue(file, path string, n *yaml.Node, t reflect.Type) any {
 	if n.Tag == "!!null" {
 		if t == groupsType.Elem() && within(path, "groups") {
 			return []any{} // checkGroups reports the empty group.
@@ -86,21 +95,34 @@ func (r *reader) singleValue(file, path string, n *yaml.Node, t reflect.Type) an
 	switch {
 	case t == locationsType && n.Value == "":
 		return nil
-	case t == locationsType, strings.HasSuffix(path, "backup.ignore") && n.Value != "",
-		strings.HasSuffix(path, ".identities.files") && n.Value != "",
-		t.Kind() == reflect.Slice && (strings.HasSuffix(path, "].for") || strings.Contains(path, "backup.sources[")):
-		return r.list(file, path, nil, []*yaml.Node{n}, t.Elem())
+	case standsForList(path, n.Value, t):
+		return r.readList(file, path, nil, []*yaml.Node{n}, t.Elem())
 	case hasShortForm(t):
-		text, _ := r.singleValue(file, path, n, reflect.TypeFor[string]()).(string)
+		text, _ := r.readSingleValue(file, path, n, reflect.TypeFor[string]()).(string)
 		return expandShortForm(text, t)
 	}
 
-	r.wrongShape(path, t)
+	r.reportWrongShape(path, t)
 	return nil
 }
 
-// wrongShape reports that the value at path should be one value, a list or a map, whichever type t needs.
-func (r *reader) wrongShape(path string, t reflect.Type) {
+// standsForList reports whether a single value may be written instead of a list with one element, at the key at path with type t.
+func standsForList(path, value string, t reflect.Type) bool {
+	if t == locationsType {
+		return true
+	}
+
+	isIgnoreOrFiles := strings.HasSuffix(path, "backup.ignore") || strings.HasSuffix(path, ".identities.files")
+	if isIgnoreOrFiles && value != "" {
+		return true
+	}
+
+	isForOrInSource := strings.HasSuffix(path, "].for") || strings.Contains(path, "backup.sources[")
+	return isForOrInSource && t.Kind() == reflect.Slice
+}
+
+// reportWrongShape reports that the value at path should be one value, a list or a map, whichever type t needs.
+func (r *reader) reportWrongShape(path string, t reflect.Type) {
 	switch {
 	case t == hostType:
 		r.add(path, `is a list for YAML: put a host that begins with a bracket in quotation marks, such as "[2001:db8::1]"`)
@@ -115,33 +137,36 @@ func (r *reader) wrongShape(path string, t reflect.Type) {
 	}
 }
 
-// list appends elements of type t. A wrong one keeps its index, so that those after it are reported with their own lines.
-func (r *reader) list(file, path string, list []any, elements []*yaml.Node, t reflect.Type) []any {
-	for _, e := range elements {
-		if isScalar(t) && e.ShortTag() == "!!null" {
+// readList reads YAML nodes as type t, and appends them to list, which is the list at path. A wrong element keeps its index, so that
+// the elements after it are reported with their own lines.
+func (r *reader) readList(file, path string, list []any, nodes []*yaml.Node, t reflect.Type) []any {
+	for _, node := range nodes {
+		if isScalar(t) && node.ShortTag() == "!!null" {
 			continue
 		}
-		r.places[at(path, len(list))] = lineOf(file, e.Line)
-		v := r.node(file, at(path, len(list)), e, t)
-		if v == nil && !isScalar(t) {
-			v = map[string]any{}
+
+		elementPath := at(path, len(list))
+		r.places[elementPath] = lineOf(file, node.Line)
+		value := r.readNode(file, elementPath, node, t)
+		if value == nil && !isScalar(t) {
+			value = map[string]any{}
 		}
-		list = append(list, v)
+		list = append(list, value)
 	}
 
 	return list
 }
 
-// mapping reads a YAML map as type t, together with the maps that its << keys merge in. It reports unknown and repeated keys.
-func (r *reader) mapping(file, path string, n *yaml.Node, t reflect.Type) map[string]any {
-	out := map[string]any{}
+// readMapping reads a YAML map as type t, together with the maps that its << keys merge in. It reports unknown and repeated keys.
+func (r *reader) readMapping(file, path string, n *yaml.Node, t reflect.Type) map[string]any {
+	values := map[string]any{}
 	seen := map[string]bool{}
 	for _, part := range source.Merged(n, nil) {
 		if part.Kind != yaml.MappingNode {
 			continue
 		}
 
-		for i := 0; i < len(part.Content); i += 2 {
+		for i := 0; i < len(part.Content); i += 2 { // Keys and values alternate.
 			key, value := part.Content[i], part.Content[i+1]
 			overridden := part != n && seen[key.Value]
 			if key.Tag == "!!merge" || overridden {
@@ -161,31 +186,34 @@ func (r *reader) mapping(file, path string, n *yaml.Node, t reflect.Type) map[st
 			}
 
 			seen[key.Value] = true
-			r.commented(keyPath, key, value, valueType)
-			out[key.Value] = r.node(file, keyPath, value, valueType)
+			r.warnIfCommentedOut(keyPath, key, value, valueType)
+			values[key.Value] = r.readNode(file, keyPath, value, valueType)
 		}
 	}
 
-	maps.DeleteFunc(out, func(_ string, v any) bool { return v == nil }) // Keys without a value keep their defaults.
-	return out
+	maps.DeleteFunc(values, func(_ string, v any) bool { return v == nil }) // Keys without a value keep their defaults.
+	return values
 }
 
-// commented explains what YAML makes of `channel: #prod` and `password: #1`: an
-// empty value with a comment.
-func (r *reader) commented(path string, key, value *yaml.Node, t reflect.Type) {
-	name, _, _ := strings.Cut(key.LineComment, " ")
+// warnIfCommentedOut warns of `channel: #prod` and `password: #1`, which YAML reads as an empty value with a comment.
+func (r *reader) warnIfCommentedOut(path string, key, value *yaml.Node, t reflect.Type) {
+	firstWord, _, _ := strings.Cut(key.LineComment, " ")
+	looksLikeValue := len(firstWord) > len("#") // An ordinary comment has a space after the #.
+	if value.Tag != "!!null" || !looksLikeValue {
+		return
+	}
+
 	switch {
-	case value.Tag != "!!null" || len(name) < 2:
 	case t == secretType:
 		r.warn(path, "is empty, because # begins a comment in YAML: if that is the value, put it in quotation marks")
 	case key.Value == "channel" || key.Value == "approvals":
 		r.warn(path, "is empty, because %s is a comment in YAML. "+
-			"Write the channel's ID (C…); Slack shows it at the end of the channel's details", shown(name))
+			"Write the channel's ID (C…); Slack shows it at the end of the channel's details", shown(firstWord))
 	}
 }
 
-// syntax reports a syntax error with its line.
-func (r *reader) syntax(file string, raw []byte, err error) {
+// reportSyntaxError reports the YAML parser's error about a file, with the line and a fix. raw is the file's content.
+func (r *reader) reportSyntaxError(file string, raw []byte, err error) {
 	line, fix := source.Syntax(raw, err)
 	r.problems = append(r.problems, Mistake{Place: lineOf(file, line), Text: fix})
 }

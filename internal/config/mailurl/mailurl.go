@@ -24,7 +24,7 @@ type Mail struct {
 	From       string
 	To         []string
 	Helo       string // Helo is the name with which alsbot greets the server. The default is the host's name.
-	CAFile     string // CAFile has the authorities for the server's certificate. The default is the system's.
+	CAFile     string // CAFile contains the authorities for the server's certificate. The default is the system's.
 	AnyCert    bool   // AnyCert skips the verification of the server's certificate.
 }
 
@@ -33,13 +33,14 @@ func (m Mail) Addr() string { return net.JoinHostPort(m.Host, m.Port) }
 
 var errMail = errors.New("should look like smtps://USER:PASSWORD@mail.example.com/?from=alsbot@example.com&to=oncall@example.com")
 
-// Parse reads a URL such as
-// smtps://USER:PASSWORD@HOST:PORT/?from=ADDRESS&to=ADDRESS,ADDRESS. It may also have
-// helo=NAME, and ca=FILE or verify=no. ok is false if it isn't one of mail. The error doesn't
-// show the URL.
+// Parse reads a URL such as smtps://USER:PASSWORD@HOST:PORT/?from=ADDRESS&to=ADDRESS,ADDRESS. The query may also contain helo=NAME, and
+// ca=FILE or verify=no. isHost checks the names of hosts. ok is false if the text isn't a URL for mail. The error doesn't show the URL.
 func Parse(text string, isHost func(string) bool) (m Mail, ok bool, err error) {
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "smtp" && u.Scheme != "smtps" {
+	if err != nil {
+		return Mail{}, false, nil
+	}
+	if u.Scheme != "smtp" && u.Scheme != "smtps" {
 		return Mail{}, false, nil
 	}
 
@@ -49,38 +50,51 @@ func Parse(text string, isHost func(string) bool) (m Mail, ok bool, err error) {
 		m.Port = cmp.Or(u.Port(), "465")
 	}
 
-	q, err := url.ParseQuery(u.RawQuery)
-	from, badFrom := mail.ParseAddress(q.Get("from"))
-	to, badTo := mail.ParseAddressList(q.Get("to"))
-	m.Helo = q.Get("helo")
-	q.Del("helo")
-	if err := m.readTrust(q); err != nil {
+	// A mistake in ca or verify has a more precise message, so it is reported first, even if the rest of the query is malformed.
+	query, queryErr := url.ParseQuery(u.RawQuery)
+	if err := m.readTrust(query); err != nil {
 		return Mail{}, true, err
 	}
+	if queryErr != nil {
+		return Mail{}, true, errMail
+	}
 
-	hasOtherKeys := len(q) != 2 // Only from and to may be left in the query.
-	if err != nil || badFrom != nil || badTo != nil || !isHost(m.Host) || hasOtherKeys || m.Helo != "" && !isHost(m.Helo) ||
-		strings.Trim(u.Path, "/") != "" {
+	m.Helo = query.Get("helo")
+	query.Del("helo")
+
+	hasValidHosts := isHost(m.Host) && (m.Helo == "" || isHost(m.Helo))
+	hasOtherKeys := len(query) != 2 // Only from and to may be left in the query.
+	hasPath := strings.Trim(u.Path, "/") != ""
+	if !hasValidHosts || hasOtherKeys || hasPath {
+		return Mail{}, true, errMail
+	}
+
+	from, err := mail.ParseAddress(query.Get("from"))
+	if err != nil {
+		return Mail{}, true, errMail
+	}
+	to, err := mail.ParseAddressList(query.Get("to"))
+	if err != nil {
 		return Mail{}, true, errMail
 	}
 
 	m.From = from.Address
-	for _, a := range to {
-		if !slices.Contains(m.To, a.Address) {
-			m.To = append(m.To, a.Address)
+	for _, recipient := range to {
+		if !slices.Contains(m.To, recipient.Address) {
+			m.To = append(m.To, recipient.Address)
 		}
 	}
 
 	return m, true, nil
 }
 
-// readTrust takes ca and verify out of a URL's query.
-func (m *Mail) readTrust(q url.Values) error {
-	defer q.Del("ca")
-	defer q.Del("verify")
+// readTrust sets CAFile and AnyCert from the keys ca and verify of a URL's query, and removes those keys from the query.
+func (m *Mail) readTrust(query url.Values) error {
+	defer query.Del("ca")
+	defer query.Del("verify")
 
-	m.CAFile = source.InHome(q.Get("ca"))
-	switch strings.ToLower(q.Get("verify")) {
+	m.CAFile = source.InHome(query.Get("ca"))
+	switch strings.ToLower(query.Get("verify")) {
 	case "", "yes", "true":
 	case "no", "false":
 		m.AnyCert = true
@@ -89,16 +103,16 @@ func (m *Mail) readTrust(q url.Values) error {
 	}
 
 	switch {
-	case q.Has("ca") && !filepath.IsAbs(m.CAFile):
+	case query.Has("ca") && !filepath.IsAbs(m.CAFile):
 		return errors.New("should have an absolute path in ca, such as ca=/etc/alsbot/mail-ca.pem")
-	case q.Has("ca") && m.AnyCert:
+	case query.Has("ca") && m.AnyCert:
 		return errors.New("has both ca and verify=no, which would ignore that file: remove one of them")
 	}
 
 	return nil
 }
 
-// CAs reads the certificates of CAFile. Without one it returns nil, which stands for the system's.
+// CAs reads the certificates of CAFile. Without a CAFile it returns nil, which stands for the system's certificates.
 func (m Mail) CAs() (*x509.CertPool, error) {
 	if m.CAFile == "" {
 		return nil, nil

@@ -26,7 +26,8 @@ func (s Secret) String() string {
 
 // Format masks the secret for every verb, even one that doesn't fit a string.
 func (s Secret) Format(f fmt.State, verb rune) {
-	if verb == 'q' || verb == 'v' && f.Flag('#') {
+	isGoSyntax := verb == 'v' && f.Flag('#')
+	if verb == 'q' || isGoSyntax {
 		_, _ = fmt.Fprintf(f, "%q", s.String())
 		return
 	}
@@ -39,14 +40,17 @@ func (s Secret) LogValue() slog.Value { return slog.StringValue(s.String()) }
 // MarshalText masks the secret in JSON and YAML.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// Shown returns a value as a problem may quote it: short, on one line, and
-// masked if it looks like a misplaced token.
+// Shown quotes a value for a message about a mistake: short, on one line, and masked if it looks like a misplaced token.
 func Shown(value string) string {
-	if strings.Contains(value, "xox") || strings.Contains(value, "xapp-") || strings.Contains(strings.ToUpper(value), "AGE-SECRET-KEY-") {
+	isSlackToken := strings.Contains(value, "xox") || strings.Contains(value, "xapp-")
+	isAgeIdentity := strings.Contains(strings.ToUpper(value), "AGE-SECRET-KEY-")
+	if isSlackToken || isAgeIdentity {
 		return Masked
 	}
-	if r := []rune(value); len(r) > 80 {
-		value = string(r[:80]) + "…"
+
+	const maxRunes = 80
+	if runes := []rune(value); len(runes) > maxRunes {
+		value = string(runes[:maxRunes]) + "…"
 	}
 	return fmt.Sprintf("%q", value)
 }

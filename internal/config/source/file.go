@@ -14,7 +14,7 @@ import (
 // maxFile is far more than a configuration or a secret needs, in bytes.
 const maxFile = 1 << 20
 
-// Read returns the text of a file as package plaintext makes it.
+// Read returns the content of a file, converted to plain text by plaintext.Of. It refuses a file that is larger than maxFile.
 func Read(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -31,12 +31,12 @@ func Read(path string) ([]byte, error) {
 	return plaintext.Of(raw)
 }
 
-// InHome returns a file of this host as the shell reads it: ~/ is the home directory of alsbot's
-// user.
+// InHome replaces ~/ at the beginning of a path by the home directory of alsbot's user, as a shell does. If that user is unknown, the
+// path stays as it is.
 func InHome(file string) string {
-	rest, below := strings.CutPrefix(file, "~/")
+	rest, isInHome := strings.CutPrefix(file, "~/")
 	me, err := user.Current()
-	if !below || err != nil {
+	if !isInHome || err != nil {
 		return file
 	}
 	return filepath.Join(me.HomeDir, rest)

@@ -11,31 +11,33 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Merged returns a map and the maps that its << keys merge in, each once. A key in an earlier map wins.
-func Merged(n *yaml.Node, all []*yaml.Node) []*yaml.Node {
+// Merged appends to visited a YAML map and, recursively, the maps that its << keys merge in, each once. The result also contains any
+// lists that hold such maps. A key in an earlier map wins. The first caller passes nil for visited.
+func Merged(n *yaml.Node, visited []*yaml.Node) []*yaml.Node {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
 
-	if slices.Contains(all, n) {
-		return all
+	if slices.Contains(visited, n) {
+		return visited
 	}
 
-	all = append(all, n)
-	for i, below := range n.Content {
-		if n.Kind == yaml.SequenceNode || i%2 == 1 && n.Content[i-1].Tag == "!!merge" {
-			all = Merged(below, all)
+	visited = append(visited, n)
+	for i, child := range n.Content {
+		isMergedValue := i%2 == 1 && n.Content[i-1].Tag == "!!merge" // In a map, keys and values alternate.
+		if n.Kind == yaml.SequenceNode || isMergedValue {
+			visited = Merged(child, visited)
 		}
 	}
 
-	return all
+	return visited
 }
 
-// slips are what people write by mistake where the parser gives up on a line. The
-// first that matches says what to write.
-var slips = []struct {
-	form string
-	text string // In text, %s is the submatch of the pattern.
+// commonMistakes are what people often write on a line that the YAML parser refuses. The first pattern that matches the line says how to
+// fix it. The last pattern matches every line.
+var commonMistakes = []struct {
+	pattern string
+	fix     string // In fix, %s stands for the submatch of the pattern.
 }{
 	{"^\\s*(```)", "%s belongs to Markdown: remove this line"},
 	{`^ *(\t)`, "begins with a tab: indent it with blanks"},
@@ -50,23 +52,26 @@ var slips = []struct {
 	{``, "doesn't fit the lines above it: check its indentation, quotation marks and brackets, and theirs"},
 }
 
-// Syntax returns the line of a syntax error, and its fix. The parser names only the line where a block begins, or no line. So Syntax
-// looks for the shortest part of the file that gives the same error as the whole file.
+// Syntax returns the line number of a YAML syntax error, and its fix. raw is the file's content, and err is the parser's error.
+// The parser names only the line where a block begins, or no line. So Syntax searches for the shortest beginning of the file that
+// gives the same error as the whole file.
 func Syntax(raw []byte, err error) (number int, fix string) {
 	lines := bytes.SplitAfter(raw, []byte("\n"))
-	n := sort.Search(len(lines)-1, func(n int) bool {
-		before := yaml.Unmarshal(bytes.Join(lines[:n+1], nil), &yaml.Node{})
-		return before != nil && before.Error() == err.Error()
-	})
+	failsUpTo := func(last int) bool {
+		partErr := yaml.Unmarshal(bytes.Join(lines[:last+1], nil), &yaml.Node{})
+		return partErr != nil && partErr.Error() == err.Error()
+	}
+	index := sort.Search(len(lines)-1, failsUpTo)
+	number = index + 1
 
-	line := strings.TrimRight(string(lines[n]), "\r\n")
-	text := "isn't UTF-8: save the file with that encoding"
-	for i := 0; utf8.ValidString(line) && i < len(slips); i++ {
-		if m := regexp.MustCompile(slips[i].form).FindStringSubmatch(line); m != nil {
-			text = strings.ReplaceAll(slips[i].text, "%s", m[len(m)-1])
-			break
+	line := strings.TrimRight(string(lines[index]), "\r\n")
+	if utf8.ValidString(line) {
+		for _, mistake := range commonMistakes {
+			if match := regexp.MustCompile(mistake.pattern).FindStringSubmatch(line); match != nil {
+				return number, strings.ReplaceAll(mistake.fix, "%s", match[len(match)-1])
+			}
 		}
 	}
 
-	return n + 1, text
+	return number, "isn't UTF-8: save the file with that encoding"
 }

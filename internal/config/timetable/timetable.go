@@ -17,24 +17,24 @@ import (
 	"alsbot/internal/config/zones"
 )
 
-// Timetable has the times, or slots, of a cron line in a time zone. When the clocks change, a line with fixed hours has each of its
-// times once on every local day: a skipped time moves to the first instant after the gap, and a repeated time counts the first
+// Timetable contains the times, or slots, of a cron line in a time zone. When the clocks change, a line with fixed hours has each of its
+// times once on every local day: a skipped time moves to the first instant after the gap, and a repeated time counts only the first
 // time. A line for every hour follows real hours.
 type Timetable struct {
 	spec cron.SpecSchedule
-	// Zone has the rules from the time of Parse. Next uses the present ones.
+	// Zone contains the zone's rules at the time of Parse. Next uses the present rules.
 	Zone   *time.Location
-	hourly bool
+	hourly bool // hourly is true if the line matches every hour of the day.
 }
 
-// cache has the parsed timetables by line and zone, because loading a zone reads a file.
+// cache contains the parsed timetables by line and zone, because loading a zone reads a file.
 var cache sync.Map
 
 // Parse reads a cron line of five fields, or six with seconds in front. It also reads a descriptor such as @daily, although the
 // check of the config refuses those.
 func Parse(line, zone string) (Timetable, error) {
-	if s, ok := cache.Load([2]string{line, zone}); ok {
-		return s.(Timetable), nil
+	if cached, ok := cache.Load([2]string{line, zone}); ok {
+		return cached.(Timetable), nil
 	}
 
 	loc, err := time.LoadLocation(zone)
@@ -55,53 +55,65 @@ func Parse(line, zone string) (Timetable, error) {
 		return Timetable{}, fmt.Errorf("cron line %q has no clock times: use five fields, such as \"0 3 * * *\"", line)
 	}
 
-	const allDay = 1<<24 - 1
-	s := Timetable{spec: *spec, Zone: loc, hourly: spec.Hour&allDay == allDay}
-	if s.Next(time.Date(2024, 1, 1, 0, 0, 0, 0, loc)).IsZero() {
+	const allHours = 1<<24 - 1 // spec.Hour has one bit for each hour.
+	table := Timetable{spec: *spec, Zone: loc, hourly: spec.Hour&allHours == allHours}
+	if table.Next(time.Date(2024, 1, 1, 0, 0, 0, 0, loc)).IsZero() {
 		return Timetable{}, fmt.Errorf("cron line %q never matches: no such date exists", line)
 	}
 
-	cache.Store([2]string{line, zone}, s)
-	return s, nil
+	cache.Store([2]string{line, zone}, table)
+	return table, nil
 }
 
 // Next returns the first slot after t, or the zero time if there is none within five years.
-func (s Timetable) Next(t time.Time) time.Time {
-	s.Zone = zones.Current(s.Zone)
-	if s.hourly {
-		return s.nextReal(t)
+func (tt Timetable) Next(t time.Time) time.Time {
+	tt.Zone = zones.Current(tt.Zone)
+	if tt.hourly {
+		return tt.nextReal(t)
 	}
-	return s.nextWall(t)
+	return tt.nextWall(t)
 }
 
 // IsValid makes a Timetable a gocron.Cron. It never fails, because Parse has checked the line.
-func (s Timetable) IsValid(string, *time.Location, time.Time) error { return nil }
+func (tt Timetable) IsValid(string, *time.Location, time.Time) error { return nil }
 
-// nextReal finds the next slot in real time. Between two changes of the clocks, it treats the zone as a fixed offset.
-func (s Timetable) nextReal(t time.Time) time.Time {
+// nextReal finds the first slot after t in real time. Between two changes of the clocks, it treats the zone as a fixed offset.
+func (tt Timetable) nextReal(t time.Time) time.Time {
 	for {
-		_, end := t.In(s.Zone).ZoneBounds()
-		name, offset := t.In(s.Zone).Zone()
-		spec := s.spec
-		spec.Location = time.FixedZone(name, offset)
-		next := spec.Next(t)
-		if next.IsZero() || end.IsZero() || next.Before(end) {
-			return inZone(next, s.Zone)
+		_, clockChange := t.In(tt.Zone).ZoneBounds()
+		next := tt.withOffsetAt(t).Next(t)
+		if !isPastClockChange(next, clockChange) {
+			return inZone(next, tt.Zone)
 		}
 
-		// The slot lies after a change of the clocks, so search again with the new offset.
-		t = end.Add(-time.Second)
-		name, offset = end.In(s.Zone).Zone()
-		spec.Location = time.FixedZone(name, offset)
-		next = spec.Next(t)
-		if _, after := end.In(s.Zone).ZoneBounds(); next.IsZero() || after.IsZero() || next.Before(after) {
-			return inZone(next, s.Zone)
+		// The slot lies after a change of the clocks, so search again with the new offset. The change itself may be a slot.
+		_, followingChange := clockChange.In(tt.Zone).ZoneBounds()
+		next = tt.withOffsetAt(clockChange).Next(clockChange.Add(-time.Second))
+		if !isPastClockChange(next, followingChange) {
+			return inZone(next, tt.Zone)
 		}
 
-		t = end
+		t = clockChange
 	}
 }
 
+// withOffsetAt returns the cron line's schedule in a fixed zone, with the offset that the timetable's zone has at t.
+func (tt Timetable) withOffsetAt(t time.Time) *cron.SpecSchedule {
+	name, offset := t.In(tt.Zone).Zone()
+	spec := tt.spec
+	spec.Location = time.FixedZone(name, offset)
+	return &spec
+}
+
+// isPastClockChange reports whether a slot lies at or after a change of the clocks. A zero time means that there is no slot or no change.
+func isPastClockChange(slot, clockChange time.Time) bool {
+	if slot.IsZero() || clockChange.IsZero() {
+		return false
+	}
+	return !slot.Before(clockChange)
+}
+
+// inZone returns t in a zone. The zero time stays as it is.
 func inZone(t time.Time, loc *time.Location) time.Time {
 	if t.IsZero() {
 		return t
@@ -113,12 +125,15 @@ func inZone(t time.Time, loc *time.Location) time.Time {
 const maxClockChange = 3 * time.Hour
 
 // nextWall finds the next slot on a wall clock that never changes, and converts it to an instant in the zone.
-func (s Timetable) nextWall(t time.Time) time.Time {
-	spec := s.spec
+func (tt Timetable) nextWall(t time.Time) time.Time {
+	spec := tt.spec
 	spec.Location = time.UTC
-	for wall := spec.Next(wallClock(t.In(s.Zone)).Add(-maxClockChange)); !wall.IsZero(); wall = spec.Next(wall) {
-		if real := s.instantOf(wall); real.After(t) {
-			return real
+
+	// The search starts early, because a slot that the clocks skipped may have moved to an instant after t.
+	from := wallClock(t.In(tt.Zone)).Add(-maxClockChange)
+	for wall := spec.Next(from); !wall.IsZero(); wall = spec.Next(wall) {
+		if instant := tt.instantOf(wall); instant.After(t) {
+			return instant
 		}
 	}
 	return time.Time{}
@@ -130,21 +145,25 @@ func wallClock(t time.Time) time.Time {
 }
 
 // instantOf returns the instant at which the wall clock first shows a time, or jumps over it.
-func (s Timetable) instantOf(wall time.Time) time.Time {
-	t := time.Date(wall.Year(), wall.Month(), wall.Day(), wall.Hour(), wall.Minute(), wall.Second(), 0, s.Zone)
+func (tt Timetable) instantOf(wall time.Time) time.Time {
+	t := time.Date(wall.Year(), wall.Month(), wall.Day(), wall.Hour(), wall.Minute(), wall.Second(), 0, tt.Zone)
 	start, end := t.ZoneBounds()
+
+	// If the clocks jump over the time, time.Date returns an instant on one side of the jump.
 	switch shown := wallClock(t); {
 	case shown.After(wall):
 		return start
 	case shown.Before(wall):
 		return end
-	case start.IsZero():
+	case start.IsZero(): // The clocks never changed before t.
 		return t
 	}
 
-	_, now := t.Zone()
-	_, before := start.Add(-time.Second).Zone()
-	if earlier := t.Add(time.Duration(now-before) * time.Second); earlier.Before(start) && wallClock(earlier).Equal(wall) {
+	// If the clocks were put back at start, they may have shown the same time once before.
+	_, offset := t.Zone()
+	_, previousOffset := start.Add(-time.Second).Zone()
+	earlier := t.Add(time.Duration(offset-previousOffset) * time.Second)
+	if earlier.Before(start) && wallClock(earlier).Equal(wall) {
 		return earlier
 	}
 	return t
@@ -155,11 +174,18 @@ const maxSlots = 500
 
 // Between lists the slots after last and up to now. It returns the newest maxSlots, and the number of earlier ones. It stops when
 // ctx ends.
-func Between(ctx context.Context, at Timetable, last, now time.Time) (times []time.Time, more int) {
-	for t := at.Next(last); !t.IsZero() && !t.After(now) && ctx.Err() == nil; t = at.Next(t) {
-		if !at.hourly && wallClock(t).Equal(wallClock(last.In(at.Zone))) { // An update of tzdata has put off a slot that has had its run.
+func Between(ctx context.Context, table Timetable, last, now time.Time) (times []time.Time, more int) {
+	for t := table.Next(last); !t.IsZero() && !t.After(now); t = table.Next(t) {
+		if ctx.Err() != nil {
+			break
+		}
+
+		// An update of tzdata can move the slot that ran at last to a later instant. That slot must not run twice.
+		repeatsLast := !table.hourly && wallClock(t).Equal(wallClock(last.In(table.Zone)))
+		if repeatsLast {
 			continue
 		}
+
 		times = append(times, t)
 		if len(times) > maxSlots {
 			times = times[1:]

@@ -10,11 +10,11 @@ import (
 // overlap may miss each other for some weeks.
 const searchLimit = 60 * 24 * time.Hour
 
-// seasons has a moment in winter and one in summer.
+// seasons contains a moment in winter and a moment in summer.
 var seasons = []time.Time{time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC), time.Date(2026, time.July, 1, 0, 0, 0, 0, time.UTC)}
 
-// Common returns the parts of some windows in which each of the other lists has an open window too. It leaves out a window that
-// has no such part in winter or in summer, so the result may be nil.
+// Common narrows each window of own to the times at which each of the other lists has an open window too. It omits a window that
+// would then stay closed in winter or in summer, so the result may be nil.
 func Common(own []Window, others ...[]Window) (common []Window) {
 	if len(others) == 0 {
 		return own
@@ -31,14 +31,15 @@ func Common(own []Window, others ...[]Window) (common []Window) {
 	return common
 }
 
-// nextCommon is Next for a window that Common has narrowed.
+// nextCommon returns the first moment at or after from when a window that Common narrowed is open: the window itself is open, and so is
+// one window of each list in w.within. It returns a time in the far future if there is no such moment within searchLimit.
 func (w Window) nextCommon(from time.Time) time.Time {
 	for t := from; t.Sub(from) <= searchLimit; {
 		next := w.nextOwn(t)
 		for _, list := range *w.within {
 			next = firstOpen(list, next)
 		}
-		if next.Equal(t) {
+		if next.Equal(t) { // No window had to move the time forward, so all are open.
 			return t
 		}
 		t = next
@@ -58,7 +59,7 @@ func firstOpen(list []Window, t time.Time) time.Time {
 	return first
 }
 
-// Text returns a list of windows in words.
+// Text returns the texts of some windows, joined by "or".
 func Text(list []Window) string {
 	var texts []string
 	for _, w := range list {

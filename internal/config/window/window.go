@@ -26,13 +26,16 @@ type Window struct {
 
 var dayNames = [7]string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
 
+const minutesPerDay = 24 * 60
+
 // Parse reads [DAYS] HH:MM-HH:MM [ZONE]. DAYS is a list of days and
 // ranges such as Mon-Fri or Sat,Sun; without it, the window opens every day.
 // Without ZONE, times are UTC.
 func Parse(text string) (Window, error) {
 	w := Window{text: text, zone: time.UTC, days: [7]bool{true, true, true, true, true, true, true}}
 	fields := strings.Fields(text)
-	if len(fields) > 0 && !strings.Contains(fields[0], ":") {
+	beginsWithDays := len(fields) > 0 && !strings.Contains(fields[0], ":")
+	if beginsWithDays {
 		var err error
 		if w.days, err = parseDays(fields[0]); err != nil {
 			return Window{}, err
@@ -45,18 +48,18 @@ func Parse(text string) (Window, error) {
 	}
 
 	from, to, _ := strings.Cut(fields[0], "-")
-	var ok1, ok2 bool
-	w.start, ok1 = parseClock(from)
-	w.end, ok2 = parseClock(to)
-	if !ok1 || !ok2 || w.start == 24*60 {
+	var isValidStart, isValidEnd bool
+	w.start, isValidStart = parseClock(from)
+	w.end, isValidEnd = parseClock(to)
+	if !isValidStart || !isValidEnd || w.start == minutesPerDay {
 		return Window{}, fmt.Errorf("%q isn't a time range: write it like 02:00-05:00", fields[0])
 	}
 	if w.start == w.end {
 		return Window{}, fmt.Errorf("%q is empty: for the whole day write 00:00-24:00", fields[0])
 	}
 
-	if w.end < w.start {
-		w.end += 24 * 60
+	if w.end < w.start { // The window ends on the next day.
+		w.end += minutesPerDay
 	}
 
 	if len(fields) == 2 {
@@ -71,7 +74,7 @@ func Parse(text string) (Window, error) {
 	return w, nil
 }
 
-// InZone returns the window in a zone, unless its text names one.
+// InZone returns the window in the given zone. A window whose text names its own zone stays as it is.
 func InZone(w Window, zone *time.Location) Window {
 	if !w.zoned {
 		w.zone = zone
@@ -91,6 +94,8 @@ func ParseZone(name string) (*time.Location, error) {
 	return zone, nil
 }
 
+// parseDays reads a list of days and ranges, such as Mon-Fri,Sun. The result is indexed by time.Weekday. A range may cross the end of
+// the week, as Fri-Mon does.
 func parseDays(text string) (days [7]bool, err error) {
 	for part := range strings.SplitSeq(strings.ToLower(text), ",") {
 		from, to, isRange := strings.Cut(part, "-")
@@ -114,6 +119,7 @@ func parseDays(text string) (days [7]bool, err error) {
 	return days, nil
 }
 
+// dayIndex returns the time.Weekday of a lower-case name such as "mon", or -1.
 func dayIndex(name string) int {
 	for i, d := range dayNames {
 		if name == d {
@@ -126,7 +132,7 @@ func dayIndex(name string) int {
 // parseClock reads HH:MM, up to 24:00, as minutes.
 func parseClock(text string) (minutes int, ok bool) {
 	if text == "24:00" {
-		return 24 * 60, true
+		return minutesPerDay, true
 	}
 	t, err := time.Parse("15:04", text)
 	return t.Hour()*60 + t.Minute(), err == nil && len(text) == len("15:04")
@@ -147,39 +153,43 @@ func (w Window) Next(t time.Time) time.Time {
 	return w.nextOwn(t)
 }
 
-// nextOwn is Next for the window's own days and hours.
+// nextOwn returns the first moment at or after t that is within the window's own days and hours, whatever Common added. For the zero
+// Window, it returns a time in the far future.
 func (w Window) nextOwn(t time.Time) time.Time {
 	if w.zone == nil {
 		return never(t)
 	}
 
 	w.zone = zones.Current(w.zone)
-	local := t.In(w.zone)
-	// The search starts yesterday, whose window may still be open. It goes
-	// past a week, because a window may not happen on the day of a clock
-	// change.
-	y, m, today := local.Date()
+	year, month, today := t.In(w.zone).Date()
 
-	for d := today - 1; d <= today+15; d++ { // Count by date, because a clock change can skip a midnight.
-		if !w.days[time.Date(y, m, d, 12, 0, 0, 0, time.UTC).Weekday()] {
+	// The search starts yesterday, whose window may still be open. It goes past a week, because a window may not happen on the day of a
+	// clock change. It counts by date, because a clock change can skip a midnight.
+	const daysAhead = 15
+	for day := today - 1; day <= today+daysAhead; day++ {
+		weekday := time.Date(year, month, day, 12, 0, 0, 0, time.UTC).Weekday()
+		if !w.days[weekday] {
 			continue
 		}
 
-		start := time.Date(y, m, d, 0, w.start, 0, 0, w.zone)
-		end := time.Date(y, m, d, 0, w.end, 0, 0, w.zone)
-		switch {
-		case !start.Before(end) || !t.Before(end):
+		start := time.Date(year, month, day, 0, w.start, 0, 0, w.zone)
+		end := time.Date(year, month, day, 0, w.end, 0, 0, w.zone)
+		isSkipped := !start.Before(end) // The clocks jump over the whole window.
+		isOver := !t.Before(end)
+		if isSkipped || isOver {
 			continue
-		case t.Before(start):
+		}
+
+		if t.Before(start) {
 			return start
 		}
-
 		return t
 	}
 
 	return never(t)
 }
 
+// never returns a time so far after t that it stands for "never".
 func never(t time.Time) time.Time { return t.AddDate(200, 0, 0) }
 
 // String returns the window with its time zone.

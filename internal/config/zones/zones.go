@@ -9,22 +9,29 @@ import (
 // readEvery is how long the rules of a zone are used before its file is read again.
 const readEvery = 5 * time.Minute
 
-type reading struct {
-	zone *time.Location
-	at   time.Time
+// cachedZone is a zone with the time at which its rules were read.
+type cachedZone struct {
+	zone   *time.Location
+	readAt time.Time
 }
 
+// byName contains a cachedZone for each name of a zone.
 var byName sync.Map
 
 // Current returns a zone with the rules that the system has now. A zone that can't be loaded by its name stays as it is.
 func Current(zone *time.Location) *time.Location {
-	if last, isKnown := byName.Load(zone.String()); isKnown && time.Since(last.(reading).at).Abs() < readEvery {
-		return last.(reading).zone
+	if stored, ok := byName.Load(zone.String()); ok {
+		cached := stored.(cachedZone)
+		if time.Since(cached.readAt).Abs() < readEvery {
+			return cached.zone
+		}
 	}
+
 	fresh, err := time.LoadLocation(zone.String())
 	if err != nil {
 		return zone
 	}
-	byName.Store(zone.String(), reading{fresh, time.Now()})
+
+	byName.Store(zone.String(), cachedZone{fresh, time.Now()})
 	return fresh
 }
