@@ -1,28 +1,27 @@
 package gate
 
 import (
-	"cmp"
 	"time"
 
 	"alsbot/internal/runs"
 )
 
-// This file has the rules for the request of a schedule with `ask`. All other rules treat it as a run with --at.
+// This file contains the rules for the request of a schedule with `ask`. All other rules treat it as a run with --at.
 
-// Ask is how such a request stands with its schedule.
+// Ask is the state of the schedule that made such a request.
 type Ask struct {
-	// Changed is true if the config no longer has the schedule with that command and that time.
+	// Changed is true if the config no longer contains the schedule with that command and that time.
 	Changed bool
-	// Paused is true if the schedule has been paused since the request.
+	// Paused is true if the schedule was paused since the request.
 	Paused bool
 	// Recorded is true once the scheduler has recorded the run's time. The earlier schedules of its night have their runs by then.
 	Recorded bool
 }
 
-// IsAskedAhead reports whether a schedule has requested a run before its time, for approval.
+// IsAskedAhead reports whether a schedule requested a run before its time, for approval.
 func IsAskedAhead(r runs.Run) bool { return !r.Slot.IsZero() && !r.At.IsZero() }
 
-// stillScheduled withdraws the request of a schedule that no longer wants it.
+// stillScheduled withdraws the request of a schedule that was changed, removed or paused since.
 func (q question) stillScheduled() *Answer {
 	switch {
 	case q.Ask.Changed:
@@ -33,10 +32,15 @@ func (q question) stillScheduled() *Answer {
 	return nil
 }
 
-// slotRecorded keeps an approved run from overtaking a backup that is scheduled for the same moment, and has no run yet.
+// slotRecorded makes the approved request of a schedule wait until the scheduler has recorded its slot. Otherwise it could overtake a
+// backup that is scheduled for the same moment, and has no run yet.
 func (q question) slotRecorded() *Answer {
-	if !IsAskedAhead(q.run) || q.Ask.Recorded || q.now.Before(q.run.Slot) {
+	isDueRequest := IsAskedAhead(q.run) && !q.now.Before(q.run.Slot)
+	if !isDueRequest || q.Ask.Recorded {
 		return nil
 	}
-	return cmp.Or(q.inTime(), wait(Time, q.now.Add(time.Second), ""))
+	if expired := q.inTime(); expired != nil {
+		return expired
+	}
+	return wait(Time, q.now.Add(time.Second), "")
 }

@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -15,23 +14,26 @@ import (
 )
 
 const (
-	// planHolds is how long a plan counts as a reading of the cluster.
-	planHolds = time.Minute
-	// blip is how long a run waits for a node other than the core while that holds up people or other runs.
-	// One of those may be the repair of that node.
-	blip = time.Minute
-	// deadAfter is how long after its time of asking a schedule waits for a host, before it asks for the others.
+	// planValidFor is how long a plan counts as a reading of the cluster.
+	planValidFor = time.Minute
+	// briefOutage is how long a run waits for a node other than the core while that holds up people or other runs.
+	// One of these runs may be the repair of that node.
+	briefOutage = time.Minute
+	// deadAfter is how long a schedule with `ask` waits for a silent host, from its time of asking, before it asks for the other hosts.
 	deadAfter = 4 * time.Hour
 )
 
-// needsReading reports whether the cluster may have changed since the run's plan was made.
+// needsReading reports whether the cluster may have changed since the run's plan was made. The plan is trusted only for a run that can
+// start right after it was queued.
 func (q question) needsReading() bool {
 	r := q.run
+	hasWaited := r.Waited || q.now.Sub(r.Queued) > planValidFor
 	changedByAnotherRun := q.Queue.LastChange != r.Cluster.Changed
-	return q.Moment != Queued || r.Waited || q.now.Sub(r.Queued) > planHolds || changedByAnotherRun
+	return q.Moment != Queued || hasWaited || changedByAnotherRun
 }
 
-// inContact makes a run wait for a node that doesn't answer. Once that wait has timed out, the rule samePlan decides.
+// inContact has the cluster read again if that is needed, and makes a run wait for a node that doesn't answer. Once that wait has timed
+// out, the rule samePlan decides.
 func (q question) inContact() *Answer {
 	switch {
 	case q.Reading == nil && q.needsReading():
@@ -39,48 +41,73 @@ func (q question) inContact() *Answer {
 	case q.Reading == nil || q.Reading.NoContact == "":
 		return nil
 	}
+
 	if until := q.contactBy(); q.now.Before(until) {
 		return wait(Contact, until, q.Reading.NoContact)
 	}
 	return nil
 }
 
-// contactBy returns until when the run waits for contact.
+// contactBy returns until when the run waits for contact with a node that q.Reading found silent. The zero time means that it doesn't wait.
 func (q question) contactBy() time.Time {
 	r := q.run
-	since := q.now
-	if r.NoContact != nil {
-		since = r.NoContact.Since
+	if q.Moment == Planning {
+		if until, isDecided := q.contactByWhilePlanning(); isDecided {
+			return until
+		}
+	}
+	if q.Moment == AfterHooks {
+		return lastEnd(r.Steps).Add(StartBy - briefOutage) // The command must still be in time afterwards.
 	}
 
-	scheduled := r.By.Source == runs.FromSchedule
-	until := since.Add(StartBy)
+	silentSince := q.now
+	if r.NoContact != nil {
+		silentSince = r.NoContact.Since
+	}
+
+	isScheduled := r.By.Source == runs.FromSchedule
+	holdsUpOthers := q.Moment == Approved || q.Queue.Behind > 0
+	isWaitCostly := holdsUpOthers || q.Reading.CanGoOn
+	until := silentSince.Add(StartBy)
 	switch {
-	case q.Moment == Planning && (!scheduled || r.Effect == model.Read || r.Request.Dry): // Somebody waits for the answer.
-		return time.Time{}
-	case q.Moment == Planning && q.Reading.CanGoOn && q.Reading.SkipsDead: // A late or repeated request still waits out a reboot.
-		return latest(r.At.Add(min(deadAfter, q.AskAhead/2)-q.AskAhead), r.Asked.Add(min(StartBy, r.At.Sub(r.Asked)/2)))
-	case q.Moment == Planning && IsAskedAhead(r) && q.Reading.CanGoOn: // The approvers keep half of their time.
-		return r.Asked.Add(r.At.Sub(r.Asked) / 2)
-	case q.Moment == Planning && IsAskedAhead(r):
-		return r.At.Add(-min(StartBy, r.At.Sub(r.Asked)/2))
-	case q.Moment == AfterHooks:
-		return lastEnd(r.Steps).Add(StartBy - blip) // The command must still be in time afterwards.
-	case !q.Reading.CoreDown && (q.Moment == Approved || q.Queue.Behind > 0 || q.Reading.CanGoOn):
-		until = since.Add(blip)
+	case isWaitCostly && !q.Reading.CoreDown:
+		until = silentSince.Add(briefOutage)
 	// A scheduled backup waits at least as long as its schedule may catch up on a missed time.
-	case scheduled && q.Backup:
+	case isScheduled && q.Backup:
 		until = latest(until, r.Slot.Add(q.CatchUp))
 	}
 
-	if scheduled && !q.NextSlot.IsZero() { // The schedule's next run takes over.
-		until = earliest(until, q.NextSlot.Add(-blip))
+	if isScheduled && !q.NextSlot.IsZero() { // The schedule's next run takes over.
+		until = earliest(until, q.NextSlot.Add(-briefOutage))
 	}
 	return until
 }
 
-// samePlan ends a run whose cluster has changed since people saw its plan. A run that nobody has
-// approved, or planned for a certain time, goes on with the new plan.
+// contactByWhilePlanning is the part of contactBy for a run without a plan. isDecided is false if the general limits apply.
+func (q question) contactByWhilePlanning() (until time.Time, isDecided bool) {
+	r := q.run
+	somebodyWaitsForAnswer := r.By.Source != runs.FromSchedule || r.Effect == model.Read || r.Request.Dry
+	halfOfApprovalTime := r.At.Sub(r.Asked) / 2
+
+	switch {
+	case somebodyWaitsForAnswer:
+		return time.Time{}, true
+	case q.Reading.CanGoOn && q.Reading.SkipsDead:
+		timeOfAsking := r.At.Add(-q.AskAhead)
+		countsAsDead := timeOfAsking.Add(min(deadAfter, q.AskAhead/2))
+		rebootIsOver := r.Asked.Add(min(StartBy, halfOfApprovalTime)) // A late or repeated request still waits out a reboot.
+		return latest(countsAsDead, rebootIsOver), true
+	case IsAskedAhead(r) && q.Reading.CanGoOn: // The approvers keep half of their time.
+		return r.Asked.Add(halfOfApprovalTime), true
+	case IsAskedAhead(r): // There is no plan without the node, so the run waits until shortly before its time.
+		return r.At.Add(-min(StartBy, halfOfApprovalTime)), true
+	}
+
+	return time.Time{}, false
+}
+
+// samePlan ends a run whose cluster changed since people saw its plan. A run that nobody approved, or planned for a certain time, goes
+// on with the new plan.
 func (q question) samePlan() *Answer {
 	if q.Reading == nil {
 		return nil
@@ -89,48 +116,73 @@ func (q question) samePlan() *Answer {
 		return q.end(runs.Void, q.Reading.Failed)
 	}
 
-	shown := *q.run.Plan
-	current := q.Reading.Plan
-	diff := model.InSentences(ops.Lookup(shown.ClusterKind(), shown.Operation).Differences(shown, current))
-	_, stopped := current.Stopped()
-	timed := !q.run.At.IsZero()
-	hasDroppedAll := q.Reading.Cluster.Later && current.Nothing != "" && !stopped && skipped.Waits(current)
-	if hosts := model.NewlyLeftOut(shown, current); q.Moment == AfterHooks && len(hosts) > 0 { // The run already has its steps.
-		diff = cmp.Or(diff, "it would now leave out "+prose.Series(hosts))
-	}
-
-	onSameNode := func(a, b model.Step) bool { return a.Node == b.Node }
-	if q.Moment == AfterHooks && ops.InstallsSoftware(q.run.Request) && !slices.EqualFunc(shown.Steps, current.Steps, onSameNode) {
-		diff = cmp.Or(diff, "other updates are waiting now")
-	}
-
-	switch {
-	case diff == "":
+	diff := q.planDifference()
+	if diff == "" {
 		return nil
-	case q.Moment == Queued && suspect.Stops(current): // The new plan fails the run, and names the way on.
-		return wait(NewPlan, q.now, "")
-	case q.Moment == Approved && hasDroppedAll: // The run's result will say at its time what has become of each update.
-		return nil
-	case q.Moment == Queued && hasDroppedAll:
-		return wait(NewPlan, q.now, "")
-	case q.Moment == AfterHooks:
+	}
+	if q.Moment == AfterHooks {
 		return q.end(runs.Failed, "the cluster changed while the hooks ran: "+diff)
-	case q.Moment == Approved && shown.Nothing != "" && !stopped: // What there is to do is decided when the run is due.
-		return nil
+	}
+
+	current := q.Reading.Plan
+	_, isStopped := current.Stopped()
+	hadNothingToDo := q.run.Plan.Nothing != ""
+	hasNothingToDo := current.Nothing != "" && !isStopped
+	hasDroppedAllUpdates := hasNothingToDo && q.Reading.Cluster.Later && skipped.Waits(current)
+
+	switch q.Moment {
+	case Approved:
+		if hasDroppedAllUpdates { // The run's result will say at its time what became of each update.
+			return nil
+		}
+		if hadNothingToDo && !isStopped { // What there is to do is decided when the run is due.
+			return nil
+		}
+	case Queued:
+		if suspect.Stops(current) { // The new plan fails the run, and names the next step.
+			return wait(NewPlan, q.now, "")
+		}
+		isTimedWithoutWork := hasNothingToDo && !TimeOf(q.run).IsZero()
+		if hasDroppedAllUpdates || isTimedWithoutWork {
+			return wait(NewPlan, q.now, "")
+		}
+	}
+
 	// If the shown plan had nothing to do, its approval covers new work only for a command that brings service back (Resumes).
-	case q.Moment == Queued && !TimeOf(q.run).IsZero() && current.Nothing != "" && !stopped,
-		shown.Nothing != "" && (!q.approved() || q.Resumes && !stopped):
+	approvalCoversNewWork := q.Resumes && !isStopped
+	mayTakeNewWork := !q.approved() || approvalCoversNewWork
+	switch {
+	case hadNothingToDo && mayTakeNewWork:
 		return wait(NewPlan, q.now, "")
 	case q.approved():
 		return q.end(runs.Void, diff+". This changed after "+approvedBy(q.Approval))
-	case timed:
+	case !q.run.At.IsZero():
 		return q.end(runs.Void, diff+". This changed after the request")
 	}
 
 	return wait(NewPlan, q.now, diff)
 }
 
-// approvedBy says who approved a request, to end a sentence that has "after".
+// planDifference says how the new plan in q.Reading differs from the plan that people saw. It returns "" if no difference counts.
+func (q question) planDifference() string {
+	shown, current := *q.run.Plan, q.Reading.Plan
+	op := ops.Lookup(shown.ClusterKind(), shown.Operation)
+	if diff := model.InSentences(op.Differences(shown, current)); diff != "" || q.Moment != AfterHooks {
+		return diff
+	}
+
+	// After the hooks, the run already has its steps, so it can no longer do less than it planned.
+	if hosts := model.NewlyLeftOut(shown, current); len(hosts) > 0 {
+		return "it would now leave out " + prose.Series(hosts)
+	}
+	onSameNode := func(a, b model.Step) bool { return a.Node == b.Node }
+	if ops.InstallsSoftware(q.run.Request) && !slices.EqualFunc(shown.Steps, current.Steps, onSameNode) {
+		return "other updates are waiting now"
+	}
+	return ""
+}
+
+// approvedBy says who approved a request, in words that can follow "after".
 func approvedBy(a runs.Approval) string {
 	if len(a.Votes) != 1 {
 		return "the approval"
@@ -140,29 +192,31 @@ func approvedBy(a runs.Approval) string {
 
 // hasRollbackBackup ends a run that only a backup can undo, if people decided about it with a recent backup and there is none now.
 func (q question) hasRollbackBackup() *Answer {
-	limit := q.Cluster.Backup.MaxAge
+	maxAge := q.Cluster.Backup.MaxAge
+	needsRecentBackup := q.NeedsBackup && maxAge > 0
 	decidedEarlier := q.approved() || !q.run.At.IsZero()
-	if !q.NeedsBackup || limit <= 0 || q.Reading == nil || !decidedEarlier {
+	if !needsRecentBackup || !decidedEarlier || q.Reading == nil {
 		return nil
 	}
 
-	decided, what := q.decided()
+	decidedAt, decision := q.lastDecision()
 	backupThen := lastBackup(q.run.Cluster, *q.run.Plan)
 	backupNow := lastBackup(q.Reading.Cluster, q.Reading.Plan)
-	if backupThen.IsZero() || decided.Sub(backupThen) > limit || q.now.Sub(backupNow) <= limit {
+	wasRecent := !backupThen.IsZero() && decidedAt.Sub(backupThen) <= maxAge
+	age := q.now.Sub(backupNow)
+	if !wasRecent || age <= maxAge {
 		return nil
 	}
 
 	problem := "there is no verified backup"
 	if !backupNow.IsZero() {
-		age := q.now.Sub(backupNow)
-		problem = fmt.Sprintf("the last verified backup is %s old, more than the limit of %s", prose.Duration(age), prose.Duration(limit))
+		problem = fmt.Sprintf("the last verified backup is %s old, more than the limit of %s", prose.Duration(age), prose.Duration(maxAge))
 	}
 
-	return q.end(runs.Void, "only a backup can undo it, and "+problem+". There was a recent backup when it was "+what)
+	return q.end(runs.Void, "only a backup can undo it, and "+problem+". There was a recent backup when it was "+decision)
 }
 
-// lastBackup returns the time of the newest verified backup that a plan knows of; the zero time if there is none.
+// lastBackup returns the time of the newest verified backup that a plan knows of, or the zero time if there is none.
 func lastBackup(c model.Cluster, p model.Plan) time.Time {
 	if b := c.History.Backup; b != nil {
 		return b.At

@@ -18,7 +18,7 @@ type Facts struct {
 	Queue    Queue
 	Night    Night
 	Ask      Ask
-	// Duplicate is a run of the same work that has begun since this run was requested. In a forecast it may be queued before it.
+	// Duplicate is a run of the same work that began since this run was requested. In a forecast it may be queued before this run.
 	Duplicate *runs.Run
 	Step      int // the index of the step that is to be sent
 	Found
@@ -26,11 +26,11 @@ type Facts struct {
 
 // Policy is what the config and the catalogue say about a run.
 type Policy struct {
-	Cluster       config.Cluster // the zero value if the config no longer has the cluster
+	Cluster       config.Cluster // the zero value if the config no longer contains the cluster
 	NeedsApproval bool
 	Quorum        int
 	BreaksGlass   bool // the run has --break-glass, and the config allows that
-	Backup        bool // the run only takes backups, or looks after them
+	Backup        bool // the run only takes or maintains backups
 	Resumes       bool // the run brings service back, as `start` does
 	EndsNight     bool // the run brings service back in a night that has begun on its cluster
 	NeedsBackup   bool // only a backup can undo the run
@@ -49,14 +49,14 @@ type Freeze struct {
 	AllowsBackups bool
 }
 
-// Queue is how a run stands in its cluster's queue.
+// Queue is the place of a run in its cluster's queue.
 type Queue struct {
 	Joined bool
-	Free   bool // the run is first, and no other run is at work or lost
+	Free   bool // the run is first, and no other run is running or lost
 	Behind int  // how many runs stand behind it
-	// Ahead has, for a run with --at, the runs that stood ahead of it when it joined, as they are now and in their order.
+	// Ahead contains, for a run with --at, the runs that were ahead of it when it joined, as they are now and in their order.
 	Ahead []runs.Run
-	// Neighbour is a run of another queue that keeps this one from being Free. It reboots the alsbot host, or one of the two restarts
+	// Neighbour is a run of another queue that keeps this run from being Free. It reboots the alsbot host, or one of the two runs restarts
 	// a host that the other's roll needs.
 	Neighbour string
 	// MissedTurn is when the run's turn came, if alsbot was down then.
@@ -65,7 +65,7 @@ type Queue struct {
 	LastChange string
 }
 
-// Found is what alsbot has just asked Slack and the cluster. Each part is nil until the gate has asked for it.
+// Found is what alsbot just asked Slack and the cluster. Each part is nil until the gate asks for it.
 type Found struct {
 	Rights  *Rights
 	Reading *Replan
@@ -90,27 +90,37 @@ type Replan struct {
 	SkipsDead bool // That machine is a host of the cluster, and a schedule can ask for the others.
 }
 
-// Windowed reports whether a run may start only in its cluster's maintenance windows. No window keeps a cluster stopped.
+// Windowed reports whether a run may start only in its cluster's maintenance windows. Emergencies and runs that bring service back are
+// exempt, so that no window keeps a cluster stopped.
 func (p Policy) Windowed(r runs.Run) bool {
-	return len(p.Cluster.Windows) > 0 && disrupts(r) && !p.BreaksGlass && !p.EndsNight && !rescues(r)
+	if len(p.Cluster.Windows) == 0 || !disrupts(r) {
+		return false
+	}
+
+	isExempt := p.BreaksGlass || p.EndsNight || rescues(r)
+	return !isExempt
 }
 
-// rescues reports whether a run is a repair of victims alone. Until it has a plan, an undo without a time is taken for one, so that
+// rescues reports whether a run only repairs failed hosts. Until it has a plan, an undo without a time is taken for such a run, so that
 // a freeze which would stop it refuses it at once.
 func rescues(r runs.Run) bool {
-	if r.Plan == nil {
-		return osupdates.IsUndo(r.Request) && r.At.IsZero() || r.By == runs.System && osupdates.IsPatch(r.Request)
+	if r.Plan != nil {
+		return r.Plan.Roll != nil && r.Plan.Roll.Rescues
 	}
-	return r.Plan.Roll != nil && r.Plan.Roll.Rescues
+
+	isImmediateUndo := osupdates.IsUndo(r.Request) && r.At.IsZero()
+	isAutomaticPatch := r.By == runs.System && osupdates.IsPatch(r.Request)
+	return isImmediateUndo || isAutomaticPatch
 }
 
 // disrupts reports whether a run restarts roles or destroys data.
 func disrupts(r runs.Run) bool { return r.Effect == model.Restart || r.Effect == model.Destroy }
 
+// approved reports whether anybody approved the run. It may still lack votes.
 func (q question) approved() bool { return len(q.Approval.Votes) > 0 }
 
-// decided returns when people last decided about the run, and what they did then.
-func (q question) decided() (at time.Time, what string) {
+// lastDecision returns when people last decided about the run. verb says what they did then: "approved" or "requested".
+func (q question) lastDecision() (at time.Time, verb string) {
 	if n := len(q.Approval.Votes); n > 0 {
 		return q.Approval.Votes[n-1].At, "approved"
 	}

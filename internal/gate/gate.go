@@ -2,8 +2,9 @@
 // the run, the time and the facts. Every place that starts a run, or says what
 // is coming, asks it and adds no check of its own.
 //
-// The bucket runs.nights lists the runs with one --at or one scheduled time. night.go keeps a run outside its queue until the earlier
-// commands of its night are ahead of it. one_at_a_time uses the same wait, so each cluster keeps its own schedule record.
+// A night is the runs with the same --at or the same scheduled time, and the bucket runs.nights lists them. night.go keeps a run outside
+// its queue until the earlier commands of its night are ahead of it. one_at_a_time uses the same wait, so each cluster keeps its own
+// schedule record.
 package gate
 
 import (
@@ -30,7 +31,7 @@ const (
 	Forecast                      // a screen says what is coming
 )
 
-// rules is the whole gate. The first rule that has an answer decides. If none has, the run may go on.
+// rules is the whole gate. Each rule applies at some moments. The first rule that has an answer decides. If none has, the run may go on.
 var rules = []rule{
 	{GlassAllowed, Request, question.glassAllowed},
 	{TimeInWindow, Request, question.timeInWindow},
@@ -91,6 +92,7 @@ const (
 	Announce          Rule = "a run that is coming starts when it is due"
 )
 
+// rule is one check of the gate, and the set of moments at which it applies.
 type rule struct {
 	name    Rule
 	moments Moment
@@ -111,10 +113,10 @@ func Decide(r runs.Run, now time.Time, f Facts) Answer {
 		if rule.moments&f.Moment == 0 {
 			continue
 		}
-		if a := rule.answer(q); a != nil {
-			a.Rule = rule.name
-			a.Deadline, _ = q.deadline()
-			return *a
+		if answer := rule.answer(q); answer != nil {
+			answer.Rule = rule.name
+			answer.Deadline, _ = q.deadline()
+			return *answer
 		}
 	}
 
@@ -124,7 +126,7 @@ func Decide(r runs.Run, now time.Time, f Facts) Answer {
 // AnswerKind is the kind of an answer.
 type AnswerKind int
 
-// The verdicts. The zero value is none, and starts nothing.
+// The kinds of answers. The zero value is none of them, and starts nothing.
 const (
 	Start AnswerKind = iota + 1
 	Wait
@@ -153,19 +155,19 @@ const (
 // Answer is the gate's decision.
 type Answer struct {
 	Verdict AnswerKind
-	Rule    Rule   // the rule that has decided; "" for Start
+	Rule    Rule   // the rule that decided; "" for Start
 	Why     string // a clause for people; "" where For says it all
 
 	For      Need      // what a waiting run needs
-	Until    time.Time // when the wait is over, or is given up; zero if that isn't known. A forecast has when the run is due.
+	Until    time.Time // when the wait is over, or is given up; zero if that isn't known. In a forecast, when the run is due.
 	Behind   string    // the run of another queue that has to end first, or ""
 	Deadline time.Time // when a waiting run expires; zero means never
 
 	State runs.State // the state in which a run ends
 	Asks  bool       // in a forecast: the run will need an approval that it doesn't have, if it has something to do
-	// Frozen is the cluster whose freeze ends the run, if the rule is NotFrozen. Freeze has the terms of that freeze.
+	// Frozen is the cluster whose freeze ends the run, if the rule is NotFrozen. Freeze contains the terms of that freeze.
 	Frozen, Freeze string
-	// LeavesDown is a sentence, if that freeze keeps a night from ending.
+	// LeavesDown is a sentence that says what stays down, if that freeze keeps a night from ending.
 	LeavesDown string
 }
 
@@ -175,6 +177,7 @@ func (a Answer) Starts() bool { return a.Verdict == Start }
 // Ends reports whether the run must not start.
 func (a Answer) Ends() bool { return a.Verdict == End }
 
+// wait returns the answer that makes a run wait for a need. until is zero if the end of the wait is unknown, and why may be "".
 func wait(need Need, until time.Time, why string) *Answer {
 	return &Answer{Verdict: Wait, For: need, Until: until, Why: why}
 }

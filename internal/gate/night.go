@@ -15,11 +15,11 @@ import (
 
 // Night is what has to happen before a run that has --at or a schedule.
 type Night struct {
-	// Earlier has the commands of the same night that come before the run on its cluster, in their order.
+	// Earlier contains the commands of the same night that come before the run on its cluster, in their order.
 	Earlier []Earlier
-	// Later has the commands with the same --at that come after the run on its cluster.
+	// Later contains the commands with the same --at that come after the run on its cluster.
 	Later []Later
-	// Leaders has the clusters that come before the run's cluster in a sequence, or in a schedule with one_at_a_time.
+	// Leaders contains the clusters that come before the run's cluster in a sequence, or in a schedule with one_at_a_time.
 	Leaders []Leader
 }
 
@@ -27,7 +27,7 @@ type Night struct {
 type Later struct {
 	Run        runs.Run
 	Undecided  bool      // The command needs an approval that is neither given nor refused.
-	Unapproved bool      // Approvers were asked, and too few have approved.
+	Unapproved bool      // Approvers were asked, and too few approved.
 	Decided    time.Time // Decided is when its request was closed, if it had one.
 	Resumes    bool      // The command starts what the run stops, or ends the maintenance that the run begins.
 }
@@ -39,7 +39,7 @@ type Earlier struct {
 	Backup bool // The command takes a backup.
 	// IsUndone is true if the run starts what the command stops, or ends the maintenance that it begins.
 	IsUndone bool
-	// Lacking has the hosts on which a backup of sources has failed, if it has succeeded on all others.
+	// Lacking contains the hosts on which a backup of sources failed, if it succeeded on all others.
 	Lacking []string
 	// Pending is true if the command should run first, and isn't ahead in the queue. It waits for an approval, or for another cluster.
 	Pending bool
@@ -47,17 +47,17 @@ type Earlier struct {
 	Delayed bool
 }
 
-// Leader is how the same command stands on an earlier cluster of a group.
+// Leader is the state of the same command on an earlier cluster of a group.
 type Leader struct {
 	Open  bool      // The cluster's run hasn't ended, or hasn't been created yet.
-	Bad   string    // Bad is a clause that says why the cluster hasn't succeeded. It is "" if the cluster is open or has succeeded.
+	Bad   string    // Bad is a clause that says why the cluster didn't succeed. It is "" if the cluster is open or succeeded.
 	Ended time.Time // Ended is when the cluster's work was over.
 }
 
 // followBy is how long after the cluster before it a cluster of a schedule still begins. After that, nobody expects a change.
 const followBy = time.Hour
 
-// TimeOf returns the --at of a run, or that of the sequence which has requested it before its turn. Otherwise it is the zero time.
+// TimeOf returns the --at of a run, or that of the sequence which requested it before its turn. Otherwise it is the zero time.
 func TimeOf(r runs.Run) time.Time {
 	if IsEarly(r) {
 		return r.Sequence.At
@@ -65,7 +65,7 @@ func TimeOf(r runs.Run) time.Time {
 	return r.At
 }
 
-// IsEarly reports whether a sequence has requested a run before its turn.
+// IsEarly reports whether a sequence requested a run before its turn.
 func IsEarly(r runs.Run) bool { return r.Sequence != nil && r.Sequence.Early }
 
 // PlannedAt returns when a person or the config put a run into its night. The runs of a night have this order.
@@ -81,15 +81,17 @@ func PlannedAt(r runs.Run) time.Time {
 
 // WaitsFor returns a clause that says what a run of this night waits for outside its queue, or "".
 func (n Night) WaitsFor() string {
-	for _, e := range n.Earlier {
-		if e.Pending {
-			return fmt.Sprintf("run %s (`%s`), which was planned before it", e.Run.ID, e.Run.BriefWithoutTime())
+	for _, earlier := range n.Earlier {
+		if earlier.Pending {
+			return fmt.Sprintf("run %s (`%s`), which was planned before it", earlier.Run.ID, earlier.Run.BriefWithoutTime())
 		}
 	}
 
-	for _, l := range n.Later {
-		if l.Undecided && (l.Resumes || !n.hasBegun()) {
-			return fmt.Sprintf("the approval of run %s (`%s`), which has the same time", l.Run.ID, l.Run.BriefWithoutTime())
+	for _, later := range n.Later {
+		// Once the night has begun, only the command that undoes the run is worth waiting for.
+		isNeeded := later.Resumes || !n.hasBegun()
+		if later.Undecided && isNeeded {
+			return fmt.Sprintf("the approval of run %s (`%s`), which has the same time", later.Run.ID, later.Run.BriefWithoutTime())
 		}
 	}
 
@@ -99,53 +101,59 @@ func (n Night) WaitsFor() string {
 	return ""
 }
 
-// hasBegun reports whether an earlier command of the night has started on the cluster.
+// hasBegun reports whether an earlier command of the night started on the cluster.
 func (n Night) hasBegun() bool {
 	return slices.ContainsFunc(n.Earlier, func(e Earlier) bool { return !e.Run.Started.IsZero() })
 }
 
-// patience returns how long after its time a run of the night still waits for its turn. That is longer than usual only as far as
-// an earlier backup has taken the time.
-func (n Night) patience(due time.Time, usual time.Duration) time.Duration {
-	for _, e := range n.Earlier {
-		switch {
-		case !e.Backup || e.Run.Started.IsZero():
-		case !e.Run.State.Final():
-			return backupFor
-		default:
-			usual = max(usual, min(e.Run.Ended.Sub(due)+followUpFor, backupFor+StartBy))
+// waitLimit returns how long after it was due a run of the night still waits for its turn. That is longer than the usual limit only as
+// far as an earlier backup took the time.
+func (n Night) waitLimit(due time.Time, usual time.Duration) time.Duration {
+	limit := usual
+	for _, earlier := range n.Earlier {
+		if !earlier.Backup || earlier.Run.Started.IsZero() {
+			continue
 		}
+		if !earlier.Run.State.Final() {
+			return backupFor
+		}
+
+		neededByBackup := earlier.Run.Ended.Sub(due) + followUpFor
+		limit = max(limit, min(neededByBackup, backupFor+StartBy))
 	}
-	return usual
+	return limit
 }
 
-// followUpFor is how long the runs may take that follow a backup by themselves, to copy it and to remove old ones.
+// followUpFor is how long the runs may take that follow a backup by themselves, to copy it and to remove old backups.
 const followUpFor = queueFor
 
-// leavesDown says, as a sentence, what an earlier run of the night has done that a run was to undo; "" if there is no such run.
+// leavesDown returns a sentence that says what stays stopped or in maintenance mode if the run doesn't start, because the run was to undo
+// an earlier run of the night. It returns "" if no such earlier run started.
 func (n Night) leavesDown(cluster string) string {
-	for _, e := range n.Earlier {
-		switch {
-		case !e.IsUndone || e.Run.Started.IsZero():
-		case e.Run.Request.Action().Maintenance != "":
-			return fmt.Sprintf("@%s stays in maintenance mode after run %s", cluster, e.Run.ID)
-		default:
-			return fmt.Sprintf("@%s is down, because run %s (`%s`) has stopped its roles", cluster, e.Run.ID, e.Run.BriefWithoutTime())
+	for _, earlier := range n.Earlier {
+		r := earlier.Run
+		if !earlier.IsUndone || r.Started.IsZero() {
+			continue
 		}
+
+		if r.Request.Action().Maintenance != "" {
+			return fmt.Sprintf("@%s stays in maintenance mode after run %s", cluster, r.ID)
+		}
+		return fmt.Sprintf("@%s is down, because run %s (`%s`) has stopped its roles", cluster, r.ID, r.BriefWithoutTime())
 	}
 	return ""
 }
 
 // lastEvent returns when the last thing happened for which a run of the night may have waited.
 func (n Night) lastEvent() (at time.Time) {
-	for _, e := range n.Earlier {
-		at = latest(at, e.Run.Ended)
+	for _, earlier := range n.Earlier {
+		at = latest(at, earlier.Run.Ended)
 	}
-	for _, l := range n.Later {
-		at = latest(at, l.Decided)
+	for _, later := range n.Later {
+		at = latest(at, later.Decided)
 	}
-	for _, l := range n.Leaders {
-		at = latest(at, l.Ended)
+	for _, leader := range n.Leaders {
+		at = latest(at, leader.Ended)
 	}
 	return at
 }
@@ -153,38 +161,42 @@ func (n Night) lastEvent() (at time.Time) {
 // ForResuming returns the night as it is for a run that brings service back. Once the night has begun on its cluster, no failure
 // on another cluster stops that run, and it waits only a little for the clusters before it.
 func (n Night) ForResuming(now time.Time) Night {
-	mayFollow := slices.ContainsFunc(n.Earlier, func(e Earlier) bool { return !e.Run.State.Final() && !e.Delayed })
-	if !n.hasBegun() && !mayFollow {
+	isImminent := func(e Earlier) bool { return !e.Run.State.Final() && !e.Delayed }
+	hasImminentEarlier := slices.ContainsFunc(n.Earlier, isImminent)
+	if !n.hasBegun() && !hasImminentEarlier {
 		return n
 	}
 
-	isPatient := now.Sub(Night{Earlier: n.Earlier}.lastEvent()) < StartBy
+	// The new leaders have no failures and no times. They only say whether the run still waits.
+	lastEarlierEnd := Night{Earlier: n.Earlier}.lastEvent()
+	stillWaitsForLeaders := now.Sub(lastEarlierEnd) < StartBy
 	leaders := make([]Leader, len(n.Leaders))
-	for i, l := range n.Leaders {
-		leaders[i].Open = mayFollow || (l.Open && isPatient)
+	for i, leader := range n.Leaders {
+		isAwaited := leader.Open && stillWaitsForLeaders
+		leaders[i].Open = hasImminentEarlier || isAwaited
 	}
-
 	n.Leaders = leaders
-	n.Earlier = slices.DeleteFunc(slices.Clone(n.Earlier), func(e Earlier) bool { return e.Delayed })
+
+	var undelayed []Earlier
+	for _, earlier := range n.Earlier {
+		if !earlier.Delayed {
+			undelayed = append(undelayed, earlier)
+		}
+	}
+	n.Earlier = undelayed
 	return n
 }
 
 // reversalIsPlanned ends a run that stops roles or begins maintenance, if the command that was to undo that won't run. It doesn't
-// count a command that somebody has typed again, or has cancelled although it could run.
+// count a command that somebody typed again, or cancelled although it could run.
 func (q question) reversalIsPlanned() *Answer {
-	if q.Moment != Forecast && TimeOf(q.run).After(q.now) {
+	if q.Moment != Forecast && TimeOf(q.run).After(q.now) { // Until the run's time, somebody can still type the command again.
 		return nil
 	}
 
-	for _, l := range q.Night.Later {
-		r := l.Run
-		isChosen := r.State == runs.Cancelled && !l.Unapproved && (r.Cancel == nil || r.Cancel.By != runs.System)
-		wontRun := r.State.Final() && r.State != runs.Succeeded && !isChosen && !r.Mistyped()
-		replaced := slices.ContainsFunc(q.Night.Later, func(again Later) bool {
-			coversAll := again.Resumes && len(again.Run.Request.Args) == 0 && !again.Run.Request.Has(model.FlagNode)
-			return !again.Run.State.Final() && (coversAll || again.Run.BriefWithoutTime() == r.BriefWithoutTime())
-		})
-		if l.Resumes && wontRun && !replaced {
+	for _, later := range q.Night.Later {
+		r := later.Run
+		if later.Resumes && later.fellThrough() && !q.Night.hasReplacementFor(r) {
 			return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) was to undo it, and %s", r.ID, r.BriefWithoutTime(), statewords.Of(r.State).Ended))
 		}
 	}
@@ -192,11 +204,47 @@ func (q question) reversalIsPlanned() *Answer {
 	return nil
 }
 
-// notOvertaken ends the run of a sequence whose night has ended on its cluster without it. A run that needs a window may be that late.
+// fellThrough reports whether a later command ended without success, although no person chose that, and it wasn't merely mistyped.
+func (l Later) fellThrough() bool {
+	r := l.Run
+	if !r.State.Final() || r.State == runs.Succeeded {
+		return false
+	}
+
+	isByAlsbot := r.Cancel != nil && r.Cancel.By == runs.System
+	isCancelledOnPurpose := r.State == runs.Cancelled && !l.Unapproved && !isByAlsbot
+	return !isCancelledOnPurpose && !r.Mistyped()
+}
+
+// hasReplacementFor reports whether an open later command of the night does the work of the run r: the same command, or a command that
+// brings everything back.
+func (n Night) hasReplacementFor(r runs.Run) bool {
+	for _, later := range n.Later {
+		if later.Run.State.Final() {
+			continue
+		}
+
+		req := later.Run.Request
+		resumesEverything := later.Resumes && len(req.Args) == 0 && !req.Has(model.FlagNode)
+		if resumesEverything || later.Run.BriefWithoutTime() == r.BriefWithoutTime() {
+			return true
+		}
+	}
+	return false
+}
+
+// notOvertaken ends the run of a sequence whose night ended on its cluster without it. A run that needs a window may be that late.
 func (q question) notOvertaken() *Answer {
-	for _, l := range q.Night.Later {
-		if q.run.Sequence != nil && !q.Resumes && !l.Run.Started.IsZero() && (l.Resumes || (disrupts(q.run) && !q.Windowed(q.run))) {
-			return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) was to follow it, and has already run", l.Run.ID, l.Run.BriefWithoutTime()))
+	if q.run.Sequence == nil || q.Resumes {
+		return nil
+	}
+
+	// Any run must come before the command that undoes it. A disruption must come before all later commands.
+	mustPrecedeAll := disrupts(q.run) && !q.Windowed(q.run)
+	for _, later := range q.Night.Later {
+		mustPrecede := later.Resumes || mustPrecedeAll
+		if r := later.Run; mustPrecede && !r.Started.IsZero() {
+			return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) was to follow it, and has already run", r.ID, r.BriefWithoutTime()))
 		}
 	}
 	return nil
@@ -214,40 +262,42 @@ func (q question) nightInOrder() *Answer {
 	if why == "" || !IsDue(q.run, q.now, q.Policy) {
 		return nil
 	}
-	if late := q.inTime(); late != nil {
-		return late
+	if expired := q.inTime(); expired != nil {
+		return expired
 	}
 	return wait(Others, time.Time{}, why)
 }
 
-// leadersSucceeded stops a sequence, or a schedule with one_at_a_time, at the first cluster that hasn't succeeded. It also ends a run
-// whose turn came long ago.
+// leadersSucceeded stops a sequence, or a schedule with one_at_a_time, at the first cluster that didn't succeed. It also ends a run
+// whose turn came long ago, while alsbot was stopped.
 func (q question) leadersSucceeded() *Answer {
-	var turn time.Time
-	for _, l := range q.Night.Leaders {
-		if l.Bad != "" && q.run.Sequence != nil {
-			return q.end(runs.Void, l.Bad)
+	anyLeaderEnded := false
+	for _, leader := range q.Night.Leaders {
+		if leader.Bad != "" && q.run.Sequence != nil {
+			return q.end(runs.Void, leader.Bad)
 		}
-		if l.Bad != "" {
-			return q.end(runs.Void, "the schedule takes one cluster at a time, and "+l.Bad)
+		if leader.Bad != "" {
+			return q.end(runs.Void, "the schedule takes one cluster at a time, and "+leader.Bad)
 		}
-		turn = latest(turn, l.Ended)
+		anyLeaderEnded = anyLeaderEnded || !leader.Ended.IsZero()
 	}
 
-	if !turn.IsZero() {
-		turn = latest(q.Night.lastEvent(), q.run.Slot) // A request without work ends long before its time.
+	isAboutApproval := q.Moment&(Asking|Approved) != 0
+	hasWaitedForOthers := !isAboutApproval && !q.run.Held.IsZero()
+	if !anyLeaderEnded || !hasWaitedForOthers {
+		return nil
 	}
 
-	hasWaitedForOthers := q.Moment&(Asking|Approved) == 0 && !q.run.Held.IsZero()
 	// A running alsbot puts a held run into its queue as soon as the run waits for nothing, not even for a window.
-	unattended := hasWaitedForOthers && !q.Queue.Joined && q.Night.WaitsFor() == "" && !q.Windowed(q.run)
-	if unattended && !turn.IsZero() && q.now.Sub(turn) > followBy {
+	wasUnattended := !q.Queue.Joined && q.Night.WaitsFor() == "" && !q.Windowed(q.run)
+	turn := latest(q.Night.lastEvent(), q.run.Slot) // A request without work ends long before its time.
+	if wasUnattended && q.now.Sub(turn) > followBy {
 		return q.end(runs.Expired, "its turn came at "+clock(turn)+", while alsbot was stopped")
 	}
 	return nil
 }
 
-// noFailureBefore keeps a patch from starting after the backup that was planned before it has failed.
+// noFailureBefore ends a disruptive run, such as a patch, if a backup or another run that came before it in its night failed.
 func (q question) noFailureBefore() *Answer {
 	night := runs.NightOf(q.run)
 	// A run that brings service back (Resumes) may start after any failure.
@@ -258,9 +308,9 @@ func (q question) noFailureBefore() *Answer {
 		return nil
 	}
 
-	for _, e := range q.Night.missingBackups(q.run) {
-		if len(e.Lacking) == 0 { // Otherwise the rule backedUp decides, by the run's plan.
-			return q.endAfterBackup(e)
+	for _, backup := range q.Night.missingBackups(q.run) {
+		if len(backup.Lacking) == 0 { // Otherwise the rule backedUp decides, by the run's plan.
+			return q.endAfterBackup(backup)
 		}
 	}
 
@@ -268,18 +318,9 @@ func (q question) noFailureBefore() *Answer {
 		return nil
 	}
 
-	others := slices.DeleteFunc(slices.Clone(q.Queue.Ahead), func(ahead runs.Run) bool {
-		return slices.ContainsFunc(q.Night.Earlier, func(e Earlier) bool { return e.Run.ID == ahead.ID && len(e.Lacking) > 0 })
-	})
-	for _, e := range q.Night.Earlier {
-		neverApproved := e.Run.State == runs.Expired && e.Run.Queued.IsZero()
-		if !e.Backup && !neverApproved {
-			others = append(others, e.Run)
-		}
-	}
-
-	for _, other := range others {
-		if slices.Contains(failures, other.State) && q.dueWith(other) && !other.Mistyped() {
+	for _, other := range q.predecessors() {
+		hasFailed := slices.Contains(failures, other.State) && !other.Mistyped()
+		if hasFailed && q.dueWith(other) {
 			return q.endAfter(other)
 		}
 	}
@@ -287,78 +328,106 @@ func (q question) noFailureBefore() *Answer {
 	return nil
 }
 
-// backedUp ends a disruptive run unless it is a roll without the hosts whose backups have failed in its night.
+// predecessors returns the runs whose failure can stop the run: those ahead of it in the queue, and the earlier commands of its night.
+// The backups of the night have their own rules. So the result lacks them, except for those in the queue that didn't fail on single hosts.
+func (q question) predecessors() (others []runs.Run) {
+	for _, ahead := range q.Queue.Ahead {
+		isPartialBackup := slices.ContainsFunc(q.Night.Earlier, func(e Earlier) bool { return e.Run.ID == ahead.ID && len(e.Lacking) > 0 })
+		if !isPartialBackup {
+			others = append(others, ahead)
+		}
+	}
+
+	for _, earlier := range q.Night.Earlier {
+		neverApproved := earlier.Run.State == runs.Expired && earlier.Run.Queued.IsZero()
+		if !earlier.Backup && !neverApproved {
+			others = append(others, earlier.Run)
+		}
+	}
+	return others
+}
+
+// backedUp ends a disruptive run after a backup of its night failed, unless the run is a roll without the hosts that lack their backup.
 func (q question) backedUp() *Answer {
+	if !disrupts(q.run) || q.Resumes {
+		return nil
+	}
+
 	plan := q.run.Plan
 	if q.Reading != nil {
 		plan = &q.Reading.Plan
 	}
 
-	for _, e := range q.Night.missingBackups(q.run) {
-		isLacking := func(s model.Step) bool { return slices.Contains(e.Lacking, s.Turn.Node) }
-		if disrupts(q.run) && !q.Resumes && (plan.Roll == nil || slices.ContainsFunc(plan.Steps, isLacking)) {
-			return q.endAfterBackup(e)
+	for _, backup := range q.Night.missingBackups(q.run) {
+		isOnUnprotectedHost := func(s model.Step) bool { return slices.Contains(backup.Lacking, s.Turn.Node) }
+		if plan.Roll == nil || slices.ContainsFunc(plan.Steps, isOnUnprotectedHost) {
+			return q.endAfterBackup(backup)
 		}
 	}
 
 	return nil
 }
 
-// Unprotected returns the hosts that a disruptive run has to leave out, because their backups have failed in its night.
+// Unprotected returns the hosts that a disruptive run has to leave out, because their backups failed in its night.
 func (n Night) Unprotected(r runs.Run) (hosts []string) {
-	for _, e := range n.missingBackups(r) {
-		hosts = append(hosts, e.Lacking...)
+	for _, backup := range n.missingBackups(r) {
+		hosts = append(hosts, backup.Lacking...)
 	}
 	return hosts
 }
 
-// missingBackups returns the backups before a run that have ended without success. A backup doesn't count if a later one of the
+// missingBackups returns the backups before a run that ended without success. A backup doesn't count if a later backup of the
 // same machines replaces it, or if it had ended before the run was planned.
-func (n Night) missingBackups(run runs.Run) (missing []Earlier) {
-	for i, e := range n.Earlier {
-		r := e.Run
-		wasKnown := r.Ended.Before(PlannedAt(run)) && !IsAskedAhead(r)
-		if !e.Backup || !r.State.Final() || r.HasDoneItsWork() || r.Mistyped() || wasKnown {
+func (n Night) missingBackups(r runs.Run) (missing []Earlier) {
+	for i, earlier := range n.Earlier {
+		backup := earlier.Run
+		if !earlier.Backup || !backup.State.Final() {
 			continue
 		}
 
-		failed := work.Of(r.Request, r.Cluster, r.Plan)
-		replaced := slices.ContainsFunc(n.Earlier[i+1:], func(later Earlier) bool {
-			// The later run may not have read the cluster yet. Its file and its contents may differ, to get around the failure.
-			again := work.Of(later.Run.Request, r.Cluster, later.Run.Plan)
-			return again.Reaches(failed) && !later.Run.Asked.Before(r.Ended)
-		})
+		wasKnownWhenPlanned := backup.Ended.Before(PlannedAt(r)) && !IsAskedAhead(backup)
+		if backup.HasDoneItsWork() || backup.Mistyped() || wasKnownWhenPlanned {
+			continue
+		}
 
-		if !replaced {
-			missing = append(missing, e)
+		failedWork := work.Of(backup.Request, backup.Cluster, backup.Plan)
+		isReplaced := slices.ContainsFunc(n.Earlier[i+1:], func(next Earlier) bool {
+			// The next run may not have read the cluster yet. Its file and its contents may differ, to get around the failure.
+			nextWork := work.Of(next.Run.Request, backup.Cluster, next.Run.Plan)
+			return nextWork.Reaches(failedWork) && !next.Run.Asked.Before(backup.Ended)
+		})
+		if !isReplaced {
+			missing = append(missing, earlier)
 		}
 	}
 
 	return missing
 }
 
-// endAfter makes a run void because another run before it has ended without success.
+// endAfter makes a run void because another run before it ended without success.
 func (q question) endAfter(other runs.Run) *Answer {
 	return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) came before it and %s", other.ID, other.Brief(), statewords.Of(other.State).Ended))
 }
 
-// endAfterBackup is endAfter for a backup. It repeats why the backup has failed, because that is what people have to fix.
-func (q question) endAfterBackup(e Earlier) *Answer {
-	end := q.endAfter(e.Run)
-	if len(e.Lacking) > 0 {
-		end.Why += " on " + prose.NameOrCount(e.Lacking, "host")
+// endAfterBackup is endAfter for a backup. It repeats why the backup failed, because that is what people have to fix.
+func (q question) endAfterBackup(backup Earlier) *Answer {
+	answer := q.endAfter(backup.Run)
+	if len(backup.Lacking) > 0 {
+		answer.Why += " on " + prose.NameOrCount(backup.Lacking, "host")
 	}
+
 	// The readers of this run may not be allowed to see another cluster.
-	if why := e.Run.Why(); why != "" && e.Run.State == runs.Failed && e.Run.Request.Cluster == q.run.Request.Cluster {
-		end.Why += ". " + strings.TrimSuffix(prose.Sentence(why), ".")
+	failedOnOwnCluster := backup.Run.State == runs.Failed && backup.Run.Request.Cluster == q.run.Request.Cluster
+	if why := backup.Run.Why(); why != "" && failedOnOwnCluster {
+		answer.Why += ". " + strings.TrimSuffix(prose.Sentence(why), ".")
 	}
-	return end
+	return answer
 }
 
-// failures has each end that isn't known to be good, and that no person has chosen.
+// failures contains each final state that isn't known to be good, and that no person chose.
 var failures = []runs.State{runs.Failed, runs.Unconfirmed, runs.Lost, runs.Void, runs.Expired}
 
-// plannedDisruption reports whether the run is to stop roles, or destroy data, at a time that somebody has chosen.
+// plannedDisruption reports whether the run is to stop roles, or destroy data, at a time that somebody chose.
 func (q question) plannedDisruption() bool {
 	return !q.run.At.IsZero() && disrupts(q.run) && !q.Resumes
 }

@@ -59,7 +59,7 @@ func (c *Conductor) followEarly(ctx context.Context, seq runs.Run) (hasChanged, 
 			return true, true, c.Cancel(ctx, r.ID, *seq.Cancel)
 		}
 
-		members[i] = standing(members[i], r, approval, "waiting for its turn")
+		members[i] = withRunState(members[i], r, approval, "waiting for its turn")
 
 		// A run that ended only because the sequence stopped before it is shown like a member without a run.
 		endedWithoutStart := !isOpen && r.Started.IsZero() && r.State != runs.Succeeded
@@ -71,7 +71,7 @@ func (c *Conductor) followEarly(ctx context.Context, seq runs.Run) (hasChanged, 
 		anyOpen = anyOpen || isOpen
 	}
 
-	if slices.EqualFunc(members, seq.Members, standsAlike) {
+	if slices.EqualFunc(members, seq.Members, hasSameProgress) {
 		return false, anyOpen, nil
 	}
 

@@ -36,7 +36,7 @@ func (c *Conductor) request(ctx context.Context, seq runs.Run, i int) (pause tim
 	if errors.Is(err, errNoLookup) {
 		waiting := seq.Members[i]
 		waiting.Note = "waiting: " + err.Error()
-		return lookupPause, c.show(ctx, seq, i, waiting)
+		return lookupPause, c.updateMember(ctx, seq, i, waiting)
 	}
 	if refusal, isRefused := errors.AsType[*model.Refusal](err); isRefused {
 		return 0, c.refuse(ctx, seq, i, clause(cmp.Or(refusal.Cause.Clause, refusal.Text)))
@@ -51,7 +51,7 @@ func (c *Conductor) request(ctx context.Context, seq runs.Run, i int) (pause tim
 // create stores the run of member i together with its entry in the sequence, and wakes the run's driver.
 func (c *Conductor) create(ctx context.Context, seq runs.Run, i int, r runs.Run) error {
 	err := c.change(ctx, seq, func(tx store.Tx, seq *runs.Run) error {
-		seq.Members[i] = standing(seq.Members[i], r, nil, "")
+		seq.Members[i] = withRunState(seq.Members[i], r, nil, "")
 		if err := runs.Record(tx, runs.System, "continued", seq.ID, fmt.Sprintf("run %s on @%s", r.ID, r.Request.Cluster)); err != nil {
 			return err
 		}

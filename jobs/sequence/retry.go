@@ -16,36 +16,31 @@ import (
 	"alsbot/store"
 )
 
-// Continue makes a new run the sequence that goes on where an ended one has stopped. It has the same members, except for those that
-// have left the config. A member is done if its command has succeeded since the old sequence was requested, in whichever run.
+// Continue turns the new run seq into a sequence that goes on where the ended sequence old stopped. It has the same members, except for
+// those that left the config. A member is done if its command succeeded since the old sequence was requested, in whichever run.
 func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) error {
 	seq.Request.Cluster = ""
 	seq.Request.Group = old.Request.Group
 	seq.Continues = old.ID
+	oldCommand := model.Typed(bareCommand(old.Request) + " @" + old.Request.Group)
 	if !seq.IsSequence() {
-		return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("the config has made `%s` a read since run %s", seq.Request.Operation, old.ID),
-			Next: model.Advise("To run it as it is now, type %s", model.Typed(bareCommand(old.Request)+" @"+old.Request.Group))})
+		return model.NothingStarted(model.Refusal{
+			Text: fmt.Sprintf("the config has made `%s` a read since run %s", seq.Request.Operation, old.ID),
+			Next: model.Advise("To run it as it is now, type %s", oldCommand)})
 	}
 
 	var gone []string
-	for _, m := range old.Members {
-		if _, known := c.Config.Cluster(m.Cluster); !known {
-			gone = append(gone, "@"+m.Cluster)
+	for _, member := range old.Members {
+		if _, known := c.Config.Cluster(member.Cluster); !known {
+			gone = append(gone, "@"+member.Cluster)
 			continue
 		}
 
-		if m.State != runs.Succeeded {
-			done, err := c.doneSince(ctx, m, old.Asked)
-			if err != nil {
-				return err
-			}
-			m = runs.Member{Cluster: m.Cluster, Command: m.Command, Retry: m.Retry || m.Run != "", RetryOf: cmp.Or(m.Run, m.RetryOf)}
-			if done.ID != "" {
-				m = standing(m, done, nil, "")
-			}
+		continued, err := c.continuedMember(ctx, member, old.Asked)
+		if err != nil {
+			return err
 		}
-
-		seq.Members = append(seq.Members, m)
+		seq.Members = append(seq.Members, continued)
 	}
 
 	if len(gone) > 0 {
@@ -53,22 +48,42 @@ func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) e
 	}
 	if seq.Turn() == len(seq.Members) {
 		return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("no cluster of run %s is left to do", old.ID),
-			Next: model.Advise("To repeat it on all of them, type %s", model.Typed(bareCommand(old.Request)+" @"+old.Request.Group))})
+			Next: model.Advise("To repeat it on all of them, type %s", oldCommand)})
 	}
 	return c.authorize(ctx, *seq)
 }
 
+// continuedMember returns a member of an ended sequence as the continuing sequence begins with it. A member that didn't succeed starts
+// afresh, unless another run did its work after the old sequence was requested, which was at oldAsked.
+func (c *Conductor) continuedMember(ctx context.Context, old runs.Member, oldAsked time.Time) (runs.Member, error) {
+	if old.State == runs.Succeeded {
+		return old, nil
+	}
+
+	done, err := c.doneSince(ctx, old, oldAsked)
+	if err != nil {
+		return runs.Member{}, err
+	}
+
+	member := runs.Member{Cluster: old.Cluster, Command: old.Command, Retry: old.Retry || old.Run != "", RetryOf: cmp.Or(old.Run, old.RetryOf)}
+	if done.ID != "" {
+		member = withRunState(member, done, nil, "")
+	}
+	return member, nil
+}
+
 // authorize refuses a sequence unless its requester may give the command on each cluster that is left.
 func (c *Conductor) authorize(ctx context.Context, seq runs.Run) error {
-	for i, m := range seq.Members {
-		if m.State == runs.Succeeded {
+	for i, member := range seq.Members {
+		if member.State == runs.Succeeded {
 			continue
 		}
+
 		r, op, err := c.runOf(seq, i)
-		if err == nil {
-			err = c.Rights.AuthorizeMember(ctx, seq.By, op, r.Request)
-		}
 		if err != nil {
+			return err
+		}
+		if err := c.Rights.AuthorizeMember(ctx, seq.By, op, r.Request); err != nil {
 			return err
 		}
 	}
@@ -76,7 +91,8 @@ func (c *Conductor) authorize(ctx context.Context, seq runs.Run) error {
 	return nil
 }
 
-// CheckRetryAlone refuses to retry a member's run by itself if another run has taken over its work, as that of a continued sequence does.
+// CheckRetryAlone refuses to retry a member's run by itself if another run did its work since, as that of a continued sequence does. It
+// also refuses while the run's sequence is open and the retry would overtake the earlier clusters.
 func (c *Conductor) CheckRetryAlone(ctx context.Context, old runs.Run) error {
 	if old.State == runs.Succeeded {
 		return nil
@@ -89,46 +105,52 @@ func (c *Conductor) CheckRetryAlone(ctx context.Context, old runs.Run) error {
 		}
 	}
 
-	m := runs.Member{Cluster: old.Request.Cluster, Command: bareCommand(old.Request)}
-	done, err := c.doneSince(ctx, m, old.Asked)
+	member := runs.Member{Cluster: old.Request.Cluster, Command: bareCommand(old.Request)}
+	done, err := c.doneSince(ctx, member, old.Asked)
 	if err != nil || done.ID == "" {
 		return err
 	}
-	return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("run %s has done this on @%s since", done.ID, m.Cluster),
-		Next: model.Advise("To do it once more, type %s", model.Typed(m.Command+" @"+m.Cluster))})
+	return model.NothingStarted(model.Refusal{Text: fmt.Sprintf("run %s has done this on @%s since", done.ID, member.Cluster),
+		Next: model.Advise("To do it once more, type %s", model.Typed(member.Command+" @"+member.Cluster))})
 }
 
-// doneSince returns a run of a member's command that was requested since a time and has succeeded, or the zero Run. A success
-// doesn't count while the operation owes something to a machine of the cluster. The error is a refusal
-// if such a run is still open, or if nobody knows its outcome.
-func (c *Conductor) doneSince(ctx context.Context, m runs.Member, since time.Time) (done runs.Run, err error) {
-	var same []runs.Run
+// doneSince returns a successful run of a member's command that was requested since a time, or the zero Run. A success doesn't count
+// while the operation has pending work on a machine of the cluster. The error is a refusal if such a run is still open, or if nobody
+// knows its outcome.
+func (c *Conductor) doneSince(ctx context.Context, member runs.Member, since time.Time) (done runs.Run, err error) {
+	var sameCommand []runs.Run
 	var machines map[string]machine.Record
 	err = c.Store.View(ctx, func(tx store.Tx) (err error) {
-		if machines, err = machinestore.Of(tx, m.Cluster); err != nil {
+		if machines, err = machinestore.Of(tx, member.Cluster); err != nil {
 			return err
 		}
-		return runs.LatestHeads(tx, m.Cluster, func(r runs.Run) bool {
-			if !r.Asked.Before(since) && bareCommand(r.Request) == m.Command {
-				same = append(same, r)
+		return runs.LatestHeads(tx, member.Cluster, func(r runs.Run) (goOn bool) {
+			if r.Asked.Before(since) {
+				return false
 			}
-			return !r.Asked.Before(since)
+			if bareCommand(r.Request) == member.Command {
+				sameCommand = append(sameCommand, r)
+			}
+			return true
 		})
 	})
+	if err != nil {
+		return done, err
+	}
 
-	for _, r := range same {
+	for _, r := range sameCommand {
 		switch {
 		case !r.State.Final():
-			return done, refuseDuplicate(r.ID, m)
+			return done, refuseDuplicate(r.ID, member)
 		case r.State == runs.Lost && r.Settled == nil:
-			return done, model.NothingStarted(model.Refusal{Text: fmt.Sprintf("the outcome of run %s on @%s is unknown", r.ID, m.Cluster),
+			return done, model.NothingStarted(model.Refusal{Text: fmt.Sprintf("the outcome of run %s on @%s is unknown", r.ID, member.Cluster),
 				Next: model.Advise("Check the cluster, then type %s", model.Typed("acknowledge "+r.ID))})
 		case r.State == runs.Succeeded && !hasPendingItem(machines, r.Request.Operation):
 			done = r
 		}
 	}
 
-	return done, err
+	return done, nil
 }
 
 // hasPendingItem reports whether a machine has an open item that a run of an operation had promised to close.

@@ -47,17 +47,20 @@ func (c *Conductor) Advance(ctx context.Context, seq runs.Run) (pause time.Durat
 		return 0, c.change(ctx, seq, succeed)
 	}
 
-	moved, open, err := c.followEarly(ctx, seq)
-	m := seq.Members[i]
-	stops := hasEnded(m) || (m.Run == "" && seq.Cancel != nil)
-	switch {
-	case moved || err != nil:
+	hasChanged, hasOpenLaterRun, err := c.followEarly(ctx, seq)
+	if err != nil || hasChanged {
 		return 0, err
-	case stops && open: // The gate ends the runs of the later members, unless they have to bring service back.
+	}
+
+	member := seq.Members[i]
+	isCancelledBeforeRequest := member.Run == "" && seq.Cancel != nil
+	stopsHere := hasEnded(member) || isCancelledBeforeRequest
+	switch {
+	case stopsHere && hasOpenLaterRun: // The gate ends the runs of the later members, unless they have to bring service back.
 		return driver.MaxSleep, nil
-	case stops:
+	case stopsHere:
 		return 0, c.change(ctx, seq, stop)
-	case m.Run == "":
+	case member.Run == "":
 		return c.request(ctx, seq, i)
 	}
 
@@ -67,67 +70,83 @@ func (c *Conductor) Advance(ctx context.Context, seq runs.Run) (pause time.Durat
 	return c.follow(ctx, seq, i)
 }
 
-// follow copies the state of a member's run into the sequence.
+// follow copies the state of the run of member i into the sequence, and returns how long the sequence's driver may sleep.
 func (c *Conductor) follow(ctx context.Context, seq runs.Run, i int) (pause time.Duration, err error) {
-	r, a, err := c.Ledger.Load(ctx, seq.Members[i].Run)
+	r, approval, err := c.Ledger.Load(ctx, seq.Members[i].Run)
 	if errors.As(err, new(*runs.NotFoundError)) {
 		return 0, c.refuse(ctx, seq, i, "the record of its run is missing from the store")
-	} else if err != nil {
-		return 0, err
 	}
-
-	if !r.State.Final() && seq.Cancel != nil && r.Cancel == nil { // alsbot was stopped between the two cancellations.
-		return 0, c.Cancel(ctx, r.ID, *seq.Cancel)
-	}
-
-	waits, err := c.Queues.Waiting(ctx, r.ID)
 	if err != nil {
 		return 0, err
 	}
 
-	now := standing(seq.Members[i], r, a, waits)
+	lacksCancellation := seq.Cancel != nil && r.Cancel == nil // alsbot was stopped between the two cancellations.
+	if !r.State.Final() && lacksCancellation {
+		return 0, c.Cancel(ctx, r.ID, *seq.Cancel)
+	}
+
+	waitsFor, err := c.Queues.Waiting(ctx, r.ID)
+	if err != nil {
+		return 0, err
+	}
+
+	member := withRunState(seq.Members[i], r, approval, waitsFor)
 	if !r.State.Final() {
-		return driver.MaxSleep, c.show(ctx, seq, i, now)
+		return driver.MaxSleep, c.updateMember(ctx, seq, i, member)
 	}
 	defer c.Queues.WakeNight(ctx, seq)
 
 	return 0, c.change(ctx, seq, func(_ store.Tx, seq *runs.Run) error {
-		seq.Members[i] = now
-		if seq.Cancel == nil && r.State == runs.Succeeded && (seq.At.IsZero() || !c.Queues.Rules.GatePolicy(r).Resumes) {
-			seq.Cancel = r.Cancel // A run that succeeds in spite of its cancellation stops the sequence too.
+		seq.Members[i] = member
+		if seq.Cancel != nil || r.State != runs.Succeeded {
+			return nil
+		}
+
+		// A run that succeeds in spite of its cancellation stops the sequence too, unless the sequence brings service back in a night.
+		endsNight := !seq.At.IsZero() && c.Queues.Rules.GatePolicy(r).Resumes
+		if !endsNight {
+			seq.Cancel = r.Cancel
 		}
 		return nil
 	})
 }
 
-// show records where a member stands and which later members are frozen, if either is news.
-func (c *Conductor) show(ctx context.Context, seq runs.Run, i int, now runs.Member) error {
-	var frozen string
-	if err := c.Store.View(ctx, func(tx store.Tx) (err error) {
-		frozen, err = c.frozenLater(tx, seq)
+// updateMember stores the progress of member i, and the warning about a freeze of a later member, if either changed.
+func (c *Conductor) updateMember(ctx context.Context, seq runs.Run, i int, member runs.Member) error {
+	var freezeWarning string
+	err := c.Store.View(ctx, func(tx store.Tx) (err error) {
+		freezeWarning, err = c.frozenLater(tx, seq)
 		return err
-	}); err != nil || standsAlike(now, seq.Members[i]) && frozen == seq.Remark {
+	})
+	if err != nil {
 		return err
+	}
+	if hasSameProgress(member, seq.Members[i]) && freezeWarning == seq.Remark {
+		return nil
 	}
 
 	return c.change(ctx, seq, func(_ store.Tx, seq *runs.Run) error {
-		seq.Members[i] = now
-		seq.Remark = frozen
+		seq.Members[i] = member
+		seq.Remark = freezeWarning
 		return nil
 	})
 }
 
-// change applies fn to a sequence and updates its message. It does nothing if the sequence has changed since the caller read it as
-// seen. The driver then decides again.
+// change applies fn to the stored sequence, and updates its message. seen is the sequence as the caller read it. If the stored sequence
+// changed since, change does nothing, and the driver decides again.
 func (c *Conductor) change(ctx context.Context, seen runs.Run, fn func(store.Tx, *runs.Run) error) error {
 	_, err := c.Ledger.Transition(ctx, seen.ID, runs.System, func(tx store.Tx, seq *runs.Run) error {
 		cancelledMeanwhile := (seq.Cancel != nil) != (seen.Cancel != nil)
-		membersMoved := !slices.EqualFunc(seq.Members, seen.Members, standsAlike)
+		membersMoved := !slices.EqualFunc(seq.Members, seen.Members, hasSameProgress)
 		if seq.State.Final() || cancelledMeanwhile || membersMoved {
 			return runs.ErrUnchanged
 		}
-		if err := fn(tx, seq); err != nil || seq.State.Final() { // The ledger reports a new state by itself.
+
+		if err := fn(tx, seq); err != nil {
 			return err
+		}
+		if seq.State.Final() { // The ledger reports a new state by itself.
+			return nil
 		}
 		return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: seq.ID})
 	})
@@ -135,12 +154,12 @@ func (c *Conductor) change(ctx context.Context, seen runs.Run, fn func(store.Tx,
 	return err
 }
 
-// standsAlike reports whether two records of a member say the same of where it stands.
-func standsAlike(a, b runs.Member) bool {
+// hasSameProgress reports whether two records of a member name the same run, state and note.
+func hasSameProgress(a, b runs.Member) bool {
 	return a.Run == b.Run && a.State == b.State && a.Note == b.Note
 }
 
-// refuse records that a member gets no run, which stops the sequence. why is a clause.
+// refuse records that member i gets no run, which stops the sequence. why is a clause.
 func (c *Conductor) refuse(ctx context.Context, seq runs.Run, i int, why string) error {
 	defer c.Queues.WakeNight(ctx, seq)
 	return c.change(ctx, seq, func(_ store.Tx, seq *runs.Run) error {
@@ -150,23 +169,29 @@ func (c *Conductor) refuse(ctx context.Context, seq runs.Run, i int, why string)
 	})
 }
 
-// succeed ends a sequence whose members have all done their work.
+// succeed ends a sequence whose members all did their work. It ends as unconfirmed if a member's backup is incomplete, and repeats the
+// first warning of a member. It takes a transaction only to fit Conductor.change.
 func succeed(_ store.Tx, seq *runs.Run) error {
 	seq.State = runs.Succeeded
 	seq.Remark = ""
 	seq.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: Progress(*seq), Report: prose.Table(Table(*seq)), Whole: true}
 
-	if i := slices.IndexFunc(seq.Members, func(m runs.Member) bool { return m.State != runs.Succeeded }); i >= 0 {
-		m := seq.Members[i]
-		seq.State, seq.Verdict.Outcome = runs.Unconfirmed, model.Unconfirmed
-		seq.Verdict.Summary += fmt.Sprintf(" The backup of @%s is incomplete.", m.Cluster)
-		seq.Next = model.Advise("To see what it lacks, type %s.", model.Typed("run "+m.Run))
-		return nil
+	// A member that did its work without succeeding made an incomplete backup.
+	for _, member := range seq.Members {
+		if member.State != runs.Succeeded {
+			seq.State, seq.Verdict.Outcome = runs.Unconfirmed, model.Unconfirmed
+			seq.Verdict.Summary += fmt.Sprintf(" The backup of @%s is incomplete.", member.Cluster)
+			seq.Next = model.Advise("To see what it lacks, type %s.", model.Typed("run "+member.Run))
+			return nil
+		}
 	}
 
-	if i := slices.IndexFunc(seq.Members, func(m runs.Member) bool { return m.Warned }); i >= 0 {
-		seq.Verdict.Concern = true
-		seq.Verdict.Summary += fmt.Sprintf(" @%s is %s.", seq.Members[i].Cluster, seq.Members[i].Note)
+	for _, member := range seq.Members {
+		if member.Warned {
+			seq.Verdict.Concern = true
+			seq.Verdict.Summary += fmt.Sprintf(" @%s is %s.", member.Cluster, member.Note)
+			break
+		}
 	}
 	return nil
 }
@@ -174,9 +199,9 @@ func succeed(_ store.Tx, seq *runs.Run) error {
 // stop ends a sequence at the member whose turn it is. A sequence is never lost: the member's own run blocks its queue.
 func stop(tx store.Tx, seq *runs.Run) error {
 	i := seq.Turn()
-	m := seq.Members[i]
-	if m.Run != "" && seq.Cancel == nil {
-		r, _, err := runs.Get(tx, m.Run)
+	member := seq.Members[i]
+	if member.Run != "" && seq.Cancel == nil { // Cancelling the member's run cancels the sequence.
+		r, _, err := runs.Get(tx, member.Run)
 		if err != nil {
 			return err
 		}
@@ -185,17 +210,18 @@ func stop(tx store.Tx, seq *runs.Run) error {
 
 	seq.State = runs.Failed
 	seq.Remark = ""
-	seq.Next = howToResume(*seq, m)
-	seq.Trouble = fmt.Sprintf("stopped at @%s: %s", m.Cluster, m.Note)
+	seq.Next = howToResume(*seq, member)
+	seq.Trouble = fmt.Sprintf("stopped at @%s: %s", member.Cluster, member.Note)
 
+	isLast := i == len(seq.Members)-1
 	switch {
-	case m.State == runs.Lost: // The sequence has failed, even if somebody has cancelled it.
-	case m.State == "": // The member has no run yet, so only a cancel can have stopped the sequence.
+	case member.State == runs.Lost: // The sequence stays failed, even if somebody cancelled it.
+	case member.State == "": // The member has no run yet, so only a cancellation can have stopped the sequence.
 		seq.State = runs.Cancelled
-		seq.Trouble = fmt.Sprintf("cancelled by %s before @%s", seq.Cancel.By.Name(), m.Cluster)
-	case seq.Cancel != nil && m.State != runs.Failed:
+		seq.Trouble = fmt.Sprintf("cancelled by %s before @%s", seq.Cancel.By.Name(), member.Cluster)
+	case seq.Cancel != nil && member.State != runs.Failed:
 		seq.State = runs.Cancelled
-	case m.State == runs.Unconfirmed && i == len(seq.Members)-1: // With clusters left untouched, it would promise too much.
+	case member.State == runs.Unconfirmed && isLast: // With clusters left untouched, "unconfirmed" would promise too much.
 		seq.State = runs.Unconfirmed
 	}
 
@@ -204,9 +230,12 @@ func stop(tx store.Tx, seq *runs.Run) error {
 		seq.Verdict.Outcome = model.Unconfirmed
 	}
 
-	restored, err := auditlog.RestoredSince(tx, seq.Asked)
-	if restored { // The ledger then advises to reconcile, because the lost records may have shown further runs.
+	isRestored, err := auditlog.RestoredSince(tx, seq.Asked)
+	if err != nil {
+		return err
+	}
+	if isRestored { // The ledger then advises to reconcile, because the lost records may have shown further runs.
 		seq.State = runs.Void
 	}
-	return err
+	return nil
 }

@@ -14,21 +14,24 @@ import (
 // untouched is the note on a member whose turn hasn't come.
 const untouched = "untouched"
 
-// standing returns a member with the present state of its run. waits says what a queued run waits for.
-func standing(m runs.Member, r runs.Run, a *runs.Approval, waits string) runs.Member {
-	m.Run = r.ID
-	m.State = r.State
-	m.Note = noteOn(r, a, waits)
-	m.Began = !r.Started.IsZero()
-	m.Warned = r.Verdict != nil && r.Verdict.Concern
-	m.IsIncomplete = r.IsIncompleteBackup()
-	return m
+// withRunState returns a member with the present state of its run. approval may be nil, and waitsFor says what a queued run waits for.
+func withRunState(member runs.Member, r runs.Run, approval *runs.Approval, waitsFor string) runs.Member {
+	member.Run = r.ID
+	member.State = r.State
+	member.Note = noteOn(r, approval, waitsFor)
+	member.Began = !r.Started.IsZero()
+	member.Warned = r.Verdict != nil && r.Verdict.Concern
+	member.IsIncomplete = r.IsIncompleteBackup()
+	return member
 }
 
-// noteOn says where the run of a member stands.
-func noteOn(r runs.Run, a *runs.Approval, waits string) string {
+// noteOn describes the progress of a member's run in a few words. approval may be nil, and waitsFor says what a queued run waits for.
+func noteOn(r runs.Run, approval *runs.Approval, waitsFor string) string {
+	hasWarning := r.Verdict != nil && r.Verdict.Concern
+	isApprovalOpen := approval != nil && approval.State == runs.ApprovalWaiting
+
 	switch {
-	case r.State == runs.Succeeded && r.Verdict != nil && r.Verdict.Concern:
+	case r.State == runs.Succeeded && hasWarning:
 		return "done, with a warning: " + clause(r.Verdict.Summary)
 	case r.State == runs.Succeeded && r.Started.IsZero():
 		return "nothing to do"
@@ -47,9 +50,10 @@ func noteOn(r runs.Run, a *runs.Approval, waits string) string {
 	case r.State == runs.Running:
 		return "running"
 	case r.State == runs.Queued:
-		return cmp.Or(waits, "next in the queue")
-	case r.State == runs.Awaiting && a != nil && a.State == runs.ApprovalWaiting:
-		return "waiting for " + prose.Count(max(a.Quorum-len(a.Votes), 1), "approval")
+		return cmp.Or(waitsFor, "next in the queue")
+	case r.State == runs.Awaiting && isApprovalOpen:
+		missingVotes := max(approval.Quorum-len(approval.Votes), 1)
+		return "waiting for " + prose.Count(missingVotes, "approval")
 	}
 
 	return "checking the cluster"
@@ -58,16 +62,16 @@ func noteOn(r runs.Run, a *runs.Approval, waits string) string {
 // clause returns a text without its full stop, as a part of another sentence.
 func clause(text string) string { return strings.TrimSuffix(text, ".") }
 
-// howToResume returns the next step after a sequence has stopped at a member.
-func howToResume(seq runs.Run, m runs.Member) model.Advice {
+// howToResume returns the next step after a sequence stopped at a member.
+func howToResume(seq runs.Run, member runs.Member) model.Advice {
 	retry := model.Typed("retry " + seq.ID)
 	switch {
-	case m.State == runs.Lost:
-		return model.Advise("Check @%s, then type %s. To repeat it there and go on, type %s.", m.Cluster,
-			model.Typed("acknowledge "+m.Run), retry)
-	case m.Began || m.State == runs.Failed:
-		return model.Advise("To see what happened on @%s, type %s. To repeat it there and go on, type %s.", m.Cluster,
-			model.Typed("run "+m.Run), retry)
+	case member.State == runs.Lost:
+		return model.Advise("Check @%s, then type %s. To repeat it there and go on, type %s.", member.Cluster,
+			model.Typed("acknowledge "+member.Run), retry)
+	case member.Began || member.State == runs.Failed:
+		return model.Advise("To see what happened on @%s, type %s. To repeat it there and go on, type %s.", member.Cluster,
+			model.Typed("run "+member.Run), retry)
 	}
 	return model.Advise("To go on where it stopped, type %s.", retry)
 }
@@ -95,18 +99,19 @@ func Table(seq runs.Run) [][]string {
 // maxNamed is how many clusters the answer to a command names. It counts the others.
 const maxNamed = 3
 
-// Accepted returns the answer to the command that has made a sequence.
+// Accepted returns the answer to the command that made a sequence.
 func Accepted(seq runs.Run) reply.Answer {
 	text := fmt.Sprintf("Run `%s`: ", seq.ID)
 	if seq.By.Source == runs.FromLocal { // Repeat the command, because a shell may have changed it.
 		text += seq.Text + ". It "
 	}
 
-	text += order(seq) + "."
+	text += describeOrder(seq) + "."
 	if seq.Changed != "" {
 		text += " " + seq.Changed + "."
 	}
-	if seq.Request.Action().Roles == model.StopsRoles && len(seq.Request.Args) == 0 {
+	stopsAllRoles := seq.Request.Action().Roles == model.StopsRoles && len(seq.Request.Args) == 0
+	if stopsAllRoles { // The person may have meant to stop a run.
 		text += " This will stop all roles on each cluster. To stop a run instead, type `cancel ID`; to withdraw this, `cancel " + seq.ID + "`."
 	}
 	if seq.Remark != "" {
@@ -116,12 +121,14 @@ func Accepted(seq runs.Run) reply.Answer {
 	return reply.Answer{Text: text, Run: seq.ID}
 }
 
-// order says with which cluster a sequence begins, when it does, and which clusters follow.
-func order(seq runs.Run) string {
+// describeOrder returns a clause that says with which cluster a sequence begins, when it does, and which clusters follow.
+func describeOrder(seq runs.Run) string {
 	var left []string
-	for i, m := range seq.Members {
-		if m.State != runs.Succeeded || m.Run == memberID(seq, i) { // A repeated delivery gets the same answer.
-			left = append(left, "@"+m.Cluster)
+	for i, member := range seq.Members {
+		// A member that this sequence has already finished counts too, so that a repeated delivery of the command gets the same answer.
+		wasDoneBefore := member.State == runs.Succeeded && member.Run != memberID(seq, i)
+		if !wasDoneBefore {
+			left = append(left, "@"+member.Cluster)
 		}
 	}
 
