@@ -70,7 +70,7 @@ func readAnsibleSettings(ctx context.Context) (variables, error) {
 
 // dumpAnsibleConfig runs `ansible-config dump` with further arguments, and returns the settings that differ from Ansible's defaults.
 func dumpAnsibleConfig(ctx context.Context, moreArgs ...string) (changed []dumpedSetting, err error) {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 
 	args := append([]string{"dump", "--only-changed", "--format", "json"}, moreArgs...)

@@ -32,11 +32,11 @@ func (h *ansibleHost) lookUp(names ...string) (value, source string) {
 		isVariable := isSet && strings.HasPrefix(name, "ansible_")
 		counts := variable != "" || strings.HasSuffix(name, "_args") // Empty arguments switch off those of ansible.cfg.
 		if isVariable && counts {
-			return h.vars.filled(variable), name
+			return h.vars.expand(variable), name
 		}
 
 		if configured := h.config.values[name]; configured != "" {
-			return h.vars.filled(configured), "Ansible's setting " + strings.ToLower(strings.TrimPrefix(name, "DEFAULT_"))
+			return h.vars.expand(configured), "Ansible's setting " + strings.ToLower(strings.TrimPrefix(name, "DEFAULT_"))
 		}
 	}
 
@@ -86,7 +86,7 @@ func (h *ansibleHost) toWanted() (w Wanted, err error) {
 		return w, err
 	}
 	if key := h.optional("ansible_ssh_private_key_file", "ansible_private_key_file", "DEFAULT_PRIVATE_KEY_FILE"); key != "" {
-		w.after = []option{setting("IdentityFile", key)}
+		w.after = []option{settingOption("IdentityFile", key)}
 	}
 
 	for _, name := range []string{"ssh_common_args", "ssh_extra_args"} {
@@ -142,7 +142,7 @@ func (h *ansibleHost) arguments(name string) (known []option, err error) {
 		switch {
 		case !isUnknown(o.value):
 			known = append(known, o)
-		case o.locates():
+		case o.choosesMachine():
 			return nil, errTemplate
 		default:
 			h.notes = append(h.notes, notTakenOver(o.name()+" in "+source, needsJinja))

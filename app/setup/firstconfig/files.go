@@ -12,7 +12,7 @@ const (
 	SocketFile      = "/run/alsbot/alsbot.sock"
 )
 
-// Each of these files has one secret, so that the config can be shown.
+// Each of these files contains one secret, so that the config itself can be shown.
 const (
 	OfApp       = Directory + "/app_token"
 	OfBot       = Directory + "/bot_token"

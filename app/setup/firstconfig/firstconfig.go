@@ -19,10 +19,10 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Wanted is a host that somebody has named. What it leaves open comes from ssh.
+// Wanted is a host that a person or an inventory named. Whatever it leaves open, such as the user, comes from ssh's config.
 type Wanted struct {
 	hostform.Host
-	Name  string // Name is "" unless an inventory has one besides the address.
+	Name  string // Name is "" unless an inventory has a name besides the address.
 	Roles []string
 	// IsCore is true for the core of an ALS cluster.
 	IsCore bool
@@ -32,10 +32,17 @@ type Wanted struct {
 
 // options returns all options for ssh in their order.
 func (w Wanted) options() []option {
-	own := slices.DeleteFunc([]option{{'l', w.User}, {'p', w.Port}}, func(o option) bool { return o.value == "" })
-	return slices.Concat(w.before, own, w.after)
+	var userAndPort []option
+	if w.User != "" {
+		userAndPort = append(userAndPort, option{'l', w.User})
+	}
+	if w.Port != "" {
+		userAndPort = append(userAndPort, option{'p', w.Port})
+	}
+	return slices.Concat(w.before, userAndPort, w.after)
 }
 
+// label returns the name by which the person knows the host.
 func (w Wanted) label() string { return cmp.Or(w.Name, w.Host.Host) }
 
 // host is a machine in the config.
@@ -45,13 +52,13 @@ type host struct {
 	roles               []string
 }
 
-// cluster has the hosts that share their bastions and their known hosts, which a host can't have for itself.
+// cluster contains the hosts that share their bastions and their known_hosts file, because the config sets those only for a whole cluster.
 type cluster struct {
 	name, knownHosts string
 	via              []bastion
 	isALS            bool
 	hosts            []*host
-	// untrusted has the hosts whose keys the known hosts lack.
+	// untrusted names the hosts for which known_hosts lacks their own key, or that of a bastion.
 	untrusted []string
 }
 
@@ -67,6 +74,7 @@ type notes struct {
 	hosts map[string][]string
 }
 
+// add notes a text about a host. The texts keep the order in which they first appeared.
 func (n *notes) add(host, text string) {
 	if n.hosts == nil {
 		n.hosts = map[string][]string{}
@@ -90,31 +98,33 @@ func (d *Draft) Notes() (lines []string) {
 // ErrNoHost means that every host had to be left out. The notes say why.
 var ErrNoHost = errors.New("no host is left for the config, so nothing was written")
 
-// Add asks ssh about some hosts, and adds those that alsbot can reach in the same way. name is that of the first cluster of plain hosts.
+// Add asks ssh how it reaches some hosts, and adds those that alsbot can reach by the same route. The other hosts get a note.
+// name is the name for new clusters, or "" for a default. The error is ErrNoHost if the draft has no host afterwards.
 func (d *Draft) Add(ctx context.Context, ssh *SSH, name string, wanted []Wanted) error {
-	if err := ssh.askDefaults(ctx); err != nil {
+	if err := ssh.queryDefaults(ctx); err != nil {
 		return err
 	}
 
-	found := make([]route, len(wanted))
-	failures := make([]error, len(wanted))
-	fanout.Each(wanted, Wanted.label, func(i int, w Wanted) { found[i], failures[i] = ssh.routeTo(ctx, w, maxBastions) })
-	firstAt := map[machine.ID]*host{}
-	taken := map[string]bool{}
+	routes := make([]route, len(wanted))
+	errs := make([]error, len(wanted))
+	fanout.Each(wanted, Wanted.label, func(i int, w Wanted) { routes[i], errs[i] = ssh.routeTo(ctx, w, maxBastions) })
 
+	hostOnMachine := map[machine.ID]*host{}
+	takenNames := map[string]bool{}
 	for i, w := range wanted {
-		to := found[i]
-		id := machine.IDOf(to.address, viaText(to.via))
-		refused, isLeftOut := errors.AsType[leftOutError](failures[i])
-		switch first, twice := firstAt[id]; {
-		case isLeftOut:
-			d.notes.add(w.label(), "left out, because "+string(refused))
+		if reason, isLeftOut := errors.AsType[leftOutError](errs[i]); isLeftOut {
+			d.notes.add(w.label(), "left out, because "+string(reason))
 			continue
-		case failures[i] != nil:
-			return failures[i]
-		case twice && !w.IsCore:
-			d.notes.add(w.label(), "left out, because it is the same machine as "+first.name)
-			first.roles = withRoles(first.roles, w.Roles)
+		}
+		if errs[i] != nil {
+			return errs[i]
+		}
+
+		to := routes[i]
+		id := machine.IDOf(to.address, viaText(to.via))
+		if earlier, isDuplicate := hostOnMachine[id]; isDuplicate && !w.IsCore {
+			d.notes.add(w.label(), "left out, because it is the same machine as "+earlier.name)
+			earlier.roles = withRoles(earlier.roles, w.Roles)
 			continue
 		}
 
@@ -122,14 +132,13 @@ func (d *Draft) Add(ctx context.Context, ssh *SSH, name string, wanted []Wanted)
 			d.notes.add(w.label(), note)
 		}
 
-		h := &host{name: unique(hostName(w), taken), address: to.address, user: to.user, keys: to.keys, roles: w.Roles}
-		firstAt[id] = h
 		c := d.clusterFor(name, w, to)
-		isAnother := func(other *cluster) bool { return other != c && !other.isALS }
-		if len(c.hosts) == 0 && !w.IsCore && !ssh.IsForOneLogin && slices.ContainsFunc(d.clusters, isAnother) {
+		if !ssh.IsForOneLogin && d.isFurtherPlainCluster(c) {
 			d.notes.add(w.label(), "has other bastions or known hosts than the hosts before it, so it begins the cluster @"+c.name)
 		}
 
+		h := &host{name: takeUniqueName(hostName(w), takenNames), address: to.address, user: to.user, keys: to.keys, roles: w.Roles}
+		hostOnMachine[id] = h
 		c.add(h, to)
 	}
 
@@ -139,22 +148,32 @@ func (d *Draft) Add(ctx context.Context, ssh *SSH, name string, wanted []Wanted)
 	return nil
 }
 
+// isFurtherPlainCluster reports whether c is a new, still empty cluster of plain hosts, and the draft already has another one.
+func (d *Draft) isFurtherPlainCluster(c *cluster) bool {
+	if c.isALS || len(c.hosts) > 0 {
+		return false
+	}
+	return slices.ContainsFunc(d.clusters, func(other *cluster) bool { return other != c && !other.isALS })
+}
+
 var notInName = regexp.MustCompile(`[^a-z0-9._-]+`)
 
-// maxName leaves room for a number behind a name.
+// maxName is the longest name for a host. It is short enough that takeUniqueName can still append a number.
 const maxName = 58
 
-// hostName returns a name that the config accepts for a host.
+// hostName returns a name for a host that the config accepts. A reserved word, or a name that begins with no letter, gets a prefix.
 func hostName(w Wanted) string {
 	name := notInName.ReplaceAllString(hostform.Host{Host: w.label()}.Name(), "-")
-	if slices.Contains([]string{"all", "core", "localhost", "localhost."}, name) || name[0] < 'a' || name[0] > 'z' {
+	isReserved := slices.Contains([]string{"all", "core", "localhost", "localhost."}, name)
+	beginsWithLetter := 'a' <= name[0] && name[0] <= 'z'
+	if isReserved || !beginsWithLetter {
 		name = "host-" + name
 	}
 	return name[:min(len(name), maxName)]
 }
 
-// unique returns a name that isn't taken yet, and takes it.
-func unique(name string, taken map[string]bool) string {
+// takeUniqueName returns name, with a number if the name is taken, and marks the result as taken.
+func takeUniqueName(name string, taken map[string]bool) string {
 	free := name
 	for n := 2; taken[free]; n++ {
 		free = name + "-" + strconv.Itoa(n)
@@ -163,11 +182,13 @@ func unique(name string, taken map[string]bool) string {
 	return free
 }
 
-// clusterFor returns the cluster that a host belongs in, and adds it if it is new.
+// clusterFor returns the cluster that a host belongs in: one of plain hosts with the same bastions and known_hosts. If there is none, or if
+// the host is a core, it adds a cluster with the given name, or with a default name.
 func (d *Draft) clusterFor(name string, w Wanted, to route) *cluster {
 	taken := map[string]bool{}
 	for _, c := range d.clusters {
-		if !w.IsCore && !c.isALS && c.knownHosts == to.knownHosts && slices.EqualFunc(c.via, to.via, bastion.equals) {
+		arePlainHosts := !w.IsCore && !c.isALS
+		if arePlainHosts && c.knownHosts == to.knownHosts && slices.EqualFunc(c.via, to.via, bastion.equals) {
 			return c
 		}
 		taken[c.name] = true
@@ -177,11 +198,12 @@ func (d *Draft) clusterFor(name string, w Wanted, to route) *cluster {
 		name = cmp.Or(name, "als")
 	}
 
-	c := &cluster{name: unique(cmp.Or(name, "servers"), taken), knownHosts: to.knownHosts, via: to.via, isALS: w.IsCore}
+	c := &cluster{name: takeUniqueName(cmp.Or(name, "servers"), taken), knownHosts: to.knownHosts, via: to.via, isALS: w.IsCore}
 	d.clusters = append(d.clusters, c)
 	return c
 }
 
+// add appends a host to the cluster. It marks the host as untrusted if known_hosts lacks a key for the host or for one of its bastions.
 func (c *cluster) add(h *host, to route) {
 	c.hosts = append(c.hosts, h)
 	addresses := []string{h.address}
@@ -197,7 +219,7 @@ func (c *cluster) add(h *host, to route) {
 	}
 }
 
-// Summary says what the config has, such as "@servers with web1 and web2".
+// Summary says what the config contains, such as "the cluster @servers with web1 and web2".
 func (d *Draft) Summary() string {
 	var parts []string
 	for _, c := range d.clusters {
@@ -215,8 +237,8 @@ func (d *Draft) Summary() string {
 	return strings.Join(parts, ", and ")
 }
 
-// Untrusted returns the clusters that have a host whose key isn't known, each with a sentence about those hosts. The other nodes of an
-// ALS cluster are unknown until its core has answered.
+// Untrusted returns the clusters that have a host whose key isn't known, each with a sentence about those hosts. An ALS cluster is always
+// among them, because its other nodes are unknown until its core has answered.
 func (d *Draft) Untrusted() (clusters, sentences []string) {
 	for _, c := range d.clusters {
 		switch {
@@ -233,10 +255,11 @@ func (d *Draft) Untrusted() (clusters, sentences []string) {
 	return clusters, sentences
 }
 
-// FirstCommand returns the words of the command that gives a first answer.
+// FirstCommand returns the command that a person should try first with the new config, without "alsbot".
 func (d *Draft) FirstCommand() string {
 	command := "os status"
-	if !slices.ContainsFunc(d.clusters, func(c *cluster) bool { return !c.isALS }) {
+	hasPlainHosts := slices.ContainsFunc(d.clusters, func(c *cluster) bool { return !c.isALS })
+	if !hasPlainHosts {
 		command = "status"
 	}
 	if len(d.clusters) > 1 {

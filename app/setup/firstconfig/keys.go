@@ -13,7 +13,7 @@ import (
 
 // This file takes over the keys that ssh tries for a host.
 
-// keys has either one file or identities. With neither, alsbot uses the agent at SSH_AUTH_SOCK.
+// keys says how to log in: with either one key file, or identities. With neither, alsbot uses the agent at SSH_AUTH_SOCK.
 type keys struct {
 	file       string
 	identities *executor.Identities
@@ -22,42 +22,56 @@ type keys struct {
 // defaultKey matches the keys that ssh tries if its config names none. Most of them don't exist.
 var defaultKey = regexp.MustCompile(`^~/\.ssh/id_(rsa|dsa|ecdsa|ed25519|xmss)(_sk)?$`)
 
-// keysOf returns the simplest setting with which alsbot tries the keys that ssh tries.
+// keysOf returns the simplest setting with which alsbot tries the same keys as ssh. options are those that ssh got for the host.
+// The notes are about keys that can't be taken over.
 func keysOf(set settings, options []option) (_ keys, notes []string) {
-	missing := func(file string) { notes = append(notes, notTakenOver("the key "+file, "that file wasn't found")) }
-	for _, o := range options {
-		if o.flag == 'i' && !exists(set.path(o.value)) { // `ssh -G` doesn't print such a file.
-			missing(set.path(o.value))
-		}
+	files, missing := keyFilesOf(set, options)
+	for _, file := range missing {
+		notes = append(notes, notTakenOver("the key "+file, "that file wasn't found"))
 	}
 
-	ids := executor.Identities{Only: set.one("identitiesonly") == "yes", Agent: agentOf(set)}
-	for _, named := range slices.Concat(set["certificatefile"], set["identityfile"]) {
-		file := set.path(named)
-		if !exists(file) && exists(file+".pub") { // ssh looks for such a key in the agent.
-			file += ".pub"
-		}
-
-		switch {
-		case named == "none", slices.Contains(ids.Files, file):
-		case exists(file):
-			ids.Files = append(ids.Files, file)
-		case !defaultKey.MatchString(named):
-			missing(file)
-		}
-	}
-
+	ids := executor.Identities{Files: files, Only: set.first("identitiesonly") == "yes", Agent: agentOf(set)}
+	needsFiles := ids.Only || ids.Agent == "none"
+	usesDefaultAgent := ids.Agent == ""
+	hasNoAgent := usesDefaultAgent && os.Getenv("SSH_AUTH_SOCK") == ""
 	switch {
-	case len(ids.Files) == 0 && (ids.Only || ids.Agent == "none"):
+	case len(files) == 0 && needsFiles:
 		return keys{}, append(notes, "IdentitiesOnly and IdentityAgent aren't taken over, because they leave no key")
-	case ids.Agent != "":
-	case len(ids.Files) == 0:
+	case len(files) == 0 && usesDefaultAgent:
 		return keys{}, notes
-	case len(ids.Files) == 1 && os.Getenv("SSH_AUTH_SOCK") == "":
-		return keys{file: ids.Files[0]}, notes
+	case len(files) == 1 && hasNoAgent:
+		return keys{file: files[0]}, notes
 	}
 
 	return keys{identities: &ids}, notes
+}
+
+// keyFilesOf returns the certificates and key files that ssh tries for a host: those that exist, and those that are missing.
+// ssh's default keys never count as missing.
+func keyFilesOf(set settings, options []option) (files, missing []string) {
+	for _, o := range options {
+		if o.flag == 'i' && !exists(set.path(o.value)) { // `ssh -G` doesn't print such a file.
+			missing = append(missing, set.path(o.value))
+		}
+	}
+
+	for _, named := range slices.Concat(set["certificatefile"], set["identityfile"]) {
+		file := set.path(named)
+		if !exists(file) && exists(file+".pub") { // ssh then takes the private key from the agent.
+			file += ".pub"
+		}
+		if named == "none" || slices.Contains(files, file) {
+			continue
+		}
+
+		if exists(file) {
+			files = append(files, file)
+		} else if !defaultKey.MatchString(named) {
+			missing = append(missing, file)
+		}
+	}
+
+	return files, missing
 }
 
 func exists(file string) bool {
@@ -65,7 +79,7 @@ func exists(file string) bool {
 	return err == nil
 }
 
-// agentOf returns ssh's IdentityAgent as a value of identities.agent.
+// agentOf returns ssh's IdentityAgent as a value of identities.agent: "" for the default agent, "none", or the path of a socket.
 func agentOf(set settings) string {
 	socket := strings.Join(set["identityagent"], "")
 	switch socket {
@@ -81,25 +95,30 @@ func agentOf(set settings) string {
 	return set.path(socket)
 }
 
-// keyNotes says what may keep alsbot from logging in with some keys. It reads the same keys only once.
+// keyNotes says what may keep alsbot from logging in with some keys. It reads the same keys only once, also if many hosts use them.
 func (s *SSH) keyNotes(ctx context.Context, k keys) []string {
 	if s.IsForOneLogin {
 		return nil
 	}
 
 	target := executor.Target{IdentityFile: k.file}.Offering(k.identities)
-	notes, _ := s.notesOfKeys.LoadOrStore(target, sync.OnceValue(func() []string {
-		login, err := target.Login(ctx)
-		switch {
-		case err != nil && k == keys{}:
-			return []string{"no key was found, and alsbot can't use passwords or Kerberos. Set identity_file, or add a key to an SSH agent"}
-		case err != nil:
-			return []string{"alsbot can't log in yet: " + err.Error()}
-		case login.Agent != "" && (k.identities == nil || k.identities.Agent == ""):
-			return append(login.Warnings, "alsbot uses your SSH agent, so start alsbot from a shell that has the agent")
-		}
-		return login.Warnings
-	}))
+	readOnce, _ := s.notesOfKeys.LoadOrStore(target, sync.OnceValue(func() []string { return readKeyNotes(ctx, target, k) }))
+	return readOnce.(func() []string)()
+}
 
-	return notes.(func() []string)()
+// readKeyNotes loads the keys k, which target offers, and returns a note for each problem with them.
+func readKeyNotes(ctx context.Context, target executor.Target, k keys) []string {
+	login, err := target.Login(ctx)
+	if err != nil {
+		if k == (keys{}) {
+			return []string{"no key was found, and alsbot can't use passwords or Kerberos. Set identity_file, or add a key to an SSH agent"}
+		}
+		return []string{"alsbot can't log in yet: " + err.Error()}
+	}
+
+	namesAgent := k.identities != nil && k.identities.Agent != ""
+	if login.Agent != "" && !namesAgent {
+		return append(login.Warnings, "alsbot uses your SSH agent, so start alsbot from a shell that has the agent")
+	}
+	return login.Warnings
 }

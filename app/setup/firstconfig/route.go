@@ -21,22 +21,23 @@ type route struct {
 	notes                     []string
 }
 
-// bastion is a host on the way.
+// bastion is a jump host on the route to a host.
 type bastion struct {
 	user, address string
 	keys          keys
 }
 
-func (b bastion) host() string { return b.user + "@" + b.address }
+func (b bastion) userAtAddress() string { return b.user + "@" + b.address }
 
 func (b bastion) equals(other bastion) bool {
-	return b.host() == other.host() && b.keys.text() == other.keys.text()
+	return b.userAtAddress() == other.userAtAddress() && b.keys.text() == other.keys.text()
 }
 
+// viaText returns bastions as the config's `via` has them: user@address, separated by commas.
 func viaText(via []bastion) string {
 	var hosts []string
 	for _, b := range via {
-		hosts = append(hosts, b.host())
+		hosts = append(hosts, b.userAtAddress())
 	}
 	return strings.Join(hosts, ",")
 }
@@ -46,11 +47,12 @@ type leftOutError string
 
 func (l leftOutError) Error() string { return string(l) }
 
-// maxBastions ends a config in which a bastion is reached through itself.
+// maxBastions limits how deeply bastions may be nested. That ends the recursion for a bastion that is reached through itself.
 const maxBastions = 8
 
-// routeTo returns how ssh reaches a host, through at most room further bastions.
-func (s *SSH) routeTo(ctx context.Context, w Wanted, space int) (to route, err error) {
+// routeTo returns how ssh reaches a host. depthLeft is how many more levels of bastions may follow. The error is a leftOutError if alsbot
+// can't take that route.
+func (s *SSH) routeTo(ctx context.Context, w Wanted, depthLeft int) (to route, err error) {
 	set, refused, err := s.settingsOf(ctx, w)
 	if err != nil {
 		return to, err
@@ -60,9 +62,11 @@ func (s *SSH) routeTo(ctx context.Context, w Wanted, space int) (to route, err e
 		to.notes = append(to.notes, notTakenOver("the option "+o.name(), "the ssh of this machine refuses it for this host"))
 	}
 
-	to.address = net.JoinHostPort(set.one("hostname"), set.one("port"))
-	to.user = set.one("user")
-	if parsed, err := hostform.ParseOne(to.address); err != nil || parsed.User != "" || !hostform.IsUser(to.user) {
+	to.address = net.JoinHostPort(set.first("hostname"), set.first("port"))
+	to.user = set.first("user")
+	parsed, err := hostform.ParseOne(to.address)
+	isValidAddress := err == nil && parsed.User == ""
+	if !isValidAddress || !hostform.IsUser(to.user) {
 		return to, leftOutError("alsbot doesn't accept its user or its address, " + to.user + "@" + to.address)
 	}
 
@@ -70,21 +74,28 @@ func (s *SSH) routeTo(ctx context.Context, w Wanted, space int) (to route, err e
 	to.keys, fileNotes = keysOf(set, w.options())
 	to.notes = slices.Concat(to.notes, fileNotes, s.keyNotes(ctx, to.keys), unsupportedNotes(set, s.defaults))
 	to.knownHosts = chooseKnownHosts(&to, set)
-	isNotInherited := func(o option) bool { return o.flag != 'F' || slices.Contains(refused, o) }
-	hops, err := hopsOf(&to, set, slices.DeleteFunc(w.options(), isNotInherited))
+
+	var configFiles []option
+	for _, o := range w.options() {
+		if o.flag == 'F' && !slices.Contains(refused, o) {
+			configFiles = append(configFiles, o)
+		}
+	}
+
+	hops, err := hopsOf(&to, set, configFiles)
 	if err != nil {
 		return to, err
 	}
 
-	err = s.addBastions(ctx, &to, hops, space)
+	err = s.addBastions(ctx, &to, hops, depthLeft)
 	return to, err
 }
 
-// hopsOf returns the bastions of a ProxyCommand or a ProxyJump. As in ssh, those of a ProxyJump get the host's options -F, and only the
-// first one may have bastions of its own.
+// hopsOf returns the bastions of a host's ProxyCommand or ProxyJump, and may add a note to the route. As in ssh, the bastions of a
+// ProxyJump get configFiles, which are the host's options -F, and only the first bastion may have bastions of its own.
 func hopsOf(to *route, set settings, configFiles []option) (hops []Wanted, err error) {
-	if command := set.one("proxycommand"); command != "" {
-		f, forwards := forwarderTo(set.one("hostname"), set.one("port"), set.withTokens(command))
+	if command := set.first("proxycommand"); command != "" {
+		f, forwards := forwarderTo(set.first("hostname"), set.first("port"), set.withTokens(command))
 		if !forwards {
 			return nil, leftOutError("alsbot runs no ProxyCommand. It can use a bastion, which ssh calls ProxyJump")
 		}
@@ -94,7 +105,8 @@ func hopsOf(to *route, set settings, configFiles []option) (hops []Wanted, err e
 		return []Wanted{f.bastion}, nil
 	}
 
-	for i, text := range strings.FieldsFunc(set.withTokens(set.one("proxyjump")), func(r rune) bool { return r == ',' }) {
+	jumps := strings.FieldsFunc(set.withTokens(set.first("proxyjump")), func(r rune) bool { return r == ',' })
+	for i, text := range jumps {
 		hop := Wanted{before: configFiles}
 		if hop.Host, err = hostform.ParseOne(strings.TrimPrefix(text, "ssh://")); err != nil {
 			return nil, leftOutError("its bastion " + text + " " + err.Error())
@@ -108,40 +120,43 @@ func hopsOf(to *route, set settings, configFiles []option) (hops []Wanted, err e
 	return hops, nil
 }
 
-func (s *SSH) addBastions(ctx context.Context, to *route, hops []Wanted, space int) error {
+// addBastions finds the route to each hop, and appends the hop to to.via, after the hop's own bastions. It also takes over the hop's notes.
+func (s *SSH) addBastions(ctx context.Context, to *route, hops []Wanted, depthLeft int) error {
 	for _, hop := range hops {
-		if space == 0 {
+		if depthLeft == 0 {
 			return leftOutError("its bastions are reached through each other")
 		}
 
-		through, err := s.routeTo(ctx, hop, space-1)
+		hopRoute, err := s.routeTo(ctx, hop, depthLeft-1)
 		if err != nil {
 			return err
 		}
-		if !hostform.IsUserBeforeHost(through.user) {
+		if !hostform.IsUserBeforeHost(hopRoute.user) {
 			return leftOutError("the login name at its bastion has a space, a comma or a colon")
 		}
 
-		for _, note := range through.notes {
+		for _, note := range hopRoute.notes {
 			if !slices.Contains(to.notes, note) {
 				to.notes = append(to.notes, "for the bastion "+hop.label()+", "+note)
 			}
 		}
 
-		to.via = append(append(to.via, through.via...), bastion{through.user, through.address, through.keys})
+		to.via = append(to.via, hopRoute.via...)
+		to.via = append(to.via, bastion{hopRoute.user, hopRoute.address, hopRoute.keys})
 	}
 
-	// An inventory often gives all hosts one bastion, and lists that bastion too. It needs no way through itself.
+	// An inventory often gives all hosts one bastion, and lists that bastion as a host too. The bastion needs no route through itself.
 	if last := len(to.via) - 1; last >= 0 && to.via[last].equals(bastion{to.user, to.address, to.keys}) {
 		to.via = to.via[:last]
 	}
 	return nil
 }
 
-// chooseKnownHosts returns the first of ssh's files that has the host's key, or else the file in which ssh would add it.
+// chooseKnownHosts returns the first of ssh's known_hosts files that contains the host's key, or else the file to which ssh would add the
+// key. If ssh keeps no host keys, it adds a note to the route.
 func chooseKnownHosts(to *route, set settings) string {
 	var files []string
-	for _, file := range strings.Fields(set.one("userknownhostsfile")) {
+	for _, file := range strings.Fields(set.first("userknownhostsfile")) {
 		if file != os.DevNull {
 			files = append(files, set.path(file))
 		}
@@ -152,7 +167,7 @@ func chooseKnownHosts(to *route, set settings) string {
 		files = []string{set.path("~/.ssh/known_hosts")}
 	}
 
-	for _, file := range slices.Concat(files, strings.Fields(set.one("globalknownhostsfile"))) {
+	for _, file := range slices.Concat(files, strings.Fields(set.first("globalknownhostsfile"))) {
 		if len(executor.KnownKeys(executor.Target{Addr: to.address, KnownHosts: file})) > 0 {
 			return file
 		}

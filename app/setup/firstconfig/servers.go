@@ -14,27 +14,31 @@ type Server struct {
 	Name, Address, User, Via string
 	Roles                    []string
 	IsCore                   bool
-	// KeyFile is the service's key for the server. It is "" for that of its cluster.
+	// KeyFile is the service's key for the server, or "" if the server uses its cluster's key.
 	KeyFile string
 }
 
 // ID identifies the server's machine.
 func (s Server) ID() machine.ID { return machine.IDOf(s.Address, s.Via) }
 
-// Entry returns the server as an element of `hosts`, in a cluster with a login. Without groups from an inventory, web1 and web2 get the
-// role web.
+// Entry returns the server as a YAML element of `hosts`, for a cluster whose user is login. A server without roles from an inventory gets
+// one from its name, if that ends in a number: web1 and web2 get the role web.
 func (s Server) Entry(login string) string {
 	h := &host{name: s.Name, address: s.Address, user: s.User, roles: s.Roles, keys: keys{file: s.KeyFile}}
+
 	short, _, _ := strings.Cut(s.Name, ".")
-	if stem := strings.TrimRight(short, "0123456789"); len(h.roles) == 0 && stem != short && !strings.HasPrefix(stem, "ip-") {
+	stem := strings.TrimRight(short, "0123456789")
+	isNumbered := stem != short && !strings.HasPrefix(stem, "ip-") // A name such as ip-10-0-0-1 says nothing about the role.
+	if len(h.roles) == 0 && isNumbered {
 		h.roles = withRoles(nil, []string{stem})
 	}
+
 	return h.text(login, onlyAgent)
 }
 
-// CommonestUser returns the login that most of some servers have.
+// CommonestUser returns the user that most of the servers have. servers must not be empty.
 func CommonestUser(servers []Server) string {
-	return commonest(servers, func(s Server) string { return s.User })
+	return mostCommon(servers, func(s Server) string { return s.User })
 }
 
 // NameOf returns the name in the config for a host as people give it to ssh.
@@ -54,5 +58,6 @@ func (d *Draft) Servers() (clusters [][]Server) {
 
 // IsOnlyName reports whether a plain host is named without a user, a port or an inventory.
 func (w Wanted) IsOnlyName() bool {
-	return !w.IsCore && w.Name == "" && len(w.Roles) == 0 && len(w.options()) == 0
+	isFromInventory := w.Name != "" || len(w.Roles) > 0
+	return !w.IsCore && !isFromInventory && len(w.options()) == 0
 }

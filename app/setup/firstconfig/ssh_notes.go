@@ -7,7 +7,8 @@ import (
 
 // This file names the settings of ssh that decide how a host is reached, and that alsbot's config has no key for.
 
-// unsupported has those settings, with what alsbot does instead. GSSAPIAuthentication is missing, because Debian turns it on for everybody.
+// unsupported lists those settings, with what alsbot does instead. GSSAPIAuthentication isn't listed, because Debian turns it on for
+// everybody.
 var unsupported = []struct{ names, instead string }{
 	{"HostKeyAlias", "alsbot looks the host key up under the address"},
 	{"KnownHostsCommand VerifyHostKeyDNS NoHostAuthenticationForLocalhost", "alsbot trusts only the host keys in known_hosts"},
@@ -28,9 +29,10 @@ const (
 	checksHostKeys = "alsbot always checks host keys"
 )
 
+// notTakenOver returns the note that a setting isn't taken over. instead says what alsbot does, or what the person can do.
 func notTakenOver(name, instead string) string { return name + " isn't taken over: " + instead }
 
-// unsupportedNotes returns a note for each such setting that differs from ssh's default.
+// unsupportedNotes returns a note for each setting of ssh that alsbot doesn't support, and that differs from ssh's default.
 func unsupportedNotes(set, defaults settings) (notes []string) {
 	for _, group := range unsupported {
 		for name := range strings.FieldsSeq(group.names) {
@@ -40,10 +42,10 @@ func unsupportedNotes(set, defaults settings) (notes []string) {
 		}
 	}
 
-	if methods := set.one("preferredauthentications"); methods != "" && !strings.HasPrefix(methods, "publickey") {
+	if methods := set.first("preferredauthentications"); methods != "" && !strings.HasPrefix(methods, "publickey") {
 		notes = append(notes, notTakenOver("PreferredAuthentications", onlyKeys))
 	}
-	if set.one("stricthostkeychecking") == "false" {
+	if set.first("stricthostkeychecking") == "false" {
 		notes = append(notes, notTakenOver("StrictHostKeyChecking no", checksHostKeys))
 	}
 

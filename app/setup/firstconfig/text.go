@@ -15,7 +15,7 @@ import (
 // Paths are where alsbot keeps its own files.
 type Paths struct{ Store, Socket string }
 
-const beginning = `# alsbot's config, written by "alsbot init". config.example.yaml explains every setting.
+const headTemplate = `# alsbot's config, written by "alsbot init". config.example.yaml explains every setting.
 # After a change, run "alsbot check" and "alsbot reload".
 
 # The socket through which the command line reaches alsbot, and alsbot's records.
@@ -44,7 +44,7 @@ const healthCheck = `    # alsbot updates one host at a time, and continues only
     #   healthy: [{name: nginx runs, run: [systemctl, is-active, nginx], patience: 5m}]
 `
 
-const backupSources = `    # "backup" saves these databases and paths, and "restore" brings them back: see docs/host-backups.md.
+const backupTemplate = `    # "backup" saves these databases and paths, and "restore" brings them back: see docs/host-backups.md.
     # backup:
     #   fetch: /mnt/nas/alsbot   # copies that outlast the hosts
     #   age_recipients: [age1…]  # their key, from "age-keygen -o backup.key"; or write "encrypt: false"
@@ -54,7 +54,7 @@ const backupSources = `    # "backup" saves these databases and paths, and "rest
     #     - {postgresql: all, on: %s}
 `
 
-const schedules = `
+const tailTemplate = `
 # Commands that run by themselves, without approval. The times are in UTC.
 # schedules:
 #   - {name: %s, cluster: %s, cron: "30 6 * * *", command: %s}
@@ -67,24 +67,26 @@ const schedules = `
 #     on: [daily, failed, lost, unconfirmed, missed, overdue, unreachable, roles_down, problem]
 `
 
-// Text returns the config.
-func (d *Draft) Text(own Paths) []byte {
-	text := fmt.Appendf(nil, beginning, yamledit.Scalar(own.Store), yamledit.Scalar(own.Socket))
+// Text returns the config as YAML with comments. paths says where alsbot keeps its own files.
+func (d *Draft) Text(paths Paths) []byte {
+	text := fmt.Appendf(nil, headTemplate, yamledit.Scalar(paths.Store), yamledit.Scalar(paths.Socket))
 	for _, c := range d.clusters {
 		text = append(text, c.text()...)
 	}
+
 	first := d.clusters[0]
 	if first.isALS {
-		return fmt.Appendf(text, schedules, "backup", yamledit.Scalar(first.name), "export cluster")
+		return fmt.Appendf(text, tailTemplate, "backup", yamledit.Scalar(first.name), "export cluster")
 	}
-	return fmt.Appendf(text, schedules, "updates", yamledit.Scalar(first.name), "os status")
+	return fmt.Appendf(text, tailTemplate, "updates", yamledit.Scalar(first.name), "os status")
 }
 
+// text returns the cluster as an element of `clusters`. The user and the keys that most hosts have become those of the cluster.
 func (c *cluster) text() string {
-	login := commonest(c.hosts, func(h *host) string { return h.user })
-	key := commonest(c.hosts, func(h *host) string { return h.keys.text() })
-	var b strings.Builder
-	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
+	login := mostCommon(c.hosts, func(h *host) string { return h.user })
+	keysText := mostCommon(c.hosts, func(h *host) string { return h.keys.text() })
+	var out strings.Builder
+	line := func(format string, args ...any) { fmt.Fprintf(&out, format+"\n", args...) }
 	line("  - name: %s    # Commands name it as @%s.", yamledit.Scalar(c.name), c.name)
 
 	if c.isALS {
@@ -95,8 +97,8 @@ func (c *cluster) text() string {
 		line("    user: %s    # This user needs sudo without a password.", yamledit.Scalar(login))
 	}
 
-	if key != onlyAgent {
-		line("    %s", key)
+	if keysText != onlyAgent {
+		line("    %s", keysText)
 	}
 
 	line("    known_hosts: %s", yamledit.Scalar(c.knownHosts))
@@ -104,57 +106,59 @@ func (c *cluster) text() string {
 		line("    via:    # The bastions, the nearest first.")
 	}
 
-	for _, one := range c.via {
-		if one.keys.text() == key {
-			line("      - %s", yamledit.Scalar(one.host()))
+	for _, hop := range c.via {
+		if hop.keys.text() == keysText {
+			line("      - %s", yamledit.Scalar(hop.userAtAddress()))
 		} else {
-			line("      - {host: %s, %s}", yamledit.Scalar(one.host()), one.keys.text())
+			line("      - {host: %s, %s}", yamledit.Scalar(hop.userAtAddress()), hop.keys.text())
 		}
 	}
 
 	if c.isALS {
-		return b.String()
+		return out.String()
 	}
 
 	line("    hosts:    # alsbot updates them in this order.")
 	for _, h := range c.hosts {
-		line("      - %s", h.text(login, key))
+		line("      - %s", h.text(login, keysText))
 	}
 
-	return b.String() + oldKernels + healthCheck + fmt.Sprintf(backupSources, yamledit.Scalar(c.hosts[0].name))
+	return out.String() + oldKernels + healthCheck + fmt.Sprintf(backupTemplate, yamledit.Scalar(c.hosts[0].name))
 }
 
-// text returns a host's entry, with only what differs from its name and from its cluster.
-func (h *host) text(login, key string) string {
+// text returns a host's element of `hosts`, with only what differs from the host's name and from its cluster. login is the cluster's user,
+// and clusterKeys is the cluster's keys as keys.text returns them.
+func (h *host) text(login, clusterKeys string) string {
 	address := h.address
-	if name, port, _ := net.SplitHostPort(address); port == "22" && !strings.Contains(name, ":") {
+	name, port, _ := net.SplitHostPort(address)
+	if isIPv6 := strings.Contains(name, ":"); port == "22" && !isIPv6 {
 		address = name
 	}
 
-	var keys []string
-	add := func(key, value string, isNeeded bool) {
-		if isNeeded {
-			keys = append(keys, key+": "+value)
-		}
+	var fields []string
+	if address != h.name {
+		fields = append(fields, "address: "+yamledit.Scalar(address))
+	}
+	if h.user != login {
+		fields = append(fields, "user: "+yamledit.Scalar(h.user))
+	}
+	if hostKeys := h.keys.text(); hostKeys != clusterKeys {
+		fields = append(fields, hostKeys)
+	}
+	if len(h.roles) > 0 {
+		fields = append(fields, "roles: "+yamledit.List(h.roles...))
 	}
 
-	add("address", yamledit.Scalar(address), address != h.name)
-	add("user", yamledit.Scalar(h.user), h.user != login)
-	if own := h.keys.text(); own != key {
-		keys = append(keys, own)
-	}
-
-	add("roles", yamledit.List(h.roles...), len(h.roles) > 0)
-	if len(keys) == 0 {
+	if len(fields) == 0 {
 		return yamledit.Scalar(h.name)
 	}
-	return "{name: " + yamledit.Scalar(h.name) + ", " + strings.Join(keys, ", ") + "}"
+	return "{name: " + yamledit.Scalar(h.name) + ", " + strings.Join(fields, ", ") + "}"
 }
 
-// onlyAgent asks for the keys of the agent, which a cluster gets without any setting.
+// onlyAgent is the setting that uses only the keys of the SSH agent. A cluster without any setting does the same.
 const onlyAgent = "identities: {}"
 
-// text returns the keys as one entry of a map.
+// text returns the keys as one entry of a YAML map: identity_file or identities.
 func (k keys) text() string {
 	if k.file != "" {
 		return "identity_file: " + yamledit.Scalar(k.file)
@@ -177,11 +181,12 @@ func (k keys) text() string {
 	return "identities: {" + strings.Join(parts, ", ") + "}"
 }
 
-// commonest returns the value that most hosts have.
-func commonest[Host any](hosts []Host, valueOf func(Host) string) string {
+// mostCommon returns the value that most of the hosts have. In a tie, the earlier host wins. hosts must not be empty.
+func mostCommon[Host any](hosts []Host, valueOf func(Host) string) string {
 	count := map[string]int{}
 	for _, h := range hosts {
 		count[valueOf(h)]++
 	}
-	return valueOf(slices.MaxFunc(hosts, func(a, b Host) int { return cmp.Compare(count[valueOf(a)], count[valueOf(b)]) }))
+	typical := slices.MaxFunc(hosts, func(a, b Host) int { return cmp.Compare(count[valueOf(a)], count[valueOf(b)]) })
+	return valueOf(typical)
 }

@@ -6,19 +6,21 @@ import (
 	"strings"
 )
 
-// This file has the values of Ansible's variables. Of Jinja, it knows only {{ name }}.
+// This file reads the values of Ansible's variables. Of Jinja, Ansible's template language, it knows only {{ name }}.
 
 type variables map[string]text
 
-// text is a string, a number or a boolean. Ansible wraps a string that came from a plugin, and one that is encrypted.
+// text is a string, a number or a boolean from Ansible's JSON.
+// Ansible wraps a string in an object if it came from a plugin, or is encrypted.
 type text string
 
-// unknownValue stands for a value that only Ansible can work out. It looks like a template, which is another such value.
+// unknownValue stands for a value that only Ansible can work out. It has the form of a template, so isUnknown recognizes both.
 const unknownValue = "{{}}"
 
+// isUnknown reports whether a value contains a template or unknownValue, so that only Ansible can work it out.
 func isUnknown(value string) bool { return strings.Contains(value, "{{") }
 
-// UnmarshalJSON implements json.Unmarshaler.
+// UnmarshalJSON implements json.Unmarshaler. An encrypted string, a list and any other object become unknownValue.
 func (t *text) UnmarshalJSON(raw []byte) error {
 	var value any
 	if err := json.Unmarshal(raw, &value); err != nil {
@@ -48,20 +50,21 @@ var (
 	secretName = regexp.MustCompile(`(?i)passw|passphrase|secret|token|(^|_)(pass|pwd?)($|_)|private_key$`)
 )
 
-// filled returns a value with its plain variables filled in. Any other expression becomes unknownValue, and so does a variable that is
-// named like a secret, because the result may be printed.
-func (v variables) filled(value text) string {
-	lookups := 100 // This ends variables that refer to each other.
+// expand returns a value with each {{ name }} replaced by that variable. Any other expression becomes unknownValue. So does a variable that
+// is named like a secret, because the result may be printed.
+func (v variables) expand(value text) string {
+	lookupsLeft := 100 // The limit ends the recursion for variables that refer to each other.
 	var fill func(string) string
 	fill = func(value string) string {
-		if strings.Contains(value, "{%") || strings.Contains(value, "{#") {
+		if strings.Contains(value, "{%") || strings.Contains(value, "{#") { // These begin Jinja's statements and comments.
 			return unknownValue
 		}
 
-		return expression.ReplaceAllStringFunc(value, func(found string) string {
-			name := strings.TrimSpace(found[2 : len(found)-2])
+		return expression.ReplaceAllStringFunc(value, func(match string) string {
+			lookupsLeft--
+			name := strings.TrimSpace(match[len("{{") : len(match)-len("}}")])
 			inner, isSet := v[name]
-			if lookups--; !isSet || lookups < 0 || secretName.MatchString(name) {
+			if !isSet || lookupsLeft < 0 || secretName.MatchString(name) {
 				return unknownValue
 			}
 			return fill(string(inner))

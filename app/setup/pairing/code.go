@@ -15,6 +15,7 @@ const (
 
 type code string
 
+// newCode returns a random code. It draws random text, and keeps only the allowed letters, so that each letter is equally likely.
 func newCode() code {
 	var letters []rune
 	for len(letters) < codeLength {
@@ -27,9 +28,11 @@ func newCode() code {
 	return code(letters[:codeLength])
 }
 
+// String returns the code as people see it, with a hyphen in the middle.
 func (c code) String() string { return string(c[:codeLength/2] + "-" + c[codeLength/2:]) }
 
-// matches ignores case and the hyphen.
+// matches reports whether a person typed this code. It ignores case and hyphens.
 func (c code) matches(typed string) bool {
-	return subtle.ConstantTimeCompare([]byte(c), []byte(strings.ToLower(strings.ReplaceAll(typed, "-", "")))) == 1
+	normalized := strings.ToLower(strings.ReplaceAll(typed, "-", ""))
+	return subtle.ConstantTimeCompare([]byte(c), []byte(normalized)) == 1
 }

@@ -10,11 +10,11 @@ import (
 	"alsbot/bot/slackapi"
 )
 
-// inQuery restores the signs that a URL's query may contain. It writes blanks in the form that every decoder knows.
+// inQuery undoes the escaping of the characters that a URL's query may contain. It writes blanks as %20, which every decoder knows.
 var inQuery = strings.NewReplacer("%3A", ":", "%2C", ",", "%2F", "/", "+", "%20")
 
 // Link returns the URL that creates the Slack app from the default manifest.
-// To be short, it leaves out the long description, and the manifest's version, which is Slack's default.
+// To keep the URL short, it leaves out the long description, and the manifest's version, which is Slack's default.
 func Link() (string, error) {
 	text, err := slackapi.Manifest(slash, mode)
 	if err != nil {

@@ -19,8 +19,8 @@ import (
 const Lifetime = 10 * time.Minute
 
 const (
-	maxWrongCodes = 10               // After this many wrong codes, from whomever, the right one no longer works.
-	tryLimit      = 30 * time.Second // The calls of Slack for one try may take this long.
+	maxWrongCodes = 10               // After this many wrong codes, from whomever, the right code no longer works.
+	tryTimeout    = 30 * time.Second // The calls to Slack for one typed command may take this long.
 )
 
 // These are the config's defaults.
@@ -37,10 +37,10 @@ type Team struct {
 	Workspace   string   // Workspace is the workspace's name.
 	Channel     string   // Channel is the channel's ID.
 	ChannelName string   // ChannelName has no #. It is the ID if Slack hides the name.
-	People      []Person // People[0] has typed the code, and has mentioned the others. Each ID appears once.
+	People      []Person // People[0] typed the code, and mentioned the others. Each ID appears once.
 }
 
-// Person is a user or a user group. Name is safe for a terminal, and tells namesakes apart.
+// Person is a user or a user group. Name is safe to print on a terminal, and differs between people with the same name.
 type Person struct{ ID, Name string }
 
 // Session is a connection to Slack that waits for one code. It isn't safe for concurrent use.
@@ -49,11 +49,12 @@ type Session struct {
 	code        code
 	expires     time.Time
 	wrongCodes  int
-	stopRefusal context.CancelFunc // is nil until Wait has returned
+	stopRefusal context.CancelFunc // stopRefusal is nil until Wait has returned.
 	refusal     sync.WaitGroup
 }
 
-// Connect checks the two tokens of cfg, and connects to Slack. APIURL may be empty. An error gives cause and fix, and never has a token.
+// Connect checks the two tokens of cfg, and connects to Slack. cfg.APIURL may be empty. An error gives the cause and the fix, and never
+// contains a token.
 func Connect(ctx context.Context, cfg config.Slack) (*Session, error) {
 	cfg.Mode, cfg.Command = mode, slash
 	cfg.APIURL = cmp.Or(cfg.APIURL, apiURL)
@@ -67,9 +68,9 @@ func Connect(ctx context.Context, cfg config.Slack) (*Session, error) {
 // Line returns what the person has to type in Slack, without the mentions.
 func (s *Session) Line() string { return slash + " " + setupchat.Verb + " " + s.code.String() }
 
-// Wait returns the team of the first try that counts. tell gets whole sentences about the other tries, and warnings about the channel.
-// However Wait ends, the code no longer works afterwards.
-func (s *Session) Wait(ctx context.Context, tell func(string)) (Team, error) {
+// Wait waits until somebody types the right line in Slack, and returns the team that the line names. It calls show with whole sentences
+// about the failed tries, and with warnings about the channel. However Wait ends, the code no longer works afterwards.
+func (s *Session) Wait(ctx context.Context, show func(string)) (Team, error) {
 	if s.stopRefusal != nil {
 		return Team{}, errors.New("the code works only once. " + forNewCode)
 	}
@@ -80,40 +81,42 @@ func (s *Session) Wait(ctx context.Context, tell func(string)) (Team, error) {
 		case <-ctx.Done():
 		case <-time.After(time.Until(s.expires)):
 		case command := <-s.slack.Commands():
-			team, err := s.try(ctx, command, tell)
+			team, err := s.try(ctx, command, show)
 			switch {
-			case ctx.Err() != nil:
+			case ctx.Err() != nil: // The loop ends.
 			case err == nil:
 				return team, nil
 			case s.wrongCodes >= maxWrongCodes:
 				err = fmt.Errorf("the code no longer works, because %d wrong codes were typed in Slack. %s", maxWrongCodes, forNewCode)
-				s.answer(ctx, command, prose.Sentence(err.Error()), tell)
+				s.answer(ctx, command, prose.Sentence(err.Error()), show)
 				return Team{}, err
 			default:
 				why := err.Error() + ". Then type the line again."
-				tell("A try in Slack didn't count: " + why)
-				s.answer(ctx, command, "Nothing changed: "+why, tell)
+				show("A try in Slack didn't count: " + why)
+				s.answer(ctx, command, "Nothing changed: "+why, show)
 			}
 		}
 	}
 
-	return Team{}, cmp.Or(ctx.Err(), s.expired())
+	return Team{}, cmp.Or(ctx.Err(), s.expiredError())
 }
 
-func (s *Session) expired() error {
+// expiredError says that the code expired. If the connection to Slack is down, it says that too.
+func (s *Session) expiredError() error {
 	if err := s.slack.Ready(); err != nil {
 		return fmt.Errorf("the code has expired, and alsbot is %w. %s", err, forNewCode)
 	}
 	return fmt.Errorf("the code has expired after %.0f minutes. %s", Lifetime.Minutes(), forNewCode)
 }
 
-func (s *Session) answer(ctx context.Context, command setupchat.Command, text string, tell func(string)) {
+// answer replies to a command in Slack. If that fails, it reports the failure through show.
+func (s *Session) answer(ctx context.Context, command setupchat.Command, text string, show func(string)) {
 	if err := s.slack.Answer(ctx, command, text); err != nil && ctx.Err() == nil {
-		tell(fmt.Sprintf("The answer didn't reach Slack: %v.", err))
+		show(fmt.Sprintf("The answer didn't reach Slack: %v.", err))
 	}
 }
 
-// refuseUntilClosed answers all further commands in the background.
+// refuseUntilClosed answers all further commands with a refusal, in the background, until Close is called.
 func (s *Session) refuseUntilClosed(ctx context.Context) {
 	ctx, s.stopRefusal = context.WithCancel(context.WithoutCancel(ctx))
 	s.refusal.Go(func() {
@@ -122,14 +125,15 @@ func (s *Session) refuseUntilClosed(ctx context.Context) {
 			case <-ctx.Done():
 				return
 			case command := <-s.slack.Commands():
-				// The terminal has moved on, so a failure has no reader.
+				// Nobody would read a failure here, because the terminal shows the next steps by now.
 				_ = s.slack.Answer(ctx, command, "Nothing changed: alsbot isn't running yet, and the code no longer works. Continue in the terminal.")
 			}
 		}
 	})
 }
 
-// Close disconnects from Slack. Call it before the service starts, or the service gets only some commands. A second call does nothing.
+// Close disconnects from Slack. Call it before the service starts: Slack would otherwise send only some of the commands to the service.
+// A second call does nothing.
 func (s *Session) Close() {
 	if s.stopRefusal != nil {
 		s.stopRefusal()

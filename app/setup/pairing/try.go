@@ -12,12 +12,13 @@ import (
 	"alsbot/internal/text/printed"
 )
 
-// try returns the team that a command names, and confirms it in the channel. An error gives cause and fix.
-func (s *Session) try(ctx context.Context, command setupchat.Command, tell func(string)) (Team, error) {
-	ctx, cancel := context.WithTimeout(ctx, tryLimit)
+// try checks a command that somebody typed in Slack. If the code is right, it confirms that in the channel, and returns the team that the
+// command names. An error gives the cause and the fix.
+func (s *Session) try(ctx context.Context, command setupchat.Command, show func(string)) (Team, error) {
+	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
 	defer cancel()
 
-	// The typist comes first, so that a guest can neither test codes nor use up the tries.
+	// The person who typed is checked first, so that a guest can neither test codes nor use up the tries.
 	typist, err := s.slack.Typist(ctx, command)
 	if err != nil {
 		return Team{}, err
@@ -28,9 +29,11 @@ func (s *Session) try(ctx context.Context, command setupchat.Command, tell func(
 
 	people := []Person{{ID: command.User, Name: typist}}
 	for _, id := range command.Mentions {
-		if slices.ContainsFunc(people, func(p Person) bool { return p.ID == id }) {
+		isListed := slices.ContainsFunc(people, func(p Person) bool { return p.ID == id })
+		if isListed {
 			continue
 		}
+
 		name, err := s.slack.Colleague(ctx, command, id)
 		if err != nil {
 			return Team{}, err
@@ -44,12 +47,13 @@ func (s *Session) try(ctx context.Context, command setupchat.Command, tell func(
 	}
 
 	if channel.Warning != "" {
-		tell(channel.Warning)
+		show(channel.Warning)
 	}
 	return Team{Workspace: s.slack.Name(), Channel: command.Channel, ChannelName: channel.Name, People: people}, nil
 }
 
-// checkLine checks that a command has the code, and no name that Slack hasn't turned into a mention. It counts wrong codes.
+// checkLine checks that a command contains the code, and no name that Slack left as plain text instead of turning it into a mention.
+// It counts the wrong codes. typist is the name of the person who typed the command.
 func (s *Session) checkLine(command setupchat.Command, typist string) error {
 	// Text that is pasted from a terminal may arrive as code or in bold.
 	words := strings.FieldsFunc(command.Text, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",;&`*", r) })

@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/prometheus/procfs"
@@ -20,7 +19,7 @@ import (
 	"alsbot/internal/model/source"
 )
 
-// This file finds out what a directory for copies would be lost with.
+// This file finds out on which disk or file server a directory for copies is, and so what would be lost together with the copies.
 
 // CopyDirRequest is a directory for copies, and the paths of the alsbot host's own data that would be copied there.
 type CopyDirRequest struct {
@@ -28,86 +27,93 @@ type CopyDirRequest struct {
 	Data      []string
 }
 
-// CopyDir is where copies would be.
+// CopyDir describes the directory in which the copies would be.
 type CopyDir struct {
-	// Directory is that of the wish, or one inside it if that belongs to somebody else.
+	// Directory is the requested directory, or its subdirectory "alsbot" if the requested one belongs to another user.
 	Directory string
-	// IsBesideData and IsBesideStore are true if the directory shares a disk with that data, or with alsbot's store.
+	// IsBesideData and IsBesideStore are true if the directory shares a disk with the request's Data, or with alsbot's store.
 	IsBesideData, IsBesideStore bool
 	// FileServer is the host from which the directory is mounted, or "". Export is the directory's path there, if the mount shows it.
 	FileServer, Export string
 }
 
-// examineTime limits the wait for a mount that hangs.
-const examineTime = 10 * time.Second
+// examineTimeout limits the wait for a mount that hangs.
+const examineTimeout = 10 * time.Second
 
-func examine(ctx context.Context, w CopyDirRequest) (CopyDir, error) {
-	location, err := offsite.Open(new(config.Config), w.Directory)
-	if err == nil {
-		err = location.CheckMount(ctx)
-	}
+// examine checks that a directory can take copies, and finds out where it is. It gives up if the directory's mount hangs.
+func examine(ctx context.Context, req CopyDirRequest) (CopyDir, error) {
+	location, err := offsite.Open(new(config.Config), req.Directory)
 	if err != nil {
 		return CopyDir{}, err
 	}
+	if err := location.CheckMount(ctx); err != nil {
+		return CopyDir{}, err
+	}
 
-	var found CopyDir
+	// A system call on a mount that hangs can't be canceled, so it runs in a goroutine.
+	var dir CopyDir
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		found, err = w.place()
+		dir, err = req.locate()
 		done <- err
 	}()
 
 	select {
 	case err := <-done:
-		return found, err
-	case <-time.After(examineTime):
-		return CopyDir{}, fmt.Errorf("%s doesn't answer. Check its file server, or choose another directory", w.Directory)
+		return dir, err
+	case <-time.After(examineTimeout):
+		return CopyDir{}, fmt.Errorf("%s doesn't answer. Check its file server, or choose another directory", req.Directory)
 	case <-ctx.Done():
 		return CopyDir{}, ctx.Err()
 	}
 }
 
-func (w CopyDirRequest) place() (p CopyDir, err error) {
+// locate chooses the directory for the copies, and finds its disk or its file server. The requested directory may be missing, but its
+// parent has to exist.
+func (req CopyDirRequest) locate() (dir CopyDir, err error) {
 	a, err := serviceAccount()
 	if err != nil {
-		return p, err
+		return dir, err
 	}
 
-	p.Directory = w.Directory
-	existing := w.Directory
-	switch info, err := os.Stat(existing); {
+	dir.Directory = req.Directory
+	existing := req.Directory
+	info, err := os.Stat(req.Directory)
+	switch {
 	case err != nil:
-		existing = filepath.Dir(existing)
+		existing = filepath.Dir(req.Directory)
 	case !info.IsDir():
-		return p, fmt.Errorf("%s is no directory. Choose another one", w.Directory)
-	case int(info.Sys().(*syscall.Stat_t).Uid) != a.uid && filepath.Base(existing) != Name:
-		p.Directory = filepath.Join(w.Directory, Name)
+		return dir, fmt.Errorf("%s is no directory. Choose another one", req.Directory)
+	case !a.owns(info) && filepath.Base(req.Directory) != Name: // Setup doesn't take over another user's directory.
+		dir.Directory = filepath.Join(req.Directory, Name)
 	}
 
-	if offsite.OutsideSandbox(p.Directory) {
-		return p, fmt.Errorf("the service may not write to %s. Choose a directory below /mnt, /srv or /var/backups", w.Directory)
+	if offsite.OutsideSandbox(dir.Directory) {
+		return dir, fmt.Errorf("the service may not write to %s. Choose a directory below /mnt, /srv or /var/backups", req.Directory)
 	}
 
 	resolved, err := filepath.EvalSymlinks(existing)
 	if err != nil {
-		return p, fmt.Errorf("%s doesn't exist. Mount or create it, or choose another directory", existing)
-	}
-	if err := p.findFileServer(filepath.Join(resolved, strings.TrimPrefix(p.Directory, existing))); err != nil {
-		return p, err
+		return dir, fmt.Errorf("%s doesn't exist. Mount or create it, or choose another directory", existing)
 	}
 
-	isBeside := func(path string) bool { return ownhost.SameDisk(resolved, path) }
-	p.IsBesideData = slices.ContainsFunc(w.Data, isBeside)
-	p.IsBesideStore = isBeside(filepath.Dir(firstconfig.StoreFile))
-	return p, nil
+	realPath := filepath.Join(resolved, strings.TrimPrefix(dir.Directory, existing))
+	if err := dir.findFileServer(realPath); err != nil {
+		return dir, err
+	}
+
+	isOnSameDisk := func(path string) bool { return ownhost.SameDisk(resolved, path) }
+	dir.IsBesideData = slices.ContainsFunc(req.Data, isOnSameDisk)
+	dir.IsBesideStore = isOnSameDisk(filepath.Dir(firstconfig.StoreFile))
+	return dir, nil
 }
 
-// remote matches the source of a mount over NFS, sshfs or SMB. One of its groups is the host.
-var remote = regexp.MustCompile(`^(?://([^/]+)/|(?:[^/@]+@)?(?:\[(.+)\]|([^/:]+)):)`)
+// remoteSource matches the start of a mount's source for NFS, sshfs or SMB. One of its groups is the host, and the others are empty.
+var remoteSource = regexp.MustCompile(`^(?://([^/]+)/|(?:[^/@]+@)?(?:\[(.+)\]|([^/:]+)):)`)
 
-// findFileServer looks the real path of the directory up among the mounts.
-func (p *CopyDir) findFileServer(dir string) error {
+// findFileServer sets FileServer and Export, if the innermost mount that contains realPath is a remote one.
+func (d *CopyDir) findFileServer(realPath string) error {
 	mounts, err := procfs.GetMounts()
 	if err != nil {
 		return err
@@ -115,15 +121,15 @@ func (p *CopyDir) findFileServer(dir string) error {
 
 	var nearest procfs.MountInfo
 	for _, m := range mounts {
-		if source.IsWithin(dir, m.MountPoint) && len(m.MountPoint) >= len(nearest.MountPoint) {
+		if source.IsWithin(realPath, m.MountPoint) && len(m.MountPoint) >= len(nearest.MountPoint) {
 			nearest = *m
 		}
 	}
 
-	if groups := remote.FindStringSubmatch(nearest.Source); groups != nil {
-		p.FileServer = strings.Join(groups[1:], "")
+	if groups := remoteSource.FindStringSubmatch(nearest.Source); groups != nil {
+		d.FileServer = strings.Join(groups[1:], "")
 		if export := strings.TrimPrefix(nearest.Source, groups[0]); filepath.IsAbs(export) {
-			p.Export = filepath.Join(export, strings.TrimPrefix(dir, nearest.MountPoint))
+			d.Export = filepath.Join(export, strings.TrimPrefix(realPath, nearest.MountPoint))
 		}
 	}
 

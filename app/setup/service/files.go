@@ -24,9 +24,13 @@ import (
 
 // This file writes the files of the service.
 
-// account is the owner of a file.
+// account is the owner of a file. The zero value is root.
 type account struct{ uid, gid int }
 
+// owns reports whether a file belongs to the account's user.
+func (a account) owns(info os.FileInfo) bool { return int(info.Sys().(*syscall.Stat_t).Uid) == a.uid }
+
+// serviceAccount returns the user and the group that the service runs as.
 func serviceAccount() (a account, err error) {
 	u, err := user.Lookup(Name)
 	if err != nil {
@@ -36,7 +40,7 @@ func serviceAccount() (a account, err error) {
 	return a, err
 }
 
-// write replaces a file. A file with the same text stays as it is.
+// write replaces a file atomically, and gives it to the account. A file that has the same text already stays as it is.
 func (a account) write(path, text string, mode os.FileMode) error {
 	if old, err := readIfAny(path); err != nil || old == text {
 		return err
@@ -48,52 +52,72 @@ func (a account) write(path, text string, mode os.FileMode) error {
 	}
 	defer file.Cleanup() //nolint:errcheck // Only root and the service can read what is left.
 
-	_, err = file.WriteString(text)
-	if err := errors.Join(err, file.Chown(a.uid, a.gid), file.Chmod(mode)); err != nil {
+	if _, err := file.WriteString(text); err != nil {
+		return err
+	}
+	if err := file.Chown(a.uid, a.gid); err != nil {
+		return err
+	}
+	if err := file.Chmod(mode); err != nil {
 		return err
 	}
 	return file.CloseAtomicallyReplace()
 }
 
-// share writes a file that the service can read, and only root can change.
-func (a account) share(path, text string) error { return account{gid: a.gid}.write(path, text, 0o640) }
+// writeShared writes a file that the service can read, and only root can change.
+func (a account) writeShared(path, text string) error {
+	rootWithGroup := account{gid: a.gid}
+	return rootWithGroup.write(path, text, 0o640)
+}
 
-// lock keeps a second setup from writing at the same time.
+// lock waits for an exclusive lock on the service's directory, which keeps a second setup from writing at the same time.
+// It creates the directory if it is missing.
 func lock(a account) (unlock func(), err error) {
 	if err := os.Mkdir(firstconfig.Directory, 0o750); err == nil {
 		if err := os.Chown(firstconfig.Directory, 0, a.gid); err != nil {
 			return nil, err
 		}
 	}
+
 	dir, err := os.Open(firstconfig.Directory)
 	if err != nil {
 		return nil, err
 	}
-	return func() { _ = dir.Close() }, syscall.Flock(int(dir.Fd()), syscall.LOCK_EX)
+
+	unlock = func() { _ = dir.Close() } // Closing the directory releases the lock.
+	err = syscall.Flock(int(dir.Fd()), syscall.LOCK_EX)
+	return unlock, err
 }
 
+// makeDirectory creates the directory for copies unless it exists, and gives it to the account.
 func (a account) makeDirectory(path string) error {
 	err := os.Mkdir(path, 0o700)
 	if err != nil && !errors.Is(err, os.ErrExist) {
 		return fmt.Errorf("the directory for copies can't be made: %w. Create it on the file server, for the user ID %d", err, a.uid)
 	}
-	_ = os.Lchown(path, a.uid, a.gid) // A file server may refuse this and still let the service write. The check finds out.
+	_ = os.Lchown(path, a.uid, a.gid) // A file server may refuse this and still let the service write. `alsbot check` finds out.
 	return nil
 }
 
-// addHostKeys adds the keys of the hosts that the service doesn't know. Like `alsbot trust`, it never replaces a key.
+// addHostKeys adds to a known_hosts file the keys of those hosts that it has no key for. Like `alsbot trust`, it never replaces a key, and
+// first records the keys in the audit log.
 func (root Root) addHostKeys(ctx context.Context, file string, keys []executor.HostKeyOf) error {
+	text, err := readIfAny(file)
+	if err != nil {
+		return err
+	}
+
 	added := trust.Addition{File: file}
-	text, err := readIfAny(added.File)
 	lines := strings.FieldsFunc(text, func(r rune) bool { return r == '\n' })
-	for _, k := range keys {
-		if len(executor.KnownKeys(executor.Target{Addr: k.Addr, KnownHosts: added.File})) == 0 && !slices.Contains(lines, k.Line) {
-			lines = append(lines, k.Line)
-			added.Keys = append(added.Keys, k.Addr+" "+k.Type+" "+k.Fingerprint)
+	for _, key := range keys {
+		isHostKnown := len(executor.KnownKeys(executor.Target{Addr: key.Addr, KnownHosts: file})) > 0
+		if !isHostKnown && !slices.Contains(lines, key.Line) {
+			lines = append(lines, key.Line)
+			added.Keys = append(added.Keys, key.Addr+" "+key.Type+" "+key.Fingerprint)
 		}
 	}
-	if err != nil || len(added.Keys) == 0 {
-		return err
+	if len(added.Keys) == 0 {
+		return nil
 	}
 
 	if cfg, err := Load(); err == nil { // Without a config, there is no audit log yet.
@@ -102,11 +126,11 @@ func (root Root) addHostKeys(ctx context.Context, file string, keys []executor.H
 		}
 	}
 
-	return account{}.write(added.File, strings.Join(lines, "\n")+"\n", 0o644)
+	return account{}.write(file, strings.Join(lines, "\n")+"\n", 0o644)
 }
 
-// alone calls work while no other setup writes.
-func alone(ctx context.Context, work func(account, installed) error) error {
+// withLock calls work while no other setup writes. work gets the service's account, and the files as they are under the lock.
+func withLock(ctx context.Context, work func(account, installed) error) error {
 	a, err := serviceAccount()
 	if err != nil {
 		return err
@@ -127,46 +151,80 @@ func alone(ctx context.Context, work func(account, installed) error) error {
 
 // Preparation is what the service needs before a config can name a server.
 type Preparation struct {
-	// Directory is that of the copies, if it has to be made.
+	// Directory is the directory for copies, if it has to be made.
 	Directory string
 	// Hosts are the servers of this call, as the new config has them. Local is the one that gets its login without SSH.
 	Hosts    []change.Host
 	Local    *change.Host
 	HostKeys []executor.HostKeyOf
-	// Coming has the public keys for the files To of some rotations.
+	// Coming contains the new public key of each rotation, by the rotation's file To.
 	Coming    map[string]string
 	Rotations []change.Rotation
 }
 
+// prepare makes the directory for copies and the missing SSH keys, adds the host keys, and lets the service log in to its own host.
+// It returns the public key for each key file, which the caller has to add on the other hosts.
 func (root Root) prepare(ctx context.Context, p Preparation) (map[string]visit.Key, error) {
 	keys := map[string]visit.Key{}
-	return keys, alone(ctx, func(a account, in installed) (err error) {
-		for _, r := range p.Rotations {
-			keys[r.To] = visit.Key{Public: p.Coming[r.To], Former: publicKeyIn(r.From)}
-			in.Spread = prose.Unique(append(in.Spread, p.Coming[r.To]))
-			err = in.save()
+	err := withLock(ctx, func(a account, in installed) error {
+		// The host keys that the person accepted are saved even if the first step fails.
+		filesErr := a.prepareFiles(&in.record, p, keys)
+		hostKeysErr := root.prepareKnownHosts(ctx, p)
+		if err := cmp.Or(filesErr, hostKeysErr); err != nil {
+			return err
 		}
 
-		if p.Directory != "" {
-			err = cmp.Or(err, a.makeDirectory(p.Directory))
+		if p.Local == nil || p.Local.KeyFile == "" {
+			return nil
 		}
-
-		var knownHosts []string
-		for _, h := range p.Hosts {
-			knownHosts = prose.Unique(append(knownHosts, h.KnownHosts))
-			if key := keys[h.KeyFile]; h.KeyFile != "" && key.Public == "" && err == nil {
-				key.Public, err = a.key(h.KeyFile)
-				keys[h.KeyFile] = key
-			}
-		}
-
-		for _, file := range knownHosts {
-			err = cmp.Or(err, root.addHostKeys(ctx, file, p.HostKeys))
-		}
-
-		if err == nil && p.Local != nil && p.Local.KeyFile != "" {
-			return admitHere(ctx, p.Local.User, keys[p.Local.KeyFile])
-		}
-		return err
+		return admitHere(ctx, p.Local.User, keys[p.Local.KeyFile])
 	})
+
+	return keys, err
+}
+
+// prepareFiles records the keys of the rotations before they reach any host. Then it makes the directory for copies, and the SSH keys that
+// are missing. It adds the public key for each key file to keys.
+func (a account) prepareFiles(rec *record, p Preparation, keys map[string]visit.Key) (err error) {
+	for _, rotation := range p.Rotations {
+		public := p.Coming[rotation.To]
+		keys[rotation.To] = visit.Key{Public: public, Former: publicKeyIn(rotation.From)}
+		rec.Spread = prose.Unique(append(rec.Spread, public))
+		if err := rec.save(); err != nil {
+			return err
+		}
+	}
+
+	if p.Directory != "" {
+		if err := a.makeDirectory(p.Directory); err != nil {
+			return err
+		}
+	}
+
+	for _, h := range p.Hosts {
+		key := keys[h.KeyFile]
+		if h.KeyFile == "" || key.Public != "" {
+			continue
+		}
+		if key.Public, err = a.key(h.KeyFile); err != nil {
+			return err
+		}
+		keys[h.KeyFile] = key
+	}
+
+	return nil
+}
+
+// prepareKnownHosts adds the host keys to each known_hosts file that the hosts use. It tries all files, and returns the first error.
+func (root Root) prepareKnownHosts(ctx context.Context, p Preparation) error {
+	var files []string
+	for _, h := range p.Hosts {
+		files = append(files, h.KnownHosts)
+	}
+
+	var errs []error
+	for _, file := range prose.Unique(files) {
+		errs = append(errs, root.addHostKeys(ctx, file, p.HostKeys))
+	}
+	return cmp.Or(errs...)
 }

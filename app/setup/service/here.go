@@ -123,7 +123,7 @@ func inspectHere(ctx context.Context, _ struct{}) (h Here, err error) {
 		}
 	}
 
-	conn, err := (&net.Dialer{Timeout: examineTime}).DialContext(ctx, "tcp", h.Address)
+	conn, err := (&net.Dialer{Timeout: examineTimeout}).DialContext(ctx, "tcp", h.Address)
 	if err != nil || len(server.keys) == 0 {
 		return h, fmt.Errorf("alsbot reaches its own host over SSH too, and no sshd answers at %s. Run this, and then setup again:\n"+
 			"  sudo apt install openssh-server && sudo systemctl enable --now ssh", h.Address)

@@ -103,7 +103,7 @@ type Installation struct {
 }
 
 func (root Root) install(ctx context.Context, i Installation) (isDone bool, err error) {
-	err = alone(ctx, func(a account, in installed) error {
+	err = withLock(ctx, func(a account, in installed) error {
 		if digest(in.raw) != i.Base {
 			return nil
 		}
@@ -147,14 +147,14 @@ func (a account) shareAll(secrets map[string]string) (restore func() error, err 
 			former[file] = old
 		}
 		if unread == nil {
-			unread = a.share(file, text)
+			unread = a.writeShared(file, text)
 		}
 		err = errors.Join(err, unread)
 	}
 
 	return func() (err error) {
 		for file, text := range former {
-			err = errors.Join(err, a.share(file, text))
+			err = errors.Join(err, a.writeShared(file, text))
 		}
 		return err
 	}, err
@@ -192,7 +192,7 @@ func (a account) replaceConfig(ctx context.Context, in installed, r change.Resul
 	}
 
 	if r.Old == nil {
-		err = a.share(firstconfig.ConfigFile, r.Text)
+		err = a.writeShared(firstconfig.ConfigFile, r.Text)
 	} else {
 		err = rewrite(firstconfig.ConfigFile, in.raw, r.Text)
 	}
@@ -224,7 +224,7 @@ func rewrite(path, old, text string) error {
 func (a account) tryConfig(ctx context.Context, text string) error {
 	defer os.Remove(draftConfig) //nolint:errcheck // The next call replaces it.
 
-	if err := a.share(draftConfig, text); err != nil {
+	if err := a.writeShared(draftConfig, text); err != nil {
 		return err
 	}
 

@@ -121,7 +121,7 @@ func (root Root) start(ctx context.Context, known []string) error {
 
 // finish does what had to wait until the service runs with the new config.
 func (root Root) finish(ctx context.Context, hasPassedCheck bool) (notes record, err error) {
-	err = alone(ctx, func(_ account, in installed) error {
+	err = withLock(ctx, func(_ account, in installed) error {
 		cfg, err := Load() // Another setup may have changed the config, and with it the keys that are in use.
 		if err != nil {
 			return err
