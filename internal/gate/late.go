@@ -257,7 +257,7 @@ func (q question) stepInTime() *Answer {
 
 	waitedUnattended := func(s runs.StepRecord) bool { return s.Late && s.Step.Patience > 0 }
 	if slices.ContainsFunc(before, waitedUnattended) {
-		return q.absent()
+		return q.failAfterAbsence()
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ type Position struct {
 	ID         string
 }
 
-// PositionOf returns the position of a run that is not in its queue yet. schedule is the index of its schedule, if it has one.
+// PositionOf returns the position of a run that is not in its queue yet. schedule is the index of its schedule in the config, if any.
 func PositionOf(r runs.Run, p Policy, schedule int) Position {
 	due := r.Asked
 	switch {
@@ -44,8 +44,12 @@ func StartsAt(r runs.Run, now time.Time, p Policy) time.Time {
 	if IsEarly(r) {
 		now = latest(now, TimeOf(r))
 	}
-	if r.At.After(now) || !p.Windowed(r) || r.State == runs.Running { // A roll may outlast its window.
-		return latest(r.At, now)
+
+	if r.At.After(now) {
+		return r.At
+	}
+	if !p.Windowed(r) || r.State == runs.Running { // A roll may outlast its window.
+		return now
 	}
 	return now.Add(p.Cluster.Opens(now))
 }
@@ -53,23 +57,24 @@ func StartsAt(r runs.Run, now time.Time, p Policy) time.Time {
 // HoldsPlace reports whether a new run joins its queue at once, before it has a plan. Otherwise a run that is
 // planned more quickly would overtake it. A run that waits for approval, its time or its window holds no place.
 func HoldsPlace(r runs.Run, now time.Time, p Policy) bool {
-	return r.Effect != model.Read && !r.Request.Dry && !p.NeedsApproval && !StartsAt(r, now, p).After(now)
+	isChange := r.Effect != model.Read && !r.Request.Dry
+	return isChange && !p.NeedsApproval && !StartsAt(r, now, p).After(now)
 }
 
-// IsDue reports whether a queued run belongs in its queue now. A run whose cluster has another name since doesn't.
+// IsDue reports whether a queued run belongs in its queue now. A run whose cluster was renamed since the request doesn't.
 func IsDue(r runs.Run, now time.Time, p Policy) bool {
-	return !renamed(r, p) && !StartsAt(r, now, p).After(now)
+	return !isRenamed(r, p) && !StartsAt(r, now, p).After(now)
 }
 
 func (q question) startsAt() time.Time { return StartsAt(q.run, q.now, q.Policy) }
 
-// renamed reports whether the config has given the run's cluster another name since the request.
-func renamed(r runs.Run, p Policy) bool {
+// isRenamed reports whether the config gave the run's cluster another name since the request.
+func isRenamed(r runs.Run, p Policy) bool {
 	return p.Cluster.Name != "" && p.Cluster.Name != r.Request.Cluster
 }
 
 // takesItsPlace lets a run that is due join its queue. This rule comes before most rules that end a run, so that the runs which
-// are due at the same time learn how this one ends.
+// are due at the same time learn how this run ends.
 func (q question) takesItsPlace() *Answer {
 	if q.Queue.Joined || !IsDue(q.run, q.now, q.Policy) {
 		return nil
@@ -79,9 +84,10 @@ func (q question) takesItsPlace() *Answer {
 
 // sameName holds back a run whose cluster was renamed. A forecast says that such a run expires.
 func (q question) sameName() *Answer {
-	if !renamed(q.run, q.Policy) {
+	if !isRenamed(q.run, q.Policy) {
 		return nil
 	}
+
 	why := fmt.Sprintf("@%s is now @%s", q.run.Request.Cluster, q.Cluster.Name)
 	if q.Moment == Forecast {
 		return q.end(runs.Expired, why)
@@ -105,6 +111,7 @@ func (q question) timeInWindow() *Answer {
 	return q.end(runs.Void, q.run.Request.Flag(model.FlagAt)+" is outside the maintenance windows of @"+q.Cluster.Name)
 }
 
+// outsideWindows reports whether the run needs a maintenance window, and none is open at a time. It is false for the zero time.
 func (q question) outsideWindows(at time.Time) bool {
 	return !at.IsZero() && q.Windowed(q.run) && q.Cluster.Opens(at) > 0
 }
@@ -127,25 +134,27 @@ func (q question) turnHasCome() *Answer {
 	if q.Queue.Free {
 		return nil
 	}
-	a := wait(Turn, time.Time{}, "")
-	a.Behind = q.Queue.Neighbour
-	return a
+
+	answer := wait(Turn, time.Time{}, "")
+	answer.Behind = q.Queue.Neighbour
+	return answer
 }
 
-// announce says when a run that nothing stops is due. The windows may have changed since the request.
+// announce gives the forecast for a run that nothing stops: when it is due, and what it waits for until then. It checks the time of --at
+// again, because the windows may have changed since the request.
 func (q question) announce() *Answer {
 	if q.outsideWindows(q.run.At) {
 		return q.timeInWindow()
 	}
 
-	a := wait(Window, q.startsAt(), "")
+	answer := wait(Window, q.startsAt(), "")
 	switch {
-	case !a.Until.After(q.now):
-		a.For = Turn
-	case a.Until.Equal(TimeOf(q.run)) || a.Until.Equal(q.run.Slot):
-		a.For = Time
+	case !answer.Until.After(q.now):
+		answer.For = Turn
+	case answer.Until.Equal(TimeOf(q.run)) || answer.Until.Equal(q.run.Slot):
+		answer.For = Time
 	}
 
-	a.Asks = q.NeedsApproval && q.lacksVotes()
-	return a
+	answer.Asks = q.NeedsApproval && q.lacksVotes()
+	return answer
 }

@@ -16,28 +16,30 @@ func (q question) glassAllowed() *Answer {
 	return q.end(runs.Void, "`approval.break_glass` in alsbot's config doesn't have "+string(q.run.Effect)+" for @"+q.run.Request.Cluster)
 }
 
-// notFrozen lets the strictest freeze decide. A run that follows another one without a request belongs to that run,
-// unless it restarts something, as an automatic undo does.
+// notFrozen ends a change during a freeze. A backup may run if all freezes allow backups. A run that alsbot starts by itself after another
+// run belongs to that run and is exempt, unless it restarts something, as an automatic undo does.
 func (q question) notFrozen() *Answer {
 	isFollowUp := q.run.By == runs.System && !disrupts(q.run)
 	if q.run.Effect == model.Read || q.run.Request.Dry || isFollowUp {
 		return nil
 	}
 
-	for _, f := range q.Freezes {
-		if !f.AllowsBackups || !q.Backup {
-			answer := q.end(runs.Void, f.Says)
-			answer.Frozen = f.Cluster
-			answer.Freeze = f.Terms
-			answer.LeavesDown = q.Night.leavesDown(q.Cluster.Name)
-			return answer
+	for _, freeze := range q.Freezes {
+		if freeze.AllowsBackups && q.Backup {
+			continue
 		}
+
+		answer := q.end(runs.Void, freeze.Says)
+		answer.Frozen = freeze.Cluster
+		answer.Freeze = freeze.Terms
+		answer.LeavesDown = q.Night.leavesDown(q.Cluster.Name)
+		return answer
 	}
 
 	return nil
 }
 
-// rightsHold ends a run whose requester or approvers have lost their access. If Slack doesn't answer, the run waits, unless
+// rightsHold ends a run whose requester or approvers lost their access. If Slack doesn't answer, the run waits, unless
 // its hooks have already run.
 func (q question) rightsHold() *Answer {
 	switch rights := q.Rights; {
@@ -56,34 +58,36 @@ func (q question) rightsHold() *Answer {
 	return nil
 }
 
-// lacksVotes reports whether a run has too few approvals. The quorum is the higher of today's and the one at the request.
+// lacksVotes reports whether a run has too few approvals. The quorum is the higher of today's quorum and that at the request.
 func (q question) lacksVotes() bool {
 	return len(q.Approval.Votes) < max(q.Approval.Quorum, q.Quorum, 1)
 }
 
 // hasApprovals makes a run wait for the approvals that it needs, and ends a run whose approval is for another plan.
 func (q question) hasApprovals() *Answer {
-	switch a := q.Approval; {
+	isForThisPlan := q.run.Digest != "" && q.Approval.Digest == q.run.Digest
+	switch {
 	case q.Moment == Asking:
-		return wait(Approval, a.Expires, "")
+		return wait(Approval, q.Approval.Expires, "")
 	case q.Moment == Queued && !q.NeedsApproval:
 		return nil
 	case q.lacksVotes():
 		return wait(Approval, time.Time{}, "")
-	case q.Moment == Approved && (q.run.Digest == "" || a.Digest != q.run.Digest):
+	case q.Moment == Approved && !isForThisPlan:
 		return q.end(runs.Void, "the approval is for another plan")
 	}
 
 	return nil
 }
 
-// WatchesForDuplicates reports whether a run ends if its duplicate begins first. One approval, or one broken glass, must not
-// repeat a restart that its people haven't seen.
+// WatchesForDuplicates reports whether a run ends if its duplicate begins first. An approval, or a use of --break-glass, must not
+// repeat a restart that happened after people gave it.
 func WatchesForDuplicates(r runs.Run, p Policy) bool {
-	return disrupts(r) && !r.Request.Dry && (p.NeedsApproval || p.BreaksGlass)
+	isGuarded := p.NeedsApproval || p.BreaksGlass
+	return disrupts(r) && !r.Request.Dry && isGuarded
 }
 
-// noDuplicateRan ends a run if another run that does the same has begun since the request, or will begin first.
+// noDuplicateRan ends a run if another run that does the same began since the request, or will begin first.
 func (q question) noDuplicateRan() *Answer {
 	switch {
 	case q.Duplicate == nil:

@@ -12,49 +12,51 @@ import (
 
 // inGuardedRoll reports whether the step that is to be sent belongs to a roll that checks the health of its nodes.
 func (q question) inGuardedRoll() bool {
-	return q.run.Plan != nil && q.run.Plan.Roll != nil && q.run.Steps[q.Step].Step.Turn.Node != ""
+	isRoll := q.run.Plan != nil && q.run.Plan.Roll != nil
+	return isRoll && q.run.Steps[q.Step].Step.Turn.Node != ""
 }
 
 // rollInTime is stepInTime for a guarded roll. After a long absence of alsbot, the roll takes no node out of service, even if
-// later steps have ended since. The steps that bring a node back are welcome at any time.
+// later steps ended since. The steps that bring a node back are welcome at any time.
 func (q question) rollInTime() *Answer {
 	step := q.run.Steps[q.Step].Step
-	onlyAsks := step.Repeatable && step.Tolerate // The step is a read whose failure stops nothing.
+	onlyReads := step.Repeatable && step.Tolerate // The step is a read whose failure stops nothing.
 	bringsBack := slices.Contains([]turn.Phase{turn.Baseline, turn.Compare, turn.Healthy, turn.Undrain}, step.Turn.Phase)
-	if bringsBack || step.Always || onlyAsks {
+	if bringsBack || step.Always || onlyReads {
 		return nil
 	}
 	if !wasAbsent(q.run.Steps, q.now) {
 		return nil
 	}
-	return q.absent()
+	return q.failAfterAbsence()
 }
 
-// absent fails a run that alsbot has left unattended for too long.
-func (q question) absent() *Answer {
+// failAfterAbsence fails a run that alsbot left unattended for too long.
+func (q question) failAfterAbsence() *Answer {
 	return q.end(runs.Failed, fmt.Sprintf("alsbot was down or had no contact for more than %s during the run", prose.Duration(StartBy)))
 }
 
-// wasAbsent reports whether alsbot has left some steps unattended for long. Waiting for a reboot, or in a pause, is no absence.
+// wasAbsent reports whether alsbot left some steps unattended for long. Waiting for a reboot, or in a pause, is no absence.
 // Turns overlap and needn't begin in their order, so a step is compared only with the earlier steps of its own turn.
 func wasAbsent(steps []runs.StepRecord, now time.Time) bool {
-	var last, lastInTurn time.Time
+	var lastActivity, lastActivityInTurn time.Time
 	for i := range steps {
 		s := &steps[i]
 		if i > 0 && s.Step.Turn.Node != steps[i-1].Step.Turn.Node {
-			lastInTurn = time.Time{}
+			lastActivityInTurn = time.Time{}
 		}
 
 		// A step is Late if alsbot noticed its end, or came back to its wait, only after a long absence.
-		if s.Late || !lastInTurn.IsZero() && s.Started.Sub(lastInTurn) > StartBy {
+		startedLate := !lastActivityInTurn.IsZero() && s.Started.Sub(lastActivityInTurn) > StartBy
+		if s.Late || startedLate {
 			return true
 		}
 
 		if !s.Ended.IsZero() { // Watched is later than Ended if the next step had to wait for another turn's step on the same host.
-			lastInTurn = latest(lastInTurn, latest(s.Ended, s.Watched))
-			last = latest(last, lastInTurn)
+			lastActivityInTurn = latest(lastActivityInTurn, latest(s.Ended, s.Watched))
+			lastActivity = latest(lastActivity, lastActivityInTurn)
 		}
 	}
 
-	return !last.IsZero() && now.Sub(last) > StartBy
+	return !lastActivity.IsZero() && now.Sub(lastActivity) > StartBy
 }

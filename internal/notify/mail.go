@@ -54,39 +54,41 @@ func (m mailer) send(ctx context.Context, n runs.Notification) error {
 		return smtpAnswer(err)
 	}
 
-	_ = server.Quit() // the server has taken the mail
+	_ = server.Quit() // The server has accepted the mail, so an error no longer matters.
 	return nil
 }
 
-// explain says why there is no connection to the server, and what to do.
+// explain turns the error of connecting to the server into an error that says why there is no connection, and what to do.
 func (m mailer) explain(err error) error {
-	var certificate *tls.CertificateVerificationError
-	plain := strings.Contains(err.Error(), "does not support STARTTLS")
-	switch unverified := errors.As(err, &certificate); {
-	case plain && m.CAFile != "":
+	lacksEncryption := strings.Contains(err.Error(), "does not support STARTTLS")
+	certErr, isUnverified := errors.AsType[*tls.CertificateVerificationError](err)
+
+	switch {
+	case lacksEncryption && m.CAFile != "":
 		return errors.New("the mail server offers no encryption, so alsbot can't verify it with the file that ca names")
-	case plain:
+	case lacksEncryption:
 		return errors.New("the mail server offers no encryption, and alsbot sends no password without it")
-	case unverified && m.CAFile != "":
+	case isUnverified && m.CAFile != "":
 		return fmt.Errorf("the mail server's certificate doesn't fit the file that ca names, or the URL's host (%w). Correct them, or "+
-			"replace &ca=… by &verify=no to accept any certificate", certificate.Err)
-	case unverified:
+			"replace &ca=… by &verify=no to accept any certificate", certErr.Err)
+	case isUnverified:
 		return fmt.Errorf("alsbot can't verify the mail server's certificate (%w). If your own CA has signed it, add &ca=/path/to/ca.pem "+
-			"to the URL. To accept any certificate, add &verify=no", certificate.Err)
+			"to the URL. To accept any certificate, add &verify=no", certErr.Err)
 	}
 
 	return smtpAnswer(fmt.Errorf("connecting to the mail server: %w", err))
 }
 
-// smtpAnswer returns what the server said, if it did. A 5xx is final, also of a login: trying it
-// again could lock the account.
+// smtpAnswer returns an error with the server's reply on one line, if err contains a reply. A 5xx reply is a final refusal, also for a
+// login, because trying again could lock the account.
 func smtpAnswer(err error) error {
-	said := (*textproto.Error)(nil)
-	if !errors.As(err, &said) {
+	reply, ok := errors.AsType[*textproto.Error](err)
+	if !ok {
 		return err
 	}
-	err = fmt.Errorf("the mail server answered %d %s", said.Code, strings.Join(strings.Fields(said.Msg), " "))
-	if said.Code >= 500 {
+
+	err = fmt.Errorf("the mail server answered %d %s", reply.Code, strings.Join(strings.Fields(reply.Msg), " "))
+	if reply.Code >= 500 {
 		return refusedError{error: err, final: true}
 	}
 	return err
@@ -99,51 +101,59 @@ func (m mailer) client(ctx context.Context) (*mail.Client, error) {
 		return nil, err
 	}
 
-	// Nobody on the way to a relay on this host can read along, and its certificate is seldom for such a name.
-	onThisHost := slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, m.Host)
-	anyCert := m.AnyCert || onThisHost && m.CAFile == ""
-	secure := &tls.Config{ServerName: m.Host, MinVersion: tls.VersionTLS12, InsecureSkipVerify: anyCert} //nolint:gosec // see above
+	// Nobody can intercept the connection to a relay on this host, and its certificate is seldom for such a name.
+	isOnThisHost := slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, m.Host)
+	isTrustedRelay := isOnThisHost && m.CAFile == ""
+	anyCert := m.AnyCert || isTrustedRelay
+	tlsConfig := &tls.Config{ServerName: m.Host, MinVersion: tls.VersionTLS12, InsecureSkipVerify: anyCert} //nolint:gosec // see above
 
-	// The CA file is read for each mail, so that a renewed one needs no reload.
-	if secure.RootCAs, err = m.CAs(); err != nil {
+	// The CA file is read for each mail, so that a renewed file needs no reload.
+	if tlsConfig.RootCAs, err = m.CAs(); err != nil {
 		return nil, err
 	}
 
-	dial := func(dialing context.Context, network, addr string) (conn net.Conn, err error) {
+	dial := func(dialCtx context.Context, network, addr string) (conn net.Conn, err error) {
 		if m.TLS {
-			conn, err = (&tls.Dialer{Config: secure}).DialContext(dialing, network, addr)
+			conn, err = (&tls.Dialer{Config: tlsConfig}).DialContext(dialCtx, network, addr)
 		} else {
-			conn, err = (&net.Dialer{}).DialContext(dialing, network, addr)
+			conn, err = (&net.Dialer{}).DialContext(dialCtx, network, addr)
 		}
-		if err == nil {
-			context.AfterFunc(ctx, func() { _ = conn.Close() })
+		if err != nil {
+			return nil, err
 		}
-		return conn, err
+
+		context.AfterFunc(ctx, func() { _ = conn.Close() })
+		return conn, nil
 	}
 
 	policy := mail.TLSOpportunistic
-	if m.CAFile != "" || m.User != nil && !onThisHost {
+	sendsPasswordOverNetwork := m.User != nil && !isOnThisHost
+	if m.CAFile != "" || sendsPasswordOverNetwork {
 		policy = mail.TLSMandatory
 	}
 
 	opts := []mail.Option{
-		mail.WithPort(port), mail.WithHELO(m.helo()), mail.WithTLSConfig(secure), mail.WithTLSPolicy(policy), mail.WithDialContextFunc(dial),
+		mail.WithPort(port),
+		mail.WithHELO(m.helo()),
+		mail.WithTLSConfig(tlsConfig),
+		mail.WithTLSPolicy(policy),
+		mail.WithDialContextFunc(dial),
 		mail.WithTimeout(sendLimit),
 	}
 	if m.TLS {
 		opts = append(opts, mail.WithSSL())
 	}
-
 	if m.User != nil {
 		password, _ := m.User.Password()
-		opts = append(opts, mail.WithUsername(m.User.Username()), mail.WithPassword(password), mail.WithOpportunisticSMTPAuth(mail.SMTPAuthPlain, mail.SMTPAuthLogin))
+		opts = append(opts, mail.WithUsername(m.User.Username()), mail.WithPassword(password),
+			mail.WithOpportunisticSMTPAuth(mail.SMTPAuthPlain, mail.SMTPAuthLogin))
 	}
 
 	return mail.NewClient(m.Host, opts...)
 }
 
-// helo returns the name by which alsbot greets the server. Some servers want a full one, and a
-// container's has no dot.
+// helo returns the name by which alsbot greets the server. Some servers demand a fully qualified name, and the host name of a container
+// has no dot. The sender's domain is used then.
 func (m mailer) helo() string {
 	if m.Helo != "" {
 		return m.Helo
@@ -154,10 +164,10 @@ func (m mailer) helo() string {
 	return m.domain()
 }
 
+// domain returns the domain of the sender's address.
 func (m mailer) domain() string { return m.From[strings.LastIndex(m.From, "@")+1:] }
 
-// message renders a notification as a mail. Its ID is the same each time, so a
-// mail that is sent twice is seen once.
+// message renders a notification as a mail. Its ID is the same each time, so a mail that is sent twice is seen once.
 func (m mailer) message(n runs.Notification) *mail.Msg {
 	msg := mail.NewMsg(mail.WithNoDefaultUserAgent())
 	msg.FromMailAddress(&netmail.Address{Address: m.From})

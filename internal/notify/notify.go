@@ -1,6 +1,5 @@
-// Package notify tells people and monitors beyond Slack: by webhooks, by mail,
-// and by the pings of schedules. It sends what the store has committed, at
-// least once, and gives up after a day. No target waits for another one.
+// Package notify notifies people and monitors outside Slack: by webhooks, by mail, and by the pings of schedules. It sends what the store
+// has committed, at least once, and gives up after a day. No target waits for another target.
 //
 // The package sends webhooks and mail itself, because shoutrrr follows redirects and puts secret URLs into its errors.
 package notify
@@ -23,7 +22,7 @@ import (
 // Notifier sends notifications. New makes it and Run starts it.
 type Notifier struct {
 	Options
-	awaySince time.Time // awaySince is the first check that found Slack unreachable.
+	awaySince time.Time // awaySince is the time of the first check that found Slack unreachable.
 	timing    timing
 }
 
@@ -38,21 +37,21 @@ type Options struct {
 	CleanLines func(string) string
 }
 
-// timing has the waits that tests shorten.
+// timing contains the waits that tests shorten.
 type timing struct {
-	retryFirst time.Duration // retryFirst is the wait before the first retry. It doubles up to retryMost.
+	retryFirst time.Duration // retryFirst is the wait before the first retry. It doubles up to maxRetryPause.
 	sendLimit  time.Duration // sendLimit is the time limit of one attempt.
-	warnAfter  time.Duration // After warnAfter, the channel is told of a message that is still being retried.
+	warnAfter  time.Duration // After warnAfter, the channel is notified of a message that is still being retried.
 }
 
 const (
 	retryFirst         = time.Second
-	retryMost          = 5 * time.Minute
+	maxRetryPause      = 5 * time.Minute
 	sendLimit          = 30 * time.Second
 	warnAfter          = 2 * time.Minute
-	giveUpTime         = 24 * time.Hour
+	giveUpAfter        = 24 * time.Hour
 	slackCheckInterval = 15 * time.Second // Slack's reachability is checked this often.
-	textMost           = 950              // Every chat service accepts 1,000 characters.
+	maxTextLength      = 950              // Every chat service accepts 1,000 characters.
 )
 
 // New returns a Notifier that has started nothing.
@@ -82,11 +81,10 @@ type refusedError struct {
 // busyError says that a target accepts nothing for now.
 type busyError struct {
 	error
-	after time.Duration // after is the wait that the target has asked for, if any.
+	after time.Duration // after is the wait that the target asked for, if any.
 }
 
-// Run sends until ctx ends. Without targets, it only drops what was meant for
-// earlier ones.
+// Run sends notifications until ctx ends. Without targets, it only drops what was meant for the targets of an earlier config.
 func (nf *Notifier) Run(ctx context.Context) error {
 	targets := append(targetsOf(nf.Config), pingsOf(nf.Config)...)
 	for _, t := range targets {
@@ -97,21 +95,21 @@ func (nf *Notifier) Run(ctx context.Context) error {
 		nf.Log.Error("dropping notifications for targets that are no longer in the config", "error", err)
 	}
 
-	var parts sync.WaitGroup
+	var wg sync.WaitGroup
 	for _, t := range targets {
-		parts.Go(func() { nf.serve(ctx, &queue{target: t, tries: map[uint64]try{}}) })
+		wg.Go(func() { nf.serve(ctx, &queue{target: t, retries: map[uint64]retryState{}}) })
 	}
 
 	if len(nf.Config.Notified(config.OnSlackAway, anyCluster)) > 0 {
-		parts.Go(func() { nf.watchSlack(ctx) })
+		wg.Go(func() { nf.watchSlack(ctx) })
 	}
 
-	parts.Wait()
+	wg.Wait()
 	return nil
 }
 
-// Try sends a text to each target of the config's notify once, and reports how
-// that went. It pings no monitor, which would take that for a run.
+// Try sends a text once to each target of the config's notify, and calls report with each result. It pings no monitor, because a monitor
+// would take that for a run.
 func Try(ctx context.Context, cfg *config.Config, text string, report func(target string, err error)) {
 	for _, t := range targetsOf(cfg) {
 		report(t.name, t.test(ctx, text))
@@ -127,56 +125,70 @@ func (t target) test(ctx context.Context, text string) error {
 		return t.send(limited, runs.Notification{Seq: uint64(now.UnixNano()), To: t.name, Text: text, At: now})
 	}
 
-	var bad []string
-	for _, to := range t.recipients {
-		if err := to.test(ctx, text); err != nil {
-			bad = append(bad, strings.TrimPrefix(to.name, t.name+":")+": "+err.Error())
+	var failures []string
+	for _, recipient := range t.recipients {
+		if err := recipient.test(ctx, text); err != nil {
+			address := strings.TrimPrefix(recipient.name, t.name+":")
+			failures = append(failures, address+": "+err.Error())
 		}
 	}
 
-	if len(bad) > 0 {
-		return errors.New(strings.Join(bad, "; "))
+	if len(failures) > 0 {
+		return errors.New(strings.Join(failures, "; "))
 	}
 	return nil
 }
 
-func targetsOf(cfg *config.Config) (list []target) {
-	for _, n := range cfg.Notify {
-		t := target{name: n.Name}
-		if m, ok, _ := n.Mail(); !ok { // Loading the config has checked the URL.
-			t.send = newWebhook(n.URL).send
-		} else {
-			for _, address := range m.To {
-				t.recipients = append(t.recipients, target{name: runs.RecipientOf(n.Name, address), send: mailer{m, address}.send})
+// targetsOf returns the webhooks and mail targets of the config's notify. A mail target has a recipient for each address.
+func targetsOf(cfg *config.Config) (targets []target) {
+	for _, entry := range cfg.Notify {
+		t := target{name: entry.Name}
+		if mailConfig, isMail, _ := entry.Mail(); isMail { // Loading the config has checked the URL.
+			for _, address := range mailConfig.To {
+				m := mailer{Mail: mailConfig, to: address}
+				t.recipients = append(t.recipients, target{name: runs.RecipientOf(entry.Name, address), send: m.send})
 			}
+		} else {
+			t.send = newWebhook(entry.URL).send
 		}
-		list = append(list, t)
+		targets = append(targets, t)
 	}
 
-	return list
+	return targets
 }
 
-func pingsOf(cfg *config.Config) (list []target) {
+// pingsOf returns a target for the monitor of each schedule that has a ping.
+func pingsOf(cfg *config.Config) (targets []target) {
 	for _, s := range cfg.SchedulesAsWritten() {
 		if s.Ping != "" {
-			list = append(list, target{name: runs.PingOf(s.Name), send: newPing(s).send, inOrder: true})
+			targets = append(targets, target{name: runs.PingOf(s.Name), send: newPing(s).send, inOrder: true})
 		}
 	}
-	return list
+	return targets
 }
 
-// outdated reports whether the schedule's next time has come since a ping was due. A monitor dates a ping by its arrival, so it
+// isOutdatedPing reports whether the schedule's next time has come since a ping was due. A monitor dates a ping by its arrival, so it
 // would credit the wrong run.
-func (nf *Notifier) outdated(n runs.Notification) bool {
-	return slices.ContainsFunc(nf.Config.Schedules, func(s config.Schedule) bool {
-		line, err := cronline.Parse(s.Cron)
-		zone, bad := time.LoadLocation(s.Timezone)
-		if runs.PingOf(s.Name) != n.To || err != nil || bad != nil {
-			return false
+func (nf *Notifier) isOutdatedPing(n runs.Notification) bool {
+	for _, s := range nf.Config.Schedules {
+		if runs.PingOf(s.Name) != n.To {
+			continue
 		}
-		next := line.Next(n.At.In(zone))
-		return !next.IsZero() && !next.After(time.Now())
-	})
+
+		line, err := cronline.Parse(s.Cron)
+		if err != nil {
+			continue
+		}
+		zone, err := time.LoadLocation(s.Timezone)
+		if err != nil {
+			continue
+		}
+
+		if next := line.Next(n.At.In(zone)); !next.IsZero() && !next.After(time.Now()) {
+			return true
+		}
+	}
+	return false
 }
 
 // dropOrphans deletes the notifications for targets that are no longer in the config.
@@ -185,25 +197,27 @@ func (nf *Notifier) dropOrphans(ctx context.Context, targets []target) error {
 	err := nf.Store.View(ctx, func(tx store.Tx) error {
 		const allTargets = ""
 		return runs.EachNotification(tx, allTargets, func(n runs.Notification) bool {
-			if !slices.ContainsFunc(targets, func(t target) bool { return t.name == n.To }) {
+			isItsTarget := func(t target) bool { return t.name == n.To }
+			if !slices.ContainsFunc(targets, isItsTarget) {
 				orphans = append(orphans, n)
 			}
 			return true
 		})
 	})
 
+	errs := []error{err} // Each orphan that was found is dropped, whatever fails.
 	for _, n := range orphans {
-		const tellChannel = false
-		err = errors.Join(err, nf.giveUp(ctx, n, "the config no longer has this target", tellChannel))
+		const notifyChannel = false
+		errs = append(errs, nf.giveUp(ctx, n, "the config no longer has this target", notifyChannel))
 	}
 
-	return err
+	return errors.Join(errs...)
 }
 
-// shorten cuts text on one line to what every target takes.
-func shorten(s string) string {
-	if r := []rune(s); len(r) > textMost {
-		return strings.TrimSpace(string(r[:textMost-1])) + "…"
+// shorten cuts a text of one line to the length that every target accepts.
+func shorten(text string) string {
+	if runes := []rune(text); len(runes) > maxTextLength {
+		return strings.TrimSpace(string(runes[:maxTextLength-1])) + "…"
 	}
-	return s
+	return text
 }

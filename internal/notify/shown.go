@@ -5,15 +5,16 @@ import (
 	"alsbot/internal/text/printed"
 )
 
-// shown returns a notification as people get it. Access rules don't apply to its readers, and no mask knows every secret. So it quotes
-// nothing that a host has printed, and names the command that shows that.
+// shown returns a notification as people get it. Access rules don't apply to its readers, and no mask knows every secret. So the result
+// quotes nothing that a host printed, and instead names the command that shows the output.
 func (nf *Notifier) shown(n runs.Notification) runs.Notification {
 	stored := n
 	n.Text = printed.WithoutQuotations(n.Text)
 	n.Detail = printed.WithoutQuotations(n.Detail)
 	n.Report = printed.WithoutQuotations(n.Report)
+
 	hint := ""
-	if n != stored || n.HasOutput {
+	if lostQuotations := n != stored; lostQuotations || n.HasOutput {
 		hint = nf.whereToRead(n)
 	}
 
@@ -30,6 +31,7 @@ func (nf *Notifier) shown(n runs.Notification) runs.Notification {
 	if isPing := n.Signal != ""; isPing {
 		return n
 	}
+
 	n.Text += runs.AsOf(n.At)
 	if hint != "" {
 		n.Text += " " + hint

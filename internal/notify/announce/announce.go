@@ -2,24 +2,26 @@
 package announce
 
 import (
-	"errors"
-	"slices"
-
 	"alsbot/internal/config"
 	"alsbot/internal/runs"
 	"alsbot/store"
 )
 
-// Everywhere posts a text once in every channel that belongs to a cluster. Without Slack, the text goes into the log.
-func Everywhere(tx store.Tx, cfg *config.Config, row runs.Outgoing) (err error) {
+// Everywhere posts a row once in every channel that belongs to a cluster. Without Slack, its text goes into the log.
+func Everywhere(tx store.Tx, cfg *config.Config, row runs.Outgoing) error {
 	row.Kind = runs.PostChannel
-	var told []string
+	isPosted := map[string]bool{}
 	for _, c := range cfg.Clusters {
-		if (c.Channel != "" || !cfg.HasSlack()) && !slices.Contains(told, c.Channel) {
-			told = append(told, c.Channel)
-			row.Cluster = c.Name
-			err = errors.Join(err, runs.Post(tx, row))
+		lacksChannel := c.Channel == "" && cfg.HasSlack()
+		if lacksChannel || isPosted[c.Channel] {
+			continue
+		}
+
+		isPosted[c.Channel] = true
+		row.Cluster = c.Name
+		if err := runs.Post(tx, row); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }

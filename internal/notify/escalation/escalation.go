@@ -1,10 +1,9 @@
-// Package escalation decides when a failure has to reach people who aren't watching. Slack notifies nobody of an edit, so such a call is a
-// new message with a mention. Mail and webhooks follow the same decision.
+// Package escalation decides when a failure has to reach people who aren't watching. Slack notifies nobody of an edit, so an escalation
+// is a new message with a mention. Mail and webhooks follow the same decision.
 package escalation
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,172 +22,242 @@ import (
 	"alsbot/store"
 )
 
-// Call says what people hear when a run ends.
+// Call says whether and about what people are notified when a run ends.
 type Call struct {
-	// About is the run that they hear about. After an automatic undo, that is the patch.
+	// About is the run that they are notified of. After an automatic undo, that is the patch.
 	About *runs.Run
-	// Waits is true if they hear nothing yet, because alsbot is repairing by itself, or is going to try a copy again.
+	// Waits is true if they aren't notified yet, because alsbot is repairing by itself, or is going to try a copy again.
 	Waits bool
-	// Due is true if they have to be called.
+	// Due is true if the end has to be escalated.
 	Due bool
 }
 
-// IsRepairStep reports whether a run is a step of a repair that alsbot has requested by itself.
+// IsRepairStep reports whether a run is a step of a repair that alsbot requested by itself.
 func IsRepairStep(r runs.Run) bool {
-	return r.By == runs.System && (osupdates.IsUndo(r.Request) || osupdates.IsPatch(r.Request) && r.After != "")
+	if r.By != runs.System {
+		return false
+	}
+
+	isFollowUpPatch := osupdates.IsPatch(r.Request) && r.After != ""
+	return osupdates.IsUndo(r.Request) || isFollowUpPatch
 }
 
-// After returns the call for a run that has just ended.
+// After decides whether the end of a run that just ended is escalated. That happens if an unattended change failed for a new reason, and
+// when the automatic repair of a patch is over.
 func After(tx store.Tx, r *runs.Run) (Call, error) {
 	if IsRepairStep(*r) {
-		if patch, found, err := runs.Get(tx, r.After); found || err != nil {
-			return Call{About: &patch, Waits: !patch.Repair.Over, Due: patch.Repair.Over}, err
+		patch, found, err := runs.Get(tx, r.After)
+		if err != nil {
+			return Call{}, err
+		}
+		if found {
+			return Call{About: &patch, Waits: !patch.Repair.Over, Due: patch.Repair.Over}, nil
 		}
 	}
 
-	call := Call{About: r, Waits: r.Repair.InProgress() || followup.IsCatchUp(*r) && r.State != runs.Lost}
+	isTriedAgain := followup.IsCatchUp(*r) && r.State != runs.Lost
+	if r.Repair.InProgress() || isTriedAgain {
+		return Call{About: r, Waits: true}, nil
+	}
+
 	// A sequence has its own alarm for a later cluster whose run never began.
-	if r.Sequence != nil && r.Sequence.Unattended && !r.Sequence.At.IsZero() && r.Started.IsZero() {
-		return call, nil
+	isLaterMemberOfNight := r.Sequence != nil && r.Sequence.Unattended && !r.Sequence.At.IsZero()
+	if isLaterMemberOfNight && r.Started.IsZero() {
+		return Call{About: r}, nil
 	}
 
 	isChange := slices.Contains([]model.Effect{model.Change, model.Restart, model.Destroy}, r.Effect) && !r.Request.Dry
-	if call.Waits || !isChange || r.OnGroup() || !hasFailed(*r) || !isUnattended(*r) {
-		return call, nil
+	isFailedChange := isChange && !r.OnGroup() && hasFailed(*r)
+	if !isFailedChange || !isUnattended(*r) {
+		return Call{About: r}, nil
 	}
 
 	repeats, err := repeatsFailure(tx, *r)
-	call.Due = !repeats
-	call.Waits = repeats && followup.IsCopy(*r)
-	return call, err
+	if err != nil {
+		return Call{}, err
+	}
+	return Call{About: r, Waits: repeats && followup.IsCopy(*r), Due: !repeats}, nil
 }
 
-// IsMadeByMember reports whether the run at which a sequence has stopped calls people itself, now or after its repair.
+// IsMadeByMember reports whether the run at which a sequence stopped escalates its own failure, now or after its repair.
 func IsMadeByMember(tx store.Tx, sequence runs.Run) (bool, error) {
-	if !sequence.IsSequence() || sequence.Turn() >= len(sequence.Members) || !sequence.Members[sequence.Turn()].Began {
+	isStoppedSequence := sequence.IsSequence() && sequence.Turn() < len(sequence.Members)
+	if !isStoppedSequence {
 		return false, nil
 	}
-	member, _, err := runs.Get(tx, sequence.Members[sequence.Turn()].Run)
-	return len(member.Repair.Steps) > 0 || hasFailed(member) && isUnattended(member), err
+
+	member := sequence.Members[sequence.Turn()]
+	if !member.Began {
+		return false, nil
+	}
+
+	r, _, err := runs.Get(tx, member.Run)
+	if err != nil {
+		return false, err
+	}
+
+	hasRepair := len(r.Repair.Steps) > 0
+	failedUnattended := hasFailed(r) && isUnattended(r)
+	return hasRepair || failedUnattended, nil
 }
 
+// hasFailed reports whether a run failed, or ended with an outcome that isn't known to be good.
 func hasFailed(r runs.Run) bool {
 	return r.State == runs.Failed || r.State == runs.Lost || r.State == runs.Unconfirmed
 }
 
-// recurs reports whether nobody has typed a run, so that the same one will come again.
-func recurs(r runs.Run) bool { return r.By.Source == runs.FromSchedule || r.By == runs.System }
+// isRecurring reports whether a schedule or alsbot itself requested a run, so that the same run will come again.
+func isRecurring(r runs.Run) bool { return r.By.Source == runs.FromSchedule || r.By == runs.System }
 
-// isUnattended reports whether a run has ended at a time when its people may be away: at its --at, or after a long wait.
+// isUnattended reports whether a run ended at a time when its people may be away: it recurs, has an --at, or had to wait for long.
 func isUnattended(r runs.Run) bool {
 	at, asked := gate.TimeOf(r), r.Asked
 	switch {
-	case recurs(r):
+	case isRecurring(r):
 		return true
-	case r.Sequence != nil && r.Sequence.Unattended:
+	case r.Sequence != nil && r.Sequence.Unattended: // The person requested the sequence, so its times count.
 		at, asked = r.Sequence.At, cmp.Or(r.Sequence.Asked, asked)
 	case r.Queued.IsZero(): // The request was refused, and its requester has the answer.
 		return false
 	}
-	return !at.IsZero() || cmp.Or(r.Started, r.Ended).Sub(asked) > time.Hour
+
+	waited := cmp.Or(r.Started, r.Ended).Sub(asked)
+	return !at.IsZero() || waited > time.Hour
 }
 
-// repeatsFailure reports whether a recurring run has failed for the same reason as its last one, and has broken no further host.
+// repeatsFailure reports whether a recurring run failed for the same reasons as its previous run, and broke no further host.
 func repeatsFailure(tx store.Tx, r runs.Run) (bool, error) {
-	if !recurs(r) || r.State == runs.Lost {
+	if !isRecurring(r) || r.State == runs.Lost {
 		return false, nil
 	}
 
-	last, err := lastLike(tx, r)
-	if err != nil || !hasFailed(last) {
+	previous, err := previousRun(tx, r)
+	if err != nil || !hasFailed(previous) {
 		return false, err
 	}
 
 	machines, err := machinestore.Of(tx, r.Request.Cluster)
-	hasSuspects, unread := machinestore.HasSuspects(tx, r.ID)
-	err = errors.Join(err, unread)
-	isNew := func(item machine.Item) bool {
+	if err != nil {
+		return false, err
+	}
+	hasSuspects, err := machinestore.HasSuspects(tx, r.ID)
+	if err != nil {
+		return false, err
+	}
+	if hasSuspects || hasBrokenHost(r, machines) {
+		return false, nil
+	}
+
+	oldReasons := reasonsOf(previous)
+	for _, why := range reasonsOf(r) {
+		// A host that the previous run left broken stops this run with another error, but that is still the same reason.
+		isOnSameNode := func(old reason) bool { return old.node == why.node }
+		isStillOut := machines[why.node].IsOut() && slices.ContainsFunc(oldReasons, isOnSameNode)
+		if !isStillOut && !slices.Contains(oldReasons, why) {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+// hasBrokenHost reports whether a run left an unfinished change on a machine that had none before the run.
+func hasBrokenHost(r runs.Run, machines map[string]machine.Record) bool {
+	isNewlyUnfinished := func(item machine.Item) bool {
 		return item.Kind == machine.Unfinished && item.Run == r.ID && !item.Since.Before(r.Started)
 	}
 	for _, record := range machines {
-		if slices.ContainsFunc(record.Items, isNew) {
-			return false, err
+		if slices.ContainsFunc(record.Items, isNewlyUnfinished) {
+			return true
 		}
 	}
-
-	before := reasonsOf(last)
-	shouldNotify := func(why reason) bool {
-		// A host that the last run has left broken stops the next one in another way, and is still the same reason.
-		isStillOut := machines[why.node].IsOut() && slices.ContainsFunc(before, func(old reason) bool { return old.node == why.node })
-		return !isStillOut && !slices.Contains(before, why)
-	}
-
-	return !hasSuspects && !slices.ContainsFunc(reasonsOf(r), shouldNotify), err
+	return false
 }
 
-// maxSearched is how many of a cluster's runs are searched for the last one of a schedule.
+// maxSearched is how many of a cluster's runs are searched for the previous run of a schedule.
 const maxSearched = 2000
 
-// lastLike returns the last run that the same schedule has requested, or the last follow-up run of the same operation.
-// Runs that were called off don't count, nor do the failures of make-up runs, of which nobody has heard.
-func lastLike(tx store.Tx, r runs.Run) (last runs.Run, err error) {
+// previousRun returns the last other run that the same schedule requested, or the last follow-up run of the same operation. The result is
+// empty if there is none, and is only the run's head if it succeeded. Runs that were called off don't count, nor do failed catch-up runs,
+// of which nobody was notified.
+func previousRun(tx store.Tx, r runs.Run) (previous runs.Run, err error) {
 	searched := 0
-	err = runs.LatestHeads(tx, r.Request.Cluster, func(other runs.Run) bool {
-		isLike := other.ID != r.ID && other.By == r.By && other.Request.Operation == r.Request.Operation
-		if isLike && (other.State == runs.Succeeded || hasFailed(other) && !followup.IsCatchUp(other)) {
-			last = other
+	err = runs.LatestHeads(tx, r.Request.Cluster, func(other runs.Run) (goOn bool) {
+		isSameKind := other.ID != r.ID && other.By == r.By && other.Request.Operation == r.Request.Operation
+		isNotifiedFailure := hasFailed(other) && !followup.IsCatchUp(other)
+		hasResult := other.State == runs.Succeeded || isNotifiedFailure
+		if isSameKind && hasResult {
+			previous = other
+			return false
 		}
+
 		searched++
-		return last.ID == "" && searched < maxSearched
+		return searched < maxSearched
 	})
-	if err == nil && hasFailed(last) {
-		last, _, err = runs.Get(tx, last.ID)
+	if err != nil || !hasFailed(previous) {
+		return previous, err
 	}
 
-	return last, err
+	previous, _, err = runs.Get(tx, previous.ID) // The head lacks the steps and the plan, which contain the reasons.
+	return previous, err
 }
 
-// reason is one thing that has gone wrong in a run. It has no text, because texts have times, sizes and IDs.
+// reason is one thing that went wrong in a run. It has no text, because texts contain times, sizes and IDs, which differ between runs.
 type reason struct {
 	node, key string
 	cause     cause.Code
 }
 
-func reasonsOf(r runs.Run) (all []reason) {
+// reasonsOf returns the reasons why a run failed: its failed steps, its blocked series of backups, and the finding that stopped its plan.
+// If there is no such reason, the run's state is the only reason.
+func reasonsOf(r runs.Run) (reasons []reason) {
 	for _, s := range r.Steps {
-		if s.Trouble != "" || s.Exit != nil && *s.Exit != roll.GoodExit(s.Step) {
-			key, _, _ := strings.Cut(s.Step.Key, ":") // The rest may name tonight's file.
-			all = append(all, reason{r.Cluster.StepNode(cmp.Or(s.Step.Turn.Node, s.Step.Node)), key, s.Cause})
+		hasBadExit := s.Exit != nil && *s.Exit != roll.GoodExit(s.Step)
+		if s.Trouble == "" && !hasBadExit {
+			continue
 		}
+
+		key, _, _ := strings.Cut(s.Step.Key, ":") // The rest may name tonight's file.
+		node := cmp.Or(s.Step.Turn.Node, s.Step.Node)
+		reasons = append(reasons, reason{node: r.Cluster.StepNode(node), key: key, cause: s.Cause})
 	}
 
 	if r.Plan != nil {
 		for _, series := range r.Plan.Series {
 			if series.Blocker != "" {
-				all = append(all, reason{node: series.Node, key: fmt.Sprint(series.Part)})
+				reasons = append(reasons, reason{node: series.Node, key: fmt.Sprint(series.Part)})
 			}
 		}
 
-		if f, stopped := r.Plan.Stopped(); stopped {
-			nodes := slices.DeleteFunc(slices.Concat(f.Subjects, r.Plan.Unreached, []string{r.Repair.Host}), func(name string) bool {
-				return !slices.Contains(r.Cluster.NodeNames(), name)
-			})
-			if len(nodes) == 0 {
-				nodes = []string{""}
-			}
-			for _, node := range nodes {
-				all = append(all, reason{r.Cluster.StepNode(node), f.Key, r.Cause.Code})
+		if finding, isStopped := r.Plan.Stopped(); isStopped {
+			for _, node := range nodesOfStop(r, finding) {
+				reasons = append(reasons, reason{node: r.Cluster.StepNode(node), key: finding.Key, cause: r.Cause.Code})
 			}
 		}
 	}
 
-	if len(all) == 0 {
+	if len(reasons) == 0 {
 		return []reason{{key: string(r.State), cause: r.Cause.Code}}
 	}
-	return all
+	return reasons
 }
 
-// FailedNodes returns the nodes on which a run has failed. "" stands for a reason without a node.
+// nodesOfStop returns the nodes of a run's cluster that may have caused the finding which stopped its plan. If there are none, the result
+// contains only "".
+func nodesOfStop(r runs.Run, finding model.Finding) (nodes []string) {
+	clusterNodes := r.Cluster.NodeNames()
+	for _, name := range slices.Concat(finding.Subjects, r.Plan.Unreached, []string{r.Repair.Host}) {
+		if slices.Contains(clusterNodes, name) {
+			nodes = append(nodes, name)
+		}
+	}
+
+	if len(nodes) == 0 {
+		return []string{""}
+	}
+	return nodes
+}
+
+// FailedNodes returns the nodes on which a run failed. "" stands for a reason without a node.
 func FailedNodes(r runs.Run) (nodes []string) {
 	for _, why := range reasonsOf(r) {
 		nodes = append(nodes, why.node)
