@@ -142,11 +142,11 @@ func withLock(ctx context.Context, work func(account, installed) error) error {
 	}
 	defer unlock()
 
-	in, err := readInstalled(ctx)
+	current, err := readInstalled(ctx)
 	if err != nil {
 		return err
 	}
-	return work(a, in)
+	return work(a, current)
 }
 
 // Preparation is what the service needs before a config can name a server.
@@ -166,9 +166,9 @@ type Preparation struct {
 // It returns the public key for each key file, which the caller has to add on the other hosts.
 func (root Root) prepare(ctx context.Context, p Preparation) (map[string]visit.Key, error) {
 	keys := map[string]visit.Key{}
-	err := withLock(ctx, func(a account, in installed) error {
+	err := withLock(ctx, func(a account, current installed) error {
 		// The host keys that the person accepted are saved even if the first step fails.
-		filesErr := a.prepareFiles(&in.record, p, keys)
+		filesErr := a.prepareFiles(&current.record, p, keys)
 		hostKeysErr := root.prepareKnownHosts(ctx, p)
 		if err := cmp.Or(filesErr, hostKeysErr); err != nil {
 			return err
@@ -177,7 +177,7 @@ func (root Root) prepare(ctx context.Context, p Preparation) (map[string]visit.K
 		if p.Local == nil || p.Local.KeyFile == "" {
 			return nil
 		}
-		return admitHere(ctx, p.Local.User, keys[p.Local.KeyFile])
+		return authorizeHere(ctx, p.Local.User, keys[p.Local.KeyFile])
 	})
 
 	return keys, err
@@ -206,7 +206,7 @@ func (a account) prepareFiles(rec *record, p Preparation, keys map[string]visit.
 		if h.KeyFile == "" || key.Public != "" {
 			continue
 		}
-		if key.Public, err = a.key(h.KeyFile); err != nil {
+		if key.Public, err = a.ensureKey(h.KeyFile); err != nil {
 			return err
 		}
 		keys[h.KeyFile] = key

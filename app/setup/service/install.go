@@ -1,7 +1,6 @@
 package service
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -13,15 +12,16 @@ import (
 	"alsbot/app"
 	"alsbot/app/setup/change"
 	"alsbot/app/setup/firstconfig"
+	"alsbot/internal/config"
 	"alsbot/internal/machine"
 	"alsbot/internal/text/prose"
 )
 
 // This file plans the change of the config, and makes it.
 
-// Preview is what some wishes would change. It has no secret.
+// Preview is what some options would change. It contains no secret.
 type Preview struct {
-	// Base identifies the config that the plan is for.
+	// Base is the digest of the config file that the plan was made for. Lines are the changed lines, and Config is the new config.
 	Base   string
 	Lines  []change.Line
 	Config change.Overview
@@ -30,134 +30,181 @@ type Preview struct {
 	Rotations                        []change.Rotation
 	// Leaving names the hosts to retire, and MissingKeys the SSH keys that the service doesn't have yet.
 	Leaving, MissingKeys []string
+	// HasSecrets is true if the change writes a secret file. Encrypts is true if the age identity is among those files.
 	HasSecrets, Encrypts bool
 	// Trees is that of change.Result. SetsResticPassword is true if the service gets its first password for restic.
 	Trees              []change.Tree
 	SetsResticPassword bool
 }
 
-// apply returns the result of some wishes. A host that has left the config already needs no change of it.
-func (in installed) apply(w change.Options) (change.Result, error) {
-	var again []change.Leaver
+// apply returns the installation that results from some options. It writes nothing.
+//
+// --remove may name a host that left the config in an earlier call. That needs no change of the config, but a host that couldn't be cleaned
+// up then is listed in Leaving again.
+func (in installed) apply(options change.Options) (change.Result, error) {
+	var retries []change.Leaver
 	if cfg, err := Load(); err == nil {
-		w.Remove = slices.DeleteFunc(slices.Clone(w.Remove), func(name string) bool {
-			if hasHost(cfg, name) {
-				return false
-			}
-
-			hasLeft := slices.Contains(in.Retired, name)
-			for _, l := range in.Leaving {
-				if l.Name == name {
-					again = append(again, l.Leaver)
-					hasLeft = true
-				}
-			}
-
-			return hasLeft
-		})
+		options.Remove, retries = in.splitRemovals(cfg, options.Remove)
 	}
 
-	result, err := change.Apply(in.Present, w)
-	result.Leaving = append(result.Leaving, again...)
-	return result, err
+	result, err := change.Apply(in.Present, options)
+	if err != nil {
+		return result, err
+	}
+
+	result.Leaving = append(result.Leaving, retries...)
+	return result, nil
 }
 
-func (root Root) plan(ctx context.Context, w change.Options) (p Preview, err error) {
-	in, err := readInstalled(ctx)
+// splitRemovals divides the names in --remove. retries are the hosts that left the config earlier, and still need their clean-up.
+// Hosts that are completely retired are dropped. toRemove contains all other names, also unknown ones.
+func (r record) splitRemovals(cfg *config.Config, names []string) (toRemove []string, retries []change.Leaver) {
+	for _, name := range names {
+		if hasHost(cfg, name) {
+			toRemove = append(toRemove, name)
+			continue
+		}
+
+		hasLeft := slices.Contains(r.Retired, name)
+		for _, l := range r.Leaving {
+			if l.Name == name {
+				retries = append(retries, l.Leaver)
+				hasLeft = true
+			}
+		}
+		if !hasLeft {
+			toRemove = append(toRemove, name)
+		}
+	}
+	return toRemove, retries
+}
+
+// plan returns what some options would change. It changes nothing.
+func (root Root) plan(ctx context.Context, options change.Options) (Preview, error) {
+	current, err := readInstalled(ctx)
 	if err != nil {
-		return p, err
+		return Preview{}, err
 	}
 
-	r, err := in.apply(w)
+	result, err := current.apply(options)
 	if err != nil {
-		return p, err
+		return Preview{}, err
 	}
 
-	p = Preview{Base: digest(in.raw), Lines: r.Difference(in.Text), Config: change.Describe(r.Config, in.IsOwn), Notes: r.Notes,
-		Proposed: r.Proposed, Left: r.Left, Mergeable: r.Mergeable, Rotations: r.Rotations, HasSecrets: len(r.Secrets) > 0,
-		Encrypts: r.Secrets[firstconfig.OfAge] != "", Trees: r.Trees,
-		SetsResticPassword: r.Secrets[firstconfig.OfRestic] != ""}
-	for _, l := range r.Leaving {
-		p.Leaving = prose.Unique(append(p.Leaving, l.Name))
+	preview := Preview{
+		Base:               digest(current.raw),
+		Lines:              result.Difference(current.Text),
+		Config:             change.Describe(result.Config, current.IsOwn),
+		Notes:              result.Notes,
+		Proposed:           result.Proposed,
+		Left:               result.Left,
+		Mergeable:          result.Mergeable,
+		Rotations:          result.Rotations,
+		HasSecrets:         len(result.Secrets) > 0,
+		Encrypts:           result.Secrets[firstconfig.OfAge] != "",
+		Trees:              result.Trees,
+		SetsResticPassword: result.Secrets[firstconfig.OfRestic] != "",
+	}
+	for _, l := range result.Leaving {
+		preview.Leaving = prose.Unique(append(preview.Leaving, l.Name))
 	}
 
-	for _, h := range p.Config.Hosts {
-		isSuccessor := slices.ContainsFunc(r.Rotations, func(one change.Rotation) bool { return one.To == h.KeyFile })
-		if change.IsOwnKey(h.KeyFile) && !isSuccessor && !exists(h.KeyFile) {
-			p.MissingKeys = prose.Unique(append(p.MissingKeys, h.KeyFile))
+	for _, h := range preview.Config.Hosts {
+		comesFromRotation := slices.ContainsFunc(result.Rotations, func(r change.Rotation) bool { return r.To == h.KeyFile })
+		if change.IsOwnKey(h.KeyFile) && !comesFromRotation && !exists(h.KeyFile) {
+			preview.MissingKeys = prose.Unique(append(preview.MissingKeys, h.KeyFile))
 		}
 	}
 
-	return p, root.refuseIfAtWork(ctx, r)
+	return preview, root.refuseIfRunning(ctx, result)
 }
 
 // Installation is a confirmed plan.
 type Installation struct {
 	change.Options
+	// Base is Preview.Base of the plan.
 	Base string
-	// Keys has the private key for the file To of each rotation.
+	// Keys contains the new private key of each rotation, by the rotation's file To.
 	Keys map[string]string
-	// Authorized has the machines on which the person's login has added the new keys.
+	// Authorized contains the machines on which the person's login already added the new keys.
 	Authorized      []machine.ID
 	TestMailPending bool
 }
 
-func (root Root) install(ctx context.Context, i Installation) (isDone bool, err error) {
-	err = withLock(ctx, func(a account, in installed) error {
-		if digest(in.raw) != i.Base {
-			return nil
-		}
-
-		r, err := in.apply(i.Options)
-		if err != nil {
-			return err
-		}
-
-		if r.Old != nil {
-			err = in.noteDemands(r.Old)
-		}
-		if err := cmp.Or(err, root.refuseIfAtWork(ctx, r)); err != nil {
-			return err
-		}
-		if err := a.rotate(ctx, &in.record, r, i); err != nil {
-			return err
-		}
-
-		restore, err := a.shareAll(r.Secrets)
-		if err == nil {
-			in.TestMailPending = in.TestMailPending || i.TestMailPending
-			isDone, err = a.replaceConfig(ctx, in, r)
-		}
-
-		if !isDone {
-			return errors.Join(err, restore())
-		}
-		return nil
+// install applies a confirmed plan. isDone is false, without an error, if the config is no longer the one that the plan was made for.
+func (root Root) install(ctx context.Context, installation Installation) (isDone bool, err error) {
+	err = withLock(ctx, func(a account, current installed) (err error) {
+		isDone, err = root.installLocked(ctx, a, current, installation)
+		return err
 	})
 
 	return isDone, err
 }
 
-// shareAll writes some secrets. restore gives the files that existed their old content, which the old config needs.
-func (a account) shareAll(secrets map[string]string) (restore func() error, err error) {
-	former := map[string]string{}
-	for file, text := range secrets {
-		old, unread := readIfAny(file)
-		if old != "" {
-			former[file] = old
-		}
-		if unread == nil {
-			unread = a.writeShared(file, text)
-		}
-		err = errors.Join(err, unread)
+// installLocked does the work of install: it replaces the SSH keys, and writes the secrets and the config. If the config isn't written, the
+// secret files get their old content back. The caller holds the lock.
+func (root Root) installLocked(ctx context.Context, a account, current installed, installation Installation) (isDone bool, err error) {
+	if digest(current.raw) != installation.Base {
+		return false, nil
 	}
 
-	return func() (err error) {
-		for file, text := range former {
-			err = errors.Join(err, a.writeShared(file, text))
+	result, err := current.apply(installation.Options)
+	if err != nil {
+		return false, err
+	}
+
+	// What the old config requires is dated now, while its file still has the old time.
+	if result.Old != nil {
+		if err := current.noteRequirements(result.Old); err != nil {
+			return false, err
 		}
-		return err
-	}, err
+	}
+	if err := root.refuseIfRunning(ctx, result); err != nil {
+		return false, err
+	}
+	if err := a.rotate(ctx, &current.record, result, installation); err != nil {
+		return false, err
+	}
+
+	restore, err := a.writeSecrets(result.Secrets)
+	if err != nil {
+		return false, errors.Join(err, restore())
+	}
+
+	current.TestMailPending = current.TestMailPending || installation.TestMailPending
+	isDone, err = a.replaceConfig(ctx, current, result)
+	if !isDone {
+		return false, errors.Join(err, restore())
+	}
+	return true, nil
+}
+
+// writeSecrets writes each secret into its file. restore gives the files that existed their old content back, which the old config needs.
+// restore is also valid after an error.
+func (a account) writeSecrets(secrets map[string]string) (restore func() error, err error) {
+	oldTexts := map[string]string{}
+	restore = func() error {
+		var errs []error
+		for file, text := range oldTexts { // Each file gets its try.
+			errs = append(errs, a.writeShared(file, text))
+		}
+		return errors.Join(errs...)
+	}
+
+	for file, text := range secrets {
+		old, err := readIfAny(file)
+		if err != nil {
+			return restore, err
+		}
+		if old != "" {
+			oldTexts[file] = old
+		}
+
+		if err := a.writeShared(file, text); err != nil {
+			return restore, err
+		}
+	}
+	return restore, nil
 }
 
 const (
@@ -165,42 +212,47 @@ const (
 	draftConfig  = firstconfig.Directory + "/.config.yaml.new"
 )
 
-// replaceConfig puts a new config in the place of the old one, unless somebody has changed that in the meantime.
-func (a account) replaceConfig(ctx context.Context, in installed, r change.Result) (isDone bool, err error) {
-	isChanged := r.Text != in.Text
-	if isChanged && r.Old != nil {
-		if err := a.tryConfig(ctx, r.Text); err != nil {
+// replaceConfig checks the new config, saves setup's record, and puts the new config in the place of the old one. isDone is false, without
+// an error, if somebody changed the old config in the meantime.
+func (a account) replaceConfig(ctx context.Context, current installed, result change.Result) (isDone bool, err error) {
+	isChanged := result.Text != current.Text
+	isFirstConfig := result.Old == nil
+	if isChanged && !isFirstConfig {
+		if err := a.tryConfig(ctx, result.Text); err != nil {
 			return false, err
 		}
 	}
 
-	if now, err := readIfAny(firstconfig.ConfigFile); err != nil || now != in.raw {
+	// The lock only keeps other setups out, so a person may have edited the file by now.
+	latest, err := readIfAny(firstconfig.ConfigFile)
+	if err != nil || latest != current.raw {
 		return false, err
 	}
-	if !in.IsEdited {
-		in.Written = []string{digest(in.raw), digest(r.Text)}
+
+	if !current.IsEdited {
+		current.Written = []string{digest(current.raw), digest(result.Text)}
+	}
+	current.Answers.Paths = result.NamedPaths
+	for _, l := range result.Leaving {
+		current.noteLeaver(l)
+	}
+	if err := current.save(); err != nil {
+		return false, err
 	}
 
-	in.Answers.Paths = r.NamedPaths
-	for _, l := range r.Leaving {
-		in.Leaving = append(slices.DeleteFunc(in.Leaving, func(had leaver) bool { return had.Name == l.Name && had.Cluster == l.Cluster }),
-			leaver{l, true})
+	if !isChanged {
+		return true, nil
 	}
-
-	if err := in.save(); err != nil || !isChanged {
-		return err == nil, err
-	}
-
-	if r.Old == nil {
-		err = a.writeShared(firstconfig.ConfigFile, r.Text)
+	if isFirstConfig {
+		err = a.writeShared(firstconfig.ConfigFile, result.Text)
 	} else {
-		err = rewrite(firstconfig.ConfigFile, in.raw, r.Text)
+		err = rewrite(firstconfig.ConfigFile, current.raw, result.Text)
 	}
-
 	return err == nil, err
 }
 
-// rewrite keeps the old text beside the config, and replaces the file that it leads to. Both keep its owner and its mode.
+// rewrite saves the old text as config.yaml.old, and writes the new text to path, or to the file that path links to. Both files get the
+// owner and the mode of the present file.
 func rewrite(path, old, text string) error {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
@@ -220,7 +272,7 @@ func rewrite(path, old, text string) error {
 	return owner.write(path, text, info.Mode().Perm())
 }
 
-// tryConfig refuses a text for which `alsbot check` finds a fault that the present config doesn't have.
+// tryConfig returns an error if a new config fails `alsbot check`, while the present config passes.
 func (a account) tryConfig(ctx context.Context, text string) error {
 	defer os.Remove(draftConfig) //nolint:errcheck // The next call replaces it.
 
@@ -229,11 +281,19 @@ func (a account) tryConfig(ctx context.Context, text string) error {
 	}
 
 	next, err := checkAsService(ctx, draftConfig)
-	if err != nil || next.isGood {
+	if err != nil {
 		return err
 	}
-	if present, err := checkAsService(ctx, firstconfig.ConfigFile); err != nil || !present.isGood {
+	if next.isGood {
+		return nil
+	}
+
+	present, err := checkAsService(ctx, firstconfig.ConfigFile)
+	if err != nil {
 		return err
+	}
+	if !present.isGood { // The change may not be the cause.
+		return nil
 	}
 
 	var lines strings.Builder
@@ -243,6 +303,7 @@ func (a account) tryConfig(ctx context.Context, text string) error {
 		}
 	}
 
+	faults := strings.TrimSpace(lines.String() + next.Error)
 	return errors.New("the old config stays, because the new one fails `alsbot check`:\n" +
-		strings.ReplaceAll(strings.TrimSpace(lines.String()+next.Error), draftConfig, firstconfig.ConfigFile))
+		strings.ReplaceAll(faults, draftConfig, firstconfig.ConfigFile))
 }

@@ -9,7 +9,6 @@ import (
 	"crypto/elliptic"
 	"crypto/rand"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -33,12 +32,14 @@ import (
 // A new key first joins the old one on every host. The service gets it only after it has logged in everywhere, and the old key leaves the
 // hosts only after the service has reloaded. So the key in the service's file works at every moment.
 
-// NewKey returns a private key. ALS needs one of the type ECDSA, because its sshd knows no Ed25519.
+// NewKey returns a new private SSH key as PEM, of the type Ed25519 or ECDSA. ALS needs ECDSA, because its sshd knows no Ed25519.
 func NewKey(isECDSA bool) (string, error) {
 	var key crypto.PrivateKey
-	_, key, err := ed25519.GenerateKey(rand.Reader)
+	var err error
 	if isECDSA {
 		key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	} else {
+		_, key, err = ed25519.GenerateKey(rand.Reader)
 	}
 	if err != nil {
 		return "", err
@@ -60,110 +61,107 @@ func PublicKey(private string) string {
 	return strings.TrimSpace(string(ssh.MarshalAuthorizedKey(signer.PublicKey())))
 }
 
+// publicKeyIn returns the public half of the private key in a file, or "" if the file is missing or can't be read.
 func publicKeyIn(file string) string {
 	private, _ := readIfAny(file) // A key that can't be read has no public half.
 	return PublicKey(private)
 }
 
-// key returns the public key of a file, and makes a key only if the service's directory lacks that file.
-func (a account) key(file string) (string, error) {
-	text, err := readIfAny(file)
-	if err == nil && text == "" && change.IsOwnKey(file) {
-		text, err = NewKey(file == firstconfig.ECDSAFile)
-	}
-
-	switch {
-	case err != nil:
+// ensureKey returns the public half of the key in a file. If the file belongs in the service's directory and is missing, it makes a new
+// key there. It never writes outside of that directory.
+func (a account) ensureKey(file string) (public string, err error) {
+	private, err := readIfAny(file)
+	if err != nil {
 		return "", err
-	case PublicKey(text) == "":
-		return "", fmt.Errorf("setup can't read the key %s. Move it away, or go on by hand as docs/ssh.md shows", file)
-	case !change.IsOwnKey(file):
-		return PublicKey(text), nil
 	}
 
-	return PublicKey(text), a.writeKey(file, text)
+	isOwn := change.IsOwnKey(file)
+	if isOwn && private == "" {
+		if private, err = NewKey(file == firstconfig.ECDSAFile); err != nil {
+			return "", err
+		}
+	}
+
+	public = PublicKey(private)
+	if public == "" {
+		return "", fmt.Errorf("setup can't read the key %s. Move it away, or go on by hand as docs/ssh.md shows", file)
+	}
+	if !isOwn {
+		return public, nil
+	}
+	return public, a.writeKey(file, private)
 }
 
+// writeKey writes a private key that only the account can read, and its public half as FILE.pub.
 func (a account) writeKey(file, private string) error {
 	if err := a.write(file, private, 0o600); err != nil {
 		return err
 	}
-	return errors.Join(os.Chown(file, a.uid, -1), account{}.write(file+".pub", PublicKey(private)+" "+Name+"\n", 0o644))
+	if err := os.Chown(file, a.uid, -1); err != nil { // write leaves the owner alone if the file has that text already.
+		return err
+	}
+	return account{}.write(file+".pub", PublicKey(private)+" "+Name+"\n", 0o644)
 }
 
-// withKeys returns a cluster that logs in with other key files.
-func withKeys(cl config.Cluster, other map[string]string) config.Cluster {
+// withKeys returns a copy of a cluster that logs in with other key files. replacements maps a key file to the file to use instead.
+func withKeys(cl config.Cluster, replacements map[string]string) config.Cluster {
 	cl.Hosts = slices.Clone(cl.Hosts)
 	cl.Bastions = slices.Clone(cl.Bastions)
-	change.EachKey(&cl, func(file *string) { *file = cmp.Or(other[*file], *file) })
+	change.EachKey(&cl, func(file *string) { *file = cmp.Or(replacements[*file], *file) })
 	return cl
 }
 
-// rotate brings the new keys to all hosts, and gives them to the service if they work everywhere.
-func (a account) rotate(ctx context.Context, notes *record, r change.Result, i Installation) error {
-	if len(r.Rotations) == 0 {
+// rotate adds the new SSH keys on all hosts, and gives them to the service if they work everywhere. It first records all keys that may get
+// onto the hosts, so that revokeUnused can remove the unused ones later.
+func (a account) rotate(ctx context.Context, rec *record, result change.Result, installation Installation) error {
+	if len(result.Rotations) == 0 {
 		return nil
 	}
 
-	former := map[string]string{}
-	trial := map[string]string{}
-	successor := map[string]visit.Key{}
-	for _, one := range r.Rotations {
-		if exists(one.From + "-cert.pub") {
-			return fmt.Errorf("%s has a certificate, which a new key would lack. Replace the key by hand, as docs/ssh.md shows", one.From)
+	// The new config names the files To. These maps lead from such a file to the old key, and to a temporary file with the new key.
+	oldFiles := map[string]string{}
+	trialFiles := map[string]string{}
+	successors := map[string]visit.Key{} // successors contains the new key for each old key file.
+	for _, rotation := range result.Rotations {
+		if exists(rotation.From + "-cert.pub") {
+			return fmt.Errorf("%s has a certificate, which a new key would lack. Replace the key by hand, as docs/ssh.md shows", rotation.From)
 		}
 
-		former[one.To] = one.From
-		trial[one.To] = one.To + ".new"
-		key := visit.Key{Public: PublicKey(i.Keys[one.To]), Former: publicKeyIn(one.From)}
-		successor[one.From] = key
-		notes.Former = prose.Unique(append(notes.Former, key.Former))
-		notes.Spread = prose.Unique(append(notes.Spread, key.Former, publicKeyIn(one.To), key.Public))
-		defer os.Remove(trial[one.To]) //nolint:errcheck // The next call replaces it.
+		private := installation.Keys[rotation.To]
+		key := visit.Key{Public: PublicKey(private), Former: publicKeyIn(rotation.From)}
+		successors[rotation.From] = key
+		rec.Former = prose.Unique(append(rec.Former, key.Former))
+		rec.Spread = prose.Unique(append(rec.Spread, key.Former, publicKeyIn(rotation.To), key.Public))
 
-		if err := a.write(trial[one.To], i.Keys[one.To], 0o600); err != nil {
+		trialFile := rotation.To + ".new"
+		oldFiles[rotation.To] = rotation.From
+		trialFiles[rotation.To] = trialFile
+		defer os.Remove(trialFile) //nolint:errcheck // The next call replaces it.
+
+		if err := a.write(trialFile, private, 0o600); err != nil {
 			return err
 		}
 	}
 
-	if err := notes.save(); err != nil {
+	if err := rec.save(); err != nil {
 		return err
 	}
 
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // All commands have ended.
 
-	// A host that refuses the old key may have the new one already, so only the second pass decides.
-	unadded := eachLogin(loginsWithOwnKeys(ctx, exec, r.Config, former), func(t login) error {
-		if successor[t.IdentityFile].Public == "" || slices.Contains(i.Authorized, machine.IDOf(t.Addr, t.Via)) {
-			return nil
-		}
-		_, err := visit.Run(ctx, exec, t.Target, successor[t.IdentityFile].Authorize()...)
-		return err
-	})
-
-	failed := eachLogin(loginsWithOwnKeys(ctx, exec, r.Config, trial), func(t login) error {
-		if t.isBastion { // The logins behind a bastion prove its key.
-			return nil
-		}
-		_, err := visit.Run(ctx, exec, t.Target, "true")
-		return err
-	})
+	// A host that refuses the old key may have the new one already, so only the test with the new key decides.
+	addFailures := addSuccessors(ctx, exec, loginsWithOwnKeys(ctx, exec, result.Config, oldFiles), successors, installation.Authorized)
+	testFailures := testLogins(ctx, exec, loginsWithOwnKeys(ctx, exec, result.Config, trialFiles))
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-
-	if len(failed) > 0 {
-		fix := "Start a host that is down, or retire it with --remove. If a host refuses the old key, name that host beside --new-key. "
-		if slices.ContainsFunc(unadded, func(f failure) bool { return f.isBastion }) {
-			fix = "If a bastion runs no commands, replace the key by hand, as docs/ssh.md shows. "
-		}
-		return fmt.Errorf("the service keeps its old key, because the new one doesn't work everywhere:\n%s\n"+
-			"%sUntil then, keep the keys that you had saved before", slices.Concat(unadded, failed), fix)
+	if len(testFailures) > 0 {
+		return rotationError(addFailures, testFailures)
 	}
 
-	for _, one := range r.Rotations {
-		if err := a.writeKey(one.To, i.Keys[one.To]); err != nil {
+	for _, rotation := range result.Rotations {
+		if err := a.writeKey(rotation.To, installation.Keys[rotation.To]); err != nil {
 			return err
 		}
 	}
@@ -171,41 +169,110 @@ func (a account) rotate(ctx context.Context, notes *record, r change.Result, i I
 	return nil
 }
 
+// addSuccessors adds at each login the successor of the key file that the login uses. It skips the machines in done.
+func addSuccessors(ctx context.Context, exec *executor.Executor, logins []login, successors map[string]visit.Key,
+	done []machine.ID) failures {
+	return eachLogin(logins, func(l login) error {
+		successor := successors[l.IdentityFile]
+		if successor.Public == "" || slices.Contains(done, machine.IDOf(l.Addr, l.Via)) {
+			return nil
+		}
+		_, err := visit.Run(ctx, exec, l.Target, successor.Authorize()...)
+		return err
+	})
+}
+
+// testLogins runs a command at each login, and returns the logins that don't work.
+func testLogins(ctx context.Context, exec *executor.Executor, logins []login) failures {
+	return eachLogin(logins, func(l login) error {
+		if l.isBastion { // The logins behind a bastion prove that its key works.
+			return nil
+		}
+		_, err := visit.Run(ctx, exec, l.Target, "true")
+		return err
+	})
+}
+
+// rotationError explains why the service keeps its old key. It lists where the new key couldn't be added, and where it doesn't work.
+func rotationError(addFailures, testFailures failures) error {
+	fix := "Start a host that is down, or retire it with --remove. If a host refuses the old key, name that host beside --new-key. "
+	if slices.ContainsFunc(addFailures, func(f failure) bool { return f.isBastion }) {
+		fix = "If a bastion runs no commands, replace the key by hand, as docs/ssh.md shows. "
+	}
+	return fmt.Errorf("the service keeps its old key, because the new one doesn't work everywhere:\n%s\n"+
+		"%sUntil then, keep the keys that you had saved before", slices.Concat(addFailures, testFailures), fix)
+}
+
 var revokeScript = nodescript.Load("host/revoke.sh")
 
-// revokeUnused takes the keys that the config doesn't use off all hosts.
-func (root Root) revokeUnused(ctx context.Context, cfg *config.Config, notes *record) error {
-	var used []string
-	for _, cl := range cfg.Clusters {
-		change.EachKey(&cl, func(file *string) { used = prose.Unique(append(used, *file)) })
-	}
-
-	unused := slices.DeleteFunc(slices.Clone(notes.Spread), func(key string) bool {
-		return key == "" || slices.ContainsFunc(used, func(file string) bool { return publicKeyIn(file) == key })
-	})
+// revokeUnused removes the recorded keys that the config doesn't use from all hosts, and then from the record. If that fails on a host, the
+// keys stay on record for the next call, and the error is ErrShown. A failure on a bastion is only shown.
+func (root Root) revokeUnused(ctx context.Context, cfg *config.Config, rec *record) error {
+	unused := unusedKeys(cfg, rec.Spread)
 	if len(unused) == 0 {
-		notes.Spread, notes.Former = nil, nil
+		rec.Spread, rec.Former = nil, nil
 		return nil
 	}
 
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // All commands have ended.
 
-	failed := eachLogin(loginsWithOwnKeys(ctx, exec, cfg, nil), func(t login) error {
-		_, err := visit.Run(ctx, exec, t.Target, revokeScript.Command(unused...)...)
+	failed := eachLogin(loginsWithOwnKeys(ctx, exec, cfg, nil), func(l login) error {
+		_, err := visit.Run(ctx, exec, l.Target, revokeScript.Command(unused...)...)
 		return err
 	})
 
-	if slices.ContainsFunc(failed, func(f failure) bool { return !f.isBastion }) {
+	hasFailedOnHost := slices.ContainsFunc(failed, func(f failure) bool { return !f.isBastion })
+	if hasFailedOnHost {
 		root.Show("An old key of the service may still be on these hosts:\n" + failed.String() + "\nWhen they are back, run `alsbot setup`.")
 		return ErrShown
 	}
 
-	replaced := slices.DeleteFunc(slices.Clone(unused), func(key string) bool { return !slices.Contains(notes.Former, key) })
+	root.showRevoked(*rec, unused, failed)
+	rec.Spread, rec.Former = nil, nil
+
+	// If an Ed25519 key in another file has replaced the ECDSA key, the old file is of no use.
+	if slices.Contains(unused, publicKeyIn(firstconfig.ECDSAFile)) {
+		_ = os.Remove(firstconfig.ECDSAFile + ".pub") // A key that was made by hand may have no such file.
+		return os.Remove(firstconfig.ECDSAFile)
+	}
+
+	return nil
+}
+
+// unusedKeys returns those of some public keys that are in none of the config's key files.
+func unusedKeys(cfg *config.Config, keys []string) (unused []string) {
+	var files []string
+	for _, cl := range cfg.Clusters {
+		change.EachKey(&cl, func(file *string) { files = prose.Unique(append(files, *file)) })
+	}
+
+	for _, key := range keys {
+		if key == "" {
+			continue
+		}
+		isUsed := slices.ContainsFunc(files, func(file string) bool { return publicKeyIn(file) == key })
+		if !isUsed {
+			unused = append(unused, key)
+		}
+	}
+	return unused
+}
+
+// showRevoked says which keys were removed from the hosts, and where the person has to remove them by hand: on the bastions that failed,
+// and on hosts that were down when they left the config.
+func (root Root) showRevoked(rec record, revoked []string, failedBastions failures) {
+	var replaced []string // The service once logged in with these keys. The others never took effect.
+	for _, key := range revoked {
+		if slices.Contains(rec.Former, key) {
+			replaced = append(replaced, key)
+		}
+	}
+
 	switch {
-	case len(failed) > 0:
-		root.Show("These bastions run no command:\n" + failed.String() + "\nRemove this from authorized_keys there:\n  " +
-			strings.Join(unused, "\n  "))
+	case len(failedBastions) > 0:
+		root.Show("These bastions run no command:\n" + failedBastions.String() + "\nRemove this from authorized_keys there:\n  " +
+			strings.Join(revoked, "\n  "))
 	case len(replaced) == 0:
 		root.Show("The key of an unfinished --new-key is gone from all hosts. The service still uses its old key.")
 	default:
@@ -214,26 +281,19 @@ func (root Root) revokeUnused(ctx context.Context, cfg *config.Config, notes *re
 	}
 
 	if len(replaced) > 0 {
-		for _, l := range notes.Leaving {
+		for _, l := range rec.Leaving {
 			root.Show(l.Name + " was down when it left the config, so it may still have the old key. If it comes back, run this there:\n" +
 				`  sed -i '/ alsbot$/d' ~/.ssh/authorized_keys`)
 		}
 	}
-
-	notes.Spread, notes.Former = nil, nil
-	if slices.Contains(unused, publicKeyIn(firstconfig.ECDSAFile)) {
-		_ = os.Remove(firstconfig.ECDSAFile + ".pub") // A key that was made by hand may have none.
-		return os.Remove(firstconfig.ECDSAFile)
-	}
-
-	return nil
 }
 
-func fingerprintsOf(keys []string) (all []string) {
+// fingerprintsOf returns the SHA-256 fingerprint of each public key that can be parsed.
+func fingerprintsOf(keys []string) (fingerprints []string) {
 	for _, text := range keys {
 		if key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(text)); err == nil {
-			all = append(all, ssh.FingerprintSHA256(key))
+			fingerprints = append(fingerprints, ssh.FingerprintSHA256(key))
 		}
 	}
-	return all
+	return fingerprints
 }

@@ -21,15 +21,16 @@ import (
 
 // This file reaches the servers of the config with the service's own logins.
 
+// login is one login of the service, at a host, a node of ALS or a bastion.
 type login struct {
 	executor.Target
 	cluster   string
 	isBastion bool
-	// unsurveyed is the error of a core that hasn't named its nodes.
-	unsurveyed error
+	// surveyErr is set if the core of the login's ALS cluster couldn't list its nodes.
+	surveyErr error
 }
 
-// failure is a login at which something has failed.
+// failure is a login at which a command failed.
 type failure struct {
 	login
 	err error
@@ -37,11 +38,11 @@ type failure struct {
 
 type failures []failure
 
-// String has a line for each server, with its first failure.
-func (all failures) String() string {
+// String returns a line for each server, with its first failure.
+func (list failures) String() string {
 	var lines []string
 	seen := map[string]bool{}
-	for _, f := range all {
+	for _, f := range list {
 		if !seen[f.Name] {
 			lines = append(lines, "- "+f.Name+": "+causeOf(f.err))
 		}
@@ -50,103 +51,120 @@ func (all failures) String() string {
 	return strings.Join(lines, "\n")
 }
 
-// causeOf leaves out the advice of an error of SSH, which is for those who edit the config themselves.
+// causeOf returns the text of an error. Of an SSH error, it leaves out the advice, which is for people who edit the config themselves.
 func causeOf(err error) string {
-	if e, isOfSSH := errors.AsType[*executor.Error](err); isOfSSH {
-		return e.Doing + ": " + e.Cause
+	if sshErr, isSSH := errors.AsType[*executor.Error](err); isSSH {
+		return sshErr.Doing + ": " + sshErr.Cause
 	}
 	return err.Error()
 }
 
-// loginsOf returns a cluster's bastions and plain hosts, or its bastions and its core. seen has the other nodes of ALS.
-func loginsOf(cl config.Cluster, seen model.Cluster) (all []login) {
+// loginsOf returns the logins at a cluster's bastions, and then at its plain hosts, or at its core and the other nodes of ALS.
+// surveyed contains the nodes that the core has listed.
+func loginsOf(cl config.Cluster, surveyed model.Cluster) (logins []login) {
 	names := cl.HostNames()
 	if !cl.IsHosts() {
-		names = append([]string{model.Core}, seen.NodeNames()...)
+		names = append([]string{model.Core}, surveyed.NodeNames()...)
 	}
 
 	for i, name := range names {
-		t, err := reach.Target(cl, seen.Nodes, name)
-		if i == 0 {
-			bastions, _ := t.Bastions() // Load has checked them.
-			for _, b := range bastions {
-				all = append(all, login{Target: b, cluster: cl.Name, isBastion: true})
+		target, err := reach.Target(cl, surveyed.Nodes, name)
+		if i == 0 { // All hosts of a cluster have the same bastions.
+			bastions, _ := target.Bastions() // Load checked them.
+			for _, bastion := range bastions {
+				logins = append(logins, login{Target: bastion, cluster: cl.Name, isBastion: true})
 			}
 		}
+		if err != nil { // The config doesn't allow this node, so the service wouldn't log in there either.
+			continue
+		}
 
-		t.Name = name
-		t.RunAs = "" // The key belongs to the account that logs in.
+		target.Name = name
 		if !cl.IsHosts() {
-			t.Name = model.NodeName(name) + " of @" + cl.Name
+			target.Name = model.NodeName(name) + " of @" + cl.Name
 		}
-		if err == nil { // The service wouldn't log in to a node that the config doesn't allow either.
-			all = append(all, login{Target: t, cluster: cl.Name})
-		}
+		target.RunAs = "" // The key belongs to the account that logs in.
+		logins = append(logins, login{Target: target, cluster: cl.Name})
 	}
 
-	return all
+	return logins
 }
 
-// allLogins returns each login of some clusters once.
-func allLogins(ctx context.Context, exec *executor.Executor, clusters []config.Cluster) (all []login) {
-	isListed := map[[4]string]bool{}
+// allLogins returns each login of some clusters once. It asks the core of each ALS cluster for its nodes. If that fails, the core's login
+// carries the error, and is listed even if it is a duplicate.
+func allLogins(ctx context.Context, exec *executor.Executor, clusters []config.Cluster) (logins []login) {
+	type loginID struct{ via, addr, user, keyFile string }
+	isListed := map[loginID]bool{}
 	for _, cl := range clusters {
-		var seen directread.Result
-		var err error
+		var survey directread.Result
+		var surveyErr error
 		if !cl.IsHosts() {
-			seen, err = directread.Reader{Exec: exec, Cluster: cl}.Survey(ctx)
+			survey, surveyErr = directread.Reader{Exec: exec, Cluster: cl}.Survey(ctx)
 		}
 
-		for _, t := range loginsOf(cl, seen.Cluster) {
-			if !t.isBastion {
-				t.unsurveyed = err
+		for _, l := range loginsOf(cl, survey.Cluster) {
+			if !l.isBastion {
+				l.surveyErr = surveyErr
 			}
-			if way := [4]string{t.Via, t.Addr, t.User, t.IdentityFile}; !isListed[way] || t.unsurveyed != nil {
-				isListed[way] = true
-				all = append(all, t)
+
+			id := loginID{l.Via, l.Addr, l.User, l.IdentityFile}
+			if !isListed[id] || l.surveyErr != nil {
+				isListed[id] = true
+				logins = append(logins, l)
 			}
 		}
 	}
 
-	return all
+	return logins
 }
 
-// loginsWithOwnKeys returns the logins that need a key of the service's, if only at a bastion. keys has other files for some keys.
-func loginsWithOwnKeys(ctx context.Context, exec *executor.Executor, cfg *config.Config, keys map[string]string) []login {
+// loginsWithOwnKeys returns the logins that use one of the service's own keys, at the host or at one of its bastions.
+// replacements maps key files of the config to the files that the logins use instead. It may be nil.
+func loginsWithOwnKeys(ctx context.Context, exec *executor.Executor, cfg *config.Config, replacements map[string]string) (logins []login) {
 	var clusters []config.Cluster
 	for _, cl := range cfg.Clusters {
-		clusters = append(clusters, withKeys(cl, keys))
+		clusters = append(clusters, withKeys(cl, replacements))
 	}
-	isOwn := func(t executor.Target) bool { return change.IsOwnKey(t.IdentityFile) }
-	return slices.DeleteFunc(allLogins(ctx, exec, clusters), func(t login) bool {
-		bastions, _ := t.Bastions() // Load has checked them.
-		return !isOwn(t.Target) && !slices.ContainsFunc(bastions, isOwn)
-	})
+
+	usesOwnKey := func(t executor.Target) bool { return change.IsOwnKey(t.IdentityFile) }
+	for _, l := range allLogins(ctx, exec, clusters) {
+		bastions, _ := l.Bastions() // Load checked them.
+		if usesOwnKey(l.Target) || slices.ContainsFunc(bastions, usesOwnKey) {
+			logins = append(logins, l)
+		}
+	}
+	return logins
 }
 
-// eachLogin calls do for several logins at once.
-func eachLogin(all []login, do func(login) error) (failed failures) {
-	// A command may replace a file in the home directory, so the logins to one account of a machine with two names take turns.
-	errs := make([]error, len(all))
-	var turns sync.Map
-	fanout.Each(all, func(t login) string { return t.Via + " " + t.Addr }, func(i int, t login) {
-		turn, _ := turns.LoadOrStore(t.User+" "+cmp.Or(strings.Join(executor.OwnKeys(t.Target), " "), t.Addr), new(sync.Mutex))
-		turn.(*sync.Mutex).Lock()
-		defer turn.(*sync.Mutex).Unlock()
-		errs[i] = cmp.Or(t.unsurveyed, do(t))
+// eachLogin calls do for several logins in parallel, and returns those that failed. A login with a surveyErr counts as failed whatever do
+// returns, because other nodes of its cluster were missed.
+func eachLogin(logins []login, do func(login) error) (failed failures) {
+	errs := make([]error, len(logins))
+	var accountLocks sync.Map
+	fanout.Each(logins, func(l login) string { return l.Via + " " + l.Addr }, func(i int, l login) {
+		// A command may replace a file in the home directory, so the logins to one account run one after the other. The host keys
+		// recognize a machine that has two names.
+		machineKey := cmp.Or(strings.Join(executor.OwnKeys(l.Target), " "), l.Addr)
+		stored, _ := accountLocks.LoadOrStore(l.User+" "+machineKey, new(sync.Mutex))
+		accountLock := stored.(*sync.Mutex)
+		accountLock.Lock()
+		defer accountLock.Unlock()
+
+		err := do(l)
+		errs[i] = cmp.Or(l.surveyErr, err)
 	})
 
 	for i, err := range errs {
 		if err != nil {
-			failed = append(failed, failure{all[i], err})
+			failed = append(failed, failure{logins[i], err})
 		}
 	}
 
 	return failed
 }
 
-// inspectKnown inspects some plain hosts of the config. It leaves out those at which the service's login doesn't work.
-func inspectKnown(ctx context.Context, names []string) (found []change.Server, err error) {
+// inspectKnown inspects the named plain hosts of the config with the service's login. It leaves out a host whose inspection fails.
+func inspectKnown(ctx context.Context, names []string) ([]change.Server, error) {
 	cfg, err := Load()
 	if err != nil {
 		return nil, err
@@ -155,17 +173,22 @@ func inspectKnown(ctx context.Context, names []string) (found []change.Server, e
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // All commands have ended.
 
-	hosts := change.Describe(cfg, func(executor.Target) bool { return false }).Hosts
+	hosts := change.Describe(cfg, func(executor.Target) bool { return false }).Hosts // The inspection finds out which host is this one.
 	servers := make([]change.Server, len(names))
 	fanout.Each(names, func(name string) string { return name }, func(i int, name string) {
-		if k := slices.IndexFunc(hosts, func(h change.Host) bool { return h.Name == name && !h.IsCore }); k >= 0 {
-			cl, _ := cfg.Cluster(hosts[k].Cluster)
-			s := change.Server{Server: hosts[k].Server}
-			if visit.Inspect(ctx, directread.Reader{Exec: exec, Cluster: cl}, &s, hosts[k].Terms) == nil {
-				servers[i] = s
-			}
+		k := slices.IndexFunc(hosts, func(h change.Host) bool { return h.Name == name && !h.IsCore })
+		if k < 0 {
+			return
+		}
+
+		host := hosts[k]
+		cl, _ := cfg.Cluster(host.Cluster)
+		server := change.Server{Server: host.Server}
+		if err := visit.Inspect(ctx, directread.Reader{Exec: exec, Cluster: cl}, &server, host.Terms); err == nil {
+			servers[i] = server
 		}
 	})
 
-	return slices.DeleteFunc(servers, func(s change.Server) bool { return s.Name == "" }), ctx.Err()
+	inspected := slices.DeleteFunc(servers, func(s change.Server) bool { return s.Name == "" })
+	return inspected, ctx.Err()
 }

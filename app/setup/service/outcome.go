@@ -14,20 +14,20 @@ import (
 	"alsbot/internal/health/series"
 )
 
-// Outcome is what the running service reports at the end.
+// Outcome is what the running service reports at the end of setup.
 type Outcome struct {
 	Backups []Backup
-	// Next has each schedule, the earliest first.
+	// Next contains the next run of each schedule, the earliest first.
 	Next []Scheduled
-	// Restores has a command for each host of the call that lacks all its data.
+	// Restores contains a restore command for each host of the call that lacks all its data.
 	Restores []string
 }
 
-// Backup is the newest backup of one thing.
+// Backup is the newest good backup of one series, such as a database on a host. At is zero if there is none.
 type Backup struct {
 	Name, Host string // Host is "" for a whole cluster.
 	At         time.Time
-	// IsGood is true if the backup is verified, and nothing is wrong with it. Copies and Locations count what it has, and should have.
+	// IsGood is true if the backup is verified, and nothing is wrong with it. Copies counts its copies, and Locations how many it should have.
 	IsGood            bool
 	Copies, Locations int
 }
@@ -42,60 +42,69 @@ type Scheduled struct {
 	Asks             bool
 }
 
-func (root Root) readOutcome(ctx context.Context, known []string) (o Outcome, err error) {
+// readOutcome asks the running service for the state of the backups, and works out what runs next. known names the hosts of the call that
+// had backups before, and so may need a restore.
+func (root Root) readOutcome(ctx context.Context, known []string) (outcome Outcome, err error) {
 	cfg, err := Load()
 	if err != nil {
-		return o, err
+		return outcome, err
 	}
 
-	for _, cl := range withBackups(cfg) {
-		found, err := readBackups(ctx, root.Connect(cfg), cl)
+	for _, cl := range clustersWithBackups(cfg) {
+		backups, err := readBackups(ctx, root.Connect(cfg), cl)
 		if err != nil {
-			return o, err
+			return outcome, err
 		}
-		restores, err := rebuiltAmong(ctx, root.Connect(cfg), cl, known)
+		restores, err := restoresForRebuiltHosts(ctx, root.Connect(cfg), cl, known)
 		if err != nil {
-			return o, err
+			return outcome, err
 		}
-		o.Backups, o.Restores = append(o.Backups, found...), append(o.Restores, restores...)
+
+		outcome.Backups = append(outcome.Backups, backups...)
+		outcome.Restores = append(outcome.Restores, restores...)
 	}
 
 	for _, s := range cfg.Schedules {
-		if times, err := timetable.Parse(s.Cron, s.Timezone); err == nil { // The check has reported a wrong line.
-			command, _, _ := strings.Cut(s.Command, " --")
-			o.Next = append(o.Next, Scheduled{times.Next(time.Now()), command, s.Cluster, s.Ask > 0})
+		times, err := timetable.Parse(s.Cron, s.Timezone)
+		if err != nil { // `alsbot check` has reported the wrong cron line.
+			continue
 		}
+
+		command, _, _ := strings.Cut(s.Command, " --")
+		outcome.Next = append(outcome.Next, Scheduled{At: times.Next(time.Now()), Command: command, Cluster: s.Cluster, Asks: s.Ask > 0})
 	}
 
-	slices.SortStableFunc(o.Next, func(a, b Scheduled) int { return a.At.Compare(b.At) })
-	return o, nil
+	slices.SortStableFunc(outcome.Next, func(a, b Scheduled) int { return a.At.Compare(b.At) })
+	return outcome, nil
 }
 
-// readBackups returns one element at least, so that a cluster without any backup isn't taken for complete.
-func readBackups(ctx context.Context, bot Bot, cl config.Cluster) (all []Backup, err error) {
-	var seen report.Cluster
-	if err := bot.Ask(ctx, http.MethodGet, "/watch?cluster="+url.QueryEscape(cl.Name), &seen); err != nil {
+// readBackups asks the service for the newest backup of each series of a cluster. For a cluster without any, it returns one Backup that
+// isn't good, so that the cluster isn't taken for complete.
+func readBackups(ctx context.Context, bot Bot, cl config.Cluster) (backups []Backup, err error) {
+	var state report.Cluster
+	if err := bot.Ask(ctx, http.MethodGet, "/watch?cluster="+url.QueryEscape(cl.Name), &state); err != nil {
 		return nil, err
 	}
 
-	standing := seen.Standing(time.Now())
+	standing := state.Standing(time.Now())
 	faults := []series.Fault{series.Failed, series.Suspect, series.Unloadable, series.OutOfReach, series.Overdue, series.Incomplete}
 	for _, s := range standing.Series {
-		b := Backup{Name: s.Name, Host: s.Host, Copies: s.Copies(), Locations: len(cl.Backup.Fetch)}
-		b.IsGood = s.Good != nil && !slices.ContainsFunc(faults, func(f series.Fault) bool { return standing.Has(s, f) })
+		backup := Backup{Name: s.Name, Host: s.Host, Copies: s.Copies(), Locations: len(cl.Backup.Fetch)}
 		if s.Good != nil {
-			b.At = s.Good.At
+			hasFault := slices.ContainsFunc(faults, func(f series.Fault) bool { return standing.Has(s, f) })
+			backup.IsGood = !hasFault
+			backup.At = s.Good.At
 		}
-		all = append(all, b)
+		backups = append(backups, backup)
 	}
 
-	if len(all) == 0 {
+	if len(backups) == 0 {
 		return []Backup{{Name: "@" + cl.Name}}, nil
 	}
-	return all, nil
+	return backups, nil
 }
 
-// IsComplete reports whether each backup is.
+// IsComplete reports whether all backups are good, and have all their copies.
 func (o Outcome) IsComplete() bool {
 	return !slices.ContainsFunc(o.Backups, func(b Backup) bool { return !b.IsComplete() })
 }

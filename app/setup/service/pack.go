@@ -3,7 +3,6 @@ package service
 import (
 	"archive/tar"
 	"bytes"
-	"cmp"
 	"compress/gzip"
 	"context"
 	"errors"
@@ -19,63 +18,91 @@ import (
 	"alsbot/app/setup/firstconfig"
 )
 
-// pack returns a tar.gz of the service's directory, as it will be after an installation.
-func pack(ctx context.Context, i Installation) ([]byte, error) {
-	in, err := readInstalled(ctx)
+// pack returns a tar.gz of the service's directory, as it will be after an installation. It changes no file.
+func pack(ctx context.Context, installation Installation) ([]byte, error) {
+	current, err := readInstalled(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	r, err := in.apply(i.Options)
-	a, unknown := serviceAccount()
-	if err := cmp.Or(err, unknown); err != nil {
+	result, err := current.apply(installation.Options)
+	if err != nil {
 		return nil, err
+	}
+
+	a, err := serviceAccount()
+	if err != nil {
+		return nil, err
+	}
+
+	planned := map[string]string{firstconfig.ConfigFile: result.Text} // These are the files that the installation writes.
+	maps.Copy(planned, result.Secrets)
+	for file, key := range installation.Keys {
+		planned[file] = key
+		planned[file+".pub"] = PublicKey(key) + " " + Name + "\n"
 	}
 
 	var out bytes.Buffer
 	zipped := gzip.NewWriter(&out)
 	archive := tar.NewWriter(zipped)
-	add := func(h *tar.Header, path, text string) {
-		h.Name = strings.TrimPrefix(path, "/")
-		h.Size = int64(len(text))
-		unwritten := archive.WriteHeader(h)
-		_, cut := io.WriteString(archive, text)
-		err = cmp.Or(err, unwritten, cut)
+	if err := addPresentFiles(archive, planned); err != nil {
+		return nil, err
 	}
 
-	future := map[string]string{firstconfig.ConfigFile: r.Text}
-	maps.Copy(future, r.Secrets)
-	for file, key := range i.Keys {
-		future[file] = key
-		future[file+".pub"] = PublicKey(key) + " " + Name + "\n"
+	for _, path := range slices.Sorted(maps.Keys(planned)) {
+		header := &tar.Header{Mode: 0o640, Uname: "root", Gname: Name, Gid: a.gid, ModTime: time.Now()}
+		if isPrivateKey := installation.Keys[path] != ""; isPrivateKey {
+			header = &tar.Header{Mode: 0o600, Uname: Name, Uid: a.uid, Gname: Name, Gid: a.gid, ModTime: time.Now()}
+		}
+		if err := addFile(archive, header, path, planned[path]); err != nil {
+			return nil, err
+		}
 	}
 
-	unread := filepath.Walk(firstconfig.Directory, func(path string, info fs.FileInfo, err error) error {
-		if _, isReplaced := future[path]; isReplaced || err != nil || path == recordFile || info.Mode().Type()&^(fs.ModeDir|fs.ModeSymlink) != 0 {
+	if err := errors.Join(archive.Close(), zipped.Close()); err != nil {
+		return nil, err
+	}
+	return out.Bytes(), nil
+}
+
+// addPresentFiles adds the files, directories and links in the service's directory to an archive. It leaves out setup's record, and the
+// paths in replaced.
+func addPresentFiles(archive *tar.Writer, replaced map[string]string) error {
+	return filepath.Walk(firstconfig.Directory, func(path string, info fs.FileInfo, err error) error {
+		if err != nil {
 			return err
 		}
 
-		link, _ := os.Readlink(path) // Only a link has one.
-		h, err := tar.FileInfoHeader(info, link)
+		_, isReplaced := replaced[path]
+		isSpecial := info.Mode().Type()&^(fs.ModeDir|fs.ModeSymlink) != 0 // That is a socket, a pipe or a device.
+		if isReplaced || isSpecial || path == recordFile {
+			return nil
+		}
+
+		link, _ := os.Readlink(path) // Only a link has a target.
+		header, err := tar.FileInfoHeader(info, link)
+		if err != nil {
+			return err
+		}
+
 		text := ""
-		if err == nil && info.Mode().IsRegular() {
-			text, err = readIfAny(path)
+		if info.Mode().IsRegular() {
+			if text, err = readIfAny(path); err != nil {
+				return err
+			}
 		}
-		if err == nil {
-			add(h, path, text)
-		}
-
-		return err
+		return addFile(archive, header, path, text)
 	})
+}
 
-	for _, path := range slices.Sorted(maps.Keys(future)) {
-		h := &tar.Header{Mode: 0o640, Uname: "root", Gname: Name, Gid: a.gid, ModTime: time.Now()}
-		if i.Keys[path] != "" {
-			h = &tar.Header{Mode: 0o600, Uname: Name, Uid: a.uid, Gname: Name, Gid: a.gid, ModTime: time.Now()}
-		}
-		add(h, path, future[path])
+// addFile writes one entry to an archive. It sets the header's name to the path without its leading slash, and the header's size.
+func addFile(archive *tar.Writer, header *tar.Header, path, text string) error {
+	header.Name = strings.TrimPrefix(path, "/")
+	header.Size = int64(len(text))
+	if err := archive.WriteHeader(header); err != nil {
+		return err
 	}
 
-	err = errors.Join(err, unread, archive.Close(), zipped.Close())
-	return out.Bytes(), err
+	_, err := io.WriteString(archive, text)
+	return err
 }

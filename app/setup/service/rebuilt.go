@@ -12,8 +12,9 @@ import (
 	"alsbot/internal/runs"
 )
 
-// rebuiltAmong returns the commands that restore those of some hosts which lack all that their backups have.
-func rebuiltAmong(ctx context.Context, bot Bot, cl config.Cluster, hosts []string) (restores []string, err error) {
+// restoresForRebuiltHosts returns a restore command for each of the hosts that is in the cluster, and lacks all the data of its backups.
+// To find that out, it has the service plan the restore.
+func restoresForRebuiltHosts(ctx context.Context, bot Bot, cl config.Cluster, hosts []string) (restores []string, err error) {
 	for _, host := range hosts {
 		if _, isListed := cl.Host(host); !isListed {
 			continue
@@ -21,22 +22,36 @@ func rebuiltAmong(ctx context.Context, bot Bot, cl config.Cluster, hosts []strin
 
 		restore := string(hostbackup.RestoreMissing(cl.Name, host))
 		bot.Refresh(ctx, "plan "+restore)
-		latest, err := latestRuns(ctx, bot, cl)
-		i := slices.IndexFunc(latest, func(r runs.Run) bool {
-			return r.Request.Has(archives.FlagMissing) && r.Request.Flag(model.FlagNode) == host
-		})
-		var planned runs.Run
-		if err == nil && i >= 0 {
-			err = bot.Ask(ctx, http.MethodGet, "/runs/"+latest[i].ID, &planned)
-		}
+		plan, err := latestRestorePlan(ctx, bot, cl, host)
 		if err != nil {
 			return nil, err
 		}
 
-		if planned.Plan != nil && hostbackup.LacksAll(*planned.Plan) {
+		if plan != nil && hostbackup.LacksAll(*plan) {
 			restores = append(restores, restore)
 		}
 	}
 
 	return restores, nil
+}
+
+// latestRestorePlan returns the plan of the newest run of `restore --missing` for a host. It returns nil if there is no such run or plan.
+func latestRestorePlan(ctx context.Context, bot Bot, cl config.Cluster, host string) (*model.Plan, error) {
+	latest, err := latestRuns(ctx, bot, cl)
+	if err != nil {
+		return nil, err
+	}
+
+	i := slices.IndexFunc(latest, func(r runs.Run) bool {
+		return r.Request.Has(archives.FlagMissing) && r.Request.Flag(model.FlagNode) == host
+	})
+	if i < 0 {
+		return nil, nil
+	}
+
+	var run runs.Run // The list has only a brief form of each run.
+	if err := bot.Ask(ctx, http.MethodGet, "/runs/"+latest[i].ID, &run); err != nil {
+		return nil, err
+	}
+	return run.Plan, nil
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"alsbot/app/setup/change"
@@ -13,45 +14,62 @@ import (
 	"alsbot/internal/ops/configured"
 )
 
-// This file keeps what one call leaves for the next, apart from the config.
+// This file keeps what one call of setup leaves for the next, apart from the config.
 
 const recordFile = firstconfig.Directory + "/setup.json"
 
+// record is the content of recordFile.
 type record struct {
-	// Answers.Paths has the entries that --paths has added, so that `--paths none` finds their sources.
+	// Answers.Paths contains the entries that --paths added, so that `--paths none` finds their sources.
 	Answers struct {
 		Paths []string `json:"paths,omitempty"`
 	} `json:"answers,omitzero"`
-	// Written has the digests of the configs that nobody but setup has changed: the present one, and the one before.
+	// Written contains the digests of the configs that nobody but setup changed: the present one, and the one before.
 	Written []string `json:"written,omitempty"`
-	// Wanted says since when the config has each thing that a backup needs. The keys are those of demandsOf.
+	// Wanted says since when the config has each of its requirements for backups. The keys are those of requirementsOf.
 	Wanted map[string]time.Time `json:"wanted,omitempty"`
-	// Retired names the hosts that --remove is done with, so that the same call succeeds again.
+	// Retired names the hosts that --remove finished with, so that the same command succeeds again.
 	Retired []string `json:"retired,omitempty"`
 
-	// The rest is work that a call has begun, and that the step Start finishes.
+	// The other fields are work that a call began, and that the step Start finishes.
 
 	Leaving []leaver `json:"leaving,omitempty"`
-	// Spread has the public keys that may be on the hosts. Those that the config doesn't use have to go.
+	// Spread contains the public keys that may be on the hosts. Those that the config doesn't use have to be removed there.
 	Spread []string `json:"spread,omitempty"`
-	// Former has those of Spread with which the service logged in when a replacement began.
+	// Former contains those keys of Spread with which the service logged in when a replacement began.
 	Former          []string `json:"former,omitempty"`
 	TestMailPending bool     `json:"owes_test_mail,omitempty"`
 }
 
-// leaver is a host that may still have the service's key. If it hasn't answered, it waits until somebody names it again.
+// leaver is a host that left the config, and may still have the service's key.
 type leaver struct {
 	change.Leaver
+	// IsDue is true if the next start should clean the host up. After a failure it is false, until --remove names the host again.
 	IsDue bool
 }
 
+// noteLeaver records that a host is due for its clean-up. That replaces an earlier entry for the same host.
+func (r *record) noteLeaver(l change.Leaver) {
+	r.Leaving = slices.DeleteFunc(r.Leaving, func(old leaver) bool { return old.Name == l.Name && old.Cluster == l.Cluster })
+	r.Leaving = append(r.Leaving, leaver{Leaver: l, IsDue: true})
+}
+
+// readRecord reads what the last call of setup recorded. Without that file, the record is empty.
 func readRecord() (r record, err error) {
-	text, err := readIfAny(recordFile)
-	if err == nil && text != "" {
-		err = json.Unmarshal([]byte(text), &r)
+	unreadable := func(err error) error {
+		return fmt.Errorf("%s, with the notes of the last setup, can't be read: %w. Remove it", recordFile, err)
 	}
+
+	text, err := readIfAny(recordFile)
 	if err != nil {
-		return r, fmt.Errorf("%s, with the notes of the last setup, can't be read: %w. Remove it", recordFile, err)
+		return r, unreadable(err)
+	}
+	if text == "" {
+		return r, nil
+	}
+
+	if err := json.Unmarshal([]byte(text), &r); err != nil {
+		return r, unreadable(err)
 	}
 	return r, nil
 }
@@ -64,12 +82,13 @@ func (r record) save() error {
 	return account{}.write(recordFile, string(text)+"\n", 0o600)
 }
 
-// demandsOf returns a key for each source of each host of a cluster, with the locations and the keys of its copies.
-func demandsOf(cl config.Cluster) (keys []string) {
+// requirementsOf returns a short digest for each thing that the config requires of a cluster's backups: one for the cluster, and one for
+// each source on each host. Each digest also covers the locations and the age keys of the copies. The digests are stored in the record.
+func requirementsOf(cl config.Cluster) (keys []string) {
 	add := func(what ...any) {
 		keys = append(keys, digest(fmt.Sprint(cl.Name, cl.Backup.Fetch, cl.Backup.AgeRecipients, what))[:16])
 	}
-	add()
+	add() // This one is for the cluster as a whole.
 
 	for _, s := range configured.Sources(cl) {
 		for _, h := range cl.Hosts {
@@ -82,8 +101,9 @@ func demandsOf(cl config.Cluster) (keys []string) {
 	return keys
 }
 
-// noteDemands dates what is new in the config's file by that file's last change.
-func (r *record) noteDemands(cfg *config.Config) error {
+// noteRequirements records since when the config has each of its requirements. A requirement that is new gets the time of the config
+// file's last change, and those that are gone are dropped.
+func (r *record) noteRequirements(cfg *config.Config) error {
 	info, err := os.Stat(firstconfig.ConfigFile)
 	if err != nil {
 		return err
@@ -91,7 +111,7 @@ func (r *record) noteDemands(cfg *config.Config) error {
 
 	wanted := map[string]time.Time{}
 	for _, cl := range cfg.Clusters {
-		for _, key := range demandsOf(cl) {
+		for _, key := range requirementsOf(cl) {
 			wanted[key] = cmp.Or(r.Wanted[key], info.ModTime())
 		}
 	}
@@ -100,9 +120,9 @@ func (r *record) noteDemands(cfg *config.Config) error {
 	return nil
 }
 
-// lastChange returns from when on a backup of a cluster has all that the config wants.
+// lastChange returns the time of a cluster's newest requirement. Only a backup from after that time contains all that the config asks for.
 func (r record) lastChange(cl config.Cluster) (last time.Time) {
-	for _, key := range demandsOf(cl) {
+	for _, key := range requirementsOf(cl) {
 		if r.Wanted[key].After(last) {
 			last = r.Wanted[key]
 		}

@@ -13,10 +13,11 @@ import (
 	"alsbot/internal/ops/configured"
 )
 
-// ResticHosts names the hosts that get restic. Those of Create also get their repository.
+// ResticHosts names the hosts on which restic gets installed. The hosts in Create also create their repository.
 type ResticHosts struct{ Create, Install []string }
 
-// prepareRestic returns a line for each host on which that has failed. The hosts take turns, because they may share a repository.
+// prepareRestic installs restic and creates the repositories. It returns a line for each host on which that failed. It handles one host at
+// a time, because hosts may share a repository.
 func prepareRestic(ctx context.Context, hosts ResticHosts) (failures []string, err error) {
 	cfg, err := Load()
 	if err != nil {
@@ -34,11 +35,16 @@ func prepareRestic(ctx context.Context, hosts ResticHosts) (failures []string, e
 
 		for _, name := range c.NodeNames() {
 			creates := slices.Contains(hosts.Create, name)
-			step, isNeeded := hostbackup.PrepareRestic(c, name, creates)
-			if !isNeeded || !creates && !slices.Contains(hosts.Install, name) {
+			if !creates && !slices.Contains(hosts.Install, name) {
 				continue
 			}
-			results, _ := directread.Reader{Exec: exec, Cluster: cl}.Probe(ctx, c, []model.Step{step}) // A failed probe has its cause in results.
+			step, isNeeded := hostbackup.PrepareRestic(c, name, creates)
+			if !isNeeded {
+				continue
+			}
+
+			reader := directread.Reader{Exec: exec, Cluster: cl}
+			results, _ := reader.Probe(ctx, c, []model.Step{step}) // The result of a failed probe contains its cause.
 			if !results[0].OK() {
 				why := hostbackup.WhyUnprepared(c, results[0])
 				failures = append(failures, "On "+name+", "+why.Text+". "+why.Fix.Text)

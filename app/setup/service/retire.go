@@ -27,17 +27,16 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// This file takes the service's key, pins and kept packages off the hosts that have left the config.
+// This file removes the service's key, apt pins and kept packages from the hosts that left the config.
 
-// refuseIfAtWork refuses to take a host out of a cluster in which a run is changing something.
-func (root Root) refuseIfAtWork(ctx context.Context, r change.Result) error {
-	for _, l := range r.Leaving {
+// refuseIfRunning returns an error if a run is changing one of the hosts that leave the config.
+func (root Root) refuseIfRunning(ctx context.Context, result change.Result) error {
+	for _, l := range result.Leaving {
 		var running []runs.Run
-		// A service that doesn't answer has no run at work. It compares an interrupted run with the config when it starts.
-		_ = root.Connect(r.Config).Ask(ctx, http.MethodGet, "/runs?brief&n=100&state=running&cluster="+url.QueryEscape(l.Cluster), &running)
+		// A service that doesn't answer runs nothing. When it starts, it compares an interrupted run with the config.
+		_ = root.Connect(result.Config).Ask(ctx, http.MethodGet, "/runs?brief&n=100&state=running&cluster="+url.QueryEscape(l.Cluster), &running)
 		for _, run := range running {
-			if run.Plan != nil && run.Plan.Effect != model.Read &&
-				slices.ContainsFunc(run.Plan.Steps, func(s model.Step) bool { return s.Node == l.Name }) {
+			if changesHost(run, l.Name) {
 				return fmt.Errorf("run %s (%s) is at work on %s. Wait until it has ended, or run `sudo alsbot cancel %[1]s`", run.ID, run.Text, l.Name)
 			}
 		}
@@ -46,16 +45,26 @@ func (root Root) refuseIfAtWork(ctx context.Context, r change.Result) error {
 	return nil
 }
 
+// changesHost reports whether a run's plan changes something, and has a step on the given host.
+func changesHost(run runs.Run, host string) bool {
+	if run.Plan == nil || run.Plan.Effect == model.Read {
+		return false
+	}
+	return slices.ContainsFunc(run.Plan.Steps, func(s model.Step) bool { return s.Node == host })
+}
+
 func hasHost(cfg *config.Config, name string) bool {
 	return slices.ContainsFunc(cfg.Clusters, func(cl config.Cluster) bool { return slices.Contains(cl.HostNames(), name) })
 }
 
 var retireScript = nodescript.Load("apt/retire.sh")
 
-// retireAll retires the hosts that are due. One that doesn't answer stays on record.
-func (root Root) retireAll(ctx context.Context, cfg *config.Config, notes *record) error {
-	notes.Retired = slices.DeleteFunc(notes.Retired, func(name string) bool { return hasHost(cfg, name) })
-	if !slices.ContainsFunc(notes.Leaving, func(l leaver) bool { return l.IsDue }) {
+// retireAll cleans up each host that left the config and is due, and shows the result. A host on which that fails stays in the record, but
+// is no longer due.
+func (root Root) retireAll(ctx context.Context, cfg *config.Config, rec *record) error {
+	rec.Retired = slices.DeleteFunc(rec.Retired, func(name string) bool { return hasHost(cfg, name) }) // A host may have come back.
+	isAnyDue := slices.ContainsFunc(rec.Leaving, func(l leaver) bool { return l.IsDue })
+	if !isAnyDue {
 		return nil
 	}
 
@@ -67,14 +76,14 @@ func (root Root) retireAll(ctx context.Context, cfg *config.Config, notes *recor
 	}
 
 	staying := readBootIDs(ctx, exec, allLogins(ctx, exec, cfg.Clusters))
-	var left []leaver
-	for _, l := range notes.Leaving {
+	var pending []leaver
+	for _, l := range rec.Leaving {
 		if !l.IsDue {
-			left = append(left, l)
+			pending = append(pending, l)
 			continue
 		}
 
-		lines, err := retire(ctx, exec, l.Leaver, staying, notes.Spread)
+		lines, err := retire(ctx, exec, l.Leaver, staying, rec.Spread)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -82,43 +91,56 @@ func (root Root) retireAll(ctx context.Context, cfg *config.Config, notes *recor
 		if err != nil {
 			lines = []string{l.Name + " has left the config, and its backups stay. It may still have alsbot's key, pins and kept packages: " +
 				causeOf(err) + ".", "If it comes back, run this again:", "  alsbot setup --remove " + l.Name}
-			left = append(left, leaver{l.Leaver, false})
+			pending = append(pending, leaver{Leaver: l.Leaver, IsDue: false})
 		} else {
-			notes.Retired = prose.Unique(append(notes.Retired, l.Name))
+			rec.Retired = prose.Unique(append(rec.Retired, l.Name))
 		}
 
 		root.Show("\n" + strings.Join(lines, "\n"))
 	}
 
-	notes.Leaving = left
+	rec.Leaving = pending
 	return nil
 }
 
-// retire cleans one host, and says what became of it. spread has further public keys that the host may have.
-func retire(ctx context.Context, exec *executor.Executor, l change.Leaver, staying []booted, spread []string) (lines []string, err error) {
-	t := l.Target()
-	if other := otherName(booted{login{Target: t}, bootIDOf(ctx, exec, t)}, staying); other != "" {
+// retire removes alsbot's pins, kept packages and key from one host, and returns lines that describe the result. It removes nothing if one
+// of the logins in staying leads to the same machine. spread contains further public keys of the service that the host may have.
+func retire(ctx context.Context, exec *executor.Executor, l change.Leaver, staying []bootedLogin, spread []string) ([]string, error) {
+	target := l.Target()
+	leaving := bootedLogin{login{Target: target}, bootIDOf(ctx, exec, target)}
+	if other := otherName(leaving, staying); other != "" {
 		return []string{l.Name + " has left @" + l.Cluster + ". " +
 			"Everything stays on its machine, because alsbot still uses that as " + other + "."}, nil
 	}
 
-	_, err = exec.List(ctx, t)
-	refusal, _ := errors.AsType[*executor.Error](err)
-	isForeign := refusal != nil && refusal.Kind == executor.Foreign // The pins and the packages are then another installation's.
+	// If another installation of alsbot has taken the host over, the pins and the packages are that installation's.
+	_, err := exec.List(ctx, target)
+	refusal, isRefused := errors.AsType[*executor.Error](err)
+	isForeign := isRefused && refusal.Kind == executor.Foreign
 	var output []byte
 	if !isForeign {
-		if output, err = visit.Run(ctx, exec, t, retireScript.Command(t.RunsDir)...); err != nil {
+		if output, err = visit.Run(ctx, exec, target, retireScript.Command(target.RunsDir)...); err != nil {
 			return nil, err
 		}
 	}
 
-	has, err := directread.Reader{Exec: loggedIn{exec, t}, Cluster: clusterOf(l.Name)}.Needs(ctx, l.Name)
-	lines = []string{l.Name + " is retired, and alsbot's key is gone there. Its backups stay."}
-	if !change.IsOwnKey(t.IdentityFile) {
+	// This needs the login, so it comes before the key is removed.
+	reader := directread.Reader{Exec: fixedLogin{exec, target}, Cluster: singleHostCluster(l.Name)}
+	needs, err := reader.Needs(ctx, l.Name)
+	if err != nil {
+		return nil, err
+	}
+
+	var lines []string
+	if change.IsOwnKey(target.IdentityFile) {
+		target.RunAs = "" // The key belongs to the account that logs in.
+		keys := append(slices.Clip(spread), publicKeyIn(target.IdentityFile))
+		if _, err := visit.Run(ctx, exec, target, revokeScript.Command(keys...)...); err != nil {
+			return nil, err
+		}
+		lines = []string{l.Name + " is retired, and alsbot's key is gone there. Its backups stay."}
+	} else {
 		lines = []string{l.Name + " is retired, and its backups stay. The key for its login stays too, because it may be somebody else's."}
-	} else if err == nil {
-		t.RunAs = "" // The key belongs to the account that logs in.
-		_, err = visit.Run(ctx, exec, t, revokeScript.Command(append(slices.Clip(spread), publicKeyIn(t.IdentityFile))...)...)
 	}
 
 	for _, line := range printed.Lines(output) {
@@ -127,52 +149,55 @@ func retire(ctx context.Context, exec *executor.Executor, l change.Leaver, stayi
 		}
 	}
 
-	if !has.HasUnattended && !isForeign {
+	if !needs.HasUnattended && !isForeign {
 		lines = append(lines, "Nothing patches "+l.Name+" any more. If it stays in use, switch unattended-upgrades on there:",
 			"  sudo rm -f /etc/apt/apt.conf.d/99zz-alsbot; sudo apt install unattended-upgrades")
 	}
-	return lines, err
+	return lines, nil
 }
 
-// loggedIn runs each command with one login.
-type loggedIn struct {
-	exec *executor.Executor
-	as   executor.Target
+// fixedLogin is a directread.Execer that runs each command with one login, whatever target it is given.
+type fixedLogin struct {
+	exec   *executor.Executor
+	target executor.Target
 }
 
-func (l loggedIn) Exec(ctx context.Context, _ executor.Target, argv []string, out io.Writer) (int, error) {
-	return l.exec.Exec(ctx, l.as, argv, out)
+func (l fixedLogin) Exec(ctx context.Context, _ executor.Target, argv []string, out io.Writer) (int, error) {
+	return l.exec.Exec(ctx, l.target, argv, out)
 }
 
-// booted is a login with the boot ID of its machine, which is "" if the machine hasn't answered.
-type booted struct {
+// bootedLogin is a login with the boot ID of its machine. The ID is "" if the machine didn't answer.
+type bootedLogin struct {
 	login
-	id string
+	bootID string
 }
 
+// bootIDOf asks a machine for its boot ID, and returns "" if it doesn't answer.
 func bootIDOf(ctx context.Context, exec *executor.Executor, t executor.Target) string {
 	output, _ := visit.Run(ctx, exec, t, roll.BootProbe("").Command()...) // Without an answer, the ID is unknown.
 	return turn.BootID(output)
 }
 
-func readBootIDs(ctx context.Context, exec *executor.Executor, logins []login) []booted {
-	all := make([]booted, len(logins))
+// readBootIDs asks the machines of some logins for their boot IDs, in parallel.
+func readBootIDs(ctx context.Context, exec *executor.Executor, logins []login) []bootedLogin {
+	booted := make([]bootedLogin, len(logins))
 	fanout.Each(logins, func(t login) string { return t.Via + " " + t.Addr }, func(i int, t login) {
-		all[i] = booted{t, bootIDOf(ctx, exec, t.Target)}
+		booted[i] = bootedLogin{t, bootIDOf(ctx, exec, t.Target)}
 	})
-	return all
+	return booted
 }
 
-// otherName returns a name that the config still has for a machine, or "". Clones share their host keys, so those decide only where a
-// boot ID is unknown.
-func otherName(leaving booted, staying []booted) string {
+// otherName returns the name under which the config still has the machine of a leaving host, as "NAME in @CLUSTER", or "".
+// Clones share their host keys, so the keys only decide if a boot ID is unknown.
+func otherName(leaving bootedLogin, staying []bootedLogin) string {
 	keys := executor.OwnKeys(leaving.Target)
 	for _, other := range staying {
-		isSame := other.id == leaving.id
-		if other.id == "" || leaving.id == "" {
+		isSame := other.bootID == leaving.bootID
+		if other.bootID == "" || leaving.bootID == "" {
 			isSame = slices.ContainsFunc(executor.OwnKeys(other.Target), func(key string) bool { return slices.Contains(keys, key) })
 		}
-		if isSame || machine.IDOf(other.Addr, other.Via) == machine.IDOf(leaving.Addr, leaving.Via) {
+		hasSameAddress := machine.IDOf(other.Addr, other.Via) == machine.IDOf(leaving.Addr, leaving.Via)
+		if isSame || hasSameAddress {
 			return strings.TrimSuffix(other.Name, " of @"+other.cluster) + " in @" + other.cluster
 		}
 	}

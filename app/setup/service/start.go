@@ -33,14 +33,14 @@ import (
 type Bot interface {
 	// Ask sends a request to the socket, and decodes the answer.
 	Ask(ctx context.Context, method, path string, answer any) error
-	// Do sends a command, and Follow takes the ID of a run. Both show the run until it has ended.
+	// Do sends a command, and Follow takes the ID of a run. Both show the run until it ends.
 	Do(command string) error
 	Follow(ctx context.Context, id string) error
-	// Refresh runs a command that reads, and shows nothing. The daily report has its result.
+	// Refresh runs a command that only reads, and shows nothing. Its result appears in the daily report.
 	Refresh(ctx context.Context, command string)
 }
 
-// ErrShown is a failure whose cause and fix are on the screen.
+// ErrShown is a failure whose cause and fix are on the screen already.
 var ErrShown = errors.New("a step has failed")
 
 // CanRun says why this machine can't have the service, or returns nil. It needs no root.
@@ -56,57 +56,78 @@ func CanRun(ctx context.Context) error {
 	return err
 }
 
-// start goes on after a failed check, so that a wrong mail server doesn't keep the hosts without a backup.
+// start checks the config, starts or reloads the service, finishes the pending work, and takes the first backups. known names the hosts of
+// the call that had backups before.
+//
+// It goes on after a failure that it has shown, so that a wrong mail server doesn't leave the hosts without a backup. It then returns
+// ErrShown at the end.
 func (root Root) start(ctx context.Context, known []string) error {
 	cfg, err := config.LoadWithoutSecrets(firstconfig.ConfigFile, environment(), jobs.CheckCommands)
 	if err != nil {
 		return err
 	}
 
-	in, err := readInstalled(ctx)
+	current, err := readInstalled(ctx)
 	if err != nil {
 		return err
 	}
 
 	root.Show("\nChecking everything as the service's user.")
-	failure := root.check(ctx, in)
-	if failure != nil && !errors.Is(failure, ErrShown) {
-		return failure
-	}
-
-	for _, verb := range []string{"enable", "reload-or-restart"} {
-		err := exec.CommandContext(ctx, "systemctl", verb, Name).Run()
-		// A mistake in a schedule fails the check and the reload, but the service takes the config.
-		hasOnlyBrokenSchedule := len(cfg.Broken) > 0 && exec.CommandContext(ctx, "systemctl", "is-active", Name).Run() == nil
-		if err != nil && !hasOnlyBrokenSchedule {
-			log, _ := exec.CommandContext(ctx, "journalctl", "--unit", Name, "--lines", "8", "--output",
-				"cat").Output() // The advice stands without it.
-			return fmt.Errorf("the service doesn't start. `sudo journalctl -u alsbot` ends with:\n  %s", strings.Join(printed.Lines(log), "\n  "))
-		}
-	}
-
-	root.Show("The service runs, and starts at each boot.")
-	notes, err := root.finish(ctx, failure == nil)
+	var shownErr error
+	err = root.check(ctx, current)
 	if errors.Is(err, ErrShown) {
-		failure = err
+		shownErr = err
+	} else if err != nil {
+		return err
+	}
+	hasPassedCheck := err == nil
+
+	if err := startService(ctx, cfg); err != nil {
+		return err
+	}
+	root.Show("The service runs, and starts at each boot.")
+
+	rec, err := root.finish(ctx, hasPassedCheck)
+	if errors.Is(err, ErrShown) {
+		shownErr = err
 	} else if err != nil {
 		return err
 	}
 
 	bot := root.Connect(cfg)
-	for _, cl := range withBackups(cfg) {
-		restores, err := rebuiltAmong(ctx, bot, cl, known)
-		if err == nil && len(restores) == 0 {
-			err = root.backUp(ctx, bot, cl, notes.lastChange(cl))
-		}
+	for _, cl := range clustersWithBackups(cfg) {
+		err := root.backUpUnlessRebuilt(ctx, bot, cl, known, rec.lastChange(cl))
 		if errors.Is(err, ErrShown) {
-			failure = err
+			shownErr = err
 		} else if err != nil {
 			return err
 		}
 	}
 
 	root.Show("\nReading the state of your servers, and their waiting updates.")
+	refreshClusters(ctx, bot, cfg)
+	return shownErr
+}
+
+// startService enables the systemd unit, and starts or reloads it. The error quotes the end of the service's log.
+func startService(ctx context.Context, cfg *config.Config) error {
+	for _, verb := range []string{"enable", "reload-or-restart"} {
+		err := exec.CommandContext(ctx, "systemctl", verb, Name).Run()
+		// A mistake in a schedule fails the check and the reload, but the service takes the config.
+		hasOnlyBrokenSchedule := len(cfg.Broken) > 0 && exec.CommandContext(ctx, "systemctl", "is-active", Name).Run() == nil
+		if err == nil || hasOnlyBrokenSchedule {
+			continue
+		}
+
+		journal := exec.CommandContext(ctx, "journalctl", "--unit", Name, "--lines", "8", "--output", "cat")
+		log, _ := journal.Output() // The advice is right without the log too.
+		return fmt.Errorf("the service doesn't start. `sudo journalctl -u alsbot` ends with:\n  %s", strings.Join(printed.Lines(log), "\n  "))
+	}
+	return nil
+}
+
+// refreshClusters has the service read the state and the waiting updates of each cluster.
+func refreshClusters(ctx context.Context, bot Bot, cfg *config.Config) {
 	for _, cl := range cfg.Clusters {
 		updates := "patch status @"
 		if cl.IsHosts() {
@@ -115,110 +136,141 @@ func (root Root) start(ctx context.Context, known []string) error {
 		bot.Refresh(ctx, "status @"+cl.Name)
 		bot.Refresh(ctx, updates+cl.Name)
 	}
-
-	return failure
 }
 
-// finish does what had to wait until the service runs with the new config.
-func (root Root) finish(ctx context.Context, hasPassedCheck bool) (notes record, err error) {
-	err = withLock(ctx, func(_ account, in installed) error {
+// finish does what had to wait until the service runs with the new config: it cleans up the hosts that left, and revokes unused keys.
+// It returns the updated record, also with an error.
+func (root Root) finish(ctx context.Context, hasPassedCheck bool) (rec record, err error) {
+	err = withLock(ctx, func(_ account, current installed) error {
 		cfg, err := Load() // Another setup may have changed the config, and with it the keys that are in use.
 		if err != nil {
 			return err
 		}
-		notes = in.record
-		notes.TestMailPending = notes.TestMailPending && !hasPassedCheck
-		err = errors.Join(notes.noteDemands(cfg), root.retireAll(ctx, cfg, &notes), root.revokeUnused(ctx, cfg, &notes))
-		return errors.Join(err, notes.save())
+
+		rec = current.record
+		if hasPassedCheck { // The check has sent the test mail.
+			rec.TestMailPending = false
+		}
+
+		// The tasks are independent, and the record has to keep the progress of each one.
+		err = errors.Join(rec.noteRequirements(cfg), root.retireAll(ctx, cfg, &rec), root.revokeUnused(ctx, cfg, &rec))
+		return errors.Join(err, rec.save())
 	})
 
-	return notes, err
+	return rec, err
 }
 
-// checked is the result of `alsbot check`.
-type checked struct {
+// checkReport is the result of `alsbot check`. isGood is true if the command exited with status 0.
+type checkReport struct {
 	Checks []app.Checked
 	Error  string
 	isGood bool
 }
 
-// checkAsService runs `alsbot check` on a file as the service would see it.
-func checkAsService(ctx context.Context, file string, flags ...string) (found checked, err error) {
+// checkAsService runs `alsbot check` on a config file, with the service's user and environment. A check that finds faults is no error.
+func checkAsService(ctx context.Context, file string, flags ...string) (result checkReport, err error) {
 	program, err := os.Executable()
 	if err != nil {
-		return found, err
+		return result, err
 	}
 
-	cmd := exec.CommandContext(ctx, "runuser", append([]string{"-u", Name, "--", program, "check", "--json", "--config", file}, flags...)...)
+	args := append([]string{"-u", Name, "--", program, "check", "--json", "--config", file}, flags...)
+	cmd := exec.CommandContext(ctx, "runuser", args...)
 	cmd.Env = append(environment(), "PATH="+os.Getenv("PATH"))
-	output, failure := cmd.CombinedOutput()
-	if err := json.Unmarshal(output, &found); err != nil || ctx.Err() != nil {
-		return found, fmt.Errorf("`alsbot check` has failed: %w%s", cmp.Or(failure, ctx.Err(), err), printed.LastLine(output))
+	output, runErr := cmd.CombinedOutput() // With faults, the command fails, but still prints its report.
+	if err := json.Unmarshal(output, &result); err != nil || ctx.Err() != nil {
+		return result, fmt.Errorf("`alsbot check` has failed: %w%s", cmp.Or(runErr, ctx.Err(), err), printed.LastLine(output))
 	}
 
-	found.isGood = failure == nil
-	return found, nil
+	result.isGood = runErr == nil
+	return result, nil
 }
 
-// check shows what isn't in order, and the test messages.
-func (root Root) check(ctx context.Context, in installed) error {
-	found, err := checkAsService(ctx, firstconfig.ConfigFile, "--connect", fmt.Sprint("--notify=", in.TestMailPending))
+// check runs `alsbot check` on the service's config, with a test mail if one is pending. It shows the faults, the new warnings and the
+// results of test messages. If the check fails, the error is ErrShown.
+func (root Root) check(ctx context.Context, current installed) error {
+	result, err := checkAsService(ctx, firstconfig.ConfigFile, "--connect", fmt.Sprint("--notify=", current.TestMailPending))
 	if err != nil {
 		return err
 	}
 
 	var lines strings.Builder
-	for _, c := range found.Checks {
+	for _, c := range result.Checks {
 		if c.Result == "bad" && c.What == "notify "+change.MailTarget {
 			c.Text += ". To use another server or sender, run `alsbot setup --smtp LOGIN@HOST:PORT --mail-from ADDRESS`"
 		}
-		if c.Result == "bad" || strings.HasPrefix(c.What, "notify ") || c.Result == "warn" && !isSettled(c) {
+
+		isTestMessage := strings.HasPrefix(c.What, "notify ")
+		isNewWarning := c.Result == "warn" && !isHandledBySetup(c)
+		if c.Result == "bad" || isTestMessage || isNewWarning {
 			app.PrintChecks(&lines)(c)
 		}
 	}
 
-	root.Show(lines.String() + found.Error)
-	if !found.isGood {
+	root.Show(lines.String() + result.Error)
+	if !result.isGood {
 		return ErrShown
 	}
 	return nil
 }
 
-// isSettled reports whether setup has dealt with the subject of a warning. It has posted in the channel, and it ends
-// with its own advice on mail and on schedules, which needs no editor.
-func isSettled(c app.Checked) bool {
+// isHandledBySetup reports whether setup itself deals with the subject of a warning, so that the warning isn't shown. Setup has posted in
+// the Slack channel, and it ends with its own advice on mail and on schedules, which needs no editor.
+func isHandledBySetup(c app.Checked) bool {
 	return c.What == "notify" || strings.HasPrefix(c.What, "clusters ") || strings.HasPrefix(c.What, "slack channel ")
 }
 
-func withBackups(cfg *config.Config) []config.Cluster {
-	return slices.DeleteFunc(slices.Clone(cfg.Clusters), func(cl config.Cluster) bool {
-		return cl.Scratch || cl.IsHosts() && !configured.HaveSources(cl)
-	})
+// clustersWithBackups returns the ALS clusters, and the clusters of plain hosts that have sources. It leaves out scratch clusters.
+func clustersWithBackups(cfg *config.Config) (clusters []config.Cluster) {
+	for _, cl := range cfg.Clusters {
+		hasBackups := !cl.IsHosts() || configured.HaveSources(cl)
+		if hasBackups && !cl.Scratch {
+			clusters = append(clusters, cl)
+		}
+	}
+	return clusters
 }
 
-// backUp takes a backup, unless there has been a complete one since the config has changed.
+// backUpUnlessRebuilt calls backUp, unless one of the known hosts lacks all its data. Such a host was rebuilt, and needs a restore first.
+func (root Root) backUpUnlessRebuilt(ctx context.Context, bot Bot, cl config.Cluster, known []string, changed time.Time) error {
+	restores, err := restoresForRebuiltHosts(ctx, bot, cl, known)
+	if err != nil || len(restores) > 0 {
+		return err
+	}
+	return root.backUp(ctx, bot, cl, changed)
+}
+
+// backUp takes a backup of a cluster, and waits for its copies. It does nothing if all series have a complete backup that isn't older than
+// changed, which is when the config last changed for them.
 func (root Root) backUp(ctx context.Context, bot Bot, cl config.Cluster, changed time.Time) error {
-	// An interrupted call may have left a backup at work. If that fails, there is no complete backup.
-	if err := followOpen(ctx, bot, cl); err != nil && !errors.Is(err, ErrShown) {
+	// An interrupted call may have left a backup running. If that one fails, a new backup follows below.
+	if err := followOpenBackups(ctx, bot, cl); err != nil && !errors.Is(err, ErrShown) {
 		return err
 	}
 
-	all, err := readBackups(ctx, bot, cl)
+	backups, err := readBackups(ctx, bot, cl)
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(all, func(b Backup) bool { return !b.IsComplete() || b.At.Before(changed) }) {
+	needsBackup := slices.ContainsFunc(backups, func(b Backup) bool { return !b.IsComplete() || b.At.Before(changed) })
+	if !needsBackup {
 		return nil
 	}
 
 	root.Show("\nBacking up @" + cl.Name + ".")
-	failure := bot.Do("backup @" + cl.Name)
-	if failure != nil && !errors.Is(failure, ErrShown) {
-		return failure
+	backupErr := bot.Do("backup @" + cl.Name)
+	if backupErr != nil && !errors.Is(backupErr, ErrShown) {
+		return backupErr
 	}
-	return cmp.Or(followLastCopy(ctx, bot, cl), failure)
+
+	// A backup that failed in part may still have copies to make.
+	if err := followLastCopy(ctx, bot, cl); err != nil {
+		return err
+	}
+	return backupErr
 }
 
+// latestRuns asks the service for the latest runs of a cluster, in a brief form, the newest first.
 func latestRuns(ctx context.Context, bot Bot, cl config.Cluster) (latest []runs.Run, err error) {
 	err = bot.Ask(ctx, http.MethodGet, "/runs?brief&cluster="+url.QueryEscape(cl.Name), &latest)
 	return latest, err
@@ -226,29 +278,48 @@ func latestRuns(ctx context.Context, bot Bot, cl config.Cluster) (latest []runs.
 
 func isBackup(r runs.Run) bool { return ops.OperationOf(r.Request).Purpose == model.TakesBackup }
 
-// followOpen waits for a backup that is at work, and for its copies.
-func followOpen(ctx context.Context, bot Bot, cl config.Cluster) error {
+// followOpenBackups shows each unfinished backup or copy of a cluster until it ends. It skips a run that was requested for a later time.
+func followOpenBackups(ctx context.Context, bot Bot, cl config.Cluster) error {
 	for {
 		latest, err := latestRuns(ctx, bot, cl)
-		i := slices.IndexFunc(latest, func(r runs.Run) bool {
-			return (isBackup(r) || followup.IsCopy(r)) && !r.State.Final() && r.At.IsZero()
-		})
-		if err != nil || i < 0 {
+		if err != nil {
 			return err
 		}
+
+		i := slices.IndexFunc(latest, func(r runs.Run) bool {
+			isBackupOrCopy := isBackup(r) || followup.IsCopy(r)
+			return isBackupOrCopy && !r.State.Final() && r.At.IsZero()
+		})
+		if i < 0 {
+			return nil
+		}
+
 		if err := bot.Follow(ctx, latest[i].ID); err != nil {
 			return err
 		}
 	}
 }
 
-// followLastCopy shows the run that copies the last backup, even if it has ended by now.
+// followLastCopy shows the runs that copy a cluster's last backup, even if they have ended by now. It shows them all, also after a failure.
 func followLastCopy(ctx context.Context, bot Bot, cl config.Cluster) error {
 	latest, err := latestRuns(ctx, bot, cl)
-	for _, r := range latest[:max(0, slices.IndexFunc(latest, isBackup))] {
-		if followup.IsCopy(r) {
-			err = cmp.Or(bot.Follow(ctx, r.ID), err)
+	if err != nil {
+		return err
+	}
+
+	lastBackup := slices.IndexFunc(latest, isBackup)
+	if lastBackup < 0 {
+		return nil
+	}
+
+	var lastErr error
+	for _, r := range latest[:lastBackup] { // These runs are newer than the backup.
+		if !followup.IsCopy(r) {
+			continue
+		}
+		if err := bot.Follow(ctx, r.ID); err != nil {
+			lastErr = err
 		}
 	}
-	return err
+	return lastErr
 }

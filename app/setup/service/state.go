@@ -1,4 +1,4 @@
-// Package service has the steps of `alsbot setup` that need root. Each file is replaced in one step, and each step can be repeated.
+// Package service contains the steps of `alsbot setup` that need root. Each file is replaced atomically, and each step can be repeated.
 package service
 
 import (
@@ -17,12 +17,14 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Name is that of the unit, and of its user.
+// Name is the name of the service's systemd unit, and of its user.
 const Name = "alsbot"
 
-// exampleDigest is that of the package's config, without its first two lines, which depend on the installation's prefix.
+// exampleDigest is the digest of the example config that the package installs, without its first two lines, which depend on the
+// installation's prefix.
 const exampleDigest = "144412ed6e0de659cade15bf3464c8e6d1b0d67818931048e60831d718982644"
 
+// readIfAny returns the text of a file, or "" if the file doesn't exist.
 func readIfAny(path string) (string, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -38,15 +40,17 @@ func exists(path string) bool {
 
 func digest(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text))) }
 
-// environment returns the variables that the unit gives the service.
-func environment() (all []string) {
+// environment returns the variables that the systemd unit gives the service, each as NAME=VALUE.
+func environment() (variables []string) {
 	text, _ := readIfAny(firstconfig.EnvironmentFile) // systemd ignores an unreadable file too.
 	for line := range strings.Lines(text) {
-		if name, value, isSet := strings.Cut(strings.TrimSpace(line), "="); isSet && !strings.ContainsAny(name, "#;") {
-			all = append(all, name+"="+strings.Trim(value, `"'`))
+		name, value, isSet := strings.Cut(strings.TrimSpace(line), "=")
+		isComment := strings.ContainsAny(name, "#;")
+		if isSet && !isComment {
+			variables = append(variables, name+"="+strings.Trim(value, `"'`))
 		}
 	}
-	return append(all, "CREDENTIALS_DIRECTORY="+firstconfig.Directory)
+	return append(variables, "CREDENTIALS_DIRECTORY="+firstconfig.Directory)
 }
 
 // Load reads the service's config.
@@ -54,7 +58,7 @@ func Load() (*config.Config, error) {
 	return config.LoadWithoutSecrets(firstconfig.ConfigFile, environment())
 }
 
-// loadText reads a text as if it were the service's config.
+// loadText loads a text as if it were the service's config. Errors name the service's config file, and not the temporary one.
 func loadText(text string) (*config.Config, error) {
 	file, err := os.CreateTemp("", "alsbot-setup-")
 	if err != nil {
@@ -74,85 +78,108 @@ func loadText(text string) (*config.Config, error) {
 	return cfg, nil
 }
 
-// installed is what the files of the service have.
+// installed is the present content of the service's files.
 type installed struct {
 	change.Present
 	record
-	// raw is the config's file, byte for byte.
+	// raw is the config file, byte for byte.
 	raw string
 }
 
-func readInstalled(ctx context.Context) (in installed, err error) {
-	var unreadConfig, unreadKey, unreadPassword error
-	in.record, err = readRecord()
-	in.raw, unreadConfig = readIfAny(firstconfig.ConfigFile)
-	in.Identity, unreadKey = readIfAny(firstconfig.OfAge)
-	in.ResticPassword, unreadPassword = readIfAny(firstconfig.OfRestic)
-	text, undecoded := plaintext.Of([]byte(in.raw))
-	if err := errors.Join(err, unreadConfig, unreadKey, unreadPassword, undecoded); err != nil {
-		return in, err
+// readInstalled reads the service's config, its secrets for age and restic, and setup's record.
+func readInstalled(ctx context.Context) (current installed, err error) {
+	if current.record, err = readRecord(); err != nil {
+		return current, err
+	}
+	if current.raw, err = readIfAny(firstconfig.ConfigFile); err != nil {
+		return current, err
+	}
+	if current.Identity, err = readIfAny(firstconfig.OfAge); err != nil {
+		return current, err
+	}
+	if current.ResticPassword, err = readIfAny(firstconfig.OfRestic); err != nil {
+		return current, err
 	}
 
-	for _, v := range environment() {
-		if name, value, _ := strings.Cut(v, "="); strings.HasPrefix(name, "ALSBOT_") && value != "" {
-			in.Variables = append(in.Variables, name)
-		}
+	text, err := plaintext.Of([]byte(current.raw))
+	if err != nil {
+		return current, err
 	}
 
-	// The package's config counts as none, unless variables fill it in.
-	lines := strings.SplitN(in.raw, "\n", 3)
-	if digest(lines[len(lines)-1]) != exampleDigest || len(in.Variables) > 0 {
-		in.Text = string(text)
+	// The package's example counts as no config, unless variables fill it in.
+	current.Variables = overridingVariables()
+	if !isExampleConfig(current.raw) || len(current.Variables) > 0 {
+		current.Text = string(text)
 	}
-	if in.Text == "" { // Whoever has moved the config away wants to begin anew.
-		in.Answers.Paths = nil
-	}
-
-	in.IsEdited = in.Text != "" && !slices.Contains(in.Written, digest(in.raw))
-	in.NamedPaths = in.Answers.Paths
-	in.Key = firstconfig.Ed25519File
-	if exists(firstconfig.ECDSAFile) && !exists(in.Key) {
-		in.Key = firstconfig.ECDSAFile
+	if current.Text == "" { // Whoever moved the config away is beginning anew.
+		current.Answers.Paths = nil
 	}
 
-	in.Load = loadText
-	in.IsOwn = readSSHD(ctx).serves
-	return in, nil
+	current.IsEdited = current.Text != "" && !slices.Contains(current.Written, digest(current.raw))
+	current.NamedPaths = current.Answers.Paths
+	current.Key = firstconfig.Ed25519File
+	if exists(firstconfig.ECDSAFile) && !exists(firstconfig.Ed25519File) {
+		current.Key = firstconfig.ECDSAFile
+	}
+
+	current.Load = loadText
+	current.IsOwn = readSSHD(ctx).isSameMachine
+	return current, nil
 }
 
-// State is how far the service is set up. It has no secret.
+// overridingVariables returns the names of the service's environment variables that override keys of the config.
+func overridingVariables() (names []string) {
+	for _, variable := range environment() {
+		if name, value, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "ALSBOT_") && value != "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// isExampleConfig reports whether a config file is the unchanged example that the package installs.
+func isExampleConfig(raw string) bool {
+	parts := strings.SplitN(raw, "\n", 3)
+	afterSecondLine := parts[len(parts)-1]
+	return digest(afterSecondLine) == exampleDigest
+}
+
+// State says how far the service is set up. It contains no secret.
 type State struct {
 	// Config is nil before the first call has written one.
 	Config   *change.Overview
 	HasStore bool
-	// KnownHosts has the lines of the service's files of host keys.
+	// KnownHosts contains the lines of all known_hosts files of the service.
 	KnownHosts []string
 }
 
-func readState(ctx context.Context, _ struct{}) (s State, err error) {
-	in, err := readInstalled(ctx)
+// readState returns what is set up already. It returns an error if there is a config that can't be loaded.
+func readState(ctx context.Context, _ struct{}) (state State, err error) {
+	current, err := readInstalled(ctx)
 	if err != nil {
-		return s, err
+		return state, err
 	}
 
-	s.HasStore = exists(firstconfig.StoreFile)
+	state.HasStore = exists(firstconfig.StoreFile)
 	files := []string{firstconfig.KnownHostsFile}
-	if in.Text != "" {
+	if current.Text != "" {
 		cfg, err := Load()
 		if err != nil {
-			return s, fmt.Errorf("%w\nCorrect that config first, or move it away to begin anew", err)
+			return state, fmt.Errorf("%w\nCorrect that config first, or move it away to begin anew", err)
 		}
-		s.Config = new(change.Describe(cfg, in.IsOwn))
+		state.Config = new(change.Describe(cfg, current.IsOwn))
 		for _, cl := range cfg.Clusters {
 			files = prose.Unique(append(files, cl.KnownHosts))
 		}
 	}
 
 	for _, file := range files {
-		known, unread := readIfAny(file)
-		err = errors.Join(err, unread)
-		s.KnownHosts = append(s.KnownHosts, strings.Split(known, "\n")...)
+		text, err := readIfAny(file)
+		if err != nil {
+			return state, err
+		}
+		state.KnownHosts = append(state.KnownHosts, strings.Split(text, "\n")...)
 	}
 
-	return s, err
+	return state, nil
 }
