@@ -45,47 +45,48 @@ type feeder interface {
 type Result struct {
 	Cluster  model.Cluster
 	Warnings []error
-	Answered bool // The core was reached, even if its answers were unusable.
+	Answered bool // Answered is true if the core was reached, even if its answers were unusable.
 }
 
 // Survey asks the core for its version, generation and nodes. An error says why alsbot can't plan anything on the cluster, and how
 // to fix that.
 func (r Reader) Survey(ctx context.Context) (Result, error) {
-	seen := Result{Cluster: model.Cluster{Name: r.Cluster.Name, Kato: r.Cluster.Kato}}
-	c := &seen.Cluster
+	survey := Result{Cluster: model.Cluster{Name: r.Cluster.Name, Kato: r.Cluster.Kato}}
+	c := &survey.Cluster
 	c.Host, _, _ = net.SplitHostPort(r.Cluster.Core)
 	results, err := r.Probe(ctx, model.Cluster{}, probe.SurveySteps(r.Cluster.Kato))
 	if err != nil {
-		return seen, err
+		return survey, err
 	}
 
-	seen.Answered = true
+	survey.Answered = true
 	if r.Cluster.Generation != "auto" {
 		c.Generation = model.Generation(r.Cluster.Generation)
 	}
 
-	var findings, more []model.Finding
+	var findings, machineFindings []model.Finding
 	c.Generation, c.Version, c.Nodes, findings = probe.ReadSurvey(results, c.Generation)
-	c.Nodes, more = reach.Machines(r.Cluster, c.Nodes)
-	for _, f := range append(findings, more...) {
+	c.Nodes, machineFindings = reach.Machines(r.Cluster, c.Nodes)
+	for _, f := range append(findings, machineFindings...) {
 		err := fmt.Errorf("%s. %s", f.Text, f.Fix)
 		if f.Level == model.Stop {
-			return seen, err
+			return survey, err
 		}
-		seen.Warnings = append(seen.Warnings, err)
+		survey.Warnings = append(survey.Warnings, err)
 	}
 
-	return seen, nil
+	return survey, nil
 }
 
-// Answers runs every kato command whose output alsbot parses. An answer that is missing or isn't understood has a Problem.
+// Answers runs every kato command whose output alsbot parses. An answer that is missing, or isn't understood, has a Problem.
 func (r Reader) Answers(ctx context.Context, cluster model.Cluster) []model.Readability {
-	results, _ := r.Probe(ctx, cluster, probe.AnswerProbes(cluster)) // Each result has its own error.
+	results, _ := r.Probe(ctx, cluster, probe.AnswerProbes(cluster)) // Each result contains its own error.
 	return probe.CheckAnswers(cluster, results)
 }
 
-// Probe runs steps in parallel, and then the second sources of the answers that can't be parsed. The result of a step that
-// didn't finish has the reason, and the first such reason is also returned as the error.
+// Probe runs steps in parallel. For each answer that can't be parsed, it then runs the second source, which is another command for the same
+// fact, and appends that result. The result of a step that didn't finish contains the reason, and the first such reason is also returned
+// as the error.
 func (r Reader) Probe(ctx context.Context, cluster model.Cluster, steps []model.Step) (model.Results, error) {
 	if len(steps) == 0 {
 		return nil, nil
@@ -102,11 +103,12 @@ func (r Reader) Probe(ctx context.Context, cluster model.Cluster, steps []model.
 		results[i] = result
 	})
 
-	second, _ := r.Probe(ctx, cluster, probe.SecondSources(cluster, steps, results))
-	return append(results, second...), cmp.Or(errs...)
+	secondResults, _ := r.Probe(ctx, cluster, probe.SecondSources(cluster, steps, results)) // Each result contains its own error.
+	return append(results, secondResults...), cmp.Or(errs...)
 }
 
-// Read runs one step on its node, and returns the output and the exit status.
+// Read runs one step on its node, and returns the output and the exit status. nodes are the nodes of ALS, as far as they are known.
+// If the step needs a secret, the command gets the secret on its standard input.
 func (r Reader) Read(ctx context.Context, nodes []kato.Node, s model.Step) ([]byte, int, error) {
 	t, err := reach.Target(r.Cluster, nodes, s.Node)
 	if err != nil {
@@ -118,7 +120,8 @@ func (r Reader) Read(ctx context.Context, nodes []kato.Node, s model.Step) ([]by
 
 	out := boundedBuffer{left: maxOutput}
 	if exec, canFeed := r.Exec.(feeder); canFeed && s.Secret != "" {
-		secret := (&config.Config{Clusters: []config.Cluster{r.Cluster}}).Secret(s.Secret)
+		cfg := config.Config{Clusters: []config.Cluster{r.Cluster}} // Only this cluster's secrets can be found.
+		secret := cfg.Secret(s.Secret)
 		status, err := exec.Feed(ctx, t, s.Command(), strings.NewReader(secret.Reveal()+"\n"), &out)
 		return out.Bytes(), status, err
 	}
@@ -127,7 +130,7 @@ func (r Reader) Read(ctx context.Context, nodes []kato.Node, s model.Step) ([]by
 	return out.Bytes(), status, err
 }
 
-// boundedBuffer is a buffer that refuses more than a given number of bytes.
+// boundedBuffer is a buffer that refuses more than a given number of bytes. left is how many it still takes.
 type boundedBuffer struct {
 	bytes.Buffer
 	left int

@@ -13,7 +13,7 @@ import (
 
 var needsScript = nodescript.Load("host/needs.sh")
 
-// Needs says what a plain host has of what alsbot needs. Without HasAnswered, only Output means something.
+// Needs says which of alsbot's requirements a plain host meets. If HasAnswered is false, only Output means something.
 type Needs struct {
 	HasAnswered, HasRoot, HasApt bool
 	// HasUnattended is true if unattended-upgrades is on, and IsOwn if the host is the alsbot host.
@@ -21,14 +21,22 @@ type Needs struct {
 	Output               string
 }
 
-// Needs asks a plain host.
+// Needs runs a script on a plain host, to find out which of alsbot's requirements the host meets. Output is also set with an error.
 func (r Reader) Needs(ctx context.Context, host string) (Needs, error) {
 	out, _, err := r.Read(ctx, nil, model.Step{Node: host, Argv: needsScript.Command()})
+
+	// A login script may have left a line unfinished, so a word only has to end a line.
 	lines := printed.Lines(out)
-	// A login script may have left a line unfinished.
-	has := func(word string) bool {
+	hasPrinted := func(word string) bool {
 		return slices.ContainsFunc(lines, func(line string) bool { return strings.HasSuffix(line, word) })
 	}
-	return Needs{HasAnswered: has("asked"), HasRoot: has("has-root"), HasApt: has("has-apt"), HasUnattended: has("has-unattended"),
-		IsOwn: has("boot=" + ownhost.BootID()), Output: printed.Printable(string(out), 200)}, err
+
+	return Needs{
+		HasAnswered:   hasPrinted("asked"),
+		HasRoot:       hasPrinted("has-root"),
+		HasApt:        hasPrinted("has-apt"),
+		HasUnattended: hasPrinted("has-unattended"),
+		IsOwn:         hasPrinted("boot=" + ownhost.BootID()),
+		Output:        printed.Printable(string(out), 200),
+	}, err
 }

@@ -25,7 +25,7 @@ import (
 // trial is one test case: a command, the answer of each of its steps by name, and the expected outcome.
 type trial struct {
 	Command string                 `yaml:"command"`
-	Nodes   map[string][]string    `yaml:"nodes"` // Nodes has the roles of ALS nodes by IP. The default is one core with every role.
+	Nodes   map[string][]string    `yaml:"nodes"` // Nodes contains the roles of ALS nodes by IP. The default is one core with every role.
 	Answers map[string]trialAnswer `yaml:"answers"`
 	Want    string                 `yaml:"want"` // stopped, succeeded, unconfirmed or failed
 	Says    string                 `yaml:"says"` // Says is a part of the summary, or of the finding that stops the command.
@@ -38,10 +38,10 @@ type trialAnswer struct {
 
 // Run plans and judges the commands in a file, and prints how each ended. A step that has no answer in the file exits with
 // status 0 and prints nothing. Run reports whether all commands ended as the file expects.
-func Run(cfg *config.Config, file string, out io.Writer) (good bool, err error) {
-	all, bad := jobs.Commands(withoutBackups(cfg))
-	if len(bad) > 0 {
-		return false, &config.Error{Problems: bad}
+func Run(cfg *config.Config, file string, out io.Writer) (allPassed bool, err error) {
+	catalogue, mistakes := jobs.Commands(withoutBackups(cfg))
+	if len(mistakes) > 0 {
+		return false, &config.Error{Problems: mistakes}
 	}
 
 	raw, err := os.ReadFile(file)
@@ -53,35 +53,36 @@ func Run(cfg *config.Config, file string, out io.Writer) (good bool, err error) 
 	dec := yaml.NewDecoder(bytes.NewReader(raw))
 	dec.KnownFields(true)
 	if err := dec.Decode(&trials); err != nil {
-		return false, fmt.Errorf("reading the trials in %s: %w. Write a list of {command, answers, want}, as docs/reference/procedures.md shows", file, err)
+		return false, fmt.Errorf("reading the trials in %s: %w. Write a list of {command, answers, want}, as docs/reference/procedures.md shows",
+			file, err)
 	}
 
-	good = len(trials) > 0
+	allPassed = len(trials) > 0 // An empty file proves nothing.
 	for _, t := range trials {
-		got, says, err := t.run(cfg, all)
+		outcome, summary, err := t.run(cfg, catalogue)
 		if err != nil {
-			got, says = "refused", err.Error()
+			outcome, summary = "refused", err.Error()
 		}
 
-		word := "ok   "
-		if got != t.Want || !strings.Contains(says, t.Says) {
-			word = "WRONG"
-			good = false
+		mark := "ok   "
+		if outcome != t.Want || !strings.Contains(summary, t.Says) {
+			mark = "WRONG"
+			allPassed = false
 		}
 
-		if _, err := fmt.Fprintf(out, "%s  %s: %s: %s\n", word, t.Command, got, says); err != nil {
+		if _, err := fmt.Fprintf(out, "%s  %s: %s: %s\n", mark, t.Command, outcome, summary); err != nil {
 			return false, err
 		}
 	}
 
-	return good, nil
+	return allPassed, nil
 }
 
-// withoutBackups returns a config in which a param of kind backup is a plain name: a trial has no backups on record.
+// withoutBackups returns a copy of a config in which each param of kind backup is a plain name, because a trial has no backups on record.
 func withoutBackups(cfg *config.Config) *config.Config {
-	out := *cfg
-	out.Procedures = slices.Clone(cfg.Procedures)
-	for i, p := range out.Procedures {
+	copied := *cfg
+	copied.Procedures = slices.Clone(cfg.Procedures)
+	for i, p := range copied.Procedures {
 		params := slices.Clone(p.Params)
 		for k := range params {
 			if params[k].Files != "" { // Only a param of kind backup has a pattern of files.
@@ -89,20 +90,23 @@ func withoutBackups(cfg *config.Config) *config.Config {
 				params[k].Files = ""
 			}
 		}
-		out.Procedures[i].Params = params
+		copied.Procedures[i].Params = params
 	}
 
-	return &out
+	return &copied
 }
 
-// run returns the outcome of the command and its summary.
-func (t trial) run(cfg *config.Config, all model.Catalogue) (ended, says string, err error) {
-	req, err := grammar.ParseForAnyKind(t.Command, all)
+// run plans a trial's command, gives each step its answer from the trial, and returns the outcome and the summary of the verdict.
+// If a finding stops the plan, the outcome is "stopped", and the summary is that finding. An error means that the command was refused.
+func (t trial) run(cfg *config.Config, catalogue model.Catalogue) (outcome, summary string, err error) {
+	req, err := grammar.ParseForAnyKind(t.Command, catalogue)
 	if err != nil {
 		return "", "", err
 	}
-	op, _ := all.Find(req.Operation)
-	if !slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool { return p.Name == op.Name }) {
+
+	op, _ := catalogue.Find(req.Operation)
+	isProcedure := slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool { return p.Name == op.Name })
+	if !isProcedure {
 		return "", "", errors.New("only procedures in the config can be tested")
 	}
 
@@ -116,34 +120,45 @@ func (t trial) run(cfg *config.Config, all model.Catalogue) (ended, says string,
 	if err != nil {
 		return "", "", err
 	}
+
 	// A trial tests the procedure, so it treats the nodes of a roll as healthy.
 	plan.Findings = slices.DeleteFunc(plan.Findings, func(f model.Finding) bool { return f.Key == roll.FindingUnhealthy })
-	if f, stopped := plan.Stopped(); stopped {
-		return "stopped", f.Text, nil
+	if finding, isStopped := plan.Stopped(); isStopped {
+		return "stopped", finding.Text, nil
 	}
-	var results model.Results
-	broken := false
-	for _, s := range plan.Steps {
-		if broken && !s.Always { // After a failure, only clean-up steps run.
-			continue
-		}
-		r := t.answers([]model.Step{s})
-		if s.Enforced { // Such a step fails at once if its answer isn't the expected one.
-			r[0].Trouble = roll.Unmet(s, r[0])
-		}
-		failed := r[0].Trouble != "" || r[0].Exit != roll.GoodExit(s)
-		if failed && !s.Tolerate {
-			broken = true
-		}
-		results = append(results, r...)
+
+	results := append(t.runSteps(plan.Steps), t.answers(plan.Verify)...)
+	verdict := verdicts.Conclude(op, req, c, plan, results)
+	if verdict.Outcome == model.Waiting { // Waiting is pointless, because the answers never change.
+		verdict.Outcome = model.Failed
 	}
-	v := verdicts.Conclude(op, req, c, plan, append(results, t.answers(plan.Verify)...))
-	if v.Outcome == model.Waiting { // Waiting is pointless, because the answers never change.
-		v.Outcome = model.Failed
-	}
-	return string(v.Outcome), v.Summary, nil
+	return string(verdict.Outcome), verdict.Summary, nil
 }
 
+// runSteps returns the results of a plan's steps as a real run would have them: after a failure, only the clean-up steps run.
+func (t trial) runSteps(steps []model.Step) (results model.Results) {
+	hasFailed := false
+	for _, step := range steps {
+		if hasFailed && !step.Always {
+			continue
+		}
+
+		result := t.answer(step)
+		if step.Enforced { // Such a step fails at once if its answer isn't the expected one.
+			result.Trouble = roll.Unmet(step, result)
+		}
+		results = append(results, result)
+
+		isFailure := result.Trouble != "" || result.Exit != roll.GoodExit(step)
+		if isFailure && !step.Tolerate {
+			hasFailed = true
+		}
+	}
+	return results
+}
+
+// cluster returns the cluster that a trial runs on: the named one, or else the config's first. Plain hosts come from the config, and the
+// nodes of ALS from the trial.
 func (t trial) cluster(cfg *config.Config, name string) model.Cluster {
 	c := model.Cluster{Name: name, Host: "10.0.0.10", Run: "trial", Asked: time.Now()}
 	if name == "" {
@@ -170,14 +185,19 @@ func (t trial) cluster(cfg *config.Config, name string) model.Cluster {
 	return c
 }
 
-func (t trial) answers(steps []model.Step) model.Results {
-	var all model.Results
-	for _, s := range steps {
-		r := s.Result()
-		a := t.Answers[s.Name]
-		r.Exit = a.Exit
-		r.Output = []byte(a.Output)
-		all = append(all, r)
+// answers returns the result of each step, as the trial gives it.
+func (t trial) answers(steps []model.Step) (results model.Results) {
+	for _, step := range steps {
+		results = append(results, t.answer(step))
 	}
-	return all
+	return results
+}
+
+// answer returns the result of one step. A step without an answer in the trial exits with status 0, and prints nothing.
+func (t trial) answer(step model.Step) model.Result {
+	given := t.Answers[step.Name]
+	result := step.Result()
+	result.Exit = given.Exit
+	result.Output = []byte(given.Output)
+	return result
 }

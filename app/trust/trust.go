@@ -1,4 +1,4 @@
-// Package trust shows the SSH host keys of a cluster, and adds those that a person has accepted to known_hosts.
+// Package trust shows the SSH host keys of a cluster, and adds those that a person accepted to known_hosts.
 package trust
 
 import (
@@ -32,65 +32,76 @@ type Addition struct {
 }
 
 // Entry returns the audit entry for the keys.
-func (t Addition) Entry(by runs.Principal) auditlog.Entry {
-	en := auditlog.Entry{By: by, Action: "trusted", Cluster: t.Cluster, Detail: fmt.Sprintf("into %s: %s", t.File, strings.Join(t.Keys, ", "))}
-	if t.Failed != "" {
-		en.Action = "not trusted"
-		en.Detail = t.Failed + ": " + en.Detail
+func (a Addition) Entry(by runs.Principal) auditlog.Entry {
+	detail := fmt.Sprintf("into %s: %s", a.File, strings.Join(a.Keys, ", "))
+	entry := auditlog.Entry{By: by, Action: "trusted", Cluster: a.Cluster, Detail: detail}
+	if a.Failed != "" {
+		entry.Action = "not trusted"
+		entry.Detail = a.Failed + ": " + entry.Detail
 	}
-	return en
+	return entry
 }
 
-// Cluster calls each with the host keys that a cluster's bastions and nodes offer, and prints what to do next. With add, it writes
-// the unknown keys to known_hosts, after note has recorded them in the audit log. If a key has changed or is revoked, it writes
+// Cluster calls onKey with each host key that a cluster's bastions and nodes offer, and prints what to do next. With add, it writes
+// the unknown keys to known_hosts, after audit has recorded them in the audit log. If a key changed or is revoked, it writes
 // nothing. A host that can't be asked is an error too, but the keys of the other hosts are written.
 //
 // It logs in only to hosts that were trusted before the call. A call with add therefore accepts only the hosts that the same call
 // without add would have shown.
-func Cluster(ctx context.Context, cl config.Cluster, add bool, note func(Addition) error, each func(executor.HostKeyOf),
-	out io.Writer) (err error) {
-	for _, l := range executor.UnreadLines(cl.KnownHosts) {
-		_, _ = fmt.Fprintf(out, "%s\n", IgnoredLine(cl.KnownHosts, l))
+func Cluster(ctx context.Context, cl config.Cluster, add bool, audit func(Addition) error, onKey func(executor.HostKeyOf),
+	out io.Writer) error {
+	for _, line := range executor.UnreadLines(cl.KnownHosts) {
+		_, _ = fmt.Fprintf(out, "%s\n", IgnoredLine(cl.KnownHosts, line))
 	}
 
-	s := &keySurvey{exec: executor.New(slog.New(slog.DiscardHandler)), each: each, next: "the nodes that the core names"}
-	defer s.exec.Close() //nolint:errcheck // the process ends here
+	s := &keySurvey{exec: executor.New(slog.New(slog.DiscardHandler)), onKey: onKey, nextHosts: "the nodes that the core names"}
+	defer s.exec.Close() //nolint:errcheck // The process ends here.
 
-	failure := s.cluster(ctx, cl)
-	if failure != nil {
-		if s.hasBadKey || len(s.lines) == 0 || ctx.Err() != nil {
-			return failure
+	surveyErr := s.askCluster(ctx, cl)
+	if surveyErr != nil {
+		hasKeysToAdd := len(s.lines) > 0 && !s.hasBadKey
+		if !hasKeysToAdd || ctx.Err() != nil {
+			return surveyErr
 		}
-		s.next = "the remaining hosts, when they answer"
+		s.nextHosts = "the remaining hosts, when they answer"
 	}
 
-	switch {
-	case len(s.lines) == 0:
-		_, err = fmt.Fprintf(out, "\nEvery key of @%s is trusted. To check everything else, run `alsbot check --connect`.\n", cl.Name)
-	case !add:
-		_, err = fmt.Fprintf(out, "\nCompare the fingerprints with the hosts' consoles "+
+	// The hosts that answered are handled, even if others didn't.
+	return errors.Join(surveyErr, s.finish(cl, add, audit, out))
+}
+
+// finish prints what to do next. With add, it first writes the unknown keys to known_hosts.
+func (s *keySurvey) finish(cl config.Cluster, add bool, audit func(Addition) error, out io.Writer) error {
+	if len(s.lines) == 0 {
+		_, err := fmt.Fprintf(out, "\nEvery key of @%s is trusted. To check everything else, run `alsbot check --connect`.\n", cl.Name)
+		return err
+	}
+	if !add {
+		_, err := fmt.Fprintf(out, "\nCompare the fingerprints with the hosts' consoles "+
 			"(cat /etc/ssh/ssh_host_*_key.pub | ssh-keygen -lf -), then run `alsbot trust %s --yes`.\n", cl.Name)
-	default:
-		if err = addKeys(Addition{Cluster: cl.Name, File: cl.KnownHosts, Keys: s.names}, s.lines, note); err == nil {
-			_, err = fmt.Fprintf(out, "\nAdded to %s: %s. Run `alsbot trust %s` again to see %s.\n", cl.KnownHosts, prose.Count(len(s.lines), "key"),
-				cl.Name, s.next)
-		}
+		return err
 	}
 
-	return errors.Join(failure, err)
+	if err := addKeys(Addition{Cluster: cl.Name, File: cl.KnownHosts, Keys: s.names}, s.lines, audit); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(out, "\nAdded to %s: %s. Run `alsbot trust %s` again to see %s.\n",
+		cl.KnownHosts, prose.Count(len(s.lines), "key"), cl.Name, s.nextHosts)
+	return err
 }
 
 // keySurvey collects the unknown host keys of a cluster.
 type keySurvey struct {
 	exec         *executor.Executor
-	each         func(executor.HostKeyOf)
+	onKey        func(executor.HostKeyOf)
 	lines, names []string // Each unknown key has a line for known_hosts and a name for the audit log.
-	next         string   // next describes the hosts that can be asked once the unknown keys are trusted.
+	nextHosts    string   // nextHosts says what another call will show, once the unknown keys are trusted.
 	hasBadKey    bool     // hasBadKey is true if a host has a changed or a revoked key.
 }
 
-// cluster asks the bastions in their order, then the nodes, as far as trusted hosts lead.
-func (s *keySurvey) cluster(ctx context.Context, cl config.Cluster) error {
+// askCluster asks the bastions for their keys, in their order, and then the nodes. It stops at a bastion that isn't trusted, because
+// going on would need a login there.
+func (s *keySurvey) askCluster(ctx context.Context, cl config.Cluster) error {
 	targets, err := configuredNodes(cl)
 	if err != nil {
 		return err
@@ -101,87 +112,111 @@ func (s *keySurvey) cluster(ctx context.Context, cl config.Cluster) error {
 		return err
 	}
 
-	for _, b := range bastions {
-		if trusted, err := s.host(ctx, b); err != nil || !trusted {
-			s.next = "the hosts behind the " + b.Name
+	for _, bastion := range bastions {
+		isTrusted, err := s.askHost(ctx, bastion)
+		if err != nil || !isTrusted {
+			s.nextHosts = "the hosts behind the " + bastion.Name
 			return err
 		}
 	}
 
 	if cl.IsHosts() {
-		s.next = "that all its keys are trusted"
-		return s.hosts(ctx, targets)
+		s.nextHosts = "that all its keys are trusted"
+		return s.askHosts(ctx, targets)
 	}
 
-	_, atCore := s.host(ctx, targets[0])
-	if isDenied(atCore) {
-		return atCore
-	}
-
-	failure := errors.Join(atCore, s.hosts(ctx, targets[1:]))
-	if atCore != nil || s.hasBadKey || len(s.lines) > 0 {
-		return failure
-	}
-
-	// Only a trusted core can name the other nodes.
-	more, err := otherNodes(ctx, s.exec, cl, targets)
-	return errors.Join(failure, err, s.hosts(ctx, more))
+	return s.askALS(ctx, cl, targets)
 }
 
+// askALS asks the nodes of an ALS cluster for their keys: first the configured targets, which begin with the core, and then the nodes that
+// only the core knows. Each node gets its try, and the error lists all failures.
+func (s *keySurvey) askALS(ctx context.Context, cl config.Cluster, configured []executor.Target) error {
+	_, coreErr := s.askHost(ctx, configured[0])
+	if isDenied(coreErr) {
+		return coreErr
+	}
+	configuredErr := s.askHosts(ctx, configured[1:])
+
+	// Listing the other nodes needs a login at the core, so it waits until all keys so far are trusted.
+	if coreErr != nil || s.hasBadKey || len(s.lines) > 0 {
+		return errors.Join(coreErr, configuredErr)
+	}
+
+	others, err := otherNodes(ctx, s.exec, cl, configured)
+	if err != nil {
+		return errors.Join(configuredErr, err)
+	}
+	return errors.Join(configuredErr, s.askHosts(ctx, others))
+}
+
+// isDenied reports whether an error is a refused SSH login.
 func isDenied(err error) bool {
 	refused, ok := errors.AsType[*executor.Error](err)
 	return ok && refused.Kind == executor.Denied
 }
 
-// hosts asks every host. It stops at a bastion's refusal: more failed logins could lock alsbot out.
-func (s *keySurvey) hosts(ctx context.Context, targets []executor.Target) (bad error) {
+// askHosts asks every host for its key, and returns all failures. It stops if a bastion refuses the login: more failed logins could lock
+// alsbot out.
+func (s *keySurvey) askHosts(ctx context.Context, targets []executor.Target) error {
+	var errs []error
 	for _, t := range targets {
-		_, err := s.host(ctx, t)
-		bad = errors.Join(bad, err)
+		_, err := s.askHost(ctx, t)
+		errs = append(errs, err)
 		if isDenied(err) {
 			break
 		}
 	}
-	return bad
+	return errors.Join(errs...)
 }
 
-// host asks a host for one key, and reports whether that is trusted.
-func (s *keySurvey) host(ctx context.Context, t executor.Target) (trusted bool, bad error) {
-	keys, bad := s.exec.HostKeys(ctx, t, executor.OneKey)
-	// A failed lookup in known_hosts, such as that of a revoked key, is no executor.Error.
-	if failure, ok := errors.AsType[*executor.Error](bad); bad != nil && (!ok || failure.Kind == executor.HostKey) {
+// askHost asks a host for one key, and reports whether that key is trusted. It collects an unknown key. A changed key is an error.
+func (s *keySurvey) askHost(ctx context.Context, t executor.Target) (isTrusted bool, err error) {
+	keys, err := s.exec.HostKeys(ctx, t, executor.OneKey)
+	if isAboutHostKey(err) {
 		s.hasBadKey = true
 	}
 
-	for _, k := range keys {
-		s.each(k)
-		switch k.Standing {
+	// Keys that came with an error are shown too.
+	for _, key := range keys {
+		s.onKey(key)
+		switch key.Standing {
 		case executor.Changed:
 			s.hasBadKey = true
-			bad = errors.Join(bad, changedKey(k, t.KnownHosts))
+			err = errors.Join(err, changedKey(key, t.KnownHosts))
 		case executor.Unknown:
-			s.lines = append(s.lines, k.Line)
-			s.names = append(s.names, fmt.Sprintf("%s %s %s", k.Addr, k.Type, k.Fingerprint))
+			s.lines = append(s.lines, key.Line)
+			s.names = append(s.names, fmt.Sprintf("%s %s %s", key.Addr, key.Type, key.Fingerprint))
 		case executor.Trusted:
-			trusted = true
+			isTrusted = true
 		}
 	}
 
-	return trusted, bad
+	return isTrusted, err
 }
 
-// addKeys writes lines to known_hosts, after note has recorded them in the audit log.
-func addKeys(trusted Addition, lines []string, note func(Addition) error) error {
-	if err := note(trusted); err != nil {
+// isAboutHostKey reports whether an error of HostKeys is about a key, and not about reaching the host.
+func isAboutHostKey(err error) bool {
+	if err == nil {
+		return false
+	}
+	// A failed lookup in known_hosts, such as that of a revoked key, is no executor.Error.
+	failure, isSSH := errors.AsType[*executor.Error](err)
+	return !isSSH || failure.Kind == executor.HostKey
+}
+
+// addKeys writes lines to known_hosts, after audit has recorded the addition in the audit log. If the write fails, it records that too.
+func addKeys(addition Addition, lines []string, audit func(Addition) error) error {
+	if err := audit(addition); err != nil {
 		return fmt.Errorf("no key was added, because the audit log can't be written: %w", err)
 	}
-	if err := appendLines(trusted.File, lines); err != nil {
-		trusted.Failed = err.Error()
-		return errors.Join(err, note(trusted))
+	if err := appendLines(addition.File, lines); err != nil {
+		addition.Failed = err.Error()
+		return errors.Join(err, audit(addition))
 	}
 	return nil
 }
 
+// changedKey returns the error for a key that differs from the one in the known_hosts file, with the fix for a rebuilt node.
 func changedKey(k executor.HostKeyOf, file string) error {
 	return fmt.Errorf("the %s key of %s has changed: find out why. If the node was rebuilt, "+
 		"run `ssh-keygen -f %s -R %s && chmod 644 %[3]s` as the owner of that directory. Then run this again",
@@ -202,7 +237,8 @@ func knownName(addr string) string {
 	return "[" + host + "]:" + port
 }
 
-// configuredNodes returns the core, and then the nodes with an address in the config. Plain hosts are all in the config.
+// configuredNodes returns the targets that the config names. For ALS, those are the core, and then the nodes with an address in the config,
+// sorted by name. Plain hosts are all in the config.
 func configuredNodes(cl config.Cluster) ([]executor.Target, error) {
 	if cl.IsHosts() {
 		return configuredHosts(cl)
@@ -219,7 +255,7 @@ func configuredNodes(cl config.Cluster) ([]executor.Target, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !slices.ContainsFunc(targets, func(o executor.Target) bool { return o.Addr == t.Addr }) {
+		if !containsAddress(targets, t.Addr) {
 			targets = append(targets, t)
 		}
 	}
@@ -228,41 +264,51 @@ func configuredNodes(cl config.Cluster) ([]executor.Target, error) {
 	return targets, nil
 }
 
-func configuredHosts(cl config.Cluster) (targets []executor.Target, err error) {
-	for _, name := range cl.HostNames() {
-		t, bad := reach.Target(cl, nil, name)
-		targets = append(targets, t)
-		err = errors.Join(err, bad)
-	}
-	return targets, err
+// containsAddress reports whether one of the targets has the given address.
+func containsAddress(targets []executor.Target, addr string) bool {
+	return slices.ContainsFunc(targets, func(t executor.Target) bool { return t.Addr == addr })
 }
 
-// otherNodes returns the nodes that the core names and the config doesn't.
+// configuredHosts returns the target of each plain host of a cluster. The error lists every host that has none.
+func configuredHosts(cl config.Cluster) ([]executor.Target, error) {
+	var targets []executor.Target
+	var errs []error
+	for _, name := range cl.HostNames() {
+		t, err := reach.Target(cl, nil, name)
+		targets = append(targets, t)
+		errs = append(errs, err)
+	}
+	return targets, errors.Join(errs...)
+}
+
+// otherNodes asks the core of an ALS cluster for its nodes, and returns those that aren't among the known targets.
 func otherNodes(ctx context.Context, exec *executor.Executor, cl config.Cluster, known []executor.Target) ([]executor.Target, error) {
-	seen, err := directread.Reader{Exec: exec, Cluster: cl}.Survey(ctx)
+	survey, err := directread.Reader{Exec: exec, Cluster: cl}.Survey(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	var more []executor.Target
-	for _, n := range seen.Cluster.Nodes {
-		t, err := reach.Target(cl, seen.Cluster.Nodes, n.IP)
+	var others []executor.Target
+	for _, n := range survey.Cluster.Nodes {
+		t, err := reach.Target(cl, survey.Cluster.Nodes, n.IP)
 		if err != nil {
 			return nil, err
 		}
-		if !slices.ContainsFunc(known, func(o executor.Target) bool { return o.Addr == t.Addr }) {
-			more = append(more, t)
+		if !containsAddress(known, t.Addr) {
+			others = append(others, t)
 		}
 	}
 
-	return more, nil
+	return others, nil
 }
 
+// appendLines appends lines to a known_hosts file, and syncs it. It creates the file if it is missing.
 func appendLines(path string, lines []string) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644) //nolint:gosec // public keys
 	if err != nil {
 		return fmt.Errorf("writing known_hosts: %w", err)
 	}
+
 	_, err = f.WriteString(lastLineEnd(path) + strings.Join(lines, "\n") + "\n")
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return fmt.Errorf("writing %s: %w", path, err)

@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"slices"
 	"syscall"
 	"time"
 
@@ -19,18 +18,18 @@ import (
 	"alsbot/internal/config"
 )
 
-// This file carries the steps from the person's process to one of root. Their arguments and results go through pipes, as JSON.
+// This file carries the steps from the person's process to a process of root. Their arguments and results go through pipes, as JSON.
 
 // Subcommand is the hidden subcommand of alsbot that calls Root.Do.
 const Subcommand = "setup-as-root"
 
-// Interrupted is the exit status of a process that Ctrl-C has ended.
+// Interrupted is the exit status of a process that Ctrl-C ended.
 const Interrupted = 130
 
-// Step is something that root does with an argument.
+// Step names something that root does. It takes an argument of the type In, and returns a result of the type Out.
 type Step[In, Out any] string
 
-// These are the steps, in their order. Start comes before the last one. Prepare is the first that changes anything.
+// These are the steps, in their order. Start comes before the last one. Prepare is the first step that changes anything.
 const (
 	ReadState     Step[struct{}, State]                   = "state"
 	InspectKnown  Step[[]string, []change.Server]         = "known"
@@ -44,20 +43,21 @@ const (
 	ReadOutcome   Step[[]string, Outcome]                 = "outcome"
 )
 
-// RefusedError is the failure of a step that root has tried.
+// RefusedError is the failure of a step that root ran. Other errors of a step mean that sudo or the pipes failed.
 type RefusedError string
 
 func (r RefusedError) Error() string { return string(r) }
 
-// startStep has the terminal in place of the pipes, because it shows the first backup.
+// startStep is no Step: it uses the terminal in place of the pipes, because it shows the first backup.
 const startStep = "start"
 
+// reply is the JSON that root's process prints. Failure is the text of the step's error, or "".
 type reply[Out any] struct {
 	Result  Out
 	Failure string
 }
 
-// asRoot runs a step in this program, through sudo unless the caller is root.
+// asRoot runs a step in a new process of this program, through sudo unless the caller is root. After Ctrl-C, it returns context.Canceled.
 func asRoot(ctx context.Context, step string, stdin io.Reader, stdout io.Writer, args ...string) error {
 	program, err := os.Executable()
 	if err != nil {
@@ -74,7 +74,9 @@ func asRoot(ctx context.Context, step string, stdin io.Reader, stdout io.Writer,
 	cmd.Dir = "/"
 	cmd.Stdin = stdin
 	cmd.Stdout, cmd.Stderr = stdout, os.Stderr
-	if err = cmd.Run(); err != nil { // At its prompt, sudo may end from Ctrl-C before this process has seen that signal.
+
+	err = cmd.Run()
+	if err != nil { // At its prompt, sudo may end from Ctrl-C before this process has seen that signal.
 		select {
 		case <-ctx.Done():
 		case <-time.After(200 * time.Millisecond):
@@ -82,26 +84,36 @@ func asRoot(ctx context.Context, step string, stdin io.Reader, stdout io.Writer,
 	}
 
 	// sudo gives its command a terminal of its own, so Ctrl-C may reach only that command.
-	if ended, ok := errors.AsType[*exec.ExitError](err); ctx.Err() != nil || ok && slices.Contains([]int{Interrupted, -1}, ended.ExitCode()) {
+	if ctx.Err() != nil || wasInterrupted(err) {
 		return context.Canceled
 	}
 	return err
 }
 
-// Run has root do the step.
+// wasInterrupted reports whether the error of a command says that Ctrl-C or another signal ended the command.
+func wasInterrupted(err error) bool {
+	const killedBySignal = -1
+	exitErr, hasExited := errors.AsType[*exec.ExitError](err)
+	if !hasExited {
+		return false
+	}
+	return exitErr.ExitCode() == Interrupted || exitErr.ExitCode() == killedBySignal
+}
+
+// Run has root do the step. If the step itself fails, the error is a RefusedError. With any error, out is the zero value.
 func (s Step[In, Out]) Run(ctx context.Context, in In) (out Out, err error) {
-	question, err := json.Marshal(in)
+	request, err := json.Marshal(in)
 	if err != nil {
 		return out, err
 	}
 
-	var answer bytes.Buffer
-	if err := asRoot(ctx, string(s), bytes.NewReader(question), &answer); err != nil {
+	var response bytes.Buffer
+	if err := asRoot(ctx, string(s), bytes.NewReader(request), &response); err != nil {
 		return out, fmt.Errorf("setup couldn't become root with sudo (%w). Run it on a terminal, as somebody who may use sudo here", err)
 	}
 
 	var r reply[Out]
-	if err := json.Unmarshal(answer.Bytes(), &r); err != nil {
+	if err := json.Unmarshal(response.Bytes(), &r); err != nil {
 		return out, fmt.Errorf("reading the answer through sudo: %w", err)
 	}
 	if r.Failure != "" {
@@ -111,12 +123,12 @@ func (s Step[In, Out]) Run(ctx context.Context, in In) (out Out, err error) {
 }
 
 // Start checks the config, starts the service, and takes the first backup. It prints its own errors.
-// known has the hosts of the call that the config had before. A cluster gets no backup while one of those lacks its data.
+// known names the hosts of the call that the config had before. A cluster gets no backup while one of those hosts lacks its data.
 func Start(ctx context.Context, known []string) error {
 	return asRoot(ctx, startStep, os.Stdin, os.Stdout, known...)
 }
 
-// Root does the steps. Its functions are those of the command line.
+// Root does the steps in root's process. The command line supplies its functions.
 type Root struct {
 	Show      func(text string)
 	NoteTrust func(context.Context, *config.Config, trust.Addition) error
@@ -124,45 +136,48 @@ type Root struct {
 	Connect func(*config.Config) Bot
 }
 
-// Do does one step for the process that has started this one.
+// Do does one step for the process that started this one. Only the step "start" takes args.
 func (root Root) Do(ctx context.Context, step string, args ...string) error {
 	switch step {
 	case string(ReadState):
-		return ReadState.answer(ctx, readState)
+		return ReadState.serve(ctx, readState)
 	case string(InspectKnown):
-		return InspectKnown.answer(ctx, inspectKnown)
+		return InspectKnown.serve(ctx, inspectKnown)
 	case string(InspectHere):
-		return InspectHere.answer(ctx, inspectHere)
+		return InspectHere.serve(ctx, inspectHere)
 	case string(Plan):
-		return Plan.answer(ctx, root.plan)
+		return Plan.serve(ctx, root.plan)
 	case string(Pack):
-		return Pack.answer(ctx, pack)
+		return Pack.serve(ctx, pack)
 	case string(Examine):
-		return Examine.answer(ctx, examine)
+		return Examine.serve(ctx, examine)
 	case string(Prepare):
-		return Prepare.answer(ctx, root.prepare)
+		return Prepare.serve(ctx, root.prepare)
 	case string(Install):
-		return Install.answer(ctx, root.install)
+		return Install.serve(ctx, root.install)
 	case string(PrepareRestic):
-		return PrepareRestic.answer(ctx, prepareRestic)
+		return PrepareRestic.serve(ctx, prepareRestic)
 	case startStep:
 		return root.start(ctx, args)
 	case string(ReadOutcome):
-		return ReadOutcome.answer(ctx, root.readOutcome)
+		return ReadOutcome.serve(ctx, root.readOutcome)
 	}
 
 	return fmt.Errorf("there is no step %q. Run `alsbot setup`", step)
 }
 
-func (Step[In, Out]) answer(ctx context.Context, do func(context.Context, In) (Out, error)) error {
+// serve is root's side of Run: it reads the step's argument from stdin, calls do, and prints the reply. An error of the step goes into the
+// reply, so serve only fails if it can't print.
+func (Step[In, Out]) serve(ctx context.Context, do func(context.Context, In) (Out, error)) error {
+	encoder := json.NewEncoder(os.Stdout)
 	var in In
-	var r reply[Out]
-	err := json.NewDecoder(os.Stdin).Decode(&in)
-	if err == nil {
-		r.Result, err = do(ctx, in)
+	if err := json.NewDecoder(os.Stdin).Decode(&in); err != nil {
+		return encoder.Encode(reply[Out]{Failure: err.Error()})
 	}
+
+	result, err := do(ctx, in)
 	if err != nil {
-		r.Failure = err.Error()
+		return encoder.Encode(reply[Out]{Result: result, Failure: err.Error()})
 	}
-	return json.NewEncoder(os.Stdout).Encode(r)
+	return encoder.Encode(reply[Out]{Result: result})
 }

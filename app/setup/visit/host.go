@@ -22,64 +22,75 @@ import (
 	"alsbot/internal/text/shell"
 )
 
-// This file has the commands that setup runs on one host, with whichever login.
+// This file contains the commands that setup runs on one host, with the person's login or the service's.
 
-// Inspect finds out what a plain host has, and refuses one that alsbot can't work with. terms is what the config says of its data.
-func Inspect(ctx context.Context, r directread.Reader, s *change.Server, terms coverage.Terms) error {
-	has, err := r.Needs(ctx, s.Name)
+// Inspect fills server with what a plain host has: its data, the sizes of the data and the disks, and its vendors' apt archives.
+// It returns an error for a host that alsbot can't work with. terms is what the config says about the host's data.
+func Inspect(ctx context.Context, reader directread.Reader, server *change.Server, terms coverage.Terms) error {
+	needs, err := reader.Needs(ctx, server.Name)
 	switch {
 	case err != nil:
 		return err
-	case !has.HasAnswered:
-		return fmt.Errorf("the login of %s runs no commands. Its shell has printed %q", s.User, has.Output)
-	case !has.HasRoot:
-		rule := shell.Quote(`"` + s.User + `" ALL=(ALL) NOPASSWD: ALL`)
+	case !needs.HasAnswered:
+		return fmt.Errorf("the login of %s runs no commands. Its shell has printed %q", server.User, needs.Output)
+	case !needs.HasRoot:
+		rule := shell.Quote(`"` + server.User + `" ALL=(ALL) NOPASSWD: ALL`)
 		return fmt.Errorf("sudo is missing or asks %s for a password, which the service can't type. Run this there as root:\n  "+
-			"(umask 337; echo %s >>/etc/sudoers.d/zz-alsbot)", s.User, rule)
-	case !has.HasApt:
+			"(umask 337; echo %s >>/etc/sudoers.d/zz-alsbot)", server.User, rule)
+	case !needs.HasApt:
 		return errors.New("it has no apt, and setup is for Debian and Ubuntu. Leave this host out")
 	}
 
-	s.IsOwn = has.IsOwn
-	s.HasUnattended = has.HasUnattended
-	probes := hostbackup.SurveyProbes([]string{s.Name}, map[string]coverage.Terms{s.Name: terms})
-	results, _ := r.Probe(ctx, model.Cluster{Kind: model.HostsCluster}, probes) // A survey has its own doubt.
-	s.Data = hostbackup.ReadSurveys(results)[s.Name]
-	paths := slices.Clone(s.Data.Live)
-	for _, item := range s.Data.Items {
+	server.IsOwn = needs.IsOwn
+	server.HasUnattended = needs.HasUnattended
+
+	probes := hostbackup.SurveyProbes([]string{server.Name}, map[string]coverage.Terms{server.Name: terms})
+	results, _ := reader.Probe(ctx, model.Cluster{Kind: model.HostsCluster}, probes) // After a failure, the survey says that it's incomplete.
+	server.Data = hostbackup.ReadSurveys(results)[server.Name]
+
+	paths := pathsToMeasure(server.Data, terms)
+	scale, _, _ := reader.Read(ctx, nil, capacity.ScaleProbe(server.Name, paths)) // Without sizes, setup keeps the default directory.
+	server.Scale = capacity.ReadScale(scale, paths)
+
+	// If apt can't list its archives, setup only lacks the offer of --all.
+	policy, _, _ := reader.Read(ctx, nil, model.Step{Node: server.Name, Argv: []string{"env", "LC_ALL=C", "apt-cache", "policy"}})
+	server.Vendors = vendorsIn(string(policy))
+	return nil
+}
+
+// pathsToMeasure returns the paths whose sizes setup needs: the data that was found on a host's own disks, the paths of the host's sources,
+// and its directory of backups.
+func pathsToMeasure(survey coverage.Survey, terms coverage.Terms) []string {
+	paths := slices.Clone(survey.Live)
+	for _, item := range survey.Items {
 		if item.Path != "" && !item.IsShare {
 			paths = append(paths, item.Path)
 		}
 	}
 
-	for _, one := range terms.Sources {
-		paths = append(paths, one.Scope().Paths...)
+	for _, s := range terms.Sources {
+		paths = append(paths, s.Scope().Paths...)
 	}
 
-	if len(terms.Own) > 0 { // Own begins with the backup directory.
+	if len(terms.Own) > 0 { // Own begins with the directory of backups.
 		paths = append(paths, terms.Own[0])
 	}
-
-	scale, _, _ := r.Read(ctx, nil, capacity.ScaleProbe(s.Name, paths)) // Without figures, setup keeps the default directory.
-	s.Scale = capacity.ReadScale(scale, paths)
-	// If apt can't list its archives, setup only lacks the offer of --all.
-	policy, _, _ := r.Read(ctx, nil, model.Step{Node: s.Name, Argv: []string{"env", "LC_ALL=C", "apt-cache", "policy"}})
-	s.Vendors = vendorsIn(string(policy))
-	return nil
+	return paths
 }
 
 var (
-	// archive matches the lines of `apt-cache policy` about one archive. Its groups are the release's fields and the site.
-	archive      = regexp.MustCompile(`(?m)^ +release (.*)\n +origin (\S+)`)
+	// archiveLines matches the lines of `apt-cache policy` about one archive. Its groups are the release's fields and the site.
+	archiveLines = regexp.MustCompile(`(?m)^ +release (.*)\n +origin (\S+)`)
 	originField  = regexp.MustCompile(`(?:^|,)o=([^,]+)`)
 	distribution = regexp.MustCompile(`^(Debian|Ubuntu|Raspbian)`)
 )
 
-// vendorsIn names the archives that aren't the distribution's.
+// vendorsIn names the apt archives in the output of `apt-cache policy` that aren't the distribution's. An archive's name is its origin, or
+// else its site.
 func vendorsIn(policy string) (vendors []string) {
-	for _, found := range archive.FindAllStringSubmatch(policy, -1) {
-		name := found[2]
-		if origin := originField.FindStringSubmatch(found[1]); origin != nil {
+	for _, match := range archiveLines.FindAllStringSubmatch(policy, -1) {
+		releaseFields, name := match[1], match[2]
+		if origin := originField.FindStringSubmatch(releaseFields); origin != nil {
 			name = origin[1]
 		}
 		if !distribution.MatchString(name) {
@@ -89,25 +100,29 @@ func vendorsIn(policy string) (vendors []string) {
 	return prose.Unique(vendors)
 }
 
-// Run runs a short command that may be repeated, and returns the end of its output.
+// Run runs a short command that is safe to repeat, and returns the end of its output. An exit status other than 0 is an error.
 func Run(ctx context.Context, exec directread.Execer, t executor.Target, argv ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	var out lastWrite
+
+	var out tailBuffer
 	status, err := exec.Exec(ctx, t, argv, &out)
-	if err == nil && status != 0 {
-		err = fmt.Errorf("the command has ended with status %d%s", status, printed.LastLine(out))
+	if err != nil {
+		return out, err
 	}
-	return out, err
+	if status != 0 {
+		return out, fmt.Errorf("the command has ended with status %d%s", status, printed.LastLine(out))
+	}
+	return out, nil
 }
 
-// lastWrite keeps the end of an output.
-type lastWrite []byte
+// tailBuffer is a writer that keeps only the last 4 KiB of an output.
+type tailBuffer []byte
 
-func (l *lastWrite) Write(p []byte) (int, error) {
+func (t *tailBuffer) Write(p []byte) (int, error) {
 	const keep = 4096
-	all := append(*l, p...)
-	*l = bytes.Clone(all[max(0, len(all)-keep):])
+	combined := append(*t, p...)
+	*t = bytes.Clone(combined[max(0, len(combined)-keep):])
 	return len(p), nil
 }
 
@@ -116,5 +131,5 @@ var authorizeScript = nodescript.Load("host/authorize.sh")
 // Key is a public key of the service. Former is the key that it replaces, if any.
 type Key struct{ Public, Former string }
 
-// Authorize returns the command that lets the key log in. Its line gets the options of the former key's line.
+// Authorize returns the command that adds the key to authorized_keys. The new line gets the options of the former key's line.
 func (k Key) Authorize() []string { return authorizeScript.Command(k.Public, k.Former) }

@@ -110,7 +110,7 @@ func TestTheVisitMakesFewConnections(t *testing.T) {
 			host := executor.Target{Name: "web1", Addr: addr, User: "ann", IdentityFile: identity, KnownHosts: filepath.Join(t.TempDir(), "known")}
 			known := strings.Join(append(linesOf("", c.known), linesOf("@revoked ", c.revoked)...), "\n")
 			must(t, os.WriteFile(host.KnownHosts, []byte(known), 0o600))
-			switch err := v.trust(t.Context(), []executor.Target{host}); {
+			switch err := v.trustHostKeys(t.Context(), []executor.Target{host}); {
 			case c.failure == "":
 				must(t, err)
 				_, _ = Run(t.Context(), v.exec, host, "true") // The server runs no commands.

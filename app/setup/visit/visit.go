@@ -2,7 +2,6 @@
 package visit
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,19 +21,21 @@ import (
 	"alsbot/jobs/reach"
 )
 
-// Visit has the connections to the servers, and what was found there.
+// Visit holds the connections to the servers, and what was found there.
 type Visit struct {
 	// Scratch is an empty private directory.
 	Scratch string
-	// Accepted has the lines of the service's known_hosts. Accept decides about the keys of hosts that nobody knows yet.
+	// Accepted contains the lines of the service's known_hosts, and those accepted during the visit. Accept decides about the keys of hosts
+	// that nobody knows yet, and refuses them with an error.
 	Accepted []string
 	Accept   func([]executor.HostKeyOf) error
 
-	// Present describes the service's config. The look for data passes over what that leaves out.
+	// Present describes the service's config. The search for data skips what that config leaves out.
 	Present change.Overview
 
+	// Servers contains the servers that Inspect was given, with what it found there.
 	Servers []change.Server
-	// Keys has the host keys that the person trusts.
+	// Keys contains the host keys that the person trusts.
 	Keys []executor.HostKeyOf
 	// Bastions and Nodes are the logins that the service needs.
 	Bastions, Nodes []Login
@@ -42,7 +43,7 @@ type Visit struct {
 	exec *executor.Executor
 }
 
-// Login is a login of the person's, on the way to a server or in its cluster.
+// Login is one of the person's logins: at a server, at a bastion before it, or at another node of its cluster. For is that server.
 type Login struct {
 	executor.Target
 	For firstconfig.Server
@@ -55,11 +56,12 @@ func (v *Visit) Close() {
 	}
 }
 
-// Inspect logs in to the servers of a draft, and looks for their data. The error has a line for each server that alsbot can't work with.
+// Inspect logs in to the servers of a draft, and searches for their data. The error has a line for each server that alsbot can't work with.
 func (v *Visit) Inspect(ctx context.Context, draft *firstconfig.Draft) error {
+	// The draft, loaded as a config, describes the person's logins.
 	path := filepath.Join(v.Scratch, "login.yaml")
-	if err := os.WriteFile(path, draft.Text(firstconfig.Paths{Store: firstconfig.StoreFile, Socket: firstconfig.SocketFile}),
-		0o600); err != nil {
+	text := draft.Text(firstconfig.Paths{Store: firstconfig.StoreFile, Socket: firstconfig.SocketFile})
+	if err := os.WriteFile(path, text, 0o600); err != nil {
 		return err
 	}
 
@@ -69,131 +71,165 @@ func (v *Visit) Inspect(ctx context.Context, draft *firstconfig.Draft) error {
 	}
 
 	v.exec = executor.New(slog.New(slog.DiscardHandler))
-	for i, named := range draft.Servers() {
-		servers := make([]change.Server, len(named))
-		for k := range named {
-			servers[k].Server = named[k]
+	var errs []error // Each cluster gets its try, so that the person sees all problems at once.
+	for i, members := range draft.Servers() {
+		var servers []change.Server
+		for _, member := range members {
+			servers = append(servers, change.Server{Server: member})
 		}
-		err = errors.Join(err, v.cluster(ctx, cfg.Clusters[i], servers))
+
+		err := v.inspectCluster(ctx, cfg.Clusters[i], servers)
+		errs = append(errs, err)
 		if errors.Is(err, context.Canceled) {
 			break
 		}
 		v.Servers = append(v.Servers, servers...)
 	}
 
-	return err
+	return errors.Join(errs...)
 }
 
-func (v *Visit) cluster(ctx context.Context, cl config.Cluster, servers []change.Server) (err error) {
-	if cl.KnownHosts, err = v.copyOf(cl.KnownHosts); err != nil {
+// inspectCluster collects the logins and the host keys of one cluster. For plain hosts, it also fills servers with what it finds there.
+// For ALS, servers contains only the core.
+func (v *Visit) inspectCluster(ctx context.Context, cl config.Cluster, servers []change.Server) (err error) {
+	if cl.KnownHosts, err = v.copyKnownHosts(cl.KnownHosts); err != nil {
 		return err
 	}
 
-	r := directread.Reader{Exec: v.exec, Cluster: cl}
+	reader := directread.Reader{Exec: v.exec, Cluster: cl}
 	names := cl.HostNames()
 	if !cl.IsHosts() {
 		names = []string{model.Core}
 	}
 
-	targets, err := v.newTargets(cl, model.Cluster{}, names, servers)
+	targets, err := v.addNodes(cl, model.Cluster{}, names, servers)
 	if err != nil {
 		return err
 	}
-	if err := v.passBastions(ctx, targets[0], servers[0].Server); err != nil {
+	if err := v.addBastions(ctx, targets[0], servers[0].Server); err != nil {
 		return err
 	}
-	if err := v.trust(ctx, targets); err != nil {
+	if err := v.trustHostKeys(ctx, targets); err != nil {
 		return err
 	}
 	if !cl.IsHosts() {
-		return v.nodesOfALS(ctx, r, servers)
+		return v.inspectALS(ctx, reader, servers)
 	}
 
-	return cmp.Or(each(targets, func(i int, _ executor.Target) error {
+	err = eachTarget(targets, func(i int, _ executor.Target) error {
 		known, _ := v.Present.Host(servers[i].Server)
-		return Inspect(ctx, r, &servers[i], known.Terms)
-	}), ctx.Err())
+		return Inspect(ctx, reader, &servers[i], known.Terms)
+	})
+	if err != nil {
+		return err
+	}
+	return ctx.Err() // Inspect ignores some failures, also those from a cancellation.
 }
 
-// newTargets adds nodes to the visit, and returns those that it didn't have. servers has one for each name, or their core.
-func (v *Visit) newTargets(cl config.Cluster, seen model.Cluster, names []string, servers []change.Server) ([]executor.Target, error) {
+// addNodes adds the logins at the named nodes to v.Nodes, and returns the targets that v.Nodes didn't have yet. surveyed contains the nodes
+// of ALS that the core listed, if any. servers contains one server for each name, or only the core for all names.
+func (v *Visit) addNodes(cl config.Cluster, surveyed model.Cluster, names []string, servers []change.Server) ([]executor.Target, error) {
 	var added []executor.Target
 	for i, name := range names {
-		t, err := reach.Target(cl, seen.Nodes, name)
+		t, err := reach.Target(cl, surveyed.Nodes, name)
 		if err != nil {
 			return nil, err
 		}
 
-		if !slices.ContainsFunc(v.Nodes, func(had Login) bool { return had.Addr == t.Addr && had.KnownHosts == t.KnownHosts }) {
-			t.Name = name
-			if name == model.Core {
-				t.Name = "the core"
-			}
-			added = append(added, t)
-			v.Nodes = append(v.Nodes, Login{t, servers[min(i, len(servers)-1)].Server})
+		// Each cluster has its own copy of known_hosts, so that file tells the clusters apart.
+		isListed := slices.ContainsFunc(v.Nodes, func(node Login) bool { return node.Addr == t.Addr && node.KnownHosts == t.KnownHosts })
+		if isListed {
+			continue
 		}
+
+		t.Name = name
+		if name == model.Core {
+			t.Name = "the core"
+		}
+
+		server := servers[min(i, len(servers)-1)]
+		added = append(added, t)
+		v.Nodes = append(v.Nodes, Login{Target: t, For: server.Server})
 	}
 
 	return added, nil
 }
 
-func (v *Visit) passBastions(ctx context.Context, to executor.Target, server firstconfig.Server) error {
+// addBastions collects the host keys of the bastions on the route to a server, the nearest first, and adds their logins to v.Bastions.
+// A bastion is listed once for plain hosts and once for ALS, because the service may use different keys for those.
+func (v *Visit) addBastions(ctx context.Context, to executor.Target, server firstconfig.Server) error {
 	bastions, err := to.Bastions()
-	for _, b := range bastions {
-		if err := v.trust(ctx, []executor.Target{b}); err != nil {
-			return err
-		}
-		if !slices.ContainsFunc(v.Bastions, func(had Login) bool {
-			return had.Name == b.Name && had.Via == b.Via && had.For.IsCore == server.IsCore
-		}) {
-			v.Bastions = append(v.Bastions, Login{b, server})
-		}
-	}
-
-	return err
-}
-
-// nodesOfALS logs in to the nodes that a core names.
-func (v *Visit) nodesOfALS(ctx context.Context, r directread.Reader, core []change.Server) error {
-	seen, err := r.Survey(ctx)
 	if err != nil {
-		return explained(v.Nodes[len(v.Nodes)-1].Target, err)
-	}
-
-	targets, err := v.newTargets(r.Cluster, seen.Cluster, seen.Cluster.NodeNames(), core)
-	if err := errors.Join(err, v.trust(ctx, targets)); err != nil {
 		return err
 	}
 
-	return each(targets, func(_ int, t executor.Target) error {
+	for _, bastion := range bastions {
+		if err := v.trustHostKeys(ctx, []executor.Target{bastion}); err != nil {
+			return err
+		}
+
+		isListed := slices.ContainsFunc(v.Bastions, func(listed Login) bool {
+			isSameBastion := listed.Name == bastion.Name && listed.Via == bastion.Via
+			return isSameBastion && listed.For.IsCore == server.IsCore
+		})
+		if !isListed {
+			v.Bastions = append(v.Bastions, Login{Target: bastion, For: server})
+		}
+	}
+
+	return nil
+}
+
+// inspectALS asks the core of an ALS cluster for its other nodes, collects their host keys, and tests the login at each of them.
+// The core is the last element of v.Nodes.
+func (v *Visit) inspectALS(ctx context.Context, reader directread.Reader, core []change.Server) error {
+	survey, err := reader.Survey(ctx)
+	if err != nil {
+		return explainError(v.Nodes[len(v.Nodes)-1].Target, err)
+	}
+
+	targets, err := v.addNodes(reader.Cluster, survey.Cluster, survey.Cluster.NodeNames(), core)
+	if err != nil {
+		return err
+	}
+	if err := v.trustHostKeys(ctx, targets); err != nil {
+		return err
+	}
+
+	return eachTarget(targets, func(_ int, t executor.Target) error {
 		_, err := Run(ctx, v.exec, t, "true")
 		return err
 	})
 }
 
-// each does something on all targets at once. The error has a line for each failure.
-func each(targets []executor.Target, do func(int, executor.Target) error) error {
+// eachTarget calls do for all targets in parallel, with each target's index. The error has a line for each failure.
+func eachTarget(targets []executor.Target, do func(int, executor.Target) error) error {
 	failures := make([]error, len(targets))
 	fanout.Each(targets, func(t executor.Target) string { return t.Via + " " + t.Addr }, func(i int, t executor.Target) {
-		failures[i] = explained(t, do(i, t))
+		failures[i] = explainError(t, do(i, t))
 	})
 	return errors.Join(failures...)
 }
 
-// explained names the server of an error. It replaces the advice that is about a config, because there is none yet.
-func explained(t executor.Target, err error) error {
-	failure, isOfSSH := errors.AsType[*executor.Error](err)
-	switch {
-	case err == nil:
+// explainError returns err with the name of its server, or nil for nil. It replaces the advice of an SSH error, which is about the config,
+// because there may be no config yet.
+func explainError(t executor.Target, err error) error {
+	if err == nil {
 		return nil
+	}
+
+	failure, isSSH := errors.AsType[*executor.Error](err)
+	isLoginFailure := isSSH && (failure.Kind == executor.Denied || failure.Kind == executor.Setup)
+	isUnderSudo := os.Getuid() == 0 && os.Getenv("SUDO_USER") != ""
+	switch {
 	case errors.As(err, new(*net.DNSError)):
 		return fmt.Errorf("this machine can't find the name %s. Correct it, or give the host's IP address", t.Name)
-	case isOfSSH && failure.Kind == executor.Unreachable:
+	case isSSH && failure.Kind == executor.Unreachable:
 		return fmt.Errorf("%s is unreachable (%s: %s). Start it, or correct its name. You can also add it later",
 			t.Name, failure.Doing, failure.Cause)
-	case isOfSSH && (failure.Kind == executor.Denied || failure.Kind == executor.Setup) && os.Getuid() == 0 && os.Getenv("SUDO_USER") != "":
+	case isLoginFailure && isUnderSudo:
 		return fmt.Errorf("%s: %s. Under sudo, setup has only root's SSH keys, so run it without sudo", t.Name, failure.Cause)
-	case isOfSSH && (failure.Kind == executor.Denied || failure.Kind == executor.Setup):
+	case isLoginFailure:
 		return fmt.Errorf("%s: %s. setup needs a login as %s without a password: use `ssh-copy-id`, or `ssh-add` for a key with a passphrase",
 			t.Name, failure.Cause, t.User)
 	}
@@ -201,16 +237,17 @@ func explained(t executor.Target, err error) error {
 	return fmt.Errorf("%s: %w", t.Name, err)
 }
 
-// Authorize lets the service log in wherever some of the visit's logins lead. keyFor returns its public key. It can be repeated.
+// Authorize adds the service's public key to authorized_keys at each of the logins. keyFor returns the key for a server. It is safe to
+// repeat.
 func (v *Visit) Authorize(ctx context.Context, logins []Login, keyFor func(firstconfig.Server) Key) error {
 	var targets []executor.Target
 	for _, l := range logins {
 		targets = append(targets, l.Target)
 	}
 
-	return each(targets, func(i int, t executor.Target) error {
+	return eachTarget(targets, func(i int, t executor.Target) error {
 		key := keyFor(logins[i].For)
-		if key.Public == "" { // The config has the service use an agent there.
+		if key.Public == "" { // By the config, the service uses an SSH agent there.
 			return nil
 		}
 		if _, err := Run(ctx, v.exec, t, key.Authorize()...); err != nil {

@@ -10,18 +10,21 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// This file finds the places of values and comments in a text. A place is an offset in bytes.
+// This file finds where the values and the comments of a text are. Each position is an offset in bytes.
 
+// span is the part text[from:to] of a text.
 type span struct{ from, to int }
 
+// layout is a text with the positions of its nodes and comments. lineBreak is what new lines end with.
 type layout struct {
 	text, lineBreak string
 	root            *yaml.Node
-	lines           []int // lines has the place at which each line begins.
+	lineStarts      []int // lineStarts contains the offset at which each line begins.
 	scalars         map[*yaml.Node]span
 	comments        []span
-	// signs is the text without comments, and with an x for each byte of a single value. Its colons, dashes and brackets are YAML's own.
-	signs []byte
+	// syntax is the text with blanks for comments, and with an x for each byte of a single value. So all its colons, dashes and brackets are
+	// YAML's own.
+	syntax []byte
 }
 
 var (
@@ -30,19 +33,20 @@ var (
 	properties = regexp.MustCompile(`^(?:[&!]\S*\s*)*`) // An anchor and a tag stand before their value.
 )
 
+// layoutOf parses a text that isn't empty, and finds its lines, single values and comments.
 func layoutOf(text string) (*layout, error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal([]byte(text), &doc); err != nil {
 		return nil, err
 	}
 
-	l := &layout{text: text, lineBreak: "\n", root: doc.Content[0], lines: []int{0}, scalars: map[*yaml.Node]span{}, signs: []byte(text)}
+	l := &layout{text: text, lineBreak: "\n", root: doc.Content[0], lineStarts: []int{0}, scalars: map[*yaml.Node]span{}, syntax: []byte(text)}
 	if first := lineBreak.FindString(text); strings.HasPrefix(first, "\r") {
 		l.lineBreak = first
 	}
 
-	for _, found := range lineBreak.FindAllStringIndex(text, -1) {
-		l.lines = append(l.lines, found[1])
+	for _, match := range lineBreak.FindAllStringIndex(text, -1) {
+		l.lineStarts = append(l.lineStarts, match[1])
 	}
 
 	eachNode(l.root, func(n *yaml.Node) {
@@ -51,56 +55,65 @@ func layoutOf(text string) (*layout, error) {
 		}
 		s := l.findScalar(n)
 		l.scalars[n] = s
-		if n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0 { // The line of the | or the > may have a comment.
+		if isBlockScalar(n) { // The line of the | or the > may have a comment.
 			s.from = l.lineEnd(s.from)
 		}
 		l.fill(s, 'x')
 	})
 
-	for _, found := range comment.FindAllSubmatchIndex(l.signs, -1) {
-		l.comments = append(l.comments, span{found[2], found[3]})
-		l.fill(span{found[2], found[3]}, ' ')
+	// Now that the single values are hidden, each # after a blank begins a comment.
+	for _, match := range comment.FindAllSubmatchIndex(l.syntax, -1) {
+		s := span{match[2], match[3]}
+		l.comments = append(l.comments, s)
+		l.fill(s, ' ')
 	}
 
 	return l, nil
 }
 
-func (l *layout) fill(s span, sign byte) {
+// fill overwrites a span of l.syntax with one character.
+func (l *layout) fill(s span, char byte) {
 	for i := s.from; i < s.to; i++ {
-		l.signs[i] = sign
+		l.syntax[i] = char
 	}
 }
 
-// findScalar finds the shortest piece of the text that the library reads as a node's value.
+// isBlockScalar reports whether a single value is written after a | or a >.
+func isBlockScalar(n *yaml.Node) bool { return n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0 }
+
+// findScalar returns the span of a single value, without its anchor and its tag. The library only says where a value begins, so this
+// searches for the shortest piece of the text that the library reads as the node's value. If there is none, the span is empty.
 func (l *layout) findScalar(n *yaml.Node) span {
 	from := l.start(n)
-	before := properties.FindString(l.text[from:])
-	if n.Value == "" && n.Style&^yaml.TaggedStyle == 0 {
-		from += len(strings.TrimSpace(before))
+	anchorAndTag := properties.FindString(l.text[from:])
+	isPlain := n.Style&^yaml.TaggedStyle == 0 // A plain value has neither quotation marks nor | or >.
+	if isPlain && n.Value == "" {
+		from += len(strings.TrimSpace(anchorAndTag))
 		return span{from, from}
 	}
 
-	from += len(before)
+	from += len(anchorAndTag)
 	value := strings.TrimRight(n.Value, "\n")
-	ends := " \t\r\n,]}"
-	switch {
-	case n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0:
-		ends = "\r\n"
-	case n.Style&^yaml.TaggedStyle != 0:
-		ends += ":"
-	case strings.HasPrefix(l.text[from:], value):
+	if isPlain && strings.HasPrefix(l.text[from:], value) {
 		return span{from, from + len(value)}
 	}
 
+	terminators := " \t\r\n,]}" // The value can only end before one of these characters, or at the end of the text.
+	if isBlockScalar(n) {
+		terminators = "\r\n"
+	} else if !isPlain {
+		terminators += ":"
+	}
+
+	maxLength := 2*len(value) + strings.Count(value, "\n")*n.Column + maxExcess
 	for to := from + len(value); to <= len(l.text); to++ {
-		if to < len(l.text) && strings.IndexByte(ends, l.text[to]) < 0 {
+		if to < len(l.text) && strings.IndexByte(terminators, l.text[to]) < 0 {
 			continue
 		}
-		var read string
-		if yaml.Unmarshal([]byte(l.text[from:to]), &read) == nil && strings.TrimRight(read, "\n") == value && to > from {
+		if to > from && readsAs(l.text[from:to], value) {
 			return span{from, to}
 		}
-		if to-from > 2*len(value)+strings.Count(value, "\n")*n.Column+maxExcess {
+		if to-from > maxLength {
 			break
 		}
 	}
@@ -108,14 +121,25 @@ func (l *layout) findScalar(n *yaml.Node) span {
 	return span{from, from}
 }
 
-// maxExcess is how much longer than its value a text may be, for its escapes and its indentation.
+// readsAs reports whether the library reads a piece of YAML as the given string, apart from final line breaks.
+func readsAs(piece, value string) bool {
+	var read string
+	if err := yaml.Unmarshal([]byte(piece), &read); err != nil {
+		return false
+	}
+	return strings.TrimRight(read, "\n") == value
+}
+
+// maxExcess is a margin for how much longer than its value a piece of text may be, because of escapes and indentation.
 const maxExcess = 2000
 
+// start returns the offset at which a node begins, with its anchor and its tag. The library counts lines and characters from 1.
 func (l *layout) start(n *yaml.Node) int {
-	if n.Line > len(l.lines) {
+	if n.Line > len(l.lineStarts) {
 		return len(l.text)
 	}
-	at := l.lines[n.Line-1]
+
+	at := l.lineStarts[n.Line-1]
 	for range n.Column - 1 {
 		_, size := utf8.DecodeRuneInString(l.text[at:])
 		at += size
@@ -123,13 +147,15 @@ func (l *layout) start(n *yaml.Node) int {
 	return at
 }
 
-// opening returns the place of a node after its anchor and its tag.
+// opening returns the offset of a node after its anchor and its tag.
 func (l *layout) opening(n *yaml.Node) int {
-	return l.start(n) + len(properties.Find(l.signs[l.start(n):]))
+	return l.start(n) + len(properties.Find(l.syntax[l.start(n):]))
 }
 
+// isFlow reports whether a map or a list is written in braces or brackets.
 func isFlow(n *yaml.Node) bool { return n.Style&yaml.FlowStyle != 0 }
 
+// end returns the offset just after a node, with its closing bracket if it has one.
 func (l *layout) end(n *yaml.Node) int {
 	if n.Kind == yaml.ScalarNode {
 		return l.scalars[n].to
@@ -139,19 +165,24 @@ func (l *layout) end(n *yaml.Node) int {
 	}
 
 	at := l.opening(n)
-	hasBrackets := l.signs[at] == '[' || l.signs[at] == '{' // In [a: b], the map has none.
+	hasBrackets := l.syntax[at] == '[' || l.syntax[at] == '{' // In [a: b], the map has none.
 	if len(n.Content) > 0 {
 		at = l.end(n.Content[len(n.Content)-1])
 	}
 	if isFlow(n) && hasBrackets {
-		at += bytes.IndexAny(l.signs[at:], "]}") + 1
+		at += bytes.IndexAny(l.syntax[at:], "]}") + 1
 	}
 
 	return at
 }
 
-func (l *layout) lineStart(at int) int { return l.lines[sort.SearchInts(l.lines, at+1)-1] }
+// lineStart returns the offset at which the line with the offset at begins.
+func (l *layout) lineStart(at int) int {
+	nextLine := sort.SearchInts(l.lineStarts, at+1)
+	return l.lineStarts[nextLine-1]
+}
 
+// lineEnd returns the offset of the next line break from at on, or the length of the text.
 func (l *layout) lineEnd(at int) int {
 	if length := strings.IndexAny(l.text[at:], "\r\n"); length >= 0 {
 		return at + length
@@ -169,7 +200,7 @@ type entry struct {
 
 func (e entry) value() *yaml.Node { return e.parent.Content[e.i] }
 
-// width returns how many nodes each entry of the parent has.
+// width returns how many nodes each entry of the parent has: a key and a value in a map, and one element in a list.
 func (e entry) width() int {
 	if e.parent.Kind == yaml.MappingNode {
 		return 2
@@ -177,9 +208,10 @@ func (e entry) width() int {
 	return 1
 }
 
+// lastOf returns the last entry of a map or a list that isn't empty.
 func lastOf(parent *yaml.Node) entry { return entry{parent, len(parent.Content) - 1} }
 
-// entryStart returns the place of an entry's key or dash.
+// entryStart returns the offset of an entry's key or dash. In brackets, an element has no dash, so that is the offset of its value.
 func (l *layout) entryStart(e entry) int {
 	switch {
 	case e.parent.Kind == yaml.MappingNode:
@@ -187,27 +219,28 @@ func (l *layout) entryStart(e entry) int {
 	case isFlow(e.parent):
 		return l.start(e.value())
 	}
-	return max(0, bytes.LastIndexByte(l.signs[:l.start(e.value())], '-'))
+	return max(0, bytes.LastIndexByte(l.syntax[:l.start(e.value())], '-'))
 }
 
 // find follows a path as far as it is written, and returns the entry at each step. It follows no alias.
 func (l *layout) find(path Path) (entries []entry) {
 	n := l.root
 	for _, part := range path {
-		found := -1
+		index := -1
 		for i := range n.Content {
 			isElement := n.Kind == yaml.SequenceNode && part == i
-			if isElement || n.Kind == yaml.MappingNode && i%2 == 1 && part == n.Content[i-1].Value {
-				found = i
+			isValueOfKey := n.Kind == yaml.MappingNode && i%2 == 1 && part == n.Content[i-1].Value // A map's content is key, value, key, …
+			if isElement || isValueOfKey {
+				index = i
 			}
 		}
 
-		if found < 0 {
+		if index < 0 {
 			break
 		}
 
-		entries = append(entries, entry{n, found})
-		n = n.Content[found]
+		entries = append(entries, entry{n, index})
+		n = n.Content[index]
 	}
 
 	return entries

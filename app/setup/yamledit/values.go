@@ -10,11 +10,12 @@ import (
 
 // This file writes values as YAML.
 
-var plain = regexp.MustCompile(`^[A-Za-z0-9/_][A-Za-z0-9/_.@+-]*( [A-Za-z0-9/_.@+-]+)*$`)
+// plainScalar matches the texts that need no quotation marks anywhere in YAML, except for "null".
+var plainScalar = regexp.MustCompile(`^[A-Za-z0-9/_][A-Za-z0-9/_.@+-]*( [A-Za-z0-9/_.@+-]+)*$`)
 
-// Scalar returns a text as YAML reads it back. Go's quoted strings are valid in YAML.
+// Scalar returns a text in a form that YAML reads back as that text. It quotes the text if needed: Go's quoted strings are valid in YAML.
 func Scalar(text string) string {
-	if plain.MatchString(text) && !strings.EqualFold(text, "null") {
+	if plainScalar.MatchString(text) && !strings.EqualFold(text, "null") {
 		return text
 	}
 	return strconv.Quote(text)
@@ -31,7 +32,7 @@ func Scalars(texts ...string) (values []string) {
 // List returns some texts as a list on one line.
 func List(texts ...string) string { return "[" + strings.Join(Scalars(texts...), ", ") + "]" }
 
-// Value returns what Document.Get has returned as YAML on one line.
+// Value returns data, which is a result of Document.Get, as YAML on one line.
 func Value(data any) string {
 	text, _ := yaml.Marshal(data) // Strings, lists and maps can always be encoded.
 	return inFlow(string(text))
@@ -50,16 +51,18 @@ func inFlow(value string) string {
 		n.FootComment = ""
 	})
 
-	text, _ := yaml.Marshal(&yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle, Content: doc.Content}) // What was read can be written.
+	// Inside a list in brackets, the library writes everything on one line.
+	wrapper := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle, Content: doc.Content}
+	text, _ := yaml.Marshal(wrapper) // What was read can be written.
 	return strings.TrimSuffix(strings.TrimPrefix(string(text), "["), "]\n")
 }
 
-// indented moves all lines but the first to the right.
+// indented moves all lines of a value, except for the first, some columns to the right.
 func indented(value string, columns int) string {
 	return strings.ReplaceAll(value, "\n", "\n"+strings.Repeat(" ", columns))
 }
 
-// afterColon returns a value as it follows the colon of a key in the first column.
+// afterColon returns a value as it follows the colon of a key in the first column: after a blank, and with its further lines indented.
 func afterColon(value string) string {
 	if strings.HasPrefix(value, "\n") || strings.HasPrefix(value, " ") {
 		return indented(value, 2)
@@ -67,6 +70,7 @@ func afterColon(value string) string {
 	return " " + indented(value, 2)
 }
 
+// blockList returns a list in which each element begins a new line with a dash.
 func blockList(elements []string) (value string) {
 	var b strings.Builder
 	for _, element := range elements {
@@ -75,7 +79,7 @@ func blockList(elements []string) (value string) {
 	return b.String()
 }
 
-// newList writes single values on one line, and gives each map a line of its own.
+// newList returns a list of single values on one line, or a list of maps with a line for each. The first element decides.
 func newList(elements []string) string {
 	if strings.HasPrefix(elements[0], "{") || strings.Contains(elements[0], "\n") {
 		return blockList(elements)
@@ -83,12 +87,13 @@ func newList(elements []string) string {
 	return "[" + strings.Join(elements, ", ") + "]"
 }
 
-// nested returns the maps that lead to a value through some keys.
+// nested wraps a value in one map for each key, the first key outermost. A value with a comment or several lines gets maps in block style.
 func nested(keys Path, value string) string {
 	if len(keys) == 0 {
 		return value
 	}
-	key, _ := keys[0].(string) // An index makes no map, so the edit will fail its test.
+
+	key, _ := keys[0].(string) // An index makes no map, so the edit will be refused.
 	value = nested(keys[1:], value)
 	if strings.ContainsAny(value, "\n#") {
 		return "\n" + Scalar(key) + ":" + afterColon(value)

@@ -1,7 +1,7 @@
 // Package yamledit changes a YAML text in place. Comments, order and every other line stay as they are.
 //
 // The YAML library says where each value begins. After each edit, the library reads the new text, and the result must be the old data
-// with exactly the wanted change. An edit that fails this test, as one inside an anchor does, leaves the text alone and is listed in
+// with exactly the intended change. An edit that fails this test, such as one inside an anchor, leaves the text alone and is listed in
 // Refused.
 //
 // A new value is given as YAML. Its first line follows the colon or the dash, and its further lines are indented below that.
@@ -20,10 +20,10 @@ import (
 // Path leads to a value. Its elements are the keys of maps and the indexes of lists.
 type Path []any
 
-// At returns a path.
+// At returns the path that consists of the given keys and indexes.
 func At(parts ...any) Path { return parts }
 
-// To returns a longer path.
+// To returns a new path that continues p with further keys and indexes.
 func (p Path) To(parts ...any) Path { return slices.Concat(p, Path(parts)) }
 
 // String returns the path as in clusters[0].hosts.
@@ -57,26 +57,31 @@ type Edit struct {
 
 // Document is a YAML text whose top level is a map.
 type Document struct {
-	// Made has the edits that have changed the text, and Refused those that couldn't be made safely.
+	// Made contains the edits that changed the text, and Refused those that couldn't be made safely.
 	Made, Refused []Edit
 
 	layout *layout
 	data   any
 }
 
-// Parse reads a text in UTF-8.
+// Parse reads a YAML text in UTF-8. Its top level has to be a map.
 func Parse(text string) (*Document, error) {
 	data, err := dataOf(text)
-	if _, isMap := data.(map[string]any); err == nil && !isMap {
-		err = errors.New("it has no keys")
-	}
 	if err != nil {
 		return nil, err
 	}
+	if _, isMap := data.(map[string]any); !isMap {
+		return nil, errors.New("it has no keys")
+	}
+
 	l, err := layoutOf(text)
-	return &Document{layout: l, data: data}, err
+	if err != nil {
+		return nil, err
+	}
+	return &Document{layout: l, data: data}, nil
 }
 
+// String returns the text with all edits so far.
 func (d *Document) String() string { return d.layout.text }
 
 // Get returns the value at a path, also through aliases and merged maps. That is nil, a string, a []any or a map[string]any.
@@ -97,72 +102,92 @@ func (d *Document) Text(path Path) string {
 // List returns the elements at a path. A single value counts as a list of one.
 func (d *Document) List(path Path) []any { return asList(d.Get(path)) }
 
-// Set gives a path a value, and adds the maps on the way that are missing.
+// Set gives a path a value, which is written as YAML. It adds the maps that are missing on that path.
 func (d *Document) Set(path Path, value string) {
+	edit := Edit{Action: Set, Path: path, Values: []string{value}}
 	data, err := dataOf(value)
-	d.commit(Edit{Set, path, []string{value}}, with(d.data, path, data), err, func() string { return d.layout.set(path, value) })
+	if err != nil {
+		d.Refused = append(d.Refused, edit)
+		return
+	}
+
+	d.commit(edit, withValue(d.data, path, data), func() string { return d.layout.set(path, value) })
 }
 
-// Append adds elements to a list. A missing value counts as an empty list, and a single value as a list of one.
+// Append adds elements, which are written as YAML, to a list. A missing value counts as an empty list, and a single value as a list of one.
 func (d *Document) Append(path Path, elements ...string) {
 	if len(elements) == 0 {
 		return
 	}
+
+	edit := Edit{Action: Append, Path: path, Values: elements}
 	added, err := dataOf(blockList(elements))
+	if err != nil {
+		d.Refused = append(d.Refused, edit)
+		return
+	}
+
 	list := slices.Concat(d.List(path), asList(added))
-	d.commit(Edit{Append, path, elements}, with(d.data, path, list), err, func() string { return d.layout.append(path, elements) })
+	d.commit(edit, withValue(d.data, path, list), func() string { return d.layout.append(path, elements) })
 }
 
 // Delete removes a key or an element, if there is one.
 func (d *Document) Delete(path Path) {
-	d.commit(Edit{Delete, path, nil}, without(d.data, path), nil, func() string { return d.layout.delete(path) })
+	d.commit(Edit{Action: Delete, Path: path}, withoutValue(d.data, path), func() string { return d.layout.delete(path) })
 }
 
-// Replace changes each single value that equals a text, wherever it is.
+// Replace changes each single value that equals old to text, wherever it is. It makes all of these edits, or none.
 func (d *Document) Replace(old, text string) {
 	paths := pathsOf(d.data, old, nil)
-	want := d.data
+	expected := d.data
 	for _, path := range paths {
-		want = with(want, path, text)
+		expected = withValue(expected, path, text)
 	}
 
-	if reflect.DeepEqual(want, d.data) {
+	if reflect.DeepEqual(expected, d.data) {
 		return
 	}
 
-	list := &d.Refused
-	if d.adopt(d.layout.replaceAll(old, Scalar(text)), want) {
-		list = &d.Made
+	var edits []Edit
+	for _, path := range paths {
+		edits = append(edits, Edit{Action: Set, Path: path, Values: []string{Scalar(text)}})
 	}
 
-	for _, path := range paths {
-		*list = append(*list, Edit{Set, path, []string{Scalar(text)}})
+	if d.adopt(d.layout.replaceAll(old, Scalar(text)), expected) {
+		d.Made = append(d.Made, edits...)
+	} else {
+		d.Refused = append(d.Refused, edits...)
 	}
 }
 
-// Reword replaces the matches of a pattern, if that changes only comments.
+// Reword replaces the matches of a pattern by a text, if that changes only comments. It isn't listed in Made or Refused.
 func (d *Document) Reword(pattern *regexp.Regexp, text string) {
 	if pattern.MatchString(d.layout.text) {
 		d.adopt(pattern.ReplaceAllLiteralString(d.layout.text, text), d.data)
 	}
 }
 
-func (d *Document) commit(edit Edit, want any, unread error, edited func() string) {
-	switch {
-	case unread == nil && reflect.DeepEqual(want, d.data):
-	case unread == nil && d.adopt(edited(), want):
+// commit makes an edit, and lists it in Made or Refused. expected is the data after the edit, and newText makes the text for it.
+// An edit that doesn't change the data is dropped.
+func (d *Document) commit(edit Edit, expected any, newText func() string) {
+	if reflect.DeepEqual(expected, d.data) {
+		return
+	}
+
+	if d.adopt(newText(), expected) {
 		d.Made = append(d.Made, edit)
-	default:
+	} else {
 		d.Refused = append(d.Refused, edit)
 	}
 }
 
-// adopt takes a new text if it has the wanted data.
-func (d *Document) adopt(text string, want any) bool {
+// adopt makes text the document's text if it parses to the expected data, and reports whether it did.
+func (d *Document) adopt(text string, expected any) bool {
 	next, err := Parse(text)
-	if err != nil || !reflect.DeepEqual(next.data, want) {
+	if err != nil || !reflect.DeepEqual(next.data, expected) {
 		return false
 	}
+
 	d.layout = next.layout
 	d.data = next.data
 	return true
