@@ -186,3 +186,27 @@ func TestWhichFlagsOfARestoreAreRefused(t *testing.T) {
 		}
 	}
 }
+
+// The config no longer lists /srv/shop alone, so the series of that path has ended on db1.
+func TestWhichBackupLatestMeansAfterASeriesEnded(t *testing.T) {
+	ended := backupOf("ended", folder("/srv/shop"), 2)
+	wider := source.Part{Kind: source.Paths, Paths: []string{"/srv/shop", "/srv/mail"}}
+	for _, tt := range []struct {
+		name    string
+		history []backups.Archive
+		want    string // Without an ID, the request is refused.
+	}{
+		{"the series that replaced it", []backups.Archive{ended, backupOf("present", wider, 1)}, "present"},
+		{"the ended series, if it is the only one", []backups.Archive{ended}, "ended"},
+		{"never another host's data in its place", []backups.Archive{ended, backupOf("present", wider, 1, onDB2)}, ""},
+	} {
+		c := clusterWith(tt.history...)
+		c.Sources = []source.Source{{Kind: source.Paths, Names: wider.Paths}}
+
+		r, err := hostbackup.Restore.ChooseLatest(restoreRequest(t, "latest --of /srv/shop"), c)
+
+		if isRefusal(err) != (tt.want == "") || (err == nil && r.Arg(0) != tt.want) {
+			t.Errorf("%s: got %q and the error %v, want %q", tt.name, r.Arg(0), err, tt.want)
+		}
+	}
+}

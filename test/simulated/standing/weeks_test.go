@@ -65,17 +65,6 @@ func TestWithoutSchedulesTheNewestBackupIsDueByItsAge(t *testing.T) {
 	})
 }
 
-func TestLatestMeansTheSeriesThatStillExists(t *testing.T) {
-	play(t, site(1, shop, nightly), func(m team) {
-		m.must(os.MkdirAll(m.Web.Path("web1", "/srv/shop-mail"), 0o755))
-		m.Sleep(day)
-		m.Reload(site(1, "sources: [{paths: [/srv/shop, /srv/shop-mail]}]", nightly))
-		m.Sleep(day)
-		r := m.do("restore latest --of shop", runs.Awaiting)
-		m.matches(r.Plan.Series[0].Part.Name(), "shop-mail")
-	})
-}
-
 func TestARollNamesAnOverdueBackupOfItsHosts(t *testing.T) {
 	play(t, site(2, shop, nightly), func(m team) {
 		for _, host := range []string{"web1", "web2"} {
@@ -118,15 +107,6 @@ func TestRecordsComeAndGoWithTheirCopies(t *testing.T) {
 		for _, file := range m.files(2, dir+"/alsbot-*") {
 			m.files(1, dir+"/.alsbot/"+filepath.Base(file)+".json")
 		}
-	})
-}
-
-func TestLatestNeverTakesAnotherHostsDataForALostOne(t *testing.T) {
-	play(t, site(2, shop, nightly), func(m team) {
-		m.Sleep(day)
-		m.Reload(site(2, "sources: [{paths: [/srv/shop], on: web1}, {paths: [/srv], on: web2}]", nightly))
-		m.Sleep(day)
-		m.matches(m.do("restore latest --of shop", runs.Failed).Why(), "2 hosts have a backup")
 	})
 }
 
