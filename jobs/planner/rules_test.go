@@ -214,3 +214,21 @@ func TestWhichEarlyCheckAnswersAnother(t *testing.T) {
 		}
 	}
 }
+
+func TestWhichOperationsLoadABackup(t *testing.T) {
+	for _, tt := range []struct {
+		name      string
+		operation model.Operation
+		want      bool
+	}{
+		{"a restore", hostbackup.Restore, true},
+		{"one that only keeps backups", model.Operation{Archives: true, Purpose: model.KeepsBackups}, false},
+		{"one that only takes a backup", model.Operation{Archives: true, Purpose: model.TakesBackup}, false},
+		{"a procedure that takes a backup too", model.Operation{Archives: true, Purpose: model.TakesBackup, Definition: "digest"}, true},
+		{"one without backups", model.Operation{}, false},
+	} {
+		if got := loadsBackups(tt.operation); got != tt.want {
+			t.Errorf("%s: got %t", tt.name, got)
+		}
+	}
+}

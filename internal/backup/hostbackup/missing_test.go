@@ -129,6 +129,7 @@ func TestWhichFoldersAreMissing(t *testing.T) {
 		{"a link leads there", archive, "spot=/srv/shop absent / / 1", "refused"},
 		{"its disk is full", archive, absent + "\nfree=" + hexOf("/") + " 999", "refused"},
 		{"its disk isn't mounted", []backups.Archive{backupOf("newer", onItsOwnDisk, 2)}, absent, "refused"},
+		{"its disk is mounted", []backups.Archive{backupOf("newer", onItsOwnDisk, 2)}, "spot=/srv/shop absent /srv / 0", "newer"},
 		{"the newest backup lost it too", []backups.Archive{archive[0], backupOf("newer", lost, 2)}, absent, "older"},
 		{"it is /etc", []backups.Archive{backupOf("newer", folder("/etc"), 2)}, "spot=/etc empty / / 0", "skipped"},
 		{"the config no longer has it", []backups.Archive{archive[1], backupOf("blog", folder("/srv/blog"), 2)},

@@ -92,6 +92,7 @@ func TestWhichBackupLatestMeans(t *testing.T) {
 		{"the host's own before a newer one", "--node db2", []backups.Archive{newer, backupOf("second", shop, 2, onDB2)}, "second"},
 		{"another host's if it has none", "--node db2", []backups.Archive{newer}, "newer"},
 		{"none for an unknown host", "--node db9", []backups.Archive{newer}, refused},
+		{"for --replace, files and no dump", "--replace", []backups.Archive{newer, backupOf("files", folder("/srv/shop"), 1)}, "files"},
 		{"none without backups", "", nil, refused},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -169,6 +169,10 @@ func TestWhatTheLastRunSaysOfAFix(t *testing.T) {
 		}, OnPlan, nextThursday, ""},
 		{"the run left the host out", func(s *situation) { s.last.LeftOut = []string{"web1"} },
 			LeftOut, nextThursday, "os patch --node web1 @web"},
+		{"a paused schedule stays the cause of a late fix", func(s *situation) {
+			s.waitedFor(15 * testDay)
+			s.schedule.Inactive = Paused
+		}, Paused, never, "schedule resume patch-web @web"},
 		{"the run left another host out", func(s *situation) { s.last.LeftOut = []string{"web2"} }, OnPlan, nextThursday, ""},
 	})
 }
@@ -212,6 +216,11 @@ func TestWhenAFixHasPassedStaging(t *testing.T) {
 			paused.Inactive = Paused
 			s.testOnStaging(openssl1, longAgo).ScheduledChanges = []*ScheduledChange{paused}
 		}, Paused, never, "schedule resume patch-staging @staging"},
+		{"staging's host is out of service", func(s *situation) {
+			staging := s.testOnStaging(openssl1, longAgo)
+			staging.ScheduledChanges = []*ScheduledChange{weekly("staging", nextTuesday)}
+			staging.Benches[0].IsOut = true
+		}, Blocked, never, ""},
 		{"staging is hidden, and so is its schedule", func(s *situation) {
 			s.testOnStaging(openssl1, longAgo)
 			s.schedule.Test.Hidden = true

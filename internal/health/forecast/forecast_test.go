@@ -29,8 +29,10 @@ func TestWhichRoutineTakesCareOfRebootsAndOldCode(t *testing.T) {
 		"not on another host":      {machine.ShownItem{Item: boot}, ScheduledChange{Request: patch, Hosts: map[string]bool{"db1": true}}, needsYou},
 		"not after the limit": {machine.ShownItem{Item: boot, Oldest: &machine.Fix{Since: monday.Add(-12 * oneDay)}},
 			ScheduledChange{Request: patch}, needsYou},
-		"a patch restarts":       {machine.ShownItem{Item: old}, ScheduledChange{Request: patch}, restarts},
-		"so does restart":        {machine.ShownItem{Item: old}, ScheduledChange{Request: model.Request{Operation: restart, Args: old.Subjects}}, restarts},
+		"a patch restarts": {machine.ShownItem{Item: old}, ScheduledChange{Request: patch}, restarts},
+		"so does restart":  {machine.ShownItem{Item: old}, ScheduledChange{Request: model.Request{Operation: restart, Args: old.Subjects}}, restarts},
+		"also by the unit's name": {machine.ShownItem{Item: old},
+			ScheduledChange{Request: model.Request{Operation: restart, Args: []string{"nginx.service"}}}, restarts},
 		"not of another service": {machine.ShownItem{Item: old}, ScheduledChange{Request: model.Request{Operation: restart, Args: []string{"ssh"}}}, needsYou},
 	} {
 		c.item.Node, c.routine.Schedule = "web1", "weekly"

@@ -93,6 +93,10 @@ func TestRetain(t *testing.T) {
 			"the last verified, daily; found damaged"},
 		{"a person named it", backups.Keep{Daily: 1}, change(times(t, "2026-11-20 03:00", "2026-11-22 03:00", "2026-11-23 03:00"), 0, func(a *backups.Archive) { a.Path = "/mnt/nas/before-the-move.tgz" }),
 			"someone named it; GOES; the last verified, daily"},
+		{"a later export took its name", backups.Keep{Daily: 1},
+			change(times(t, "2026-11-20 03:00", "2026-11-23 03:00"), 0, func(a *backups.Archive) {
+				a.Path, a.Replaced = "/mnt/nas/before-the-move.1.tgz", true
+			}), "GOES; the last verified, daily"},
 		{"a schedule named it", backups.Keep{Daily: 1}, change(times(t, "2026-11-20 03:00", "2026-11-22 03:00", "2026-11-23 03:00"), 0, scheduled), "daily; GOES; the last verified, daily"},
 		{"a person's takes no place of a schedule's", backups.Keep{Daily: 1}, change(times(t, "2026-11-22 03:00", "2026-11-23 03:00", "2026-11-23 09:00"), 1, scheduled), "GOES; daily; the last verified, daily"},
 		{"a person's stays for a day", backups.Keep{Daily: 1}, times(t, "2026-11-23 12:00", "2026-11-23 13:00", "2026-11-23 14:00"), "GOES; requested within a day; the last verified, daily"},

@@ -171,6 +171,8 @@ func TestWhatStaysHeld(t *testing.T) {
 		{"several sources", together, all, "", all},
 		{"several runs", []Event{failure("p1", "bash"), failure("p2", "cron", wasFailing), whole(undo(Helped, "bash cron"))},
 			"bash cron", "", "bash cron"},
+		{"an update that came to a broken host", []Event{failure("p1", "shop"), failure("p2", "cron", wasFailing)}, "shop", "", ""},
+		{"an update that broke the host anew", []Event{failure("p1", "shop"), failure("p2", "cron")}, "shop cron", "", ""},
 		{"one of them is bad", then(together, failure("p2", "cron"), undo(Helped, "cron")), "libc6 libssl3 shop cron", "", "libc6 libssl3 shop"},
 		{"all but one are good", then(together, Proved{Began: later, Named: second("cron libc6 libssl3"), Runs: runsIt}), "shop", "", ""},
 		{"dpkg has refused", []Event{refused}, "forge", "fix", ""},
