@@ -96,6 +96,7 @@ func TestWhichDatabasesAreMissing(t *testing.T) {
 		{"its server is a replica", dump, server + "source=10.0.0.1\nreadonly=yes", "refused"},
 		{"its disk is full", dump, "server=postgresql 15/main online 999", "refused"},
 		{"its newest backup is suspect", []backups.Archive{dump[0], backupOf("newer", shop, 2, suspect)}, server, "older"},
+		{"a backup came after the request", []backups.Archive{dump[0], backupOf("later", shop, -1)}, server, "older"},
 		{"its backup is gone", []backups.Archive{backupOf("newer", shop, 2, withoutCopy)}, server, "refused"},
 		{"its loss was accepted", []backups.Archive{backupOf("newer", shop, 2, accepted)}, server, "skipped"},
 		{"another one has only a damaged backup", []backups.Archive{dump[1], backupOf("wiki", wiki, 2, damaged)}, server, "newer refused"},
