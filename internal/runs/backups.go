@@ -3,6 +3,7 @@ package runs
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -320,27 +321,22 @@ func BackupsWithCopies(tx store.Tx, cluster string) ([]Backup, error) {
 }
 
 // chosenBackups returns the backups of a cluster that pass the filter, oldest first, and sets Held in each.
+// A damaged record doesn't hide the backups that were read: they are returned along with the error.
 func chosenBackups(tx store.Tx, cluster string, filter backupstore.Filter) (list []Backup, err error) {
-	err = backupstore.Scan(tx, store.Range{Prefix: cluster + "/"}, filter, func(_ string, b Backup) bool {
+	scanErr := backupstore.Scan(tx, store.Range{Prefix: cluster + "/"}, filter, func(_ string, b Backup) bool {
 		list = append(list, b)
 		return true
 	})
-	if err != nil {
-		return nil, err
-	}
 	if len(list) == 0 { // Skip heldBackups, which reads the open and the unfinished runs of all clusters.
-		return nil, nil
+		return nil, scanErr
 	}
 
-	held, err := heldBackups(tx)
-	if err != nil {
-		return nil, err
-	}
+	held, heldErr := heldBackups(tx)
 	for i, b := range list {
 		list[i].Held = held.contains(b)
 	}
 
-	return list, nil
+	return list, errors.Join(scanErr, heldErr)
 }
 
 // IsBackupHeld reports whether a run needs a backup now, so that retention must keep it.

@@ -157,6 +157,7 @@ func CoresFrom(read func(bucket string) (map[string]json.RawMessage, error)) (ma
 // namesSharing returns a cluster's name, followed by the other clusters that share a machine with it. It considers the clusters
 // whose names begin a key of the bucket. It reads the stored marks and not the config, because a run may still be active under a
 // name that was removed from the config. It compares only addresses, because a cloned cluster has the host keys of its original.
+// With an error, it returns the names that it found until then.
 func namesSharing(tx store.Tx, cluster, bucket string) ([]string, error) {
 	names := []string{cluster}
 	if cluster == "" {
@@ -175,13 +176,13 @@ func namesSharing(tx store.Tx, cluster, bucket string) ([]string, error) {
 
 	others, err := otherClustersIn(tx, bucket, cluster)
 	if err != nil {
-		return nil, err
+		return names, err
 	}
 
 	for _, other := range others {
 		otherMarks, err := Marks(tx, other)
 		if err != nil {
-			return nil, err
+			return names, err
 		}
 
 		sharesMachine := slices.ContainsFunc(machine.Marked(otherMarks), func(id machine.ID) bool { return isOwnMachine[id] })

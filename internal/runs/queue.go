@@ -99,13 +99,11 @@ func Queue(tx store.Tx, name string) (ids []string, err error) {
 }
 
 // readQueue returns the IDs of the runs in a queue, in order, and the time at which the last of them joined. It merges the queues of
-// all clusters that share a machine.
+// all clusters that share a machine. With an error, it returns the runs that it found, so that a blocked queue never looks empty.
 func readQueue(tx store.Tx, name string) (ids []string, lastJoined time.Time, err error) {
 	ownCluster, isSecondQueue := strings.CutSuffix(name, ownQueueSuffix)
 	clusters, err := namesSharing(tx, ownCluster, queue.Name)
-	if err != nil {
-		return nil, time.Time{}, err
-	}
+	errs := []error{err}
 
 	var rows []string // Each row is time/ID.
 	for _, cluster := range clusters {
@@ -114,12 +112,11 @@ func readQueue(tx store.Tx, name string) (ids []string, lastJoined time.Time, er
 			prefix = cluster + ownQueueSuffix + "/"
 		}
 
-		if err := queue.Scan(tx, store.Range{Prefix: prefix}, func(key, _ string) bool {
+		err := queue.Scan(tx, store.Range{Prefix: prefix}, func(key, _ string) bool {
 			rows = append(rows, strings.TrimPrefix(key, prefix))
 			return true
-		}); err != nil {
-			return nil, time.Time{}, err
-		}
+		})
+		errs = append(errs, err)
 	}
 
 	slices.Sort(rows)
@@ -131,17 +128,13 @@ func readQueue(tx store.Tx, name string) (ids []string, lastJoined time.Time, er
 	}
 
 	lastJoined, _ = time.Parse(timeKeyLayout, lastTimeKey) // An empty queue has no time.
-	return ids, lastJoined, nil
+	return ids, lastJoined, errors.Join(errs...)
 }
 
 // InQueue counts the runs in a cluster's queue that wait for their turn, and the lost runs that block the queue. It reads no record
-// of a run.
+// of a run. If only a part of the queue could be read, it counts that part, and returns the error too.
 func InQueue(tx store.Tx, cluster string) (waiting, lost int, err error) {
-	ids, err := Queue(tx, cluster)
-	if err != nil {
-		return 0, 0, err
-	}
-
+	ids, queueErr := Queue(tx, cluster)
 	for _, id := range ids {
 		state, isOpen, err := ActiveState(tx, id)
 		if err != nil {
@@ -156,7 +149,7 @@ func InQueue(tx store.Tx, cluster string) (waiting, lost int, err error) {
 		}
 	}
 
-	return waiting, lost, nil
+	return waiting, lost, queueErr
 }
 
 // TryAcquire reports whether a run may start: it is first in its queue, and no other run in that queue is running or lost. The
@@ -293,12 +286,7 @@ func LostOn(tx store.Tx, cluster string) ([]string, error) {
 // LostRuns returns the IDs of the lost runs in a queue, where they stay until a person acknowledges them. A damaged record doesn't
 // hide the others: the list is returned along with the first error.
 func LostRuns(tx store.Tx, name string) (lost []string, err error) {
-	ids, err := Queue(tx, name)
-	if err != nil {
-		return nil, err
-	}
-
-	var firstErr error
+	ids, firstErr := Queue(tx, name)
 	for _, id := range ids {
 		r, _, err := Head(tx, id)
 		firstErr = cmp.Or(firstErr, err)

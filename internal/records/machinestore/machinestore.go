@@ -46,15 +46,12 @@ func Of(tx store.Tx, cluster string) (map[string]machine.Record, error) {
 }
 
 // States returns the states of a cluster's machines, by node. The waiting updates in each state are completed with the changelogs
-// that arrived since the machine's last reading. A damaged changelog hides no state: the states are returned along with the error.
+// that arrived since the machine's last reading. The states that were read are returned along with an error.
 func States(tx store.Tx, cluster string) (machine.Cluster, error) {
 	machines, err := storedStates(tx, cluster)
-	if err != nil {
-		return nil, err
-	}
+	errs := []error{err}
 
 	changelogs := map[changelog.Span]changelog.Fixes{} // Many machines wait for the same updates, so each changelog is read once.
-	var errs []error
 	for node, state := range machines {
 		for _, update := range state.Updates.Pending {
 			if _, isRead := changelogs[update.Span]; !isRead {

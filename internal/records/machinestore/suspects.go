@@ -38,20 +38,17 @@ func SuspectsOf(tx store.Tx, cluster string) (failedhost.State, error) {
 }
 
 // HasSuspects reports whether updates are still suspect because a run failed with them, or because it installed them.
+// With an error, the answer covers the records that were read.
 func HasSuspects(tx store.Tx, run string) (bool, error) {
 	itemsOf, err := Suspects(tx)
-	if err != nil {
-		return false, err
-	}
-
 	for _, items := range itemsOf {
 		for _, item := range items {
 			if item.Run == run || item.Blame.From == run {
-				return true, nil
+				return true, err
 			}
 		}
 	}
-	return false, nil
+	return false, err
 }
 
 // Apply changes one cluster's items about suspect updates by an event, such as a failure or an undo.

@@ -1,6 +1,7 @@
 package versionage
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -12,19 +13,15 @@ import (
 )
 
 // Benches returns the nodes of a cluster, and for each node, at the same index, what the store knows of its machine. items contains
-// the cluster's open items.
+// the cluster's open items. A damaged record hides no other: what was read is returned along with the error.
 func Benches(tx store.Tx, c config.Cluster, kind Kind, items []machine.ShownItem) ([]Node, []Bench, error) {
 	nodes, err := Get(tx, c.Name, kind)
-	if err != nil {
-		return nil, nil, err
-	}
+	errs := []error{err}
 
 	benches := make([]Bench, len(nodes))
 	for i, node := range nodes {
 		state, err := machinestore.Get(tx, machine.Name{Cluster: c.Name, Node: node.Name})
-		if err != nil {
-			return nil, nil, err
-		}
+		errs = append(errs, err)
 
 		isOut := slices.ContainsFunc(items, func(item machine.ShownItem) bool {
 			concernsNode := item.Node == node.Name || kind == Patches // For patches, the core stands for the whole cluster.
@@ -33,7 +30,7 @@ func Benches(tx store.Tx, c config.Cluster, kind Kind, items []machine.ShownItem
 		benches[i] = Bench{Name: node.Name, State: state, Ignore: c.Roll.Ignore, IsOut: isOut}
 	}
 
-	return nodes, benches, nil
+	return nodes, benches, errors.Join(errs...)
 }
 
 // Staging contains the nodes of a cluster that --tested-on names, a bench for each of them, and the versions that are suspect there.
@@ -44,17 +41,11 @@ type Staging struct {
 }
 
 // StagingOf reads what the store knows of a cluster on which updates are tested. items contains the cluster's open items.
+// Like Benches, it returns what was read along with the error, so that a package on staging never counts as untestable.
 func StagingOf(tx store.Tx, c config.Cluster, kind Kind, items []machine.ShownItem) (Staging, error) {
-	nodes, benches, err := Benches(tx, c, kind, items)
-	if err != nil {
-		return Staging{}, err
-	}
-
-	suspects, err := Suspects(tx, c.Name)
-	if err != nil {
-		return Staging{}, err
-	}
-	return Staging{Nodes: nodes, Benches: benches, Suspects: suspects}, nil
+	nodes, benches, benchesErr := Benches(tx, c, kind, items)
+	suspects, suspectsErr := Suspects(tx, c.Name)
+	return Staging{Nodes: nodes, Benches: benches, Suspects: suspects}, errors.Join(benchesErr, suspectsErr)
 }
 
 // AddTrials fills into tested how each version on staging will stand at a time, by the release of the operating system. A version can
