@@ -40,7 +40,8 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 		v.Next = adviseOnItems(v.Next, items, statements[i], risks)
 	}
 
-	v.Data.OpenItems = items.WithNext()[:min(len(items.Items), maxStoredItems)]
+	withNext := items.WithNext()
+	v.Data.OpenItems = withNext[:min(len(withNext), maxStoredItems)]
 	return v
 }
 
