@@ -273,7 +273,7 @@ func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 	case archive.OnlySmall:
 		why, wording.Again = tooSmallAdvice(c, comparableHistory(r, c), archive)
 	case archive.Verdict == backups.Suspect:
-		wording.Again = model.Advise("To see what is in it, type %s on %s. To check that all data roles run, type %s.",
+		wording.Again = model.Advise("To see what is in it, run %s on %s. To check that all data roles run, type %s.",
 			model.Typed("tar -tzf "+shell.Names(archive.Path)), model.NodeName(archive.Node), c.Command("status"))
 	case wasRechecked && fileNow.Value != byteCount(archive.Size):
 		archive.Verdict = backups.Failed
