@@ -198,10 +198,11 @@ func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (mayContin
 
 	_, err = e.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
 		restored, err := auditlog.RestoredSince(tx, r.Asked)
-		mayContinue = !restored
 		if err != nil {
 			return err
 		}
+
+		mayContinue = !restored
 		if mayContinue {
 			return runs.ErrUnchanged
 		}
