@@ -172,11 +172,14 @@ func (h *Handler) authorizeOutput(ctx context.Context, by runs.Principal, r runs
 	}
 
 	for _, cluster := range clusters {
-		if !isKnown { // The operation is gone, so its access rules are unknown.
-			return h.Rights.RequireRole(ctx, by, reply.Operator, cluster)
+		var err error
+		if isKnown {
+			r.Request.Cluster = cluster
+			err = h.Rights.Authorize(ctx, by, op, r.Request)
+		} else { // The operation is gone, so its access rules are unknown.
+			err = h.Rights.RequireRole(ctx, by, reply.Operator, cluster)
 		}
-		r.Request.Cluster = cluster
-		if err := h.Rights.Authorize(ctx, by, op, r.Request); err != nil {
+		if err != nil {
 			return err
 		}
 	}
