@@ -80,6 +80,10 @@ func (w Writer) describeHost(ctx context.Context, r runs.Run, verdict *model.Ver
 
 	return w.Store.View(ctx, func(tx store.Tx) error {
 		known, err := report.ReadWhole(tx, w.Config, cluster, time.Now())
+		if err != nil {
+			return err
+		}
+
 		health := known.Health(cluster.Now())
 		host := health.List.Host(hosts[0])
 
@@ -97,6 +101,6 @@ func (w Writer) describeHost(ctx context.Context, r runs.Run, verdict *model.Ver
 		}
 
 		verdict.Screen = append(verdict.Screen, model.Line{Head: "Updates", Text: updates}, model.Line{Head: "Backup", Text: lastBackup})
-		return err
+		return nil
 	})
 }
