@@ -48,7 +48,9 @@ func (s *attempt) givesUpUpload(err error) bool {
 		s.counts.deferred++
 	case slackapi.Refused:
 		return true
-	case slackapi.Accepted, slackapi.RateLimited: // These don't count as failures.
+	case slackapi.Accepted:
+		return false
+	case slackapi.RateLimited: // This doesn't count as a failure.
 	}
 
 	return s.counts.failed >= maxAttempts || s.counts.deferred >= maxDeferrals
