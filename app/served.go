@@ -48,12 +48,14 @@ func noteConfigOf(tx store.Tx, cfg *config.Config, host string) error {
 		return err
 	}
 
-	err = lastServed.Put(tx, "last", current)
+	if err := lastServed.Put(tx, "last", current); err != nil {
+		return err
+	}
 
 	// A changed config on the same host needs no warning, because somebody edited and reloaded it there.
 	differsFromOtherHost := hasRecord && before.Host != host && before.Config != digest
 	if !differsFromOtherHost {
-		return err
+		return nil
 	}
 
 	text := fmt.Sprintf("⚠️ alsbot now runs on %s, where its config differs from that on %s: "+
