@@ -88,7 +88,7 @@ func TestTheReferenceWarnsOfLosses(t *testing.T) {
 		"upgrade cluster":  "loses custom buildpacks",
 	} {
 		if !strings.Contains(strings.Join(strings.Fields(sections[name]), " "), warning) {
-			t.Errorf("the section of %s lacks %q: see keptNotes in internal/ops/grammar", name, warning)
+			t.Errorf("the section of %s lacks %q: see the operation's Cautions", name, warning)
 		}
 	}
 }

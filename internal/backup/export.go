@@ -31,11 +31,13 @@ var exportKeep = nodescript.Load("archive/export_keep.sh")
 
 var exportSettle = nodescript.Load("archive/export_settle.sh")
 
+const exportCaution = "The archive doesn't include external databases, DEAs, or the database settings that applications got during staging."
+
 const exportDetail = "kato writes the archive to a private directory next to FILE, and the node reads it back in full. " +
 	"The archive is then verified, suspect or failed.\n" +
 	"Without FILE, the archive goes to the cluster's backup directory, or else to the login user's home. " +
 	"Its name contains the start time.\n" +
-	"The archive doesn't include external databases, DEAs, or the database settings that applications got during staging.\n" +
+	exportCaution + "\n" +
 	"A verified archive is renamed to FILE, with mode 0600.\n" +
 	"A suspect archive is kept next to FILE as .suspect.tgz, and FILE stays unchanged. An archive is suspect if:\n" +
 	"- kato reports that a part failed\n" +
@@ -75,7 +77,7 @@ func exportOp(name, summary string, flags []model.Flag) model.Operation {
 		Name: name, Also: "backup dump save", Shell: archives.KatoData(name), Family: archives.Family,
 		Purpose: model.TakesBackup,
 		Effect:  model.FixedEffect(model.Change), Survey: true, Earlier: true,
-		Summary: summary, Detail: exportDetail,
+		Summary: summary, Detail: exportDetail, Cautions: []string{exportCaution},
 		Proof:   "gzip and tar can read the whole archive, the archive isn't suspect, and FILE has the size that was read.",
 		Example: name + " /mnt/nas/helion-backup.tgz @prod",
 		Asks:    "Back up {target}",

@@ -26,6 +26,9 @@ const maxPruneNotes = 200
 
 var stepPrune = model.StepID{Key: "prune", Label: "remove what retention does not keep"}
 
+const pruneCaution = "backup.keep in the config sets which verified archives stay. " +
+	"It can keep the last few, all within a period, and the newest of each hour, day, week, month or year."
+
 // Prune is `backups prune`, which removes the archives that retention doesn't keep. It succeeds if a new probe no longer finds them.
 var Prune = model.Operation{
 	Name: "backups prune", Family: archives.Family, Effect: model.FixedEffect(model.Change), Archives: true,
@@ -36,8 +39,7 @@ var Prune = model.Operation{
 	Automatic:           true,
 	Detail: "alsbot runs this automatically after every verified backup. " +
 		"`plan backups prune` shows what would be removed, and `backups --all` shows why the other archives stay.\n" +
-		"backup.keep in the config sets which verified archives stay. " +
-		"It can keep the last few, all within a period, and the newest of each hour, day, week, month or year.\n" +
+		pruneCaution + "\n" +
 		"With backup.keep_on_host, older archives also leave their node, after alsbot has read their copy in every location.\n" +
 		"A suspect archive stays for at least a week, and until a later archive is verified.\n" +
 		"The last verified archive always stays. " +
@@ -45,9 +47,10 @@ var Prune = model.Operation{
 		"alsbot removes only its own, unchanged archives: regular files in the backup directory that have the recorded size " +
 		"and SHA-256.\n" +
 		"It also removes the unfinished file of a failed step with `produces`, once that step has run again.",
-	Proof:   "the files are gone when alsbot checks again.",
-	Example: "plan backups prune @prod",
-	Asks:    "Delete old backups of {@}: {total}",
+	Cautions: []string{pruneCaution},
+	Proof:    "the files are gone when alsbot checks again.",
+	Example:  "plan backups prune @prod",
+	Asks:     "Delete old backups of {@}: {total}",
 	Checks: func(_ model.Request, c model.Cluster) ([]model.Step, error) {
 		return append(archives.ProbeAll(c), archives.Probes(c, probeShared, recordsBeside(c))...), nil
 	},

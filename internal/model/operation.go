@@ -149,6 +149,9 @@ type Operation struct {
 	Params  []Param
 	Flags   []Flag
 
+	// Cautions contains the paragraphs of Detail that the reference repeats. Most of them warn of a loss of data or service.
+	Cautions []string
+
 	// Kinds says which kinds of cluster have the operation. The zero value is ALS only.
 	Kinds Kinds
 	// AdaptToHosts turns a copy of the operation into its form for plain hosts. The function Both sets it.

@@ -37,7 +37,12 @@ var (
 
 const importLoses = "This deletes current users, apps and service data. External databases aren't restored"
 
-const importDetail = "The import deletes the cluster's current data before it restores anything.\n" +
+const importDeletes = "The import deletes the cluster's current data before it restores anything."
+
+const importLacks = "An import doesn't include external databases or DEAs. " +
+	"Applications that got database settings when they were built must be built again (restaged). A restart isn't enough."
+
+const importDetail = importDeletes + "\n" +
 	"SOURCE is one of these:\n" +
 	"- A .tgz file on the core, or on the node for `import node`.\n" +
 	"- The ID of a backup. It may be a backup of another cluster, if you are an operator of both.\n" +
@@ -52,8 +57,7 @@ const importDetail = "The import deletes the cluster's current data before it re
 	"doesn't refuse.\n" +
 	"If no node has the role of a service in SOURCE, kato skips that service's data, and the run fails. " +
 	"To leave the data out on purpose, use an option such as --exclude-redis.\n" +
-	"An import doesn't include external databases or DEAs. " +
-	"Applications that got database settings when they were built must be built again (restaged). A restart isn't enough."
+	importLacks
 
 const importProof = "kato reports no failed part or application, no service's data is skipped, " + probe.NewEntryWords +
 	", and the roles are running. If alsbot can read neither the log nor the history, the run ends as not confirmed."
@@ -90,7 +94,7 @@ func importOp(name, summary, restores, rollbackHelp string, flags []model.Flag) 
 		Effect:  model.FixedEffect(model.Destroy), Survey: true, Archives: true,
 		Relies: true, AnyCluster: true, Restores: restores,
 		Leaves:  isFromOldCore,
-		Summary: summary, Detail: rollbackHelp + importDetail,
+		Summary: summary, Detail: rollbackHelp + importDetail, Cautions: []string{importDeletes, importLacks},
 		Loses:   importLoses,
 		Proof:   importProof,
 		Example: name + " /mnt/nas/helion-backup.tgz @fresh",

@@ -19,6 +19,9 @@ import (
 
 // A rehearsal imports a backup into a scratch cluster, which holds nothing of value. Nothing else proves that the backup can be restored.
 
+const rehearsalCaution = "On ALS, a rehearsal works only on a cluster that has `scratch: true` in the config, " +
+	"and it wipes that cluster's data. It needs no approval, and a schedule can run it."
+
 // Rehearse is `backups rehearse`, which restores a backup where that does no harm, and records that it can be restored.
 var Rehearse = model.Both(rehearseOnALS, hostbackup.Rehearsal())
 
@@ -28,12 +31,12 @@ var rehearseOnALS = model.Operation{
 	AnyCluster: true, Scratch: true,
 	Summary: "restore a backup into a scratch cluster, to prove that it can be restored",
 	Listing: model.HelpListing{Topic: model.TopicBackup, Rank: 70, Text: "test a restore"},
-	Detail: "On ALS, a rehearsal works only on a cluster that has `scratch: true` in the config, and it wipes that cluster's data. " +
-		"It needs no approval, and a schedule can run it.\n" +
+	Detail: rehearsalCaution + "\n" +
 		"`latest` is the last verified backup of the cluster in --from. You must be an operator of both clusters.\n" +
 		"kato can't list applications, so alsbot knows only of the applications that kato reports as deployed again.",
-	Proof:   importProof + "\nAfter a success, `backups` shows the backup as `restored`.",
-	Example: "backups rehearse latest --from prod @scratch",
+	Cautions: []string{rehearsalCaution},
+	Proof:    importProof + "\nAfter a success, `backups` shows the backup as `restored`.",
+	Example:  "backups rehearse latest --from prod @scratch",
 	Params: []model.Param{{Name: "ID", Kind: model.KindName, Names: model.NamesBackup,
 		Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
 	Flags: append([]model.Flag{{Name: model.FlagFrom, Label: fromLabel, Kind: model.KindCluster,

@@ -24,6 +24,9 @@ const (
 	flagReplace = archives.FlagReplace
 )
 
+const restoreCaution = "A database is loaded under another name first. Then it gets the live name, and the old database stays as " +
+	"`NAME_before_alsbot_RUN`. Open connections end at that moment."
+
 // Restore is `restore` on plain hosts.
 var Restore = model.Operation{
 	Name: archives.RestoreSource, Alias: "restore", Also: "recover", Family: archives.Family, Effect: effectOfRestore,
@@ -32,8 +35,7 @@ var Restore = model.Operation{
 	Summary: "restore a database, a stack, a folder, a file, or all that a host lacks",
 	Listing: model.HelpListing{Topic: model.TopicBackup, Rank: 35, Text: "on a host"},
 	Detail: "The backup goes to the host that made it, unless --node names another. If its file isn't there, alsbot brings a copy.\n" +
-		"A database is loaded under another name first. Then it gets the live name, and the old database stays as " +
-		"`NAME_before_alsbot_RUN`. Open connections end at that moment.\n" +
+		restoreCaution + "\n" +
 		"Missing roles or users are created. Existing ones keep their passwords.\n" +
 		"To get single tables back, use --beside. It loads the database as `NAME_beside_alsbot_RUN`, and replaces nothing. " +
 		"On the backup's own host, it needs no approval by default.\n" +
@@ -44,10 +46,11 @@ var Restore = model.Operation{
 		"With `latest`, it takes the newest backup that has the path, and --node chooses whose backups are searched.\n" +
 		"`latest --missing` puts back each folder, volume and database of one host that is absent or empty. It overwrites nothing.\n" +
 		"Otherwise, `latest` is the last verified backup. If there are several series, alsbot lists them, and you choose.",
-	Proof:   "the file has its recorded SHA-256 and loads without an error, and the data is in its place afterwards.",
-	Example: "backups restore k3v9t2m7xq @web",
-	Asks:    "{what}",
-	Params:  archives.IDParam,
+	Cautions: []string{restoreCaution},
+	Proof:    "the file has its recorded SHA-256 and loads without an error, and the data is in its place afterwards.",
+	Example:  "backups restore k3v9t2m7xq @web",
+	Asks:     "{what}",
+	Params:   archives.IDParam,
 	Flags: []model.Flag{
 		{Name: flagFile, Kind: model.KindListed, Label: "One file or folder", Help: "unpack only this path, such as /srv/uploads/3.jpg"},
 		{Name: model.FlagNode, Kind: model.KindHost, Help: "the host that gets the data; default: the backup's own"},

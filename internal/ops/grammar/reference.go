@@ -16,24 +16,6 @@ var referenceIntro string
 // pageWidth is the longest line of running text in the documents.
 const pageWidth = 140
 
-// keptNotes has the first words of the paragraphs of help that the reference repeats. Most of them warn of a loss of data or service.
-var keptNotes = []string{
-	"A database is loaded under another name",
-	"An import doesn't include",
-	"An upgrade loses",
-	"backup.keep in the config",
-	"Kernels, boot loaders",
-	"On ALS, a rehearsal",
-	"Set monitoring.newrelic",
-	"The archive doesn't include",
-	"The import deletes",
-	"The report is a .tgz",
-	"This command always needs approval",
-	"This deletes only kato's record",
-	"Without NAME, this removes",
-	"Without ROLE and --node",
-}
-
 // reference builds docs/reference/commands.md.
 type reference struct {
 	strings.Builder
@@ -115,7 +97,8 @@ func (r *reference) writeCommand(op model.Operation) {
 		about += " The short form is `" + op.Alias + "`."
 	}
 
-	r.WriteString(asParagraphs(about + "\nExample: `" + op.Example + "`\n" + strings.Join(r.arguments(op), "") + notes(op)))
+	about += "\nExample: `" + op.Example + "`\n"
+	r.WriteString(asParagraphs(about + strings.Join(r.arguments(op), "") + strings.Join(op.Cautions, "\n")))
 }
 
 // writeFormOnALS writes how op, a command's form on ALS, differs from its form on plain hosts. It writes nothing if they don't differ.
@@ -141,7 +124,7 @@ func (r *reference) writeFormOnALS(op, onHosts model.Operation) {
 		text += "\nExample: `" + op.Example + "`"
 	}
 
-	r.WriteString(asParagraphs(text + "\n" + strings.Join(differences, "") + notes(op)))
+	r.WriteString(asParagraphs(text + "\n" + strings.Join(differences, "") + strings.Join(op.Cautions, "\n")))
 }
 
 // arguments returns a list item for each argument and flag of a command. A group of flags has one item.
@@ -173,16 +156,6 @@ func (r *reference) textOrLink(op model.Operation, text string) string {
 		return "the same flags as for " + linkTo(first)
 	}
 	r.firstCommand[text] = op.Name
-	return text
-}
-
-// notes returns those paragraphs of a command's help that keptNotes lists.
-func notes(op model.Operation) (text string) {
-	for paragraph := range strings.Lines(op.Detail) {
-		if slices.ContainsFunc(keptNotes, func(start string) bool { return strings.HasPrefix(paragraph, start) }) {
-			text += paragraph
-		}
-	}
 	return text
 }
 

@@ -28,17 +28,20 @@ var stepReport = model.StepID{Key: "report", Label: "make the report"}
 
 var reportMake = nodescript.Load("als/report_make.sh")
 
+const reportCaution = "The report is a .tgz file with logs and configuration. " +
+	"It can contain passwords, so you need operator access, and should share it with care."
+
 // Report is the operation `report`, which makes kato's report for support and sends it to the requester.
 var Report = model.Operation{
 	Name: "report", Family: familySupport, Effect: model.FixedEffect(model.Read), Private: true, Survey: true,
 	Summary: "create kato's support report for the cluster or for one node",
 	Listing: model.HelpListing{Topic: model.TopicCheck, Rank: 130, Text: "make a report for support"},
-	Detail: "The report is a .tgz file with logs and configuration. " +
-		"It can contain passwords, so you need operator access, and should share it with care.\n" +
+	Detail: reportCaution + "\n" +
 		"alsbot sends you the file by direct message, and then removes it from the core. " +
 		"If Slack doesn't accept the file, alsbot keeps it on the alsbot host. A report over 50 MiB stays on the core.",
-	Example: "report --node 10.0.0.12 @prod",
-	Flags:   model.NodeFlag("only this node"),
+	Cautions: []string{reportCaution},
+	Example:  "report --node 10.0.0.12 @prod",
+	Flags:    model.NodeFlag("only this node"),
 	Plan: func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 			return model.Plan{}, err

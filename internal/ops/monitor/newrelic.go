@@ -19,22 +19,25 @@ var newrelicProbe = nodescript.Load("als/newrelic_probe.sh")
 
 const secretNewRelic = "monitoring.newrelic.license_key"
 
+const newRelicCaution = "Set monitoring.newrelic.license_key in alsbot's config. " +
+	"New Relic has retired this agent, so the config also lets you set its package, source and installation steps."
+
 // NewRelicInstall is the operation `monitor newrelic install`.
 var NewRelicInstall = model.Operation{
 	Name: "monitor newrelic install", Family: familyMonitor, Agent: true, Effect: model.FixedEffect(newRelicTasks.Effect), Survey: true,
 	Summary: "install New Relic's server agent on every node and start it",
 	Listing: model.HelpListing{Topic: model.TopicSetup, Rank: 110, Text: "install the agent"},
-	Detail: "Set monitoring.newrelic.license_key in alsbot's config. " +
-		"New Relic has retired this agent, so the config also lets you set its package, source and installation steps.\n" +
+	Detail: newRelicCaution + "\n" +
 		"alsbot sends the key to each node on stdin, so the key never appears in an argument, output or record. " +
 		"Nodes where the agent already runs with this key are skipped.\n" +
 		"The login user must be root, or have sudo without a password.",
-	Proof:   "the agent is running on every node, its config contains the key, and other users can't read that config.",
-	Example: "monitor newrelic install @prod",
-	Shows:   model.FixedShows("monitor status"),
-	Checks:  procedure.Checks(newRelicTasks),
-	Plan:    procedure.Plan(newRelicTasks),
-	Judge:   procedure.Judge,
+	Cautions: []string{newRelicCaution},
+	Proof:    "the agent is running on every node, its config contains the key, and other users can't read that config.",
+	Example:  "monitor newrelic install @prod",
+	Shows:    model.FixedShows("monitor status"),
+	Checks:   procedure.Checks(newRelicTasks),
+	Plan:     procedure.Plan(newRelicTasks),
+	Judge:    procedure.Judge,
 }
 
 var newRelicTasks = procedure.Procedure{

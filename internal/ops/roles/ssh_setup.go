@@ -33,6 +33,9 @@ var coreReachesAll = model.Task{
 	Expect: model.Expect{Match: "^bad=$", Else: "the core can't reach {bad} by SSH"}, Limit: 15 * time.Minute,
 }
 
+const sshSetupCaution = "This command always needs approval. " +
+	"Before you approve, compare the key's fingerprint with the one on the core's console."
+
 // SSHSetup is `ssh setup`, which lets the core log in to every node without a password. If the core has no key, the first run only
 // makes one, because approvers must see the key before the nodes accept it.
 var SSHSetup = model.Operation{
@@ -45,15 +48,15 @@ var SSHSetup = model.Operation{
 		"It also reads each node's host keys on that node, and adds them to the core's known_hosts.\n" +
 		"Nothing is overwritten. If the core already has a different host key for a node, you have to correct that yourself.\n" +
 		"If the core has no key yet, the first run only creates one.\n" +
-		"This command always needs approval. " +
-		"Before you approve, compare the key's fingerprint with the one on the core's console.",
-	Proof:   "the core logs in to every node without a prompt.",
-	Example: "ssh setup @prod",
-	Loses:   "Whoever controls the core then controls every node",
-	Asks:    "Let the core of {@} log in to every node without a password",
-	Checks:  procedure.Checks(sshSetupTasks),
-	Plan:    procedure.Plan(sshSetupTasks),
-	Judge:   procedure.Judge,
+		sshSetupCaution,
+	Cautions: []string{sshSetupCaution},
+	Proof:    "the core logs in to every node without a prompt.",
+	Example:  "ssh setup @prod",
+	Loses:    "Whoever controls the core then controls every node",
+	Asks:     "Let the core of {@} log in to every node without a password",
+	Checks:   procedure.Checks(sshSetupTasks),
+	Plan:     procedure.Plan(sshSetupTasks),
+	Judge:    procedure.Judge,
 }
 
 var sshSetupTasks = procedure.Procedure{

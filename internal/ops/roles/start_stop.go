@@ -49,6 +49,9 @@ func startStopOperation(name, summary, detail, proof string) model.Operation {
 	if name == opRestartName {
 		op.Holds = checkRestartedNode
 	}
+	if name == opStopName {
+		op.Cautions = []string{detail}
+	}
 	return op
 }
 

@@ -32,9 +32,11 @@ var stepUpgrade = model.StepID{Key: "upgrade", Label: "upgrade"}
 const upgradeDetail = "alsbot first checks each node: free disk and memory, SSH from the core, sudo without a password, and the " +
 	"roles. No other kato job may be running.\n" +
 	"Maintenance mode is on during the upgrade. Afterwards alsbot restores its previous state.\n" +
-	upgradeLoses + " Nodes restart.\n" +
+	upgradeCaution + "\n" +
 	"Only ALS 1.2 can be upgraded to 1.3 in place. No version can be upgraded to 2.x in place. " +
 	"Export the cluster and import it instead."
+
+const upgradeCaution = upgradeLoses + " Nodes restart."
 
 const upgradeLoses = "An upgrade loses custom buildpacks, files under /s/code, edits in /s/etc and /s/static, " +
 	"proxy settings of the app store, and health-check timeouts that were changed. Windows DEAs can't be upgraded."
@@ -58,7 +60,7 @@ func upgradeOp(name, summary string, flags []model.Flag) model.Operation {
 		Name: name, Shell: katoUpgrade[name], Family: familyUpgrade, Effect: model.FixedEffect(model.Restart), Changes: model.ChangesPatches,
 		Survey: true, Archives: true,
 		Relies: true, Wide: true,
-		Summary: summary, Detail: upgradeDetail,
+		Summary: summary, Detail: upgradeDetail, Cautions: []string{upgradeCaution},
 		Proof:   "a new `kato node version` on the core reports the new version for every node, and a new `kato status` shows the roles running.",
 		Example: name + " --version 3.4.2 @prod",
 		Asks:    "Upgrade {target} to {to}",

@@ -92,6 +92,8 @@ var Reinstall = model.Operation{
 	NotRestarted: notRestartedBy,
 }
 
+const revertCaution = "Without NAME, this removes every installed patch. `patch status --all` lists them. ALS 1.0 can't revert patches."
+
 // Revert is `patch revert`. A new list of patches and the restarted roles prove success.
 var Revert = model.Operation{
 	Name: opRevertName, Also: "undo rollback uninstall", Family: familyPatch, Effect: patchEffect, Changes: model.ChangesPatches, Survey: true,
@@ -99,12 +101,13 @@ var Revert = model.Operation{
 	GuardedWith: probe.FlagNoRestart,
 	Summary:     "remove installed patches, and restart the roles that they affect",
 	Listing:     model.HelpListing{Topic: model.TopicPatch, Rank: 30, Text: "remove patches"},
-	Detail: "Without NAME, this removes every installed patch. `patch status --all` lists them. ALS 1.0 can't revert patches.\n" +
+	Detail: revertCaution + "\n" +
 		"With --no-restart, a revert always needs approval, unlike `patch install --no-restart`. " +
 		"The reason is that the next restart, by anyone, loads the code without the patches.",
-	Proof:   "a new `patch status` lists the patches as missing again, and " + probe.NewProcessesWords + ".",
-	Example: "patch revert dea-memory-usage-reporting @prod",
-	Asks:    "Uninstall {patches} from {target}",
+	Cautions: []string{revertCaution},
+	Proof:    "a new `patch status` lists the patches as missing again, and " + probe.NewProcessesWords + ".",
+	Example:  "patch revert dea-memory-usage-reporting @prod",
+	Asks:     "Uninstall {patches} from {target}",
 	Params: []model.Param{{Name: "NAME", Kind: model.KindName, Optional: true,
 		Help: "the name of an installed patch; default: all installed patches"}},
 	Flags:        []model.Flag{noRestartFlag, nodeFlag},
@@ -130,14 +133,17 @@ var Update = model.Operation{
 	NotRestarted: notRestartedBy,
 }
 
+const resetCaution = "This deletes only kato's record, not the patches on the nodes. kato then offers every patch again. " +
+	"Use it only when the record is wrong."
+
 // Reset is `patch reset`. It succeeds if a new list offers every recorded patch again.
 var Reset = model.Operation{
 	Name: opResetName, Family: familyPatch, Effect: model.FixedEffect(model.Destroy), Changes: model.ChangesPatches, Survey: true,
-	Summary: "make kato forget which patches are installed",
-	Listing: model.HelpListing{Topic: model.TopicPatch, Rank: 60, Text: "reset kato's patch record"},
-	Loses:   "The patches stay and apps keep running, but nobody can tell any more which are installed",
-	Detail: "This deletes only kato's record, not the patches on the nodes. kato then offers every patch again. " +
-		"Use it only when the record is wrong.",
+	Summary:      "make kato forget which patches are installed",
+	Listing:      model.HelpListing{Topic: model.TopicPatch, Rank: 60, Text: "reset kato's patch record"},
+	Loses:        "The patches stay and apps keep running, but nobody can tell any more which are installed",
+	Detail:       resetCaution,
+	Cautions:     []string{resetCaution},
 	Proof:        "a new `patch status` offers every recorded patch again.",
 	Example:      "patch reset @prod",
 	Asks:         "Erase the patch record of {target}",

@@ -37,6 +37,10 @@ const (
 	findingNeedless = "os-undo-needless"
 )
 
+const undoCaution = "Kernels, boot loaders and new versions of most database servers stay as they are. " +
+	"So does a package whose maintainer scripts differ, unless you name it or it has failed. " +
+	"Debian doesn't support downgrades: data that the new version has converted stays converted."
+
 // Undo is `os undo`. dpkg's list of each host proves success. People who type `undo` or `revert` on ALS mean kato's patches.
 var Undo = model.Both(
 	undoOperation(model.NodeFlag(nodeHelp), "", refuseUndo),
@@ -60,13 +64,12 @@ func undoOperation(nodeFlags []model.Flag, synonyms string,
 			"The undo of a whole run also removes what that run has added to a host that has failed.\n" +
 			"The undone versions are held back and pinned out, until a request names them. " +
 			"If the undo didn't help, the next patch tries them again on the failed host, once that works.\n" +
-			"Kernels, boot loaders and new versions of most database servers stay as they are. " +
-			"So does a package whose maintainer scripts differ, unless you name it or it has failed. " +
-			"Debian doesn't support downgrades: data that the new version has converted stays converted.\n" +
+			undoCaution + "\n" +
 			"If nothing was kept, the answer has the apt command that would install the old versions.",
-		Proof:   "dpkg lists the old versions as installed, and each host is healthy and has its services, ports and mounts back.",
-		Example: "os undo k3v9t2 @prod",
-		Asks:    "Undo {what} on {target}",
+		Cautions: []string{undoCaution},
+		Proof:    "dpkg lists the old versions as installed, and each host is healthy and has its services, ports and mounts back.",
+		Example:  "os undo k3v9t2 @prod",
+		Asks:     "Undo {what} on {target}",
 
 		Params: []model.Param{
 			{Name: "RUN", Kind: model.KindRun, Names: model.NamesUpdate, Help: "the run of os patch to take back"},
