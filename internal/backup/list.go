@@ -61,7 +61,7 @@ func judgeList(r model.Request, c model.Cluster, _ model.Plan, rs model.Results)
 	listed := archives.Listed(c)
 	if len(listed) == 0 {
 		v := model.Verdict{Outcome: model.Succeeded, Whole: true, Concern: true, Summary: "@" + c.Name + " has no archives yet."}
-		v.Next = model.Offer("To take one, type %s.", c.Command("export", "cluster"))
+		v.Next = model.OfferTo("take one", c.Command("export", "cluster"))
 		return v
 	}
 

@@ -127,7 +127,7 @@ func readInOneRun(files []backups.Archive, locations int) int {
 }
 
 func offerCopy(c model.Cluster, a backups.Archive) model.Advice {
-	return model.Offer("To make the copy now, type %s.", c.Command("backups", "fetch", a.Run))
+	return model.OfferTo("make the copy now", c.Command("backups", "fetch", a.Run))
 }
 
 // offloadSteps returns the steps that offload one file: one that reads each copy, and one that removes the file.

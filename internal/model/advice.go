@@ -2,7 +2,6 @@ package model
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -28,6 +27,8 @@ type Advice struct {
 	Generic bool `json:"generic,omitempty"`
 	// Buttons is set if the advice has a shorter form for a place with buttons.
 	Buttons *Buttons `json:"buttons,omitempty"`
+	// Instructions are the sentences of Text that only name a command. A message leaves one out if its command has a button.
+	Instructions []Instruction `json:"instructions,omitempty"`
 }
 
 // Buttons contains a label for each offer of an advice, and the text that is still needed beside those buttons.
@@ -46,22 +47,6 @@ func (b *Buttons) and(next *Buttons) *Buttons {
 
 // MaxOffers limits the commands that get a button. If an advice has more commands, only its Text names them all.
 const MaxOffers = 3
-
-// onlyOffers matches a sentence that does nothing but offer a command, as in "To install, type `patch install`."
-var onlyOffers = regexp.MustCompile("(^|[.?] )(?:To (?:[^`.,]|[.][^ `])+, type|Type) `([^`]+)`(?:[.] |[.]?$)")
-
-// Besides returns the text of an advice for a place where some of its commands have buttons. It leaves out the sentences that only
-// offer one of those. Advice is stored as text, so it is the text that is searched.
-func (a Advice) Besides(buttoned []string) string {
-	for _, at := range onlyOffers.FindAllStringSubmatchIndex(a.Text, -1) {
-		after := a.Text[at[1]:]
-		standsAlone := after == "" || strings.HasPrefix(after, "To ") // Any other sentence may refer to the one before it.
-		if standsAlone && slices.Contains(buttoned, a.Text[at[4]:at[5]]) {
-			return Advice{Text: strings.TrimSpace(a.Text[:at[3]] + after)}.Besides(buttoned)
-		}
-	}
-	return a.Text
-}
 
 // Typed is a command as a person types it. It is printed in back-ticks.
 type Typed string
@@ -92,7 +77,7 @@ func Advise(format string, args ...any) Advice {
 }
 
 // Offer returns an advice to continue with certain commands, which get buttons.
-// format says what to do, and its %s is replaced by the list of commands.
+// format says what to do, and its %s is replaced by the list of commands. The sentence stays beside the buttons: see OfferTo.
 func Offer(format string, commands ...Typed) Advice {
 	return Advise(format, commands).WithOffers(commands...)
 }
@@ -140,6 +125,8 @@ func (a Advice) And(next Advice) Advice {
 		Reword:   a.Reword || next.Reword,
 		Generic:  a.Generic,
 		Buttons:  a.Buttons.and(next.Buttons),
+
+		Instructions: slices.Concat(a.Instructions, next.Instructions),
 	}
 }
 

@@ -371,7 +371,7 @@ func AskForNode(r Request, nodes []string) Advice {
 		commands = append(commands, Typed(withNode.Command()))
 	}
 
-	return Offer("To choose one, type %s.", commands...).NeedingOtherWords()
+	return OfferTo("choose one", commands...).NeedingOtherWords()
 }
 
 // NodeName returns how a sentence names a node: by its name or address, or as "the core".

@@ -320,9 +320,9 @@ func (r *Run) handOver(outcome *failedhost.Outcome, last *Run, rollbacks map[str
 		r.Next = failedhost.Advice(rollback, model.Advice{})
 	case isQueueFree && isOnlyDrained:
 		outcome.OnlyDrained = true
-		r.Next = model.Offer("To put "+host+" back in service, type %s.", r.Cluster.Command("undrain", host))
+		r.Next = model.OfferTo("put "+host+" back in service", r.Cluster.Command("undrain", host))
 	default:
-		r.Next = model.Offer("To see what the last undo did, type %s.", model.Typed("run "+last.ID))
+		r.Next = model.OfferTo("see what the last undo did", model.Typed("run "+last.ID))
 	}
 }
 

@@ -38,7 +38,7 @@ func (p Rules) CheckGlassNeeded(r runs.Run) error {
 
 // requestAsUsual offers a run's command without --break-glass and the other flags that say how it starts.
 func requestAsUsual(r runs.Run) model.Advice {
-	return model.Offer("To request it as usual, type %s.", model.Typed(r.Request.Plain().Command()))
+	return model.OfferTo("request it as usual", model.Typed(r.Request.Plain().Command()))
 }
 
 // CheckGlassRequest refuses --break-glass together with --at, or without a reason.

@@ -96,18 +96,18 @@ func showSeries(verdict *model.Verdict, r runs.Run, known report.Cluster, proble
 		case "":
 			verdict.Next = model.Advice{Text: worst.ByHand}
 		default:
-			verdict.Next = model.Offer("Type %s.", worst.Next)
+			verdict.Next = model.OfferOnly(worst.Next)
 		}
 	}
 
 	lacksFirstBackup := func(state series.State) bool { return state.Last == "" && state.Command != "" }
 	if i := slices.IndexFunc(known.Series, lacksFirstBackup); i >= 0 && verdict.Next.Empty() {
-		verdict.Next = model.Offer("To take the first backup, type %s.", r.Cluster.Command(known.Series[i].Command))
+		verdict.Next = model.OfferTo("take the first backup", r.Cluster.Command(known.Series[i].Command))
 	}
 
 	hasCommand := func(row model.Line) bool { return row.Do != "" }
 	if i := slices.IndexFunc(rows, hasCommand); i >= 0 && verdict.Next.Empty() {
-		verdict.Next = model.Offer("To make the missing copy, type %s.", r.Cluster.Command(string(rows[i].Do)))
+		verdict.Next = model.OfferTo("make the missing copy", r.Cluster.Command(string(rows[i].Do)))
 	}
 }
 

@@ -201,7 +201,7 @@ func endUnstarted(tx store.Tx, r *runs.Run, answer gate.Answer) error {
 	// A retry would keep the time that has passed, so the offer is the command without a time.
 	timeHasPassed := !r.At.IsZero() && !r.At.After(time.Now())
 	if ops.InstallsSoftware(r.Request) && timeHasPassed && r.Sequence == nil {
-		r.Next = model.Offer("To request it for now, type %s.", model.Typed(r.Request.Plain().Command()))
+		r.Next = model.OfferTo("request it for now", model.Typed(r.Request.Plain().Command()))
 	}
 
 	if answer.LeavesDown != "" {

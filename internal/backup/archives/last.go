@@ -128,7 +128,7 @@ func LastGood(c model.Cluster) *backups.Archive {
 // TakeOneOnHosts says how plain hosts get a backup.
 func TakeOneOnHosts(c model.Cluster) model.Advice {
 	if len(c.Sources) > 0 {
-		return model.Offer("To take one, type %s.", c.Command(TakeSources))
+		return model.OfferTo("take one", c.Command(TakeSources))
 	}
 	return model.Advise("To take one, set backup.sources in the config, or run a procedure with a step that `produces` a file.")
 }

@@ -104,7 +104,7 @@ func (l List) adviseOnStatus(v *model.Verdict) {
 	first := needy[0]
 	switch {
 	case first.Kind == ServiceMissing && first.Next != "":
-		v.Next = model.Offer("To start it, type %s.", first.Next)
+		v.Next = model.OfferTo("start it", first.Next)
 	case first.Kind == DiskFull:
 		v.Next = model.Advice{Text: first.ByHand}.And(model.Advise("Then type %s.", first.Next))
 	}
@@ -181,7 +181,7 @@ func (l List) MarkBackups(v *model.Verdict) {
 		screen[0] = model.Line{Icon: model.IconWarn, Text: "The backups need you."}
 		thisCommand := model.Cluster{Name: l.Facts.Cluster}.Command("backups")
 		if v.Next.Empty() && needy[0].Next != thisCommand {
-			v.Next = model.Offer("Type %s.", needy[0].Next)
+			v.Next = model.OfferOnly(needy[0].Next)
 		}
 	case isChanged && len(l.Needy().All) == 0:
 		l.showNothingNeeded(screen)
@@ -253,7 +253,7 @@ func (l List) OnUpdates(next model.Advice) OnUpdates {
 	case len(needy) > 0 && needy[0].Why != "":
 		next = model.Advice{Text: needy[0].ByHand}
 		if needy[0].Next != "" {
-			next = model.Offer("Type %s.", needy[0].Next).And(next)
+			next = model.OfferOnly(needy[0].Next).And(next)
 		}
 		return OnUpdates{Text: "This needs you: " + needy[0].Why + ".", Next: next}
 	case len(needy) > 0:

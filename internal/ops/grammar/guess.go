@@ -533,7 +533,7 @@ func (syn synonym) offer(s sentence, req model.Request, changesNothing, fits boo
 func adviseOnOlderBackup(req model.Request, command model.Typed) model.Advice {
 	if req.Has(flagFile) {
 		list := model.Request{Operation: "backups", Cluster: req.Cluster, Flags: map[string][]string{"of": req.Flags[flagFile]}}
-		return model.Offer("To choose a backup, type %s.", model.Typed(list.Command())).
+		return model.OfferTo("choose a backup", model.Typed(list.Command())).
 			And(model.Advise("Then put its ID in the place of latest in %s.", command))
 	}
 

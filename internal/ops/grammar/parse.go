@@ -505,7 +505,7 @@ func checkArg(op model.Operation, param model.Param, value string) error {
 		refusal.Next = refusal.Next.And(exampleLine(op))
 	}
 	if param.Kind == model.KindSource {
-		refusal.Next = refusal.Next.And(model.Offer("To choose from the backups, type %s.", model.Typed(op.Name)))
+		refusal.Next = refusal.Next.And(model.OfferTo("choose from the backups", model.Typed(op.Name)))
 	}
 
 	return err

@@ -46,7 +46,7 @@ func (p *parser) looseRefusal(op model.Operation, argsErr error) error {
 		return refusal
 	}
 
-	return model.Refuse(model.Offer("To put the reason in quotation marks, type %s.", model.Typed(quoted.req.Command())),
+	return model.Refuse(model.OfferTo("put the reason in quotation marks", model.Typed(quoted.req.Command())),
 		"alsbot can't tell where the reason ends")
 }
 

@@ -48,7 +48,7 @@ func stopWording(c model.Cluster, pairs []model.RoleOnNode, now state.State) jud
 	facts, failed := afterStop(now, pairs)
 	wording := judge.Wording{
 		Done:  "Stopped: " + model.RoleWords(pairs),
-		Next:  model.Offer("To start again, type %s.", c.RoleCommands(opStartName, pairs)...),
+		Next:  model.OfferTo("start again", c.RoleCommands(opStartName, pairs)...),
 		Facts: facts,
 	}
 	if len(failed) > 0 {
@@ -83,7 +83,7 @@ func restartWording(c model.Cluster, p model.Plan, rs model.Results, now state.S
 
 	wording.Again = model.Advise("To check, type %s.", c.Command("logs", "supervisord"))
 	if pending := stillToRestart(p.Roles, wording.Facts); len(pending) > 0 {
-		wording.Again = model.Offer("To try again, type %s.", c.RoleCommands(opRestartName, pending)...)
+		wording.Again = model.OfferTo("try again", c.RoleCommands(opRestartName, pending)...)
 	}
 
 	var restarted []model.RoleOnNode

@@ -72,7 +72,7 @@ func adviseOnItems(current model.Advice, items openitem.List, problem openitem.S
 	case len(risks) > 0:
 		return risks[0].Advice
 	case unblockUpdates != "" && problem.Kind != machine.LeakingPin:
-		return model.Offer("To go on, type %s.", model.Typed(unblockUpdates))
+		return model.OfferTo("go on", model.Typed(unblockUpdates))
 	}
 
 	return problem.Advice

@@ -84,7 +84,7 @@ func onlyNode(name string, c model.Cluster, status kato.Status) model.Verdict {
 	name = c.CanonicalName(name)
 	if len(status.Roles(name)) == 0 {
 		return model.Verdict{Outcome: model.Failed, Summary: "kato's status doesn't show " + name + ".",
-			Next: model.Offer("To list the nodes, type %s.", c.Command("nodes"))}
+			Next: model.OfferTo("list the nodes", c.Command("nodes"))}
 	}
 
 	nodeStatus := kato.Status{name: status[name]}

@@ -132,7 +132,7 @@ func judgeQuotaStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 		enable := model.Request{Operation: "quota enable", Args: r.Args, Flags: r.Flags}
 		v.Concern = true
 		v.Summary = prose.Sentence(f.Reason)
-		v.Next = model.Offer("To turn them on, type %s.", c.Command(enable.Command()))
+		v.Next = model.OfferTo("turn them on", c.Command(enable.Command()))
 	}
 
 	return v

@@ -79,7 +79,7 @@ func upgradeWording(r model.Request, c model.Cluster, _ model.Plan, rs model.Res
 	version := now[state.Subject{Kind: judge.SubjectVersion, Node: nodes[0]}].Value
 	return judge.Wording{
 		Done:  prose.CountIs(len(nodes), "node") + " at " + version,
-		Next:  model.Offer("To check for patches for the new version, type %s.", c.Command("patch", "status")),
+		Next:  model.OfferTo("check for patches for the new version", c.Command("patch", "status")),
 		Again: upgradeAgain(r, c, rs),
 		Idle:  !r.Has("version") && nothingNewer(rs),
 	}

@@ -206,9 +206,9 @@ func haltedAtFirst(wording *judge.Wording, c model.Cluster, p model.Plan, rs mod
 			wording.Cause = "kato reported success, but " + prose.UpToThree(names) + " " + prose.IsOrAre(len(names)) + " missing there"
 		}
 	case c.Generation == model.ALS10: // ALS 1.0 has no revert.
-		wording.Again = model.Offer("To see why, type %s.", logs)
+		wording.Again = model.OfferTo("see why", logs)
 	default:
-		wording.Again = model.Advise("To go back, type %s. To see why, type %s.", reverts, logs).WithOffers(append(reverts, logs)...)
+		wording.Again = model.OfferTo("go back", reverts...).And(model.OfferTo("see why", logs))
 	}
 }
 
@@ -231,7 +231,7 @@ func unhealthyPatchedDEA(c model.Cluster, rs model.Results, patches []kato.Patch
 			if slices.Contains(patch.InstalledOn, node.IP) {
 				return model.Finding{Level: model.Stop,
 					Text: problems[0] + ", and has " + patch.Name + " already. No other DEA gets that patch first",
-					Fix:  model.Offer("To go back, type %s.", c.Command(opRevertName, patch.Name, "--node", node.IP))}, true
+					Fix:  model.OfferTo("go back", c.Command(opRevertName, patch.Name, "--node", node.IP))}, true
 			}
 		}
 	}

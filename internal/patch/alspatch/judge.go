@@ -114,7 +114,7 @@ func describeRoles(wording *judge.Wording, r model.Request, c model.Cluster, p m
 	wording.More = " No role restarted."
 	if len(withOldCode) > 0 {
 		wording.More = " Still running the old code: " + model.RoleWords(withOldCode) + "."
-		wording.Next = model.Offer("To load the new code, type %s.", c.RoleCommands("restart", withOldCode)...)
+		wording.Next = model.OfferTo("load the new code", c.RoleCommands("restart", withOldCode)...)
 	}
 }
 
@@ -307,7 +307,7 @@ func patchAdvice(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 		return model.ReadOutput
 	}
 
-	advice := model.Offer("To install what is missing, type %s.", installAgain(r, c))
+	advice := model.OfferTo("install what is missing", installAgain(r, c))
 	if workaround, found := knownBug(r, c, p, rs, now); found {
 		advice = workaround
 	}
@@ -325,7 +325,7 @@ func patchAdvice(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 
 // restartAdvice offers to restart roles that may run old code. whose begins the sentence, as in "Their".
 func restartAdvice(whose string, c model.Cluster, roles []model.RoleOnNode) model.Advice {
-	return model.Offer(whose+" roles may still run the old code. To load the new code, type %s.", c.RoleCommands("restart", roles)...)
+	return model.Advise("%s roles may still run the old code.", whose).And(model.OfferTo("load the new code", c.RoleCommands("restart", roles)...))
 }
 
 // missingPatches returns the patches of a plan that aren't in their desired state. For a revert, those are the patches that remain.
@@ -376,7 +376,7 @@ func updateWording(_ model.Request, c model.Cluster, p model.Plan, rs model.Resu
 		Again:   model.Advise("Check that the core reaches the patch server (a proxy may be needed), then try again."),
 	}
 	if len(missing) > 0 {
-		wording.Next = model.Offer("To install, type %s.", c.ScheduleOr(c.Command("patch", "install")))
+		wording.Next = model.OfferTo("install", c.ScheduleOr(c.Command("patch", "install")))
 	}
 
 	return wording
@@ -419,7 +419,7 @@ func resetWording(r model.Request, c model.Cluster, _ model.Plan, rs model.Resul
 	return judge.Wording{
 		Done:   "The record of installed patches is gone; kato offers " + prose.Count(len(offered), "patch"),
 		Report: patchTable(offered),
-		Next:   model.Offer("To install them again, type %s.", installAgain(r, c)),
+		Next:   model.OfferTo("install them again", installAgain(r, c)),
 		Again:  model.ReadOutput,
 	}
 }

@@ -39,7 +39,7 @@ func chooseProved(p *model.Plan, c model.Cluster, lists patchLists, missing []ka
 
 	if len(notOffered) > 0 {
 		p.Findings.Stop("kato on @"+c.Name+" doesn't offer "+prose.List(notOffered)+", which run "+c.Like.Run+" installed",
-			model.Offer("To fetch the current list of patches, type %s.", c.Command("patch", "update")))
+			model.OfferTo("fetch the current list of patches", c.Command("patch", "update")))
 		return nil, true
 	}
 
@@ -76,8 +76,8 @@ func checkRelease(p *model.Plan, c model.Cluster) (ok bool) {
 				Text: "It is unknown whether run " + c.Like.Run + " was on the same version of kato"})
 		case !isSameRelease(version, c.Version):
 			p.Findings.Stop("@"+c.Name+" has kato "+c.Version+", and run "+c.Like.Run+" installed its patches on kato "+version,
-				model.Offer("Name a run on the same version. To see this cluster's own patches, type %s.",
-					c.Command("patch", "status")).NeedingOtherWords())
+				model.Advise("Name a run on the same version.").
+					And(model.OfferTo("see this cluster's own patches", c.Command("patch", "status")).NeedingOtherWords()))
 			return false
 		}
 	}

@@ -188,7 +188,7 @@ func noteOldCode(p *model.Plan, c model.Cluster, rs model.Results, target string
 		return
 	}
 
-	fix := model.Offer("To restart them, type %s.", c.RoleCommands("restart", roles)...)
+	fix := model.OfferTo("restart them", c.RoleCommands("restart", roles)...)
 	text := strings.Join(clauses, ". Also, ")
 	p.Findings.Add(model.Finding{Level: model.Warn, Key: oldcode.FindingKey, Subjects: []string{model.AllRoleWords(roles)},
 		Text: text, Fix: fix})

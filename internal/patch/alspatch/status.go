@@ -101,7 +101,7 @@ func judgePatchStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 			v.Summary += ": " + prose.UpToThree(judge.CountPatches(list).Names)
 		}
 		v.Summary += "." + partlyInstalled(pending)
-		v.Next = model.Offer("To install, type %s.", c.ScheduleOr(c.Command("patch", "install")))
+		v.Next = model.OfferTo("install", c.ScheduleOr(c.Command("patch", "install")))
 	}
 
 	shown := pending
@@ -126,7 +126,7 @@ func judgePatchStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 
 	if oldCode, run := oldcode.Summary(c.History.OldCode); oldCode != "" {
 		v = v.WithAccount()
-		v.AddRemark(oldCode, model.Advise("To see more of that, type %s.", model.Typed("run "+run)))
+		v.AddRemark(oldCode, model.AdviseTo("see more of that", model.Typed("run "+run)))
 		return v.WithSummary()
 	}
 

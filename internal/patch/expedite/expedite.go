@@ -33,9 +33,9 @@ func (s Step) Advice() model.Advice {
 		return why
 	}
 
-	advice := model.Offer("To install, type %s.", s.Do)
+	advice := model.OfferTo("install", s.Do)
 	if s.Why != "" {
-		advice = why.And(model.Offer("Type %s.", s.Do))
+		advice = why.And(model.OfferOnly(s.Do))
 	}
 	advice.Buttons = &model.Buttons{Labels: []string{s.Label}, Text: s.Why}
 	return advice

@@ -95,7 +95,7 @@ func (a Action) Label() string {
 // offer returns the advice to take an action, with a button. purpose begins the sentence, as in "To read the log". A message that
 // shows the button leaves the sentence out.
 func (a Action) offer(purpose string) model.Advice {
-	advice := model.Offer(purpose+", type %s.", a.Command())
+	advice := model.Offer(purpose+", type %s.", a.Command()).AsInstruction()
 	advice.Buttons = &model.Buttons{Labels: []string{a.Label()}}
 	return advice
 }

@@ -28,15 +28,21 @@ type group struct {
 	count int
 }
 
-// offer makes a command the next step of a statement. purpose begins the sentence that offers it, as in "To reboot".
-func (s *Statement) offer(purpose string, command model.Typed) {
+// offer makes a command the next step of a statement. lead begins the sentence that offers it, as in "After the reboot".
+func (s *Statement) offer(lead string, command model.Typed) {
 	s.Do = command
-	s.Advice = model.Offer(purpose+", type %s.", command)
+	s.Advice = model.Offer(lead+", type %s.", command)
 }
 
-// offerToShow is like offer, for a command that only shows or accepts the item, and is no step of a repair.
+// offerTo is like offer, with a sentence that a button can replace. purpose follows "To", as in "reboot".
+func (s *Statement) offerTo(purpose string, command model.Typed) {
+	s.Do = command
+	s.Advice = model.OfferTo(purpose, command)
+}
+
+// offerToShow is like offerTo, for a command that only shows or accepts the item, and is no step of a repair.
 func (s *Statement) offerToShow(purpose string, command model.Typed) {
-	s.offer(purpose, command)
+	s.offerTo(purpose, command)
 	s.OnlyShows = true
 }
 
@@ -45,12 +51,15 @@ func (l List) command(words ...string) model.Typed {
 }
 
 // offerFinish offers the command that completes the turn of an item's run. For an undo that failed, it offers the output instead,
-// because that undo would fail again.
-func (l List) offerFinish(s *Statement, item machine.ShownItem, purpose string) {
-	if item.OfUndo && item.RunState == "failed" {
-		s.offerToShow("To see why the undo has failed", model.Typed("output "+item.Run))
-	} else {
-		s.offer(purpose, l.finishCommand(item))
+// because that undo would fail again. condition, such as "When web1 is healthy", may be empty.
+func (l List) offerFinish(s *Statement, item machine.ShownItem, condition string) {
+	switch {
+	case item.OfUndo && item.RunState == "failed":
+		s.offerToShow("see why the undo has failed", model.Typed("output "+item.Run))
+	case condition != "":
+		s.offer(condition, l.finishCommand(item))
+	default:
+		s.offerTo("finish it", l.finishCommand(item))
 	}
 }
 
@@ -75,7 +84,7 @@ func (l List) describeWork(s *Statement, g group) {
 		s.Text = fmt.Sprintf("%s is at work on %s", run, g.nodes)
 	}
 
-	s.offerToShow("To follow it", model.Typed("run "+g.first.Run))
+	s.offerToShow("follow it", model.Typed("run "+g.first.Run))
 }
 
 // describeDrained describes nodes that a run left drained, and offers to put the first back in service.
@@ -89,7 +98,7 @@ func (l List) describeDrained(s *Statement, g group) {
 	if g.first.ByHand || prefersRetry {
 		l.offerFinish(s, g.first, "When "+g.names[0]+" is healthy")
 	} else {
-		s.offer("To put "+g.names[0]+" back in service", l.undrainCommand(g.first))
+		s.offerTo("put "+g.names[0]+" back in service", l.undrainCommand(g.first))
 	}
 }
 
@@ -104,7 +113,7 @@ func (l List) describeFailedService(s *Statement, g group) {
 	if baseline.IsSite(g.subjects[0]) {
 		s.ByHand = "Read the log, and repair the site."
 	}
-	s.offerToShow("To read the log", l.command("logs", g.subjects[0], "--"+model.FlagNode, g.first.Node))
+	s.offerToShow("read the log", l.command("logs", g.subjects[0], "--"+model.FlagNode, g.first.Node))
 }
 
 // describeUnfinished describes a run that didn't finish on the cluster as a whole, that left nodes out, or that stopped halfway on nodes.
@@ -115,16 +124,16 @@ func (l List) describeUnfinished(s *Statement, g group) {
 		howItEnded := statewords.Of(g.first.RunState).Halfway
 		s.Text = describeRun(g.first) + " " + howItEnded
 		s.Brief = command + " " + howItEnded
-		s.offerToShow("To see what it did", model.Typed("run "+g.first.Run))
+		s.offerToShow("see what it did", model.Typed("run "+g.first.Run))
 
 	case g.first.Kind == machine.LeftOut:
 		s.Label = "left out of " + cmp.Or(g.first.Procedure, "a run")
 		s.Text = fmt.Sprintf("%s has left out %s", describeRun(g.first), g.nodes)
 		s.Brief = fmt.Sprintf("%s has left out %s", command, g.fewNodes)
 		if g.first.CatchUp == "" {
-			s.offerToShow("To see that run", model.Typed("run "+g.first.Run))
+			s.offerToShow("see that run", model.Typed("run "+g.first.Run))
 		} else {
-			s.offer("To catch up", l.catchUpCommand(g.first, s.Nodes...))
+			s.offerTo("catch up", l.catchUpCommand(g.first, s.Nodes...))
 		}
 
 	case g.first.Kind == machine.Unfinished:
@@ -136,9 +145,9 @@ func (l List) describeUnfinished(s *Statement, g group) {
 		case g.first.Acknowledged:
 			s.offer("When "+g.names[0]+" is repaired", l.command("status"))
 		case g.first.ALS != nil, g.first.RunState == "lost":
-			s.offerToShow("To see what it did", model.Typed("run "+g.first.Run))
+			s.offerToShow("see what it did", model.Typed("run "+g.first.Run))
 		default:
-			l.offerFinish(s, g.first, "To finish it")
+			l.offerFinish(s, g.first, "")
 		}
 	}
 }
@@ -173,7 +182,7 @@ func (l List) describeReboot(s *Statement, g group) {
 		s.ByHand = "Make sure that a boot brings " + prose.Series(g.first.Blockers) + " back."
 		s.offer("To see the cure, or to go on after it", l.patchCommand(g.first))
 	default:
-		s.offer("To reboot", l.command("os", "reboot"))
+		s.offerTo("reboot", l.command("os", "reboot"))
 	}
 }
 
@@ -183,7 +192,7 @@ func (l List) describeOldRoles(s *Statement, g group) {
 	s.beginsWithName = true
 	s.Text = oldcode.Describe(oldRoles(g.items))
 	s.Brief = fmt.Sprintf("%s may still run old code on %s", prose.Series(g.subjects), g.fewNodes)
-	s.offerToShow("To see what was patched", model.Typed("run "+g.first.Run))
+	s.offerToShow("see what was patched", model.Typed("run "+g.first.Run))
 }
 
 // describeOldCode describes services that still run the code from before an update, and offers the restart or reboot that ends that.
@@ -195,7 +204,7 @@ func (l List) describeOldCode(s *Statement, g group) {
 
 	switch {
 	case g.first.Remedy == machine.ByReboot && !g.first.ByHand:
-		s.offer("To reboot", l.command("os", "reboot"))
+		s.offerTo("reboot", l.command("os", "reboot"))
 	case g.first.Remedy == machine.ByReboot:
 		why := "alsbot leaves that to you"
 		if g.first.RunsAlsbot {
@@ -209,7 +218,7 @@ func (l List) describeOldCode(s *Statement, g group) {
 		s.ByHand = "Restart " + services + " by hand."
 		s.offer("After you have restarted "+services, l.command("os", "status"))
 	default:
-		s.offer("To run the new code", l.patchCommand(g.first))
+		s.offerTo("run the new code", l.patchCommand(g.first))
 	}
 }
 
@@ -221,13 +230,13 @@ func (l List) describeUpdates(s *Statement, g group) {
 		s.beginsWithName = true
 		s.Text = fmt.Sprintf("%s may lack security updates, because os patch has left %s out", g.nodes, itOrThem(len(g.names)))
 		s.Problem = l.Hosts
-		s.offer("To find out", l.command("os", "status"))
+		s.offerTo("find out", l.command("os", "status"))
 
 	case g.first.ByHand:
 		s.Label = "security updates held back"
 		s.Text = "security updates are held back on " + g.nodes
 		s.Problem = l.Hosts
-		s.offer("To see why", l.command("os", "status"))
+		s.offerTo("see why", l.command("os", "status"))
 
 	default:
 		missing := "security updates"
@@ -239,6 +248,6 @@ func (l List) describeUpdates(s *Statement, g group) {
 		s.Brief = "security updates are waiting"
 		s.Installable = true
 		s.Problem = l.Hosts
-		s.offer("To install the updates", l.patchCommand(g.first))
+		s.offerTo("install the updates", l.patchCommand(g.first))
 	}
 }

@@ -278,7 +278,7 @@ func (l List) describe(items []machine.ShownItem) Statement {
 		s.Advice = failedhost.Advice(plan, model.Advice{})
 		s.OnlyShows = false
 	} else if otherRun := l.workingOn(g.first); otherRun != "" {
-		s.offerToShow("To follow the run that is at work there", model.Typed("run "+otherRun))
+		s.offerToShow("follow the run that is at work there", model.Typed("run "+otherRun))
 	}
 
 	return s

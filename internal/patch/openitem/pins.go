@@ -40,7 +40,7 @@ func (l List) describeLeak(s *Statement, g group) {
 	}
 
 	s.Do = l.command("status")
-	s.Advice = model.Advice{Text: s.ByHand}.And(model.Offer("To check again, type %s.", s.Do))
+	s.Advice = model.Advice{Text: s.ByHand}.And(model.OfferTo("check again", s.Do))
 }
 
 // WithSpread returns the list with a rollback plan for each host that has the suspect versions of a failed host, and that now fails

@@ -66,16 +66,17 @@ func (l List) describeSuspects(s *Statement, g group) {
 
 	switch {
 	case !first.IsAboutPackages():
-		s.offerToShow("To release the patch, if it is harmless or has been replaced", model.Typed("acknowledge "+first.Run))
+		s.offer("To release the patch, if it is harmless or has been replaced", model.Typed("acknowledge "+first.Run))
+		s.OnlyShows = true
 	case first.Unproven:
 		s.Label = "unproven update"
 		s.Text = updatesAre(first.Subjects) + " unproven, so the next patch tries " + itOrThem(len(first.Subjects)) + " on " + nodes + " first"
 		s.Brief = updatesAre(first.Subjects) + " unproven"
-		s.offerToShow("To see what waits", showUpdates)
+		s.offerToShow("see what waits", showUpdates)
 	case len(first.Together) > 0:
-		s.offerToShow("To find out which of them are innocent", showUpdates)
+		s.offerToShow("find out which of them are innocent", showUpdates)
 	default:
-		s.offerToShow("To see why", model.Typed("run "+first.Run))
+		s.offerToShow("see why", model.Typed("run "+first.Run))
 		s.Advice = model.Advise("%s %s", s.Advice, HowToRelease(l.Cluster, g.subjects))
 	}
 }
@@ -113,12 +114,12 @@ func (l List) describeRestartRisk(s *Statement, g group) {
 	if len(g.first.Corrected) > 0 {
 		install := l.command(append([]string{"os", "patch"}, g.first.Corrected...)...)
 		cluster := model.Cluster{Name: l.Cluster, PatchedBy: g.first.Schedule}
-		s.offer("To install the newer version", cluster.ScheduleOr(install))
+		s.offerTo("install the newer version", cluster.ScheduleOr(install))
 		return
 	}
 
 	fix := failedhost.Fix(risk, s.Nodes)
-	s.offerToShow("To check again", l.command("os", "status"))
+	s.offerToShow("check again", l.command("os", "status"))
 	s.ByHand = fix.Text
 	s.Advice = fix.And(s.Advice)
 }

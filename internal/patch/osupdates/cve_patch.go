@@ -83,7 +83,7 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 		isWaiting := slices.ContainsFunc(nodes, func(n node) bool { return n.waitsFor(id) })
 		if !isWaiting {
 			warn(keyFixUnknown+":"+id, "No waiting update names "+id,
-				model.Offer("To see where its fix runs, type %s.", command(r, c, Status.Name, id)))
+				model.OfferTo("see where its fix runs", command(r, c, Status.Name, id)))
 		}
 	}
 
@@ -102,7 +102,7 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 	case len(waiting) > 0:
 		p.Findings = nil // The warnings about what is left out would say the same.
 		p.Findings.Stop("The fix for "+id+" waits on "+nameNodesOf(waiting)+", but "+waiting[0].reasons[0],
-			model.Offer("To see what the fix waits for, type %s.", command(r, c, Status.Name)).NeedingOtherWords())
+			model.OfferTo("see what the fix waits for", command(r, c, Status.Name)).NeedingOtherWords())
 		return ""
 	case len(answers[model.FixUnknown])+len(answers[model.FixUnnamed]) == len(nodes):
 		p.Findings.Stop(strings.Join(caveats, ". "), adviceOnCaveats(r, c, id, answers).NeedingOtherWords())
@@ -165,6 +165,6 @@ func LeavesFixUnknown(p model.Plan) bool {
 // offerProof ends the verdict of a successful patch for a CVE with the command that shows where the fix runs, unless it has other advice.
 func offerProof(v *model.Verdict, r model.Request, c model.Cluster) {
 	if ids := cvesOf(r); len(ids) > 0 && v.Outcome == model.Succeeded {
-		v.Next = v.Next.Or(model.Offer("To see where the fix runs, type %s.", command(r, c, Status.Name, ids[0])))
+		v.Next = v.Next.Or(model.OfferTo("see where the fix runs", command(r, c, Status.Name, ids[0])))
 	}
 }

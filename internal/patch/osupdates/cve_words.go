@@ -136,11 +136,11 @@ func cveAdvice(r model.Request, c model.Cluster, id string, answers map[model.Fi
 		fixesCVE := func(n node, u apt.Update) bool { return n.fixesAny([]string{id}, u) }
 		return offerInstall(r, c, nodesOf(waiting), fixesCVE, id)
 	case len(waiting) > 0:
-		return model.Offer("To see what the fix waits for, type %s.", command(r, c, "os", "status"))
+		return model.OfferTo("see what the fix waits for", command(r, c, "os", "status"))
 	case len(notRunning) > 0:
 		return adviceToRun(r, c, notRunning)
 	case len(answers[model.FixUnknown]) > 0:
-		return model.Offer("To ask again, type %s.", command(r, c, "os", "status", id))
+		return model.OfferTo("ask again", command(r, c, "os", "status", id))
 	case len(installable) > 0:
 		tracker := checkTheID
 		tracker.Buttons = &model.Buttons{Text: tracker.Text}
@@ -183,7 +183,7 @@ func adviceToRun(r model.Request, c model.Cluster, notRunning []fixAnswer) model
 				hosts = append(hosts, a.node.listedName)
 			}
 		}
-		return model.Offer("To be sure, type %s.", c.Command("restart", unit, "--"+model.FlagNode, strings.Join(hosts, ",")))
+		return model.OfferTo("be sure", c.Command("restart", unit, "--"+model.FlagNode, strings.Join(hosts, ",")))
 	}
 
 	return model.Advise("Restart %s on %s by hand.", prose.Series(first.users()), n.name())

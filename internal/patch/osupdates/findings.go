@@ -186,7 +186,7 @@ func notInstalled(r model.Request, c model.Cluster, nodes []node, name string) (
 	corrected := r
 	corrected.Cluster = c.Name
 	corrected.Args = prose.Unique(append(args, packages...))
-	return name + " is a source package", model.Offer("To update its packages, type %s.", model.Typed(corrected.Command()))
+	return name + " is a source package", model.OfferTo("update its packages", model.Typed(corrected.Command()))
 }
 
 // checkNamed stops a plan if the request names a package that no node has installed, or that is held back and can be updated on

@@ -285,7 +285,7 @@ func disprove(v *model.Verdict, c model.Cluster, clause string) {
 		v.Account.Wrong = nil
 	}
 	v.Outcome = model.Failed
-	v.Next = model.Offer("To see what is installed, type %s.", c.Command("os", "status"))
+	v.Next = model.OfferTo("see what is installed", c.Command("os", "status"))
 	v.Account.Wrong = append(v.Account.Wrong, clause)
 }
 
@@ -374,7 +374,7 @@ func remarkOnRepeatedNeed(v *model.Verdict, c model.Cluster, rs model.Results, n
 	if len(newReason) > 0 {
 		asking := prose.NameOrCount(newReason, "node") + agree(newReason, " asks", " ask")
 		v.AddRemark(asking+" for another reboot, and didn't get a second one",
-			model.Offer("To see why, type %s.", c.Command("os", "status")))
+			model.OfferTo("see why", c.Command("os", "status")))
 	}
 }
 

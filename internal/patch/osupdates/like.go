@@ -147,6 +147,6 @@ func nothingLike(c model.Cluster, facts []model.Fact) string {
 func remarkOnWaiting(v *model.Verdict, r model.Request, c model.Cluster, after []node) {
 	if names, _ := updateNames(after, isInstallableFix); len(names) > 0 {
 		v.AddRemark("Security updates that run "+c.Like.Run+" didn't install are still waiting: "+prose.UpToThree(names),
-			model.Offer("To see them, type %s.", command(r, c, "os", "status")))
+			model.OfferTo("see them", command(r, c, "os", "status")))
 	}
 }

@@ -81,5 +81,5 @@ func offerNodeFlag(r model.Request, c model.Cluster, named []string) model.Advic
 		commands = append(commands, model.Typed(corrected.Command()))
 	}
 
-	return model.Offer("Type %s.", commands...).NeedingOtherWords()
+	return model.OfferOnly(commands...).NeedingOtherWords()
 }

@@ -102,7 +102,7 @@ func moduleAdvice(c model.Cluster, users []string, hostsByUnit map[string][]stri
 		restart = c.Command("restart", unit, "--"+model.FlagNode, strings.Join(hosts, ","))
 	}
 
-	return model.Offer("To run and check the new ones, type %s.", restart).
+	return model.OfferTo("run and check the new ones", restart).
 		And(model.Advise("If %s doesn't start, type %s.", baseline.Short(unit), c.Command(undoName, c.Run)))
 }
 

@@ -33,7 +33,7 @@ func offerInstall(r model.Request, c model.Cluster, nodes []node, isWanted func(
 
 	stage := c.Stage
 	if stage == nil || len(updates) == 0 {
-		return model.Offer("To install, type %s.", direct)
+		return model.OfferTo("install", direct)
 	}
 
 	install := model.Request{Operation: patchName, Args: args, Cluster: c.Name, Flags: r.FlagsAmong(model.FlagNode, model.FlagSkip)}

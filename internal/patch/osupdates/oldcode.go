@@ -285,7 +285,7 @@ func oldCodeAdvice(r model.Request, c model.Cluster, nodes []node) model.Advice 
 	for _, n := range nodes {
 		n.restartRisks = slices.Concat(n.restartRisks, n.failedRestartRisks(c)) // n is a copy.
 		if len(n.restartable()) > 0 {
-			return model.Offer("To run the new code, type %s.", c.ScheduleOr(command(r, c, "os", "patch")))
+			return model.OfferTo("run the new code", c.ScheduleOr(command(r, c, "os", "patch")))
 		}
 	}
 	return model.Advice{}

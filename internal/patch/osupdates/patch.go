@@ -256,7 +256,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	done := model.NewPlan(r, model.Restart)
 	if roll.EndIfCompleted(&done, c) {
 		done.OS = p.OS
-		done.Next = model.Offer("To see what waits now, type %s.", c.Command("os", "status"))
+		done.Next = model.OfferTo("see what waits now", c.Command("os", "status"))
 		return done, nil
 	}
 

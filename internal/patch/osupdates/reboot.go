@@ -154,7 +154,7 @@ func undecidedClause(r model.Request, c model.Cluster, nodes []node) (text strin
 
 // rebootAdvice says how to reboot the nodes that need a reboot: with `os reboot`, or by hand if alsbot may reboot none of them.
 func rebootAdvice(r model.Request, c model.Cluster, nodes []node) model.Advice {
-	return adviseRebootByHand(c, nodes, needsReboot).Or(model.Offer("To reboot, type %s.", command(r, c, "os", "reboot")))
+	return adviseRebootByHand(c, nodes, needsReboot).Or(model.OfferTo("reboot", command(r, c, "os", "reboot")))
 }
 
 // rebootAnyway says how to reboot a node that doesn't ask for it.

@@ -230,7 +230,7 @@ func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses 
 		v.Next = first.Advice
 		v.Concern = true
 		if hasSecurityUpdate && needsPerson {
-			v.Next = v.Next.And(model.Offer("To install the other updates, type %s.", c.ScheduleOr(c.Command(patchName))))
+			v.Next = v.Next.And(model.OfferTo("install the other updates", c.ScheduleOr(c.Command(patchName))))
 		}
 	}
 

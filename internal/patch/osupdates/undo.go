@@ -95,7 +95,7 @@ func OfferUndo(cluster, lastRun string) (offer model.Advice) {
 	if lastRun == "" {
 		return model.Advice{}
 	}
-	return model.Offer("To undo the last update, type %s.", model.Cluster{Name: cluster}.Command(undoName, lastRun))
+	return model.OfferTo("undo the last update", model.Cluster{Name: cluster}.Command(undoName, lastRun))
 }
 
 // chooseForUndo returns the hosts that a request of `os undo` chooses, limited to those that the undone run reached. An automatic undo

@@ -290,7 +290,7 @@ func (undo *hostUndo) applyTrial(p *model.Plan, r model.Request, c model.Cluster
 	case len(needed) > 0:
 		names := undo.noteWiderUndo(p, needed)
 		wider := command(r, c, slices.Concat([]string{undoName, r.Arg(0)}, names)...)
-		stop(findingWider, text, model.Offer("To take all of them back, type %s.", wider).NeedingOtherWords())
+		stop(findingWider, text, model.OfferTo("take all of them back", wider).NeedingOtherWords())
 	}
 }
 

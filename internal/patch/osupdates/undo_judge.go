@@ -208,7 +208,7 @@ func withUndone(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results
 	stoppedStep, stopped := roll.StoppedAt(p, rs)
 	switch {
 	case stopped && IsUndoing(stoppedStep):
-		v.Next = model.Offer("To see what apt has printed, type %s.", model.Typed("output "+c.Run)).And(v.Next)
+		v.Next = model.OfferTo("see what apt has printed", model.Typed("output "+c.Run)).And(v.Next)
 	case len(roll.Failed(p, rs)) > 0 && len(gone) > 0:
 		v.Account.Touched = slices.Insert(v.Account.Touched, 0, "The undo of "+failedhost.Named(gone)+" didn't help")
 	case len(gone) > 0:
@@ -233,7 +233,7 @@ func remarkOnUndo(v *model.Verdict, r model.Request, c model.Cluster, p model.Pl
 
 	for _, service := range slices.Sorted(maps.Keys(down.nodes)) {
 		v.AddRemark("The restart of "+service+" failed on "+prose.NameOrCount(down.nodes[service], "host"),
-			model.Offer("To read the log, type %s.", c.Command("logs", service, "--"+model.FlagNode, down.nodes[service][0])))
+			model.OfferTo("read the log", c.Command("logs", service, "--"+model.FlagNode, down.nodes[service][0])))
 	}
 
 	if unpinned := namesOf(undone, func(n node) bool { return n.Undo.Unpinned }); len(unpinned) > 0 {

@@ -202,11 +202,11 @@ func catchUp(c model.Cluster, r turn.Roll, hosts []string) model.Advice {
 		return model.Advise("To see the hosts, type %s.", c.Command("status"))
 	}
 
-	format := "To catch up, type %s."
+	command := c.Command(r.Command, "--"+model.FlagNode, list)
 	if dead := r.SkippedAs(turn.Down); len(dead) > 0 {
-		format = "If " + nodeList(dead) + " " + prose.IsOrAre(len(dead)) + " back, type %s to catch up now."
+		return model.Offer("If "+nodeList(dead)+" "+prose.IsOrAre(len(dead))+" back, type %s to catch up now.", command)
 	}
-	return model.Offer(format, c.Command(r.Command, "--"+model.FlagNode, list))
+	return model.OfferTo("catch up", command)
 }
 
 // LeftOut returns the hosts that a roll left out, either in its plan or when their turn came.

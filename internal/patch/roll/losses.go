@@ -106,7 +106,7 @@ func fixOfLoss(c model.Cluster, failedHosts []failedHost, restarted string) mode
 	switch {
 	case isExistingContainer, isSiteWithLog:
 		fix := fixOf(words).Or(model.Advise("Repair %s on %s.", baseline.Called(first.Name), host))
-		return fix.And(model.Offer("To read its log, type %s.", c.Command("logs", first.Name, "--"+model.FlagNode, host)))
+		return fix.And(model.OfferTo("read its log", c.Command("logs", first.Name, "--"+model.FlagNode, host)))
 	case words.Fix != "":
 		return fixOf(words)
 	case first.Kind == baseline.PortClosed && baseline.Unsafe.HasUnit(first.Name): // Docker listens for its containers.

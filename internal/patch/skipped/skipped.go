@@ -122,14 +122,14 @@ func (l List) Findings(c model.Cluster, install Installer) (findings []model.Fin
 		findings = append(findings, model.Finding{Level: model.Warn, Key: keyOf(g[0]), Volatile: true, Text: text, Fix: fix})
 	}
 
-	const withoutTest = "To install without a test, type %s."
+	const withoutTest = "install without a test"
 	test := c.Tested
 	if len(l.names(dropped)) > 0 {
-		format := "To install what is offered now, type %s."
+		purpose := "install what is offered now"
 		if test != nil {
-			format = withoutTest
+			purpose = withoutTest
 		}
-		fix := l.withInstallCommand(model.Advice{}, c, dropped, format, install)
+		fix := l.withInstallCommand(model.Advice{}, c, dropped, purpose, install)
 		add(dropped, "Left out: "+l.withReasons(dropped, test), fix)
 	}
 
@@ -150,9 +150,9 @@ func (l List) Findings(c model.Cluster, install Installer) (findings []model.Fin
 	return findings
 }
 
-// withInstallCommand appends to an advice the command that installs what is left out for a group of reasons. format is the sentence
-// for that command. The command never names what is suspect on staging. If there is no command, the advice stays as it is.
-func (l List) withInstallCommand(advice model.Advice, c model.Cluster, g group, format string, install Installer) model.Advice {
+// withInstallCommand appends to an advice the command that installs what is left out for a group of reasons. purpose follows "To"
+// in its sentence. The command never names what is suspect on staging. If there is no command, the advice stays as it is.
+func (l List) withInstallCommand(advice model.Advice, c model.Cluster, g group, purpose string, install Installer) model.Advice {
 	isHarmful := func(name string) bool { return slices.Contains(l[model.Harmful], name) }
 	names := slices.DeleteFunc(l.names(g), isHarmful)
 	if len(names) == 0 {
@@ -166,9 +166,9 @@ func (l List) withInstallCommand(advice model.Advice, c model.Cluster, g group, 
 
 	// No button skips a test that staging could still give.
 	if skipsPossibleTest := c.Tested != nil && g[0] != model.Lacking; skipsPossibleTest {
-		return advice.And(model.Advise(format, command))
+		return advice.And(model.AdviseTo(purpose, command))
 	}
-	return advice.And(model.Offer(format, command))
+	return advice.And(model.OfferTo(purpose, command))
 }
 
 // adviseOnStaging asks for a check of the staging cluster, if a problem there keeps updates untested. Otherwise the advice is empty.

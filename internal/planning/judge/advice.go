@@ -18,7 +18,7 @@ func undoAdvice(r model.Request, c model.Cluster, words []string) model.Advice {
 		return model.Advice{}
 	}
 
-	next := model.Offer("To undo this, type %s.", c.Command(r.WithNode(words...)...))
+	next := model.OfferTo("undo this", c.Command(r.WithNode(words...)...))
 	next.Undo = true
 	return next
 }
@@ -41,15 +41,15 @@ func nextStep(c model.Cluster, p model.Plan, misses []state.Miss, wording Wordin
 		nodes := prose.UpToThree(prose.Unique(roles.silentNodes))
 		return model.Offer("Check the connection to "+nodes+", then type %s.", c.Command("status")).And(modeFix)
 	case len(roles.toStart) > 0 && p.Action().Roles == model.StartsRoles:
-		return model.Offer("To try again, type %s.", c.RoleCommands("start", roles.toStart)...).And(modeFix)
+		return model.OfferTo("try again", c.RoleCommands("start", roles.toStart)...).And(modeFix)
 	case len(roles.toStart) > 0:
 		start := c.RoleCommands("start", roles.toStart)
 		logs := probe.LogsCommand(c, roles.toStart[0])
 		return model.Advise("Type %s, or first %s to see why.", start, logs).WithOffers(append(start, logs)...).And(modeFix)
 	case len(roles.toStop) > 0:
-		return model.Offer("To try again, type %s.", c.RoleCommands("stop", roles.toStop)...)
+		return model.OfferTo("try again", c.RoleCommands("stop", roles.toStop)...)
 	case roles.hasUnknown && onlyRoles(misses):
-		return model.Offer("To check, type %s.", c.Command("status"))
+		return model.OfferTo("check", c.Command("status"))
 	}
 
 	return modeFix.Or(wording.Again).Or(model.ReadOutput)
@@ -98,9 +98,9 @@ func maintenanceAdvice(c model.Cluster, misses []state.Miss) (advice model.Advic
 		}
 
 		if miss.Found.Value == "" {
-			advice = model.Offer("To check, type %s.", c.Command("maintenance", "status"))
+			advice = model.OfferTo("check", c.Command("maintenance", "status"))
 		} else {
-			advice = model.Offer("To turn maintenance mode "+miss.Desired.Value+", type %s.", c.Command("maintenance", miss.Desired.Value))
+			advice = model.OfferTo("turn maintenance mode "+miss.Desired.Value, c.Command("maintenance", miss.Desired.Value))
 		}
 	}
 	return advice

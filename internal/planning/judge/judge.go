@@ -376,7 +376,7 @@ func noteSideEffects(v *model.Verdict, c model.Cluster, p model.Plan, now state.
 
 	var next model.Advice
 	if slices.ContainsFunc(sideEffects, func(change state.Change) bool { return change.Subject.Kind == model.SubjectRole }) {
-		next = model.Offer("To see all roles, type %s.", c.Command("status"))
+		next = model.OfferTo("see all roles", c.Command("status"))
 	}
 	v.AddRemark(state.Verdict{Besides: sideEffects}.Beyond(), next)
 }

@@ -27,7 +27,7 @@ func NoteRestarts(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resu
 
 	if len(roles) > 0 {
 		v.AddRemark("kato's output says that it stopped or restarted roles that were to keep running: "+model.RoleWords(roles),
-			model.Offer("To check the roles, type %s.", c.Command("status")))
+			model.OfferTo("check the roles", c.Command("status")))
 	}
 }
 

@@ -87,7 +87,7 @@ func NotRunning(status kato.Status, desired []model.RoleOnNode) (down, moving []
 
 // logsAdvice names the command that shows the logs of a role.
 func logsAdvice(c model.Cluster, role model.RoleOnNode) model.Advice {
-	return model.Offer("To see why, type %s.", LogsCommand(c, role))
+	return model.OfferTo("see why", LogsCommand(c, role))
 }
 
 // LogsCommand returns the command that shows the logs of a role on a node.
@@ -201,7 +201,7 @@ func StatusAdvice(c model.Cluster, status kato.Status) (advice model.Advice) {
 		advice = advice.And(logsAdvice(c, fatal[0]))
 	}
 	if hasStopped {
-		advice = advice.And(model.Advise("To start FATAL or STOPPED roles, type %s.", c.Command("start", "ROLE", "--node", "IP")))
+		advice = advice.And(model.AdviseTo("start FATAL or STOPPED roles", c.Command("start", "ROLE", "--node", "IP")))
 	}
 
 	return advice

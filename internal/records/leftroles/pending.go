@@ -89,7 +89,7 @@ func downFinding(c model.Cluster, results model.Results, down []model.RoleOnNode
 
 	if _, err := probe.ReadStatus(c, results, probe.RolesID); err != nil {
 		finding.Text = fmt.Sprintf("nobody has seen %s running since run %s", model.RoleWords(down), run)
-		finding.Fix = model.Offer("To check the roles, type %s.", c.Command("status"))
+		finding.Fix = model.OfferTo("check the roles", c.Command("status"))
 	}
 	return finding
 }

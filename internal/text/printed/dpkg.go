@@ -7,6 +7,6 @@ import "regexp"
 var progress = regexp.MustCompile(
 	`(?m)^((\S* ?\| )?\(Reading database \.\.\. ?(\d+%|\d+ files? (and|or) director(y|ies) currently installed\.\))?\r*)+(\n|\z)`)
 
-// WithoutDpkgProgress returns an output without dpkg's "Reading database" lines. It is meant for messages. The stored output, files
-// and pipes keep these lines.
+// WithoutDpkgProgress returns an output without dpkg's "Reading database" lines. It is meant for messages. The stored output, pipes
+// and a file with the whole output keep these lines.
 func WithoutDpkgProgress(output string) string { return progress.ReplaceAllString(output, "") }
