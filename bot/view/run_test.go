@@ -66,7 +66,7 @@ func TestRunGolden(t *testing.T) {
 		})},
 		"offers": {Run: run(runs.Succeeded, func(r *runs.Run) {
 			r.Verdict = &model.Verdict{Outcome: model.Succeeded, Summary: "1 patch installed; no role was restarted",
-				Next: model.Advice{Text: "To load the patches, type `restart router @prod`.", Offers: []string{"restart router @prod"}}}
+				Next: model.OfferTo("load the patches", "restart router @prod")}
 			r.Next = r.Verdict.Next
 		})},
 		"failed": {Run: run(runs.Failed, func(r *runs.Run) {
