@@ -23,7 +23,7 @@ func LocalUser() runs.Principal {
 // so that a full store doesn't stop the work in progress.
 func (a *App) noteStart(ctx context.Context) {
 	for _, broken := range a.cfg.Broken {
-		a.log.Error(broken.Says())
+		a.log.Error(broken.Message())
 	}
 
 	// The two records are independent, so each is tried.

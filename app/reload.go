@@ -80,9 +80,9 @@ func (r *Reloader) changed(cfg *config.Config) (bool, error) {
 // secretCheckInterval is how often alsbot checks whether a secret's file has changed.
 const secretCheckInterval = 5 * time.Second
 
-// TakeUpSecrets reloads the config whenever a file with one of its secrets changes, until ctx ends. If the rest of the config has
+// WatchSecrets reloads the config whenever a file with one of its secrets changes, until ctx ends. If the rest of the config has
 // changed too, it doesn't reload, because the person who edits the config decides when that applies.
-func (r *Reloader) TakeUpSecrets(ctx context.Context, cfg *config.Config) {
+func (r *Reloader) WatchSecrets(ctx context.Context, cfg *config.Config) {
 	var previous, handled uint64 // These identify the secrets that the previous check saw, and those that were last acted on.
 	tick := time.Tick(secretCheckInterval)
 	for {

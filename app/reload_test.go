@@ -60,7 +60,7 @@ func TestNewSecretsTakeUpNoEdits(t *testing.T) {
 			defer cancel()
 			put(secret, "xoxb-new")
 			put(file, text+"schedules: []\napproval: {expires_after: 3h}\n")
-			r.TakeUpSecrets(ctx, cfg)
+			r.WatchSecrets(ctx, cfg)
 			return nil
 		}); err != nil {
 			t.Error(err)

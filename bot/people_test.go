@@ -126,24 +126,24 @@ func TestPersonsStanding(t *testing.T) {
 	}
 	s := newStageWith(t, stageOptions{workspace: people, tune: quickRetries})
 	for user, want := range map[string]access.Person{
-		ann:       {Standing: access.FullMember, Name: "ann"},
-		"U0GUEST": {Standing: access.Guest, Name: "guest"},
-		"U0ONE":   {Standing: access.Guest, Name: "one"},
-		"U0BOT":   {Standing: access.BotAccount, Name: "bot"},
-		"U0GONE":  {Standing: access.Deactivated, Name: "gone"},
-		"U0STR":   {Standing: access.Stranger, Name: "stranger"},
-		"U0ODD":   {Standing: access.FullMember},
-		"U0NONE":  {Standing: access.Stranger},
+		ann:       {Membership: access.FullMember, Name: "ann"},
+		"U0GUEST": {Membership: access.Guest, Name: "guest"},
+		"U0ONE":   {Membership: access.Guest, Name: "one"},
+		"U0BOT":   {Membership: access.BotAccount, Name: "bot"},
+		"U0GONE":  {Membership: access.Deactivated, Name: "gone"},
+		"U0STR":   {Membership: access.Stranger, Name: "stranger"},
+		"U0ODD":   {Membership: access.FullMember},
+		"U0NONE":  {Membership: access.Stranger},
 	} {
 		if got, err := s.client.Person(s.ctx, user, access.Fresh); err != nil || got != want {
 			t.Errorf("%s: got %+v, %v, want %+v", user, got, err, want)
 		}
-		if got := want.Standing.Counts(); got != (want.Standing == access.FullMember) {
+		if got := want.Membership.Counts(); got != (want.Membership == access.FullMember) {
 			t.Errorf("%s: counts %v", user, got)
 		}
 	}
 	s.ws.SetOutage(workspace.Outage503)
-	if p, err := s.client.Person(s.ctx, "U0NEW", access.Cached); err == nil || p.Standing.Counts() {
+	if p, err := s.client.Person(s.ctx, "U0NEW", access.Cached); err == nil || p.Membership.Counts() {
 		t.Errorf("without Slack: %+v, %v", p, err)
 	}
 }
@@ -154,7 +154,7 @@ func TestPersonWithoutThePermission(t *testing.T) {
 	s := newStageWith(t, stageOptions{tune: quickRetries, workspace: func(o *workspace.Options) {
 		o.Scopes = []string{"commands", "chat:write", "files:write", "usergroups:read", "app_mentions:read"}
 	}})
-	if p, err := s.client.Person(s.ctx, ann, access.Cached); err != nil || p.Standing != access.NotLookedUp || !p.Standing.Counts() {
+	if p, err := s.client.Person(s.ctx, ann, access.Cached); err != nil || p.Membership != access.NotLookedUp || !p.Membership.Counts() {
 		t.Errorf("got %+v, %v", p, err)
 	}
 	for _, f := range s.client.Check(s.ctx, s.cfg, true) {

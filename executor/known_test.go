@@ -38,7 +38,7 @@ func TestKnownHostsBadLine(t *testing.T) {
 				t.Errorf("%s %s: running: %v %q", name, order, err, &out)
 			}
 			keys, err := x.HostKeys(testContext(t), node, executor.EachKey)
-			if err != nil || len(keys) != 1 || keys[0].Standing != executor.Trusted {
+			if err != nil || len(keys) != 1 || keys[0].Status != executor.Trusted {
 				t.Errorf("%s %s: trust: %v %v", name, order, keys, err)
 			}
 			if unread := executor.UnreadLines(node.KnownHosts); len(unread) != 1 {
@@ -84,7 +84,7 @@ func TestKnownHostsBadLineStaysStrict(t *testing.T) {
 		if _, err := os.Stat(mark); err == nil {
 			t.Errorf("%s: it ran", name)
 		}
-		if keys, err := x.HostKeys(testContext(t), node, executor.EachKey); err == nil && keys[0].Standing == executor.Trusted {
+		if keys, err := x.HostKeys(testContext(t), node, executor.EachKey); err == nil && keys[0].Status == executor.Trusted {
 			t.Errorf("%s: trusted", name)
 		}
 	}

@@ -87,7 +87,7 @@ func TestOpenSSHHostsWithDSA(t *testing.T) {
 
 	write(t, s.known, strings.SplitAfter(both, "\n")[0], 0o644)
 	checkRefused(t, logIn(t, s.target()), executor.HostKey, "has only a DSA key for it", "alsbot trust")
-	if keys, err := newExecutor(t).HostKeys(testContext(t), s.target(), executor.EachKey); err != nil || len(keys) != 1 || keys[0].Standing != executor.Unknown {
+	if keys, err := newExecutor(t).HostKeys(testContext(t), s.target(), executor.EachKey); err != nil || len(keys) != 1 || keys[0].Status != executor.Unknown {
 		t.Errorf("%+v, %v", keys, err)
 	}
 }

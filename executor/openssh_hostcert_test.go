@@ -76,7 +76,7 @@ func TestOpenSSHHostCertificate(t *testing.T) {
 			keys, err := newExecutor(t).HostKeys(testContext(t), s.target(), executor.EachKey)
 			if c.standing == "" {
 				checkRefused(t, err, executor.HostKey, c.refusal)
-			} else if err != nil || len(keys) != 1 || keys[0].Standing != c.standing {
+			} else if err != nil || len(keys) != 1 || keys[0].Status != c.standing {
 				t.Errorf("%+v, %v", keys, err)
 			} else if keys[0].Note != "" && !strings.Contains(keys[0].Note, c.refusal) {
 				t.Errorf("the note is %q", keys[0].Note)
@@ -96,7 +96,7 @@ func TestOneConnectionShowsAKeyUnlessAnotherMayBeRevoked(t *testing.T) {
 			connections++
 			return new(net.Dialer).DialContext(ctx, "tcp", addr)
 		})
-		if keys, err := x.HostKeys(ctx, s.target(), executor.OneKey); err != nil || len(keys) != 1 || keys[0].Standing != want || connections != 1 {
+		if keys, err := x.HostKeys(ctx, s.target(), executor.OneKey); err != nil || len(keys) != 1 || keys[0].Status != want || connections != 1 {
 			t.Errorf("after %d connections: %+v, %v", connections, keys, err)
 		}
 	}

@@ -29,7 +29,7 @@ type HostKeyOf struct {
 	Addr        string
 	Type        string
 	Fingerprint string // Fingerprint begins with "SHA256:".
-	Standing    KeyStatus
+	Status      KeyStatus
 	Line        string // Line is the entry for known_hosts, without a newline.
 	// Note says which authority vouches for the key, or why the host's certificate doesn't count.
 	Note string
@@ -83,7 +83,7 @@ func (x *Executor) hostKeys(ctx context.Context, ep endpoint, effort Effort) (ke
 		return nil, err
 	}
 	if cert != nil {
-		return []HostKeyOf{{Addr: ep.Addr, Type: cert.Type(), Fingerprint: ssh.FingerprintSHA256(cert.Key), Standing: Trusted,
+		return []HostKeyOf{{Addr: ep.Addr, Type: cert.Type(), Fingerprint: ssh.FingerprintSHA256(cert.Key), Status: Trusted,
 			Line: knownhosts.Line([]string{ep.Addr}, cert.Key), Note: note}}, nil
 	}
 
@@ -141,7 +141,7 @@ func (x *Executor) offeredKeys(ctx context.Context, ep endpoint, hosts knownHost
 		}
 
 		keys = append(keys, HostKeyOf{
-			Addr: ep.Addr, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key), Standing: status,
+			Addr: ep.Addr, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key), Status: status,
 			Line: knownhosts.Line([]string{ep.Addr}, key),
 		})
 	}
@@ -160,7 +160,7 @@ func (x *Executor) listedKeys(ctx context.Context, ep endpoint, hosts knownHosts
 		status, _ := hosts.statusOf(ep.Addr, key.PublicKey) // The lookup fails for a key that another line revokes.
 		isUsablePlainKey := !key.Cert && slices.Contains(usable, key.Type())
 		if status == Trusted && isUsablePlainKey {
-			keys = append(keys, HostKeyOf{Addr: ep.Addr, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key.PublicKey), Standing: Trusted,
+			keys = append(keys, HostKeyOf{Addr: ep.Addr, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key.PublicKey), Status: Trusted,
 				Line: knownhosts.Line([]string{ep.Addr}, key.PublicKey)})
 		}
 	}

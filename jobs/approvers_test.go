@@ -26,7 +26,7 @@ func TestARequestThatNobodyCanApproveSaysSo(t *testing.T) {
 		c.Clusters[3].Access.Approver = []string{}
 	})
 	h.Groups.Set("S0GUESTS", "U0GUS")
-	h.Groups.SetPerson("U0GUS", access.Person{Standing: access.Guest})
+	h.Groups.SetPerson("U0GUS", access.Person{Membership: access.Guest})
 	for cluster, want := range map[string]string{
 		"own":    "no one else can approve this: the requester is the only approver on @own. It will expire unless",
 		"guests": "no one else can approve this: the requester is the only approver on @guests",

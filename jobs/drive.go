@@ -254,7 +254,7 @@ func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (time.D
 		return 0, nil // The run is cancelled, or the next start of alsbot plans it again.
 	}
 
-	found := gate.Found{Reading: starter.Reading(r, cluster, plan, planErr)}
+	found := gate.Found{Reading: starter.Replan(r, cluster, plan, planErr)}
 	if found.Reading.NoContact != "" { // The gate decides whether the run waits for contact or ends.
 		ans, err := e.queues.ConsultGate(ctx, r, gate.Planning, found)
 		if err != nil {

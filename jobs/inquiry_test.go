@@ -44,7 +44,7 @@ func (*farDirectory) Members(ctx context.Context, group string, _ access.Freshne
 }
 
 func (*farDirectory) Person(ctx context.Context, _ string, _ access.Freshness) (access.Person, error) {
-	return access.Person{Standing: access.FullMember}, answerAfter(ctx, 400*time.Millisecond)
+	return access.Person{Membership: access.FullMember}, answerAfter(ctx, 400*time.Millisecond)
 }
 
 func TestAllGroupsAndThePersonAreLookedUpAtOnce(t *testing.T) {

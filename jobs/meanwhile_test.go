@@ -231,7 +231,7 @@ func TestRightsEndWhileHooksRun(t *testing.T) {
 	})
 	id := approved(h, "restart router")
 	h.Groups.Set("S0LEADS")
-	h.Groups.SetPerson("U0ANN", access.Person{Standing: access.Deactivated})
+	h.Groups.SetPerson("U0ANN", access.Person{Membership: access.Deactivated})
 	open()
 	r := h.Until(id, runs.Succeeded, runs.Failed, runs.Unconfirmed)
 	if !strings.Contains(r.Why(), "access changed while the hooks ran") {

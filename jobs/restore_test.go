@@ -125,7 +125,7 @@ func putBack(h *enginetest.Rig, id, snapshot string, was func(first *runs.StepRe
 		return errors.Join(err, enginetest.Records.Put(tx, id, r), auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "restored"}))
 	})
 	r := h.Until(id, runs.Lost, runs.Unconfirmed, runs.Failed, runs.Succeeded, runs.Void)
-	if r.State != want || r.State == runs.Void && r.Repeats() || strings.Contains(r.Next.Text, "retry") ||
+	if r.State != want || r.State == runs.Void && r.IsSafeToRepeat() || strings.Contains(r.Next.Text, "retry") ||
 		!strings.Contains(r.Why(), "store was restored") {
 		t.Errorf("%s: %s\nNext: %s", r.State, r.Why(), r.Next)
 	}
@@ -176,7 +176,7 @@ func TestARestoredRequestMayHaveRun(t *testing.T) {
 	h.Until(id, runs.Awaiting)
 	h.Offline(func(tx store.Tx) error { return auditlog.Note(tx, auditlog.Entry{By: runs.System, Action: "restored"}) })
 	r := h.Until(id, runs.Void)
-	if strings.Contains(r.Next.Text, "`retry") || len(r.Next.Offers) != 1 || r.Repeats() || !r.MayHaveRun {
+	if strings.Contains(r.Next.Text, "`retry") || len(r.Next.Offers) != 1 || r.IsSafeToRepeat() || !r.MayHaveRun {
 		t.Fatalf("%s\nNext: %s", r.Why(), r.Next)
 	}
 	if again := h.Until(strings.TrimPrefix(r.Next.Offers[0], "run "), runs.Awaiting); again.Replaces != id || !strings.Contains(again.Changed, "may have run already") {

@@ -43,7 +43,7 @@ func TestAScheduleWithAMistakeRunsNowhere(t *testing.T) {
 		if len(cfg.Schedules) != 0 || len(cfg.Broken) != 1 {
 			t.Fatalf("%s: %d schedules run, and the mistakes are %v", schedule, len(cfg.Schedules), cfg.Broken)
 		}
-		textHas(t, cfg.Broken[0].Says(), want)
+		textHas(t, cfg.Broken[0].Message(), want)
 	}
 }
 

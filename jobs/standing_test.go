@@ -30,7 +30,7 @@ func TestOnlyFullMembersCount(t *testing.T) {
 		access.Deactivated: "Your Slack account is deactivated, and",
 		access.Nobody:      "Your Slack account is unknown to Slack, and",
 	} {
-		h.Groups.SetPerson("U0X", access.Person{Standing: standing})
+		h.Groups.SetPerson("U0X", access.Person{Membership: standing})
 		for _, command := range []string{"status", "patch status", "restart router", "help", "runs", "run " + id, "output " + id, "cancel " + id, "approvals", "clusters", "plan patch install", "approve " + id, "whoami"} {
 			if ans := h.Ask("U0X", command); !strings.Contains(ans.Text, words) || ans.Run != "" || ans.Pre != "" {
 				t.Errorf("%s, %d: %q %q, run %q", command, standing, ans.Text, ans.Pre, ans.Run)
@@ -49,7 +49,7 @@ func TestOnlyFullMembersCount(t *testing.T) {
 	if r, a, err := h.Ledger.Load(t.Context(), id); err != nil || r.State != runs.Awaiting || len(a.Votes) != 0 {
 		t.Errorf("the run is %s with %d votes, %v", r.State, len(a.Votes), err)
 	}
-	h.Groups.SetPerson("U0X", access.Person{Standing: access.NotLookedUp})
+	h.Groups.SetPerson("U0X", access.Person{Membership: access.NotLookedUp})
 	if ans := h.Ask("U0X", "runs"); ans.Bad {
 		t.Errorf("without users:read: %+v", ans)
 	}
@@ -61,7 +61,7 @@ func TestAGuestsApprovedRequestIsVoid(t *testing.T) {
 	h := enginetest.New(t, nil)
 	id := h.Run("U0ANN", "restart router")
 	h.Until(id, runs.Awaiting)
-	h.Groups.SetPerson("U0ANN", access.Person{Standing: access.Guest})
+	h.Groups.SetPerson("U0ANN", access.Person{Membership: access.Guest})
 	h.Press("U0BOB", id, true)
 	if r := h.Until(id, runs.Void); !strings.Contains(r.Trouble, "@U0ANN no longer has operator access") {
 		t.Errorf("void: %s", r.Trouble)
@@ -73,8 +73,8 @@ func TestAGuestsApprovedRequestIsVoid(t *testing.T) {
 func TestNamesComeFromTheID(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
-	h.Groups.SetPerson("U0ANN", access.Person{Standing: access.FullMember, Name: "ann"})
-	h.Groups.SetPerson("U0BOB", access.Person{Standing: access.FullMember, Name: "bob"})
+	h.Groups.SetPerson("U0ANN", access.Person{Membership: access.FullMember, Name: "ann"})
+	h.Groups.SetPerson("U0BOB", access.Person{Membership: access.FullMember, Name: "bob"})
 	liar := runs.Principal{Source: runs.FromSlack, ID: "U0ANN", Handle: "boss"}
 	ans, err := h.Engine.Ask(t.Context(), reply.Ask{Key: "k", By: liar, Text: "restart router", Origin: runs.Origin{Channel: "C0PROD"}})
 	if err != nil || ans.Run == "" {

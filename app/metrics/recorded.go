@@ -278,7 +278,7 @@ func (s scrape) collectCluster(tx store.Tx, c config.Cluster) error {
 		s.gauge(fixAge, oldestFix.Age(s.now).Seconds(), c.Name)
 	}
 
-	overview := status.Standing(s.now)
+	overview := status.BackupOverview(s.now)
 	if last := status.Backup; last != nil {
 		s.gauge(backupAge, s.secondsSince(last.At), c.Name)
 		s.gauge(backupSize, float64(archives.DataSize(*last)), c.Name)

@@ -126,7 +126,7 @@ func (b *bareCopy) read(ctx context.Context) error {
 	defer f.Close()
 
 	storedHash, plainHash := sha256.New(), sha256.New()
-	content := io.TeeReader(copies.Unhurried(ctx, f), storedHash)
+	content := io.TeeReader(copies.WithContext(ctx, f), storedHash)
 	isEncrypted := offsite.IsEncrypted(b.name)
 	if isEncrypted {
 		key := b.cluster.Backup.AgeIdentity.Reveal()

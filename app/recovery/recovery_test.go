@@ -325,7 +325,7 @@ func TestRetentionKeepsFilesOfAnUnknownSeries(t *testing.T) {
 		all[i].Seen = all[i].Copies[0].Seen
 	}
 	for id, fate := range backups.Retain(backups.Keep{Last: 1}, all, time.Now().AddDate(1, 0, 0)) {
-		if fate.Go {
+		if fate.Remove {
 			t.Errorf("backup %s goes", id)
 		}
 	}

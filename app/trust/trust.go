@@ -179,7 +179,7 @@ func (s *keySurvey) askHost(ctx context.Context, t executor.Target) (isTrusted b
 	// Keys that came with an error are shown too.
 	for _, key := range keys {
 		s.onKey(key)
-		switch key.Standing {
+		switch key.Status {
 		case executor.Changed:
 			s.hasBadKey = true
 			err = errors.Join(err, changedKey(key, t.KnownHosts))

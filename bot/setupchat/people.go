@@ -40,7 +40,7 @@ func (c *connection) Colleague(ctx context.Context, command Command, id string) 
 		if err != nil {
 			return "", c.requestError(err)
 		}
-		if account.Standing == access.FullMember && user != command.User {
+		if account.Membership == access.FullMember && user != command.User {
 			return fmt.Sprintf("%s (user group with %s)", name, prose.Count(len(users), "member")), nil
 		}
 	}
@@ -54,7 +54,7 @@ func (c *connection) fullMemberName(ctx context.Context, user, fix string) (stri
 	if err != nil {
 		return "", c.requestError(err)
 	}
-	if account.Standing != access.FullMember {
+	if account.Membership != access.FullMember {
 		return "", fmt.Errorf("%s, and only full members of the workspace can use alsbot. %s", account.Describe(), fix)
 	}
 	return account.Label, nil

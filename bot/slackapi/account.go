@@ -39,12 +39,12 @@ func (c *Client) Account(ctx context.Context, user string) (Account, error) {
 	code := Classify(err).Code
 	switch {
 	case err == nil:
-		account.Person = access.Person{Name: userHandle(info.Name), Standing: membershipOf(*info, *c.self.Load())}
+		account.Person = access.Person{Name: userHandle(info.Name), Membership: membershipOf(*info, *c.self.Load())}
 		account.Label = label(*info)
 	case code == "missing_scope":
-		account.Standing = access.NotLookedUp
+		account.Membership = access.NotLookedUp
 	case code == "user_not_found", code == "user_not_visible":
-		account.Standing = access.Stranger
+		account.Membership = access.Stranger
 		account.isUnknown = true
 	default:
 		return account, fmt.Errorf("looking up user %s: %w", user, Explain(err))
@@ -75,7 +75,7 @@ func (a Account) Describe() string {
 		return a.Label + " is unknown in this workspace"
 	}
 
-	switch a.Standing {
+	switch a.Membership {
 	case access.FullMember:
 		return a.Label + " is a full member"
 	case access.Guest:

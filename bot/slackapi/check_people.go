@@ -93,9 +93,9 @@ func (c *Client) checkPeople(
 				text += ". Try again in a minute"
 			}
 			return append(results, CheckResult{What: what, Warn: true, Text: text}), refused
-		case account.Standing == access.NotLookedUp: // checkScopes warns of the missing scope.
+		case account.Membership == access.NotLookedUp: // checkScopes warns of the missing scope.
 			return results, refused
-		case !account.Standing.Counts():
+		case !account.Membership.Counts():
 			refused = append(refused, id)
 			text := fmt.Sprintf("%s, and so has no access. Replace or remove the entry in %s", account.Describe(), prose.Series(granted.places[id]))
 			results = append(results, CheckResult{What: "slack user " + id, Warn: true, Text: text})

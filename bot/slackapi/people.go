@@ -96,5 +96,5 @@ func (c *Client) IsStranger(ctx context.Context, user string, teams []string) (b
 	if err != nil {
 		return false, err
 	}
-	return person.Standing == access.Stranger || person.Standing == access.NotLookedUp, nil
+	return person.Membership == access.Stranger || person.Membership == access.NotLookedUp, nil
 }

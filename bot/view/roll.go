@@ -32,7 +32,7 @@ func addRollProgress(card *card, r runs.Run) {
 	nodesOf := map[activity][]string{}
 	var atWork []activity // the activities of the nodes whose turn it is, each once
 	for _, turn := range turns {
-		doing := activity{icon: turnIcons[turn.Standing], text: turn.Text}
+		doing := activity{icon: turnIcons[turn.Status], text: turn.Text}
 		if nodesOf[doing] == nil && doing.isAtWork() {
 			atWork = append(atWork, doing)
 		}

@@ -228,7 +228,7 @@ func addSequenceButtons(card *card, r runs.Run) {
 	switch {
 	case !r.State.Final() && r.Cancel == nil:
 		addCancelButton(card, r)
-	case endedWithoutSuccess(r) && r.Repeats(): // The command is safe to repeat.
+	case endedWithoutSuccess(r) && r.IsSafeToRepeat(): // The command is safe to repeat.
 		card.add(slack.NewActionBlock("again-"+r.ID, button(action.Retry, r.ID+" ", buttonRetry, false)))
 	}
 }
@@ -248,7 +248,7 @@ func addHowToResume(card *card, r runs.Run) {
 	}
 
 	// The advice needs a command that is safe to repeat. It isn't given if the host works in spite of the failure.
-	if r.Repeats() && !r.Repair.Works {
+	if r.IsSafeToRepeat() && !r.Repair.Works {
 		card.line(card.text(fmt.Sprintf(toRetrySequence, r.Sequence.Run)))
 	}
 }

@@ -294,7 +294,7 @@ func (c *cli) runServe(ctx context.Context) error {
 func runBot(ctx context.Context, cfg *config.Config, reloader *app.Reloader, log *slog.Logger, out *logPipe) error {
 	stopReloadingOnSignal := catchSignals(reloader)
 	defer stopReloadingOnSignal()
-	go reloader.TakeUpSecrets(ctx, cfg)
+	go reloader.WatchSecrets(ctx, cfg)
 
 	start := app.Start{
 		Reload:  reloader.Reload,

@@ -55,7 +55,7 @@ func reloadBot(cmd *cobra.Command, cfg *config.Config) error {
 	// The reload is under way, so its result matters more than an error of printing.
 	_, printErr := fmt.Fprintln(cmd.OutOrStdout(), "alsbot reloads its config. Runs continue.")
 	for _, broken := range cfg.Broken {
-		show(cmd.ErrOrStderr(), broken.Says())
+		show(cmd.ErrOrStderr(), broken.Message())
 	}
 
 	if !client.awaitSuccessor(cmd.Context(), old) {

@@ -77,22 +77,22 @@ func hostRows(r runs.Run) (rows []row) {
 	// If no turn explains a failure, the final check found it, and that may be about any host.
 	hasFailed := r.State == runs.Failed || r.State == runs.Unconfirmed
 	hasUnfinishedTurn := slices.ContainsFunc(turns, func(t runview.Turn) bool {
-		return t.Standing != runview.Done && t.Standing != runview.LeftOut
+		return t.Status != runview.Done && t.Status != runview.LeftOut
 	})
 	isEveryHostSuspect := hasFailed && !hasUnfinishedTurn
 
 	for _, t := range turns {
-		next := row{mark: turnMarks[t.Standing], name: t.Node, text: cmp.Or(t.Result, t.Text), kind: t.Text, began: t.Began, ended: t.Ended}
+		next := row{mark: turnMarks[t.Status], name: t.Node, text: cmp.Or(t.Result, t.Text), kind: t.Text, began: t.Began, ended: t.Ended}
 		switch {
-		case t.Standing == runview.Done && isEveryHostSuspect:
+		case t.Status == runview.Done && isEveryHostSuspect:
 			next.mark = markIdle
 			next.text = "steps finished"
 			next.kind = next.text
-		case t.Standing == runview.Stopped && t.Failure != "":
+		case t.Status == runview.Stopped && t.Failure != "":
 			next.text = t.Failure
-		case t.Standing == runview.Untouched, t.Standing == runview.LeftOut:
+		case t.Status == runview.Untouched, t.Status == runview.LeftOut:
 			next.began = time.Time{}
-		case t.Standing == runview.AtWork:
+		case t.Status == runview.AtWork:
 			next.ended = time.Time{}
 		}
 

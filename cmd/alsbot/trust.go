@@ -53,8 +53,8 @@ func trustKeys(cmd *cobra.Command, cfg *config.Config, cluster string, add, asJS
 
 	keys := []map[string]string{}
 	onKey := func(k executor.HostKeyOf) {
-		_, _ = fmt.Fprintf(out, "%-9s  %-22s  %-20s  %s\n", k.Standing, k.Addr, k.Type, k.Fingerprint)
-		key := map[string]string{"standing": string(k.Standing), "address": k.Addr, "type": k.Type, "fingerprint": k.Fingerprint}
+		_, _ = fmt.Fprintf(out, "%-9s  %-22s  %-20s  %s\n", k.Status, k.Addr, k.Type, k.Fingerprint)
+		key := map[string]string{"standing": string(k.Status), "address": k.Addr, "type": k.Type, "fingerprint": k.Fingerprint}
 		if k.Note != "" {
 			_, _ = fmt.Fprintf(out, "%-9s  %s\n", "", k.Note)
 			key["note"] = k.Note

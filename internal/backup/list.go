@@ -200,7 +200,7 @@ func backupRow(c model.Cluster, archive backups.Archive) []string {
 		}
 	}
 
-	proof, provenAt := archive.Proof()
+	proof, provenAt := archive.Assurance()
 	proofText := string(proof)
 	if !provenAt.IsZero() {
 		proofText += " " + provenAt.UTC().Format(time.DateOnly)
@@ -208,7 +208,7 @@ func backupRow(c model.Cluster, archive backups.Archive) []string {
 
 	status := archive.Word()
 	if len(places) > 0 {
-		status = archives.Standing(archive)
+		status = archives.StateWord(archive)
 	}
 
 	return []string{
@@ -286,7 +286,7 @@ func retentionTable(c model.Cluster, shown, present []backups.Archive) string {
 	for _, archive := range shown {
 		decision := decisions[archive.Run]
 		why := decision.Why
-		if decision.Go {
+		if decision.Remove {
 			why = "removed next"
 		} else if decision.Leaves {
 			why = "removed once its copies are read"

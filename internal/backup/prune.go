@@ -112,7 +112,7 @@ func chooseRemovals(p *model.Plan, c model.Cluster, present []backups.Archive, d
 	}
 
 	for _, archive := range present {
-		if decisions[archive.Run].Go {
+		if decisions[archive.Run].Remove {
 			expired = append(expired, archive)
 		}
 	}
@@ -144,7 +144,7 @@ func removalFacts(c model.Cluster, removals []backups.Archive) (facts []model.Fa
 func noteKeptArchives(p *model.Plan, records []backups.Archive, states map[string]string, decisions map[string]archives.PruneDecision) {
 	for _, archive := range records {
 		decision := decisions[archive.Run]
-		isKept := !decision.Go && !decision.Leaves
+		isKept := !decision.Remove && !decision.Leaves
 		switch {
 		case states[archive.Run] != backups.Sound:
 			why := states[archive.Run]
@@ -161,7 +161,7 @@ func noteKeptArchives(p *model.Plan, records []backups.Archive, states map[strin
 // keptGoodArchives returns the verified, undamaged archives that retention keeps on their nodes.
 func keptGoodArchives(present []backups.Archive, decisions map[string]archives.PruneDecision) (kept []backups.Archive) {
 	for _, archive := range present {
-		isKept := !decisions[archive.Run].Go && !decisions[archive.Run].Leaves
+		isKept := !decisions[archive.Run].Remove && !decisions[archive.Run].Leaves
 		isGood := archive.Verdict == backups.Verified && !archive.Spoiled()
 		if isKept && isGood {
 			kept = append(kept, archive)

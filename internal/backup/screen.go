@@ -47,7 +47,7 @@ func screenOfFiles(r model.Request, c model.Cluster, headline string, shown []ba
 		row := fileRow(c, archive)
 		decision := decisions[archive.Run]
 		switch {
-		case decision.Go:
+		case decision.Remove:
 			row.Text += "; removed next"
 		case decision.Leaves:
 			row.Text += "; leaves " + model.NodeName(archive.Node) + " once its copies are read"
@@ -107,7 +107,7 @@ func fileRow(c model.Cluster, archive backups.Archive) model.Line {
 	}
 
 	if slices.ContainsFunc(archive.Places(), backups.Copy.Good) {
-		facts = append(facts, archives.Standing(archive))
+		facts = append(facts, archives.StateWord(archive))
 	} else if len(badPlaces) == 0 {
 		facts = append(facts, archive.Word())
 	}

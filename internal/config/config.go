@@ -259,8 +259,8 @@ type Broken struct {
 	Mistake
 }
 
-// Says returns the message that explains why the schedule doesn't run, and how to fix it.
-func (b Broken) Says() string {
+// Message returns the message that explains why the schedule doesn't run, and how to fix it.
+func (b Broken) Message() string {
 	return fmt.Sprintf("Schedule %s doesn't run. Correct the config, then run `alsbot reload`. %s", b.Name, b.Mistake)
 }
 

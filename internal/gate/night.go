@@ -49,9 +49,9 @@ type Earlier struct {
 
 // Leader is the state of the same command on an earlier cluster of a group.
 type Leader struct {
-	Open  bool      // The cluster's run hasn't ended, or hasn't been created yet.
-	Bad   string    // Bad is a clause that says why the cluster didn't succeed. It is "" if the cluster is open or succeeded.
-	Ended time.Time // Ended is when the cluster's work was over.
+	Open    bool      // The cluster's run hasn't ended, or hasn't been created yet.
+	Failure string    // Failure is a clause that says why the cluster didn't succeed. It is "" if the cluster is open or succeeded.
+	Ended   time.Time // Ended is when the cluster's work was over.
 }
 
 // followBy is how long after the cluster before it a cluster of a schedule still begins. After that, nobody expects a change.
@@ -273,11 +273,11 @@ func (q question) nightInOrder() *Answer {
 func (q question) leadersSucceeded() *Answer {
 	anyLeaderEnded := false
 	for _, leader := range q.Night.Leaders {
-		if leader.Bad != "" && q.run.Sequence != nil {
-			return q.end(runs.Void, leader.Bad)
+		if leader.Failure != "" && q.run.Sequence != nil {
+			return q.end(runs.Void, leader.Failure)
 		}
-		if leader.Bad != "" {
-			return q.end(runs.Void, "the schedule takes one cluster at a time, and "+leader.Bad)
+		if leader.Failure != "" {
+			return q.end(runs.Void, "the schedule takes one cluster at a time, and "+leader.Failure)
 		}
 		anyLeaderEnded = anyLeaderEnded || !leader.Ended.IsZero()
 	}

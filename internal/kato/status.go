@@ -159,7 +159,7 @@ func isHeading(line string) bool {
 	isRoleOrCondition := func(word string) bool {
 		return isShippedRole(word) || slices.Contains(conditions, Condition(strings.ToUpper(word)))
 	}
-	return !slices.ContainsFunc(wordsOf(line), isRoleOrCondition) && Calm([]byte(line+"\n"))
+	return !slices.ContainsFunc(wordsOf(line), isRoleOrCondition) && ReportsNoProblem([]byte(line+"\n"))
 }
 
 // DeniedBy reports whether a text that couldn't be parsed contradicts the status: the status shows all roles as healthy, but the

@@ -77,7 +77,7 @@ var versionLine = regexp.MustCompile(`^(?:[A-Za-z]+ )*v?(\d+(?:\.\d+){1,3})\.?$`
 // ReadVersion reads the output of `kato version`: a number with one to three dots, as in 1.3, 3.4.2 and 1.1.0.19. Other
 // words may stand around it, if they report no problem and contain no second such number.
 func ReadVersion(out []byte) (version string, err error) {
-	if versions := versionsIn(out); len(versions) == 1 && Calm(out) {
+	if versions := versionsIn(out); len(versions) == 1 && ReportsNoProblem(out) {
 		return versions[0], nil
 	}
 

@@ -27,15 +27,15 @@ func ReadPatched(out []byte) (names []string) {
 	return names
 }
 
-// Turned is a role that kato stops or restarts. Node is "" if it is the node on which kato runs.
-type Turned struct{ Node, Role string }
+// InterruptedRole is a role that kato stops or restarts. Node is "" if it is the node on which kato runs.
+type InterruptedRole struct{ Node, Role string }
 
-// ReadTurned returns the roles that an output names as stopped or restarted.
-func ReadTurned(out []byte) (roles []Turned) {
+// ReadInterruptedRoles returns the roles that an output names as stopped or restarted.
+func ReadInterruptedRoles(out []byte) (roles []InterruptedRole) {
 	for _, line := range printed.Lines(out) {
 		line = strings.TrimSpace(line)
 		if m := turnedLine.FindStringSubmatch(line); m != nil && !strings.HasSuffix(line, "failed") {
-			roles = append(roles, Turned{Node: m[1], Role: m[2]})
+			roles = append(roles, InterruptedRole{Node: m[1], Role: m[2]})
 		}
 	}
 	return roles

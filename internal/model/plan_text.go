@@ -156,7 +156,7 @@ func changelogsOf(p Plan) string {
 			continue
 		}
 		fmt.Fprintf(&b, " - %s %s (%s): the changelog %s\n", source.Name, source.Version, prose.JoinAll(source.Packages),
-			source.Fixes.Words(0))
+			source.Fixes.Describe(0))
 		for ids := range slices.Chunk(source.Fixes.CVEs, idsPerLine) {
 			b.WriteString("   " + strings.Join(ids, " ") + "\n")
 		}

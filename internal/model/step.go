@@ -134,17 +134,17 @@ func (s Step) Command() []string {
 	return append(argv, s.Exempt...)
 }
 
-// Weighed returns a step that is about to begin, with the Figures that its operation computes from the results so far.
-func (s Step) Weighed(op Operation, r Request, c Cluster, rs Results) Step {
+// WithFigures returns a step that is about to begin, with the Figures that its operation computes from the results so far.
+func (s Step) WithFigures(op Operation, r Request, c Cluster, rs Results) Step {
 	if s.Weigh && op.ComputeFigures != nil {
 		s.Figures = op.ComputeFigures(r, c, rs)
 	}
 	return s
 }
 
-// Halves reports whether the step, if it is interrupted, may leave the cluster half changed. Reads, hooks and steps that
+// MayLeavePartialChange reports whether the step, if it is interrupted, may leave the cluster half changed. Reads, hooks and steps that
 // only handle temporary files never do.
-func (s Step) Halves(op Operation, effect Effect) bool {
+func (s Step) MayLeavePartialChange(op Operation, effect Effect) bool {
 	onlyReads := effect == Read || s.Repeatable
 	handlesTemporaryFiles := s.Key == StepPrepare.Key || s.Key == StepClean.Key
 	if onlyReads || s.Harmless || s.OfHook() || handlesTemporaryFiles {

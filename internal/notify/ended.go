@@ -127,7 +127,7 @@ const almostDay = 23 * time.Hour
 
 // notifyOfSchedule notifies each target of a schedule's first failure, of each failure that is escalated, of the number of further
 // failures once a day, and of the recovery. The daily report takes the place of that number for the targets that get it by mail.
-func notifyOfSchedule(tx store.Tx, cfg *config.Config, call escalation.Call, targets []string) error {
+func notifyOfSchedule(tx store.Tx, cfg *config.Config, call escalation.Decision, targets []string) error {
 	r := call.About
 	schedule := cfg.ScheduleKey(r.By.ID, r.Request.Cluster)
 	if r.State == runs.Succeeded {

@@ -12,8 +12,8 @@ func (nf *Notifier) Hasten(first, limit time.Duration) {
 	nf.timing = timing{retryFirst: first, sendLimit: limit, warnAfter: warnAfter}
 }
 
-// TellAtOnce has the channel hear of every message that a target hasn't taken yet.
-func (nf *Notifier) TellAtOnce() { nf.timing.warnAfter = 0 }
+// WarnAtOnce has the channel hear of every message that a target hasn't taken yet.
+func (nf *Notifier) WarnAtOnce() { nf.timing.warnAfter = 0 }
 
 // LookAtSlack looks once.
 func (nf *Notifier) LookAtSlack(ctx context.Context, now time.Time) error {

@@ -36,7 +36,7 @@ func TestTheOthersGoOnWithoutARefusedMessage(t *testing.T) {
 	for _, status := range []int{http.StatusForbidden, http.StatusNotFound, http.StatusInternalServerError} {
 		rc := refuse(t, status, "first")
 		h := newRig(t, &config.Config{Clusters: []config.Cluster{{Name: "prod"}}, Notify: []config.Notify{hook("oncall", rc)}})
-		h.TellAtOnce()
+		h.WarnAtOnce()
 		h.start()
 		for _, text := range []string{"first", "second", "third"} {
 			h.notify(text, "oncall")

@@ -180,7 +180,7 @@ func (r *Run) stopHalfway(why string, fix model.Advice) {
 	}
 
 	hasOpenStep := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Ended.IsZero() })
-	failed := slices.IndexFunc(r.Steps, StepRecord.Bad)
+	failed := slices.IndexFunc(r.Steps, StepRecord.HasFailed)
 	if !hasOpenStep && failed < 0 {
 		r.State = Unconfirmed
 		r.Trouble = "all steps have run, but their result is unknown: " + why

@@ -391,7 +391,7 @@ func (r *Run) adviceAfterFailure() model.Advice {
 		return backup.CopyAgain(model.Typed(r.Text))
 	case r.Printed() > 0:
 		return model.Advise("To see the output, type %s.", model.Typed("output "+r.ID))
-	case !r.Repeats() || isCauseUnknown:
+	case !r.IsSafeToRepeat() || isCauseUnknown:
 		return model.Advise("Check %s.", r.ShownBy())
 	default:
 		return model.Advise("When that is fixed, type %s.", model.Typed("retry "+r.ID))
@@ -418,9 +418,9 @@ func (r *Run) flagIfStoreWasRestored(tx store.Tx) (err error) {
 	return nil
 }
 
-// Repeats reports whether it is safe to suggest the run's command again. A destructive command that probably worked would
+// IsSafeToRepeat reports whether it is safe to suggest the run's command again. A destructive command that probably worked would
 // destroy the data written since.
-func (r *Run) Repeats() bool {
+func (r *Run) IsSafeToRepeat() bool {
 	mayHaveDestroyed := r.State == Unconfirmed && r.Effect == model.Destroy
 	return !r.MayHaveRun && !mayHaveDestroyed
 }

@@ -187,7 +187,7 @@ func (r Run) Unfinished() bool {
 	}
 
 	op := r.Operation()
-	return slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Begun && s.Step.Halves(op, r.Effect) })
+	return slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Begun && s.Step.MayLeavePartialChange(op, r.Effect) })
 }
 
 // Unfinished returns the runs that may have left a partial change on a cluster and weren't repeated successfully. The run with the

@@ -23,7 +23,7 @@ import (
 func recordOldModules(tx store.Tx, r *Run) error {
 	inspected := r.readNodes()
 	for _, step := range r.Steps {
-		isPassedComparison := step.Step.Turn.Phase == turn.Compare && !step.Bad()
+		isPassedComparison := step.Step.Turn.Phase == turn.Compare && !step.HasFailed()
 		if !isPassedComparison {
 			continue
 		}

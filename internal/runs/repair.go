@@ -66,7 +66,7 @@ func (r *Run) failedHosts() (hosts []string) {
 	for _, s := range r.Steps {
 		// A step of the phase Others checks the other hosts, so its failure says nothing about the host whose turn it is.
 		isAboutOwnHost := s.Step.Turn.Node != "" && s.Step.Turn.Phase != turn.Others
-		if s.Bad() && isAboutOwnHost {
+		if s.HasFailed() && isAboutOwnHost {
 			hosts = append(hosts, s.Step.Turn.Node)
 		}
 	}

@@ -43,7 +43,7 @@ func recordRoles(tx store.Tx, r *Run) error {
 		}
 	}
 
-	sentPatch := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.OnNode() && alspatch.Patches(s.Step) })
+	sentPatch := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.OnNode() && alspatch.IsPatchStep(s.Step) })
 	return leftroles.UpdateOldCode(tx, r.Request.Cluster, func(before []model.OldCode) []model.OldCode {
 		switch {
 		case r.Verdict != nil:

@@ -311,8 +311,8 @@ type StepRecord struct {
 	Unknown bool `json:"unknown,omitempty"`
 }
 
-// Bad reports whether a step failed, and its failure ends the run. It is false for a tolerated step, and for one that was left out.
-func (s StepRecord) Bad() bool {
+// HasFailed reports whether a step failed, and its failure ends the run. It is false for a tolerated step, and for one that was left out.
+func (s StepRecord) HasFailed() bool {
 	if s.Ended.IsZero() || s.Step.Tolerate || s.LeftOut {
 		return false
 	}

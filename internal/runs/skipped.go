@@ -49,7 +49,7 @@ func (r *Run) Skipped() []bool {
 			searchIsOver = searchIsOver || step.endsSearch()
 		}
 
-		if step.Bad() {
+		if step.HasFailed() {
 			earlierStepFailed = true
 			failedIn[node] = true
 		}
@@ -74,7 +74,7 @@ func (r *Run) turnStates() (turns map[string]turn.State, anyFailed bool) {
 	turns = map[string]turn.State{}
 	for i := range r.Steps {
 		s := &r.Steps[i]
-		anyFailed = anyFailed || s.Bad()
+		anyFailed = anyFailed || s.HasFailed()
 		switch {
 		case s.LeftOut:
 			turns[s.Step.Turn.Node] = turn.LeftOut

@@ -161,7 +161,7 @@ func (r *Run) packagesOfFailedHosts() map[string][]model.Software {
 
 // patchesOfFailedNodes returns the ALS nodes on which the run left a role down, each with the patches that it may have got.
 func (r *Run) patchesOfFailedNodes() map[string][]model.Software {
-	hasPatched := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.OnNode() && alspatch.Patches(s.Step) })
+	hasPatched := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.OnNode() && alspatch.IsPatchStep(s.Step) })
 	if !hasPatched || !ops.InstallsSoftware(r.Request) {
 		return nil
 	}

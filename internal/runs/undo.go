@@ -103,7 +103,7 @@ func (r *Run) attemptOf(step StepRecord, trace roll.Trace, inspected model.OSNod
 		attempt.Result = failedhost.Helped
 	case r.State != Failed: // The run neither saw the host healthy nor saw it fail.
 		attempt.Result = failedhost.Unknown
-	case step.Bad():
+	case step.HasFailed():
 		attempt.Result = failedhost.AptFailed
 	default:
 		host := step.Step.Node

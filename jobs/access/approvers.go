@@ -94,7 +94,7 @@ func (rs *Rights) countApprovers(ctx context.Context, r runs.Run, limit int, f F
 		}
 
 		switch {
-		case !person.Standing.Counts(): // Guests, bots and other accounts without access can't approve.
+		case !person.Membership.Counts(): // Guests, bots and other accounts without access can't approve.
 		case user == requester && !rs.approvalFor(r).Self:
 			requesterIsApprover = true
 		default:

@@ -31,8 +31,8 @@ const (
 
 // Person is what Slack knows of a user ID.
 type Person struct {
-	Standing Membership
-	Name     string // the user name; "" if it is not known, or has odd characters
+	Membership Membership
+	Name       string // the user name; "" if it is not known, or has odd characters
 }
 
 // Membership is the kind of account that a person has in alsbot's workspace, or in the organization that the workspace belongs to.

@@ -97,7 +97,7 @@ func (q *inquiry) rule(grant Grant, holders []string) Ruling {
 	if err != nil {
 		return Ruling{Err: err}
 	}
-	return Ruling{Refusal: person.Standing.Refusal()}
+	return Ruling{Refusal: person.Membership.Refusal()}
 }
 
 // holders returns the IDs of the users and groups to which the config gives a grant.

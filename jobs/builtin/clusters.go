@@ -180,7 +180,7 @@ func locationColumn(clusters []config.Cluster) (head string, cell func(config.Cl
 
 // describeBackups describes a cluster's last good backup, and the worst fault of the cluster's backup series.
 func describeBackups(c report.Cluster) string {
-	if fault, _ := c.Standing(time.Now()).Worst(); fault != series.Fine && c.Backup != nil {
+	if fault, _ := c.BackupOverview(time.Now()).Worst(); fault != series.Fine && c.Backup != nil {
 		return describeLastGoodBackup(c) + ", " + fault.String()
 	}
 	return describeLastGoodBackup(c)

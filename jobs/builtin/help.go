@@ -142,7 +142,7 @@ func (c call) whoami(ctx context.Context) (reply.Answer, error) {
 	if c.By.Source == runs.FromSlack {
 		// If this lookup fails, the table shows the roles as unknown.
 		if person, err := c.Rights.Directory.Person(ctx, c.By.ID, access.Cached); err == nil {
-			if refusal := person.Standing.Refusal(); refusal != nil {
+			if refusal := person.Membership.Refusal(); refusal != nil {
 				return reply.Answer{Text: intro + refusal.Error() + "."}, nil
 			}
 		}

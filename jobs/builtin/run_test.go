@@ -33,5 +33,5 @@ func TestTheOutputOfARemovedCommandNeedsAnOperatorOfEachCluster(t *testing.T) {
 type workspace struct{ access.Directory }
 
 func (workspace) Person(context.Context, string, access.Freshness) (access.Person, error) {
-	return access.Person{Standing: access.FullMember}, nil
+	return access.Person{Membership: access.FullMember}, nil
 }

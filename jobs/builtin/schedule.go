@@ -85,7 +85,7 @@ func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
 
 	for _, broken := range c.Config.Broken { // These schedules have a mistake in the config, so the table lacks them.
 		if c.Config.ScheduleWithin(broken.Schedule, maySee) {
-			todo = append(todo, broken.Says())
+			todo = append(todo, broken.Message())
 		}
 	}
 	if len(coming) == 0 && len(todo) == 0 {

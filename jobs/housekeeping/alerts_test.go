@@ -33,7 +33,7 @@ func (c checker) says(want ...string) {
 	c.T.Helper()
 	for i, text := range want {
 		before := len(c.alerts())
-		if err := c.Upkeep.CheckNow(c.T.Context()); err != nil {
+		if err := c.Housekeeper.CheckNow(c.T.Context()); err != nil {
 			c.T.Fatal(err)
 		}
 		got := c.alerts()[before:]

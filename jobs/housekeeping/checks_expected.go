@@ -151,13 +151,13 @@ func reportedOutageOn(r runs.Run, node, clusterChannel string) bool {
 	}
 
 	isInClusterChannel := r.Origin.Channel == "" || r.Origin.Channel == clusterChannel
-	failedOnNode := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Bad() && s.Step.Turn.Node == node })
+	failedOnNode := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.HasFailed() && s.Step.Turn.Node == node })
 	return isInClusterChannel && failedOnNode && slices.ContainsFunc(r.Steps, isOutageStep)
 }
 
 // isOutageStep reports whether a step failed because a service or a check is down, and not only because a command failed.
 func isOutageStep(s runs.StepRecord) bool {
-	if !s.Bad() {
+	if !s.HasFailed() {
 		return false
 	}
 	return len(s.Services.Lost) > 0 || s.Cause == cause.Unhealthy || osupdates.IsRestarting(s.Step)

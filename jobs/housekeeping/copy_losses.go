@@ -98,7 +98,7 @@ func (check *locationCheck) classifyAbsent(decisions map[string]backups.Decision
 		wasBad := absent.Seen == backups.Altered || absent.Seen == backups.Damaged // People were asked to move a bad copy away.
 		isRecordedLoss := vanishedBefore && !absent.Good()
 		isOldLoss := isRecordedLoss && check.retentionTime.Sub(absent.SeenAt) > episodeGap
-		isUnwanted := decisions[b.Run].Go || isOldLoss
+		isUnwanted := decisions[b.Run].Remove || isOldLoss
 
 		switch {
 		case wasRemoved || wasBad:
@@ -128,7 +128,7 @@ func recordLosses(tx store.Tx, check *locationCheck, newLosses map[string]backup
 		}
 
 		b = b.With(runs.Backup{Copies: []backups.Copy{{Place: vanished.Place, Seen: backups.Missing, SeenAt: check.now}}})
-		if decisions[b.Run].Go {
+		if decisions[b.Run].Remove {
 			check.record.Vanished[vanished.Place] = copystore.Loss{Made: vanished.At, GivenUp: true}
 			return b, true
 		}

@@ -23,7 +23,7 @@ func (k *copyKeeper) removeOld(ctx context.Context, check *locationCheck) (gone 
 	decisions := backups.Retain(backups.Keep(check.cluster.Backup.Keep), check.present, check.retentionTime)
 	var old []runs.Backup
 	for _, b := range check.present {
-		if decisions[b.Run].Go {
+		if decisions[b.Run].Remove {
 			old = append(old, b)
 		}
 	}

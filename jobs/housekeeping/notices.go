@@ -63,7 +63,7 @@ func mentionRequester(tx store.Tx, cfg *config.Config, r *runs.Run) error {
 	if r.Sequence != nil && r.Origin.Channel != "" { // The sequence has a message there, and mentions the requester at its own end.
 		return nil
 	}
-	if memberEscalates, err := escalation.IsMadeByMember(tx, *r); memberEscalates || err != nil {
+	if memberEscalates, err := escalation.IsLeftToMember(tx, *r); memberEscalates || err != nil {
 		return err
 	}
 

@@ -135,5 +135,5 @@ func (hk *Housekeeper) describeFailedRoles(ctx context.Context, r runs.Run) (str
 	if err != nil {
 		return "", err
 	}
-	return probe.Fallen(r.Cluster, *r.Plan, results)
+	return probe.RolesDownAgain(r.Cluster, *r.Plan, results)
 }

@@ -79,7 +79,7 @@ func mostImportantSteps(r runs.Run) (indexes []int) {
 	}
 
 	slices.SortStableFunc(indexes, func(a, b int) int {
-		aFailed, bFailed := r.Steps[a].Bad(), r.Steps[b].Bad()
+		aFailed, bFailed := r.Steps[a].HasFailed(), r.Steps[b].HasFailed()
 		switch {
 		case aFailed == bFailed:
 			return r.Steps[a].Started.Compare(r.Steps[b].Started)
@@ -308,7 +308,7 @@ func (rd *Reader) WriteOutput(ctx context.Context, id string, w io.Writer, form 
 	}
 
 	for i, step := range r.Steps {
-		failedOrUnknown := step.Bad() || step.InFlight()
+		failedOrUnknown := step.HasFailed() || step.InFlight()
 		if form == Failures && !failedOrUnknown {
 			continue
 		}

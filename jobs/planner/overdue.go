@@ -45,7 +45,7 @@ func (p *Planner) warnOfOverdue(tx store.Tx, r runs.Run, plan *model.Plan) error
 		isInPlan[s.Node] = true
 	}
 
-	standing := records.Standing(now)
+	standing := records.BackupOverview(now)
 	var late []series.State
 	for _, overdue := range standing.With(series.Overdue) {
 		if isList || isInPlan[overdue.Host] {

@@ -134,7 +134,7 @@ func (p *Planner) review(ctx context.Context, r runs.Run, cluster string, items 
 func hasObserved(r runs.Run, host string) bool {
 	return slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool {
 		comparesHost := s.Step.Turn == turn.Part{Node: host, Phase: turn.Compare}
-		return comparesHost && s.Services.Observed && !s.Bad()
+		return comparesHost && s.Services.Observed && !s.HasFailed()
 	})
 }
 

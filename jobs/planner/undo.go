@@ -263,7 +263,7 @@ func addFailedHost(u *model.Undoable, c model.Cluster, r runs.Run, node, host st
 	})
 	for _, s := range r.Steps {
 		if s.Step.Turn.Node == node {
-			hasFailed = hasFailed || s.Bad()
+			hasFailed = hasFailed || s.HasFailed()
 			blame.Lost = prose.Unique(slices.Concat(blame.Lost, s.Services.LostServices()))
 		}
 	}

@@ -100,7 +100,7 @@ func hostsLackingBackup(r runs.Run) []string {
 	if !isFailedBackup || r.Verdict == nil {
 		return nil
 	}
-	return hostbackup.Lacking(*r.Plan, *r.Verdict)
+	return hostbackup.HostsLackingBackup(*r.Plan, *r.Verdict)
 }
 
 // Unprotected returns the hosts that a disruptive run has to leave out, because their backups failed in its night.
@@ -382,7 +382,7 @@ func leaderIn(tx store.Tx, position runs.Position) (gate.Leader, error) {
 
 	switch {
 	case hasStopped:
-		return gate.Leader{Bad: "run " + position.Run + " has stopped before this cluster"}, nil
+		return gate.Leader{Failure: "run " + position.Run + " has stopped before this cluster"}, nil
 	case isAtEarlierCluster, sequence.Cancel != nil: // A sequence that is cancelled cancels this run too.
 		return gate.Leader{Open: true}, nil
 	}
@@ -411,9 +411,9 @@ func leaderAt(tx store.Tx, s config.Schedule, at time.Time) (gate.Leader, error)
 	case slots[0].Paused:
 		return gate.Leader{}, nil
 	case slots[0].Frozen:
-		return gate.Leader{Bad: "a cluster before this one is frozen"}, nil
+		return gate.Leader{Failure: "a cluster before this one is frozen"}, nil
 	case slots[0].Run == "":
-		return gate.Leader{Bad: fmt.Sprintf("a cluster before this one has %s its run", slots[0].Outcome)}, nil
+		return gate.Leader{Failure: fmt.Sprintf("a cluster before this one has %s its run", slots[0].Outcome)}, nil
 	}
 
 	r, found, err := runs.Get(tx, slots[0].Run)
@@ -421,11 +421,11 @@ func leaderAt(tx store.Tx, s config.Schedule, at time.Time) (gate.Leader, error)
 	case err != nil:
 		return gate.Leader{}, err
 	case !found:
-		return gate.Leader{Bad: "the run on a cluster before this one is no longer on record"}, nil
+		return gate.Leader{Failure: "the run on a cluster before this one is no longer on record"}, nil
 	case !r.State.Final():
 		return gate.Leader{Open: true}, nil
 	case !r.HasDoneItsWork():
-		return gate.Leader{Bad: fmt.Sprintf("run %s on a cluster before this one %s", r.ID, statewords.Of(r.State).Ended)}, nil
+		return gate.Leader{Failure: fmt.Sprintf("run %s on a cluster before this one %s", r.ID, statewords.Of(r.State).Ended)}, nil
 	}
 
 	return successfulLeader(r), nil

@@ -28,7 +28,7 @@ func TestOnlyASuccessLetsAScheduleGoOnToItsNextCluster(t *testing.T) {
 			leader, err = leaderAt(tx, s, at)
 			return errors.Join(err, unwritten)
 		})
-		if stops := leader.Bad != ""; err != nil || leader.Open || stops != (state != runs.Succeeded) {
+		if stops := leader.Failure != ""; err != nil || leader.Open || stops != (state != runs.Succeeded) {
 			t.Errorf("after a cluster whose run is %s: %+v (%v)", state, leader, err)
 		}
 	}

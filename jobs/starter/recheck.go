@@ -260,7 +260,7 @@ func (rc *Rechecker) read(ctx context.Context, d *driver.Driver, r runs.Run) (*g
 		newPlan = withScriptsOf(*r.Plan, newPlan)
 	}
 
-	reading := Reading(r, cluster, newPlan, err)
+	reading := Replan(r, cluster, newPlan, err)
 	if moved := rc.movedNode(r, cluster.HostChanges); reading.NoContact != "" && moved != "" {
 		// Contact at the new address would end the run too.
 		reading.Failed = "the config has changed: " + moved
@@ -286,8 +286,8 @@ func (rc *Rechecker) movedNode(r runs.Run, dropped turn.HostChanges) string {
 	return ""
 }
 
-// Reading puts the result of planning a run into the gate's terms. err is the error of planning, or nil.
-func Reading(r runs.Run, cluster model.Cluster, plan model.Plan, err error) *gate.Replan {
+// Replan puts the result of planning a run into the gate's terms. err is the error of planning, or nil.
+func Replan(r runs.Run, cluster model.Cluster, plan model.Plan, err error) *gate.Replan {
 	reading := &gate.Replan{Cluster: cluster, Plan: plan}
 	if err != nil {
 		notePlanningError(reading, err)

@@ -73,11 +73,11 @@ func prepareResumedSteps(r *runs.Run) {
 			}
 		}
 
-		underWay := s.Sent && s.Ended.IsZero()
+		inProgress := s.Sent && s.Ended.IsZero()
 		waits := s.Step.Patience != 0
 		isReadInRoll := s.Step.Turn.Node != "" && s.Step.Repeatable
 		needsAlsbot := waits || isReadInRoll
-		if !underWay || !needsAlsbot {
+		if !inProgress || !needsAlsbot {
 			continue
 		}
 

@@ -69,9 +69,9 @@ func (w *Worker) hostsToLeaveOut(ctx context.Context, r *runs.Run, downloads []r
 		switch {
 		case s.LeftOut:
 			alreadyLeftOut = append(alreadyLeftOut, s.Step.Node)
-		case s.Bad() && s.Started.IsZero(): // The gate withheld the step, which stops the whole run.
+		case s.HasFailed() && s.Started.IsZero(): // The gate withheld the step, which stops the whole run.
 			return nil, nil
-		case s.Bad():
+		case s.HasFailed():
 			failed.Steps = append(failed.Steps, s)
 			hosts = append(hosts, s.Step.Node)
 		}

@@ -62,7 +62,7 @@ type lanes struct {
 // newLanes returns the manager for the lanes of a run. It is halted from the start if a step of the run has already failed.
 func (w *Worker) newLanes(d *driver.Driver, r *runs.Run) *lanes {
 	ls := &lanes{w: w, driver: d, run: r, atWork: map[*lane]bool{}, ended: make(chan *lane)}
-	ls.halted.Store(slices.ContainsFunc(r.Steps, runs.StepRecord.Bad))
+	ls.halted.Store(slices.ContainsFunc(r.Steps, runs.StepRecord.HasFailed))
 	return ls
 }
 
@@ -97,7 +97,7 @@ func (ls *lanes) runStep(ctx context.Context, l *lane, i int) error {
 	}
 
 	err := ls.runIfAllowed(ctx, l, i)
-	if l.run.Steps[i].Bad() || l.lost != nil {
+	if l.run.Steps[i].HasFailed() || l.lost != nil {
 		ls.halted.Store(true)
 	}
 

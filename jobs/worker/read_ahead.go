@@ -66,7 +66,7 @@ func (a *readAhead) end() map[string]model.Results {
 func (w *Worker) probeForVerdict(ctx context.Context, r runs.Run, ahead *readAhead) (model.Results, error) {
 	probes := tolerant(r.Plan.Verify)
 	early := ahead.end()
-	wentWell := r.Cancel == nil && !slices.ContainsFunc(r.Steps, runs.StepRecord.Bad)
+	wentWell := r.Cancel == nil && !slices.ContainsFunc(r.Steps, runs.StepRecord.HasFailed)
 	if len(early) == 0 || !wentWell {
 		return w.Prober.Probe(ctx, r.Cluster, probes)
 	}

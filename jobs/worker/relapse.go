@@ -71,7 +71,7 @@ func (ro *rolling) passedAmong(hosts []string) (passed []checkedHost) {
 
 		steps := ro.run.Steps[turnSpan.first:turnSpan.end]
 		before := checkOfPhase(steps, turn.Baseline).Baseline
-		if before == nil || slices.ContainsFunc(steps, runs.StepRecord.Bad) {
+		if before == nil || slices.ContainsFunc(steps, runs.StepRecord.HasFailed) {
 			continue
 		}
 
@@ -236,7 +236,9 @@ func (ro *rolling) comparisonOf(index int) *runs.StepRecord {
 // healthy. If the work failed on a node, it checks no node, because the failed node may be the cause of the others' trouble.
 func (ro *rolling) checkHealthAtTheEnd(ctx, waiting context.Context) error {
 	beforeOrAfterWork := []turn.Phase{turn.Others, turn.Drain, turn.Baseline, turn.Undrain, turn.Pause}
-	hasFailedAtWork := func(s runs.StepRecord) bool { return s.Bad() && !slices.Contains(beforeOrAfterWork, s.Step.Turn.Phase) }
+	hasFailedAtWork := func(s runs.StepRecord) bool {
+		return s.HasFailed() && !slices.Contains(beforeOrAfterWork, s.Step.Turn.Phase)
+	}
 	if slices.ContainsFunc(ro.run.Steps, hasFailedAtWork) {
 		return nil
 	}

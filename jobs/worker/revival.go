@@ -100,7 +100,7 @@ func (ro *rolling) bystandersAmong(hosts []string) (bystanders []bystander) {
 	}
 
 	for _, index := range ro.waitingAmong(hosts) {
-		if hasFailed := ro.run.Steps[ro.turns[index].first].Bad(); hasFailed {
+		if hasFailed := ro.run.Steps[ro.turns[index].first].HasFailed(); hasFailed {
 			continue
 		}
 

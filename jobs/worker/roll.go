@@ -317,7 +317,7 @@ func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []stri
 	if len(ready) < len(checked) && ro.hasNewFailure() { // The failed host may not be the only one, and it changes who may go.
 		ready = nil
 	}
-	ro.fleet.See(ro.health)
+	ro.fleet.RecordHealth(ro.health)
 
 	if err := ro.stopIfSuspect(ctx, next); err != nil || ro.halted.Load() {
 		return nil, err

@@ -43,7 +43,7 @@ func (ro *rolling) runServiceStep(ctx context.Context, l *lane, i int, work serv
 		})
 	}
 
-	if l.run.Steps[i].Bad() {
+	if l.run.Steps[i].HasFailed() {
 		ro.halted.Store(true)
 	}
 	return cmp.Or(ctx.Err(), err, ro.w.refresh(ctx, &l.run))

@@ -167,9 +167,9 @@ func (ro *rolling) restartBetweenTurns(ctx context.Context, h *siteWait, next ba
 		return false, nil
 	}
 
-	const underWay = 0 // No turn is running on the host, so no service is still starting because of one.
+	const inProgress = 0 // No turn is running on the host, so no service is still starting because of one.
 	observation := ro.w.inspectBehindSites(ctx, ro.run, h.name)
-	due := h.watch.RestartsFor(next, h.name, observation, underWay)
+	due := h.watch.RestartsFor(next, h.name, observation, inProgress)
 
 	goesOn, err := ro.mayStartTurns(ctx)
 	if err != nil {

@@ -74,7 +74,7 @@ func (l *lane) hasJustReturned(i int) bool {
 	if i != last || steps[i].Exit == nil {
 		return false
 	}
-	return l.lost == nil && !slices.ContainsFunc(steps, runs.StepRecord.Bad)
+	return l.lost == nil && !slices.ContainsFunc(steps, runs.StepRecord.HasFailed)
 }
 
 // hasHiddenSitesPending reports whether a turn still has to compare the sites that its drain hid. Those sites can be compared only
@@ -86,7 +86,7 @@ func hasHiddenSitesPending(steps []runs.StepRecord) bool {
 	}
 
 	areBack := checkOfPhase(steps, turn.Compare).HiddenAreBack
-	return !areBack && !slices.ContainsFunc(steps, runs.StepRecord.Bad)
+	return !areBack && !slices.ContainsFunc(steps, runs.StepRecord.HasFailed)
 }
 
 // compareHiddenSites waits for the sites that the drain hid from the comparison, and fails the comparison step if a site is lost.

@@ -138,7 +138,7 @@ func fromCopy(cfg *config.Config, c config.Cluster, backupCopy backups.Copy) sou
 		defer in.Close()
 
 		const bufferSize = 1 << 20
-		_, err = io.CopyBuffer(to, copies.Unhurried(ctx, in), make([]byte, bufferSize))
+		_, err = io.CopyBuffer(to, copies.WithContext(ctx, in), make([]byte, bufferSize))
 		return err
 	}
 }

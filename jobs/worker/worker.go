@@ -194,7 +194,7 @@ func (w *Worker) carryOut(ctx context.Context, d *driver.Driver, r *runs.Run, i 
 		if err != nil {
 			return nil, err
 		}
-		s.Step = s.Step.Weighed(r.Operation(), r.Request, r.Cluster, results)
+		s.Step = s.Step.WithFigures(r.Operation(), r.Request, r.Cluster, results)
 	}
 
 	var exit executor.Exit

@@ -94,8 +94,8 @@ func (b *Bubble) answer(person, channel string, act func() (workspace.Ack, error
 	b.must(err)
 	synctest.Wait()
 	var texts []string
-	told := b.Slack.Ephemerals(person, channel)
-	for _, m := range told[min(before, len(told)):] {
+	notified := b.Slack.Ephemerals(person, channel)
+	for _, m := range notified[min(before, len(notified)):] {
 		texts = append(texts, m.Text())
 	}
 	if len(texts) == 0 {

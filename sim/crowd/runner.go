@@ -57,15 +57,15 @@ func (c *Crowd) Feed(ctx context.Context, t executor.Target, argv []string, _ io
 // Run implements executor.Runner.
 func (c *Crowd) Run(ctx context.Context, t executor.Target, cmd executor.Command, sink executor.Sink) (executor.Exit, error) {
 	linkDown := false
-	told := false
+	notified := false
 	for ctx.Err() == nil {
 		seen, changed, err := c.ask(t, cmd)
 		if linkDown != (err != nil) {
 			linkDown = err != nil
 			sink.Link(err)
 		}
-		if err == nil && seen.state != executor.NotBegun && seen.state != executor.Revoked && !told {
-			told = true
+		if err == nil && seen.state != executor.NotBegun && seen.state != executor.Revoked && !notified {
+			notified = true
 			cmd.Started = true
 			if err := sink.Started(); err != nil {
 				return executor.Exit{}, err

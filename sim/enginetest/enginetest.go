@@ -53,11 +53,11 @@ type Rig struct {
 
 // Parts are what one start of alsbot makes.
 type Parts struct {
-	Store  store.Store
-	Exec   *executor.Executor
-	Ledger *runs.Ledger
-	Engine *jobs.Engine
-	Upkeep *housekeeping.Housekeeper
+	Store       store.Store
+	Exec        *executor.Executor
+	Ledger      *runs.Ledger
+	Engine      *jobs.Engine
+	Housekeeper *housekeeping.Housekeeper
 }
 
 // Assemble puts the parts together on a store and runs them until halt. Close
@@ -76,16 +76,16 @@ func assemble(t *testing.T, o jobs.Options, ended func(runs.Run)) (p Parts, halt
 	if o.Runner == nil {
 		o.Runner = p.Exec
 	}
-	o.Ended = func(ctx context.Context, r runs.Run) { ended(r); p.Upkeep.Ended(ctx, r) }
+	o.Ended = func(ctx context.Context, r runs.Run) { ended(r); p.Housekeeper.Ended(ctx, r) }
 	var err error
 	if p.Engine, err = jobs.New(o); err != nil {
 		t.Fatal(err)
 	}
-	p.Upkeep = housekeeping.New(housekeeping.Options{Config: cfg, Store: st, Ledger: p.Ledger, Runner: o.Runner, Engine: p.Engine, Log: log})
+	p.Housekeeper = housekeeping.New(housekeeping.Options{Config: cfg, Store: st, Ledger: p.Ledger, Runner: o.Runner, Engine: p.Engine, Log: log})
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 2)
 	go func() { done <- p.Engine.Run(ctx) }()
-	go func() { done <- p.Upkeep.Run(ctx) }()
+	go func() { done <- p.Housekeeper.Run(ctx) }()
 	return p, func() error {
 		cancel()
 		return errors.Join(<-done, <-done)

@@ -37,7 +37,7 @@ func (g *Groups) Person(_ context.Context, user string, f access.Freshness) (acc
 	if p, ok := g.people[user]; ok {
 		return p, nil
 	}
-	return access.Person{Standing: access.FullMember}, nil
+	return access.Person{Membership: access.FullMember}, nil
 }
 
 // Closed implements access.Directory: every channel takes messages.

@@ -86,7 +86,7 @@ func readBackups(ctx context.Context, bot Bot, cl config.Cluster) (backups []Bac
 		return nil, err
 	}
 
-	standing := state.Standing(time.Now())
+	standing := state.BackupOverview(time.Now())
 	faults := []series.Fault{series.Failed, series.Suspect, series.Unloadable, series.OutOfReach, series.Overdue, series.Incomplete}
 	for _, s := range standing.Series {
 		backup := Backup{Name: s.Name, Host: s.Host, Copies: s.Copies(), Locations: len(cl.Backup.Fetch)}

@@ -122,8 +122,8 @@ func appendLines(path string, lines []string) error {
 
 // isTrusted reports whether the person's known_hosts has a key, or else has none for that host while the key was accepted earlier.
 func (v *Visit) isTrusted(key executor.HostKeyOf) bool {
-	wasAccepted := key.Standing == executor.Unknown && slices.Contains(v.Accepted, key.Line)
-	return key.Standing == executor.Trusted || wasAccepted
+	wasAccepted := key.Status == executor.Unknown && slices.Contains(v.Accepted, key.Line)
+	return key.Status == executor.Trusted || wasAccepted
 }
 
 // chooseKeys returns the trusted keys among those that a host offers, or else one key to ask about. isKnown says whether the person's ssh

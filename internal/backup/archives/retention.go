@@ -44,10 +44,10 @@ func DecidePruning(keep backups.Keep, onHost int, present, records []backups.Arc
 		switch {
 		case !isOnNode: // There is no file to remove.
 			decisions[id] = PruneDecision{Why: overall.Why}
-		case decisions[id].Go: // The file already expired among the node's own files.
-		case onNode.Go: // keep_on_host removes the file, and backup.keep decides whether the backup stays as copies.
-			decisions[id] = PruneDecision{Decision: overall, Leaves: !overall.Go}
-		case overall.Go: // Only keep_on_host still keeps the file.
+		case decisions[id].Remove: // The file already expired among the node's own files.
+		case onNode.Remove: // keep_on_host removes the file, and backup.keep decides whether the backup stays as copies.
+			decisions[id] = PruneDecision{Decision: overall, Leaves: !overall.Remove}
+		case overall.Remove: // Only keep_on_host still keeps the file.
 			decisions[id] = PruneDecision{Decision: onNode}
 		}
 	}

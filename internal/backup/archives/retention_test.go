@@ -57,7 +57,7 @@ func TestWhichFilesLeaveTheirHost(t *testing.T) {
 			var got []string
 			for _, a := range all {
 				switch decision := decisions[a.Run]; {
-				case decision.Go:
+				case decision.Remove:
 					got = append(got, "goes")
 				case decision.Leaves:
 					got = append(got, "leaves")

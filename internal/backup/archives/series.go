@@ -94,9 +94,9 @@ func IsUsable(a backups.Archive) bool {
 	return a.Good()
 }
 
-// Standing returns the word for a backup's state, whatever happened to the file on its node. That is the backup's verdict, unless
+// StateWord returns the word for a backup's state, whatever happened to the file on its node. That is the backup's verdict, unless
 // something such as a failed rehearsal overrides it.
-func Standing(a backups.Archive) string {
+func StateWord(a backups.Archive) string {
 	a.Seen = ""
 	return a.Word()
 }

@@ -63,7 +63,7 @@ func Dropped(c model.Cluster, host string) (dropped []backups.Archive) {
 
 	decisions := backups.Retain(c.Keep, withData, c.PlannedAt())
 	for _, archive := range SnapshotsOf(c, host) {
-		if decisions[archive.Run].Go && !hasFile(archive) {
+		if decisions[archive.Run].Remove && !hasFile(archive) {
 			dropped = append(dropped, archive)
 		}
 	}

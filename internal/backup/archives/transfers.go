@@ -52,9 +52,9 @@ func (ts Transfers) OriginProbes(c model.Cluster) (steps []model.Step) {
 	return steps
 }
 
-// CanCome reports whether the backup is available: it has a copy, or Probes or OriginProbes found its file intact. The host of another
+// IsAvailable reports whether the backup is available: it has a copy, or Probes or OriginProbes found its file intact. The host of another
 // cluster isn't asked, and is assumed to have the file.
-func (d Delivery) CanCome(c model.Cluster, rs model.Results) bool {
+func (d Delivery) IsAvailable(c model.Cluster, rs model.Results) bool {
 	if len(d.Archive.GoodCopies()) > 0 || d.Archive.Cluster != c.Name {
 		return true
 	}

@@ -26,7 +26,7 @@ func TestTheForecastAgreesWithRetention(t *testing.T) {
 			now = now.Add(every)
 			files = append(files, backups.Archive{Run: strconv.Itoa(i), Verdict: backups.Verified, Scheduled: true, At: now})
 			fates := backups.Retain(keep, files, now)
-			files = slices.DeleteFunc(files, func(a backups.Archive) bool { return fates[a.Run].Go })
+			files = slices.DeleteFunc(files, func(a backups.Archive) bool { return fates[a.Run].Remove })
 			most = max(most, len(files))
 		}
 		if got := generations(keep, every); got != most {

@@ -113,7 +113,7 @@ func (f *file) resume(ctx context.Context, sum io.Writer) (n int64, err error) {
 		return 0, explain(err)
 	}
 
-	content := Unhurried(ctx, reader{guard: f.guard, from: f.File})
+	content := WithContext(ctx, reader{guard: f.guard, from: f.File})
 	f.offset, err = io.CopyBuffer(sum, content, make([]byte, readBufferSize))
 	if err != nil {
 		return 0, explain(err)

@@ -71,11 +71,11 @@ func copyContent(ctx context.Context, cfg *config.Config, cluster config.Cluster
 		return 0, err
 	}
 	defer content.Close()
-	return io.CopyBuffer(w, Unhurried(ctx, content), make([]byte, readBufferSize))
+	return io.CopyBuffer(w, WithContext(ctx, content), make([]byte, readBufferSize))
 }
 
-// Unhurried returns a reader that reads from r until ctx ends, and then returns the context's error.
-func Unhurried(ctx context.Context, r io.Reader) io.Reader { return &contextReader{ctx: ctx, r: r} }
+// WithContext returns a reader that reads from r until ctx ends, and then returns the context's error.
+func WithContext(ctx context.Context, r io.Reader) io.Reader { return &contextReader{ctx: ctx, r: r} }
 
 // contextReader reads until ctx ends, and remembers the error that ended the reading. Callers need that error, because the decryption
 // would report it as damage.
@@ -107,7 +107,7 @@ func Compare(ctx context.Context, storage Storage, name string, c backups.Copy) 
 	defer f.Close()
 
 	sum := sha256.New()
-	n, err := io.CopyBuffer(sum, Unhurried(ctx, f), make([]byte, readBufferSize))
+	n, err := io.CopyBuffer(sum, WithContext(ctx, f), make([]byte, readBufferSize))
 	if err != nil {
 		return fmt.Errorf("reading %s: %w", c.Place, err)
 	}

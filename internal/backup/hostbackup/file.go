@@ -232,7 +232,7 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	}
 
 	for _, a := range candidates {
-		p.Series = append(p.Series, model.SeriesWork{Node: hostName, Part: a.Source.Lasting(), Backup: a.Run})
+		p.Series = append(p.Series, model.SeriesWork{Node: hostName, Part: a.Source.Identity(), Backup: a.Run})
 	}
 
 	keep := h.step(stepKeepFile, fileKeepScript, source.Part{}, into)

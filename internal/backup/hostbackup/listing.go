@@ -143,7 +143,7 @@ func (l *listing) remarkOnEndedDatabase(part source.Part) {
 		return
 	}
 
-	isInArchive := slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return work.Part.Archives(part.Container()) })
+	isInArchive := slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return work.Part.ArchivesServerIn(part.Container()) })
 	serverIsRetired := slices.ContainsFunc(l.servers, func(s server) bool { return s.retired && s.Includes(part) })
 	switch {
 	case isInArchive:
@@ -304,7 +304,7 @@ func (l *listing) fail(s source.Source, scopes []source.Part, why blocker) {
 
 // add adds a series, unless another source already added it. why is the zero value for a series that can be saved.
 func (l *listing) add(part source.Part, why blocker) {
-	isSameSeries := func(work model.SeriesWork) bool { return reflect.DeepEqual(work.Part.Lasting(), part.Lasting()) }
+	isSameSeries := func(work model.SeriesWork) bool { return reflect.DeepEqual(work.Part.Identity(), part.Identity()) }
 	if !slices.ContainsFunc(l.series, isSameSeries) {
 		l.series = append(l.series, model.SeriesWork{Node: l.host.host, Part: part, Blocker: why.why, Fix: why.fix})
 	}

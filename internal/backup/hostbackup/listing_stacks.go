@@ -188,7 +188,7 @@ func (l *listing) addStack(st *stack, s source.Source, lastServers []source.Stac
 	part := source.Part{Kind: source.Compose, Stack: st.name, Layout: source.Layout{Places: st.places, Project: st.project}}
 	part.Paths = l.outermostExistingPaths(st)
 	for _, path := range part.Paths {
-		l.claims = append(l.claims, claim{path, part.Lasting()})
+		l.claims = append(l.claims, claim{path, part.Identity()})
 	}
 
 	// A server that gets no dump this time stays in the record while its files are archived, its container exists or the stack is down.

@@ -178,10 +178,10 @@ func planMissing(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	fileSteps, fileCleanup := rp.planPlaces()
 	databaseSteps, databaseCleanup := rp.planDatabases()
 	for _, a := range expected.accepted {
-		rp.skip(a.Source.Lasting(), "", "somebody has accepted its loss")
+		rp.skip(a.Source.Identity(), "", "somebody has accepted its loss")
 	}
 	for _, a := range expected.unusable {
-		rp.refuse(a.Source.Lasting(), blocker{"none of its backups can be used, so it may be missing", archives.SeeBackups(c)})
+		rp.refuse(a.Source.Identity(), blocker{"none of its backups can be used, so it may be missing", archives.SeeBackups(c)})
 	}
 
 	if len(fileSteps)+len(databaseSteps) > 0 {

@@ -50,7 +50,7 @@ func (rp *restorePlan) planDatabases() (steps, cleanup []model.Step) {
 func (rp *restorePlan) bringDumps(requested []databaseLoad) (loads []databaseLoad, before, after []model.Step) {
 	available := map[string]archives.Delivery{}
 	for _, delivery := range rp.transfers(rp.cluster) {
-		if delivery.CanCome(rp.cluster, rp.results) {
+		if delivery.IsAvailable(rp.cluster, rp.results) {
 			available[delivery.Archive.Run] = delivery
 		}
 	}

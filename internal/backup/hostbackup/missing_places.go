@@ -176,7 +176,7 @@ func (b *batch) hasMemberAround(savedPath string) bool {
 
 // partWithPlaces returns the part that stands for some places of a backup in a plan's entry.
 func partWithPlaces(a backups.Archive, places ...source.Subtree) source.Part {
-	part := a.Source.Lasting()
+	part := a.Source.Identity()
 	part.Layout.Places = places
 	return part
 }

@@ -115,7 +115,7 @@ func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	}
 
 	t.planTransfers(&p, r, c, rs)
-	p.Series = []model.SeriesWork{{Node: t.hostRun.host, Part: t.backup.Source.Lasting(), Backup: t.backup.Run}}
+	p.Series = []model.SeriesWork{{Node: t.hostRun.host, Part: t.backup.Source.Identity(), Backup: t.backup.Run}}
 	if snapshot := archives.SnapshotOf(t.backup); snapshot != nil {
 		p.Series[0].Part.Snapshot = snapshot
 		p.Steps = []model.Step{readData(c, t.backup, t.hostRun.host)}
@@ -177,7 +177,7 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 				why = blocker{"its backup was adopted, and no schedule loads such a file", archives.TakeOneOnHosts(c)}
 			}
 
-			work := model.SeriesWork{Node: name, Part: part.Lasting(), Backup: a.Run, Blocker: why.why, Fix: why.fix}
+			work := model.SeriesWork{Node: name, Part: part.Identity(), Backup: a.Run, Blocker: why.why, Fix: why.fix}
 			switch snapshot := archives.SnapshotOf(a); {
 			case why.isSet(): // The series gets no step, and fails in the verdict.
 			case snapshot != nil:

@@ -544,7 +544,7 @@ func (rp *replacer) brief(r model.Request) {
 
 	p.Brief = model.Brief{What: "Replace " + where + " with " + originOf(c, a),
 		Risk: stops + " Data that is newer than the backup moves aside, and --undo puts it back.",
-		Extent: fmt.Sprintf("Backup %s: %s, %s old, with %s.", a.Run, archives.Standing(a), prose.Age(c.PlannedAt(), a.Taken()),
+		Extent: fmt.Sprintf("Backup %s: %s, %s old, with %s.", a.Run, archives.StateWord(a), prose.Age(c.PlannedAt(), a.Taken()),
 			cmp.Or(countEntries(p.Series), "no files"))}
 
 	p.Findings.Add(archives.WarnIfUnverified(a)...)

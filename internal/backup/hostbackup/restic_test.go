@@ -106,7 +106,7 @@ func (w *weeks) night(removes func(a backups.Archive, isDropped bool) bool) {
 	w.run(Take)
 	fates := backups.Retain(w.Keep, backups.OnNodes(w.History.Archives), w.Asked)
 	for i, a := range w.History.Archives {
-		if removes(a, fates[a.Run].Go) {
+		if removes(a, fates[a.Run].Remove) {
 			w.History.Archives[i].Gone = "removed"
 		}
 	}

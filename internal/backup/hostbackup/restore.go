@@ -282,7 +282,7 @@ func planWholeBackup(r model.Request, c model.Cluster, rs model.Results) (model.
 		return p, nil
 	}
 
-	p.Series = []model.SeriesWork{{Node: t.hostRun.host, Part: t.part.Lasting(), Backup: t.backup.Run}}
+	p.Series = []model.SeriesWork{{Node: t.hostRun.host, Part: t.part.Identity(), Backup: t.backup.Run}}
 	t.brief(&p, r, c)
 	destination := t.part
 	if !destination.Kind.HasServers() { // The script for paths takes the new directory where the others take a database.

@@ -20,9 +20,9 @@ func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 		p.Findings.Warn("Backup "+a.Run+" is from another server: "+a.File, model.Advice{})
 	}
 
-	proof, _ := a.Proof()
+	proof, _ := a.Assurance()
 	p.Brief = model.Brief{What: "Restore " + where + " from " + origin,
-		Extent: fmt.Sprintf("Backup %s: %s, %s old, %s.", a.Run, archives.Standing(a), prose.Age(c.PlannedAt(), a.Taken()),
+		Extent: fmt.Sprintf("Backup %s: %s, %s old, %s.", a.Run, archives.StateWord(a), prose.Age(c.PlannedAt(), a.Taken()),
 			prose.Size(archives.DataSize(a)))}
 	if proof == backups.ProofRestored {
 		p.Brief.Extent += " It has passed a rehearsal" + archives.WhatWasRead(a) + "."

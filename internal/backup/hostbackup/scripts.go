@@ -142,5 +142,5 @@ func (hr hostRun) lane(work []model.Step, parts ...source.Part) []model.Step {
 
 // stepOf returns the ID of the step that works on a part. The verb only begins the label: the key depends on the part's series alone.
 func stepOf(verb string, part source.Part) model.StepID {
-	return model.StepID{Key: "source:" + model.DigestOf(part.Lasting())[:12], Label: verb + " " + part.Name()}
+	return model.StepID{Key: "source:" + model.DigestOf(part.Identity())[:12], Label: verb + " " + part.Name()}
 }

@@ -312,5 +312,5 @@ func isIncremental(sources []source.Source, part source.Part) bool {
 func FileName(host, run string, part source.Part) string {
 	const maxSlugLength = 80
 	slug := archives.Slug(part.Name(), maxSlugLength)
-	return fmt.Sprintf("%s-%s-%.8s-%s%s", host, slug, model.DigestOf(part.Lasting()), run, part.Ending())
+	return fmt.Sprintf("%s-%s-%.8s-%s%s", host, slug, model.DigestOf(part.Identity()), run, part.Ending())
 }

@@ -322,9 +322,9 @@ func describeCounts(part source.Part, seen map[string]string) string {
 	return words
 }
 
-// Lacking returns the hosts on which a backup run left a series without a verified file, or without one of its paths.
+// HostsLackingBackup returns the hosts on which a backup run left a series without a verified file, or without one of its paths.
 // p and v are that run's plan and verdict.
-func Lacking(p model.Plan, v model.Verdict) (hosts []string) {
+func HostsLackingBackup(p model.Plan, v model.Verdict) (hosts []string) {
 	isSaved := map[seriesKey]bool{}
 	for _, a := range v.Archives {
 		isSaved[seriesKey{a.Node, a.File}] = a.Verdict == backups.Verified && !slices.ContainsFunc(a.Notes, failsSeries)

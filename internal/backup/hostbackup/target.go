@@ -204,7 +204,7 @@ func (t *target) planTransfers(p *model.Plan, r model.Request, c model.Cluster, 
 	candidates := transfersOf(r, c, t.backup, t.hostRun.host)
 	transfers := archives.Transfers{candidates[0]}
 	for _, accounts := range candidates[1:] {
-		if accounts.CanCome(c, rs) {
+		if accounts.IsAvailable(c, rs) {
 			transfers = append(transfers, accounts)
 			break
 		}

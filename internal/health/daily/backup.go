@@ -23,7 +23,7 @@ type backupTrouble struct{ headline, line string }
 // backupTrouble describes the worst fault of the cluster's backups. The texts name the affected series,
 // unless a single series stands for the whole cluster.
 func (d Day) backupTrouble(now time.Time) backupTrouble {
-	overview := d.Standing(now)
+	overview := d.BackupOverview(now)
 	fault, affected := overview.Worst()
 	standsAlone := len(affected) > 0 && overview.StandsAlone(affected[0])
 
@@ -65,7 +65,7 @@ var faultPhrases = map[series.Fault]backupTrouble{
 
 // failedBackup returns the series that stands for the whole cluster, if its newest backup failed or is suspect. Otherwise it returns nil.
 func (d Day) failedBackup(now time.Time) *series.State {
-	overview := d.Standing(now)
+	overview := d.BackupOverview(now)
 	failed := overview.With(series.Failed, series.Suspect)
 	if len(failed) > 0 && overview.StandsAlone(failed[0]) {
 		return &failed[0]
@@ -131,7 +131,7 @@ func (w *sectionWriter) describeGoodBackup(d Day, headline problem.Line, hasTrou
 		return ""
 	}
 
-	overview := d.Standing(w.now)
+	overview := d.BackupOverview(w.now)
 	if d.hasSeveralSeries() {
 		good := sumGoodSeries(overview)
 		text := fmt.Sprintf("%d of %d verified", good.count, len(d.Series))
@@ -186,7 +186,7 @@ func sharedBackups(clusters []judgedDay, now time.Time) string {
 			notSetUp++
 		default:
 			verified++
-			oldestOfSeries := sumGoodSeries(c.Standing(now)).oldest
+			oldestOfSeries := sumGoodSeries(c.BackupOverview(now)).oldest
 			oldest = slices.MinFunc([]time.Time{oldest, c.Backup.Taken(), oldestOfSeries}, time.Time.Compare)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 func (d Day) coverageLine(now time.Time) string {
 	var unsearched []string
 	for _, failure := range d.Coverage.Unsearched {
-		if !failure.IsUnreachable && !failure.NeedsYou(now) {
+		if !failure.IsUnreachable && !failure.NeedsAttention(now) {
 			unsearched = append(unsearched, failure.Host)
 		}
 	}

@@ -60,7 +60,7 @@ func (d Day) backupWords(now time.Time) string {
 
 // seriesWords sums up the backups of several series: "4 of 4 backups verified, the oldest 03:04 UTC, 1.2 GiB, 2 copies".
 func (d Day) seriesWords(now time.Time) string {
-	overview := d.Standing(now)
+	overview := d.BackupOverview(now)
 	good := sumGoodSeries(overview)
 	text := fmt.Sprintf("%d of %d backups verified", good.count, len(d.Series))
 	if good.count > 0 {
@@ -79,7 +79,7 @@ func (d Day) goodBackup(now time.Time) string {
 		text += ", restored in a rehearsal" + archives.WhatWasRead(*backup)
 	}
 
-	text += copiesWords(d.Standing(now).Copies(), d.Places)
+	text += copiesWords(d.BackupOverview(now).Copies(), d.Places)
 	if backup.Unseen() != "" { // alsbot can reach neither the archive nor a copy now.
 		text += ", out of reach"
 	}

@@ -174,7 +174,7 @@ func appendCount(clauses []string, count int, noun, suffix string) []string {
 
 // explains reports whether the cluster's section already accounts for a run that didn't succeed.
 func (c judgedDay) explains(r report.Run, now time.Time) bool {
-	for _, s := range c.Standing(now).With(series.Failed, series.Suspect, series.Incomplete) {
+	for _, s := range c.BackupOverview(now).With(series.Failed, series.Suspect, series.Incomplete) {
 		if s.Run == r.ID {
 			return true
 		}

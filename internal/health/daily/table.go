@@ -35,7 +35,7 @@ func (d Report) table() [][]string {
 // backupCells returns the cluster's cells in the columns BACKUP, COPIES and SIZE of the report's table.
 func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 	lastGood := d.Backup
-	overview := d.Standing(now)
+	overview := d.BackupOverview(now)
 	fault, _ := overview.Worst()
 	if !d.HasBackups() {
 		return fault.String(), "", ""
@@ -44,7 +44,7 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 		return "none", "", ""
 	}
 
-	proof, _ := lastGood.Proof()
+	proof, _ := lastGood.Assurance()
 	backup = prose.Age(now, cmp.Or(lastGood.Begun, lastGood.At)) + ", " + string(proof)
 	size = prose.Size(archives.DataSize(*lastGood))
 	if lastGood.LeftOut() != "" { // The export was asked to exclude something.

@@ -96,7 +96,7 @@ func TestAllScreensAgreeOnBackups(t *testing.T) {
 	for layout, cases := range map[string][]backupCase{"als": backupCases("", "unrehearsed"), "one": ofHosts, "several": ofHosts} {
 		for _, one := range cases {
 			c := one.cluster(layout, now)
-			fault, _ := c.Standing(now).Worst()
+			fault, _ := c.BackupOverview(now).Worst()
 			daily := daily.Report{From: now.Add(-24 * time.Hour), To: now, Clusters: []daily.Day{{Cluster: c}}}
 			row := daily.Verdict().Table[1]
 			for screen, isHealthy := range map[string]bool{

@@ -198,7 +198,7 @@ func (s *search) findUnprotected() {
 	}
 
 	for _, failure := range s.Coverage.Unsearched {
-		if failure.NeedsYou(s.Now) {
+		if failure.NeedsAttention(s.Now) {
 			p := s.add(Unsearched, failure.Host, "", Words{
 				Text:   failure.Host + " can't be searched for data without a backup: " + failure.Why,
 				Next:   s.command("backups"),

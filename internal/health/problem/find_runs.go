@@ -102,7 +102,7 @@ func (s *search) addItem(kind Kind, name string, item machine.ShownItem) *Proble
 	// The statement about the item depends only on the other items of its own node.
 	nodeItems := s.Items
 	nodeItems.Items = s.itemsByNode[item.Node]
-	statement := nodeItems.Say(item)[0]
+	statement := nodeItems.StatementsOf(item)[0]
 
 	p := s.add(kind, item.Node, name, wordsOf(statement))
 	p.Since = item.Since
@@ -140,7 +140,7 @@ func joinItems(l List, problems []Problem) Words {
 	}
 
 	var words []Words
-	for _, statement := range l.Facts.Items.Say(items...) {
+	for _, statement := range l.Facts.Items.StatementsOf(items...) {
 		words = append(words, wordsOf(statement))
 	}
 

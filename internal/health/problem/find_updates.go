@@ -73,7 +73,7 @@ func (s *search) findPatches() {
 
 // findOSUpdates adds the problems of the operating system: missing security updates, unsupported releases, held updates, and reboots.
 func (s *search) findOSUpdates() {
-	for _, statement := range s.OS.Items.Say(s.missingUpdates()...) {
+	for _, statement := range s.OS.Items.StatementsOf(s.missingUpdates()...) {
 		w := wordsOf(statement)
 		w.Critical = true
 		p := s.add(Updates, "", "", w)

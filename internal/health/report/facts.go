@@ -173,7 +173,7 @@ func (c Cluster) contactFacts(now time.Time) problem.Contact {
 // backupFacts returns what the list of problems needs to know of the cluster's backups.
 func (c Cluster) backupFacts(now time.Time) problem.Backups {
 	facts := problem.Backups{
-		Overview:    c.Standing(now),
+		Overview:    c.BackupOverview(now),
 		Take:        c.BackUp(),
 		Places:      c.Places,
 		IsUndecided: c.Undecided,

@@ -15,8 +15,8 @@ import (
 
 // This file reads a cluster's backups, and hands them to package series, which judges them.
 
-// Standing returns the state of all the cluster's backup series. Every screen prints this value.
-func (c Cluster) Standing(now time.Time) series.Overview {
+// BackupOverview returns the state of all the cluster's backup series. Every screen prints this value.
+func (c Cluster) BackupOverview(now time.Time) series.Overview {
 	overview := series.Overview{Series: slices.Clone(c.Series), Now: now, Limit: c.Limit, Lacks: c.HasBackups() && c.Backup == nil}
 
 	// Plain hosts that should have backups, but have no series yet, are judged as a whole, like ALS.
@@ -165,8 +165,8 @@ func (c *Cluster) chooseBackup(now time.Time) {
 		}
 	}
 
-	// This has to come second, because Standing depends on the newest backup.
-	for _, state := range c.Standing(now).With(series.Overdue) {
+	// This has to come second, because BackupOverview depends on the newest backup.
+	for _, state := range c.BackupOverview(now).With(series.Overdue) {
 		if state.Good != nil {
 			c.Backup = state.Good
 			return

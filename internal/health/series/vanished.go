@@ -174,7 +174,7 @@ func vanished(round, lastBackups []backups.Archive) (gone []backups.Archive) {
 
 		// While a stack's server is stopped, the stack's archive contains that server's data.
 		if stack, ok := stacks[stackKey{backup.Node, backup.Source.Stack}]; ok {
-			if stack.Verdict == backups.Failed || stack.Source.Archives(backup.Source.Container()) {
+			if stack.Verdict == backups.Failed || stack.Source.ArchivesServerIn(backup.Source.Container()) {
 				continue
 			}
 		}

@@ -171,9 +171,9 @@ func (obs Observation) Restartable(rules Rules, never Patterns) (units []string)
 }
 
 // RestartsFor returns the restarts that are due on a host for the sites in next.LostSites. A service gets only one such restart.
-// The observation must be from PrecheckCommand with AllSites. A service that is younger than underWay may still be starting, so it
+// The observation must be from PrecheckCommand with AllSites. A service that is younger than inProgress may still be starting, so it
 // is restarted only for an error, or at the last chance.
-func (w *Watch) RestartsFor(next Next, host string, obs Observation, underWay time.Duration) (due []Revival) {
+func (w *Watch) RestartsFor(next Next, host string, obs Observation, inProgress time.Duration) (due []Revival) {
 	risks := obs.RestartRisks(w.Rules)
 	alreadyRestarted := slices.Concat(w.RestartedBefore, Revived(w.Check.Revivals))
 	for _, loss := range next.LostSites {
@@ -182,7 +182,7 @@ func (w *Watch) RestartsFor(next Next, host string, obs Observation, underWay ti
 			continue
 		}
 
-		mayBeStarting := obs.Unit(unit).age <= underWay
+		mayBeStarting := obs.Unit(unit).age <= inProgress
 		if !mayBeStarting || loss.IsError() || next.IsLastChance {
 			due = append(due, Revival{Host: host, Loss: loss, Service: unit})
 		}

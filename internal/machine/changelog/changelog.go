@@ -149,9 +149,9 @@ func Union(lists ...[]string) (ids []string) {
 	return ids
 }
 
-// Words says what the changelog names, as the rest of a sentence whose subject is the changelog: "names 5 CVEs: CVE-2026-1234, …".
+// Describe says what the changelog names, as the rest of a sentence whose subject is the changelog: "names 5 CVEs: CVE-2026-1234, …".
 // It lists at most maxIDs IDs.
-func (f Fixes) Words(maxIDs int) string {
+func (f Fixes) Describe(maxIDs int) string {
 	switch {
 	case f.Read.IsZero():
 		return "isn't read yet"

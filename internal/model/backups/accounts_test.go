@@ -38,7 +38,7 @@ func TestWhichRolesStayWithADump(t *testing.T) {
 
 		var removed []string
 		for _, a := range all {
-			if decisions[a.Run].Go {
+			if decisions[a.Run].Remove {
 				removed = append(removed, a.Run)
 			}
 		}

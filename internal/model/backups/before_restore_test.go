@@ -34,7 +34,7 @@ func TestAnExportBeforeARestoreReplacesNoBackup(t *testing.T) {
 		{"secondtry", 100 * day, false},
 	} {
 		fate := backups.Retain(backups.Keep{Last: 1}, all, start.Add(tt.after))[tt.id]
-		if fate.Go != tt.goes {
+		if fate.Remove != tt.goes {
 			t.Errorf("%s after %s: %+v", tt.id, tt.after, fate)
 		}
 	}

@@ -28,7 +28,7 @@ func TestFoldersThatComeAndGoKeepOnlyTheirLastArchives(t *testing.T) {
 		kept = nil
 		fates := Retain(Keep{Daily: 3}, all, now)
 		for _, a := range all {
-			if !fates[a.Run].Go {
+			if !fates[a.Run].Remove {
 				kept = append(kept, a)
 			}
 		}

@@ -18,7 +18,7 @@ func RetainOnHost(count int, archives []Archive, now time.Time) map[string]Decis
 
 	decisions := Retain(Keep{Last: count}, asScheduled, now)
 	for _, archive := range archives {
-		if !decisions[archive.Run].Go {
+		if !decisions[archive.Run].Remove {
 			continue
 		}
 

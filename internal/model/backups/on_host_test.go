@@ -27,7 +27,7 @@ func TestKeepOnHostSparesWhatRetentionNeverRemoves(t *testing.T) {
 	} {
 		old, newest := export("old", 1000*time.Hour), export("newest", time.Hour)
 		change(&old, &newest)
-		if fates := backups.RetainOnHost(1, []backups.Archive{old, newest}, now); fates["old"].Go != (name == "") || fates["newest"].Go {
+		if fates := backups.RetainOnHost(1, []backups.Archive{old, newest}, now); fates["old"].Remove != (name == "") || fates["newest"].Remove {
 			t.Errorf("%q: %+v", name, fates)
 		}
 	}

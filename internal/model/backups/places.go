@@ -229,8 +229,8 @@ const (
 	ProofRestored Assurance = "restored" // A rehearsal restored the archive.
 )
 
-// Proof returns how far it is proven that the archive can be used, and the time of the last such proof. That is zero for ProofListed.
-func (a Archive) Proof() (Assurance, time.Time) {
+// Assurance returns how far it is proven that the archive can be used, and the time of the last such proof. That is zero for ProofListed.
+func (a Archive) Assurance() (Assurance, time.Time) {
 	if !a.Restored.IsZero() && !a.FailedRehearsal() {
 		return ProofRestored, a.Restored
 	}

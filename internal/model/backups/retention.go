@@ -124,8 +124,8 @@ const suspectStay = 7 * 24 * time.Hour
 
 // Decision is what retention decides about an archive, and why.
 type Decision struct {
-	Go  bool   // Go is true if the archive is to be removed.
-	Why string // Why names the rule that keeps the archive, if it stays.
+	Remove bool   // Remove is true if the archive is to be removed.
+	Why    string // Why names the rule that keeps the archive, if it stays.
 }
 
 // Retain decides which archives stay. The caller passes only archives that are
@@ -187,7 +187,7 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Decision {
 	keepLastAdopted(archives, now, decisions)
 	keepLastWithLost(archives, decisions)
 	for _, archive := range archives {
-		if archive.Held && decisions[archive.Run].Go { // A held archive stays. It still counted for the other rules.
+		if archive.Held && decisions[archive.Run].Remove { // A held archive stays. It still counted for the other rules.
 			decisions[archive.Run] = Decision{Why: "needed by an open run, or to repeat or undo the last import"}
 		}
 	}
@@ -216,7 +216,7 @@ func keepLastAdopted(archives []Archive, now time.Time, decisions map[string]Dec
 	}
 
 	for _, archive := range newest {
-		if decisions[archive.Run].Go && now.Sub(archive.AdoptedAt) < adoptedStay {
+		if decisions[archive.Run].Remove && now.Sub(archive.AdoptedAt) < adoptedStay {
 			decisions[archive.Run] = Decision{Why: "the last from before the recovery"}
 		}
 	}
@@ -235,7 +235,7 @@ func keepLastWithLost(archives []Archive, decisions map[string]Decision) {
 
 	for _, archive := range newest {
 		for _, folder := range archive.Source.Layout.Lost() {
-			if decisions[folder.Lost.Backup].Go {
+			if decisions[folder.Lost.Backup].Remove {
 				decisions[folder.Lost.Backup] = Decision{Why: "the last with " + folder.Name()}
 			}
 		}
@@ -253,14 +253,14 @@ func keepAccounts(archives []Archive, decisions map[string]Decision) {
 	isNeeded := map[serverInRun]bool{}
 	for _, archive := range archives {
 		isDatabase := archive.Source != nil && archive.Source.Database != ""
-		if isDatabase && !decisions[archive.Run].Go {
+		if isDatabase && !decisions[archive.Run].Remove {
 			isNeeded[keyOf(archive)] = true
 		}
 	}
 
 	for _, archive := range archives {
 		isAccounts := archive.Source != nil && archive.Source.Accounts
-		if isAccounts && decisions[archive.Run].Go && isNeeded[keyOf(archive)] {
+		if isAccounts && decisions[archive.Run].Remove && isNeeded[keyOf(archive)] {
 			decisions[archive.Run] = Decision{Why: "needed to restore a database of its run"}
 		}
 	}
@@ -270,7 +270,7 @@ func keepAccounts(archives []Archive, decisions map[string]Decision) {
 // and can be relied on.
 func Successor(removed Archive, archives []Archive, decisions map[string]Decision) (successor Archive, found bool) {
 	for _, archive := range archives {
-		if archive.Series() != removed.Series() || decisions[archive.Run].Go {
+		if archive.Series() != removed.Series() || decisions[archive.Run].Remove {
 			continue
 		}
 
@@ -432,7 +432,7 @@ func decideUnclaimed(archive Archive, now time.Time) Decision {
 	case archive.isJustRequested(now):
 		return Decision{Why: justRequested}
 	}
-	return Decision{Go: true}
+	return Decision{Remove: true}
 }
 
 // decideSuspect decides about a suspect archive. withinStart is the time after which Keep.Within keeps everything, and withinReason
@@ -446,14 +446,14 @@ func decideSuspect(archive Archive, now, withinStart time.Time, withinReason str
 	case archive.Taken().After(withinStart):
 		return Decision{Why: "suspect, " + withinReason}
 	}
-	return Decision{Go: true}
+	return Decision{Remove: true}
 }
 
 // Prunable reports whether retention would remove any archive, according to the records. A prune, which checks the nodes, may find
 // fewer archives.
 func Prunable(keep Keep, archives []Archive, now time.Time) bool {
 	for _, decision := range Retain(keep, OnNodes(archives), now) {
-		if decision.Go {
+		if decision.Remove {
 			return true
 		}
 	}

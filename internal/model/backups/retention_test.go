@@ -114,7 +114,7 @@ func TestRetain(t *testing.T) {
 			var got []string
 			for _, a := range tt.list {
 				word := fates[a.Run].Why
-				if fates[a.Run].Go {
+				if fates[a.Run].Remove {
 					word = "GOES"
 				}
 				got = append(got, word)
@@ -158,11 +158,11 @@ func TestRetainOverDaylightSaving(t *testing.T) {
 		fates := backups.Retain(backups.Keep{Daily: 7}, list, list[6].At)
 		stay := 0
 		for _, f := range fates {
-			if !f.Go {
+			if !f.Remove {
 				stay++
 			}
 		}
-		if stay != len(days) || stay < 6 || fates[list[6].Run].Go {
+		if stay != len(days) || stay < 6 || fates[list[6].Run].Remove {
 			t.Errorf("from %s: %d of 7 nights stay, on %d days", first, stay, len(days))
 		}
 	}
@@ -173,7 +173,7 @@ func TestRetainOverDaylightSaving(t *testing.T) {
 	}
 	stay := 0
 	for _, f := range backups.Retain(backups.Keep{Daily: 400}, list, list[399].At) {
-		if !f.Go {
+		if !f.Remove {
 			stay++
 		}
 	}
@@ -215,7 +215,7 @@ func FuzzRetain(f *testing.F) {
 		keep := backups.Keep{Last: int(last % 9), Daily: int(daily % 40), Weekly: int(weekly % 20), Monthly: int(monthly % 20), Within: [4]int{2: int(within)}}
 		list := anyArchives(rand.New(rand.NewPCG(seed, 1)), now)
 		fates := backups.Retain(keep, list, now)
-		left := slices.DeleteFunc(slices.Clone(list), func(a backups.Archive) bool { return fates[a.Run].Go })
+		left := slices.DeleteFunc(slices.Clone(list), func(a backups.Archive) bool { return fates[a.Run].Remove })
 		standsFor := func(a backups.Archive) string { return a.Operation + a.Node + a.Contents }
 		newest := map[string]backups.Archive{}
 		for _, a := range list {
@@ -227,11 +227,11 @@ func FuzzRetain(f *testing.F) {
 			fate, ok := fates[a.Run]
 			last := newest[standsFor(a)]
 			switch {
-			case !ok || fate.Go == (fate.Why != ""):
+			case !ok || fate.Remove == (fate.Why != ""):
 				t.Fatalf("%s: the fate of %+v is %+v", keep, a, fate)
-			case fate.Go && (a.Path == "/mnt/nas/mine.tgz" || a.Begun.After(now) || a.Seen != "" && a.Seen != backups.Sound || keep == backups.Keep{}):
+			case fate.Remove && (a.Path == "/mnt/nas/mine.tgz" || a.Begun.After(now) || a.Seen != "" && a.Seen != backups.Sound || keep == backups.Keep{}):
 				t.Fatalf("%s: %+v goes", keep, a)
-			case fate.Go && !last.Begun.After(a.Begun) && last.Begun != a.Begun:
+			case fate.Remove && !last.Begun.After(a.Begun) && last.Begun != a.Begun:
 				t.Fatalf("%s: %+v goes, and no later one is verified", keep, a)
 			}
 		}
@@ -241,7 +241,7 @@ func FuzzRetain(f *testing.F) {
 			}
 		}
 		for run, fate := range backups.Retain(keep, left, now) {
-			if fate.Go {
+			if fate.Remove {
 				t.Fatalf("%s: %s goes only the second time", keep, run)
 			}
 		}
@@ -260,7 +260,7 @@ func TestDumpsOfAllNodesStay(t *testing.T) {
 		}
 	}
 	for id, fate := range backups.Retain(backups.Keep{Daily: 7}, all, now) {
-		if fate.Go {
+		if fate.Remove {
 			t.Errorf("daily: 7 removes %s", id)
 		}
 	}
@@ -288,7 +288,7 @@ func TestAnArchiveThatLacksAPathReplacesNoneThatHasIt(t *testing.T) {
 	fates := backups.Retain(backups.Keep{Daily: 2}, all, all[5].At.AddDate(0, 1, 0))
 	var staying []int
 	for i, a := range all {
-		if !fates[a.Run].Go {
+		if !fates[a.Run].Remove {
 			staying = append(staying, i)
 		}
 	}
@@ -311,7 +311,7 @@ func TestRetentionOfAdoptedArchives(t *testing.T) {
 		}
 		fates := backups.Retain(backups.Keep{Last: 1}, all, now)
 		for i, a := range all {
-			if !fates[a.Run].Go {
+			if !fates[a.Run].Remove {
 				days += fmt.Sprint(i)
 			}
 		}

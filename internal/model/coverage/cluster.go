@@ -27,8 +27,8 @@ type UnsearchedHost struct {
 	Since         time.Time
 }
 
-// NeedsYou reports whether a person has to act, because the host answers and its surveys have been failing for a day.
-func (h UnsearchedHost) NeedsYou(now time.Time) bool {
+// NeedsAttention reports whether a person has to act, because the host answers and its surveys have been failing for a day.
+func (h UnsearchedHost) NeedsAttention(now time.Time) bool {
 	return !h.Since.IsZero() && now.Sub(h.Since) >= maxUnsearched
 }
 
@@ -97,7 +97,7 @@ func (f Find) hostsOfSource(clusterSize int) []string {
 // rank orders finds, the lowest first: running databases, then finds that are too new to have a date, then all others.
 func (f Find) rank() int {
 	switch {
-	case f.IsLasting():
+	case f.HasRunningDatabase():
 		return 0
 	case f.Since.IsZero():
 		return 1

@@ -27,8 +27,8 @@ type Find struct {
 // maxUnsearched is how long a host may be unsearchable before that needs a person.
 const maxUnsearched = 24 * time.Hour
 
-// IsLasting reports whether the find is a running database server, or a stack that contains one.
-func (f Find) IsLasting() bool {
+// HasRunningDatabase reports whether the find is a running database server, or a stack that contains one.
+func (f Find) HasRunningDatabase() bool {
 	isRunningDatabase := f.Kind == Database && !f.IsStopped
 	return isRunningDatabase || f.hasDatabase
 }
@@ -251,7 +251,7 @@ func joinStacks(finds []Find) (joined []Find) {
 
 		stack := &joined[indexOfStack[f.Stack]]
 		stack.takeNewerDate(f.Since)
-		stack.hasDatabase = stack.hasDatabase || f.IsLasting()
+		stack.hasDatabase = stack.hasDatabase || f.HasRunningDatabase()
 	}
 
 	return joined

@@ -110,8 +110,8 @@ type Part struct {
 	Snapshot *Snapshot `json:"snapshot,omitempty"`
 }
 
-// Lasting returns the part without the fields that may change from one backup of its series to the next. The rest identifies the series.
-func (p Part) Lasting() Part {
+// Identity returns the part without the fields that may change from one backup of its series to the next. The rest identifies the series.
+func (p Part) Identity() Part {
 	if p.Kind == Compose {
 		return Part{Kind: Compose, Stack: p.Stack}
 	}

@@ -71,7 +71,7 @@ var stackPattern = regexp.MustCompile(`^stack [^/]+$`)
 // IsStackPattern reports whether an `exclude` pattern is about whole stacks, and not about files.
 func IsStackPattern(pattern string) bool { return stackPattern.MatchString(pattern) }
 
-// Archives reports whether a stack's backup contains the files of a container's database server in the place of a dump.
-func (p Part) Archives(container string) bool {
+// ArchivesServerIn reports whether a stack's backup contains the files of a container's database server in the place of a dump.
+func (p Part) ArchivesServerIn(container string) bool {
 	return slices.ContainsFunc(p.Layout.Project.Servers, func(s StackServer) bool { return s.Container == container && s.IsArchived })
 }

@@ -22,8 +22,8 @@ import (
 	"alsbot/store"
 )
 
-// Call says whether and about what people are notified when a run ends.
-type Call struct {
+// Decision says whether and about what people are notified when a run ends.
+type Decision struct {
 	// About is the run that they are notified of. After an automatic undo, that is the patch.
 	About *runs.Run
 	// Waits is true if they aren't notified yet, because alsbot is repairing by itself, or is going to try a copy again.
@@ -44,43 +44,43 @@ func IsRepairStep(r runs.Run) bool {
 
 // After decides whether the end of a run that just ended is escalated. That happens if an unattended change failed for a new reason, and
 // when the automatic repair of a patch is over.
-func After(tx store.Tx, r *runs.Run) (Call, error) {
+func After(tx store.Tx, r *runs.Run) (Decision, error) {
 	if IsRepairStep(*r) {
 		patch, found, err := runs.Get(tx, r.After)
 		if err != nil {
-			return Call{}, err
+			return Decision{}, err
 		}
 		if found {
-			return Call{About: &patch, Waits: !patch.Repair.Over, Due: patch.Repair.Over}, nil
+			return Decision{About: &patch, Waits: !patch.Repair.Over, Due: patch.Repair.Over}, nil
 		}
 	}
 
 	isTriedAgain := followup.IsCatchUp(*r) && r.State != runs.Lost
 	if r.Repair.InProgress() || isTriedAgain {
-		return Call{About: r, Waits: true}, nil
+		return Decision{About: r, Waits: true}, nil
 	}
 
 	// A sequence has its own alarm for a later cluster whose run never began.
 	isLaterMemberOfNight := r.Sequence != nil && r.Sequence.Unattended && !r.Sequence.At.IsZero()
 	if isLaterMemberOfNight && r.Started.IsZero() {
-		return Call{About: r}, nil
+		return Decision{About: r}, nil
 	}
 
 	isChange := slices.Contains([]model.Effect{model.Change, model.Restart, model.Destroy}, r.Effect) && !r.Request.Dry
 	isFailedChange := isChange && !r.OnGroup() && hasFailed(*r)
 	if !isFailedChange || !isUnattended(*r) {
-		return Call{About: r}, nil
+		return Decision{About: r}, nil
 	}
 
 	repeats, err := repeatsFailure(tx, *r)
 	if err != nil {
-		return Call{}, err
+		return Decision{}, err
 	}
-	return Call{About: r, Waits: repeats && followup.IsCopy(*r), Due: !repeats}, nil
+	return Decision{About: r, Waits: repeats && followup.IsCopy(*r), Due: !repeats}, nil
 }
 
-// IsMadeByMember reports whether the run at which a sequence stopped escalates its own failure, now or after its repair.
-func IsMadeByMember(tx store.Tx, sequence runs.Run) (bool, error) {
+// IsLeftToMember reports whether the run at which a sequence stopped escalates its own failure, now or after its repair.
+func IsLeftToMember(tx store.Tx, sequence runs.Run) (bool, error) {
 	isStoppedSequence := sequence.IsSequence() && sequence.Turn() < len(sequence.Members)
 	if !isStoppedSequence {
 		return false, nil

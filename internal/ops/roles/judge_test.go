@@ -28,7 +28,7 @@ func TestFallen(t *testing.T) {
 		d, err := opstest.Execute(t, opstest.Cluster(), tt.text, opstest.Kato{"core$ kato status": {Output: opstest.AllRunning}, opstest.HistoryCommand: {Output: opstest.HistoryBefore}, "core$ kato restart dea --node 10.0.0.12": {}, "core$ kato restart dea --node 10.0.0.13": {},
 			"core$ kato stop dea --node 10.0.0.12": {}, "core$ kato stop dea --node 10.0.0.13": {}, "core$ kato restart router": {}})
 		opstest.Must(t, err)
-		got, err := probe.Fallen(opstest.Cluster(), d.Plan, model.Results{{Key: "roles", Exit: tt.exit, Output: []byte(tt.status)}})
+		got, err := probe.RolesDownAgain(opstest.Cluster(), d.Plan, model.Results{{Key: "roles", Exit: tt.exit, Output: []byte(tt.status)}})
 		if got != tt.want || err != nil != (tt.exit != 0) {
 			t.Errorf("%s: %q, not %q", tt.text, got, tt.want)
 		}

@@ -35,7 +35,7 @@ func itemsOf(c model.Cluster) openitem.List {
 func withItems(v model.Verdict, items openitem.List) model.Verdict {
 	statements := items.Unplanned().Statements()
 	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Problem }); i >= 0 {
-		risks := items.Hazardous().Statements()
+		risks := items.WithRestartRisks().Statements()
 		v.Concern = v.Concern || len(risks) > 0
 		v.Next = adviseOnItems(v.Next, items, statements[i], risks)
 	}

@@ -198,7 +198,7 @@ func (h listedHost) workingRow(c model.Cluster) model.Line {
 
 	_, isLeftOut := h.findItem(machine.LeftOut)
 	_, hasLeak := h.findItem(machine.LeakingPin)
-	hasRestartRisk := len(h.items.Hazardous().Items) > 0
+	hasRestartRisk := len(h.items.WithRestartRisks().Items) > 0
 	needsPerson := isLeftOut || hasLeak || hasRestartRisk
 	return model.Line{Icon: model.IconWarn, Head: h.name, Text: h.workingText(c) + "; " + strings.Join(warnings, ", "), Wrong: needsPerson}
 }

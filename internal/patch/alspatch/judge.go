@@ -180,7 +180,7 @@ func partialResult(p model.Plan, missing []state.Miss, restarts probe.Restarts) 
 	}
 
 	// It is certain that nothing restarted only if the processes of every role were seen.
-	if len(restarts.Same) > 0 && len(restarts.Unseen) == 0 {
+	if len(restarts.Same) > 0 && len(restarts.Unknown) == 0 {
 		return text + "Nothing was restarted"
 	}
 	return text

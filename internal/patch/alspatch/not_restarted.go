@@ -130,8 +130,8 @@ func OldCodeAfter(c model.Cluster, before []model.OldCode, run string, started t
 	return records
 }
 
-// Patches reports whether a step runs a patch command of kato.
-func Patches(s model.Step) bool {
+// IsPatchStep reports whether a step runs a patch command of kato.
+func IsPatchStep(s model.Step) bool {
 	return s.ResultKey() == stepPatch.Key || strings.HasPrefix(s.ResultKey(), stepPatch.Key+":")
 }
 

@@ -128,7 +128,7 @@ func changelogsAreReadFromTheDebs(t *testing.T, b *hostbed.Bed, n *hostbed.Node)
 	} {
 		fixes := changelogOf(t, n, r, c.name)
 		days := ageOf(fixes)
-		if got := fixes.Words(2); got != c.words || days != c.days || fixes.Failures > 0 {
+		if got := fixes.Describe(2); got != c.words || days != c.days || fixes.Failures > 0 {
 			t.Errorf("the changelog of %s %s, and is %d days old; want %q and %d days", c.name, got, days, c.words, c.days)
 		}
 	}

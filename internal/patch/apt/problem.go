@@ -29,8 +29,8 @@ const (
 	unreadable  = "unreadable"
 )
 
-// IsOfTheNode reports whether the node answers, but its apt doesn't work. It is false for a problem with only the planned versions.
-func (b Blocker) IsOfTheNode() bool {
+// IsAptFailure reports whether the node answers, but its apt doesn't work. It is false for a problem with only the planned versions.
+func (b Blocker) IsAptFailure() bool {
 	return slices.Contains([]string{unanswered, "no-apt", "sudo", "dpkg", "interrupted", "reinstall", "unremoved", "refresh", "simulation",
 		"refreshing", "lock", "full", "download", "next-release"}, b.Kind)
 }
@@ -48,8 +48,8 @@ func (b Blocker) MayPass() bool {
 	return slices.Contains([]string{unanswered, "refresh", "refreshing", "lock"}, b.Kind)
 }
 
-// IsOfTheMirror reports whether the package lists couldn't be refreshed.
-func (b Blocker) IsOfTheMirror() bool { return b.Kind == "refresh" }
+// IsRefreshFailure reports whether the package lists couldn't be refreshed.
+func (b Blocker) IsRefreshFailure() bool { return b.Kind == "refresh" }
 
 // debDirectory matches the directory of a deb, which would push the cause out of a quotation.
 var debDirectory = regexp.MustCompile(` /\S*/`)

@@ -95,7 +95,7 @@ const (
 type Process struct {
 	Began         time.Time // Began is the start of the oldest.
 	RunsReplaced  bool      // RunsReplaced is true if they run a file of the package that has been replaced.
-	Place         ProcessOwner
+	Owner         ProcessOwner
 	Unit, Command string
 	Job           bool     // Job is true for an interpreter whose unit ends by itself.
 	Code          []string // Code contains the file names of the program, and of its libraries that are interpreters.
@@ -185,7 +185,7 @@ func processOf(line string) (_ Process, ok bool) {
 	return Process{
 		Began:        timeOf(fields[0]),
 		RunsReplaced: fields[1] != "0",
-		Place:        ProcessOwner(fields[2]),
+		Owner:        ProcessOwner(fields[2]),
 		Unit:         printed.Printable(fields[3], 100),
 		Command:      printed.Printable(fields[4], 20),
 		Code:         fields[5:],

@@ -59,10 +59,10 @@ type Statement struct {
 }
 
 // Statements returns a statement for each set of nodes that have the same item. The most urgent is first, and work in progress is last.
-func (l List) Statements() []Statement { return l.Say(l.Sorted()...) }
+func (l List) Statements() []Statement { return l.StatementsOf(l.Sorted()...) }
 
-// Say is Statements for some of the list's items, in their given order.
-func (l List) Say(items ...machine.ShownItem) []Statement {
+// StatementsOf is Statements for some of the list's items, in their given order.
+func (l List) StatementsOf(items ...machine.ShownItem) []Statement {
 	var keys []groupKey
 	groups := map[groupKey][]machine.ShownItem{}
 	for _, item := range items {

@@ -124,7 +124,7 @@ func (l List) describeRestartRisk(s *Statement, g group) {
 	s.Advice = fix.And(s.Advice)
 }
 
-// Hazardous returns the list with only the items that stay open because of a restart risk.
-func (l List) Hazardous() List {
+// WithRestartRisks returns the list with only the items that stay open because of a restart risk.
+func (l List) WithRestartRisks() List {
 	return l.Where(func(item machine.ShownItem) bool { return item.RestartRisk != nil })
 }

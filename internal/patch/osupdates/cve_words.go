@@ -38,7 +38,7 @@ func (a fixAnswer) causeClause() string {
 // users returns the names of the services and processes that run or may run older code, sorted and each once.
 func (a fixAnswer) users() (names []string) {
 	for _, p := range a.In {
-		hasUnit := p.Unit != "-" && slices.Contains([]apt.ProcessOwner{apt.InService, apt.InSession, apt.InMachine}, p.Place)
+		hasUnit := p.Unit != "-" && slices.Contains([]apt.ProcessOwner{apt.InService, apt.InSession, apt.InMachine}, p.Owner)
 		switch {
 		case isService(p), isUserManager(p):
 			names = append(names, baseline.Short(p.Unit))
@@ -64,7 +64,7 @@ func isService(p apt.Process) bool {
 	unit := baseline.Short(p.Unit)
 	startsOthers := slices.Contains([]string{"ssh", "sshd", "cron", "atd"}, unit)
 	mayOutliveRestart := startsOthers && !strings.HasPrefix(p.Command, unit)
-	return p.Place == apt.InService && !mayOutliveRestart
+	return p.Owner == apt.InService && !mayOutliveRestart
 }
 
 // restartableUnits returns the units among the users of older code for which `restart` can be offered.

@@ -54,7 +54,7 @@ func (n node) summary(c model.Cluster) model.OSNode {
 	out.Suspects, out.SuspectsInstalled = n.suspectsSeen(c)
 	out.Unknown, _ = n.unknown()
 	if out.Unknown != "" {
-		out.LacksLists = len(n.Problems) > 0 && n.Problems[0].IsOfTheMirror()
+		out.LacksLists = len(n.Problems) > 0 && n.Problems[0].IsRefreshFailure()
 		return out
 	}
 

@@ -33,7 +33,7 @@ func checkNodes(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 // keyOfProblem returns the key of the finding about a node's problem, or "". A finding without a key is identified by its text.
 func keyOfProblem(problem apt.Blocker) string {
 	switch {
-	case problem.IsOfTheMirror():
+	case problem.IsRefreshFailure():
 		return keyNoLists
 	case problem.MayPass():
 		return keyUnanswered

@@ -13,7 +13,7 @@ import (
 // This file finds the hosts whose apt fails, so that a roll can go on without them.
 
 // hasAptProblem reports whether a node answers, but has a problem with apt that concerns only this node.
-func hasAptProblem(n node) bool { return len(n.Problems) > 0 && n.Problems[0].IsOfTheNode() }
+func hasAptProblem(n node) bool { return len(n.Problems) > 0 && n.Problems[0].IsAptFailure() }
 
 // withoutUnfit returns a choice and its nodes without the unfit hosts that the roll can leave out. If a host is left out because its apt
 // fails, the plan gets a warning about the first such host. The function may modify nodes.

@@ -107,7 +107,7 @@ func (l *updateList) show(c model.Cluster, heading string, totalNodes int) strin
 
 		mayNameCVEs := isWaitingFix || !details.fixes.IsKnown() || details.fixes.Partial
 		if mayNameCVEs && !c.OS.NoChangelogs {
-			lines = append(lines, "changelog "+details.fixes.Words(idsInList))
+			lines = append(lines, "changelog "+details.fixes.Describe(idsInList))
 		}
 
 		l.below[text] = lines
@@ -136,7 +136,7 @@ func packageFixes(c model.Cluster, nodes []node, name string) string {
 			lines = append(lines, details.clock.Waited(c.PlannedAt()))
 		}
 		if !c.OS.NoChangelogs {
-			lines = append(lines, "changelog "+details.fixes.Words(0))
+			lines = append(lines, "changelog "+details.fixes.Describe(0))
 		}
 
 		for ids := range slices.Chunk(details.fixes.CVEs, idsInALine) {

@@ -29,10 +29,10 @@ type Host struct {
 	// Untried contains what the host's turn brings, such as package versions, as far as no host has passed with it in this roll.
 	Untried []string
 
-	OnlyWell  bool // The host's turn would put it into service, so the host gets no turn while it is unhealthy.
-	First     bool // The host gets unproven versions, so no other host gets work until this host has passed.
-	Needed    bool // The roll must not go on without the host.
-	Elsewhere bool // Another cluster keeps the host drained, so it does nothing for its roles.
+	OnlyIfHealthy bool // The host's turn would put it into service, so the host gets no turn while it is unhealthy.
+	First         bool // The host gets unproven versions, so no other host gets work until this host has passed.
+	Needed        bool // The roll must not go on without the host.
+	Elsewhere     bool // Another cluster keeps the host drained, so it does nothing for its roles.
 
 	Returns bool // The host's turn has no work, and only puts the host back in service.
 	Alone   bool // The host runs steps for the turns of others, so no other turn may run at the same time as its own.
@@ -49,7 +49,7 @@ type Host struct {
 func (h Host) isOut() bool { return h.Stage == AtWork || h.Drained || h.Unhealthy }
 
 // isUnfit reports whether the node can't have a turn now.
-func (h Host) isUnfit() bool { return h.Silent || (h.Unhealthy && h.OnlyWell) }
+func (h Host) isUnfit() bool { return h.Silent || (h.Unhealthy && h.OnlyIfHealthy) }
 
 // Fleet is the state of a roll.
 type Fleet struct {

@@ -97,7 +97,7 @@ func TestNextBreaksNoRuleAndNeverWaitsForNothing(t *testing.T) {
 				going = false
 			}
 			if random.IntN(30) == 0 {
-				f.See(map[string]Health{f.Hosts[random.IntN(len(f.Hosts))].Name: {Why: []string{"", "it fails"}[random.IntN(2)]}})
+				f.RecordHealth(map[string]Health{f.Hosts[random.IntN(len(f.Hosts))].Name: {Why: []string{"", "it fails"}[random.IntN(2)]}})
 			}
 		}
 	}

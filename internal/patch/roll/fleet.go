@@ -11,7 +11,7 @@ import (
 
 // This file makes the Fleet of a plan, and simulates the roll on it before anybody is asked for approval.
 
-// FleetOf returns the state of a guarded roll before its first turn. All nodes count as healthy until See says otherwise.
+// FleetOf returns the state of a guarded roll before its first turn. All nodes count as healthy until RecordHealth says otherwise.
 func FleetOf(c model.Cluster, p model.Plan) Fleet {
 	roles := map[string][]string{}
 	if c.IsHosts() { // On ALS, all other nodes have to be healthy, so roles decide nothing.
@@ -36,7 +36,7 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 
 		host.Roles = roles[node]
 		host.Untried = trials[node]
-		host.OnlyWell = undrains(c, node) && !slices.Contains(p.Roll.Ailing, node)
+		host.OnlyIfHealthy = undrains(c, node) && !slices.Contains(p.Roll.Ailing, node)
 		host.First = slices.Contains(p.Roll.First, node)
 		host.Needed = slices.Contains(p.Roll.Needed, node)
 		host.Elsewhere = slices.Contains(p.Roll.Elsewhere, node)
@@ -103,8 +103,8 @@ func trialsOf(p model.Plan) map[string][]string {
 	return trials
 }
 
-// See records the health of the nodes that were checked. A node that is at work keeps its state, because it is down on purpose.
-func (f Fleet) See(checked map[string]Health) {
+// RecordHealth records the health of the nodes that were checked. A node that is at work keeps its state, because it is down on purpose.
+func (f Fleet) RecordHealth(checked map[string]Health) {
 	for i := range f.Hosts {
 		h := &f.Hosts[i]
 		if health, known := checked[h.Name]; known && h.Stage != AtWork {
@@ -160,7 +160,7 @@ func (f Fleet) Blocker(d Decision, checked map[string]Health) string {
 // It also sets p.Roll.Assumed.
 func simulate(p *model.Plan, c model.Cluster, checked map[string]Health) {
 	fleet := FleetOf(c, *p)
-	fleet.See(checked)
+	fleet.RecordHealth(checked)
 	for _, host := range fleet.Hosts {
 		if host.Stage != Waiting || !host.Unhealthy {
 			continue

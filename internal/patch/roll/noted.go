@@ -54,9 +54,9 @@ func FailedWhileWaiting(c model.Cluster, r *turn.Roll, host string, observation 
 }
 
 // Moves returns those of a host's losses whose services other hosts took over, as losses of the kind Moved. seen contains the results
-// of inspecting all other hosts, and underWay is how long the roll has been running. A service has moved if it runs on as many hosts
+// of inspecting all other hosts, and inProgress is how long the roll has been running. A service has moved if it runs on as many hosts
 // as it did when the roll started, so a host that has always run the service is no replacement.
-func Moves(r *turn.Roll, lost []baseline.Loss, seen model.Results, underWay time.Duration) (moved []baseline.Loss) {
+func Moves(r *turn.Roll, lost []baseline.Loss, seen model.Results, inProgress time.Duration) (moved []baseline.Loss) {
 	observations := map[string]baseline.Observation{}
 	for _, result := range seen {
 		observations[result.Node] = ObservationIn(result)
@@ -82,7 +82,7 @@ func Moves(r *turn.Roll, lost []baseline.Loss, seen model.Results, underWay time
 				continue
 			}
 
-			startedDuringRoll := age <= underWay
+			startedDuringRoll := age <= inProgress
 			if startedDuringRoll {
 				newHost = result.Node
 			}

@@ -140,7 +140,7 @@ type Restarts struct {
 	Renewed []model.RoleOnNode // all of their processes are new
 	Partly  []model.RoleOnNode // some of their processes are new
 	Same    []model.RoleOnNode // none of their processes is new
-	Unseen  []model.RoleOnNode // their processes are unknown, before or after the run
+	Unknown []model.RoleOnNode // their processes are unknown, before or after the run
 }
 
 // RestartsOf compares the processes of roles with those before the run. Processes that roles share don't count, because kato keeps
@@ -158,7 +158,7 @@ func RestartsOf(c model.Cluster, p model.Plan, rs model.Results, pairs []model.R
 		total, old := countProcesses(role.Role, before, now)
 		switch {
 		case !known || len(before) == 0 || total == 0:
-			restarts.Unseen = append(restarts.Unseen, role)
+			restarts.Unknown = append(restarts.Unknown, role)
 		case old == 0:
 			restarts.Renewed = append(restarts.Renewed, role)
 		case old < total:
@@ -202,7 +202,7 @@ func (r Restarts) Fact(reported state.Fact) state.Fact {
 		return state.Fact{Value: NotRestarted}
 	}
 
-	eachHasNewProcesses := len(r.Unseen) == 0 && len(r.Renewed)+len(r.Partly) > 0
+	eachHasNewProcesses := len(r.Unknown) == 0 && len(r.Renewed)+len(r.Partly) > 0
 	// If all processes are new, that counts even if kato reports a failure. If only some are, kato must not report one.
 	isEnough := len(r.Partly) == 0 || !katoFailed
 	if eachHasNewProcesses && isEnough {

@@ -26,9 +26,9 @@ func TestProcessesRankAboveKatosWord(t *testing.T) {
 		{Restarts{Partly: one}, NotInHistory, CommandDone},
 		{Restarts{Partly: one}, CommandFailed, CommandFailed},
 		{Restarts{Renewed: one, Same: one}, CommandDone, NotRestarted},
-		{Restarts{Renewed: one, Unseen: one}, "", ""},
-		{Restarts{Renewed: one, Unseen: one}, CommandFailed, CommandFailed},
-		{Restarts{Unseen: one}, CommandDone, CommandDone},
+		{Restarts{Renewed: one, Unknown: one}, "", ""},
+		{Restarts{Renewed: one, Unknown: one}, CommandFailed, CommandFailed},
+		{Restarts{Unknown: one}, CommandDone, CommandDone},
 		{Restarts{}, "", ""},
 	} {
 		if got := tt.seen.Fact(state.Fact{Value: tt.said}).Value; got != tt.want {

@@ -102,12 +102,12 @@ func LogsCommand(c model.Cluster, role model.RoleOnNode) model.Typed {
 	return c.Command(words...)
 }
 
-// RoleProbes returns the probes that Fallen and Operation.Holds read.
+// RoleProbes returns the probes that RolesDownAgain and Operation.Holds read.
 func RoleProbes(c model.Cluster) []model.Step { return []model.Step{Roles(c)} }
 
-// Fallen names, as a clause, the roles that a plan started or restarted and that are down again. It returns "" if all of them run or
+// RolesDownAgain names, as a clause, the roles that a plan started or restarted and that are down again. It returns "" if all of them run or
 // are starting, or if the plan stops roles. It returns an error if the probes could not be read.
-func Fallen(c model.Cluster, p model.Plan, rs model.Results) (string, error) {
+func RolesDownAgain(c model.Cluster, p model.Plan, rs model.Results) (string, error) {
 	if p.Action().Roles.OnlyStops() {
 		return "", nil
 	}
@@ -154,7 +154,7 @@ func rolesInOutput(c model.Cluster, step model.Step, output []byte) (roles []mod
 		}
 	}
 
-	for _, named := range kato.ReadTurned(output) {
+	for _, named := range kato.ReadInterruptedRoles(output) {
 		switch {
 		case named.Node != "":
 			roles = append(roles, model.RoleOnNode{Role: named.Role, Node: c.CanonicalName(named.Node)})

@@ -209,7 +209,7 @@ func onlyOneSentence(r model.Result) bool {
 }
 
 // unknownLayout reports whether an answer that can't be parsed shows no other sign of an error.
-func unknownLayout(r model.Result) bool { return r.OK() && !r.Cut && kato.Calm(r.Output) }
+func unknownLayout(r model.Result) bool { return r.OK() && !r.Cut && kato.ReportsNoProblem(r.Output) }
 
 // complains reports whether a step failed or printed an error of kato.
 func complains(rs model.Results, id model.StepID) bool {

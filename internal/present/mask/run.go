@@ -58,11 +58,11 @@ func (c Cleaner) maskTexts(texts []string) []string {
 	return texts
 }
 
-// maskLines returns a copy of some lines with their secrets masked.
-func (c Cleaner) maskLines(maskLines []model.Line) []model.Line {
-	maskLines = slices.Clone(maskLines)
-	for i := range maskLines {
-		maskLines[i].Text = c.Secrets(maskLines[i].Text)
+// lines returns a copy of some lines with their secrets masked.
+func (c Cleaner) maskLines(lines []model.Line) []model.Line {
+	lines = slices.Clone(lines)
+	for i := range lines {
+		lines[i].Text = c.Secrets(lines[i].Text)
 	}
-	return maskLines
+	return lines
 }

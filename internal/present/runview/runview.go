@@ -208,7 +208,7 @@ func needsAcknowledgement(r runs.Run) bool { return r.State == runs.Lost && r.Se
 
 // suitsRetry reports whether repeating the command of a run that didn't succeed is safe and useful.
 func suitsRetry(r runs.Run) bool {
-	if r.Misworded() || !r.Repeats() {
+	if r.Misworded() || !r.IsSafeToRepeat() {
 		return false
 	}
 	if r.Cause.Code == cause.Suspect { // A retry is a new request, and would install the suspect update.

@@ -30,8 +30,8 @@ const (
 
 // Activity is what is happening to a node. Nodes with equal activities can share a line.
 type Activity struct {
-	Standing TurnStatus
-	Text     string
+	Status TurnStatus
+	Text   string
 }
 
 // Turn is what people are shown about one node of a roll.
@@ -106,7 +106,7 @@ func turnOf(r runs.Run, progress turn.Progress, sent []*runs.StepRecord, package
 	if t.Failure != "" && progress.Drained {
 		t.Failure += drainedNote
 	}
-	if t.Standing == Done && last != nil {
+	if t.Status == Done && last != nil {
 		t.Result = resultOf(progress, sent, packageCount)
 	}
 	return t
@@ -128,7 +128,7 @@ func packagesByNode(p model.Plan) map[string]int {
 
 // failureOf says in a few words how a step failed. It returns "" for a step that didn't fail.
 func failureOf(s runs.StepRecord) string {
-	if !s.Bad() {
+	if !s.HasFailed() {
 		return ""
 	}
 
@@ -205,11 +205,11 @@ func activityOf(r runs.Run, progress turn.Progress, last *runs.StepRecord, steps
 
 // activityOfStep says what is happening in an unfinished turn, judging by its newest step.
 func activityOfStep(r runs.Run, last *runs.StepRecord, stepsAreOver bool) Activity {
-	isKnownToHaveFailed := last.Bad() && last.Exit != nil
+	isKnownToHaveFailed := last.HasFailed() && last.Exit != nil
 	switch {
 	case r.State == runs.Lost && !isKnownToHaveFailed:
 		return Activity{Unknown, "outcome unknown"}
-	case last.Bad() || stepsAreOver:
+	case last.HasFailed() || stepsAreOver:
 		return Activity{Stopped, "stopped"}
 	case slices.Contains(r.Troubled, last.ID):
 		return Activity{HeldUp, taskName(last.Step) + ", held up"}

@@ -123,7 +123,7 @@ func lacking(c config.Cluster, records []backups.Archive, location string, now t
 	}
 
 	decisions := backups.Retain(backups.Keep(c.Backup.Keep), slices.Concat(copied, missing), now)
-	return slices.DeleteFunc(missing, func(backup backups.Archive) bool { return decisions[backup.Run].Go })
+	return slices.DeleteFunc(missing, func(backup backups.Archive) bool { return decisions[backup.Run].Remove })
 }
 
 // canBeCopied reports whether a backup is verified, is still on a node of the cluster, and isn't too large to be copied.

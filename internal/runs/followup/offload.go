@@ -78,7 +78,7 @@ func surplusOf(c config.Cluster, records []backups.Archive, now time.Time) (surp
 		decision := decisions[backup.Run]
 		hasAllCopies := len(copyTimes) == len(c.Backup.Fetch)
 		canBeOffloaded := decision.Leaves && hasAllCopies
-		if decision.Go || canBeOffloaded {
+		if decision.Remove || canBeOffloaded {
 			surplus = append(surplus, fmt.Sprint(backup.Run, copyTimes))
 		}
 	}

@@ -69,7 +69,7 @@ func Read(ctx context.Context, from offsite.Location, record offsite.Record, ide
 	}
 	defer f.Close()
 
-	raw := &errorRecorder{Reader: copies.Unhurried(ctx, f)}
+	raw := &errorRecorder{Reader: copies.WithContext(ctx, f)}
 	defer func() {
 		if raw.failure != nil {
 			err = fmt.Errorf("%w: %w", ErrUnreadable, raw.failure)

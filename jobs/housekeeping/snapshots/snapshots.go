@@ -295,7 +295,7 @@ func (s *snapshot) copyTo(ctx context.Context, where string) error {
 	}
 	defer f.Close() //nolint:errcheck // Closing a file that was opened for reading loses no data.
 
-	if _, err := io.Copy(w, copies.Unhurried(ctx, f)); err != nil {
+	if _, err := io.Copy(w, copies.WithContext(ctx, f)); err != nil {
 		return err
 	}
 	if record.Size, record.SHA256, err = w.Keep(); err != nil {

@@ -101,7 +101,7 @@ func TestACancelWaitsForDpkg(t *testing.T) {
 		b.Start()
 		r := b.Ended(id, runs.Cancelled)
 		install := r.Steps[slices.IndexFunc(r.Steps, func(s runs.StepRecord) bool { return s.Step.Finishes })]
-		if install.Bad() || install.Ended.Sub(install.Started) < 5*time.Minute {
+		if install.HasFailed() || install.Ended.Sub(install.Started) < 5*time.Minute {
 			t.Errorf("the installation was interrupted: %s", install.Trouble)
 		}
 		b.See("web1 wasn't rebooted and is still drained")

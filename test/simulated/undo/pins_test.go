@@ -107,7 +107,7 @@ func TestTheResultWaitsForThePinsAcrossARestart(t *testing.T) {
 		m.Web.Takes(20*time.Second, apt.PinCommand(nil, false)...)
 		id := m.request("os patch @web").ID
 		m.Press(scene.Bob, "Approve", id)
-		for !slices.ContainsFunc(m.Run(id).Steps, runs.StepRecord.Bad) {
+		for !slices.ContainsFunc(m.Run(id).Steps, runs.StepRecord.HasFailed) {
 			m.Sleep(time.Second)
 		}
 		m.Sleep(10 * time.Second)

@@ -55,7 +55,7 @@ func (g *groups) Members(_ context.Context, group string, _ access.Freshness) ([
 }
 
 func (g *groups) Person(context.Context, string, access.Freshness) (access.Person, error) {
-	return access.Person{Standing: access.FullMember}, nil
+	return access.Person{Membership: access.FullMember}, nil
 }
 
 func (g *groups) Closed(string) string { return "" }

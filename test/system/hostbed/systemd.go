@@ -74,7 +74,7 @@ func NewDatabases(t testing.TB, suite, further string, names ...string) *Bed {
 func newSystemd(t testing.TB, rootName, suite, packages string, names []string) *Bed {
 	t.Helper()
 	b := New(t)
-	if reason := systemdObstacle(); reason != "" {
+	if reason := systemdBlocker(); reason != "" {
 		t.Fatal(reason)
 	}
 	root := debianRoot(t, rootName, suite, strings.Fields(packages))
@@ -82,7 +82,7 @@ func newSystemd(t testing.TB, rootName, suite, packages string, names []string) 
 	return b
 }
 
-func systemdObstacle() string {
+func systemdBlocker() string {
 	for _, program := range []string{"systemd-nspawn", "mmdebstrap", "findmnt"} {
 		if _, err := exec.LookPath(program); err != nil {
 			return program + " is not installed: run scripts/setup, which installs what the tests need."
