@@ -22,7 +22,7 @@ func TestVerifyReadsCopies(t *testing.T) {
 	b := v.Export("export cluster")
 	v.Fetching(v.Dir)
 	v.Until(v.Run("U0ANN", "backups fetch "+b.Run), runs.Succeeded)
-	v.Fetching() // or upkeep could forget a copy that is missing for a moment
+	v.Fetching() // or housekeeping could forget a copy that is missing for a moment
 	b = v.Archive(b.Run)
 	file, good := b.Copies[0].Place, v.Read(b.Copies[0].Place)
 	flipped := bytes.Clone(good)

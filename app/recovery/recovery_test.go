@@ -324,8 +324,8 @@ func TestRetentionKeepsFilesOfAnUnknownSeries(t *testing.T) {
 	for i := range all {
 		all[i].Seen = all[i].Copies[0].Seen
 	}
-	for id, fate := range backups.Retain(backups.Keep{Last: 1}, all, time.Now().AddDate(1, 0, 0)) {
-		if fate.Remove {
+	for id, decision := range backups.Retain(backups.Keep{Last: 1}, all, time.Now().AddDate(1, 0, 0)) {
+		if decision.Remove {
 			t.Errorf("backup %s goes", id)
 		}
 	}

@@ -1,4 +1,4 @@
-// Package enginetest runs an engine and its upkeep on a simulated cluster,
+// Package enginetest runs an engine and its housekeeping on a simulated cluster,
 // without Slack, for the tests of several packages.
 package enginetest
 

@@ -48,7 +48,7 @@ func manyClusters(b *testing.B, f *figures) {
 			}
 			return strings.Replace(yaml, "clusters:\n", "schedules:\n"+schedules.String()+"clusters:\n"+clusters.String(), 1)
 		})
-		must(b, h.scene.Cluster.Fault("hang", "accept")) // upkeep looks at each cluster after a start
+		must(b, h.scene.Cluster.Fault("hang", "accept")) // housekeeping looks at each cluster after a start
 		defer h.stop()
 		took := []float64{h.start()}
 		for _, command := range commands {

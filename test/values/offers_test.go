@@ -80,8 +80,8 @@ func TestOfferedShellCommandsNameTheirUnitOrContainer(t *testing.T) {
 	for _, name := range oddContainers() {
 		loss := baseline.Loss{Part: baseline.PartContainers, Kind: baseline.Stopped, Name: name + ".container"}
 		all[loss.Words("", "web1").Command] = []string{"docker", "start", name}
-		hazard := baseline.RestartRisk{Kind: baseline.NoPolicy, Name: loss.Name}
-		all[hazard.Words("").Command] = []string{"docker", "update", "--restart", "unless-stopped", name}
+		restartRisk := baseline.RestartRisk{Kind: baseline.NoPolicy, Name: loss.Name}
+		all[restartRisk.Words("").Command] = []string{"docker", "update", "--restart", "unless-stopped", name}
 	}
 	all.check(t, "sh")
 }

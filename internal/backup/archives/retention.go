@@ -9,7 +9,7 @@ import (
 	"alsbot/internal/model/backups"
 )
 
-// PruneDecision is what backup.keep and backup.keep_on_host decide about a backup. Go means that backup.keep no longer keeps it at all.
+// PruneDecision is what backup.keep and backup.keep_on_host decide about a backup. Remove means that backup.keep drops it altogether.
 type PruneDecision struct {
 	backups.Decision
 	// Leaves is true if the backup's copies stay, but its file is removed from the node because of backup.keep_on_host.

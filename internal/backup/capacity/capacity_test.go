@@ -25,8 +25,8 @@ func TestTheForecastAgreesWithRetention(t *testing.T) {
 		for i := range 500 {
 			now = now.Add(every)
 			files = append(files, backups.Archive{Run: strconv.Itoa(i), Verdict: backups.Verified, Scheduled: true, At: now})
-			fates := backups.Retain(keep, files, now)
-			files = slices.DeleteFunc(files, func(a backups.Archive) bool { return fates[a.Run].Remove })
+			decisions := backups.Retain(keep, files, now)
+			files = slices.DeleteFunc(files, func(a backups.Archive) bool { return decisions[a.Run].Remove })
 			most = max(most, len(files))
 		}
 		if got := generations(keep, every); got != most {

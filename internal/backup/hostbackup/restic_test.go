@@ -104,9 +104,9 @@ func (w *weeks) night(removes func(a backups.Archive, isDropped bool) bool) {
 	w.nights++
 	w.Run, w.Asked = fmt.Sprint("run", w.nights), w.Asked.AddDate(0, 0, 1)
 	w.run(Take)
-	fates := backups.Retain(w.Keep, backups.OnNodes(w.History.Archives), w.Asked)
+	decisions := backups.Retain(w.Keep, backups.OnNodes(w.History.Archives), w.Asked)
 	for i, a := range w.History.Archives {
-		if removes(a, fates[a.Run].Remove) {
+		if removes(a, decisions[a.Run].Remove) {
 			w.History.Archives[i].Gone = "removed"
 		}
 	}

@@ -24,11 +24,11 @@ const enabled = running + "UnitFileState=enabled WantedBy=multi-user.target "
 var usual = Rules{Observe: UsualObservation}
 
 func TestWhichServicesLast(t *testing.T) {
-	for properties, want := range map[string]struct{ lasts, hazard bool }{
+	for properties, want := range map[string]struct{ lasts, restartRisk bool }{
 		enabled:                            {lasts: true},
 		enabled + "TriggeredBy=shop.timer": {},
 		running + "UnitFileState=disabled RequiredBy=multi-user.target":  {lasts: true},
-		running + "UnitFileState=disabled":                               {lasts: true, hazard: true},
+		running + "UnitFileState=disabled":                               {lasts: true, restartRisk: true},
 		running + "UnitFileState=disabled TriggeredBy=shop.path":         {},
 		running + "UnitFileState=disabled BusName=org.shop":              {},
 		running + `UnitFileState=disabled WantedBy="dev-a\\x2db.device"`: {},
@@ -36,8 +36,8 @@ func TestWhichServicesLast(t *testing.T) {
 		running + "UnitFileState=static":                                 {},
 	} {
 		l := Read(answer(properties, ""))
-		if lasts, hazards := Take(l, usual).Has("shop.service"), l.RestartRisks(usual); lasts != want.lasts || (len(hazards) > 0) != want.hazard {
-			t.Errorf("%s: lasts is %t, and the hazards are %v", properties, lasts, hazards)
+		if lasts, restartRisks := Take(l, usual).Has("shop.service"), l.RestartRisks(usual); lasts != want.lasts || (len(restartRisks) > 0) != want.restartRisk {
+			t.Errorf("%s: lasts is %t, and the hazards are %v", properties, lasts, restartRisks)
 		}
 	}
 }
@@ -52,10 +52,10 @@ func TestWhichMountsLast(t *testing.T) {
 	}
 }
 
-func TestAMountThatWasMadeByHandIsAHazardAndIsLostWithinATurn(t *testing.T) {
+func TestAMountThatWasMadeByHandIsARestartRiskAndIsLostWithinATurn(t *testing.T) {
 	l := Read(answer(enabled, "host:mounts\n/ ext4\n/srv xfs\n/etc/pve fuse"))
-	if hazards := l.RestartRisks(usual); len(hazards) != 1 || hazards[0].Name != "/srv" {
-		t.Errorf("the hazards are %v", hazards)
+	if restartRisks := l.RestartRisks(usual); len(restartRisks) != 1 || restartRisks[0].Name != "/srv" {
+		t.Errorf("the hazards are %v", restartRisks)
 	}
 
 	b, after := Take(l, usual), Read(answer(enabled, "host:mounts\n/ ext4\n/etc/pve fuse"))

@@ -101,10 +101,10 @@ func TestARepairedContainerGetsDockersNextTry(t *testing.T) {
 }
 
 func TestWhichContainersLast(t *testing.T) {
-	for fields, want := range map[string]struct{ lasts, hazard bool }{
+	for fields, want := range map[string]struct{ lasts, restartRisk bool }{
 		``:                                     {lasts: true},
-		`,"Policy":"no"`:                       {lasts: true, hazard: true},
-		`,"Policy":"on-failure"`:               {lasts: true, hazard: true},
+		`,"Policy":"no"`:                       {lasts: true, restartRisk: true},
+		`,"Policy":"on-failure"`:               {lasts: true, restartRisk: true},
 		`,"Policy":"no","Project":"/srv/shop"`: {lasts: true},
 		`,"Policy":"no","Started":"1970-01-01T00:16:30Z"`: {},
 		`,"Policy":"no","AutoRemove":true`:                {},
@@ -116,8 +116,8 @@ func TestWhichContainersLast(t *testing.T) {
 	} {
 		l := withContainer(fields, "host:starters\ndocker.service /srv/shop")
 		lasts := slices.ContainsFunc(Take(l, usual).Names(), IsContainer)
-		if hazards := l.RestartRisks(usual); lasts != want.lasts || (len(hazards) > 0) != want.hazard {
-			t.Errorf("%s: lasts is %t, and the hazards are %v", fields, lasts, hazards)
+		if restartRisks := l.RestartRisks(usual); lasts != want.lasts || (len(restartRisks) > 0) != want.restartRisk {
+			t.Errorf("%s: lasts is %t, and the hazards are %v", fields, lasts, restartRisks)
 		}
 	}
 }

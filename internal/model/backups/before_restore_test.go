@@ -33,9 +33,9 @@ func TestAnExportBeforeARestoreReplacesNoBackup(t *testing.T) {
 		{"firsttry", 8 * day, true},
 		{"secondtry", 100 * day, false},
 	} {
-		fate := backups.Retain(backups.Keep{Last: 1}, all, start.Add(tt.after))[tt.id]
-		if fate.Remove != tt.goes {
-			t.Errorf("%s after %s: %+v", tt.id, tt.after, fate)
+		decision := backups.Retain(backups.Keep{Last: 1}, all, start.Add(tt.after))[tt.id]
+		if decision.Remove != tt.goes {
+			t.Errorf("%s after %s: %+v", tt.id, tt.after, decision)
 		}
 	}
 }

@@ -26,9 +26,9 @@ func TestFoldersThatComeAndGoKeepOnlyTheirLastArchives(t *testing.T) {
 		earlier = source.Earlier{Backup: a.Run, Places: layout.Places}
 		all := slices.Concat(kept, []Archive{a})
 		kept = nil
-		fates := Retain(Keep{Daily: 3}, all, now)
+		decisions := Retain(Keep{Daily: 3}, all, now)
 		for _, a := range all {
-			if !fates[a.Run].Remove {
+			if !decisions[a.Run].Remove {
 				kept = append(kept, a)
 			}
 		}

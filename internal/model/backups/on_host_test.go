@@ -27,8 +27,8 @@ func TestKeepOnHostSparesWhatRetentionNeverRemoves(t *testing.T) {
 	} {
 		old, newest := export("old", 1000*time.Hour), export("newest", time.Hour)
 		change(&old, &newest)
-		if fates := backups.RetainOnHost(1, []backups.Archive{old, newest}, now); fates["old"].Remove != (name == "") || fates["newest"].Remove {
-			t.Errorf("%q: %+v", name, fates)
+		if decisions := backups.RetainOnHost(1, []backups.Archive{old, newest}, now); decisions["old"].Remove != (name == "") || decisions["newest"].Remove {
+			t.Errorf("%q: %+v", name, decisions)
 		}
 	}
 }

@@ -110,11 +110,11 @@ func TestRetain(t *testing.T) {
 			"GOES; the last verified, daily"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			fates := backups.Retain(tt.keep, tt.list, now)
+			decisions := backups.Retain(tt.keep, tt.list, now)
 			var got []string
 			for _, a := range tt.list {
-				word := fates[a.Run].Why
-				if fates[a.Run].Remove {
+				word := decisions[a.Run].Why
+				if decisions[a.Run].Remove {
 					word = "GOES"
 				}
 				got = append(got, word)
@@ -155,14 +155,14 @@ func TestRetainOverDaylightSaving(t *testing.T) {
 			list = append(list, a)
 			days[a.Begun.UTC().Format(time.DateOnly)] = true
 		}
-		fates := backups.Retain(backups.Keep{Daily: 7}, list, list[6].At)
+		decisions := backups.Retain(backups.Keep{Daily: 7}, list, list[6].At)
 		stay := 0
-		for _, f := range fates {
+		for _, f := range decisions {
 			if !f.Remove {
 				stay++
 			}
 		}
-		if stay != len(days) || stay < 6 || fates[list[6].Run].Remove {
+		if stay != len(days) || stay < 6 || decisions[list[6].Run].Remove {
 			t.Errorf("from %s: %d of 7 nights stay, on %d days", first, stay, len(days))
 		}
 	}
@@ -214,8 +214,8 @@ func FuzzRetain(f *testing.F) {
 		now := time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 		keep := backups.Keep{Last: int(last % 9), Daily: int(daily % 40), Weekly: int(weekly % 20), Monthly: int(monthly % 20), Within: [4]int{2: int(within)}}
 		list := anyArchives(rand.New(rand.NewPCG(seed, 1)), now)
-		fates := backups.Retain(keep, list, now)
-		left := slices.DeleteFunc(slices.Clone(list), func(a backups.Archive) bool { return fates[a.Run].Remove })
+		decisions := backups.Retain(keep, list, now)
+		left := slices.DeleteFunc(slices.Clone(list), func(a backups.Archive) bool { return decisions[a.Run].Remove })
 		standsFor := func(a backups.Archive) string { return a.Operation + a.Node + a.Contents }
 		newest := map[string]backups.Archive{}
 		for _, a := range list {
@@ -224,14 +224,14 @@ func FuzzRetain(f *testing.F) {
 			}
 		}
 		for _, a := range list {
-			fate, ok := fates[a.Run]
+			decision, ok := decisions[a.Run]
 			last := newest[standsFor(a)]
 			switch {
-			case !ok || fate.Remove == (fate.Why != ""):
-				t.Fatalf("%s: the fate of %+v is %+v", keep, a, fate)
-			case fate.Remove && (a.Path == "/mnt/nas/mine.tgz" || a.Begun.After(now) || a.Seen != "" && a.Seen != backups.Sound || keep == backups.Keep{}):
+			case !ok || decision.Remove == (decision.Why != ""):
+				t.Fatalf("%s: the fate of %+v is %+v", keep, a, decision)
+			case decision.Remove && (a.Path == "/mnt/nas/mine.tgz" || a.Begun.After(now) || a.Seen != "" && a.Seen != backups.Sound || keep == backups.Keep{}):
 				t.Fatalf("%s: %+v goes", keep, a)
-			case fate.Remove && !last.Begun.After(a.Begun) && last.Begun != a.Begun:
+			case decision.Remove && !last.Begun.After(a.Begun) && last.Begun != a.Begun:
 				t.Fatalf("%s: %+v goes, and no later one is verified", keep, a)
 			}
 		}
@@ -240,8 +240,8 @@ func FuzzRetain(f *testing.F) {
 				t.Fatalf("%s: the last verified one of %s goes: %+v", keep, of, last)
 			}
 		}
-		for run, fate := range backups.Retain(keep, left, now) {
-			if fate.Remove {
+		for run, decision := range backups.Retain(keep, left, now) {
+			if decision.Remove {
 				t.Fatalf("%s: %s goes only the second time", keep, run)
 			}
 		}
@@ -259,8 +259,8 @@ func TestDumpsOfAllNodesStay(t *testing.T) {
 				Node: node, Path: fmt.Sprintf("/b/%d.dump", day), Size: 9, Verdict: "verified", Begun: at, At: at})
 		}
 	}
-	for id, fate := range backups.Retain(backups.Keep{Daily: 7}, all, now) {
-		if fate.Remove {
+	for id, decision := range backups.Retain(backups.Keep{Daily: 7}, all, now) {
+		if decision.Remove {
 			t.Errorf("daily: 7 removes %s", id)
 		}
 	}
@@ -285,15 +285,15 @@ func TestAnArchiveThatLacksAPathReplacesNoneThatHasIt(t *testing.T) {
 	for i := 3; i < len(all); i++ {
 		all[i].Notes.Add(source.NoPath, "/srv/app")
 	}
-	fates := backups.Retain(backups.Keep{Daily: 2}, all, all[5].At.AddDate(0, 1, 0))
+	decisions := backups.Retain(backups.Keep{Daily: 2}, all, all[5].At.AddDate(0, 1, 0))
 	var staying []int
 	for i, a := range all {
-		if !fates[a.Run].Remove {
+		if !decisions[a.Run].Remove {
 			staying = append(staying, i)
 		}
 	}
 	if !slices.Equal(staying, []int{1, 2, 4, 5}) {
-		t.Errorf("the archives %v stay: %v", staying, fates)
+		t.Errorf("the archives %v stay: %v", staying, decisions)
 	}
 }
 
@@ -309,9 +309,9 @@ func TestRetentionOfAdoptedArchives(t *testing.T) {
 		for i := range all {
 			all[i].Scheduled = true
 		}
-		fates := backups.Retain(backups.Keep{Last: 1}, all, now)
+		decisions := backups.Retain(backups.Keep{Last: 1}, all, now)
 		for i, a := range all {
-			if !fates[a.Run].Remove {
+			if !decisions[a.Run].Remove {
 				days += fmt.Sprint(i)
 			}
 		}

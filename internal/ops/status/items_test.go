@@ -69,16 +69,16 @@ func TestHostsWithAWarningAreNotCalledHealthy(t *testing.T) {
 	c := model.Cluster{Name: "web", Kind: model.HostsCluster, Nodes: []kato.Node{{IP: "web1"}, {IP: "web2"}}}
 	look := []byte("host:no-systemd\n")
 	answers := model.Results{{Key: probe.ContactID.Key, Node: "web1", Output: look}, {Key: probe.ContactID.Key, Node: "web2", Output: look}}
-	for want, outlook := range map[string]machine.ItemForecast{
+	for want, forecast := range map[string]machine.ItemForecast{
 		"2 hosts run, but there is a warning on 1 host.":                    {},
 		"2 hosts run, but the updates need you: no schedule installs them.": {Why: "no schedule installs them"},
 		"All 2 hosts answer.": {Plan: "2 fixes go out on Thursday"},
 	} {
 		updates := item("web1", machine.Updates)
-		updates.Forecast = outlook
+		updates.Forecast = forecast
 		c.History.Open = []machine.ShownItem{updates}
 		screen := judgeHostStatus(model.Request{}, c, model.Plan{}, answers).Screen
-		if screen[0].Text != want || (screen[1].Icon == model.IconGood) != (outlook.Plan != "") {
+		if screen[0].Text != want || (screen[1].Icon == model.IconGood) != (forecast.Plan != "") {
 			t.Errorf("want %q, got %+v", want, screen)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"alsbot/test/system/hostbed"
 )
 
-func TestTheLoginsProxyAndUmaskAreNoObstacle(t *testing.T) {
+func TestTheLoginsProxyAndUmaskAreNoBlocker(t *testing.T) {
 	hostbed.OnEachSystem(t, func(t *testing.T, b *hostbed.Bed, n *hostbed.Node) {
 		b.Install(inVersion("1", "app")...)
 		b.Publish(hostbed.Security, inVersion("2", "app")...)

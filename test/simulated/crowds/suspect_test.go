@@ -64,7 +64,7 @@ func TestAHostThatFailsAfterItsTurnMakesTheUpdateSuspect(t *testing.T) {
 	})
 }
 
-func TestASuspicionEndsWithTheVersionOnAHealthyVictim(t *testing.T) {
+func TestASuspicionEndsWithTheVersionOnAHealthyFailedHost(t *testing.T) {
 	sweep.Slow(t)
 	with := hourly("edge")
 	onSite(t, with, func(s site) {
@@ -109,7 +109,7 @@ func TestOnlyARequestThatNamesASuspectInstallsIt(t *testing.T) {
 	})
 }
 
-func TestAHiddenVictimHoldsNothingBack(t *testing.T) {
+func TestAHiddenFailedHostHoldsNothingBack(t *testing.T) {
 	sweep.Slow(t)
 	onSite(t, hourly("edge"), func(s site) {
 		s.breakWeb1()
@@ -133,7 +133,7 @@ func TestARollStopsWhenItsUpdateFailsInAnotherCluster(t *testing.T) {
 	})
 }
 
-func TestACancelDoesNotHideTheVictim(t *testing.T) {
+func TestACancelDoesNotHideTheFailedHost(t *testing.T) {
 	with := hourly("edge")
 	with.roll = crowd.Roll + ", pause: 10m"
 	onSite(t, with, func(s site) {

@@ -75,7 +75,7 @@ func TestNoRetryTakesACrashLoopForNormal(t *testing.T) {
 	})
 }
 
-func TestTheSecondNightStopsAtTheFirstNightsVictim(t *testing.T) {
+func TestTheSecondNightStopsAtTheFirstNightsFailedHost(t *testing.T) {
 	sweep.Nightly(t)
 	nightly := func(c *config.Config) {
 		asInitWrites(c)
@@ -137,7 +137,7 @@ func TestARefusedRebootLeavesNoServiceStopped(t *testing.T) {
 	})
 }
 
-func TestTheVictimIsTheFirstToGetACorrectedVersion(t *testing.T) {
+func TestTheFailedHostIsTheFirstToGetACorrectedVersion(t *testing.T) {
 	sweep.Nightly(t)
 	onlyChecked := func(c *config.Config) {
 		c.Clusters[0].Roll = config.Roll{Healthy: c.Clusters[0].Roll.Healthy, MaxUnavailable: "2"}

@@ -20,7 +20,7 @@
 // In weeks with bad updates, an operator does whatever alsbot offers first (obedient_test.go). They hold that
 //
 //  1. no bad version takes a service from more than one machine;
-//  2. within three steps a victim works again, unless it has a bad kernel, and that version doesn't come back to it.
+//  2. within three steps a failed host works again, unless it has a bad kernel, and that version doesn't come back to it.
 //     Only one that a second bad version has masked is tried there once more;
 //  3. two nights later, production has the innocent fixes.
 //

@@ -152,10 +152,10 @@ func badUpdate(w *week) {
 	if r != nil && r.end.State == runs.Failed {
 		r = w.retry(r)
 	}
-	victims := slices.DeleteFunc(slices.Clone(c.machines), func(m *machine) bool { return len(m.sim.LostServices(m.id)) == 0 })
-	w.note(sawBadUpdate, len(victims) == 1 && len(c.machines) > 1)
-	if len(victims) > 1 {
-		w.wrong("the bad update has reached %v", victims)
+	failedHosts := slices.DeleteFunc(slices.Clone(c.machines), func(m *machine) bool { return len(m.sim.LostServices(m.id)) == 0 })
+	w.note(sawBadUpdate, len(failedHosts) == 1 && len(c.machines) > 1)
+	if len(failedHosts) > 1 {
+		w.wrong("the bad update has reached %v", failedHosts)
 	}
 	w.repair()
 	if r != nil && r.end.State == runs.Failed {

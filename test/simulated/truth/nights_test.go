@@ -45,7 +45,7 @@ func (w *week) nightlyJob(c cluster) *job {
 	return j
 }
 
-// badUpdateAtNight holds the first law. The victim may die, or leave the config, between the nights.
+// badUpdateAtNight holds the first law. The failed host may die, or leave the config, between the nights.
 func badUpdateAtNight(w *week) {
 	c, _ := w.layout.named("web")
 	w.publish()
@@ -61,17 +61,17 @@ func badUpdateAtNight(w *week) {
 	} else {
 		w.carryOut(&job{command: osPatch, target: c.name, planned: w.oneIn(2)})
 	}
-	first := w.victims()
-	w.checkOneVictimEach(first)
+	first := w.failedHosts()
+	w.checkOneFailedHostEach(first)
 	for _, m := range first {
 		pick(w, []trouble{staysBroken, isKilled, isKilled, leavesTheConfig})(w, m)
 	}
 	for range 2 {
-		before := w.victims()
+		before := w.failedHosts()
 		w.schedule(w.nightlyJob(w.anyCluster()))
-		w.checkOneVictimEach(w.victims())
-		if len(before) > 0 && len(w.victims()) > len(before) {
-			w.wrong("the update that broke %v has now reached %v", before, w.victims())
+		w.checkOneFailedHostEach(w.failedHosts())
+		if len(before) > 0 && len(w.failedHosts()) > len(before) {
+			w.wrong("the update that broke %v has now reached %v", before, w.failedHosts())
 		}
 	}
 	w.note(sawHeldNights, len(first) == 1)
@@ -106,25 +106,25 @@ func leavesTheConfig(w *week, m *machine) {
 	})
 }
 
-// victims returns the machines that have ever been broken.
-func (w *week) victims() []*machine {
+// failed hosts returns the machines that have ever been broken.
+func (w *week) failedHosts() []*machine {
 	return slices.DeleteFunc(slices.Clone(w.machines), func(m *machine) bool {
 		return !w.wire.wasEver(m, bubble.Monday, time.Now(), func(s state) bool { return s.sick || len(s.ended) > 0 })
 	})
 }
 
-// checkOneVictimEach holds that no cluster's runs have installed something on two victims.
-func (w *week) checkOneVictimEach(victims []*machine) {
-	victimOf := map[string]*machine{}
+// checkOneFailedHostEach holds that no cluster's runs have installed something on two failed hosts.
+func (w *week) checkOneFailedHostEach(failedHosts []*machine) {
+	failedHostOf := map[string]*machine{}
 	for _, c := range w.changes {
-		if c.kind != install || !slices.Contains(victims, c.machine) {
+		if c.kind != install || !slices.Contains(failedHosts, c.machine) {
 			continue
 		}
 		name := w.requests[c.run].end.Request.Cluster
-		if other := victimOf[name]; other != nil && other != c.machine {
+		if other := failedHostOf[name]; other != nil && other != c.machine {
 			w.wrong("the bad update has reached %s and %s of @%s", other, c.machine, name)
 		}
-		victimOf[name] = c.machine
+		failedHostOf[name] = c.machine
 	}
 }
 

@@ -21,8 +21,8 @@ import (
 // This file holds the laws about an operator who does whatever alsbot offers first.
 
 const (
-	stepsBack   = 3 // So many steps have to bring a victim back.
-	nightsToFix = 2 // So many nights without a victim have to bring the innocent fixes to production.
+	stepsBack   = 3 // So many steps have to bring a failed host back.
+	nightsToFix = 2 // So many nights without a failed host have to bring the innocent fixes to production.
 	kernel      = "linux-image-generic"
 )
 
@@ -46,8 +46,8 @@ func TestObedientOperator(t *testing.T) {
 		o := newObedience(w)
 		o.beginBadly()
 		o.stayAway()
-		if victims := o.victimsNow(); len(victims) > 0 && w.oneIn(2) {
-			pick(w, []func(*machine){o.restartByHand, o.downgradeByHand})(victims[0])
+		if failedHosts := o.failedHostsNow(); len(failedHosts) > 0 && w.oneIn(2) {
+			pick(w, []func(*machine){o.restartByHand, o.downgradeByHand})(failedHosts[0])
 		}
 		o.mayRetrySequence()
 		o.rescue()
@@ -91,7 +91,7 @@ type obedience struct {
 	first      badNight
 	bad        []release  // the oldest first
 	failures   []runs.Run // the changes that have failed, the newest first
-	retried    []release  // retried has the bad versions that have come back to their victims.
+	retried    []release  // retried has the bad versions that have come back to their failed hosts.
 	calmAt     time.Time  // calmAt is when no run was open for the last time.
 }
 
@@ -203,7 +203,7 @@ func (o *obedience) beginBadly() {
 	}
 	o.publishNext(o.first.bad, true)
 	o.passNight()
-	if len(o.victimsNow()) == 0 {
+	if len(o.failedHostsNow()) == 0 {
 		o.t.Fatalf("%s has reached no machine", o.bad[0])
 	}
 }
@@ -220,14 +220,14 @@ func (o *obedience) stayAway() {
 			o.publishNext(o.first.bad, false)
 		}
 		o.passNight()
-		o.note(sawLateOperator, len(o.victimsNow()) > 0)
+		o.note(sawLateOperator, len(o.failedHostsNow()) > 0)
 	}
 }
 
-// carryOn plays the days after the rescue, and holds that the innocent fixes arrive. A bad version that has had no victim yet may
+// carryOn plays the days after the rescue, and holds that the innocent fixes arrive. A bad version that has had no failed host yet may
 // still find one, and then the nights count anew.
 func (o *obedience) carryOn() {
-	mended := len(o.victimsNow()) == 0
+	mended := len(o.failedHostsNow()) == 0
 	o.publishNext("tzdata", false)
 	if o.oneIn(3) {
 		o.publishNext(o.first.bad, false)
@@ -238,14 +238,14 @@ func (o *obedience) carryOn() {
 		}
 		began := time.Now()
 		o.passNight()
-		if calm++; mended && calm == nightsToFix && len(o.victimsNow()) == 0 {
+		if calm++; mended && calm == nightsToFix && len(o.failedHostsNow()) == 0 {
 			o.checkFixes()
 		}
 		o.mayRetrySequence()
-		if len(o.victimsNow()) == 0 || !mended {
+		if len(o.failedHostsNow()) == 0 || !mended {
 			o.obey(o.obey(o.look()))
 		}
-		if len(o.victimsNow()) > 0 {
+		if len(o.failedHostsNow()) > 0 {
 			calm = 0
 		}
 		mended = mended && o.staysMended(began) && o.rescue()
@@ -291,7 +291,7 @@ func (o *obedience) finishRuns() {
 	}
 	o.Sleep(10 * time.Second) // alsbot paces its messages.
 	o.wire.observeAll()
-	o.checkOneVictim()
+	o.checkOneFailedHost()
 }
 
 // culprit returns the oldest bad version that a machine has while it lacks nginx. It returns the zero value if there is none.
@@ -307,18 +307,18 @@ func (o *obedience) harmed(bad release, m *machine, from, to time.Time) bool {
 	return o.wire.wasEver(m, from, to, func(s state) bool { return o.culprit(s) == bad })
 }
 
-// checkOneVictim holds the first law.
-func (o *obedience) checkOneVictim() {
+// checkOneFailedHost holds the first law.
+func (o *obedience) checkOneFailedHost() {
 	for _, bad := range o.bad {
 		isSpared := func(m *machine) bool { return !o.harmed(bad, m, bubble.Monday, time.Now()) }
-		if victims := slices.DeleteFunc(slices.Clone(o.machines), isSpared); len(victims) > 1 {
-			o.wrong("%s has cost a second host its service: %v", bad, victims)
+		if failedHosts := slices.DeleteFunc(slices.Clone(o.machines), isSpared); len(failedHosts) > 1 {
+			o.wrong("%s has cost a second host its service: %v", bad, failedHosts)
 		}
 	}
 }
 
-// victimsNow returns the machines that lack a service or are drained.
-func (o *obedience) victimsNow() []*machine {
+// failedHostsNow returns the machines that lack a service or are drained.
+func (o *obedience) failedHostsNow() []*machine {
 	return slices.DeleteFunc(slices.Clone(o.machines), func(m *machine) bool {
 		s := o.wire.stateAt(m, time.Now())
 		return len(s.ended) == 0 && !s.drained
@@ -327,12 +327,12 @@ func (o *obedience) victimsNow() []*machine {
 
 // rescue has Ann obey until all machines work, and holds the second law. It reports whether they do.
 func (o *obedience) rescue() bool {
-	victims := o.victimsNow()
-	if len(victims) == 0 {
+	failedHosts := o.failedHostsNow()
+	if len(failedHosts) == 0 {
 		return true
 	}
 	var taken []string
-	for now := o.look(); len(taken) < stepsBack*len(victims); {
+	for now := o.look(); len(taken) < stepsBack*len(failedHosts); {
 		if now.first() == "" { // A screen that offers nothing sends her to `status`. That costs no step.
 			now = o.status()
 		}
@@ -341,12 +341,12 @@ func (o *obedience) rescue() bool {
 		}
 		taken = append(taken, now.first())
 		now = o.obey(now)
-		if len(o.victimsNow()) == 0 {
+		if len(o.failedHostsNow()) == 0 {
 			o.note(sawWayBack, true)
 			return true
 		}
 	}
-	for _, m := range o.victimsNow() {
+	for _, m := range o.failedHostsNow() {
 		if s := o.wire.stateAt(m, time.Now()); o.culprit(s).name == kernel {
 			o.note(sawBadKernel, true)
 		} else {
@@ -356,8 +356,8 @@ func (o *obedience) rescue() bool {
 	return false
 }
 
-// staysMended holds that a bad version hasn't come back to its victim since a time at which all machines worked.
-// If another bad version has kept the victim broken without it, nobody could know that it is bad, and it may come back once.
+// staysMended holds that a bad version hasn't come back to its failed host since a time at which all machines worked.
+// If another bad version has kept the failed host broken without it, nobody could know that it is bad, and it may come back once.
 func (o *obedience) staysMended(since time.Time) bool {
 	for _, m := range o.machines {
 		for _, bad := range o.bad {
@@ -453,12 +453,12 @@ func (o *obedience) screenOf(r runs.Run) screen {
 	return s
 }
 
-// look has Ann choose a screen: the daily report, `status`, or the message of the first or the last failure while there is a victim.
+// look has Ann choose a screen: the daily report, `status`, or the message of the first or the last failure while there is a failed host.
 func (o *obedience) look() screen {
 	switch choice := o.random.IntN(4); {
 	case choice == 0:
 		return o.answerTo(func() { o.say("daily") })
-	case choice == 1, len(o.failures) == 0, len(o.victimsNow()) == 0:
+	case choice == 1, len(o.failures) == 0, len(o.failedHostsNow()) == 0:
 		return o.status()
 	}
 	failure := o.Run(o.failures[pick(o.week, []int{0, len(o.failures) - 1})].ID)
@@ -466,11 +466,11 @@ func (o *obedience) look() screen {
 	return o.screenOf(failure)
 }
 
-// status has Ann ask for the status of a cluster with a victim, or of any if there is none.
+// status has Ann ask for the status of a cluster with a failed host, or of any if there is none.
 func (o *obedience) status() screen {
 	clusters := o.layout.clusters
-	if victims := o.victimsNow(); len(victims) > 0 {
-		clusters = o.layout.listing(victims[0])
+	if failedHosts := o.failedHostsNow(); len(failedHosts) > 0 {
+		clusters = o.layout.listing(failedHosts[0])
 	}
 	return o.answerTo(func() { o.say("status @%s", pick(o.week, clusters).name) })
 }

@@ -65,7 +65,7 @@ func TestAcknowledgingReleasesOnlyWhatIsNotKnownToBeBad(t *testing.T) {
 	}
 }
 
-func TestAVictimIsFollowedUnderANewName(t *testing.T) {
+func TestAFailedHostIsFollowedUnderANewName(t *testing.T) {
 	sweep.Slow(t)
 	play(t, twoClusters, func(m team) {
 		bad := m.breakStaging()
@@ -147,7 +147,7 @@ func TestARebootByHandIsNamedOnceWhileUpdatesAreHeldBack(t *testing.T) {
 	})
 }
 
-func TestNoRetryInstallsWhatItsVictimNoLongerHas(t *testing.T) {
+func TestNoRetryInstallsWhatItsFailedHostNoLongerHas(t *testing.T) {
 	sweep.Slow(t)
 	play(t, pool, func(m team) {
 		m.publish("2", "nginx", "curl")
@@ -193,7 +193,7 @@ func TestNamingAnUndoneVersionWarnsAndReleasesIt(t *testing.T) {
 	})
 }
 
-func TestAVictimThatHasLeftWarnsOnlyWhileItsVersionIsOffered(t *testing.T) {
+func TestAFailedHostThatHasLeftWarnsOnlyWhileItsVersionIsOffered(t *testing.T) {
 	sweep.Slow(t)
 	play(t, twoClusters, func(m team) {
 		m.breakStaging()

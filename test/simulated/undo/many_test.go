@@ -14,8 +14,8 @@ import (
 	"alsbot/sim/sweep"
 )
 
-// victims is so many hosts that the last one gets no item of its own in the store.
-const victims = model.FewHosts + 1
+// failed hosts is so many hosts that the last one gets no item of its own in the store.
+const failedHosts = model.FewHosts + 1
 
 // playMany offers version 2 of nginx and openssl to many hosts. The first survives the bad one of the two, and all others fail at once.
 func playMany(t *testing.T, onFailure, bad string, test func(m team, failing []node.Spec)) {
@@ -23,7 +23,7 @@ func playMany(t *testing.T, onFailure, bad string, test func(m team, failing []n
 	t.Parallel()
 	var all []node.Spec
 	var entries []string
-	for i := range victims + 1 {
+	for i := range failedHosts + 1 {
 		all = append(all, node.Spec{IP: fmt.Sprint("web", i+1)})
 		entries = append(entries, "<"+all[i].IP+">")
 	}
@@ -44,10 +44,10 @@ func playMany(t *testing.T, onFailure, bad string, test func(m team, failing []n
 	})
 }
 
-func TestManyVictimsGetEachAutomaticStepTogether(t *testing.T) {
+func TestManyFailedHostsGetEachAutomaticStepTogether(t *testing.T) {
 	sweep.Nightly(t)
 	playMany(t, "undo", "openssl", func(m team, failing []node.Spec) {
-		m.night(nil, fmt.Sprintf("openssl 2 broke nginx on %d hosts, and was undone", victims), "web1 had passed.*still has it")
+		m.night(nil, fmt.Sprintf("openssl 2 broke nginx on %d hosts, and was undone", failedHosts), "web1 had passed.*still has it")
 		m.Sleep(day)
 		m.took("nginx failed", "openssl succeeded")
 		m.has("web1", "2 2")
@@ -57,7 +57,7 @@ func TestManyVictimsGetEachAutomaticStepTogether(t *testing.T) {
 	})
 }
 
-func TestOnePressBringsManyVictimsBack(t *testing.T) {
+func TestOnePressBringsManyFailedHostsBack(t *testing.T) {
 	sweep.Nightly(t)
 	playMany(t, "stop", "nginx", func(m team, failing []node.Spec) {
 		bad := m.do("os patch @web", runs.Failed)
@@ -65,7 +65,7 @@ func TestOnePressBringsManyVictimsBack(t *testing.T) {
 			t.Errorf("status offers %q, and the result %q", offered, m.first(bad))
 		}
 
-		m.Press(scene.Ann, fmt.Sprintf("Undo on %d hosts", victims), "didn't come back")
+		m.Press(scene.Ann, fmt.Sprintf("Undo on %d hosts", failedHosts), "didn't come back")
 		m.Sleep(time.Minute)
 		m.ended(m.finish(m.Runs()[0]), runs.Succeeded, "also brought nginx 2 to web1", "To undo it on all hosts")
 		m.has("web1", "2 2")

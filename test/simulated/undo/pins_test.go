@@ -180,7 +180,7 @@ func TestTheAlertOffersTheUndoOnAHostThatTheRunNeverReached(t *testing.T) {
 	})
 }
 
-func TestOneUndoRepairsTheVictimAndAHostThatTheRunNeverReached(t *testing.T) {
+func TestOneUndoRepairsTheFailedHostAndAHostThatTheRunNeverReached(t *testing.T) {
 	sweep.Nightly(t)
 	for bad, want := range map[string]runs.State{"2": runs.Succeeded, "1 2": runs.Failed} {
 		t.Run("nginx "+bad+" is bad", func(t *testing.T) {

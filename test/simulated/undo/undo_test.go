@@ -12,7 +12,7 @@ import (
 	"alsbot/sim/sweep"
 )
 
-func TestOnePressBringsTheVictimBack(t *testing.T) {
+func TestOnePressBringsTheFailedHostBack(t *testing.T) {
 	sweep.Slow(t)
 	const report = "\nschedules: [{name: report, cron: \"30 9 * * *\", command: daily, channel: " + scene.Prod + "}]"
 	play(t, pool+report, func(m team) {
@@ -116,7 +116,7 @@ func TestAnUndoOfASuccessHoldsItsVersionsBack(t *testing.T) {
 	})
 }
 
-func TestOnlyAnUndoOfVictimsNeedsNoWindowAndNoRoom(t *testing.T) {
+func TestOnlyAnUndoOfFailedHostsNeedsNoWindowAndNoRoom(t *testing.T) {
 	sweep.Slow(t)
 	config := strings.Replace(pool, "<web2>], ", `<web2>, <web3>], windows: ["09:00-09:30"], `, 1)
 	play(t, config, func(m team) {

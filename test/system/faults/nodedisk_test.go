@@ -85,7 +85,7 @@ func (h *testbed) fullDuring(disk string) error {
 		return err
 	}
 	step := r.Steps[0]
-	if want := h.oracle.fate(step.ID).status; step.Exit == nil || *step.Exit != want {
+	if want := h.oracle.decision(step.ID).status; step.Exit == nil || *step.Exit != want {
 		return fmt.Errorf("run %s on a disk that became full: exit status %s, not %d: %s %s", run.ID, shown(step.Exit), want, r.State, r.Trouble)
 	}
 	return errors.Join(h.oracle.checkRan(step.ID, 1), h.checkShownOnce(r), h.checkAudit())

@@ -29,18 +29,18 @@ type oracle struct {
 	Stubborn bool          // it ignores TERM
 }
 
-// fate is how one run ends.
-type fate struct {
+// decision is how one run ends.
+type decision struct {
 	takes  time.Duration
 	output []byte
 	status int
 }
 
-func (o oracle) fate(id string) fate {
+func (o oracle) decision(id string) decision {
 	h := fnv.New64a()
 	h.Write([]byte(id))
 	rnd := rand.New(rand.NewPCG(h.Sum64(), 1))
-	f := fate{takes: o.Min, status: rnd.IntN(200)}
+	f := decision{takes: o.Min, status: rnd.IntN(200)}
 	if o.Max > o.Min {
 		f.takes += time.Duration(rnd.Int64N(int64(o.Max - o.Min)))
 	}
@@ -74,7 +74,7 @@ func oracleMain() {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(251)
 	}
-	f := o.fate(id)
+	f := o.decision(id)
 	const pause = 50 * time.Millisecond
 	beats := max(1, int(f.takes/pause))
 	for i := range beats {
@@ -159,7 +159,7 @@ func (o oracle) checkRan(id string, times int) error {
 
 // checkOutput compares what is in the store with what the oracle printed.
 func (o oracle) checkOutput(id string, output []byte, status *int) error {
-	f := o.fate(id)
+	f := o.decision(id)
 	if status == nil || *status != f.status {
 		return fmt.Errorf("run %s: exit status %v, not %d", id, shown(status), f.status)
 	}

@@ -32,7 +32,7 @@ func reboot(t *testing.T, r *report) {
 	}
 }
 
-// takes changes how long runs take that begin from now on. Their fate stays the
+// takes changes how long runs take that begin from now on. Their decision stays the
 // same as long as spread does.
 func (h *testbed) takes(least, spread time.Duration) {
 	h.t.Helper()

@@ -117,7 +117,7 @@ func (h *testbed) attached(id string) error {
 	if err := h.oracle.checkRan(step.ID, 1); err != nil {
 		return err
 	}
-	if want := h.oracle.fate(step.ID).status; step.Exit == nil || *step.Exit != want {
+	if want := h.oracle.decision(step.ID).status; step.Exit == nil || *step.Exit != want {
 		return fmt.Errorf("run %s: exit status %v, not %d: %s", id, shown(step.Exit), want, r.Trouble)
 	}
 	return nil
@@ -140,7 +140,7 @@ func (h *testbed) reconciles(ids []string) error {
 	}
 	for _, id := range ids {
 		f, ok := unknown[id]
-		want := h.oracle.fate(id + "-1").status
+		want := h.oracle.decision(id + "-1").status
 		if !ok || f.Store != "unknown" || f.Status != want {
 			err = errors.Join(err, fmt.Errorf("run %s with exit status %d is told of as %+v", id, want, f))
 		}

@@ -74,7 +74,7 @@ func (h *testbed) verifyOrphan(id string, cluster int) error {
 		return err
 	}
 	out, err := h.get("/runs/" + id + "/output")
-	if want := h.oracle.fate(r.Steps[0].ID).output; err == nil && !bytes.Equal(out, want) {
+	if want := h.oracle.decision(r.Steps[0].ID).output; err == nil && !bytes.Equal(out, want) {
 		err = fmt.Errorf("of the orphan's output there are %d bytes of %d", len(out), len(want))
 	}
 	return err

@@ -83,7 +83,7 @@ func (m *team) offered(output, word string) string {
 
 const unchanged, unfinished = "Nothing was changed", "run the same command again"
 
-// One admin has no terminal, Slack, file server or staging, and follows the advice for each obstacle.
+// One admin has no terminal, Slack, file server or staging, and follows the advice for each blocker.
 func TestSetupAloneOnABadDay(t *testing.T) {
 	sweep.Nightly(t)
 	m := installed(t, "web1", "db1")

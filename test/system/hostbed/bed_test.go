@@ -134,11 +134,11 @@ func TestNoNodeOutlivesAKilledTest(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 	}
 	New(t)
-	victim := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
-	victim.Env = append(os.Environ(), "HOSTBED_VICTIM=1", "TMPDIR="+t.TempDir())
-	output, err := victim.StdoutPipe()
+	failedHost := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+	failedHost.Env = append(os.Environ(), "HOSTBED_VICTIM=1", "TMPDIR="+t.TempDir())
+	output, err := failedHost.StdoutPipe()
 	must(t, err)
-	must(t, victim.Start())
+	must(t, failedHost.Start())
 	address, _ := bufio.NewReader(output).ReadString('\n')
 	gone := func() bool {
 		connection, err := net.Dial("tcp", strings.TrimSpace(address))
@@ -150,7 +150,7 @@ func TestNoNodeOutlivesAKilledTest(t *testing.T) {
 	if gone() {
 		t.Errorf("no node listens at %q", address)
 	}
-	must(t, victim.Process.Kill())
-	victim.Wait()
+	must(t, failedHost.Process.Kill())
+	failedHost.Wait()
 	await(t, "the end of the node", gone)
 }
