@@ -52,19 +52,25 @@ var (
 )
 
 // WithSlash puts the slash command before each command in back-ticks that s tells people to type. Without it, Slack wouldn't send
-// the command to alsbot.
+// the command to alsbot. The sentence is all that shows whether a command is to be typed or is only named, because stored runs and
+// the outbox have such texts without further data.
 func WithSlash(slash, s string) string {
 	if slash == "" || !strings.Contains(s, "`") {
 		return s
 	}
 
 	pieces := strings.Split(s, "`")
-	typing := false
+	inInstruction := false
 	for i, piece := range pieces {
-		switch {
-		case i%2 == 0:
-			typing = typeInstruction.MatchString(piece) || typing && !strings.Contains(piece, ". ")
-		case typing && piece != "" && !foreignCommand.MatchString(piece):
+		isProse := i%2 == 0
+		if isProse {
+			sentenceGoesOn := inInstruction && !strings.Contains(piece, ". ")
+			inInstruction = sentenceGoesOn || typeInstruction.MatchString(piece)
+			continue
+		}
+
+		isForAlsbot := piece != "" && !foreignCommand.MatchString(piece)
+		if inInstruction && isForAlsbot {
 			pieces[i] = slash + " " + piece
 		}
 	}

@@ -15,7 +15,8 @@ import (
 const (
 	buttonMute = "Mute…"
 	muteTitle  = "Mute for 14 days?"
-	muteText   = "The daily report then lists this as known. Nobody is called for it, and monitoring is quiet about it. To end that, type unmute."
+	muteText   = "The daily report then lists this as known. Nobody is called for it, and monitoring is quiet about it. " +
+		"To end that, type unmute."
 	// These texts are for the mute of an outage, which ends when the outage ends.
 	muteOutageTitle = "Mute this outage?"
 	muteOutageText  = "Nobody is called for it, and monitoring is quiet about it. The mute ends with this outage, or after 14 days. " +

@@ -23,12 +23,12 @@ var (
 )
 
 // ReadImport reads the output of `kato data import`: its tasks, and the applications that could not be deployed again. It returns only
-// what kato names, so an empty result is no success.
+// what kato names, so an empty result doesn't prove that the import worked.
 func ReadImport(out []byte) (Imported, error) {
 	var report Imported
 	// The applications that could not be deployed again are indented below a heading.
 	inLostList := false
-	err := readLines(out, "kato's report on the import", func(line string) bool {
+	err := readLines(out, "kato's report on the import", func(line string) (isUnderstood bool) {
 		trimmed := strings.TrimSpace(line)
 		isIndented := trimmed != line
 		if inLostList && isIndented && !isNoise(line) {

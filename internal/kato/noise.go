@@ -34,8 +34,8 @@ var noise = []*regexp.Regexp{
 	regexp.MustCompile(`^\d+ (packages can be updated|updates are security updates)\.$`),
 }
 
-// ReportsNoProblem reports whether an output is not empty, ends with a complete line, and has no word that reports a problem. Nothing more can
-// be concluded from an output in an unknown layout.
+// ReportsNoProblem reports whether an output is not empty, ends with a complete line, and has no word that reports a problem.
+// Nothing more can be concluded from an output in an unknown layout.
 func ReportsNoProblem(out []byte) bool {
 	lines := linesWithoutNoise(out)
 	if len(lines) == 0 || Ended(out) != nil {

@@ -64,9 +64,10 @@ func (ro *rolling) isCleared(update suspect.Update, restart baseline.FailedResta
 	return hasVersion && keepsVersion && ro.hasPassedWith(update.Host, restart)
 }
 
-// hasPassedWith reports whether a host passed its turn while the services of a failed restart ran the version of that restart.
+// hasPassedWith reports whether a host proves that a version works, although a service failed to restart with that version on
+// another host. The host must have passed its turn in this roll, with the service already running the new version.
 func (ro *rolling) hasPassedWith(host string, restart baseline.FailedRestart) bool {
-	for _, h := range ro.passedAmong([]string{host}) {
+	for _, h := range ro.passedAmong([]string{host}) { // The list is empty unless the host passed.
 		steps := ro.run.Steps[ro.turns[h.index].first:ro.turns[h.index].end]
 		oldCode := checkOfPhase(steps, turn.Baseline).OldCode
 		ranOldCode := len(baseline.FailedRestartRisks(oldCode, []baseline.FailedRestart{restart})) > 0

@@ -137,6 +137,7 @@ const cameBack = "%s came back"
 // kinds is filled by init, because the functions that join problems read it too.
 var kinds map[Kind]kindRules
 
+// init fills the table that says how each kind of problem is named, ranked and announced. kindRules explains the columns.
 func init() {
 	down := kindRules{word: "role", level: Urgent, rank: RankDown, part: OfRoles, delivery: ByCheck, event: config.OnRolesDown,
 		over: cameBack, join: joinOutages, group: RoleDown, isOfRepair: true}

@@ -99,10 +99,14 @@ func (obs Observation) Precheck(rules Rules) Check {
 	return check
 }
 
-// GapsFor returns the gaps in the parts that aren't ignored.
+// GapsFor returns the reasons why something can't be compared on a host, such as a Docker that doesn't answer. It leaves out those
+// about a part of the baseline, such as the containers, that roll.ignore excludes.
 func (obs Observation) GapsFor(ignore Patterns) (gaps []Gap) {
 	for _, gap := range obs.Gaps {
-		isIgnored := slices.ContainsFunc(parts, func(p part) bool { return p.gaps[gap] != "" && ignore.hasPart(p.name) })
+		isIgnored := slices.ContainsFunc(parts, func(p part) bool {
+			isAboutPart := p.gaps[gap] != ""
+			return isAboutPart && ignore.hasPart(p.name)
+		})
 		if !isIgnored {
 			gaps = append(gaps, gap)
 		}

@@ -73,7 +73,9 @@ func (w *Watch) followSites(obs Observation, now time.Time) (isUndecided bool) {
 	return isUndecided
 }
 
-// countsAsLost reports whether a site's request failed often enough to be a loss. isError is true if its latest failure is an error.
+// countsAsLost reports whether a request to a web site failed often enough after a change to fail the host. A site that sometimes
+// failed before the change (Unsteady) gets more time. A site that was already lost, or that always worked before the change and has
+// had several errors since, is lost at its next error. isError is true if the latest failure counts among failures.errors.
 func (sw *siteWatch) countsAsLost(s Site, failures streak, isError bool, now time.Time) bool {
 	becameUnsteady := s.isSteady() && failures.errors >= failuresInARow
 	failedBefore := sw.wasLost || becameUnsteady

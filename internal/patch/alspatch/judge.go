@@ -325,7 +325,8 @@ func patchAdvice(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 
 // restartAdvice offers to restart roles that may run old code. whose begins the sentence, as in "Their".
 func restartAdvice(whose string, c model.Cluster, roles []model.RoleOnNode) model.Advice {
-	return model.Advise("%s roles may still run the old code.", whose).And(model.OfferTo("load the new code", c.RoleCommands("restart", roles)...))
+	return model.Advise("%s roles may still run the old code.", whose).
+		And(model.OfferTo("load the new code", c.RoleCommands("restart", roles)...))
 }
 
 // missingPatches returns the patches of a plan that aren't in their desired state. For a revert, those are the patches that remain.

@@ -61,7 +61,8 @@ type Statement struct {
 // Statements returns a statement for each set of nodes that have the same item. The most urgent is first, and work in progress is last.
 func (l List) Statements() []Statement { return l.StatementsOf(l.Sorted()...) }
 
-// StatementsOf is Statements for some of the list's items, in their given order.
+// StatementsOf describes some open items for a screen, in their given order. Hosts with the same item, such as a pending reboot,
+// share one statement.
 func (l List) StatementsOf(items ...machine.ShownItem) []Statement {
 	var keys []groupKey
 	groups := map[groupKey][]machine.ShownItem{}

@@ -43,7 +43,8 @@ func (n node) summary(c model.Cluster) model.OSNode {
 		names := n.OldCode.Names()
 		out.OldCode = names[:min(len(names), model.MaxOSNames)]
 		out.OldCodeUnknown = n.OldCode.Unknown
-		out.Processes = &machine.Processes{Old: names, Remedy: remedyOf(n.OldCode), Partial: n.OldCode.Unknown != "", Lacks: n.missingFailedVersions(c)}
+		out.Processes = &machine.Processes{Old: names, Remedy: remedyOf(n.OldCode), Partial: n.OldCode.Unknown != "",
+			Lacks: n.missingFailedVersions(c)}
 	}
 
 	if n.Described {

@@ -105,8 +105,8 @@ func LogsCommand(c model.Cluster, role model.RoleOnNode) model.Typed {
 // RoleProbes returns the probes that RolesDownAgain and Operation.Holds read.
 func RoleProbes(c model.Cluster) []model.Step { return []model.Step{Roles(c)} }
 
-// RolesDownAgain names, as a clause, the roles that a plan started or restarted and that are down again. It returns "" if all of them run or
-// are starting, or if the plan stops roles. It returns an error if the probes could not be read.
+// RolesDownAgain names, as a clause, the roles that a plan started or restarted and that are down again. It returns "" if all of them
+// run or are starting, or if the plan stops roles. It returns an error if the probes could not be read.
 func RolesDownAgain(c model.Cluster, p model.Plan, rs model.Results) (string, error) {
 	if p.Action().Roles.OnlyStops() {
 		return "", nil
