@@ -46,7 +46,7 @@ func listenAddress(local string) netip.Addr {
 	return ip.Unmap()
 }
 
-// readAddresses reads the output of `ip -o address show`. It leaves out the addresses that can't be used yet.
+// readAddresses reads the output of `ip -o address show`. It leaves out the addresses that can't be used yet, which ip calls tentative.
 func (obs *Observation) readAddresses(output sections) {
 	for _, line := range output["addresses"] {
 		words := strings.Fields(line)
@@ -91,6 +91,7 @@ func (obs Observation) findAddress(ip netip.Addr) (address hostAddress, exists b
 
 // takeAddresses records the specific addresses on which each service listens. It leaves out temporary addresses and random ports.
 func (b *Baseline) takeAddresses(obs Observation, _ Rules) {
+	// A manager, such as keepalived, moves floating addresses between hosts. It adds them as secondary addresses of an interface.
 	hasManager := slices.ContainsFunc(obs.units, func(u *Unit) bool { return u.runs() && addressManagers.HasUnit(u.Name) })
 
 	for _, socket := range obs.listeners {
@@ -119,8 +120,9 @@ func (a Address) port() Port {
 	return Port{Number: int(a.At.Port()), Public: !a.At.Addr().IsLoopback()}
 }
 
-// checkAddresses returns the addresses of a service that don't work. absent contains those that the host lacks, unless they may
-// leave the host or a new lease replaced them. unbound contains those that the host has, but on which nothing listens.
+// checkAddresses returns the IP addresses on which a service listened before a change, and that don't work now.
+// absent contains those that the host lacks, except for those that may leave it, such as a floating address, or that a new lease replaced.
+// unbound contains those that the host has, but on which nothing listens.
 func (obs Observation) checkAddresses(s Service, ignore Patterns) (absent, unbound []Address) {
 	isUnreadable := len(obs.addresses) == 0 || slices.Contains(obs.Gaps, NoPorts)
 	if isUnreadable || ignore.hasPart(PartAddresses) {
@@ -135,6 +137,7 @@ func (obs Observation) checkAddresses(s Service, ignore Patterns) (absent, unbou
 
 		_, isOnHost := obs.findAddress(ip)
 		isBound := slices.ContainsFunc(obs.listeners, func(socket listener) bool {
+			// A socket without a valid address listens on all addresses.
 			hasAddress := socket.address == ip || !socket.address.IsValid()
 			return hasAddress && socket.Number == address.port().Number
 		})
@@ -151,7 +154,8 @@ func (obs Observation) checkAddresses(s Service, ignore Patterns) (absent, unbou
 	return absent, unbound
 }
 
-// compareAddresses returns the addresses that the host lost, and those on which a running service no longer listens.
+// compareAddresses returns a loss for each IP address on which a service listened before a change, and that the host now lacks.
+// It also returns one for each address that the host still has, but on which the running service no longer listens.
 // It skips a port that is closed to all its former clients, because comparePorts reports that loss.
 func (b Baseline) compareAddresses(obs Observation, ignore Patterns) (losses []Loss) {
 	for _, s := range b.watched(obs, ignore) {

@@ -68,10 +68,12 @@ func Of(services ...string) (b Baseline) {
 	return b
 }
 
-// Take returns the baseline of an observation from PrecheckCommand. It includes the services in required, whether or not they run.
+// Take returns the baseline of a host: the services, ports, mounts, sites and so on that work now, and must work again after a change.
+// The observation must be from PrecheckCommand. The baseline includes the services in required, whether or not they run.
 func Take(obs Observation, rules Rules, required ...string) Baseline {
 	b := Of(required...)
 	for i, name := range required {
+		// A worker exits cleanly after each job and is started again, which is no crash loop.
 		b.Services[i].Worker = obs.Unit(name).exits == Clean
 	}
 
@@ -91,7 +93,8 @@ func (b Baseline) index(service string) int {
 // Has reports whether a service or a site belongs to the baseline.
 func (b Baseline) Has(name string) bool { return b.index(name) >= 0 || len(b.Sites.Named(name)) > 0 }
 
-// Subjects returns the arguments for InspectCommand that make it read everything that Compare needs.
+// Subjects returns the arguments for InspectCommand that make it read everything that Compare needs: the services, containers and sites.
+// They include the web servers of the sites that don't answer while the host is drained.
 func (b Baseline) Subjects() []string {
 	subjects := append(b.Names(), b.Sites.Subjects()...)
 	for _, s := range b.Hidden() {
@@ -108,7 +111,8 @@ func (b Baseline) Names() (names []string) {
 	return names
 }
 
-// Keep merges an earlier baseline into b, so that the damage of a failed change isn't taken for the normal state.
+// Keep adds to b what worked on the host before an earlier change that failed, so that its damage isn't taken for the normal state.
+// For example, an nginx that has been down since that change still has to come back.
 // The earlier services get their process IDs from the observation now, so that only later restarts count.
 func (b *Baseline) Keep(earlier Baseline, now Observation) {
 	for _, s := range earlier.Services {
@@ -149,8 +153,8 @@ func union[S ~[]T, T comparable](list, more S) S {
 	return list
 }
 
-// Request adds a service that is to be restarted, whether or not it runs. If the service only groups other services, as postgresql
-// does, Request also adds those members of the group that a boot starts.
+// Request adds a service whose restart was requested to the baseline, so that it must be active afterwards, even if it is down now.
+// If the service only groups other services, as postgresql does, Request also adds those members of the group that a boot starts.
 func (b *Baseline) Request(service string, now Observation) {
 	requested := now.Unit(service)
 	isGroup := requested.is("Type", "oneshot")
@@ -172,7 +176,8 @@ func (b *Baseline) Request(service string, now Observation) {
 	}
 }
 
-// Required returns the services, containers and sites that are certain to work on a host which passed its comparison.
+// Required returns the services, containers and sites that are certain to work on a host which passed the comparison with this baseline.
+// It leaves out what the config ignores, and the services that need no process.
 func (b Baseline) Required(ignore Patterns) (names []string) {
 	for _, s := range b.Services {
 		if !s.MayExit && !ignore.HasService(s.Name) {
@@ -180,6 +185,7 @@ func (b Baseline) Required(ignore Patterns) (names []string) {
 		}
 	}
 
+	// Only is set for a site that has to answer only while the host is drained, or only while it isn't.
 	sites := b.Sites.Where(func(s Site) bool { return s.Only == "" && !ignore.HasSite(s) })
 	return append(names, sites.Names()...)
 }

@@ -47,7 +47,7 @@ func (s Services) Excusing(isExcused func(Site) bool) Services {
 	return s
 }
 
-// Services returns the states of the host's services.
+// Services sorts the host's services and containers into running, starting, failed and removed ones, and counts their restarts.
 func (obs Observation) Services() Services {
 	docker := obs.docker()
 	isDockerOn := docker.IsActive() || docker.isStarting()
@@ -64,6 +64,7 @@ func (obs Observation) Services() Services {
 	for _, u := range obs.units {
 		name := strings.Clone(u.Name) // The name must not keep the whole answer in memory.
 		isYoung := u.isYoung()
+		// A worker that exits cleanly after each job is often young, but isn't in a crash loop.
 		isStable := !isYoung || u.exits == Clean
 
 		switch {
@@ -125,8 +126,9 @@ func (u Unit) isGone() bool {
 	return isRetired && u.isService() && u.IsStopped()
 }
 
-// Starts returns a text that changes whenever one of the services starts anew. allRun is false if a service is down, unhealthy or
-// unknown, or if a site in the observation doesn't work.
+// Starts returns the IDs of the services' present starts as one text. Two such texts differ if a service restarted in between.
+// allRun is false if a service is down, unhealthy or unknown, or if a site in the observation doesn't work.
+// A stopped service that will start on demand doesn't count as down.
 func (obs Observation) Starts(services []string) (starts string, allRun bool) {
 	for _, name := range services {
 		u := obs.Unit(name)
@@ -140,6 +142,7 @@ func (obs Observation) Starts(services []string) (starts string, allRun bool) {
 	}
 
 	sitesAreUnknown := slices.Contains(obs.Gaps, NoSites)
+	// A site with the status Away got no request, because the host doesn't have its address at present.
 	hasBrokenSite := slices.ContainsFunc(obs.sites, func(s Site) bool { return !s.Works() && s.Status != Away })
 	return starts, !sitesAreUnknown && !hasBrokenSite
 }

@@ -53,9 +53,9 @@ func cutDir(dir, file string) (rest string, isBelow bool) {
 	return strings.CutPrefix(strings.TrimSuffix(file, "/")+"/", strings.TrimSuffix(dir, "/")+"/")
 }
 
-// sourceOf returns the path at which the host sees what a container mounted. It returns "" if the host no longer sees that content,
-// because it was deleted or another mount hides it.
-func (obs Observation) sourceOf(mounted mountEntry) string {
+// hostPathOfMount returns the path at which the host sees what a container mounted, such as /srv/shop for the container's /data.
+// It returns "" if the host no longer sees that content, because it was deleted or another mount hides it.
+func (obs Observation) hostPathOfMount(mounted mountEntry) string {
 	if mounted.isDeleted {
 		return ""
 	}
@@ -89,7 +89,7 @@ func (m mountEntry) covers(other mountEntry, file string) bool {
 func (obs Observation) bindMountsOf(u Unit) (shared []BindMount, isRead bool) {
 	table := obs.mountTables[u.container.PID.String()]
 	for _, mounted := range table {
-		if source := obs.sourceOf(mounted); source != "" && mounted.point != "/" {
+		if source := obs.hostPathOfMount(mounted); source != "" && mounted.point != "/" {
 			shared = append(shared, BindMount{Source: source, Target: mounted.point})
 		}
 	}
@@ -97,14 +97,15 @@ func (obs Observation) bindMountsOf(u Unit) (shared []BindMount, isRead bool) {
 	return shared, len(table) > 0 && len(obs.mountTables[hostTable]) > 0
 }
 
-// takeBindMounts records the bind mounts of each container. It leaves out the host's mounts that come and go, which a container gets
-// when it mounts a directory above them.
+// takeBindMounts records which paths of the host each container has mounted, so that a check after a change can find stale mounts.
+// It leaves out the host's mounts that come and go, which a container gets when it mounts a directory above them.
 func (b *Baseline) takeBindMounts(obs Observation, _ Rules) {
 	for i, s := range b.Services {
 		u := obs.Unit(s.Name)
 		shared, _ := obs.bindMountsOf(u)
 		for _, bind := range shared {
 			isLasting := slices.ContainsFunc(b.Mounts, func(m Mount) bool { return m.Point == bind.Source })
+			// obs.mounts has an entry only for a path that is a mount point on the host.
 			isTransientMount := obs.mounts[bind.Source] != "" && !isLasting
 			if isTransientMount || kernelAndDockerDirs.hasPath(bind.Source) {
 				continue

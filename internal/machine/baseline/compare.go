@@ -86,20 +86,23 @@ func (loss Loss) IsOfService() bool {
 	return hasUnitSuffix
 }
 
-// HasLog reports whether the journal of what a loss names may explain it.
+// HasLog reports whether a log may explain why something no longer works after a change, as the journal of a failed service does.
+// No log explains a missing firewall table or IP address, for example.
 func (loss Loss) HasLog() bool {
 	isUnit := loss.Part != PartLogins && loss.Part != PartFirewall
 	kindsWithoutLog := []LossKind{Unreadable, Missing, AddressGone, StaleMount, ForwardingOff, ConfigFails, SiteUnasked}
 	return isUnit && !slices.Contains(kindsWithoutLog, loss.Kind)
 }
 
-// NeedsStart reports whether only a person can repair a loss, whichever package versions the host has.
+// NeedsStart reports whether something stays broken until a person starts it or switches it on, whichever package versions the host has.
+// An example is a container without a restart policy that stopped with Docker.
 func (loss Loss) NeedsStart() bool {
 	return slices.Contains([]LossKind{Unstarted, ProgramGone, StaleMount, ForwardingOff}, loss.Kind)
 }
 
-// NeedsPerson reports whether an undo of packages would be useless for the losses. That is so if there are losses besides sites, and
-// NeedsStart is true for all of them. Those losses then explain the lost sites too.
+// NeedsPerson reports whether an undo of packages would be useless, because a person has to start what no longer works on a host.
+// Besides web sites, at least one thing must be lost, and each must need such a start, as a container without a restart policy does.
+// Those losses then explain the lost sites too.
 func NeedsPerson(lost []Loss) bool {
 	mayNeedUndo := func(loss Loss) bool { return !loss.NeedsStart() && !loss.IsOfSite() }
 	return len(lost) > 0 && !OnlySites(lost) && !slices.ContainsFunc(lost, mayNeedUndo)
@@ -109,12 +112,15 @@ func NeedsPerson(lost []Loss) bool {
 // caused that, so no particular package is to blame.
 func BlamesNoPackage(lost []Loss) bool { return len(lost) > 0 && lost[0].Kind == StaleMount }
 
-// Compare returns the losses that fail a host, the likeliest cause first, and those that are only reported.
+// Compare finds what worked on a host before a change and is different now. Each difference is a loss.
+// lost contains those that fail the host, such as a crashed service or a closed port, with the likeliest cause first.
+// reported contains the harmless ones, such as a renamed service.
 func (b Baseline) Compare(obs Observation, ignore Patterns) (lost, reported []Loss) {
 	if !obs.HasUnits() {
 		return []Loss{{Kind: Unreadable, Detail: obs.Unread}}, nil
 	}
 
+	// Each part of the baseline, such as the services, the ports or the mounts, has its own comparison.
 	for _, p := range parts {
 		if p.compare == nil {
 			continue
@@ -145,7 +151,7 @@ func (b Baseline) isRequestedIn(p Part, service string) bool {
 	return i >= 0 && b.Services[i].Requested && b.Services[i].part() == p
 }
 
-// IsWhole reports whether each service is active, and nothing but sites is lost.
+// IsWhole reports whether each service of the baseline is active, and all else that worked before still works, except perhaps web sites.
 func (b Baseline) IsWhole(obs Observation, ignore Patterns) bool {
 	lost, _ := b.Compare(obs, ignore)
 	lostAtMostSites := len(lost) == 0 || OnlySites(lost)
@@ -153,8 +159,9 @@ func (b Baseline) IsWhole(obs Observation, ignore Patterns) bool {
 	return lostAtMostSites && !slices.ContainsFunc(b.Services, isDown)
 }
 
-// Recheck returns the losses of a host that passed its comparison earlier. A service in a crash loop is running in most observations,
-// so a service also counts as lost if it just restarted by itself. The caller inspects the host again until Rules.Recovery is over.
+// Recheck returns what no longer works on a host that passed the comparison with its baseline earlier.
+// A service in a crash loop is running in most observations, so a service also counts as lost if it just restarted by itself.
+// The caller inspects the host again until Rules.Recovery is over.
 func (b Baseline) Recheck(obs Observation, rules Rules) []Loss {
 	lost, _ := b.Compare(obs, rules.Ignore)
 	for _, s := range b.watched(obs, rules.Ignore) {
@@ -167,14 +174,17 @@ func (b Baseline) Recheck(obs Observation, rules Rules) []Loss {
 	return lost
 }
 
-// Without returns the baseline without the services and sites whose losses were only reported, so that later comparisons don't expect
-// them back. If a service moved, or was switched off without a successor, the sites that it served are removed too.
+// Without returns the baseline without the services and sites that are gone for a harmless reason, so that no comparison expects them back.
+// reported contains those harmless losses, such as a service that moved to another host.
+// If a service moved, or was switched off without a successor, the sites that it served are removed too.
 func (b Baseline) Without(reported []Loss) Baseline {
 	for _, loss := range reported {
+		// For a service that was switched off, Detail names the instance that took its place.
 		hasNoSuccessor := loss.Kind == SwitchedOff && loss.Detail == ""
 		isGone := loss.Kind == Moved || hasNoSuccessor
 		if i := b.index(loss.Name); i >= 0 {
 			if isGone && b.Services[i].listens() {
+				// This explains why a site may now answer with a gateway error, such as 502.
 				b.lacksBackend = true
 			}
 			b.Services = slices.Concat(b.Services[:i], b.Services[i+1:])

@@ -40,7 +40,8 @@ var rejections = []struct {
 // harmlessLine matches lines that don't show a broken config: mere warnings, and complaints about what only the service's unit provides.
 var harmlessLine = regexp.MustCompile(`Deprecated option|Unsupported option|bind\(\) to .* failed \(13:|Missing privilege separation`)
 
-// complaint returns why a service's program rejects its config. It returns "" if the config passed, or if the test couldn't be run.
+// complaint returns why a service's program rejects its config, such as the error that `nginx -t` prints.
+// It returns "" if the config passed, or if the test couldn't be run.
 func (u Unit) complaint() string {
 	for _, rejection := range rejections {
 		if rejection.program != u.Program || rejection.status != u.config.status {
@@ -95,6 +96,7 @@ func (obs *Observation) readConfigTests(output sections) {
 	}
 
 	for _, u := range obs.units {
+		// Program is set only for alsbot, and for the programs that can test their config.
 		hasConfig := u.Program != "" && u.Program != "alsbot" && !obs.servesOneConnection(*u)
 		hasResult := u.config.passed || u.complaint() != ""
 		if hasConfig && u.runs() && !hasResult {

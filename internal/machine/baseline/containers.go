@@ -99,7 +99,8 @@ func (obs Observation) docker() Unit {
 // timedOut is the line with the exit status of a command that `timeout` ended.
 const timedOut = "status 124"
 
-// readContainers reads Docker's answer, and notes a gap if it is unusable. The section is missing if Docker is off, or wasn't asked.
+// readContainers reads Docker's list of containers from a host's output. That section is missing if Docker is off, or wasn't asked.
+// If Docker hung or failed, it notes in Gaps that the containers can't be compared.
 func (obs *Observation) readContainers(output sections) {
 	lines := output["containers"]
 	if lines == nil {
@@ -138,7 +139,8 @@ func (obs *Observation) readContainers(output sections) {
 	}
 }
 
-// addContainers adds a unit for each container that is meant to last. now is the time on the host.
+// addContainers adds each container that is meant to last as a unit, so that the rules for systemd's services apply to it too.
+// It leaves out containers with --rm, and those that an orchestrator or a CI runner manages. now is the time on the host.
 func (obs *Observation) addContainers(containers []container, now time.Time, output sections) {
 	// A container also starts at boot if a unit that a boot starts names it, or its Compose directory, in a command.
 	namedByBootUnit := map[string]bool{}
@@ -198,8 +200,9 @@ func (c container) unit(now time.Time) *Unit {
 	return u
 }
 
-// compareContainers returns a loss for each container that isn't back. If Docker is down and counts as lost itself, it returns no
-// losses for the containers, because the loss of Docker explains them.
+// compareContainers returns a loss for each container that ran before a change and isn't back.
+// If Docker is active but doesn't list its containers, it returns one loss for Docker instead.
+// If Docker is down and is reported as a lost service itself, it returns nothing, because that explains the containers.
 func (b Baseline) compareContainers(obs Observation, ignore Patterns) (losses []Loss) {
 	watched := b.watched(obs, ignore)
 	docker := obs.docker()
@@ -213,6 +216,7 @@ func (b Baseline) compareContainers(obs Observation, ignore Patterns) (losses []
 
 		switch {
 		case obs.hasDocker:
+			// Docker listed its containers, so each can be judged by its own state.
 			if kind := s.containerLoss(obs.Unit(s.Name)); kind != "" {
 				losses = append(losses, s.loss(kind))
 			}
@@ -228,7 +232,8 @@ func (b Baseline) compareContainers(obs Observation, ignore Patterns) (losses []
 	return losses
 }
 
-// containerLoss compares a container of the baseline with its present state u. It returns the kind of loss, or "" if it is back.
+// containerLoss says what happened to a container that ran before a change. u is its present state.
+// It returns "" if the container is back, or is a worker that only waits for its next start.
 func (s Service) containerLoss(u Unit) LossKind {
 	c := u.container
 	mustBeHealthy := u.runs() && s.Healthy
@@ -252,7 +257,8 @@ func (s Service) containerLoss(u Unit) LossKind {
 	return u.whyDown()
 }
 
-// precheckContainers returns a risk for each lasting container that nothing would start again after a restart of Docker.
+// precheckContainers warns before a change about the running containers that nothing would start again after a restart of Docker.
+// It returns a risk for each, except for those that have only just started and may be short jobs.
 func (obs Observation) precheckContainers(rules Rules) (risks []RestartRisk) {
 	for _, u := range obs.units {
 		isLastingContainer := obs.partOf(*u) == PartContainers && u.age >= rules.Maturity()

@@ -48,6 +48,7 @@ func (obs *Observation) readTables(output sections) {
 			continue
 		}
 
+		// The script prints several lines for one table, which are merged.
 		if i := slices.IndexFunc(obs.tables, table.is); i >= 0 {
 			obs.tables[i].Input = obs.tables[i].Input || table.Input
 		} else {

@@ -6,7 +6,8 @@ import (
 
 // This file has what a roll needs to know about the hosts whose turn it isn't.
 
-// Steady returns the lasting services and containers that don't keep restarting. A roll notes these for all its hosts when it starts.
+// Steady returns the services and containers that run, are meant to run all the time, and don't keep restarting.
+// A roll, which changes hosts one after another, notes these for all its hosts when it starts, to see later whether any of them broke.
 func (obs Observation) Steady(rules Rules) (names []string) {
 	for _, u := range obs.units {
 		mayBeAJob := u.isContainer() && u.age < rules.Maturity()
@@ -23,7 +24,8 @@ func (obs Observation) isIgnored(u Unit, ignore Patterns) bool {
 	return ignore.hasUnit(u) || ignore.hasPart(obs.partOf(u))
 }
 
-// FailedAmong returns the services in noted that failed. A service that was stopped, or ended cleanly, doesn't count.
+// FailedAmong returns the services that have failed, among those that a roll noted as running on the host when it started.
+// A service that was stopped, or ended cleanly, doesn't count.
 func (obs Observation) FailedAmong(noted []string) (failed []string) {
 	for _, name := range noted {
 		if obs.Unit(name).hasFailed() {
@@ -33,7 +35,7 @@ func (obs Observation) FailedAmong(noted []string) (failed []string) {
 	return failed
 }
 
-// CrashingAmong returns the services in noted that keep restarting.
+// CrashingAmong returns the services that keep restarting, among those that a roll noted as running on the host when it started.
 func (obs Observation) CrashingAmong(noted []string, rules Rules) (crashing []string) {
 	for _, name := range noted {
 		u := obs.Unit(name)

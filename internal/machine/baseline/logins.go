@@ -42,7 +42,8 @@ func (h holder) isOfLogin() bool {
 // open no session of their own.
 var userSwitchers = Patterns{"su", "su-l", "runuser", "runuser-l", "sudo", "sudo-i", "cron"}
 
-// readUsers reads lines "UID user NAME", "UID boots UNIT" and "UID SERVICE SCOPE".
+// readUsers reads the name of each user who runs a listening program, and which of that user's programs would be back after a boot.
+// The lines are "UID user NAME", "UID boots UNIT" and "UID SERVICE SCOPE". SERVICE is the service of PAM that opened the session SCOPE.
 func (obs *Observation) readUsers(output sections) {
 	obs.users = map[string]user{}
 	for _, line := range output["users"] {
@@ -56,6 +57,7 @@ func (obs *Observation) readUsers(output sections) {
 		if key == "user" {
 			account.name = notInName.ReplaceAllString(fields[2], "")
 		} else if key == "boots" || userSwitchers.match(key) {
+			// A session that su or cron opened comes from an init script or a job, and not from a person's login.
 			account.boots = append(account.boots, fields[2])
 		}
 		obs.users[uid] = account
@@ -101,6 +103,7 @@ func (obs Observation) loginProgramOf(process holder) loginProgram {
 	hasPM2 := risk == ByLogin && obs.Unit("pm2-"+owner.name+serviceSuffix).Boots
 	startsAtBoot := slices.Contains(owner.boots, name) || slices.Contains(owner.boots, path.Base(process.cgroup))
 	if hasPM2 || startsAtBoot {
+		// There is no risk, because the program would be back after a reboot.
 		risk = ""
 	}
 
@@ -128,9 +131,11 @@ func (b Baseline) comparePrograms(obs Observation, ignore Patterns) (losses []Lo
 	return losses
 }
 
-// precheckPrograms returns a risk for each program of a login or of a user's systemd that no boot would start again.
+// precheckPrograms warns before a change about the listening programs that no boot would start again, such as a server started over SSH.
+// It returns a risk for each such program of a login or of a user's systemd.
 func (obs Observation) precheckPrograms(rules Rules) (risks []RestartRisk) {
 	for _, p := range obs.loginPrograms() {
+		// risk is "" if a boot would start the program.
 		if p.risk != "" && !p.isIgnored(rules.Ignore) {
 			risks = append(risks, RestartRisk{Kind: p.risk, Name: p.Name, Port: p.Port, User: p.user})
 		}

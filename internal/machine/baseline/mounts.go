@@ -22,7 +22,7 @@ type Mount struct {
 const MaxMounts = 500
 
 // readMounts reads the outputs of findmnt: what is mounted, what is mounted on demand, and what /etc/fstab mounts at boot.
-// It notes a gap if the host has no findmnt, or too many mounts.
+// If the host has no findmnt, or too many mounts, it notes in Gaps that the mounts can't be compared.
 func (obs *Observation) readMounts(output sections) {
 	mounted := output["mounts"] // It is nil if the host has no findmnt.
 	obs.mounts = map[string]string{}
@@ -71,10 +71,12 @@ var (
 	mountedByServices = Patterns{"/etc/pve", "/var/lib/ceph/*", "/var/lib/nfs/rpc_pipefs"}
 )
 
-// lastingMounts returns the mounts that are meant to stay. The root is left out, because a host without it doesn't answer.
+// lastingMounts returns the mounts that are meant to stay, and marks those that no boot is known to mount as ByHand.
+// The root is left out, because a host without it doesn't answer.
 func (obs Observation) lastingMounts() (mounts []Mount) {
 	hasUnit := map[string]bool{}
 	for _, u := range obs.units {
+		// A unit without a file only mirrors an existing mount. Where is the mount point of a mount unit.
 		if u.Boots && u.file() != "" {
 			hasUnit[u.properties["Where"]] = true
 		}
