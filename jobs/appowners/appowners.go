@@ -28,6 +28,7 @@ var ownersWait = store.Bucket[time.Time]{Name: clusterkeys.OwnersWaiting} // clu
 func NotifyOwners(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) (err error) {
 		channels := cfg.OwnersOf(r.Request.Cluster)
+		// Nobody is notified of a dry run, or of a run that has no plan yet.
 		if len(channels) == 0 || r.Plan == nil || r.Request.Dry {
 			return nil
 		}
@@ -74,8 +75,8 @@ func announcement(cfg *config.Config, r runs.Run) string {
 	return ""
 }
 
-// closingMessage returns the message for owners at the end of a run, or "". It records whether the owners still wait for the
-// maintenance to end.
+// closingMessage returns the message for the owners of a cluster's apps at the end of a run, or "" if there is nothing new to say.
+// An outage can outlast its run, as after `stop`. So closingMessage records whether the owners still wait for a later run to end it.
 func closingMessage(tx store.Tx, r runs.Run) (text string, err error) {
 	cluster := r.Request.Cluster
 	disruption := impact.DisruptionOf(*r.Plan)
@@ -85,6 +86,7 @@ func closingMessage(tx store.Tx, r runs.Run) (text string, err error) {
 	}
 
 	hasStarted := !r.Started.IsZero()
+	// The owners heard that the run was queued, but it never started.
 	if r.Announced && !hasStarted {
 		return calledOff(cluster, disruption), nil
 	}
@@ -93,6 +95,7 @@ func closingMessage(tx store.Tx, r runs.Run) (text string, err error) {
 	}
 
 	// Owners notice a run that was announced, and also a run that brings their apps back.
+	// What is empty if the run changes nothing for apps.
 	restoresApps := disruption.Ends && disruption.What != ""
 	noticed := hasStarted && (r.Announced || restoresApps)
 	endsAwaitedOutage := disruption.Ends && ownersAreWaiting
@@ -119,6 +122,7 @@ func closingMessage(tx store.Tx, r runs.Run) (text string, err error) {
 // calledOff returns the message that an announced run won't start. A run that was planned again may no longer affect apps.
 func calledOff(cluster string, d impact.Disruption) string {
 	text := "🚫 Maintenance of @" + cluster + " is called off."
+	// What describes the effect on apps, and is empty if there is none.
 	if d.What != "" {
 		text += " It would have meant: " + d.What + "."
 	}
@@ -131,7 +135,8 @@ type appHealth struct {
 	rolesAreCurrent bool     // the reading of the roles is current
 }
 
-// readAppHealth reads from the store what doesn't work for the apps of a cluster.
+// readAppHealth returns what doesn't work for the apps of an ALS cluster, according to the store. It looks for roles that are down,
+// for the maintenance mode, and for an unfinished run that overwrites data, such as a restore.
 func readAppHealth(tx store.Tx, cluster string) (appHealth, error) {
 	now := time.Now()
 	c := report.Cluster{Name: cluster}
@@ -139,6 +144,7 @@ func readAppHealth(tx store.Tx, cluster string) (appHealth, error) {
 		return appHealth{}, err
 	}
 
+	// Why gives a reason to doubt the stored state of the roles, and is empty if there is none.
 	health := appHealth{rolesAreCurrent: c.Health(now).Roles.Why == ""}
 	if c.Roles != nil && c.Roles.Data.Roles.Outage != "" {
 		health.outages = append(health.outages, c.Roles.Data.Roles.Outage)
@@ -159,8 +165,8 @@ func readAppHealth(tx store.Tx, cluster string) (appHealth, error) {
 	return health, nil
 }
 
-// describeAfter returns the message that says how the apps are after a run ended, or "" if the last message still holds. over is true
-// if the maintenance is over.
+// describeAfter returns the message that tells the owners of apps how their apps are after a run ended. It returns "" if the last message
+// is still true. over is true if the maintenance is over, so that the owners wait for no further message.
 func (h appHealth) describeAfter(r runs.Run, disruption impact.Disruption) (text string, over bool) {
 	cluster := "@" + r.Request.Cluster
 	outages := strings.Join(h.outages, ", and ")

@@ -44,7 +44,7 @@ type Keeper struct {
 	wake chan struct{}
 }
 
-// New returns a Keeper that has not started anything.
+// New returns a Keeper for the apt pins of all clusters of plain hosts. It starts no work in the background until Run is called.
 func New(p *planner.Planner, prober *reach.Prober, log *slog.Logger) *Keeper {
 	k := &Keeper{cfg: p.Config, st: p.Store, planner: p, prober: prober, log: log,
 		busy: map[string]chan struct{}{}, wake: make(chan struct{}, 1)}
@@ -56,13 +56,14 @@ func New(p *planner.Planner, prober *reach.Prober, log *slog.Logger) *Keeper {
 	return k
 }
 
-// Run makes the passes in the background until ctx ends.
+// Run keeps the hosts' apt pins up to date until ctx ends. The pins keep apt from installing versions that alsbot holds back because a
+// host failed with them. Run acts whenever that list may have changed, and at intervals to try unreachable hosts again.
 func (k *Keeper) Run(ctx context.Context) {
 	changed := k.st.Watch(ctx, machinestore.ClusterItems.Name)
 	for ctx.Err() == nil && len(k.busy) > 0 {
 		k.makePass(ctx, pass{retries: true})
 		pause := retryWhileHeld
-		if held, err := k.readHeldCases(ctx); err == nil && len(held) == 0 {
+		if held, err := k.readHeldVersions(ctx); err == nil && len(held) == 0 {
 			pause = retryWhileIdle
 		}
 
@@ -75,8 +76,8 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 }
 
-// readHeldCases reads the list of held versions from the store.
-func (k *Keeper) readHeldCases(ctx context.Context) (held cases, err error) {
+// readHeldVersions reads from the store the package versions that are held back, as the open items about bad updates, by cluster.
+func (k *Keeper) readHeldVersions(ctx context.Context) (held cases, err error) {
 	err = k.st.View(ctx, func(tx store.Tx) (err error) {
 		held, err = machinestore.Suspects(tx)
 		return err
@@ -84,22 +85,23 @@ func (k *Keeper) readHeldCases(ctx context.Context) (held cases, err error) {
 	return held, err
 }
 
-// ReviewSuspects calls the planner's ReviewSuspects, and then lifts the pins of the versions that it released, even after an error.
+// ReviewSuspects lets the planner inspect the hosts that failed with an update, and release the update's versions if the host is healthy
+// again. It then removes the apt pins of the released versions, even after an error.
 func (k *Keeper) ReviewSuspects(ctx context.Context, r runs.Run) error {
 	err := k.planner.ReviewSuspects(ctx, r)
 	k.makeBriefPass(ctx, pass{})
 	return err
 }
 
-// makeBriefPass is makePass with a time limit, for a caller whom somebody is waiting for.
+// makeBriefPass updates the hosts' apt pins like makePass, but within briefPassLimit, because somebody is waiting for the caller.
 func (k *Keeper) makeBriefPass(ctx context.Context, p pass) (wasDue bool) {
 	ctx, cancel := context.WithTimeout(ctx, briefPassLimit)
 	defer cancel()
 	return k.makePass(ctx, p)
 }
 
-// makePass updates the pins of all hosts that are due, and reports whether any host was due. The clusters are handled concurrently.
-// A failure is only logged, because the next pass finds the same work.
+// makePass writes the apt pins on each host where they may differ from the versions that alsbot holds back. It reports whether there was
+// such a host. The clusters are handled concurrently. A failure is only logged, because the next call finds the same work.
 func (k *Keeper) makePass(ctx context.Context, p pass) (wasDue bool) {
 	var wg sync.WaitGroup
 	logFailure := func(cluster string, err error) {
@@ -117,11 +119,11 @@ func (k *Keeper) makePass(ctx context.Context, p pass) (wasDue bool) {
 	}
 
 	for _, cluster := range clusters {
-		due, err := k.dueOn(ctx, cluster, p)
+		due, err := k.hostsDueForPins(ctx, cluster, p)
 		logFailure(cluster, err)
 		if len(due) > 0 {
 			wasDue = true
-			wg.Go(func() { logFailure(cluster, k.makePassOn(ctx, cluster, p)) })
+			wg.Go(func() { logFailure(cluster, k.updateClusterPins(ctx, cluster, p)) })
 		}
 	}
 

@@ -32,9 +32,9 @@ const (
 	hostsPerCommit = 20
 )
 
-// makePassOn makes a pass over one cluster. It waits until no other pass works on the cluster, and then decides again which hosts are
-// due, because that other pass may have done the work.
-func (k *Keeper) makePassOn(ctx context.Context, cluster string, p pass) error {
+// updateClusterPins writes the apt pins on those hosts of one cluster where they are out of date, and stores the hosts' answers.
+// It waits until no other call works on the cluster. It then selects the hosts again, because that other call may have done the work.
+func (k *Keeper) updateClusterPins(ctx context.Context, cluster string, p pass) error {
 	select {
 	case k.busy[cluster] <- struct{}{}:
 		defer func() { <-k.busy[cluster] }()
@@ -42,14 +42,14 @@ func (k *Keeper) makePassOn(ctx context.Context, cluster string, p pass) error {
 		return nil
 	}
 
-	due, err := k.dueOn(ctx, cluster, p)
+	due, err := k.hostsDueForPins(ctx, cluster, p)
 	if err != nil {
 		return err
 	}
 
 	c := model.Cluster{Name: cluster, Kind: model.HostsCluster}
 	due = k.dropForeignHosts(ctx, c, due)
-	steps, err := k.stepsFor(ctx, due)
+	steps, err := k.pinSteps(ctx, due)
 	if err != nil {
 		return err
 	}
@@ -76,7 +76,8 @@ func (k *Keeper) dropForeignHosts(ctx context.Context, c model.Cluster, hosts []
 	return slices.DeleteFunc(hosts, func(h host) bool { return slices.Contains(foreign, h.names[0].Node) })
 }
 
-// recordAnswers stores the answers of the hosts, a few in each transaction. results[i] is the answer of hosts[i].
+// recordAnswers stores what the hosts answered to the command that writes their apt pins, a few hosts in each transaction.
+// results[i] is the answer of hosts[i].
 func (k *Keeper) recordAnswers(ctx context.Context, p pass, hosts []host, results model.Results) error {
 	for first := 0; first < len(hosts); first += hostsPerCommit {
 		end := min(len(hosts), first+hostsPerCommit)
@@ -96,9 +97,9 @@ func (k *Keeper) recordAnswers(ctx context.Context, p pass, hosts []host, result
 	return nil
 }
 
-// stepsFor returns for each host, in the same order, the step that writes its pins.
-func (k *Keeper) stepsFor(ctx context.Context, due []host) (steps []model.Step, err error) {
-	// Many hosts have the same holds, so each run is read once, and each hold is made once.
+// pinSteps returns for each host, in the same order, the step that writes its apt pins. A pin keeps a bad package version out.
+func (k *Keeper) pinSteps(ctx context.Context, due []host) (steps []model.Step, err error) {
+	// A hold describes one bad version. Many hosts have the same holds, so each run is read once, and each hold is made once.
 	runsByID := map[string]runs.Run{}
 	holdsByKey := map[string]apt.Hold{}
 
@@ -136,8 +137,9 @@ func (k *Keeper) readRun(ctx context.Context, id string) (r runs.Run, err error)
 	return r, err
 }
 
-// holdOf returns the hold for a held version, which is written "NAME VERSION", with the good version that the failed host had before.
-// r is the run that installed or undid the version. If r is empty, because it is no longer stored, the hold lacks the good version.
+// holdOf returns what an apt pin needs to know about a bad version, which is written "NAME VERSION". That includes the good version that
+// the failed host had before. item is the record of that host's failure, and r is the run that installed or undid the version.
+// If r is empty, because it is no longer stored, the result lacks the good version.
 func holdOf(version string, item machine.ClusterItem, r runs.Run) apt.Hold {
 	name, badVersion, _ := strings.Cut(version, " ")
 	nameWithoutArch, _, _ := strings.Cut(name, ":")
@@ -163,7 +165,8 @@ func holdOf(version string, item machine.ClusterItem, r runs.Run) apt.Hold {
 	return hold
 }
 
-// recordAnswer stores a host's answer to the step that writes its pins, and audits the pins that were added or lifted.
+// recordAnswer stores a host's answer to the step that writes its apt pins, and audits the pins that were added or lifted.
+// It also records since when the host has a leak, which means that apt would install a bad version in spite of the pins.
 func recordAnswer(tx store.Tx, p pass, h host, answer apt.Output) error {
 	name := h.names[0]
 	before, err := machinestore.Get(tx, name)
@@ -176,7 +179,7 @@ func recordAnswer(tx store.Tx, p pass, h host, answer apt.Output) error {
 		pinning.Holds = h.keys
 		pinning.Run = p.ending.ID
 		pinning.Silent = true
-		if len(h.keys) == 0 { // Nothing is held, so nothing can leak.
+		if len(h.keys) == 0 { // No version is held back on this host, so no pin can fail.
 			pinning.Leak = machine.Leak{}
 		}
 		return machinestore.Update(tx, name, func(s *machine.State) { s.Pinning = pinning })

@@ -46,11 +46,13 @@ func (h host) isAmong(set map[machine.Name]bool) bool {
 	return slices.ContainsFunc(h.names, func(name machine.Name) bool { return set[name] })
 }
 
-// dueOn returns the hosts that a pass has to call, among the machines that have their first name in a cluster.
-func (k *Keeper) dueOn(ctx context.Context, cluster string, p pass) (due []host, err error) {
+// hostsDueForPins returns the hosts of a cluster whose apt pins have to be written, each with the bad versions that it must keep out.
+// A machine that several clusters list is returned only for the first of them.
+func (k *Keeper) hostsDueForPins(ctx context.Context, cluster string, p pass) (due []host, err error) {
 	held := p.predicted
+	// No run is about to change the list of held versions, so the stored list counts.
 	if held == nil {
-		if held, err = k.readHeldCases(ctx); err != nil {
+		if held, err = k.readHeldVersions(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -74,7 +76,7 @@ func (k *Keeper) dueOn(ctx context.Context, cluster string, p pass) (due []host,
 			}
 
 			h.addHolds(held, covering, state.Pins)
-			isDue, err := p.decide(tx, &h, state)
+			isDue, err := p.needsPinUpdate(tx, &h, state)
 			if err != nil {
 				return err
 			}
@@ -90,7 +92,8 @@ func (k *Keeper) dueOn(ctx context.Context, cluster string, p pass) (due []host,
 	return due, err
 }
 
-// hostsOf returns the machines whose first name as a plain host is in a cluster. So a machine with several names belongs to one cluster.
+// hostsOf returns the plain hosts whose apt pins are managed through a cluster. If several clusters of plain hosts list one machine,
+// only the first of them gets it, so that its pins are written once.
 func (k *Keeper) hostsOf(cluster string) (hosts []host) {
 	for _, listed := range k.cfg.Machines().Of(cluster) {
 		var names []machine.Name
@@ -110,7 +113,7 @@ func (k *Keeper) hostsOf(cluster string) (hosts []host) {
 	return hosts
 }
 
-// runsCovering returns the IDs of the runs whose held versions apply to a cluster.
+// runsCovering returns the IDs of the runs that found a bad update whose versions are also held back on a given cluster.
 func (k *Keeper) runsCovering(ctx context.Context, cluster string, held cases) (ids []string) {
 	for _, update := range k.planner.SuspectsAmong(ctx, cluster, held) {
 		ids = append(ids, update.Run)
@@ -118,8 +121,9 @@ func (k *Keeper) runsCovering(ctx context.Context, cluster string, held cases) (
 	return ids
 }
 
-// addHolds gives a host the holds that apply to one of its clusters. covering contains the result of runsCovering for each of these
-// clusters. A version that is already pinned on the host stays pinned while any cluster holds it.
+// addHolds fills h.holds with the bad package versions that apt must keep out of a host, and h.keys with a key for each.
+// held contains the records of bad updates by cluster. covering contains, for each of the host's clusters, the runs whose bad updates
+// apply there. A version in pinned already has a pin on the host, and keeps it while any cluster holds the version back.
 func (h *host) addHolds(held cases, covering map[string][]string, pinned []string) {
 	h.holds = map[string]*machine.ClusterItem{}
 	for _, cluster := range slices.Sorted(maps.Keys(held)) {
@@ -137,7 +141,8 @@ func (h *host) addHolds(held cases, covering map[string][]string, pinned []strin
 				}
 
 				key := item.Run + " " + version
-				// An installed version has no pin. Once it is withdrawn it needs one, and the new key makes the host due.
+				// An installed version has no pin. It needs one once it is withdrawn, which means undone or downgraded by hand.
+				// The changed key causes the host's pins to be written again.
 				if isFailedHost && slices.Contains(item.Blame.Withdrawn, version) {
 					key += " withdrawn"
 				}
@@ -154,8 +159,10 @@ func (h *host) addHolds(held cases, covering map[string][]string, pinned []strin
 	h.keys = slices.Compact(h.keys)
 }
 
-// decide reports whether the pass calls a host, given the host's stored state. It sets h.onlyAdds if the call must not lift pins.
-func (p pass) decide(tx store.Tx, h *host, state machine.State) (isDue bool, err error) {
+// needsPinUpdate reports whether alsbot has to log in to a host and write its apt pins, given the host's stored state.
+// It sets h.onlyAdds if pins may be added but not removed, because a run still relies on them.
+func (p pass) needsPinUpdate(tx store.Tx, h *host, state machine.State) (isDue bool, err error) {
+	// h.keys identifies the bad versions that the host must keep out. p.silent contains the hosts that just failed to answer.
 	hasNoPinsToManage := len(h.keys) == 0 && !mayHaveOurPins(state)
 	if hasNoPinsToManage || h.isAmong(p.silent) {
 		return false, nil
@@ -167,11 +174,13 @@ func (p pass) decide(tx store.Tx, h *host, state machine.State) (isDue bool, err
 		return false, nil
 	}
 
-	// Pins are ahead of the list while a run is about to end, and while an undo is running.
+	// A run writes pins just before it ends and stores its bad versions, and an undo writes them while it runs.
+	// During that time the pins are ahead of the stored list of held versions, and must not be removed to match it.
 	_, isAhead, err := p.running(tx, last.Run)
 	if err != nil {
 		return false, err
 	}
+	// predicted is nil unless the caller is itself ending a run.
 	if isAhead && p.predicted == nil {
 		return false, nil
 	}
@@ -190,6 +199,7 @@ func (p pass) decide(tx store.Tx, h *host, state machine.State) (isDue bool, err
 // mayHaveOurPins reports whether a host may have pins that this installation of alsbot wrote.
 func mayHaveOurPins(state machine.State) bool {
 	last := state.Pinning
+	// The last attempt left pins on the host, or found that they don't keep a version out.
 	if len(last.Versions) > 0 || last.Leak.Lasts() {
 		return true
 	}
@@ -197,12 +207,13 @@ func mayHaveOurPins(state machine.State) bool {
 		return true
 	}
 
-	// Pins that a reading only saw belong to another installation, unless this one held a version there or patched the host.
+	// Pins that were only seen on the host belong to another installation, unless this one held a version there or patched the host.
 	hasWorkedOnHost := len(last.Holds) > 0 || !state.Worked.IsZero() || len(state.Kept) > 0
 	return len(state.Pins) > 0 && hasWorkedOnHost
 }
 
-// isOutOfDate reports whether the pins of a host may differ from its holds, given the host's stored state.
+// isOutOfDate reports whether a host's apt pins may differ from the bad versions that it must keep out, given its stored state.
+// h.keys identifies those versions now, and state.Pinning is the result of the last attempt to write the pins.
 func (p pass) isOutOfDate(h host, state machine.State) bool {
 	last := state.Pinning
 	hasNewHold := slices.ContainsFunc(h.keys, func(key string) bool { return !slices.Contains(last.Holds, key) })
@@ -211,12 +222,13 @@ func (p pass) isOutOfDate(h host, state machine.State) bool {
 		return true
 	}
 
+	// The host didn't answer, or the file of pins couldn't be written. Only the work in the background tries such hosts again.
 	lastCallFailed := last.Silent || last.Leak.Unwritten
 	if lastCallFailed {
 		return p.retries
 	}
 
-	// A reading may have seen other pins than the last call left.
+	// A later check of the host may have seen other pins than the last attempt left.
 	return state.PinStamp != last.Stamp || !slices.Equal(state.Pins, last.Versions)
 }
 

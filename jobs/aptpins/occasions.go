@@ -18,12 +18,13 @@ import (
 
 var errRehearsed = errors.New("the end of the run was only rehearsed")
 
-// End ends a run with the transition function end. Before that, it pins the versions that the end will hold back, and it adds a warning
-// to the result for pins that don't work. v is the run's verdict, if it has one, and silent contains the hosts that it couldn't reach.
+// End ends a run with the transition function end. If the end will hold package versions back, as after a bad update, End first pins
+// them in apt. So the hosts are protected when people read the result, which gets a warning for each pin that doesn't work.
+// v is the run's verdict, if it has one, and silent contains the hosts that the run couldn't reach.
 func (k *Keeper) End(ctx context.Context, r runs.Run, v model.Verdict, silent []string, end func(store.Tx, *runs.Run) error) error {
 	p := pass{ending: r, silent: setOf(r.Request.Cluster, silent)}
 	if k.mayChangeList(r, v) {
-		p.predicted = k.predictHeldCases(ctx, r, end)
+		p.predicted = k.predictHeldVersions(ctx, r, end)
 	}
 
 	if p.predicted != nil {
@@ -45,9 +46,9 @@ func (k *Keeper) End(ctx context.Context, r runs.Run, v model.Verdict, silent []
 	return err
 }
 
-// predictHeldCases returns the list of held versions as the transition function end will leave it, or nil if that can't be found out.
-// Only the end itself knows what it holds back, so it is tried once in a transaction that is rolled back.
-func (k *Keeper) predictHeldCases(ctx context.Context, r runs.Run, end func(store.Tx, *runs.Run) error) (predicted cases) {
+// predictHeldVersions returns which package versions will be held back once the transition function end has ended a run, or nil if that
+// can't be found out. Only end itself knows what it holds back, so it is tried once in a transaction that is rolled back.
+func (k *Keeper) predictHeldVersions(ctx context.Context, r runs.Run, end func(store.Tx, *runs.Run) error) (predicted cases) {
 	readAndRollBack := func(tx store.Tx, _ *runs.Run) error {
 		if held, err := machinestore.Suspects(tx); err == nil {
 			predicted = held
@@ -55,7 +56,7 @@ func (k *Keeper) predictHeldCases(ctx context.Context, r runs.Run, end func(stor
 		return errRehearsed
 	}
 
-	// If the trial fails for another reason, the real end fails too, and reports the error.
+	// If this attempt fails for another reason, the real end fails too, and reports the error.
 	_, _ = runs.NewLedger(k.st, readAndRollBack).Transition(ctx, r.ID, runs.System, end)
 	return predicted
 }
@@ -68,7 +69,8 @@ func (k *Keeper) wakeUp() {
 	}
 }
 
-// mayChangeList reports whether the end of a run may hold a version back or release one.
+// mayChangeList reports whether the end of a run may change the list of bad package versions that alsbot holds back. Only a roll can do
+// that, which is a change that goes from host to host. A failed patch may add a version, and a successful retry may release one.
 func (k *Keeper) mayChangeList(r runs.Run, v model.Verdict) bool {
 	hasPlainHosts := len(k.busy) > 0
 	isRoll := r.Plan != nil && r.Plan.Roll != nil
@@ -82,8 +84,8 @@ func (k *Keeper) mayChangeList(r runs.Run, v model.Verdict) bool {
 	return mayHoldBack || involvesSuspects || osupdates.IsUndo(r.Request)
 }
 
-// warnOfLeaks adds warnings to a run's verdict for the hosts on which apt would install a held version in spite of the pins. It covers
-// the leaks that were found since the run started, and after an undo also the older leaks.
+// warnOfLeaks adds warnings to a run's verdict for the hosts with a leak: apt would install a bad version there in spite of the pins.
+// It covers the leaks that were found since the run started, and after an undo also the older leaks.
 func warnOfLeaks(tx store.Tx, r *runs.Run) error {
 	machines, err := machinestore.States(tx, r.Request.Cluster)
 	if err != nil {
@@ -111,21 +113,23 @@ func warnOfLeaks(tx store.Tx, r *runs.Run) error {
 	return nil
 }
 
-// AfterReading makes a pass after the hosts or the updates of a cluster were read, and reports whether open items may have changed.
-// reading is what was read, and silent contains the hosts that the reading couldn't reach.
+// AfterReading updates a cluster's apt pins after a command such as `status` or `os status` read its hosts. It reports whether any host
+// needed that, in which case the cluster's open items may have changed. silent contains the hosts that the command couldn't reach.
 func (k *Keeper) AfterReading(ctx context.Context, cluster string, reading model.Data, silent []string) bool {
 	isPlainHosts := k.busy[cluster] != nil
+	// Roles contains the health of the hosts, and OS their updates.
 	hasReadHosts := reading.Roles != nil || reading.OS != nil
 	if !isPlainHosts || !hasReadHosts {
 		return false
 	}
 
-	held, err := k.readHeldCases(ctx)
+	held, err := k.readHeldVersions(ctx)
 	if err != nil {
 		return false
 	}
 
 	p := pass{only: []string{cluster}, silent: setOf(cluster, silent)}
+	// Another cluster may manage the pins of a machine that both list.
 	if len(held) > 0 {
 		p.only = append(p.only, k.cfg.Machines().Sharing(cluster)...)
 	}
@@ -136,11 +140,12 @@ func (k *Keeper) AfterReading(ctx context.Context, cluster string, reading model
 	return k.makeBriefPass(ctx, p)
 }
 
-// staleHosts returns the hosts whose records of pins may be stale after a reading: their pins or packages changed, they may be back, a
-// person may have fixed their leak, or they are unhealthy and may have got a held version.
+// staleHosts returns the hosts whose apt pins must be written again after a check of the cluster, even if the same versions are held back.
+// A host qualifies if its pins or packages changed, or if its last attempt got no answer or left a pin that doesn't work.
+// It also qualifies if a person may have downgraded a bad version there, or if it is unhealthy and may have got one.
 func (k *Keeper) staleHosts(ctx context.Context, cluster string, reading model.Data, held cases) map[machine.Name]bool {
 	var machines machine.Cluster
-	_ = k.st.View(ctx, func(tx store.Tx) (err error) { // The pass reads the same records, and reports an error.
+	_ = k.st.View(ctx, func(tx store.Tx) (err error) { // The caller reads the same records later, and reports an error.
 		machines, err = machinestore.States(tx, cluster)
 		return err
 	})
@@ -153,6 +158,7 @@ func (k *Keeper) staleHosts(ctx context.Context, cluster string, reading model.D
 			}
 		}
 	}
+	// The remaining cases need a check of the hosts' health.
 	if reading.Roles == nil {
 		return setOf(cluster, hosts)
 	}
@@ -161,8 +167,10 @@ func (k *Keeper) staleHosts(ctx context.Context, cluster string, reading model.D
 		lastCallWasFaulty := state.Pinning.Silent || state.Pinning.Leak.Lasts()
 
 		// An installed version has no pin, and needs one as soon as a person follows the advice to downgrade it.
+		// Has lists the bad versions that are installed. Processes.Old lists the processes whose files have been replaced.
 		mayHaveDowngraded := len(state.Pinning.Has) > 0 && len(state.Processes.Old) > 0 && state.PinStamp != ""
 
+		// An undo needs the old packages that the patch kept on the host.
 		keepsOldPackages := func(item machine.ClusterItem) bool { return state.Keeps(item.InstalledBy()) }
 		canBeUndone := !state.Left.IsOut() && slices.ContainsFunc(held[cluster], keepsOldPackages)
 		mayNeedUndo := canBeUndone && isUnhealthy(reading, host)

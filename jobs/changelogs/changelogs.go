@@ -62,9 +62,9 @@ func New(st store.Store, prober *reach.Prober, log *slog.Logger) *Library {
 	return &Library{store: st, prober: prober, log: log, wake: make(chan struct{}, 1), open: map[changelog.Span]*download{}}
 }
 
-// Consult puts into a cluster's history what an operation needs to know about the updates in the results rs: the fixes that their
-// changelogs list, and since when each machine's fixes have been waiting. It orders the download of missing changelogs, and waits
-// for them if the operation asks for that. When the context waiting ends, Consult goes on without the downloads.
+// Consult puts into c.History what an operation such as `os status` needs to know about the pending updates in the results rs.
+// That is the fixes that their changelogs list, and since when each machine's fixes have been waiting. It orders the download of missing
+// changelogs, and waits for them if the operation asks for that. When the context waiting ends, Consult goes on without the downloads.
 func (l *Library) Consult(ctx, waiting context.Context, op model.Operation, r model.Request, c *model.Cluster, rs model.Results) error {
 	if op.Changelogs == nil {
 		return nil
@@ -103,6 +103,7 @@ func (l *Library) Consult(ctx, waiting context.Context, op model.Operation, r mo
 // needsDownload reports whether a changelog has to be downloaded, given what the store contains of it. A failed download is repeated
 // after retryAfter, or at once if a request is waiting for it.
 func needsDownload(stored changelog.Fixes, requestIsWaiting bool) bool {
+	// No download has been tried yet.
 	if stored.Read.IsZero() {
 		return true
 	}
@@ -112,7 +113,8 @@ func needsDownload(stored changelog.Fixes, requestIsWaiting bool) bool {
 	return stored.IsOutdated()
 }
 
-// load reads into a cluster's history the stored changelogs of the orders, and the waiting fixes of each machine.
+// load reads into c.History the stored changelogs that the orders ask for. It also reads, as Clocks, since when each fix has been
+// waiting to be installed on each machine.
 func (l *Library) load(ctx context.Context, orders []changelog.Ordering, c *model.Cluster) error {
 	c.History.Changelogs = map[changelog.Span]changelog.Fixes{}
 	c.History.Clocks = map[string][]machine.Fix{}
@@ -158,7 +160,8 @@ func (l *Library) order(order changelog.Ordering, c model.Cluster, failures int)
 	return d
 }
 
-// Run carries out the downloads until ctx ends. Downloads that are lost at that moment are ordered again by the next reading.
+// Run downloads the changelogs that were ordered, at most downloadsPerNode at once on each node, until ctx ends.
+// Downloads that are unfinished at that moment are ordered again when the cluster's updates are next read.
 func (l *Library) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()

@@ -19,7 +19,8 @@ import (
 	"alsbot/store"
 )
 
-// RecordCore stores the marks of a cluster's core, if they changed. It returns the part of them that runs.Core returns.
+// RecordCore stores a cluster's marks, if they changed. These are the addresses and SSH host keys by which alsbot recognizes the cluster
+// after a rename. It returns them as runs.Core does, which leaves out most addresses of a large cluster.
 func RecordCore(ctx context.Context, st store.Store, c config.Cluster) ([]string, error) {
 	marks := marksOf(c)
 	coreMarks, _ := runs.SplitMarks(marks)
@@ -36,8 +37,8 @@ func RecordCore(ctx context.Context, st store.Store, c config.Cluster) ([]string
 	return coreMarks, st.Update(ctx, func(tx store.Tx) error { return putMarks(tx, c.Name, marks) })
 }
 
-// marksOf returns the marks by which a core is recognized: its address first, then its host keys.
-// Plain hosts are recognized by all their addresses, and by the keys of the first host.
+// marksOf returns the marks by which alsbot recognizes a cluster after a rename. For ALS, they are the address of the core node, and
+// then its SSH host keys. For plain hosts, they are all the addresses, and then the keys of the first host.
 func marksOf(c config.Cluster) (marks []string) {
 	if c.IsHosts() && len(c.Hosts) > 0 {
 		for _, h := range c.Hosts {
@@ -51,8 +52,8 @@ func marksOf(c config.Cluster) (marks []string) {
 	return append([]string{address}, executor.OwnKeys(reach.CoreTarget(c))...)
 }
 
-// putMarks stores the marks of a core. A new address without a known host key is added to the old marks, because it may be another
-// address of the same machine.
+// putMarks stores the marks by which a cluster is recognized: its address, and then its SSH host keys. A new address without a known
+// host key is added to the old marks instead of replacing them, because it may be another address of the same machine.
 func putMarks(tx store.Tx, cluster string, marks []string) error {
 	stored, err := runs.Marks(tx, cluster)
 	if err != nil {
@@ -85,8 +86,8 @@ func Listed(cfg *config.Config, name string) (config.Cluster, bool) {
 }
 
 // UndeclaredRenames finds clusters that the config renamed without `formerly`. It maps their stored names to their present names.
-// cores comes from runs.Cores. A rename gives exactly the same machines a new name. A cluster that was removed or split doesn't count
-// as renamed, whichever clusters contain its machines now.
+// cores contains the stored addresses and host keys of each cluster. A rename gives exactly the same machines a new name.
+// A cluster that was removed or split doesn't count as renamed, whichever clusters contain its machines now.
 func UndeclaredRenames(cfg *config.Config, cores map[string][]string) map[string]string {
 	present := map[string]string{}
 	for former, marks := range cores {
@@ -102,7 +103,7 @@ func UndeclaredRenames(cfg *config.Config, cores map[string][]string) map[string
 }
 
 // findSuccessor returns the name of the first configured cluster that is new and consists of the same machines as a former cluster.
-// marks contains the stored marks of the former cluster, and cores those of all clusters.
+// marks contains the stored addresses and host keys of the former cluster, and cores those of all clusters.
 func findSuccessor(cfg *config.Config, cores map[string][]string, marks []string) (successor string, found bool) {
 	machines := cfg.Machines()
 	ids := machine.Marked(marks)
@@ -114,6 +115,7 @@ func findSuccessor(cfg *config.Config, cores map[string][]string, marks []string
 	for _, id := range ids {
 		for _, name := range machines.Names(id) {
 			c, _ := cfg.Cluster(name.Cluster)
+			// A name is new if nothing is stored under it, or if an earlier start noted it as this cluster's successor.
 			isNew := cores[c.Name] == nil || slices.Contains(marks, successorMark(c.Name))
 			if !isNew || c.IsHosts() != wasHosts {
 				continue
@@ -133,8 +135,8 @@ func findSuccessor(cfg *config.Config, cores map[string][]string, marks []string
 // stored too, nothing else distinguishes that rename from the removal of a second name.
 func successorMark(present string) string { return "now @" + present }
 
-// Register stores which machine each name of a whole config stands for, and the address and the host keys of each cluster's core.
-// For a new cluster it also stores now as the time at which alsbot first saw it.
+// Register stores which machine each host name in a whole config stands for, and the addresses and host keys of each cluster.
+// They let alsbot recognize a cluster after a rename. For a new cluster it also stores now as the time at which alsbot first saw it.
 func Register(ctx context.Context, st store.Store, cfg *config.Config, now time.Time) error {
 	ids := cfg.Machines().IDs()
 	registerClusters := registration(cfg.Clusters, now)
@@ -147,6 +149,7 @@ func Register(ctx context.Context, st store.Store, cfg *config.Config, now time.
 			return err
 		}
 
+		// The old record of a cluster that was renamed without `formerly` gets a note of the new name, for later starts.
 		for former, present := range UndeclaredRenames(&listed, cores) {
 			if cores[present] != nil {
 				continue
@@ -169,8 +172,8 @@ func RenameAdvice(former, present string) string {
 		"%s` below `name: %s`", former, present, former, present)
 }
 
-// registration reads the marks of some clusters now, and returns a function that stores them in a transaction. For a new cluster,
-// that function also stores now as the time at which alsbot first saw it.
+// registration reads the addresses and host keys of some clusters now, and returns a function that stores them in a transaction.
+// For a new cluster, that function also stores now as the time at which alsbot first saw it.
 func registration(clusters []config.Cluster, now time.Time) func(store.Tx) error {
 	var marks [][]string
 	for _, c := range clusters {

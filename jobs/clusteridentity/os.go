@@ -11,12 +11,14 @@ import (
 	"alsbot/internal/patch/failedhost"
 )
 
-// OSOf returns the limits on changes to the operating system of a cluster's nodes. A machine has the limits of all its names.
+// OSOf returns the config's limits on patching and rebooting a cluster's nodes, such as os.exclude and os.never_reboot.
+// A machine that several clusters list gets the limits of all of them.
 func OSOf(cfg *config.Config, c config.Cluster) model.OS {
 	limits := model.OS{Exclude: c.OS.Exclude, NeverReboot: c.OS.NeverReboot, NeverRestart: c.OS.NeverRestart,
 		NoChangelogs: c.OS.Changelogs != nil && !*c.OS.Changelogs, RemoveOldKernels: c.OS.RemoveOldKernels}
 
-	// A procedure that replaces `os undo` couldn't use the old packages, and no button may lead to it.
+	// A procedure in the config can take the name of `os undo`. It couldn't use the old packages that are kept for an undo, and no button
+	// may lead to it. So the settings for undoing then stay off.
 	replacesUndo := func(p config.Procedure) bool { return strings.HasPrefix(p.Name+" ", failedhost.UndoName+" ") }
 	if !slices.ContainsFunc(cfg.Procedures, replacesUndo) {
 		limits.UndoWithin = c.OS.UndoWithin
@@ -56,7 +58,7 @@ func addSharedLimits(limits *model.OS, c config.Cluster, node string, other conf
 
 	limits.ExcludeOn = withPatterns(limits.ExcludeOn, node, other.OS.Exclude)
 	limits.NeverRestartOn = withPatterns(limits.NeverRestartOn, node, other.OS.NeverRestart)
-	if !other.IsHosts() { // The host is the core of an ALS cluster, and kato owns its processes.
+	if !other.IsHosts() { // The host is also the core node of an ALS cluster, whose tool kato manages its processes.
 		limits.NeverRestartOn = withPatterns(limits.NeverRestartOn, node, []string{"*"})
 	}
 }

@@ -9,8 +9,9 @@ import (
 	"alsbot/internal/runs"
 )
 
-// Renames maps the former names of clusters whose records have to move to their present names. It returns a problem for each name
-// whose records would pass to a cluster that they don't belong to. cores comes from runs.Cores.
+// Renames returns the clusters whose stored runs and backups have to move because of `formerly`, as a map from old to present names.
+// It returns a problem for each name whose records would pass to a cluster of other machines, as when two names were swapped.
+// cores contains the stored addresses and host keys of each cluster.
 func Renames(cfg *config.Config, cores map[string][]string) (present map[string]string, problems []config.Mistake) {
 	m := newMatcher(cfg, cores)
 	present = map[string]string{}
@@ -37,6 +38,7 @@ func Renames(cfg *config.Config, cores map[string][]string) (present map[string]
 			continue
 		}
 
+		// The claimants are the configured clusters that share an address or a host key with these records.
 		for _, i := range m.claimants[name] {
 			claimant := cfg.Clusters[i]
 			if m.outranks(claimant.Name, receiver, name) {
@@ -79,7 +81,8 @@ type matcher struct {
 	claimants map[string][]int
 }
 
-// newMatcher compares the marks of each configured cluster with the stored marks in cores, which comes from runs.Cores.
+// newMatcher finds out what each configured cluster has in common with each stored cluster: an address, an SSH host key, or both.
+// Addresses and keys are called marks. cores contains the stored marks by the name of the cluster.
 func newMatcher(cfg *config.Config, cores map[string][]string) matcher {
 	m := matcher{cores: cores, marks: map[string][]string{}, evidenceByPair: map[[2]string]int{}, claimants: map[string][]int{}}
 	recordedUnder := map[string][]string{}
@@ -128,8 +131,9 @@ func (m matcher) keepsHost(cluster, name string) bool {
 	return m.evidence(cluster, name)&sameAddress != 0 && runs.IsHostMark(m.marks[cluster][0])
 }
 
-// outranks reports whether the records under a name belong to a cluster rather than to its rival. They don't if the cluster is only
-// a clone of that core, and has records under its own name.
+// outranks reports whether the runs and backups that are stored under name belong to one configured cluster rather than to its rival.
+// The better match with the stored machine wins, and an equal host key counts more than an equal address.
+// The cluster loses if it matches the records under its own name better, as the clone of a machine does.
 func (m matcher) outranks(cluster, rival, name string) bool {
 	claim := m.evidence(cluster, name)
 	claimToOwnName := m.evidence(cluster, cluster)
@@ -145,12 +149,13 @@ func (m matcher) outranks(cluster, rival, name string) bool {
 		return claim > claimToOwnName
 	}
 
+	// Both sets of records match equally well. Clones share their host keys, so the address decides.
 	return cluster == name || claim&sameAddress != 0
 }
 
-// checkFormerName reports whether the records under a cluster's former name have to move to the cluster, or returns a problem with its
-// `formerly`. If another cluster now has the former name in the config, only the marks of the cores show whether the records already
-// moved at an earlier start.
+// checkFormerName reports whether the stored runs and backups under a cluster's `formerly` name have to move to it, or returns a problem
+// with that line. Another cluster may now have the former name in the config. Only the stored addresses and host keys then show
+// whether the records already moved at an earlier start.
 func (m matcher) checkFormerName(c config.Cluster) (moves bool, problem string) {
 	former := c.Formerly
 	isReused := m.marks[former] != nil

@@ -54,7 +54,8 @@ type Reporter struct {
 	Surveyor surveyor.Surveyor
 }
 
-// Write makes the daily report and ends its run.
+// Write makes the daily report from the store and from a fresh check of each cluster. It ends the report's run with that result, and
+// queues the report for the config's notify targets.
 func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) error {
 	clusters, err := rp.clustersOf(ctx, r)
 	if err != nil {
@@ -89,6 +90,7 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 
 	details := day.Text()
 	var steps []runs.StepRecord
+	// Short details go into the answer itself if only the requester sees it. Otherwise they become the run's output.
 	answerIsPrivate := r.Private || r.By.Source == runs.FromLocal
 	verdict.Whole = answerIsPrivate && len(details) < maxInlineDetails
 	if verdict.Whole {
@@ -143,7 +145,8 @@ func (rp *Reporter) readClusters(ctx context.Context, r runs.Run, clusters acces
 	return silent
 }
 
-// notePromises records the days on which, according to a report, the waiting fixes will be installed.
+// notePromises records the day that a daily report named for the installation of each waiting fix. So alsbot can notice later that a
+// fix is overdue.
 func notePromises(tx store.Tx, day daily.Report) error {
 	for _, c := range day.Clusters {
 		updatesUnknown := c.Forecast != nil && c.Health(day.To).List.Facts.UpdatesUnknown
@@ -154,8 +157,8 @@ func notePromises(tx store.Tx, day daily.Report) error {
 	return nil
 }
 
-// survey searches the clusters for data without a backup. It comes after the report's reads, so that it takes none of their time.
-// silent contains the hosts of each cluster that those reads couldn't reach. The context probing also ends if the run is cancelled.
+// survey searches the clusters for data without a backup. It runs after the report has checked the clusters, so that it takes none of that
+// time. silent contains the hosts of each cluster that those checks couldn't reach. The context probing also ends if the run is cancelled.
 func (rp *Reporter) survey(ctx, probing context.Context, day daily.Report, silent [][]string) error {
 	g := errgroup.Group{}
 	g.SetLimit(clustersAtOnce)
@@ -165,8 +168,8 @@ func (rp *Reporter) survey(ctx, probing context.Context, day daily.Report, silen
 	return g.Wait()
 }
 
-// clustersOf returns the clusters that a report covers. The report on a group covers only the run's members, because they decide who
-// may read it.
+// clustersOf returns the clusters that a daily report covers. A report on a group of clusters covers only the members that its run
+// recorded, because those clusters decide who may read the report.
 func (rp *Reporter) clustersOf(ctx context.Context, r runs.Run) (access.Clusters, error) {
 	clusters, err := rp.Rights.Meant(ctx, r.By, r.Request)
 	if err != nil {
@@ -197,8 +200,8 @@ func (rp *Reporter) storeDetails(ctx context.Context, runID, text string) ([]run
 	return []runs.StepRecord{{Step: step, ID: id, Blob: id, Size: int64(len(text)), Exit: &exitCode, Started: now, Ended: now}}, nil
 }
 
-// addHealth completes the report from the store, where the report's reads recorded what they found. Another run may have read a cluster
-// in the meantime. began is when the report's reads began.
+// addHealth adds the stored state of each cluster to a daily report, after the report's own commands, such as `status`, have updated it.
+// Another run may have read a cluster in the meantime. Roles and patches count only if they were read after began.
 func (rp *Reporter) addHealth(ctx context.Context, clusters access.Clusters, day *daily.Report, began time.Time) error {
 	return rp.Store.View(ctx, func(tx store.Tx) (err error) {
 		stored, err := report.ReadAll(tx, rp.Config, clusters, day.To)
@@ -240,8 +243,9 @@ type reading struct {
 	affectsAll bool // err says that the core is unreachable or the time is up, which applies to all reads of the cluster
 }
 
-// readCluster reads the state of a cluster into c. It lists failed reads in c.Unread, and returns the nodes that are unreachable.
-// ours contains the commands that alsbot itself sent to the cluster, and since is the start of the report's period.
+// readCluster runs the daily report's commands, such as `status`, on a cluster, and puts their results into c. It lists failures and
+// warnings in c.Unread, and returns the nodes that are unreachable. ours contains the commands that alsbot itself sent to the cluster,
+// which tell its own work from that of others. since is the start of the report's period.
 func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *daily.Day, ours []report.Ran, since time.Time) (silent []string) {
 	outageIsListed := false // An error that affects all reads is listed only once.
 	configured, _ := rp.Config.Cluster(c.Name)
@@ -278,7 +282,8 @@ func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *daily.Day, o
 	return silent
 }
 
-// readTogether runs all commands on a cluster at once, and returns their results in the order of the commands.
+// readTogether runs some read-only commands on a cluster at once, and returns their results in the order of the commands.
+// In the output of `history`, it finds what others ran after since. ours contains the commands that alsbot itself sent.
 func (rp *Reporter) readTogether(ctx context.Context, r runs.Run, cluster string, commands []string, ours []report.Ran,
 	since time.Time) []reading {
 	results := make([]reading, len(commands))
@@ -312,8 +317,9 @@ const (
 	clocksApart = 10 * time.Minute // the difference from which the report calls a clock wrong
 )
 
-// noteOthers adds to c the commands in kato's history that alsbot doesn't seem to have sent since a time. ours contains those that it
-// did send. The entries are matched by time, so noteOthers allows for wrong clocks of nodes, and lists them in c.Unread.
+// noteOthers sets c.Others to the commands that somebody other than alsbot seems to have run on an ALS cluster since a time.
+// history is the command history of kato, the tool that administers ALS. ours contains the commands that alsbot sent.
+// The entries are matched by time, so noteOthers allows for wrong clocks of nodes, and lists those clocks in c.Unread.
 func (rp *Reporter) noteOthers(ctx context.Context, c *daily.Day, history []byte, ours []report.Ran, since time.Time) error {
 	actions, err := kato.ReadHistory(history)
 	if err != nil {

@@ -21,7 +21,8 @@ type success struct {
 	entry report.Run // entry is the run as the report shows it. Its Why is the lasting warning, or "".
 }
 
-// note remembers a run if it is the newest success of its command.
+// note remembers a run if it is the newest success of its command on its cluster. The daily report repeats the warning of that run,
+// if it has one that stays true until a person acts.
 func (w lastingWarnings) note(r runs.Run) {
 	if r.State != runs.Succeeded || r.Verdict == nil || r.Request.Dry {
 		return
@@ -36,7 +37,8 @@ func (w lastingWarnings) note(r runs.Run) {
 	}
 }
 
-// warnings returns the newest successes that have a lasting warning, sorted by cluster and command.
+// warnings returns the newest successful run of each command, if it has a warning that stays true until a person acts.
+// The runs are sorted by cluster and command.
 func (w lastingWarnings) warnings() (entries []report.Run) {
 	for _, key := range slices.Sorted(maps.Keys(w)) {
 		if entry := w[key].entry; entry.Why != "" {
