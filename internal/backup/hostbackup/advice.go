@@ -10,8 +10,8 @@ import (
 
 // This file writes the commands that people are advised to type.
 
-// commandWith returns a request's command with one more flag. It drops --of, and the flags that are listed in without.
-func commandWith(r model.Request, c model.Cluster, flag, value string, without ...string) model.Typed {
+// withExtraFlag returns a request's command with one more flag. It drops --of, and the flags that are listed in without.
+func withExtraFlag(r model.Request, c model.Cluster, flag, value string, without ...string) model.Typed {
 	flags := map[string][]string{}
 	maps.Copy(flags, r.Plain().Flags)
 	for _, name := range append(without, archives.FlagOf) {
@@ -24,7 +24,7 @@ func commandWith(r model.Request, c model.Cluster, flag, value string, without .
 
 // undoCommand returns the command that puts back what a request's run replaced.
 func undoCommand(r model.Request, c model.Cluster) model.Typed {
-	return commandWith(r, c, flagUndo, c.Run, flagPartial)
+	return withExtraFlag(r, c, flagUndo, c.Run, flagPartial)
 }
 
 // Beside returns a variant of a restore request, which loads the backup beside the live database on the backup's own host.

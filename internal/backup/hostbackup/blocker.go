@@ -65,7 +65,8 @@ var problems = map[string]blocker{
 
 const problemLoad = "load"
 
-// blockerOf explains the result of a script that failed or didn't run.
+// blockerOf says why a script failed on a host or didn't run, and what people can do about that. The most basic cause wins: an unreachable
+// host, a full disk or a stopped container comes before the script's own line `problem=…`.
 func blockerOf(res model.Result) blocker {
 	seen := model.KeyValues(res.Output)
 	problem, isKnown := problems[seen["problem"]]
@@ -73,10 +74,12 @@ func blockerOf(res model.Result) blocker {
 	const maxOwnStatus = 128 // A shell reports a higher exit status for a command that a signal ended.
 
 	switch {
+	// This is the zero Result.
 	case res.Key == "":
 		return blocker{why: "its step didn't run"}
 	case res.Unreachable, res.Cause == cause.Unreachable:
 		return blocker{"the host is unreachable", model.Advise("Check that the host is up. If it is gone, remove it from the config.")}
+		// The step has no exit status, as after a timeout.
 	case res.Trouble != "":
 		return blocker{printed.Printable(res.Trouble, maxQuoted), res.Fix.AsSentence()}
 	case seen["full"] != "":
@@ -148,9 +151,10 @@ func resultOf(work model.SeriesWork, rs model.Results) (model.Result, bool) {
 	return rs.Of(stepOf("", work.Part), work.Node)
 }
 
-// outcomeOf returns the keys and values that a series' step printed, and a blocker unless that step succeeded.
-// rs contains the results of the series' host.
+// outcomeOf returns the KEY=VALUE lines that the step for one database or set of files printed. Unless that step succeeded, it also returns
+// the reason with advice. rs contains all results of that step's host.
 func outcomeOf(c model.Cluster, work model.SeriesWork, rs model.Results) (map[string]string, blocker) {
+	// The plan already knew of an obstacle, and has no step for this data.
 	if work.Blocker != "" {
 		return nil, blocker{work.Blocker, work.Fix}
 	}
@@ -208,7 +212,8 @@ func (f *failures) add(work model.SeriesWork, reason blocker) {
 	f.seriesByCause[reason.why] = append(f.seriesByCause[reason.why], work)
 }
 
-// sentence says which series failed for a reason, and on which hosts. lead is the beginning of the sentence.
+// sentence says which databases or files failed for a reason, and on which hosts. lead is the beginning, such as "No backup of".
+// If many failed, it only counts them as series, which is alsbot's word for one thing that is backed up again and again.
 func (f *failures) sentence(lead string, reason blocker) string {
 	var names, hosts []string
 	for _, work := range f.seriesByCause[reason.why] {
@@ -233,8 +238,8 @@ func (f *failures) report(v *model.Verdict, lead string) {
 	}
 }
 
-// details lists the failed series under their causes. It returns "" if there is at most one cause, or if the verdict's summary
-// already names every cause and series.
+// details lists the failed databases and files under their causes, for a run's full report. It returns "" if there is at most one cause,
+// or if the run's short summary already names every cause and everything that failed.
 func (f *failures) details() string {
 	isOnlyCounted := func(reason blocker) bool { return len(f.seriesByCause[reason.why]) > maxNamedSeries }
 	summaryIsComplete := len(f.causes) <= model.MaxProblems && !slices.ContainsFunc(f.causes, isOnlyCounted)
@@ -268,8 +273,8 @@ func noteSweeps(v *model.Verdict, rs model.Results) {
 	}
 }
 
-// withTable adds a table with a row for each series to a verdict, and some details below the table. The first row is the header.
-// A long table goes into a file.
+// withTable completes a run's verdict with a table, which has a header and a row for each database or set of files. details goes below
+// that table in the report. A long table goes into an attached file instead of the message.
 func withTable(v model.Verdict, rows [][]string, details string) model.Verdict {
 	v.Report = prose.Table(rows) + details
 	if len(rows) > model.FewHosts+1 {
@@ -287,6 +292,7 @@ func adviseOnRetiredData(host, data string) model.Advice {
 }
 
 // adviseOnLostPath returns the advice for a configured path that no longer exists on a host.
+// For a path below a folder such as /srv or /var/www, a new `alsbot setup` can put that whole folder into the config instead.
 func adviseOnLostPath(host, path string) model.Advice {
 	isBelow := func(root string) bool { return root != path && source.IsWithin(path, root) }
 	if slices.ContainsFunc(coverage.Roots, isBelow) {

@@ -14,7 +14,8 @@ import (
 
 // This file compares backup.sources with the hosts, for `alsbot check --connect`.
 
-// SourceProbes returns the probes whose results SourceFindings reads.
+// SourceProbes returns the read-only commands with which `alsbot check --connect` tests backup.sources on each host. They look for
+// the configured paths and databases, and open the host's restic repository if it has one. SourceFindings reads their results.
 func SourceProbes(c model.Cluster) (probes []model.Step) {
 	for _, host := range c.NodeNames() {
 		var paths []string
@@ -53,6 +54,7 @@ func SourceFindings(c model.Cluster, rs model.Results) (blockers, remarks model.
 		repoResult, _ := byNode[host].Of(probeRepository, host)
 
 		for _, work := range hostListing.series {
+			// The data can't be saved, as when its server is stopped.
 			if work.Blocker != "" {
 				failed.add(work, blocker{work.Blocker, work.Fix})
 			} else if isIncremental(sourcesOn(c, host), work.Part) && !repoResult.OK() {
@@ -89,7 +91,8 @@ func SourceFindings(c model.Cluster, rs model.Results) (blockers, remarks model.
 	return blockers, remarks
 }
 
-// absentPath returns the finding that some hosts lack a path. Its fix keeps the backups of that path on all other hosts.
+// absentPath returns the warning that some hosts lack a path of backup.sources. If further hosts are configured with that path,
+// the advice limits the path to those, so that their backups of it go on.
 func absentPath(c model.Cluster, path string, hosts []string) model.Finding {
 	hasPath := func(s source.Source) bool { return slices.Contains(s.Scope().Paths, path) }
 	var others []string

@@ -92,8 +92,8 @@ func productsOf(kind source.Kind) string {
 	return kind.Title()
 }
 
-// containerTrouble returns what a failed script found wrong with its container, or the zero value. seen contains the keys and values
-// that the script printed. The value of `container` has the form "STATE KIND NAME".
+// containerTrouble returns what a failed script found wrong with a database's container, or the zero value. seen contains the KEY=VALUE
+// lines that the script printed. The value of `container` has the form "STATE KIND NAME", such as "paused mariadb shop-db-1".
 func containerTrouble(seen map[string]string) blocker {
 	words := strings.Fields(seen["container"])
 	if len(words) != 3 || !source.IsContainerName(words[2]) {

@@ -13,8 +13,9 @@ import (
 // This file says what a new backup is compared with. The comparison follows the data rather than the name of the series, because
 // a series gets a new name with a new server, a new host or another list of paths.
 
-// expect fills in what a series' new backup is compared with: whether it should contain data, its minimum size, its number of rows and
-// the gaps that were accepted. These come from the last verified backups of the same data. orphans is the result of orphansOf.
+// expect sets the limits beyond which a new backup of a database or of files is marked as suspect. They are: whether it must contain data,
+// its minimum size, its earlier number of rows, and the omissions that somebody accepted. They come from the last verified backups of the
+// same data. orphans contains the recent backups of databases that may have moved here from other hosts.
 func (l *listing) expect(work *model.SeriesWork, c model.Cluster, orphans []backups.Archive) {
 	// If a source takes all databases of a server, it is normal that one of them has never had tables.
 	namesDatabase := func(s source.Source) bool { return len(s.Names) > 0 && s.Covers(work.Part) }
@@ -40,7 +41,7 @@ func (l *listing) expect(work *model.SeriesWork, c model.Cluster, orphans []back
 		layout.Accepted = acceptedSizeAfter(earlier[0])
 	}
 
-	// An archive can't be compared either if it contains files that another series saves now.
+	// An old archive can't be compared either if it contains files that now have a separate backup. layout.Apart names those files.
 	earlier = slices.DeleteFunc(earlier, func(a backups.Archive) bool { return !leavesOutAll(a.Source.Layout, layout.Apart) })
 	if len(earlier) > 0 {
 		work.HasData = !isEmpty(earlier[0])
@@ -58,8 +59,8 @@ func (l *listing) expect(work *model.SeriesWork, c model.Cluster, orphans []back
 	work.MinSize = archives.MinSize(c)
 }
 
-// acceptedSizeAfter returns the small size that somebody last accepted for a series of files, up to and including a backup.
-// It returns nil if there is none.
+// acceptedSizeAfter returns the unusually small size that somebody last accepted as normal for some files, as with `backups accept`.
+// It is the size of the given backup if that was accepted, or else the one that earlier backups passed on. It is nil if there is none.
 func acceptedSizeAfter(a backups.Archive) *source.Accepted {
 	if a.AcceptedBy != "" {
 		return &source.Accepted{Size: archives.DataSize(a), IsEmpty: isEmpty(a)}
@@ -67,7 +68,7 @@ func acceptedSizeAfter(a backups.Archive) *source.Accepted {
 	return a.Source.Layout.Accepted
 }
 
-// leavesOutAll reports whether the archive with a layout leaves everything that the labels name to other series.
+// leavesOutAll reports whether an archive omitted all these paths or database servers, because they had separate backups.
 func leavesOutAll(layout source.Layout, labels []string) bool {
 	for _, label := range labels {
 		if !slices.Contains(layout.Apart, label) {
@@ -77,7 +78,8 @@ func leavesOutAll(layout source.Layout, labels []string) bool {
 	return true
 }
 
-// comparableSizes returns the sizes that a new backup is compared with. earlier contains the series' backups, the newest first.
+// comparableSizes returns the recent sizes by which a new backup is judged as too small. earlier contains the backups of the same data,
+// the newest first. The list ends where the data shrank for a known reason: somebody accepted the size, or whole folders were removed.
 func comparableSizes(earlier []backups.Archive) (sizes []int64) {
 	const maxCompared = 7
 	for _, a := range earlier[:min(len(earlier), maxCompared)] {
@@ -103,8 +105,9 @@ func orphansOf(c model.Cluster) (orphans []backups.Archive) {
 	return orphans
 }
 
-// earlierBackups returns the verified backups of a part, the newest first. If the part has had no data yet, and takes the place of a
-// series that ended, it returns the backups of that series. orphans is the result of orphansOf.
+// earlierBackups returns the verified backups with which a new backup of a database or of some paths is compared, the newest first.
+// Those are usually its own. If it has had no data yet, it inherits those of its predecessor, such as the same database before an upgrade
+// of PostgreSQL. That exposes a move that left the data behind. orphans contains the backups of databases that left their hosts' config.
 func (l *listing) earlierBackups(part source.Part, orphans []backups.Archive) []backups.Archive {
 	var ownBackups []backups.Archive
 	name := part.Name()
@@ -143,7 +146,8 @@ func (l *listing) earlierBackups(part source.Part, orphans []backups.Archive) []
 	return inherited
 }
 
-// predecessorOf returns the first of some backups whose data a part should contain now, and whose own series gets no new backup here.
+// predecessorOf finds the backup of a database or of some paths from before they moved or were configured anew. It returns the first
+// candidate whose data part should contain now, and that is from another host or gets no new backup under its old name.
 func (l *listing) predecessorOf(part source.Part, candidates []backups.Archive) (backups.Archive, bool) {
 	for _, a := range candidates {
 		if !l.continues(part, *a.Source) {
@@ -156,7 +160,8 @@ func (l *listing) predecessorOf(part source.Part, candidates []backups.Archive) 
 	return backups.Archive{}, false
 }
 
-// continues reports whether a part should contain the data of an older part: it is a database of the same name, or has all its paths.
+// continues reports whether a planned backup (part) should contain the data of an earlier one (old). That holds for a database of the same
+// name, even on another server, and for a list of paths that includes all the old ones.
 // A container that still has a source keeps its own data, because two stacks may use one name for their databases.
 func (l *listing) continues(part, old source.Part) bool {
 	wasInOtherContainer := old.Container() != "" && old.Container() != part.Container()
@@ -189,9 +194,10 @@ func (l *listing) hasMoved(old source.Part) bool {
 	return false
 }
 
-// emptyPathOptions returns the option that makes measure.sh judge a path correctly if it contains no files. The option depends on what
-// earlier backups found there. A path that had no files in its last verified backup needs no option.
+// emptyPathOptions returns the option that tells the backup script measure.sh whether it is a loss if a configured path contains no files.
+// That depends on what earlier backups found there. A path that had no files in its last verified backup needs no option.
 func (l *listing) emptyPathOptions(path string) []string {
+	// The note MayBeEmpty says that somebody accepted this path as empty. Empty marks a harmless lack of files, and Emptied a loss.
 	mayBeEmpty := slices.ContainsFunc(l.verified, func(a backups.Archive) bool { return a.Notes.Has(source.MayBeEmpty, path) })
 	if mayBeEmpty {
 		return []string{"--may-be-empty"}

@@ -30,9 +30,10 @@ var (
 // maxSearched is how many backups one run searches, because its record has a step for each.
 const maxSearched = 100
 
-// forOneRun chooses the backups that one run searches, from candidates that have the newest first. An adopted backup would make every
-// search need approval for as long as retention keeps it, so adopted backups are searched only while alsbot has none of its own.
-func forOneRun(candidates []backups.Archive) []backups.Archive {
+// limitSearch chooses the backups that one `restore --file` searches, from candidates that have the newest first. An adopted backup is
+// a file of unknown origin that `alsbot recover` found. It would make every search need approval for as long as retention keeps it,
+// so adopted backups are searched only while alsbot has none of its own.
+func limitSearch(candidates []backups.Archive) []backups.Archive {
 	var chosen []backups.Archive
 	for _, a := range candidates {
 		if !isAdopted(a) {
@@ -76,7 +77,7 @@ func backupsToSearch(r model.Request, c model.Cluster) (candidates []backups.Arc
 		next := offerSearch(c, a, file).And(model.Advise("For one table, use --beside in the place of --file."))
 		return nil, "", model.Refuse(next, "--file is for files, and backup %s is of %s", a.Run, a.File)
 	}
-	if nearest(savedPaths(a), file) == "" {
+	if nearestEnclosing(savedPaths(a), file) == "" {
 		return nil, "", model.Refuse(offerSearch(c, a, file), "backup %s doesn't have %s: it has only %s", a.Run, source.Quoted(file),
 			listPaths(savedPaths(a)))
 	}
@@ -93,9 +94,9 @@ func listPaths(paths []string) string {
 	return prose.List(quoted)
 }
 
-// backupsWithPath is backupsToSearch for `latest`. It returns the backups of one host that may contain the request's file, and that host.
-// It refuses the request if no host or several hosts have such backups. Series that ended count, and so do suspect backups,
-// because a large deletion makes a backup small and therefore suspect.
+// backupsWithPath returns the backups that `restore latest --file PATH` may search, and the one host that they are from.
+// It refuses the request if no host or several hosts have such backups. Backups of paths that left the config count too.
+// So do suspect backups, because a large deletion makes a backup small and therefore suspect.
 func backupsWithPath(r model.Request, c model.Cluster) (candidates []backups.Archive, host string, err error) {
 	file, host := requestedPath(r), r.Flag(model.FlagNode)
 	if err := c.RequireNode(host); err != nil {
@@ -111,7 +112,8 @@ func backupsWithPath(r model.Request, c model.Cluster) (candidates []backups.Arc
 
 		isOfOtherHost := host != "" && a.Node != host
 		switch {
-		case nearest(savedPaths(a), file) == "":
+		// None of this backup's paths contains the file.
+		case nearestEnclosing(savedPaths(a), file) == "":
 			otherPaths = append(otherPaths, savedPaths(a)...)
 		case isOfOtherHost || archives.HasLeft(c, a):
 			ofOtherHosts = append(ofOtherHosts, a)
@@ -131,7 +133,7 @@ func backupsWithPath(r model.Request, c model.Cluster) (candidates []backups.Arc
 	case len(ofOtherHosts) > 0:
 		r.Args = []string{ofOtherHosts[0].Run}
 		next := model.Advise("To take it from the newest backup of %s, type %s.", ofOtherHosts[0].Node,
-			commandWith(r, c, model.FlagNode, cmp.Or(host, "HOST")))
+			withExtraFlag(r, c, model.FlagNode, cmp.Or(host, "HOST")))
 		return nil, "", model.Refuse(next.NeedingOtherWords(), "no backup of %s has %s", cmp.Or(host, "a host in the config"),
 			source.Quoted(file))
 	case r.Has(archives.FlagOf):
@@ -147,7 +149,7 @@ func backupsWithPath(r model.Request, c model.Cluster) (candidates []backups.Arc
 }
 
 // isSearchable reports whether a search for a file considers a backup. The backup must be of this cluster, must have existed at the time
-// of the request, and must neither have failed nor be a snapshot that alsbot released.
+// of the request, and must not have failed. A restic snapshot that retention dropped (Released) doesn't count either.
 func isSearchable(c model.Cluster, a backups.Archive) bool {
 	if a.Cluster != c.Name || a.Verdict == backups.Failed || a.At.After(c.Asked) {
 		return false
@@ -177,7 +179,8 @@ func chooseHost(r model.Request, c model.Cluster, hosts []string) model.Advice {
 	return next.NeedingOtherWords()
 }
 
-// checksOfFile returns the probes whose results planFile reads.
+// checksOfFile returns the read-only commands that run before `restore --file` is planned. They inspect the host that gets the file,
+// and open its restic repository if the newest backup is a snapshot.
 func checksOfFile(r model.Request, c model.Cluster) ([]model.Step, error) {
 	candidates, host, err := backupsToSearch(r, c)
 	if err != nil {
@@ -210,7 +213,7 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		return p, nil
 	}
 
-	if chosen := forOneRun(candidates); len(chosen) < len(candidates) {
+	if chosen := limitSearch(candidates); len(chosen) < len(candidates) {
 		p.Note(notedOlder, strconv.Itoa(len(candidates)-len(chosen)))
 		candidates = chosen
 	}
@@ -245,7 +248,8 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 // restoredDir returns the new directory into which a run unpacks files.
 func (h host) restoredDir() string { return path.Join(h.unpackIn, "restored-"+h.run) }
 
-// search returns one step for each backup, which searches that backup for a file.
+// search returns the steps of `restore --file`: one for each backup, which looks for the file in that archive or restic snapshot.
+// A link on the way to the file normally ends the search. It doesn't if another backup was made of a path that is nearer to the file.
 func (hr hostRun) search(c model.Cluster, candidates []backups.Archive, file string) (steps []model.Step) {
 	var allSavedPaths []string
 	for _, a := range candidates {
@@ -254,7 +258,8 @@ func (hr hostRun) search(c model.Cluster, candidates []backups.Archive, file str
 
 	for i, a := range candidates {
 		onLink := archives.SearchLink
-		if nearest(savedPaths(a), file) != nearest(allSavedPaths, file) { // Another series has a nearer path, which a link may lead to.
+		// Another backup that was made of a nearer path may contain what a link here leads to.
+		if nearestEnclosing(savedPaths(a), file) != nearestEnclosing(allSavedPaths, file) {
 			onLink = archives.SearchAbsent
 		}
 
@@ -274,7 +279,7 @@ func (hr hostRun) search(c model.Cluster, candidates []backups.Archive, file str
 // onLink is the state that the script prints if a link is in the way.
 func searchArgs(a backups.Archive, file, onLink string) []string {
 	saved := savedPaths(a)
-	savedPath := nearest(saved, file)
+	savedPath := nearestEnclosing(saved, file)
 	position := slices.Index(saved, savedPath) + 1
 	relative := strings.TrimPrefix(file[len(savedPath):], "/")
 

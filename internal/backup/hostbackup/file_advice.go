@@ -24,7 +24,7 @@ func offerSearch(c model.Cluster, a backups.Archive, file string) model.Advice {
 		r.Flags = map[string][]string{model.FlagNode: {a.Node}}
 	}
 
-	next := model.OfferTo("get it from the newest backup that has it", commandWith(r, c, flagFile, file))
+	next := model.OfferTo("get it from the newest backup that has it", withExtraFlag(r, c, flagFile, file))
 	next.Buttons = &model.Buttons{Labels: []string{"Search the backups"}}
 	return next.NeedingOtherWords()
 }

@@ -83,8 +83,8 @@ func withoutContinuedSearches(rs model.Results) (others model.Results) {
 	return others
 }
 
-// spoiledPlaces describes each location of a backup that a run found missing or altered.
-// updates contains the changes that the run's verdict makes to the backup's record.
+// spoiledPlaces describes each stored file of a backup that a run found missing or altered: the original on its host, or a copy elsewhere.
+// updates contains the changes that the run makes to the backup's record. Their field Seen is the state that was found, such as "missing".
 func spoiledPlaces(a backups.Archive, updates []backups.Archive) (places []string) {
 	for _, update := range updates {
 		if update.Seen != "" {
@@ -97,10 +97,12 @@ func spoiledPlaces(a backups.Archive, updates []backups.Archive) (places []strin
 	return places
 }
 
-// add records the result of the step that searched a backup. spoiled describes the backup's locations that were missing or altered.
+// add records what the search for a file found in one backup. Either the search went on, because the backup lacked the file or couldn't be
+// read, or it ended here. If it ended without the file, s.stop says why. spoiled describes the backup's missing or altered copies.
 func (s *fileSearch) add(a backups.Archive, res model.Result, spoiled []string) {
 	seen := model.KeyValues(res.Output)
 	trouble := strings.Join(spoiled, ", and ")
+	// The exit status SearchGoesOn is no failure: it passes the search on to the next backup.
 	goesOn := res.Trouble == "" && res.Exit == archives.SearchGoesOn
 	state := seen["state"]
 	lacksFile := state == archives.SearchAbsent || state == archives.SearchEmpty
@@ -145,10 +147,11 @@ func (s *fileSearch) nameOf(a backups.Archive) string {
 	return a.Run + " of " + s.cluster.FormatTime(a.Taken())
 }
 
-// whyNotSearched says why a search passed over a backup. seen contains the keys and values that its step printed, and spoiled describes
-// the backup's locations that were missing or altered.
+// whyNotSearched says why the search for a file couldn't look into a backup. seen contains the KEY=VALUE lines that the search printed.
+// spoiled describes the backup's missing or altered copies, and may be "".
 func (s *fileSearch) whyNotSearched(a backups.Archive, seen map[string]string, spoiled string) blocker {
 	switch {
+	// The configured path was a link at the time of the backup, and nothing shows where it led.
 	case seen["state"] == archives.SearchElsewhere:
 		return ledElsewhere(s.cluster, a, s.file)
 	case seen["state"] == searchForgotten:
@@ -180,8 +183,8 @@ func (s *fileSearch) noteUnread(v *model.Verdict) {
 	v.AddRemark(text, s.whyUnread.fix)
 }
 
-// succeed fills in the verdict of a search that unpacked the file. seen contains the keys and values that file_keep.sh printed, and notes
-// contains the notes of all steps.
+// succeed fills in the verdict of a `restore --file` that unpacked the file or folder: which backup it came from, how to put it in place,
+// and any warnings about it. seen contains the KEY=VALUE lines that file_keep.sh printed. notes contains the warnings of all steps.
 func (s *fileSearch) succeed(v *model.Verdict, p model.Plan, seen map[string]string, notes source.Notes) {
 	c := s.cluster
 	a, _ := archives.Recorded(c, seen["backup"]) // The plan was made from this record.
@@ -199,6 +202,7 @@ func (s *fileSearch) succeed(v *model.Verdict, p model.Plan, seen map[string]str
 
 	v.Account.Touched = append(v.Account.Touched, "No live file has changed")
 	v.Next = putInPlace(p.Series[0].Node, into, seen)
+	// type is that of the unpacked path, and totype that of the live one. "d" means a directory.
 	isFolderInBoth := seen["type"] == "d" && seen["totype"] == "d"
 	if seen["same"] != "" {
 		v.AddRemark("The live file has the same contents", s.chooseOlder(a))
@@ -214,6 +218,7 @@ func (s *fileSearch) succeed(v *model.Verdict, p model.Plan, seen map[string]str
 	nameInArchive := strings.TrimPrefix(fromHex(seen["unpacked"]), into)
 	for _, note := range slices.Concat(notesAbout(a, s.file, nameInArchive), notes.AtLeast(source.Concern)) {
 		text := "Backup " + a.Run + ": " + note.String()
+		// A gap means that data is missing or may be wrong. It is intended if somebody accepted it, or the config leaves the data out.
 		if note.Kind.Class() == source.Gap && !note.IsIntended {
 			v.ReportGap(text, model.Advice{})
 		} else {
@@ -222,8 +227,8 @@ func (s *fileSearch) succeed(v *model.Verdict, p model.Plan, seen map[string]str
 	}
 }
 
-// countNewerLacking counts the backups without the file that were searched before the backup in which it was found.
-// Other series of that backup's own run don't count, because they aren't newer.
+// countNewerLacking counts the newer backups that lacked the wanted file, before the search found it in foundIn.
+// Backups from the same run as foundIn, which have the same Of, don't count, because they aren't newer.
 func (s *fileSearch) countNewerLacking(foundIn backups.Archive) (count int) {
 	for _, a := range s.lacking {
 		if a.Of != foundIn.Of {
@@ -252,8 +257,8 @@ func listBackupsCommand(cluster, file string) model.Typed {
 	return model.Typed(list.Command())
 }
 
-// notesAbout returns the notes of a backup that concern a path, which may have several names. Each note keeps only its subjects that are
-// at, above or below that path.
+// notesAbout returns those of a backup's recorded warnings that concern one path, such as that a file changed while it was read.
+// The path may have several names. Each warning keeps only the paths (its subjects) that are at, above or below that path.
 func notesAbout(a backups.Archive, names ...string) (relevant source.Notes) {
 	for _, note := range a.Notes.AtLeast(source.Detail) {
 		var subjects []string
@@ -284,6 +289,7 @@ func concernsPath(subject string, names []string) bool {
 // explainAbsence fills in the verdict of a search that went through all its backups without finding the file.
 func (s *fileSearch) explainAbsence(v *model.Verdict, r model.Request, p model.Plan) {
 	c, file := s.cluster, source.Quoted(s.file)
+	// No backup could be searched at all.
 	if len(s.lacking) == 0 {
 		v.Account.Wrong = []string{"No restore of " + file + " on " + p.Series[0].Node}
 		v.Next = s.whyUnread.fix.Or(archives.SeeBackups(c))
@@ -318,7 +324,7 @@ func (s *fileSearch) explainAbsence(v *model.Verdict, r model.Request, p model.P
 // blockedByLink says that a backup contains a link at a file's path or above it. alsbot follows no link, and offers to search for the path
 // that the link leads to. seen contains the keys and values that the search printed.
 func blockedByLink(c model.Cluster, a backups.Archive, file string, seen map[string]string) blocker {
-	link := path.Join(nearest(savedPaths(a), file), fromHex(seen["link"]))
+	link := path.Join(nearestEnclosing(savedPaths(a), file), fromHex(seen["link"]))
 	target := fromHex(seen["target"])
 	resolved := path.Join(target, strings.TrimPrefix(file, link))
 	if !path.IsAbs(target) {
@@ -331,7 +337,7 @@ func blockedByLink(c model.Cluster, a backups.Archive, file string, seen map[str
 		saved = append(saved, s.Scope().Paths...)
 	}
 
-	if nearest(saved, resolved) != "" {
+	if nearestEnclosing(saved, resolved) != "" {
 		reason.fix = offerSearch(c, a, resolved)
 	} else {
 		reason.why += ", which is outside the backup"
@@ -346,7 +352,7 @@ func blockedByLink(c model.Cluster, a backups.Archive, file string, seen map[str
 
 // ledElsewhere says that a backup wasn't searched, because the saved path above a file was a link with another target than today's.
 func ledElsewhere(c model.Cluster, a backups.Archive, file string) blocker {
-	return blocker{source.Quoted(nearest(savedPaths(a), file)) + " was a link to another place than today",
+	return blocker{source.Quoted(nearestEnclosing(savedPaths(a), file)) + " was a link to another place than today",
 		model.Advise("To unpack that whole backup, type %s.", c.Command(archives.RestoreSource, a.Run)).NeedingOtherWords()}
 }
 

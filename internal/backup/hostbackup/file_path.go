@@ -62,8 +62,8 @@ func savedPaths(a backups.Archive) (saved []string) {
 	return saved
 }
 
-// nearest returns the longest of some paths that equals a file's path or is above it. It returns "" if there is none.
-func nearest(paths []string, file string) (longest string) {
+// nearestEnclosing returns the longest of some paths that equals a file's path or is above it. It returns "" if there is none.
+func nearestEnclosing(paths []string, file string) (longest string) {
 	for _, candidate := range paths {
 		if source.IsWithin(file, candidate) && len(candidate) > len(longest) {
 			longest = candidate
@@ -127,7 +127,7 @@ func escapeBytes(text string) string {
 func excludedBy(c model.Cluster, host, file string) string {
 	excluding := ""
 	for _, s := range sourcesOn(c, host) {
-		mayContainFile := s.Kind == source.Compose || nearest(s.Scope().Paths, file) != ""
+		mayContainFile := s.Kind == source.Compose || nearestEnclosing(s.Scope().Paths, file) != ""
 		if !mayContainFile {
 			continue
 		}

@@ -58,7 +58,8 @@ type server struct {
 	neighbors, folders []string
 }
 
-// readHost parses the result of a host's inspection. If the host can't be used, the returned host has a blocker.
+// readHost parses the output of the script that inspects a host before a backup or a restore: its backup directory, its free space and its
+// database servers. If the host can't be used, the returned host's blocker says why.
 func readHost(c model.Cluster, name string, rs model.Results) host {
 	res, _ := rs.Of(probeInspect, name)
 	seen := model.KeyValues(res.Output)
@@ -66,6 +67,7 @@ func readHost(c model.Cluster, name string, rs model.Results) host {
 		space: prose.ParseBytes(seen["room"]), homeSpace: prose.ParseBytes(seen["homeroom"])}
 
 	isComplete := res.OK() && !res.Cut && seen["complete"] != ""
+	// The value "real" is the backup directory, with its links resolved.
 	if !isComplete || !path.IsAbs(seen["real"]) {
 		h.blocker = blockerOf(res)
 		return h
@@ -76,6 +78,7 @@ func readHost(c model.Cluster, name string, rs model.Results) host {
 	}
 
 	h.dir = seen["real"]
+	// The kernel's boot ID shows whether this is the machine on which alsbot itself runs.
 	if bootID := seen["boot"]; bootID != "" {
 		h.isOwn = bootID == c.OwnBootID || bootID == c.SystemdBootID
 	}
@@ -104,8 +107,8 @@ func (h *host) read(line string) {
 	}
 }
 
-// readServerLine parses the line that begins the facts of a database server, and reports false for any other line.
-// A server that isn't online gets a blocker.
+// readServerLine parses the line with which a host's inspection begins the facts of a database server, and reports false for any other
+// line. An example is "server=postgresql 15/main online 1000", which ends with the free bytes. A server that isn't online gets a blocker.
 func readServerLine(line string) (server, bool) {
 	m := serverLine.FindStringSubmatch(line)
 	if m == nil || !source.Kind(m[1]).HasServers() {

@@ -47,8 +47,9 @@ type listing struct {
 	verified []backups.Archive // verified contains the host's verified backups, the newest first.
 }
 
-// listSeries returns the series that a backup of a host has to save, from the host's inspection, its sources and its earlier backups.
-// A series that can't be saved has a blocker. recorded contains the host's backups, the newest first.
+// listSeries lists everything that a backup of a host has to save, from the host's inspection, backup.sources and the earlier backups.
+// Each entry is a series, which gets one file per run: a database, a server's accounts, a list of paths, or a Compose stack.
+// A series that can't be saved has a blocker, which says why. recorded contains the host's backups, the newest first.
 func listSeries(c model.Cluster, h host, recorded []backups.Archive) *listing {
 	l := &listing{host: h, excluded: map[string][]string{}, skipsShares: map[string]bool{}}
 	for _, a := range recorded {
@@ -81,7 +82,8 @@ func listSeries(c model.Cluster, h host, recorded []backups.Archive) *listing {
 	return l
 }
 
-// addSource adds the series of a source of paths or of databases. They fail if the host has a blocker, or has no such server in use.
+// addSource lists the paths or databases of one entry of backup.sources for the host's backup. They are listed as failed if the host can't
+// be used, or has no such database server in use. A retired server is stopped, and isn't started at boot.
 func (l *listing) addSource(s source.Source) {
 	servers := l.serversOf(s.Kind, s.Container)
 	hasServerInUse := slices.ContainsFunc(servers, func(srv server) bool { return !srv.retired })
@@ -99,7 +101,8 @@ func (l *listing) addSource(s source.Source) {
 	}
 }
 
-// claimIncrementalPaths claims the paths of incremental sources, so that an archive around a large tree leaves that tree to restic.
+// claimIncrementalPaths reserves the paths that the config sends to restic, so that tar archives leave them out.
+// For example, if /srv/media goes to restic, the archive of /srv doesn't contain that large tree.
 func (l *listing) claimIncrementalPaths(sources []source.Source) {
 	for _, s := range sources {
 		if !s.Incremental {
@@ -112,7 +115,8 @@ func (l *listing) claimIncrementalPaths(sources []source.Source) {
 	}
 }
 
-// remarkOnEnded adds remarks about the series of the last backup that the config still covers, and that get no new file.
+// remarkOnEnded warns of the databases and Compose stacks that were in the host's last backup, and get none now although the config
+// still covers them. A dropped database is an example.
 func (l *listing) remarkOnEnded(sources []source.Source) {
 	var goneStacks []string
 	for _, part := range l.last {
@@ -170,7 +174,8 @@ func (l *listing) checkMount(recorded []backups.Archive) {
 	}
 }
 
-// addPaths adds the paths of a source. If two sources have the same paths, only what both exclude is left out.
+// addPaths lists the paths of one entry of backup.sources for the host's backup. Two entries with the same paths share one archive.
+// That archive leaves out only the patterns that both exclude, and skips network shares only if both do.
 func (l *listing) addPaths(s source.Source) {
 	part := s.Scope()
 	name := part.Name()
@@ -188,8 +193,8 @@ func (l *listing) addPaths(s source.Source) {
 	l.add(part, blocker{})
 }
 
-// addDatabases adds the series of a source of databases from the servers of its kind, of which there must be at least one.
-// A database that the source names and that no usable server has becomes a failed series.
+// addDatabases lists the databases of one entry of backup.sources for the host's backup. servers contains the host's servers of that kind,
+// and must not be empty. A database that the entry names and that no usable server has is listed as failed.
 func (l *listing) addDatabases(s source.Source, servers []server) {
 	whyMissing := blocker{"there is no such database", model.Advise("Correct its name in backup.sources, or restore it.")}
 	for _, srv := range servers {
@@ -204,6 +209,7 @@ func (l *listing) addDatabases(s source.Source, servers []server) {
 		case srv.retired:
 			l.remark(findingLeftOut, "Left out: %s on %s (stopped, and not started at boot)", srv.Name(), l.host.host)
 		default:
+			// An entry without names wants all databases, so any unusable server fails it.
 			if len(s.Names) == 0 || l.hadDatabaseOn(srv, s) {
 				l.fail(s, []source.Part{srv.Part}, srv.blocker)
 			}
@@ -224,7 +230,8 @@ func (l *listing) hadDatabaseOn(srv server, s source.Source) bool {
 	return slices.ContainsFunc(l.last, func(p source.Part) bool { return p.Database != "" && srv.Includes(p) && s.Covers(p) })
 }
 
-// addServer adds the databases that a source has on a running server, and that server's accounts.
+// addServer lists the databases that an entry of backup.sources covers on a running server, and that server's accounts. A database that
+// can't be dumped is listed with the reason. Those that restores left behind are only reported, unless the entry names them.
 func (l *listing) addServer(s source.Source, srv server) {
 	takesAll := len(s.Names) == 0
 	needsAccounts := takesAll
@@ -264,8 +271,8 @@ func (l *listing) addServer(s source.Source, srv server) {
 	}
 }
 
-// remarkOnLogin says what follows from a login without a superuser's rights. If the last backup still contained the server's accounts,
-// it adds a second remark that their series ends, because that needs attention.
+// remarkOnLogin warns that alsbot's login to a database container lacks a superuser's rights, which limits the backup and later restores.
+// If the last backup contained the server's accounts and this one can't, it adds a second warning, because that needs attention.
 func (l *listing) remarkOnLogin(srv server) {
 	exception := ", unless it is one with --missing"
 	if srv.Kind == source.PostgreSQL {
@@ -281,8 +288,8 @@ func (l *listing) remarkOnLogin(srv server) {
 	}
 }
 
-// fail adds failed series for some scopes of a source, such as a whole server. Each series of the last backup that lies within a scope
-// fails by its own name. If there is no such series, the scope itself is added.
+// fail lists data of an entry of backup.sources as failed, for the reason why. Each scope says which data, such as a whole stopped server.
+// Whatever the last backup contained within a scope, such as each database, fails by its own name. If it had none, the scope itself fails.
 func (l *listing) fail(s source.Source, scopes []source.Part, why blocker) {
 	for _, scope := range scopes {
 		var failed []source.Part
@@ -302,7 +309,7 @@ func (l *listing) fail(s source.Source, scopes []source.Part, why blocker) {
 	}
 }
 
-// add adds a series, unless another source already added it. why is the zero value for a series that can be saved.
+// add lists a database or a set of files for the backup, unless it is listed already. why is the zero value if it can be saved.
 func (l *listing) add(part source.Part, why blocker) {
 	isSameSeries := func(work model.SeriesWork) bool { return reflect.DeepEqual(work.Part.Identity(), part.Identity()) }
 	if !slices.ContainsFunc(l.series, isSameSeries) {

@@ -32,7 +32,8 @@ func hasStacks(sources []source.Source) bool {
 	return slices.ContainsFunc(sources, func(s source.Source) bool { return s.Kind == source.Compose })
 }
 
-// lastLayouts returns the layout of each stack's newest file. recorded contains a host's backups, the newest first.
+// lastLayouts returns what the newest archive of each Compose stack recorded about its folders, volumes and Compose files, by stack name.
+// recorded contains a host's backups, the newest first. A record without a Path is of a backup that wrote no archive.
 func lastLayouts(recorded []backups.Archive) map[string]source.Layout {
 	layouts := map[string]source.Layout{}
 	for _, a := range slices.Backward(recorded) {
@@ -43,7 +44,8 @@ func lastLayouts(recorded []backups.Archive) map[string]source.Layout {
 	return layouts
 }
 
-// inspectForBackup returns the probe that inspects a host for all its sources. It also checks that the given paths exist.
+// inspectForBackup returns the read-only command that examines a host before a backup: its database servers, and the folders and
+// Compose stacks that backup.sources covers. The command also checks that the given paths exist.
 // recorded contains the host's backups, the newest first.
 func (hr hostRun) inspectForBackup(c model.Cluster, recorded []backups.Archive, paths ...string) model.Step {
 	sources := sourcesOn(c, hr.host)
@@ -69,6 +71,7 @@ func (hr hostRun) inspectForBackup(c model.Cluster, recorded []backups.Archive, 
 	}
 
 	words := placeWords("path", examined)
+	// The word "references" makes the script also find the files that Compose files refer to, and look into each stack's database servers.
 	if hasStacks(sources) {
 		words += " references"
 	}
@@ -95,8 +98,9 @@ func keyed(key string, values []string) (words []string) {
 	return words
 }
 
-// addStacks adds the series of the Compose stacks that some sources cover. Call it after all other sources.
-// layouts contains the last layout of each stack. alsbotPaths contains alsbot's own directories and secrets, which no stack may save.
+// addStacks lists the archives and database dumps of the Compose stacks that backup.sources covers. Call it after all other entries of
+// backup.sources are listed, because stacks leave out what those save. layouts contains what each stack's last archive recorded.
+// alsbotPaths contains alsbot's own directories and secrets, which no stack may save.
 func (l *listing) addStacks(sources []source.Source, layouts map[string]source.Layout, alsbotPaths []string) {
 	if why := l.stacksBlocker(); why.isSet() {
 		for _, s := range sources {
@@ -134,24 +138,26 @@ func (l *listing) addStacks(sources []source.Source, layouts map[string]source.L
 	l.failUnknownStacks(sources, stacks, layouts)
 }
 
-// stacksBlocker says why the host's stacks can't be listed, or returns the zero value.
+// stacksBlocker says why the host's Compose stacks can't be listed for a backup, or returns the zero value.
 func (l *listing) stacksBlocker() blocker {
 	switch {
 	case l.blocker.isSet():
 		return l.blocker
 	case l.facts.docker == dockerSilent:
 		return dockerSilent.blocker(source.Part{}, "")
+		// The inspection didn't get through all folders and volumes.
 	case !l.facts.isPlaced:
 		return blocker{"its stacks' directories couldn't be read", model.Advise("Check its disks.")}
 	}
 	return blocker{}
 }
 
-// dropExcludedPlaces removes the stack's places that its source excludes, and those within alsbot's own paths. It notes the latter.
+// dropExcludedPlaces removes the folders, files and volumes that a Compose stack's archive must not contain. Those are the ones that
+// the config excludes, and the ones within alsbot's own paths. It records the latter, so that the backup reports them as left out.
 func (s *stack) dropExcludedPlaces(src source.Source, alsbotPaths []string) {
 	var kept []source.Subtree
 	for _, place := range s.places {
-		if alsbotPath := nearest(alsbotPaths, place.Path); alsbotPath != "" {
+		if alsbotPath := nearestEnclosing(alsbotPaths, place.Path); alsbotPath != "" {
 			s.leftOut.Add(source.OfAlsbot, alsbotPath)
 		} else if src.ExcludedBy(place.Path) == "" {
 			kept = append(kept, place)
@@ -160,8 +166,8 @@ func (s *stack) dropExcludedPlaces(src source.Source, alsbotPaths []string) {
 	s.places = kept
 }
 
-// assignPlaces leaves each place to one series: to a source that names it, or else to the stack with the strongest claim.
-// It removes the place from all other stacks.
+// assignPlaces makes sure that a folder, file or volume that several Compose stacks use is archived only once. If an entry of
+// backup.sources names that path, no stack keeps it. Otherwise only the stack that claimStrength ranks highest does.
 func (l *listing) assignPlaces(stacks []*stack) {
 	owners, strengths := map[string]*stack{}, map[string]int{}
 	for _, st := range stacks {
@@ -182,8 +188,9 @@ func (l *listing) assignPlaces(stacks []*stack) {
 	}
 }
 
-// addStack adds the archive of a stack, and the dumps of its database servers. s is the stack's source, and sources contains all
-// sources of the host. lastServers contains the servers that the stack's last backup recorded.
+// addStack lists the archive of a Compose stack's files, and the dumps of its database servers. It reserves the stack's paths, so that
+// other archives leave them out. s is the stack's entry of backup.sources, and sources contains all entries for the host.
+// lastServers contains the database servers that the stack's last backup recorded.
 func (l *listing) addStack(st *stack, s source.Source, lastServers []source.StackServer, sources []source.Source) {
 	part := source.Part{Kind: source.Compose, Stack: st.name, Layout: source.Layout{Places: st.places, Project: st.project}}
 	part.Paths = l.outermostExistingPaths(st)
@@ -199,7 +206,7 @@ func (l *listing) addStack(st *stack, s source.Source, lastServers []source.Stac
 			continue
 		}
 
-		isInArchive := nearest(part.Paths, old.Directory) != "" && s.ExcludedBy(old.Directory+"/") == ""
+		isInArchive := nearestEnclosing(part.Paths, old.Directory) != "" && s.ExcludedBy(old.Directory+"/") == ""
 		old.IsArchived = isInArchive && l.facts.isUsed(old.Directory)
 		_, hasContainer := l.facts.containerOf(st.name, old.Service, old.Container)
 		isDown := len(st.containers) == 0
@@ -221,7 +228,8 @@ func (l *listing) addStack(st *stack, s source.Source, lastServers []source.Stac
 	l.series = append(l.series, model.SeriesWork{Node: l.host.host, Part: part, Notes: st.leftOut})
 }
 
-// outermostExistingPaths returns the sorted paths of a stack's places that exist, apart from those within another of them.
+// outermostExistingPaths returns the sorted paths to archive for a Compose stack: those of its folders, files and volumes that exist.
+// It leaves out a path within another one, such as /srv/shop/data within /srv/shop.
 func (l *listing) outermostExistingPaths(st *stack) (outermost []string) {
 	var existing []string
 	for _, place := range st.places {
@@ -232,15 +240,16 @@ func (l *listing) outermostExistingPaths(st *stack) (outermost []string) {
 
 	slices.Sort(existing)
 	for _, path := range existing {
-		if nearest(outermost, path) == "" {
+		if nearestEnclosing(outermost, path) == "" {
 			outermost = append(outermost, path)
 		}
 	}
 	return outermost
 }
 
-// addServersOf adds the dumps of a stack's database servers, and returns the servers that are dumped without a failure.
-// A source that names a container decides about that container's databases. A server that can't be used is left to the archive.
+// addServersOf lists the dumps of a Compose stack's database servers, and returns the servers whose dumps have no known obstacle.
+// If an entry of backup.sources names a container, that entry alone chooses its databases. A server that can't be used gets no dump,
+// so its files stay in the stack's archive.
 func (l *listing) addServersOf(st *stack, sources []source.Source) (dumped []source.StackServer) {
 	for _, server := range l.servers {
 		i := slices.IndexFunc(st.containers, func(c container) bool { return c.name == server.Container() })
@@ -267,8 +276,8 @@ func (l *listing) addServersOf(st *stack, sources []source.Source) (dumped []sou
 	return dumped
 }
 
-// failUnknownStacks adds a failed series for each stack that a source names, and that the host has never had.
-// alive contains the stacks that get a backup now, and layouts the last layout of each stack that had one.
+// failUnknownStacks lists a failed backup for each Compose stack that backup.sources names, and that the host has never had, as after
+// a typing error. alive contains the stacks that get a backup now. layouts has an entry for each stack that had a backup before.
 func (l *listing) failUnknownStacks(sources []source.Source, alive []*stack, layouts map[string]source.Layout) {
 	var names []string
 	for _, st := range l.facts.stacks(nil) {
@@ -287,19 +296,20 @@ func (l *listing) failUnknownStacks(sources []source.Source, alive []*stack, lay
 	}
 }
 
-// apartFrom returns the claims of other series that lie within a part's paths, and that the part's archive therefore leaves out.
-func (l *listing) apartFrom(part source.Part) (apart []claim) {
+// savedSeparately returns the paths that one planned archive (part) leaves out, because other backups of the host claim them.
+// For example, the archive of /srv leaves out a Compose stack in /srv/shop, and the data directory of a database server that is dumped.
+func (l *listing) savedSeparately(part source.Part) (apart []claim) {
 	var realPaths []string
 	for _, configured := range part.Paths {
 		realPaths = append(realPaths, l.facts.Real(configured))
 	}
 
 	for _, claimed := range l.claims {
-		if nearest(realPaths, claimed.path) == "" {
+		if nearestEnclosing(realPaths, claimed.path) == "" {
 			continue
 		}
 
-		// Two sources of paths may overlap. Only an archive leaves a tree to a snapshot of restic.
+		// Two configured lists of paths may overlap, and then both save the files. But a tar archive leaves out what goes to restic.
 		areBothPaths := part.Kind == source.Paths && claimed.owner.Kind == source.Paths
 		yieldsToRestic := part.Snapshot == nil && claimed.owner.Snapshot != nil
 		if areBothPaths && !yieldsToRestic {

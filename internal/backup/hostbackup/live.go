@@ -18,7 +18,8 @@ import (
 // This file is about running database servers whose files are below the paths of an archive. A server that the run dumps stays out of
 // the archive. Any other one is paused if pause.go allows that, and otherwise makes the backup incomplete.
 
-// claimDataDirectories keeps the files of each server that the run dumps out of all archives. Call it after all series are listed.
+// claimDataDirectories keeps a database server's data directory out of all archives if the run dumps all its databases.
+// Call it after everything that the host backs up is listed.
 func (l *listing) claimDataDirectories(sources []source.Source) {
 	for _, s := range l.servers {
 		if directory := l.directoryOf(s); directory != "" && l.dumpsAll(s, sources) {
@@ -35,6 +36,7 @@ func (l *listing) directoryOf(s server) string {
 
 	ctr, _ := l.facts.containerOf("", "", s.Container())
 	for _, proc := range l.facts.processes {
+		// The field where contains the name of a process's container, after a slash.
 		isOfServer := proc.where == "/"+ctr.name && s.Kind.StandsFor(source.Kind(proc.product))
 		mount := ctr.mountOf(proc.directory)
 		if isOfServer && mount.source != "" {
@@ -45,12 +47,14 @@ func (l *listing) directoryOf(s server) string {
 }
 
 // dumpsAll reports whether the run dumps all databases of a server, apart from those that are left out on purpose.
+// Only then may archives leave out the server's data directory.
 func (l *listing) dumpsAll(s server, sources []source.Source) bool {
 	dumped := map[string]bool{}
 	for _, work := range l.series {
 		if !s.Includes(work.Part) {
 			continue
 		}
+		// This dump can't be made.
 		if work.Blocker != "" {
 			return false
 		}
@@ -82,7 +86,8 @@ type liveServer struct {
 // liveLine matches a line of live.sh. Its groups are the server's product, how it can be reached, its name and its data directory.
 var liveLine = regexp.MustCompile(`^live=(postgresql|mariadb|mysql|mongodb) (source|container|other):([\w./,-]*) (/.*)$`)
 
-// readLiveServers returns the running servers that the output of a backup step names.
+// readLiveServers returns the database servers that were running while a backup archived their files, from the lines of live.sh in
+// that step's output. A server is reachable if an entry of backup.sources could dump it instead.
 func readLiveServers(output []byte) (servers []liveServer) {
 	for _, line := range printed.Lines(output) {
 		m := liveLine.FindStringSubmatch(line)
@@ -105,8 +110,9 @@ func readLiveServers(output []byte) (servers []liveServer) {
 	return servers
 }
 
-// noteLiveServers adds a gap to a new archive's notes if the archive contains the files of running database servers.
-// That gap is intended if backup.ignore names all those servers. res is the result of the step that wrote the archive.
+// noteLiveServers marks a new archive as incomplete if it contains the files of running database servers, which may be corrupt in it.
+// That note (a gap) counts as intended, and so is harmless, if backup.ignore names all those servers. res is the result of the step
+// that wrote the archive.
 func noteLiveServers(a *backups.Archive, work model.SeriesWork, res model.Result, c model.Cluster) {
 	gap := source.Note{Kind: source.Live, IsIntended: true}
 	var fixes []string
@@ -136,7 +142,8 @@ func (s liveServer) title() string {
 	return strings.TrimSpace(title + " " + s.Server)
 }
 
-// fix says how the server gets a backup that can be trusted. work is the series whose archive contains the server's files.
+// fix advises how to get a trustworthy backup of a database server whose files were archived while it ran. If alsbot can dump the server,
+// the advice is a new entry of backup.sources, and otherwise a hook. work is the planned archive that contains the server's files.
 func (s liveServer) fix(work model.SeriesWork) string {
 	if s.isReachable {
 		return "Add `" + coverage.Line(source.Source{Kind: s.Kind, Container: s.container, On: []string{work.Node}}) + "` to backup.sources."

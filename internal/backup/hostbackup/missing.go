@@ -36,15 +36,15 @@ const findingLeft = "left-missing"
 
 // checksOfMissing returns the probes whose results planMissing reads.
 func checksOfMissing(r model.Request, c model.Cluster) ([]model.Step, error) {
-	expected, err := expectedDataOn(r, c, snapshotList{})
+	expected, err := expectedDataOfHost(r, c, snapshotList{})
 	if err != nil {
 		return nil, err
 	}
 	return append(expected.probes(c), archives.Probes(c, probeOwnFiles, expected.copiedFromHost(c))...), nil
 }
 
-// probes returns the probes that inspect the live places and databases, and that check where the backups are available.
-// further contains more arguments of spots.pl.
+// probes returns the read-only commands that run before a whole host is restored. They examine the live folders and databases, and check
+// which backups are within reach. further contains more arguments for spots.pl, the script that examines the folders.
 func (e expectedData) probes(c model.Cluster, further ...string) []model.Step {
 	var scopes []source.Part
 	for _, a := range e.databases {
@@ -60,8 +60,8 @@ func (e expectedData) probes(c model.Cluster, further ...string) []model.Step {
 	return append(probes, probesOfRepository(c, e.host, e.backups()...)...)
 }
 
-// placeArgs returns the arguments that make spots.pl examine the live path of each expected place.
-// A command line is too short for the children of a root such as /var/www, so it names the root, and the host lists the children.
+// placeArgs returns the arguments that make spots.pl examine each folder, file or volume that the host should have according to backups.
+// A command line is too short for all children of a root such as /var/www, so it names the root, and the host lists the children.
 func (e expectedData) placeArgs() (words []string) {
 	var roots []string
 	for _, place := range e.places {
@@ -71,9 +71,11 @@ func (e expectedData) placeArgs() (words []string) {
 		}
 
 		words = append(words, keyed("spot", []string{place.Path})...)
+		// The recorded inode tells a folder that was emptied from one that was made anew.
 		if place.Inode != "" {
 			words = append(words, "known="+place.Inode)
 		}
+		// The backup contains children of this folder that it didn't record one by one.
 		if place.Others > 0 {
 			words = append(words, keyed("others", []string{place.Path})...)
 		}
@@ -162,10 +164,10 @@ func newRestorePlan(r model.Request, c model.Cluster, expected expectedData, rs 
 	return rp
 }
 
-// planMissing plans `restore --missing`: first the files that the host lacks, then its databases. The plan's series have an entry for
-// everything that comes back, is skipped or can't come back.
+// planMissing plans `restore --missing`, which overwrites nothing: first come the files that the host lacks, then its databases.
+// The plan's Series has an entry for everything that comes back, is skipped or can't come back.
 func planMissing(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
-	expected, err := expectedDataOn(r, c, repositoryIn(rs))
+	expected, err := expectedDataOfHost(r, c, repositoryIn(rs))
 	if err != nil {
 		return model.NewPlan(r, model.Destroy), err
 	}
@@ -203,8 +205,8 @@ func planMissing(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	return rp.plan, nil
 }
 
-// add records that a part comes back from a backup, and returns the index of its entry among the plan's series.
-// It also warns of the backup's gaps, unless the run undoes an earlier one.
+// add records in the plan that a database or some files come back from a backup, and returns the index of that entry in the plan's Series.
+// It also warns of data that the backup is known to lack, unless the run undoes an earlier restore.
 func (rp *restorePlan) add(part source.Part, from backups.Archive) int {
 	rp.plan.Series = append(rp.plan.Series, model.SeriesWork{Node: rp.expectedData.host, Part: part, Backup: from.Run})
 	rp.getsData[from.Source.Stack] = true
@@ -253,7 +255,7 @@ func hasOnlyMissing(entries []model.SeriesWork) bool {
 	return slices.ContainsFunc(entries, isMissing) && !slices.ContainsFunc(entries, isPresent)
 }
 
-// nameOfEntry names the places or the database of one entry of a plan's series.
+// nameOfEntry names what one entry of a restore's plan is about: its folders, files and volumes, or else its database or whole backup.
 func nameOfEntry(work model.SeriesWork) string {
 	var names []string
 	for _, p := range work.Part.Layout.Places {
@@ -292,12 +294,13 @@ func countEntries(entries []model.SeriesWork) string {
 	return prose.Series(words)
 }
 
-// brief describes for approvers what comes back, and what doesn't. If nothing can come back although something is missing,
-// it stops the plan.
+// brief describes for approvers what `restore --missing` puts back, and what it can't. If nothing can come back although something
+// is missing, it stops the plan.
 func (rp *restorePlan) brief() {
 	p := &rp.plan
 	var coming []model.SeriesWork
 	for _, work := range p.Series {
+		// Only an entry that comes back names a backup.
 		if work.Backup != "" {
 			coming = append(coming, work)
 		}
@@ -318,6 +321,7 @@ func (rp *restorePlan) brief() {
 	case len(coming) > 0:
 		rp.describeComing(coming)
 	case hasRefusals: // The finding above already stops the plan.
+		// The missing data needs containers that don't exist yet.
 	case waiting != "":
 		p.Findings.Stop("No data can come back on "+rp.expectedData.host+" yet. "+waiting, p.Next)
 	default:
@@ -326,7 +330,8 @@ func (rp *restorePlan) brief() {
 	}
 }
 
-// describeComing writes the plan's facts and brief. coming contains the entries that come back, of which there is at least one.
+// describeComing writes what approvers read about `restore --missing`: which data comes back on which host, and from which backups.
+// coming contains the plan's entries that come back, of which there is at least one.
 func (rp *restorePlan) describeComing(coming []model.SeriesWork) {
 	p, c := &rp.plan, rp.cluster
 	var names []string
@@ -346,6 +351,7 @@ func (rp *restorePlan) describeComing(coming []model.SeriesWork) {
 	p.Brief = model.Brief{What: "Put back " + countEntries(coming) + " on " + rp.expectedData.host + " of @" + c.Name,
 		Risk:   "Each is absent or empty now. Nothing is overwritten.",
 		Extent: "From " + describeTimes(c, used) + ": " + prose.List(prose.Unique(names)) + "."}
+	// This data can come back only after its containers were created.
 	if later := waitingIn(*p); len(later) > 0 {
 		p.Brief.Extent += " A second request is needed for " + countEntries(later) + "."
 	}

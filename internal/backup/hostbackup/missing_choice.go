@@ -39,7 +39,8 @@ type savedPlace struct {
 	isFallback bool
 }
 
-// root returns the path of the root whose child the place is, such as /var/www, or "".
+// root returns the parent of a saved file or folder if that parent is /srv or /var/www (coverage.Roots), whose children a backup
+// records one by one. It returns "" for any other parent, and for the files of a Compose stack.
 func (p savedPlace) root() string {
 	parent := path.Dir(p.Path)
 	parentPlace, _ := p.backup.Source.Layout.Find(parent)
@@ -70,10 +71,11 @@ func checkMissing(r model.Request) error {
 	return nil
 }
 
-// expectedDataOn returns what the backups of a request's host contain, as far as the config still has a source for it.
-// Without --node, only one host may have backups. repository is the zero value until the host has listed its snapshots.
-// That list can change the backup of a place, but adds no place.
-func expectedDataOn(r model.Request, c model.Cluster, repository snapshotList) (expectedData, error) {
+// expectedDataOfHost returns the folders, files, volumes and databases that `restore --missing` expects on a host, each with its backup.
+// That is what the host's backups contain, as far as backup.sources still covers it. Without --node, only one host may have backups.
+// repository is the zero value until the host has listed its restic snapshots. That list can change which backup a folder comes from,
+// but adds no folder.
+func expectedDataOfHost(r model.Request, c model.Cluster, repository snapshotList) (expectedData, error) {
 	expected := expectedData{host: r.Flag(model.FlagNode), projects: map[string]source.Project{}}
 	if err := checkMissing(r); err != nil {
 		return expected, err
@@ -82,6 +84,7 @@ func expectedDataOn(r model.Request, c model.Cluster, repository snapshotList) (
 		return expected, err
 	}
 
+	// A series is the backups of one database, list of paths or Compose stack. The field File is its name.
 	series := map[string][]backups.Archive{}
 	var hosts, seriesNames []string
 	for _, a := range archives.Listed(c) {
@@ -107,7 +110,7 @@ func expectedDataOn(r model.Request, c model.Cluster, repository snapshotList) (
 	for _, name := range prose.Unique(seriesNames) {
 		expected.add(series[name], repository)
 	}
-	expected.unusable = unusableOn(c, expected.host, series)
+	expected.unusable = withoutUsableBackup(c, expected.host, series)
 
 	// A stack's newest backup that still exists decides about its servers. If none exists, its newest backup does.
 	for _, stack := range slices.Sorted(maps.Keys(expected.projects)) {
@@ -135,9 +138,10 @@ func isDataAtRequest(c model.Cluster, a backups.Archive) bool {
 	return isOfData && a.Cluster == c.Name && !a.At.After(c.Asked)
 }
 
-// unusableOn returns a backup of each present series of a host that had a verified backup with data, and has no usable one left.
-// usable contains the usable backups by the name of their series.
-func unusableOn(c model.Cluster, host string, usable map[string][]backups.Archive) (unusable []backups.Archive) {
+// withoutUsableBackup finds the databases and sets of files of a host that once had a verified backup with data, and have no usable one
+// left. It returns one old backup of each, unless the data is no longer backed up at all. usable contains the usable backups by their
+// data's name.
+func withoutUsableBackup(c model.Cluster, host string, usable map[string][]backups.Archive) (unusable []backups.Archive) {
 	isListed := map[string]bool{}
 	for _, a := range archives.OfPresentSeries(c, c.History.Archives) {
 		if a.Node != host || !isDataAtRequest(c, a) {
@@ -156,11 +160,12 @@ func unusableOn(c model.Cluster, host string, usable map[string][]backups.Archiv
 // isHalfRestored reports whether a backup read a place while a restore of that place was unfinished.
 func isHalfRestored(a backups.Archive, p source.Subtree) bool {
 	unfinished, _ := a.Notes.Of(source.Unfinished)
-	return nearest(unfinished.Subjects, p.Path) != ""
+	return nearestEnclosing(unfinished.Subjects, p.Path) != ""
 }
 
-// add adds what one series should restore: its database, or the places of its files. series contains its usable backups,
-// the newest first. repository lists the snapshots that still exist.
+// add records what the host should have according to the backups of one database, list of paths or Compose stack. series contains
+// the usable ones, the newest first. An empty database isn't expected, and data whose loss somebody accepted is kept apart.
+// repository lists the restic snapshots that still exist.
 func (e *expectedData) add(series []backups.Archive, repository snapshotList) {
 	newest := series[0]
 	_, isAccepted := newest.Notes.Of(source.LossAccepted)
@@ -176,7 +181,7 @@ func (e *expectedData) add(series []backups.Archive, repository snapshotList) {
 	}
 
 	if newest.Source.Kind == source.Compose {
-		// A stack without containers that also lost places may be down only because its host was rebuilt.
+		// A stack without containers that also lost folders or volumes may be down only because its host was rebuilt.
 		project := newest.Source.Layout.Project
 		project.IsDown = project.IsDown && len(newest.Source.Layout.Lost()) == 0
 		e.projects[newest.Source.Stack] = project
@@ -187,9 +192,10 @@ func (e *expectedData) add(series []backups.Archive, repository snapshotList) {
 	}
 }
 
-// choosePlaces chooses the backup for each place of a series of files, and returns the places by their keys. series contains the usable
-// backups, the newest first. A place comes from the newest backup, unless that backup lost it. Then it comes from the newest
-// older backup in which it was whole, and preferably had files.
+// choosePlaces chooses the backup from which each place (a folder, file or volume) is restored, and returns the places by their keys.
+// series contains the usable backups of the same files, the newest first. A place comes from the newest backup, unless it was already
+// gone, emptied or half restored by then. In that case it comes from the newest older backup in which it was whole, and preferably had
+// files.
 func choosePlaces(series []backups.Archive) map[string]savedPlace {
 	newest := series[0]
 	var absentPaths []string
@@ -201,7 +207,7 @@ func choosePlaces(series []backups.Archive) map[string]savedPlace {
 
 	isLostInNewest := func(place source.Subtree) bool {
 		inNewest, _ := newest.Source.Layout.Find(place.Key())
-		isAbsent := nearest(absentPaths, cmp.Or(place.Link, place.Path)) != ""
+		isAbsent := nearestEnclosing(absentPaths, cmp.Or(place.Link, place.Path)) != ""
 		return inNewest.Lost != nil || isAbsent || isHalfRestored(newest, place)
 	}
 
@@ -233,8 +239,8 @@ func choosePlaces(series []backups.Archive) map[string]savedPlace {
 	return chosen
 }
 
-// addPlacesWithoutFiles adds the places of a stack's backup that have no files of their own, unless they are chosen already.
-// Such a folder was lost together with the stack's other places, and the backup records its owner.
+// addPlacesWithoutFiles adds the folders and volumes without files in a Compose stack's older backup to those chosen for a restore,
+// unless they are chosen already. Such a folder was lost together with the stack's data, and the backup records its owner.
 func addPlacesWithoutFiles(chosen map[string]savedPlace, a backups.Archive) {
 	for _, place := range placesOf(a) {
 		_, isChosen := chosen[place.Key()]
@@ -244,8 +250,9 @@ func addPlacesWithoutFiles(chosen map[string]savedPlace, a backups.Archive) {
 	}
 }
 
-// orFallback returns the place from the next older backup of its series, if the repository no longer has the snapshot of the place's
-// own backup. If no older backup contains the place, the place stays as it is, and the plan refuses it.
+// orFallback replaces the backup from which a folder, file or volume is restored, if restic no longer has that backup's snapshot.
+// It takes the next older backup in series that contains the same path, and has files there if the first one had.
+// If there is none, it returns p unchanged, and the plan refuses to restore that path.
 func (p savedPlace) orFallback(series []backups.Archive, repository snapshotList) savedPlace {
 	if !repository.hasForgotten(p.backup) {
 		return p
@@ -271,6 +278,7 @@ func (p savedPlace) orFallback(series []backups.Archive, repository snapshotList
 // It also ties the dumps to that stack, even if another source names their container.
 func (e *expectedData) chooseServers(stack backups.Archive) {
 	for _, server := range stack.Source.Layout.Project.Servers {
+		// The stack's archive contains the server's data directory.
 		if server.IsArchived {
 			e.chooseFilesOrDumps(stack, server)
 		}
@@ -285,8 +293,8 @@ func (e *expectedData) chooseServers(stack backups.Archive) {
 	}
 }
 
-// chooseFilesOrDumps drops either the dumps or the files of a server whose files are in a stack's archive.
-// The files win only if they are newer than the dumps, and were read while the server was stopped.
+// chooseFilesOrDumps decides how a database server is restored that has both dumps, and its data directory in a Compose stack's archive.
+// It drops the other form. The files win only if they are newer than the dumps, and were read while the server was stopped.
 func (e *expectedData) chooseFilesOrDumps(stack backups.Archive, server source.StackServer) {
 	isOfServer := func(a backups.Archive) bool { return a.Source.Container() == server.Container }
 	i := slices.IndexFunc(e.databases, isOfServer)
@@ -309,7 +317,8 @@ func (e *expectedData) chooseFilesOrDumps(stack backups.Archive, server source.S
 	}
 }
 
-// placesOf returns the places of an archive. Version 1.5.0 recorded no places, so for its archives the configured paths stand in.
+// placesOf returns the folders, files and volumes that an archive records one by one, and that can be restored separately.
+// Version 1.5.0 of alsbot recorded none, so for its archives the configured paths stand in.
 func placesOf(a backups.Archive) []source.Subtree {
 	if len(a.Source.Layout.Places) > 0 {
 		return a.Source.Layout.Places

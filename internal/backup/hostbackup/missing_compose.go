@@ -17,8 +17,9 @@ import (
 // pendingServices names the services of a stack whose containers have to be created or started before more of its data can come back.
 type pendingServices struct{ toCreate, toStart []string }
 
-// awaitContainer records that a volume or a database can't come back until the container of a service exists. For a database, that
-// container also has to run. Without the stack's Compose files, alsbot can't advise a command for that, and refuses the part.
+// awaitContainer records that `restore --missing` can't put back a volume or a database until the container of a Compose service exists.
+// For a database, that container also has to run. Without the stack's Compose files, alsbot can't advise a command for that,
+// and records the data as refused instead.
 func (rp *restorePlan) awaitContainer(part source.Part, service string, containerExists bool) {
 	if !rp.hasComposeFiles(part.Stack) {
 		rp.refuse(part, blocker{"its container has to be created first, and no backup has its Compose file",
@@ -56,12 +57,13 @@ func (rp *restorePlan) hasComposeFiles(stack string) bool {
 // maxStacks is how many stacks one advised command covers, so that a message can show it. The next request advises on the further ones.
 const maxStacks = 10
 
-// adviseCompose advises the command that creates the containers and starts the databases, if the restore waits for those. Otherwise
-// it advises the command that starts the restored stacks, if there are any.
+// adviseCompose advises the Compose commands that people run after `restore --missing`, which starts no container itself. If some data
+// still waits for its containers, they create those and start only the databases. Otherwise they start the restored stacks, if any.
 func (rp *restorePlan) adviseCompose() model.Advice {
 	var prepare, start commandLine
 	isWaiting := false
 	for _, stack := range rp.stacksInStartOrder() {
+		// A stack is stuck if some of its data can't come back, even with its containers.
 		if rp.isStuck[stack] || !rp.hasComposeFiles(stack) {
 			continue
 		}
@@ -109,7 +111,8 @@ func (rp *restorePlan) needsStart(stack string) bool {
 	return slices.ContainsFunc(containers, func(c container) bool { return c.status == containerCreated })
 }
 
-// preparationOf returns the subcommands of Compose that create a stack's missing containers, and start only its awaited databases.
+// preparationOf returns the subcommands of Compose that prepare a stack for the second `restore --missing`. They create its missing
+// containers, and start only the database servers whose dumps wait to be loaded.
 func (rp *restorePlan) preparationOf(stack string) (subcommands [][]string) {
 	pending := cmp.Or(rp.waits[stack], new(pendingServices))
 	if len(rp.host.facts.containersOf(stack)) == 0 {

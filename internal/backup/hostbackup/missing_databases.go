@@ -45,8 +45,9 @@ func (rp *restorePlan) planDatabases() (steps, cleanup []model.Step) {
 	return steps, append(rp.cleanServers(loads), transferCleanup...)
 }
 
-// bringDumps plans how the dumps of some loads come to the host, and refuses each load whose dump isn't available.
-// It returns the other loads with their entries and paths, the steps that transfer the files, and the steps that remove them afterwards.
+// bringDumps plans how the dumps that a restore wants to load come to the host, each with a backup of its server's accounts if there is
+// one. It records each database in the plan, as refused if its dump is out of reach. It returns the other loads with their paths on the
+// host, the steps that transfer the files, and the steps that remove them afterwards.
 func (rp *restorePlan) bringDumps(requested []databaseLoad) (loads []databaseLoad, before, after []model.Step) {
 	available := map[string]archives.Delivery{}
 	for _, delivery := range rp.transfers(rp.cluster) {
@@ -95,7 +96,8 @@ func (rp *restorePlan) bringDumps(requested []databaseLoad) (loads []databaseLoa
 	return loads, before, after
 }
 
-// cleanServers returns the steps that remove what some loads may leave in their servers. Each server is cleaned once.
+// cleanServers returns the steps that remove what a restore may leave in the database servers into which it loads dumps.
+// Each server is cleaned once, after the restore's programs in its container were ended.
 func (rp *restorePlan) cleanServers(loads []databaseLoad) []model.Step {
 	var servers []source.Part
 	var cleanups []model.Step
@@ -122,6 +124,7 @@ func (rp *restorePlan) provide(transfers archives.Transfers) (paths []string, be
 
 	var copiedBytes int64
 	for i, step := range before {
+		// This step uploads a file to the host.
 		if step.Load != nil {
 			before[i].Tolerate = !rp.isReplacing
 			copiedBytes += step.Load.Size
@@ -132,12 +135,14 @@ func (rp *restorePlan) provide(transfers archives.Transfers) (paths []string, be
 	return paths, before, after
 }
 
-// missingDatabase returns the database that a dump would become, and whether the plan should load it now. If not, it records why.
-// isHandled contains the names of the databases that newer series already cover, and the function adds this database to it.
+// missingDatabase returns the database that a dump would become on the host, and whether `restore --missing` should load it now. If not,
+// the plan records why, unless a newer dump already covers that database. isHandled contains the names of the databases that are covered,
+// and the function adds this one.
 func (rp *restorePlan) missingDatabase(a backups.Archive, isHandled map[string]bool) (part source.Part, isMissing bool) {
 	part = *a.Source
 	stackServers := rp.projects[part.Stack].Servers
 	i := slices.IndexFunc(stackServers, func(s source.StackServer) bool { return s.Container == part.Container() })
+	// The database's server is a container of a Compose stack.
 	if i >= 0 {
 		service := stackServers[i].Service
 		ctr, exists := rp.host.facts.containerOf(part.Stack, service, part.Container())
@@ -178,6 +183,7 @@ func (rp *restorePlan) shouldLoad(a backups.Archive, part source.Part, srv serve
 	switch {
 	case exists && !isCounted:
 		rp.refuse(part, blocker{"its tables couldn't be counted", restoreAlone})
+		// The script reports a negative count for a half-loaded database.
 	case tables < 0:
 		rp.refuse(part, blocker{"an earlier load has broken off, and left the table alsbot_unfinished",
 			model.Advise("If nobody has used that database since, drop all its tables. Otherwise drop only that one.")})
@@ -197,7 +203,8 @@ func (rp *restorePlan) shouldLoad(a backups.Archive, part source.Part, srv serve
 	return false
 }
 
-// tooFewRows returns the blocker of a live database that was created after its backup, and lacks most of that backup's rows.
+// tooFewRows says why `restore --missing` leaves a live database alone that was created after its backup, and lacks most of that backup's
+// rows. An application may have set it up anew. The advice names the commands that replace it.
 func (rp *restorePlan) tooFewRows(a backups.Archive, live rowCount) blocker {
 	saved := "the backup has " + strconv.FormatInt(leastRows(a), 10)
 	switch {

@@ -19,6 +19,7 @@ func verdictOnUnrestored(p model.Plan) model.Verdict {
 	var reasons []blocker
 	entriesByReason := map[string][]model.SeriesWork{}
 	for _, work := range p.Series {
+		// An entry without a Blocker is restored.
 		if work.Blocker != "" && entriesByReason[work.Blocker] == nil {
 			reasons = append(reasons, blocker{work.Blocker, work.Fix})
 		}
@@ -57,6 +58,7 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 	var used, updates []backups.Archive
 
 	for i, work := range p.Series {
+		// The plan refused or skipped this entry, and Blocker says why.
 		if work.Backup == "" {
 			rows = append(rows, []string{nameOfEntry(work), "left: " + work.Blocker, work.Backup})
 			continue
@@ -123,8 +125,9 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 	return withTable(v, rows, writer.details.String())
 }
 
-// outcomeOfEntry returns the result of one entry of a plan for the verdict's table, or why the entry isn't back.
-// index is the entry's position in the plan's series, a is its backup, and delivery is the verdict on that backup's transfer.
+// outcomeOfEntry says what became of one database or group of files that `restore --missing` tried to put back. It returns the words for
+// the result table, or else why the data isn't back. work is the entry at index in the plan's Series, and a is its backup.
+// delivery says what the run found when it fetched that backup, such as an altered copy.
 func outcomeOfEntry(c model.Cluster, index int, work model.SeriesWork, a backups.Archive, delivery model.Verdict, rs model.Results) (
 	string, blocker) {
 	if why := whyNotUnpacked(c, index, work, a, delivery, rs); why.isSet() {
@@ -147,6 +150,7 @@ func outcomeOfEntry(c model.Cluster, index int, work model.SeriesWork, a backups
 		return "", blocker{why: "it has got files meanwhile"}
 	case hasTables:
 		return "restored, " + describeCounts(work.Part, seen), blocker{}
+		// The script didn't report that it put anything in place.
 	case seen["put"] == "":
 		return "", blocker{why: "nothing was there after it was loaded"}
 	}
@@ -154,8 +158,8 @@ func outcomeOfEntry(c model.Cluster, index int, work model.SeriesWork, a backups
 	return "restored", blocker{}
 }
 
-// whyNotUnpacked says why the step that unpacks an entry of a plan failed. It returns the zero value if that step succeeded or didn't run.
-// Its parameters are those of outcomeOfEntry.
+// whyNotUnpacked says why a restore failed to unpack some files from backup a. It returns the zero value if that step succeeded or didn't
+// run. work is the entry at index in the plan's Series. delivery says which stored copies of the backup were missing or altered.
 func whyNotUnpacked(c model.Cluster, index int, work model.SeriesWork, a backups.Archive, delivery model.Verdict,
 	rs model.Results) blocker {
 	res, ran := rs.Of(archives.UnpackID(index, ""), work.Node)

@@ -57,17 +57,20 @@ func (t liveTarget) isFree() bool {
 	return t.isAbsent() || t.state == "empty" || t.state == "unfinished"
 }
 
-// readLiveTargets parses the output of missing/look.sh. The first word of most lines is a path.
+// readLiveTargets parses the output of missing/look.sh, which tells a restore what the host has now at each path of its backups.
+// The output also has each disk's free space, and facts about Docker. The first word of most lines is a path.
 func readLiveTargets(output []byte) liveTargets {
 	targets := liveTargets{at: map[string]liveTarget{}, free: map[string]int64{}}
 	for _, line := range printed.Lines(output) {
 		key, value, _ := strings.Cut(line, "=")
 		switch words := decodedWords(value); key {
+		// The line has the path's state, such as "absent" or "empty", its mount point, and its disk.
 		case "spot":
 			targets.at[words[0]] = liveTarget{state: words[1], mount: words[2], disk: words[3], isLinked: words[4] == "1",
 				volumeCreated: prose.ParseBytes(words[5])}
 		case "size":
 			live := targets.at[words[0]]
+			// The inode is printed as NUMBER-BIRTH, with the time of creation in Unix seconds.
 			_, birth, _ := strings.Cut(words[3], "-")
 			live.size = &targetSize{files: prose.ParseBytes(words[1]), bytes: prose.ParseBytes(words[2]), inode: words[3], created: timeOf(birth)}
 			targets.at[words[0]] = live
@@ -75,6 +78,7 @@ func readLiveTargets(output []byte) liveTargets {
 			live := targets.at[words[0]]
 			live.otherChildren = prose.ParseBytes(words[1])
 			targets.at[words[0]] = live
+			// An earlier `restore --replace` has moved this path's data aside.
 		case "begun":
 			live := targets.at[words[0]]
 			live.hasOldData = true
@@ -93,8 +97,9 @@ func readLiveTargets(output []byte) liveTargets {
 	return targets
 }
 
-// of returns what the host has at the path of a saved place. The host lists the children of a root such as /var/www by itself.
-// So a child that it didn't list is absent, and would be on that root's disk.
+// of returns what the host has now at the path of a folder, file or volume of a backup. The host lists the children of a root such as
+// /var/www by itself. So a child that it didn't list is absent, and would be on that root's disk. On a network share, it has the root's
+// state.
 func (t liveTargets) of(p savedPlace) liveTarget {
 	live, isListed := t.at[p.Path]
 	if isListed || p.root() == "" {
@@ -117,10 +122,12 @@ type placement struct {
 	prelude string
 }
 
-// isMadeAnew reports whether somebody created the live place after its backup, and it lacks most of that backup's files.
-// Of single files, only those that a container mounts count, because an editor saves any other file as a new one.
+// isMadeAnew reports whether somebody created the live folder, volume or file after its backup, and it lacks most of that backup's files.
+// An application does that when it starts without its data. Of single files, only those that a container mounts count, because an editor
+// saves any other file as a new one.
 func (pl placement) isMadeAnew() bool {
 	isUnmountedFile := pl.IsFile && pl.Container == ""
+	// A free path has no data. size is nil if the path has no files, or is still the very folder that was backed up.
 	if pl.isFree() || pl.size == nil || isUnmountedFile {
 		return false
 	}
@@ -132,7 +139,8 @@ func (pl placement) isMadeAnew() bool {
 	return isRecreated && pl.IsMostlyMissingIn(pl.size.files, pl.size.bytes)
 }
 
-// tooFewFiles returns the blocker of a live place that was created after its backup, and lacks most of that backup's files.
+// tooFewFiles says why `restore --missing` leaves a live folder or volume alone that was created after its backup, and lacks most of that
+// backup's files. The advice names the commands that replace it.
 func (rp *restorePlan) tooFewFiles(pl placement) blocker {
 	live := prose.Count(int(pl.size.files), "file") + " with " + prose.Size(pl.size.bytes)
 	saved := prose.Size(pl.Bytes)
@@ -181,7 +189,8 @@ func partWithPlaces(a backups.Archive, places ...source.Subtree) source.Part {
 	return part
 }
 
-// planPlaces returns the steps that put back the places which are absent or empty, and their clean-up.
+// planPlaces returns the steps that put back the folders, files and volumes which are absent or empty on the host, and their clean-up.
+// Each batch of them is unpacked from one backup onto one disk, and then moved to its live paths.
 func (rp *restorePlan) planPlaces() (steps, cleanup []model.Step) {
 	missing := rp.findMissingPlaces()
 	for _, pl := range missing {
@@ -192,7 +201,7 @@ func (rp *restorePlan) planPlaces() (steps, cleanup []model.Step) {
 
 	batches := rp.batchesOf(missing)
 	for _, b := range batches {
-		put := rp.put(b, stepOfEntry(b.entry, "put "+rp.nameOf(b)+" in place"), rp.presentInside(b)...)
+		put := rp.put(b, stepOfEntry(b.entry, "put "+rp.nameOf(b)+" in place"), rp.argsForPresentPaths(b)...)
 		steps = append(steps, rp.unpack(b), put.Tolerated())
 	}
 	return steps, rp.cleanDisks(batches)
@@ -201,15 +210,15 @@ func (rp *restorePlan) planPlaces() (steps, cleanup []model.Step) {
 // maxListed is how many places one command lists, because the length of a command line is limited.
 const maxListed = 100
 
-// presentInside returns the arguments of put.pl that name the live places with files below a batch's members. If those are too many,
-// the arguments instead make put.pl add only the children that the members lack.
-func (rp *restorePlan) presentInside(b *batch) []string {
+// argsForPresentPaths returns the arguments that tell put.pl about the live data below the folders that a batch restores (its members).
+// They name each path there that still has files. If those are too many, they instead make put.pl add only the children that are missing.
+func (rp *restorePlan) argsForPresentPaths(b *batch) []string {
 	var memberPaths, present []string
 	for _, member := range b.members {
 		memberPaths = append(memberPaths, member.target)
 	}
 	for _, livePath := range slices.Sorted(maps.Keys(rp.targets.at)) {
-		member := nearest(memberPaths, livePath)
+		member := nearestEnclosing(memberPaths, livePath)
 		isBelowMember := member != "" && member != livePath
 		if isBelowMember && !rp.targets.at[livePath].isFree() {
 			present = append(present, livePath)
@@ -222,7 +231,8 @@ func (rp *restorePlan) presentInside(b *batch) []string {
 	return keyed("spot", present)
 }
 
-// batchesOf divides some placements, which are sorted by their paths, into batches. It adds an entry for each batch to the plan's series.
+// batchesOf groups the folders, files and volumes to restore into batches, each of which is unpacked from one backup onto one disk.
+// placements must be sorted by path. Each batch gets an entry in the plan's Series, and a private directory on its disk to unpack into.
 func (rp *restorePlan) batchesOf(placements []placement) (batches []*batch) {
 	for _, pl := range placements {
 		batches = addToBatches(batches, pl)
@@ -258,10 +268,11 @@ func (rp *restorePlan) warnOfFallback(older backups.Archive) {
 	warnOnce(&rp.plan, text, model.Advice{}, older.Run, "fallback")
 }
 
-// findMissingPlaces returns the places to put back, and records in the plan why the others stay. A place without files comes back only
-// for its owner and mode: if it is absent, and files of its series come back too.
+// findMissingPlaces returns the folders, files and volumes that `restore --missing` puts back, and records in the plan why the others stay.
+// One that had no files comes back only for its owner and mode. It must be absent, and files of the same stack or list of paths must
+// come back too.
 func (rp *restorePlan) findMissingPlaces() (missing []placement) {
-	// The maps have the names of series as their keys.
+	// A series is the backups of one stack or list of paths. The maps have its name as their key.
 	present := map[string][]source.Subtree{}
 	getsFiles := map[string]bool{}
 	var backupsWithPresent []backups.Archive
@@ -271,7 +282,7 @@ func (rp *restorePlan) findMissingPlaces() (missing []placement) {
 		if !isLocated {
 			continue
 		}
-		if pl.state == "files" && pl.otherChildren < pl.Others { // A child is gone that the record only counts, and can't name.
+		if pl.state == "files" && pl.otherChildren < pl.Others { // A child is gone that the backup only counted.
 			pl.state = "unfinished"
 			pl.prelude = keyed("fill", []string{pl.Path})[0]
 		}
@@ -285,6 +296,7 @@ func (rp *restorePlan) findMissingPlaces() (missing []placement) {
 		case pl.isMadeAnew():
 			rp.refuse(part, rp.tooFewFiles(pl))
 		case !pl.isFree() && isFileOfStack: // In a message, these files would crowd out the folders and volumes.
+			// The host still has the data.
 		case !pl.isFree() && saved.HasFiles:
 			if present[series] == nil {
 				backupsWithPresent = append(backupsWithPresent, saved.backup)
@@ -312,8 +324,8 @@ func (pl placement) neededSpace() int64 { return min(pl.Bytes, unpackedSize(pl.b
 // reserveSpace subtracts what a place needs from the free space of its disk, so that later places can't count on it.
 func (rp *restorePlan) reserveSpace(pl placement) { rp.targets.free[pl.disk] -= pl.neededSpace() }
 
-// locate finds the live path to which a saved place would be restored. If there is none, it reports false, and records why in the plan
-// unless the place has no files.
+// locate finds the live path to which a folder, file or volume of a backup would be restored. A Docker volume may have another path now.
+// If there is no such path, it reports false, and records why in the plan unless there are no files to restore.
 func (rp *restorePlan) locate(saved savedPlace) (pl placement, isLocated bool) {
 	part := partWithPlaces(saved.backup, saved.Subtree)
 	if saved.Volume == nil && !anonymousVolumeDirectory.MatchString(saved.Path) {
@@ -359,8 +371,9 @@ func (rp *restorePlan) locateNamedVolume(pl placement) placement {
 	return pl
 }
 
-// locateAnonymous is locate for an anonymous volume, which gets a new path with each container. It finds the volume that the container
-// has now at the same mount target.
+// locateAnonymous finds the live path to which an anonymous Docker volume would be restored. Such a volume gets a new path with each
+// container, so this takes the volume that the container has now at the same mount target. It reports false if the backup has no files
+// for the volume, or if the container or its mount is missing. In the second case, the plan records why.
 func (rp *restorePlan) locateAnonymous(pl placement) (_ placement, isLocated bool) {
 	part := partWithPlaces(pl.backup, pl.Subtree)
 	ctr, containerExists := rp.host.facts.containerOf(part.Stack, pl.Service, pl.Container)
@@ -394,10 +407,11 @@ func (rp *restorePlan) locateAnonymous(pl placement) (_ placement, isLocated boo
 	return pl, true
 }
 
-// blockerOf says why a place can't be put back, or returns the zero value.
+// blockerOf says why a folder, file or volume can't be restored to its live path, or returns the zero value.
 func (rp *restorePlan) blockerOf(pl placement) blocker {
 	savedMount, liveMount := backups.Mount{Point: pl.Mount}, backups.Mount{Point: pl.mount}
 	switch {
+	// The backup read the files from a disk of their own, and the path is on a filesystem above that mount point now.
 	case source.IsWithin(pl.target, pl.Mount) && liveMount.Above(savedMount):
 		return blocker{"nothing is mounted at " + source.Quoted(pl.Mount), model.Advise("Mount that disk.").And(rp.adviseUnpacking(pl))}
 	case pl.isLinked: // Whoever made the link would choose where root writes.
@@ -416,8 +430,9 @@ func (rp *restorePlan) adviseUnpacking(pl placement) model.Advice {
 	return model.Advise("To get the files in a new directory instead, type %s.", rp.cluster.Command("restore", pl.backup.Run))
 }
 
-// addToBatches adds a placement to the first batch of its backup and disk that can take it, or else to a new batch.
-// The place comes along with the place around it if that one is in the batch and neither is a volume. Otherwise it becomes a member.
+// addToBatches adds a folder, file or volume to the first batch that has the same backup and disk and can take it, or else to a new batch.
+// A batch is unpacked in one pass, and each of its members is then moved to its live path. A path becomes no member of its own if the
+// folder around it is in the batch and neither is a volume: it moves with that folder.
 func addToBatches(batches []*batch, pl placement) []*batch {
 	outer := enclosingPlace(pl.savedPlace)
 	canComeAlong := pl.Volume == nil && outer.Volume == nil
@@ -431,7 +446,7 @@ func addToBatches(batches []*batch, pl placement) []*batch {
 			b.paths = append(b.paths, pl.Path)
 			return batches
 		}
-		if len(b.members) < maxListed && !b.hasMemberAround(pl.Path) { // A member around the place leaves it out.
+		if len(b.members) < maxListed && !b.hasMemberAround(pl.Path) { // A member around this path is unpacked without it.
 			b.members = append(b.members, pl)
 			b.paths = append(b.paths, pl.Path)
 			return batches
@@ -441,7 +456,7 @@ func addToBatches(batches []*batch, pl placement) []*batch {
 	return append(batches, &batch{backup: pl.backup, disk: pl.disk, members: []placement{pl}, paths: []string{pl.Path}})
 }
 
-// enclosingPlace returns the innermost other place of a saved place's backup that contains it, or the zero value.
+// enclosingPlace returns the innermost folder or volume that the same backup recorded around a saved path, or the zero value.
 func enclosingPlace(saved savedPlace) (innermost source.Subtree) {
 	for _, place := range placesOf(saved.backup) {
 		isAbove := place.Path != saved.Path && source.IsWithin(saved.Path, place.Path)
@@ -452,10 +467,12 @@ func enclosingPlace(saved savedPlace) (innermost source.Subtree) {
 	return innermost
 }
 
-// put returns the step that moves an unpacked batch to its live paths. further contains more arguments of put.pl, which describes them all.
+// put returns the step that moves a batch of unpacked folders, files and volumes from its private directory to their live paths. The script
+// also gets the links, file owners and parent folders that the backup recorded. further contains more arguments for put.pl.
 func (rp *restorePlan) put(b *batch, id model.StepID, further ...string) model.Step {
 	words := []string{b.stage}
 	for _, member := range b.members {
+		// A prelude is an argument that prepares the destination, for example by creating a Docker volume.
 		if member.prelude != "" {
 			words = append(words, member.prelude)
 		}
@@ -485,8 +502,9 @@ func (rp *restorePlan) put(b *batch, id model.StepID, further ...string) model.S
 	return step
 }
 
-// leftOutOf returns the paths of the saved places below the members of a batch that don't come with those members.
-func leftOutOf(b *batch) (paths []string) {
+// pathsNotToUnpack returns the recorded paths that lie below the folders which a batch restores (its members), but aren't in that batch.
+// For example, the host may still have such a subfolder, or it may belong on another disk.
+func pathsNotToUnpack(b *batch) (paths []string) {
 	for _, place := range placesOf(b.backup) {
 		if place.Lost != nil || slices.Contains(b.paths, place.Path) {
 			continue
@@ -500,11 +518,12 @@ func leftOutOf(b *batch) (paths []string) {
 	return paths
 }
 
-// unpack returns the step that unpacks the members of a batch into its private directory, with restic or with tar.
+// unpack returns the step that unpacks a batch of folders, files and volumes from one backup, with restic or with tar.
+// They go into a private directory on their disk, so no live file changes yet.
 func (rp *restorePlan) unpack(b *batch) model.Step {
 	label := "unpack " + rp.nameOf(b)
-	leftOut := leftOutOf(b)
-	if len(leftOut) > maxListed && !rp.isReplacing { // Those places are unpacked too, and what the host has stays in the private directory.
+	leftOut := pathsNotToUnpack(b)
+	if len(leftOut) > maxListed && !rp.isReplacing { // They are too many to list. So they are unpacked too, but replace nothing.
 		leftOut = nil
 	}
 
@@ -521,8 +540,8 @@ func (rp *restorePlan) unpack(b *batch) model.Step {
 	return archives.UnpackStep(b.entry, b.backup, label, rp.expectedData.host, argv)
 }
 
-// tarOptions returns the options with which tar unpacks the members of a batch, without the paths in leftOut and the files of stale
-// data directories. The names in an archive have no leading slash.
+// tarOptions returns the options with which tar unpacks only a batch's folders and files (its members), without the paths in leftOut.
+// It also omits the contents of stale data directories, whose databases come from dumps. The names in an archive have no leading slash.
 func (rp *restorePlan) tarOptions(b *batch, leftOut []string) (options []string) {
 	hasVolume := slices.ContainsFunc(b.members, func(member placement) bool { return member.Volume != nil })
 	if hasVolume { // A container knows its users by number.
@@ -541,8 +560,8 @@ func (rp *restorePlan) tarOptions(b *batch, leftOut []string) (options []string)
 	return options
 }
 
-// placesToShow returns the places by which messages name a batch: its outermost places with files, and its stack's folder.
-// If there are none, it returns the members.
+// placesToShow returns the few folders, files and volumes by which messages name a batch of restored paths. Those are the outermost ones
+// with files, and the folder of its Compose stack. If there are none, it returns all that the batch moves into place (its members).
 func (rp *restorePlan) placesToShow(b *batch) (shown []source.Subtree) {
 	var members []source.Subtree
 	for _, member := range b.members {

@@ -63,11 +63,14 @@ type noteWriter struct {
 	details strings.Builder
 }
 
-// write adds some notes to a verdict. The first few that matter become remarks, and the others go into the report. A concern also
-// becomes a warning. lead says what the notes are about, and is "" if the run has only one series.
+// write tells people about the notes that a backup or a restore produced, such as that a file changed while it was read. The first few
+// that matter become remarks in the run's summary, and the others go into its full report. A note that needs attention also becomes
+// a warning. lead says which data the notes are about, and is "" if the run has only one database or set of files.
 func (w *noteWriter) write(v *model.Verdict, lead string, notes source.Notes) {
+	// The classes rise from Detail over Remark and Concern to Gap, which means missing data.
 	for _, note := range notes.AtLeast(source.Detail) {
 		class := note.Kind.Class()
+		// Somebody accepted this omission, or the config asks for it.
 		if note.IsIntended {
 			class = source.Detail
 		}
@@ -93,7 +96,9 @@ func (w *noteWriter) list(lead string, n source.Note) {
 	w.details.WriteString("\n" + prose.Capitalized(lead+n.Listing()))
 }
 
-// writeResult is write for the notes of a run's own result. A gap among them makes a run that succeeded unconfirmed.
+// writeResult tells people about the notes on what a run itself backed up or restored. A gap, which is a note that data is missing or may
+// be wrong, turns a success into the outcome "unconfirmed". The other notes become remarks, warnings or details of the report.
+// lead says which data the notes are about, and may be "".
 func (w *noteWriter) writeResult(v *model.Verdict, lead string, notes source.Notes) {
 	leadOfGap := lead
 	if lead != "" {
@@ -101,6 +106,7 @@ func (w *noteWriter) writeResult(v *model.Verdict, lead string, notes source.Not
 	}
 
 	for _, gap := range notes.Gaps() {
+		// The summary can't show all of this gap, so the report lists it.
 		if len(v.Account.Wrong) >= model.MaxProblems || gap.IsCut() {
 			w.list(leadOfGap, gap)
 		}

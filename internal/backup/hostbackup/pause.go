@@ -20,8 +20,8 @@ import (
 // lockedTables is used in the place of a container's name when a dump locks tables.
 const lockedTables = "tables"
 
-// pauseOptions returns the options that let a series' script pause containers or lock tables. If a pause didn't fit into
-// backup.max_pause in the last verified backup, the script only measures how long that pause would take.
+// pauseOptions returns the options that let a backup's script pause database containers while it archives files, or lock tables during
+// a dump. If a pause didn't fit into backup.max_pause in the last verified backup, the script only measures how long it would take.
 func (l *listing) pauseOptions(part source.Part, c model.Cluster) []string {
 	if c.MaxPause == 0 {
 		return nil
@@ -54,11 +54,12 @@ func (l *listing) pauseOptions(part source.Part, c model.Cluster) []string {
 	return options
 }
 
-// pausableContainers returns the containers with a running database that no source could dump: MongoDB, or a server that refused alsbot.
-// A server that the host's terms ignore isn't paused.
+// pausableContainers returns the containers that a backup pauses while it copies their database's files, because it can't dump them.
+// They run MongoDB, or a server that refused alsbot. terms contains the host's backup.ignore, and an ignored server isn't paused.
 func (l *listing) pausableContainers(terms coverage.Terms) (names []string) {
 	for _, proc := range l.facts.processes {
 		ctr, exists := l.facts.containerOf("", "", strings.TrimPrefix(proc.where, "/"))
+		// The process runs in none of Docker's containers.
 		if !exists || proc.where != "/"+ctr.name {
 			continue
 		}
@@ -71,6 +72,7 @@ func (l *listing) pausableContainers(terms coverage.Terms) (names []string) {
 		hasRefused := len(servers) > 0 && servers[0].blocker.isSet()
 		needsPause := proc.product == coverage.MongoDB || hasRefused
 
+		// With "", backup.ignore can match even if no data directory is known.
 		directories := append(ctr.dataOf(proc), "")
 		isIgnored := slices.ContainsFunc(directories, func(directory string) bool {
 			return terms.IgnoresServer(coverage.Item{Product: proc.product, Container: ctr.name, Stack: ctr.stack, Path: directory})
@@ -101,7 +103,8 @@ func readOverruns(res model.Result) map[string]time.Duration {
 	return overruns
 }
 
-// noteOverruns records in a new backup the pauses that didn't fit into backup.max_pause, and adds advice to the gaps of a dump.
+// noteOverruns records in a new backup the pauses and locks that didn't fit into backup.max_pause. If a dump is flawed for lack of a lock,
+// it adds advice to those notes: tables may be of different moments, or FLOAT values may have lost digits.
 func noteOverruns(a *backups.Archive, res model.Result, c model.Cluster) {
 	a.Overruns = readOverruns(res)
 	a.Notes.SetFix(source.Unlocked, whyNotPaused(lockedTables, res, c))
@@ -123,6 +126,7 @@ func whyNotPaused(name string, res model.Result, c model.Cluster) string {
 		return "Make room in /var/backups for a copy of that database, and back up again."
 	case isOverrun && needed > c.MaxPause:
 		return fmt.Sprintf("backup.max_pause is too short for that. If its clients can wait so long, set it to %ds.", int(needed.Seconds()))
+		// The pause was left out this time, but its measured length fits now.
 	case isOverrun:
 		return "That fits into backup.max_pause again, so the next backup is whole."
 	}

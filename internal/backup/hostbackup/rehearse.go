@@ -44,12 +44,12 @@ func Rehearsal() model.Operation {
 		},
 		Judge: judgeRehearsal,
 
-		LeavesPartialChange: model.NoStep, AlignPlan: withPresentSeries,
+		LeavesPartialChange: model.NoStep, AlignPlan: withFreshSteps,
 	}
 }
 
-// checksOfRehearsal returns the probes for a rehearsal. It refuses to load a container's dump with the host's own programs,
-// because the dump's SQL would then run under the account that owns the host's live data.
+// checksOfRehearsal returns the read-only commands that inspect the hosts before a test restore. It refuses to load a container's dump with
+// the host's own programs, because the dump's SQL would then run under the account that owns the host's live data.
 func checksOfRehearsal(r model.Request, c model.Cluster) ([]model.Step, error) {
 	namedServer := r.Flag(flagServer)
 	if r.Arg(0) == model.Latest {
@@ -71,7 +71,8 @@ func checksOfRehearsal(r model.Request, c model.Cluster) ([]model.Step, error) {
 	return inspectTarget(r, c)
 }
 
-// inspectSources returns the probes that list the servers of all series that `latest` stands for.
+// inspectSources returns the read-only commands that list each host's database servers before `backups rehearse latest`,
+// which test-restores the newest backup of everything.
 func inspectSources(r model.Request, c model.Cluster) (probes []model.Step, err error) {
 	hosts, err := HostsWithSources(r, c)
 	if err != nil {
@@ -139,7 +140,8 @@ func requireRepository(c model.Cluster, a backups.Archive, host string) error {
 		"backup %s is in restic, and %s doesn't get that repository's password", a.Run, host)
 }
 
-// planRehearsalOfAll plans `backups rehearse latest`: a test restore of the newest usable backup of each series, on its own host.
+// planRehearsalOfAll plans `backups rehearse latest`. It test-restores the newest usable backup of each series (a database, a server's
+// accounts, a list of paths or a stack) on its own host. A restic snapshot is only read. A series without a usable backup fails.
 func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
 	hosts, err := HostsWithSources(r, c)
@@ -169,6 +171,7 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 			if hasBackup {
 				accounts = firstAccountsOf(c, a)
 			}
+			// An adopted backup is a file of unknown origin that `alsbot recover` found.
 			loadsAdopted := isAdopted(a) || isAdopted(accounts)
 			switch {
 			case !hasBackup:
@@ -209,8 +212,8 @@ func firstAccountsOf(c model.Cluster, database backups.Archive) backups.Archive 
 	return backups.Archive{}
 }
 
-// partsToRehearse returns the series of a host's sources: those of its last backup, and those that have had no backup yet.
-// round contains the records of each host's last backup.
+// partsToRehearse returns the databases and sets of files whose backups a host should test-restore. Those are the ones in its last backup
+// that backup.sources still covers, and the configured ones without a backup yet. round contains the records of each host's last backup.
 func partsToRehearse(sources []source.Source, host string, round []backups.Archive) (parts []source.Part) {
 	for _, a := range round {
 		if a.Node == host {
@@ -220,7 +223,8 @@ func partsToRehearse(sources []source.Source, host string, round []backups.Archi
 	return source.Present(sources, parts)
 }
 
-// judgeRehearsal gives the verdict of a rehearsal, with a row for each series. It records which backups were restored.
+// judgeRehearsal gives the verdict of a test restore, with a row for each database or set of files.
+// It records which backups were restored.
 func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	rows := [][]string{{"HOST", "WHAT", "RESULT", "BACKUP"}}
@@ -262,8 +266,8 @@ func judgeRehearsal(_ model.Request, c model.Cluster, p model.Plan, rs model.Res
 	return archives.WithTransfers(v, c, p, rs)
 }
 
-// judgeLoad returns what a rehearsal loaded from one backup file, or why it failed. If the file itself is at fault, it adds that
-// to the verdict's records. rs contains the results of the series' host.
+// judgeLoad returns what a test restore loaded from one backup file, such as "12 tables", or why it failed. If the file itself is at fault,
+// the verdict records that backup as unrestorable, missing or altered. rs contains the results of the host that ran the test.
 func judgeLoad(v *model.Verdict, c model.Cluster, _ model.Plan, work model.SeriesWork, rs model.Results) (string, blocker) {
 	seen, why := outcomeOf(c, work, rs)
 	a, _ := archives.Recorded(c, work.Backup) // A series without a backup has a blocker.

@@ -43,7 +43,7 @@ const (
 	factAside    = "aside"
 )
 
-// checksOfReplace returns the probes whose results planReplace reads.
+// checksOfReplace returns the read-only commands that inspect the host and look for the backups, before `restore --replace` is planned.
 func checksOfReplace(r model.Request, c model.Cluster) ([]model.Step, error) {
 	replaced, err := replacementOf(r, c)
 	if err != nil {
@@ -51,7 +51,7 @@ func checksOfReplace(r model.Request, c model.Cluster) ([]model.Step, error) {
 	}
 
 	if r.Has(flagUndo) { // An undo needs no backup. It needs only the first probe, which inspects the host.
-		probes := replaced.probes(c, "aside="+asideOn("", r.Flag(flagUndo)))
+		probes := replaced.probes(c, "aside="+asideDir("", r.Flag(flagUndo)))
 		return probes[:1], nil
 	}
 
@@ -72,7 +72,8 @@ type replacer struct {
 	loads   []databaseLoad
 }
 
-// planReplace plans `restore --replace`, or its undo. The plan stops unless every place and database can be replaced.
+// planReplace plans `restore --replace`, which puts a backup in the place of a live Compose stack or folder, or plans its undo.
+// The plan stops unless every folder, volume and database can be replaced.
 func planReplace(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	replaced, err := replacementOf(r, c)
 	if err != nil {
@@ -112,8 +113,9 @@ func planReplace(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 	return rp.plan, nil
 }
 
-// locateAll returns the placements of the saved places that can be replaced, and refuses the others. It also adds to the kept patterns
-// what the backup can't supply, so that those files stay as they are even inside a place that is replaced.
+// locateAll finds the live path of each folder, file and volume that `restore --replace` replaces, and records in the plan those that can't
+// be replaced. It also adds patterns to rp.kept for files that the backup can't supply, so that those stay even inside a replaced folder.
+// They are the data directories whose databases come from dumps (stale), and what was already lost at the time of the backup.
 func (rp *replacer) locateAll() (placements []placement) {
 	for _, directory := range rp.stale {
 		rp.kept = append(rp.kept, source.Literal(directory)+"/*")
@@ -144,7 +146,8 @@ func (rp *replacer) locateAll() (placements []placement) {
 	return placements
 }
 
-// blockerOfReplacing says why a place can't be replaced, or returns the zero value. An undo needs neither the backup nor free space.
+// blockerOfReplacing says why a live folder, file or volume can't be replaced from a backup, or returns the zero value.
+// An undo of an earlier replacement needs neither the backup nor free space.
 func (rp *replacer) blockerOfReplacing(pl placement) blocker {
 	if pl.state == string(placeShare) {
 		return blocker{"it is on a share, which other hosts may use", rp.adviseUnpacking(pl)}
@@ -157,6 +160,7 @@ func (rp *replacer) blockerOfReplacing(pl placement) blocker {
 		}
 	}
 
+	// This run is an undo.
 	if rp.undone != "" {
 		return blocker{}
 	}
@@ -168,8 +172,8 @@ func (rp *replacer) keepsContentsOf(directory string) bool {
 	return source.Source{Exclude: rp.kept}.ExcludedBy(directory+"/") != ""
 }
 
-// planDumps chooses the server of each dump, and sets the plan's loads. It returns the steps that bring the dumps to the host, and
-// the steps that remove them afterwards. An undo needs no dumps, and gets no such steps.
+// planDumps chooses the live database that each dump replaces, and stores those pairs in rp.loads. It returns the steps that bring the
+// dumps to the host, and the steps that remove them afterwards. An undo, for which rp.undone is set, needs no dumps and gets no such steps.
 func (rp *replacer) planDumps() (before, after []model.Step) {
 	var loads []databaseLoad
 	for _, a := range rp.databases {
@@ -206,6 +210,7 @@ func (rp *replacer) databaseFor(a backups.Archive) (source.Part, blocker) {
 	}
 
 	part.Server = source.ServerIn(ctr.name)
+	// This run is an undo.
 	if rp.undone != "" {
 		return part, blocker{}
 	}
@@ -231,7 +236,8 @@ func (rp *replacer) absentContainer() blocker {
 		RestoreMissing(rp.cluster.Name, rp.expectedData.host))}
 }
 
-// stopIfRefused stops the plan unless all of it can be done.
+// stopIfRefused stops the plan of `restore --replace` unless all of it can be done, and names the first folder or database that can't.
+// It also stops a plan that has no files to replace.
 func (rp *replacer) stopIfRefused() {
 	for _, work := range rp.plan.Series {
 		why := blocker{work.Blocker, work.Fix}
@@ -249,7 +255,8 @@ func (rp *replacer) stopIfRefused() {
 	}
 }
 
-// hasAnythingToUndo reports whether the run that is undone left old files, an old database or stopped containers.
+// hasAnythingToUndo reports whether an earlier `restore --replace` left something for --undo: files that it moved aside, a database that it
+// kept under another name, or containers that it stopped.
 func (rp *replacer) hasAnythingToUndo() bool {
 	for _, b := range rp.batches {
 		if slices.ContainsFunc(b.members, func(member placement) bool { return member.hasOldData }) {
@@ -279,8 +286,8 @@ func (rp *replacer) runOfDatabase(run string, load databaseLoad) hostRun {
 	return databaseRun
 }
 
-// unpackAndLoad returns the steps that unpack the files into private directories, and load the databases under other names.
-// They change no live data. An undo needs none of them.
+// unpackAndLoad returns the first steps of `restore --replace`, which unpack the files into private directories, and load the databases
+// under other names. They change no live data. An undo, for which rp.undone is set, needs none of them.
 func (rp *replacer) unpackAndLoad() (steps []model.Step) {
 	if rp.undone != "" {
 		return nil
@@ -301,11 +308,11 @@ func (rp *replacer) unpackAndLoad() (steps []model.Step) {
 	return steps
 }
 
-// asideOn returns the directory of a disk that gets the data which a run replaces. Backups leave such directories out.
-func asideOn(disk, run string) string { return path.Join(disk, ".alsbot-replaced-"+run) }
+// asideDir returns the directory of a disk that gets the data which a run replaces. Backups leave such directories out.
+func asideDir(disk, run string) string { return path.Join(disk, ".alsbot-replaced-"+run) }
 
-// swapFiles returns a step for each batch that moves the live files aside, and puts the unpacked files in their place.
-// An undo puts back the files that the earlier run moved aside.
+// swapFiles returns the steps that move the live files aside, and put the unpacked ones in their place. There is one for each batch, which
+// is the files of one backup on one disk. Files that match rp.kept stay. An undo puts back the files that run rp.undone moved aside.
 func (rp *replacer) swapFiles() (steps []model.Step) {
 	var expressions []string
 	for _, pattern := range prose.Unique(rp.kept) {
@@ -313,9 +320,9 @@ func (rp *replacer) swapFiles() (steps []model.Step) {
 	}
 
 	for _, b := range rp.batches {
-		words := append(keyed("keep", expressions), keyed("aside", []string{asideOn(b.disk, rp.cluster.Run)})...)
+		words := append(keyed("keep", expressions), keyed("aside", []string{asideDir(b.disk, rp.cluster.Run)})...)
 		if rp.undone != "" {
-			words = append(words, keyed("undo", []string{asideOn(b.disk, rp.undone)})...)
+			words = append(words, keyed("undo", []string{asideDir(b.disk, rp.undone)})...)
 		}
 		steps = append(steps, rp.put(b, stepOfSwap(b.entry, "replace "+rp.nameOf(b)), words...))
 	}
@@ -341,8 +348,8 @@ func (rp *replacer) switchDatabases() (steps []model.Step) {
 	return steps
 }
 
-// mountsReplacedData reports whether a container has a mount whose files change: a mount within a replaced place, or a writable mount
-// above one. A mount of the system's own directories counts only in the first case.
+// mountsReplacedData reports whether `restore --replace` changes files that a container mounts. That holds for a mount within a replaced
+// path (a member of a batch), and for a writable mount above one. A mount of the system's own directories counts only in the first case.
 func (rp *replacer) mountsReplacedData(c container) bool {
 	for _, mount := range c.mounts {
 		mounted := rp.host.facts.Real(mount.source)
@@ -402,6 +409,7 @@ func (rp *replacer) planContainers() (stop, startServers, start []model.Step) {
 		return stop, startServers, nil
 	}
 
+	// The script watches whether the started containers stay up, including all of this stack.
 	watchedStack := ""
 	if command != nil {
 		watchedStack = rp.what.backup.Source.Stack
@@ -413,9 +421,9 @@ func (rp *replacer) planContainers() (stop, startServers, start []model.Step) {
 	return stop, startServers, start
 }
 
-// sortContainers returns the sorted names of the containers to stop, of the database servers to start before the databases are switched,
-// and of the other containers to start at the end. If usesCompose is true, Compose starts the stack's own containers, so those aren't
-// among the others.
+// sortContainers groups the host's containers for `restore --replace`. It returns the sorted names of those to stop, of the database
+// servers to start before the databases are switched, and of the others to start at the end. If usesCompose is true, Compose starts the
+// stack's own containers, so those aren't among the others.
 func (rp *replacer) sortContainers(usesCompose bool) (toStop, servers, others []string) {
 	stack := rp.what.backup.Source.Stack
 	for _, c := range rp.host.facts.containers {
@@ -425,6 +433,7 @@ func (rp *replacer) sortContainers(usesCompose bool) (toStop, servers, others []
 		}
 
 		willBeDown := isAffected || !c.isUp()
+		// A container that an earlier, unfinished restore stopped counts as running.
 		wasUp := c.isUp() || slices.Contains(rp.targets.stopped, c.name)
 		isStartedByCompose := usesCompose && stack != "" && c.stack == stack
 		switch {
@@ -448,7 +457,9 @@ func (rp *replacer) containerStep(id model.StepID, script nodescript.Script, arg
 	return []model.Step{step}
 }
 
-// upCommand returns the command of Compose that starts the whole stack, or nil if the containers have to be started as they are.
+// upCommand returns the `docker compose up` command that starts a stack after all its data was replaced. It returns nil if the existing
+// containers have to be started as they are. That is so if only a folder is replaced, Docker isn't running, the backup lacks something
+// that Compose needs, or the stack was down.
 func (rp *replacer) upCommand() []string {
 	if !rp.what.isWholeStack() || rp.targets.dockerRoot == "" {
 		return nil
@@ -509,7 +520,7 @@ func undoOfReplace(r model.Request, c model.Cluster) model.Typed {
 	return replaceCommand(c, r.Arg(0), folderOf(r), further...)
 }
 
-// brief describes for approvers what stops, what is replaced, and where the present data stays.
+// brief describes for approvers of `restore --replace` what stops, what is replaced, and where the present data stays.
 func (rp *replacer) brief(r model.Request) {
 	p, c := &rp.plan, rp.cluster
 	a := rp.what.backup
@@ -517,7 +528,7 @@ func (rp *replacer) brief(r model.Request) {
 
 	var asides []string
 	for _, b := range rp.batches {
-		asides = append(asides, source.Quoted(asideOn(b.disk, c.Run)))
+		asides = append(asides, source.Quoted(asideDir(b.disk, c.Run)))
 	}
 	for _, load := range rp.loads {
 		asides = append(asides, source.Quoted(keptName(load.part.Database, rp.runOfDatabase(c.Run, load).run)))
@@ -536,6 +547,7 @@ func (rp *replacer) brief(r model.Request) {
 	p.IfLost = model.Advise("The old data is whole, either still in its place or in %s. To put it back and start the containers, type %s",
 		aside, undoOfReplace(r, c))
 
+	// This run undoes the run with that ID.
 	if rp.undone != "" {
 		p.Brief = model.Brief{What: "Undo the restore of " + where, Risk: stops + " The present data moves aside.",
 			Extent: "Puts back the data that run " + rp.undone + " has replaced."}
@@ -550,6 +562,7 @@ func (rp *replacer) brief(r model.Request) {
 	p.Findings.Add(archives.WarnIfUnverified(a)...)
 	isNewHost := !rp.isOriginalHost() || isAdopted(a)
 	warnOfSnapshot(p, a, isNewHost, isInPlace)
+	// A backup can lack folders that earlier ones have. That matters unless only one folder is replaced.
 	if lost, hasLosses := a.Notes.Of(source.Departed); hasLosses && rp.what.only == "" {
 		addOnce(p, model.Finding{Level: model.Warn, Key: findingGap, Text: "Backup " + a.Run + ": " + lost.String(),
 			Fix: model.Advise("To put that back, type %s.", RestoreMissing(a.Cluster, a.Node))})

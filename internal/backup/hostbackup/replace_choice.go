@@ -52,7 +52,8 @@ func checkReplace(r model.Request) error {
 	return nil
 }
 
-// replacementOf returns the places and databases that a request of `restore --replace` puts in place, or refuses the request.
+// replacementOf returns the folders, files, volumes and databases that a request of `restore --replace` puts in place,
+// or refuses the request. Databases come only with a whole Compose stack.
 func replacementOf(r model.Request, c model.Cluster) (replacement, error) {
 	if err := checkReplace(r); err != nil {
 		return replacement{}, err
@@ -95,8 +96,8 @@ func (rep replacement) name() string {
 	return rep.places[0].Name()
 }
 
-// choosePlaces sets the places of the backup that are replaced. A folder that --of names counts as a place.
-// It refuses the request if any of those places must not or can't be replaced, or if there is none.
+// choosePlaces chooses the backup's folders, files and volumes that `restore --replace` puts in place: all of them, or those within the
+// folder of --of. It refuses the request if any of them must not or can't be replaced, or if there is none.
 func (rep *replacement) choosePlaces(c model.Cluster) error {
 	a := rep.backup
 	places := slices.SortedFunc(slices.Values(placesOf(a)), func(x, y source.Subtree) int { return cmp.Compare(x.Path, y.Path) })
@@ -117,6 +118,7 @@ func (rep *replacement) choosePlaces(c model.Cluster) error {
 		case isHalfRestored(a, place):
 			return model.Refuse(model.Advise("Choose an older one. To see them, type %s.", listBackupsCommand(a.Cluster, place.Path)),
 				"%s has only a part of %s", originOf(c, a), place.Name())
+			// A lost path was already gone or empty at the time of the backup.
 		case place.Lost == nil:
 			rep.places = append(rep.places, savedPlace{Subtree: place, backup: a})
 		}
@@ -128,8 +130,8 @@ func (rep *replacement) choosePlaces(c model.Cluster) error {
 	return nil
 }
 
-// placesInFolder returns the one folder that is replaced, followed by the places below it. sorted contains the backup's places,
-// sorted by path. It refuses the request if the backup doesn't contain that folder.
+// placesInFolder returns the one folder that `restore --replace --of` names, followed by the paths that the backup recorded below it.
+// sorted contains all recorded folders, files and volumes, sorted by path. It refuses the request if the backup lacks that folder.
 func (rep *replacement) placesInFolder(c model.Cluster, sorted []source.Subtree) ([]source.Subtree, error) {
 	a := rep.backup
 	folder, isSaved := placeAt(sorted, rep.only)
@@ -148,8 +150,8 @@ func (rep *replacement) placesInFolder(c model.Cluster, sorted []source.Subtree)
 	return places, nil
 }
 
-// placeAt returns the place at a path that a user typed, which may lead through the place's link. For a folder inside a place, it returns
-// a new place. sorted contains the places sorted by path, so that a search from its end finds the innermost one.
+// placeAt finds a path that a user typed among the folders, files and volumes that a backup recorded, by their real path or their link.
+// For a path inside a recorded folder, it makes up a new entry. sorted is sorted by path, so a search from its end finds the innermost one.
 func placeAt(sorted []source.Subtree, typed string) (source.Subtree, bool) {
 	for _, p := range slices.Backward(sorted) {
 		for _, name := range []string{p.Path, p.Link} {
@@ -165,8 +167,8 @@ func placeAt(sorted []source.Subtree, typed string) (source.Subtree, bool) {
 	return source.Subtree{}, false
 }
 
-// chooseDatabases sets the dumps that were taken of the stack's servers in the same run as the stack's backup. Empty dumps are left out.
-// It refuses the request if any other of those dumps can't be used.
+// chooseDatabases chooses the dumps that replace a Compose stack's databases: those from the same backup run as the stack's files.
+// Empty dumps are left out. It refuses the request if any other of those dumps can't be used.
 func (rep *replacement) chooseDatabases(c model.Cluster) error {
 	stack := rep.backup
 	for _, server := range stack.Source.Layout.Project.Servers {
@@ -200,6 +202,7 @@ func leftOutPatterns(c model.Cluster, a backups.Archive) []string {
 			patterns = append(patterns, s.Exclude...)
 		}
 	}
+	// Apart names the paths and the database servers that have backups of their own.
 	for _, label := range layout.Apart {
 		if path.IsAbs(label) {
 			patterns = append(patterns, source.Literal(label))

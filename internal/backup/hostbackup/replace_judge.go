@@ -95,7 +95,8 @@ func whyNotReplaced(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Re
 	return why
 }
 
-// hasTouchedLiveData reports whether any step began that stops a container or moves data. The first entry's swap is the first move.
+// hasTouchedLiveData reports whether `restore --replace` began any step that stops a container or moves live data.
+// The data is swapped in the order of the plan's entries, so it is enough to check the first swap.
 func hasTouchedLiveData(p model.Plan, rs model.Results) bool {
 	began := func(id model.StepID) bool {
 		res, ran := rs.Of(id, p.Series[0].Node)
@@ -104,8 +105,8 @@ func hasTouchedLiveData(p model.Plan, rs model.Results) bool {
 	return began(stepStop) || began(stepOfSwap(0, ""))
 }
 
-// whyNotStarted says what is wrong with the containers that a plan starts, or returns the zero value. before is how the stack ran at
-// the time of the backup. A container may exit with status 0 like a job, unless its service was running at that time.
+// whyNotStarted says what is wrong with the containers that `restore --replace` started at its end, or returns the zero value. before is
+// how the stack ran at the time of the backup. A container may exit with status 0 like a job, unless its service was running at that time.
 func whyNotStarted(p model.Plan, before source.Start, rs model.Results) blocker {
 	startsContainers := slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.Key == stepStart.Key })
 	if !startsContainers {
@@ -137,6 +138,7 @@ func whyNotStarted(p model.Plan, before source.Start, rs model.Results) blocker 
 	case len(down) > 0:
 		return blocker{prose.UpToThree(down) + " " + prose.IsOrAre(len(down)) + " down or unhealthy",
 			model.Advise("To see why, run %s there.", model.Typed("sudo docker logs --tail 20 "+shell.Names(down[0])))}
+		// The script prints "steady" unless the states of the containers kept changing for a minute.
 	case model.KeyValues(res.Output)["steady"] == "":
 		return blocker{"its containers keep restarting", model.Advise("To see which, run %s there.", model.Typed("sudo docker ps"))}
 	}

@@ -78,13 +78,16 @@ var stallDescriptions = map[string]string{"paused": "replication is paused", "di
 // farBehind is the lag from which a backup says that its data is older than its time.
 const farBehind = time.Hour
 
-// addTo adds to the notes of a new backup why its data may be old.
+// addTo adds notes to a new dump if the state of replication means that its data may be old. Examples are a replica that gets no data,
+// a replica that is far behind, and a subscription that delivers nothing.
 func (r replication) addTo(notes *source.Notes) {
 	switch {
 	case r.stalled != "" && r.isReplica():
 		notes.Add(source.Stalled, cmp.Or(r.detail, stallDescriptions[r.stalled]))
+		// The server also takes writes of its own, so this is less serious.
 	case r.stalled != "":
 		notes.Add(source.Idle, prose.JoinAll(r.sources))
+		// The server may be a replica, but its state couldn't be read.
 	case r.isUnread && r.isReadOnly:
 		notes.Add(source.ReadOnly, "replication")
 	case r.behind > farBehind:
@@ -115,7 +118,7 @@ func (t *target) refuseReplica(p *model.Plan, r model.Request, c model.Cluster) 
 		hasAddress := name == address || c.Roll.Addresses[name] == address
 		if hasAddress && name != t.hostRun.host {
 			primary = name
-			fix = model.Advise("To restore there, type %s.", commandWith(r, c, model.FlagNode, name, flagServer))
+			fix = model.Advise("To restore there, type %s.", withExtraFlag(r, c, model.FlagNode, name, flagServer))
 		}
 	}
 
@@ -152,6 +155,7 @@ func (t *target) warnOfReplication(p *model.Plan, r model.Request) {
 	}
 
 	switch {
+	// The binary log is filtered, and contains only these databases.
 	case state.logged != "":
 		logged := printed.QuotedName(state.logged, maxReportedName)
 		warnOfGap("logged", "Replicas won't follow, because the binary log of "+host+" has only "+logged,

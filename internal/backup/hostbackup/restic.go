@@ -54,8 +54,9 @@ func (r repository) withKeys(step model.Step) model.Step {
 	return step
 }
 
-// probe returns the step with which a host lists the repository's snapshots. A plan is made before its approval, so the step has the
-// keys only on a host that gets them anyway for its own backups. Any other host only says whether it has restic.
+// probe returns the read-only step with which the host named by from lists a restic repository's snapshots. It runs before a plan is
+// approved, so it gets the repository's keys only on a host that gets them anyway for its own backups. Any other host only says whether
+// it has restic.
 func (r repository) probe(c model.Cluster, from string) model.Step {
 	argv := newHostRun(c, from).argv(inspectResticScript, source.Part{})
 	step := probeRepository.Probe(from, argv).Tolerated().WithLimit(3 * time.Minute)
@@ -90,8 +91,8 @@ func snapshotBlocker(a backups.Archive, c model.Cluster, from string, rs model.R
 	return blocker{"the snapshot of backup " + a.Run + " is no longer in " + repo.address, archives.SeeBackups(c)}
 }
 
-// snapshotBlockerWithOffer is snapshotBlocker for a request that names a backup. If the repository no longer has the snapshot,
-// the blocker offers the same request for the next older backup of the series.
+// snapshotBlockerWithOffer says why the host named by from can't restore a backup's restic snapshot, or returns the zero value.
+// If the repository no longer has the snapshot, the advice offers the same request for the next older backup of the same files.
 func snapshotBlockerWithOffer(r model.Request, a backups.Archive, c model.Cluster, from string, rs model.Results) blocker {
 	why := snapshotBlocker(a, c, from, rs)
 	list := repositoryIn(rs)

@@ -32,9 +32,9 @@ const (
 	pruneAfter = 5*24*time.Hour + 12*time.Hour
 )
 
-// expectedID returns the ID that the repository must have, or "" if any repository is accepted. A new address in the config may lead
-// anywhere. At the old address, another repository is accepted only in a run that a person started, and only after an earlier run
-// reported that the snapshots are gone.
+// expectedID returns the ID that the restic repository must have, so that no backup goes unnoticed into a replaced one. It returns "" if
+// any repository is accepted, as at a new address in the config. At the old address, another repository is accepted only in a run that a
+// person started, and only after an earlier run reported that the snapshots are gone.
 func (r repository) expectedID(c model.Cluster) string {
 	snapshots := archives.SnapshotsOf(c, r.host)
 	last := lastSnapshot(snapshots)
@@ -50,10 +50,11 @@ func (r repository) expectedID(c model.Cluster) string {
 	return last.RepositoryID
 }
 
-// takeSnapshot returns the step that backs up a series with restic. args is the result of planFiles.
+// takeSnapshot returns the step that backs up a list of paths or a Compose stack with restic. args contains the paths and exclusions.
 func (l *listing) takeSnapshot(work model.SeriesWork, c model.Cluster, args []string) model.Step {
 	repo, _ := repositoryOn(c, l.hostRun.host)
 	filesToRead := "changed"
+	// An earlier check found the repository damaged.
 	if _, isFlawed := flawOf(archives.SnapshotsOf(c, repo.host)); isFlawed {
 		filesToRead = "all" // After a repair, restic would otherwise fail at each unchanged file whose data the repository lost.
 	}
@@ -80,8 +81,9 @@ func flawOf(snapshots []backups.Archive) (_ source.Portion, isFlawed bool) {
 // noPrune is the argument of tend.sh that keeps it from pruning the repository.
 const noPrune = "keep"
 
-// checkAndForget returns the step that checks the repository after a backup, and applies retention to it. newSnapshots is how many
-// snapshots the run should take. A prune waits for a run that took them all, because it removes the data of an unfinished snapshot.
+// checkAndForget returns the step that checks a restic repository after a backup, and forgets the snapshots that retention dropped.
+// It also prunes the repository when that is due. newSnapshots is how many snapshots the run should take. The script prunes only if the run
+// took them all, because a prune removes the data of an unfinished snapshot.
 func (r repository) checkAndForget(c model.Cluster, newSnapshots int) model.Step {
 	var toForget []string
 	for _, a := range slices.Backward(archives.Dropped(c, r.host)) {
@@ -172,8 +174,10 @@ func plannedPortion(p model.Plan, host string) source.Portion {
 	return ""
 }
 
-// stateOf returns a recorded snapshot with the state that follows from the check.
+// stateOf returns the record of a snapshot, updated with what a check of its restic repository found. The snapshot may be fine, missing,
+// unreachable, left in a former repository, or possibly damaged. Flaw remembers in which portion of the data the damage showed.
 func (rc repositoryCheck) stateOf(s source.Snapshot) source.Snapshot {
+	// Retention dropped the snapshot, so it no longer matters.
 	if s.State == source.Released {
 		return s
 	}
@@ -194,6 +198,7 @@ func (rc repositoryCheck) stateOf(s source.Snapshot) source.Snapshot {
 		s.State = source.Vanished
 	case rc.isDamaged:
 		s.State, s.Flaw = source.Flawed, cmp.Or(s.Flaw, rc.portion)
+		// The check passed.
 	case !rc.why.isSet():
 		s.State, s.Flaw = source.InRepository, ""
 		s.Repository = rc.address
@@ -206,8 +211,8 @@ func (rc repositoryCheck) stateOf(s source.Snapshot) source.Snapshot {
 	return s
 }
 
-// updateRecords adds to a verdict the changes that the check makes to the records of some snapshots, and remarks on the snapshots that are
-// newly missing. amend is called for each snapshot after its new state is set, and may change it further.
+// updateRecords adds to a verdict what a check of a restic repository changes in the records of some snapshots. It also remarks on those
+// that are newly missing, or left in a former repository. amend is called for each snapshot after its new state is set, and may change it.
 func (rc repositoryCheck) updateRecords(v *model.Verdict, c model.Cluster, snapshots []backups.Archive,
 	amend func(backups.Archive, *source.Snapshot)) {
 	changedTo := map[source.State]int{}
@@ -261,14 +266,14 @@ func judgeRepositories(v *model.Verdict, c model.Cluster, p model.Plan, rs model
 	return byHost
 }
 
-// judge reads the check of the repository after a backup run. It adds to the verdict what that check and retention changed
-// in the records of the host's earlier snapshots.
+// judge reads the result of the step that checked a host's restic repository after a backup run, and applied retention to it.
+// It adds to the verdict what that changed in the records of the host's earlier snapshots.
 func (r repository) judge(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) *resticRun {
 	snapshots := archives.SnapshotsOf(c, r.host)
 	rr := &resticRun{repositoryCheck: r.readCheck(p, r.host, rs)}
 	rr.flaw, rr.wasFlawed = flawOf(snapshots)
 
-	// The facts of the last snapshot stay valid, unless the host opened another repository.
+	// Each snapshot's record passes facts about the repository on to the next run. They stay valid, unless the host opened another one.
 	if last := lastSnapshot(snapshots); last.RepositoryID == rr.id || rr.id == "" {
 		rr.next.PruneAt, rr.next.OnlyAppends = last.PruneAt, last.OnlyAppends
 		rr.next.UncheckedSince = last.UncheckedSince
@@ -289,10 +294,11 @@ func (r repository) judge(v *model.Verdict, c model.Cluster, p model.Plan, rs mo
 	return rr
 }
 
-// clearSuspects verifies the earlier backups that were suspect only because of their repository, once a check passed with their
-// snapshots in it. Nobody compared their sizes yet. So it goes from the oldest to the newest, and a backup that shrank stays suspect.
-// planned contains this run's series, and released the IDs of the snapshots that retention dropped.
+// clearSuspects marks earlier backups as verified that were suspect only because their restic repository was damaged or didn't open.
+// That needs a passed check with their snapshots in it. Nobody compared their sizes yet, so it goes from the oldest to the newest,
+// and a backup that shrank stays suspect. planned contains what this run backs up, and released the snapshots that retention dropped.
 func (rr *resticRun) clearSuspects(v *model.Verdict, c model.Cluster, planned []model.SeriesWork, released []string) {
+	// The check didn't pass.
 	if rr.why.isSet() {
 		return
 	}
@@ -382,8 +388,9 @@ func (rr *resticRun) judgeKeptSnapshots(v *model.Verdict) (refused []string) {
 	return kept
 }
 
-// complete adds the snapshot to the record of a new backup. seen contains the keys and values that the backup's step printed.
-// It returns a blocker if the state of the repository makes that backup suspect.
+// complete adds the restic snapshot to the record of a new backup, in the state that the following check of the repository found.
+// seen contains the KEY=VALUE lines that the backup's step printed. If the snapshot is gone, or its repository is damaged or didn't open,
+// it returns why the backup is suspect.
 func (rr *resticRun) complete(a *backups.Archive, seen map[string]string, c model.Cluster) blocker {
 	snapshot := rr.next
 	snapshot.Repository, snapshot.RepositoryID = rr.address, seen["repository"]
@@ -392,10 +399,12 @@ func (rr *resticRun) complete(a *backups.Archive, seen map[string]string, c mode
 	snapshot.Since = c.PlannedAt()
 
 	snapshot.UncheckedSince = time.Time{}
+	// rr.why says why the check didn't pass.
 	isUnchecked := rr.why.isSet() && !rr.isDamaged
 	if isUnchecked {
 		snapshot.UncheckedSince = cmp.Or(rr.next.UncheckedSince, c.PlannedAt())
 	}
+	// Damage from before this run counts until a check passes.
 	if rr.wasFlawed {
 		snapshot.State, snapshot.Flaw = source.Flawed, rr.flaw
 	}
@@ -430,8 +439,9 @@ func (rr *resticRun) warnIfUnchecked(v *model.Verdict) {
 // maxWholeRead is the size of a host's trees up to which a rehearsal reads all data. Above it, each rehearsal reads a quarter.
 const maxWholeRead = 10 << 30
 
-// portionFor returns the data that the next rehearsal of a repository reads: the damaged portion, or else all data of a small repository,
-// or else the quarter after the last rehearsal's. snapshots contains the repository's backups, the newest first.
+// portionFor returns the data that the next test of a restic repository reads, as a value of --read-data-subset. That is the damaged
+// portion, or else all data of a small repository, or else the quarter after the last test's. snapshots contains its backups, the newest
+// first.
 func portionFor(snapshots []backups.Archive) source.Portion {
 	var totalSize int64 // This counts the newest snapshot of each series.
 	var lastRehearsed backups.Archive
@@ -451,6 +461,7 @@ func portionFor(snapshots []backups.Archive) source.Portion {
 		return flaw
 	case totalSize <= maxWholeRead:
 		return source.AllData
+		// No snapshot was tested yet, so this is the first quarter.
 	case lastRehearsed.Source == nil:
 		return source.AllData.NextQuarter()
 	}
@@ -470,8 +481,8 @@ func readData(c model.Cluster, a backups.Archive, from string) model.Step {
 	return step
 }
 
-// judgeReading returns the result of a snapshot's rehearsal, and a blocker if it failed. It adds to the verdict what the check of the
-// repository changes in the records.
+// judgeReading returns the result of a restic snapshot's test, in which restic reads the repository's data instead of restoring it.
+// If the test failed, it also says why. It adds to the verdict what the test changes in the records of the host's snapshots.
 func judgeReading(v *model.Verdict, c model.Cluster, p model.Plan, work model.SeriesWork, rs model.Results) (string, blocker) {
 	a, _ := archives.Recorded(c, work.Backup) // The plan was made from this record.
 	check := repositoryOf(a).readCheck(p, work.Node, rs)

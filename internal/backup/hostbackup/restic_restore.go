@@ -31,7 +31,7 @@ func (hr hostRun) fromSnapshot(id model.StepID, script nodescript.Script, a back
 // searchSnapshot returns the step that searches a backup's snapshot for a file. onLink is the state that the script prints if a link is
 // in the way.
 func (hr hostRun) searchSnapshot(a backups.Archive, label, file, onLink string) model.Step {
-	savedPath := nearest(savedPaths(a), file)
+	savedPath := nearestEnclosing(savedPaths(a), file)
 	relative := strings.TrimPrefix(file[len(savedPath):], "/")
 
 	// If the configured path was a link, the snapshot contains the files under the path that it led to.
@@ -46,8 +46,8 @@ func (hr hostRun) searchSnapshot(a backups.Archive, label, file, onLink string) 
 	return hr.fromSnapshot(archives.SearchID(a.Run, label), resticFileScript, a, args...).Tolerated()
 }
 
-// unpackPlaces returns the step that unpacks some places of a snapshot into the private directory stage. It leaves out the paths in
-// without, and the contents of the directories in emptied.
+// unpackPlaces returns the step that unpacks the paths in places from a restic snapshot into the private directory stage.
+// It leaves out the paths in without, and the contents of the directories in emptied.
 func (hr hostRun) unpackPlaces(id model.StepID, a backups.Archive, stage string, places, without, emptied []string) model.Step {
 	args := []string{archives.SnapshotOf(a).ID, stage}
 	for _, name := range places {

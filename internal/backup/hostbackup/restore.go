@@ -106,14 +106,14 @@ func addOnce(p *model.Plan, f model.Finding) {
 	}
 }
 
-// warnOfNote adds a warning about a backup's note to the plan of its restore. isLive is true if the restored data goes into use.
-// In that case, a gap of the backup makes the restore incomplete.
+// warnOfNote warns in the plan of a restore about a note of its backup, such as that the dump lacks a table's rows. isLive is true if
+// the restored data goes into use. In that case, a note that data is missing (a gap) makes the restore itself count as incomplete.
 func warnOfNote(p *model.Plan, a backups.Archive, n source.Note, isLive bool, fix model.Advice) {
 	f := model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{a.Run, string(n.Kind)}, Fix: fix,
 		Text: "Backup " + a.Run + " of " + a.File + ": " + n.String()}
 
-	// A path that the backup lacks as a whole can't be accepted. It is no gap of this restore, because it comes from another backup
-	// or stays as it is.
+	// CanBeAccepted is false for a note such as that a whole path was absent. That is no gap of this restore, because the path comes from
+	// another backup or stays as it is.
 	isGapOfRestore := n.Kind.Class() == source.Gap && !n.IsIntended && n.CanBeAccepted()
 	if isLive && isGapOfRestore {
 		f.Key = findingGap
@@ -121,14 +121,14 @@ func warnOfNote(p *model.Plan, a backups.Archive, n source.Note, isLive bool, fi
 	addOnce(p, f)
 }
 
-// effectOfRestore returns Change for a database or a file that is set beside the live one on its own host, and Destroy for any other
-// restore. On another host or in another container, the dump's SQL would run with the rights of a superuser that it didn't have before,
-// and other people could read the file.
+// effectOfRestore says how dangerous a restore is, which decides about its approval. It returns Change for a database or a file that is set
+// beside the live one on its own host, and Destroy for any other restore. On another host or in another container, the dump's SQL would run
+// with the rights of a superuser that it didn't have before, and other people could read the file.
 func effectOfRestore(r model.Request) model.Effect {
 	if r.Has(flagMissing) || r.Has(flagReplace) {
 		return model.Destroy
 	}
-	if searchesAll(r) { // Here --node only chooses whose backups are searched.
+	if searchesAll(r) { // This is `latest --file`, where --node only chooses whose backups are searched.
 		return model.Change
 	}
 
@@ -150,8 +150,9 @@ func MayNameOwnHost(r model.Request) bool {
 	return restoresBeside && r.Has(model.FlagNode) && !searchesAll(r)
 }
 
-// WithoutOwnHost takes a request for which MayNameOwnHost is true. It returns that request with the ID of its backup and without --node,
-// and whether --node named the backup's own host.
+// WithoutOwnHost finds out whether the --node of a restore with --beside or --file only names the backup's own host, which is less
+// dangerous than another. It also returns the request with the ID of its backup and without --node. MayNameOwnHost must be true for the
+// request.
 func WithoutOwnHost(r model.Request, c model.Cluster) (_ model.Request, isOwn bool) {
 	if r.Arg(0) == model.Latest {
 		r, _ = chooseLatest(r, c) // After a refusal the request still has `latest`, which is the ID of no backup.
@@ -164,7 +165,8 @@ func WithoutOwnHost(r model.Request, c model.Cluster) (_ model.Request, isOwn bo
 	return r, isOwn
 }
 
-// checksOfRestore returns the probes whose results planRestore reads. It refuses the flags that make no sense for the request's backup.
+// checksOfRestore returns the read-only commands that inspect the host before a restore is planned.
+// It refuses the flags that make no sense for the request's backup.
 func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if r.Has(flagMissing) {
 		return checksOfMissing(r, c)
@@ -185,7 +187,7 @@ func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
 		}
 
 		r.Args = []string{model.Latest}
-		return nil, model.Refuse(model.Advise("For its newest backup, type %s.", commandWith(r, c, archives.FlagOf, name)).NeedingOtherWords(),
+		return nil, model.Refuse(model.Advise("For its newest backup, type %s.", withExtraFlag(r, c, archives.FlagOf, name)).NeedingOtherWords(),
 			"%s is the name of a database, and `restore` takes the ID of a backup", name)
 	}
 
@@ -194,8 +196,9 @@ func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
 	}
 
 	mayLeaveContainer := a.Source.Container() != "" && r.Has(flagServer)
+	// A restore with the effect Change needs no approval by default.
 	if mayLeaveContainer && effectOfRestore(r) == model.Change {
-		return nil, model.Refuse(model.Advise("Type %s.", commandWith(r, c, flagServer, ownServer)).NeedingOtherWords(),
+		return nil, model.Refuse(model.Advise("Type %s.", withExtraFlag(r, c, flagServer, ownServer)).NeedingOtherWords(),
 			"backup %s is from a container, so loading it into the host's own server needs approval", a.Run)
 	}
 	return inspectTarget(r, c)
@@ -272,6 +275,7 @@ func planWholeBackup(r model.Request, c model.Cluster, rs model.Results) (model.
 		return p, err
 	}
 
+	// The old database stays under the name kept. With --beside, the backup gets the name beside instead.
 	kept, beside := keptName(t.part.Database, c.Run), besideName(t.part.Database, c.Run)
 	newName := kept
 	if r.Has(flagBeside) {
@@ -355,7 +359,7 @@ func (t *target) callRestore(r model.Request, id model.StepID, part source.Part,
 	return t.act(id, restore, part, args...)
 }
 
-// checkServer stops a plan if the server can't take the restore, and warns of replication that won't follow the restore.
+// checkServer stops a plan if the database server can't take the restore, and warns of replication that won't follow the restore.
 // newName is the name that the run gives to the old database, or to the one beside it.
 func (t *target) checkServer(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, newName string) {
 	stop := func(why blocker) { p.Findings.Stop("On "+t.hostRun.host+", "+why.why, why.fix) }

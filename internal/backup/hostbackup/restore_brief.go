@@ -64,10 +64,11 @@ func (t *target) brief(p *model.Plan, r model.Request, c model.Cluster) {
 	}
 
 	t.warnOfBackup(p, r, c)
+	// The restore replaces a live database.
 	if p.FactByKey(factKept).Value != "" {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: findingNewerRows,
 			Text: "Rows that are newer than the backup leave " + source.Quoted(t.part.Database),
-			Fix:  model.Advise("To keep them and get single tables back, type %s.", commandWith(r, c, flagBeside, ""))})
+			Fix:  model.Advise("To keep them and get single tables back, type %s.", withExtraFlag(r, c, flagBeside, ""))})
 	}
 }
 
@@ -79,7 +80,8 @@ func originOf(c model.Cluster, a backups.Archive) string {
 // findingNewerRows is the key of the warning that offers --beside.
 const findingNewerRows = "newer-rows"
 
-// warnOfBackup adds warnings about what is wrong with the backup, and names an older backup of its series that is better.
+// warnOfBackup adds warnings to a restore's plan about what is wrong with the backup, such as a failed test restore or missing data.
+// Where it helps, the advice names an older backup of the same data without such faults.
 func (t *target) warnOfBackup(p *model.Plan, r model.Request, c model.Cluster) {
 	a := t.backup
 	better := adviseFaultlessBackup(c, a)
@@ -90,6 +92,7 @@ func (t *target) warnOfBackup(p *model.Plan, r model.Request, c model.Cluster) {
 	if a.FailedRehearsal() && !r.Has(flagPartial) {
 		p.Findings.Warn("Backup "+a.Run+" has failed its rehearsal", better)
 	}
+	// Folders that earlier backups contain were gone or empty by the time of this one.
 	if lost, hasLosses := a.Notes.Of(source.Departed); hasLosses {
 		p.Findings.Warn("Backup "+a.Run+": "+lost.String(), model.Advise("To put that back, type %s.", RestoreMissing(a.Cluster, a.Node)))
 	}
@@ -104,7 +107,8 @@ func (t *target) warnOfBackup(p *model.Plan, r model.Request, c model.Cluster) {
 	}
 }
 
-// adviseFaultlessBackup names the newest older backup of a backup's series that is good and has no gaps. Without one, the advice is empty.
+// adviseFaultlessBackup names the newest older backup of the same database or files that is good, and isn't known to lack any data.
+// Without one, the advice is empty.
 func adviseFaultlessBackup(c model.Cluster, a backups.Archive) model.Advice {
 	for _, other := range archives.Listed(c) {
 		isEarlier := other.Cluster == a.Cluster && other.Series() == a.Series() && other.At.Before(a.At)

@@ -65,8 +65,8 @@ func judgeWholeBackup(r model.Request, c model.Cluster, p model.Plan, rs model.R
 	return archives.WithTransfers(v.WithSummary(), c, p, rs)
 }
 
-// verdictAfterSwitch begins the verdict of a restore whose last step succeeded. The restore is confirmed only if its data could be counted
-// afterwards. srv is the server as it was inspected after the restore.
+// verdictAfterSwitch begins the verdict of a restore whose last step, which puts the loaded data in its place, succeeded. The restore is
+// confirmed only if its tables or files could be counted afterwards. srv is the server as it was inspected after the restore.
 func verdictAfterSwitch(r model.Request, c model.Cluster, p model.Plan, rs model.Results, srv server) model.Verdict {
 	work := p.Series[0]
 	what := work.Part.Name() + " on " + work.Node
@@ -82,7 +82,8 @@ func verdictAfterSwitch(r model.Request, c model.Cluster, p model.Plan, rs model
 	return v
 }
 
-// verdictWithoutSwitch begins the verdict of a restore whose last step failed or didn't run. It says why, and what became of the live data.
+// verdictWithoutSwitch begins the verdict of a restore whose last step, which puts the loaded data in its place, failed or didn't run.
+// It says why, and what became of the live data.
 // srv is the server as it was inspected after the restore. isServerUnread is true if that inspection couldn't list its databases.
 func verdictWithoutSwitch(r model.Request, c model.Cluster, p model.Plan, rs model.Results, srv server, isServerUnread bool) model.Verdict {
 	work := p.Series[0]
@@ -93,7 +94,7 @@ func verdictWithoutSwitch(r model.Request, c model.Cluster, p model.Plan, rs mod
 	v.Account.Wrong = []string{"No restore of " + what + ": " + why.why}
 	v.Next = why.fix
 	if _, isBroken := readNotes(rs...).Of(source.Broken); isBroken && !r.Has(flagUndo) {
-		v.Next = model.Advise("To load the rest, type %s.", commandWith(r, c, flagPartial, "")).NeedingOtherWords()
+		v.Next = model.Advise("To load the rest, type %s.", withExtraFlag(r, c, flagPartial, "")).NeedingOtherWords()
 	}
 
 	switchResult, switchRan := rs.Of(stepSwitch, work.Node)
@@ -110,6 +111,7 @@ func verdictWithoutSwitch(r model.Request, c model.Cluster, p model.Plan, rs mod
 		v.Next = p.IfLost.Ended()
 	case r.Has(flagUndo):
 		v.Account.Touched = []string{"The data is where it was before this command"}
+		// The plan was to replace a live database.
 	case p.FactByKey(factKept).Value != "":
 		v.Account.Touched = []string{"The old data is whole, and still live as " + source.Quoted(work.Part.Database)}
 	case !work.Part.Accounts:
@@ -223,7 +225,8 @@ func noteCreated(v *model.Verdict, part source.Part, notes source.Notes) {
 }
 
 // repeatWarnings repeats the plan's warnings that still matter in the verdict of a restore that succeeded, because nobody saw the warnings
-// of a restore that needed no approval. It marks them as said, like those that no longer matter, so that no message adds them.
+// of a restore that needed no approval. A warning that data is missing (a gap) also makes the restore unconfirmed. These warnings, and
+// those that matter only before a restore, go into v.Said, so that no message adds them again.
 func repeatWarnings(v *model.Verdict, p model.Plan) {
 	hasSucceeded := v.Outcome == model.Succeeded
 	for _, f := range p.Findings {

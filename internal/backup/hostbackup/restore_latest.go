@@ -13,8 +13,8 @@ import (
 
 // This file says which backup a restore means by `latest`.
 
-// chooseLatest replaces `latest` in a request by the ID of the last verified backup of the only series that fits. It refuses the request
-// if none or several fit. With --file, only the run's search can choose, and --missing takes many backups, so those keep `latest`.
+// chooseLatest replaces `latest` in a restore request by the ID of the last verified backup. Exactly one database or set of files must fit
+// the request, or it is refused. With --file, only the run's search can choose, and --missing takes many backups, so those keep `latest`.
 func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 	if searchesAll(r) || r.Has(flagMissing) {
 		return r, nil
@@ -67,11 +67,11 @@ func canBeLatest(r model.Request, a backups.Archive) bool {
 
 	departed, _ := a.Notes.Of(source.Departed)
 	lackedPaths := append(a.Notes.AbsentPaths(), departed.Subjects...)
-	return nearest(lackedPaths, name) == ""
+	return nearestEnclosing(lackedPaths, name) == ""
 }
 
-// latestCandidates returns the newest usable backup of each series that fits a request's --of and --node, and that contains data.
-// Accounts come with their databases, so their backups count only if --of names them.
+// latestCandidates returns the backups that `restore latest` could mean: the newest usable one of each database or set of files that fits
+// --of and --node, unless it is empty. Accounts come with their databases, so their backups count only if --of names them.
 func latestCandidates(r model.Request, c model.Cluster) []backups.Archive {
 	name := r.Flag(archives.FlagOf)
 	var candidates []backups.Archive
@@ -85,7 +85,8 @@ func latestCandidates(r model.Request, c model.Cluster) []backups.Archive {
 	}
 
 	candidates = archives.Of(candidates, name)
-	leavesPathToOtherSeries := func(a backups.Archive) bool { return nearest(a.Source.Layout.Apart, name) != "" }
+	// Apart names the paths that an archive leaves out, because they have backups of their own.
+	leavesPathToOtherSeries := func(a backups.Archive) bool { return nearestEnclosing(a.Source.Layout.Apart, name) != "" }
 	candidates = slices.DeleteFunc(candidates, leavesPathToOtherSeries)
 	candidates = archives.PreferHost(c, candidates, r.Flag(model.FlagNode))
 	return preferPresent(r, c, candidates)
@@ -124,8 +125,9 @@ func refuseAmbiguous(r model.Request, c model.Cluster, candidates []backups.Arch
 	return model.Refuse(next.NeedingOtherWords(), "`latest` could mean %d different backups", len(candidates))
 }
 
-// isForReplacing reports whether `latest --replace` may mean a backup. name is the value of --of. Unless that names a folder, a backup
-// from after a loss doesn't count, such as the first one of a stack that was started without its data.
+// isForReplacing reports whether `restore latest --replace` may mean a backup, which must be of files. name is the value of --of. Unless
+// that names a folder, a backup doesn't count if it was taken after a serious loss of files or during an unfinished restore.
+// An example is the first backup of a Compose stack that was started without its data.
 func isForReplacing(a backups.Archive, name string) bool {
 	if a.Source == nil || a.Source.Kind.HasServers() {
 		return false
@@ -151,8 +153,8 @@ func hostsToChoose(c model.Cluster, candidates []backups.Archive) (hosts []strin
 	return hosts
 }
 
-// whyEmpty says that the newest usable backup of a series that fits a name contains no data. It returns "" if there is no such series.
-// name is the value of --of, or "".
+// whyEmpty explains why `restore latest` found nothing, if the newest usable backup that fits has no tables or files.
+// Otherwise it returns "". name is the value of --of, or "".
 func whyEmpty(c model.Cluster, name string) string {
 	for _, a := range archives.Of(archives.NewestUsable(c), name) {
 		isOfData := a.Source != nil && !a.Source.Accounts
@@ -187,8 +189,9 @@ func leavesContainerUnnamed(r model.Request, part source.Part) bool {
 	return leavesOrigin && !namesOrigin
 }
 
-// isSuccessor reports whether the series of a present backup took the place of an ended series on the same host. If either is in
-// a container, the ended series must have left the config, and the present one must have had no backups while the ended one ran.
+// isSuccessor reports whether data that is still backed up (present) took the place of data on the same host that no longer is (ended).
+// An example is a database after an upgrade of PostgreSQL. Outside of containers, that is always assumed. Otherwise the ended data must
+// have left the config, and the present data must have had no backups while the ended data still got them.
 func isSuccessor(c model.Cluster, present, ended backups.Archive) bool {
 	if present.Source.Container() == "" && ended.Source.Container() == "" {
 		return true
@@ -204,8 +207,9 @@ func isSuccessor(c model.Cluster, present, ended backups.Archive) bool {
 	return !overlapsEnded
 }
 
-// preferPresent leaves out the candidates of ended series where a present series fits too. A host or a container that lost its data is
-// why people restore. So the series of another host or container never wins over a series that the request could restore.
+// preferPresent narrows the backups that `restore latest` could mean. It drops one of data that is no longer backed up, if a successor on
+// the same host fits too. It also drops one whose host left the config, if the request names no other host and present data fits.
+// But another host or container never wins over a backup that the request could restore, because lost data is why people restore.
 func preferPresent(r model.Request, c model.Cluster, candidates []backups.Archive) []backups.Archive {
 	isPresent := map[string]bool{}
 	presentByHost := map[string][]backups.Archive{}

@@ -16,12 +16,13 @@ var stepRequire = model.StepID{Key: "source-require", Label: "check that the bac
 // findingWhole is the key of the warning that offers --file.
 const findingWhole = "whole-archive"
 
-// requirePath returns the step that fails if the archive lacks the path of --of, and adds a warning that the whole archive is unpacked.
-// A source's own paths need no step, because the record says whether the archive contains them. A path inside a snapshot is refused.
-// Call it after the plan's free space is checked, because it adds the advice of --file to those findings.
+// requirePath keeps `restore --of PATH` from succeeding without that path. It returns a step that fails if the archive lacks it, and warns
+// that the whole archive is unpacked. A path that the config itself lists needs no step, because the record says whether it was saved.
+// A path inside a restic snapshot is refused. Call this after the free space is checked, because it adds the advice of --file to that
+// refusal.
 func (t *target) requirePath(p *model.Plan, r model.Request, c model.Cluster) ([]model.Step, error) {
 	file := path.Clean(r.Flag(archives.FlagOf))
-	savedPath := nearest(t.part.Paths, file)
+	savedPath := nearestEnclosing(t.part.Paths, file)
 	if slices.Contains(t.backup.Notes.AbsentPaths(), savedPath) {
 		return nil, model.Refuse(offerSearch(c, t.backup, file), "%s doesn't have %s", originOf(c, t.backup), source.Quoted(file))
 	}
@@ -60,6 +61,7 @@ func (t *target) requirePath(p *model.Plan, r model.Request, c model.Cluster) ([
 func missingPathBlocker(r model.Request, c model.Cluster, rs model.Results) blocker {
 	res, ran := rs.Of(stepRequire, model.AnyNode)
 	seen := model.KeyValues(res.Output)
+	// Without a state, the step failed before it could search the archive.
 	if !ran || res.OK() || seen["state"] == "" {
 		return blocker{}
 	}

@@ -72,13 +72,14 @@ func (hr hostRun) act(id model.StepID, a action, part source.Part, args ...strin
 	return hr.step(id, script, part, args...)
 }
 
-// inspect returns the probe whose result readHost reads. It lists the servers that some parts may be on, checks one of their databases
-// unless that is "", and checks that some paths exist.
+// inspect returns the read-only command that examines a host's backup directory and database servers, for readHost. scopes says which
+// servers to list. The command also examines one database unless that is "", and checks that the given paths exist.
 func (hr hostRun) inspect(scopes []source.Part, database string, paths ...string) model.Step {
 	return hr.inspectWith(inspectScript, scopes, database, paths)
 }
 
-// inspectWith is inspect with another script, whose output ends like that of look.sh. args contains that script's own arguments.
+// inspectWith returns the read-only command that examines a host with a script whose output ends like that of look.sh. scopes says which
+// database servers to list, and database names one to examine, or is "". args contains the script's own arguments.
 func (hr hostRun) inspectWith(script nodescript.Script, scopes []source.Part, database string, args []string) model.Step {
 	var scriptFolders, containers []string
 	for _, part := range scopes {
@@ -103,8 +104,8 @@ func containerWord(part source.Part) string {
 // keyRelease begins the keys of the steps that releases returns. The result of containerWord follows.
 const keyRelease = "source-release:"
 
-// releases returns a clean-up step for each container of some parts. It is needed because canceling a run ends the programs on the host,
-// but none in a container.
+// releases returns a clean-up step for each container that has one of the given databases. It is needed because canceling a run ends
+// the programs on the host, but none in a container.
 func (hr hostRun) releases(parts ...source.Part) (steps []model.Step) {
 	for _, part := range parts {
 		if part.Container() == "" {
@@ -128,8 +129,8 @@ func isSweep(res model.Result) bool {
 // prepare returns the step that prepares the backup directory.
 func (hr hostRun) prepare() model.Step { return hr.step(stepPrepare, prepareScript, source.Part{}) }
 
-// lane returns a host's work steps with the preparation before them and the clean-up after them. The lanes of several hosts run in
-// parallel, and no failure stops a later step. parts contains what the steps work on.
+// lane returns all steps of one host in a backup or a test restore: the preparation, the work, and the clean-up. Several hosts run
+// their steps in parallel, and no failure stops a later step. parts contains the databases and files that the work is about.
 func (hr hostRun) lane(work []model.Step, parts ...source.Part) []model.Step {
 	sweep := hr.step(stepSweep, sweepScript, source.Part{}).AsCleanup()
 	steps := slices.Concat([]model.Step{hr.prepare()}, work, hr.releases(parts...), []model.Step{sweep})

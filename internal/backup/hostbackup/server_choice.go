@@ -24,8 +24,8 @@ const ownServer = "host"
 // postgresClusterName matches the values of --server that name a PostgreSQL cluster. A container of such a name is written docker/NAME.
 var postgresClusterName = regexp.MustCompile(`^[0-9.]+[/-]`)
 
-// containerFor returns the container into which a part is loaded, or "" for a server on the host itself. named is the value of --server.
-// Without it, the part goes to the container that it came from.
+// containerFor returns the container into which a backup's database (part) is loaded, or "" for a server on the host itself.
+// named is the value of --server. Without it, the database goes to the container that it came from.
 func containerFor(part source.Part, named string) string {
 	if named == "" {
 		return part.Container()
@@ -58,9 +58,9 @@ func (h host) serversOf(kind source.Kind, container string) (servers []server) {
 	return servers
 }
 
-// serverFor returns the server into which a part is restored: the named one, the one that it came from, or the host's only one.
-// named is the value of --server. Another container is never chosen without its name, since it belongs to another application.
-// For a part of files, the result only carries the host's free space.
+// serverFor returns the database server into which a backup's data (part) is restored, or why there is none. It is the server that --server
+// names (named), the one that the data came from, or the host's only one. Another container is never chosen without its name, since it
+// belongs to another application. For a backup of files, the result only carries the host's free space.
 func (h host) serverFor(part source.Part, named string) (server, blocker) {
 	if h.blocker.isSet() || !part.Kind.HasServers() {
 		return server{Part: part, space: h.space}, h.blocker
@@ -86,7 +86,9 @@ func (h host) serverFor(part source.Part, named string) (server, blocker) {
 	return srv, h.checkContainer(part, containerName, srv)
 }
 
-// chooseServerOnHost is serverFor among some candidates, which are the host's own servers of the part's kind that are in use.
+// chooseServerOnHost chooses the database server outside of containers into which a backup's data (part) is restored, or says why none
+// fits. It is the one that --server names (named), or else the one that the data came from, or the only one. candidates contains the host's
+// servers of that kind that are in use. A dump of MariaDB doesn't go into MySQL, or the other way round.
 func (h host) chooseServerOnHost(part source.Part, named string, candidates []server) (server, blocker) {
 	if len(candidates) == 0 {
 		return server{}, blocker{h.host + " has no " + part.Kind.Title(),
@@ -116,8 +118,8 @@ func (h host) chooseServerOnHost(part source.Part, named string, candidates []se
 		model.Advise("Choose with --server: %s, or the name of a container.", prose.List(names)).NeedingOtherWords()}
 }
 
-// checkContainer says why a part can't be loaded into the server of the container with a name, or returns the zero value.
-// A rehearsal needs that server too, for the server's settings.
+// checkContainer says why a backup's database (part) can't be loaded into the server s of the container with a name, or returns the zero
+// value. A test restore needs that server too, for the server's settings.
 func (h host) checkContainer(part source.Part, name string, s server) blocker {
 	switch {
 	case s.state == containerAbsent:

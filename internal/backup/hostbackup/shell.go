@@ -14,8 +14,9 @@ import (
 // programInTemplate matches the name of a client in one of the commands of a kind of source.
 var programInTemplate = regexp.MustCompile(`<[\w-]+>`)
 
-// command fills in one of the command templates of source.Traits. values contains pairs of a placeholder and its replacement,
-// which must already be quoted for a shell.
+// command returns a shell command for people to paste, from a template such as "<dropdb> {from}". Each <PROGRAM> becomes the command that
+// runs that client against this server. values contains pairs of a placeholder and its replacement, which must already be quoted for a
+// shell.
 func (s server) command(template string, values ...string) model.Typed {
 	text := programInTemplate.ReplaceAllStringFunc(template, func(program string) string {
 		isFirstOfPipe := strings.Index(template, program) < strings.Index(template, " | ")

@@ -29,8 +29,8 @@ type stack struct {
 // sharedDirectory matches the directories that contain the data of many applications, so that no stack takes them whole.
 var sharedDirectory = regexp.MustCompile(`^/(etc|opt|srv|mnt|media|root|home(/[^/]+)?|var/(www|backups)|usr/local)$`)
 
-// stacks returns the host's stacks, sorted by name. layouts contains the last layout of each stack that had a backup.
-// For a stack that is down, that layout may be the only record of it.
+// stacks returns the host's Compose stacks, sorted by name. layouts contains the folders and volumes that each stack's last backup
+// recorded. For a stack that is down, that may be the only record of it.
 func (f *facts) stacks(layouts map[string]source.Layout) (stacks []*stack) {
 	names := slices.Collect(maps.Keys(layouts))
 	for _, c := range f.containers {
@@ -48,12 +48,14 @@ func (f *facts) stacks(layouts map[string]source.Layout) (stacks []*stack) {
 	return stacks
 }
 
-// stackOf returns the stack with a name, with its containers and its places. last is the layout of its last backup, or the zero value.
+// stackOf describes one Compose stack for a backup: its containers, how it is started, and the folder, files, mounts and volumes to save.
+// last is what its last backup recorded, or the zero value. That record fills in what Docker forgets when containers are removed.
 func (f *facts) stackOf(name string, last source.Layout) *stack {
 	s := &stack{name: name, project: last.Project, containers: f.containersOf(name)}
 	slices.SortFunc(s.containers, func(a, b container) int { return cmp.Compare(a.name, b.name) })
 
 	isFolderOrComposeFile := func(p source.Subtree) bool { return p.Container == "" && p.Volume == nil }
+	// If no backup has a folder or a Compose file of the stack, a manager such as Portainer may keep them.
 	s.isManaged = !slices.ContainsFunc(last.Places, isFolderOrComposeFile)
 	if len(s.containers) > 0 {
 		s.project = f.projectOf(s)
@@ -78,8 +80,9 @@ func (f *facts) stackOf(name string, last source.Layout) *stack {
 	return s
 }
 
-// addMountsOfRemoved adds the mounts and volumes that the last backup recorded for containers that no longer exist, because Docker forgets
-// them. While the stack has other containers, such a place is added only if it still exists, or is already recorded as lost.
+// addMountsOfRemoved keeps a Compose stack's backup saving the mounts and volumes of removed containers, which Docker forgets. It takes
+// them from last, the record of the last backup. While the stack has other containers, it adds only those that still exist, or are known as
+// lost.
 func (f *facts) addMountsOfRemoved(s *stack, last source.Layout) {
 	for _, old := range last.Places {
 		isMount := old.Container != "" || old.Volume != nil
@@ -97,8 +100,8 @@ func (f *facts) addMountsOfRemoved(s *stack, last source.Layout) {
 // builtInNetworks are the networks that Docker always has.
 var builtInNetworks = []string{"bridge", "host", "none"}
 
-// projectOf returns what the labels and networks of a stack's containers say about its project. The stack must have a container.
-// The newest container has the present folder.
+// projectOf returns what Compose needs to create a stack's containers again: its folder, its files, and the outside networks that it uses.
+// The stack must have a container. The labels of the newest one name the present folder.
 func (f *facts) projectOf(s *stack) source.Project {
 	project := f.projects[s.name]
 	newest := slices.MaxFunc(s.containers, func(a, b container) int { return a.created.Compare(b.created) })
@@ -111,6 +114,7 @@ func (f *facts) projectOf(s *stack) source.Project {
 				continue
 			}
 
+			// No stack created the network, so a restore may have to. Otherwise the owning stack has to start first.
 			if owner == "" {
 				project.Networks = prose.Unique(append(project.Networks, network))
 			} else {
@@ -122,8 +126,8 @@ func (f *facts) projectOf(s *stack) source.Project {
 	return project
 }
 
-// addFolder adds to a stack's places its folder, unless others use that folder too, and the files that Compose reads.
-// last is the layout of the stack's last backup.
+// addFolder adds a Compose stack's own folder, and the files that Compose reads, to what its backup saves. A folder that others use too,
+// such as /opt, is only noted as left out, and so is a Compose file that the host lacks. last is what the stack's last backup recorded.
 func (f *facts) addFolder(s *stack, last source.Layout) {
 	if folder := s.project.Folder; path.IsAbs(folder) {
 		if isSystemOrShared(f.Real(folder)) || sharedDirectory.MatchString(folder) {
@@ -177,8 +181,8 @@ func startOf(containers []container, last source.Start) source.Start {
 	return last
 }
 
-// addMount adds a volume or a bind mount to a stack's places. A remote volume and a path of the host's system are only noted as left out.
-// target is the mount's path in the container.
+// addMount adds a volume or a bind mount to what a Compose stack's backup saves. A remote volume and a path of the host's system are only
+// noted as left out. place has the mount's path on the host, and target is its path in the container.
 func (f *facts) addMount(s *stack, place source.Subtree, target string) {
 	named := f.volumeAt(place.Path)
 	switch {
@@ -197,8 +201,8 @@ func (f *facts) addMount(s *stack, place source.Subtree, target string) {
 	f.addPlace(s, place)
 }
 
-// belongsToHost reports whether the path of a bind mount is the host's rather than a stack's: a special file such as a socket,
-// or a system or shared path outside the places that the stack already has.
+// belongsToHost reports whether the path of a bind mount is the host's rather than a Compose stack's, so that the stack's backup omits it.
+// That holds for a special file such as a socket, and for a system or shared path such as /opt, unless it is within what the stack saves.
 func (f *facts) belongsToHost(s *stack, mounted string) bool {
 	if f.places[mounted] == placeSpecial {
 		return true
@@ -212,8 +216,8 @@ func (f *facts) belongsToHost(s *stack, mounted string) bool {
 	return isSystemOrShared(realPath) || source.IsWithin(mounted, "/etc")
 }
 
-// addPlace adds a place to a stack under its real path, and keeps the given path as its link if the two differ.
-// A place on a share, or with a name that the config couldn't contain, is only noted as left out.
+// addPlace adds a folder, file or volume to what a Compose stack's backup saves. It uses the real path, and keeps the given path as its
+// link if the two differ. A path on a network share, or with a name that the config couldn't contain, is only noted as left out.
 func (f *facts) addPlace(s *stack, place source.Subtree) {
 	realPath := f.Real(place.Path)
 	switch {
@@ -243,7 +247,7 @@ func (f *facts) exists(place string) bool {
 }
 
 // isAlive reports whether anything of a stack is left on the host: a container, its own folder with data, a Compose file or a volume.
-// A managed stack has no folder, so its bind mounts count instead.
+// A stack of a manager such as Portainer has no folder, so its bind mounts count instead.
 func (f *facts) isAlive(s *stack) bool {
 	hasContainer := len(s.containers) > 0
 	hasFolder := f.places[s.project.Folder] == placeData && !sharedDirectory.MatchString(s.project.Folder)
@@ -255,8 +259,8 @@ func (f *facts) isAlive(s *stack) bool {
 	return hasContainer || hasFolder || hasComposeFile || hasData
 }
 
-// claimStrength says how strongly a stack owns one of its places. Of two stacks with the same place, the stronger one saves it.
-// Having containers counts most, and then whether the place is the stack's own or only mounted.
+// claimStrength ranks a Compose stack's right to a folder, file or volume that it uses. Of two stacks with the same path, the one with
+// the higher number saves it. Having containers counts most, and then whether the path is the stack's own or only mounted.
 func (s *stack) claimStrength(p source.Subtree) int {
 	strength := 0
 	isOwnVolume := p.Volume != nil && p.Volume.Stack == s.name
@@ -264,13 +268,14 @@ func (s *stack) claimStrength(p source.Subtree) int {
 	if !isOnlyMounted {
 		strength++
 	}
-	if len(s.containers) > 0 && p.Volume == nil { // A volume stays with its series while the stack is down.
+	if len(s.containers) > 0 && p.Volume == nil { // A volume stays in its stack's backups while that stack is down.
 		strength += 2
 	}
 	return strength
 }
 
-// stackOfPath returns the name of the stack with the innermost place that contains a path without links, or "".
+// stackOfPath returns the name of the Compose stack whose backup contains a path, or "". The path must contain no links.
+// If the folders or volumes of several stacks contain it, the innermost one wins.
 func stackOfPath(stacks []*stack, realPath string) (name string) {
 	longest := 0
 	for _, s := range stacks {

@@ -25,8 +25,8 @@ var (
 // surveyLimit is longer than the script's own time limits, so that those take effect first. They lose less of the survey.
 const surveyLimit = 45 * time.Second
 
-// SurveyProbes returns the probes whose results ReadSurveys reads. terms contains the sources and the ignored data of each host.
-// A host whose data is all ignored gets no probe.
+// SurveyProbes returns the read-only commands that search some hosts for data that may need a backup. ReadSurveys reads their results.
+// terms contains each host's entries of backup.sources and backup.ignore. A host whose data is all ignored gets no command.
 func SurveyProbes(hosts []string, terms map[string]coverage.Terms) (probes []model.Step) {
 	for _, host := range hosts {
 		if terms[host].IgnoresAll() {
@@ -65,7 +65,8 @@ func ReadSurveys(rs model.Results) map[string]coverage.Survey {
 	return surveys
 }
 
-// readSurvey turns the result of survey.sh into a survey of the host's data. If the survey may lack anything, it says why.
+// readSurvey turns the result of survey.sh into the list of a host's databases and folders that may need a backup.
+// If that list may be incomplete, it says why.
 func readSurvey(res model.Result) coverage.Survey {
 	f := readFacts(res)
 	f.addServers()
@@ -154,7 +155,8 @@ type process struct {
 	isReplica                 bool // The server is a member of a replica set of MongoDB.
 }
 
-// read adds one KEY=VALUE line of a script's output to the facts. A line about a server's store belongs to the last server before it.
+// read adds one KEY=VALUE line of a host's inspection to the facts about its containers, database servers and paths.
+// A line about a server's data directory (its store) belongs to the last server before it.
 func (f *facts) read(line string) {
 	key, value, _ := strings.Cut(line, "=")
 	words := decodedWords(value)
@@ -172,20 +174,24 @@ func (f *facts) read(line string) {
 		store.directory = words[0]
 	case "stored":
 		store.hasDatabases = true
+		// This is the number of tables in the database postgres.
 	case "count":
 		store.hasEmptyDefault = value == "0"
+		// The script recognized a data directory by its files.
 	case "store":
 		f.dataDirectories = append(f.dataDirectories, process{product: words[1], directory: words[0]})
 	case "stackfile":
 		f.addStackFile(words[0], words[1], words[2])
 	case "service":
 		f.services[words[1]] = words[0]
+		// The script has examined all paths.
 	case "placed":
 		f.isPlaced = true
 	case "process":
 		if product := productOfProcess[words[0]]; product != "" {
 			f.processes = append(f.processes, process{product: product, where: words[1], directory: words[2], isReplica: words[3] == "replica"})
 		}
+		// The words are a path, its real path, and what is there, such as "data" or "empty".
 	case "place":
 		place, realPath := words[0], words[1]
 		f.places[place] = placeState(words[2])

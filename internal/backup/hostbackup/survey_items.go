@@ -50,8 +50,8 @@ var (
 	anonymousVolumeDirectory = regexp.MustCompile(`/[0-9a-f]{64}/_data$`)
 )
 
-// addServers adds to the survey the databases of the servers that alsbot can reach with the host's own programs, and of the containers
-// that it logged in to. A server whose databases couldn't be listed is added as a whole.
+// addServers adds databases to the survey, which lists a host's data that may need a backup. It covers the servers that alsbot can reach
+// with the host's own programs, and the containers that it logged in to. A server whose databases couldn't be listed is added as a whole.
 func (f *facts) addServers() {
 	hasPostgresInUse := slices.ContainsFunc(f.host.serversOf(source.PostgreSQL, ""), func(s server) bool { return !s.retired })
 	for i, srv := range f.host.servers {
@@ -74,6 +74,7 @@ func (f *facts) addServers() {
 		switch {
 		case srv.isOlderThan(srv.Kind.Traits().Oldest):
 			f.Items = append(f.Items, coverage.Item{Kind: coverage.Server, Product: item.Product})
+			// The server is stopped, or it runs and refused the login, which counts as locked.
 		case srv.blocker.isSet():
 			item.IsLocked, item.IsStopped = isRunning, !isRunning
 			f.Items = append(f.Items, item)
@@ -119,7 +120,8 @@ func (f *facts) claimProcesses(srv server, directory string) (isRunning bool) {
 	return isRunning
 }
 
-// addLiveDirectory records the data directory of a database server in the survey, once. A path of the system isn't recorded.
+// addLiveDirectory records once that a directory contains a database server's own files. A path of the system, such as /var, isn't
+// recorded.
 func (f *facts) addLiveDirectory(directory string) {
 	if !path.IsAbs(directory) || systemPath.MatchString(directory) {
 		return
@@ -129,8 +131,8 @@ func (f *facts) addLiveDirectory(directory string) {
 	}
 }
 
-// addUndumpableServer adds a server that no source can dump, with the directories of the host that contain its data.
-// Redis replaces its file in one step, so an archive can save it. Its item therefore gets the path, if the config can name that.
+// addUndumpableServer adds a server that alsbot can't dump, such as MongoDB, to the list of a host's data. directories contains its data on
+// the host. Redis replaces its file in one step, so an archive can save it. Its item therefore gets the path, if the config can name that.
 func (f *facts) addUndumpableServer(item coverage.Item, directories ...string) {
 	item.Kind = coverage.Server
 	for _, directory := range directories {
@@ -150,7 +152,8 @@ func (f *facts) addUndumpableServer(item coverage.Item, directories ...string) {
 	}
 }
 
-// addContainers adds the database servers in Docker's containers, apart from the throw-away containers of rehearsals.
+// addContainers adds the database servers in Docker's containers to the list of a host's data that may need a backup.
+// It skips the throw-away containers of test restores, and a stopped server without data.
 func (f *facts) addContainers() {
 	if f.docker == dockerOff {
 		f.addUndumpableServer(coverage.Item{Product: coverage.Docker})
@@ -163,6 +166,7 @@ func (f *facts) addContainers() {
 
 		for _, proc := range f.serversIn(c) {
 			directories := c.dataOf(proc)
+			// For a container in which no server runs, serversIn only guesses the product from the image.
 			isRunning := proc.where != ""
 			if !isRunning && !slices.ContainsFunc(directories, f.isUsed) {
 				continue
@@ -196,8 +200,9 @@ func (f *facts) serversIn(c container) (servers []process) {
 	return servers
 }
 
-// addDatabasesIn adds a container's server as a whole, unless addServers added its databases. directories contains the server's data
-// on the host. They need no backup of files, because the server's dump covers them.
+// addDatabasesIn adds a container's database server as one item to the list of a host's data. It doesn't if alsbot logged in to the server,
+// and so lists its databases one by one. directories contains the server's data on the host. They need no backup of files, because
+// the server's dump covers them.
 func (f *facts) addDatabasesIn(container string, proc process, directories []string) {
 	for _, directory := range directories {
 		f.addLiveDirectory(f.Real(directory))
@@ -209,6 +214,7 @@ func (f *facts) addDatabasesIn(container string, proc process, directories []str
 		return
 	}
 
+	// An empty where means that no server runs in the container. A running server that refused the login is locked.
 	item := coverage.Item{Kind: coverage.Database, Product: proc.product, Container: container, IsStopped: proc.where == ""}
 	item.IsLocked = triedLogin && !item.IsStopped
 	if !slices.Contains(f.Items, item) {
@@ -277,8 +283,8 @@ func (c container) mountOf(directory string) (innermost containerMount) {
 	return innermost
 }
 
-// addProcesses adds the running servers that addServers and addContainers don't cover: those on the host that no source can dump,
-// and those in guests such as other container systems. All but MongoDB work in their data directory.
+// addProcesses adds the remaining database processes to the list of a host's data, as servers that alsbot can't dump. They run on the host
+// itself, or in a guest such as another container system. All but MongoDB have their data directory as their working directory.
 func (f *facts) addProcesses() {
 	for _, proc := range f.processes {
 		item := coverage.Item{Product: proc.product}
@@ -287,6 +293,7 @@ func (f *facts) addProcesses() {
 		case proc.where == "guest" && f.docker != dockerSilent: // While Docker doesn't answer, its containers look like guests too.
 			item.IsGuest = true
 			f.addUndumpableServer(item)
+			// addContainers covers the servers in Docker.
 		case proc.where != "host":
 		case proc.product == coverage.MongoDB:
 			f.addUndumpableServer(item)
@@ -315,8 +322,8 @@ var (
 	systemMailboxes = []string{"/var/mail/root", "/var/mail/mail", "/var/mail/nobody", "/var/mail/www-data", "/var/mail/alsbot"}
 )
 
-// addFiles adds the places with data that are in a root such as /var/www, are a volume or a mount of a container, contain mail,
-// or belong to a stack or a service.
+// addFiles adds folders and files to the list of a host's data that may need a backup. It takes those with data that are in a root such as
+// /var/www, are a volume or a mount of a container, contain mail, or belong to a Compose stack or a service.
 func (f *facts) addFiles() {
 	candidates := f.fileCandidates()
 	mountedBy := map[string][]string{}
@@ -406,8 +413,8 @@ func (f *facts) fileCandidates() map[string]coverage.Item {
 	return candidates
 }
 
-// assignStacks sets the stack of each item that the backup of a stack would save. A running server without a dump gets no stack,
-// unless it is Redis: an archive of a running MongoDB is no backup.
+// assignStacks marks each of a host's databases and folders with the Compose stack whose backup would save it. A running server without
+// a dump gets no stack, unless it is Redis: an archive of a running MongoDB is no backup.
 func (f *facts) assignStacks() {
 	stacks := f.stacks(nil)
 	for i, item := range f.Items {
@@ -429,8 +436,8 @@ func (f *facts) hasProcessIn(directory string) bool {
 	return slices.ContainsFunc(f.processes, func(proc process) bool { return proc.directory == directory })
 }
 
-// addOrphanedDataDirectories adds the data directories within a place whose server isn't known, as after `docker compose down`.
-// volume is the name of the place's volume, or "".
+// addOrphanedDataDirectories adds the database directories within a folder whose server isn't known, as after `docker compose down`,
+// to the list of a host's data. place is that folder, and volume is its name as a Docker volume, or "".
 func (f *facts) addOrphanedDataDirectories(place, volume string) {
 	for _, found := range f.dataDirectories {
 		if !source.IsWithin(found.directory, f.Real(place)) {

@@ -40,13 +40,15 @@ var Take = model.Operation{
 	Plan:    planTake,
 	Judge:   judgeTake,
 
-	LeavesPartialChange: model.NoStep, AlignPlan: withPresentSeries, Shows: model.FixedShows("backups"),
+	LeavesPartialChange: model.NoStep, AlignPlan: withFreshSteps, Shows: model.FixedShows("backups"),
 }
 
-// withPresentSeries returns the plan that people saw, with the steps of a later plan between its own hooks. So an approval or a planned
-// time holds for the databases and hosts that exist at the start. The plan's facts still cover the config's sources.
-// A plan without that fact is about one backup, and stays as it is.
-func withPresentSeries(shown, later model.Plan) model.Plan {
+// withFreshSteps lets the steps of a backup or a test restore change without a new approval. shown is the plan that people saw, and later
+// is the one made at the run's start. The result keeps the hooks of shown, and has the other steps of later between them. So an approval or
+// a planned time also covers a database or a host that appeared meanwhile. The plan's fact about backup.sources stays, so a changed config
+// is still noticed.
+func withFreshSteps(shown, later model.Plan) model.Plan {
+	// The plan is about one named backup, so it stays as it is.
 	if shown.FactByKey(factSources).Value == "" {
 		return shown
 	}
@@ -64,7 +66,8 @@ type seriesKey struct{ host, name string }
 
 func keyOfSeries(work model.SeriesWork) seriesKey { return seriesKey{work.Node, work.Part.Name()} }
 
-// NoteLateSeries adds to the plan of a run that has begun the series that only a later plan contains. They fail, since they have no steps.
+// NoteLateSeries adds to a running backup's plan the databases and files that appeared while its hooks ran. later is a plan made after
+// those hooks. The additions get no steps, so the run reports them as failed instead of silently missing them.
 func NoteLateSeries(p *model.Plan, later model.Plan) {
 	isPlanned := map[seriesKey]bool{}
 	for _, work := range p.Series {
@@ -81,7 +84,8 @@ func NoteLateSeries(p *model.Plan, later model.Plan) {
 
 const factSources = "sources"
 
-// sourcesFact returns the fact that describes a cluster's sources. It makes an approval of a plan depend on those sources.
+// sourcesFact describes a cluster's backup.sources in one line for a plan, such as "postgresql all on every host".
+// As a fact of the plan, it makes an approval depend on those settings.
 func sourcesFact(c model.Cluster) model.Fact {
 	var descriptions []string
 	for _, s := range c.Sources {
@@ -170,7 +174,8 @@ func divideCluster(c model.Cluster) model.Advice {
 	return model.Advise("Exclude databases, or divide @%s into several clusters in the config.", c.Name)
 }
 
-// planTake plans `backup` on plain hosts: a step for each series of each host, and then a check of each repository that gets a snapshot.
+// planTake plans `backup` on plain hosts. Each series (a database, a server's accounts, a list of paths or a Compose stack) gets a step.
+// Then comes a check of each restic repository that gets a snapshot.
 func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
 	hosts, err := HostsWithSources(r, c)
@@ -226,8 +231,8 @@ func (l *listing) countSnapshots() (count int) {
 // findingBlocker is the key of the finding that warnOfBlockers adds.
 const findingBlocker = "obstacle"
 
-// warnOfBlockers puts a warning first in a plan if any of its series have a blocker, and therefore no step. If the plan has no step at all,
-// the finding stops it. lead begins each sentence, such as "No backup of".
+// warnOfBlockers puts a warning first in a plan if some databases or files get no step, for example because their server is stopped.
+// If the plan has no step at all, the finding stops it. lead begins each sentence, such as "No backup of".
 func warnOfBlockers(p *model.Plan, lead string) {
 	var failed failures
 	var hosts []string
@@ -253,7 +258,8 @@ func warnOfBlockers(p *model.Plan, lead string) {
 	p.Findings = slices.Insert(p.Findings, 0, finding)
 }
 
-// addTo adds a host's series, their steps and the remarks on them to a plan. orphans is the result of orphansOf.
+// addTo adds to a backup's plan all that one host backs up, with the steps and the warnings. Data with a Blocker gets no step.
+// orphans contains the recent backups of databases that may have moved here from other hosts.
 func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archive) {
 	var steps []model.Step
 	var parts []source.Part
@@ -272,8 +278,9 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archiv
 	p.Findings.Add(l.remarks...)
 }
 
-// planSeries returns the step that backs up one series. It also fills in the series' new file, and what that file is compared with.
-// orphans is the result of orphansOf.
+// planSeries returns the step that backs up one database or set of files, as a dump, an archive or a restic snapshot. It also writes into
+// work the new file's path, and the limits beyond which that file is suspect. orphans contains the recent backups of databases that may
+// have moved here from other hosts.
 func (l *listing) planSeries(work *model.SeriesWork, c model.Cluster, orphans []backups.Archive) model.Step {
 	host := l.hostRun.host
 	if isIncremental(sourcesOn(c, host), work.Part) {

@@ -39,11 +39,12 @@ func (l *listing) takesWhateverExists(part source.Part) bool {
 	return part.Kind == source.Compose || l.skipsShares[part.Name()]
 }
 
-// planFiles returns the arguments of measure.sh for a series of files. It records in the series what its archive leaves out,
-// and which places of the last backup are watched for losses.
+// planFiles returns the arguments that tell the script measure.sh what to archive for a list of paths or a Compose stack. It records in
+// work what the archive leaves out, and which folders and volumes of the last backup are watched for lost files.
 func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []string) {
 	part := &work.Part
-	apart := l.apartFrom(*part)
+	// These paths lie within the archive's own, and have separate backups.
+	apart := l.savedSeparately(*part)
 	for _, claimed := range apart {
 		part.Layout.Apart = prose.Unique(append(part.Layout.Apart, claimed.label()))
 	}
@@ -60,9 +61,9 @@ func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []str
 		args = append(args, "--place="+place.Path)
 	}
 
-	args = slices.Concat(args, mountOptions(work.Earlier), l.otherPaths(*part), l.facts.startOptions(*part))
+	args = slices.Concat(args, mountOptions(work.Earlier), l.savedElsewhereOptions(*part), l.facts.startOptions(*part))
 	for _, configured := range part.Paths {
-		if slices.Contains(coverage.Roots, configured) { // Each child of a root such as /var/www becomes a place of its own.
+		if slices.Contains(coverage.Roots, configured) { // Each child of a root such as /var/www is then measured by itself.
 			args = append(args, "--divide="+configured)
 		}
 	}
@@ -70,8 +71,8 @@ func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []str
 	return append(args, l.pathArgs(*part, apart, c)...)
 }
 
-// exclusionsOf returns all patterns that a part's archive leaves out: those of the config, the claims of other series in apart,
-// alsbot's own directories, and its secrets.
+// exclusionsOf returns all patterns that one planned archive (part) leaves out. They cover the config's `exclude`, the paths in apart,
+// which have separate backups, and alsbot's own directories and secrets.
 func (l *listing) exclusionsOf(part source.Part, apart []claim, c model.Cluster) []string {
 	patterns := slices.Clone(l.excluded[part.Name()])
 	for _, claimed := range apart {
@@ -84,7 +85,7 @@ func (l *listing) exclusionsOf(part source.Part, apart []claim, c model.Cluster)
 
 	if l.takesWhateverExists(part) {
 		for _, dir := range l.ownDirectories(c) {
-			configured := nearest(part.Paths, dir)
+			configured := nearestEnclosing(part.Paths, dir)
 			isBelowPath := configured != "" && configured != dir
 			if isBelowPath && dir != c.BackupDir { // The script leaves the backup directory out by itself.
 				patterns = append(patterns, source.Literal(dir))
@@ -96,8 +97,8 @@ func (l *listing) exclusionsOf(part source.Part, apart []claim, c model.Cluster)
 	return append(patterns, secrets.Patterns(part.Paths)...)
 }
 
-// pathArgs returns a part's paths as arguments of measure.sh, each after the options that apply only to that path.
-// apart contains the claims that the archive leaves out.
+// pathArgs returns the paths of one planned archive (part) as arguments of measure.sh. Before a path may come an option that marks it as
+// a secret of alsbot, or says whether it may be empty. apart contains the paths that the archive leaves to separate backups.
 func (l *listing) pathArgs(part source.Part, apart []claim, c model.Cluster) (args []string) {
 	secrets := c.Secrets.On(l.isOwn)
 	for _, configured := range part.Paths {
@@ -117,8 +118,9 @@ func (l *listing) pathArgs(part source.Part, apart []claim, c model.Cluster) (ar
 	return args
 }
 
-// mountOptions returns the options that ask whether the disks of some earlier places are still mounted. earlier may be nil.
-// A mount point stays a place without its disk, so that the backup sees if the files have moved there.
+// mountOptions returns the options that make a backup check whether the disks which its last archive read are still mounted. earlier
+// contains that archive's folders, and may be nil. A mount point is measured even without its disk, so that the backup sees if the files
+// moved there.
 func mountOptions(earlier *source.Earlier) (options []string) {
 	if earlier == nil {
 		return nil
@@ -135,9 +137,9 @@ func mountOptions(earlier *source.Earlier) (options []string) {
 	return prose.Unique(options)
 }
 
-// otherPaths returns the options that name the paths of the host's other series, and the data directories of its dumped servers.
-// A link from a part's files to one of those loses no data.
-func (l *listing) otherPaths(part source.Part) (options []string) {
+// savedElsewhereOptions returns the options that tell one archive's script which paths the host's other backups save, including the data
+// directories of dumped servers. A link from the archive's files to one of those loses no data.
+func (l *listing) savedElsewhereOptions(part source.Part) (options []string) {
 	for _, claimed := range l.claims {
 		if claimed.owner.Kind.HasServers() {
 			options = append(options, "--dumped="+claimed.path)
@@ -154,8 +156,9 @@ func (l *listing) otherPaths(part source.Part) (options []string) {
 	return options
 }
 
-// watchedPlaces returns the places of a series' last verified backup that the new backup should contain too, or nil if there are none.
-// The part's layout must already contain its exclusions. apart contains the claims that the new archive leaves out.
+// watchedPlaces returns the folders, files and volumes of the last verified backup that a new archive (part) should contain too, so that
+// their loss is noticed. It returns nil if there are none. The part's layout must already contain its exclusions. apart contains the paths
+// that the new archive leaves to separate backups.
 func (l *listing) watchedPlaces(part source.Part, apart []claim) *source.Earlier {
 	i := slices.IndexFunc(l.verified, func(a backups.Archive) bool { return a.File == part.Name() })
 	if i < 0 {
@@ -165,6 +168,7 @@ func (l *listing) watchedPlaces(part source.Part, apart []claim) *source.Earlier
 
 	var places []source.Subtree
 	for _, place := range last.Source.Layout.Places {
+		// Since is set only for paths with files that are watched, and Mount for those on a disk of their own.
 		isWatched := !place.Since.IsZero() || place.Mount != ""
 		if !isWatched || hasLeftStack(part, place) {
 			continue
@@ -186,20 +190,21 @@ func (l *listing) watchedPlaces(part source.Part, apart []claim) *source.Earlier
 	return &source.Earlier{Backup: last.Run, Places: places}
 }
 
-// hasLeftStack reports whether a part is a stack that no longer uses a place of its last backup. A disk that was mounted within
-// the stack's paths still belongs to it, although the plan doesn't list that disk.
+// hasLeftStack reports whether a planned archive (part) is of a Compose stack that no longer uses a folder or volume of its last backup.
+// Its absence is no loss then. A disk that was mounted within the stack's paths still belongs to it, although the plan doesn't list that
+// disk.
 func hasLeftStack(part source.Part, place source.Subtree) bool {
 	if part.Kind != source.Compose {
 		return false
 	}
 
 	_, isPlanned := part.Layout.Find(place.Key())
-	isDiskWithinStack := place.Mount == place.Path && nearest(part.Paths, place.Path) != ""
+	isDiskWithinStack := place.Mount == place.Path && nearestEnclosing(part.Paths, place.Path) != ""
 	return !isPlanned && !isDiskWithinStack
 }
 
-// readPlaces returns the places that take.sh printed, with what the plan knows of them. divided contains the roots whose children
-// are places of their own.
+// readPlaces returns the folders, files and volumes that take.sh measured one by one for a new archive, with what the plan knows of them.
+// Later backups compare those to notice losses. divided contains the roots, such as /var/www, whose children were each measured.
 func readPlaces(work model.SeriesWork, output []byte, c model.Cluster) (places []source.Subtree, divided []string) {
 	configuredAs := map[string]string{} // This maps a real path to the path in the config that led to it.
 	isRead := map[string]bool{}
@@ -213,7 +218,7 @@ func readPlaces(work model.SeriesWork, output []byte, c model.Cluster) (places [
 				configuredAs[fromHex(words[1])] = work.Part.Paths[position-1]
 			}
 
-		case key == "others" && len(words) == 2: // The words are the last place's path, and the number of its children that are no places.
+		case key == "others" && len(words) == 2: // The words are a root's path, and how many of its children were only counted.
 			name, _ := url.QueryUnescape(words[0]) // The script encoded it.
 			if last := len(places) - 1; last >= 0 && places[last].Path == name {
 				places[last].Others = prose.ParseBytes(words[1])
@@ -227,7 +232,7 @@ func readPlaces(work model.SeriesWork, output []byte, c model.Cluster) (places [
 			isRead[name] = true
 
 			place := withMeasurements(plannedPlace(work.Part, name, configuredAs[name]), words)
-			isWatchedForLoss := work.Part.Kind == source.Compose || nearest(divided, name) != ""
+			isWatchedForLoss := work.Part.Kind == source.Compose || nearestEnclosing(divided, name) != ""
 			if place.HasFiles && isWatchedForLoss {
 				place.Since = c.PlannedAt()
 			}
@@ -241,8 +246,8 @@ func readPlaces(work model.SeriesWork, output []byte, c model.Cluster) (places [
 	return places, divided
 }
 
-// plannedPlace returns the place that a part's plan has at a real path, or else a new place. configured is the path in the config that
-// led to that real path, or "".
+// plannedPlace returns the entry that a planned archive (part) has for the folder, file or volume at a real path, or else a new entry.
+// configured is the path in the config that led to that real path, or "".
 func plannedPlace(part source.Part, realPath, configured string) source.Subtree {
 	for _, planned := range part.Layout.Places {
 		if planned.Path == realPath {
@@ -260,7 +265,8 @@ func plannedPlace(part source.Part, realPath, configured string) source.Subtree 
 // minPlaceWords is how many words a line `place=` of take.sh has at least: PATH TYPE FILES BYTES MOUNT. The inode may follow.
 const minPlaceWords = 5
 
-// withMeasurements returns a place with what take.sh measured of it. words contains PATH TYPE FILES BYTES MOUNT, and maybe the inode.
+// withMeasurements returns the entry of a folder, file or volume with what take.sh measured of it. words contains PATH TYPE FILES BYTES
+// MOUNT, and maybe the inode. The types "f" and "l" are a file and a link. The root filesystem is recorded as no mount.
 func withMeasurements(place source.Subtree, words []string) source.Subtree {
 	place.IsFile = words[1] == "f" || words[1] == "l"
 	place.Files = prose.ParseBytes(words[2])
@@ -275,8 +281,8 @@ func withMeasurements(place source.Subtree, words []string) source.Subtree {
 	return place
 }
 
-// readParents returns the folders above the places of a new archive. For a stack, it leaves out the names of their owners,
-// because a container knows its users by number.
+// readParents returns the owners and modes of the folders above a new archive's paths, which a restore may have to create.
+// For a Compose stack, it leaves out the names of the owners, because a container knows its users by number.
 func readParents(res model.Result, kind source.Kind) (parents []source.Folder) {
 	for _, value := range valuesOf(res, "parent") {
 		words := decodedWords(value)
@@ -302,8 +308,8 @@ func readUsers(res model.Result, kind source.Kind) (users []source.User) {
 	return users[:min(len(users), source.MaxUsers)]
 }
 
-// describePlaces sets the layout of a new archive, with the places that it lost since the last verified backup.
-// It reports whether the loss of whole places explains why the archive is too small.
+// describePlaces records which folders, files and volumes (places) a new archive contains, and which lost their files since the last
+// verified backup. It reports whether the loss of whole places, such as a deleted site in /var/www, explains why the archive is too small.
 func describePlaces(a *backups.Archive, work model.SeriesWork, res model.Result, c model.Cluster) (isExplained bool) {
 	layout := a.Source.Layout
 	var divided []string
@@ -311,6 +317,7 @@ func describePlaces(a *backups.Archive, work model.SeriesWork, res model.Result,
 	layout.Parents = readParents(res, work.Part.Kind)
 	layout.Users = readUsers(res, work.Part.Kind)
 
+	// night contains the circumstances of this backup that decide how serious a loss is.
 	night := source.Night{At: c.PlannedAt(), HasShrunk: archives.DataSize(*a) < work.MinSize, IsOfStack: work.Part.Kind == source.Compose}
 	for _, value := range valuesOf(res, "unmounted") {
 		night.Unmounted = append(night.Unmounted, decodedWords(value)[0])
@@ -339,18 +346,18 @@ func describePlaces(a *backups.Archive, work model.SeriesWork, res model.Result,
 	return layout.BeginsAnew
 }
 
-// canBeLost reports whether a place of the last backup is checked for a loss in a new archive. That holds for the places of a stack, and
-// for those within the divided roots. notes contains the new archive's notes.
+// canBeLost reports whether a new archive counts it as a loss if a folder, file or volume of the last backup is gone. That holds for all
+// of a Compose stack, and for whatever is within the roots in divided, such as /var/www. notes contains the new archive's notes.
 func canBeLost(place source.Subtree, night source.Night, divided []string, notes source.Notes) bool {
-	if night.IsOfStack || nearest(divided, place.Path) != "" {
+	if night.IsOfStack || nearestEnclosing(divided, place.Path) != "" {
 		return true
 	}
 
-	// Elsewhere, only a lost disk counts. A configured path that is absent or empty fails the series instead.
+	// Elsewhere, only a lost disk counts. A configured path that is absent or empty fails the backup instead.
 	isDiskLostNow := slices.Contains(night.Unmounted, place.Mount)
 	wasDiskLostBefore := place.Lost != nil && place.Mount != ""
 	if !isDiskLostNow && !wasDiskLostBefore {
 		return false
 	}
-	return nearest(notes.AbsentPaths(), cmp.Or(place.Link, place.Path)) == ""
+	return nearestEnclosing(notes.AbsentPaths(), cmp.Or(place.Link, place.Path)) == ""
 }

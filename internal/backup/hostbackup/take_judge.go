@@ -15,8 +15,8 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// judgeTake gives the verdict of `backup` on plain hosts, with a row for each series. The verdict also contains the records of the new
-// backups, and the changes to the records of earlier snapshots.
+// judgeTake gives the verdict of `backup` on plain hosts, with a row for each database or set of files. The verdict also contains
+// the records of the new backups, and the changes to the records of earlier restic snapshots.
 func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	rows := [][]string{{"HOST", "WHAT", "RESULT"}}
@@ -28,6 +28,7 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	for _, work := range p.Series {
 		a, seen, why := newBackup(work, byNode[work.Node], c, resticRuns[work.Node])
 		result := backups.Failed
+		// A file was written.
 		if a.Verdict != "" {
 			result = describeNewBackup(a, seen)
 			remarkOnLosses(&v, work, a)
@@ -53,7 +54,7 @@ func judgeTake(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		v.Account.Touched = []string{v.Account.Result}
 	}
 
-	// The advice of a failure comes first, then that of a gap, and then that of a remark.
+	// The advice for a failure comes first, then that for missing data, and then that for a mere remark.
 	adviceOfRemarks := v.Next
 	v.Next = model.Advice{}
 	failed.report(&v, "No backup of")
@@ -86,7 +87,8 @@ func countVerified(verified []backups.Archive, planned int) string {
 		prose.NameOrCount(prose.Unique(hosts), "host"), prose.Size(bytes))
 }
 
-// repeatFindings adds to the verdict of a backup what its plan found out about the series.
+// repeatFindings repeats the plan's warnings in the verdict of a backup, such as that a database no longer exists. Data whose backups end
+// needs attention. The warning about data that can't be saved is only marked as said, because the verdict reports those failures itself.
 func repeatFindings(v *model.Verdict, p model.Plan) {
 	for _, f := range p.Findings {
 		switch f.Key {
@@ -100,8 +102,8 @@ func repeatFindings(v *model.Verdict, p model.Plan) {
 	}
 }
 
-// remarkOnLosses adds a remark that names the places which a new verified backup lost since the last one, and which need a person's
-// attention. They fail no backup. A disk that is no longer mounted has a note of its own, and isn't named here.
+// remarkOnLosses adds a remark that names the folders, files and volumes which are gone or empty since the last backup, and need a person's
+// attention. They don't fail the new backup. A disk that is no longer mounted has a note of its own, and isn't named here.
 func remarkOnLosses(v *model.Verdict, work model.SeriesWork, a backups.Archive) {
 	if a.Verdict != backups.Verified {
 		return
@@ -112,6 +114,7 @@ func remarkOnLosses(v *model.Verdict, work model.SeriesWork, a backups.Archive) 
 		if !place.Lost.NeedsYou || place.Lost.IsUnmounted {
 			continue
 		}
+		// A loss names the last backup that has the files. An older loss was reported before.
 		isNewLoss := place.Lost.Backup == work.Earlier.Backup
 		if isNewLoss {
 			names = append(names, place.Name())
@@ -156,8 +159,8 @@ func lostPaths(a backups.Archive) (lost blocker) {
 	return lost
 }
 
-// howToAccept advises the commands that accept those of a run's new backups that only shrank, or else those that have gaps.
-// The commands get no button, because an accidental loss of data looks the same as an intended one.
+// howToAccept advises the `backups accept` commands for a run's new backups that only shrank, or else for those that lack some data (a
+// gap). The commands get no button, because an accidental loss of data looks the same as an intended one.
 func howToAccept(c model.Cluster, made []backups.Archive) model.Advice {
 	var shrunk, incomplete []model.Typed
 	for _, a := range made {
@@ -183,9 +186,10 @@ func howToAccept(c model.Cluster, made []backups.Archive) model.Advice {
 	return model.Advice{}
 }
 
-// newBackup returns the record of a series' new file, the keys and values that its step printed, and a blocker if the series failed.
-// A suspect file fails its series too. Without a file, the record has no verdict. rs contains the results of the series' host.
-// restic is the outcome for that host's repository, and may be nil unless the series takes a snapshot.
+// newBackup judges the new backup of one database or set of files. It returns its record, the KEY=VALUE lines that its step printed, and
+// the reason if it failed. A suspect file, such as one that is too small, counts as a failure too. Without a file, the record has no
+// verdict. rs contains the results of the host. restic is the outcome for that host's repository, and may be nil unless the backup is a
+// snapshot.
 func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, restic *resticRun) (backups.Archive, map[string]string, blocker) {
 	seen, why := outcomeOf(c, work, rs)
 	if why.isSet() {
@@ -198,6 +202,7 @@ func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, restic 
 
 	res, _ := resultOf(work, rs)
 	addNotes(&a, work, res, c)
+	// The dump is from a replica that receives no data.
 	if stalled, ok := a.Notes.Of(source.Stalled); ok {
 		a.Verdict = backups.Suspect
 		return a, seen, blocker{"the file is suspect, because " + stalled.String(), adviceOn(stalled)}
@@ -219,6 +224,7 @@ func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, restic 
 		if !why.isSet() {
 			why = whyMadeAnew(work, readRowCount(seen["contents"]))
 		}
+		// An approver can accept a backup whose only fault is that it contains little.
 		a.OnlySmall = why.isSet()
 	}
 	if why.isSet() {
@@ -237,7 +243,8 @@ func whyMadeAnew(work model.SeriesWork, count rowCount) blocker {
 		prose.Count(int(count.rows), "row"), work.Rows), bringBack}
 }
 
-// addNotes gives a new backup the notes of its plan and of its step, and marks the gaps that are intended.
+// addNotes collects what people should know about a new backup, from its plan and from its step's output. An example is a link whose target
+// isn't saved. A note about missing data is marked as intended if somebody accepted it earlier, or if backup.ignore names the path.
 func addNotes(a *backups.Archive, work model.SeriesWork, res model.Result, c model.Cluster) {
 	a.Notes = readNotes(res)
 	for _, planned := range work.Notes {
@@ -322,8 +329,8 @@ func describeCounts(part source.Part, seen map[string]string) string {
 	return words
 }
 
-// HostsLackingBackup returns the hosts on which a backup run left a series without a verified file, or without one of its paths.
-// p and v are that run's plan and verdict.
+// HostsLackingBackup returns the hosts on which a backup run left a database or a set of files without a verified backup.
+// An archive that lacks one of its configured paths counts as such too. p and v are that run's plan and verdict.
 func HostsLackingBackup(p model.Plan, v model.Verdict) (hosts []string) {
 	isSaved := map[seriesKey]bool{}
 	for _, a := range v.Archives {

@@ -11,8 +11,8 @@ import (
 
 // This file records at each backup how a stack was started, and whether its files are enough to do that again.
 
-// startOptions returns the options with which a stack's backup runs start.pl, which finds out how the stack was started.
-// There are none for any other part, or for a stack that doesn't run or lacks one of its Compose files.
+// startOptions returns the options with which a Compose stack's backup runs start.pl, which finds out how the stack was started.
+// There are none for any other kind of backup, or for a stack that doesn't run or lacks one of its Compose files.
 func (f *facts) startOptions(part source.Part) (options []string) {
 	if part.Kind != source.Compose {
 		return nil
@@ -55,6 +55,8 @@ type startReport struct {
 	refusalStatus string
 }
 
+// readStartReport parses what start.pl printed during a Compose stack's backup: who started the stack and from where, its profiles,
+// and whether its files can start it again in the same way.
 func readStartReport(output []byte) startReport {
 	report := startReport{profiles: map[string][]string{}}
 	for _, line := range printed.Lines(output) {

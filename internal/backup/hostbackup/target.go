@@ -13,8 +13,9 @@ import (
 
 // This file finds the backup that a request names, and the host and the server that it goes to.
 
-// AccountsOf returns up to two of the recorded backups of the accounts that may go with a database's backup. The first is the best one:
-// that of the same run, or else the newest older one, or else the oldest newer one. If it has no copy, the best one with a copy follows.
+// AccountsOf returns up to two backups of a database server's accounts that a restore may load together with a database's dump. The first
+// is the best one: that of the same run, or else the newest older one, or else the oldest newer one. If it has no good copy,
+// the best one with such a copy follows.
 func AccountsOf(recorded []backups.Archive, database backups.Archive) (accounts []backups.Archive) {
 	var best, bestCopied *backups.Archive
 	for i := range recorded {
@@ -81,7 +82,7 @@ func fitsBetter(a, b, database backups.Archive) bool {
 }
 
 // namedBackup returns the backup that a request names by its ID, and the host that it goes to: the host of --node, or else its own.
-// The backup is of a source. It is also usable, unless the request is an undo, which doesn't load it.
+// It refuses a file that didn't come from backup.sources. It also refuses an unusable backup, except for an undo, which doesn't load it.
 func namedBackup(r model.Request, c model.Cluster) (a backups.Archive, host string, err error) {
 	a, err = archives.Recorded(c, r.Arg(0))
 	if err != nil {
@@ -170,7 +171,8 @@ type target struct {
 	copied         int64           // copied is the size of the copies that have to come to the host.
 }
 
-// findTarget returns the target of a request's backup, from the results of inspectTarget. If the backup can't go there, it stops the plan.
+// findTarget returns the host and the database server on which a request's backup is restored or tested. rs contains the results of that
+// host's inspection. If the backup can't go there, it stops the plan.
 func findTarget(p *model.Plan, r model.Request, c model.Cluster, rs model.Results) (*target, error) {
 	a, hostName, err := namedBackup(r, c)
 	if err != nil {
@@ -189,8 +191,8 @@ func findTarget(p *model.Plan, r model.Request, c model.Cluster, rs model.Result
 	return t, nil
 }
 
-// planTransfers plans how the backup's files come to the host, and stops the plan if they can't.
-// Of the backups of the accounts, it takes the best one that is available.
+// planTransfers plans how the backup's file comes to the host for a restore, and stops the plan if it can't. A database's dump comes with
+// the best available backup of its server's accounts. It stores their paths on the host and the steps in t.
 func (t *target) planTransfers(p *model.Plan, r model.Request, c model.Cluster, rs model.Results) {
 	if a := t.backup; archives.HasSnapshot(a) { // restic brings the files.
 		p.Facts = append(p.Facts, archives.Facts(a, c)...)
@@ -222,6 +224,7 @@ func (t *target) planTransfers(p *model.Plan, r model.Request, c model.Cluster, 
 		t.accounts = transfers[1].Archive
 		t.accounts.Path = paths[1]
 		p.Facts = append(p.Facts, model.Fact{Key: "accounts", Name: "accounts from backup", Value: t.accounts.Run})
+		// The accounts are from another backup run than the dump.
 		if t.accounts.Of != t.backup.Of {
 			p.Findings.Add(model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{"other-accounts"},
 				Text: "The " + accountsNoun + " of that backup are missing, so those of " + c.FormatTime(t.accounts.Taken()) + " take their place"})
@@ -231,6 +234,7 @@ func (t *target) planTransfers(p *model.Plan, r model.Request, c model.Cluster, 
 	}
 
 	for _, step := range t.before {
+		// This step uploads a file to the host.
 		if step.Load != nil {
 			t.copied += step.Load.Size
 		}
