@@ -11,7 +11,8 @@ import (
 // AcceptedGaps contains the gaps of a series that somebody accepted. A note without subjects stands for every gap of its kind.
 type AcceptedGaps Notes
 
-// With returns the accepted gaps after somebody accepted further ones. The subjects of each kind are merged into one note.
+// With returns the accepted gaps after somebody accepted further ones. A gap is a note that a backup lacks data, such as a table's rows,
+// and its subjects name that data. The subjects of each kind are merged into one note. A note without subjects accepts its whole kind.
 func (accepted AcceptedGaps) With(gaps Notes) AcceptedGaps {
 	notes := slices.Clone(Notes(accepted))
 	for _, gap := range gaps {
@@ -42,9 +43,9 @@ func (n Note) CanBeAccepted() bool {
 	return !slices.Contains([]NoteKind{Stalled, NoPath, Emptied, Unmounted, Unfinished}, n.Kind)
 }
 
-// MarkIntended returns a copy of a backup's notes with IsIntended set. A gap is intended if each of its subjects was accepted, or is
-// a path that the config leaves out on purpose, which isIgnored reports. In a note that stays a gap, the subjects that aren't intended
-// come first, so that a message names them.
+// MarkIntended returns a copy of a backup's notes in which the gaps (notes that data is missing) are marked if they are intended.
+// That holds if each table or path that the note names (its subjects) was accepted by somebody, or is a path for which isIgnored reports
+// that the config leaves it out on purpose. In any other gap, the subjects that aren't intended come first, so that a message names them.
 func (notes Notes) MarkIntended(accepted AcceptedGaps, isIgnored func(path string) bool) Notes {
 	marked := slices.Clone(notes)
 	for i, note := range marked {
@@ -68,6 +69,7 @@ func (notes Notes) MarkIntended(accepted AcceptedGaps, isIgnored func(path strin
 			}
 		}
 		marked[i].Subjects = slices.Concat(unintended, intended)
+		// More counts subjects that the note doesn't name, and nobody can have accepted those.
 		marked[i].IsIntended = len(unintended) == 0 && note.More == 0
 	}
 

@@ -35,7 +35,7 @@ type Change struct {
 	Before, Now   int64
 }
 
-// hasKeptData reports whether a place still contains the data that it had in the earlier backup.
+// hasKeptData reports whether a folder, file or volume still contains the data that it had in the earlier backup (old).
 // A few new files prove nothing in a folder that was made anew, or where a disk is gone: an application writes those when it starts.
 func (n Night) hasKeptData(old, now Subtree) bool {
 	if !now.HasFiles {
@@ -53,8 +53,9 @@ func (n Night) hasKeptData(old, now Subtree) bool {
 	return true
 }
 
-// After compares a new archive's layout with the places of the earlier backup. It returns the layout with each place that lost its files
-// marked as Lost, including the earlier losses that still count. It also returns how the size of the other places changed.
+// After finds the folders, files and volumes (places) that lost their files between the earlier backup and this new archive. It returns
+// the new layout with each of them marked as Lost, including the earlier losses that still count. It also returns how the size of the other
+// places changed. night contains the new backup's time and circumstances, such as the disks that are no longer mounted.
 func (l Layout) After(earlier Earlier, night Night) (Layout, Change) {
 	l.Places = slices.Clone(l.Places)
 	indexByKey := map[string]int{}
@@ -79,7 +80,7 @@ func (l Layout) After(earlier Earlier, night Night) (Layout, Change) {
 		isSameDirectory := exists && old.Inode == l.Places[i].Inode && !isUnmounted
 		isSingleFile := old.IsFile && !night.IsOfStack && !isUnmounted
 		switch {
-		case old.Lost != nil: // The place is still lost.
+		case old.Lost != nil: // The place is still lost. A loss that needs nobody's attention is forgotten after a week.
 			loss := *old.Lost
 			loss.IsUnmounted = isUnmounted
 			old.Lost = &loss
@@ -94,6 +95,7 @@ func (l Layout) After(earlier Earlier, night Night) (Layout, Change) {
 			lostSingleFiles = append(lostSingleFiles, old)
 			change.HasDepartures = true
 		default:
+			// The loss of a folder that had files for less than a week is probably intended.
 			wasSettled := night.At.Sub(old.Since) >= settlingTime
 			needsAttention := isUnmounted || night.HasShrunk || wasSettled
 			old.Lost = &Loss{At: night.At, Backup: earlier.Backup, NeedsYou: needsAttention, IsUnmounted: isUnmounted}

@@ -13,7 +13,8 @@ func (notes Notes) AbsentPaths() []string {
 	return slices.Concat(absent.Subjects, emptied.Subjects, unfinished.Subjects)
 }
 
-// WithLosses returns a copy of a backup's notes whose Departed and Unmounted notes name the places that its layout marks as lost.
+// WithLosses returns a copy of a backup's notes that names the folders and volumes which its layout marks as lost since earlier backups.
+// They are in the note Departed, and the mount points of missing disks are in the note Unmounted. Earlier notes of those kinds are dropped.
 func (notes Notes) WithLosses(l Layout) Notes {
 	isAboutLoss := func(n Note) bool { return n.Kind == Departed || n.Kind == Unmounted }
 	updated := slices.DeleteFunc(slices.Clone(notes), isAboutLoss)
@@ -41,8 +42,8 @@ func (notes Notes) AllowingEmpty(paths []string) Notes {
 	return changed
 }
 
-// ForRecord returns the notes for a backup's record. It is Shortened, but keeps all subjects of gaps and of empty paths,
-// because retention, later backups and `backups accept` read those.
+// ForRecord shortens a backup's notes for storage, so that each names at most maxSubjects paths or tables. Notes about missing data (gaps)
+// and about empty paths stay whole, because retention, later backups and `backups accept` read those.
 func (notes Notes) ForRecord(maxSubjects int) Notes {
 	short := notes.Shortened(maxSubjects)
 	for i, n := range notes {

@@ -71,7 +71,8 @@ func (notes Notes) SetFix(kind NoteKind, fix string) {
 	}
 }
 
-// AtLeast returns the notes whose kinds have a class or a more serious one, the worst first.
+// AtLeast returns the notes that are at least as serious as a class, the worst first. For example, AtLeast(Concern) returns those that need
+// attention, and those about missing data.
 func (notes Notes) AtLeast(least Class) (matching Notes) {
 	for _, n := range notes {
 		if n.Kind.Class() >= least {
@@ -138,7 +139,7 @@ func (n Note) Names() string {
 // IsCut reports whether String leaves out some of the subjects.
 func (n Note) IsCut() bool { return len(n.Subjects) > maxNamed }
 
-// Listing returns the note as a clause, followed by a line for each subject.
+// Listing returns the note for a run's report: a clause such as "it lacks the rows of these:", and then a line for each table or path.
 func (n Note) Listing() string {
 	row, _ := n.Kind.meaning()
 	// The word "these" takes the place of the subjects. It is dropped if it would only follow the clause's own colon.

@@ -45,7 +45,8 @@ func (s Source) IsOn(host string, roles []string) bool {
 	})
 }
 
-// Covers reports whether a part belongs to the source. A source of stacks also covers the databases in those stacks.
+// Covers reports whether this entry of backup.sources asks for a part: a database, a server's accounts, a list of paths or a Compose stack.
+// An entry for stacks also covers the databases in those stacks.
 func (s Source) Covers(p Part) bool {
 	switch {
 	case s.Kind == Compose:
@@ -79,8 +80,9 @@ func (s Source) Scope() Part {
 	return Part{Kind: s.Kind, Server: ServerIn(s.Container)}
 }
 
-// Named returns the parts of the source that are known from the config alone, without inspecting a host. Their Server is set only for
-// a container. A source of stacks has no such parts, because a stack may have been retired, and only its host can show that.
+// Named returns the databases or paths of this entry of backup.sources, as far as the config alone shows them, without inspecting a host.
+// An entry for all databases gives one part that stands for them all. Server is set only for a container. An entry for Compose stacks
+// gives nothing, because a stack may have been retired, and only its host can show that.
 func (s Source) Named() (parts []Part) {
 	switch {
 	case s.Kind == Compose:
@@ -110,7 +112,8 @@ type Part struct {
 	Snapshot *Snapshot `json:"snapshot,omitempty"`
 }
 
-// Identity returns the part without the fields that may change from one backup of its series to the next. The rest identifies the series.
+// Identity returns only the fields that say which database, paths or Compose stack is backed up. They are equal in all backups of that
+// data. It drops the fields that may change from one backup to the next.
 func (p Part) Identity() Part {
 	if p.Kind == Compose {
 		return Part{Kind: Compose, Stack: p.Stack}
@@ -120,8 +123,8 @@ func (p Part) Identity() Part {
 	return p
 }
 
-// Includes reports whether another part is this one, or belongs to it. A server, database or stack that this part leaves empty matches
-// any, but a part without a server matches no container.
+// Includes reports whether the data of another part is this part's, or belongs to it, as a database belongs to its server or its Compose
+// stack. A server, database or stack that this part leaves empty matches any, but a part without a server matches no container.
 func (p Part) Includes(other Part) bool {
 	matches := func(own, theirs string) bool { return own == "" || own == theirs }
 	if p.Kind == Compose {
@@ -136,7 +139,8 @@ func (p Part) Includes(other Part) bool {
 	return matchesServer && matches(p.Database, other.Database) && slices.Equal(p.Paths, other.Paths)
 }
 
-// Name returns the part's name for people. The backups of a series have the same name, so its form must never change.
+// Name returns the name of the backed-up data for people, such as "shop (PostgreSQL 15/main)", "stack blog" or "/srv + /home".
+// All backups of the same data are matched by this name, so its form must never change.
 func (p Part) Name() string {
 	server := strings.TrimSpace(p.Kind.Title() + " " + p.Server)
 	if p.Container() != "" {
@@ -192,8 +196,9 @@ func Quoted(name string) string {
 	return strings.ReplaceAll(strconv.Quote(name), "`", `\x60`)
 }
 
-// Present returns the parts that a host's sources are believed to have now, without inspecting the host. last contains the parts of
-// its last backup. Those that a source still covers count, and so does what the config gained since then, as Named returns it.
+// Present returns the databases and sets of files that a host is believed to back up now, without inspecting the host. last contains those
+// of its last backup. They count if an entry of backup.sources still covers them. So does what the config names, and that backup didn't
+// have.
 func Present(sources []Source, last []Part) (parts []Part) {
 	for _, part := range last {
 		isCovered := slices.ContainsFunc(sources, func(s Source) bool { return s.Covers(part) })

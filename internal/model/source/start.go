@@ -21,7 +21,8 @@ type Start struct {
 	Running map[string]int `json:"running,omitempty"`
 }
 
-// WithProfiles returns the start with the Compose profiles that its running services need. services contains the services of each profile.
+// WithProfiles returns the record of how a stack was started, with the Compose profiles that are needed to start its running services
+// again. services contains the services of each profile.
 func (s Start) WithProfiles(services map[string][]string) Start {
 	profiles := slices.Sorted(maps.Keys(services))
 	isCovered := map[string]bool{}
