@@ -84,11 +84,12 @@ type Decision struct {
 	Role   string // Role is set for LastOfARole and TooFew.
 }
 
-// Next says which node may have its turn now. These are the rules:
+// Next says which node may have its turn now. A turn takes one node out of service for work, such as a patch, and puts it back.
+// The budget is how many nodes may be out of service at once. These are the rules:
 //
 //   - Nodes that are at work, drained, unhealthy or unreachable all use the budget, unless they are skipped.
 //   - Nodes that an earlier run left out of service come first. The first turn with work goes alone.
-//   - Hosts that get unproven versions must pass before any other turn with work begins.
+//   - Hosts that try an unproven version again, which is probably innocent of a failure, must pass before other turns with work begin.
 //   - Two turns at once share no version with which no host has passed yet.
 //   - A node that is unhealthy after its turn stops the roll.
 //   - Of the hosts that share a role, at most half are out at once. One turn is allowed in any case, but not that of the last working host.
@@ -105,6 +106,7 @@ func (f Fleet) Next() Decision {
 	f.Hosts = slices.Clone(f.Hosts)
 	firstPostponed := -1
 	for i, host := range slices.Backward(f.Hosts) {
+		// A host with Returns has no work, and is only put back in service, so it needn't wait.
 		mustWait := host.Stage == Waiting && !host.First && !host.Returns
 		if mustWait {
 			f.Hosts[i].Stage = NoTurn
@@ -119,7 +121,8 @@ func (f Fleet) Next() Decision {
 	return decision
 }
 
-// next applies the rules of Next, except for the rule that hosts with unproven versions must pass first.
+// next chooses the node that a roll may take out of service and work on now, or says why the roll has to wait or stop.
+// It applies the rules of Next, except for the rule that hosts with unproven versions must pass first.
 func (f Fleet) next() Decision {
 	counts := f.count()
 	if len(counts.waiting) == 0 {
@@ -129,23 +132,28 @@ func (f Fleet) next() Decision {
 	first := counts.waiting[0]
 	host := f.Hosts[first]
 	busy := Decision{Reason: Busy, Host: first}
-	// The first turn with work goes alone, and so does the turn of a node that runs steps for others.
+	// The first turn with work goes alone, until it has proven the work. So does the turn of a node that runs steps for others.
 	runningTurnGoesAlone := counts.atWork > 0 && (!counts.proven || counts.exclusive)
 	canBeBroughtBack := host.Drained && !host.isUnfit()
 	needsOthersToEnd := host.Alone && counts.atWork > 0
 	switch {
 	case counts.atWork >= f.Budget, runningTurnGoesAlone:
 		return busy
+		// The turn has no work, and only puts the host back in service.
 	case host.Returns:
 		return Decision{Reason: MayGo, Host: first}
+		// A node passed its turn, and then became unhealthy.
 	case counts.relapsed >= 0:
 		return Decision{Reason: Relapsed, Host: first, Cause: counts.relapsed}
+		// The roll must not go on without the host, but the host is too unhealthy for a turn.
 	case host.Needed && host.isUnfit():
 		return Decision{Reason: BudgetUsedUp, Host: first, Cause: first}
+		// Another host is still testing a new version that this host would get too.
 	case canBeBroughtBack && counts.isTrying(host):
 		return busy
 	case canBeBroughtBack && !needsOthersToEnd:
 		return Decision{Reason: MayGo, Host: first}
+		// A node that an earlier run left drained is being put back in service.
 	case counts.bringsBack:
 		return busy
 	}
@@ -153,8 +161,8 @@ func (f Fleet) next() Decision {
 	return f.nextByHealth(counts)
 }
 
-// nextByHealth chooses among the waiting nodes, of which there must be at least one. It prefers a healthy node to an unhealthy
-// node. If no node may go, the decision says why.
+// nextByHealth chooses the waiting node that a roll works on next. At least one node must be waiting. It prefers a healthy node to an
+// unhealthy node. If no node may go, the decision says why.
 func (f Fleet) nextByHealth(counts tally) Decision {
 	healthy, anyHealthy := f.nextHealthy(counts)
 	if healthy.Reason == MayGo {
@@ -172,8 +180,10 @@ func (f Fleet) nextByHealth(counts tally) Decision {
 	switch {
 	case counts.atWork > 0:
 		return Decision{Reason: Busy, Host: first}
+		// The decision says what blocks the healthy nodes.
 	case anyHealthy:
 		return healthy
+		// Only unhealthy nodes are waiting, and the limit on nodes out of service lets the roll go on without the first.
 	case counts.used < f.Budget:
 		return Decision{Reason: PassOver, Host: first}
 	}
@@ -199,8 +209,8 @@ func (f Fleet) WouldGo() (nodes []string) {
 	return nodes
 }
 
-// MatesOf returns the hosts that have to keep the roles of some nodes working while those nodes are out of service. For a role with
-// many working hosts, it returns only one of them, which is enough to check.
+// MatesOf returns the working hosts that share a role with some nodes, such as web2 for web1. They have to keep the role working while
+// those nodes are out of service. For a role with many working hosts, it returns only one of them, which is enough to check.
 func (f Fleet) MatesOf(nodes []string) (mates []string) {
 	leaving := setOf(nodes)
 	var roles []string
@@ -228,8 +238,8 @@ func (f Fleet) MatesOf(nodes []string) (mates []string) {
 	return mates
 }
 
-// nextHealthy returns the decision about the waiting nodes that are in service: MayGo for the first node that may have its turn, or
-// else a reason why they must wait. found is false if there is no such node to decide about.
+// nextHealthy chooses the waiting, healthy node that a roll takes out of service next. It returns MayGo for the first node that may go,
+// or else a reason to wait, such as too few working hosts in a role. found is false if there is no such node to decide about.
 func (f Fleet) nextHealthy(counts tally) (decision Decision, found bool) {
 	othersWait := slices.ContainsFunc(counts.waiting, func(i int) bool { return !f.Hosts[i].Alone && !f.Hosts[i].isUnfit() })
 	for _, i := range counts.waiting {
@@ -240,6 +250,7 @@ func (f Fleet) nextHealthy(counts tally) (decision Decision, found bool) {
 			continue
 		}
 
+		// Another host is still testing a new version that this host would get too.
 		if counts.isTrying(host) {
 			decision = Decision{Reason: Busy, Host: i}
 			found = true
@@ -252,12 +263,14 @@ func (f Fleet) nextHealthy(counts tally) (decision Decision, found bool) {
 
 		cannotLoseHost := func(role string) bool { return !counts.roles[role].canLoseOne(host, f.Assumed[role]) }
 		blockingRole := slices.IndexFunc(host.Roles, cannotLoseHost)
+		// A host that another cluster keeps drained (Elsewhere) serves no role, so no role can block it.
 		if blockingRole < 0 || host.Elsewhere {
 			return Decision{Reason: MayGo, Host: i}, true
 		}
 
 		if !found {
 			decision = Decision{Reason: LastOfARole, Host: i, Role: host.Roles[blockingRole]}
+			// A host that --node names (Named) may go as the last of its role, so that can't be the reason for it.
 			if !counts.roles[decision.Role].hasOneLeft() || host.Named {
 				decision.Reason = TooFew
 			}
@@ -268,8 +281,9 @@ func (f Fleet) nextHealthy(counts tally) (decision Decision, found bool) {
 	return decision, found
 }
 
-// nextUnhealthy returns the index of the first waiting node if that node is out of service and may have a turn, or else -1.
-// Two kinds of nodes don't count as the first: an unfit node while the budget isn't used up, and a healthy node that goes last.
+// nextUnhealthy finds a node that the roll may work on although the node is drained or unhealthy. Only the first waiting node can be
+// chosen, and the result is its index or -1. Two kinds of nodes don't count as the first. One is a node that is too unhealthy for any
+// work, while the budget lets it stay out of service. The other is a healthy node that goes last, such as a load balancer.
 func (f Fleet) nextUnhealthy(counts tally) int {
 	for _, i := range counts.waiting {
 		host := f.Hosts[i]
@@ -279,6 +293,7 @@ func (f Fleet) nextUnhealthy(counts tally) int {
 			continue
 		}
 
+		// The node waits while another host is testing a new version that it would get too.
 		mayGo := host.isOut() && !host.isUnfit() && !counts.isTrying(host)
 		if mayGo {
 			return i
@@ -327,10 +342,11 @@ func (r roleTally) canLoseOne(h Host, assumed int) bool {
 	if r.atWork > 0 || r.out > assumed {
 		return false
 	}
+	// The last working host of a role may leave only if --node names it.
 	return h.Named || !r.hasOneLeft()
 }
 
-// count sums up the present state of all hosts.
+// count sums up the state of a roll for Next: which hosts wait, which are being worked on, and how many are out of service, also by role.
 func (f Fleet) count() tally {
 	counts := tally{firstOut: -1, relapsed: -1, roles: map[string]*roleTally{}, trying: map[string]bool{}, proven: f.Rescues}
 	for i, host := range f.Hosts {
@@ -345,6 +361,7 @@ func (f Fleet) count() tally {
 			counts.exclusive = counts.exclusive || host.Alone
 			counts.bringsBack = counts.bringsBack || host.Drained
 		case Finished:
+			// A host that was only put back in service (Returns) doesn't prove that the work is safe.
 			counts.proven = counts.proven || !host.Returns
 			if host.Unhealthy && counts.relapsed < 0 {
 				counts.relapsed = i
@@ -352,6 +369,7 @@ func (f Fleet) count() tally {
 		case NoTurn:
 		}
 
+		// A host that is out of service counts against roll.max_unavailable, unless it is skipped.
 		if host.isOut() && !host.Skipped {
 			counts.used++
 			if host.Stage != AtWork && counts.firstOut < 0 {
@@ -365,8 +383,9 @@ func (f Fleet) count() tally {
 	return counts
 }
 
-// addToRoles counts a host in the tally of each of its roles.
+// addToRoles counts a host for each of its roles, such as web: among all hosts, among those out of service, and among those at work.
 func (t *tally) addToRoles(h Host) {
+	// A host that joined the config after the request counts only while it works.
 	if h.New && h.isOut() {
 		return
 	}
@@ -379,6 +398,7 @@ func (t *tally) addToRoles(h Host) {
 		}
 
 		role.hosts++
+		// Elsewhere means that another cluster keeps the host drained.
 		if h.isOut() || h.Elsewhere {
 			role.out++
 		}

@@ -11,9 +11,10 @@ import (
 
 // This file makes the hosts and the budget of a run's first plan an upper bound for its later plans.
 
-// Bind limits the cluster c to the hosts and the budget that its run was planned for, and sets c.HostChanges. before is the cluster
-// for which c.Planned was made, and replaced contains the hosts whose address or host key changed since then.
-// Bind refuses if no host with a turn is left.
+// Bind keeps a later change of the config from widening a requested roll. It limits the cluster c to the hosts that the run was planned
+// for, and to the planned number of hosts that may be out of service at once. It records the differences in c.HostChanges.
+// before is the cluster for which the previous plan, c.Planned, was made. replaced contains the hosts whose address or host key changed
+// since then. Bind refuses if none of the hosts that the plan works on is left.
 func Bind(c *model.Cluster, before model.Cluster, replaced []string) error {
 	earlier, present := before.HostChanges, c.NodeNames()
 	approved := without(before.NodeNames(), earlier.Added)
@@ -39,6 +40,7 @@ func RequirePlannedHosts(c model.Cluster) error {
 	return nil
 }
 
+// hostsWithTurns returns the hosts that a plan's roll works on, in their order.
 func hostsWithTurns(p model.Plan) (hosts []string) {
 	for _, steps := range turnsOf(p) {
 		hosts = append(hosts, steps[0].Turn.Node)

@@ -33,6 +33,7 @@ type Choice struct {
 // It also skips the muted hosts that don't answer, unless no other host would be left.
 func Choose(r model.Request, c model.Cluster) (Choice, error) {
 	choice := Choice{Nodes: c.NodeNames(), command: withoutHosts(r), changes: c.HostChanges}
+	// On an ALS cluster, --node names a single node, and nothing is skipped.
 	if !c.IsHosts() {
 		if !r.Has(model.FlagNode) {
 			return choice, nil
@@ -68,8 +69,9 @@ func Choose(r model.Request, c model.Cluster) (Choice, error) {
 	return choice, nil
 }
 
-// ChooseForWork is Choose for a request that changes its nodes. It also refuses more hosts than a roll can take. And it refuses if
-// the list of nodes is unknown, because the core alone would then be taken for the whole cluster.
+// ChooseForWork returns the nodes that --node and --skip choose, for a request that changes them, such as `os patch`. It refuses more
+// hosts than a roll can take. It also refuses if the node list of an ALS cluster is unknown, because its core node alone would then be
+// taken for the whole cluster.
 func ChooseForWork(r model.Request, c model.Cluster) (Choice, error) {
 	if !c.HasNodeList() {
 		return Choice{}, model.Unanswered(*model.Refuse(model.Advise("Type %s to see why.", c.Command("nodes")),
@@ -162,7 +164,7 @@ func noteLeftOut(p *model.Plan, c model.Cluster) {
 // findingLeftOut is the key of the warning that names the hosts which a plan leaves out.
 const findingLeftOut = turn.KeyLeftOut
 
-// leftOutText names some hosts that a roll leaves out, each with its reason.
+// leftOutText names some hosts that a roll leaves out, each with its reason, as in "Left out: web2 (unreachable), db1 (--skip)".
 func leftOutText(r turn.Roll, hosts []string) string {
 	skipped := only(hosts, r.Skipped)
 	dead := only(hosts, r.SkippedAs(turn.Down))
@@ -242,14 +244,14 @@ func withAbsences(r turn.Roll, rs model.Results) turn.Roll {
 	return r
 }
 
-// OfferSkip offers the same request with --skip for some hosts that can't have a turn. The advice is empty if skipping wouldn't
-// help, or if the command would be too long.
+// OfferSkip offers the same request with --skip for some hosts that block it, as in "To go on without web2, type …".
+// The advice is empty if skipping wouldn't help, or if the command would be too long.
 func OfferSkip(r model.Request, c model.Cluster, hosts []string) model.Advice {
 	choice, err := Choose(r, c)
 	if err != nil || !c.IsHosts() {
 		return model.Advice{}
 	}
-	if len(only(delegates(c), hosts)) > 0 { // The other turns need the steps that a delegate runs for them.
+	if len(only(delegates(c), hosts)) > 0 { // A host that runs steps for the others, such as a load balancer, can't be skipped.
 		return model.Advice{}
 	}
 

@@ -12,15 +12,17 @@ import (
 
 // This file lets a run for later skip hosts by itself, as --skip would: dead hosts, and the last working hosts of their roles.
 
-// skipDead returns the choice without the hosts that don't answer, and without the last working hosts of their roles. It applies to
-// runs for later, and to muted hosts. A skipped host doesn't use the budget, so a dead host that isn't muted is skipped only in a
-// plan that approvers have yet to see. The host stays skipped in the later plans of its run, even if it is back.
+// skipDead returns the choice without the hosts that don't answer. If a dead host leaves only one working host in a role, it skips that
+// host too. It applies to runs that are planned ahead of their start, and to dead hosts that a person has muted.
+//
+// A skipped host doesn't count against roll.max_unavailable. So a dead host that isn't muted is skipped only in a plan that approvers
+// have yet to see. The host stays skipped when the run is planned again, even if it is back.
 func (choice Choice) skipDead(c model.Cluster, rs model.Results) Choice {
 	dead := without(only(c.NodeNames(), rs.Unreached()), c.HostChanges.Added)
 	hasMuted := len(c.HostChanges.Muted) > 0
 	var reduced Choice
 	switch {
-	case IsBound(c) && c.Later: // Skip what the earlier plan of the run skipped.
+	case IsBound(c) && c.Later: // The run was planned ahead, and is now planned again. Skip what its earlier plan skipped.
 		for _, why := range []turn.Absence{turn.Down, turn.LastOfRole} {
 			choice = choice.skip(c, c.Planned.Roll.SkippedAs(why), why)
 		}
@@ -73,8 +75,8 @@ func (choice Choice) leaveOut(c model.Cluster, reasons map[string]turn.Absence) 
 	return choice
 }
 
-// lastOfRoles returns each host that is the only working host in a role of a dead host. It returns no host at which an earlier run
-// stopped, because a turn may be the repair of such a host.
+// lastOfRoles returns each host that is the only working host in a role of a dead host, such as db2 while db1 is dead.
+// It returns no host at which an earlier run stopped, because the roll's work may be the repair of such a host.
 func lastOfRoles(c model.Cluster, rs model.Results, dead []string) (last []string) {
 	out := slices.Concat(dead, FailedHosts(c, rs), Drained(c))
 	for _, role := range rolesOf(c) {
@@ -110,8 +112,9 @@ func WarnOfDeadFirst(p *model.Plan) {
 	}
 }
 
-// OfferSkipOfDead is OfferSkip for hosts that don't answer. It also skips the last working hosts of their roles. Such a host keeps
-// its turn if --node names it, unless --node names a dead host too: the author of the request then expected the dead host to work.
+// OfferSkipOfDead offers the same request with --skip for some hosts that don't answer. It also skips the last working hosts of their
+// roles, such as db2 while db1 is dead. Such a host isn't skipped if --node names it, unless --node names a dead host too.
+// The author of the request then expected the dead host to work.
 func OfferSkipOfDead(r model.Request, c model.Cluster, rs model.Results, dead []string) model.Advice {
 	choice, _ := Choose(r, c) // OfferSkip offers nothing for a wrong choice.
 	last := only(choice.Nodes, lastOfRoles(c, rs, dead))

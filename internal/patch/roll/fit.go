@@ -29,15 +29,17 @@ func isFailedHost(c model.Cluster, node string) bool {
 	return slices.Contains(c.History.Rolls.FailedHosts, node)
 }
 
-// mayReturn reports whether a run may give a turn to a node that is drained or unhealthy. The turn would put the node back in service
+// mayReturn reports whether a run may work on a node that is drained or unhealthy. The run would then put the node back in service,
 // while somebody may be repairing it. So a person must have seen a warning about the node in the request, unless the same command
 // drained the node while it was healthy.
 func mayReturn(c model.Cluster, node string) bool {
+	// If another version of alsbot planned the request (Renewed), approvers are asked again. An undo exists to bring failed hosts back.
 	if c.Renewed || isFailedHost(c, node) {
 		return true
 	}
 
 	item, drained := drainedItem(c, node)
+	// The node is only unhealthy. Without undrain steps, the run can't put it into service by mistake.
 	if !drained {
 		return !undrains(c, node) || c.IsSeen(findingUnhealthyBefore, node)
 	}
@@ -49,8 +51,8 @@ func mayReturn(c model.Cluster, node string) bool {
 	return !undrains(c, node) && !c.Scheduled
 }
 
-// isOwnFailedHost reports whether an earlier run of the same command stopped at a node, so that this run must not go on without the
-// node. A retry never may. A new request may if a person sees the warning about the node, or has acknowledged the earlier run.
+// isOwnFailedHost reports whether this run must not leave a node out, because an earlier run of the same command stopped at that node.
+// A retry may never leave it out. A new request may if a person sees the warning about the node, or has acknowledged the earlier run.
 func isOwnFailedHost(c model.Cluster, node string) bool {
 	run := stoppedAt(c, node)
 
@@ -63,9 +65,11 @@ func isOwnFailedHost(c model.Cluster, node string) bool {
 		}
 	}
 
+	// No such run stopped at the node.
 	if run == "" {
 		return false
 	}
+	// This run is a retry that continues the stopped run.
 	if slices.Contains(c.History.Rolls.Continued, run) {
 		return true
 	}
@@ -74,12 +78,13 @@ func isOwnFailedHost(c model.Cluster, node string) bool {
 	return !isAcknowledged && !c.IsSeen(findingLeftOut, node)
 }
 
-// Fit returns the choice without the plain hosts that can't have a turn, if the budget covers all of them and one turn more.
-// Otherwise those hosts stay in the choice, and stop the plan. rs contains the results of Checks, and withoutApt the hosts on which
-// apt fails.
+// Fit returns the choice without the hosts that a roll can't work on: they are unreachable or unhealthy, or their backup or apt failed.
+// It leaves them out only if roll.max_unavailable allows all of them and one more host to be out of service. Otherwise they stay in
+// the choice, and stop the plan. rs contains the results of the health checks, and withoutApt the hosts on which apt fails.
 //
-// A host that an earlier plan of the run left out stays out, because approvers haven't seen any work for it.
+// If the run is planned again, a host that its earlier plan left out stays out, because approvers haven't seen any work for that host.
 func (choice Choice) Fit(c model.Cluster, rs model.Results, withoutApt ...string) Choice {
+	// No node of an ALS cluster is left out.
 	if !c.IsHosts() {
 		return choice
 	}
@@ -109,7 +114,9 @@ func (choice Choice) Fit(c model.Cluster, rs model.Results, withoutApt ...string
 		clear(unfit)
 	}
 
+	// The roll must not go on without a host at which the same command stopped before.
 	maps.DeleteFunc(unfit, func(host string, _ turn.Absence) bool { return isOwnFailedHost(c, host) })
+	// The run has an earlier plan.
 	if IsBound(c) {
 		for _, host := range c.Planned.Roll.LeftOut {
 			unfit[host] = c.Planned.Roll.Absences[host]
@@ -127,8 +134,8 @@ func IsBound(c model.Cluster) bool {
 	return c.Planned != nil && c.Planned.Roll != nil && len(c.Planned.Steps) > 0
 }
 
-// noteFitness records in p.Roll.Ailing the nodes that may have their turns although they are out of service, and in p.Roll.Needed
-// the nodes that the roll can't do without. checked contains the health of each node.
+// noteFitness records two lists in the plan for the running roll. Ailing contains the nodes that may be worked on although they are
+// drained or unhealthy. Needed contains the nodes that the roll must not leave out. checked contains the health of each node.
 func noteFitness(p *model.Plan, c model.Cluster, turns []Turn, checked map[string]Health) {
 	for _, t := range turns {
 		_, drained := drainedItem(c, t.Node)
@@ -136,13 +143,15 @@ func noteFitness(p *model.Plan, c model.Cluster, turns []Turn, checked map[strin
 		if isOut && mayReturn(c, t.Node) {
 			p.Roll.Ailing = append(p.Roll.Ailing, t.Node)
 		}
+		// A node is needed if the same command stopped there before, or if it has to try a version again before the other hosts get it.
 		if stoppedAt(c, t.Node) != "" || slices.Contains(p.Roll.First, t.Node) {
 			p.Roll.Needed = append(p.Roll.Needed, t.Node)
 		}
 	}
 }
 
-// MayLeaveOut reports whether a roll that has yet to begin its turns can do without some hosts.
+// MayLeaveOut reports whether a roll that hasn't begun its work on any host can go on without some hosts. roll.max_unavailable must
+// still allow one more host to be out of service, another host must be left to work on, and the plan must need none of these hosts.
 func MayLeaveOut(c model.Cluster, p model.Plan, hosts []string) bool {
 	out := len(hosts) + len(without(p.Roll.LeftOut, p.Roll.Skipped))
 	budgetAllowsTurn := out < p.Roll.AtOnce()

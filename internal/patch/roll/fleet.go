@@ -11,7 +11,8 @@ import (
 
 // This file makes the Fleet of a plan, and simulates the roll on it before anybody is asked for approval.
 
-// FleetOf returns the state of a guarded roll before its first turn. All nodes count as healthy until RecordHealth says otherwise.
+// FleetOf builds, from a plan, the state from which Fleet.Next chooses the next node to work on. The nodes with work are waiting, in
+// the order of the plan, and the other nodes follow. All nodes count as healthy until RecordHealth says otherwise.
 func FleetOf(c model.Cluster, p model.Plan) Fleet {
 	roles := map[string][]string{}
 	if c.IsHosts() { // On ALS, all other nodes have to be healthy, so roles decide nothing.
@@ -22,8 +23,9 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 
 	named := setOf(p.Roll.Named)
 	skipped := setOf(slices.Concat(p.Roll.Skipped, p.Roll.HostChanges.All()))
+	// A host that still lacks a service after an earlier run is out of service, like a drained host.
 	drained := setOf(slices.Concat(p.Roll.Drained, p.Roll.Lacking))
-	trials := trialsOf(p)
+	trials := untriedVersionsByNode(p)
 	listed := map[string]bool{}
 	fleet := Fleet{Budget: p.Roll.AtOnce(), Assumed: p.Roll.Assumed, Rescues: p.Roll.Rescues}
 	// add completes a host from the plan and adds it to the fleet, unless the fleet already lists it.
@@ -62,9 +64,11 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 	return fleet
 }
 
-// trialsOf returns, by node, what its turn puts to the test: each new version, and a boot with each version if the turn may reboot.
-// A turn without packages activates code that was installed earlier, so all those turns share one trial.
-func trialsOf(p model.Plan) map[string][]string {
+// untriedVersionsByNode returns what a roll puts to the test on each node, so that two nodes don't risk the same untested change at once.
+// The entries are "NAME=VERSION" for each new version, and also "boot with NAME=VERSION" if the node may reboot.
+// A node that gets no packages activates code that was installed earlier, so all such nodes share the entry "earlier updates".
+func untriedVersionsByNode(p model.Plan) map[string][]string {
+	// Nothing is tested if the plan has no updates, or if it only brings broken hosts back.
 	if p.Updates == nil || p.Roll.Rescues {
 		return nil
 	}
@@ -114,8 +118,8 @@ func (f Fleet) RecordHealth(checked map[string]Health) {
 	}
 }
 
-// Finish records that the turn of f.Hosts[host] is complete, so that the node is healthy and in service. What the node passed with
-// no longer counts as untried for any host.
+// Finish records that the roll's work on f.Hosts[host] is complete, so that the node is healthy and in service. The new versions that
+// the node got are now known to work, so it removes them from the Untried list of every host.
 func (f Fleet) Finish(host int) {
 	h := &f.Hosts[host]
 	if tried := setOf(h.Untried); len(tried) > 0 {
@@ -131,7 +135,8 @@ func (f Fleet) Finish(host int) {
 	h.Silent = false
 }
 
-// Blocker says, as a clause, why a decision stops the roll. checked contains the last known health of the nodes.
+// Blocker says, as a clause, why a decision of Next stops the roll, as in "web2 is still drained".
+// checked contains the last known health of the nodes.
 func (f Fleet) Blocker(d Decision, checked map[string]Health) string {
 	if d.Reason == LastOfARole {
 		return fmt.Sprintf("%s is the last working host with the role %s", f.Hosts[d.Host].Name, d.Role)
@@ -166,7 +171,7 @@ func simulate(p *model.Plan, c model.Cluster, checked map[string]Health) {
 			continue
 		}
 
-		// A turn can't repair a node if it has no work, or if the same work already failed there.
+		// The roll can't repair a node that it only puts back in service (Returns), or on which the same work already failed.
 		failedThere := stoppedAt(c, host.Name) != "" && !mayRepair(*p, host.Name)
 		staysUnhealthy := host.Returns || host.isUnfit() || failedThere
 		if staysUnhealthy {
@@ -179,6 +184,7 @@ func simulate(p *model.Plan, c model.Cluster, checked map[string]Health) {
 	warnings, outByRole := roleWarnings(fleet)
 	warnings = append(warnings, unhealthyWarnings(c, fleet)...)
 	p.Roll.Assumed = outByRole
+	// The run has an earlier plan, which this version of alsbot made.
 	if IsBound(c) && !c.Renewed { // Keep the numbers that approvers were warned of.
 		p.Roll.Assumed = c.Planned.Roll.Assumed
 	}
@@ -218,8 +224,8 @@ func unhealthyFinding(c model.Cluster, node, text string, fix model.Advice) mode
 	return model.Finding{Level: model.Stop, Key: FindingUnhealthy, Subjects: []string{node}, Text: text, Fix: fix}
 }
 
-// roleWarnings returns a warning for each role in which a turn would leave fewer than half of the hosts in service. outByRole says
-// how many hosts of each such role are already out of service.
+// roleWarnings warns of each role, such as web, that would have fewer than half of its hosts in service while the roll works on one.
+// outByRole says how many hosts of each such role are already out of service.
 func roleWarnings(f Fleet) (warnings []model.Finding, outByRole map[string]int) {
 	f.Hosts = slices.Clone(f.Hosts)
 	for i := range f.Hosts {
@@ -231,6 +237,7 @@ func roleWarnings(f Fleet) (warnings []model.Finding, outByRole map[string]int) 
 	roles := f.count().roles
 	outByRole = map[string]int{}
 	for _, host := range f.Hosts {
+		// Only a host that is in service, and that the roll has yet to work on, takes anything away from its roles.
 		if host.Stage != Waiting || host.isOut() || host.Elsewhere {
 			continue
 		}

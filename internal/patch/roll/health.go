@@ -32,7 +32,8 @@ func Checks(c model.Cluster) []model.Step {
 // checkPrefix begins the keys of the config's health checks.
 const checkPrefix = "roll-check"
 
-// healthProbes returns those of Checks that a roll repeats before and after its turns.
+// healthProbes returns the read-only commands with which a roll checks the nodes before and after its work on each of them.
+// They read each node's boot ID, which shows that it answers, and run the config's roll.healthy. On ALS they also read the roles.
 func healthProbes(c model.Cluster) (probes []model.Step) {
 	if !c.IsHosts() {
 		probes = append(probes, probe.Roles(c))
@@ -49,6 +50,7 @@ func healthProbes(c model.Cluster) (probes []model.Step) {
 		}
 	}
 
+	// A host that runs steps for the others, such as a load balancer, has to answer too.
 	for _, host := range delegates(c) {
 		probes = append(probes, BootProbe(host))
 	}
@@ -113,8 +115,8 @@ func (list Checklist) Of(node string) []model.Step {
 	return slices.Concat(list.roles, list.ofNode[list.cluster.StepNode(node)])
 }
 
-// Probes returns the probes that show whether some nodes are healthy. A health check that runs on a node also proves that the node
-// answers, so such a node gets its contact probe only later, from FollowUps.
+// Probes returns the read-only commands that show whether some nodes are healthy. A health check that runs on a node also proves that
+// the node answers. So such a node gets no separate test of contact here. FollowUps adds that test if the check doesn't run to its end.
 func (list Checklist) Probes(nodes ...string) (probes []model.Step) {
 	if len(nodes) == 0 {
 		return nil
@@ -130,10 +132,11 @@ func (list Checklist) Probes(nodes ...string) (probes []model.Step) {
 	return slices.Concat(list.roles, probes)
 }
 
-// FollowUps returns a contact probe for each node on which a health check didn't run to its end, given the results of Probes.
-// These probes distinguish a node that doesn't answer from a check that failed.
+// FollowUps returns a test of contact for each node on which a health check didn't run to its end, given the results of Probes.
+// These tests distinguish a node that doesn't answer from a check that failed.
 func (list Checklist) FollowUps(rs model.Results) (probes []model.Step) {
 	for _, result := range rs {
+		// The command ended by itself, so the node answers.
 		if result.Trouble == "" {
 			continue
 		}
@@ -164,6 +167,7 @@ func (list Checklist) Read(rs model.Results, nodes ...string) map[string]Health 
 	checked := make(map[string]Health, len(nodes))
 	for _, node := range nodes {
 		health := failedCheck(list.ofNode[c.StepNode(node)], resultsAbout[c.StepNode(node)])
+		// An ALS node that passed its checks must also run all its roles.
 		if health.Why == "" && !c.IsHosts() {
 			health.Why = rolesDown(c, node, rs)
 		}
@@ -217,7 +221,8 @@ func rolesDown(c model.Cluster, node string, rs model.Results) string {
 	return prose.List(down)
 }
 
-// FailedHosts returns the plain hosts that failed one of Checks. rs may lack those results, or contain them for some hosts only.
+// FailedHosts returns the plain hosts that don't answer or that failed a health check, according to the results of Checks.
+// rs may lack those results, or contain them for some hosts only. A host counts as checked if rs has a probe of its boot ID.
 func FailedHosts(c model.Cluster, rs model.Results) []string {
 	var checked []string
 	for _, r := range rs {
@@ -230,7 +235,7 @@ func FailedHosts(c model.Cluster, rs model.Results) []string {
 		return nil
 	}
 
-	// A delegate is asked only whether it answers, unless all hosts are checked.
+	// A host that runs steps for the others, such as a load balancer, is asked only whether it answers, unless all hosts are checked.
 	if hosts := only(c.NodeNames(), checked); len(hosts) == len(c.Nodes) {
 		checked = hosts
 	} else {

@@ -11,8 +11,8 @@ import (
 
 // This file reads from the records of the machines what earlier rolls left undone, and plans what follows from that.
 
-// leftItems returns the open items that ended runs left on a node, except for those about ALS roles. A run that is still at work will
-// probably close its own items, and a request that waits behind that run is planned again.
+// leftItems returns what ended runs left open on a node, such as a drain or a pending reboot, except for the items about ALS roles.
+// A run that is still at work will probably close its own items, and a request that waits behind that run is planned again.
 func leftItems(c model.Cluster, node string) []machine.Item {
 	items := slices.Clone(c.History.Machines[c.StepNode(node)].Items)
 	return slices.DeleteFunc(items, func(item machine.Item) bool {
@@ -20,8 +20,8 @@ func leftItems(c model.Cluster, node string) []machine.Item {
 	})
 }
 
-// drainedItem returns the open item which says that a node was left drained. If there are several, it prefers an item that the
-// undrain steps of this cluster can close.
+// drainedItem returns the stored note which says that a run left a node drained. If there are several, it prefers a drain that this
+// cluster's undrain steps can end to a foreign drain, which another cluster made with other steps.
 func drainedItem(c model.Cluster, node string) (item machine.Item, drained bool) {
 	for _, candidate := range leftItems(c, node) {
 		if candidate.Kind != machine.Drained {
@@ -74,7 +74,8 @@ func Drained(c model.Cluster) (nodes []string) {
 	return nodes
 }
 
-// PendingWork returns the open items for what earlier runs of the requested command planned for a node, and didn't finish.
+// PendingWork returns what earlier runs of the requested command promised for a node and didn't finish, such as an undrain or a reboot.
+// It leaves out a drain by another cluster, which this cluster can't end.
 func PendingWork(c model.Cluster, node string) machine.Record {
 	var pending machine.Record
 	for _, item := range leftItems(c, node) {
@@ -86,7 +87,8 @@ func PendingWork(c model.Cluster, node string) machine.Record {
 	return pending
 }
 
-// stoppedAt returns the ID of an earlier run of the requested command that stopped in a node's turn, or "".
+// stoppedAt returns the ID of an earlier run of the requested command that stopped in the middle of its work on a node.
+// It returns "" if there is none.
 func stoppedAt(c model.Cluster, node string) (run string) {
 	for _, item := range PendingWork(c, node).Items {
 		if item.Kind == machine.Drained || item.Kind == machine.Unfinished {
@@ -94,17 +96,19 @@ func stoppedAt(c model.Cluster, node string) (run string) {
 		}
 	}
 
-	// A turn that only reads and has no drain steps leaves no item.
+	// Work that only reads and has no drain steps leaves no open item on the node, so ask the progress of the run that is retried.
 	if progressOf(c.History.Rolls.Nodes, node).State == turn.Begun {
 		return c.History.Rolls.Run
 	}
 	return ""
 }
 
-// withLeftNodes returns the turns, adjusted for the nodes that earlier runs left: nodes that are drained, that aren't back at their
-// baseline, or at which the same command stopped. Each such node gets a turn, unless the request must do without it.
-// The turns without steps come first. Then come the turns of the drained nodes and of those that lack their baseline, so that no node
-// leaves service before these are back. It also adds warnings about drained nodes to the plan.
+// withLeftNodes makes a roll first bring back the nodes that earlier runs left out of service. Such a node is drained, or must get back
+// its baseline (the services, ports and mounts that it had before), or the same command stopped there.
+//
+// turns contains the work for each node. Each such node gets a turn, unless the request must do without it. The turns without steps,
+// which only put a node back in service, come first. Then come the turns of the drained nodes and of those that lack their baseline, so
+// that no node leaves service before these are back. It also adds warnings about drained nodes to the plan.
 func withLeftNodes(p *model.Plan, c model.Cluster, w Work, turns []Turn) []Turn {
 	var withoutWork, withWork []Turn
 	for _, node := range Order(c) {
@@ -124,10 +128,12 @@ func withLeftNodes(p *model.Plan, c model.Cluster, w Work, turns []Turn) []Turn 
 
 		i := slices.IndexFunc(turns, func(t Turn) bool { return t.Node == node })
 		hasTurn := i >= 0
+		// The operation wants no turns besides its own.
 		if !hasTurn && w.OnlyTurns {
 			continue
 		}
 
+		// Somebody may be repairing the node, so it stays drained.
 		if drained && !mayReturn(c, node) {
 			planHasWork := len(turns)+len(withWork) > 0
 			keepDrained(p, c, node, item, planHasWork)
@@ -187,6 +193,7 @@ func keepDrained(p *model.Plan, c model.Cluster, node string, item machine.Item,
 func stillDrained(c model.Cluster, node string, item machine.Item) string {
 	text := model.NodeName(node) + " is still drained"
 	switch {
+	// No run is recorded for the drain.
 	case item.Run == "":
 		return text
 	case c.History.HidesCommandOf(item.Run):

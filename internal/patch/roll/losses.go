@@ -23,8 +23,8 @@ type failedHost struct {
 	lost []baseline.Loss
 }
 
-// LostClause says what a host lacks. It describes the first loss, and only names the others. where is "on web1", or "there".
-// The clause may begin with a name that must keep its spelling.
+// LostClause says which services, ports, mounts or sites no longer work on a host. It describes the first loss, and only names the
+// others. where is "on web1", or "there". The clause may begin with a name that must keep its spelling.
 func LostClause(where string, lost []baseline.Loss) string {
 	first := lost[0]
 	clause := first.Words(where, "").Clause
@@ -45,13 +45,16 @@ func LostClause(where string, lost []baseline.Loss) string {
 	return clause
 }
 
-// lostSentence says why a comparison with its baseline failed a host. check must contain at least one loss.
+// lostSentence says what no longer works on a host that failed in a roll, such as a service or a site, and when that began.
+// check is the comparison with the host's earlier state, its baseline, and must contain at least one loss.
 func lostSentence(host string, check baseline.Check) string {
 	first := check.Lost[0]
 	switch {
+	// The site failed while the roll worked on other hosts, which Beside names.
 	case first.IsOfSite() && len(check.Beside) > 0:
 		sentence := asSentenceStart(first, LostClause("on "+host, check.Lost))
 		return sentence + ". That began while the roll was at work on " + nodeList(check.Beside)
+		// Relapsed means that the loss came before or after the roll's work on this host, and not during it.
 	case !check.Relapsed, first.IsOfSite():
 		return asSentenceStart(first, LostClause("on "+host, check.Lost))
 	case check.Baseline != nil: // Only the check of a host that waits for its turn has both a baseline and losses.
@@ -63,8 +66,8 @@ func lostSentence(host string, check baseline.Check) string {
 	return host + " had passed its turn, but " + LostClause("there", check.Lost)
 }
 
-// asSentenceStart makes a clause about a loss fit to begin a sentence. A message would capitalize the name of a service at the
-// start of a sentence, so such a name gets other words before it.
+// asSentenceStart makes a clause about something that stopped working fit to begin a sentence. A message would capitalize the name of a
+// service at the start of a sentence, so "nginx …" becomes "The service nginx …". Mounts and other units keep their spelling.
 func asSentenceStart(loss baseline.Loss, clause string) string {
 	isOtherUnit := loss.Part == baseline.PartUnits && !loss.IsOfService()
 	switch {
@@ -78,8 +81,8 @@ func asSentenceStart(loss baseline.Loss, clause string) string {
 	return prose.Capitalized(clause)
 }
 
-// configHint says which setting of the config would let a roll accept the first of some losses. If all losses are sites, the
-// setting covers all of them.
+// configHint says which setting of the config would let a roll go on despite the first of some losses, such as a stopped service.
+// That is a longer roll.observe, or an entry in roll.ignore. If all losses are web sites, the setting covers all of them.
 func configHint(lost []baseline.Loss) string {
 	words := lost[0].Words("", "")
 	if words.Key == baseline.Observe {
@@ -95,8 +98,8 @@ func configHint(lost []baseline.Loss) string {
 	return "To turn this check off, add " + english.WordSeries(prose.Unique(entries), "and") + " to roll.ignore"
 }
 
-// fixOfLoss returns the next step for the first loss of the first failed host. restarted is a service whose restart just failed, or "".
-// If the next step is a restart, it covers all failed hosts that lost the same service.
+// fixOfLoss tells a person what to do about the first thing that stopped working on the first failed host, such as a service or a port.
+// restarted is a service whose restart just failed, or "". If the advice is a restart, it covers all failed hosts that lost that service.
 func fixOfLoss(c model.Cluster, failedHosts []failedHost, restarted string) model.Advice {
 	host := failedHosts[0].host
 	first := failedHosts[0].lost[0]
@@ -107,6 +110,7 @@ func fixOfLoss(c model.Cluster, failedHosts []failedHost, restarted string) mode
 	case isExistingContainer, isSiteWithLog:
 		fix := fixOf(words).Or(model.Advise("Repair %s on %s.", baseline.Called(first.Name), host))
 		return fix.And(model.OfferTo("read its log", c.Command("logs", first.Name, "--"+model.FlagNode, host)))
+		// This kind of loss has advice of its own.
 	case words.Fix != "":
 		return fixOf(words)
 	case first.Kind == baseline.PortClosed && baseline.Unsafe.HasUnit(first.Name): // Docker listens for its containers.
@@ -140,8 +144,10 @@ func OfferRestart(c model.Cluster, unit string, hosts ...string) model.Advice {
 	return model.Offer("Repair "+name+", then type %s.", c.Command("restart", unit, "--"+model.FlagNode, list))
 }
 
-// explainByServices gives a failed verdict its cause and its fix, if a comparison with a baseline or a restart risk stopped the roll.
-// allStops is the result of stops, and must not be empty. requested is the service that the roll was to restart, or "".
+// explainByServices adds the cause and the fix to a failed verdict, if the roll stopped because of a host's services. Either something
+// that worked before no longer does, or a service wouldn't have survived its restart, for example because its config is broken.
+// allStops contains the step at which each unfinished host stopped, and must not be empty. requested is the service that the roll was to
+// restart, or "".
 func explainByServices(v *model.Verdict, c model.Cluster, allStops []stop, requested string) {
 	first := allStops[0]
 	check := first.result.Services
@@ -214,7 +220,8 @@ func LastEntries(lines []string) (entries []string, areOwn bool) {
 // maxReported is how many harmless losses, which failed no host, a verdict names. A host may have hundreds of containers.
 const maxReported = 5
 
-// remarkOnServices adds to a verdict which services alsbot started, which restarts it left out, and what it couldn't compare.
+// remarkOnServices adds notes about the hosts' services to the verdict of a roll. They say which services alsbot started or restarted,
+// and which changes it saw that failed no host. After a success they also say which restarts it left out, and what it couldn't check.
 func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) {
 	var started, startedOn []string
 	var reported []baseline.Loss
@@ -222,6 +229,7 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 	baselines := Precheck{}
 
 	for _, result := range rs {
+		// Only two steps inspect a host: one notes its services before the work (the baseline), and one compares them afterwards.
 		if result.Key != stepBaseline.Key && result.Key != stepCompare.Key {
 			continue
 		}
@@ -257,8 +265,9 @@ func remarkOnServices(v *model.Verdict, c model.Cluster, p model.Plan, rs model.
 	}
 }
 
-// remarkOnReportedLosses adds remarks about the losses that failed no host. hostsOf contains the hosts of each loss.
-// A loss of the kind Expected means that a site is down, so those losses come first, and are warnings.
+// remarkOnReportedLosses adds remarks about the changes that failed no host, such as a service that moved to another host. hostsOf
+// contains the hosts of each change. The kind Expected is a site that is down because its back end moved or was switched off.
+// Those come first, and are warnings.
 func remarkOnReportedLosses(v *model.Verdict, losses []baseline.Loss, hostsOf map[baseline.Loss][]string) {
 	var expected, harmless []baseline.Loss
 	for _, loss := range losses {
@@ -285,8 +294,8 @@ func remarkOnReportedLosses(v *model.Verdict, losses []baseline.Loss, hostsOf ma
 	}
 }
 
-// retrySentences says which services and containers a roll restarted because they may have lost a race at their start, such as for
-// an address or a mount, and whether the restart helped.
+// retrySentences says which services and containers a roll restarted once, because they may have started before their address or mount
+// was ready. It also says whether the restart helped.
 func retrySentences(rs model.Results) (sentences []string) {
 	var reasons, inVain []string
 	namesByReason, hostsByReason := map[string][]string{}, map[string][]string{}
@@ -316,8 +325,8 @@ func retrySentences(rs model.Results) (sentences []string) {
 	return sentences
 }
 
-// revivalSentences says which stopped services a roll started outside their hosts' turns, which services it restarted because their
-// sites failed, and whether that helped.
+// revivalSentences describes the repairs that a roll tried by itself, its revivals, and whether they lasted. There are two kinds.
+// It started a service that had stopped while the roll worked on another host, or it restarted the service behind a failed web site.
 func revivalSentences(rs model.Results) (sentences []string) {
 	var started, startedOn, startedInVain []string
 	var restarted, restartedOn, restartedInVain, recoveredSites []string
@@ -364,8 +373,9 @@ func startedSentence(services, hosts []string) string {
 	return "Started " + prose.Series(prose.Unique(services)) + ", which had stopped on " + nodeList(prose.Unique(hosts))
 }
 
-// remarkOnRisks adds remarks about the restarts and reboots that were left out because of restart risks, either in a turn or already
-// in the plan. baselines has an entry for each host that had a turn.
+// remarkOnRisks adds remarks about the restarts and reboots that alsbot left out because something wouldn't have come back, such as a
+// service with a broken config. It found those risks either while it worked on a host, or already when it planned.
+// baselines has an entry for each host that the roll worked on.
 func remarkOnRisks(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, baselines Precheck) {
 	rebootWithheld := map[string]bool{}
 	for _, result := range rs {

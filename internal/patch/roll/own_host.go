@@ -18,8 +18,8 @@ func rebootsSelf(c model.Cluster, node string) bool {
 	return c.SelfReboot.HoldsOn(c.StepNode(node))
 }
 
-// withOwnHostLast moves the turn that may reboot the alsbot host to the end, and lets that turn go alone. byNode contains the
-// results of Checks by node.
+// withOwnHostLast reorders the work of a roll, so that the host on which alsbot itself runs goes last if it may be rebooted.
+// No other host is worked on at the same time. byNode contains the results of Checks by node, whose boot IDs identify that host.
 func withOwnHostLast(p *model.Plan, c model.Cluster, byNode map[string]model.Results, turns []Turn) []Turn {
 	rebootsOwnHost := func(t Turn) bool {
 		mayReboot := slices.ContainsFunc(t.Steps, func(s model.Step) bool { return s.Reboots })

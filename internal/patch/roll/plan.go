@@ -90,11 +90,12 @@ func Order(c model.Cluster) []string {
 	return nodes
 }
 
-// Plan adds a roll to a plan: its steps, its order as a fact, and a finding that stops the plan if the roll couldn't get through.
-// rs must contain the results of Checks. Call Plan even without turns, because an earlier roll may have left a node drained.
+// Plan adds a roll to a plan: the steps that take one node after the other out of service, do the work of w there, and put it back.
+// It also adds the order of the nodes as a fact, and a finding that stops the plan if the roll couldn't get through.
+// rs must contain the results of Checks. Call Plan even without work for any node, because an earlier roll may have left a node drained.
 // If Plan adds no step, there is nothing to do, and the caller has to say so.
 func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
-	if w.Repeats && len(c.Covered) > 0 { // A sequence changes each machine once.
+	if w.Repeats && len(c.Covered) > 0 { // In a sequence of clusters, a machine that an earlier cluster covered isn't changed again.
 		w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t Turn) bool { return c.Covers(t.Node) })
 		p.Facts = append(p.Facts, c.CoveredFact())
 	}
@@ -129,6 +130,7 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 	}
 
 	p.Health = healthProbes(c)
+	// A roll is a rescue if it only brings back hosts that an earlier run broke, as the roll of an undo does.
 	hasOrdinaryTurn := slices.ContainsFunc(turns, func(t Turn) bool { return !isFailedHost(c, t.Node) })
 	p.Roll.Rescues = !hasOrdinaryTurn
 	noteOrder(p, c, order)
@@ -137,8 +139,9 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 	noteServices(p, c, rs)
 
 	stopIfForNobody(p, c)
+	// A delegate is a host that runs steps for the others, such as a load balancer.
 	stopIfDelegateIsDown(p, c, rs)
-	mayBeRepair := !w.Compares || w.Unit != "" || p.Roll.Rescues // A procedure, a restart or an undo may repair the delegate.
+	mayBeRepair := !w.Compares || w.Unit != "" || p.Roll.Rescues // A procedure, a restart or an undo may be the repair.
 	if !mayBeRepair {
 		stopIfDelegateIsUnhealthy(p, c, rs, turns[0].Node)
 	}
@@ -151,8 +154,9 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 	}
 }
 
-// orderedTurns returns the turns that a roll really takes, with their reboots, in their final order. It records in the plan what it
-// changed or left out.
+// orderedTurns returns the work that a roll really does on each node, with the reboots, in its final order. It drops what the run before
+// a retry did. Hosts that run steps for others, and alsbot's own host, go last. Nodes that earlier runs left out of service, and the hosts
+// of w.First, go first. It records in the plan what it changed or left out.
 func orderedTurns(p *model.Plan, c model.Cluster, rs model.Results, w Work) []Turn {
 	byNode := rs.ByNode()
 	turns := remaining(p, c, byNode, w)
@@ -189,7 +193,8 @@ func withFirst(p *model.Plan, hosts []string, turns []Turn) []Turn {
 // factBudget is the key of the fact that says how many hosts may be out of service at once. A budget of 1 has none.
 const factBudget = "roll-budget"
 
-// noteOrder gives a plan its budget, and the facts that show approvers the order of the nodes and how many go at once.
+// noteOrder records in a plan how many hosts may be out of service at once, which is its budget. It also adds the facts that show
+// approvers the order of the nodes and that number.
 func noteOrder(p *model.Plan, c model.Cluster, order []string) {
 	budget := model.Fact{Key: factBudget, Name: "out of service at once"}
 	if c.IsHosts() && c.Roll.MaxUnavailable > 1 {
@@ -202,6 +207,7 @@ func noteOrder(p *model.Plan, c model.Cluster, order []string) {
 		budget.Value = c.Planned.FactByKey(factBudget).Value
 	}
 
+	// The nodes go one at a time.
 	if budget.Value == "" {
 		p.Facts = append(p.Facts, model.Fact{Key: FactOrder, Name: "one after the other", Value: strings.Join(order, ", ")})
 		return
@@ -231,13 +237,15 @@ func Extent(p model.Plan) string {
 	return strings.TrimSpace("One after the other: " + prose.UpToThree(order) + ". " + p.LastDurationNote())
 }
 
-// turnSteps returns all steps of a turn: the operation's own, and the roll's checks, drain and undrain steps around them. A turn
-// without steps of its own only brings its node back into service. The last turn gets no pause.
+// turnSteps returns all steps for one node of a roll, which are called its turn. The turn checks the other nodes, drains the node, and
+// notes its services as a baseline. After the operation's own steps it compares the services, waits for health, undrains, and pauses.
+// A turn without steps of its own only brings its node back into service. The last turn gets no pause.
 func turnSteps(c model.Cluster, r turn.Roll, t Turn, isLast bool) (steps []model.Step) {
 	on := c.StepNode(t.Node)
 	add := func(phase turn.Phase, phaseSteps ...model.Step) {
 		for _, s := range phaseSteps {
 			s.Turn = turn.Part{Node: t.Node, Phase: phase}
+			// A guard tests before a restart or a reboot whether the services would come back. Only a roll that compares services has guards.
 			if !r.Compares {
 				s.Guard = ""
 			}
@@ -255,7 +263,7 @@ func turnSteps(c model.Cluster, r turn.Roll, t Turn, isLast bool) (steps []model
 		add(turn.Drain, taskSteps(c, "roll-drain", c.Roll.Drain, t.Node)...)
 	}
 
-	// A host that an earlier run left with a baseline is compared in any roll.
+	// If an earlier run failed on this host, any roll compares the host with the baseline that is stored from that run.
 	held, _ := heldBaseline(c, t.Node)
 	compares := r.Compares || held != nil
 	if compares {

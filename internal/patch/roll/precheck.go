@@ -17,7 +17,7 @@ import (
 
 // This file finds the restarts and reboots that would fail, for a plan and again for each guarded step.
 
-// PrecheckProbes returns the probes that ReadPrecheck needs.
+// PrecheckProbes returns the probes that inspect the services of some hosts before a roll. ReadPrecheck reads their results.
 func PrecheckProbes(c model.Cluster, hosts []string) (probes []model.Step) {
 	if !Compares(c) {
 		return nil
@@ -31,7 +31,8 @@ func PrecheckProbes(c model.Cluster, hosts []string) (probes []model.Step) {
 // Precheck contains, for each host that was inspected, its restart risks and what can't be compared there.
 type Precheck map[string]baseline.Check
 
-// ReadPrecheck reads the results of PrecheckProbes.
+// ReadPrecheck reads the results of PrecheckProbes, which inspect hosts before a roll. For each host it returns what wouldn't survive a
+// restart, what can't be checked, and which services the roll may restart as a repair.
 func ReadPrecheck(c model.Cluster, rs model.Results) Precheck {
 	checks := Precheck{}
 	for _, result := range rs {
@@ -75,11 +76,12 @@ func ServicesIn(rs model.Results) map[string]baseline.Services {
 	return servicesByHost
 }
 
-// RisksMet returns, for each host, the restart risks of the first guarded step that ran into any. The first step is enough, because
-// a reboot comes before the restarts, and has their risks too.
+// RisksMet returns, for each host, the restart risks that held back a restart or a reboot, such as a service with a broken config.
+// Only the first step that ran into any counts. That is enough, because a reboot comes before the restarts, and has their risks too.
 func RisksMet(rs model.Results) Precheck {
 	met := Precheck{}
 	for _, result := range rs {
+		// The step that notes the services before the work lists the risks too, but it restarts nothing.
 		ranIntoRisks := result.Key != stepBaseline.Key && len(result.Services.RestartRisks) > 0
 		isFirst := len(met[result.Node].RestartRisks) == 0
 		if ranIntoRisks && isFirst {
@@ -92,8 +94,9 @@ func RisksMet(rs model.Results) Precheck {
 // ForbidsReboot reports whether a host has a restart risk, so that a reboot would lose something.
 func (checks Precheck) ForbidsReboot(host string) bool { return len(checks[host].RestartRisks) > 0 }
 
-// Findings returns a warning for each restart risk of some hosts, with its fix. Hosts with the same risk and the same consequence
-// share a warning. consequence says what alsbot does about a risk. If it returns "", the risk doesn't matter on that host.
+// Findings returns a warning, with its fix, for each restart risk of some hosts, such as a service with a broken config.
+// consequence says what alsbot does about a risk, as in "The reboot was left out there". If it returns "", the risk doesn't matter on
+// that host. Hosts with the same risk and the same consequence share a warning.
 func (checks Precheck) Findings(hosts []string, consequence func(host string, risk baseline.RestartRisk) string) (found []model.Finding) {
 	type riskGroup struct{ key, consequence string }
 	var groups []riskGroup
@@ -139,9 +142,10 @@ func riskClause(risk baseline.RestartRisk, hosts string) string {
 	return risk.Words("on " + hosts).Clause
 }
 
-// fixOfRisk says how to remove a restart risk. It offers roll.ignore too, because the usual fix is wrong for a service that a cluster
-// manager controls.
+// fixOfRisk says how to remove something that makes a restart unsafe, such as a broken config. It offers roll.ignore too, because the
+// usual fix is wrong for a service that a cluster manager controls.
 func fixOfRisk(risk baseline.RestartRisk, hosts ...string) model.Advice {
+	// A restart would load a version with which another host failed.
 	if risk.Kind == baseline.BadRestart {
 		return failedhost.Fix(risk, hosts)
 	}
@@ -157,8 +161,8 @@ func fixOf(words baseline.Words) model.Advice {
 	return model.Advise(words.Fix, model.Typed(words.Command))
 }
 
-// BlockingRisks returns those of a host's restart risks that the guarded step s would run into. A risk doesn't block if approvers
-// accepted it, or if the step replaces all versions that cause it.
+// BlockingRisks returns those of a host's restart risks, such as a service with a broken config, that the step s would run into.
+// A risk doesn't block if approvers accepted it, or if the step replaces all package versions that cause it.
 func BlockingRisks(r turn.Roll, s model.Step, risks []baseline.RestartRisk) (blocking []baseline.RestartRisk) {
 	replaces := func(cause baseline.FailedRestart) bool { return installsOtherVersion(s, cause) }
 	for _, risk := range risks {
@@ -167,6 +171,8 @@ func BlockingRisks(r turn.Roll, s model.Step, risks []baseline.RestartRisk) (blo
 			continue
 		}
 
+		// The step's guard says what matters. A reboot (SkipsReboot) runs into every risk. A restart of services (ExemptsUnits) runs into
+		// those that forbid a restart. A step that names units or packages (StopsTurn) runs into the risks of those.
 		switch {
 		case s.Guard == turn.SkipsReboot,
 			s.Guard == turn.ExemptsUnits && risk.ForbidsRestart(),
@@ -208,7 +214,8 @@ func namesUnitOrPackage(s model.Step, risk baseline.RestartRisk) bool {
 	return false
 }
 
-// StopIfBlocked stops a plan if it contains a step at which a restart risk would stop the turn.
+// StopIfBlocked stops a plan if one of its steps would restart a service that wouldn't start again, for example with a broken config.
+// Only steps with the guard StopsTurn count, because the others just leave the restart or the reboot out.
 func (checks Precheck) StopIfBlocked(p *model.Plan) {
 	for _, step := range p.Steps {
 		risks := BlockingRisks(*p.Roll, step, checks[step.Node].RestartRisks)
@@ -219,7 +226,8 @@ func (checks Precheck) StopIfBlocked(p *model.Plan) {
 	}
 }
 
-// CheckLine says in one line what alsbot checks after each turn of a plan. It returns "" on ALS, whose requests speak of roles.
+// CheckLine tells approvers in one line what alsbot checks after its work on each host, as in "Checks services, ports and mounts."
+// It adds what alsbot may restart as a repair, and what it can't check. It returns "" on ALS, whose requests speak of roles.
 func (checks Precheck) CheckLine(c model.Cluster, p model.Plan) string {
 	if !c.IsHosts() {
 		return ""
@@ -237,8 +245,8 @@ func (checks Precheck) CheckLine(c model.Cluster, p model.Plan) string {
 	return strings.Join(clauses, ". ") + "."
 }
 
-// comparedParts names what a roll compares with the baselines of some hosts. Where there are no baselines, that is at most the
-// service that the roll restarts.
+// comparedParts names the kinds of things that a roll compares on some hosts before and after its work, for a sentence to approvers.
+// If the comparison is off, or no host has systemd, that is at most the service that the roll restarts.
 func (checks Precheck) comparedParts(c model.Cluster, p model.Plan, hosts []string) []string {
 	hasSystemd := func(host string) bool { return !slices.Contains(checks[host].Gaps, baseline.NoSystemd) }
 	hasContainers := func(noted turn.Noted) bool { return slices.ContainsFunc(noted.Services, baseline.IsContainer) }
@@ -270,8 +278,10 @@ func healthCheckNames(c model.Cluster, hosts []string) (names []string) {
 	return names
 }
 
-// gapClauses says what can't be compared or tested on some hosts.
+// gapClauses says what a roll can't check on some hosts, with one clause for each reason, such as a Docker that doesn't answer.
+// A last clause names the services whose config can't be tested.
 func (checks Precheck) gapClauses(hosts []string) []string {
+	// The callback says where a reason applies, as in "on web1", or returns "" if it applies nowhere.
 	clauses := baseline.GapClauses(func(gap baseline.Gap) string {
 		var withGap []string
 		for _, host := range hosts {

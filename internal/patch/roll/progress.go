@@ -51,7 +51,8 @@ func Progress(p model.Plan, rs model.Results) (progress []turn.Progress) {
 	return progress
 }
 
-// turnsOf returns the steps of each turn, in the order of the plan.
+// turnsOf splits the steps of a plan into turns, in their order. A turn is a run of consecutive steps that are for the same node.
+// Steps that belong to no node's turn are dropped.
 func turnsOf(p model.Plan) (turns [][]model.Step) {
 	for first := 0; first < len(p.Steps); {
 		node := p.Steps[first].Turn.Node
@@ -68,7 +69,8 @@ func turnsOf(p model.Plan) (turns [][]model.Step) {
 	return turns
 }
 
-// resultsByTurn returns the results of each node's turn, also those of steps that ran on another host.
+// resultsByTurn groups the results of a roll by the node that their steps were for. A step that ran on another host, such as a drain on
+// the load balancer, counts for the node that it drained. If a step has several results, the last one counts.
 func resultsByTurn(p model.Plan, rs model.Results) map[string]model.Results {
 	type resultID struct{ key, node string }
 	lastIndex := make(map[resultID]int, len(rs))
@@ -88,7 +90,8 @@ func resultsByTurn(p model.Plan, rs model.Results) map[string]model.Results {
 	return byTurn
 }
 
-// progressAfter returns the progress of a node after the steps of its turn, given its progress before them.
+// progressAfter says how far a roll got on one node: whether the node was left out, begun or done, and whether it is drained or rebooted.
+// progress is the state before this run, steps contains the roll's steps for the node, and rs their results.
 func progressAfter(progress turn.Progress, steps []model.Step, rs model.Results) turn.Progress {
 	allPassed, workPassed := true, true
 	for _, step := range steps {
@@ -110,6 +113,7 @@ func progressAfter(progress turn.Progress, steps []model.Step, rs model.Results)
 			}
 		}
 
+		// Only a step that reboots has a reboot state.
 		if result.Reboot.State != "" {
 			progress.Reboot = result.Reboot
 			progress.RebootKey = step.Key
@@ -127,6 +131,7 @@ func progressAfter(progress turn.Progress, steps []model.Step, rs model.Results)
 		}
 	}
 
+	// Worked tells a retry that the operation's own steps succeeded, so that it needn't repeat them.
 	progress.Worked = workPassed && progress.State == turn.Begun
 	if allPassed {
 		progress.State = turn.Done
@@ -194,8 +199,9 @@ type stop struct {
 	ran    bool
 }
 
-// stops returns where each incomplete turn ended. Failures within a turn come first, then the checks that kept a turn from
-// beginning, and then the steps that didn't run. A turn that was left out is no stop.
+// stops returns, for each node that a roll didn't complete, the step at which it ended. Failures on a node come first. Then come the
+// nodes that didn't begin because the check of the other nodes failed, and then the steps that didn't run.
+// A node that the roll left out is no stop.
 func stops(p model.Plan, rs model.Results) []stop {
 	var failed, refused, notRun []stop
 	results := resultsByTurn(p, rs)
@@ -306,8 +312,8 @@ func Conclude(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) 
 	return v.WithSummary()
 }
 
-// explainStop writes into a verdict why a roll stopped. allStops is the result of stops, and must not be empty. If one of the
-// operation's own steps failed, and the verdict already explains that, the explanation is kept.
+// explainStop writes into a verdict why a roll stopped. allStops contains the step at which each unfinished node stopped, failures first,
+// and must not be empty. If one of the operation's own steps failed, and the verdict already explains that, the explanation is kept.
 func explainStop(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, allStops []stop) {
 	first := allStops[0]
 	step, result := first.step, first.result
@@ -326,10 +332,12 @@ func explainStop(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 		explainByServices(v, c, allStops, requested)
 	}
 
+	// A program held a systemd inhibitor lock, and blocked the reboot for too long.
 	if step.Key == stepReboot.Key && result.Exit == inhibited {
 		v.Next = model.Advise("Let that program finish, or stop it. Before systemd 257, you can also add its unit to roll.ignore.")
 	}
 
+	// If the work itself failed, also say which services the host lacked afterwards.
 	compared, _ := rs.Of(stepCompare, step.Node)
 	if step.Turn.Phase == turn.Work && len(compared.Services.Lost) > 0 {
 		v.Account.Wrong = append(v.Account.Wrong, lostSentence(step.Node, compared.Services))
@@ -340,7 +348,7 @@ func explainStop(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 }
 
 // failVerdict marks the verdict of a stopped roll as failed, says in what state the nodes are, and completes the advice.
-// first is the first result of stops.
+// first is the step that stopped the roll.
 func failVerdict(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, first stop) {
 	v.Outcome = model.Failed
 	// The failure is certain, so the verdict neither waits for an unseen node nor says that there was nothing to do.
@@ -386,7 +394,8 @@ func GoOn(run string) model.Advice {
 	return model.Advise("To go on from there, type %s.", model.Typed("retry "+run))
 }
 
-// otherFailures returns the nodes whose turns failed, except for the node of the first stop.
+// otherFailures returns the further nodes on which a roll failed, besides the node of the first stop. A stop in the check of the other
+// nodes, or in the pause, is no failure of a node.
 func otherFailures(allStops []stop) (nodes []string) {
 	for _, other := range allStops[1:] {
 		phase := other.step.Turn.Phase
@@ -444,10 +453,12 @@ func whyStopped(s model.Step, r model.Result, ran bool) string {
 		return "The roll stopped before it was complete"
 	case s.Turn.Phase == turn.Pause:
 		return "The roll stopped after " + node + ": " + r.Trouble
+		// The check of the other nodes failed, before the work on this node began.
 	case s.Turn.Phase == turn.Others && len(r.Services.Lost) == 0:
 		return "The roll stopped before " + node + ": " + r.Trouble
 	case r.Cause == cause.Unhealthy:
 		return r.Trouble
+		// Something that worked before, such as a service, no longer does.
 	case len(r.Services.Lost) > 0:
 		return lostSentence(node, r.Services)
 	case s.Key == stepReboot.Key && r.Exit == inhibited:

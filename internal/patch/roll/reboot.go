@@ -95,16 +95,18 @@ func WhyNoReboot(c model.Cluster, node string) string {
 // IsRebootQuestion reports whether a result is the answer to Turn.Needed.
 func IsRebootQuestion(r model.Result) bool { return r.Key == probeNeeded.Key }
 
-// stepsWithReboot returns the operation's steps for a turn, together with the reboot that the turn asks for. A node that alsbot must
+// stepsWithReboot returns the operation's steps for one node of a roll, together with the reboot that t asks for. A node that alsbot must
 // not reboot gets no step that reboots, and the plan gets a warning instead. rs contains the results of Checks for the node.
 func stepsWithReboot(p *model.Plan, c model.Cluster, rs model.Results, t Turn) []model.Step {
 	on := c.StepNode(t.Node)
 	steps := slices.Clone(t.Steps)
 	if t.Reboot {
 		reboot := stepReboot.Step(on, shutDown.Command(c.Roll.Ignore...))
+		// The reboot is left out if something wouldn't come back after it.
 		reboot.Guard = turn.SkipsReboot
 		reboot.Reboots = true
 		reboot.Patience = RebootPatience
+		// Needed is a command that asks the node whether it needs a reboot. The reboot then depends on the answer.
 		if t.Needed != nil {
 			steps = append(steps, probeNeeded.Probe(on, t.Needed).Tolerated())
 			reboot.If = probeNeeded.Key
@@ -116,6 +118,7 @@ func stepsWithReboot(p *model.Plan, c model.Cluster, rs model.Results, t Turn) [
 
 	reboots := func(s model.Step) bool { return s.Reboots }
 	why := WhyNeverRebooted(c, rs, t.Node)
+	// why is empty if alsbot may reboot the node.
 	if why == "" || !slices.ContainsFunc(steps, reboots) {
 		return steps
 	}

@@ -11,8 +11,9 @@ import (
 
 // This file continues work that leaves no trace on the machines, from the progress of the run that a retry names.
 
-// remaining returns the turns of w without the work that the run before a retry did, and records that run's progress in the plan.
-// Only work with Repeats needs this. byNode contains the results of Checks by node.
+// remaining returns the work of w for each node, without what the run before a retry already did. It records that run's progress in the
+// plan. Only work with Repeats needs this: work such as `os reboot --all`, which the state of a node doesn't show as done.
+// byNode contains the results of Checks by node.
 func remaining(p *model.Plan, c model.Cluster, byNode map[string]model.Results, w Work) (turns []Turn) {
 	if !w.Repeats {
 		return slices.Clone(w.Turns)
@@ -67,7 +68,7 @@ func earlierProgress(c model.Cluster, rs model.Results, node string) turn.Progre
 }
 
 // EndIfCompleted leaves a retry with nothing to do if another retry already completed its roll, and reports whether that is so.
-// An operation that plans from the state of the machines needs this, or its retry would do the work that is new since then.
+// An operation that plans from the state of the machines needs this. Otherwise a retry of `os patch` would install newer updates.
 func EndIfCompleted(p *model.Plan, c model.Cluster) bool {
 	earlier := c.History.Rolls
 	isPending := func(node string) bool { return len(PendingWork(c, node).Items) > 0 }
@@ -80,7 +81,7 @@ func EndIfCompleted(p *model.Plan, c model.Cluster) bool {
 	return true
 }
 
-// afterReboot returns the part of a turn that follows its reboot. key is the key of the step that rebooted.
+// afterReboot returns the work on a node that follows its reboot, for a retry. key is the key of the step that rebooted.
 func afterReboot(t Turn, key string) Turn {
 	// The roll's own reboot is the last step of the work, so no step follows it.
 	if key == stepReboot.Key {

@@ -17,7 +17,7 @@ func Unhealthy(c model.Cluster, node string, rs model.Results) (f model.Finding,
 	health := ChecklistOf(c, healthProbes(c)).Read(rs, node)[node]
 	unhealthy = health.Why != ""
 
-	// A node that passes its checks may still lack a part of the baseline that an earlier run left.
+	// A node that passes its checks may still lack a service, a port or a mount that it had before an earlier run failed there.
 	if finding, lacks := stillLacking(c, rs, node); lacks && !unhealthy {
 		return finding, true
 	}
@@ -26,17 +26,20 @@ func Unhealthy(c model.Cluster, node string, rs model.Results) (f model.Finding,
 	return f, unhealthy
 }
 
-// HasRecovered reports whether a node is healthy, and in no crash loop. rs must contain the results of ChecksOf.
+// HasRecovered reports whether a node works again after a run failed there. It must be healthy, have the services and sites that it had
+// before that run, and be in no crash loop. rs must contain the results of ChecksOf.
 func HasRecovered(c model.Cluster, node string, rs model.Results) bool {
 	if _, unhealthy := Unhealthy(c, node, rs); unhealthy {
 		return false
 	}
 
 	held, _ := heldBaseline(c, node)
+	// Nothing is stored about the node's earlier state, so its health decides.
 	if held == nil {
 		return true
 	}
 
+	// While the node is drained, held lacks the sites that answer only in service. Nothing shows then that they work again.
 	drainHidesSites := len(held.Hidden()) < len(c.History.Machines[node].Baseline.Hidden())
 	if drainHidesSites {
 		return false

@@ -49,8 +49,9 @@ func baselineStep(host string) model.Step {
 // lost site once.
 const startsServices = "start"
 
-// compareStep returns the step that waits until a host is back at its baseline. With mayStart, the step also starts a stopped service
-// once. It waits for at least two periods of observation, because a crash loop needs that long to show.
+// compareStep returns the step that waits until a host has the services, ports and mounts again that it had before the work.
+// With mayStart, the step also starts a stopped service once. It waits for at least twice roll.observe, because a crash loop needs that
+// long to show.
 func compareStep(c model.Cluster, host string, mayStart bool) model.Step {
 	s := stepCompare.Probe(host, []string{"compare"})
 	s.Patience = max(2*RulesOf(c).Observe, longestPatience(c))
@@ -61,7 +62,8 @@ func compareStep(c model.Cluster, host string, mayStart bool) model.Step {
 	return s
 }
 
-// WatchOf returns the watch that carries out a step of the phase Compare. The caller sets its IsTrial.
+// WatchOf returns the watch for the step s, which waits until a host has the services, ports and mounts of its baseline b again.
+// The host is still drained then, so only the sites that answer during a drain count. The caller sets the watch's IsTrial.
 func WatchOf(c model.Cluster, s model.Step, b baseline.Baseline) *baseline.Watch {
 	mayStart := slices.Contains(s.Argv, startsServices)
 	return &baseline.Watch{Rules: RulesOf(c), Baseline: b.While(baseline.Drained), Patience: s.Patience,
@@ -90,12 +92,13 @@ func ObservationOf(rs model.Results, host string) baseline.Observation {
 	return ObservationIn(r)
 }
 
-// TakeBaseline returns the result of a step of the phase Baseline, which contains what the host has to get back after its turn.
-// held is the baseline that an earlier run left in the host's record, or nil.
+// TakeBaseline records what works on a host just before a roll's work there: its services, ports, mounts and sites. The host has to get
+// this baseline back afterwards. held is the baseline that is stored from an earlier run which failed on the host, or nil.
 func TakeBaseline(c model.Cluster, r turn.Roll, host string, observation baseline.Observation, held *baseline.Baseline) baseline.Check {
 	check := observation.Precheck(RulesOf(c))
 	check.Inherited = held != nil
 	check.OldCode = observation.OldCode()
+	// systemd didn't answer, so the host gets no baseline.
 	if !observation.HasUnits() {
 		return check
 	}
@@ -108,6 +111,7 @@ func TakeBaseline(c model.Cluster, r turn.Roll, host string, observation baselin
 	}
 
 	taken := baseline.Take(observation, RulesOf(c), due...)
+	// Add the sites that answered when the roll started, and those that the roll has to bring back.
 	taken.AddNoted(slices.Concat(r.SitesOn(host), r.RevivesSites[host]), observation, hasDrainSteps)
 	if held != nil {
 		taken.Keep(*held, observation)
@@ -123,8 +127,8 @@ func TakeBaseline(c model.Cluster, r turn.Roll, host string, observation baselin
 	return check
 }
 
-// heldBaseline returns the baseline that a host had before an earlier run left it unfinished, and the ID of that run. The host's
-// record holds that baseline until the host is back at it. held is nil if there is none.
+// heldBaseline returns the services, ports, mounts and sites that a host had before an earlier run left it unfinished, and the ID of that
+// run. The host's record holds this baseline until the host is back at it. held is nil if there is none.
 func heldBaseline(c model.Cluster, host string) (held *baseline.Baseline, run string) {
 	item, isUnfinished := machine.Record{Items: leftItems(c, host)}.Find(machine.Unfinished)
 	if !isUnfinished || !Compares(c) {
@@ -132,12 +136,14 @@ func heldBaseline(c model.Cluster, host string) (held *baseline.Baseline, run st
 	}
 
 	if held = c.History.Machines[host].Baseline; held != nil {
+		// Keep only the sites that have to answer in the host's present state, drained or in service.
 		held = new(held.While(stageOf(c, host)))
 	}
 	return held, item.Run
 }
 
-// heldProbes returns a probe that inspects each of some hosts that has a held baseline.
+// heldProbes returns a probe for each of some hosts that an earlier run left unfinished. The probe inspects the services and sites that
+// the host had before that run, to see whether they are back.
 func heldProbes(c model.Cluster, hosts ...string) (probes []model.Step) {
 	for _, host := range hosts {
 		if held, _ := heldBaseline(c, host); held != nil {
@@ -148,8 +154,9 @@ func heldProbes(c model.Cluster, hosts ...string) (probes []model.Step) {
 	return probes
 }
 
-// failedHostsAmong returns those of some hosts that aren't back at their held baselines. rs contains the results of heldProbes.
-func failedHostsAmong(c model.Cluster, rs model.Results, hosts []string) (failedHosts []failedHost) {
+// hostsNotBackAtBaseline returns those of some hosts that still lack something, such as a service, that they had before an earlier run
+// failed there. rs contains the results of heldProbes, which inspect those hosts.
+func hostsNotBackAtBaseline(c model.Cluster, rs model.Results, hosts []string) (failedHosts []failedHost) {
 	for _, host := range hosts {
 		held, _ := heldBaseline(c, host)
 		if held == nil {
@@ -168,13 +175,14 @@ func failedHostsAmong(c model.Cluster, rs model.Results, hosts []string) (failed
 	return failedHosts
 }
 
-// noteLacking lets a roll count the hosts that aren't back at their baselines as out of service.
+// noteLacking lists in a plan the hosts that an earlier run broke, and that still lack something, such as a service.
+// The roll counts them as out of service.
 func noteLacking(p *model.Plan, c model.Cluster, rs model.Results) {
 	p.Roll.Lacking = slices.Clone(c.History.Rolls.FailedHosts)
 	if !p.Roll.Compares {
 		return
 	}
-	for _, failed := range failedHostsAmong(c, rs, without(c.NodeNames(), p.Roll.Lacking)) {
+	for _, failed := range hostsNotBackAtBaseline(c, rs, without(c.NodeNames(), p.Roll.Lacking)) {
 		p.Roll.Lacking = append(p.Roll.Lacking, failed.host)
 	}
 }
@@ -182,17 +190,20 @@ func noteLacking(p *model.Plan, c model.Cluster, rs model.Results) {
 // mayRepair reports whether a host's turn may repair what an earlier run of the same command broke there. That is so if the roll
 // restarts a service, which may follow a repair by hand, or brings new packages to a host that lost a service.
 func mayRepair(p model.Plan, host string) bool {
+	// Unit is the service that the roll restarts.
 	if p.Roll.Unit != "" {
 		return true
 	}
 
+	// A step that a cancel must wait for (Finishes) is taken for an installation.
 	installs := func(s model.Step) bool { return s.Finishes && s.Node == host }
 	return slices.Contains(p.Roll.Lacking, host) && slices.ContainsFunc(p.Steps, installs)
 }
 
-// stillLacking returns the finding that stops a plan if one of some hosts isn't back at its held baseline.
+// stillLacking returns the finding that stops a plan if one of some hosts still lacks something, such as a service, that it had before an
+// earlier run failed there. The finding is about the first such host. It offers a repair, an acknowledgement, or a change of the config.
 func stillLacking(c model.Cluster, rs model.Results, hosts ...string) (f model.Finding, lacks bool) {
-	failedHosts := failedHostsAmong(c, rs, hosts)
+	failedHosts := hostsNotBackAtBaseline(c, rs, hosts)
 	if len(failedHosts) == 0 {
 		return f, false
 	}
@@ -216,8 +227,8 @@ func stillLacking(c model.Cluster, rs model.Results, hosts ...string) (f model.F
 		Text: "Run " + run + " stopped at " + host + ", and " + LostClause("there", lost), Fix: fix}, true
 }
 
-// stopIfStillLacking stops a plan that has no work for a host which isn't back at its baseline. A turn with work doesn't stop the
-// plan, because the work may repair the host.
+// stopIfStillLacking stops a plan that would only put a host back in service, while the host still lacks something that an earlier run
+// broke, such as a service. A host with work to do doesn't stop the plan, because the work may repair the host.
 func stopIfStillLacking(p *model.Plan, c model.Cluster, rs model.Results, turns []Turn) {
 	var withoutWork []string
 	for _, t := range turns {

@@ -16,7 +16,8 @@ import (
 
 // This file contains what a roll plans and says about the web sites of its hosts.
 
-// PrecheckCommand returns the command that inspects a host for a plan or a baseline. It finds the host's sites, and also reads units.
+// PrecheckCommand returns the command that inspects the services of a host before a roll works on it. The command also finds the
+// host's web sites, and reads the given systemd units.
 func PrecheckCommand(c model.Cluster, host string, units ...string) []string {
 	sites := AllSites(c, host)
 	if len(sites) > 0 { // A drain may hide a site from the baseline, and a host that waits for its turn has no baseline yet.
@@ -53,8 +54,8 @@ func stageOf(c model.Cluster, host string) baseline.DrainStage {
 	return baseline.InService
 }
 
-// BaselineOfWaiting returns what a host has to get back if it lost something while it waited for its turn. lost contains the names
-// of those services and sites.
+// BaselineOfWaiting returns the services and sites that a host has to get back, if they failed before the roll came to that host.
+// lost contains their names.
 func BaselineOfWaiting(c model.Cluster, r *turn.Roll, host string, lost []string) baseline.Baseline {
 	services := slices.DeleteFunc(slices.Clone(lost), baseline.IsSite)
 	expected := baseline.Of(services...)
@@ -67,7 +68,8 @@ func BaselineOfWaiting(c model.Cluster, r *turn.Roll, host string, lost []string
 	return expected
 }
 
-// askedClause ends the sentence about a plan's checks with the number of the sites on some hosts. It returns "" if they have none.
+// askedClause returns the end of the sentence about a plan's checks, as in ", and asks 3 sites". It counts the web sites on some hosts
+// to which the roll sends requests. It returns "" if they have none.
 func askedClause(r *turn.Roll, hosts []string) string {
 	var names []string
 	for _, group := range r.Sites {
@@ -103,7 +105,8 @@ func (checks Precheck) restartClauses(p model.Plan, hosts []string) []string {
 	return []string{"If a site fails, alsbot restarts " + english.WordSeries(names, "or") + " once"}
 }
 
-// raceClauses names the services and containers on some hosts that a plan's roll may restart if they lose an address or a mount.
+// raceClauses tells approvers which services and containers on some hosts the roll may restart once. It does so if they lose a race at
+// their start, by starting before their address or mount is ready.
 func (checks Precheck) raceClauses(p model.Plan, hosts []string) []string {
 	var units []string
 	for _, host := range hosts {
@@ -143,7 +146,8 @@ func UnreadServersFinding(c model.Cluster, host string, observation baseline.Obs
 		Fix:  model.Advise("Add this line to roll.healthy, with the name of a site: %s", model.Typed(line))}, true
 }
 
-// unseenClauses names the sites of some hosts whose loss the roll wouldn't notice: those that can't be asked, and those that already fail.
+// unseenClauses tells approvers about the web sites on some hosts that a roll could break without noticing. These are the sites to which
+// alsbot can't send a request, and those that already fail.
 func (checks Precheck) unseenClauses(hosts []string) (clauses []string) {
 	addClause := func(sitesIn func(baseline.Check) []string, format string) {
 		var sites, affected []string

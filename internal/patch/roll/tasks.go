@@ -13,15 +13,16 @@ import (
 
 // This file turns the config's tasks of a roll into steps. A task with `on` runs on another host, its delegate.
 
-// taskStep returns a task of the config's roll as a step for one node. ok is false if the task isn't for that node. Unless its
-// For says so, a task isn't for the host that runs it for the others: a load balancer isn't taken out of its own pool.
+// taskStep returns a drain, health or undrain task of the config as a step for one node, with its placeholders filled in.
+// ok is false if the task isn't for that node. Unless its For says so, a task isn't for the host that runs it for the others:
+// a load balancer isn't taken out of its own pool.
 func taskStep(c model.Cluster, id model.StepID, t model.Task, node string) (s model.Step, ok bool) {
 	on := c.StepNode(node)
 	if !isFor(c, t, node) {
 		return s, false
 	}
 
-	if t.On != "" && t.On != on { // A delegate runs the task once for each node, so the step's ID has to name the node.
+	if t.On != "" && t.On != on { // Another host runs the task once for each node, so the step's ID has to name the node.
 		id = model.StepID{Key: id.Key + turn.ForNode + on, Label: id.Label + " (" + model.NodeName(node) + ")"}
 	}
 
@@ -71,8 +72,8 @@ func checksItsOwnHost(t model.Task) bool {
 	return runsInEveryTurnOnOneHost && !slices.ContainsFunc(t.Run, nodePlaceholder.MatchString)
 }
 
-// healthTasks returns the config's health checks as they apply to one node. If the node runs a check about itself in the turns of
-// the others, that check loses its On, so that it applies to the node's own turn too.
+// healthTasks returns the config's health checks as they apply to one node. A check with `on: lb1` normally applies to all nodes but lb1.
+// If such a check is about lb1 itself, it loses its On in the result for lb1, so that lb1 has to pass it too.
 func healthTasks(c model.Cluster, node string) []model.Task {
 	tasks := slices.Clone(c.Roll.Healthy)
 	for i, t := range tasks {
@@ -84,8 +85,9 @@ func healthTasks(c model.Cluster, node string) []model.Task {
 }
 
 // OwnCheck returns a health check as a step for one host. ok is true only if a failure of the check would be a failure of that host.
-// In a host's turn, a roll also waits for the checks that are about other hosts, but a failure there belongs to those hosts.
+// For example, a roll that works on web1 also waits for a check of lb1 itself, but a failure of that check belongs to lb1.
 func OwnCheck(c model.Cluster, id model.StepID, t model.Task, host string) (s model.Step, ok bool) {
+	// On has an @ if it names a host of another cluster.
 	isOfThisCluster := !strings.Contains(t.On, "@")
 	if isOfThisCluster && checksItsOwnHost(t) {
 		t.For = []string{t.On}
@@ -144,9 +146,10 @@ func WithConduct(s model.Step, t model.Task) model.Step {
 	return s
 }
 
-// delegates returns the hosts that run tasks for the turns of other nodes, as steps name them.
+// delegates returns the hosts that run a roll's tasks for other nodes, such as a load balancer that drains them, as steps name them.
 func delegates(c model.Cluster) (hosts []string) {
 	for _, t := range slices.Concat(c.Roll.Drain, c.Roll.Healthy, c.Roll.Undrain) {
+		// The task runs on each node itself.
 		if t.On == "" {
 			continue
 		}
@@ -159,8 +162,8 @@ func delegates(c model.Cluster) (hosts []string) {
 	return prose.Unique(hosts)
 }
 
-// withDelegatesLast moves the turns of the hosts that run tasks for other nodes to the end, lets them go alone, and warns approvers of
-// that. first is Work.First: withFirst later moves those hosts to the front, so their warnings say that they go first.
+// withDelegatesLast reorders a roll, so that a host which runs tasks for other nodes, such as a load balancer, goes last and alone.
+// It warns approvers of that. first contains the hosts that withFirst later moves to the front, so their warnings say that they go first.
 func withDelegatesLast(p *model.Plan, c model.Cluster, first []string, turns []Turn) []Turn {
 	hosts := delegates(c)
 	var others, last []Turn
@@ -200,8 +203,8 @@ func stopIfDelegateIsDown(p *model.Plan, c model.Cluster, rs model.Results) {
 	}
 }
 
-// stopIfDelegateIsUnhealthy stops a plan if a host of the cluster fails a check about itself that it runs in every turn. The first
-// turn would wait for that check in vain. first is the node of the first turn.
+// stopIfDelegateIsUnhealthy stops a plan if a host, such as a load balancer, fails a check about itself that the roll repeats for every
+// node. The roll would wait for that check in vain at its first node, which is first.
 func stopIfDelegateIsUnhealthy(p *model.Plan, c model.Cluster, rs model.Results, first string) {
 	for _, task := range c.Roll.Healthy {
 		host := task.On

@@ -22,7 +22,8 @@ type Trace struct {
 	BootID string
 }
 
-// TraceOf returns what the steps of one turn have done to its machine so far. It needs no output in the results.
+// TraceOf returns what a roll has done to one machine so far, such as a drain, a change or a reboot. steps contains the roll's steps for
+// that machine. It needs no output in the results.
 func TraceOf(steps []model.Step, rs model.Results) (trace Trace) {
 	hasUndrain := false
 	for _, step := range steps {
@@ -62,16 +63,19 @@ func TraceOf(steps []model.Step, rs model.Results) (trace Trace) {
 	return trace
 }
 
-// addReboot records in the trace how far the reboot of the step s has come.
+// addReboot records how far the reboot of the step s has come: whether it happened, whether the node still needs it (RebootDue), and
+// whether the roll has yet to carry it out (RebootPromised).
 func (t *Trace) addReboot(s model.Step, reboot turn.Reboot) {
-	// A reboot with a condition is ordered or left out only if the node asked for it.
+	// A step with If reboots only if the node says that it needs a reboot. So if it was ordered or left out, the node asked for it.
 	nodeAsked := s.If != ""
 	switch reboot.State {
 	case turn.Rebooted:
 		t.Rebooted = true
 	case turn.Needless:
+		// alsbot left the reboot out on purpose.
 	case turn.RebootExcluded, turn.Withheld, turn.Yielded:
 		t.RebootDue = nodeAsked
+		// The reboot was ordered, but the node refused it or hasn't been seen back.
 	case turn.Ordered, turn.Refused:
 		t.RebootDue = nodeAsked
 		t.RebootPromised = true
