@@ -41,8 +41,8 @@ type Taken struct {
 	Lost                 []string
 }
 
-// Automatic returns the next step that alsbot may take by itself after the run patch failed. plans contains the rollback plan of each
-// host, broken the hosts that the run broke, and taken the steps so far.
+// Automatic returns the next undo or reinstallation that alsbot may request by itself after the run patch broke some hosts.
+// plans contains the rollback plan of each host, broken the hosts that the run broke, and taken the automatic requests so far.
 // If an undo broke a further service, its versions are installed again first, and no undo follows.
 // No host gets a step twice, and no request is repeated, so the steps come to an end.
 func Automatic(plans map[string]machine.RollbackPlan, patch string, broken []string, taken []Taken) (action Action, found bool) {
@@ -50,6 +50,7 @@ func Automatic(plans map[string]machine.RollbackPlan, patch string, broken []str
 	verb := Undo
 	if len(taken) > 0 {
 		undoHarmed := slices.ContainsFunc(hosts, func(host string) bool { return plans[host].Reinstall })
+		// PutsBack marks a step that installed again what an undo had taken off.
 		if undoHarmed || taken[len(taken)-1].PutsBack {
 			verb = Install
 		}
@@ -59,13 +60,14 @@ func Automatic(plans map[string]machine.RollbackPlan, patch string, broken []str
 		action = Next(plans[host])
 		action.Hosts = only(action.Hosts, broken)
 
-		sameSteps := takenWith(taken, verb, action.Packages)
+		sameSteps := stepsWithVerbAndPackages(taken, verb, action.Packages)
 		for _, step := range sameSteps {
 			action.Hosts = without(action.Hosts, step.Reached)
 		}
 		action.Hosts = firstHosts(action.Hosts)
 
 		isDue := action.Verb == verb && action.Run == patch && len(action.Hosts) > 0
+		// An exclusion says why alsbot doesn't take a package back without a person.
 		undoNeedsPerson := len(action.Packages) > maxPackages || plans[host].Exclusion.Why != ""
 		isAllowed := verb == Install || !undoNeedsPerson
 		isRepeated := slices.ContainsFunc(sameSteps, func(step Taken) bool { return slices.Equal(step.Hosts, action.Hosts) })
@@ -77,8 +79,8 @@ func Automatic(plans map[string]machine.RollbackPlan, patch string, broken []str
 	return action, false
 }
 
-// takenWith returns the steps that had a certain verb, which is Undo or Install, and that named exactly these packages.
-func takenWith(taken []Taken, verb Verb, packages []string) (steps []Taken) {
+// stepsWithVerbAndPackages returns the automatic repair steps with a certain verb, Undo or Install, that named exactly these packages.
+func stepsWithVerbAndPackages(taken []Taken, verb Verb, packages []string) (steps []Taken) {
 	installs := verb == Install
 	for _, step := range taken {
 		if step.PutsBack == installs && slices.Equal(step.Packages, packages) {
@@ -88,7 +90,7 @@ func takenWith(taken []Taken, verb Verb, packages []string) (steps []Taken) {
 	return steps
 }
 
-// LostIn returns the services that the hosts lost in a run.
+// LostIn returns the services and containers that stopped working in a run, on all hosts that failed in it.
 func (s State) LostIn(run string) (lost []string) {
 	for _, c := range s {
 		if c.Run == run {
@@ -98,8 +100,9 @@ func (s State) LostIn(run string) (lost []string) {
 	return lost
 }
 
-// HeldBy returns the versions that stay held back because of a run. works is true if the run's hosts work again, and the unproven
-// versions don't count then. Otherwise the versions of the packages that own the lost services come first.
+// HeldBy returns the package versions that alsbot keeps from other hosts because hosts failed with them in a run. works is true if those
+// hosts work again, and the versions that are probably innocent (unproven) don't count then. Otherwise all versions count, and those of
+// the packages that own the broken services come first.
 func (s State) HeldBy(run string, works bool) (held []string) {
 	for _, c := range s {
 		if c.Run != run {
@@ -115,7 +118,8 @@ func (s State) HeldBy(run string, works bool) (held []string) {
 	return held
 }
 
-// SourcesIn maps the packages in the cases of a run to their source packages. It leaves out a package whose source has the same name.
+// SourcesIn maps the packages with which hosts failed in a run to their Debian source packages.
+// It leaves out a package whose source has the same name.
 func (s State) SourcesIn(run string) map[string]string {
 	sources := map[string]string{}
 	for _, c := range s {

@@ -18,7 +18,8 @@ type Failure struct {
 	WasFailing bool
 }
 
-// apply opens a case for each failure that has suspect versions, and updates the earlier cases of the same hosts.
+// apply records the hosts that failed in a run. Each failure with suspect package versions gets a case, the record that keeps those
+// versions from other hosts. The earlier cases of the same hosts are updated first, and may take versions out of the new case.
 func (e Failed) apply(s State) State {
 	firstNew := len(s)
 	for _, failure := range e {
@@ -32,6 +33,7 @@ func (e Failed) apply(s State) State {
 		earlier.noteReplaced(c)
 		holdRefused(&c)
 
+		// Subjects contains the suspect versions. If many hosts fail alike, absorb lets them share a case.
 		if len(c.Subjects) > 0 && !opened.absorb(c) {
 			s = append(s, c)
 		}
@@ -40,8 +42,9 @@ func (e Failed) apply(s State) State {
 	return s
 }
 
-// noteLoss updates the open cases of a host that failed again. If they said that the host works, they no longer do, and the versions
-// that the host still has no longer count as probably innocent. A failure after which the host still works changes nothing.
+// noteLoss updates the open records (cases) of a host's earlier failures when the host fails again. If they said that the host works,
+// they no longer do, and the versions that the host still has no longer count as probably innocent (Unproven).
+// A failure after which the host still works changes nothing.
 func (s State) noteLoss(failed Case) {
 	if failed.Blame.Works {
 		return
@@ -58,8 +61,9 @@ func (s State) noteLoss(failed Case) {
 	}
 }
 
-// takeOver decides which case holds a version that a host got once more: the new case c, or an earlier case of the same host in s.
-// It removes the version from the other case. wasFailing is that of Failure.
+// takeOver handles a package version that is suspect in two failures of the same host. Each failure has a record, its case: c is the new
+// one, and s contains the earlier ones. takeOver decides which case keeps the version in Subjects, and removes it from the other.
+// wasFailing is true if the host was already broken before the new run, and the installation itself succeeded.
 func (s State) takeOver(c *Case, wasFailing bool) {
 	for i := range s {
 		old := &s[i]
@@ -69,11 +73,12 @@ func (s State) takeOver(c *Case, wasFailing bool) {
 
 		blame := &old.Blame
 		inBoth := only(c.Subjects, old.Subjects)
+		// These versions had been undone, or were to be tried again, and the new run brought them back.
 		reinstalled := only(inBoth, union(blame.Withdrawn, blame.Unproven))
 		switch {
-		case c.IsAboutOldCode(): // The earlier case may be over, and another installer brought its versions back.
+		case c.IsAboutOldCode(): // The run only restarted services. Another installer may have brought back the versions of an ended case.
 			old.Subjects = without(old.Subjects, c.Subjects)
-		case c.Blame.From != "": // The modules of an earlier run need only one case.
+		case c.Blame.From != "": // The versions are modules that an earlier run installed, and they need only one case.
 			c.Subjects = without(c.Subjects, old.Subjects)
 		case len(reinstalled) == 0 || !c.Blame.Installed:
 			continue
@@ -93,9 +98,10 @@ func (s State) takeOver(c *Case, wasFailing bool) {
 	}
 }
 
-// excludeHarmless is for the new case c of a host that was already broken. If the host lost nothing more, the new versions aren't
-// suspect, and are removed from c. A version that replaced a held version stays, because it didn't repair the host. c then inherits
-// from the earlier cases which packages are tied to the lost services.
+// excludeHarmless clears updates of suspicion that went to a host which was already broken. c is the record of the new failure, and s
+// contains the earlier ones. If no further service stopped working, the new versions aren't suspect, and are removed from c.Subjects.
+// A version that replaced a suspect version stays, because it didn't repair the host. c then inherits from the earlier records which
+// packages are tied to the broken services.
 func (s State) excludeHarmless(c *Case) {
 	earlier := slices.DeleteFunc(s.openOf(c.FailedHost), func(old *Case) bool { return len(old.OnFailedHost()) == 0 })
 	var heldPackages, lost []string
@@ -118,7 +124,8 @@ func (s State) excludeHarmless(c *Case) {
 		c.Blame.Cleared = union(old.Blame.Cleared, c.Blame.Cleared)
 		c.Blame.Restarted = union(old.Blame.Restarted, c.Blame.Restarted)
 
-		// The file that is kept of such a package contains the version with which the host failed first, so an undo wouldn't help.
+		// The earlier failure came from a restart with versions that were installed before. The file that is kept for an undo of such a
+		// package contains the version with which the host failed first, so an undo wouldn't help.
 		if old.IsAboutOldCode() && old.Blame.From == "" {
 			c.Blame.Kept = without(c.Blame.Kept, machine.PackagesOf(old.Subjects))
 		}
@@ -129,7 +136,8 @@ func (s State) excludeHarmless(c *Case) {
 	}
 }
 
-// noteReplaced records in a host's earlier cases which of their versions the versions of the new case c replaced.
+// noteReplaced records which suspect versions a host no longer has, because a later failed run upgraded the same packages.
+// c is the record of that later failure, and s contains the earlier ones.
 func (s State) noteReplaced(c Case) {
 	for _, old := range s.openOf(c.FailedHost) {
 		ofSamePackages := versionsOf(old.OnFailedHost(), machine.PackagesOf(c.Subjects))
@@ -139,8 +147,8 @@ func (s State) noteReplaced(c Case) {
 	}
 }
 
-// holdRefused marks the versions that dpkg refused to unpack as withdrawn, so that they stay held until a person releases them.
-// If the host works, the other versions of the run are only unproven.
+// holdRefused marks the versions that dpkg refused to unpack as withdrawn, so that no host gets them until a person releases them.
+// If the host works, the other versions of the failed run are marked as unproven: probably innocent, and to be tried again.
 func holdRefused(c *Case) {
 	refused := versionsOf(c.Subjects, c.Blame.Refused)
 	for _, version := range refused {
@@ -151,9 +159,9 @@ func holdRefused(c *Case) {
 	}
 }
 
-// absorb keeps the record small if many hosts fail in one run. s contains the cases that the run has opened so far. If they are many,
-// and similar cases among them already hold all versions of c, absorb lists the host of c in the most similar case, and returns true.
-// c then needs no case of its own.
+// absorb keeps the stored state small if many hosts fail in one run. c is the record (case) of one host's failure, and s contains those
+// that the run has opened so far. If they are many, and similar cases among them already hold back all package versions of c, absorb
+// lists the host of c in the most similar case. It then returns true, and c needs no case of its own.
 func (s State) absorb(c Case) bool {
 	if len(s) < model.FewHosts {
 		return false
@@ -163,6 +171,7 @@ func (s State) absorb(c Case) bool {
 	closest := -1
 	sharedVersions := func(i int) int { return len(only(c.Subjects, s[i].Subjects)) }
 	for i, other := range s {
+		// Cases are similar if their hosts agree in whether they answer, whether they work, and which earlier run installed the versions.
 		isAlike := other.Blame.Silent == c.Blame.Silent && other.Blame.Works == c.Blame.Works && other.Blame.From == c.Blame.From
 		if !isAlike || len(unheld) == 0 {
 			continue

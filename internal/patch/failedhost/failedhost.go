@@ -38,7 +38,8 @@ func Apply(s State, e Event) State {
 	return slices.DeleteFunc(next, func(c Case) bool { return len(c.Subjects) == 0 })
 }
 
-// openOf is like Of, but returns pointers into s, through which the caller can change the cases.
+// openOf returns the records (cases) of a host's failures with new packages, as pointers into s through which the caller can change them.
+// It leaves out a closed case, whose host is back in service and has none of the suspect versions any more.
 func (s State) openOf(host string) (open []*Case) {
 	for i := range s {
 		c := &s[i]
@@ -61,8 +62,8 @@ func (s State) Hosts() (hosts []string) {
 	return slices.Compact(hosts)
 }
 
-// Of returns the open cases of a host, which may explain why it is broken. A case is open until the host is back in service without
-// any of the case's versions.
+// Of returns the records (cases) of a host's failures with new packages, which may explain why it is broken. It returns only open cases.
+// A case is open until the host is back in service without any of the case's suspect versions.
 func (s State) Of(host string) (open State) {
 	for _, c := range s.openOf(host) {
 		open = append(open, *c)

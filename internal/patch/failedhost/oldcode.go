@@ -11,8 +11,9 @@ import (
 // This file contains the cases about old code: versions that a host got earlier, usually from unattended-upgrades, and with which a
 // service failed at its first start. Other hosts may already have those versions, so the restart is what has to be held back.
 
-// OfOldCode returns a separate case for some of the old code in a failure: versions that were installed before the run, and with which
-// a service failed at its first start.
+// OfOldCode returns a separate failure record (case) that blames versions which were installed before the failed run, for example by
+// unattended-upgrades. A service kept running its old code until the run restarted it, and then failed with those versions.
+// old contains the versions with their services, and failed is the case of the run itself.
 func OfOldCode(failed Case, old []baseline.OldCode) Case {
 	c := Case{Item: failed.Item, FailedHost: failed.FailedHost, Blame: machine.Blame{
 		Lost: failed.Blame.Lost, Cleared: failed.Blame.Cleared, OldCode: old, Installed: true, Sources: map[string]string{},
@@ -27,17 +28,17 @@ func OfOldCode(failed Case, old []baseline.OldCode) Case {
 	return c
 }
 
-// WithoutOldCode returns the case about the packages that the failed run itself installed. It drops the old code, and the packages
-// that aren't suspect because the old code is the likelier cause.
+// WithoutOldCode limits the record of a failure to the packages that the failed run itself installed. It drops the versions that were
+// installed earlier (OldCode), and the run's packages that aren't suspect because those versions are the likelier cause (Cleared).
 func WithoutOldCode(c Case) Case {
 	c.Subjects = without(c.Subjects, versionsOf(c.Subjects, c.Blame.Cleared))
 	c.Blame.OldCode = nil
 	return c
 }
 
-// Unexplained returns the old code that is to blame for a further failure of a broken host. s contains the open cases of that host,
-// and blame describes the new failure. If the host lost nothing more, only a version that replaced a held version counts, because it
-// didn't repair the host.
+// Unexplained decides which earlier installed versions (OldCode) are to blame when an already broken host fails again after a restart.
+// s contains the open records of the host's earlier failures, and blame describes the new one. If a further service stopped working,
+// all versions in blame.OldCode count. Otherwise only a version that replaced a suspect version counts, because it didn't repair the host.
 func (s State) Unexplained(blame machine.Blame) []baseline.OldCode {
 	var lost, replaced []string
 	for _, c := range s {
@@ -62,14 +63,17 @@ func versionsIn(old []baseline.OldCode) (versions []string) {
 	return union(versions)
 }
 
-// FailedRestarts returns the restarts that failed in a case, and that no host of a cluster may repeat. failedHost is how the readers of
-// that cluster know the case's host. A case about a run's own packages has such restarts too, because another installer may have
-// brought those packages to other hosts.
+// FailedRestarts returns the service restarts that no host of a cluster may repeat, each with the package version that it failed with.
+// c is the record of one host's failure, and failedHost is the name under which the people of that cluster know the host.
+// The versions may come from an earlier installation (OldCode), or from the failed run itself. The run's own packages count too,
+// because another installer, such as unattended-upgrades, may have brought them to other hosts.
 func FailedRestarts(c Case, cluster, failedHost string) (restarts []baseline.FailedRestart) {
 	blame := c.Blame
+	// Versions that are probably innocent forbid no restart.
 	held := without(c.Subjects, Unproven(c))
 	old := blame.OldCode
 	if !c.IsAboutOldCode() && len(blame.Restarted) > 0 {
+		// Only packages that own the broken services, or that those services had loaded, count.
 		for _, version := range versionsOf(held, union(blame.Owners, blame.Loaded)) {
 			old = append(old, baseline.OldCode{Version: version, Units: blame.Restarted})
 		}
@@ -84,8 +88,9 @@ func FailedRestarts(c Case, cluster, failedHost string) (restarts []baseline.Fai
 	return restarts
 }
 
-// RestartRisksOf returns the restart risks of a host, as far as a reading of its updates shows them. services contains the short names
-// of the services that run old code there, and hasVersion reports whether a version is installed there.
+// RestartRisksOf returns the services that a host must not restart, because they would load a version with which a restart failed before.
+// It needs only what a check of the host's updates shows. services contains the short names of the services that haven't restarted
+// since an update, and hasVersion reports whether a version is installed there.
 func RestartRisksOf(failed []baseline.FailedRestart, services []string, hasVersion func(version string) bool) []baseline.RestartRisk {
 	var units []string
 	for _, service := range services {
@@ -123,7 +128,9 @@ func (s State) WithOffers(plan machine.RollbackPlan, offered []string) machine.R
 	return plan
 }
 
-// addOldCode adds the old code in the open cases of a host, which are s, to the host's rollback plan. It also sets Cleared and Gone.
+// addOldCode adds to a host's rollback plan the versions that were installed before the failed run, and that broke a service at its
+// restart. s contains the open records of the host's failures. It sets Gone if the host has none of those versions any more.
+// It sets Cleared to the run whose own packages aren't suspect, because those versions are the likelier cause.
 func (s State) addOldCode(plan *machine.RollbackPlan) {
 	var installed []string
 	for _, c := range s {
@@ -147,16 +154,19 @@ func (s State) addOldCode(plan *machine.RollbackPlan) {
 	plan.Gone = len(plan.OldCode) > 0 && len(stillInstalled) == 0
 }
 
-// noteReturns records which versions of a case about old code its host runs again, after they were withdrawn or replaced.
+// noteReturns notices that a host runs a suspect version again, after the version was taken off (Withdrawn) or upgraded (Replaced).
+// c is the record of a failed restart with versions that were installed earlier, and e says what is installed on the host now.
 func (e Read) noteReturns(c *Case) {
 	blame := &c.Blame
 	for _, version := range union(blame.Withdrawn, blame.Replaced) {
+		// The version is back once it is installed, and the services have started with it.
 		isBack := e.Has[version] == Same && !e.RunsOldCode
 		if isBack || e.Has[version] == Older {
 			blame.Replaced = without(blame.Replaced, []string{version})
 		}
 		if isBack {
 			blame.Withdrawn = without(blame.Withdrawn, []string{version})
+			// The host has to prove its health anew.
 			blame.WellSince = time.Time{}
 		}
 	}

@@ -43,7 +43,8 @@ func firstStart(plan machine.RollbackPlan) []string {
 		agree(versions, "was", "were") + " installed earlier."}
 }
 
-// downgrade says how a person takes the versions of some old code off some hosts. where is "on web1", or "there".
+// downgrade tells a person how to downgrade, by hand, some versions with which a service failed at its restart. It gives an apt-get
+// command if earlier versions are known. where is "on web1", or "there".
 func downgrade(old []baseline.OldCode, where string) model.Advice {
 	// back gets one earlier version of each package, as NAME=VERSION.
 	var back, names []string
@@ -66,8 +67,10 @@ func downgrade(old []baseline.OldCode, where string) model.Advice {
 	return model.Advise("If the archive still has the old version, run %s %s.", model.Typed(install), where)
 }
 
-// ToDo says what a person has to do on the host of a rollback plan before any command of alsbot helps. It is "" if there is nothing.
+// ToDo says what a person has to do on a broken host before any command of alsbot helps: downgrade packages that alsbot can't take back,
+// and then restart the service. It is "" if there is nothing.
 func ToDo(plan machine.RollbackPlan) string {
+	// A command of alsbot helps if the bad versions are already gone, or if a newer version is on offer.
 	hasCommand := plan.Gone || len(plan.Corrected) > 0
 	if !isByHand(plan) || hasCommand {
 		return ""
@@ -77,8 +80,8 @@ func ToDo(plan machine.RollbackPlan) string {
 	return downgrade(plan.OldCode, "on "+plan.Nodes[0]).And(model.Advise("Then type %s.", start.Command())).Text
 }
 
-// adviseOnOldCode is Advice for a rollback plan whose old code a person has to replace. It offers the next step, says how to downgrade
-// by hand, and offers the restarts that follow the repair.
+// adviseOnOldCode advises on a host whose service failed at its restart, with versions that were installed earlier and that alsbot can't
+// undo. It offers the next step, says how to downgrade by hand, and offers the restarts that follow the repair.
 func adviseOnOldCode(plan machine.RollbackPlan) model.Advice {
 	action := Next(plan)
 	howToDowngrade := withoutButton(downgrade(plan.OldCode, "on "+plan.Nodes[0]))
@@ -93,6 +96,7 @@ func adviseOnOldCode(plan machine.RollbackPlan) model.Advice {
 	switch action.Verb {
 	case Correct:
 		return action.offer("To try the newer version").And(howToDowngrade).And(restarts)
+		// No downgrade is offered here, because only the restart is left to do.
 	case Start:
 		return restarts.And(action.withVerb(Log).offer(readLog)).And(lastResort(plan))
 	default:
@@ -100,8 +104,8 @@ func adviseOnOldCode(plan machine.RollbackPlan) model.Advice {
 	}
 }
 
-// lastResort names the undo of the run's own packages, if they were cleared of suspicion because old code is the likelier cause.
-// That old code may be innocent.
+// lastResort names the undo of the failed run's own packages, for the case that alsbot blamed versions that were installed earlier.
+// Those versions may be innocent. plan.Cleared is the ID of that run. If it is "", the advice is empty.
 func lastResort(plan machine.RollbackPlan) model.Advice {
 	if plan.Cleared == "" {
 		return withoutButton(model.Advice{})
@@ -116,7 +120,8 @@ func RestartRiskClause(risk baseline.RestartRisk, hosts string) string {
 		risk.Causes[0].Where + " has failed"
 }
 
-// Fix says how to end a restart risk of the kind BadRestart on some hosts. It names the risky restart, but gives it no button.
+// Fix advises on hosts where the restart of a service would load a version with which another host failed. It says how to downgrade.
+// It also names the command for the risky restart, but gives it no button.
 func Fix(risk baseline.RestartRisk, hosts []string) model.Advice {
 	var old []baseline.OldCode
 	for _, cause := range risk.Causes {

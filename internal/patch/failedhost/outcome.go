@@ -62,9 +62,10 @@ func briefNames(names []string) string {
 	return prose.Series(brief)
 }
 
-// String returns the sentences of an outcome. The first sentence can stand alone.
+// String tells people how an automatic repair after a failed patch ended: what broke, which undo helped, and what remains.
+// The first sentence can stand alone.
 func (o Outcome) String() string {
-	// lost becomes what the update itself broke, without what an undo broke.
+	// lost becomes what the update itself broke, without what an undo broke, which is that step's Cost.
 	var helped []string
 	lost := o.Lost
 	for _, step := range o.Taken {
@@ -129,7 +130,8 @@ func (o Outcome) downtime(lost []string) string {
 		"again")
 }
 
-// failedUndos returns sentences about the undos that didn't help, or that broke something themselves.
+// failedUndos returns sentences about the automatic undos that didn't help, or that broke something themselves. A step's InVain contains
+// the versions that it took back without success, and its Cost the services and sites that it broke.
 func (o Outcome) failedUndos() (sentences []string) {
 	say := func(words ...string) { sentences = append(sentences, sentence(words...)) }
 	for i, step := range o.Taken {
@@ -169,22 +171,25 @@ func (o Outcome) whatRemains() (sentences []string) {
 	return sentences
 }
 
-// whyStopped says, as a clause, why alsbot takes no further step for a broken host. It returns "" if the reason is unknown, or if
-// another sentence gives it.
+// whyStopped says, as a clause, why alsbot's automatic repair takes no further step for a broken host. It returns "" if the reason is
+// unknown, or if another sentence gives it.
 func (o Outcome) whyStopped() string {
 	plan := o.Rollback
 	undoHarmed := slices.ContainsFunc(o.Taken, func(step Taken) bool { return len(step.Cost) > 0 })
 	switch {
+	// The last step didn't run to its end.
 	case o.Blocker != "":
 		return strings.TrimSuffix(prose.Uncapitalized(o.Blocker), ".")
 	case plan.Silent:
 		return "it can't log in to " + plan.Nodes[0]
-	case undoHarmed: // failedUndos describes that.
+	case undoHarmed: // An undo broke a further service, which failedUndos describes.
 		return ""
+		// The packages that could go back next need a person's decision.
 	case plan.Exclusion.Why != "":
 		return WhyExcluded(plan.Exclusion)
 	case plan.Earlier:
 		return "the next undo is for the modules of run " + plan.Run
+		// The bad version was installed before the run, so a person has to downgrade it.
 	case isByHand(plan):
 		return "it has no file of the version before"
 	case plan.Run != "" && !plan.CanUndo:

@@ -38,7 +38,8 @@ type Read struct {
 	RunsOldCode bool
 }
 
-// apply records the reading in the case. Once the host has been healthy for long enough with a suspect version, it releases that version.
+// apply updates the record of a host's failure (its case) with what alsbot just saw on that host. Once the host has been healthy for long
+// enough with a suspect version, it removes that version from Subjects, so that other hosts may get it.
 func (e Read) apply(s State) State {
 	for i := range s {
 		c, blame := &s[i], &s[i].Blame
@@ -64,7 +65,9 @@ func (e Read) apply(s State) State {
 			blame.Starts = e.Starts
 		}
 
+		// The host needn't wait if a roll just watched it for a crash loop, or if it had lost no service.
 		isSteady := e.Observed || len(blame.Lost) == 0 || e.At.Sub(blame.WellSince) >= steadyFor
+		// Health proves nothing until the host has had the restarts or the reboot that load the versions.
 		runsNewCode := !e.Untried && !e.RunsOldCode
 		if isSteady && runsNewCode {
 			proven := filter(c.OnFailedHost(), func(version string) bool { return e.Has[version] == Same })
@@ -75,7 +78,8 @@ func (e Read) apply(s State) State {
 	return s
 }
 
-// noteVersions records which versions of a case have left its host, and which unproven versions are installed there again.
+// noteVersions compares the suspect versions of a failure record c with what is installed on its host now. It records which versions
+// were upgraded (Replaced) or taken off (Withdrawn), and which of the probably innocent versions (Unproven) are installed again.
 func (e Read) noteVersions(c *Case) {
 	blame := &c.Blame
 	for _, version := range only(Unproven(*c), blame.Withdrawn) {
@@ -109,7 +113,8 @@ func (e Read) noteVersions(c *Case) {
 // InService is the event that a host is no longer drained or unfinished.
 type InService struct{ Host string }
 
-// apply closes the host's own cases of which it has no version any more. Their versions stay held back.
+// apply closes the records (cases) of a host's own failures when the host is back in service, if it has none of their suspect versions
+// any more. Those versions stay held back from other hosts.
 func (e InService) apply(s State) State {
 	for _, c := range s.openOf(e.Host) {
 		if c.FailedHost == e.Host && len(c.OnFailedHost()) == 0 {
@@ -123,7 +128,7 @@ func (e InService) apply(s State) State {
 // the hosts have to be read first.
 type Acknowledged []string
 
-// apply marks the cases of the acknowledged runs as accepted.
+// apply marks the failure records of the runs that a person acknowledged as accepted. It doesn't release their versions yet.
 func (e Acknowledged) apply(s State) State {
 	for i, c := range s {
 		if c.IsAboutPackages() && slices.Contains(e, c.Run) {
@@ -136,8 +141,9 @@ func (e Acknowledged) apply(s State) State {
 // Settled is the event that carries out the acknowledgements. Excludes reports whether the config excludes a package.
 type Settled struct{ Excludes func(name string) bool }
 
-// apply releases the versions of the acknowledged cases. A version that was taken off its host, or whose package is excluded, stays
-// held. So does old code, whose release would let the next schedule restart the service on all other hosts.
+// apply lets hosts get the suspect versions of the failures that a person acknowledged, by removing them from Subjects. A version stays
+// held back if it was taken off its host, or if the config excludes its package. So does a version that the failed run only loaded by a
+// restart (old code), because the next schedule would otherwise restart the service on all other hosts.
 func (e Settled) apply(s State) State {
 	for i, c := range s {
 		if !c.Blame.Accepted {
@@ -163,16 +169,18 @@ type Proved struct {
 	Runs func(service string) bool
 }
 
-// apply releases the versions with which the host passed. If a case lost services, the host must run one of them, or its success
-// proves nothing about that case.
+// apply releases suspect versions after a host got them in a run and stayed healthy, so that other hosts may get them too.
+// If the original failure broke services, the host must run one of them. Otherwise its success proves nothing about that failure.
 func (e Proved) apply(s State) State {
 	for i, c := range s {
+		// The run proves nothing about a failure that came after its start.
 		if !c.Since.Before(e.Began) {
 			continue
 		}
 
 		isComparable := len(c.Blame.Lost) == 0 || slices.ContainsFunc(c.Blame.Lost, e.Runs)
 		if isComparable {
+			// A version is released if a person asked for it, or if it was probably innocent and the failed host itself tried it again.
 			proven := union(e.Named, only(e.Tried, Unproven(c)))
 			s[i].Subjects = without(c.Subjects, proven)
 		}
@@ -189,8 +197,8 @@ type Aged struct {
 	Current map[string]bool
 }
 
-// apply forgets the versions of old cases that no host has or is offered any more. A package that a run added is offered to no host,
-// so it stays held for as long as another version of its case does.
+// apply forgets the suspect versions of old failures, once no host has or is offered them any more. A package that the failed run newly
+// added is offered to no host. So it stays held back for as long as another version of the same failure does.
 func (e Aged) apply(s State) State {
 	for i, c := range s {
 		if e.At.Sub(c.Since) <= forgetAfter {
@@ -217,10 +225,12 @@ func Works(c Case) bool { return c.Blame.Works || !c.Blame.WellSince.IsZero() }
 // heldForGood returns the versions of a case that only a person can release: those that were withdrawn, and aren't unproven.
 func heldForGood(c Case) []string { return without(only(c.Subjects, c.Blame.Withdrawn), Unproven(c)) }
 
-// HeldTogether returns the packages of a case that were undone together, if they come from several source packages. Usually only one
-// of them is bad, and a person has to find out which. The likeliest culprits come last.
+// HeldTogether returns the packages that were undone together after a failure, and that stay held back, if they come from several source
+// packages. Usually only one of them is bad, and a person has to find out which. The owners of the broken services are the likeliest
+// culprits, and come last.
 func HeldTogether(c Case) []string {
 	names := without(machine.PackagesOf(heldForGood(c)), union(c.Blame.Added, c.Blame.Refused))
+	// Together means that the versions went back with others that c doesn't contain.
 	if len(sourcesOf(c, names)) < 2 && !c.Blame.Together {
 		return nil
 	}
@@ -235,8 +245,9 @@ func Only(c Case, keep func(version string) bool) Case {
 	return c
 }
 
-// Shown returns a case as screens show it. isOut is true while the case's host is out of service. Once the host works again, the
-// unproven versions get an item of their own.
+// Shown turns the record of a host's failure into the open items that screens list. isOut is true while the host is out of service.
+// While the host is broken, one item has all suspect versions. Once it works again, the probably innocent (unproven) versions get an
+// item of their own.
 func Shown(c Case, isOut bool) []machine.ShownItem {
 	held := machine.ShownItem{Node: c.FailedHost, Item: c.Item, Undone: c.Blame.Passed, OfOldCode: c.IsAboutOldCode(),
 		Sources: c.Blame.Sources}

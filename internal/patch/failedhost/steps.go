@@ -35,30 +35,37 @@ type Action struct {
 	Service         string
 }
 
-// Next returns the first step of a rollback plan. Every screen offers that step.
+// Next chooses the next step for a host that failed with new packages, from its rollback plan. Every screen offers that step.
 func Next(plan machine.RollbackPlan) Action {
 	action := Action{Cluster: plan.Cluster, Run: plan.Run, Hosts: plan.Nodes, Packages: plan.Packages, Service: plan.Service}
 	switch {
+	// alsbot can't log in, so a person has to repair that first.
 	case plan.Silent:
 		action.Verb = Check
+		// The host needs no undo, so the failed run can go on.
 	case plan.Works:
 		action.Verb = Resume
+		// An undo broke a further service, so its packages are installed again.
 	case plan.Reinstall:
 		action.Verb = Install
+		// The undo is for all hosts of the run, and so names none.
 	case plan.CanUndo && plan.Everywhere:
 		action.Verb = Undo
 		action.Hosts = nil
 	case plan.CanUndo:
 		action.Verb = Undo
+		// The bad versions were installed before the run, and are gone now. Only the service's restart is left to do.
 	case plan.Gone:
 		action.Verb = Start
 		action.Service = unitsIn(plan.OldCode)[0]
+		// The host is offered newer versions in the place of the bad ones.
 	case len(plan.Corrected) > 0:
 		action.Verb = Correct
 		action.Packages = plan.Corrected
 	case plan.AptFailed:
 		action.Verb = Output
 		action.Run = plan.FailedUndo
+		// alsbot has no repair left, so it offers the log of a broken service.
 	case plan.Service != "":
 		action.Verb = Log
 	default:
@@ -68,8 +75,9 @@ func Next(plan machine.RollbackPlan) Action {
 	return action
 }
 
-// RollbackPlans returns the rollback plan of each host for which isOut is true. Hosts that need the same undo share one plan.
-// A host has no plan if no held version blocks a retry, or if no undo would bring back what it lost.
+// RollbackPlans returns how to repair each host that failed with new packages, and that is still out of service according to isOut.
+// Hosts that need the same undo share one plan. A host has no plan if no suspect version blocks a retry, or if no undo would bring back
+// what stopped working there.
 func (s State) RollbackPlans(cluster string, isOut func(host string) bool) map[string]machine.RollbackPlan {
 	var plans []machine.RollbackPlan
 	for _, host := range filter(s.Hosts(), isOut) {
@@ -109,13 +117,15 @@ func haveSameStep(a, b machine.RollbackPlan) bool {
 	return a.Run == b.Run && a.Exclusion == b.Exclusion && slices.Equal(a.Packages, b.Packages)
 }
 
-// rollbackPlan returns the rollback plan of the host whose open cases are s, without its Cluster and Nodes. found is false if the
-// cases suggest no step for the host.
+// rollbackPlan decides how to repair one host that failed with new packages: by an undo, by installing again what a harmful undo took
+// off, or not at all because the host works. s contains the open records (cases) of the host's failures. The caller sets Cluster and
+// Nodes. found is false if the cases suggest no step for the host.
 func (s State) rollbackPlan() (plan machine.RollbackPlan, found bool) {
 	if len(s) == 0 {
 		return plan, false
 	}
 
+	// The newest failure with a run's own updates decides.
 	leading := s.leading()
 	blame := leading.Blame
 	plan = machine.RollbackPlan{Run: leading.InstalledBy(), FailedUndo: blame.FailedUndo, AptFailed: blame.AptFailed, Silent: blame.Silent}
@@ -141,6 +151,7 @@ func (s State) rollbackPlan() (plan machine.RollbackPlan, found bool) {
 	case len(toReinstall) > 0 && !Works(leading):
 		plan.Reinstall = true
 		plan.Packages = toReinstall
+		// Only a person can start what is down, so no undo would help.
 	case blame.NeedsStart:
 		return plan, false
 	default:
@@ -148,6 +159,7 @@ func (s State) rollbackPlan() (plan machine.RollbackPlan, found bool) {
 	}
 
 	allUndosFailed := !plan.CanUndo && plan.FailedUndo != ""
+	// An exclusion means that only a person may undo what is left.
 	hasNoSafeUndo := allUndosFailed || plan.Exclusion.Why != ""
 	if hasNoSafeUndo && Works(leading) { // No undo helped, but something else did.
 		plan.Works = true
@@ -170,8 +182,9 @@ func harmfullyUndone(c Case) []string {
 	return without(only(c.Blame.Needed, withdrawn), c.Blame.Added)
 }
 
-// leading returns the newest case in which the host failed with the updates of that very run, or else the newest case.
-// s must not be empty.
+// leading returns the failure record that decides a host's repair: the newest in which the host failed with the updates of that very run.
+// It passes over the records of an undo on a healthy host (Passed), and those about an earlier run's versions (From). If there are only
+// such records, it returns the newest. s must not be empty.
 func (s State) leading() Case {
 	for _, c := range slices.Backward(s) {
 		if !c.Blame.Passed && c.Blame.From == "" {
@@ -211,13 +224,15 @@ type undoCandidates struct {
 	mustNamePackages bool
 }
 
-// undoCandidates returns what can still be undone on the host whose open cases are s.
+// undoCandidates returns the packages that can still be taken back on a broken host, grouped by how closely they are tied to what broke.
+// For example, one group owns the failed services, and another is only loaded by them. s contains the open records of the host's failures.
 func (s State) undoCandidates() (candidates undoCandidates) {
 	for _, c := range s {
 		blame := c.Blame
 		names := machine.PackagesOf(notUndone(c))
 		// Only a package whose old version is kept on the host can go back.
 		untried := without(only(names, blame.Kept), blame.Tried)
+		// An earlier run installed these versions, so they need an undo of that run.
 		if blame.From != "" {
 			if len(untried) > 0 {
 				candidates.modules = machine.RollbackPlan{Run: blame.From, Packages: untried, Everywhere: blame.Everywhere,
@@ -227,6 +242,7 @@ func (s State) undoCandidates() (candidates undoCandidates) {
 		}
 
 		loaded := filter(blame.Loaded, func(name string) bool { return !IsCLibrary(sourceOf(c, name)) })
+		// Set apart the source packages that only a person may undo, such as a database server.
 		for _, exclusion := range blame.Excluded {
 			packages := filter(untried, func(name string) bool { return sourceOf(c, name) == exclusion.Source })
 			untried = without(untried, packages)
@@ -241,19 +257,22 @@ func (s State) undoCandidates() (candidates undoCandidates) {
 		if len(only(names, blame.Added)) > 0 {
 			candidates.hasAdded = true
 		}
+		// An earlier undo of these packages broke another service.
 		if len(blame.Needed) > 0 {
 			candidates.mustNamePackages = true
 		}
 	}
 
+	// Some packages of the run are innocent, because versions that were installed earlier are the likelier cause.
 	if len(s.leading().Blame.Cleared) > 0 {
 		candidates.mustNamePackages = true
 	}
 	return candidates
 }
 
-// addExcluded adds some packages of a case, which automatic undos left out for the reason in exclusion, to one of the three groups of
-// excluded packages. loaded contains the packages that the lost services load. Each group keeps its first reason.
+// addExcluded files some packages that automatic undos left out, such as a database server, for the reason in exclusion. There are three
+// groups: packages that own a broken service, packages of a working service that no broken service loads, and the rest.
+// c is the record of the failure, and loaded contains the packages that the broken services load. Each group keeps its first reason.
 func (u *undoCandidates) addExcluded(c Case, exclusion machine.Exclusion, packages, loaded []string) {
 	if len(packages) == 0 {
 		return
@@ -272,15 +291,15 @@ func (u *undoCandidates) addExcluded(c Case, exclusion machine.Exclusion, packag
 	group.Exclusion = cmp.Or(group.Exclusion, exclusion)
 }
 
-// chooseUndo sets the next undo in the rollback plan of the host whose open cases are s. It takes the first of these groups that
-// isn't empty:
+// chooseUndo sets the packages that the next undo takes back on a broken host, beginning with the likeliest cause. s contains the open
+// records of the host's failures. It takes the first of these groups that isn't empty:
 //
-//  1. the packages that own a lost service or that dpkg's error names, then its modules and extensions, and then a lost site's web server;
-//  2. what a lost service loads, apart from the C library, and then the modules and the old code of each earlier run;
+//  1. the packages that own a failed service or that dpkg's error names, then its modules and extensions, then a failed site's web server;
+//  2. what a failed service loads, apart from the C library, and then the modules and other suspect versions of each earlier run;
 //  3. all that the host got.
 //
-// If sites are lost, their services still start, so the extensions go before the owners. Only the group whose undo helps stays held.
-// What an automatic undo left out comes last, unless it owns what is lost.
+// If sites fail, their services still start, so the extensions go before the owners. Only the group whose undo helps stays held back.
+// What an automatic undo left out for a person to decide comes last, unless it owns what failed.
 func (s State) chooseUndo(plan *machine.RollbackPlan) {
 	candidates := s.undoCandidates()
 	leading := s.leading()
@@ -309,6 +328,7 @@ func (s State) chooseUndo(plan *machine.RollbackPlan) {
 		plan.Packages = candidates.modules.Packages
 		plan.Everywhere = candidates.modules.Everywhere
 		plan.Earlier = candidates.modules.Earlier
+		// The undo of the whole run would take back what is innocent, or what a service needs.
 	case candidates.mustNamePackages:
 		plan.Packages = candidates.untried
 		plan.CanUndo = len(candidates.untried) > 0
@@ -342,8 +362,8 @@ func exclusionOf(exclusions []machine.Exclusion, source string) machine.Exclusio
 	return machine.Exclusion{}
 }
 
-// withSources returns the packages in names that are wanted, and those in names that have the same source packages, because they
-// go back too. If these are many, it returns the sources instead, so that the command stays short.
+// withSources returns the packages in names that are wanted, and those in names that have the same source packages, because an undo
+// takes them back too. If these are many, it returns the source packages instead, so that the undo's command stays short.
 func withSources(c Case, names, wanted []string) []string {
 	const many = 10
 	sources := sourcesOf(c, only(names, wanted))

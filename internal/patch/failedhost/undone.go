@@ -55,13 +55,14 @@ const (
 	AllExcluded  // The undo left out all its packages, because a person has to decide about them.
 )
 
-// apply records the result of the undo in the open cases of each of its hosts.
+// apply records the result of an `os undo` for each of its hosts. It updates the host's open failure records (cases), which list the
+// suspect versions, and opens a case for the undone versions that none lists yet.
 func (e Undone) apply(s State) State {
 	s = s.splitByResult(func(host string) Result { return e.Hosts[host].Result })
 	for _, host := range slices.Sorted(maps.Keys(e.Hosts)) {
 		attempt := e.Hosts[host]
 		harmed := attempt.hasHarmed(s.Of(host))
-		s = e.withCaseFor(s, host)
+		s = e.withCaseForUndoneVersions(s, host)
 
 		var changed []*Case
 		for _, c := range s.openOf(host) {
@@ -92,7 +93,8 @@ func (e Undone) apply(s State) State {
 	return s
 }
 
-// splitByResult splits each case that stands for several hosts, so that all hosts of a case have the same result of the undo.
+// splitByResult prepares the failure records (cases) for the result of an undo. One case may stand for several hosts: its FailedHost and
+// those in Others. If the undo ended differently on these hosts, the case is split into one case for each result.
 func (s State) splitByResult(resultOf func(host string) Result) (split State) {
 	for _, c := range s {
 		others := c.Blame.Others
@@ -114,8 +116,8 @@ func (s State) splitByResult(resultOf func(host string) Result) (split State) {
 	return split
 }
 
-// hasHarmed reports whether the undo itself broke something on a host. open contains the host's open cases, which know what was
-// broken before.
+// hasHarmed reports whether an undo that didn't help also broke something on a host. That is so if the host was healthy before, or if
+// a further service or site stopped working (Cost). open contains the records of the host's failures, which say what was broken before.
 func (a Attempt) hasHarmed(open State) bool {
 	if a.Result != DidNotHelp {
 		return false
@@ -128,11 +130,12 @@ func (a Attempt) hasHarmed(open State) bool {
 	return len(newlyLost) > 0 || a.WasHealthy
 }
 
-// withCaseFor opens a case for the versions that the undo took off a host, and that none of the host's open cases contains.
-// If the undo helped there, it also leaves out what the case of any other host holds for good, or will after this undo.
-// A host that failed always gets its own case.
-func (e Undone) withCaseFor(s State, host string) State {
+// withCaseForUndoneVersions keeps the versions that an undo took off a host from being installed again. It adds a record (case) for those
+// versions that none of the host's open cases lists yet. If the undo helped there, it also leaves out what the case of any other host
+// holds back until a person releases it, or will after this undo. A host that failed always gets its own case.
+func (e Undone) withCaseForUndoneVersions(s State, host string) State {
 	attempt := e.Hosts[host]
+	// Passed marks that the versions are suspect only because somebody undid them.
 	c := Case{Item: e.By, FailedHost: host, Blame: machine.Blame{Passed: true}}
 	c.Subjects = attempt.Gone
 	for _, open := range s.openOf(host) {
@@ -154,7 +157,8 @@ func (e Undone) withCaseFor(s State, host string) State {
 	return append(s, c)
 }
 
-// noteAttempt records what the undo did on a host in one of that host's cases. harmed is true if the undo itself broke something there.
+// noteAttempt updates c, the record of a host's failure, after an undo on that host. It records which suspect versions are gone, what
+// was tried, and whether the host works again, so that the next undo can be chosen. harmed is true if the undo itself broke something.
 func (e Undone) noteAttempt(c *Case, attempt Attempt, harmed bool) {
 	blame := &c.Blame
 	gone := without(only(attempt.Gone, c.Subjects), blame.Withdrawn)
@@ -174,7 +178,7 @@ func (e Undone) noteAttempt(c *Case, attempt Attempt, harmed bool) {
 	}
 	blame.Excluded = slices.Concat(blame.Excluded, newlyExcluded)
 
-	if c.IsAboutOldCode() { // The undo of a newer version brings the case's own version back.
+	if c.IsAboutOldCode() { // The undo of a newer version brings back the suspect version that was installed before the failed run.
 		blame.Replaced = without(blame.Replaced, versionsOf(blame.Replaced, machine.PackagesOf(attempt.Gone)))
 	}
 
@@ -182,13 +186,16 @@ func (e Undone) noteAttempt(c *Case, attempt Attempt, harmed bool) {
 	switch attempt.Result {
 	case Unknown:
 		return
+		// The host works again without this undo.
 	case Needless:
 		blame.Works = true
 		return
+		// apt can take these packages back only together with others.
 	case NeedsMore:
 		blame.Wider = attempt.Wider
 		blame.WiderOf = e.Of
 		return
+		// The undo left out all its packages, because a person has to decide about them.
 	case AllExcluded:
 		blame.TriedAll = blame.TriedAll || undidEverything
 		return
@@ -199,6 +206,7 @@ func (e Undone) noteAttempt(c *Case, attempt Attempt, harmed bool) {
 		blame.Needed = nil
 		return
 	case DidNotHelp:
+		// Versions whose undo changed nothing are probably innocent (Unproven). If the undo did harm, the host needs them (Needed).
 		blame.Unproven = union(blame.Unproven, undoneInVain(c, gone, attempt))
 		blame.Lost = union(attempt.Lost, blame.Lost)
 		if harmed {
@@ -220,7 +228,8 @@ func (e Undone) noteAttempt(c *Case, attempt Attempt, harmed bool) {
 	blame.WellSince = time.Time{}
 }
 
-// packagesTried returns the kept packages of a case that the undo named, by themselves or by their source, and didn't leave out.
+// packagesTried returns the packages that a failed undo tried to take back on one host, so that the next undo tries others. They are
+// those with a kept old version that the undo named, by themselves or by their source package, and didn't leave out for a person.
 func (e Undone) packagesTried(c Case, attempt Attempt) []string {
 	return filter(c.Blame.Kept, func(name string) bool {
 		source := sourceOf(c, name)
@@ -229,9 +238,10 @@ func (e Undone) packagesTried(c Case, attempt Attempt) []string {
 	})
 }
 
-// undoneInVain returns those of the undone versions in gone whose undo brought no service back, so that they are probably innocent.
-// If some services are back, the packages that they use aren't returned. It then also changes the case: it records those services
-// in Back, and forgets the packages that only they load.
+// undoneInVain returns the versions that are probably innocent, because their undo brought no service back. gone contains the versions
+// that the undo took off a host which is still broken, and c is the record of that host's failure.
+// If some services are back, the packages that they use aren't returned. It then also changes c: it records those services in Back,
+// and forgets the packages that only they load.
 func undoneInVain(c *Case, gone []string, attempt Attempt) []string {
 	blame := &c.Blame
 	// The undo proves nothing on a host that worked. Nor does a container that stays down, because Docker doesn't try again to start it.
@@ -242,9 +252,10 @@ func undoneInVain(c *Case, gone []string, attempt Attempt) []string {
 
 	back := without(blame.Lost, union(attempt.Lost, blame.Back))
 	onlyServicesAreLost := len(attempt.Lost) > 0 && !slices.ContainsFunc(attempt.Lost, baseline.IsSite)
-	if onlyServicesAreLost { // A lost service hides the lost sites, so no site counts as back.
+	if onlyServicesAreLost { // A service that is down hides the failures of sites, so no site counts as back.
 		back = slices.DeleteFunc(back, baseline.IsSite)
 	}
+	// Nothing came back, or not all services were checked.
 	if !attempt.Compared || len(back) == 0 {
 		return gone
 	}
@@ -273,7 +284,8 @@ func undoneInVain(c *Case, gone []string, attempt Attempt) []string {
 // NotReinstalled is the event that a request to install the new versions of these packages again failed before it began.
 type NotReinstalled []string
 
-// apply makes the cases that need one of the packages forget that need, so that the request isn't offered again.
+// apply stops offering to reinstall some packages after that request failed. Needed lists the packages whose undo broke another service.
+// Each failure record whose list has one of these packages forgets the whole list.
 func (e NotReinstalled) apply(s State) State {
 	for i := range s {
 		if blame := &s[i].Blame; len(only(blame.Needed, e)) > 0 {

@@ -114,8 +114,8 @@ func withoutButton(advice model.Advice) model.Advice {
 	return advice
 }
 
-// withOwnButtons returns an advice that follows the button of the action a. It keeps its text, and a button for each of its offers
-// except for the action's own command.
+// withOwnButtons prepares an advice that a Slack message shows after the button of the action a. The advice keeps its text, and gets a
+// button for each command that it offers, except for the action's own command.
 func withOwnButtons(a Action, advice model.Advice) model.Advice {
 	offers := without(advice.Offers, []string{string(a.Command())})
 	advice = withoutButton(advice)
@@ -126,9 +126,11 @@ func withOwnButtons(a Action, advice model.Advice) model.Advice {
 
 const readLog = "To read the log"
 
-// Advice offers the first step of a rollback plan, and what else helps. usual is what a screen would advise about the same host
-// without the plan. It is kept as text where the first step isn't the repair.
+// Advice tells people how to repair a host that failed with new packages. It offers the first step of the host's rollback plan, such as
+// an undo, and what else helps. usual is what a screen would advise about the same host without the plan. It is kept as text where the
+// first step isn't the repair.
 func Advice(plan machine.RollbackPlan, usual model.Advice) model.Advice {
+	// The bad versions were installed before the run, and alsbot can't take them back.
 	if isByHand(plan) {
 		return adviseOnOldCode(plan)
 	}
@@ -175,11 +177,12 @@ func Advice(plan machine.RollbackPlan, usual model.Advice) model.Advice {
 	return advice
 }
 
-// AfterRoll is Advice for a roll that stopped. usual is the roll's own advice, which may end with the advice retry. The run's message
-// already has a button for a retry, so the text beside the buttons leaves retry out.
+// AfterRoll returns the repair advice for a run that stopped at a host which failed with new packages. usual is the run's own advice,
+// which may end with retry, the sentence that offers a retry. The run's Slack message already has a button for a retry, so the text beside
+// the buttons leaves that sentence out.
 func AfterRoll(plan machine.RollbackPlan, usual, retry model.Advice) model.Advice {
 	advice := Advice(plan, usual)
-	if isByHand(plan) { // Advice has ignored usual, so only the full text gets retry.
+	if isByHand(plan) { // A person has to downgrade. Advice has then ignored usual, so only the full text gets retry.
 		retry.Offers = nil
 		retry.Buttons = &model.Buttons{}
 		return advice.And(retry)
@@ -190,7 +193,8 @@ func AfterRoll(plan machine.RollbackPlan, usual, retry model.Advice) model.Advic
 	return advice
 }
 
-// Finding adds the likely cause and the next step to a finding that stopped a run's plan at the host of a rollback plan.
+// Finding extends a finding that stopped a new run at a host which earlier failed with new packages. It adds the suspect versions as the
+// likely cause, and the next step of the host's rollback plan as the fix.
 func Finding(plan machine.RollbackPlan, finding model.Finding) model.Finding {
 	if plan.Works { // The host has another problem, which would stop the next step too.
 		return finding
@@ -230,8 +234,8 @@ func howToUndoByHand(plan machine.RollbackPlan) (advice model.Advice) {
 	return model.Advise("%s. To see the way back by hand, type %s.", blocker, "plan "+undoAll.Command())
 }
 
-// Consequences returns the last sentences of the result of a run in which the host of a rollback plan failed. held contains the
-// versions that are held back because of that run.
+// Consequences returns the last sentences of the result of a run in which a host failed. They say whether versions from an earlier
+// installation are the likely cause, whether there is nothing to undo, and which versions other hosts won't get. held contains those.
 func Consequences(plan machine.RollbackPlan, held []string) (sentences []string) {
 	sentences = firstStart(plan)
 	if plan.Earlier && plan.FailedUndo == "" {
@@ -262,8 +266,9 @@ func AfterStep(next string) model.Advice {
 	return model.Advise("alsbot has taken the next step by itself. To see it, type %s.", model.Typed("run "+next))
 }
 
-// Advice returns the advice for a failed patch whose hosts work again. patch is the ID of its run. rest is the run whose retry
-// installs what is left, or "" if nothing is left.
+// Advice returns the advice for a failed patch whose hosts work again after an automatic repair. It offers the remaining updates, and the
+// log of the service that broke, or else the run's output. patch is the ID of the failed run. rest is the run whose retry installs what is
+// left, or "" if nothing is left.
 func (o Outcome) Advice(cluster, patch, rest string) (advice model.Advice) {
 	if rest != "" {
 		advice = Action{Verb: Resume, Run: rest}.offer("To go on with the other updates now")
@@ -285,7 +290,8 @@ func (o Outcome) Advice(cluster, patch, rest string) (advice model.Advice) {
 	return advice.And(showLog.offer(readLog))
 }
 
-// TryEach offers to install some held packages again on their failed host. Each group contains the packages of one source.
+// TryEach helps a person find the bad update among several that were undone together. It offers one command for each group, which
+// installs that group again on the host that failed. Each group contains the packages of one source package.
 func TryEach(cluster, host string, groups [][]string) (advice model.Advice) {
 	for _, packages := range groups[:min(len(groups), model.MaxOffers)] {
 		install := Action{Verb: Install, Cluster: cluster, Hosts: []string{host}, Packages: packages}
