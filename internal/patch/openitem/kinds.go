@@ -50,8 +50,8 @@ func (l List) command(words ...string) model.Typed {
 	return model.Cluster{Name: l.Cluster}.Command(words...)
 }
 
-// offerFinish offers the command that completes the turn of an item's run. For an undo that failed, it offers the output instead,
-// because that undo would fail again. condition, such as "When web1 is healthy", may be empty.
+// offerFinish offers the command that finishes the work which an item's run left halfway on a node. For an undo that failed, it offers
+// the output instead, because that undo would fail again. condition, such as "When web1 is healthy", may be empty.
 func (l List) offerFinish(s *Statement, item machine.ShownItem, condition string) {
 	switch {
 	case item.OfUndo && item.RunState == "failed":
@@ -63,8 +63,8 @@ func (l List) offerFinish(s *Statement, item machine.ShownItem, condition string
 	}
 }
 
-// describeWork describes the items of a run that is still at work: the nodes that are rebooting, or else those that are drained, or
-// else all its nodes.
+// describeWork fills in s, a line of a status screen, for a run that is still at work. It names the nodes that are rebooting, or else
+// those that are drained, or else all the run's nodes.
 func (l List) describeWork(s *Statement, g group) {
 	items := List{Items: g.items}
 	rebooting := items.Rebooting()
@@ -87,7 +87,7 @@ func (l List) describeWork(s *Statement, g group) {
 	s.offerToShow("follow it", model.Typed("run "+g.first.Run))
 }
 
-// describeDrained describes nodes that a run left drained, and offers to put the first back in service.
+// describeDrained fills in s, a line of a status screen, for nodes that a run left drained. It offers to put the first back in service.
 func (l List) describeDrained(s *Statement, g group) {
 	s.Label = "drained"
 	s.beginsWithName = g.first.Node != model.Core
@@ -116,10 +116,12 @@ func (l List) describeFailedService(s *Statement, g group) {
 	s.offerToShow("read the log", l.command("logs", g.subjects[0], "--"+model.FlagNode, g.first.Node))
 }
 
-// describeUnfinished describes a run that didn't finish on the cluster as a whole, that left nodes out, or that stopped halfway on nodes.
+// describeUnfinished fills in s, a line of a status screen, and its next step. The line is about a run that didn't finish on the cluster
+// as a whole, that left nodes out, or that stopped halfway on nodes.
 func (l List) describeUnfinished(s *Statement, g group) {
 	command := printed.Printable(cmp.Or(g.first.Command, g.first.RunText, "a run"), maxCommand)
 	switch {
+	// The item is about the whole cluster.
 	case g.first.Node == "":
 		howItEnded := statewords.Of(g.first.RunState).Halfway
 		s.Text = describeRun(g.first) + " " + howItEnded
@@ -130,6 +132,7 @@ func (l List) describeUnfinished(s *Statement, g group) {
 		s.Label = "left out of " + cmp.Or(g.first.Procedure, "a run")
 		s.Text = fmt.Sprintf("%s has left out %s", describeRun(g.first), g.nodes)
 		s.Brief = fmt.Sprintf("%s has left out %s", command, g.fewNodes)
+		// CatchUp is the command with which the procedure last succeeded on other hosts.
 		if g.first.CatchUp == "" {
 			s.offerToShow("see that run", model.Typed("run "+g.first.Run))
 		} else {
@@ -155,10 +158,12 @@ func (l List) describeUnfinished(s *Statement, g group) {
 // runsAlsbot says why a reboot of the alsbot host is left to a person.
 const runsAlsbot = "alsbot runs there, and reboots it only with os.reboot_self: true"
 
-// describeReboot describes nodes that need a reboot, and says why alsbot doesn't order it, if that is so.
+// describeReboot fills in s, a line of a status screen, for nodes that need a reboot. It offers the reboot, or says why alsbot doesn't
+// order it.
 func (l List) describeReboot(s *Statement, g group) {
 	s.Label = "needs a reboot"
 	s.Text = "a reboot is needed on " + g.nodes
+	// A pending reboot counts against the health of plain hosts, but not against that of an ALS cluster.
 	s.Problem = l.Hosts
 
 	switch {
@@ -195,11 +200,13 @@ func (l List) describeOldRoles(s *Statement, g group) {
 	s.offerToShow("see what was patched", model.Typed("run "+g.first.Run))
 }
 
-// describeOldCode describes services that still run the code from before an update, and offers the restart or reboot that ends that.
+// describeOldCode fills in s, a line of a status screen, for services that still run the code from before an update. It offers the
+// restart or reboot that ends that.
 func (l List) describeOldCode(s *Statement, g group) {
 	services := cmp.Or(printed.Printable(prose.UpToThree(g.subjects), 2*maxCommand), "services")
 	s.Label = "old code in " + services
 	s.Text = fmt.Sprintf("old code still runs in %s on %s", services, g.nodes)
+	// This counts against the health of plain hosts, but not against that of an ALS cluster.
 	s.Problem = l.Hosts
 
 	switch {
@@ -213,6 +220,7 @@ func (l List) describeOldCode(s *Statement, g group) {
 		s.Text += " (" + why + ")"
 		s.ByHand = "Reboot " + g.nodes + " by hand."
 		s.offer("After the reboot", l.command("os", "status"))
+		// Any other remedy is a restart that alsbot leaves to a person.
 	case g.first.Remedy != "":
 		s.Text += " (alsbot leaves that to you)"
 		s.ByHand = "Restart " + services + " by hand."
@@ -222,9 +230,11 @@ func (l List) describeOldCode(s *Statement, g group) {
 	}
 }
 
-// describeUpdates describes security updates that may be missing, that are held back, or that are waiting.
+// describeUpdates fills in s, a line of a status screen, for security updates that may be missing, are held back, or are waiting.
+// They count as a problem only on plain hosts, and not on ALS.
 func (l List) describeUpdates(s *Statement, g group) {
 	switch {
+	// A patch left the nodes out, and nothing has read their updates since.
 	case g.first.Unread:
 		s.Label = "left out of os patch"
 		s.beginsWithName = true

@@ -92,11 +92,13 @@ type groupKey struct {
 	remedy                 machine.Remedy
 }
 
-// groupKeyOf returns those properties of an item on which the text of its statement depends.
+// groupKeyOf returns a key that is equal for the open items which one line of a screen can describe together, such as the pending
+// reboots of web1 and web2. The key contains those properties of an item on which the text of the line depends.
 func groupKeyOf(item machine.ShownItem) groupKey {
 	if item.AtWork {
 		return groupKey{run: item.Run, atWork: true}
 	}
+	// The item stays open because a restart failed on another host.
 	if risk := item.RestartRisk; risk != nil {
 		return groupKey{kind: item.Kind, run: risk.Causes[0].Run, details: risk.Name + prose.JoinAll(item.Corrected)}
 	}
@@ -105,6 +107,7 @@ func groupKeyOf(item machine.ShownItem) groupKey {
 		details: prose.JoinAll(item.Blockers), runsAlsbot: item.RunsAlsbot, unproven: item.Unproven}
 	isAboutRun := item.Kind == machine.Unfinished || item.Kind == machine.LeftOut || item.Kind == machine.Suspect
 	switch {
+	// The line names the run. Foreign means that another cluster drained the node.
 	case isAboutRun, item.Foreign, item.ALS != nil:
 		key.run = item.Run
 	case item.Kind == machine.LeakingPin:
@@ -115,8 +118,8 @@ func groupKeyOf(item machine.ShownItem) groupKey {
 	return key
 }
 
-// Sorted returns the items in the order of their statements: the most urgent first, and work in progress last. It leaves out the
-// failed services of a node on which a run is at work.
+// Sorted returns the open items, such as a drained node or a pending reboot, with the most urgent first and work in progress last.
+// It leaves out the failed services of a node on which a run is at work.
 func (l List) Sorted() []machine.ShownItem {
 	urgency := func(item machine.ShownItem) int {
 		rank := slices.Index(machine.Kinds, item.Kind)
@@ -133,7 +136,7 @@ func (l List) Sorted() []machine.ShownItem {
 		}
 	}
 
-	// A service may be down for a moment in its host's turn. The turn's own comparison decides about that.
+	// A service may be down for a moment while a run works on its host. That run checks the services itself afterwards.
 	items := l.Where(func(item machine.ShownItem) bool { return item.Kind != machine.FailedService || !busy[item.Node] }).Items
 	return slices.SortedStableFunc(slices.Values(items), func(a, b machine.ShownItem) int { return cmp.Compare(urgency(a), urgency(b)) })
 }
@@ -245,8 +248,9 @@ func (l List) WithNext() []machine.ShownItem {
 	return items
 }
 
-// describe returns the statement about some items, with its next step. The items are of one kind, or of one run that is at work.
-// If they have a rollback plan, or another run is at work on their node, that replaces the usual next step.
+// describe returns the line of a status screen for some open items, such as the pending reboots of two hosts, with its next step.
+// The items are of one kind, or of one run that is at work. If they have a rollback plan, or another run is at work on their node,
+// that replaces the usual next step.
 func (l List) describe(items []machine.ShownItem) Statement {
 	s, g := l.gather(items)
 	switch first := g.first; {
@@ -258,6 +262,7 @@ func (l List) describe(items []machine.ShownItem) Statement {
 		l.describeDrained(&s, g)
 	case first.Kind == machine.Suspect:
 		l.describeSuspects(&s, g)
+		// An item without a node is about the whole cluster.
 	case first.Node == "", first.Kind == machine.LeftOut, first.Kind == machine.Unfinished:
 		l.describeUnfinished(&s, g)
 	case first.Kind == machine.FailedService:
@@ -278,14 +283,15 @@ func (l List) describe(items []machine.ShownItem) Statement {
 		s.Do = failedhost.Next(plan).Command()
 		s.Advice = failedhost.Advice(plan, model.Advice{})
 		s.OnlyShows = false
-	} else if otherRun := l.workingOn(g.first); otherRun != "" {
+	} else if otherRun := l.otherRunOnNode(g.first); otherRun != "" {
 		s.offerToShow("follow the run that is at work there", model.Typed("run "+otherRun))
 	}
 
 	return s
 }
 
-// gather returns the statement about some items without its texts and its next step, and the group from which those are made.
+// gather collects what is needed to describe some similar open items in one line of a screen: their nodes, their packages or services,
+// and the oldest date. It returns the line as a Statement that still lacks its texts and its next step, and the group to make those from.
 func (l List) gather(items []machine.ShownItem) (Statement, group) {
 	g := group{items: items, first: items[0]}
 	s := Statement{Kind: g.first.Kind, Since: g.first.Since, AtWork: g.first.AtWork, Problem: !g.first.AtWork}
@@ -333,9 +339,9 @@ func (l List) undrainCommand(item machine.ShownItem) model.Typed {
 	return model.Typed("retry " + item.Run)
 }
 
-// workingOn returns the ID of another run that is at work on the node which an item keeps out of service, or "". That run may be
-// repairing the node.
-func (l List) workingOn(item machine.ShownItem) (run string) {
+// otherRunOnNode is for an open item that keeps a node out of service, such as a drain. It returns the ID of another run that is at work
+// on that node, and may be repairing it. It returns "" if there is none.
+func (l List) otherRunOnNode(item machine.ShownItem) (run string) {
 	keepsNodeOut := item.Node != "" && item.OutOfService()
 	if item.AtWork || !keepsNodeOut {
 		return ""
@@ -349,7 +355,8 @@ func (l List) workingOn(item machine.ShownItem) (run string) {
 	return ""
 }
 
-// finishCommand returns the command that completes the turn of an item's run.
+// finishCommand returns the command that finishes the work which an item's run left halfway on a node. That is a retry, unless the same
+// procedure has succeeded on other hosts, in which case it is that procedure's command (CatchUp).
 func (l List) finishCommand(item machine.ShownItem) model.Typed {
 	if item.CatchUp != "" {
 		return l.catchUpCommand(item, item.Node)

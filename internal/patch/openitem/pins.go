@@ -15,8 +15,8 @@ import (
 
 const pinDirectory = "/etc/apt/preferences.d"
 
-// describeLeak describes apt pins that don't keep other installers away from a held version, and says what a person can do about it.
-// All items of the group have the same cause.
+// describeLeak fills in s, a line of a status screen, for apt pins that don't work. alsbot pins a bad version out, so that other
+// installers, such as unattended-upgrades, don't install it. The line says what a person can do. All items of g have the same cause.
 func (l List) describeLeak(s *Statement, g group) {
 	pin := "the pin against " + failedhost.Named(g.subjects)
 	leak := g.first.Leak
@@ -32,6 +32,7 @@ func (l List) describeLeak(s *Statement, g group) {
 	case leak.Unchecked:
 		s.Label = pin + " may not hold"
 		s.Text = s.Label + " on " + g.nodes + ", because apt fails there"
+		// Rival is the file of another pin that wins over alsbot's.
 	case leak.Rival != "":
 		s.Text += ", because a pin in " + leak.Rival + " beats it"
 		// apt follows the first pin that names a version. The new name comes right after that of alsbot's file.
@@ -43,8 +44,8 @@ func (l List) describeLeak(s *Statement, g group) {
 	s.Advice = model.Advice{Text: s.ByHand}.And(model.OfferTo("check again", s.Do))
 }
 
-// WithSpread returns the list with a rollback plan for each host that has the suspect versions of a failed host, and that now fails
-// too. If the host lost one of the same services, the item of that service gets the plan. Otherwise the item of the suspect update
+// WithSpread adds a rollback plan for each host to which a suspect update has spread, and that now fails like the first host.
+// If the host lost one of the same services, the open item about that service gets the plan. Otherwise the item about the suspect update
 // gets it, if the host is in unhealthy, which contains the hosts that answer and fail their checks.
 func (l List) WithSpread(unhealthy ...string) List {
 	l.Items = slices.Clone(l.Items)

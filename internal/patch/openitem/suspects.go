@@ -52,7 +52,8 @@ func HowToRelease(cluster string, versions []string) model.Advice {
 	return advice
 }
 
-// describeSuspects describes the suspect updates of one run.
+// describeSuspects fills in s, a line of a status screen, and its next step. The line is about the updates that are suspect because a
+// host failed with them in one run, or because that run undid them.
 func (l List) describeSuspects(s *Statement, g group) {
 	// first stands for the whole group, with the versions of all items under the names of their source packages.
 	first, nodes := g.first, g.nodes
@@ -65,14 +66,17 @@ func (l List) describeSuspects(s *Statement, g group) {
 	showUpdates := l.command("os", "status")
 
 	switch {
+	// The item is about an ALS patch.
 	case !first.IsAboutPackages():
 		s.offer("To release the patch, if it is harmless or has been replaced", model.Typed("acknowledge "+first.Run))
 		s.OnlyShows = true
+		// The versions are probably innocent.
 	case first.Unproven:
 		s.Label = "unproven update"
 		s.Text = updatesAre(first.Subjects) + " unproven, so the next patch tries " + itOrThem(len(first.Subjects)) + " on " + nodes + " first"
 		s.Brief = updatesAre(first.Subjects) + " unproven"
 		s.offerToShow("see what waits", showUpdates)
+		// Several packages were undone together, so it isn't known which is bad.
 	case len(first.Together) > 0:
 		s.offerToShow("find out which of them are innocent", showUpdates)
 	default:
@@ -100,8 +104,8 @@ func (l List) Passed() List {
 	return l
 }
 
-// describeRestartRisk describes the old code or the missing reboot of hosts that must not restart a service, because the same restart
-// failed on another host.
+// describeRestartRisk fills in s, a line of a status screen, for hosts that need a restart or a reboot to load an update, but must wait.
+// The same restart failed on another host.
 func (l List) describeRestartRisk(s *Statement, g group) {
 	risk := *g.first.RestartRisk
 	s.Label = baseline.Short(risk.Name) + " must not restart with " + failedhost.Named(risk.Versions())
@@ -111,6 +115,7 @@ func (l List) describeRestartRisk(s *Statement, g group) {
 		s.Text = "a reboot has to wait, because " + s.Text
 	}
 
+	// The hosts are offered newer versions of these packages.
 	if len(g.first.Corrected) > 0 {
 		install := l.command(append([]string{"os", "patch"}, g.first.Corrected...)...)
 		cluster := model.Cluster{Name: l.Cluster, PatchedBy: g.first.Schedule}

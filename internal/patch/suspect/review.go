@@ -29,14 +29,16 @@ func idFor(id model.StepID, item machine.ClusterItem) model.StepID {
 	return id.For(item.InstalledBy(), "")
 }
 
-// Probes returns the probes that Review needs for an item. It returns none if the failed host left the cluster, or if no reading of
-// that host could change the item.
+// Probes returns the commands that check whether a host which failed with an update works again, and which versions it has now.
+// item lists the suspect versions, and Review reads the results. There are no probes if the failed host left the cluster, or if nothing
+// that they could find would change the item.
 func Probes(c model.Cluster, item machine.ClusterItem) []model.Step {
 	if _, isInCluster := c.Node(item.FailedHost); !isInCluster {
 		return nil
 	}
 
 	on := c.StepNode(item.FailedHost)
+	// A version that was taken off the host matters only if it may come back: from another installer, or as a planned second try.
 	oldCodeMayReturn := item.IsAboutOldCode() && len(item.Blame.Withdrawn) > 0
 	versionsMayReturn := len(failedhost.Unproven(item)) > 0 || oldCodeMayReturn
 	mayChange := len(item.OnFailedHost()) > 0 || versionsMayReturn || c.History.Machines[on].IsOut()
@@ -61,8 +63,9 @@ func Probes(c model.Cluster, item machine.ClusterItem) []model.Step {
 	return append(probes, idFor(probeVersions, item).Probe(on, read).Tolerated())
 }
 
-// Review returns an item updated with the results of its Probes, without the versions or patches that are released now.
-// observed is true if a roll has just watched the services of the failed host.
+// Review releases the suspect versions or ALS patches with which their failed host now works, so that other hosts may get them.
+// It returns item, the record of that failure, updated with the results of Probes. observed is true if a roll has just watched the
+// services of the failed host.
 func Review(c model.Cluster, item machine.ClusterItem, rs model.Results, observed bool) machine.ClusterItem {
 	if !item.IsAboutPackages() { // The item is about ALS patches.
 		_, isInCluster := c.Node(item.FailedHost)
@@ -85,14 +88,15 @@ func Review(c model.Cluster, item machine.ClusterItem, rs model.Results, observe
 	return Settle(c, item)
 }
 
-// readEvent returns what the Probes of an item found on its failed host. packages is the output of the probe that read the versions.
+// readEvent sums up the present state of a host that failed with an update: whether it is healthy, which suspect versions it has, and
+// whether its services run them. rs contains the results of Probes for item, and packages the output of the probe that read the versions.
 func readEvent(c model.Cluster, item machine.ClusterItem, rs model.Results, packages apt.Output) failedhost.Read {
 	on := c.StepNode(item.FailedHost)
 	result, _ := rs.Of(idFor(probeLost, item), on)
 	starts, lostServicesRun := roll.ObservationIn(result).Starts(item.Blame.Lost)
 	hasNoProblem := len(packages.Problems) == 0 && len(packages.OldCode.Down) == 0
 
-	// A missing restart or reboot matters only after an unfinished turn. A complete turn left out only what nobody asked for.
+	// A missing restart or reboot matters only if a run stopped halfway on the host. A complete run left out only what nobody asked for.
 	needsRestart := packages.Reboot == model.RebootNeeded || len(packages.OldCode.Names(apt.Restartable)) > 0
 	runsOldCode := func(unit string) bool { return slices.Contains(packages.OldCode.Names(), baseline.Short(unit)) }
 
@@ -116,7 +120,8 @@ func applyEvent(item machine.ClusterItem, event failedhost.Event) machine.Cluste
 	return item
 }
 
-// Settle releases the versions of an item whose run a person has acknowledged, as far as failedhost.Settled allows.
+// Settle releases the suspect versions of a failed run that a person has acknowledged, so that hosts may get them again. Some stay held
+// back, such as those that were undone, and those of packages in os.exclude.
 func Settle(c model.Cluster, item machine.ClusterItem) machine.ClusterItem {
 	// The architecture of the host isn't known here, so each pattern of os.exclude counts for all architectures.
 	var patterns []string

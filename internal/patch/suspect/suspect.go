@@ -37,16 +37,17 @@ type Update struct {
 	Host string
 }
 
-// Hold says which suspect versions a request leaves out, and which it may install. installs is true if the request is a patch.
-// Two kinds of request may install a suspect version, if a person sees the warning: a request that names the package, and a retry that
-// begins with a failed host which still has the version. Any patch may install an unproven version, if it begins with the failed host.
+// Hold says which suspect versions, with which a host has failed, a request leaves out, and which it may install. installs is true if the
+// request is a patch. Two kinds of request may install a suspect version, if a person sees the warning: a request that names the package,
+// and a retry that begins with a failed host which still has the version.
+// Any patch may install a probably innocent version as a trial, if the host that failed with it gets it first.
 func Hold(r model.Request, c model.Cluster, updates []Update, installs bool) (suspects model.Suspects) {
 	var allowed map[string]bool
 	if installs {
 		if isTyped := !c.Scheduled && !c.Unattended; isTyped {
 			allowed, suspects.Unpins = allowedVersions(r, c, updates)
 		}
-		suspects.Trials = trials(r, c, updates)
+		suspects.Trials = trialHostsByVersion(r, c, updates)
 		maps.DeleteFunc(suspects.Trials, func(version, _ string) bool { return allowed[version] })
 	}
 
@@ -54,9 +55,11 @@ func Hold(r model.Request, c model.Cluster, updates []Update, installs bool) (su
 		suspects.Restarts = append(suspects.Restarts, update.failedRestarts(r, c, installs)...)
 		seesWarning := c.IsSeen(FindingKey, update.Run)
 		for _, version := range update.Subjects {
+			// A package is written "NAME VERSION". The name of an ALS patch has no space.
 			name, number, isPackage := strings.Cut(version, " ")
 			software := model.Software{Name: name, Version: number}
 			isAllowed := isPackage && allowed[version] && seesWarning
+			// Trials maps a version to the host that has to get it first.
 			isTrial := suspects.Trials[version] != ""
 			if isAllowed || isTrial {
 				suspects.Allowed = append(suspects.Allowed, software)
@@ -73,8 +76,9 @@ func Hold(r model.Request, c model.Cluster, updates []Update, installs bool) (su
 	return suspects
 }
 
-// allowedVersions returns the suspect versions that a patch which a person typed may install after a warning. unpins is true if the
-// patch may also override the pins that an undo left on the hosts.
+// allowedVersions returns the suspect versions that a patch which a person typed may install after a warning. That is allowed if the
+// request names the package, or if it retries the failed run and begins with the failed host. unpins is true if the patch may also
+// override the apt pins that an undo left on the hosts.
 func allowedVersions(r model.Request, c model.Cluster, updates []Update) (allowed map[string]bool, unpins bool) {
 	allowed = map[string]bool{}
 	unpins = r.NamesPackages() && !c.History.Rolls.Retry
@@ -88,6 +92,7 @@ func allowedVersions(r model.Request, c model.Cluster, updates []Update) (allowe
 			continue
 		}
 
+		// A run that only restarted services (old code) didn't install the versions, so its retry doesn't install them either.
 		retriesItsRun := slices.Contains(c.History.Rolls.Continued, update.Run) && !update.IsAboutOldCode()
 		switch {
 		case unpins && slices.ContainsFunc(update.Subjects, isNamed):
@@ -117,11 +122,12 @@ func wasUndoneSince(updates []Update, failure Update, version string) bool {
 	})
 }
 
-// failedRestarts returns the restarts that a plan leaves out, because they failed with the update. There is one exception: if a patch
-// begins with the failed host, and that host seems to work with a version now, the restarts for that version are planned. The roll
-// still leaves them out unless the failed host passes its turn.
+// failedRestarts returns the service restarts that a plan leaves out, because a host failed when it restarted them with this update.
+// installs is true if the request is a patch. There is one exception: if a patch begins with the failed host, and that host seems to work
+// with a version now, the restarts for that version are planned. The run still leaves them out unless the failed host stays healthy.
 func (u Update) failedRestarts(r model.Request, c model.Cluster, installs bool) []baseline.FailedRestart {
 	restarts := failedhost.FailedRestarts(u.ClusterItem, c.Name, u.Where)
+	// Host is empty if the failed host isn't in this cluster.
 	hostWorks := u.Host != "" && failedhost.Works(u.ClusterItem)
 	isTried := installs && hostWorks && beginsWith(r, c, u.Host)
 	if !isTried {
@@ -144,9 +150,10 @@ func beginsWith(r model.Request, c model.Cluster, failedHost string) bool {
 	return err == nil && !choice.Excludes(failedHost) && roll.PendingWork(c, failedHost).IsOut()
 }
 
-// Among returns the suspect updates that a plan installs, each reduced to the versions that the plan installs. It also works for a
-// plan that is stopped.
+// Among returns those of the suspect updates that a plan installs, each reduced to the versions or ALS patches in the plan.
+// It also works for a plan that is stopped.
 func Among(p model.Plan, updates []Update) []Update {
+	// Nothing is set if the plan has nothing to do.
 	if len(updates) == 0 || p.Nothing != "" {
 		return nil
 	}
@@ -163,6 +170,7 @@ func Among(p model.Plan, updates []Update) []Update {
 // reducedTo returns the updates that contain some of these versions or patches, each without its other subjects.
 func reducedTo(subjects []string, updates []Update) (reduced []Update) {
 	for _, u := range updates {
+		// Release removes the subjects for which the function is true.
 		u.Release(func(version string) bool { return !slices.Contains(subjects, version) })
 		if len(u.Subjects) > 0 {
 			reduced = append(reduced, u)
@@ -171,8 +179,8 @@ func reducedTo(subjects []string, updates []Update) (reduced []Update) {
 	return reduced
 }
 
-// Note gives a plan its first findings: warnings about the suspect updates that it installs, and about those that it leaves out.
-// It stops the plan if it contains a suspect update that it must not install.
+// Note warns approvers of suspect updates, with which a host has failed: those that a plan installs, and those that it leaves out.
+// The warnings come before the plan's other findings. It stops the plan if it contains a suspect update that it must not install.
 func Note(p *model.Plan, c model.Cluster, updates []Update) {
 	_, isStopped := p.Stopped()
 	held := reducedTo(p.FactByKey(model.FactHeldBack).Items(), updates)
@@ -182,6 +190,7 @@ func Note(p *model.Plan, c model.Cluster, updates []Update) {
 		p.Findings = slices.Insert(p.Findings, 0, finding)
 	}
 
+	// Probably innocent versions that the plan tries again get a warning of their own, and aren't among planned.
 	planned := noteTrials(p, c, Among(*p, updates))
 	if len(planned) == 0 {
 		return

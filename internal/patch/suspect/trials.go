@@ -12,9 +12,10 @@ import (
 
 // This file lets a run install unproven versions first on the hosts that failed with them.
 
-// trials returns the unproven versions that a request may try, each with the host that has to get it first. That host must work, and
-// be part of the request. A run that already has a plan tries versions only on the hosts that this plan put first.
-func trials(r model.Request, c model.Cluster, updates []Update) map[string]string {
+// trialHostsByVersion returns the unproven versions that a request may install as a trial. Such a version was part of a failed run, but
+// is probably innocent. Each maps to the host that failed with it, which has to get it first. That host must work, and be part of the
+// request. A run that already has a plan tries versions only on the hosts that this plan put first.
+func trialHostsByVersion(r model.Request, c model.Cluster, updates []Update) map[string]string {
 	hostOf := map[string]string{}
 	isBound := roll.IsBound(c)
 	// The loop goes backward, so that the oldest update with a version decides.
@@ -36,7 +37,7 @@ func trials(r model.Request, c model.Cluster, updates []Update) map[string]strin
 		}
 	}
 
-	// A version gets no trial if any update holds it as more than unproven.
+	// A version gets no trial if any other failure still counts it as suspect.
 	for _, update := range updates {
 		unproven := failedhost.Unproven(update.ClusterItem)
 		for _, version := range update.Subjects {
@@ -49,8 +50,9 @@ func trials(r model.Request, c model.Cluster, updates []Update) map[string]strin
 	return hostOf
 }
 
-// WithoutFailedTrials checks that a plan gives each unproven version to its failed host first. That may not be so, because the host is
-// unfit, or is no longer offered the version. In next, such versions no longer count as unproven, so that they are held back.
+// WithoutFailedTrials checks the trials of a plan. A trial installs a probably innocent (unproven) version, first on the host that failed
+// with it. The plan may not manage that, for example because the host is unreachable, or is no longer offered the version.
+// In next, such versions no longer count as unproven, so that they are held back.
 // If changed is true, the caller has to plan again with next.
 func WithoutFailedTrials(p model.Plan, c model.Cluster, updates []Update) (next []Update, changed bool) {
 	_, isStopped := p.Stopped()
@@ -58,6 +60,7 @@ func WithoutFailedTrials(p model.Plan, c model.Cluster, updates []Update) (next 
 	for _, update := range Among(p, updates) {
 		for _, version := range update.Subjects {
 			host := c.Suspects.Trials[version]
+			// The version isn't on trial, or its trial is on another host.
 			if host == "" || host != update.Host {
 				continue
 			}
@@ -80,8 +83,8 @@ func WithoutFailedTrials(p model.Plan, c model.Cluster, updates []Update) (next 
 	return next, changed
 }
 
-// noteTrials adds a warning about the unproven versions that a plan tries. planned contains the suspect updates of the plan, and the
-// result contains the same without those versions.
+// noteTrials warns that a plan tries some probably innocent versions of a failed run again, first on the hosts that failed with them.
+// planned contains the suspect updates that the plan installs, and the result contains the same without those versions.
 func noteTrials(p *model.Plan, c model.Cluster, planned []Update) (others []Update) {
 	isTrial := func(version string) bool {
 		_, hasHost := c.Suspects.Trials[version]
@@ -97,6 +100,7 @@ func noteTrials(p *model.Plan, c model.Cluster, planned []Update) (others []Upda
 			}
 		}
 
+		// Release removes those versions from this copy of the update.
 		update.Release(isTrial)
 		if len(update.Subjects) > 0 {
 			others = append(others, update)
