@@ -43,7 +43,8 @@ func (o Output) SpanOf(p Package) changelog.Span {
 	return changelog.Span{Release: o.Release.String(), Source: origin.Source, From: origin.Version, To: to}
 }
 
-// StaleSources returns the source packages whose installed code doesn't run everywhere yet, as changelog.NameOf names them.
+// StaleSources returns the source packages that are updated on a node, while a process or the kernel still runs their old code.
+// The names are those of changelog.NameOf.
 func (o Output) StaleSources() []string {
 	var sources []string
 	if len(o.OldCode.Stale) > 0 || o.Reboot == model.RebootNeeded {
@@ -81,10 +82,12 @@ func (e entry) release() string {
 // firstChangelogYear is older than any changelog of Debian.
 const firstChangelogYear = 1993
 
-// ReadChangelog reads the result of ChangelogCommand, and returns what the update fixes: the CVEs of the entries above the installed
-// version, and the date of the oldest security entry among them. If there is no changelog, the result says why.
+// ReadChangelog reads the result of ChangelogCommand, and returns what an update fixes: the CVEs of the entries above the installed
+// version, and the date of the oldest security entry among them. order names the package and its installed version.
+// If there is no changelog, the result says why.
 func ReadChangelog(order changelog.Ordering, res model.Result, now time.Time) changelog.Fixes {
 	problem, mayPass := changelogProblem(res)
+	// The problem may be temporary, so the attempt is counted as a failure.
 	if mayPass {
 		return changelog.Fixes{Read: now, Unknown: problem, Failures: 1}
 	}

@@ -75,8 +75,8 @@ type Contents struct {
 // IsOnlyData reports whether nothing says which programs use the files.
 func (c Contents) IsOnlyData() bool { return c.Files && !c.Compiled && len(c.Languages) == 0 }
 
-// add records one sign of a kind of file, as report_signs in users.sh prints it: "ELF", the ending of a name, a directory, or "#!"
-// with the interpreter of a script.
+// add records one sign of what kind of files a package contains, such as compiled programs, boot files or Python modules. A sign is
+// what report_signs in users.sh prints: "ELF", the ending of a name, a directory, or "#!" with the interpreter of a script.
 func (c *Contents) add(sign string) {
 	c.Files = true
 	switch sign {

@@ -30,6 +30,7 @@ func OldKernelsCommand(approved []OldKernel) []string { return kernelCommand("ch
 // out the packages that are already gone, and reports those that it removed in Output.Changed. It must not be interrupted.
 func PurgeCommand(approved []OldKernel) []string { return kernelCommand("purge", approved) }
 
+// kernelCommand returns the script's command for a mode, "check" or "purge", with one argument RELEASE/NAME=VERSION for each package.
 func kernelCommand(mode string, kernels []OldKernel) []string {
 	args := []string{mode}
 	for _, k := range kernels {

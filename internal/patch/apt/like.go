@@ -21,8 +21,9 @@ const (
 // HeldWords says, as a clause, why a value of Output.Proved holds a package back. It returns "" if it doesn't.
 func HeldWords(state string) string { return heldWords[state] }
 
-// LikeCommand returns the command that reads a node, and plans the versions that an earlier run proved on the node's release. If the run
-// proved several versions of a package there, the command takes the newest.
+// LikeCommand returns the command for `--like`, which plans on a node the same package versions that an earlier run installed with
+// success. proof lists those versions by OS release, and the node uses those of its own release. If there are several versions of a
+// package, the command takes the newest. exclude contains the patterns of os.exclude.
 func LikeCommand(proof model.Proof, exclude []string) []string {
 	args := []string{"like", strings.Join(exclude, " ")}
 	for _, release := range slices.Sorted(maps.Keys(proof.Releases)) {

@@ -92,7 +92,8 @@ func serviceName(unit string) string {
 	return printed.Printable(strings.TrimSuffix(unit, ".service"), model.MaxUnit) // Offered commands need the whole name.
 }
 
-// take reads a line "CLASS NAME" of the scripts. Any line that it doesn't know means that the list of old code may be incomplete.
+// take reads a line "CLASS NAME" of the scripts that look for processes which still run replaced files, such as "restart nginx.service".
+// Any line that it doesn't know means that the list of such processes may be incomplete.
 func (o *OldCode) take(line string) {
 	class, name, _ := strings.Cut(line, " ")
 	count, _ := strconv.Atoi(name) // Only two kinds of line have a number.

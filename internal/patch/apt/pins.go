@@ -18,8 +18,8 @@ type Hold struct {
 	Source string
 }
 
-// PinCommand returns the command that updates alsbot's file of apt pins, so that it pins exactly these versions out. With onlyAdds,
-// it removes no pin.
+// PinCommand returns the command that updates alsbot's file of apt pins, so that apt refuses exactly these versions. That keeps other
+// installers, such as unattended-upgrades, away from them. With onlyAdds, it removes no pin.
 func PinCommand(holds []Hold, onlyAdds bool) []string {
 	args := []string{"follow"}
 	if onlyAdds {
@@ -49,7 +49,8 @@ var (
 	stampLine = regexp.MustCompile(`^[0-9 ]{1,40}$`)
 )
 
-// take reads a line about pins, split into its first word and the rest. It ignores all other lines, and malformed ones.
+// take reads a line that a script printed about alsbot's apt pins, such as "pinned nginx=1.2", split into its first word and the rest.
+// It ignores all other lines, and malformed ones.
 func (f *PinFacts) take(word, rest string) {
 	addTo := func(list *[]string) {
 		if pinLine.MatchString(rest) {
@@ -62,12 +63,14 @@ func (f *PinFacts) take(word, rest string) {
 		addTo(&f.Versions)
 	case word == "has":
 		addTo(&f.Has)
+		// apt would install the version despite the pin.
 	case word == "beaten":
 		addTo(&f.Leak.Versions)
 	case word == "unwritten":
 		f.Leak.Unwritten = true
 	case word == "unchecked":
 		f.Leak.Unchecked = true
+		// This file has another pin, which wins over alsbot's.
 	case word == "rival" && rivalLine.MatchString(rest):
 		f.Leak.Rival = rest
 	case word == "pin-stamp" && stampLine.MatchString(rest):

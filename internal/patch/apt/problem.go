@@ -127,7 +127,8 @@ func diskAdvice(reason string) model.Advice {
 
 var lacksSpace = regexp.MustCompile(`No space left on device|Disk quota exceeded|have enough free space`)
 
-// explainByKind returns the clause and the usual fix for the kind of a problem.
+// explainByKind says, as a clause, why apt can't be read or used on a node, and returns the usual fix. b.Kind is the word with which a
+// script on the node reported the problem.
 func (b Blocker) explainByKind(node string) (clause string, fix model.Advice) {
 	clause, fix = b.explainReadProblem(node)
 	if clause != "" {
@@ -173,7 +174,8 @@ func (b Blocker) explainByKind(node string) (clause string, fix model.Advice) {
 	return "alsbot can't read what apt printed on " + node, model.ReadOutput
 }
 
-// explainReadProblem explains the problems that any read can meet. It returns "" for the others.
+// explainReadProblem explains, with a fix, why alsbot couldn't find out a node's updates: for example, the node is unreachable, or dpkg
+// was interrupted. It returns "" for the other problems.
 func (b Blocker) explainReadProblem(node string) (clause string, fix model.Advice) {
 	switch b.Kind {
 	case unreachable:

@@ -203,8 +203,9 @@ func read(res model.Result, skipped string) Output {
 	return output
 }
 
-// takePackage reads a line about one package, split into its first word and the rest. It returns false if such a line is malformed,
-// and ignores all other lines. The text comes from the node, so what people will see of it is limited in length.
+// takePackage records a line that a script on the node printed about one package, such as an update that is available.
+// word is the line's first word, and rest the remainder. It returns false if such a line is malformed, and ignores all other lines.
+// The text comes from the node, so what people will see of it is limited in length.
 func (o *Output) takePackage(word, rest string) bool {
 	switch word {
 	case "plan":
@@ -218,6 +219,7 @@ func (o *Output) takePackage(word, rest string) bool {
 			return false
 		}
 		o.Updates[i].holdBack(why)
+		// The update's archive has no security source, so it is unknown whether this is a security update.
 	case "unsorted":
 		name, archive, _ := strings.Cut(rest, " ")
 		i := o.indexOfUpdate(name)
@@ -235,8 +237,10 @@ func (o *Output) takePackage(word, rest string) bool {
 		}
 	case "kernel":
 		return o.takeKernel(rest)
+		// A replaced file of this source package still runs, or the package asks for a reboot.
 	case "stale":
 		o.stale = append(o.stale, changelog.NameOf(printed.QuotedName(rest, 200)))
+		// The line says what becomes of a version that the command asked for, as with --like.
 	case "like":
 		name, state, _ := strings.Cut(rest, " ")
 		o.Proved[printed.QuotedName(name, 230)] = state
@@ -271,6 +275,7 @@ func (o *Output) takeUpdate(text string) bool {
 	}
 
 	why := match[5]
+	// heldWords has a text for each known reason.
 	if why != "" && heldWords[why] == "" {
 		return false
 	}
@@ -286,11 +291,14 @@ func (o *Output) indexOfUpdate(name string) int {
 	return slices.IndexFunc(o.Updates, func(u Update) bool { return u.Name == name })
 }
 
-// takeState reads a line about the node as a whole, split into its first word and the rest. It ignores all other lines.
+// takeState records a line that a script on the node printed about the node as a whole, such as its release or its need for a reboot.
+// word is the line's first word, and rest the remainder. It ignores all other lines.
 func (o *Output) takeState(word, rest string) {
 	switch word {
+	// The script has finished reading the release, the need for a reboot, and the installed packages.
 	case "described":
 		o.Described = true
+		// The script has finished listing the updates. Later problems concern only the plan.
 	case "listed":
 		o.Listed = true
 		o.ListProblems = len(o.Problems)
@@ -299,6 +307,7 @@ func (o *Output) takeState(word, rest string) {
 		o.Release = releaseOf(rest)
 	case "architecture":
 		o.Architecture = rest
+		// This pattern of os.exclude matches no installed package.
 	case "unmatched":
 		o.Unmatched = append(o.Unmatched, rest)
 	case "esm":
@@ -309,6 +318,7 @@ func (o *Output) takeState(word, rest string) {
 	case "reboot":
 		o.Reboot, o.RebootReason = rebootOf(rest)
 		o.RebootFor = printed.Printable(strings.Join(o.RebootReason, ", "), 80)
+		// The line is about processes that still run replaced files.
 	case "old":
 		o.OldCode.take(rest)
 	case "boot":
@@ -330,6 +340,7 @@ func (o *Output) takeState(word, rest string) {
 			o.ListsAge = time.Duration(seconds) * time.Second
 		}
 
+		// dpkg kept a local config file, and wrote the new version beside it.
 	case "kept":
 		o.Kept = append(o.Kept, printed.QuotedName(rest, 200))
 	case "kernel-room":
@@ -378,8 +389,9 @@ func (o Output) Update(name string) (Update, bool) {
 	return o.Updates[i], true
 }
 
-// BlameConfig corrects the reasons in the output of a read that also excluded the packages of a service with a bad config. The script
-// reports those packages as if os.exclude named them. configured contains the real patterns of os.exclude, whose packages keep that reason.
+// BlameConfig corrects the reason that people see for some updates that are held back. alsbot holds back the packages of a service whose
+// config is broken, because the service wouldn't start again. It passes them to the script as exclusions, so the script reports them as
+// if os.exclude named them. configured contains the real patterns of os.exclude, whose packages keep that reason.
 func (o *Output) BlameConfig(configured []string) {
 	isHeldForConfig := func(name, reason string) bool {
 		isReportedAsExcluded := reason == heldWords["excluded"] || reason == heldWords["needs-excluded"]

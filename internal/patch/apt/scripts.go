@@ -37,7 +37,7 @@ func ReadCommand(scope Scope, exclude []string, names ...string) []string {
 	return readScript.Command(slices.Concat([]string{string(scope), strings.Join(exclude, " ")}, names)...)
 }
 
-// OnlyTested changes a command from ReadCommand, so that its plan contains no other versions than the tested ones.
+// OnlyTested changes a command from ReadCommand, so that it plans only the versions that passed their test on a staging cluster.
 func OnlyTested(read []string, tested []Package) []string {
 	var versions []string
 	for _, p := range tested {
@@ -46,8 +46,8 @@ func OnlyTested(read []string, tested []Package) []string {
 	return withOption(read, "--tested="+strings.Join(versions, " "))
 }
 
-// HoldingBack changes a command from ReadCommand or LikeCommand, so that it holds suspect versions back, with the updates that need
-// them. The command then also reports the installed versions of their packages.
+// HoldingBack changes a command from ReadCommand or LikeCommand, so that it plans no suspect versions, with which a host has failed, and
+// no updates that need them. The command then also reports the installed versions of their packages.
 func HoldingBack(read []string, suspect []model.Software) []string {
 	if len(suspect) == 0 {
 		return read

@@ -101,7 +101,8 @@ type Process struct {
 	Code          []string // Code contains the file names of the program, and of its libraries that are interpreters.
 }
 
-// ReadSearch reads the result of SearchCommand. It returns the zero Search if a hit or one of its processes is malformed.
+// ReadSearch reads the result of SearchCommand, which searches the changelogs of a node's installed packages for a CVE ID. Each hit is
+// a source package whose changelog names that ID. It returns the zero Search if a hit or one of its processes is malformed.
 func ReadSearch(res model.Result) (search Search) {
 	for _, line := range printed.Lines(res.Output) {
 		word, rest, _ := strings.Cut(line, " ")
@@ -137,10 +138,11 @@ func ReadSearch(res model.Result) (search Search) {
 	return search
 }
 
-// take reads a line about a hit, split into its first word and the rest. It returns false if a process is malformed, because a
-// missing process would count as evidence that nothing runs the package's code.
+// take reads a line about a hit, which is a package whose changelog names a CVE ID. The line is split into its first word and the rest.
+// It returns false if a process is malformed, because a missing process would count as evidence that nothing runs the package's code.
 func (h *Hit) take(word, rest string) bool {
 	switch word {
+	// This is the changelog entry that names the ID. Until now, Version was the installed version.
 	case "apt:entry":
 		if match := entryLine.FindStringSubmatch(rest); match != nil {
 			h.Newest = h.Version == match[2]

@@ -22,8 +22,9 @@ var (
 // keepOption begins the argument of a download that contains the name of the set, and the packages to keep.
 const keepOption = "--keep="
 
-// Keeping changes a command of the stage Download, so that it also keeps the installed versions of the named packages as a set.
-// The name of the set is a hash of the versions to download, so a retry uses the same set, and needs no further disk space.
+// Keeping changes a command that downloads updates, so that it also keeps the debs of the installed versions of the named packages, for
+// an undo. They go into one directory on the node, called a set. The name of the set is a hash of the versions to download, so a retry
+// uses the same set, and needs no further disk space.
 func Keeping(download, names []string) []string {
 	if len(names) == 0 {
 		return download
@@ -38,7 +39,8 @@ func Keeping(download, names []string) []string {
 	return slices.Insert(slices.Clone(download), afterStage, option)
 }
 
-// KeptBy returns the set and the packages that a command from Keeping names. The set is "" for any other command.
+// KeptBy reads from a download command which old debs it keeps for an undo: the name of their directory, called a set, and the packages.
+// The set is "" for a command that doesn't come from Keeping.
 func KeptBy(argv []string) (set string, names []string) {
 	afterStage := len(InstallCommand(Download, nil))
 	if len(argv) <= afterStage || !strings.HasPrefix(argv[afterStage], keepOption) {
@@ -115,9 +117,10 @@ var factLine = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9:+_.@\\-]{0,250}( ` + n
 // factWords contains the first words of the lines that have the form of factLine.
 var factWords = []string{"keep", "deb", "owns", "calls", "loads", "extends", "program", "removes"}
 
-// take reads a line of the scripts of Keeping and UndoCommand, split into its first word and the rest. It ignores all other lines, and
-// malformed ones.
+// take records a line of the scripts that keep old debs and undo updates, split into its first word and the rest. Such a line gives the
+// state of a kept deb, or says which packages a service belongs to or loads. It ignores all other lines, and malformed ones.
 func (f *UndoFacts) take(word, rest string) {
+	// The apt pins against the undone versions couldn't be written.
 	if word == "unpinned" {
 		f.Unpinned = true
 	}

@@ -41,22 +41,24 @@ func (s Step) Advice() model.Advice {
 	return advice
 }
 
-// Next returns the next step for some updates that can't wait. install is the request that would install them without any test, and
-// stage says where the cluster's schedule tests its updates.
+// Next returns the command that a person should type next for some urgent updates that can't wait for their schedule. If the schedule
+// tests updates on a staging cluster, which stage describes, they go there first. install is the request that would install them untested.
 func Next(install model.Request, stage model.Stage, updates []Update) Step {
 	const withUntestable = false
 	test := stage.Test
 	switch {
 	case test == nil && stage.IsStaging:
 		return Step{Do: typed(install)}
+		// The cluster's schedule tests on no staging cluster.
 	case test == nil:
 		return Step{Do: typed(install), Label: "Install " + sourceNames(updates) + " without a test"}
-	case test.Hidden: // No text may describe the state of staging.
+	case test.Hidden: // Some readers may not see staging, so no text may describe its state.
 		return Step{Do: typed(Promoted(install, stage, withUntestable)), Label: "Install what has been tested"}
 	}
 
 	var passed, lacking, broken, notRunning, due []Update
 	for _, u := range updates {
+		// Why is the reason why an update hasn't passed on staging, and is empty if it has.
 		switch test.Trial(u.Release, u.Software).Why {
 		case "":
 			passed = append(passed, u)
@@ -107,8 +109,8 @@ func stagingFirst(install model.Request, test *model.Tested, due, lacking []Upda
 	return step
 }
 
-// partlyUntested returns the step for the case that staging has nothing left to test: it already runs the updates in passed, and it
-// lacks the packages of those in lacking.
+// partlyUntested returns the command for urgent updates when the staging cluster has nothing left to test. Staging already runs the
+// updates in passed. It can't test those in lacking, because it doesn't have their packages. install is the request without any test.
 func partlyUntested(install model.Request, stage model.Stage, passed, lacking []Update) Step {
 	const withUntestable = true
 	test := stage.Test
@@ -134,9 +136,9 @@ func cantTest(test *model.Tested, lacking []Update) string {
 	return "@" + test.On + " lacks " + packageNames(lacking) + ", so no test is possible."
 }
 
-// Promoted returns a request that installs only what runs on staging, however briefly it has run there. With withUntestable, it also
-// installs the packages that staging lacks. It excludes the same hosts and reboots as the cluster's schedule, but a request that
-// chooses its hosts itself keeps that choice.
+// Promoted turns the request install into one that installs only the versions which run on the staging cluster, however briefly they
+// have run there. With withUntestable, it also installs the packages that staging lacks. It excludes the same hosts and reboots as the
+// cluster's schedule (stage.Limits), but a request that chooses its hosts itself keeps that choice.
 func Promoted(install model.Request, stage model.Stage, withUntestable bool) model.Request {
 	flags := map[string][]string{model.FlagTestedOn: {stage.Test.On}}
 	maps.Copy(flags, stage.Limits)

@@ -102,7 +102,8 @@ func (l List) OnlyAwaitsTests() bool { return len(l.names(inTest)) == len(l.name
 // Installer returns the command that installs some packages or patches now. It returns "" if there is none.
 type Installer func(names []string) model.Typed
 
-// Note puts a list into a plan as facts and warnings, and replaces the list that the plan had. The facts contain all names.
+// Note shows approvers the updates that a plan leaves out, as facts and warnings with the reasons. It replaces those that the plan already
+// had. The facts contain all names. install gives the command that would install the updates anyway.
 func (l List) Note(p *model.Plan, c model.Cluster, install Installer) {
 	p.Facts = slices.DeleteFunc(p.Facts, func(f model.Fact) bool { return IsKey(f.Key) })
 	p.Findings = slices.DeleteFunc(p.Findings, func(f model.Finding) bool { return IsKey(f.Key) })
@@ -116,13 +117,15 @@ func (l List) Note(p *model.Plan, c model.Cluster, install Installer) {
 	p.Findings = slices.Insert(p.Findings, 0, l.Findings(c, install)...)
 }
 
-// Findings returns the warnings about a list, each with the command that installs what it names.
+// Findings returns up to three warnings about the updates that a run leaves out, each with the command that installs them. They are for
+// updates that changed since the request (dropped), packages that the staging cluster lacks, and updates that haven't passed their test.
 func (l List) Findings(c model.Cluster, install Installer) (findings []model.Finding) {
 	add := func(g group, text string, fix model.Advice) {
 		findings = append(findings, model.Finding{Level: model.Warn, Key: keyOf(g[0]), Volatile: true, Text: text, Fix: fix})
 	}
 
 	const withoutTest = "install without a test"
+	// test describes the staging cluster of --tested-on, and is nil without that flag.
 	test := c.Tested
 	if len(l.names(dropped)) > 0 {
 		purpose := "install what is offered now"
@@ -150,8 +153,9 @@ func (l List) Findings(c model.Cluster, install Installer) (findings []model.Fin
 	return findings
 }
 
-// withInstallCommand appends to an advice the command that installs what is left out for a group of reasons. purpose follows "To"
-// in its sentence. The command never names what is suspect on staging. If there is no command, the advice stays as it is.
+// withInstallCommand appends to an advice the command that installs the updates which a run left out for one of the reasons in g.
+// purpose follows "To" in its sentence, as in "install without a test". The command never names an update with which the staging cluster
+// failed. If there is no command, the advice stays as it is.
 func (l List) withInstallCommand(advice model.Advice, c model.Cluster, g group, purpose string, install Installer) model.Advice {
 	isHarmful := func(name string) bool { return slices.Contains(l[model.Harmful], name) }
 	names := slices.DeleteFunc(l.names(g), isHarmful)
@@ -164,7 +168,7 @@ func (l List) withInstallCommand(advice model.Advice, c model.Cluster, g group, 
 		return advice
 	}
 
-	// No button skips a test that staging could still give.
+	// AdviseTo only names the command, while OfferTo adds a button. No button skips a test that staging could still give.
 	if skipsPossibleTest := c.Tested != nil && g[0] != model.Lacking; skipsPossibleTest {
 		return advice.And(model.AdviseTo(purpose, command))
 	}
@@ -186,7 +190,8 @@ func (l List) adviseOnStaging(c model.Cluster) model.Advice {
 	return model.Advice{}
 }
 
-// withReasons names what is left out for a group of reasons, with the reason in brackets. Each name appears only with its first reason.
+// withReasons names the updates that a run left out for one of the reasons in g, as in "curl (new since the request)".
+// Each name appears only with its first reason.
 func (l List) withReasons(g group, test *model.Tested) string {
 	var texts, listed []string
 	namesByText := map[string][]string{}
@@ -221,8 +226,8 @@ var reasonTexts = map[model.Omission]string{
 	model.NeedsUntested: "needs an untested package",
 }
 
-// inBrackets describes a reason in brackets, to follow a list of names. It returns "" if it has nothing to say, or if the reason is
-// about the state of a staging cluster that some readers may not see.
+// inBrackets says in brackets why updates were left out, to follow their names, as in " (new since the request)". It returns "" if it has
+// nothing to say, or if the reason is about the state of a staging cluster that some readers may not see.
 func inBrackets(why model.Omission, test *model.Tested) string {
 	text := reasonTexts[why]
 	mayDescribeStaging := test != nil && !test.Hidden
@@ -236,7 +241,7 @@ func inBrackets(why model.Omission, test *model.Tested) string {
 	return " (" + text + ")"
 }
 
-// stagingReason describes a reason that is about the state of staging. It returns "" for any other reason.
+// stagingReason says why an update hasn't passed its test on the staging cluster. It returns "" for a reason that isn't about staging.
 func stagingReason(why model.Omission, test *model.Tested) string {
 	switch why {
 	case model.Lacking:
