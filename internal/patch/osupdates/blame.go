@@ -34,8 +34,8 @@ func HasLostARestart(r model.Result) bool {
 // exitedWithError reports whether the command of a step ran to its end, and exited with a status other than 0.
 func exitedWithError(r model.Result) bool { return r.Trouble == "" && r.Exit != 0 }
 
-// BlameOf returns what the results of a run say about a failed host: which services it lost, and which packages are suspect.
-// It also works on results without their outputs, but the blame is then less complete.
+// BlameOf works out why a host failed in a run of `os patch` or `os undo`: which services it lost, and which packages may be the cause.
+// The packages to undo are later chosen from this. It also works on results without their outputs, but the blame is then less complete.
 func BlameOf(c model.Cluster, p model.Plan, rs model.Results, host string) (b machine.Blame) {
 	stepNode := c.StepNode(host)
 	var hostResults model.Results
@@ -52,6 +52,7 @@ func BlameOf(c model.Cluster, p model.Plan, rs model.Results, host string) (b ma
 
 	install := resultOf(stepInstall)
 	after := apt.Read(resultOf(stepAfter))
+	// The key is "" if the installation has no result. after.Described is true if dpkg's list was read at the end of the run.
 	installSucceeded := install.Key != "" && install.OK()
 	b.Silent = after.IsLockedOut()
 	b.Installed = installSucceeded || after.Described
@@ -72,6 +73,7 @@ func BlameOf(c model.Cluster, p model.Plan, rs model.Results, host string) (b ma
 	blamer := serviceBlamer{blame: &b, kept: kept, modules: apt.ReadSearch(resultOf(stepModules))}
 	blameByLosses(blamer, compared.Services, hostResults)
 	b.NeedsStart = b.NeedsStart || baseline.NeedsPerson(compared.Services.Lost)
+	// Any update could have caused such a loss, a stale bind mount, so no package of the run stays suspect.
 	if baseline.BlamesNoPackage(compared.Services.Lost) {
 		b.NeedsStart = true
 		for _, pkg := range UpdatesOf(c, p).On(host) {
@@ -114,8 +116,9 @@ func notePackages(b *machine.Blame, c model.Cluster, p model.Plan, host string, 
 	}
 }
 
-// blameByDpkg blames the planned packages that dpkg's errors name. It also blames the unfinished packages if no error names a package,
-// or if dpkg refused all named packages, for which the unfinished ones then wait. after is the reading after the installation.
+// blameByDpkg makes suspects (b.Owners) of the planned packages that dpkg's errors name. A named package that still has its old
+// version counts as refused. The packages that dpkg left unfinished are suspects too if no error names a package, or if dpkg refused
+// all named packages, for which they then wait. after is what was read from the host after the installation.
 func blameByDpkg(b *machine.Blame, planned []changelog.Package, install model.Result, after apt.Output) {
 	namedInErrors := apt.NamedByDpkg(install.Output)
 	var unfinished []string
@@ -140,8 +143,8 @@ func blameByDpkg(b *machine.Blame, planned []changelog.Package, install model.Re
 	}
 }
 
-// blameByLosses blames the packages of the lost services and sites. rs contains the results of one host, and check is the comparison
-// of that host with its baseline.
+// blameByLosses makes suspects of the packages that a host's lost services and websites use, such as nginx and its libraries.
+// rs contains the results of that host. check compares the host with its baseline, which is what ran there before the update.
 func blameByLosses(blamer serviceBlamer, check baseline.Check, rs model.Results) {
 	b := blamer.blame
 	b.Uses = map[string][]string{}
@@ -149,11 +152,13 @@ func blameByLosses(blamer serviceBlamer, check baseline.Check, rs model.Results)
 
 	for _, lost := range b.Lost {
 		i := slices.IndexFunc(check.Lost, func(loss baseline.Loss) bool { return loss.IsOfSite() && loss.Name == lost })
+		// What was lost is no website, so its own packages are the suspects.
 		if i < 0 {
 			blamer.blameFirst(lost, lost)
 			continue
 		}
 
+		// behind contains the services that may serve the site, such as PHP-FPM. The loss's Detail names the web server.
 		behind, isGuess := baselineIn(rs).Behind(lost, check, hasRebooted(rs))
 		blamer.blameSite(lost, check.Lost[i].Detail, behind, isGuess)
 		b.NeedsStart = lacksUpstream(check)
@@ -172,8 +177,9 @@ func KeptOfSource(b machine.Blame, source string) []string {
 	return names
 }
 
-// noteFailedHosts adds the blame of each failed host to a verdict, and a sentence that names the packages that such a host received.
-// v.Data.OS.Nodes must contain the same nodes as after, in the same order.
+// noteFailedHosts records in a verdict which packages are suspect on each failed host. It also adds a sentence that names the
+// packages which the first such host received. after contains the nodes as they were read at the end of the run.
+// v.Data.OS.Nodes must contain the same nodes, in the same order.
 func noteFailedHosts(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, after []node) {
 	if v.Outcome == model.Succeeded || v.Data.OS == nil {
 		return

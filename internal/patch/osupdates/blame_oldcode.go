@@ -32,6 +32,7 @@ func restartsBehind(lost string, compared baseline.Check) []string {
 
 	// After some losses, the service may still have its old process. It then counts only if the comparison saw a restart.
 	mayHaveOldProcess := func(loss baseline.Loss) bool {
+		// Relapsed means that the host had passed its comparison, and lost the service only later.
 		whileRunning := []baseline.LossKind{baseline.PortClosed, baseline.AddressClosed, baseline.SocketGone, baseline.ConfigFails}
 		stillRuns := slices.Contains(whileRunning, loss.Kind)
 		return loss.Name == lost && (stillRuns || compared.Relapsed)
@@ -53,13 +54,13 @@ func restartsBehind(lost string, compared baseline.Check) []string {
 	return []string{lost}
 }
 
-// blameOldCode adds to a host's blame the old code that the restarted services ran: updates that were installed before the run.
-// If old code explains the losses, it clears the run's packages that have nothing to do with those services.
-// rs contains only the results of that host.
+// blameOldCode considers another cause of a host's failure: updates from before the run, usually by unattended-upgrades (b.OldCode).
+// A service that the run restarted may have started with those for the first time. If they explain what the host lost, the run's
+// packages that have nothing to do with those services are cleared of suspicion. rs contains only the results of that host.
 func blameOldCode(b *machine.Blame, c model.Cluster, p model.Plan, rs model.Results, host string) {
 	compared, _ := roll.Compared(rs, c.StepNode(host))
 	check := compared.Services
-	// A missing filesystem already explains the lost services.
+	// Old updates aren't blamed if alsbot can't log in, if no undo would help, or if a missing filesystem explains the lost services.
 	lostFilesystem := slices.ContainsFunc(check.Lost, func(loss baseline.Loss) bool { return loss.Kind == baseline.Unmounted })
 	if b.Silent || b.NeedsStart || lostFilesystem {
 		return
@@ -69,7 +70,7 @@ func blameOldCode(b *machine.Blame, c model.Cluster, p model.Plan, rs model.Resu
 	kept := apt.Read(download).Undo
 	lost := slices.Clone(b.Lost)
 	if len(lost) == 0 && len(check.Lost) == 0 {
-		lost = lostUncompared(*b, p, rs, kept, compared)
+		lost = inferLostServices(*b, p, rs, kept, compared)
 	}
 
 	for _, name := range lost {
@@ -77,6 +78,7 @@ func blameOldCode(b *machine.Blame, c model.Cluster, p model.Plan, rs model.Resu
 	}
 
 	b.OldCode = oldCodeIn(b.Restarted, rs)
+	// A failed health check has no name, and is listed as "".
 	failedHealthCheck := slices.Contains(lost, "")
 	if len(b.OldCode) == 0 || failedHealthCheck {
 		return
@@ -96,9 +98,10 @@ func blameOldCode(b *machine.Blame, c model.Cluster, p model.Plan, rs model.Resu
 	}
 }
 
-// isExplainedByOldCode reports whether b.OldCode is a likelier cause of a host's losses than the packages of the run.
-// check is the comparison of the host with its baseline, and rs contains the results of the host.
+// isExplainedByOldCode reports whether updates from before the run (b.OldCode) are a likelier cause of a host's failure than the
+// run's own packages. check compares the host with what ran there before the run, and rs contains the results of the host.
 func isExplainedByOldCode(b machine.Blame, check baseline.Check, rs model.Results) bool {
+	// dpkg refused one of the run's own packages.
 	if len(b.Refused) > 0 {
 		return false
 	}
@@ -109,7 +112,8 @@ func isExplainedByOldCode(b machine.Blame, check baseline.Check, rs model.Result
 		return false
 	}
 
-	// Any package's script may have caused a loss before alsbot's restarts, unless the run updated the service's own package.
+	// LostEarly means that something broke during the installation, before alsbot restarted anything. The script of any package may
+	// have caused that, unless the run updated the service's own package (b.Owners).
 	lostEarly := slices.ContainsFunc(rs, func(r model.Result) bool { return r.Services.LostEarly })
 	if lostEarly && len(b.Owners) == 0 {
 		return false
@@ -121,9 +125,10 @@ func isExplainedByOldCode(b machine.Blame, check baseline.Check, rs model.Result
 	return !lostFirewallOrLogin
 }
 
-// lostUncompared returns what a failed host lost, if the comparison with its baseline names no loss. That is a health check, whose name
-// is "", or the service of `restart`, or the services of a package whose scripts failed.
-func lostUncompared(b machine.Blame, p model.Plan, rs model.Results, kept apt.UndoFacts, compared model.Result) (lost []string) {
+// inferLostServices returns what broke on a failed host, if the comparison with its earlier state names nothing. That is a health
+// check, whose name is "", or the service of a `restart` command, or the services of a package whose scripts failed.
+// It returns nothing if dpkg refused a package. kept says which packages own which services.
+func inferLostServices(b machine.Blame, p model.Plan, rs model.Results, kept apt.UndoFacts, compared model.Result) (lost []string) {
 	passedComparison := compared.Key != "" && compared.OK()
 	restartsOneUnit := p.Roll != nil && p.Roll.Unit != ""
 	switch {
@@ -143,8 +148,9 @@ func lostUncompared(b machine.Blame, p model.Plan, rs model.Results, kept apt.Un
 	return lost
 }
 
-// oldCodeIn returns the old code that the given services ran when a host's turn began. Each entry names only those services, and
-// contains the earlier versions only if a downgrade to them is safe.
+// oldCodeIn returns the updates that were installed before a run, and with which the given services had never started.
+// rs contains the results of one host. Each entry names only those services, and contains the earlier versions (Back) only if
+// a downgrade to them is safe.
 func oldCodeIn(units []string, rs model.Results) (oldCode []baseline.OldCode) {
 	for _, r := range rs {
 		for _, old := range r.Services.OldCode {
@@ -183,8 +189,8 @@ func isSafeDowngrade(old baseline.OldCode) bool {
 	return true
 }
 
-// unrelatedPackages returns the packages of a turn that no lost service belongs to or loads. If one package of a source is related to
-// the loss, the whole source is.
+// unrelatedPackages returns those of a failed host's planned packages that no lost service belongs to or loads. If one package is
+// related to the failure, all packages that are built from the same source package are.
 func unrelatedPackages(b machine.Blame, planned []changelog.Package, hasRebooted bool) (names []string) {
 	var relatedSources []string
 	for _, pkg := range planned {
@@ -204,7 +210,7 @@ func unrelatedPackages(b machine.Blame, planned []changelog.Package, hasRebooted
 	return names
 }
 
-// isRelatedToLoss reports whether a package of a turn may have to do with the services that the host lost.
+// isRelatedToLoss reports whether a package that a run updated may have to do with the services that broke on the host.
 func isRelatedToLoss(b machine.Blame, pkg changelog.Package, hasRebooted bool) bool {
 	// A kernel or a boot loader has no effect before a reboot.
 	isKernel := kernelPackage.MatchString(pkg.Name) || sourceOfChange(pkg) == changelog.Kernel

@@ -34,7 +34,8 @@ func unitsOf(service string) []string {
 	return []string{service}
 }
 
-// packagesUsedBy returns the kept packages that own a service or a container, that extend it, and that it loads.
+// packagesUsedBy returns the packages of the run that own a service or a container, that extend it, and that it loads. For PHP-FPM,
+// a PHP module is an extension, and libssl is only loaded. Only packages whose old versions were kept for an undo count.
 func (s serviceBlamer) packagesUsedBy(service string) (used servicePackages) {
 	if baseline.IsContainer(service) {
 		for _, name := range s.blame.Kept {
@@ -67,8 +68,8 @@ func (s serviceBlamer) packagesUsedBy(service string) (used servicePackages) {
 // sourceOf returns the name of the source of a package.
 func (s serviceBlamer) sourceOf(name string) string { return cmp.Or(s.blame.Sources[name], name) }
 
-// sharedSources returns the sources from which a service, a program or a shared library is in use. An undo takes such a source back
-// with all its packages, so none of these packages counts as a mere extension.
+// sharedSources returns the source packages that provide more than plugins: a service, a program or a shared library that is in use.
+// An undo takes such a source back with all its packages, so none of these packages counts as a mere extension.
 func (s serviceBlamer) sharedSources() map[string]bool {
 	shared := map[string]bool{}
 	for unit, names := range s.kept.Loaded {
@@ -106,8 +107,9 @@ func (s serviceBlamer) blameLater(lost, service string) {
 	b.Uses[lost] = prose.Unique(slices.Concat(b.Uses[lost], used.owners, used.loaded))
 }
 
-// blameSite blames the backends of a lost site, and then its web server. isGuess is true if the backends are only guessed. Among
-// guessed backends, only PHP is likely enough to be a main suspect. If no backend is a main suspect, the web server is.
+// blameSite chooses the suspect packages for a website that stopped working. Its backends, such as PHP-FPM, come before its web server.
+// isGuess is true if the backends are only guessed. Among guessed backends, only PHP is likely enough to be a main suspect.
+// If no backend is a main suspect, the web server is.
 func (s serviceBlamer) blameSite(site, server string, backends []string, isGuess bool) {
 	hasMainSuspect := false
 	for _, service := range backends {

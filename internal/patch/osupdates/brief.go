@@ -18,7 +18,8 @@ import (
 // baseImageNote is for ALS, whose applications run in containers with an operating system of their own.
 const baseImageNote = "The apps' base image isn't patched"
 
-// packageFacts returns the facts of a plan that list its package versions. Nodes that get the same versions share one fact.
+// packageFacts returns the lines of a plan (facts) that list its package versions, such as "packages on web1: curl 7.1 → 7.2".
+// w contains the packages to install, by node. Nodes that get the same versions share one fact.
 func packageFacts(c model.Cluster, w work) (facts []model.Fact) {
 	var byChange groups
 	for _, name := range w.nodes(c) {
@@ -76,8 +77,9 @@ func sourceLines(c model.Cluster, planned *changelog.Planned, packages []string)
 	return lines
 }
 
-// sourceLine describes the update of one source in one line. A request on ALS has more to say about its risk, so the line is shorter
-// there, and fits the width of a phone. The plan contains the details.
+// sourceLine describes the update of one source package for approvers: its new version, how long it has waited, and its CVEs.
+// On an ALS cluster (not plain hosts), a request has more to say about its risk. So the line is shorter there, and fits the width of
+// a phone. The plan contains the details.
 func sourceLine(c model.Cluster, source changelog.SourceVersion) string {
 	var age []string
 	if !source.Waiting.IsZero() {
@@ -212,7 +214,7 @@ func clusterIsDown(c model.Cluster) string {
 }
 
 // withExcludedReboots extends whyNothing, the reason why a plan has nothing to do. It adds which nodes need a reboot that alsbot
-// doesn't perform. Neither whyNothing nor the result ends with a period.
+// must not perform, for example because of os.never_reboot. Neither whyNothing nor the result ends with a period.
 func withExcludedReboots(whyNothing string, c model.Cluster, p model.Plan) string {
 	sentences := append([]string{whyNothing + "."}, roll.NeedingReboot(c, p, nil)...)
 	return strings.TrimSuffix(strings.Join(sentences, " "), ".")

@@ -19,8 +19,8 @@ import (
 // maxOrderNodes is the highest number of nodes that an order lists as able to download its changelog.
 const maxOrderNodes = 5
 
-// changelogNeeds returns the changelogs that alsbot must read for the updates that the results list. There is one order for each span,
-// which is the part of a changelog between the installed version and the new version.
+// changelogNeeds says which changelogs alsbot must download to learn the CVEs of the updates in the results. Each download (an order)
+// is for the part of a changelog between the installed version and the new version (a span). Nodes with the same update share it.
 func changelogNeeds(r model.Request, c model.Cluster, rs model.Results) (needs changelog.Needs) {
 	if c.OS.NoChangelogs {
 		return needs
@@ -34,7 +34,8 @@ func changelogNeeds(r model.Request, c model.Cluster, rs model.Results) (needs c
 		}
 
 		reading := apt.ReadUpdates(res)
-		// Only a first plan read what apt would install, or could install if the changelogs made it a security update.
+		// The first plan of `os patch` waits briefly for the changelogs, because a CVE in one makes its update a security update.
+		// Later plans keep the first plan's versions.
 		isFirstPatchPlan := r.Operation == patchName && res.Key == stepRead.Key
 		needs.Wait = asksForCVE || isFirstPatchPlan
 
@@ -52,8 +53,8 @@ func changelogNeeds(r model.Request, c model.Cluster, rs model.Results) (needs c
 	return needs
 }
 
-// addToOrder notes in an order that a node can download the changelog with package p. Only the packages of the order's first node
-// are listed.
+// addToOrder notes in the order to download a changelog that a node can get that changelog with package p. Only the packages of the
+// order's first node are listed.
 func addToOrder(order *changelog.Ordering, stepNode string, p apt.Package) {
 	version := p.Name + "=" + p.Version
 	if order.Nodes[0] == stepNode && !slices.Contains(order.Packages, version) {
@@ -122,8 +123,8 @@ func (n node) withChangelogs(c model.Cluster) node {
 	return n
 }
 
-// notePending records an update whose changelog isn't conclusive yet, so that the changelog counts as soon as it arrives.
-// Updates that differ only in their package share one entry.
+// notePending remembers an update whose changelog doesn't show yet whether it is a security update, for example because it isn't
+// downloaded. The changelog then counts as soon as it arrives. Updates that differ only in their package share one entry.
 func (n *node) notePending(u apt.Update) {
 	entry := machine.Pending{Span: n.SpanOf(u.Package), Security: u.Security, Held: u.Held != "", Suspect: u.Suspect, Unsorted: u.Unsorted}
 	i := slices.IndexFunc(n.fixes.Pending, func(p machine.Pending) bool {
@@ -152,12 +153,14 @@ func wantsSecurityUpdates(r model.Request, c model.Cluster) bool {
 	return len(r.Args) == 0 && !r.Has(flagAll) && c.Like == nil
 }
 
-// replan returns the reads that `os patch` still needs after the first reads and the changelogs are known. A node is read again if:
+// replan returns the second round of probes that `os patch` needs for its plan, once apt's first answers and the changelogs are known.
+// apt is asked again on a node if:
 //   - apt left out an update that is a security update only because of its changelog,
-//   - the node has packages to hold back,
+//   - packages must be held back there, because their installation would take a service down,
 //   - the request has --tested-on, or
 //   - the request names a CVE whose fix waits on the node. The other nodes search their installed changelogs for the ID.
 func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.Step) {
+	// A run that was planned before keeps its versions, and can only drop some.
 	if w, bound := boundWork(c); bound {
 		return narrowAgain(c, w, rs)
 	}
@@ -191,6 +194,7 @@ func replan(r model.Request, c model.Cluster, rs model.Results) (steps []model.S
 // Each is written NAME=VERSION.
 func (n node) securityByChangelog(c model.Cluster) (versions []string) {
 	for _, u := range n.Updates {
+		// Held is the reason why an update is held back.
 		if u.Security || u.Held != "" {
 			continue
 		}
@@ -230,6 +234,7 @@ func unreadClause(c model.Cluster, nodes []node) string {
 
 	awaitsChangelog := func(n node) bool {
 		return slices.ContainsFunc(n.Updates, func(u apt.Update) bool {
+			// Read is the time of the last attempt to read the changelog.
 			return isOtherUpdate(u) && n.fixesOf(c, u.Package).Read.IsZero()
 		})
 	}
@@ -242,7 +247,8 @@ func unreadClause(c model.Cluster, nodes []node) string {
 	return "The " + agree(sources, "changelog", "changelogs") + " of " + prose.UpToThree(sources) + state + ", and may name CVEs"
 }
 
-// fixesClause sums up what the changelogs of the security updates name, and which fix has waited longest; "" if neither is known.
+// fixesClause sums up the waiting security updates for `os status`: how many CVEs their changelogs name, and which fix has waited
+// longest. It returns "" if neither is known. An overview of several clusters (c.InList) leaves the CVEs out.
 func fixesClause(c model.Cluster, nodes []node) string {
 	var cveLists [][]string
 	var oldest machine.Fix
@@ -259,6 +265,7 @@ func fixesClause(c model.Cluster, nodes []node) string {
 			}
 		}
 
+		// n.clocks says since when each fix has been waiting on the node, the oldest first.
 		if len(n.clocks) == 0 || isUnknown(n) {
 			continue
 		}
@@ -332,8 +339,8 @@ type sourceList struct {
 	counted  map[changelog.Span]bool
 }
 
-// add adds package p of node n to the new version of its source. That version keeps the earliest time since which a node has been
-// waiting for it, and the CVEs of each span, counted once.
+// add files package p of node n under the new version of its source package, such as libc6 under glibc. That entry keeps the earliest
+// time since which a node has been waiting for it. It also collects the CVEs of each changelog excerpt (span), counted once.
 func (l *sourceList) add(c model.Cluster, n node, p changelog.Package) {
 	name := changelog.NameOf(cmp.Or(p.Span.Source, p.Name))
 	key := [2]string{name, cmp.Or(p.Span.To, p.New)}

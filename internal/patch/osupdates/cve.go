@@ -23,7 +23,8 @@ var fixCells = map[model.FixState]string{
 	model.FixRuns:      "the fix runs",
 }
 
-// searchSteps returns the steps that a question about a CVE needs besides the reading of the updates.
+// searchSteps returns the probes that search the named nodes' installed changelogs for the CVE ID in a request. It returns none if the
+// first argument is no such ID, and refuses the request if the cluster doesn't read changelogs.
 func searchSteps(r model.Request, c model.Cluster, names []string) ([]model.Step, error) {
 	id, isCVE := changelog.ParseCVE(r.Arg(0))
 	switch {
@@ -52,8 +53,8 @@ func isWorse(a, b model.FixState) bool {
 	return slices.Index(model.FixStates, a) < slices.Index(model.FixStates, b)
 }
 
-// answerOf returns the state of the fix for the CVE id on a node. It judges by the changelogs of the node's updates, and by search, which
-// is the result of searching the changelogs of the installed packages. The worst answer counts.
+// answerOf says whether the fix for the CVE id waits as an update on a node, is installed, or already runs. It judges by the changelogs
+// of the node's updates, and by search, the result of searching the changelogs of the installed packages. The worst answer counts.
 func answerOf(c model.Cluster, n node, search apt.Search, id string) fixAnswer {
 	answerWith := func(state model.FixState, reason string) fixAnswer {
 		return fixAnswer{State: state, node: n, reasons: []string{reason}}
@@ -70,6 +71,7 @@ func answerOf(c model.Cluster, n node, search apt.Search, id string) fixAnswer {
 		}
 	}
 
+	// The list of installed packages wasn't read, or the search didn't run to its end.
 	if !n.Described || !search.Whole {
 		return answerWith(model.FixUnknown, "the installed changelogs couldn't be searched")
 	}
@@ -79,7 +81,7 @@ func answerOf(c model.Cluster, n node, search apt.Search, id string) fixAnswer {
 		return answer
 	}
 
-	// A better answer than "unknown" holds only if nothing is missing.
+	// A better answer than "unknown", such as "the fix runs", holds only if all updates and their changelogs were read.
 	unread := mayHaveFix(c, n, answer.sources)
 	switch {
 	case isUnknown(n):
@@ -93,8 +95,8 @@ func answerOf(c model.Cluster, n node, search apt.Search, id string) fixAnswer {
 	return answer
 }
 
-// mayHaveFix returns the sources whose updates may contain a fix, or a second fix, in a changelog that isn't read.
-// fixed lists the installed sources whose changelogs name the CVE.
+// mayHaveFix returns the source packages whose waiting updates may fix a CVE, because their changelogs aren't read. fixed lists the
+// installed sources whose changelogs already name the CVE. An update of one of those counts too, because it may have a second fix.
 func mayHaveFix(c model.Cluster, n node, fixed []string) []string {
 	return unreadSources(c, []node{n}, func(u apt.Update) bool {
 		if slices.Contains(fixed, n.sourceOf(u.Package)) {
@@ -103,15 +105,18 @@ func mayHaveFix(c model.Cluster, n node, fixed []string) []string {
 
 		// Once an installed source names the CVE, another package whose changelog can never be read doesn't make the answer unknown.
 		fixes := n.fixesOf(c, u.Package)
+		// Nobody tried to read it yet, or the attempts failed for a reason that may pass.
 		mayStillBeRead := fixes.Read.IsZero() || fixes.Failures > 0
 		if len(fixed) > 0 && !mayStillBeRead {
 			return false
 		}
+		// An update that is held back counts only if it is a security update.
 		return u.Held == "" || u.Security
 	})
 }
 
-// installedAnswer returns the worst answer among the installed packages in whose changelogs the search found the CVE.
+// installedAnswer says whether an installed fix for a CVE runs on a node. search lists the installed packages whose changelogs name
+// the CVE, and the worst state among them counts. Without such a package, the answer is that no changelog names it.
 func installedAnswer(n node, search apt.Search) fixAnswer {
 	worst := fixAnswer{State: model.FixUnnamed, node: n}
 	for i, hit := range search.Hits {
@@ -193,6 +198,7 @@ func installedButNotRunning(answers map[model.FixState][]fixAnswer) []fixAnswer 
 	return slices.Concat(answers[model.FixInstalled], answers[model.FixUnsure])
 }
 
+// nodesOf returns the nodes that gave the answers.
 func nodesOf(answers []fixAnswer) (nodes []node) {
 	for _, answer := range answers {
 		nodes = append(nodes, answer.node)

@@ -66,8 +66,9 @@ func (n node) packagesFor(r model.Request) (names []string) {
 	return names
 }
 
-// explainCVEs adds findings to the first plan of `os patch CVE-…` about the nodes that don't get the fix. It stops a plan that has no
-// work, unless the fix is installed already. In that case, it returns the reason why there is nothing to do, and otherwise "".
+// explainCVEs adds warnings to the first plan of `os patch CVE-…` about the nodes that don't get the fix. w contains what each node is
+// to install. If that is nothing, it stops the plan, unless the fix is installed already. In that case, it returns the reason why
+// there is nothing to do, and otherwise "".
 func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, w work, rs model.Results) (nothing string) {
 	ids := cvesOf(r)
 	if _, stopped := p.Stopped(); len(ids) == 0 || stopped {
@@ -93,12 +94,15 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 	caveats := fixCaveats(id, answers, len(w) > 0)
 
 	switch {
+	// The plan has work, or it already says which updates it skips, such as untested ones.
 	case len(w) > 0, len(skipped.Of(*p)) > 0:
 		hasTestCluster := c.Stage != nil && c.Stage.Test != nil
+		// c.Tested is nil without --tested-on.
 		if hasTestCluster && c.Tested == nil {
 			warn(keySkipsTest, "This skips the test on @"+c.Stage.Test.On,
 				model.Advise("To test the fix first, type %s.", c.Command(Status.Name, id)))
 		}
+		// The fix is available, and is held back.
 	case len(waiting) > 0:
 		p.Findings = nil // The warnings about what is left out would say the same.
 		p.Findings.Stop("The fix for "+id+" waits on "+nameNodesOf(waiting)+", but "+waiting[0].reasons[0],
@@ -135,8 +139,8 @@ func fixCaveats(id string, answers map[model.FixState][]fixAnswer, hasWork bool)
 	return caveats
 }
 
-// adviceOnCaveats says what to do about the nodes on which `os patch` doesn't get the fix for the CVE id running. It may delete the
-// nodes with a waiting fix from answers, because the plan deals with those.
+// adviceOnCaveats says what to do about the nodes on which the fix for the CVE id may still not run after `os patch`.
+// answers contains the nodes by the state of the fix. The function may delete those with a waiting fix, because the plan deals with them.
 func adviceOnCaveats(r model.Request, c model.Cluster, id string, answers map[model.FixState][]fixAnswer) model.Advice {
 	// The person asked for one fix, and so gets no offer to install the other security updates.
 	if len(installedButNotRunning(answers)) == 0 && len(answers[model.FixUnknown]) == 0 {

@@ -67,7 +67,8 @@ func isService(p apt.Process) bool {
 	return p.Owner == apt.InService && !mayOutliveRestart
 }
 
-// restartableUnits returns the units among the users of older code for which `restart` can be offered.
+// restartableUnits returns the systemd units that run, or may run, code from before a fix, and for which alsbot can offer its `restart`
+// command. It leaves out jobs, and units that are unsafe or forbidden to restart. It returns none on an ALS cluster.
 func (a fixAnswer) restartableUnits(c model.Cluster) (units []string) {
 	if !c.IsHosts() {
 		return nil
@@ -87,6 +88,7 @@ func (a fixAnswer) restartableUnits(c model.Cluster) (units []string) {
 	return units
 }
 
+// isInstallableFix reports whether an update is a security update that isn't held back.
 func isInstallableFix(u apt.Update) bool { return u.Security && u.Held == "" }
 
 // unnamedClauses returns further sentences for the nodes on which no changelog names a CVE: which security updates may contain the fix
@@ -158,6 +160,7 @@ func adviceToRun(r model.Request, c model.Cluster, notRunning []fixAnswer) model
 	first := notRunning[0]
 	n := first.node
 	units := first.restartableUnits(c)
+	// first.In contains the processes that may run the code from before the fix, and first.users() their names.
 	hasNoProcess := len(first.In) == 0
 	rebootWouldHelp := hasNoProcess || containsAny(first.users(), n.OldCode.Names(apt.NeedsReboot))
 	hasMoreThanJobs := slices.ContainsFunc(first.In, func(p apt.Process) bool { return !p.Job })
@@ -167,6 +170,7 @@ func adviceToRun(r model.Request, c model.Cluster, notRunning []fixAnswer) model
 		return askTheTracker
 	case first.Cause == Guest:
 		return model.Advise("Update the microcode of that machine.")
+		// `os patch` would restart one of these services.
 	case containsAny(first.users(), n.restartable()):
 		return oldCodeAdvice(r, c, []node{n})
 	case needsReboot(n) && rebootWouldHelp:
@@ -175,6 +179,7 @@ func adviceToRun(r model.Request, c model.Cluster, notRunning []fixAnswer) model
 		return rebootAnyway(c, n)
 	case !hasMoreThanJobs:
 		return model.Advise("Let the job end, and ask again.")
+		// An interpreter may still have the old modules loaded.
 	case first.Cause == Interpreter && len(units) > 0:
 		unit := slices.Min(units)
 		var hosts []string

@@ -25,7 +25,8 @@ func (n node) unknown() (clause string, fix model.Advice) {
 	return "", model.Advice{}
 }
 
-// summary returns what monitoring stores about a node: its release, its need for a reboot, its old code, and the counts of its updates.
+// summary returns what monitoring stores about a node: its release, its need for a reboot, the processes that still run replaced
+// files (old code), and the counts of its updates.
 func (n node) summary(c model.Cluster) model.OSNode {
 	out := model.OSNode{
 		Node:           n.listedName,
@@ -39,6 +40,7 @@ func (n node) summary(c model.Cluster) model.OSNode {
 		RebootBlockers: n.rebootBlockers(),
 	}
 
+	// Described is true if the node's release and installed packages were read.
 	if n.Described && n.OldCode.Inspected {
 		names := n.OldCode.Names()
 		out.OldCode = names[:min(len(names), model.MaxOSNames)]
@@ -54,6 +56,7 @@ func (n node) summary(c model.Cluster) model.OSNode {
 
 	out.Suspects, out.SuspectsInstalled = n.suspectsSeen(c)
 	out.Unknown, _ = n.unknown()
+	// Unknown is the reason why the updates couldn't be read, so there is nothing to count.
 	if out.Unknown != "" {
 		out.LacksLists = len(n.Problems) > 0 && n.Problems[0].IsRefreshFailure()
 		return out
@@ -69,8 +72,8 @@ func (n node) summary(c model.Cluster) model.OSNode {
 	return out
 }
 
-// countUpdates adds the names and the counts of the node's updates to its summary. A security update that is held back as a suspect
-// version still counts as a waiting security update.
+// countUpdates adds the names and the counts of the node's updates to its summary. Held is the reason why an update is held back.
+// A security update that is held back only as suspect, because a host failed with that version, still counts as waiting.
 func (n node) countUpdates(c model.Cluster, out *model.OSNode) {
 	var installable, suspect []string
 	for _, u := range n.Updates {
@@ -105,7 +108,8 @@ func (n node) countUpdates(c model.Cluster, out *model.OSNode) {
 	out.Names = slices.Concat(installable, suspect)[:min(out.Security, model.MaxOSNames)]
 }
 
-// remedyOf says whether a reboot or only a person can end a node's old code. It returns "" if `os patch` has a service to restart there.
+// remedyOf says what ends the processes on a node that still run replaced files: a reboot, or only a person.
+// It returns "" if `os patch` can restart at least one of them.
 func remedyOf(old apt.OldCode) machine.Remedy {
 	switch {
 	case len(old.Names(apt.Restartable)) > 0:

@@ -34,8 +34,9 @@ type Evidence struct {
 	In []apt.Process
 }
 
-// WeighEvidence decides whether an installed fix runs. hit is a package whose changelog names the fix, and search is the whole result of
-// the search on that node. stale lists the sources of which the node's reading found old code running.
+// WeighEvidence decides whether an installed security fix really runs, or whether older code may still be in memory. hit is a package
+// whose changelog names the fix, and search is the whole result of the search on that node. stale lists the source packages whose
+// replaced files still run there, or that ask for a reboot.
 func WeighEvidence(hit apt.Hit, search apt.Search, stale []string) Evidence {
 	if hit.IsKernel() {
 		return judgeKernel(hit, search)
@@ -54,6 +55,7 @@ func WeighEvidence(hit apt.Hit, search apt.Search, stale []string) Evidence {
 	switch {
 	case len(replaced) > 0:
 		return Evidence{State: stateOfOldCode, Cause: ReplacedFile, In: replaced}
+		// A virtual machine or a container runs the microcode of its host.
 	case strings.HasSuffix(hit.Source, "-microcode") && !search.Hardware:
 		return Evidence{State: model.FixUnsure, Cause: Guest}
 	case slices.Contains(stale, hit.Source):
@@ -86,6 +88,7 @@ func mayRunOldModules(hit apt.Hit) []apt.Process {
 // It compares versions, because a changelog may have dropped the entry, or may name a fix that was later reverted.
 // Each series of kernels gets its fixes at its own time, so versions of two series say nothing about each other.
 func judgeKernel(hit apt.Hit, search apt.Search) Evidence {
+	// A series is a flavor with the first two numbers of the version, such as 6.1 for amd64.
 	running := search.Running
 	isComparable := func(h apt.Hit) bool { return running.Version != "" && h.Kernel.IsOfSeries(running) }
 

@@ -85,7 +85,8 @@ func excludesByArchitecture(c model.Cluster, name string) bool {
 	return slices.ContainsFunc(exclusionsOf(c, name), func(pattern string) bool { return strings.Contains(pattern, ":") })
 }
 
-// architectureProbes returns the reads that checkNewExclusions needs.
+// architectureProbes returns the probes that read the architecture of each node in w for which os.exclude has a pattern such as
+// libc6:amd64. A run that is planned again needs it to check its packages against os.exclude.
 func architectureProbes(c model.Cluster, w work) []model.Step {
 	var names []string
 	for _, name := range w.nodes(c) {
@@ -96,7 +97,8 @@ func architectureProbes(c model.Cluster, w work) []model.Step {
 	return probes(c, stepExclude, names, apt.ReadCommand(apt.State, nil))
 }
 
-// checkNewExclusions stops a later plan if os.exclude now names a package that the run's first plan contains. w is that plan's work.
+// checkNewExclusions stops a run that is planned again, for example at its start, if os.exclude now names one of its packages.
+// w contains the packages of the run's first plan, by node.
 func checkNewExclusions(p *model.Plan, c model.Cluster, w work, rs model.Results) {
 	for _, n := range readNodes(c, rs, stepExclude, w.nodes(c)) {
 		// A pattern such as libc6:amd64 can't be matched without the node's architecture, so a node that wasn't read stops the plan.

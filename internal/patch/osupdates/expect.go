@@ -19,12 +19,13 @@ var stepForecast = model.StepID{Key: "os-forecast", Label: "find the services th
 // maxForecasts is how many hosts are asked for a forecast. Hosts with the same roles and updates share an answer.
 const maxForecasts = 12
 
-// ForecastProbes returns the probes that ask which services use the packages of a first plan of `os patch`. They run after the checks
-// of that plan, whose results are rs, and only if somebody is going to read the plan.
+// ForecastProbes returns the probes that ask hosts which services use the packages that `os patch` would install, so that approvers
+// learn which restarts to expect. They run only if somebody is going to read the plan. rs contains apt's answers for that plan.
 func ForecastProbes(r model.Request, c model.Cluster, rs model.Results) (steps []model.Step) {
 	if !IsPatch(r) || !c.IsHosts() {
 		return nil
 	}
+	// Only a run's first plan gets a forecast.
 	if _, bound := boundWork(c); bound {
 		return nil
 	}
@@ -115,8 +116,9 @@ func expect(r model.Request, c model.Cluster, p model.Plan, w work, nodes []node
 	return e
 }
 
-// rebootCauses returns the packages or the services for which a node is going to ask for a reboot once it has the given packages.
-// forecast is the old code that the node will run then. A node with a blocker for reboots has no causes.
+// rebootCauses predicts why a node will need a reboot once it has the given packages, such as "the kernel". forecast lists the
+// services that will run replaced files then. It returns nothing if a service or a mount wouldn't come back, because alsbot doesn't
+// reboot such a node.
 func rebootCauses(r model.Request, c model.Cluster, n node, packages []apt.Package, forecast apt.OldCode) (causes []string) {
 	if len(n.rebootBlockers()) > 0 {
 		return nil
@@ -159,6 +161,7 @@ func (e expectation) sentence(c model.Cluster) string {
 		return "Expect " + reboots + "."
 	case !c.IsHosts():
 		return "Expect no reboot."
+		// The services of some host are unknown.
 	case !e.isComplete:
 		return ""
 	case expectsRestarts:
@@ -168,7 +171,8 @@ func (e expectation) sentence(c model.Cluster) string {
 	return "Expect no restart."
 }
 
-// interruptions says which restarts and reboots to expect of a patch, and then which of them its approval allows.
+// interruptions tells the approvers of `os patch` which restarts and reboots to expect (e), and then which ones their approval allows.
+// The forecast is left out if too little is known, or if the nodes reboot in any case.
 func interruptions(r model.Request, c model.Cluster, p model.Plan, e expectation) string {
 	expected := e.sentence(c)
 	names, certain, core := rebootsOf(p)
@@ -184,6 +188,7 @@ func interruptions(r model.Request, c model.Cluster, p model.Plan, e expectation
 		if !c.IsHosts() {
 			expected = ""
 		}
+		// The core is the main node of an ALS cluster.
 	case core || len(c.Nodes) == 1:
 		allowed += clusterIsDown(c)
 	}

@@ -23,6 +23,7 @@ func checkNodes(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 			p.Findings.Add(model.Finding{Level: model.Stop, Key: keyOfProblem(n.Problems[0]), Nodes: []string{n.listedName}, Text: clause,
 				Fix: fix.And(skip)})
 			skip = model.Advice{} // Only the first finding offers --skip.
+			// Lock names the process that holds the lock.
 		case n.Lock != "":
 			p.Findings.Add(model.Finding{Level: model.Warn, Key: "os-lock", Subjects: []string{n.listedName}, Volatile: true,
 				Text: n.Lock + " holds dpkg's lock on " + n.name(), Fix: model.Advise("alsbot waits a few minutes for it, then stops.")})
@@ -30,7 +31,8 @@ func checkNodes(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	}
 }
 
-// keyOfProblem returns the key of the finding about a node's problem, or "". A finding without a key is identified by its text.
+// keyOfProblem returns the key by which other code recognizes a plan's finding about an apt problem: package lists that couldn't be
+// refreshed, or a node or an archive that didn't answer. For other problems it returns "", and the finding is identified by its text.
 func keyOfProblem(problem apt.Blocker) string {
 	switch {
 	case problem.IsRefreshFailure():
@@ -65,6 +67,7 @@ func LacksLists(p *model.Plan, v *model.Verdict) bool {
 
 	if v != nil && v.Data.OS != nil {
 		for _, n := range v.Data.OS.Nodes {
+			// The node's updates were read.
 			if n.Unknown == "" {
 				continue
 			}
@@ -88,7 +91,8 @@ func Unanswered(p model.Plan) string {
 	return ""
 }
 
-// checkFirstPlan adds the findings of a run's first plan, the worst first.
+// checkFirstPlan checks a request of `os patch` against what apt answered on the nodes, when the run is planned for the first time.
+// It adds the reasons to stop, such as a package that isn't installed, and then the warnings.
 func checkFirstPlan(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	if clause, fix := misplacedNodes(r, c, nodes); clause != "" {
 		p.Findings.Stop(clause, fix)
@@ -99,7 +103,7 @@ func checkFirstPlan(p *model.Plan, r model.Request, c model.Cluster, nodes []nod
 	// With --like, the versions come from an earlier run, and count only on the releases that the earlier run patched.
 	if c.Like != nil {
 		checkReleases(p, c, nodes)
-		heldClause = heldOfProved(nodes)
+		heldClause = heldBackLikeClause(nodes)
 	} else if wantsSecurityUpdates(r, c) {
 		// The request is only for security updates, so apt must be able to distinguish them from the others. If the node has a problem,
 		// checkNodes already reported it.
@@ -113,8 +117,9 @@ func checkFirstPlan(p *model.Plan, r model.Request, c model.Cluster, nodes []nod
 	warnInFirstPlan(p, r, c, nodes, heldClause)
 }
 
-// warnInFirstPlan adds the warnings that only a run's first plan can make, because only that plan reads all updates. Later plans take
-// them over. heldClause names the requested updates that are held back, and is "" if there are none.
+// warnInFirstPlan adds the warnings that only the first plan of an `os patch` run can make, because only that plan reads all updates.
+// When the run is planned again, it copies them by their keptPrefix. heldClause names the requested updates that are held back, and
+// is "" if there are none. A warning that is Volatile may change without a new approval.
 func warnInFirstPlan(p *model.Plan, r model.Request, c model.Cluster, nodes []node, heldClause string) {
 	warn := func(key, text string, fix model.Advice) {
 		p.Findings.Add(model.Finding{Level: model.Warn, Key: keptPrefix + key, Text: text, Fix: fix})
@@ -136,13 +141,15 @@ func warnInFirstPlan(p *model.Plan, r model.Request, c model.Cluster, nodes []no
 
 	if heldClause != "" {
 		fix := model.Advise("To see all that is held back, type %s.", command(r, c, "os", "status"))
-		// `os status` tests no configs, so it wouldn't show a restart risk. The warning about that risk contains the fix.
+		// `os status` tests no configs, so it wouldn't show an update that is held back because its service wouldn't restart.
+		// The warning about that service contains the fix.
 		if slices.ContainsFunc(nodes, node.holdsBack) {
 			fix = model.Advice{}
 		}
 		warn("held", heldClause, fix)
 	}
 
+	// With --like, some installed packages may be newer than the versions of the earlier run.
 	if newer := newerThanProved(nodes); newer != "" {
 		warn("newer", newer, model.Advice{})
 	}
@@ -189,10 +196,11 @@ func notInstalled(r model.Request, c model.Cluster, nodes []node, name string) (
 	return name + " is a source package", model.OfferTo("update its packages", model.Typed(corrected.Command()))
 }
 
-// checkNamed stops a plan if the request names a package that no node has installed, or that is held back and can be updated on
-// no node. A package that is up to date stops nothing.
+// checkNamed checks the packages in a request such as `os patch curl`. It stops the plan if no node has one of them installed, or if
+// one is held back and can be updated on no node. A package that is up to date stops nothing.
 func checkNamed(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	for _, name := range r.Args {
+		// A host name or a CVE ID among the arguments is checked elsewhere.
 		if isMisplacedNode(r, c, nodes, name) || !r.NamesPackages() {
 			continue
 		}
@@ -265,8 +273,9 @@ func leftOutClause(r model.Request, nodes []node) string {
 	return "Updates that are held back are left out: " + prose.UpToThree(names)
 }
 
-// checkBound adds the facts and findings of a later plan, which is bound to the versions of the run's first plan.
-func checkBound(p *model.Plan, c model.Cluster, w work, rs model.Results) {
+// checkLaterPlan checks a run that is planned again, for example at its start, and that keeps the packages w of its first plan.
+// It stops the plan if os.exclude now names one of them, and copies the first plan's facts and warnings about the updates.
+func checkLaterPlan(p *model.Plan, c model.Cluster, w work, rs model.Results) {
 	checkNewExclusions(p, c, w, rs)
 
 	// Only the first plan read the updates, so its facts and findings about them are taken over.

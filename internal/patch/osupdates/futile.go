@@ -12,10 +12,11 @@ import (
 
 // This file keeps alsbot from rebooting a node again for a reason that the last reboot didn't remove.
 
-// withReading stores the reading of the nodes in a plan, from where it reaches the records of the machines. It returns the cluster with
-// the records as they will be after that. If warn is true, it warns of the nodes that get no reboot because the last one didn't help.
+// withReading stores in a plan what was just read from the nodes, such as their updates. From there it reaches the machines' records.
+// It returns the cluster with the need for a reboot already applied to those records. If warn is true, it warns of the nodes that get
+// no reboot because the last one didn't help.
 func withReading(p *model.Plan, c model.Cluster, nodes []node, rs model.Results, warn bool) model.Cluster {
-	p.OS = readingOf(c, withoutPlan(c, nodes, rs), rs, stepRead)
+	p.OS = readingOf(c, asStatusWouldRead(c, nodes, rs), rs, stepRead)
 
 	records := map[string]machine.Record{}
 	maps.Copy(records, c.History.Machines)
@@ -38,12 +39,12 @@ func withReading(p *model.Plan, c model.Cluster, nodes []node, rs model.Results,
 	return c
 }
 
-// withoutPlan returns the nodes as `os status` would have read them: without the problems that only this plan has, and without holding
-// back the packages that only this plan holds back.
-func withoutPlan(c model.Cluster, planned []node, rs model.Results) []node {
+// asStatusWouldRead returns the nodes as `os status` would have read them, so that one request's choices don't reach monitoring.
+// It drops the problems that only this plan has, and doesn't hold back the packages that only this plan holds back.
+func asStatusWouldRead(c model.Cluster, planned []node, rs model.Results) []node {
 	nodes := slices.Clone(planned)
 	for i, n := range planned {
-		// A later read of such a node held packages back, so its first read counts.
+		// apt was asked a second time there, with risky or untested packages held back, so its first answer counts.
 		if n.holdsBack() || c.Tested != nil {
 			isRead := func(r model.Result) bool { return r.Key == stepRead.Key && r.Node == c.StepNode(n.listedName) }
 			if first := slices.IndexFunc(rs, isRead); first >= 0 {
@@ -52,6 +53,7 @@ func withoutPlan(c model.Cluster, planned []node, rs model.Results) []node {
 			}
 		}
 
+		// The problems that came up after the updates were listed concern only this plan.
 		if n.Listed {
 			n.Problems = n.Problems[:n.ListProblems]
 		}

@@ -11,8 +11,8 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// judgePatch returns the verdict of `os patch`. For each node whose installation ran, it compares dpkg's list with the versions of the
-// plan. It then adds remarks on everything else that the run changed or left open.
+// judgePatch decides whether a run of `os patch` succeeded, and writes its report. For each node whose installation ran, it compares
+// dpkg's list with the versions of the plan. It then adds remarks on everything else that the run changed or left open.
 func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v, after := afterwards(r, c, p, rs)
 	w := workOf(p)
@@ -32,7 +32,7 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 		during := node{Output: apt.Read(result), listedName: n.listedName}
 		installed = append(installed, during)
 		if result.OK() {
-			prove(&v, c, w[n.listedName], during, n)
+			verifyInstalled(&v, c, w[n.listedName], during, n)
 			patched = append(patched, n.listedName)
 		}
 	}
@@ -84,13 +84,14 @@ func judgePatch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 
 	v = conclude(v, r, c, p, rs)
 	noteFailedHosts(&v, c, p, rs, after)
-	offerUndoBeside(&v, c, p, rs)
+	offerUndoOnOtherHost(&v, c, p, rs)
 	offerProof(&v, r, c)
 	return v
 }
 
-// patchResult says what a patch installed, restarted and rebooted. w is the plan's work without the nodes that the roll left out, and
-// installed contains the output of each installation that ran. allPatched is true if the installation succeeded on all nodes of w.
+// patchResult says what a run of `os patch` installed, restarted and rebooted. w contains the planned packages by node, without the
+// nodes that the run left out. installed contains the output of each installation that ran. allPatched is true if the installation
+// succeeded on all nodes of w.
 func patchResult(c model.Cluster, p model.Plan, rs model.Results, w work, installed []node, allPatched bool) string {
 	restartsAndReboots := restartResult(c, p, rs) + rebootResult(p, rs)
 	nodes := prose.NameOrCount(namesOf(installed, anyNode), "node")
@@ -125,7 +126,8 @@ func patchedOrRestarted(c model.Cluster, rs model.Results, nodes []node, patched
 // hasChanged reports whether the output of an installation lists a package that it changed.
 func hasChanged(during node) bool { return len(during.Changed) > 0 }
 
-// withoutOvertaken returns the names of the packages that aren't overtaken: see isOvertaken. If all are overtaken, it returns all names.
+// withoutOvertaken returns the package names without those of which every node already had a newer version than the planned one.
+// If that leaves none, it returns all names. installed contains the output of each installation that ran.
 func withoutOvertaken(names []string, w work, installed []node) []string {
 	var rest []string
 	for _, name := range names {
@@ -166,11 +168,12 @@ func judgeReboot(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 // the nodes as they were read.
 func afterwards(r model.Request, c model.Cluster, p model.Plan, rs model.Results) (model.Verdict, []node) {
 	names, _ := chosen(r, c) // An unknown node can't occur here, because the plan would have refused it.
-	return afterwardsOn(c, p, rs, names)
+	return beginVerdict(c, p, rs, names)
 }
 
-// afterwardsOn is like afterwards, but for the named nodes. It omits the nodes that the roll left out, and may modify names.
-func afterwardsOn(c model.Cluster, p model.Plan, rs model.Results, names []string) (model.Verdict, []node) {
+// beginVerdict begins the verdict of a run from what was read from the named nodes at its end. It returns a successful verdict with
+// that data, and the nodes as they were read. It omits the nodes that the run left out, and may modify names.
+func beginVerdict(c model.Cluster, p model.Plan, rs model.Results, names []string) (model.Verdict, []node) {
 	leftOut := roll.LeftOut(p, rs)
 	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(leftOut, name) })
 
@@ -182,13 +185,15 @@ func afterwardsOn(c model.Cluster, p model.Plan, rs model.Results, names []strin
 		nodes[i].restartRisks = risks[nodes[i].listedName].RestartRisks
 	}
 
+	// The empty name matches the result of any node.
 	if _, wasRead := rs.Of(stepAfter, ""); wasRead {
 		v.Data.OS = readingOf(c, nodes, rs, stepAfter)
 	}
 	return v, nodes
 }
 
-// conclude completes a verdict. If an apt script failed, the verdict fails with that script's problem. It also adds how far the roll got.
+// conclude completes the verdict of a patch, a reboot or an undo with how far the run got through its nodes. If an apt script failed,
+// the verdict fails with that script's problem.
 func conclude(v model.Verdict, r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	i := slices.IndexFunc(rs, isFailedScript)
 	if i < 0 {
@@ -208,6 +213,7 @@ func conclude(v model.Verdict, r model.Request, c model.Cluster, p model.Plan, r
 		roll.QuoteJournal(&v, printed.Lines(failed.Output))
 	}
 
+	// Trouble says why a command didn't end by itself. Among the failed scripts, only a download can have that.
 	if failed.Trouble != "" {
 		clause = "The download on " + model.NodeName(name) + " didn't finish: " + failed.Trouble
 	}
@@ -240,9 +246,9 @@ func isFailedScript(r model.Result) bool {
 	return false
 }
 
-// prove fails a verdict unless a node has each planned version, or the newer version that the installation found there.
+// verifyInstalled fails a verdict unless a node has each planned version, or the newer version that the installation found there.
 // during is the output of the installation, and after is the reading of the node at the end of the run.
-func prove(v *model.Verdict, c model.Cluster, planned []apt.Package, during, after node) {
+func verifyInstalled(v *model.Verdict, c model.Cluster, planned []apt.Package, during, after node) {
 	if unconfirmIfUnread(v, c, after) {
 		return
 	}
@@ -289,8 +295,8 @@ func disprove(v *model.Verdict, c model.Cluster, clause string) {
 	v.Account.Wrong = append(v.Account.Wrong, clause)
 }
 
-// remarkOnInstalls reports what the installations found besides the plan: packages that something else changed, newer versions, and
-// kept config files. The verdict's report lists each item with its nodes.
+// remarkOnInstalls reports the surprises in the output of installations: packages that something else changed, versions newer than the
+// planned ones (w), and local config files that dpkg kept. The verdict's report lists each of them with its nodes.
 func remarkOnInstalls(v *model.Verdict, c model.Cluster, w work, nodes []node) {
 	var kept, newer, unplanned groups
 	for _, n := range nodes {
@@ -321,7 +327,7 @@ func remarkOnInstalls(v *model.Verdict, c model.Cluster, w work, nodes []node) {
 
 	remark(unplanned, "Something else has changed packages at the same time")
 	const newerStay = "Newer versions were already installed, and stay"
-	if c.Later && len(newer.texts) > 0 { // An urgent fix may have been installed between the plan and the start of the run.
+	if c.Later && len(newer.texts) > 0 { // The run was planned ahead, and an urgent fix may have been installed in the meantime.
 		v.Account.Remarks = append(v.Account.Remarks, newerStay+": "+prose.UpToThree(newer.texts))
 	} else {
 		remark(newer, newerStay)
@@ -335,8 +341,8 @@ func remarkOnInstalls(v *model.Verdict, c model.Cluster, w work, nodes []node) {
 	}
 }
 
-// remarkOnReboots reports the patched nodes that weren't rebooted, and may need a reboot. The roll itself reports the nodes that it
-// excluded from reboots. The function may modify patched.
+// remarkOnReboots reports the patched nodes that weren't rebooted, and may need a reboot. Package roll reports the nodes that alsbot
+// must not reboot. The function may modify patched.
 func remarkOnReboots(v *model.Verdict, r model.Request, c model.Cluster, patched []node, rebooted []string) {
 	patched = slices.DeleteFunc(patched, func(n node) bool { return slices.Contains(rebooted, n.listedName) })
 	if names := namesOf(patched, needsReboot); len(names) > 0 && r.Has(flagNoReboot) {

@@ -52,7 +52,8 @@ func onlyByHand(p changelog.Package) (why string, instead model.Advice) {
 	return "", model.Advice{}
 }
 
-// keepable returns, by node, the packages of a plan that an undo could put back.
+// keepable returns, by node, the planned packages whose old versions are worth keeping, because `os undo` could put them back.
+// It returns none on an ALS cluster, or if os.undo_within is 0. A package that is new to its node has no old version.
 func keepable(c model.Cluster, planned *changelog.Planned) map[string][]string {
 	namesByNode := map[string][]string{}
 	if !c.IsHosts() || c.OS.UndoWithin == 0 {

@@ -44,7 +44,8 @@ func boundPurges(c model.Cluster) (approved purges, bound bool) {
 	return purgesOf(*c.Planned), true
 }
 
-// kernelProbes returns the reads that planPurges needs.
+// kernelProbes returns the probes that list the old kernels of the named nodes, for os.remove_old_kernels. A run that was planned
+// before (bound) only checks the kernels of its first plan.
 func kernelProbes(c model.Cluster, names []string) (steps []model.Step) {
 	approved, bound := boundPurges(c)
 	for _, name := range names {
@@ -57,8 +58,9 @@ func kernelProbes(c model.Cluster, names []string) (steps []model.Step) {
 	return steps
 }
 
-// planPurges returns the kernels to purge. A first plan chooses them, and a later plan only checks them. It also updates the problems
-// of the nodes: a filesystem isn't too full if the purge frees enough space.
+// planPurges returns the old kernels to purge before the installation, by node. A run's first plan chooses them. When the run is
+// planned again (bound), they are only checked. It also updates the problems of the nodes: a filesystem isn't too full if the purge
+// frees enough space.
 func planPurges(p *model.Plan, c model.Cluster, rs model.Results, nodes []node) purges {
 	kernels, bound := boundPurges(c)
 	results := resultsOf(rs, stepKernels)
@@ -109,7 +111,8 @@ func chooseKernels(c model.Cluster, n node, updates []apt.Package) []apt.OldKern
 	return kernels
 }
 
-// checkPurgeAllowed stops a later plan if the config now forbids the purge of the approved kernels on a node.
+// checkPurgeAllowed stops a run that is planned again, for example at its start, if the config now forbids the purge of the approved
+// kernels on a node.
 func checkPurgeAllowed(p *model.Plan, c model.Cluster, n node, approved []apt.OldKernel) {
 	if _, stopped := p.Stopped(); stopped {
 		return
@@ -141,6 +144,7 @@ func warnOfUnreadKernels(p *model.Plan, unread []node) {
 		Text: "Old kernels stay on " + nodes + ", because " + clause})
 }
 
+// packagesOfKernels returns the packages of all the given kernels.
 func packagesOfKernels(kernels []apt.OldKernel) (packages []apt.Package) {
 	for _, k := range kernels {
 		packages = append(packages, k.Packages...)
@@ -170,7 +174,8 @@ func (kernels purges) downloadCommand(name string, packages []apt.Package) []str
 // purgePrefix begins the keys of the facts about kernels to purge.
 const purgePrefix = keptPrefix + "kernels-"
 
-// facts lists the packages to purge. Nodes that purge the same packages share one fact.
+// facts returns the lines of a plan (facts) that list the kernel packages to purge. Nodes that purge the same packages share one fact.
+// w contains the packages to install by node, and a node without any purges nothing.
 func (kernels purges) facts(c model.Cluster, w work) (facts []model.Fact) {
 	var byPackages groups
 	for _, name := range w.nodes(c) {

@@ -56,7 +56,8 @@ func judgePurges(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 	}
 }
 
-// sortPurged divides the planned packages into those that a purge removed, and those that the node still has. gone is never nil.
+// sortPurged divides the packages of the planned kernels into those that a purge removed, and those that the node still has.
+// after is the node as it was read at the end of the run. gone is never nil.
 func sortPurged(planned []apt.OldKernel, purge model.Result, after node) (gone, left []string) {
 	gone = []string{}
 	listed := apt.Read(purge).Changed

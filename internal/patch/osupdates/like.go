@@ -37,8 +37,8 @@ func explain(c model.Cluster, problem apt.Blocker, name string) (clause string, 
 	return clause, fix
 }
 
-// checkReleases stops a plan with --like unless the earlier run proved versions for the release of each node, and each node reported
-// its state for all of these versions.
+// checkReleases checks a request with --like, which installs the same versions as an earlier, successful run (the proved versions).
+// It stops the plan unless that run installed packages on the OS release of each node, and each node answered for all of them.
 func checkReleases(p *model.Plan, c model.Cluster, nodes []node) {
 	for _, n := range nodes {
 		if len(n.Problems) > 0 {
@@ -63,8 +63,8 @@ func checkReleases(p *model.Plan, c model.Cluster, nodes []node) {
 	}
 }
 
-// unplannedProved returns the packages of the --like run that a node doesn't get, and whose state on that node matches. It also returns
-// the names of those nodes. The states are the values of apt.Output.Proved.
+// unplannedProved returns the packages that the earlier run of --like installed, and that a node doesn't get, with the names of those
+// nodes. matches chooses them by the reason, which is a value of apt.Output.Proved such as "newer" or "absent".
 func unplannedProved(nodes []node, matches func(state string) bool) (names, nodeNames []string) {
 	for _, n := range nodes {
 		for name, state := range n.Proved {
@@ -79,8 +79,9 @@ func unplannedProved(nodes []node, matches func(state string) bool) (names, node
 	return slices.Compact(names), prose.Unique(nodeNames)
 }
 
-// heldOfProved says which versions of the --like run are held back, and why. It returns "" if there are none.
-func heldOfProved(nodes []node) string {
+// heldBackLikeClause is for a request with --like, which installs the same versions as an earlier run. It says which of those versions
+// are held back on the nodes, and why. It returns "" if there are none.
+func heldBackLikeClause(nodes []node) string {
 	// Suspect versions have a finding of their own, which names the failed host.
 	isHeld := func(state string) bool { return apt.HeldWords(state) != "" && state != "suspect" }
 	names, nodeNames := unplannedProved(nodes, isHeld)
@@ -115,7 +116,8 @@ func newerThanProved(nodes []node) string {
 		", and not downgraded"
 }
 
-// skippedFacts returns the facts that list the packages of the --like run that some nodes have already, or don't have installed at all.
+// skippedFacts is for a request with --like, which installs the same versions as an earlier run. It returns the lines of the plan
+// (facts) that list the packages which some nodes skip, because they have that version already, or don't have the package at all.
 func skippedFacts(nodes []node) (facts []model.Fact) {
 	kinds := []struct{ state, label string }{
 		{apt.ProvedSame, "already installed on "},
@@ -133,8 +135,8 @@ func skippedFacts(nodes []node) (facts []model.Fact) {
 	return facts
 }
 
-// nothingLike says why no node gets one of the versions of the --like run. facts comes from skippedFacts. The versions that are held
-// back, or older than the installed ones, are in a finding instead.
+// nothingLike says why a request with --like has none of the earlier run's versions to install. facts lists the packages that are
+// already installed or absent. The versions that are held back, or older than the installed ones, are in a warning instead.
 func nothingLike(c model.Cluster, facts []model.Fact) string {
 	text := "no version of run " + c.Like.Run + " is left to install"
 	for _, f := range facts {

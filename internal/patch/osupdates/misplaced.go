@@ -33,7 +33,8 @@ func isMisplacedNode(r model.Request, c model.Cluster, nodes []node, arg string)
 	return !slices.ContainsFunc(nodes, func(n node) bool { return n.Has(arg) })
 }
 
-// misplacedNodes says which nodes a request names in the place of packages, and what to type. The clause is "" if there are none.
+// misplacedNodes detects a request such as `os patch web2`, in which a person meant `--node web2`. It says which arguments are nodes
+// and not packages, and what to type. The clause is "" if there are none.
 func misplacedNodes(r model.Request, c model.Cluster, nodes []node) (clause string, fix model.Advice) {
 	var misplaced []string
 	for _, arg := range r.Args {

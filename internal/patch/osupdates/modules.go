@@ -17,7 +17,8 @@ import (
 
 var stepModules = model.StepID{Key: "os-modules", Label: "find the services that may run old modules"}
 
-// moduleProbes returns a probe for each plain host that gets updates. The probe finds the services that may run old modules of those.
+// moduleProbes returns a probe for each plain host that gets updates in w. An update may replace modules of an interpreted language,
+// such as Python. The probe finds the services that may still have the old modules loaded.
 func moduleProbes(c model.Cluster, w work) (steps []model.Step) {
 	if !c.IsHosts() {
 		return nil
@@ -38,8 +39,8 @@ func moduleProbes(c model.Cluster, w work) (steps []model.Step) {
 	return steps
 }
 
-// remarkOnModules reports the services that started before their language got new modules on a patched host, and offers to restart
-// the first of them. It also records those services in the verdict's data.
+// remarkOnModules reports the services on patched hosts that may still run old modules of an interpreted language, such as Python,
+// because they started before the update. It offers to restart the first of them, and records them in the verdict's data.
 func remarkOnModules(v *model.Verdict, c model.Cluster, rs model.Results, patched []string) {
 	var users, sources, hosts []string
 	hostsByUnit := map[string][]string{}              // It contains only the units whose restart can be offered.
@@ -49,6 +50,7 @@ func remarkOnModules(v *model.Verdict, c model.Cluster, rs model.Results, patche
 	for _, host := range patched {
 		sourcesByHost[host] = map[string][]string{}
 		for _, hit := range apt.ReadSearch(results[host]).Hits {
+			// Only the answer's methods for naming the processes and their units are needed here.
 			answer := fixAnswer{node: node{listedName: host}}
 			answer.In = processesWhere(mayRunOldModules(hit), isLastingService)
 			if len(answer.In) == 0 {

@@ -22,9 +22,11 @@ func isSuspect(c model.Cluster, p apt.Package) bool {
 	return slices.Contains(c.Suspects.Held, softwareOf(p))
 }
 
-// failedTests returns the planned packages of the named node that no longer count as tested, each with the reason.
+// failedTests checks a run with --tested-on again when it is replanned, for example at its start. It returns the named node's planned
+// packages that no longer count as tested on the test cluster, each with the reason.
 func failedTests(c model.Cluster, name string) map[string]model.Omission {
 	failed := map[string]model.Omission{}
+	// The request has no --tested-on, or this plan keeps the decisions of an earlier plan.
 	if c.Tested == nil || c.Tested.Releases == nil {
 		return failed
 	}
@@ -32,14 +34,16 @@ func failedTests(c model.Cluster, name string) map[string]model.Omission {
 	planned := c.Planned.Updates.On(name)
 	release := ""
 	for _, pkg := range planned {
-		release = cmp.Or(release, pkg.Span.Release) // A new package has no span.
+		release = cmp.Or(release, pkg.Span.Release) // A package that is new to the node doesn't name the OS release.
 	}
 
 	for _, pkg := range planned {
 		p := apt.Package{Name: pkg.Name, Version: pkg.New}
+		// A version with which a host failed is dropped for that reason instead.
 		if isSuspect(c, p) {
 			continue
 		}
+		// Explain returns "" for a version that passed its test.
 		if c.Tested.Explain(release, softwareOf(p)) != "" {
 			failed[p.Name] = c.Tested.Trial(release, softwareOf(p)).Why
 		}
@@ -49,10 +53,12 @@ func failedTests(c model.Cluster, name string) map[string]model.Omission {
 	return failed
 }
 
-// boundCheck returns the command with which a later plan checks the packages of the first plan on a node. If some of them became
-// suspect or are no longer tested, the command asks apt what can be installed without those.
+// boundCheck returns the command that checks whether a node can still install the packages of a run's first plan, when the run is
+// planned again. Some may have become suspect, because a host failed with them, or may no longer count as tested. The command then
+// asks apt what can be installed without those.
 func boundCheck(c model.Cluster, name string, packages []apt.Package) []string {
 	hasSuspects := slices.ContainsFunc(packages, func(p apt.Package) bool { return isSuspect(c, p) })
+	// c.Later is true for a run that was planned ahead of its start.
 	startsNow := c.Later && c.Starts.Sub(c.PlannedAt()) < time.Minute
 	switch {
 	case hasSuspects && c.Like != nil:
@@ -66,8 +72,8 @@ func boundCheck(c model.Cluster, name string, packages []apt.Package) []string {
 	return apt.InstallCommand(apt.Check, packages)
 }
 
-// narrowingRead returns the command with which apt plans what is left of a node's packages. It leaves out the packages that are
-// suspect, excluded, no longer tested, or in held.
+// narrowingRead returns the command that asks apt which of a node's planned packages it can still install. It leaves out the versions
+// with which a host failed, and the packages that are in os.exclude, no longer count as tested, or are in held.
 func narrowingRead(c model.Cluster, name string, packages []apt.Package, held ...string) []string {
 	failed := failedTests(c, name)
 	var stillTested []apt.Package
@@ -81,9 +87,11 @@ func narrowingRead(c model.Cluster, name string, packages []apt.Package, held ..
 	return apt.OnlyTested(holdingBack(c, read), stillTested)
 }
 
-// narrowAgain returns another read for each node whose check missed a version in the archive, or that has a package whose installation
-// would repeat a failed restart. A run with --like gets none, because it installs all its versions or none.
+// narrowAgain returns a second round of probes for a run that is planned again. w contains the packages of its first plan, by node.
+// apt is asked what it can still install where a version has left the archive, or where a package would repeat a restart that failed
+// on another host. A run with --like gets no probes, because it installs all its versions or none.
 func narrowAgain(c model.Cluster, w work, rs model.Results) (steps []model.Step) {
+	// c.Later is true for a run that was planned ahead of its start.
 	mayDropVersions := c.Later || len(c.Suspects.Restarts) > 0
 	if !mayDropVersions || c.Like != nil {
 		return nil
@@ -112,12 +120,12 @@ type drops struct {
 
 func (d drops) isEmpty() bool { return len(d.suspect)+len(d.omitted) == 0 }
 
-// narrow removes from the work of a first plan the packages that apt left out in a later plan, and returns them.
-// A node that has no package left gets no turn.
+// narrow removes from w, the packages of a run's first plan, those that apt left out when the run was planned again, and returns them.
+// nodes contains apt's answers. A node that has no package left is removed too.
 func (w work) narrow(c model.Cluster, nodes []node) drops {
 	d := drops{omitted: skipped.List{}}
 	for _, n := range nodes {
-		// A node that only checked its packages reports no states.
+		// Proved says what becomes of each package. It is empty if apt only checked the packages, and wasn't asked to leave any out.
 		if len(n.Proved) == 0 || len(n.Problems) > 0 {
 			continue
 		}
@@ -134,8 +142,9 @@ func (w work) narrow(c model.Cluster, nodes []node) drops {
 	return d
 }
 
-// dropFrom returns those of a node's packages that stay in the work, and adds the others to d, each with its reason.
-// n is what apt answered to narrowingRead.
+// dropFrom decides which of a node's planned packages are still installed when a run is planned again. It returns those, and adds
+// the others to d, each with its reason. A version may be suspect because a host failed with it, untested, or gone from the archive.
+// n is what apt answered: n.Plan is what it would install, and n.Proved says what becomes of each package.
 func (d *drops) dropFrom(c model.Cluster, n node, packages []apt.Package) (rest []apt.Package) {
 	failed := failedTests(c, n.listedName)
 	states := slices.Collect(maps.Values(n.Proved))
@@ -174,8 +183,9 @@ func (d *drops) dropFrom(c model.Cluster, n node, packages []apt.Package) (rest 
 	return rest
 }
 
-// note records the dropped versions in a plan, beside those that earlier plans left out. It refuses the run if a version is no longer
-// tested, unless the run was planned for later: for any other run, the people are there to request it again.
+// note records in a plan the versions that were dropped when the run was planned again, beside those that earlier plans left out.
+// It refuses the run if a version no longer counts as tested, because the people are there to request it again.
+// A run that was planned ahead of its start (c.Later) goes on without that version.
 func (d drops) note(p *model.Plan, r model.Request, c model.Cluster) error {
 	if len(d.untested) > 0 && !c.Later {
 		return c.Tested.NoLonger(prose.Unique(d.untested))
@@ -193,8 +203,8 @@ func (d drops) note(p *model.Plan, r model.Request, c model.Cluster) error {
 	return nil
 }
 
-// missedReboots names the nodes that need a reboot and get no turn, in a plan that leaves out updates. The clause is "" if there are none.
-// It doesn't name the nodes that alsbot must not reboot if the roll already reports them.
+// missedReboots names the nodes that need a reboot, but that a plan doesn't touch, provided that the plan leaves out requested updates.
+// The clause is "" if there are none. It doesn't name the nodes that alsbot must not reboot if package roll already reports them.
 func missedReboots(r model.Request, c model.Cluster, p model.Plan, nodes []node) (clause string, fix model.Advice) {
 	w := workOf(p)
 	var due []node
@@ -210,8 +220,8 @@ func missedReboots(r model.Request, c model.Cluster, p model.Plan, nodes []node)
 	return "A reboot is due on " + prose.NameOrCount(namesOf(due, needsReboot), "node"), rebootAdvice(r, c, due)
 }
 
-// hasUpdatesForExcluded reports whether a plan still lists the updates of a host that gets no turn. The list must then be corrected,
-// because one of these updates may have become suspect.
+// hasUpdatesForExcluded reports whether a plan still lists updates for a host that the run no longer works on, such as an unreachable
+// one. The list must then be corrected, because one of these updates may have become suspect.
 func hasUpdatesForExcluded(p model.Plan, choice roll.Choice) bool {
 	if p.Updates == nil {
 		return false
@@ -227,8 +237,9 @@ func hasUpdatesForExcluded(p model.Plan, choice roll.Choice) bool {
 // listsWork reports whether a fact lists what some nodes install or purge.
 func listsWork(f model.Fact) bool { return isPackageFact(f) || strings.HasPrefix(f.Key, purgePrefix) }
 
-// withFactsOf returns the plan shown, in which the facts that match isReplaced are replaced by those of the plan later.
-func withFactsOf(shown, later model.Plan, isReplaced func(model.Fact) bool) model.Plan {
+// withLaterFacts returns the plan that approvers saw (shown) with some of its lines (facts) taken from a later plan of the same run.
+// isReplaced chooses those facts.
+func withLaterFacts(shown, later model.Plan, isReplaced func(model.Fact) bool) model.Plan {
 	var facts []model.Fact
 	for _, f := range shown.Facts {
 		if !isReplaced(f) {
@@ -245,8 +256,9 @@ func withFactsOf(shown, later model.Plan, isReplaced func(model.Fact) bool) mode
 	return shown
 }
 
-// restate rewrites the list of updates and the facts of a plan after its work w was narrowed. kernels is what the plan purges.
-// It also fills in the old versions of the packages in w, which the facts show.
+// restate rewrites a plan's list of updates, and its lines about packages (facts), after some packages or hosts were dropped.
+// w contains the packages that remain by node, and kernels the old kernels to purge. It also fills in the old versions in w, which
+// the facts show.
 func restate(p *model.Plan, c model.Cluster, w work, kernels purges) {
 	p.Updates = p.Updates.Only(func(host, name string) bool { return containsPackage(w[host], name) })
 	for host, packages := range w {
@@ -260,17 +272,18 @@ func restate(p *model.Plan, c model.Cluster, w work, kernels purges) {
 	p.Facts = slices.Concat(packageFacts(c, w), kernels.facts(c, w), otherFacts)
 }
 
-// alignNarrowed lets an approval hold for a later plan that does the same with fewer versions. shown is the plan that approvers saw.
-// If later only dropped versions, the result is shown with the steps and the facts of later, so that the two plans compare as equal.
+// alignNarrowed spares people a second approval if a run, when it is planned again (later), only installs fewer versions than approvers
+// saw (shown). It then returns shown with the steps and the facts of later, so that the two plans compare as equal.
 func alignNarrowed(shown, later model.Plan) model.Plan {
-	// The facts about packages may differ if hosts get no turn. The steps still bind the versions of each host.
+	// The lines about packages may differ if the run leaves hosts out. The steps still bind the versions of each host.
 	if later.Roll != nil {
 		losesHosts := len(later.Roll.LeftOut) > 0 || len(later.Roll.HostChanges.All()) > 0
 		if losesHosts {
-			shown = withFactsOf(shown, later, listsWork)
+			shown = withLaterFacts(shown, later, listsWork)
 		}
 	}
 
+	// There is nothing more to align if different releases of alsbot made the plans, or if no further update was dropped.
 	if shown.Version != later.Version || leaveOutSameUpdates(shown, later) {
 		return shown
 	}
@@ -280,7 +293,7 @@ func alignNarrowed(shown, later model.Plan) model.Plan {
 
 	isReplaced := func(f model.Fact) bool { return strings.HasPrefix(f.Key, keptPrefix) || f.Key == roll.FactOrder }
 	shown.Steps = later.Steps
-	return withFactsOf(shown, later, isReplaced)
+	return withLaterFacts(shown, later, isReplaced)
 }
 
 // leaveOutSameUpdates reports whether two plans hold back the same suspect versions, and skip the same updates for the same reasons.

@@ -26,9 +26,10 @@ func choosesPackages(r model.Request, c model.Cluster) bool {
 	return len(r.Args) > 0 || c.Like != nil
 }
 
-// limitsOf returns the limits for the restarts and the reboot in the turn of the named node, which installs the given packages.
-// A request that chooses packages acts only on the files of the packages that it names or installs, and of the packages that the runs
-// before a retry were to install.
+// limitsOf says which services `os patch` may restart on the named node, and which packages may cause its reboot. installed contains
+// what the node gets. A request for all updates or all security updates is limited only by os.never_restart and os.exclude.
+// A request such as `os patch curl` acts only on the files of the packages that it names or installs, and of the packages that the
+// runs before a retry were to install.
 func limitsOf(r model.Request, c model.Cluster, name string, installed []apt.Package) apt.Limits {
 	limits := apt.Limits{Never: roll.NeverRestarted(c, name), Exclude: exclusionsOf(c, name)}
 	if !choosesPackages(r, c) {
@@ -67,8 +68,8 @@ func provedNames(c model.Cluster) (names []string) {
 	return names
 }
 
-// restartSteps returns the last step of a plain host's turn, which restarts the services that run old code. After a reboot, the step
-// finds nothing to restart. ALS nodes get no such step.
+// restartSteps returns the last step of patching a plain host, which restarts the services that still run replaced files.
+// After a reboot, the step finds nothing to restart. ALS nodes get no such step.
 func restartSteps(c model.Cluster, name string, limits apt.Limits) []model.Step {
 	if !c.IsHosts() {
 		return nil
@@ -77,6 +78,7 @@ func restartSteps(c model.Cluster, name string, limits apt.Limits) []model.Step 
 	// While the host awaits a repair, the services that didn't come back from an earlier restart are remembered.
 	limits.Afresh = !awaitsRepair(c, name)
 	restart := stepRestart.Step(c.StepNode(name), apt.RestartCommand(limits)).WithLimit(restartLimit)
+	// A service that wouldn't start again is left out of the restart.
 	restart.Guard = turn.ExemptsUnits
 	return []model.Step{restart}
 }
@@ -99,7 +101,8 @@ func finishesEarlierUpdates(r model.Request, c model.Cluster, n node) bool {
 	return !choosesPackages(r, c) || len(roll.PendingWork(c, n.listedName).Items) > 0
 }
 
-// dueForRestart returns the nodes that have services to restart before anything is installed.
+// dueForRestart returns the nodes on which services still run files that an earlier update replaced, and on which the request may
+// restart them. Such a node has work even if it gets no package.
 func dueForRestart(r model.Request, c model.Cluster, nodes []node) (names []string) {
 	for _, n := range nodes {
 		if finishesEarlierUpdates(r, c, n) && len(n.restartable()) > 0 {
@@ -119,8 +122,8 @@ func restartsOf(p model.Plan) (names []string) {
 	return names
 }
 
-// stopIfDown stops a plan that would put a node back in service, although a service didn't come back from its restart there.
-// A node that gets packages may have its turn, because the packages may repair it.
+// stopIfDown stops a plan that would put a node back in service, although a service didn't come back from its restart in an earlier run.
+// A node that gets packages (n.Plan) stops nothing, because the packages may repair it.
 func stopIfDown(p *model.Plan, c model.Cluster, nodes []node) {
 	for _, n := range nodes {
 		isStillBroken := len(n.OldCode.Down) > 0 && awaitsRepair(c, n.listedName)
@@ -244,9 +247,11 @@ func whyOld(c model.Cluster, class apt.Class) string {
 	return whyNotRestarted[class]
 }
 
+// runsOldCode reports whether a process on the node still runs a file that an update replaced.
 func runsOldCode(n node) bool { return len(n.OldCode.Stale) > 0 }
 
-// oldCodeClauses says what runs old code on some nodes, on which nodes that is unknown, and which services are down.
+// oldCodeClauses returns sentences about the services that still run files which an update replaced (old code). They also say on which
+// nodes that is unknown, and which services didn't come back from a restart.
 func oldCodeClauses(c model.Cluster, nodes []node) (clauses []string) {
 	var names, reasons []string
 	for _, n := range nodes {
@@ -259,6 +264,7 @@ func oldCodeClauses(c model.Cluster, nodes []node) (clauses []string) {
 	if len(names) > 0 {
 		clause := "Old code still runs in " + series(names) + onNodes(c, namesOf(nodes, runsOldCode))
 		reasons = prose.Unique(reasons)
+		// The reason is "" for a service that alsbot can restart.
 		if len(reasons) == 1 && reasons[0] != "" {
 			clause += ": " + reasons[0]
 		}
@@ -279,8 +285,8 @@ func oldCodeClauses(c model.Cluster, nodes []node) (clauses []string) {
 	return clauses
 }
 
-// oldCodeAdvice offers `os patch` if that would restart a service with old code on one of the nodes. A restart that is known to fail
-// doesn't count.
+// oldCodeAdvice offers `os patch` if that would restart a service which still runs replaced files on one of the nodes. A restart that
+// is known to fail doesn't count.
 func oldCodeAdvice(r model.Request, c model.Cluster, nodes []node) model.Advice {
 	for _, n := range nodes {
 		n.restartRisks = slices.Concat(n.restartRisks, n.failedRestartRisks(c)) // n is a copy.
@@ -340,8 +346,8 @@ func remarkOnOldCode(v *model.Verdict, r model.Request, c model.Cluster, p model
 	v.Report = strings.TrimPrefix(v.Report, "\n")
 }
 
-// withoutTriedRestarts returns the nodes on which a run didn't try to restart all services with old code. If the request chooses
-// packages, that is all nodes, because such a run restarts only the services that use those packages.
+// withoutTriedRestarts returns the nodes on which a run didn't try to restart all services that run replaced files. Only there would
+// another `os patch` help. After a request such as `os patch curl`, that is all nodes, because it restarts only the users of curl.
 func withoutTriedRestarts(r model.Request, c model.Cluster, p model.Plan, nodes []node) (untried []node) {
 	if choosesPackages(r, c) {
 		return nodes
@@ -359,8 +365,8 @@ func withoutTriedRestarts(r model.Request, c model.Cluster, p model.Plan, nodes 
 // FindingOldCode is the key of the warning about old code in a plan that has nothing to do.
 const FindingOldCode = "os-old-code"
 
-// warnOfOldCode reports old code in a plan that has nothing to do. It also reports the reboots that are due, because a node whose
-// updates were all dropped gets no turn, and so no restarts and no reboot.
+// warnOfOldCode reports the services that still run replaced files, in a plan of `os patch` that has nothing to do. It also reports the
+// reboots that are due, because a node whose updates were all dropped gets no restarts and no reboot.
 func warnOfOldCode(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 	clauses := oldCodeClauses(c, nodes)
 	fix := oldCodeAdvice(r, c, nodes)

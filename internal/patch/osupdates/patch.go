@@ -84,7 +84,8 @@ func patchOperation(nodeFlags []model.Flag) model.Operation {
 // work contains the packages for each node of a roll. A node without packages is only there for its reboot or its restarts.
 type work map[string][]apt.Package
 
-// workOf returns the work of a plan.
+// workOf returns the packages that a plan installs, by node, as its steps name them. A node that only restarts services or reboots is
+// listed without packages.
 func workOf(p model.Plan) work {
 	w := work{}
 	// A node that is excluded from its reboot may have no step, and still belongs to the work.
@@ -103,9 +104,9 @@ func workOf(p model.Plan) work {
 	return w
 }
 
-// boundWork returns the work that a run is bound to, which is the work of its first plan with something to do. Approvers saw those
-// versions, or a schedule planned them, so a later plan only checks that they can still be installed. bound is false if the run has no
-// such plan yet. Hosts that changed in the config since that plan are left out.
+// boundWork returns the packages, by node, of a run's first plan with something to do. Approvers saw those versions, or a schedule
+// planned them. So when the run is planned again, for example at its start, it only checks that they can still be installed.
+// bound is false if the run has no such plan yet. Hosts that changed in the config since that plan are left out.
 func boundWork(c model.Cluster) (w work, bound bool) {
 	if c.Planned == nil || len(c.Planned.Steps) == 0 {
 		return nil, false
@@ -129,8 +130,8 @@ func (w work) nodes(c model.Cluster) []string {
 	return names
 }
 
-// patchChecks returns the reads that planPatch needs. A first plan asks apt what it would install. A later plan only checks that
-// the planned versions can still be installed.
+// patchChecks returns the probes whose answers `os patch` needs for its plan. A run's first plan asks apt what it would install.
+// When the run is planned again (bound), the probes only check that the planned versions can still be installed.
 func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	choice, err := roll.ChooseForWork(r, c)
 	if err != nil {
@@ -143,6 +144,7 @@ func patchChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 		for _, name := range w.nodes(c) {
 			checks = append(checks, probes(c, stepCheck, []string{name}, boundCheck(c, name, w[name]))...)
 		}
+		// An earlier release of alsbot made the first plan, and didn't store the installed versions.
 		if lacksOldVersions(*c.Planned) {
 			checks = append(checks, readsOf(c, stepRead, w.nodes(c), apt.List)...)
 		}
@@ -183,6 +185,7 @@ func planningRead(r model.Request, c model.Cluster, name string, held, security 
 	switch {
 	case c.Like != nil:
 		read = apt.LikeCommand(*c.Like, exclude)
+		// With --tested-on, the first read finds all that apt could install. The second keeps only the tested versions.
 	case c.Tested != nil && first == nil:
 		read = apt.ReadCommand(apt.PlanAll, exclude)
 	case len(r.Args) > 0 && first != nil:
@@ -203,8 +206,9 @@ func planningRead(r model.Request, c model.Cluster, name string, held, security 
 	return probes(c, stepRead, []string{name}, read)
 }
 
-// planPatch plans the downloads, and then the installation and reboot of one node after the other. A run's first plan takes its packages
-// from apt's answers. A later plan is bound to the packages of the first plan, and can only drop some.
+// planPatch plans `os patch`: the downloads, and then the installation and reboot of one node after the other. A run's first plan
+// takes its packages from apt's answers in rs. When the run is planned again, for example at its start, it is bound to those packages
+// (w), and can only drop some.
 func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Restart)
 	choice, err := roll.ChooseForWork(r, c)
@@ -267,6 +271,7 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 
 	addRoll(&p, r, c, rs, choice, w, kernels, restarts)
 	prechecked.StopIfBlocked(&p)
+	// This fact lists the nodes in the order in which they are patched.
 	if hasTurns := p.FactByKey(roll.FactOrder).Value != ""; !hasTurns {
 		p.Steps = nil // A download is of no use to a host that gets no turn.
 		p.Updates = nil
@@ -292,9 +297,10 @@ func hasSameRoll(a, b model.Plan) bool {
 	return slices.Equal(a.Roll.LeftOut, b.Roll.LeftOut) && a.Roll.AtOnce() == b.Roll.AtOnce()
 }
 
-// fillFirstPlan gives a run's first plan its facts and its list of updates, and notes which updates it leaves out.
-// w is the work of the plan, and kernels is what it purges.
+// fillFirstPlan gives the first plan of an `os patch` run its list of updates and its lines for approvers (facts). It also notes which
+// updates are left out as untested or suspect. w contains the packages to install by node, and kernels the old kernels to purge.
 func fillFirstPlan(p *model.Plan, r model.Request, c model.Cluster, nodes []node, w work, kernels purges) {
+	// alsbot requested this patch by itself, to put back what an automatic undo took off.
 	if c.Undoable.Automatic {
 		stopAtOtherVersions(p, c, w)
 	}
@@ -305,12 +311,13 @@ func fillFirstPlan(p *model.Plan, r model.Request, c model.Cluster, nodes []node
 	p.Updates = plannedUpdates(c, w, nodes)
 }
 
-// fillLaterPlan checks a later plan, and gives it the facts and the updates of the run's first plan. It removes from w, the work of the
-// first plan, the versions that can no longer be installed. isNarrowed is true if the plan therefore lists fewer updates than the first.
+// fillLaterPlan checks a run of `os patch` that is planned again, and gives the new plan the facts and the updates of the first plan.
+// It removes from w, the first plan's packages by node, the versions that can no longer be installed. isNarrowed is true if the plan
+// therefore lists fewer updates than the first.
 func fillLaterPlan(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, choice roll.Choice, nodes []node, w work,
 	kernels purges) (isNarrowed bool, err error) {
 	checkNodes(p, r, c, nodes)
-	checkBound(p, c, w, rs)
+	checkLaterPlan(p, c, w, rs)
 
 	p.Updates = c.Planned.Updates
 	if lacksOldVersions(*c.Planned) {
@@ -344,9 +351,9 @@ func freshWork(r model.Request, c model.Cluster, nodes []node, restarts []string
 	return w
 }
 
-// addRoll adds the steps to a plan: the downloads, and a turn for each node of w. All downloads come before the roll, so that no node is
-// touched unless every node has its packages. kernels is what the nodes purge before their installation. restarts contains the nodes
-// that have services to restart even if they get no packages.
+// addRoll adds the steps of `os patch` to a plan: the downloads, and then a turn for each node of w, in which it installs, reboots and
+// restarts services. All downloads come first, so that no node is touched unless every node has its packages. kernels is what the
+// nodes purge before their installation. restarts contains the nodes that have services to restart even if they get no packages.
 func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, choice roll.Choice, w work, kernels purges,
 	restarts []string) {
 	var turns []roll.Turn
@@ -373,6 +380,7 @@ func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, 
 			install := stepInstall.Step(stepNode, apt.InstallCommand(apt.Install, packages))
 			// dpkg must not be interrupted, so a cancel or a time limit waits for its end.
 			install.Finishes = true
+			// The turn fails before the installation if that would take a service down.
 			install.Guard = turn.StopsTurn
 			steps = append(kernels.steps(c, name), install)
 		}
@@ -386,15 +394,18 @@ func addRoll(p *model.Plan, r model.Request, c model.Cluster, rs model.Results, 
 	p.Steps = slices.DeleteFunc(p.Steps, func(s model.Step) bool { return s.Parallel && slices.Contains(p.Roll.LeftOut, s.Node) })
 }
 
-// nothingToInstall says why a request leads to no installation.
+// nothingToInstall says why a request of `os patch` has nothing to install. The most specific reason comes first.
 func nothingToInstall(r model.Request, c model.Cluster, p model.Plan, nodes []node) string {
 	_, bound := boundWork(c)
 	omitsUpdates := len(skipped.Of(p)) > 0
 	switch {
+	// The run was planned before, and all its updates were dropped since.
 	case omitsUpdates && bound:
 		return skipped.NothingLeft
+		// A first plan skips updates only with --tested-on.
 	case omitsUpdates:
 		return c.Tested.Nothing()
+		// The updates would take a service down, or a host failed with them.
 	case slices.ContainsFunc(nodes, node.holdsBack), p.FactByKey(model.FactHeldBack).Value != "":
 		return nothingSafe
 	case leavesOutUnfitHosts(p):

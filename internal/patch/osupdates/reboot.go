@@ -54,7 +54,8 @@ func rebootChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	return slices.Concat(roll.Checks(c), roll.PrecheckProbes(c, choice.Nodes), reads), nil
 }
 
-// planReboot plans a turn for each chosen node that a reboot would help, or with --all for each chosen node.
+// planReboot plans `os reboot`, which reboots one node after the other. It takes the chosen nodes that need a reboot, unless their last
+// reboot didn't remove the same reason. With --all, it takes all chosen nodes.
 func planReboot(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Restart)
 	choice, err := roll.ChooseForWork(r, c)

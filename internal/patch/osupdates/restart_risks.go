@@ -24,7 +24,8 @@ func heldPackages(risks []baseline.RestartRisk) (names []string) {
 	return names
 }
 
-// withRestartRisks stores in each node the restart risks that its precheck found. It modifies nodes, and returns them.
+// withRestartRisks stores in each node what wouldn't come back after a restart or a reboot, such as a service whose config fails its
+// test. prechecked contains those risks by host. It modifies nodes, and returns them.
 func withRestartRisks(c model.Cluster, nodes []node, prechecked roll.Precheck) []node {
 	for i := range nodes {
 		n := &nodes[i]
@@ -51,7 +52,8 @@ func (n node) rebootBlockers() (names []string) {
 	return prose.Unique(names)
 }
 
-// restartable returns the services that run old code, and that alsbot can restart without a restart risk.
+// restartable returns the node's services that still run replaced files, and that alsbot can restart. It leaves out those that are
+// expected not to start again, for example because their config fails its test.
 func (n node) restartable() []string {
 	isAtRisk := func(service string) bool {
 		return slices.ContainsFunc(n.restartRisks, func(risk baseline.RestartRisk) bool {
@@ -61,8 +63,9 @@ func (n node) restartable() []string {
 	return slices.DeleteFunc(n.OldCode.Names(apt.Restartable), isAtRisk)
 }
 
-// warnOfRestartRisks warns of the restart risks of hosts that make `os patch` leave out an update, a restart or a reboot. These warnings
-// come before the plan's other warnings. w is the work of the plan.
+// warnOfRestartRisks warns if `os patch` leaves out an update, a restart or a reboot because something wouldn't come back afterwards.
+// An example of such a risk is a service whose config fails its test. These warnings come before the plan's other warnings.
+// w contains the packages to install, by host.
 func warnOfRestartRisks(p *model.Plan, r model.Request, c model.Cluster, prechecked roll.Precheck, nodes []node, hosts []string, w work) {
 	waiting := map[string][]apt.Update{}
 	for _, n := range nodes {
@@ -94,11 +97,12 @@ func warnOfRestartRisks(p *model.Plan, r model.Request, c model.Cluster, prechec
 	p.Findings = slices.Insert(p.Findings, 0, prechecked.Findings(hosts, consequence)...)
 }
 
-// applyRestartRisks applies the restart risks of the hosts to the work of `os reboot`, and warns of them.
-//   - If a person asked for the reboot, alsbot warns and obeys. The loss then fails the turn.
-//   - A schedule leaves out each host that has a risk.
-//   - No request reboots a host into a restart that failed elsewhere. If such a host's turn is approved already, the turn stays and its
-//     guard leaves the reboot out, so that the approval holds for the other hosts.
+// applyRestartRisks decides what `os reboot` does about hosts on which a service or a mount wouldn't come back, and warns of them.
+// It removes from w the turns of the hosts that are left out.
+//   - If a person asked for the reboot, alsbot warns and obeys. The host then fails its checks if something is missing.
+//   - A schedule leaves out each host that has such a risk.
+//   - No request reboots a host if a service would then start with a version that failed elsewhere. If that host is approved already,
+//     its turn stays and only skips the reboot, so that the approval holds for the other hosts.
 func applyRestartRisks(p *model.Plan, c model.Cluster, prechecked roll.Precheck, w *roll.Work) {
 	approved, _ := boundWork(c)
 	isLeftOut := func(host string) bool {
@@ -125,9 +129,11 @@ func applyRestartRisks(p *model.Plan, c model.Cluster, prechecked roll.Precheck,
 	warnOfRebootRisks(p, c, prechecked, hosts, isLeftOut)
 }
 
-// warnOfRebootRisks puts a warning for each restart risk of the hosts before the other findings of a plan of `os reboot`. The risks of
-// repeating a failed restart come first. isLeftOut reports whether the plan leaves a host out because of its risks.
+// warnOfRebootRisks warns in a plan of `os reboot` of what wouldn't come back on the hosts, before the plan's other findings.
+// First come the services that already failed to restart with the same version on another host. isLeftOut reports whether the plan
+// leaves a host out because of its risks.
 func warnOfRebootRisks(p *model.Plan, c model.Cluster, prechecked roll.Precheck, hosts []string, isLeftOut func(host string) bool) {
+	// Each callback returns the consequence that the warning names, or "" for no warning.
 	otherRisks := prechecked.Findings(hosts, func(host string, risk baseline.RestartRisk) string {
 		switch {
 		case isBadRestart(risk):
@@ -158,8 +164,8 @@ func warnOfRebootRisks(p *model.Plan, c model.Cluster, prechecked roll.Precheck,
 // isBadRestart reports whether a risk is that of repeating a restart which failed on another host.
 func isBadRestart(risk baseline.RestartRisk) bool { return risk.Kind == baseline.BadRestart }
 
-// restartingPackages returns those of a host's approved packages whose installation would repeat a restart that failed after the
-// approval.
+// restartingPackages returns those of a host's approved packages that must not be installed after all. Their installation would
+// restart a service with a version that failed on another host after the approval.
 func restartingPackages(risks []baseline.RestartRisk, approved []apt.Package) (names []string) {
 	for _, p := range approved {
 		repeatsFailure := func(risk baseline.RestartRisk) bool {
@@ -193,8 +199,9 @@ func (n node) failedRestartRisks(c model.Cluster) []baseline.RestartRisk {
 	return failedhost.RestartRisksOf(c.Suspects.Restarts, n.OldCode.Names(), n.hasVersion)
 }
 
-// adviseOnRestarts returns a clause for `os status` about the hosts that must keep their old code, because the same restart failed
-// elsewhere. It returns none if there are no such hosts. Unless something else is more urgent, the fix becomes the verdict's advice.
+// adviseOnRestarts returns a clause for `os status` about the hosts on which a service must keep running replaced files, because its
+// restart with the new version failed on another host. It returns none if there are no such hosts. Unless something else is more
+// urgent, the way to solve that becomes the verdict's advice.
 func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses []string) {
 	list := openitem.List{Cluster: c.Name, Hosts: true}
 	hasSecurityUpdate := false
@@ -208,7 +215,7 @@ func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses 
 			}
 		}
 
-		// This reading may be the first to find an update that corrects the old code of the broken host.
+		// The broken host failed with an update from before its run. This may be the first time that apt offers it a corrected version.
 		if len(rollback.OldCode) > 0 && rollback.Nodes[0] == n.listedName {
 			v.Next = failedhost.Advice(failedhost.State{}.WithOffers(rollback, offered), model.Advice{})
 		}
@@ -220,9 +227,11 @@ func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses 
 		return nil
 	}
 
+	// A statement describes the same problem on several hosts, with what to do.
 	first := list.Statements()[0]
 	needsPerson := first.ByHand != ""
-	// A trial of the version on the failed host may show that the restart is no risk, so the trial comes before any work by hand.
+	// Together lists updates that were undone together, and that a person can try one by one on the failed host. Such a trial may show
+	// that the restart is no risk, so it comes before any work by hand.
 	hasTrials := slices.ContainsFunc(c.History.Open, func(item machine.ShownItem) bool { return len(item.Together) > 0 })
 	trialComesFirst := hasTrials && needsPerson
 	hasMoreUrgentAdvice := hasBrokenHost || trialComesFirst || v.Outcome != model.Succeeded
@@ -237,8 +246,9 @@ func adviseOnRestarts(v *model.Verdict, c model.Cluster, nodes []node) (clauses 
 	return []string{prose.Capitalized(first.Text)}
 }
 
-// failedRestartItems returns an open item for each failed restart that the node would repeat. offered lists the node's installable
-// updates, which may correct the cause. If a security update does, the item names the cluster's schedule, which would install it.
+// failedRestartItems returns a problem to show (an item) for each of the node's services whose restart with the same version failed on
+// another host. offered lists the node's installable updates, which may correct the cause. If a security update does, the item names
+// the cluster's schedule, which would install it.
 func (n node) failedRestartItems(c model.Cluster, offered []string) (items []machine.ShownItem) {
 	for _, risk := range n.failedRestartRisks(c) {
 		corrected := failedhost.Corrections(risk.Versions(), offered, nil)

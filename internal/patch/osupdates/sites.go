@@ -41,9 +41,10 @@ func lacksUpstream(check baseline.Check) bool {
 	return check.Relapsed && len(check.Beside) > 0 && check.Lost[0].Is.IsOfGateway()
 }
 
-// offerUndoBeside handles a host that lost a site during the turn of another host. The site may depend on that other host, so the
-// verdict offers the undo there, provided that the other host got packages and didn't fail itself.
-func offerUndoBeside(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) {
+// offerUndoOnOtherHost handles a host whose website stopped working while another host was patched, as with a proxy and its backend.
+// The verdict offers the undo on that other host, provided that it got packages and didn't fail itself.
+func offerUndoOnOtherHost(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) {
+	// Beside lists the hosts that were being patched at that time. With an os.undo_within of 0, no old packages were kept.
 	i := slices.IndexFunc(rs, func(r model.Result) bool { return len(r.Services.Beside) > 0 && len(r.Services.Lost) > 0 })
 	if i < 0 || c.OS.UndoWithin == 0 {
 		return
@@ -70,10 +71,11 @@ func offerUndoBeside(v *model.Verdict, c model.Cluster, p model.Plan, rs model.R
 	}
 }
 
-// sitesBack returns the sites of the hosts' baselines that didn't work when an undo was planned, and that the undo compared.
-// If the undo succeeded, these sites are back.
+// sitesBack returns the websites that worked before a failed update, didn't work when its undo was planned, and were checked by the
+// undo. If the undo succeeded, these sites are back.
 func sitesBack(c model.Cluster, p model.Plan, rs model.Results) (names []string) {
 	for _, r := range rs {
+		// The baseline is what worked before the update. Lacking lists the hosts that weren't back at it when the undo was planned.
 		if r.Services.Baseline == nil || !slices.Contains(p.Roll.Lacking, r.Node) {
 			continue
 		}
@@ -81,6 +83,7 @@ func sitesBack(c model.Cluster, p model.Plan, rs model.Results) (names []string)
 		back := r.Services.Baseline.Sites.Where(func(s baseline.Site) bool {
 			before, hadAnswered := p.Roll.SitesOn(r.Node).Find(s.SiteRequest)
 			wasLost := !hadAnswered || s.IsLostIn(before)
+			// The undo doesn't check a site that answered only on the drained host, or that the config ignores.
 			isCompared := s.Only != baseline.Drained && !roll.RulesOf(c).Ignore.HasSite(s)
 			return wasLost && isCompared
 		})

@@ -19,8 +19,9 @@ func PlannedPackages(p model.Plan) (versions []model.Software) {
 	return model.SortedSoftware(versions)
 }
 
-// ProvedPackages returns, by release, the package versions that a successful run left on its nodes, together with those of the runs that
-// it continues. A version doesn't count for a node that had a newer one by the time of the installation.
+// ProvedPackages returns, by OS release, the package versions that a successful run installed, which --like can install elsewhere.
+// They include the versions of the runs that it retried. A version doesn't count for a node that had a newer one by the time of the
+// installation. after is what was read from the nodes at the end of the run.
 func ProvedPackages(p model.Plan, after model.OSReading) map[string][]model.Software {
 	w := workOf(p)
 	proved := map[string][]model.Software{}
@@ -49,8 +50,8 @@ func ProvedPackages(p model.Plan, after model.OSReading) map[string][]model.Soft
 	return proved
 }
 
-// noteEarlier records in a reading, by release, which of the attempted versions are installed on the nodes now. attempted contains the
-// versions that the runs before a retry were to install.
+// noteEarlier is for a retry of `os patch`. attempted contains the versions that the runs before it were to install. It records in
+// reading, by OS release, which of them the nodes have now, so that --like can install those too.
 func noteEarlier(reading *model.OSReading, attempted []model.Software, nodes []node) {
 	if reading == nil || len(attempted) == 0 {
 		return
@@ -73,9 +74,9 @@ func (n node) hasInstalled(software model.Software) bool {
 	return current.State == "installed" && current.Version == software.Version
 }
 
-// noteInstallations records in a reading what each installation did with its planned packages, even if it failed halfway: which
-// packages it changed, which it left untouched, and which the node already had in a newer version. installed contains the output of each
-// installation that ran. The reading must contain the same nodes as after, in the same order.
+// noteInstallations records what each node's installation did with its planned packages (w), even if it failed halfway. That is which
+// packages it changed, which it left untouched, and which the node already had in a newer version. installed contains the output of
+// each installation that ran, and after the nodes at the end of the run. reading, which is stored, must have the same nodes in order.
 func noteInstallations(reading *model.OSReading, w work, installed, after []node) {
 	if reading == nil {
 		return
@@ -166,8 +167,8 @@ func lacksOldVersions(p model.Plan) bool {
 	return len(p.Updates.Packages) > 0 && !slices.ContainsFunc(p.Updates.Packages, hasOld)
 }
 
-// completeUpdates repairs a plan that lacks old versions (see lacksOldVersions). It adds the installed versions from a new reading to
-// the plan's work w, and returns the plan's packages with their changelogs and ages.
+// completeUpdates repairs a plan from an earlier release of alsbot, which stored only the new versions. It adds the installed versions
+// from the results to w, the plan's packages by node. It returns those packages with their changelogs and ages.
 func completeUpdates(c model.Cluster, w work, rs model.Results) *changelog.Planned {
 	nodes := readNodes(c, rs, stepRead, w.nodes(c))
 	for _, n := range nodes {
@@ -183,7 +184,8 @@ func completeUpdates(c model.Cluster, w work, rs model.Results) *changelog.Plann
 	return plannedUpdates(c, w, nodes)
 }
 
-// inventoryOf returns the installed versions of some nodes, which were read with the scope apt.Proof.
+// inventoryOf returns the package versions that are installed on any of the nodes, and which of them run on the cluster's first few
+// nodes, for --tested-on. The nodes were read with the scope apt.Proof or apt.Inventory.
 func inventoryOf(c model.Cluster, nodes []node) *model.Inventory {
 	inventory := &model.Inventory{Whole: len(nodes) == len(c.Nodes) && c.HasNodeList(), Witnesses: witnessesOf(c, nodes)}
 	distinct := map[model.Software]bool{}

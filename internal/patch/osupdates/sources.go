@@ -92,8 +92,9 @@ func failedSourceList(nodes []node) string {
 	return sources.section("Sources that couldn't be refreshed", len(nodes))
 }
 
-// withUnknowns adds to the verdict of `os status` why the nodes may lack further fixes, and returns the clauses.
-func withUnknowns(v *model.Verdict, r model.Request, c model.Cluster, nodes []node) (clauses []string) {
+// reportPossibleFixes adds to the verdict of `os status` why the nodes may lack more security updates than it lists, and returns those
+// reasons. An apt source may have failed to refresh, or a vendor's archive may not mark its security updates.
+func reportPossibleFixes(v *model.Verdict, r model.Request, c model.Cluster, nodes []node) (clauses []string) {
 	if clause, fix := failedSourceClause(nodes); clause != "" {
 		clauses = append(clauses, clause)
 		v.Next = v.Next.Or(fix)
@@ -115,8 +116,8 @@ func (n node) isUnrated(u apt.Update) bool {
 	return slices.ContainsFunc(n.fixes.Unrated, func(unrated machine.Unrated) bool { return unrated.Package == u.Name })
 }
 
-// offerUnrated offers to install the unrated updates, if a person asked for the status. A scheduled read leaves that to the list of
-// problems.
+// offerUnrated offers to install the unrated updates, which may be security updates although their vendor doesn't say so. It does that
+// only if a person asked for the status. A scheduled `os status` leaves that to the list of problems.
 func offerUnrated(r model.Request, c model.Cluster, nodes []node) model.Advice {
 	if c.Scheduled {
 		return model.Advice{}

@@ -14,8 +14,9 @@ func StampProbe(host string) model.Step { return stepStamp.Probe(host, apt.Stamp
 // few minutes, unless the output of StampProbe changes on that host.
 func HoldsWithStamp(s model.Step) bool { return s.Key == stepAfter.Key || s.Key == stepModules.Key }
 
-// IsSettled reports whether the result of an early probe (see HoldsWithStamp) can be kept. It must be complete, and name no old code and
-// no service that is down, because a restart could end those without changing the stamp.
+// IsSettled reports whether the result of a final check can be kept, although the check ran early, right after its host was patched.
+// The check must have succeeded, and found no service that runs replaced files or is down. A restart could change those unnoticed,
+// because alsbot only watches for reboots and changes by dpkg afterwards.
 func IsSettled(res model.Result) bool {
 	switch res.Key {
 	case stepAfter.Key:

@@ -95,7 +95,7 @@ func judgeStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Result
 		v.Concern = true
 	}
 
-	sentences = append(sentences, withUnknowns(&v, r, c, nodes)...)
+	sentences = append(sentences, reportPossibleFixes(&v, r, c, nodes)...)
 	if i := slices.IndexFunc(nodes, isUnknown); i >= 0 {
 		clause, fix := nodes[i].unknown()
 		headline := "Updates are unknown on " + prose.NameOrCount(namesOf(nodes, isUnknown), "node")
@@ -230,6 +230,7 @@ func endedClause(c model.Cluster, nodes []node) string {
 	}
 
 	clause := release + onNodes(c, names) + " is no longer supported"
+	// An overview of several clusters has little space.
 	if c.InList {
 		return clause
 	}
@@ -259,6 +260,7 @@ func updateNames(nodes []node, meets func(apt.Update) bool) (packages, nodeNames
 	return prose.Unique(packages), prose.Unique(nodeNames)
 }
 
+// isHeldFix reports whether an update is a security update that is held back.
 func isHeldFix(u apt.Update) bool { return u.Security && u.Held != "" }
 
 // describeWaiting says in sentences which updates and reboots are waiting on the nodes that could be read, and what to do first.

@@ -32,7 +32,8 @@ func holdingBack(c model.Cluster, read []string) []string {
 	return apt.HoldingBack(read, c.Suspects.Held)
 }
 
-// suspectsSeen returns the suspect versions that a node has installed or is offered, and separately those that it has installed.
+// suspectsSeen looks on a node for the suspect versions, with which some host failed. It returns those that the node has installed or
+// is offered, and separately those that it has installed.
 func (n node) suspectsSeen(c model.Cluster) (seen, installed []string) {
 	for _, suspect := range slices.Concat(c.Suspects.Held, c.Suspects.Allowed) {
 		update, _ := n.Update(suspect.Name)
@@ -49,8 +50,8 @@ func (n node) suspectsSeen(c model.Cluster) (seen, installed []string) {
 	return seen, installed
 }
 
-// heldAsSuspect returns the versions that a request asks for on some nodes, and that are held back because they are suspect, or need a
-// suspect version.
+// heldAsSuspect returns the versions that a request asks for on some nodes, and that are held back because a host failed with them
+// (they are suspect). Versions that depend on a suspect version count too.
 func heldAsSuspect(r model.Request, c model.Cluster, nodes []node) (held []model.Software) {
 	for _, n := range nodes {
 		// With --like, the request asks for the versions of the earlier run, and not for the node's updates.
@@ -72,8 +73,8 @@ func heldAsSuspect(r model.Request, c model.Cluster, nodes []node) (held []model
 	return model.SortedSoftware(held)
 }
 
-// noteHeldBack adds the held versions to the plan's fact about what is held back. It warns of those that only need a suspect version.
-// For the versions that are suspect themselves, the planner adds a warning that names the failed hosts.
+// noteHeldBack lists in a plan the versions in held, which stay out because a host failed with them or with a version that they need.
+// It warns only of the latter. For the versions that failed themselves, the planner adds a warning that names the failed hosts.
 func noteHeldBack(p *model.Plan, c model.Cluster, held []model.Software) {
 	if len(held) == 0 {
 		return
@@ -110,8 +111,8 @@ func remarkOnHeldBack(v *model.Verdict, p model.Plan) {
 	}
 }
 
-// goingFirst returns the hosts whose turns come first, because they must pass with an unproven version of w before other hosts get that
-// version. A later plan keeps the order of the run's first plan.
+// goingFirst returns the hosts that must be patched before all others. Such a host once failed with a version in w that is probably
+// innocent, and must pass with it before other hosts get it. A run that is planned again keeps the order of its first plan.
 func goingFirst(c model.Cluster, w work) (hosts []string) {
 	if _, bound := boundWork(c); bound && c.Planned.Roll != nil {
 		return c.Planned.Roll.First
@@ -136,8 +137,9 @@ func (w work) installs(version string) bool {
 	return false
 }
 
-// adviseOnHeld lets `os status` offer the repair of a broken host. If no host is broken, it offers to try one by one the updates that
-// were undone together. It returns a clause about the offer, or none.
+// adviseOnHeld lets `os status` offer the repair of a host that an update broke. If no host is broken, it looks for updates that were
+// undone together, so that it is unknown which one was bad. It offers to try those one by one. It returns a clause about the offer,
+// or none.
 func adviseOnHeld(v *model.Verdict, c model.Cluster, nodes []node) (clauses []string) {
 	if rollback, hasBrokenHost := (openitem.List{Items: c.History.Open}).RollbackPlan(); hasBrokenHost {
 		v.Next = failedhost.Advice(rollback, model.Advice{})
@@ -145,6 +147,7 @@ func adviseOnHeld(v *model.Verdict, c model.Cluster, nodes []node) (clauses []st
 		return []string{"An update has failed on " + prose.NameOrCount(rollback.Nodes, "host")}
 	}
 
+	// In each open problem (item), Together names such packages, and Subjects contains their undone versions.
 	for _, item := range c.History.Open {
 		if len(item.Together) == 0 {
 			continue

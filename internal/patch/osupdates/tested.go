@@ -12,8 +12,8 @@ import (
 // With --tested-on, a first read shows all that apt could install on a node. A second read plans with the tested ones among those
 // versions, so that apt itself leaves out an update that needs an untested package.
 
-// testedVersions returns the versions from a node's first read that may be installed with --tested-on: those that passed their test, and
-// those that need no test and have no other reason to wait.
+// testedVersions returns those of a node's available versions that may be installed with --tested-on: those that ran long enough on
+// the test cluster. With --with-untestable, a package that the test cluster lacks counts too, unless it has another reason to wait.
 func (n node) testedVersions(t *model.Tested) []apt.Package {
 	candidates := slices.Clone(n.Plan)
 	for _, u := range n.Updates {
@@ -26,13 +26,15 @@ func (n node) testedVersions(t *model.Tested) []apt.Package {
 		if t.IsWaived(p.Name) {
 			return n.whyUntestableWaits(t, p) != ""
 		}
+		// Why is "" if the version passed its test.
 		return t.Trial(n.Release.String(), softwareOf(p)).Why != ""
 	}
 	return slices.DeleteFunc(candidates, mustWait)
 }
 
-// untestedOf returns the updates that a request asks for and that didn't pass their test, by reason. t is nil without --tested-on.
-// The function also notes in t.Suspended whether a repair of the test cluster may release one of the suspect versions.
+// untestedOf returns the requested updates that --tested-on leaves out, by the reason, such as too little time on the test cluster.
+// t is nil without --tested-on. A version may also be held back as suspect, because a host failed with it. The function notes in
+// t.Suspended whether a repair of the test cluster may release such a version.
 func untestedOf(r model.Request, t *model.Tested, nodes []node) skipped.List {
 	untested := skipped.List{}
 	for _, n := range nodes {
@@ -44,6 +46,7 @@ func untestedOf(r model.Request, t *model.Tested, nodes []node) skipped.List {
 
 			if u.Untested && n.asksFor(r, u) {
 				why := t.Explain(n.Release.String(), softwareOf(u.Package))
+				// The test cluster lacks the package, and --with-untestable lets other rules decide.
 				if t.IsWaived(u.Name) {
 					why = n.whyUntestableWaits(t, u.Package)
 				}
@@ -96,6 +99,7 @@ func remarkOnOmitted(v *model.Verdict, r model.Request, c model.Cluster, p model
 	}
 
 	for _, f := range reported.Findings(c, install) {
+		// A later run may install an update that only awaits its test, so that is no warning.
 		if reported.OnlyAwaitsTests() {
 			v.RemarkOnWaiting(f.Text, f.Fix)
 		} else {

@@ -107,6 +107,7 @@ func chooseForUndo(r model.Request, c model.Cluster) (roll.Choice, model.Cluster
 		return choice, c, err
 	}
 
+	// c.Undoable describes the run to undo. Its Hosts contains the packages that it was to install, by host.
 	isUntouched := func(host string) bool { return c.Undoable.Hosts[host] == nil }
 	reached := slices.DeleteFunc(c.NodeNames(), isUntouched)
 	choice.Nodes = slices.DeleteFunc(choice.Nodes, isUntouched)
@@ -186,7 +187,8 @@ func undoChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	return checks, nil
 }
 
-// tryUndo returns the second reads that planUndo needs. They ask apt on each host whether the chosen packages can go back without others.
+// tryUndo returns the second round of probes for the plan of `os undo`. They ask apt on each host to simulate the downgrade, which shows
+// whether the chosen packages can go back without others. rs contains the installed versions and kept packages from the first round.
 func tryUndo(r model.Request, c model.Cluster, rs model.Results) (steps []model.Step) {
 	choice, c, _ := chooseForUndo(r, withSpread(r, c, rs)) // planUndo refuses a wrong choice.
 	for _, n := range readNodes(c, rs, stepInspect, choice.Nodes) {
@@ -199,13 +201,15 @@ func tryUndo(r model.Request, c model.Cluster, rs model.Results) (steps []model.
 	return steps
 }
 
-// planUndo plans a turn for each chosen host on which packages can go back. rs contains the results of undoChecks and tryUndo.
+// planUndo plans `os undo`, which puts the old package versions back on one host after the other. rs contains each host's installed
+// versions and kept packages (stepInspect), and apt's simulation of the downgrade (stepTry).
 func planUndo(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Restart)
 	choice, c, err := chooseForUndo(r, withSpread(r, c, rs))
 	if err != nil {
 		return p, err
 	}
+	// An automatic undo is one that alsbot requested by itself, for os.on_failure: undo.
 	if c.Undoable.Automatic && stopIfNotDue(&p, c, choice.Nodes) {
 		return p, nil
 	}
@@ -225,6 +229,7 @@ func planUndo(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		if c.Undoable.Automatic {
 			undo.checkRemovals(c, n, trial)
 		}
+		// apt was asked for a simulation, and nothing so far leaves the undo to a person.
 		if undo.trialStage() != "" && undo.whyPersonDecides == "" {
 			undo.applyTrial(&p, r, c, trial)
 		}
@@ -297,7 +302,7 @@ func addUndoRoll(p *model.Plan, c model.Cluster, rs model.Results, choice roll.C
 	for _, undo := range undos {
 		hosts = append(hosts, undo.host)
 
-		// The host's record gets the new reading only after this plan. Apply the reading here, so that the next plan is the same.
+		// The host's stored services are updated only after this plan. Apply their present state here, so that the next plan is the same.
 		services := c.History.Services[undo.host]
 		if now, isRead := servicesNow[undo.host]; isRead {
 			services = services.After(now, c.Now)
@@ -323,13 +328,14 @@ func addUndoRoll(p *model.Plan, c model.Cluster, rs model.Results, choice roll.C
 	p.Brief = withChecks(undoBrief(c, *p, undos), prechecked.CheckLine(c, *p))
 }
 
-// undoTurn returns the turn of one host. It puts the old packages back, restarts the services that use them, and then restarts each
-// of failedUnits.
+// undoTurn returns the steps of an undo on one host. They put the old packages back, restart the services that use them, and then
+// restart each of failedUnits.
 func undoTurn(c model.Cluster, undo hostUndo, failedUnits []string) roll.Turn {
 	packages := packagesOf(undo.due, undo.done, undo.removed)
 	putBack := stepUndo.Step(undo.host, apt.UndoCommand(apt.PutBack, failedUnits, packages))
 	putBack.Finishes = true // dpkg must not be interrupted.
-	// The config of a failed host may fail its test because of the update, so no guard holds that host's turn back.
+	// The guard stops before a step after which a service wouldn't start. A failed host gets none, because the update itself may be
+	// why its config fails the test.
 	if !undo.isFailedHost {
 		putBack.Guard = turn.StopsTurn
 	}
@@ -337,6 +343,7 @@ func undoTurn(c model.Cluster, undo hostUndo, failedUnits []string) roll.Turn {
 	limits := apt.Limits{Never: roll.NeverRestarted(c, undo.host), Exclude: exclusionsOf(c, undo.host), Afresh: true}
 	limits.Only = namesOfPackages(packages)
 	restart := stepRestart.Step(undo.host, apt.RestartCommand(limits)).WithLimit(restartLimit)
+	// A service that wouldn't start again is left out of the restart.
 	restart.Guard = turn.ExemptsUnits
 
 	const onlyStart = false
@@ -353,6 +360,7 @@ func undoTurn(c model.Cluster, undo hostUndo, failedUnits []string) roll.Turn {
 // failed since. A package's scripts may not start them, and a service that still runs may have the new version's code in memory.
 func failedServices(c model.Cluster, host string, services machine.ServiceReading) []string {
 	units := slices.Clone(c.Undoable.FailedHosts[host].Lost)
+	// The failures began after the run that is undone had ended.
 	if services.Since.After(c.Undoable.Ended) {
 		ignored := roll.RulesOf(c).Ignore
 		for _, unit := range services.Failed {
@@ -413,6 +421,7 @@ func undoFacts(undos []hostUndo) (facts []model.Fact) {
 func undoBrief(c model.Cluster, p model.Plan, undos []hostUndo) model.Brief {
 	var sources, lines []string
 	for _, undo := range undos {
+		// due contains the packages that go back, and done those that are back already and only get their apt pin.
 		for _, pkg := range slices.Concat(undo.due, undo.done) {
 			if source := sourceOfChange(pkg); !slices.Contains(sources, source) {
 				sources = append(sources, source)

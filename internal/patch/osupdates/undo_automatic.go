@@ -30,6 +30,7 @@ func undoFact(c model.Cluster, w work) []model.Fact {
 func stillBroken(c model.Cluster, hosts []string) (broken []string) {
 	for _, host := range hosts {
 		blame, isFailedHost := c.Undoable.FailedHosts[host]
+		// Works means that the host needs no undo although its run failed, and Silent that alsbot can't log in.
 		needsUndo := isFailedHost && !blame.Works
 		if needsUndo && !blame.Silent {
 			broken = append(broken, host)
@@ -71,8 +72,8 @@ func PutBackRequest(cluster string, packages, hosts []string) model.Request {
 		Flags: map[string][]string{model.FlagNode: {strings.Join(hosts, ",")}, flagNoReboot: {""}}}
 }
 
-// stopAtOtherVersions stops the plan of a PutBackRequest if apt would install a version that the approval of the first patch doesn't
-// cover.
+// stopAtOtherVersions guards the patch with which alsbot by itself reinstalls what an automatic undo took off. It stops the plan if
+// w, the packages by host, contains a version that the approval of the original patch doesn't cover.
 func stopAtOtherVersions(p *model.Plan, c model.Cluster, w work) {
 	for _, host := range w.nodes(c) {
 		for _, pkg := range w[host] {

@@ -47,7 +47,8 @@ type stayingSource struct {
 // hasWork reports whether the undo changes or pins any package on the host.
 func (undo hostUndo) hasWork() bool { return len(undo.due)+len(undo.done)+len(undo.removed) > 0 }
 
-// trialStage returns the stage of apt.UndoCommand that asks apt what the undo would do, or "" if there is nothing to ask.
+// trialStage says which simulation apt must run before an undo: one that also removes the packages which the run added (Sweep), or one
+// of the downgrades (Try). It returns "" if there is nothing to simulate.
 func (undo hostUndo) trialStage() apt.UndoStage {
 	switch {
 	case undo.sweeps && len(undo.added) > 0:
@@ -86,12 +87,14 @@ func isRemovableAddition(p changelog.Package) bool {
 	return p.Old == "" && whyByHand == ""
 }
 
-// planHostUndo decides which packages of the undone run go back on a host, and which stay. The packages of one source go back together.
-// n is the host's answer to the stage apt.Inspect.
+// planHostUndo decides which packages of the undone run go back to their old versions on a host, and which stay. The packages of one
+// source package go back together. n says which versions the host has installed, and which old packages it kept.
 func planHostUndo(r model.Request, c model.Cluster, n node) hostUndo {
 	blame, isFailedHost := c.Undoable.FailedHosts[n.listedName]
+	// The first argument is the run, and any others are packages.
 	isWholeRun := len(r.Args) == 1
 	undo := hostUndo{host: n.listedName, isFailedHost: isFailedHost, sweeps: isFailedHost && isWholeRun}
+	// The host's installed packages weren't read.
 	if !n.Described {
 		return undo
 	}
@@ -123,16 +126,16 @@ func planHostUndo(r model.Request, c model.Cluster, n node) hostUndo {
 		undo.addSource(r, c, n, source, due, isWanted)
 	}
 
-	// What an earlier undo took back already has its pin, and is no part of this step.
+	// blame.Tried lists what an earlier undo took back. Those packages already have their apt pin, and are no part of this step.
 	if undo.trialStage() != "" {
 		undo.done = slices.DeleteFunc(undo.done, func(p changelog.Package) bool { return slices.Contains(blame.Tried, p.Name) })
 	}
 	return undo
 }
 
-// splitByState divides the packages of one source by their state on host n. due contains those that aren't completely back at their old
-// versions. done contains those that are back, and whose new version the host's blame lists as withdrawn. hasFailed is true if a due
-// package is unfinished, or if the blame lists it as an owner.
+// splitByState divides the packages of one source by their state on host n, for an undo. due contains those that aren't completely back
+// at their old versions. done contains those that are back, and whose new version is recorded as undone or downgraded by hand.
+// hasFailed is true if dpkg left a due package unfinished, or if one owns a lost service or failed to install (blame.Owners).
 func splitByState(n node, blame machine.Blame, packages []changelog.Package) (due, done []changelog.Package, hasFailed bool) {
 	for _, p := range packages {
 		current, exists := n.Installed[p.Name]
@@ -154,8 +157,8 @@ func splitByState(n node, blame machine.Blame, packages []changelog.Package) (du
 	return due, done, hasFailed
 }
 
-// addSource adds the due packages of one source to the undo, or notes why the source stays. A source whose undo is risky stays too,
-// unless isWanted is true: then it goes back with a warning.
+// addSource adds due, the packages of one source package that are to be downgraded, to the undo, or notes why they stay. They also stay
+// if their downgrade is risky, unless isWanted is true, because the request names them or they failed. They then go back with a warning.
 func (undo *hostUndo) addSource(r model.Request, c model.Cluster, n node, source string, due []changelog.Package, isWanted bool) {
 	risk := ""
 	for _, p := range due {
@@ -180,6 +183,7 @@ func (undo *hostUndo) addSource(r model.Request, c model.Cluster, n node, source
 
 	if risk != "" {
 		undo.risky = append(undo.risky, source+" goes back although "+risk)
+		// The downgrade would disturb a service that has no part in the failure.
 	} else if owner := ownerOfWorkingService(c, n, due); owner.Why != "" {
 		undo.risky = append(undo.risky, source+" goes back although its service "+baseline.Short(owner.Service)+" works")
 	}
@@ -247,8 +251,8 @@ func adviseDowngradeByApt(packages []changelog.Package) model.Advice {
 	return model.Advise("If the archive still has the old version, run %s there.", model.Typed(install))
 }
 
-// applyTrial applies apt's answer about what the undo would do. It notes the added packages that apt removes. It stops the plan if the
-// trial failed, or if apt would remove any other package.
+// applyTrial applies apt's simulation of an undo (trial) to the plan. apt may remove the packages that the undone run added, and those
+// are noted. The plan stops if the simulation failed, or if apt would remove any other package.
 func (undo *hostUndo) applyTrial(p *model.Plan, r model.Request, c model.Cluster, trial apt.Output) {
 	stop := func(key, text string, fix model.Advice) {
 		p.Findings.Add(model.Finding{Level: model.Stop, Key: key, Subjects: []string{undo.host}, Text: text, Fix: fix})
@@ -294,8 +298,9 @@ func (undo *hostUndo) applyTrial(p *model.Plan, r model.Request, c model.Cluster
 	}
 }
 
-// noteWiderUndo notes in a plan which names a wider undo must have, and returns them sorted: the needed packages, the sources that are
-// due on this host, and the names that the plan already notes for other hosts.
+// noteWiderUndo handles an undo that apt can perform only if the needed packages go back too. It notes in the plan the arguments for
+// such a wider `os undo`, and returns them sorted. They are the needed packages, the sources that go back on this host, and the names
+// that the plan already notes for other hosts.
 func (undo *hostUndo) noteWiderUndo(p *model.Plan, needed []string) []string {
 	names := slices.Concat(needed, strings.Fields(p.Noted(findingWider)))
 	for _, pkg := range undo.due {
@@ -308,8 +313,8 @@ func (undo *hostUndo) noteWiderUndo(p *model.Plan, needed []string) []string {
 	return names
 }
 
-// noteStaying warns of the sources that stay, and of those that go back with a risk. If nothing can go back, it stops the plan instead.
-// If an automatic undo excluded a source, noteExcluded decides about the stop.
+// noteStaying warns in the plan of `os undo` of the source packages that keep their new version, and of those that go back with a risk.
+// If nothing can go back, it stops the plan instead. If an automatic undo left a source to a person, noteExcluded decides about the stop.
 func noteStaying(p *model.Plan, r model.Request, c model.Cluster, undos []hostUndo) {
 	hasWork := slices.ContainsFunc(undos, hostUndo.hasWork)
 	hasExcluded := slices.ContainsFunc(undos, func(undo hostUndo) bool { return len(undo.excluded) > 0 })

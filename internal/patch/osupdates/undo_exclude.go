@@ -27,7 +27,8 @@ const (
 
 var postgreSQLServer = regexp.MustCompile(`^postgresql-[0-9.]+$`)
 
-// whyExcluded says why only a person may take the packages of one source off a host. It returns the zero value if alsbot may.
+// whyExcluded says why an automatic undo must leave the packages of one source to a person. They may be a database server, have other
+// maintainer scripts than their old versions, or own a service that works. It returns the zero value if alsbot may take them back.
 func whyExcluded(c model.Cluster, n node, packages []changelog.Package) machine.Exclusion {
 	for _, p := range packages {
 		exclusion := machine.Exclusion{Source: sourceOfChange(p), Package: p.Name}
@@ -45,8 +46,9 @@ func whyExcluded(c model.Cluster, n node, packages []changelog.Package) machine.
 	return ownerOfWorkingService(c, n, packages)
 }
 
-// ownerOfWorkingService returns an exclusion for one of the packages that owns a running service which has no part in what the host lost.
-// It returns the zero value if there is no such package. If only a health check failed, no service is known to work.
+// ownerOfWorkingService looks among the packages for one whose downgrade would disturb a healthy service on a failed host. Such a
+// package owns a running service that has no part in the failure. It returns that package and service as a reason not to undo it, or
+// the zero value. If only a health check failed, no service is known to work.
 func ownerOfWorkingService(c model.Cluster, n node, packages []changelog.Package) machine.Exclusion {
 	lost := c.Undoable.FailedHosts[n.listedName].Lost
 	serving, hasLosses := c.Undoable.Serving[n.listedName]
@@ -73,13 +75,14 @@ func ownerOfWorkingService(c model.Cluster, n node, packages []changelog.Package
 	return machine.Exclusion{}
 }
 
-// exclude leaves the due packages of one source out of an automatic undo if their undo is risky, and reports whether it did.
-// A person must decide about the whole undo if the approval of the patch doesn't cover the packages, or if they are risky and own a lost
-// service. The latter doesn't apply to a lost site, which may need only an extension back.
+// exclude leaves the packages of one source (due) out of an automatic undo if their downgrade is risky, as with a database server.
+// It reports whether it did. A person must decide about the whole undo if the approval of the patch doesn't cover the packages, or if
+// they are risky and own a lost service. The latter doesn't apply to a lost website, which may need only an extension back.
 func (undo *hostUndo) exclude(c model.Cluster, n node, due []changelog.Package) bool {
 	exclusion := whyExcluded(c, n, due)
+	// The downgrade has no risk.
 	if exclusion.Why == "" {
-		undo.requireOwn(c, due)
+		undo.requireApprovedRun(c, due)
 		return false
 	}
 
@@ -95,8 +98,9 @@ func (undo *hostUndo) exclude(c model.Cluster, n node, due []changelog.Package) 
 	return true
 }
 
-// requireOwn leaves an undo to a person if one of the packages came with another run than the run that was approved.
-func (undo *hostUndo) requireOwn(c model.Cluster, packages []changelog.Package) {
+// requireApprovedRun leaves an automatic undo to a person if an earlier run brought one of the packages. The approval of a patch covers
+// only the undo of that patch's own packages.
+func (undo *hostUndo) requireApprovedRun(c model.Cluster, packages []changelog.Package) {
 	for _, p := range packages {
 		if !slices.Contains(c.Undoable.Own[undo.host], p) {
 			undo.leaveToAPerson("an earlier run has updated " + p.Name)
@@ -104,7 +108,8 @@ func (undo *hostUndo) requireOwn(c model.Cluster, packages []changelog.Package) 
 	}
 }
 
-// checkRemovals leaves an automatic undo to a person if apt's trial would remove a package that alsbot must not take back by itself.
+// checkRemovals leaves an automatic undo to a person if apt's simulation (trial) would remove a package that alsbot must not take back
+// by itself, such as a database server.
 func (undo *hostUndo) checkRemovals(c model.Cluster, n node, trial apt.Output) {
 	for _, p := range c.Undoable.Hosts[undo.host] {
 		if !slices.Contains(trial.Undo.Removes, p.Name) {
@@ -120,8 +125,9 @@ func (undo *hostUndo) checkRemovals(c model.Cluster, n node, trial apt.Output) {
 		// A package that the run added wasn't checked with the sources that go back, so it is checked here.
 		if p.Old == "" {
 			added := []changelog.Package{p}
+			// The reason is "" for a harmless package, and then changes nothing.
 			undo.leaveToAPerson(failedhost.WhyExcluded(whyExcluded(c, n, added)))
-			undo.requireOwn(c, added)
+			undo.requireApprovedRun(c, added)
 		}
 	}
 }
@@ -168,7 +174,8 @@ func noteExcluded(p *model.Plan, undos []hostUndo) {
 	}
 }
 
-// ExcludedOn returns what the plan of an automatic undo leaves out on a host. It reads that from the keys of the plan's findings.
+// ExcludedOn returns the source packages that an automatic undo leaves to a person on a host, such as a database server.
+// It reads them from the keys of the plan's warnings, which contain the fields of an exclusion with spaces between them.
 func ExcludedOn(p model.Plan, host string) (exclusions []machine.Exclusion) {
 	for _, f := range p.Findings {
 		fields := strings.Split(f.Key, " ")

@@ -38,7 +38,7 @@ func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	}
 	c.Suspects.Held = model.SortedSoftware(c.Suspects.Held)
 
-	v, after := afterwardsOn(c, p, rs, hosts)
+	v, after := beginVerdict(c, p, rs, hosts)
 	failed := roll.Failed(p, rs)
 	results := resultsOf(rs, stepUndo)
 	var undone []node           // undone contains the output of each undo that ran.
@@ -165,6 +165,7 @@ func runningAgain(c model.Cluster, p model.Plan, rs model.Results) string {
 
 	// The services behind a lost site ran all along, and were only restarted. If no other service was down, the sentence names the sites.
 	wasDown := func(service string) bool {
+		// Lacking lists the hosts that still missed something when the undo was planned, and NotedOn the services that ran there then.
 		for _, host := range p.Roll.Lacking {
 			if !slices.Contains(p.Roll.NotedOn(host), service+".service") {
 				return true
@@ -182,8 +183,8 @@ func runningAgain(c model.Cluster, p model.Plan, rs model.Results) string {
 	return ", and " + prose.Series(services) + agree(services, " runs", " run") + " again"
 }
 
-// restoredServices returns the lost services that an undo restarted with success, each once. It names only those in their host's
-// baseline, because the comparison saw those run.
+// restoredServices returns the lost services that an undo restarted with success, each once. It names only those that ran before the
+// update (the host's baseline), because only for those did the undo check that they run.
 func restoredServices(rs model.Results) (services []string) {
 	for _, restart := range rs {
 		unit, isRestore := strings.CutPrefix(restart.Key, stepRestore.Key+":")
@@ -202,8 +203,8 @@ func restoredServices(rs model.Results) (services []string) {
 	return prose.Unique(services)
 }
 
-// withUndone adds to the verdict of an undo what became of the versions in gone, which left the hosts. If the run stopped at the undo
-// itself, the first advice is to read apt's output, and not to repeat the undo.
+// withUndone adds to the verdict of an undo that the versions in gone, which left the hosts, are now held back, or that their undo
+// didn't help. If the run stopped at the downgrade itself, the first advice is to read apt's output, and not to repeat the undo.
 func withUndone(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results, gone []string) model.Verdict {
 	stoppedStep, stopped := roll.StoppedAt(p, rs)
 	switch {

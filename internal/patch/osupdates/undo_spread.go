@@ -24,9 +24,10 @@ func withUnreached(c model.Cluster) model.Cluster {
 	return c
 }
 
-// withSpread returns the cluster as if the undone run had also installed its versions on the unreached hosts where the inspection in rs
-// found them. Such a host counts as a failed host if it is unhealthy, or lost the same services or sites as the run's failed hosts.
-// An unreached host that can't be read counts only if the request names it.
+// withSpread extends an undo to the hosts that the undone run never patched (Unreached), but that got its versions from another
+// installer, such as unattended-upgrades. It returns the cluster as if the run had installed them there. Such a host counts as a failed
+// host if it is unhealthy, or lost the same services or sites as the run's failed hosts. An unreached host that can't be read counts
+// only if the request names it.
 func withSpread(r model.Request, c model.Cluster, rs model.Results) model.Cluster {
 	undoable := &c.Undoable
 	undoable.Hosts = maps.Clone(undoable.Hosts)
@@ -44,7 +45,7 @@ func withSpread(r model.Request, c model.Cluster, rs model.Results) model.Cluste
 			undoable.Hosts[host] = planned
 		}
 
-		received := spreadTo(r, c, reading, planned)
+		received := installedByOthers(r, c, reading, planned)
 		if len(received) == 0 {
 			continue
 		}
@@ -60,13 +61,14 @@ func withSpread(r model.Request, c model.Cluster, rs model.Results) model.Cluste
 	return c
 }
 
-// lostOnUnreached returns those of the services and sites that the undone run cost other hosts, and that are down on an unreached host
-// too. If a site is down, the running services behind the lost sites count as well. services contains the hosts' present services.
+// lostOnUnreached is for a host that got the bad versions of a run from another installer. It returns the services and sites that broke
+// on the run's own hosts, and that are down on this host too. If a site is down, the running services behind the lost sites count as
+// well, such as PHP-FPM. services contains the present services of each host.
 func lostOnUnreached(c model.Cluster, rs model.Results, host string, services map[string]baseline.Services) (lost []string) {
 	now, isRead := services[host]
 	if isRead {
 		known := c.History.Services[host].After(now, c.Now)
-		lost = downAmong(c.Undoable.Blame.Lost, known, now)
+		lost = unitsThatWentDown(c.Undoable.Blame.Lost, known, now)
 	}
 
 	sites := sitesDown(c, rs, host)
@@ -83,7 +85,8 @@ func lostOnUnreached(c model.Cluster, rs model.Results, host string, services ma
 	return prose.Unique(slices.Concat(lost, sites.Names(), apps))
 }
 
-// sitesDown returns the sites that the undone run cost another host, and that now fail on the given unreached host.
+// sitesDown returns the websites that the undone run broke on another host, and that now fail on the given host too, although the run
+// never patched it.
 func sitesDown(c model.Cluster, rs model.Results, host string) baseline.Sites {
 	lostElsewhere := c.Undoable.Sites[host].Named(c.Undoable.Blame.Lost...)
 	return lostElsewhere.Where(func(s baseline.Site) bool {
@@ -92,9 +95,9 @@ func sitesDown(c model.Cluster, rs model.Results, host string) baseline.Sites {
 	})
 }
 
-// downAmong returns those of the units that ran on a host before, and that failed, ended or keep restarting. known is the host's record
-// of its services, and now is its present state.
-func downAmong(units []string, known machine.ServiceReading, now baseline.Services) []string {
+// unitsThatWentDown returns those of the units that ran on a host before, and that failed, ended or keep restarting. known is the host's
+// record of its services, in which Lasting lists those that alsbot saw running. now is its present state.
+func unitsThatWentDown(units []string, known machine.ServiceReading, now baseline.Services) []string {
 	isFine := func(unit string) bool {
 		if slices.Contains(known.Failed, unit) {
 			return false
@@ -108,8 +111,9 @@ func downAmong(units []string, known machine.ServiceReading, now baseline.Servic
 	return slices.DeleteFunc(slices.Clone(units), isFine)
 }
 
-// noteRevivals makes the turn of each unreached, failed host fail unless its lost services and sites are back. The roll needs these
-// lists, because no earlier baseline of such a host contains the services and sites.
+// noteRevivals tells an undo which services and sites must be back on each host that another installer broke with the run's versions.
+// Otherwise the undo fails there. The plan needs these lists, because the run never reached such a host, and so never recorded what
+// worked there.
 func noteRevivals(p *model.Plan, c model.Cluster, rs model.Results, hosts []string) {
 	p.Roll.Revives = map[string][]string{}
 	p.Roll.RevivesSites = map[string]baseline.Sites{}
@@ -121,10 +125,11 @@ func noteRevivals(p *model.Plan, c model.Cluster, rs model.Results, hosts []stri
 	}
 }
 
-// spreadTo returns the planned changes that an unreached host received from another installer, according to its reading. A version
-// between the old and the planned one counts too. A later run may have brought the good updates, so only the sources with a held version
-// count, unless the request names both the package and the host. The added packages count only together with a replaced one.
-func spreadTo(r model.Request, c model.Cluster, reading apt.Output, planned []changelog.Package) []changelog.Package {
+// installedByOthers returns those of a run's planned changes that a host got from another installer, such as unattended-upgrades.
+// reading has the host's installed versions. A version between the old and the planned one counts too. A later run may have brought
+// the good updates, so only the sources with a version that is held back as suspect count, unless the request names both the package
+// and the host. Packages that are new to the host count only together with a replaced one.
+func installedByOthers(r model.Request, c model.Cluster, reading apt.Output, planned []changelog.Package) []changelog.Package {
 	sourceCounts := map[string]bool{}
 	for _, p := range planned {
 		isRequested := isNamedInUndo(r, p) && r.Has(model.FlagNode)

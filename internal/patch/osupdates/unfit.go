@@ -15,8 +15,8 @@ import (
 // hasAptProblem reports whether a node answers, but has a problem with apt that concerns only this node.
 func hasAptProblem(n node) bool { return len(n.Problems) > 0 && n.Problems[0].IsAptFailure() }
 
-// withoutUnfit returns a choice and its nodes without the unfit hosts that the roll can leave out. If a host is left out because its apt
-// fails, the plan gets a warning about the first such host. The function may modify nodes.
+// withoutUnfit removes from the chosen hosts those that can't be worked on, such as unreachable ones, as far as the run may go on
+// without them. If a host is left out because its apt fails, the plan gets a warning about the first such host. It may modify nodes.
 func withoutUnfit(p *model.Plan, c model.Cluster, rs model.Results, choice roll.Choice, nodes []node) (roll.Choice, []node) {
 	choice = choice.Fit(c, rs, namesOf(nodes, hasAptProblem)...)
 	isLeftOut := func(n node) bool { return choice.Excludes(n.listedName) }
@@ -40,5 +40,6 @@ func FailedByItself(download model.Result) bool {
 	if neverReached {
 		return true
 	}
+	// Trouble is "" if the command ran to its end.
 	return download.Trouble == "" && hasAptProblem(node{Output: apt.Read(download)})
 }

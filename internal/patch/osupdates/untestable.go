@@ -35,6 +35,7 @@ func (n node) whyUntestableWaits(t *model.Tested, p apt.Package) model.Omission 
 			continue
 		}
 
+		// why is "" if the version passed its test, and Lacking if the test cluster doesn't have the package.
 		why := t.Trial(n.Release.String(), softwareOf(u.Package)).Why
 		lacksPossibleTest := why != "" && why != model.Lacking
 		isOtherwiseInstallable := u.Held == "" || u.Untested
@@ -47,8 +48,9 @@ func (n node) whyUntestableWaits(t *model.Tested, p apt.Package) model.Omission 
 	return ""
 }
 
-// keepUntestable corrects failed, the planned packages of a node that don't count as tested. It removes the packages that the first plan
-// took without a test, if the test cluster still lacks them. Such a package is still dropped if another package of its source is.
+// keepUntestable applies --with-untestable when a run is planned again. failed contains a node's planned packages that don't count as
+// tested, with the reasons. It removes those that the first plan took without a test, if the test cluster still lacks them.
+// Such a package stays in failed if another package of its source is untested or suspect.
 func keepUntestable(c model.Cluster, planned []changelog.Package, failed map[string]model.Omission) {
 	plannedWithoutTest := c.Planned.FactByKey(factUntestable).Items()
 	var untestable []changelog.Package

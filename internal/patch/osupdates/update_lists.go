@@ -57,7 +57,8 @@ func updateLists(c model.Cluster, nodes []node) string {
 		other.show(c, "Other updates", len(nodes))
 }
 
-// addUpdate adds a node's update. remark follows its versions.
+// addUpdate lists a node's update under its source package, in a line such as "glibc 2.36-8 → 2.36-9". remark follows the versions.
+// For a security update, it keeps the date of the node that has waited longest.
 func (l *updateList) addUpdate(c model.Cluster, n node, u apt.Update, remark string) {
 	source := n.sourceOf(u.Package)
 	text := change(apt.Package{Name: source, Old: u.Old, Version: u.Version}) + remark
@@ -85,6 +86,7 @@ func (l *updateList) addUpdate(c model.Cluster, n node, u apt.Update, remark str
 	if !waits || !u.Security {
 		return
 	}
+	// An empty Source means that no date is stored yet.
 	if details.clock.Source == "" || clock.Since.Before(details.clock.Since) {
 		details.clock = clock
 	}
@@ -132,6 +134,7 @@ func packageFixes(c model.Cluster, nodes []node, name string) string {
 		if !slices.Equal(details.packages, []string{details.source}) { // apt, `os patch` and os.exclude take only the names of packages.
 			lines = append(lines, "as "+prose.JoinAll(details.packages))
 		}
+		// Only a security update has a clock, which says since when it has been waiting.
 		if details.clock.Source != "" {
 			lines = append(lines, details.clock.Waited(c.PlannedAt()))
 		}

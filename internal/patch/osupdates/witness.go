@@ -36,8 +36,8 @@ func ReadInventory(c model.Cluster, rs model.Results) *model.Inventory {
 // kernelPackage matches the packages that contain a kernel, or depend on the newest kernel.
 var kernelPackage = regexp.MustCompile(`^(linux-(image|modules)|(proxmox|pve)-kernel)-`)
 
-// witnessesOf returns for each witness of a cluster which versions run there. A witness that isn't among the nodes, or whose installed
-// packages weren't read, has only its name.
+// witnessesOf says which package versions run on the first few nodes of a cluster. These nodes (the witnesses) show whether a version
+// was tested, for --tested-on. A witness that isn't among the nodes, or whose installed packages weren't read, has only its name.
 func witnessesOf(c model.Cluster, nodes []node) (witnesses []model.Witness) {
 	for _, name := range witnessNames(c) {
 		w := model.Witness{Node: c.StepNode(name)}
@@ -69,8 +69,8 @@ func (n node) running() map[model.Software]bool {
 	return runs
 }
 
-// UseProbes returns the probes that ask the nodes which tested the updates of a plan whether those updates really run. It also returns
-// the sources that the probes ask about. Kernels and new packages are left out.
+// UseProbes returns the probes that ask the test cluster of --tested-on whether a plan's updates really run there, and aren't only
+// installed. It also returns the source packages that the probes ask about. Kernels and new packages are left out.
 func UseProbes(t *model.Tested, p model.Plan) (steps []model.Step, sources []string) {
 	if p.Updates == nil {
 		return nil, nil
@@ -79,6 +79,7 @@ func UseProbes(t *model.Tested, p model.Plan) (steps []model.Step, sources []str
 	var byNode groups // Here each text is a node, and its members are the sources that it tested.
 	for _, pkg := range p.Updates.Packages {
 		trial := t.Trial(pkg.Span.Release, model.Software{Name: pkg.Name, Version: pkg.New})
+		// Why is "" if the version passed its test, which it did on trial.Node.
 		isTestedUpdate := trial.Why == "" && pkg.Old != ""
 		isKernel := kernelPackage.MatchString(pkg.Name) || changelog.NameOf(pkg.Span.Source) == changelog.Kernel
 		if isTestedUpdate && !isKernel {
@@ -95,11 +96,13 @@ func UseProbes(t *model.Tested, p model.Plan) (steps []model.Step, sources []str
 	return steps, prose.Unique(sources)
 }
 
-// Unproved returns the sources for which the results of UseProbes contain no evidence that they run. It may modify sources.
+// Unproved returns the source packages whose updates may be only installed on the test cluster, because the results of UseProbes
+// contain no evidence that they run. It may modify sources.
 func Unproved(sources []string, rs model.Results) []string {
 	runs := map[string]bool{}
 	for _, r := range rs {
 		search := apt.ReadSearch(r)
+		// The script didn't run to its end.
 		if !search.Whole {
 			continue
 		}
