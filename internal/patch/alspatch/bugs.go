@@ -70,8 +70,8 @@ func recordLost(c model.Cluster, p model.Plan, rs model.Results, _ state.State) 
 	return patchOutcome(c, p, rs).Value == probe.CommandDone
 }
 
-// onlyCorePatched reports whether an installation on the whole cluster left patches missing, and none of those reached a node other
-// than the core.
+// onlyCorePatched recognizes a bug of kato, which then patches only the core node. It reports whether an installation on the whole
+// cluster left patches missing, and none of those reached a node other than the core.
 func onlyCorePatched(c model.Cluster, p model.Plan, rs model.Results, _ state.State) bool {
 	isForOneNode := slices.ContainsFunc(p.Desired, func(desired state.Desired) bool {
 		return desired.Subject.Kind == model.SubjectPatch && desired.Subject.Node != ""
@@ -94,6 +94,7 @@ func onlyCorePatched(c model.Cluster, p model.Plan, rs model.Results, _ state.St
 
 		reachedOtherNode := slices.ContainsFunc(patch.InstalledOn, isOtherNode)
 		missingOnOtherNode := slices.ContainsFunc(patch.MissingOn, isOtherNode)
+		// Nodes is true if kato reports on which nodes the patch is.
 		onlyOnCore := patch.Nodes && !reachedOtherNode && missingOnOtherNode
 		if !onlyOnCore {
 			return false

@@ -19,8 +19,8 @@ type patchLists struct {
 	all     kato.PatchList // The list with the installed patches too; empty if it could not be read.
 }
 
-// choosePatches returns the patches that a request is about. If there is nothing to do, or if the request can't be carried out, it
-// writes the reason into the plan. stop is true if the caller must not plan any further.
+// choosePatches returns the ALS patches that a request installs, reinstalls or reverts. If there is nothing to do, or if the request
+// can't be carried out, it writes the reason into the plan. stop is true if the caller must not plan any further.
 func choosePatches(r model.Request, c model.Cluster, rs model.Results, p *model.Plan) (patches []kato.Patch, stop bool) {
 	lists, ok := readPatchLists(r, c, rs, p)
 	if !ok {
@@ -28,9 +28,9 @@ func choosePatches(r model.Request, c model.Cluster, rs model.Results, p *model.
 	}
 
 	target := patchTarget(r, c)
-	candidates := pendingOn(c, lists.waiting, target)
+	candidates := patchesMissingOnNode(c, lists.waiting, target)
 	if r.Operation != opInstallName {
-		candidates = installedOn(lists.all, lists.waiting, target)
+		candidates = patchesInstalledOnNode(lists.all, lists.waiting, target)
 	}
 
 	// With --like, the patches that an earlier run installed take the place of a name.
@@ -39,6 +39,7 @@ func choosePatches(r model.Request, c model.Cluster, rs model.Results, p *model.
 	}
 
 	name := r.Arg(0)
+	// Without a name, the request is about all candidates.
 	if name == "" {
 		if len(candidates) == 0 {
 			explainNoPatches(r, p, c, rs, lists)
@@ -56,8 +57,8 @@ func choosePatches(r model.Request, c model.Cluster, rs model.Results, p *model.
 	return nil, true
 }
 
-// readPatchLists reads the lists that the request needs. If one of them can't be read, ok is false, and the plan gets a finding that
-// stops it.
+// readPatchLists reads kato's lists of patches from the results: the waiting patches, which are still missing somewhere, and all patches.
+// If a list that the request needs can't be read, ok is false, and the plan gets a finding that stops it.
 func readPatchLists(r model.Request, c model.Cluster, rs model.Results, p *model.Plan) (lists patchLists, ok bool) {
 	waiting, err := locatedPatches(c, rs, probe.PatchesID, probe.PatchNodesID)
 	if err != nil {
@@ -65,6 +66,7 @@ func readPatchLists(r model.Request, c model.Cluster, rs model.Results, p *model
 		return lists, false
 	}
 
+	// kato's own count of patches differs from its list.
 	if mismatch := waiting.Mismatch(); mismatch != "" {
 		p.Findings.Warn(mismatch+"; alsbot uses the list", model.Advice{})
 	}
@@ -72,6 +74,7 @@ func readPatchLists(r model.Request, c model.Cluster, rs model.Results, p *model
 	// Add the patches that only the list by node shows as missing somewhere. Not every version of kato has that list.
 	byNode, _ := probe.ReadPatches(c, rs, probe.PatchNodesID)
 	for _, patch := range byNode.Pending() {
+		// Nodes is true if kato reports on which nodes the patch is.
 		if _, listed := waiting.Find(patch.Name); patch.Nodes && !listed {
 			waiting.Patches = append(waiting.Patches, patch)
 		}
@@ -97,10 +100,11 @@ func explainNoPatches(r model.Request, p *model.Plan, c model.Cluster, rs model.
 	elsewhere := lists.waiting.Pending()
 	if r.Operation != opInstallName {
 		condition = "installed"
-		elsewhere = installedOn(lists.all, lists.waiting, "")
+		elsewhere = patchesInstalledOnNode(lists.all, lists.waiting, "")
 	}
 
 	p.Nothing = "no patch is " + condition
+	// The request is for one node.
 	if target != "" {
 		p.Nothing += " on " + model.NodeName(target)
 		if len(elsewhere) > 0 {
@@ -170,6 +174,7 @@ func notMissing(c model.Cluster, patch kato.Patch, target string, isWaiting bool
 // missingWords says where a patch is missing, as the end of a sentence.
 func missingWords(patch kato.Patch, target string) string {
 	switch {
+	// kato doesn't report on which nodes the patch is.
 	case !patch.Nodes:
 		return "; kato does not tell on which nodes it is missing"
 	case len(patch.MissingOn) > 0:
@@ -237,9 +242,9 @@ func withNodes(list, byNode kato.PatchList) kato.PatchList {
 	return list
 }
 
-// pendingOn returns the patches that the target node still needs, or any node if target is "". If kato doesn't list patches by
-// node, the patch's roles decide.
-func pendingOn(c model.Cluster, list kato.PatchList, target string) []kato.Patch {
+// patchesMissingOnNode returns the patches that the target node still needs, or any node if target is "". If kato doesn't list patches by
+// node, which patch.Nodes says, the patch's roles decide.
+func patchesMissingOnNode(c model.Cluster, list kato.PatchList, target string) []kato.Patch {
 	if target == "" {
 		return list.Pending()
 	}
@@ -254,9 +259,9 @@ func pendingOn(c model.Cluster, list kato.PatchList, target string) []kato.Patch
 	return pending
 }
 
-// installedOn returns the patches that the target node has, or any node if target is "". If kato doesn't list patches by node,
-// these are the patches that are in the list of all patches, and not in the list of waiting ones.
-func installedOn(all, waiting kato.PatchList, target string) []kato.Patch {
+// patchesInstalledOnNode returns the patches that the target node has, or any node if target is "". If kato doesn't list patches by node,
+// which patch.Nodes says, these are the patches that are in the list of all patches, and not in the list of waiting ones.
+func patchesInstalledOnNode(all, waiting kato.PatchList, target string) []kato.Patch {
 	var installed []kato.Patch
 	for _, patch := range all.Patches {
 		var isInstalled bool
@@ -290,6 +295,7 @@ func affectedRoles(r model.Request, c model.Cluster, status kato.Status, patches
 
 		for _, role := range patch.Roles {
 			for _, ip := range c.NodesWithRole(status, role) {
+				// An empty target stands for all nodes.
 				isTarget := target == "" || target == ip
 				// If kato doesn't report on which nodes the patch is, every node with the role counts.
 				isChanged := !patch.Nodes || slices.Contains(changedNodes, ip)
@@ -311,8 +317,9 @@ func affectedRoles(r model.Request, c model.Cluster, status kato.Status, patches
 	return affected
 }
 
-// patchedNodes names the nodes that change: those that have a patch if installed is true, and otherwise those that lack it.
-// If kato doesn't report on which nodes a patch is, the patch's roles decide.
+// patchedNodes names the nodes that a patch command changes, for approvers. That is target, if the command is for one node. Otherwise
+// they are the nodes that have a patch if installed is true, as for a revert, and else those that lack it.
+// If kato doesn't report on which nodes a patch is, which patch.Nodes says, the patch's roles decide.
 func patchedNodes(c model.Cluster, patches []kato.Patch, target string, installed bool) string {
 	if target != "" {
 		return model.NodeName(target)

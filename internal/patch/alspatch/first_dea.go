@@ -60,8 +60,8 @@ func instances(c model.Cluster, rs model.Results) (total int, err error) {
 	return total, nil
 }
 
-// withFirstDEA changes the plan of an installation for --first: one DEA gets the patches before the plan's own steps run. It refuses
-// if no DEA can go first. It stops the plan if the apps can't be counted, or if a DEA that already has a patch is unhealthy.
+// withFirstDEA changes the plan of an installation for --first: one DEA, a node that runs apps, gets the patches before all other nodes.
+// It refuses if no DEA can go first. It stops the plan if the apps can't be counted, or if a DEA that already has a patch is unhealthy.
 func withFirstDEA(r model.Request, c model.Cluster, p model.Plan, rs model.Results, patches []kato.Patch) (model.Plan, error) {
 	if finding, unhealthy := unhealthyPatchedDEA(c, rs, patches); unhealthy {
 		p.Findings = append(p.Findings, finding)
@@ -89,17 +89,18 @@ func withFirstDEA(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 
 	// Every version of kato can patch the node on which it runs.
 	r.Flags = map[string][]string{model.FlagNode: {dea}, probe.FlagOnlyThis: {""}}
-	missingOnDEA := pendingOn(c, kato.PatchList{Patches: patches}, dea)
+	missingOnDEA := patchesMissingOnNode(c, kato.PatchList{Patches: patches}, dea)
 	var steps []model.Step
 	for _, step := range patchSteps(stepFirst, dea, r, c, p, missingOnDEA) {
 		steps = append(steps, roll.Bare(dea, step))
 	}
-	for _, step := range p.Steps { // kato itself goes through the other nodes, so they share one turn.
+	for _, step := range p.Steps { // kato itself goes through the other nodes, so they count as one node of the roll.
 		steps = append(steps, roll.Bare("the other nodes", step))
 	}
 
 	p.Steps = steps
 	p.Facts = append(p.Facts, model.Fact{Key: impact.FactFirstDEA, Name: "first", Value: dea})
+	// These probes run between the steps, to show whether the first DEA is healthy and the apps are back.
 	p.Between = slices.Concat(instanceProbes(c), patchNodesProbe(c, probe.PatchNodesAfterID),
 		[]model.Step{patchesProbe(r, c, probe.PatchesAfterID)})
 	p.Patience = appsTimeout
@@ -117,9 +118,9 @@ func firstDEA(c model.Cluster, roles []model.RoleOnNode) (ip string, found bool)
 	return "", false
 }
 
-// checkFirstDEA says why the other nodes must not be patched yet, or returns "". waits is true if waiting may help. after is the step
-// that patched the first DEA. That DEA must have the patches and be healthy, and the apps must be back. A state that can't be read
-// counts as unhealthy.
+// checkFirstDEA decides whether the other nodes may be patched, after --first patched one DEA, which is a node that runs apps.
+// It says why not, or returns "". waits is true if waiting may help. after is the step that patched the DEA. That DEA must have the
+// patches and be healthy, and the apps must be back. A state that can't be read counts as unhealthy.
 func checkFirstDEA(c model.Cluster, p model.Plan, after model.Step, rs model.Results) (why string, waits bool) {
 	result, _ := rs.Of(stepFirst, "")
 	if complaint := kato.Complaint(result.Output); complaint != "" {
@@ -150,6 +151,7 @@ func checkFirstDEA(c model.Cluster, p model.Plan, after model.Step, rs model.Res
 			rolesOfDEA = append(rolesOfDEA, role)
 		}
 	}
+	// Waiting helps only if all these roles are still changing their state (moving), and none is down.
 	down, moving := probe.NotRunning(status, rolesOfDEA)
 	if len(down)+len(moving) > 0 {
 		return prose.List(append(down, moving...)), len(down) == 0
@@ -162,7 +164,8 @@ func checkFirstDEA(c model.Cluster, p model.Plan, after model.Step, rs model.Res
 	return "", false
 }
 
-// stoppedAtFirst returns the result of the first DEA's step, and whether the patches went no further.
+// stoppedAtFirst reports whether a run with --first ended after its first DEA, before it began to patch the other nodes.
+// first is the result of the step that patched that DEA.
 func stoppedAtFirst(rs model.Results) (first model.Result, stopped bool) {
 	first, ran := lastCall(rs, stepFirst)
 	others, hasResult := lastCall(rs, stepPatch)
@@ -170,8 +173,8 @@ func stoppedAtFirst(rs model.Results) (first model.Result, stopped bool) {
 	return first, ran && !othersBegan
 }
 
-// haltedAtFirst adds to the wording of a verdict that the run stopped after the first DEA, if it did. The advice is then to revert that
-// DEA, and never to patch the other nodes.
+// haltedAtFirst adds to the wording of a verdict that a run with --first stopped after the one DEA that it patched first, if it did.
+// The advice is then to revert that DEA, and never to patch the other nodes.
 func haltedAtFirst(wording *judge.Wording, c model.Cluster, p model.Plan, rs model.Results) {
 	first, stopped := stoppedAtFirst(rs)
 	if !stopped {

@@ -57,7 +57,8 @@ func desiredAfterPatch(r model.Request, names []string, node string, roles []mod
 // patchDone contains the words that begin the summary of each operation's success.
 var patchDone = map[string]string{opInstallName: "Installed", opReinstallName: "Installed again", opRevertName: "Removed"}
 
-// patchOutcome returns the outcome of kato's last call to patch, according to its output and to kato's log or history.
+// patchOutcome says whether a run's last `kato patch` command succeeded, according to its output and to kato's log or history.
+// The fact has no value if that is unknown.
 func patchOutcome(c model.Cluster, p model.Plan, rs model.Results) state.Fact {
 	result, _ := lastCall(rs, stepPatch)
 	index := slices.IndexFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == result.Key })
@@ -67,7 +68,8 @@ func patchOutcome(c model.Cluster, p model.Plan, rs model.Results) state.Fact {
 	return judge.CommandFact(c, p, rs, p.Steps, index, p.Operation, failure.Occurred(result, failure.CleanExit))
 }
 
-// patchWording returns the facts and the texts for the verdict on an install, a reinstall or a revert. now is the state after the run.
+// patchWording returns the facts and the texts for the verdict on installing, reinstalling or reverting ALS patches: what was done, how to
+// undo it, and what to do after a failure. now is the state after the run.
 func patchWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
 	outcome := patchOutcome(c, p, rs)
 	restarts := probe.RestartsOf(c, p, rs, p.Roles)
@@ -88,7 +90,7 @@ func patchWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 
 	now = judge.WithFacts(now, wording.Facts)
 	wording.Again = patchAdvice(r, c, p, rs, now, restarts)
-	if missing := missingPatches(now, p); len(missing) > 0 { // A missing patch explains the missing restart.
+	if missing := missingPatches(now, p); len(missing) > 0 { // A missing patch explains the missing restart, so the verdict omits it.
 		wording.Moot = []state.Subject{judge.RestartOf("")}
 		wording.Touched = partialResult(p, missing, restarts)
 	}
@@ -123,22 +125,24 @@ func rolesWithout(roles, unwanted []model.RoleOnNode) []model.RoleOnNode {
 	return slices.DeleteFunc(slices.Clone(roles), func(role model.RoleOnNode) bool { return slices.Contains(unwanted, role) })
 }
 
-// patchRestart returns the outcome of the restart that ends a patch command, given the outcome of that command. kato is documented to
-// restart the roles of a patch. So the restart counts as done if the list shows the patch, and nothing speaks against the restart.
+// patchRestart says whether the roles restarted at the end of a patch command. restarts is what their processes show, and outcome is that
+// of the command. kato is documented to restart the roles of a patch. So the restart counts as done if kato's list shows the patch, and
+// nothing speaks against the restart.
 func patchRestart(restarts probe.Restarts, outcome state.Fact) state.Fact {
 	restart := restarts.Fact(outcome)
 	switch restart.Value {
 	case probe.NotRestarted:
 		return state.Fact{Value: probe.NotRestarted + " for " + model.RoleWords(restarts.Same)}
-	case "", probe.NotInHistory: // The list shows that the command ran, so a history without the command is of no use.
+	case "", probe.NotInHistory: // Nothing is known, or kato's history lacks the command. The list shows that it ran.
 		return state.Fact{Value: probe.CommandDone}
 	default:
 		return restart
 	}
 }
 
-// patchesByRecord returns the state of one node's patches where kato's list can't show it, because that list covers only the whole
-// cluster. The outcome of the command then decides, or the restart that ends the command.
+// patchesByRecord decides whether a command for one node installed or removed its patches, if kato's list can't show that because it
+// covers only the whole cluster. The patches count as changed if the command succeeded (outcome), or if the restart that ends the command
+// happened. A patch gets no fact if neither is known.
 func patchesByRecord(p model.Plan, outcome state.Fact, restarts probe.Restarts, now state.State) state.State {
 	facts := state.State{}
 	for _, desired := range p.Desired {
@@ -186,9 +190,10 @@ func partialResult(p model.Plan, missing []state.Miss, restarts probe.Restarts) 
 	return text
 }
 
-// desiredCompleteLists requires kato's lists to be as complete as before the run. A truncated list doesn't show a patch as missing, but
-// that doesn't prove that the patch is installed.
+// desiredCompleteLists returns further conditions for the success of a patch run: kato's lists of patches must be as complete as before
+// the run. A truncated list doesn't show a patch as missing, but that doesn't prove that the patch is installed.
 func desiredCompleteLists(before, now state.State) (desired []state.Desired) {
+	// This subject's value is the length of the list of all patches, and is empty if that list wasn't read.
 	listed := state.Subject{Kind: judge.SubjectListed}
 	listedBefore := before[listed].Value
 	if listedBefore != "" && now[listed].Value != "" {
@@ -229,8 +234,8 @@ func unplannedPatches(c model.Cluster, p model.Plan, rs model.Results, now state
 	return changes
 }
 
-// newlyInstalled returns the installed patches that are new in the list of all patches. Without that list, it returns those that are
-// no longer waiting.
+// newlyInstalled finds the patches that kato fetched and installed during a run. These are the installed patches that are new in kato's
+// list of all patches. Without that list, it returns those that are no longer waiting.
 func newlyInstalled(c model.Cluster, p model.Plan, rs model.Results, now state.State) (names []string) {
 	if _, hasListOfAll := now[state.Subject{Kind: judge.SubjectListed}]; !hasListOfAll {
 		return noLongerWaiting(p.Before, now)
@@ -254,8 +259,8 @@ func newlyInstalled(c model.Cluster, p model.Plan, rs model.Results, now state.S
 	return names
 }
 
-// noLongerWaiting returns the patches that weren't installed before a run, and that have left the list of waiting patches. It returns
-// none if that list wasn't read after the run.
+// noLongerWaiting returns the patches that weren't installed before a run, and that have left kato's list of missing (waiting) patches.
+// It returns none if that list wasn't read after the run.
 func noLongerWaiting(before, now state.State) (names []string) {
 	// A state has this subject only if the list of waiting patches was read.
 	if _, hasList := now[state.Subject{Kind: judge.SubjectCounted}]; !hasList {
@@ -290,6 +295,7 @@ func patchAdvice(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 		return model.Advise("To check, type %s.", c.Command("patch", "status", "--all"))
 	}
 
+	// Renewed contains the roles that have new processes.
 	withOldCode := rolesWithout(p.Roles, restarts.Renewed)
 	if len(missing) == 0 {
 		isReinstall := r.Operation == opReinstallName
@@ -384,7 +390,7 @@ func updateWording(_ model.Request, c model.Cluster, p model.Plan, rs model.Resu
 }
 
 // fetchOutcome returns whether `patch update` fetched the list of patches. A changed list proves that, unless the command is known to
-// have failed. Otherwise kato's history decides.
+// have failed. Otherwise kato's history decides. If the outcome is unknown, the fact's Unread says why.
 func fetchOutcome(c model.Cluster, p model.Plan, rs model.Results, now state.State) state.Fact {
 	fetched := patchOutcome(c, p, rs)
 	// A state has this subject only if the list of waiting patches was read.

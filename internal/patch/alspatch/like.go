@@ -17,14 +17,15 @@ import (
 var likeFlag = model.Flag{Name: model.FlagLike, Kind: model.KindRun, Label: "The same as run",
 	Help: "install exactly the patches that this successful run installed"}
 
-// chooseProved returns those of the missing patches that the run in --like proved, in kato's order. It stops the plan if kato doesn't
-// offer one of the proved patches, or if that run was on another release. target is the one node to patch, or "" for all.
+// chooseProved chooses the patches for `patch install --like RUN`: those of the missing patches that the earlier run installed, in kato's
+// order. It stops the plan if kato doesn't offer one of that run's patches, or if that run was on another release.
+// target is the one node to patch, or "" for all.
 func chooseProved(p *model.Plan, c model.Cluster, lists patchLists, missing []kato.Patch, target string) (_ []kato.Patch, stop bool) {
 	if !checkRelease(p, c) {
 		return nil, true
 	}
 
-	// needless gets a clause for each proved patch that isn't missing.
+	// needless gets a clause for each patch of the earlier run that isn't missing here.
 	var notOffered, needless []string
 	proved := c.Like.Software()
 	for _, software := range proved {
@@ -66,8 +67,8 @@ func chooseProved(p *model.Plan, c model.Cluster, lists patchLists, missing []ka
 	return chosen, false
 }
 
-// checkRelease stops a plan, and returns false, if the patches of --like were proved on another release. A patch of the same name has
-// other code there. If either release is unknown, it only warns.
+// checkRelease stops a plan, and returns false, if the run that --like names installed its patches on another release of kato.
+// A patch of the same name has other code there. If either release is unknown, it only warns.
 func checkRelease(p *model.Plan, c model.Cluster) (ok bool) {
 	for version := range c.Like.Releases {
 		switch {
@@ -95,7 +96,8 @@ func isSameRelease(a, b string) bool {
 	return slices.Equal(withoutBuild(a), withoutBuild(b))
 }
 
-// goesOneByOne reports whether kato is called for each patch, and restarts roles each time. Otherwise one call covers all patches.
+// goesOneByOne reports whether kato is called for each patch, and restarts roles each time. That is so if the run must install only
+// certain patches: with --like, with --tested-on, or if a patch is new since the request. Otherwise one call covers all patches.
 func goesOneByOne(c model.Cluster, p model.Plan) bool {
 	return c.Like != nil || c.Tested != nil || len(skipped.Of(p)[model.Unapproved]) > 0
 }
@@ -120,8 +122,8 @@ func patchSteps(id model.StepID, node string, r model.Request, c model.Cluster, 
 	return steps
 }
 
-// lastCall returns the result of the last step from patchSteps that began, or the first result if none began. ran is false if none of
-// those steps has a result.
+// lastCall returns the result of the last call of kato that began, or the first result if none began. A run may call kato once for each
+// patch, in steps whose keys begin with the key of id. ran is false if none of those steps has a result.
 func lastCall(rs model.Results, id model.StepID) (last model.Result, ran bool) {
 	for _, result := range rs {
 		isCall := result.Key == id.Key || strings.HasPrefix(result.Key, id.Key+":")
@@ -159,8 +161,8 @@ func warnOfRepeatedRestarts(p *model.Plan, patches []kato.Patch) {
 	}
 }
 
-// checkBetweenCalls says why the next call of kato must not follow the step after yet, or returns "". waits is true if waiting may help.
-// The roles that were running before the run have to be running again.
+// checkBetweenCalls decides whether a run that calls kato several times may go on after the step after. It says why not, or returns "".
+// waits is true if waiting may help. The roles that were running before the run have to be running again.
 func checkBetweenCalls(c model.Cluster, p model.Plan, after model.Step, rs model.Results) (why string, waits bool) {
 	if after.Key == stepFirst.Key {
 		return checkFirstDEA(c, p, after, rs)
@@ -184,6 +186,7 @@ func checkBetweenCalls(c model.Cluster, p model.Plan, after model.Step, rs model
 		}
 	}
 
+	// Waiting helps only if all these roles are still changing their state (moving), and none is down.
 	down, moving := probe.NotRunning(status, mustRun)
 	if len(down)+len(moving) == 0 {
 		return "", false

@@ -17,13 +17,14 @@ func notRestartedBy(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 	return rolesWithOldCode(r, c, p, rs), untouchedRoles(c, p, rs, outcome)
 }
 
-// rolesWithOldCode returns the roles that kato patched but didn't restart. Roles that don't run are left out, because they load
-// the new code when they start. What can't be read after the run doesn't clear a role.
+// rolesWithOldCode returns the ALS roles that kato patched but didn't restart, so that they still run the old code. Roles that don't run
+// are left out, because they load the new code when they start. If the patches or the status can't be read after the run, a role stays in.
 func rolesWithOldCode(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.RolePairs {
 	if _, ran := lastCall(rs, stepPatch); !ran {
 		return nil
 	}
 
+	// The roles in restarts.Same have the same processes as before the run, and those in restarts.Renewed have new ones.
 	restarts := probe.RestartsOf(c, p, rs, p.Roles)
 	candidates := p.Roles
 	if shouldHaveRestarted(r, c, p, rs) { // Then only the roles whose processes are still the same can run old code.
@@ -60,8 +61,8 @@ func shouldHaveRestarted(r model.Request, c model.Cluster, p model.Plan, rs mode
 	return p.Effect != model.Restart || patchOutcome(c, p, rs).Value != probe.CommandFailed
 }
 
-// changedRole reports whether a run installed or reverted one of its patches for a role on a node. waiting is the list of waiting
-// patches after the run, and byNode the list that names the roles of all patches.
+// changedRole reports whether a run changed the code of a role on a node, by installing or reverting one of its patches there.
+// waiting lists the patches that are missing after the run, and byNode is the list that names the roles of all patches.
 func changedRole(p model.Plan, role model.RoleOnNode, waiting, byNode kato.PatchList) bool {
 	return slices.ContainsFunc(p.PatchNames(), func(name string) bool {
 		if patch, listed := byNode.Find(name); listed && !slices.Contains(patch.Roles, role.Role) {
@@ -84,6 +85,7 @@ func untouchedRoles(c model.Cluster, p model.Plan, rs model.Results, outcome mod
 		return nil
 	}
 
+	// The roles in restarts.Same have the same processes as before the run, and those in restarts.Renewed have new ones.
 	restarts := probe.RestartsOf(c, p, rs, p.Roles)
 	reportedByKato := probe.RestartedRoles(c, p, rs, nil)
 	commandSucceeded := patchOutcome(c, p, rs).Value == probe.CommandDone
@@ -99,8 +101,8 @@ func untouchedRoles(c model.Cluster, p model.Plan, rs model.Results, outcome mod
 	return slices.DeleteFunc(slices.Clone(p.Roles), isRestartedOrFailed)
 }
 
-// OldCodeAfter returns the records of the roles that run old code, updated for a run that has ended. It drops the roles that the run
-// restarted, and adds those that it patched without a restart. before contains the records from before the run.
+// OldCodeAfter updates, after a run, the stored records of the ALS roles that were patched and still run the old code. It drops the roles
+// that the run restarted, and adds those that it patched without a restart. before contains the records from before the run.
 func OldCodeAfter(c model.Cluster, before []model.OldCode, run string, started time.Time, p model.Plan,
 	v model.Verdict) (records []model.OldCode) {
 	isPatchRun := slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == stepPatch.Key })
@@ -165,8 +167,8 @@ func oldCodeOf(c model.Cluster, run string, started time.Time, p model.Plan, rol
 	return record
 }
 
-// noteOldCode adds a warning about the roles of the target node ("" for any) that run old code after an earlier run, and that the plan
-// won't restart. The warning offers to restart them.
+// noteOldCode warns of the ALS roles that an earlier run patched without a restart, so that they still run the old code. It considers
+// only the roles that this plan won't restart, on the target node or on any node if target is "". The warning offers to restart them.
 func noteOldCode(p *model.Plan, c model.Cluster, rs model.Results, target string) {
 	isIrrelevant := func(role model.RoleOnNode) bool {
 		node, _ := c.Node(role.Node)

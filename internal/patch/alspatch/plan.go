@@ -49,6 +49,7 @@ func readsAllPatches(r model.Request, c model.Cluster) bool {
 		return false
 	}
 
+	// The request names no patch, and has no --like.
 	installsAllMissing := r.Operation == opInstallName && r.Arg(0) == "" && c.Like == nil
 	// For installed patches, ALS 1.0 prints the roles only with --all. Later versions also print them in the list by node.
 	return !installsAllMissing || c.Generation == model.ALS10
@@ -150,7 +151,8 @@ func patchArgv(r model.Request, c model.Cluster) []string {
 	return append(argv, r.Args...)
 }
 
-// planPatch plans install, reinstall and revert.
+// planPatch plans the installation, reinstallation or revert of ALS patches. It chooses the patches, checks the preconditions, and adds
+// the calls of kato. It also records the state that the verdict will compare with. rs contains the results of patchChecks.
 func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	if err := patchAllowed(r, c); err != nil {
 		return model.Plan{}, err
@@ -158,12 +160,14 @@ func planPatch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 
 	p := model.NewPlan(r, patchEffect(r))
 	patches, stop := choosePatches(r, c, rs, &p)
+	// Leave out the patches that are untested, or that are new since the run's first plan.
 	patches, err := narrow(&p, r, c, patches)
 	if err != nil {
 		return p, err
 	}
 
 	target := patchTarget(r, c)
+	// Nothing says why there is nothing to do.
 	if p.Nothing != "" {
 		noteOldCode(&p, c, rs, target)
 		return p, nil
@@ -323,5 +327,5 @@ func recordedPatches(c model.Cluster, rs model.Results, node string) ([]string, 
 	if err != nil {
 		return nil, err
 	}
-	return patchNames(installedOn(all, waiting, node)), nil
+	return patchNames(patchesInstalledOnNode(all, waiting, node)), nil
 }

@@ -97,6 +97,7 @@ func judgePatchStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	pending := list.Pending()
 	if len(pending) > 0 {
 		v.Summary = prose.Count(len(pending), "patch") + " can be installed"
+		// The summary is shown in a list of clusters, without its table, so it names the patches.
 		if c.InList {
 			v.Summary += ": " + prose.UpToThree(judge.CountPatches(list).Names)
 		}
@@ -107,6 +108,7 @@ func judgePatchStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	shown := pending
 	if r.Has("all") {
 		shown = list.Patches
+		// Nodes is true if kato reports on which nodes a patch is.
 		locationsUnknown := slices.ContainsFunc(shown, func(p kato.Patch) bool { return !p.Nodes })
 		if locationsUnknown {
 			return model.Verdict{Outcome: model.Succeeded, Whole: true, Report: patchTable(shown),
@@ -115,6 +117,7 @@ func judgePatchStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.R
 	}
 
 	v.Report = patchTable(shown)
+	// kato's own count of patches differs from its list.
 	if mismatch := list.Mismatch(); mismatch != "" {
 		v.Summary += " " + mismatch + "."
 		v.Report += "\n" + prose.Capitalized(mismatch) + "; alsbot uses the list.\n"

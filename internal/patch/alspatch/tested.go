@@ -21,8 +21,8 @@ func InventoryProbes(c model.Cluster) []model.Step {
 		probe.Kato(c, probe.PatchesID, "patch", "status"), probe.Kato(c, probe.AllPatchesID, "patch", "status", "--all"))
 }
 
-// isBound reports whether an installation may contain only the patches of its first plan. A patch that appears later, or passes its
-// test later, then waits for the next request.
+// isBound reports whether an installation that is planned again may contain only the patches of its first plan. That is so for a run that
+// was planned ahead (Later), and with --tested-on. A patch that appears later, or passes its test later, then waits for the next request.
 func isBound(r model.Request, c model.Cluster) bool {
 	if r.Operation != opInstallName || c.Like != nil {
 		return false
@@ -32,8 +32,9 @@ func isBound(r model.Request, c model.Cluster) bool {
 	return hasEarlierPlan && (c.Later || c.Tested != nil)
 }
 
-// narrow returns those of the waiting patches that the run's first plan and --tested-on allow, and records the others in the plan as
-// left out. It refuses if a planned patch no longer counts as tested, unless the run was planned ahead, and so may drop patches.
+// narrow returns those of the waiting patches that a run may install, and records the others in the plan as left out. With --tested-on,
+// a patch must have passed its test on that staging cluster. A bound run, which is being planned again, may install only the patches of
+// its first plan. narrow refuses if a planned patch no longer counts as tested, unless the run was planned ahead, and so may drop patches.
 func narrow(p *model.Plan, r model.Request, c model.Cluster, waiting []kato.Patch) (chosen []kato.Patch, err error) {
 	bound := isBound(r, c)
 	isLimited := bound || c.Tested != nil
@@ -58,6 +59,7 @@ func narrow(p *model.Plan, r model.Request, c model.Cluster, waiting []kato.Patc
 			noLongerTested = append(noLongerTested, patch.Name)
 		}
 
+		// There is no reason to leave the patch out.
 		if why == "" {
 			chosen = append(chosen, patch)
 		} else {
@@ -116,8 +118,8 @@ func testedRelease(test *model.Tested) string {
 	return ""
 }
 
-// whyUntested returns why a patch doesn't count as tested, or "". bound is the result of isBound. The first plan of a bound run has
-// already compared the releases of kato.
+// whyUntested returns why a patch doesn't count as tested on the staging cluster of --tested-on. It returns "" if it does, or if no test is
+// required. bound is true if the run is planned again and limited to its first plan, which has already compared the releases of kato.
 func whyUntested(c model.Cluster, name string, bound bool) model.Omission {
 	test := c.Tested
 	switch {
@@ -167,9 +169,10 @@ func remarkOnOmitted(wording *judge.Wording, p model.Plan) {
 	}
 }
 
-// alignNarrowed lets an approval hold for a later plan that installs the same patches or fewer, and restarts no other roles. It returns
-// the plan that approvers saw, with those parts of the later plan that may differ without a new approval.
-// If patches then go one by one and restart a role twice, the finding about that still ends the run.
+// alignNarrowed lets an approval stay valid when a run is planned again, and then installs the same patches or fewer, and restarts no other
+// roles. shown is the plan that approvers saw. The result is shown with those parts of the later plan that may differ without a new
+// approval, so that a comparison of the two plans passes over those parts.
+// If patches then go one by one and restart a role twice, the new warning about that still ends the run.
 func alignNarrowed(shown, later model.Plan) model.Plan {
 	isNarrowed := explainsAllDrops(shown, later) && staysWithin(shown, later)
 	if isNarrowed {
@@ -199,7 +202,8 @@ func alignNarrowed(shown, later model.Plan) model.Plan {
 	return shown
 }
 
-// explainsAllDrops reports whether a later plan leaves something out, and gives a reason for each patch of the shown plan that it lacks.
+// explainsAllDrops reports whether a run's later plan leaves something out, and gives a reason for each patch that it dropped.
+// shown is the earlier plan, which approvers saw.
 func explainsAllDrops(shown, later model.Plan) bool {
 	omitted := skipped.Of(later)
 	if len(omitted) == 0 {
@@ -218,8 +222,8 @@ func explainsAllDrops(shown, later model.Plan) bool {
 // factsOfPatches contains the keys of the facts that follow from the list of patches.
 var factsOfPatches = []string{"patches", "nodes", "restarting-roles", "old-code-roles"}
 
-// staysWithin reports whether a later plan has no patch, node or role that the shown plan lacks, and whether their commands are the
-// same apart from the calls of `kato patch`.
+// staysWithin reports whether a run's later plan does no more than the plan that was shown to approvers. It must have no further patch,
+// node or role, and the same commands apart from the calls of `kato patch`.
 func staysWithin(shown, later model.Plan) bool {
 	if !model.SameCommands(withoutPatchSteps(shown), withoutPatchSteps(later)) {
 		return false
