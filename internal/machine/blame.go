@@ -141,7 +141,8 @@ func (item ClusterItem) IsAboutOldCode() bool { return len(item.Blame.OldCode) >
 // InstalledBy returns the run that installed an item's versions.
 func (item ClusterItem) InstalledBy() string { return cmp.Or(item.Blame.From, item.Run) }
 
-// OnFailedHost returns the suspect versions that the failed host still has, as far as alsbot knows.
+// OnFailedHost returns the package versions with which a host failed (the item's Subjects), and that the host still has, as far as
+// alsbot knows. The others were undone, or replaced by newer ones.
 func (item ClusterItem) OnFailedHost() []string {
 	hasLeftHost := func(version string) bool {
 		return slices.Contains(item.Blame.Withdrawn, version) || slices.Contains(item.Blame.Replaced, version)

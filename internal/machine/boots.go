@@ -16,8 +16,8 @@ type Boots struct {
 	Missing []string `json:"missing,omitempty"`
 }
 
-// Subjects returns the units that the next baseline.GlanceCommand has to read even if they are inactive, to see whether they were
-// removed. These are the missing services, and the listening instances of templates.
+// Subjects returns the systemd units that the next check of a host has to ask about even if they are inactive, to see whether they were
+// removed. These are the services that didn't start after a reboot, and the listening instances of templates, such as app@1.service.
 func (b Boots) Subjects() []string {
 	subjects := slices.Clone(b.Missing)
 	for _, name := range b.Listening {
@@ -32,6 +32,7 @@ func (b Boots) Subjects() []string {
 // after returns what is known after an observation of all services. After a reboot, each service that listened on a port counts as
 // missing until it runs or is removed. A failed service isn't missing, because the failure is reported by itself.
 func (b Boots) after(seen baseline.Services) Boots {
+	// Boot is the host's boot ID, or "" if it wasn't read.
 	if seen.Boot != "" {
 		hasRebooted := b.ID != "" && b.ID != seen.Boot
 		if hasRebooted {

@@ -12,7 +12,7 @@ import (
 // cluster.
 type Cluster map[string]State
 
-// Records returns the records of the machines that have open items.
+// Records returns the records of the machines that still need something (an open item), such as a reboot or security updates.
 func (c Cluster) Records() map[string]Record {
 	records := map[string]Record{}
 	for node, s := range c {
@@ -32,8 +32,9 @@ func (c Cluster) Services() map[string]ServiceReading {
 	return services
 }
 
-// Present returns the nodes that the cluster has now. hosts contains the plain hosts of the config, and is empty for ALS.
-// On ALS, kato's list of nodes decides. Until kato has listed the nodes, all known nodes count.
+// Present returns the nodes that the cluster has now. hosts contains the plain hosts of the config, and is empty for an ALS cluster.
+// There, the last list from ALS's own tool kato decides, with the main node under the name "core". Until kato has listed the nodes,
+// all known nodes count.
 func (c Cluster) Present(hosts []string) []string {
 	listed := c[kato.Core].Nodes
 	switch {
@@ -53,9 +54,9 @@ func (c Cluster) Present(hosts []string) []string {
 	return nodes
 }
 
-// Items derives the open items of the present machines. hosts contains the plain hosts of the config, and is empty for ALS.
-// ignore matches the units whose failure doesn't count.
-// Items about ALS roles stay when their node leaves the cluster, because kato's status decides about those.
+// Items returns what the cluster's present machines still need (their open items), such as a reboot or the repair of a failed service.
+// hosts contains the plain hosts of the config, and is empty for an ALS cluster. ignore matches the units whose failure doesn't count.
+// Items about ALS roles stay when their node leaves the cluster, because the status from ALS's own tool kato decides about those.
 func (c Cluster) Items(hosts []string, ignore baseline.Patterns) (items []ShownItem) {
 	isALS := len(hosts) == 0
 	present := c.Present(hosts)
@@ -71,6 +72,7 @@ func (c Cluster) Items(hosts []string, ignore baseline.Patterns) (items []ShownI
 			if failed, open := state.Services.Item(ignore); open {
 				record.Open(failed)
 			}
+			// apt would install a version that alsbot's pins should keep out.
 			if state.Pinning.Leak.Lasts() {
 				items = append(items, state.Pinning.Leak.Shown(node))
 			}
@@ -78,6 +80,7 @@ func (c Cluster) Items(hosts []string, ignore baseline.Patterns) (items []ShownI
 
 		hasLeft := isALS && node != kato.Core && !slices.Contains(present, node)
 		for _, item := range record.Items {
+			// item.ALS is set for an item about ALS roles. It has no subjects while kato's status shows none of those roles.
 			rolesAreAway := item.ALS != nil && len(item.Subjects) == 0
 			leftWithNode := item.ALS == nil && hasLeft
 			if rolesAreAway || leftWithNode {

@@ -38,10 +38,11 @@ type FixReading struct {
 	Unrated []Unrated
 }
 
-// Clocks returns a machine's clocks after a reading that began at the time at, the oldest first. before contains the clocks before the
-// reading. A clock keeps running until its fix runs, also if a newer version of the update appears.
+// Clocks says since when each security fix has been waiting on a machine, the oldest first. before is the previous list, and seen is
+// what a check of the updates found that began at the time at. A fix waits until its code runs, also if a newer version appears.
 func Clocks(before []Fix, seen FixReading, at time.Time) (after []Fix) {
 	for _, fix := range seen.Waiting {
+		// Without a date from the changelog, the wait begins now.
 		fix.Dated = !fix.Since.IsZero()
 		fix.Since = cmp.Or(fix.Since, at)
 		after = withFix(after, fix)
@@ -60,6 +61,7 @@ func Clocks(before []Fix, seen FixReading, at time.Time) (after []Fix) {
 
 		current := &after[i]
 		isDateCorrected := old.Dated && old.Rules < current.Rules // The changelog was read again, with better rules.
+		// From is the installed version. If it is the same, the earlier fix wasn't installed in between.
 		oldFixStillWaits := runsOldCode || current.From == old.From
 		if !isDateCorrected && oldFixStillWaits && old.Since.Before(current.Since) {
 			current.Since = old.Since
@@ -105,8 +107,8 @@ func withFix(list []Fix, fix Fix) []Fix {
 	return list
 }
 
-// OldestFix returns the fix that has waited longest for the action that would close an item, or nil. An installed fix waits for a restart
-// or a reboot, and any other fix waits for the installation of the updates.
+// OldestFix returns the security fix that has waited longest for what an item asks for, or nil. If the item asks for a restart or a
+// reboot, that is an installed fix. If it asks for updates, that is a fix which isn't installed yet. r.Fixes has the oldest first.
 func (r Record) OldestFix(item Item) *Fix {
 	needsRestart := item.Kind == NeedsReboot || item.IsOldService()
 	needsInstallation := item.Kind == Updates

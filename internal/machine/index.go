@@ -46,7 +46,8 @@ type Index struct {
 	circle   map[string]string // circle contains, for each cluster, the first cluster of its circle: see Circle.
 }
 
-// NewIndex resolves the names of a config, in a time that is linear in their number.
+// NewIndex works out which host names in the config are the same machine, and which clusters therefore share machines.
+// Its time is linear in the number of names.
 func NewIndex(listings []Listing) *Index {
 	x := &Index{
 		listings: map[string][]Listing{},
@@ -78,8 +79,9 @@ func NewIndex(listings []Listing) *Index {
 	return x
 }
 
-// joinCircle puts a cluster into the circle of the cluster first, and with it all clusters that shared machines link to it. A cluster
-// that already has a circle keeps it. visited contains the machines whose names were already followed.
+// joinCircle groups the clusters that shared machines link, directly or through other clusters. Such a group is a circle, and is named
+// after its first cluster. It puts cluster, and all that are linked to it, into the circle of first. A cluster that already has
+// a circle keeps it. visited contains the machines whose names were already followed.
 func (x *Index) joinCircle(cluster, first string, visited map[ID]bool) {
 	if _, hasCircle := x.circle[cluster]; hasCircle {
 		return
@@ -130,10 +132,11 @@ func (x *Index) Sharing(cluster string) (others []string) {
 	return others
 }
 
-// SharingAmong is like Sharing, but considers only a few candidates. Its time doesn't depend on how many names the cluster's machines
-// have.
+// SharingAmong returns those of a few candidate clusters that share a machine with a cluster, in the order of the config.
+// Unlike that of Sharing, its time doesn't depend on how many names the cluster's machines have.
 func (x *Index) SharingAmong(cluster string, candidates []string) (others []string) {
 	for _, other := range candidates {
+		// Clusters in different circles share no machine, not even through other clusters.
 		if other == cluster || x.Circle(other) != x.Circle(cluster) {
 			continue
 		}
@@ -166,7 +169,7 @@ func (x *Index) Set(cluster string) string {
 	return SetOf(ids)
 }
 
-// SetOf returns the key that Index.Set returns for a cluster of these machines.
+// SetOf returns a key that is the same for two lists of the same machines, whatever their order and their duplicates.
 func SetOf(ids []ID) string {
 	sorted := slices.Sorted(slices.Values(ids))
 	var key strings.Builder
@@ -180,7 +183,8 @@ func SetOf(ids []ID) string {
 // The mark of a core is only its address, with its bastions.
 const HostMark = "host "
 
-// Marked returns the machines that the stored marks of a cluster name. It skips the marks that aren't addresses, such as host keys.
+// Marked returns the machines that a cluster's marks name. The marks are the stored addresses and host keys by which alsbot recognizes
+// the cluster. An address may be followed by a space and its bastions. Host keys are skipped.
 func Marked(marks []string) (ids []ID) {
 	for i, mark := range marks {
 		if id, isHost := strings.CutPrefix(mark, HostMark); isHost {
@@ -202,9 +206,9 @@ func Marked(marks []string) (ids []ID) {
 // MaxHosts is how many hosts one roll may work on.
 const MaxHosts = 1000
 
-// Find returns the machines that the config of the cluster from means by typed, which is "host" or "host@cluster". If that cluster has a
-// node of this name itself, only that node is returned. Otherwise each machine is returned once, under the name that from has for it, if
-// there is one. The core of another cluster is found only as "core@cluster".
+// Find resolves a host name that appears in the config of the cluster from. typed is "host" or "host@cluster". If from has a node of
+// this name itself, only that node is returned. Otherwise each machine of that name is returned once, under the name that from has
+// for it, if there is one. Every ALS cluster has a node "core", so that of another cluster is found only as "core@cluster".
 func (x *Index) Find(from, typed string) (names []Name) {
 	node, typedCluster, isQualified := strings.Cut(typed, "@")
 	isBareCore := node == "core" && !isQualified
@@ -242,7 +246,8 @@ func (x *Index) nameIn(cluster string, listing Listing) Name {
 	return listing.Name
 }
 
-// ShareMark reports whether two lists of marks may stand for one cluster: they have an address or a host key in common, or one is empty.
+// ShareMark reports whether two lists of marks, the addresses and host keys by which alsbot recognizes a cluster, may stand for the
+// same cluster. They do if they have a mark in common, or if one is empty.
 func ShareMark(a, b []string) bool {
 	if len(a) == 0 || len(b) == 0 {
 		return true

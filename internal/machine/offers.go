@@ -14,8 +14,8 @@ type Offer struct {
 // Offers says since when apt has offered each update that waits on a machine, the oldest first.
 type Offers []Offer
 
-// After returns the offers after a reading that began at the time at, and found the given versions. A version keeps the date of its
-// earlier offer, unless that date is implausible. All other versions get the date at, also one that was gone in between.
+// After updates since when apt has offered each waiting version. versions is what a check found that began at the time at. A version
+// keeps its earlier date, unless that lies in the future. All other versions get the date at, also one that was gone in between.
 func (offers Offers) After(versions []string, at time.Time) (next Offers) {
 	undated := map[string]bool{}
 	for _, version := range versions {

@@ -42,7 +42,8 @@ func (l Leak) Shown(host string) ShownItem {
 	return ShownItem{Node: host, Kind: LeakingPin, Since: l.Since, Subjects: l.Versions, Leak: l}
 }
 
-// SeePins records the pins and the stamp that a reading found, unless alsbot set the pins at or after began, the start of the reading.
+// SeePins records the apt pins that a check found on a host, with the stamp that shows whether they need attention again. It records
+// nothing if alsbot set the pins at or after began, the start of the check, because the result is then out of date.
 func (s *State) SeePins(versions []string, stamp string, began, now time.Time) {
 	if IsNewer(s.Pinning.At, began, now) || s.Pinning.At.Equal(began) {
 		return
@@ -67,8 +68,9 @@ type Spread struct {
 	Rollback RollbackPlan
 }
 
-// SpreadOf returns those of a cluster's hosts that also have some of the suspect versions of an item. It leaves out the hosts that are
-// out of service, or that no longer keep the old packages.
+// SpreadOf returns the other hosts that have package versions with which one host failed, each with a plan to undo them there.
+// item is the record of that failure, and its Subjects are the versions. It leaves out the hosts that are out of service, or that no
+// longer keep the old packages.
 func (c Cluster) SpreadOf(cluster string, hosts []string, item ClusterItem) (spreads []Spread) {
 	// If another installer brought the versions, no run kept the old packages.
 	if item.IsAboutOldCode() && item.Blame.From == "" {

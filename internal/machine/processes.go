@@ -37,8 +37,8 @@ type ProcessReading struct {
 	Unknown string `json:"unknown,omitempty"`
 }
 
-// SeeProcesses records the old code that a reading found, which began at the time at. unknown says why the reading is partial, or is "".
-// A partial reading without old code leaves the earlier old code in the record.
+// SeeProcesses records which services still run replaced files (old code), as found by a check that began at the time at. unknown says
+// why some processes couldn't be read, or is "". Such a partial check that finds no old code leaves the earlier list in the record.
 func (s *State) SeeProcesses(seen Processes, unknown string, at time.Time) {
 	switch {
 	case len(seen.Old) > 0:

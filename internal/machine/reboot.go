@@ -62,8 +62,9 @@ func (r RebootReading) item() Item {
 // SeeReboot records what a reading, which began at the time at, says about the need for a reboot.
 func (s *State) SeeReboot(seen RebootNeed, at time.Time) { s.Reboot = s.Reboot.after(seen, at) }
 
-// after returns what is known about the need for a reboot after a new reading, which began at the time at. A new boot ID drops what was
-// known before. The need is marked as futile if a reboot didn't remove its reason.
+// after returns what is known about a machine's need for a reboot after its new answer (seen), from a check that began at the time at.
+// A new boot ID drops what was known before. The need is marked as futile if a reboot didn't remove its reason, so that alsbot doesn't
+// reboot again for it.
 func (r RebootReading) after(seen RebootNeed, at time.Time) RebootReading {
 	if seen.NotNeeded {
 		return RebootReading{At: at}
@@ -77,6 +78,7 @@ func (r RebootReading) after(seen RebootNeed, at time.Time) RebootReading {
 	}
 
 	next.At = at
+	// The machine couldn't determine its need, so an earlier answer stays.
 	if !seen.Needed {
 		next.Need = cmp.Or(next.Need, Undecided)
 		return next
@@ -88,6 +90,7 @@ func (r RebootReading) after(seen RebootNeed, at time.Time) RebootReading {
 	hadReboot := r.Futile || seen.Rebooted || bootMissedKernel
 	rebootDidNotHelp := hadReboot && slices.Equal(r.Reason, seen.Reason)
 	next.Futile = seen.Repeated || rebootDidNotHelp
+	// Pending means that a run still owes this reboot. It owes none that wouldn't help.
 	next.Pending = next.Pending && !next.Futile
 
 	next.Need = Needed

@@ -112,7 +112,8 @@ func (r Record) Has(kind Kind) bool {
 	return open
 }
 
-// Open adds an item. If the item is open already, it is replaced and keeps its age.
+// Open adds something that the machine still needs, such as a reboot, and keeps the most urgent item first. If the record already has
+// that item, it is replaced and keeps its age.
 func (r *Record) Open(item Item) {
 	r.Items = slices.Clone(r.Items)
 	for i, old := range r.Items {
@@ -166,8 +167,9 @@ type ClusterItem struct {
 	Expires time.Time `json:"expires,omitzero"`
 }
 
-// replaces reports whether an item takes the place of an older one in a record. Most kinds occur once. ALS roles and drains have an item
-// for each run, and unfinished or skipped work has an item for each command or procedure.
+// replaces reports whether a new item, which is something that a machine needs, takes the place of an older one in its record.
+// Most kinds, such as a reboot, occur once. ALS roles and drains have an item for each run. Unfinished or skipped work has an item for
+// each command or procedure.
 func (item Item) replaces(old Item) bool {
 	isAboutRoles := item.ALS != nil
 	wasAboutRoles := old.ALS != nil

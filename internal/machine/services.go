@@ -48,7 +48,9 @@ const longestBusyPeriod = 24 * time.Hour
 // uncounted stands in Restarts for a service whose restarts so far don't count. It is more than any real count.
 const uncounted = 1 << 30
 
-// After returns the reading after an observation of all services, which began at the time at.
+// After returns what alsbot knows of a host's services after a new check (seen), which began at the time at. It decides which services
+// failed or are in a restart loop, and updates the history of their faults. Containers and websites count as services.
+// Only the services in Lasting are judged, which alsbot once saw running for a while.
 func (r ServiceReading) After(seen baseline.Services, at time.Time) ServiceReading {
 	sites := r.sitesAfter(seen)
 	seen = withSites(seen, sites)
@@ -59,6 +61,7 @@ func (r ServiceReading) After(seen baseline.Services, at time.Time) ServiceReadi
 	next.Lasting = slices.DeleteFunc(next.Lasting, isForgottenSite)
 	next.Restless = r.restlessAfter(seen, at)
 	next.Boots = r.Boots.after(seen)
+	// Docker listed its containers.
 	if seen.HasContainers {
 		next.seeContainers(seen)
 	}
@@ -80,8 +83,9 @@ func (r ServiceReading) After(seen baseline.Services, at time.Time) ServiceReadi
 	return next
 }
 
-// judgeService adds a lasting service to r.Failed and r.Looping if the observation seen shows that it belongs there. before is the
-// previous reading. If the service failed or restarted suspiciously often, judgeService returns that trouble and true.
+// judgeService decides whether a service failed or is in a restart loop, and adds it to r.Failed and r.Looping accordingly. seen is the
+// new check of the host, and before is what was known until then. If the service failed or restarted suspiciously often, judgeService
+// returns true, with when that trouble began and whether it is over.
 func (r *ServiceReading) judgeService(before ServiceReading, name string, seen baseline.Services, at time.Time) (trouble, bool) {
 	isStarting := isStartingUp(name, seen)
 	isUnknown := seen.DockerIsBusy && baseline.IsContainer(name)
@@ -111,6 +115,7 @@ func (r *ServiceReading) judgeService(before ServiceReading, name string, seen b
 
 	isWorker := seen.Exits[name] == baseline.Clean
 	restartedAgain := !isWorker && seen.Restarts[name] >= max(loopingRestarts, before.Restarts[name]+1)
+	// The service doesn't count as failed, but its restarts go into the history of its faults.
 	if loops || restartedAgain {
 		return trouble{first: cmp.Or(restlessSince, before.firstSeen(at)), isOver: !loops}, true
 	}
@@ -123,31 +128,34 @@ func isStartingUp(name string, seen baseline.Services) bool {
 	return slices.Contains(seen.Starting, name) && !isWorker
 }
 
-// steadyRestarts returns the count of restarts to store for a service after the observation seen: the count at which it last ran steadily.
+// steadyRestarts returns how often a service had restarted when it was last seen running, and not starting up. Later checks detect
+// a restart loop by comparing with this count. r has the stored counts, and seen is the new check of the host.
 func (r ServiceReading) steadyRestarts(name string, seen baseline.Services) int {
 	switch {
 	case baseline.IsContainer(name) && !seen.HasContainers: // Docker didn't list its containers.
 		return r.Restarts[name]
+		// The service may be in a loop, so the stored count must not rise.
 	case isStartingUp(name, seen):
 		return min(seen.Restarts[name], r.Restarts[name])
 	}
 	return seen.Restarts[name]
 }
 
-// isPeriodic reports whether a service belongs to Periodic after an observation. If the host says how the service exits, that decides.
+// isPeriodic reports whether a service restarts as part of its normal work, like a worker that exits after each job. If the new check
+// (seen) says how the service exits, that decides. Otherwise it counts as periodic once a restart loop of it has ended.
 func (r ServiceReading) isPeriodic(name string, seen baseline.Services) bool {
 	if exits := seen.Exits[name]; exits != "" {
 		return exits == baseline.Clean
 	}
 
-	// Only a loop that ended by itself counts. A turn that ended the loop would have removed the service from Failed.
+	// Only a loop that ended by itself counts. If a run of alsbot had ended it, the service would no longer be in Failed.
 	wasInFailedLoop := slices.Contains(r.Looping, name) && slices.Contains(r.Failed, name)
 	hasComeToRest := wasInFailedLoop && slices.Contains(seen.Running, name)
 	return hasComeToRest || slices.Contains(r.Periodic, name)
 }
 
-// isInBusyPeriod reports whether the restarts of a periodic service can still be a worker's busy period at the time at. They can't once
-// they have lasted for longestBusyPeriod.
+// isInBusyPeriod reports whether a service's restarts at the time at can be those of a worker that exits after each job. The service
+// must be known for that (Periodic), and must have been restarting for less than longestBusyPeriod.
 func (r ServiceReading) isInBusyPeriod(name string, at time.Time) bool {
 	fault := r.Faults[name]
 	lastsTooLong := fault.Lasts() && at.Sub(fault.From) >= longestBusyPeriod
@@ -163,8 +171,8 @@ func with[V any](m map[string]V, key string, value V) map[string]V {
 	return m
 }
 
-// firstSeen returns the time from which the restarts count that a reading found at the time at. If the previous reading r didn't count
-// restarts, they may be very old.
+// firstSeen dates the restarts of a service that a check found at the time at. If the previous record r didn't count restarts, they may
+// be very old.
 func (r ServiceReading) firstSeen(at time.Time) time.Time {
 	if !r.CountsServices {
 		return LongAgo
@@ -177,8 +185,9 @@ func (r ServiceReading) hasRestartedOften(name string, seen baseline.Services) b
 	return seen.Restarts[name] >= r.Restarts[name]+loopingRestarts
 }
 
-// restlessAfter returns Restless after an observation. It adds the services that restarted several times before alsbot knew them, or that
-// restarted several times and still run. Containers never count.
+// restlessAfter returns the services that restart by themselves and keep working, each with the time since which that is known.
+// From the new check (seen), it adds those that restarted several times before alsbot knew them, or that restarted several times and
+// still run. Containers never count.
 func (r ServiceReading) restlessAfter(seen baseline.Services, at time.Time) map[string]time.Time {
 	restless := maps.Clone(r.Restless)
 	for _, name := range slices.Sorted(maps.Keys(seen.Restarts)) {
@@ -202,8 +211,8 @@ func (r ServiceReading) restlessAfter(seen baseline.Services, at time.Time) map[
 	return restless
 }
 
-// seeContainers removes from Lasting the containers that were stopped or removed. It adds those that Docker restarts, because a container
-// in a loop may never be seen running.
+// seeContainers updates Lasting, the list of what should keep running on a host, from Docker's containers in a new check. It removes
+// those that were stopped or removed. It adds those that Docker restarts, because a container in a loop may never be seen running.
 func (r *ServiceReading) seeContainers(seen baseline.Services) {
 	present := slices.Concat(seen.Running, seen.Starting, seen.Failed)
 	isGone := func(name string) bool { return baseline.IsContainer(name) && !slices.Contains(present, name) }
@@ -218,8 +227,9 @@ func (r *ServiceReading) seeContainers(seen baseline.Services) {
 	}
 }
 
-// AfterTurn returns the reading after the host passed a turn with the given services running. A container that ended in that turn is
-// forgotten, so that it doesn't count as failed after a reboot.
+// AfterTurn returns what alsbot knows of a host's services after a run worked on the host, for example patched it, and the host passed
+// its checks with the given services running. A container that ended during that work is forgotten, so that it doesn't count as failed
+// after a reboot.
 func (r ServiceReading) AfterTurn(running []string, at time.Time) ServiceReading {
 	next := r.withRunning(running)
 	next.Sites = r.sitesAfterTurn(running)
@@ -235,7 +245,7 @@ func (r ServiceReading) AfterTurn(running []string, at time.Time) ServiceReading
 		next.Restarts = with(next.Restarts, name, uncounted)
 	}
 
-	// A restless service is forgotten if it had no restarts and no fault before the turn.
+	// A service that is known to restart by itself (restless) loses that mark if it had no restarts and no fault before the work.
 	next.Restless = nil
 	for name, since := range r.Restless {
 		hadCalmedDown := slices.Contains(r.Lasting, name) && r.Restarts[name] == 0 && !r.Faults[name].Lasts()
@@ -253,8 +263,8 @@ func (r ServiceReading) AfterTurn(running []string, at time.Time) ServiceReading
 	return next
 }
 
-// withRunning returns the reading after some lasting services were seen running. They are added to Lasting, and removed from Failed.
-// If Lasting gets too long, it keeps only the failed and the running services.
+// withRunning records that some services were seen running. They are added to Lasting, the services that should keep running, and
+// removed from Failed. If Lasting gets too long, it keeps only the failed and the running services.
 func (r ServiceReading) withRunning(running []string) ServiceReading {
 	next := r
 	next.Lasting = slices.Clone(r.Lasting)
@@ -281,7 +291,8 @@ func (r ServiceReading) withRunning(running []string) ServiceReading {
 	return next
 }
 
-// Item returns the open item about the failed services and sites that ignore doesn't exempt. open is false if there are none.
+// Item returns the problem to report about a host's failed services and websites, without those that ignore matches. open is false if
+// there are none. The item's Looping is true if all its failed services keep restarting.
 func (r ServiceReading) Item(ignore baseline.Patterns) (item Item, open bool) {
 	item = Item{Kind: FailedService, Since: r.Since, Looping: true}
 	for _, name := range r.Failed {

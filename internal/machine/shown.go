@@ -72,7 +72,8 @@ type ItemForecast struct {
 	Why, Do string
 }
 
-// BySource returns the suspect versions of an item under the names of their sources, each once. Screens name every fix by its source.
+// BySource returns the package versions with which a host failed, as "SOURCE VERSION" and each once. For example, libc6 becomes glibc,
+// because screens name every fix by its source package.
 func (s ShownItem) BySource() (versions []string) {
 	for _, subject := range s.Subjects {
 		name, version, _ := strings.Cut(subject, " ")

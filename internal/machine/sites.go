@@ -10,9 +10,11 @@ import (
 // This file contains what alsbot knows of a host's sites between rolls. A site then counts as a service, which is failed while one of
 // its requests no longer works.
 
-// sitesAfter returns Sites after an observation: the requests that alsbot saw working, each with its last answer. A request is forgotten
-// once the server's config lacks it. While nothing listens on its port, it neither works nor fails.
+// sitesAfter returns the test requests to a host's websites that alsbot once saw working, each with its last answer. seen is the new
+// check of the host. A request is forgotten once the web server's config lacks it. While nothing listens on its port, it neither works
+// nor fails.
 func (r ServiceReading) sitesAfter(seen baseline.Services) (known baseline.Sites) {
+	// The check has no answers from sites.
 	if !seen.HasSites {
 		return r.Sites
 	}
@@ -24,10 +26,13 @@ func (r ServiceReading) sitesAfter(seen baseline.Services) (known baseline.Sites
 		switch {
 		case isNamelessAndRefused && working.HasPort(now.Port):
 			// Other sites work on that port, so somebody made the server refuse requests without a name. The request is forgotten.
+			// Away means that the site's address isn't the host's at present.
 		case now.Works(), now.Fails(), now.Status == baseline.Away:
 			known = append(known, now)
+			// The new answer shows nothing, so the earlier one stays.
 		case isListed:
 			known = append(known, before)
+			// No web server listens on the port.
 		case !slices.Contains(seen.WebPorts, before.Port):
 			before.Status = baseline.Unasked
 			known = append(known, before)
@@ -51,7 +56,8 @@ func withSites(seen baseline.Services, known baseline.Sites) baseline.Services {
 	return seen
 }
 
-// sitesAfterTurn returns Sites without the failures of the sites with which a host passed its turn.
+// sitesAfterTurn returns the known requests to a host's websites after a run worked on the host. passed names the sites that passed the
+// run's checks, and their earlier failures are forgotten.
 func (r ServiceReading) sitesAfterTurn(passed []string) baseline.Sites {
 	known := slices.Clone(r.Sites)
 	for i, s := range known {

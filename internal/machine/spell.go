@@ -19,8 +19,8 @@ type Spell struct {
 // Lasts reports whether the spell has begun, and hasn't ended.
 func (s Spell) Lasts() bool { return !s.From.IsZero() && s.Until.IsZero() }
 
-// After returns the last spell after a reading at the time at. If the reading found something wrong, a new spell begins unless s still
-// lasts. Otherwise s ends.
+// After updates the last period in which something was wrong (a spell) with a check at the time at. If the check found something wrong,
+// a new spell begins unless s still lasts. Otherwise s ends.
 func (s Spell) After(isWrong bool, at time.Time) Spell {
 	switch {
 	case isWrong && !s.Lasts():
@@ -55,7 +55,8 @@ func (a Absences) Begin(lastAnswer time.Time) Absences {
 	return a.With(Spell{From: from})
 }
 
-// With returns a copy of the spells with newest appended, unless newest is the zero value. Beyond maxAbsences, it merges the two oldest.
+// With returns a copy of the periods with newest appended, unless newest is the zero value. If that makes more than maxAbsences, the two
+// oldest become one.
 func (a Absences) With(newest Spell) Absences {
 	next := slices.Clone(a)
 	if !newest.From.IsZero() {
@@ -79,7 +80,8 @@ func (a Absences) End(at time.Time) Absences {
 	return next
 }
 
-// Outside returns how much of the period between from and until lies in no absence. The spells may overlap, and have any order.
+// Outside returns how much of the time between from and until lies in none of the periods, such as how long a machine was reachable.
+// The periods may overlap, and have any order. One that still lasts counts up to until.
 func (a Absences) Outside(from, until time.Time) time.Duration {
 	sorted := slices.SortedFunc(slices.Values(a), func(x, y Spell) int { return x.From.Compare(y.From) })
 
@@ -116,7 +118,7 @@ type Fault struct {
 	NeedsAreKnown bool     `json:"needs_known,omitempty"`
 }
 
-// Spells returns all known spells of a fault, the oldest first.
+// Spells returns all known periods in which the service was failed or kept restarting, the oldest first.
 func (f Fault) Spells() Absences {
 	// Release 1.4.0 stored only the last spell, and in First when the trouble began.
 	beganEarlier := !f.First.IsZero() && f.First.Before(f.From)
@@ -132,8 +134,9 @@ func (f Fault) Confirmed() Absences {
 	return slices.DeleteFunc(f.Spells(), wasOnlyGlimpsed)
 }
 
-// glimpsesAfter returns Glimpses after a check at the time at saw the site fail. A new spell starts as a glimpse. A spell that already
-// lasts is no glimpse any more, because this is its second check.
+// glimpsesAfter returns the start times of a website's outages that only one check saw (glimpses), as during a deploy. A check at the
+// time at just saw the site fail. A new outage starts as a glimpse. One that already lasts is none any more, because this is its
+// second check.
 func (f Fault) glimpsesAfter(at time.Time) (glimpses []time.Time) {
 	for _, s := range f.Earlier {
 		if slices.ContainsFunc(f.Glimpses, s.From.Equal) {
@@ -162,8 +165,8 @@ type trouble struct {
 	isOver bool // The service restarted since the last reading, and runs now.
 }
 
-// faultsAfter returns Faults after a reading at the time at, which found the given troubles by service. The fault of a service without
-// a trouble ends.
+// faultsAfter returns each service's history of failures after a check at the time at. troubles contains the services that this check
+// found failed or restarting. For any other service, a failure that still lasted ends now.
 func (r ServiceReading) faultsAfter(troubles map[string]trouble, at time.Time) (faults map[string]Fault) {
 	for name, fault := range r.Faults {
 		_, isWrong := troubles[name]
@@ -172,6 +175,7 @@ func (r ServiceReading) faultsAfter(troubles map[string]trouble, at time.Time) (
 		}
 
 		isRecent := fault.Lasts() || at.Sub(fault.Until) < faultMemory
+		// An old history stays only as long as the service is still expected to run.
 		if isRecent || slices.Contains(r.Lasting, name) {
 			faults = with(faults, name, fault)
 		}
@@ -187,15 +191,17 @@ func (r ServiceReading) faultsAfter(troubles map[string]trouble, at time.Time) (
 	return faults
 }
 
-// withTrouble returns the fault of the named service after a reading at the time at found a trouble. Unless a spell already lasts, a new
-// spell begins. It ends at once if the trouble is over.
+// withTrouble returns the named service's history of failures after a check at the time at found it failed or restarting (t).
+// A new period of failure (a spell) begins, unless one already lasts. It ends at once if the service runs again.
 func (f Fault) withTrouble(name string, t trouble, at time.Time) Fault {
 	if !f.Lasts() {
 		f.Earlier = f.Spells()
+		// A failure soon after the last one counts as the same trouble, and keeps its start.
 		if isRelapse := at.Sub(f.Until) <= relapseWithin; !isRelapse {
 			f.First = t.first
 		}
 	}
+	// For a website, the outages that only one check saw are marked, because a deploy may cause those.
 	if baseline.IsSite(name) {
 		f.Glimpses = f.glimpsesAfter(at)
 	}
@@ -218,7 +224,8 @@ func (r ServiceReading) LastFault() (from time.Time) {
 	return from
 }
 
-// SeeChecks records whether the machine passed its checks in a reading. For ALS, down contains the roles that don't run on some node.
+// SeeChecks records whether the machine passed its health checks at the time at, and so begins or ends a period (a spell) in which it is
+// unhealthy. For an ALS cluster, down contains the roles that don't run on some node, and each role has its own period.
 func (s *State) SeeChecks(passes bool, down []string, at time.Time) {
 	beginsSpell := !passes && !s.Unhealthy.Lasts()
 	if beginsSpell {
@@ -256,8 +263,8 @@ func (s *State) NoteUndo(at time.Time) {
 	s.Undone = s.Undone[excess:].With(Spell{From: began, Until: at})
 }
 
-// WasUndone reports whether a spell ended during an outage that an undo repaired, or within fixedWithin after it. The undone update is
-// then to blame for the spell.
+// WasUndone reports whether a period in which something failed (spell) ended during an outage that `os undo` repaired, or within
+// fixedWithin after it. The undone update is then to blame for that failure.
 func (s State) WasUndone(spell Spell) bool {
 	return slices.ContainsFunc(s.Undone, func(outage Spell) bool {
 		overlaps := !spell.Until.Before(outage.From) && !spell.From.After(outage.Until)

@@ -56,7 +56,8 @@ type NodeReading struct {
 	Core  string   `json:"core,omitempty"` // Core is the one among Names that is the core.
 }
 
-// Record derives the open items that a plan has to know. A failed service is none of them, because it blocks no roll.
+// Record returns what the machine still needs, as far as a plan has to know. To what runs left open there, it adds a due reboot, services
+// that run replaced files, and waiting security updates. A failed service is left out, because it blocks no run.
 func (s State) Record() Record {
 	r := s.Left
 	r.reboot = s.Reboot
@@ -68,15 +69,17 @@ func (s State) Record() Record {
 	}
 
 	if s.Updates.lacksFixes() {
-		r.Close(Updates) // A reading says more than the item of a run that left the machine out.
+		r.Close(Updates) // What apt reported says more than the note of a run that skipped the machine.
 		r.Open(Item{Kind: Updates, Since: cmp.Or(s.Updates.Since, s.Updates.At), Subjects: s.Updates.Packages})
 	}
 
 	return r
 }
 
-// ModuleUpdates returns the updates of modules that services haven't started with, as far as those can still be undone.
+// ModuleUpdates returns the updates of an interpreter's modules, such as Python's, with which a running service hasn't started yet.
+// It leaves out those that can no longer be undone, because the old packages are gone.
 func (s State) ModuleUpdates() (updates []ModuleUpdate) {
+	// Release 1.4.0 stored only the last run for each service, in OldModules.
 	for _, unit := range slices.Sorted(maps.Keys(s.OldModules)) {
 		updates = append(updates, ModuleUpdate{Unit: unit, Run: s.OldModules[unit]})
 	}
@@ -105,7 +108,8 @@ func (s *State) Rebooted() {
 	s.Left.Fixes = slices.DeleteFunc(slices.Clone(s.Left.Fixes), func(fix Fix) bool { return fix.Installed })
 }
 
-// Merge adds what was known of the machine under a former ID. Of two readings, the newer one stays.
+// Merge adds what was known of the machine under a former ID, such as an earlier address. For the updates and for the need of a reboot,
+// the newer information stays. The former services and nodes count only if none are known yet.
 func (s *State) Merge(former State) {
 	for _, item := range former.Left.Items {
 		s.Left.Open(item)

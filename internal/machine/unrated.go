@@ -18,9 +18,10 @@ type Unrated struct {
 	Since time.Time `json:"since"`
 }
 
-// withClocks returns a copy of seen, the unrated updates of a reading at the time at, and sets Since in each. An update keeps its date
-// from before, the previous reading, as long as the installed version is the same. Otherwise it gets the date of its offer.
-func withClocks(seen, before []Unrated, offers Offers, at time.Time) []Unrated {
+// withWaitingSince returns a copy of seen, and sets since when each update has been waiting. seen contains the vendors' updates that may
+// be security updates, from a check at the time at. An update keeps its date from the previous check (before) as long as the installed
+// version is the same. Otherwise it gets the date at which apt first offered it.
+func withWaitingSince(seen, before []Unrated, offers Offers, at time.Time) []Unrated {
 	updates := slices.Clone(seen)
 	for i := range updates {
 		u := &updates[i]

@@ -69,12 +69,13 @@ func (l UpdateList) lacksFixes() bool { return l.Security+l.HeldSecurity+len(l.P
 func (s *State) SeeUpdates(seen UpdateReading, fixes FixReading) {
 	before := s.Updates
 	s.Updates = seen
+	// Unknown is the reason why the attempt failed.
 	if seen.Unknown != "" {
 		s.Updates.UpdateList = before.UpdateList
 		s.Updates.Offers = before.Offers
 	} else {
 		s.Updates.Offers = before.Offers.After(fixes.Offered, seen.At)
-		s.Updates.Unrated = withClocks(fixes.Unrated, before.Unrated, s.Updates.Offers, seen.At)
+		s.Updates.Unrated = withWaitingSince(fixes.Unrated, before.Unrated, s.Updates.Offers, seen.At)
 		s.Left.Close(Updates)
 		s.Left.Fixes = Clocks(s.Left.Fixes, fixes, seen.At)
 	}
@@ -84,8 +85,9 @@ func (s *State) SeeUpdates(seen UpdateReading, fixes FixReading) {
 	}
 }
 
-// WithChangelogs returns the state as its last reading would have left it with the changelogs that are known now. A pending update
-// whose changelog names a CVE becomes a security update, and gets a clock. The receiver's slices aren't changed.
+// WithChangelogs returns the state corrected by the changelogs that arrived after the machine's updates were read. An update that
+// awaited its changelog (Pending) becomes a security update if that names a CVE, and its waiting time is then tracked in Fixes.
+// The receiver's slices aren't changed.
 func (s State) WithChangelogs(known map[changelog.Span]changelog.Fixes) State {
 	list := &s.Updates.UpdateList
 	pending := list.Pending
@@ -125,8 +127,8 @@ func (s State) WithChangelogs(known map[changelog.Span]changelog.Fixes) State {
 	return s
 }
 
-// reclassify corrects the list for some pending updates by what their changelog names. If it names a CVE, they become security updates.
-// If it isn't conclusive, they count as unread or as unsorted.
+// reclassify corrects the list's counts for some updates that awaited their changelog (p). If it names a CVE, they become security
+// updates. If it is still unknown or incomplete, they may be security updates, and the list notes that.
 func (l *UpdateList) reclassify(p Pending, fixes changelog.Fixes) {
 	if p.Security {
 		return // The list already counts them as security updates.
@@ -140,6 +142,7 @@ func (l *UpdateList) reclassify(p Pending, fixes changelog.Fixes) {
 	}
 
 	switch {
+	// Unsorted names the updates' archive if that doesn't mark security updates.
 	case p.Unsorted == "" && !fixes.IsKnown():
 		l.Unread += len(p.Packages)
 	case p.Unsorted != "" && !slices.Contains(l.Unsorted, p.Unsorted):
@@ -147,12 +150,13 @@ func (l *UpdateList) reclassify(p Pending, fixes changelog.Fixes) {
 	}
 }
 
-// countAsSecurity moves some pending updates, which apt didn't classify as security updates, to the list's security updates.
+// countAsSecurity moves some updates to the list's security updates, because their changelog names a CVE although apt didn't mark them.
 func (l *UpdateList) countAsSecurity(p Pending) {
 	count := len(p.Packages)
 	l.Packages = append(l.Packages, p.Packages...)
 
 	switch {
+	// A host failed with this version or one that it needs. Such a security update counts as waiting, and not as held.
 	case p.Suspect:
 		l.Security += count
 		l.SuspectSecurity += count

@@ -151,7 +151,8 @@ const (
 	LastOfRole  Absence = "last" // The host was the last to work in a role of an unreachable host.
 )
 
-// SkippedAs returns the hosts that alsbot skipped by itself for the reason why, which is Down or LastOfRole. r may be nil.
+// SkippedAs returns the hosts that alsbot skipped by itself for the reason why. That is Down for an unreachable host, or LastOfRole for
+// the last working host in the role of an unreachable one. r may be nil.
 func (r *Roll) SkippedAs(why Absence) []string {
 	if r == nil {
 		return nil
