@@ -28,6 +28,7 @@ const (
 // subjectOf returns the subject of a report's mail. It names a problem that is new, or else the worst problem, so that a new problem
 // doesn't hide behind a lasting one. For a report without problems, the subject is the report's title.
 func subjectOf(title string, day daily.Report) string {
+	// Needy keeps the problems that need a person. OwnList contains those of alsbot itself.
 	lists := []problem.List{day.OwnList.Needy()}
 	for _, c := range day.Clusters {
 		lists = append(lists, c.Health(day.To).List.Needy().WithoutConsequences())
@@ -66,7 +67,8 @@ type headline struct {
 	isNew   bool
 }
 
-// pickHeadline returns the worst line about problems that began after since or, if there is none, the worst of all lines.
+// pickHeadline selects the line of a daily report that becomes the subject of its mail. That is the worst line about problems that began
+// after since or, if there is none, the worst of all lines.
 func pickHeadline(lists []problem.List, since time.Time) (top headline, found bool) {
 	isNew := func(p problem.Problem) bool { return p.Since.IsZero() || p.Since.After(since) }
 	for _, list := range lists {
@@ -91,10 +93,11 @@ func (h headline) outranks(other headline) bool {
 	return h.line.Rank < other.line.Rank
 }
 
-// workOf returns a line for what each run of the day installed, and a line for the hosts that the run rebooted.
-func workOf(tx store.Tx, day daily.Report) (lines []string, err error) {
+// describeChanges returns for each run in a daily report a line with the software that it installed, and one with the hosts it rebooted.
+func describeChanges(tx store.Tx, day daily.Report) (lines []string, err error) {
 	for _, entry := range day.Runs {
 		isChange := entry.Effect == model.Restart || entry.Effect == model.Change
+		// alsbot started such a run by itself after another, for example to copy a backup.
 		isFollowUp := entry.After != ""
 		if !isChange || isFollowUp {
 			continue

@@ -23,8 +23,8 @@ const maxNotifiedBytes = 128 << 10
 // notifications are the reports for the targets. Each has its target's name in To.
 type notifications []runs.Notification
 
-// notificationsOf returns a scheduled report for each target that lists the event daily, limited to the target's clusters. A report
-// that a person requested goes to no target, unless they typed `schedule run`.
+// notificationsOf returns a daily report for each target in the config's notify, such as a mail address, that lists the event daily.
+// Each report is limited to the target's clusters. A report that a person requested goes to no target, unless they typed `schedule run`.
 func (rp *Reporter) notificationsOf(ctx context.Context, r runs.Run, clusters access.Clusters, day daily.Report) (notifications, error) {
 	isScheduled := r.By.Source == runs.FromSchedule || r.ForSchedule != ""
 	if !isScheduled || r.Request.Dry {
@@ -58,7 +58,8 @@ func (rp *Reporter) notificationsOf(ctx context.Context, r runs.Run, clusters ac
 	return reports, nil
 }
 
-// notificationFor returns the report of the run r in the form in which one target gets it.
+// notificationFor returns the daily report of the run r as a subject and a plain text, for one target in the config's notify.
+// For a mail, the subject names the most important problem.
 func (rp *Reporter) notificationFor(ctx context.Context, r runs.Run, target string, day daily.Report) (runs.Notification, error) {
 	message := day.Verdict().Lines
 	notification := runs.Notification{To: target, Run: r.ID, Cluster: r.Request.Cluster, Text: message[0].Text}
@@ -69,7 +70,7 @@ func (rp *Reporter) notificationFor(ctx context.Context, r runs.Run, target stri
 	var work []string
 	if !rp.Config.HasSlack() { // Without Slack, no message of a run said what the run did.
 		err := rp.Store.View(ctx, func(tx store.Tx) (err error) {
-			work, err = workOf(tx, day)
+			work, err = describeChanges(tx, day)
 			return err
 		})
 		if err != nil {
@@ -81,7 +82,7 @@ func (rp *Reporter) notificationFor(ctx context.Context, r runs.Run, target stri
 	return notification, nil
 }
 
-// limitedTo returns the report that a person would get who may see only some of its clusters. It reads no cluster again.
+// limitedTo returns the daily report that a person would get who may see only some of its clusters. It contacts no cluster again.
 func (rp *Reporter) limitedTo(ctx context.Context, r runs.Run, clusters access.Clusters, day daily.Report) (daily.Report, error) {
 	if len(clusters) == len(day.Clusters) {
 		return day, nil
@@ -92,7 +93,7 @@ func (rp *Reporter) limitedTo(ctx context.Context, r runs.Run, clusters access.C
 		return daily.Report{}, err
 	}
 
-	// The parts about single clusters come from the whole report, which contains the readings.
+	// The sections about single clusters come from the whole report, which contains what the checks of the clusters found.
 	part.Clusters = nil
 	for _, c := range day.Clusters {
 		if clusters.Has(c.Name) {
@@ -102,14 +103,15 @@ func (rp *Reporter) limitedTo(ctx context.Context, r runs.Run, clusters access.C
 	return part, nil
 }
 
-// bodyOf returns the report's message as plain text, with a command in the place of each button, then the work of the day, and
-// then its details.
+// bodyOf returns the daily report as plain text, for a mail or another target outside Slack. The text contains the report's message, with a
+// command in the place of each button, then the lines in work about what was installed and rebooted, and then the details.
 func (rp *Reporter) bodyOf(message []model.Line, work []string, details string) string {
 	var b strings.Builder
 	for _, paragraph := range runview.Paragraphs(message) {
 		for _, line := range paragraph {
 			b.WriteString(runview.Plain(line) + "\n")
 		}
+		// Do is the command of the paragraph's button, if it has one.
 		if command := paragraph[0].Do; command != "" {
 			b.WriteString(model.Advise("Type %s.", command).Text + "\n")
 		}

@@ -27,8 +27,8 @@ import (
 // clocks of nodes differ from alsbot's.
 const touchedBefore = time.Hour
 
-// readRecords returns the report on some clusters as far as it comes from the store. ours contains the commands that alsbot sent to
-// each cluster.
+// readRecords returns the daily report on some clusters as far as it comes from the store, without contacting them. ours contains the
+// commands that alsbot sent to each cluster, so that the caller can tell them from the commands that others ran.
 func (rp *Reporter) readRecords(ctx context.Context, r runs.Run, clusters access.Clusters) (day daily.Report,
 	ours map[string][]report.Ran, err error) {
 	from, to, late := rp.span(r)
@@ -43,7 +43,7 @@ func (rp *Reporter) readRecords(ctx context.Context, r runs.Run, clusters access
 	err = rp.Store.View(ctx, func(tx store.Tx) error {
 		day = daily.Report{From: from, To: to, Late: late, Own: rp.Rights.Directory.SharedAppWarning()}
 		ours = map[string][]report.Ran{}
-		if r.Slot.IsZero() { // A schedule has its own zone.
+		if r.Slot.IsZero() { // No schedule started this report. A scheduled report uses the zone of its schedule.
 			day.Zone = sharedZone(clusters)
 		}
 
@@ -65,8 +65,9 @@ func (rp *Reporter) readRecords(ctx context.Context, r runs.Run, clusters access
 	return day, ours, err
 }
 
-// addClusters adds a part for each cluster to a report. If a restore of the store lost records during the report's day, it adds that
-// period to ours, because any command in it may have been alsbot's.
+// addClusters adds a section for each cluster to a daily report, with those of its Slack channels that refuse messages.
+// ours contains the commands that alsbot sent to each cluster. If a restore of alsbot's store lost records during the report's day,
+// addClusters adds that whole period to ours, because any command in it may have been alsbot's.
 func (rp *Reporter) addClusters(tx store.Tx, day *daily.Report, clusters access.Clusters, ours map[string][]report.Ran) error {
 	lostFrom, lostTo, err := auditlog.Forgotten(tx, day.From)
 	if err != nil {
@@ -81,6 +82,7 @@ func (rp *Reporter) addClusters(tx store.Tx, day *daily.Report, clusters access.
 			}
 		}
 
+		// Only ALS clusters have a history of commands to compare.
 		if !lostTo.IsZero() && !c.IsHosts() {
 			ours[c.Name] = []report.Ran{{From: lostFrom, To: lostTo}}
 			part.Unread = []string{"alsbot's store was restored, so alsbot can't tell which commands others ran before"}
@@ -92,7 +94,8 @@ func (rp *Reporter) addClusters(tx store.Tx, day *daily.Report, clusters access.
 	return nil
 }
 
-// addOwnState adds to a report what concerns alsbot itself: its snapshots, its own problems, and the head of its audit log.
+// addOwnState adds to a daily report what concerns alsbot itself: the snapshots of its store, its own problems that need a person, and
+// the number and hash of the last entry in its audit log.
 func (rp *Reporter) addOwnState(tx store.Tx, day *daily.Report) error {
 	snapshots, err := series.ReadSnapshots(tx, rp.Config, time.Now())
 	if err != nil {
@@ -128,6 +131,7 @@ func (rp *Reporter) addUpcoming(tx store.Tx, day *daily.Report, clusters access.
 	day.Coming = slices.DeleteFunc(events, isDistantSchedule)
 
 	for _, c := range clusters {
+		// wait is the time until the cluster's next maintenance window opens.
 		if wait := rp.Queues.Rules.WithWindows(c.Name).Opens(day.To); wait > 0 && wait < daily.ComingWithin {
 			opening := report.Event{At: day.To.Add(wait), What: "window of @" + c.Name, Cluster: c.Name}
 			day.Coming = report.InsertEvent(day.Coming, opening)
@@ -151,8 +155,9 @@ func sharedZone(clusters access.Clusters) *time.Location {
 	return zone
 }
 
-// span returns the period that a report covers. It ends at the run's slot or, without a slot, at the request, and begins at the same time
-// of the day before. So it has 23 or 25 hours when the clocks change. late is how long after its slot the run was requested.
+// span returns the period that a daily report covers. It ends at r.Slot, the time for which a schedule started the run, or else at the
+// request. It begins at the same time of the day before, so it has 23 or 25 hours when the clocks change.
+// late is how long after its scheduled time the run was requested.
 func (rp *Reporter) span(r runs.Run) (from, to time.Time, late time.Duration) {
 	zone := time.UTC
 	to = r.Asked
@@ -170,8 +175,9 @@ func (rp *Reporter) span(r runs.Run) (from, to time.Time, late time.Duration) {
 	return to.AddDate(0, 0, -1), to, late
 }
 
-// addRuns adds to a report the runs of its day, and those that wait for approval. They may have been requested weeks before, and there
-// may be any number of reads among them. addRuns also collects in ours the commands that alsbot sent to each cluster.
+// addRuns adds to a daily report the runs of its day, those that wait for approval, and the warnings that still need a person.
+// The runs may have been requested weeks before, and any number of them may be read-only commands.
+// addRuns also collects in ours the commands that alsbot sent to each cluster.
 // ownID is the ID of the report's own run, and covered reports whether the report covers a cluster.
 func (rp *Reporter) addRuns(tx store.Tx, ownID string, day *daily.Report, ours map[string][]report.Ran, covered func(string) bool) error {
 	const everyCluster = ""
@@ -194,7 +200,7 @@ func (rp *Reporter) addRuns(tx store.Tx, ownID string, day *daily.Report, ours m
 		}
 
 		if !r.Ended.Before(day.From) {
-			rp.noteLasting(day, r, newest)
+			rp.addRepeatedWarning(day, r, newest)
 			lasting.note(r)
 		}
 		rp.addRun(tx, day, r)
@@ -207,10 +213,11 @@ func (rp *Reporter) addRuns(tx store.Tx, ownID string, day *daily.Report, ours m
 	return nil
 }
 
-// addRun lists a run in a report, counts it as a successful read, or leaves it out.
+// addRun lists a run in a daily report, as waiting for approval or as ended during the report's day. A successful read-only command is
+// only counted. Dry runs, mistakes of users, and failures that were deliberately not announced are left out.
 func (rp *Reporter) addRun(tx store.Tx, day *daily.Report, r runs.Run) {
 	entry := report.RunOf(r)
-	if r.State == runs.Awaiting && !r.Stalled() { // A stalled run is already approved.
+	if r.State == runs.Awaiting && !r.Stalled() { // A stalled run is already approved, and only waits for an answer from Slack or from a node.
 		day.Waiting = append(day.Waiting, entry)
 		return
 	}
@@ -234,18 +241,20 @@ func (rp *Reporter) addRun(tx store.Tx, day *daily.Report, r runs.Run) {
 	}
 
 	day.Runs = append(day.Runs, entry)
+	// The run failed, but the report needn't ask anybody to look at it, for example because a later run succeeded.
 	if isSettled(tx, r) {
 		day.Settled = append(day.Settled, r.ID)
 	}
 }
 
 // isUserMistake reports whether a person's command came to nothing for a reason that its answer explained. Either it never began, or it
-// is a read with a wrong argument, such as a role that doesn't exist. The report doesn't count it as a failed run.
+// only reads and had a wrong argument, such as a role that doesn't exist. The daily report doesn't count it as a failed run.
 func (rp *Reporter) isUserMistake(r runs.Run) bool {
 	if r.By.Source != runs.FromSlack && r.By.Source != runs.FromLocal {
 		return false
 	}
 	if r.Started.IsZero() {
+		// A run that was queued with --at and never started is a real failure.
 		return !r.MissedItsTime()
 	}
 	if r.State != runs.Failed {
@@ -264,15 +273,15 @@ func (rp *Reporter) isUserMistake(r runs.Run) bool {
 		return true
 	}
 
-	// A built-in read with arguments probably had a wrong one if its node answered. That doesn't hold for a read of archives.
+	// A built-in read-only command with arguments probably had a wrong one if its node answered. That doesn't hold if it reads backups.
 	op, isBuiltIn := ops.Operations.Find(r.Request.Operation)
 	isPlainReadWithArgs := isBuiltIn && !op.Archives && len(r.Request.Args) > 0
 	nodeAnswered := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Exit != nil })
 	return isPlainReadWithArgs && nodeAnswered
 }
 
-// latestEnd returns the latest time at which a step's command may have ended on its node. The command of a lost run may still be
-// running, unless the node says that it is over.
+// latestEnd returns the latest time at which a step's command may have ended on its node. If alsbot lost track of the run, the command
+// may still be running, unless the node says that it is over.
 func latestEnd(r runs.Run, s runs.StepRecord) time.Time {
 	mayStillRun := r.State == runs.Lost && !s.Over
 	if mayStillRun || s.Ended.IsZero() {
@@ -281,7 +290,8 @@ func latestEnd(r runs.Run, s runs.StepRecord) time.Time {
 	return s.Ended
 }
 
-// addSlots counts in a report what became of the scheduled times. covered reports whether the report covers a cluster.
+// addSlots counts in a daily report the times at which schedules were due, called slots, and what became of them. It also lists the paused
+// schedules, and those whose missed time needs nobody any more. covered reports whether the report covers a cluster.
 func (rp *Reporter) addSlots(ctx context.Context, tx store.Tx, day *daily.Report, covered func(string) bool) error {
 	for _, schedule := range rp.Config.Schedules {
 		if !rp.Config.ScheduleWithin(schedule, covered) {

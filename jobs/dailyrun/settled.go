@@ -25,7 +25,8 @@ import (
 // broken host, or as a missing copy.
 var shownInHealth = []string{status.Status.Name, osupdates.Status.Name, alspatch.Status.Name, osupdates.Undo.Name, backup.Fetch.Name}
 
-// isSettled reports whether an unsuccessful run needs nothing beyond what its cluster's health shows.
+// isSettled reports whether the daily report needn't ask anybody to look at an unsuccessful run. That is so if somebody acknowledged it,
+// if a later run did its work, or if the report's section on the cluster's health shows what is still wrong.
 // Errors of the store are ignored: without evidence, the run still needs somebody.
 func isSettled(tx store.Tx, r runs.Run) bool {
 	isUnsuccessful := r.State == runs.Failed || r.State == runs.Lost || r.State == runs.Unconfirmed
@@ -34,6 +35,7 @@ func isSettled(tx store.Tx, r runs.Run) bool {
 	}
 
 	isAcknowledged := r.Settled != nil
+	// Repair is set if an update broke a host, and tracks its automatic undo.
 	hasRepair := r.Repair.Over || r.Repair.Host != ""
 	isBuiltIn := r.Request.Definition == ""
 	healthShowsFailure := isBuiltIn && slices.Contains(shownInHealth, r.Request.Operation)
@@ -51,8 +53,9 @@ func isSettled(tx store.Tx, r runs.Run) bool {
 	return succeededLater
 }
 
-// isCaughtUp reports whether a schedule's command succeeded after the last time that it missed in a report's day, or whether somebody
-// rejected the request for that time. Errors of the store are ignored: without evidence, the missed time still needs somebody.
+// isCaughtUp reports whether the last time that a schedule missed in a daily report's period needs no attention. That is so if its command
+// succeeded later, or if somebody rejected the request for that time.
+// Errors of the store are ignored: without evidence, the missed time still needs somebody.
 func (rp *Reporter) isCaughtUp(tx store.Tx, schedule config.Schedule, state runs.Schedule, day daily.Report) bool {
 	slots, _ := runs.SlotsBetween(tx, schedule.Key(), day.From, day.To)
 	i := slices.IndexFunc(slots, func(slot runs.Slot) bool { return slot.Outcome == runs.SlotMissed })
@@ -69,6 +72,7 @@ func (rp *Reporter) isCaughtUp(tx store.Tx, schedule config.Schedule, state runs
 		return true
 	}
 
+	// The schedule had asked for approval for the missed time.
 	if state.Request != "" && state.AskedFor.Equal(lastMissed) {
 		if request, _, _ := runs.Head(tx, state.Request); request.State == runs.Rejected {
 			return true
@@ -79,9 +83,10 @@ func (rp *Reporter) isCaughtUp(tx store.Tx, schedule config.Schedule, state runs
 	return succeededLater
 }
 
-// noteLasting adds to a report the repeated warning of a schedule with `report: daily`, which the schedule itself no longer posts.
+// addRepeatedWarning adds the warning of a scheduled run to a daily report, if people were already notified of it once.
+// A schedule with `report: daily` doesn't post such a warning again, and leaves it to the report.
 // Only the newest run of a schedule on a cluster counts, and newest contains the end of the newest run so far.
-func (rp *Reporter) noteLasting(day *daily.Report, r runs.Run, newest map[string]time.Time) {
+func (rp *Reporter) addRepeatedWarning(day *daily.Report, r runs.Run, newest map[string]time.Time) {
 	key := r.By.ID + " @" + r.Request.Cluster
 	if r.By.Source != runs.FromSchedule || r.Ended.Before(newest[key]) {
 		return
@@ -111,5 +116,6 @@ func (rp *Reporter) noteLasting(day *daily.Report, r runs.Run, newest map[string
 // If the failure still matters, the list of problems shows it.
 func wasSuppressed(tx store.Tx, r runs.Run) bool {
 	suppression, isSuppressed, _ := problemstore.Suppressions.Get(tx, r.ID) // If the record can't be read, the run counts.
+	// Without a thread, the run got no message at all.
 	return isSuppressed && suppression.Thread == ""
 }

@@ -75,14 +75,15 @@ type rolesCheck struct {
 	work    hostsAtWork
 }
 
-// checkCluster checks a cluster's contact and roles once, and posts the alerts and recoveries that follow.
+// checkCluster checks once whether a cluster answers and whether its roles run, and posts the alerts and recoveries that follow.
+// A role is a service of an ALS node. On plain hosts, services and health checks take the place of roles.
 func (hk *Housekeeper) checkCluster(ctx context.Context, c config.Cluster) (err error) {
 	check := rolesCheck{began: time.Now().UTC().Round(0), hosts: c.IsHosts()}
 	if check.verdict, err = hk.engine.CheckRoles(ctx, c.Name); err != nil {
 		return err
 	}
 	if check.verdict.Data.Roles != nil {
-		check.down = downIn(check.verdict.Data)
+		check.down = findWhatIsDown(check.verdict.Data)
 	}
 
 	var previous lastCheck
@@ -106,7 +107,7 @@ func (hk *Housekeeper) checkCluster(ctx context.Context, c config.Cluster) (err 
 			}
 		}
 
-		check.work, err = atWorkOn(tx, hk.cfg, c)
+		check.work, err = readHostsAtWork(tx, hk.cfg, c)
 		return err
 	})
 	if err != nil {
@@ -126,8 +127,8 @@ func (hk *Housekeeper) checkCluster(ctx context.Context, c config.Cluster) (err 
 	})
 }
 
-// searchStart returns the time from which a check searches for runs that changed roles. That is the time of the previous check, but at
-// most stopsBack ago.
+// searchStart returns the time from which a health check searches for runs that may explain why a service is down, such as a `stop`.
+// That is the time of the previous check, but at most stopsBack ago.
 func (c rolesCheck) searchStart(previous lastCheck) time.Time {
 	earliest := c.began.Add(-stopsBack)
 	if previous.Checked.After(earliest) && previous.Checked.Before(c.began) {
@@ -136,7 +137,8 @@ func (c rolesCheck) searchStart(previous lastCheck) time.Time {
 	return earliest
 }
 
-// toRecord returns what is stored after a check, given the record of the previous check. isMissed is true if the check had no contact.
+// toRecord returns what is stored after a periodic health check, given the record of the previous check. The record divides the services
+// that are down into those that a run stopped on purpose and those that are unexpected. isMissed is true if the check had no contact.
 func (c rolesCheck) toRecord(previous lastCheck, cluster config.Cluster, isMissed bool) lastCheck {
 	if isMissed {
 		record := previous
@@ -153,12 +155,13 @@ func (c rolesCheck) toRecord(previous lastCheck, cluster config.Cluster, isMisse
 	return record
 }
 
-// compareChecks returns the test of which problems are confirmed, because two checks in a row found them. previous and current are the
-// records of these checks, and check is what the current check found.
+// compareChecks returns what the alerts need to know about a periodic health check. Above all, a problem is confirmed only if two checks
+// in a row found it. previous and current are the records of these checks, and check is what the current check found.
+// Found lists what was unexpectedly down, by names such as "dea on 10.0.0.12". Reported lists what a failed run already announced.
 func compareChecks(previous, current lastCheck, check rolesCheck) *alert.Check {
 	downBefore, downNow := setOf(previous.Found), setOf(current.Found)
 	reported := setOf(current.Reported)
-	for _, role := range current.Found { // A silent node of ALS is known only by its roles.
+	for _, role := range current.Found { // An ALS node that doesn't answer shows only in the state of its roles, so it gets an entry here.
 		if downBefore[role] && check.down[role].Silent() {
 			node := checkOfContact + " on " + nodeOf(role)
 			downBefore[node], downNow[node] = true, true

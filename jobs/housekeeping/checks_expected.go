@@ -34,7 +34,7 @@ const (
 	checkOfContact = "contact"
 )
 
-// nameOf returns the name in roleStates of a problem that a periodic check finds.
+// nameOf returns the name under which the periodic health check stores a problem, such as "service nginx on web1" or "dea on 10.0.0.12".
 func nameOf(p problem.Problem) string {
 	switch p.Kind {
 	case problem.Unreadable:
@@ -48,8 +48,9 @@ func nameOf(p problem.Problem) string {
 	}
 }
 
-// downIn returns what is down according to the data of a `status`. For plain hosts, checks and services take the place of roles.
-func downIn(data model.Data) roleStates {
+// findWhatIsDown returns the state of everything that is down according to the data of a `status`, by names such as "dea on 10.0.0.12".
+// For ALS these are the roles of nodes, and for plain hosts the health checks and services.
+func findWhatIsDown(data model.Data) roleStates {
 	down := failedServices(data.OpenItems)
 	checkResults, _ := data.CheckResults()
 	for _, result := range checkResults.Found {
@@ -67,7 +68,8 @@ func downIn(data model.Data) roleStates {
 // siteDown is the state of a site that failed.
 const siteDown kato.Condition = "site down"
 
-// failedServices returns the failed services, containers and sites among the open items of a `status`, in the place of roles.
+// failedServices returns the failed services, containers and sites among the unresolved findings that a `status` lists.
+// Each has a name such as "service nginx on web1".
 func failedServices(items []machine.ShownItem) roleStates {
 	down := roleStates{}
 	for _, item := range items {
@@ -86,8 +88,9 @@ func failedServices(items []machine.ShownItem) roleStates {
 	return down
 }
 
-// unexpected returns the roles that are down although no run stopped them or is restarting them. stopped contains the roles that were
-// stopped on purpose. If the roles couldn't be read and no run explains that, the result contains only unreadable.
+// unexpected returns the roles and services that a health check found down, although no run stopped them or is restarting them.
+// Each has a name such as "dea on 10.0.0.12". stopped contains those that were stopped on purpose.
+// If the roles couldn't be read and no run explains that, the result contains only the marker unreadable.
 func (c rolesCheck) unexpected(stopped []string) (roles []string) {
 	var active []runs.Run // These runs were running at some time during the check.
 	for _, r := range c.changes {
@@ -96,16 +99,18 @@ func (c rolesCheck) unexpected(stopped []string) (roles []string) {
 		}
 	}
 
+	// While the role primary is stopped, the other roles of ALS may be unreadable.
 	explainsUnreadable := len(active) > 0 || hasPrimary(stopped)
 	if c.down == nil && !explainsUnreadable {
 		return []string{unreadable}
 	}
 
-	// A guarded roll explains only the nodes whose turn it is. It waits for lost sites itself.
+	// A roll changes one host or a few at a time, and explains only what is down on those hosts.
+	// If it compares each host with its state before, it also waits for failed websites itself.
 	rollWatchesSites := slices.ContainsFunc(active, func(r runs.Run) bool { return r.Plan.Roll != nil && r.Plan.Roll.Compares })
 	for role, state := range c.down {
 		isLeftToRoll := rollWatchesSites && state == siteDown
-		if c.inTurn(role) || isLeftToRoll || slices.Contains(stopped, role) {
+		if c.isRollWorkingOnNode(role) || isLeftToRoll || slices.Contains(stopped, role) {
 			continue
 		}
 
@@ -119,8 +124,8 @@ func (c rolesCheck) unexpected(stopped []string) (roles []string) {
 	return roles
 }
 
-// reported returns the services and checks that are down on unrepaired plain hosts, and whose failure a run reported in the cluster's
-// channel. before is the result for the previous check.
+// reported returns the services and checks that are down on plain hosts, and whose failure a run already announced in the cluster's
+// channel. They need no second alert while the host is still as that failed run left it. before is the result for the previous check.
 func (c rolesCheck) reported(cluster config.Cluster, before []string) (roles []string) {
 	if !c.hosts {
 		return nil
@@ -135,7 +140,7 @@ func (c rolesCheck) reported(cluster config.Cluster, before []string) (roles []s
 			continue
 		}
 
-		hasReported := func(r runs.Run) bool { return reportedOutageOn(r, node, cluster.Channel) }
+		hasReported := func(r runs.Run) bool { return hasReportedOutage(r, node, cluster.Channel) }
 		if slices.Contains(before, role) || slices.ContainsFunc(c.changes, hasReported) {
 			roles = append(roles, role)
 		}
@@ -144,12 +149,14 @@ func (c rolesCheck) reported(cluster config.Cluster, before []string) (roles []s
 	return roles
 }
 
-// reportedOutageOn reports whether a run failed on a node and left something down, and posted that result in the cluster's channel.
-func reportedOutageOn(r runs.Run, node, clusterChannel string) bool {
+// hasReportedOutage reports whether a run failed on a node and left something down, and posted that result in the cluster's channel.
+func hasReportedOutage(r runs.Run, node, clusterChannel string) bool {
+	// Repair.Works means that the host works again after an automatic undo.
 	if r.State != runs.Failed || r.Repair.Works {
 		return false
 	}
 
+	// A run without a channel of its own, such as a scheduled run, posts in the cluster's channel.
 	isInClusterChannel := r.Origin.Channel == "" || r.Origin.Channel == clusterChannel
 	failedOnNode := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.HasFailed() && s.Step.Turn.Node == node })
 	return isInClusterChannel && failedOnNode && slices.ContainsFunc(r.Steps, isOutageStep)
@@ -166,8 +173,8 @@ func isOutageStep(s runs.StepRecord) bool {
 // nodeOf returns the node in a name of roleStates, such as "10.0.0.12" for "dea on 10.0.0.12".
 func nodeOf(role string) string { return role[strings.LastIndex(role, " on ")+len(" on "):] }
 
-// inTurn reports whether a roll is working on the node of a role or of a host's check.
-func (c rolesCheck) inTurn(role string) bool {
+// isRollWorkingOnNode reports whether a host-by-host change is working on the node in a name such as "dea on 10.0.0.12".
+func (c rolesCheck) isRollWorkingOnNode(role string) bool {
 	return c.work.nodes[nodeOf(role)] || c.work.nodes[model.Core] // Without the core, no role works.
 }
 
@@ -179,8 +186,9 @@ type hostsAtWork struct {
 	rebooting bool
 }
 
-// atWorkOn returns what the run that holds a cluster's queue is doing to the cluster's machines. The result is empty if no run is running.
-func atWorkOn(tx store.Tx, cfg *config.Config, c config.Cluster) (work hostsAtWork, err error) {
+// readHostsAtWork returns the nodes of a cluster that a running host-by-host change is working on, and whether alsbot waits for a reboot.
+// What is down there needs no alert. The run may belong to another cluster that shares machines. The result is empty if no run is running.
+func readHostsAtWork(tx store.Tx, cfg *config.Config, c config.Cluster) (work hostsAtWork, err error) {
 	const exceptNoRun = ""
 	id, err := runs.Holder(tx, c.Name, exceptNoRun)
 	if err != nil || id == "" {
@@ -213,7 +221,7 @@ func atWorkOn(tx store.Tx, cfg *config.Config, c config.Cluster) (work hostsAtWo
 			work.rebooting = work.rebooting || isOwn
 		}
 
-		if isSkipped || !isOpenStepOfTurn(&r, i) {
+		if isSkipped || !isCurrentStepOfHost(&r, i) {
 			continue
 		}
 
@@ -228,9 +236,10 @@ func atWorkOn(tx store.Tx, cfg *config.Config, c config.Cluster) (work hostsAtWo
 	return work, nil
 }
 
-// isOpenStepOfTurn reports whether step i of a run is the step that a turn of a roll is running, or is about to run. So a turn counts as
-// running from its first step on, for as long as one of its steps is left. A pause doesn't count.
-func isOpenStepOfTurn(r *runs.Run, i int) bool {
+// isCurrentStepOfHost reports whether step i of a host-by-host change is running on its host, or is about to run there. A host's steps are
+// called its turn. So a host counts as being worked on from its first step on, for as long as one of its steps is left.
+// A pause between hosts doesn't count.
+func isCurrentStepOfHost(r *runs.Run, i int) bool {
 	s := &r.Steps[i]
 	node := s.Step.Turn.Node
 	isInTurn := r.Plan.Roll != nil && node != "" && s.Step.Turn.Phase != turn.Pause
@@ -242,7 +251,7 @@ func isOpenStepOfTurn(r *runs.Run, i int) bool {
 	return s.Sent || followsEndedStep
 }
 
-// changesSince returns the runs that changed a cluster's roles since a time, in the order in which they started.
+// changesSince returns the runs that may have stopped or started a cluster's services since a time, in the order in which they started.
 func changesSince(tx store.Tx, cluster string, since time.Time) (changes []runs.Run, err error) {
 	err = runs.EachTouched(tx, cluster, since, func(r runs.Run) {
 		changesRoles := r.Plan != nil && slices.Contains(runs.Changes(r), model.SubjectRoles)
@@ -259,8 +268,9 @@ func changesSince(tx store.Tx, cluster string, since time.Time) (changes []runs.
 	return changes, nil
 }
 
-// stoppedOnPurpose returns the roles that a run stopped, and that nobody started since. before is the result for the previous check, and
-// changes contains the runs since then. down is nil if the check couldn't read the roles.
+// stoppedOnPurpose returns the ALS roles, such as "dea on 10.0.0.12", that a run stopped and that no run started since. before is the
+// result for the previous health check, and changes contains the runs since then. down contains the roles that are down now, and is nil
+// if the check couldn't read the roles.
 func stoppedOnPurpose(before []string, changes []runs.Run, down roleStates) []string {
 	stopped := slices.Clone(before)
 	for _, r := range changes {
@@ -284,7 +294,8 @@ func stoppedOnPurpose(before []string, changes []runs.Run, down roleStates) []st
 	return slices.Compact(stopped)
 }
 
-// stillStopped removes from stopped the roles that ran again, so that their next stop raises an alert. It changes its argument.
+// stillStopped takes the roles that were stopped on purpose, and removes those that ran again, so that their next stop raises an alert.
+// down contains the state of each role that doesn't run. stillStopped changes its first argument.
 func stillStopped(stopped []string, down roleStates) []string {
 	return slices.DeleteFunc(stopped, func(role string) bool {
 		state := down[role]
@@ -293,7 +304,7 @@ func stillStopped(stopped []string, down roleStates) []string {
 	})
 }
 
-// plannedRoles returns the roles that a run's plan names, in the form of roleStates.
+// plannedRoles returns the ALS roles that a run's plan names, each with its node, such as "dea on 10.0.0.12".
 func plannedRoles(r runs.Run) (roles []string) {
 	for _, role := range r.Plan.Roles {
 		roles = append(roles, role.String())
@@ -301,7 +312,8 @@ func plannedRoles(r runs.Run) (roles []string) {
 	return roles
 }
 
-// stopsRole reports whether a command, such as a step of a procedure, is a `kato stop` that names the role or names no role.
+// stopsRole reports whether a command, such as a step of a procedure, stops an ALS role such as "dea on 10.0.0.12".
+// It does if it is a `kato stop` that names the role, or that names no role and so stops all.
 func stopsRole(argv []string, role string) bool {
 	i := slices.IndexFunc(argv, func(word string) bool { return path.Base(word) == "kato" })
 	isKatoStop := i >= 0 && i+1 < len(argv) && argv[i+1] == "stop"
@@ -325,8 +337,8 @@ func hasPrimary(roles []string) bool {
 	return slices.ContainsFunc(roles, func(role string) bool { return strings.HasPrefix(role, "primary ") })
 }
 
-// isRestarting reports whether a running run explains the state of a role. kato restarts more roles than a plan can predict, so only
-// a crash or a silent node outside the plan is unexpected.
+// isRestarting reports whether a running run explains why an ALS role isn't running. kato, the tool that administers ALS, restarts more
+// roles than a plan can predict. So outside the plan, only a crashed role or a node that doesn't answer is unexpected.
 func isRestarting(r runs.Run, role string, state kato.Condition) bool {
 	planned := plannedRoles(r)
 	affectsAllRoles := len(planned) == 0 || hasPrimary(planned)

@@ -45,7 +45,8 @@ const (
 // unreachable contains the nodes that didn't answer during one cleanup, so that each is asked once.
 type unreachable map[executor.Target]bool
 
-// noteRemoteFiles is the EndHook that records that a run leaves files on nodes.
+// noteRemoteFiles is called when a run ends. If any of its steps left files on a node, such as their output, it records that the run
+// needs a cleanup.
 func noteRemoteFiles(tx store.Tx, r *runs.Run) error {
 	if !slices.ContainsFunc(r.Steps, runs.StepRecord.OnNode) {
 		return nil
@@ -100,6 +101,7 @@ func (hk *Housekeeper) cleanNode(ctx context.Context, r *runs.Run, steps []runs.
 			allClean = false
 		}
 
+		// The run never reached this step, which would have removed its temporary files.
 		isSkippedCleanup := s.Ended.IsZero() && s.Step.RemovesTemporary()
 		if isSkippedCleanup && !hk.removeTemporary(ctx, r, s, down) {
 			allClean = false
@@ -131,7 +133,8 @@ func (hk *Housekeeper) cleanStep(ctx context.Context, r *runs.Run, s runs.StepRe
 	return true
 }
 
-// removeTemporary runs a clean-up step that a lost run never reached, and reports whether the node answered.
+// removeTemporary runs a step that removes a run's temporary files from a node, after the run ended without reaching that step.
+// It reports whether the node answered. It skips a node in down, and adds the node to down if it doesn't answer.
 func (hk *Housekeeper) removeTemporary(ctx context.Context, r *runs.Run, s runs.StepRecord, down unreachable) bool {
 	target, err := hk.prober.Target(r.Cluster, s.Step.Node)
 	if err != nil || down[target.InCluster("")] {
@@ -166,7 +169,7 @@ func (hk *Housekeeper) uncleaned(ctx context.Context) (ended []runs.Run, err err
 			var r runs.Run
 			r, _, readErr = runs.Get(tx, id)
 
-			// The files of a lost run stay until somebody acknowledges it.
+			// A run is lost if its outcome is unknown. Its files stay until somebody acknowledges it.
 			isUnacknowledged := r.State == runs.Lost && r.Settled == nil
 			mayBeCleaned := r.State.Final() && !isUnacknowledged
 			if mayBeCleaned && countByCluster[r.Cluster.Name] < cleanupShare {
@@ -194,7 +197,8 @@ func (hk *Housekeeper) uncleaned(ctx context.Context) (ended []runs.Run, err err
 	return ended, err
 }
 
-// cleanup retries what could not be cleaned, and finds out what became of lost runs that were acknowledged.
+// cleanup tries again to remove the files that finished runs left on their nodes. For an acknowledged run whose outcome is unknown, it
+// first asks the nodes what became of its commands.
 func (hk *Housekeeper) cleanup(ctx context.Context) error {
 	ended, err := hk.uncleaned(ctx) // The runs that were found are cleaned in spite of an error.
 	byCluster := map[string][]runs.Run{}
@@ -224,7 +228,8 @@ func (hk *Housekeeper) cleanup(ctx context.Context) error {
 	return err
 }
 
-// resolveLostSteps finds out what became of the lost steps of a run. It returns false as long as there may be more to learn.
+// resolveLostSteps asks the nodes what became of a run's lost steps, which are those whose outcome is unknown, and posts the answers.
+// It returns false as long as there may be more to learn. down contains the nodes that are known to be unreachable.
 func (hk *Housekeeper) resolveLostSteps(ctx context.Context, r *runs.Run, down unreachable) (allKnown bool) {
 	first := r.LostStep()
 	if first < 0 {

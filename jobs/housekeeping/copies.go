@@ -36,8 +36,9 @@ type copyKeeper struct {
 	refused sync.Map
 }
 
-// pruneCopies applies retention to the copies in each location. The rules are those for archives on nodes, but are applied
-// separately, because a copy may be all that is left. It also removes unfinished copies that nobody resumed for a week.
+// pruneCopies applies retention to the copies of backups in each second location, such as a directory or an S3 bucket. The rules are
+// those for the archives on the nodes, but are applied separately, because a copy may be all that is left.
+// It also removes unfinished copies that nobody resumed for a week.
 func (k *copyKeeper) pruneCopies(ctx context.Context, now time.Time) error {
 	retentionTime, err := k.retentionTime(ctx, now)
 	if err != nil {
@@ -46,7 +47,7 @@ func (k *copyKeeper) pruneCopies(ctx context.Context, now time.Time) error {
 
 	var errs []error // The failure of one cluster or location doesn't stop the others.
 	for _, c := range k.cfg.Clusters {
-		errs = append(errs, k.noteExposed(ctx, c))
+		errs = append(errs, k.noteHostsWithCopiesOnDataDisk(ctx, c))
 		for _, where := range c.Backup.Fetch {
 			if err := k.pruneCopiesIn(ctx, c, where, now, retentionTime); err != nil {
 				errs = append(errs, fmt.Errorf("%s: %w", where, err))
@@ -57,8 +58,8 @@ func (k *copyKeeper) pruneCopies(ctx context.Context, now time.Time) error {
 	return errors.Join(errs...)
 }
 
-// retentionTime returns the time from which the age of copies is measured. That is now, but at most one day after the last result of
-// Housekeeper.retentionTime, so that a wrong clock can't make copies expire.
+// retentionTime returns the time from which retention measures the age of backup copies. That is now, but at most one day after the time
+// that the last pruning of the store used. So a clock that jumps ahead can't make copies expire.
 func (k *copyKeeper) retentionTime(ctx context.Context, now time.Time) (time.Time, error) {
 	var last time.Time
 	var isStored bool
@@ -76,7 +77,8 @@ func (k *copyKeeper) retentionTime(ctx context.Context, now time.Time) (time.Tim
 	return now, nil
 }
 
-// pruneCopiesIn checks a cluster's copies in one location, and applies retention to them. It measures their age from retentionTime.
+// pruneCopiesIn checks the copies of a cluster's backups in one location, such as an S3 bucket, and applies retention to them.
+// It records the copies that vanished, are damaged or came back. It measures their age from retentionTime.
 func (k *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where string, now, retentionTime time.Time) error {
 	location, err := offsite.Open(k.cfg, where)
 	if err != nil {
@@ -95,22 +97,22 @@ func (k *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where 
 		return err
 	}
 
-	check.present, check.absent, err = k.probeCopies(ctx, c, where, recordedIn(where, check.backups), now)
+	check.present, check.absent, err = k.probeCopies(ctx, c, where, copiesInLocation(where, check.backups), now)
 	if err != nil {
 		return err
 	}
 
-	// The removals of the last pass must be on record before this pass replaces their list.
-	unmissed, err := k.settleAbsent(ctx, check)
+	// The copies that the last call removed must be forgotten before removeOld replaces their list, or they would look like losses.
+	unneeded, err := k.settleAbsent(ctx, check)
 	if err != nil {
 		return err
 	}
-	if err := k.forgetCopies(ctx, check, unmissed); err != nil {
+	if err := k.forgetCopies(ctx, check, unneeded); err != nil {
 		return err
 	}
 
-	// The remaining steps are independent, so each gets its try. The reading comes first, so that retention keeps a sound copy in the
-	// place of a damaged one.
+	// The remaining steps are independent, so each gets its try. The copies are read back first, so that retention keeps a sound copy in
+	// the place of a damaged one.
 	readErr := k.readWeekly(ctx, check)
 	removed, removeErr := k.removeOld(ctx, check)
 	return errors.Join(
@@ -123,8 +125,8 @@ func (k *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where 
 	)
 }
 
-// checkReturned checks the missing copies that are present again, as after somebody restored a version in the bucket. It records each
-// as no longer missing, or as altered.
+// checkReturned verifies the backup copies that are recorded as missing but are present again, as after somebody restored a version in
+// the bucket. It records each as no longer missing, or as altered if it is another file.
 func (k *copyKeeper) checkReturned(ctx context.Context, check *locationCheck) error {
 	for _, backup := range check.present {
 		returned := backup.Copies[0]
@@ -132,6 +134,7 @@ func (k *copyKeeper) checkReturned(ctx context.Context, check *locationCheck) er
 			continue
 		}
 
+		// An empty state means that nothing is known to be wrong with the copy.
 		seen := ""
 		if err := check.location.Check(ctx, path.Base(returned.Place), returned); errors.Is(err, copies.ErrOther) {
 			seen = backups.Altered
@@ -156,9 +159,9 @@ func (k *copyKeeper) checkReturned(ctx context.Context, check *locationCheck) er
 	return nil
 }
 
-// recordedIn returns the copies that some backups have in one location. Each is described as a backup, so that retention can judge it:
-// the path, size and state are those of the copy, and Copies contains only that copy.
-func recordedIn(where string, records []runs.Backup) (recorded []runs.Backup) {
+// copiesInLocation returns the copies that some backups have in one location, such as an S3 bucket. Each is described as a backup, so that
+// retention can judge it: the path, size and state are those of the copy, and Copies contains only that copy.
+func copiesInLocation(where string, records []runs.Backup) (recorded []runs.Backup) {
 	isInLocation := func(c backups.Copy) bool {
 		_, isIn := copies.In(where, c.Place)
 		return isIn
@@ -186,9 +189,9 @@ func recordedIn(where string, records []runs.Backup) (recorded []runs.Backup) {
 	return recorded
 }
 
-// probeCopies divides the recorded copies of a location, in the form of recordedIn, into those that are present and those that are
-// absent. It records other changes, and posts them in the cluster's channel. An error means that the location is unreachable, so nothing
-// is known about its copies.
+// probeCopies looks for the recorded backup copies in a location, and divides them into those that are present and those that are absent.
+// Each element of recorded describes one copy, which is its Copies[0]. probeCopies records other changes, such as a wrong size, and posts
+// them in the cluster's channel. An error means that the location is unreachable, so nothing is known about its copies.
 func (k *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where string, recorded []runs.Backup,
 	now time.Time) (present, absent []runs.Backup, unreachableErr error) {
 	var recordedCopies []backups.Copy
@@ -199,6 +202,7 @@ func (k *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where st
 	var readings []runs.Backup
 	message := ""
 	for i, before := range recordedCopies {
+		// Place is the copy's path, and Away is the time since which it can't be reached.
 		found := backups.Copy{Place: before.Place, Away: now}
 		probeErr := unreachableErr
 		if unreachableErr == nil {
@@ -242,7 +246,7 @@ func (k *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where st
 		unreachableLocation = where
 	}
 
-	// The readings are recorded even if the location is unreachable, because that is one of them.
+	// The findings are recorded even if the location is unreachable, because that is one of them.
 	postErr := k.postAboutCopies(ctx, c, readings, message, unreachableLocation, now)
 	return present, absent, errors.Join(unreachableErr, postErr)
 }
@@ -256,8 +260,9 @@ func (k *copyKeeper) canOpen(ctx context.Context, c config.Cluster, backupCopy b
 	return err == nil
 }
 
-// postAboutCopies records new readings of a cluster's copies, and posts the message about them, unless it is "". If the message is about
-// an unreachable location, unreachableLocation names it. The message then opens an alert, so that it is announced only once.
+// postAboutCopies records what a check found out about a cluster's backup copies, given in readings, and posts the message unless it is "".
+// If the message is about an unreachable location, unreachableLocation names it. The message then opens an alert, so that it is
+// announced only once.
 func (k *copyKeeper) postAboutCopies(ctx context.Context, c config.Cluster, readings []runs.Backup, message, unreachableLocation string,
 	now time.Time) error {
 	if readings == nil {
@@ -281,8 +286,8 @@ func (k *copyKeeper) postAboutCopies(ctx context.Context, c config.Cluster, read
 	})
 }
 
-// verifySuccessor verifies the copy in favor of which retention removes older copies. If its content changed, verifySuccessor records
-// and posts that, and returns an error.
+// verifySuccessor verifies the backup copy that retention keeps in the place of older copies, before those are removed.
+// If its content changed, verifySuccessor records and posts that, and returns an error.
 func (k *copyKeeper) verifySuccessor(ctx context.Context, c config.Cluster, location copies.Storage, b runs.Backup, now time.Time) error {
 	err := location.Check(ctx, path.Base(b.Path), b.Copies[0])
 	if !errors.Is(err, copies.ErrOther) {
@@ -317,7 +322,8 @@ func (k *copyKeeper) removeCopy(ctx context.Context, location copies.Storage, cl
 	})
 }
 
-// forgetCopies records that the copies at the places in gone no longer exist, and removes their records from the location.
+// forgetCopies records that the backup copies at the paths in gone no longer exist. It also removes the file that describes each copy
+// from the location.
 func (k *copyKeeper) forgetCopies(ctx context.Context, check *locationCheck, gone []string) error {
 	if len(gone) == 0 {
 		return nil

@@ -29,8 +29,8 @@ var subjectOfCopies = problem.SubjectOf(problem.CopyMissing, "", "")
 
 const triesAgain = "Check that location. When it is back, alsbot tries missing copies again by itself."
 
-// raiseCopyAlert opens a cluster's alert about missing copies, unless it is open or muted. why is a clause that gives the reason.
-// isReported is true if the message of a run already announced the problem.
+// raiseCopyAlert opens a cluster's alert about missing copies of backups, unless it is open or muted. why is a clause that gives the
+// reason. isReported is true if the message of a run already announced the problem.
 func raiseCopyAlert(tx store.Tx, cfg *config.Config, c config.Cluster, why string, isReported bool) error {
 	history, err := problem.ReadAlertHistory(tx, c.Name, time.Now())
 	if err != nil {
@@ -42,9 +42,9 @@ func raiseCopyAlert(tx store.Tx, cfg *config.Config, c config.Cluster, why strin
 	return alert.Raise(tx, cfg, problem.Alone(facts, problem.CopyMissing, words), isReported)
 }
 
-// keptKind returns CopyMissing if a cluster's alert about missing copies has to stay open although the list of problems lacks that
-// problem. Otherwise it returns "".
-func keptKind(tx store.Tx, c config.Cluster, list problem.List) (problem.Kind, error) {
+// kindOfAlertToKeepOpen returns CopyMissing if a cluster's alert about missing backup copies has to stay open, and otherwise "".
+// A failed copy can open that alert before the list of problems shows it. The alert then stays until every location has caught up.
+func kindOfAlertToKeepOpen(tx store.Tx, c config.Cluster, list problem.List) (problem.Kind, error) {
 	openAlert, err := alert.OpenAbout(tx, c.Name, subjectOfCopies)
 	if err != nil {
 		return "", err
@@ -61,7 +61,8 @@ func keptKind(tx store.Tx, c config.Cluster, list problem.List) (problem.Kind, e
 	return "", nil
 }
 
-// isAnyLocationBehind reports whether one of a cluster's locations is unreachable, or lacks a copy that alsbot is going to make.
+// isAnyLocationBehind reports whether a location for the copies of a cluster's backups, such as an S3 bucket, is unreachable or lacks a
+// copy that alsbot is going to make.
 func isAnyLocationBehind(tx store.Tx, c config.Cluster) (bool, error) {
 	records, err := runs.Backups(tx, c.Name)
 	if err != nil {
@@ -73,7 +74,7 @@ func isAnyLocationBehind(tx store.Tx, c config.Cluster) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if len(gaps) > 0 || seemsUnreachable(recordedIn(where, records)) {
+		if len(gaps) > 0 || seemsUnreachable(copiesInLocation(where, records)) {
 			return true, nil
 		}
 	}
@@ -81,8 +82,8 @@ func isAnyLocationBehind(tx store.Tx, c config.Cluster) (bool, error) {
 	return false, nil
 }
 
-// seemsUnreachable reports whether a location has good copies, and alsbot could reach none of them. recorded comes from recordedIn.
-// Copies that were stored on another alsbot host say nothing about the location.
+// seemsUnreachable reports whether a location has good backup copies on record, and alsbot could reach none of them. Each element of
+// recorded describes one copy. Copies that were stored on another alsbot host say nothing about the location.
 func seemsUnreachable(recorded []runs.Backup) bool {
 	hasGoodCopy := false
 	for _, b := range recorded {
@@ -100,9 +101,10 @@ func seemsUnreachable(recorded []runs.Backup) bool {
 // databasesDir stands for the data of a host's database servers and volumes.
 const databasesDir = "/var/lib"
 
-// noteExposed records which of a cluster's hosts would have all their copies on a disk with their data, if alsbot ran on them. So the
-// list of problems can show that problem as soon as alsbot learns on which host it runs.
-func (k *copyKeeper) noteExposed(ctx context.Context, c config.Cluster) error {
+// noteHostsWithCopiesOnDataDisk records the hosts whose backup copies would all be on the same disk as their data, if alsbot itself ran
+// on that host. One broken disk would then destroy both. alsbot may not know yet on which host it runs, and the record lets the list of
+// problems warn as soon as it does.
+func (k *copyKeeper) noteHostsWithCopiesOnDataDisk(ctx context.Context, c config.Cluster) error {
 	var exposed []string
 	for _, src := range configured.Sources(c) {
 		if !sharesDisk(src, c.Backup.Fetch) {
@@ -125,7 +127,8 @@ func (k *copyKeeper) noteExposed(ctx context.Context, c config.Cluster) error {
 	})
 }
 
-// sharesDisk reports whether all locations are on disks of this machine that would also contain a source's data.
+// sharesDisk reports whether every location for backup copies is a local directory on the same disk as the data that src backs up.
+// It assumes that the data is on this machine.
 func sharesDisk(src source.Source, locations []string) bool {
 	dataPaths := src.Names
 	if src.Kind != source.Paths {

@@ -28,11 +28,12 @@ type locationCheck struct {
 	record   copystore.Location
 	// now is the time of the check, and retentionTime is the time from which retention measures ages.
 	now, retentionTime time.Time
-	// backups contains the whole records. present and absent contain copies, in the form of recordedIn.
+	// backups contains the whole records. present and absent contain copies, in the form of copiesInLocation.
 	backups, present, absent []runs.Backup
 }
 
-// decideAsIfComplete returns what retention would decide about each backup's copy if no copy were absent.
+// decideAsIfComplete returns, by backup ID, whether retention would keep each copy in a location if no copy were absent.
+// That shows whether a vanished copy is still needed.
 func (check *locationCheck) decideAsIfComplete() map[string]backups.Decision {
 	recorded := slices.Clone(check.present)
 	for _, b := range check.absent {
@@ -42,7 +43,8 @@ func (check *locationCheck) decideAsIfComplete() map[string]backups.Decision {
 	return backups.Retain(backups.Keep(check.cluster.Backup.Keep), recorded, check.retentionTime)
 }
 
-// settleAbsent records the copies that vanished. It returns the places of the absent copies that nobody misses, which can be forgotten.
+// settleAbsent records the loss of the backup copies that vanished from a location. It returns the paths of the absent copies that nobody
+// needs, such as those that retention removed. The caller can delete their records.
 func (k *copyKeeper) settleAbsent(ctx context.Context, check *locationCheck) (forget []string, err error) {
 	if len(check.absent) == 0 && len(check.record.Vanished) == 0 {
 		return nil, nil
@@ -54,6 +56,7 @@ func (k *copyKeeper) settleAbsent(ctx context.Context, check *locationCheck) (fo
 			isListed[backupCopy.Place] = true
 		}
 	}
+	// A loss stays on record only while a backup still lists that copy.
 	maps.DeleteFunc(check.record.Vanished, func(place string, _ copystore.Loss) bool { return !isListed[place] })
 
 	decisions := check.decideAsIfComplete()
@@ -75,14 +78,15 @@ func (k *copyKeeper) settleAbsent(ctx context.Context, check *locationCheck) (fo
 
 	check.record = updated.record
 	for _, lost := range newLosses {
-		_ = check.location.Forget(ctx, path.Base(lost.Place)) // This is tried again when the backup stops listing the copy.
+		_ = check.location.Forget(ctx, path.Base(lost.Place)) // Removing the copy's record file is tried again by forgetCopies.
 	}
 
 	return forget, nil
 }
 
-// classifyAbsent returns the places of the absent copies that nobody misses, and the copies whose loss isn't on record yet, by the IDs of
-// their backups. decisions comes from decideAsIfComplete.
+// classifyAbsent decides what it means that some backup copies are absent from their location. forget contains the paths of those that
+// nobody needs. newLosses contains, by backup ID, those that vanished and aren't recorded as lost yet.
+// decisions says which copies retention would remove if none were absent.
 func (check *locationCheck) classifyAbsent(decisions map[string]backups.Decision) (forget []string, newLosses map[string]backups.Copy) {
 	isOnNode := map[string]bool{}
 	for _, b := range check.backups {
@@ -94,6 +98,7 @@ func (check *locationCheck) classifyAbsent(decisions map[string]backups.Decision
 		absent := b.Copies[0]
 		lastLoss, vanishedBefore := check.record.Vanished[absent.Place]
 
+		// Removing lists the copies that retention itself was about to delete.
 		wasRemoved := slices.Contains(check.record.Removing, absent.Place)
 		wasBad := absent.Seen == backups.Altered || absent.Seen == backups.Damaged // People were asked to move a bad copy away.
 		isRecordedLoss := vanishedBefore && !absent.Good()
@@ -114,8 +119,8 @@ func (check *locationCheck) classifyAbsent(decisions map[string]backups.Decision
 	return forget, newLosses
 }
 
-// recordLosses marks copies as missing, and updates the location's record. newLosses contains the copies by the IDs of their backups.
-// A copy that retention would remove anyway, according to decisions, isn't replaced and doesn't count as a problem.
+// recordLosses marks backup copies that vanished as missing, and updates the record of their location. newLosses contains the copies by
+// backup ID. A copy that retention would remove anyway, according to decisions, isn't replaced and doesn't count as a problem.
 func recordLosses(tx store.Tx, check *locationCheck, newLosses map[string]backups.Copy, decisions map[string]backups.Decision) error {
 	var missedCopies []backups.Copy
 	var lostBackups []string
@@ -134,6 +139,7 @@ func recordLosses(tx store.Tx, check *locationCheck, newLosses map[string]backup
 		}
 
 		missedCopies = append(missedCopies, vanished)
+		// Neither the node nor any location has a good file of this backup.
 		if !slices.ContainsFunc(b.Places(), backups.Copy.Good) {
 			lostBackups = append(lostBackups, b.Run)
 		}
@@ -150,8 +156,9 @@ func recordLosses(tx store.Tx, check *locationCheck, newLosses map[string]backup
 // maxLost keeps the record of a location small.
 const maxLost = 1000
 
-// noteLosses adds vanished copies to the location's record, and to its episode of losses with one cause. lostBackups contains the IDs of
-// the backups of which nothing is left.
+// noteLosses adds the vanished backup copies in missed to the record of their location. It groups them into an episode, which is a
+// sequence of losses that seem to have one cause, such as a bucket's lifecycle rule.
+// lostBackups contains the IDs of the backups of which nothing is left.
 func (check *locationCheck) noteLosses(missed []backups.Copy, lostBackups []string) {
 	if len(missed) == 0 {
 		return
@@ -167,6 +174,7 @@ func (check *locationCheck) noteLosses(missed []backups.Copy, lostBackups []stri
 		episode.Age, episode.Repeats = age, false
 	}
 
+	// The losses had stopped for a while, so the count begins again.
 	if !episode.Lasts(check.now) {
 		episode.Began = check.now
 		episode.Count, episode.Lost = 0, nil

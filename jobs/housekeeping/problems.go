@@ -121,7 +121,7 @@ func (hk *Housekeeper) updateAlerts(tx store.Tx, c config.Cluster, pass alert.Pa
 	}
 	pass.Reminds = !hasDailyReport
 
-	if pass.Keeps, err = keptKind(tx, c, health.List); err != nil {
+	if pass.Keeps, err = kindOfAlertToKeepOpen(tx, c, health.List); err != nil {
 		return err
 	}
 	if pass.IsMakingUp, err = releaseTries(tx, hk.cfg, health.List); err != nil {
