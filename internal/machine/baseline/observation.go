@@ -85,7 +85,8 @@ func splitSections(output []byte) sections {
 	return bySection
 }
 
-// Read reads the output of InspectCommand, PrecheckCommand or GlanceCommand. If the output is incomplete, only Unread is set.
+// Read parses what a host printed about its services, ports, mounts and so on, for InspectCommand, PrecheckCommand or GlanceCommand.
+// If the output is incomplete, only Unread is set. For a host without systemd, the result has only that fact and the disks.
 func Read(output []byte) Observation {
 	bySection := splitSections(output)
 	if bySection["no-systemd"] != nil {
@@ -112,6 +113,7 @@ func Read(output []byte) Observation {
 	obs.readDisablers(bySection["owners"])
 	obs.readOwners(bySection["owners"])
 
+	// Each part of the baseline, such as the containers or the firewall, reads its own sections.
 	for _, p := range parts {
 		if p.read != nil {
 			p.read(&obs, bySection)
@@ -203,7 +205,7 @@ func (obs *Observation) readUnits(lines []string, now time.Time) {
 	}
 }
 
-// markBootSet marks the default target, and all units that it starts directly or through others.
+// markBootSet sets Boots for each unit that a boot would start: the default target, and all that it starts directly or through others.
 func (obs *Observation) markBootSet() {
 	startedBy := map[string][]*Unit{}
 	for _, u := range obs.units {

@@ -83,7 +83,8 @@ type upgrade struct {
 	at             int64
 }
 
-// readReplacements reads the lines of replaced.sh. The times of the upgrades come in separate lines "at", in the same order.
+// readReplacements reads which services still run files that an upgrade replaced, and which packages and versions those files are from.
+// The lines are from replaced.sh. The times of the upgrades come in separate lines "at", in the same order as the upgrades.
 func readReplacements(lines []string) replacements {
 	r := replacements{
 		unitsByFile: map[string][]string{},
@@ -124,8 +125,8 @@ func (r replacements) nameOf(qualified string) string {
 	return strings.TrimSuffix(strings.TrimSuffix(qualified, ":all"), ":"+r.architecture)
 }
 
-// ownerOf returns the package that owns a file. If no package does, it returns the owner of the most similar file whose path differs
-// only in version numbers, or "".
+// ownerOf returns the package that owns a file. An upgrade may have renamed the file, as from libfoo.so.1.2 to libfoo.so.1.3.
+// So if no package owns the path, it returns the owner of the most similar file whose path differs only in version numbers, or "".
 func (r replacements) ownerOf(path string) string {
 	if owner, isOwned := r.owners[path]; isOwned {
 		return owner
@@ -153,6 +154,7 @@ func (r replacements) versionBefore(name string, started time.Time) (version str
 		if entry.name != name {
 			continue
 		}
+		// Going backward, each upgrade must end at the version that was reached so far. At first, that is the installed version.
 		if entry.to != cmp.Or(version, r.installed[name].version) {
 			break
 		}
@@ -177,6 +179,7 @@ func (r replacements) rollbackPackages(name string, started time.Time) (back []s
 	}
 
 	for other, current := range r.installed {
+		// Equal entries have the same source package and the same version.
 		if current == r.installed[name] && r.versionBefore(other, started) == earlier {
 			back = append(back, other+"="+earlier)
 		}
@@ -186,7 +189,8 @@ func (r replacements) rollbackPackages(name string, started time.Time) (back []s
 	return back[:min(len(back), maxBack)]
 }
 
-// OldCode returns the installed versions whose services still run the replaced files. The observation must be from PrecheckCommand.
+// OldCode returns the installed package versions that some services haven't loaded yet, because they still run the replaced files.
+// An example is an nginx that wasn't restarted after an upgrade of libssl. The observation must be from PrecheckCommand.
 // The versions that the fewest services load come first.
 func (obs Observation) OldCode() (oldCode []OldCode) {
 	unitsByPackage := obs.replaced.unitsByPackage()
@@ -227,7 +231,8 @@ func (r replacements) unitsByPackage() map[string][]string {
 	return byPackage
 }
 
-// FailedRestartRisks returns a risk for each service with old code whose restart would repeat a restart that failed on another host.
+// FailedRestartRisks returns a risk for each service whose restart would load a package version with which it failed on another host.
+// oldCode lists the versions that are installed on this host, but that its services haven't loaded yet.
 func FailedRestartRisks(oldCode []OldCode, failed []FailedRestart) (risks []RestartRisk) {
 	for _, code := range oldCode {
 		for _, unit := range code.Units {
@@ -239,7 +244,8 @@ func FailedRestartRisks(oldCode []OldCode, failed []FailedRestart) (risks []Rest
 			cause := failed[match]
 			cause.Source = code.Source
 			cause.Units = []string{unit}
-			// The failed host has no versions to go back to if a downgrade would be unsafe.
+			// Back lists the versions for a downgrade. This host's own list is preferred, unless the failed host's list is empty.
+			// That list is empty if a downgrade would be unsafe.
 			if len(cause.Back) > 0 && len(code.Back) > 0 {
 				cause.Back = code.Back
 			}
@@ -257,7 +263,8 @@ func FailedRestartRisks(oldCode []OldCode, failed []FailedRestart) (risks []Rest
 	return risks
 }
 
-// precheckRestarts returns the risks of the kind BadRestart, each with the units and packages that would cause the restart.
+// precheckRestarts warns before a change about the services whose restart would load a version with which another host failed.
+// Each risk names the units whose restart, and the packages whose update, would restart such a service.
 func (obs Observation) precheckRestarts(rules Rules) []RestartRisk {
 	if len(rules.FailedRestarts) == 0 {
 		return nil

@@ -34,12 +34,12 @@ func (patterns Patterns) HasUnit(units ...string) bool {
 	return false
 }
 
-// HasService reports whether a pattern matches a lasting service, a container or a site, or is the name of its whole part.
-// The name of a site stands for that name with "www." too.
+// HasService reports whether a pattern matches a service, a container or a site, as roll.ignore may list them.
+// The words "services", "containers" and "sites" match all of their kind. The name of a site stands for that name with "www." too.
 func (patterns Patterns) HasService(name string) bool {
 	if IsSite(name) {
 		bare := strings.TrimPrefix(name, "www.")
-		return patterns.hasPart(PartSites) || patterns.ofSites().HasUnit(name, Plain(name), bare, Plain(bare))
+		return patterns.hasPart(PartSites) || patterns.sitePatterns().HasUnit(name, Plain(name), bare, Plain(bare))
 	}
 	if IsContainer(name) {
 		return patterns.hasPart(PartContainers) || patterns.HasUnit(name, Plain(name))

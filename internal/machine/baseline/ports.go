@@ -52,8 +52,8 @@ func portOf(address string) Port {
 	return Port{Number: number, Public: !loopback.MatchString(address)}
 }
 
-// unitIn returns the service or the container to which a cgroup belongs, or "".
-func (obs Observation) unitIn(cgroup string) string {
+// unitOfCgroup returns the service or the container to which a cgroup belongs, or "".
+func (obs Observation) unitOfCgroup(cgroup string) string {
 	if m := ownerContainer.FindStringSubmatch(cgroup); m != nil {
 		return obs.containerWithID(m[1])
 	}
@@ -63,7 +63,8 @@ func (obs Observation) unitIn(cgroup string) string {
 	return ""
 }
 
-// readPorts reads the listening TCP sockets from the output of ss. It notes a gap if ss is missing, or names no owner of any socket.
+// readPorts reads the listening TCP sockets, and the service of each, from the output of ss.
+// If ss is missing, or names no owner of any socket, it notes in Gaps that the ports can't be compared.
 func (obs *Observation) readPorts(output sections) {
 	obs.readHolders(output["holders"])
 
@@ -122,7 +123,7 @@ func (obs Observation) unitListeningOn(port Port, ownerText string, unitByPID ma
 
 	// The main process of a unit counts more than the socket's cgroup.
 	_, cgroup, _ := strings.Cut(ownerText, "cgroup:")
-	unit := obs.unitIn(cgroup)
+	unit := obs.unitOfCgroup(cgroup)
 	for _, process := range ownerProcess.FindAllStringSubmatch(ownerText, -1) {
 		if name := unitByPID[process[1]]; name != "" {
 			unit = name
@@ -171,7 +172,7 @@ func (obs Observation) lacksPort(port Port) bool {
 	return true
 }
 
-// comparePorts returns a loss for each port on which a running service no longer listens.
+// comparePorts returns a loss for each TCP port on which a service listened before a change, and no longer does although it runs.
 func (b Baseline) comparePorts(obs Observation, ignore Patterns) (losses []Loss) {
 	for s := range b.upAgain(obs, ignore) {
 		for _, port := range s.Ports {
@@ -220,13 +221,14 @@ func (obs *Observation) readSockets(output sections) {
 	obs.sockets = slices.Compact(slices.Sorted(slices.Values(obs.sockets)))
 }
 
-// takeSockets records the Unix sockets of each service, and the other sockets in their directories as Neighbours. It leaves out the
+// takeSockets records the Unix sockets on which each service listens, so that they can be checked after a change. It leaves out the
 // services whose sockets come and go, such as Docker and libvirt, which have a socket for each guest.
+// It records the other sockets in the same directories as Neighbours, so that they aren't taken for new sockets later.
 func (b *Baseline) takeSockets(obs Observation, _ Rules) {
 	leftOut := slices.Concat(Unsafe, systemdHelpers, programLaunchers)
 	var taken, dirs []string
 	for _, process := range obs.holders {
-		i := b.index(obs.unitIn(process.cgroup))
+		i := b.index(obs.unitOfCgroup(process.cgroup))
 		pattern := socketPattern(process.path)
 		if i < 0 || !slices.Contains(obs.sockets, pattern) {
 			continue
@@ -248,8 +250,9 @@ func (b *Baseline) takeSockets(obs Observation, _ Rules) {
 	}
 }
 
-// compareSockets returns a loss for each Unix socket on which a running service no longer listens.
+// compareSockets returns a loss for each Unix socket on which a service listened before a change, and no longer does although it runs.
 func (b Baseline) compareSockets(obs Observation, ignore Patterns) (losses []Loss) {
+	// NoPorts means that the host has no usable ss, so its sockets are unknown.
 	if slices.Contains(obs.Gaps, NoPorts) {
 		return nil
 	}

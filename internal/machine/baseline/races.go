@@ -26,8 +26,8 @@ func (w *Watch) awaitsAddress(now time.Time) bool {
 	return hasKind(w.Check.Lost, AddressGone) && now.Sub(w.began) < addressLimit-w.Patience
 }
 
-// isTooEarlyFor reports whether a start of a service would be wasted, because an address or a filesystem is still missing.
-// A service doesn't wait for a mount that no boot makes, because the service itself may make that mount.
+// isTooEarlyFor reports whether a start of a service would be wasted, because the host still lacks its IP address or a filesystem.
+// A container waits for any missing mount. A service doesn't wait for a mount that no boot makes, because it may make that mount itself.
 func (w *Watch) isTooEarlyFor(s Service, obs Observation) bool {
 	absent, _ := obs.checkAddresses(s, w.Ignore)
 	lacksMount := slices.ContainsFunc(w.Check.Lost, func(loss Loss) bool {
@@ -39,9 +39,11 @@ func (w *Watch) isTooEarlyFor(s Service, obs Observation) bool {
 	return len(absent) > 0 || lacksMount
 }
 
-// retry returns the losses whose services and containers get their one restart now, and notes them in Check.Retried.
+// retry picks the services and containers to restart now, because they seem to have started before an address or a mount was there.
+// Each gets only one such restart. retry returns the losses that the restarts should repair, and notes them in Check.Retried.
 // isLastChance is true if the host would fail otherwise.
 func (w *Watch) retry(obs Observation, now time.Time, isLastChance bool) (due []Loss) {
+	// Settled contains the services that needn't be back, such as those that another host took over.
 	for _, s := range w.Baseline.Without(w.Settled).watched(obs, w.Ignore) {
 		// lostRace also records the state of the addresses, so it runs for every service.
 		loss, hasLost := w.lostRace(s, obs, now, isLastChance)
@@ -54,6 +56,7 @@ func (w *Watch) retry(obs Observation, now time.Time, isLastChance bool) (due []
 		}
 
 		due = append(due, loss)
+		// The earlier starts are forgotten, so that this restart doesn't look like a crash loop.
 		delete(w.invocations, s.Name)
 	}
 
@@ -101,8 +104,9 @@ func (w *Watch) lostRace(s Service, obs Observation, now time.Time, isLastChance
 	return Loss{}, false
 }
 
-// followAddresses records the state of a service's addresses. It returns those that the host has and on which the service doesn't
-// listen. since is when the running service first had such an address, or zero.
+// followAddresses tracks whether a service listens on the IP addresses on which it listened before a change.
+// It remembers the addresses that the host lacks, because the service may miss them when they come up late.
+// unbound contains those that the host has, and on which nothing listens. since is when the running service first had one, or zero.
 func (w *Watch) followAddresses(s Service, obs Observation, now time.Time) (unbound []Address, since time.Time) {
 	absent, unbound := obs.checkAddresses(s, w.Ignore)
 	w.races.late = union(w.races.late, absent)
@@ -145,8 +149,8 @@ func (obs Observation) maySafelyRestart(name string, never Patterns) bool {
 	return true
 }
 
-// MayLoseRaces returns the services and containers that depend on a public address or a bind mount, and that alsbot would restart if
-// they started too early for it. never lists what must not be restarted on this host.
+// MayLoseRaces returns the services and containers that could start too early, before their public IP address or bind mount is there.
+// It returns only those that alsbot would then restart. never lists what must not be restarted on this host.
 func (obs Observation) MayLoseRaces(rules Rules, never Patterns) (names []string) {
 	for _, s := range Take(obs, rules).watched(obs, rules.Ignore) {
 		hasAddress := slices.ContainsFunc(s.Addresses, func(a Address) bool { return a.port().Public })

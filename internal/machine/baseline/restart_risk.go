@@ -54,7 +54,8 @@ func (risk RestartRisk) Versions() (versions []string) {
 	return versions
 }
 
-// EndsWith reports whether a change of packages ends a risk: the risk has causes, and replaces is true for all of them.
+// EndsWith reports whether a change of packages removes the risk that a restart loads a version with which another host failed.
+// replaces reports whether the change replaces one such version, and must be true for all. A risk without such versions never ends so.
 func (risk RestartRisk) EndsWith(replaces func(FailedRestart) bool) bool {
 	for _, cause := range risk.Causes {
 		if !replaces(cause) {
@@ -72,7 +73,8 @@ func (risk RestartRisk) Is(other RestartRisk) bool {
 // maxRisks limits the risks of one part, because they are stored with plans and turns.
 const maxRisks = 500
 
-// RestartRisks returns the risks in an observation from PrecheckCommand, the worst first.
+// RestartRisks returns the reasons why a restart or a reboot would harm a host, the worst first.
+// Examples are a config that fails its test, and a service that no boot starts. The observation must be from PrecheckCommand.
 func (obs Observation) RestartRisks(rules Rules) (risks []RestartRisk) {
 	risks = obs.precheckRestarts(rules)
 	for _, p := range parts {

@@ -36,8 +36,8 @@ func Revived(revivals []Revival) (services []string) {
 	return services
 }
 
-// Revivable returns the losses in an observation whose services alsbot may start now. It returns none while something is still
-// starting. The observation must include the inactive units.
+// Revivable returns a loss for each service of the baseline that is down in an observation, and that alsbot may start now.
+// It returns none while something is still starting. The observation must include the inactive units.
 func (w *Watch) Revivable(obs Observation) (revivable []Loss) {
 	lost, _ := w.Baseline.Compare(obs, w.Ignore)
 	if hasKind(lost, Starting) {
@@ -58,8 +58,8 @@ func hasKind(losses []Loss, kind LossKind) bool {
 	return slices.ContainsFunc(losses, func(loss Loss) bool { return loss.Kind == kind })
 }
 
-// OnProbation returns a watch for only the services and sites in lost. That watch starts nothing, and succeeds once they have worked
-// for their probation.
+// OnProbation returns a watch that checks whether some services and sites keep working after alsbot started or restarted them.
+// It covers only those in lost, starts nothing, and succeeds once they have worked without a break for at least the duration Probation.
 func (w *Watch) OnProbation(lost []Loss) *Watch {
 	names := NamesOf(lost)
 	onlyLost := Baseline{Sites: w.Baseline.Sites.Named(names...), Neighbours: w.Baseline.Neighbours}
@@ -75,12 +75,13 @@ func (w *Watch) OnProbation(lost []Loss) *Watch {
 		Baseline:   onlyLost,
 		Patience:   w.Patience,
 		NeverStart: Patterns{"*"},
-		IsTrial:    func([]string) bool { return true },
+		// True makes the watch wait for all of Observe, instead of ending at the first good observation.
+		IsTrial: func([]string) bool { return true },
 	}
 }
 
-// HadStopped returns the services in started that were down unexpectedly. It leaves out those that a socket starts according to the
-// baseline, because it is normal for them to be idle. b may be nil.
+// HadStopped returns those of the services that alsbot started which were down unexpectedly. It leaves out those that a socket starts
+// according to the baseline, because it is normal for them to be idle. b may be nil.
 func HadStopped(b *Baseline, started []string) (stopped []string) {
 	for _, name := range started {
 		isOnDemand := b != nil && slices.ContainsFunc(b.Services, func(s Service) bool { return s.Name == name && s.OnDemand })
@@ -91,9 +92,10 @@ func HadStopped(b *Baseline, started []string) (stopped []string) {
 	return stopped
 }
 
-// AfterFailure returns the baseline that a host has to get back after it failed the comparison c. The services that somebody switched
-// off needn't come back.
+// AfterFailure returns what has to work again on a host that failed the comparison c after a change.
+// The services that somebody switched off needn't come back.
 func (b Baseline) AfterFailure(c Check) Baseline {
+	// If a restart brought a site back only for a while, the sites must later work for several minutes to count as repaired.
 	helpedOnlyBriefly := func(r Revival) bool { return r.Helped && !r.Lasted }
 	if slices.ContainsFunc(c.Revivals, helpedOnlyBriefly) {
 		b.NeedsProbation = true

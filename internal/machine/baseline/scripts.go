@@ -29,7 +29,8 @@ func InspectCommand(subjects ...string) []string {
 // subjects, so it shows what runs and which configs fail, but may be wrong about what a boot would start.
 func OnlyActive(command []string) []string { return append(command, "active") }
 
-// arguments returns the arguments of look.sh and foresee.sh. It leaves out the bare names of containers and sites, which systemd
+// arguments returns the arguments of the scripts that inspect a host, look.sh and foresee.sh. A subject is something to inspect:
+// a unit such as nginx.service, or an option such as find=sites. It leaves out the bare names of containers and sites, which systemd
 // doesn't know. With asksDocker, the script lists all containers.
 func arguments(subjects []string, asksDocker bool) (args []string) {
 	for _, subject := range subjects {
@@ -46,7 +47,8 @@ func arguments(subjects []string, asksDocker bool) (args []string) {
 	return args
 }
 
-// PrecheckCommand is InspectCommand with what Take and Observation.RestartRisks need besides. It runs the tests of the services' configs.
+// PrecheckCommand returns the command that inspects a host before a change. It reads all that InspectCommand reads, and what Take and
+// Observation.RestartRisks need besides. It runs the tests of the services' configs.
 func PrecheckCommand(subjects ...string) []string {
 	const asksDocker = true
 	return precheckScript.Command(arguments(subjects, asksDocker)...)

@@ -79,8 +79,9 @@ var (
 	systemdHelpers = Patterns{"systemd-*"}
 )
 
-// partOf returns the part of a baseline that would hold a unit as a Service, judged by the unit's present state.
-// It returns "" if the unit doesn't have to be back as a Service.
+// partOf classifies a unit by its present state: as a container, a service that runs all the time, one that a socket starts, or a
+// oneshot that a person started. It returns that part of the baseline, whose units have to be back after a change.
+// It returns "" for any other unit, such as the job of a timer.
 func (obs Observation) partOf(u Unit) Part {
 	if u.isContainer() && u.runs() {
 		return PartContainers
@@ -167,7 +168,8 @@ func (obs Observation) servesOneConnection(u Unit) bool {
 	return slices.ContainsFunc(u.unitsIn("TriggeredBy"), func(name string) bool { return obs.Unit(name).is("Accept", "yes") })
 }
 
-// Immaturity returns how much longer the youngest service has to run before Take counts it. It is 0 if Take counts all.
+// Immaturity returns how long to wait before a baseline is taken, so that it includes the services that have only just started.
+// Take leaves out a service that is younger than Rules.Maturity. The result is 0 if all services are old enough.
 func (obs Observation) Immaturity(rules Rules) (longest time.Duration) {
 	for _, u := range obs.units {
 		if obs.isLasting(*u) && !obs.isIgnored(*u, rules.Ignore) {
@@ -177,8 +179,8 @@ func (obs Observation) Immaturity(rules Rules) (longest time.Duration) {
 	return longest
 }
 
-// takeAs returns the function that adds the services of a part to a baseline. That function leaves out a service that has run for less
-// than Rules.Maturity, because it may be a job of the boot, or in a crash loop.
+// takeAs returns the function that records the units of one kind in a baseline, such as the containers or the oneshot services.
+// That function leaves out a service that has run for less than Rules.Maturity, because it may be a job of the boot, or in a crash loop.
 func takeAs(p Part) func(*Baseline, Observation, Rules) {
 	return func(b *Baseline, obs Observation, rules Rules) {
 		for _, u := range obs.units {
@@ -207,15 +209,16 @@ func (b Baseline) watched(obs Observation, ignore Patterns) (services []Service)
 	return services
 }
 
-// isIgnored reports whether the config ignores a service by its name, an alias, its part, or the socket that starts it.
-// u is the service's present state.
+// isIgnored reports whether the config ignores a service by its name, an alias, the socket that starts it, or its whole kind, such as
+// "containers". u is the service's present state.
 func (s Service) isIgnored(u Unit, ignore Patterns) bool {
 	isNamed := ignore.HasUnit(s.Name, Plain(s.Name)) || ignore.hasUnit(u)
 	isSocketNamed := s.OnDemand && ignore.HasUnit(u.unitsIn("TriggeredBy")...)
 	return isNamed || isSocketNamed || ignore.hasPart(s.part())
 }
 
-// upAgain yields the watched services that are up again, each with the unit that does its work now.
+// upAgain yields the services of the baseline that are up after a change, each with the unit that does its work now.
+// That is another unit if a package replaced the service by a new one. It skips ignored services, unless their restart was requested.
 func (b Baseline) upAgain(obs Observation, ignore Patterns) iter.Seq2[Service, Unit] {
 	return func(yield func(Service, Unit) bool) {
 		for _, s := range b.watched(obs, ignore) {
@@ -241,7 +244,8 @@ func (s Service) isUpAs(u Unit) bool {
 	return u.runs() || isUpWithoutProcess
 }
 
-// compareAs returns the function that compares the services of a part.
+// compareAs returns the function that checks whether the services of one kind, such as the oneshots, are back after a change.
+// That function returns a loss for each service that is down, gone or renamed.
 func compareAs(p Part) func(Baseline, Observation, Patterns) []Loss {
 	return func(b Baseline, obs Observation, ignore Patterns) (losses []Loss) {
 		for _, s := range b.watched(obs, ignore) {
@@ -256,7 +260,8 @@ func compareAs(p Part) func(Baseline, Observation, Patterns) []Loss {
 	}
 }
 
-// compareService returns what happened to a service of the baseline. It returns the zero Loss if the service is back, or is idle.
+// compareService returns what happened to a service that worked before a change, for example that it failed or was renamed.
+// It returns the zero Loss if the service is back, or is stopped and will start on demand.
 func (b Baseline) compareService(s Service, obs Observation) Loss {
 	u := obs.Unit(s.Name)
 	switch {
@@ -267,7 +272,8 @@ func (b Baseline) compareService(s Service, obs Observation) Loss {
 	}
 
 	if !u.Exists() {
-		// Between turns, no update can have removed the service. If its ports and sockets still listen, something else does its work.
+		// While a roll changes other hosts, no update can have removed the service here. If its ports and sockets still listen,
+		// something else does its work. In both cases the result is Removed, which is only reported. Missing fails the host.
 		if b.isBetweenTurns || s.isServedIn(obs) {
 			return s.loss(Removed)
 		}
@@ -283,6 +289,7 @@ func (b Baseline) compareService(s Service, obs Observation) Loss {
 
 	loss := s.loss(u.whyDown())
 	stoppedCleanly := loss.Kind == Stopped && u.IsStopped()
+	// A cluster manager stops a disabled service cleanly when it moves that service to another host.
 	loss.MayHaveMoved = stoppedCleanly && !u.Boots && !s.Requested
 	return loss
 }
@@ -339,7 +346,8 @@ func (b Baseline) possibleHeirs(former Unit, obs Observation) (heirs []Unit) {
 	return heirs
 }
 
-// heirOf returns the new service that took the place of a former service which is switched off. The same package must own both.
+// heirOf returns the new service that replaces a former one which is stopped and no longer starts at boot.
+// An upgrade causes that if it ships its service under a new name. The same package must own both unit files.
 func (b Baseline) heirOf(former Unit, obs Observation) (heir Unit, exists bool) {
 	owner := obs.owners[former.file()]
 	if owner == "" {
@@ -354,7 +362,8 @@ func (b Baseline) heirOf(former Unit, obs Observation) (heir Unit, exists bool) 
 	return Unit{}, false
 }
 
-// precheckDisabled returns the function that finds the units of a part which no boot would start.
+// precheckDisabled returns the function that warns about the units of one kind, such as the oneshots, that a reboot would leave down.
+// Somebody started them by hand, and no boot would start them.
 func precheckDisabled(p Part) func(Observation, Rules) []RestartRisk {
 	return func(obs Observation, rules Rules) (risks []RestartRisk) {
 		for _, u := range obs.units {
@@ -399,7 +408,8 @@ func (b *Baseline) takeUnits(obs Observation, _ Rules) {
 	}
 }
 
-// compareUnits returns a loss for each of Units that failed or is still starting. It skips those that are compared as services.
+// compareUnits checks the units without a process, such as sockets, that were active before a change. They may end, but must not fail.
+// It returns a loss for each that failed or is still starting. It skips those that are compared as services.
 func (b Baseline) compareUnits(obs Observation, ignore Patterns) (losses []Loss) {
 	for _, name := range b.Units {
 		u := obs.Unit(name)

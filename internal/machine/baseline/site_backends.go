@@ -69,7 +69,8 @@ func AppsFirst(services []string) []string {
 	return slices.SortedStableFunc(slices.Values(services), func(a, b string) int { return rank(a) - rank(b) })
 }
 
-// readTargets reads where the web servers pass requests: "behind SITE TARGET…" for one site, and "targets TARGET…" for all configs.
+// readTargets reads where the web servers pass requests, such as a port or the socket of PHP-FPM.
+// A line "behind SITE TARGET…" is about one site, and "targets TARGET…" is about all configs.
 func (obs *Observation) readTargets(lines []string) {
 	obs.siteTargets = map[string][]string{}
 	for _, line := range lines {
@@ -84,9 +85,10 @@ func (obs *Observation) readTargets(lines []string) {
 	}
 }
 
-// listeningOn returns the services and containers that listen on any of the targets, sorted. A target is a port or the path of a socket.
-// It leaves out the services that no site needs, except for Docker's daemon, which holds the ports of containers.
-func (obs Observation) listeningOn(targets []string) (units []string) {
+// servicesOnTargets returns the services and containers that listen where a web server passes its requests, sorted.
+// A target is a port or the path of a socket. It leaves out the services that no site needs, such as sshd.
+// Docker's daemon counts, because it holds the ports of containers.
+func (obs Observation) servicesOnTargets(targets []string) (units []string) {
 	add := func(unit string) {
 		mayBeBackend := MayServeSites(unit) || slices.Contains(dockerUnits, unit)
 		if mayBeBackend && obs.Unit(unit).Exists() {
@@ -101,7 +103,7 @@ func (obs Observation) listeningOn(targets []string) (units []string) {
 	}
 
 	for _, process := range obs.holders { // A service that a socket starts is only among the holders.
-		unit := obs.unitIn(process.cgroup)
+		unit := obs.unitOfCgroup(process.cgroup)
 		isTarget := slices.Contains(targets, withoutVarRun(process.path)) || slices.Contains(targets, strconv.Itoa(process.port.Number))
 		if isTarget && !slices.Contains(dockerUnits, unit) {
 			add(unit)
@@ -112,21 +114,23 @@ func (obs Observation) listeningOn(targets []string) (units []string) {
 	return units
 }
 
-// servicesBehind returns the services that may be behind a site. isCertain is true if there is exactly one, and it gets all of the
-// site's requests. If the site's own target is unknown, any target in the web servers' configs may be the one.
+// servicesBehind returns the services to which the web server may pass a site's requests, such as PHP-FPM.
+// isCertain is true if there is exactly one, and no request goes to another machine.
+// If the config doesn't show where this site's requests go, any target in the web servers' configs may be the one.
 func (obs Observation) servicesBehind(site string) (units []string, isCertain bool) {
 	targets := obs.siteTargets[site]
 	if slices.Contains(targets, targetUnknown) {
-		return obs.listeningOn(obs.allTargets), false
+		return obs.servicesOnTargets(obs.allTargets), false
 	}
-	units = obs.listeningOn(targets)
+	units = obs.servicesOnTargets(targets)
 	return units, len(units) == 1 && !slices.Contains(targets, targetAway)
 }
 
 // Backends contains, by site, the services that may be behind it. A site is missing if alsbot can't read the config of its web server.
 type Backends map[string][]string
 
-// Backends returns the services that may be behind each site in lost. The observation must be from PrecheckCommand with AllSites.
+// Backends returns, for each site that stopped working, the services to which its web server may pass the requests, such as PHP-FPM.
+// The observation must be from PrecheckCommand with AllSites.
 func (obs Observation) Backends(lost []Loss) Backends {
 	backends := Backends{}
 	for _, loss := range lost {
@@ -137,8 +141,9 @@ func (obs Observation) Backends(lost []Loss) Backends {
 	return backends
 }
 
-// restartableBehind returns the service that alsbot may restart for a site, or "". The service must be the only one behind the site,
-// and it and all that restarts with it must be apps. never lists what must not be restarted, and risks are those of the host.
+// restartableBehind returns the service that alsbot may restart to repair a web site, such as its PHP-FPM, or "".
+// The web server must pass the site's requests only to that service. It and all that restarts with it must be apps, and no databases.
+// never lists what must not be restarted. risks says which restarts would fail on the host, for example because of a broken config.
 func (obs Observation) restartableBehind(site string, never Patterns, risks []RestartRisk) string {
 	units, isCertain := obs.servicesBehind(site)
 	if !isCertain {
@@ -158,7 +163,8 @@ func (obs Observation) restartableBehind(site string, never Patterns, risks []Re
 	return unit
 }
 
-// Restartable returns the services that alsbot would restart if their sites were lost. never lists what must not be restarted.
+// Restartable returns the services behind a host's working web sites that alsbot would restart if those sites stopped working.
+// never lists what must not be restarted.
 func (obs Observation) Restartable(rules Rules, never Patterns) (units []string) {
 	risks := obs.RestartRisks(rules)
 	for _, site := range obs.Answering(rules.Ignore).Names() {
@@ -170,9 +176,10 @@ func (obs Observation) Restartable(rules Rules, never Patterns) (units []string)
 	return units
 }
 
-// RestartsFor returns the restarts that are due on a host for the sites in next.LostSites. A service gets only one such restart.
-// The observation must be from PrecheckCommand with AllSites. A service that is younger than inProgress may still be starting, so it
-// is restarted only for an error, or at the last chance.
+// RestartsFor picks the services to restart on a host, such as PHP-FPM, to repair the web sites in next.LostSites.
+// A service gets only one such restart. The observation must be from PrecheckCommand with AllSites.
+// inProgress is how long the host's change has been going on. A service that started in that time may still be starting.
+// It is restarted only if its site has an error that no slow start explains, or if the host is about to fail.
 func (w *Watch) RestartsFor(next Next, host string, obs Observation, inProgress time.Duration) (due []Revival) {
 	risks := obs.RestartRisks(w.Rules)
 	alreadyRestarted := slices.Concat(w.RestartedBefore, Revived(w.Check.Revivals))
@@ -190,10 +197,12 @@ func (w *Watch) RestartsFor(next Next, host string, obs Observation, inProgress 
 	return due
 }
 
-// SiteServers returns the web servers of the lost sites among Check.LostServices.
+// SiteServers returns the web servers, such as nginx, of the sites that stopped working.
+// It returns none if a service or a container is lost too, because that loss explains the sites.
 func (c Check) SiteServers() (servers []string) {
 	lost := c.LostServices()
 	for _, loss := range c.Lost {
+		// For a site, Detail is its web server, if that is known.
 		namesServer := loss.IsOfSite() && loss.Detail != ""
 		if namesServer && slices.Contains(lost, loss.Name) {
 			servers = union(servers, []string{loss.Detail})
@@ -202,8 +211,9 @@ func (c Check) SiteServers() (servers []string) {
 	return servers
 }
 
-// Behind returns the services that may be behind a site that was lost in a check. If the config of its web server is unknown, they are a
-// guess: PHP-FPM, and the apps that listen and that the turn restarted. A reboot restarts every app, so after one a restart is no clue.
+// Behind returns the services to which the web server may pass the requests of a site that stopped working in the check c.
+// If the config of that web server is unknown, they are a guess: PHP-FPM, and the apps that listen and that restarted during the change.
+// A reboot restarts every app, so after one a restart is no clue.
 func (b Baseline) Behind(site string, c Check, hasRebooted bool) (units []string, isGuess bool) {
 	if units, isKnown := c.Backends[site]; isKnown {
 		return units, false
@@ -224,9 +234,9 @@ func (b Baseline) Behind(site string, c Check, hasRebooted bool) (units []string
 	return units, true
 }
 
-// Serving returns the web servers of the sites among Check.LostServices, and the services that may be behind those sites.
-// apps contains the services that an undo has to restart: an app that failed to load a new file runs no old code afterwards, so nothing
-// else would restart it. If several services may be behind a site, only those that the turn restarted count for apps.
+// Serving returns the web servers and the possible back ends of the sites that stopped working in a check, unless a service is lost too.
+// apps contains the back ends that an undo of packages has to restart. An app that failed to load a new file runs no replaced file
+// afterwards, so nothing else would restart it. If a site has several possible back ends, only those that restarted count for apps.
 func (b Baseline) Serving(c Check, hasRebooted bool) (services, apps []string) {
 	services = c.SiteServers()
 	for _, name := range c.LostServices() {

@@ -39,7 +39,8 @@ func requestOf(match []string) SiteRequest {
 	return SiteRequest{Name: match[1] + siteSuffix, Host: match[2], Address: match[3], Port: port}
 }
 
-// failuresOf returns the answers to the repetitions of a site's request that are worse than the site's Status.
+// failuresOf returns the bad answers that a site gave when the host repeated its request, such as a 500, a timeout or a new 404.
+// The answers are compared with the site's Status.
 func (obs Observation) failuresOf(s Site) (failures []HTTPStatus) {
 	for _, status := range obs.repeats[s.SiteRequest] {
 		if s.IsLostIn(Site{Status: status}) {
@@ -50,8 +51,8 @@ func (obs Observation) failuresOf(s Site) (failures []HTTPStatus) {
 	return failures
 }
 
-// withSteadiness returns a site with Unsteady and Worked set from its repeated requests. A site has a request for each port, and a
-// failure of any of them makes the whole site unsteady.
+// withSteadiness returns a site with a note of how reliably it answered when the host repeated its requests.
+// A site has a request for each port, and a failure of any of them sets Unsteady. Otherwise Worked counts the good answers.
 func (obs Observation) withSteadiness(s Site) Site {
 	for _, request := range obs.sites.Named(s.Name) {
 		s.Unsteady = s.Unsteady || len(obs.failuresOf(request)) > 0
@@ -67,8 +68,9 @@ func (obs Observation) withSteadiness(s Site) Site {
 // isSteady reports whether a site is known to have answered every request before the turn.
 func (s Site) isSteady() bool { return s.Worked > 0 && !s.Unsteady }
 
-// failsOften reports whether a steady site now fails so often that it would have failed twice in the requests before the turn.
-// A third of the requests is always enough. failure is the first bad answer.
+// failsOften reports whether a site that answered every request before a change now fails too many requests to blame chance.
+// At its present rate, it must have been likely to fail twice in those earlier requests. A third of the requests is always enough.
+// failure is the first bad answer.
 func (obs Observation) failsOften(s Site) (failure HTTPStatus, fails bool) {
 	const minRequestsBefore = 6 // Two failures in six requests are a third.
 	failures := obs.failuresOf(s)
@@ -84,8 +86,8 @@ func (obs Observation) failsOften(s Site) (failure HTTPStatus, fails bool) {
 	return failures[0], true
 }
 
-// Repeats returns the further subjects that make a host repeat the requests of its steady sites. The unsteady sites are asked only once.
-// It returns nil if no site is steady.
+// Repeats returns the arguments for InspectCommand that make a host ask its sites several times, to find those that fail now and then.
+// The sites that did so before the change are asked only once. It returns nil if no site is known to have answered every request.
 func (sites Sites) Repeats() []string {
 	if len(sites.Where(Site.isSteady)) == 0 {
 		return nil

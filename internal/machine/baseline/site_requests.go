@@ -148,14 +148,14 @@ func (sites Sites) Subjects() (subjects []string) {
 	return subjects
 }
 
-// AllSites returns the subjects that make a host find all its sites and send them requests. The known sites get more time to answer.
-// It returns nil if the config ignores all sites.
+// AllSites returns the arguments for an inspection that make a host find all its web sites and send them requests.
+// The known sites get more time to answer. It returns nil if the config ignores all sites.
 func AllSites(ignore Patterns, known Sites) []string {
 	if ignore.HasAll() || ignore.hasPart(PartSites) {
 		return nil
 	}
 	subjects := append(known.Subjects(), "find=sites")
-	for _, pattern := range ignore.ofSites() {
+	for _, pattern := range ignore.sitePatterns() {
 		subjects = append(subjects, "skip="+pattern)
 	}
 	return subjects
@@ -176,7 +176,8 @@ var (
 	statusByWord = map[string]HTTPStatus{"closed": Closed, "hangs": Hangs, "away": Away}
 )
 
-// readSites reads the output of sites.pl. It notes a gap if that output is cut off.
+// readSites reads how a host's web sites answered its own requests, from the output of sites.pl.
+// If that output is cut off, it notes in Gaps that the sites can't be compared.
 func (obs *Observation) readSites(output sections) {
 	lines := output["sites"]
 	obs.hasSites = slices.Contains(lines, "end")
@@ -201,7 +202,7 @@ func (obs *Observation) readSites(output sections) {
 		answer, redirectPath := m[5], m[6]
 		hasRateLimit := m[7] != ""
 		s := Site{SiteRequest: requestOf(m), Status: statusOf(answer)}
-		s.Server = strings.Clone(obs.serverOn(s.Port))
+		s.Server = strings.Clone(obs.serverOnPort(s.Port))
 		mayBeLimited := s.Status == unavailable && hasRateLimit
 		s.isRateLimited = s.Status == tooManyRequests || mayBeLimited
 
@@ -219,8 +220,8 @@ func statusOf(answer string) HTTPStatus {
 	return statusByWord[answer]
 }
 
-// serverOn returns the service, container or program that listens on a port, or "".
-func (obs Observation) serverOn(port int) string {
+// serverOnPort returns the service, container or program that listens on a port, or "".
+func (obs Observation) serverOnPort(port int) string {
 	for _, p := range obs.loginPrograms() {
 		if p.Port == port {
 			return p.Name

@@ -47,8 +47,9 @@ type streak struct {
 	errors int
 }
 
-// followSites counts the failures of the sites in an observation. It reports whether Check.Lost contains only sites, and none of them
-// failed often enough yet to count as lost. The watch then needs a further observation.
+// followSites counts the failed requests to a host's web sites in one more observation after a change.
+// A single failure doesn't fail the host. So isUndecided is true if Check.Lost contains only sites, and none of them has failed often
+// enough yet to count as lost. The watch then needs a further observation.
 func (w *Watch) followSites(obs Observation, now time.Time) (isUndecided bool) {
 	isLost, hasError := false, false
 	for _, s := range w.Baseline.Sites {
@@ -87,8 +88,9 @@ func (sw *siteWatch) countsAsLost(s Site, failures streak, isError bool, now tim
 	return failsAgain || failsInARow
 }
 
-// countPasses updates how many good observations the sites still need. hasError says whether some site has an error in this
-// observation, and isLost whether some site counts as lost. After the deadline, an error restarts the count only together with a loss.
+// countPasses updates how many good observations in a row the web sites still need, because one good answer after an error proves little.
+// hasError says whether some site has an error in this observation, and isLost whether some site failed often enough to fail the host.
+// After the deadline, an error restarts the count only together with isLost.
 func (w *Watch) countPasses(hasError, isLost bool, now time.Time) {
 	errorCounts := isLost || now.Before(w.deadline)
 	switch {
@@ -98,6 +100,7 @@ func (w *Watch) countPasses(hasError, isLost bool, now time.Time) {
 		w.sites.passesPending--
 	}
 
+	// While wasLost is true, the next error of a site counts as a loss at once.
 	switch {
 	case w.sites.passesPending <= 0:
 		w.sites.wasLost = false
@@ -106,8 +109,9 @@ func (w *Watch) countPasses(hasError, isLost bool, now time.Time) {
 	}
 }
 
-// followRequest adds the answer to one site's request to its streak of failures, and returns the streak. isError is true for a failure
-// that no slow start explains. If the site fails on and off, the kind of its loss in Check.Lost becomes Unsteady.
+// followRequest updates and returns the counts of failures of one request to a web site, with its answer in a new observation.
+// isError is true for a failure that no slow start explains, such as a 500, unless the site sometimes failed before the change too.
+// If the site fails on and off, the kind of its loss in Check.Lost becomes Unsteady.
 func (w *Watch) followRequest(s Site, obs Observation, now time.Time) (failures streak, isError bool) {
 	answer, _ := obs.sites.Find(s.SiteRequest)
 	_, failsOften := obs.failsOften(s)
@@ -126,6 +130,7 @@ func (w *Watch) followRequest(s Site, obs Observation, now time.Time) (failures 
 		failures.since = now
 	}
 
+	// The earlier errors are forgotten once the sites have had enough good observations in a row.
 	if w.sites.passesPending <= 0 {
 		failures.errors = 0
 	}
@@ -150,8 +155,9 @@ func (w *Watch) followRequest(s Site, obs Observation, now time.Time) (failures 
 	return failures, isError
 }
 
-// sitesToRevive returns the lost sites for which the caller should now consider restarts. It returns sites at most twice: early, when no
-// other turn explained the loss for a while, and at the last chance before the host fails.
+// sitesToRevive returns the web sites that stopped working, if it is time to consider a restart of the services behind them.
+// It returns sites at most twice. The early time comes when only sites are lost, and no change on another host explained that for Patience.
+// The second time is the last chance before the host fails.
 func (w *Watch) sitesToRevive(now time.Time, isLastChance bool) (lostSites []Loss) {
 	const earlyStage, lastStage = 1, 2
 	stage := earlyStage
@@ -184,19 +190,22 @@ func (loss Loss) isOfData() bool {
 	return loss.Kind == Unmounted || isDataService
 }
 
-// NoteRestarts records restarts that are about to be ordered. The wait for the sites then begins anew, and a probation follows.
+// NoteRestarts records that the services behind some broken web sites are about to be restarted.
+// The wait for the sites then begins anew, and they must work for at least the duration Probation afterwards.
 func (w *Watch) NoteRestarts(due []Revival, now time.Time) {
 	w.Check.Revivals = slices.Concat(w.Check.Revivals, due)
 	w.sites.restartedAt = now
 	w.deadline = now.Add(w.Patience)
 	for _, r := range due {
+		// The earlier starts are forgotten, so that this restart doesn't look like a crash loop.
 		delete(w.invocations, r.Service)
 	}
 }
 
-// SeeOthers records, after an observation, the other hosts whose turns are at work, because a lost site may depend on them.
-// isChanging is true if one of those turns is changing its host. The slow wait for a site begins only when that is over.
+// SeeOthers records, after an observation, the other hosts on which the roll is at work, because a broken site here may depend on them.
+// isChanging is true if the roll is changing one of those hosts now. The time limit for a slow site counts only from the end of that.
 func (w *Watch) SeeOthers(hosts []string, isChanging bool, now time.Time) {
+	// Check.Beside keeps the hosts that were at work when the sites were first found broken.
 	if !OnlySites(w.Check.Lost) {
 		w.Check.Beside = nil
 		return
@@ -212,8 +221,9 @@ func (w *Watch) SeeOthers(hosts []string, isChanging bool, now time.Time) {
 	}
 }
 
-// isSlow reports whether the present losses get the long wait of a slow start. While anything other than sites is lost, only those other
-// losses decide. Lost sites alone also get that wait if the turns of other hosts may explain them.
+// isSlow reports whether all that is missing on a host may only need more time, such as a running service whose port isn't open yet.
+// The watch then waits longer. While anything other than web sites is missing, the sites don't count.
+// If only sites are missing, it is also true if the roll was at work on other hosts, on which those sites may depend.
 func (w *Watch) isSlow() bool {
 	onlySites := OnlySites(w.Check.Lost)
 	if onlySites && len(w.Check.Beside) > 0 {
@@ -229,7 +239,8 @@ func (w *Watch) isSlow() bool {
 	return len(w.Check.Lost) > 0
 }
 
-// awaitsAnswer reports whether only sites are lost, none with an error, and they may still be starting.
+// awaitsAnswer reports whether the watch should keep waiting for web sites that may still be starting.
+// Nothing else may be missing, and no site may have an error that a slow start doesn't explain, such as a 500.
 func (w *Watch) awaitsAnswer(now time.Time) bool {
 	if !OnlySites(w.Check.Lost) || slices.ContainsFunc(w.Check.Lost, Loss.IsError) {
 		return false
@@ -260,8 +271,9 @@ func (w *Watch) withLastAnswers(obs Observation) Observation {
 	return obs
 }
 
-// rateLimitedLosses returns a loss for each site from which only a rate limit answered so far. 429 is below 500, so the watch accepts
-// it once Patience is over, or at once if the baseline has 429 too.
+// rateLimitedLosses returns a loss for each web site that isn't known to work yet, because only its rate limit has answered so far.
+// A 503 from a rate limit is never accepted. 429 is below 500, so it is accepted once Patience is over, or at once if the site
+// answered 429 before the change too.
 func (w *Watch) rateLimitedLosses(obs Observation, now time.Time) (losses []Loss) {
 	for _, s := range w.Baseline.Sites {
 		answer, _ := obs.sites.Find(s.SiteRequest)
@@ -290,8 +302,8 @@ func (w *Watch) sitesToAsk() Sites {
 	return ordered.Where(func(s Site) bool { return !w.Ignore.HasSite(s) })
 }
 
-// OfSites returns a watch with the same settings for only some sites. It takes observations from GlanceCommand, and starts no service.
-// soFar contains the losses of those sites that are already known, and Check.Beside.
+// OfSites returns a watch with the same settings for only some web sites. It takes observations from GlanceCommand, and starts no service.
+// soFar contains the failures of those sites that are already known, and in Beside the other hosts whose changes may explain them.
 func (w *Watch) OfSites(sites Sites, soFar Check) *Watch {
 	watch := &Watch{
 		Rules:           w.Rules,
@@ -301,7 +313,8 @@ func (w *Watch) OfSites(sites Sites, soFar Check) *Watch {
 		NeverStart:      w.NeverStart,
 		MayRestart:      w.MayRestart,
 		RestartedBefore: w.RestartedBefore,
-		IsTrial:         func([]string) bool { return false },
+		// False spares the host the observation for crash loops.
+		IsTrial: func([]string) bool { return false },
 	}
 
 	// After a known error of a site that wasn't unsteady before, one good answer isn't enough.

@@ -28,9 +28,9 @@ func (b Baseline) Hidden() Sites {
 	return b.Sites.Where(func(s Site) bool { return s.Only == InService })
 }
 
-// ofSites returns the patterns that may mean sites. It leaves out paths, and patterns with a wildcard but no dot, such as shop*, which
-// were written for units. A pattern of only digits and wildcards stays, because it may mean a port.
-func (patterns Patterns) ofSites() (forSites Patterns) {
+// sitePatterns returns those patterns of roll.ignore that may mean web sites. It leaves out paths, and patterns with a wildcard but no dot,
+// such as shop*, which were written for units. A pattern of only digits and wildcards stays, because it may mean a port.
+func (patterns Patterns) sitePatterns() (forSites Patterns) {
 	for _, pattern := range patterns {
 		isWildcardWithoutDot := strings.ContainsAny(pattern, "*?") && !strings.Contains(pattern, ".")
 		mayBePort := strings.Trim(pattern, "0123456789*?") == ""
@@ -42,7 +42,7 @@ func (patterns Patterns) ofSites() (forSites Patterns) {
 	return forSites
 }
 
-// HasSite reports whether a pattern matches a site, its port or its server, or is the name of the whole part.
+// HasSite reports whether a pattern matches a web site, its port or its web server, or is the word "sites", which stands for all sites.
 func (patterns Patterns) HasSite(s Site) bool {
 	if patterns.HasService(s.Name) || patterns.hasPort(s.Port) {
 		return true
@@ -70,8 +70,8 @@ func (b *Baseline) NoteUnsteady(hasFailed func(site string) bool) {
 	}
 }
 
-// BetweenTurns returns the baseline for a host whose turn it isn't. A new 4xx, a removed service and the end of a mount that was made
-// by hand are then more likely somebody's decision than a fault.
+// BetweenTurns returns a more tolerant baseline, for a host that a roll isn't changing at present. A site's new 4xx, a removed service
+// and the end of a mount that was made by hand are then more likely somebody's decision than a fault.
 func (b Baseline) BetweenTurns() Baseline {
 	b.isBetweenTurns = true
 	b.Mounts = slices.DeleteFunc(slices.Clone(b.Mounts), func(m Mount) bool { return m.ByHand })
@@ -84,9 +84,9 @@ func (b Baseline) BetweenTurns() Baseline {
 	return b
 }
 
-// AddNoted merges the sites that answered when the roll started, which are in noted, with those of the baseline's observation obs.
-// hasDrain is true if the host was drained in between. A maintenance page may hide a working site as well as a broken one, so a site
-// that the drain changed has to answer only in the stage in which it did before.
+// AddNoted merges two lists of a host's working web sites: noted, from the start of the roll, and the baseline's own, from obs.
+// hasDrain is true if the host was drained in between. A maintenance page may hide a working site as well as a broken one.
+// So a site that answered only while drained, or only while in service, has to answer only in that stage, which Only names.
 func (b *Baseline) AddNoted(noted Sites, obs Observation, hasDrain bool) {
 	for i, s := range b.Sites {
 		before, isNoted := noted.Find(s.SiteRequest)
@@ -98,6 +98,7 @@ func (b *Baseline) AddNoted(noted Sites, obs Observation, hasDrain bool) {
 		case hasDrain && before.IsLostIn(s):
 			b.Sites[i] = before
 			b.Sites[i].Only = InService
+			// The site failed some of its requests when the roll started.
 		case before.Unsteady:
 			b.Sites[i].Unsteady = true
 		}
@@ -106,8 +107,9 @@ func (b *Baseline) AddNoted(noted Sites, obs Observation, hasDrain bool) {
 	b.addMissingNoted(noted, obs, hasDrain)
 }
 
-// addMissingNoted adds the sites in noted that have no good answer in obs, if the drain, a failure or a rate limit explains that.
-// A site that fails without a drain counts as unsteady.
+// addMissingNoted adds the web sites that worked when the roll started, which are in noted, but have no good answer in obs.
+// It adds a site only if the host's drain, a failure or a rate limit explains that. In the first two cases, the site has to answer only
+// once the host is in service again. A site that fails without a drain is marked as one that fails now and then.
 func (b *Baseline) addMissingNoted(noted Sites, obs Observation, hasDrain bool) {
 	for _, s := range noted {
 		answer, _ := obs.sites.Find(s.SiteRequest)
@@ -119,13 +121,15 @@ func (b *Baseline) addMissingNoted(noted Sites, obs Observation, hasDrain bool) 
 			s.Only = InService
 			s.Unsteady = s.Unsteady || !hasDrain
 		}
+		// Only is set if the drain or a failure explains the missing answer.
 		if s.Only != "" || answer.isRateLimited {
 			b.Sites = append(b.Sites, s)
 		}
 	}
 }
 
-// compareSites returns the worst loss of each site.
+// compareSites returns a loss for each web site that worked before a change, and no longer does.
+// A site has a request for each port, and only the worst result counts.
 func (b Baseline) compareSites(obs Observation, ignore Patterns) (losses []Loss) {
 	for _, s := range b.Sites {
 		if ignore.HasSite(s) {
@@ -139,7 +143,8 @@ func (b Baseline) compareSites(obs Observation, ignore Patterns) (losses []Loss)
 	return worstOfEach(losses)
 }
 
-// compareSite compares one request of the baseline with its answer in an observation. isLost is false if there is nothing to report.
+// compareSite compares how a request to a web site was answered before a change with its answer in an observation.
+// isLost is false if there is nothing to report: the site still works, only a rate limit answered, or a closed port is reported instead.
 func (b Baseline) compareSite(s Site, obs Observation) (loss Loss, isLost bool) {
 	answer, _ := obs.sites.Find(s.SiteRequest)
 	if s.stillWorksIn(answer) {
@@ -160,7 +165,7 @@ func (b Baseline) compareSite(s Site, obs Observation) (loss Loss, isLost bool) 
 	loss.Path = obs.redirects[s.SiteRequest]
 	switch {
 	case obs.lacksPort(Port{Number: s.Port}):
-		// The loss of the port is reported by itself, unless the drain had stopped the server.
+		// The closed port is reported by itself, unless the drain had stopped the server: such a site has Only == InService.
 		// A server that stays stopped may have failed over to another host.
 		server := obs.Unit(s.Server)
 		if s.Only != InService || !server.Exists() || server.IsStopped() {
@@ -168,16 +173,18 @@ func (b Baseline) compareSite(s Site, obs Observation) (loss Loss, isLost bool) 
 		}
 		loss.MayBeSlow = !server.hasFailed()
 	case answer.Status == Away:
+		// The site's IP address has left this host.
 		loss.Kind = Moved
 	case answer.Status.IsOfGateway() && b.lacksBackend:
+		// A listening service moved away or was switched off on purpose, which explains a 502, 503 or 504.
 		loss.Kind = Expected
 	}
 
 	return loss, true
 }
 
-// worstOfEach returns the worst loss of each site. Errors come first, then the other losses that fail a host, and last those that are
-// only reported.
+// worstOfEach keeps only the worst loss of each web site, which may have one for each port. Errors such as a 500 come first, then the
+// other losses that fail a host, such as a timeout, and last those that are only reported.
 func worstOfEach(losses []Loss) (worst []Loss) {
 	failsHost := func(loss Loss) bool { return slices.Contains(failingKinds, loss.Kind) }
 	worstFirst := []func(Loss) bool{Loss.IsError, failsHost, Loss.IsOfSite}
@@ -194,7 +201,7 @@ func worstOfEach(losses []Loss) (worst []Loss) {
 	return worst
 }
 
-// loss returns the loss of a site whose request now has the given status.
+// loss describes how a web site that worked before a change fails now. status is the present answer to its request.
 func (s Site) loss(status HTTPStatus) Loss {
 	loss := Loss{Kind: SiteFails, Part: PartSites, Name: s.Name, Detail: s.Server, Was: s.Status, Is: status}
 
@@ -228,8 +235,8 @@ func (loss Loss) IsError() bool {
 // listens reports whether the service had a port or a socket in the baseline.
 func (s Service) listens() bool { return len(s.Ports)+len(s.Sockets) > 0 }
 
-// uncomparableSites returns the names of the sites whose loss no comparison would show: those that can't be asked, and those that fail
-// already. Many hosts refuse a request without a name on purpose, so such a request counts only if no site answers on its port.
+// uncomparableSites returns the web sites that can't be checked after a change: those that can't be asked, and those that fail already.
+// Many hosts refuse a request without a name on purpose, so such a request counts only if no site answers on its port.
 func (obs Observation) uncomparableSites(ignore Patterns) (unasked, broken []string) {
 	answering := obs.Answering(ignore)
 	for _, s := range obs.sites {

@@ -20,7 +20,8 @@ func (obs *Observation) readDisablers(lines []string) {
 	}
 }
 
-// SwitchedOff returns a reported loss for each service that a boot used to start, and that is now down and disabled.
+// SwitchedOff returns a loss for each service that a boot used to start, and that is now down and disabled, as a deploy may leave it.
+// A loss of that kind doesn't fail the host. Its Detail names a new instance of the same template that runs instead, if there is one.
 func (b Baseline) SwitchedOff(obs Observation) (losses []Loss) {
 	for _, s := range b.Services {
 		u := obs.Unit(s.Name)
@@ -44,7 +45,8 @@ func (u Unit) isSwitchedOff() bool {
 	return u.isService() && isDown && isDisabled
 }
 
-// successorOf returns a running instance of the same template as the service name that isn't in the baseline, or "".
+// successorOf returns the new instance that runs in place of a service, such as shop@green.service for shop@blue.service, or "".
+// It must have the same template as the service name, and must not be in the baseline.
 func (b Baseline) successorOf(name string, obs Observation) string {
 	template, _, isInstance := strings.Cut(name, "@")
 	if !isInstance {
@@ -60,21 +62,23 @@ func (b Baseline) successorOf(name string, obs Observation) string {
 	return ""
 }
 
-// settleSwitchedOff adds to Settled the services that were switched off, but not by a package of the turn. They are only reported.
-// For each other such service, the next observation asks which packages could have disabled it. undecided contains the services about
-// which this observation didn't ask yet.
+// settleSwitchedOff decides about the services that were stopped and disabled during a change. If a new instance runs instead, or none
+// of the packages just installed can have disabled the service, it was on purpose. The service is added to Settled, and needn't be back.
+// For each other such service, the next observation asks the host which packages could have disabled it.
+// undecided contains the services about which this observation didn't ask yet.
 func (w *Watch) settleSwitchedOff(obs Observation) (undecided []string) {
 	asked := w.disablerSubjects
 	w.disablerSubjects = nil
 
 	for _, loss := range w.Baseline.Without(w.Settled).SwitchedOff(obs) {
+		// An heir is a new service of the same package, so the service was only renamed.
 		_, hasHeir := w.Baseline.heirOf(obs.Unit(loss.Name), obs)
 		if hasHeir || w.Ignore.HasService(loss.Name) {
 			continue
 		}
 
 		disablers, isAnswered := obs.disablers[loss.Name]
-		suspects := packagesAmong(w.Packages, disablers)
+		suspects := commonPackages(w.Packages, disablers)
 		areSuspectsKnown := isAnswered || len(w.Packages) == 0
 		isNoPackageToBlame := areSuspectsKnown && len(suspects) == 0
 		hasSuccessor := loss.Detail != ""
@@ -94,8 +98,8 @@ func (w *Watch) settleSwitchedOff(obs Observation) (undecided []string) {
 	return undecided
 }
 
-// packagesAmong returns those of packages that are also in others, whatever their architectures.
-func packagesAmong(packages, others []string) (common []string) {
+// commonPackages returns those of packages that are also in others, whatever their architectures.
+func commonPackages(packages, others []string) (common []string) {
 	for _, name := range packages {
 		isSamePackage := func(other string) bool { return withoutArchitecture(other) == withoutArchitecture(name) }
 		if slices.ContainsFunc(others, isSamePackage) {

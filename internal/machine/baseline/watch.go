@@ -56,7 +56,8 @@ type Check struct {
 	Revivals []Revival `json:"revivals,omitempty"`
 }
 
-// LostServices returns the services and containers among the losses. If there are none, it returns the lost sites instead.
+// LostServices returns the services and containers that no longer work after a change.
+// If there are none, it returns the web sites that no longer work instead.
 func (c Check) LostServices() (names []string) {
 	hasService := slices.ContainsFunc(c.Lost, Loss.IsOfService)
 	for _, loss := range c.Lost {
@@ -68,8 +69,8 @@ func (c Check) LostServices() (names []string) {
 	return names
 }
 
-// RestartedServices returns the services that have new processes. It leaves out containers, the services that alsbot found down and
-// started, and those that it restarted for a loss.
+// RestartedServices returns the services that have new processes after a change. It leaves out containers, and alsbot's own repairs:
+// the services that it found down and started, and those that it restarted because they or their sites didn't work.
 func (c Check) RestartedServices() (services []string) {
 	repaired := slices.Concat(c.Started, NamesOf(c.Retried), Revived(c.Revivals))
 	for _, name := range c.Restarted {
@@ -141,7 +142,8 @@ func (w *Watch) Subjects() []string {
 	return slices.Concat(w.Baseline.Names(), w.fileSubjects, w.disablerSubjects, w.sitesToAsk().Subjects(), w.Baseline.Sites.Repeats())
 }
 
-// See compares the next observation with the baseline, updates Check, and returns what the caller has to do next.
+// See takes one more observation of a host after a change, and compares it with what worked before. It updates Check, and returns what
+// the caller has to do next: start or restart services, or wait and observe again.
 // The zero Next ends the watch: the host passed if Check.Lost is empty.
 func (w *Watch) See(obs Observation, now time.Time) Next {
 	if w.began.IsZero() {
@@ -163,12 +165,14 @@ func (w *Watch) See(obs Observation, now time.Time) Next {
 		w.deadline = now.Add(w.Patience)
 		return next
 	case isUndecided && len(next.Start) == 0:
+		// It is still open whether a site is really broken, or why a service was disabled, so the next observation follows soon.
 		return Next{Wait: min(next.Wait, 2*time.Second)}
 	case len(w.Check.Lost) > 0 || len(next.Start) > 0:
 		w.cleanSince = time.Time{}
 		next.IsLastChance = isLastChance
 		next.LostSites = w.sitesToRevive(now, isLastChance)
 		if isLastChance && len(next.LostSites) == 0 {
+			// The time is up, and no restart is left to try, so the host fails.
 			return Next{}
 		}
 		return next
@@ -196,7 +200,7 @@ func (w *Watch) begin(now time.Time) {
 	w.invocations = map[string][]string{}
 	w.races.unboundSince = map[string]time.Time{}
 
-	// An earlier process of alsbot ordered these starts, perhaps after a crash that only that process saw.
+	// Started is already set only if an earlier process of alsbot ordered these starts, perhaps after a crash that only that process saw.
 	w.sawCrash = len(w.Check.Started) > 0
 }
 
@@ -207,8 +211,9 @@ func (w *Watch) updateLosses(obs Observation, now time.Time) {
 	w.Check.Reported = append(reported, w.Settled...)
 }
 
-// planRepairs decides which services to start or to restart now, and notes them in Check. It extends the deadline while the losses may
-// still end. isOverdue is true if the deadline has passed. isLastChance is true then too, and also if a slow start took too long.
+// planRepairs decides which services to start or to restart now on a host after a change, and notes them in Check.
+// It extends the deadline while what is missing may still come back by itself. isOverdue is true if the deadline has passed.
+// isLastChance is true then too, and also if a slow start took too long: without a restart, the host fails now.
 func (w *Watch) planRepairs(obs Observation, now time.Time) (next Next, isOverdue, isLastChance bool) {
 	// Most services are back within seconds, so the first observations follow each other quickly.
 	next.Wait = min(time.Second+now.Sub(w.began)/10, 10*time.Second)
@@ -242,9 +247,11 @@ func (w *Watch) isSlowWaitOver(now time.Time) bool {
 	return now.Sub(w.slowSince) >= max(StartLimit, w.Patience) && now.Sub(w.sites.restartedAt) >= silenceLimit
 }
 
-// observe returns what follows an observation without losses. The watch ends at once, unless the host has to stay clean for a while:
-// after an error of a site, for a probation, after a crash or a retry, or if IsTrial demands it. It updates Check with the progress.
+// observe decides how long to keep watching a host on which everything works at present. The zero Next ends the watch as a success.
+// The host has to stay healthy for a while after a site's error, after a service crashed or was restarted as a repair, or if IsTrial
+// demands a check for crash loops. After a restart for a site, that takes at least Probation. It updates Check with the progress.
 func (w *Watch) observe(now time.Time) Next {
+	// A site had an error, and needs more good observations in a row.
 	if w.sites.passesPending > 0 {
 		return Next{Wait: time.Second}
 	}
@@ -262,6 +269,7 @@ func (w *Watch) observe(now time.Time) Next {
 
 	remaining := max(needed-now.Sub(w.cleanSince), 0)
 	w.Check.Observed = remaining == 0
+	// Revivals are the restarts for sites. They have helped, since nothing is broken now, and have lasted once the wait is over.
 	w.Check.Revivals = slices.Clone(w.Check.Revivals)
 	for i := range w.Check.Revivals {
 		w.Check.Revivals[i].Helped = true
@@ -280,6 +288,7 @@ func (w *Watch) awaitsFirstTry(obs Observation, now time.Time) bool {
 
 	return slices.ContainsFunc(w.Check.Lost, func(loss Loss) bool {
 		isWaitingContainer := IsContainer(loss.Name) && obs.Unit(loss.Name).awaitsRestart()
+		// invocations has an entry for each start that the watch saw, so a second entry means that Docker has tried again.
 		return isWaitingContainer && len(w.invocations[loss.Name]) <= 1
 	})
 }
@@ -287,8 +296,9 @@ func (w *Watch) awaitsFirstTry(obs Observation, now time.Time) bool {
 // loopingStarts is how many starts of a service make a crash loop. One failed attempt is common while other services start.
 const loopingStarts = 3
 
-// followStarts records what an observation says about the starts of the services. It returns a loss of the kind Crashing for each
-// service with a start that the watch hadn't seen yet. The caller decides whether those losses count.
+// followStarts looks for crash loops by recording each start of a service that an observation shows. It also updates Check.Restarted.
+// It returns a loss of the kind Crashing for each service with a start that the watch hadn't seen yet.
+// The caller decides whether those losses count.
 func (w *Watch) followStarts(obs Observation) (restartedAgain []Loss) {
 	w.Check.Restarted = nil
 	for _, s := range w.Baseline.Services {
@@ -298,6 +308,7 @@ func (w *Watch) followStarts(obs Observation) (restartedAgain []Loss) {
 	}
 
 	watched := w.Baseline.watched(obs, w.Ignore)
+	// The next observation asks for the packages of these unit files, to recognize a service that an upgrade renamed.
 	w.fileSubjects = w.Baseline.filesOfPossibleHeirs(watched, obs)
 	for _, s := range watched {
 		u := obs.Unit(s.Name)
@@ -322,8 +333,8 @@ func (w *Watch) followStarts(obs Observation) (restartedAgain []Loss) {
 	return restartedAgain
 }
 
-// filesOfPossibleHeirs returns the unit files of the services that are switched off, and of the new services that may have taken their
-// place. heirOf needs to know the packages of those files.
+// filesOfPossibleHeirs returns the unit files of the services that are switched off, and of the new services that may replace them.
+// If one package owns both files, the service was only renamed, so the host has to be asked for their packages.
 func (b Baseline) filesOfPossibleHeirs(services []Service, obs Observation) (files []string) {
 	for _, s := range services {
 		u := obs.Unit(s.Name)
@@ -356,6 +367,7 @@ func (w *Watch) startable(obs Observation) (names []string) {
 			continue
 		}
 
+		// With OnlyTries, alsbot starts only the services that a socket starts.
 		bootWouldStart := u.Boots && !w.OnlyTries
 		clientWouldStart := s.OnDemand && obs.hasActiveTrigger(u) && !u.is("RefuseManualStart", "yes")
 		isDue := bootWouldStart || clientWouldStart

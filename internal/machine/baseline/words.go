@@ -102,9 +102,11 @@ func Brief(name string) string {
 	return Plain(name)
 }
 
-// Words returns the words for a loss, with the placeholders filled in. where is "on web1" or "there", and host is "web1".
+// Words returns the texts that tell people what no longer works on a host, and how to fix it, such as "nginx keeps crashing on web1".
+// where is "on web1" or "there", and host is "web1".
 func (loss Loss) Words(where, host string) Words {
-	// The words of the loss's own part are preferred. Otherwise those of the first part that has the kind are used.
+	// Each part of the baseline, such as the services or the containers, has texts for some kinds of loss. The texts of the loss's own
+	// part are preferred. Otherwise those of the first part that has the kind are used.
 	var words Words
 	for _, p := range parts {
 		candidate, isListed := p.losses[loss.Kind]
@@ -128,7 +130,8 @@ func (loss Loss) Words(where, host string) Words {
 	return words.filled(loss, where, host)
 }
 
-// Words returns the words for a restart risk, with the placeholders filled in. where names the hosts, as in "on web1 and web2".
+// Words returns the texts that tell people why a restart or a reboot would harm a host, such as "No boot would start nginx on web1".
+// They also say how to fix that. where names the hosts, as in "on web1 and web2".
 func (risk RestartRisk) Words(where string) Words {
 	var words Words
 	for _, p := range parts {
@@ -158,6 +161,7 @@ func (w Words) filled(facts Loss, where, host string) Words {
 	)
 	w.Clause = fill.Replace(w.Clause)
 	w.Fix = fill.Replace(w.Fix)
+	// Entry is what roll.ignore would have to list. By default, that is the plain name.
 	w.Entry = fill.Replace(cmp.Or(w.Entry, "{plain}"))
 
 	name := shell.Names(Plain(facts.Name))
@@ -169,7 +173,8 @@ func (w Words) filled(facts Loss, where, host string) Words {
 	return w
 }
 
-// GapClauses returns a clause for each gap that some host has. where returns the hosts that have a gap, as in "on web1", or "".
+// GapClauses tells people what can't be compared on some hosts, and why, as in "Sites can't be asked on web1: perl has failed".
+// A gap is one such reason. where returns the hosts that have a gap, as in "on web1", or "" if none has it.
 func GapClauses(where func(Gap) string) (clauses []string) {
 	for _, p := range parts {
 		for _, gap := range slices.Sorted(maps.Keys(p.gaps)) {
