@@ -20,8 +20,8 @@ import (
 // and one for the line about the backup. Both are "" if the last backup is good and recent.
 type backupTrouble struct{ headline, line string }
 
-// backupTrouble describes the worst fault of the cluster's backups. The texts name the affected series,
-// unless a single series stands for the whole cluster.
+// backupTrouble describes the worst fault of the cluster's backups. A series is one thing that is backed up regularly, such as a database.
+// The texts name the affected series, unless a single series stands for the whole cluster.
 func (d Day) backupTrouble(now time.Time) backupTrouble {
 	overview := d.BackupOverview(now)
 	fault, affected := overview.Worst()
@@ -33,8 +33,10 @@ func (d Day) backupTrouble(now time.Time) backupTrouble {
 		return backupTrouble{"backup " + failure, failure}
 	case fault == series.Suspect && standsAlone:
 		return backupTrouble{"the last backup is suspect", "suspect since " + shortTime(affected[0].LastAt, now)}
+		// Former is a good backup of a machine that had the cluster's name before.
 	case fault == series.None && d.Former != nil:
 		return backupTrouble{"its only backups are of another core", "only of another core"}
+		// BackingUp is the ID of a backup run that is in progress.
 	case fault == series.None && d.BackingUp != "":
 		return backupTrouble{"the first backup is still running", "the first one is still running"}
 	case fault == series.None:
@@ -44,6 +46,7 @@ func (d Day) backupTrouble(now time.Time) backupTrouble {
 	}
 
 	phrases, ok := faultPhrases[fault]
+	// All is fine, or the fault gets a line of its own, as a missing copy does.
 	if !ok {
 		return backupTrouble{}
 	}
@@ -63,7 +66,8 @@ var faultPhrases = map[series.Fault]backupTrouble{
 	series.OutOfReach: {"is out of reach", "out of reach"},
 }
 
-// failedBackup returns the series that stands for the whole cluster, if its newest backup failed or is suspect. Otherwise it returns nil.
+// failedBackup returns the state of the cluster's backup, if the newest attempt failed or is suspect. Otherwise it returns nil.
+// It considers only a backup that stands for the whole cluster, and not one of several databases, for example.
 func (d Day) failedBackup(now time.Time) *series.State {
 	overview := d.BackupOverview(now)
 	failed := overview.With(series.Failed, series.Suspect)
@@ -80,7 +84,8 @@ type goodSeries struct {
 	oldest time.Time // oldest is the present time if there is no such series.
 }
 
-// sumGoodSeries counts the verified series, adds up the sizes of their last good backups, and finds the oldest of those backups.
+// sumGoodSeries counts the things, such as databases, whose newest backup is verified and recent.
+// It also adds up the sizes of those backups, and finds the oldest of them.
 func sumGoodSeries(overview series.Overview) goodSeries {
 	good := goodSeries{oldest: overview.Now}
 	for _, s := range overview.Verified() {
@@ -109,6 +114,7 @@ func (w *sectionWriter) backupLine(d Day, headline problem.Line) string {
 	}
 
 	good := w.describeGoodBackup(d, headline, trouble != "")
+	// A backup is in progress, and it isn't the first.
 	if d.BackingUp != "" && d.Backup != nil {
 		good = joinClauses("; ", good, "a new one is running")
 	}
@@ -120,6 +126,7 @@ func (w *sectionWriter) backupLine(d Day, headline problem.Line) string {
 }
 
 // describeGoodBackup returns the part of a cluster's "Backup:" line that is about its last good backup, or "".
+// Examples are "verified at 03:04, 1.2 GiB, 2 copies", and "3 of 4 verified" if several things, such as databases, are backed up.
 // hasTrouble is true if something is wrong with the cluster's backups. The text can then be shorter.
 func (w *sectionWriter) describeGoodBackup(d Day, headline problem.Line, hasTrouble bool) string {
 	backup := d.Backup
@@ -149,6 +156,7 @@ func (w *sectionWriter) describeGoodBackup(d Day, headline problem.Line, hasTrou
 
 	text := "verified " + atTime(backup.Taken(), w.now) + backup.LeftOut()
 	text += w.sizeAndCopies(archives.DataSize(*backup), overview.Copies(), d.Places, headline)
+	// alsbot can reach neither the archive nor a copy now.
 	if backup.Unseen() != "" {
 		text += ", out of reach"
 	}
@@ -156,7 +164,7 @@ func (w *sectionWriter) describeGoodBackup(d Day, headline problem.Line, hasTrou
 }
 
 // sizeAndCopies returns the end of a good backup's line, such as ", 1.2 GiB, 2 copies". It doesn't repeat the headline.
-// A layout without extras omits the size, and mentions the copies only if there are fewer than wanted.
+// The shorter layouts of the message (w.extras is false) omit the size, and mention the copies only if there are fewer than wanted.
 func (w *sectionWriter) sizeAndCopies(size int64, copies, wantedCopies int, headline problem.Line) (text string) {
 	if w.extras && headline.Kind != problem.BackupSize {
 		text = ", " + prose.Size(size)
@@ -175,6 +183,7 @@ func sharedBackups(clusters []judgedDay, now time.Time) string {
 	verified, notSetUp := 0, 0
 	oldest := now
 	for _, c := range clusters {
+		// Each find is data on a host that no backup covers.
 		if len(c.Coverage.Finds) > 0 {
 			partial = append(partial, c.Name)
 		}

@@ -19,8 +19,8 @@ const ComingWithin = 24 * time.Hour
 
 const maxReasons = 2 // A message has at most this many lines of skipped events.
 
-// nextLines returns a line for each of the next events that will start, but no more than limit lines.
-// It omits the times of schedules that are more than ComingWithin away.
+// nextLines returns the daily report's lines about what starts next, such as "Next: os patch @prod, Tue 03:00", but at most limit lines.
+// An event is a waiting run, a schedule's next time, or a maintenance window. Schedules that are more than ComingWithin away are omitted.
 func (d Report) nextLines(limit int) (lines []model.Line) {
 	starting := report.Fold(report.Starting(d.comingOnce()))
 	starting = slices.DeleteFunc(starting, func(event report.Folded) bool {
@@ -35,6 +35,7 @@ func (d Report) nextLines(limit int) (lines []model.Line) {
 
 		isOnOneCluster := event.Clusters == nil && event.Cluster != ""
 		switch {
+		// Only the event of a schedule has a command.
 		case event.Command == "":
 			text += event.What
 		case isOnOneCluster && len(d.Clusters) > 1:
@@ -72,7 +73,8 @@ func (d Report) comingOnce() (events []report.Event) {
 	return events
 }
 
-// skippedLines names the events that won't start, in one line for each reason. After maxReasons lines, it only counts the events.
+// skippedLines names the coming runs that won't start, in one line for each reason, such as "Won't start: nightly (@prod is frozen)".
+// After maxReasons lines, it only counts them.
 func (d Report) skippedLines() (lines []model.Line) {
 	var reasons []string
 	namesByReason := map[string][]string{}
@@ -101,7 +103,7 @@ func (d Report) skippedLines() (lines []model.Line) {
 	return lines
 }
 
-// comingText returns the lines of the report's details that list the coming events, one line for each.
+// comingText returns a line of the report's details for each coming event: a waiting run, a schedule's next time, or a maintenance window.
 func (d Report) comingText() (lines []string) {
 	zone := d.now().Location()
 	reasons := report.Reasons{}
@@ -115,6 +117,7 @@ func (d Report) comingText() (lines []string) {
 		}
 
 		line := at + "  " + printed.Printable(event.What, 150) + event.Where()
+		// The run already exists, and waits.
 		if event.Run != "" {
 			line += fmt.Sprintf(" (%s, run %s)", printed.Printable(event.By, 40), event.Run)
 		}
@@ -135,8 +138,8 @@ func (d Report) comingText() (lines []string) {
 	return lines
 }
 
-// pausedBesides returns the paused schedules that don't already appear among the coming events.
-func (d Report) pausedBesides() (paused []string) {
+// unlistedPausedSchedules returns the paused schedules that the report doesn't already list under "Coming up".
+func (d Report) unlistedPausedSchedules() (paused []string) {
 	for _, name := range d.Slots.Paused {
 		isOfSchedule := func(event report.Event) bool {
 			return event.Schedule == name || event.Schedule+" @"+event.Cluster == name

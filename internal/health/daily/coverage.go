@@ -4,8 +4,9 @@ import (
 	"time"
 )
 
-// coverageLine returns a line that names the hosts on which the search for data without a backup failed, or "".
-// It covers only failures that need nobody yet, and is "" if the search found such data on any host.
+// coverageLine returns a line such as "Not backed up: unknown on web1", or "". alsbot searches hosts for data that no backup covers,
+// and the line names the reachable hosts on which that search failed. It covers only failures that need nobody yet,
+// and is "" if the search found such data on any host.
 func (d Day) coverageLine(now time.Time) string {
 	var unsearched []string
 	for _, failure := range d.Coverage.Unsearched {

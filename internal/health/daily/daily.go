@@ -77,8 +77,9 @@ type Slots struct {
 	Paused []string `json:"paused,omitempty"` // Paused contains the names of the paused schedules.
 }
 
-// Count adds the outcomes of a schedule's times to d.Slots. since is when the schedule's current cron line took effect.
-// The caller counts Came from that line, so Count adds only the earlier times to Came.
+// Count adds to d.Slots how often a schedule was due in the report's period, and whether it ran, was skipped or was missed each time.
+// since is when the schedule's current cron line took effect. The caller derives d.Slots.Came, the number of due times,
+// from that cron line. So Count adds only the times before since to Came.
 func (d *Report) Count(tx store.Tx, schedule string, since time.Time) error {
 	rows, err := runs.SlotsBetween(tx, schedule, d.From, d.To)
 	if err != nil {
@@ -100,7 +101,7 @@ func (d *Report) Count(tx store.Tx, schedule string, since time.Time) error {
 		}
 
 		isChange := r.ID != "" && r.Effect != model.Read
-		// Such a run still waits, or ended before its turn. A run that had nothing to do succeeds without a start.
+		// Such a run still waits, or ended while it was waiting. A run that had nothing to do succeeds without a start.
 		hasNotBegun := r.Started.IsZero() && r.State != runs.Succeeded
 		switch {
 		case isChange && hasNotBegun:
@@ -120,10 +121,11 @@ func (d *Report) Count(tx store.Tx, schedule string, since time.Time) error {
 	return nil
 }
 
-// SeenSince returns the last readings of the cluster's roles and patches. Each is nil if it is older than at,
-// or if the last attempt to read it failed.
+// SeenSince returns the stored counts of the cluster's roles that are down, and of its waiting patches.
+// Each is nil if it was read before at, or if the last attempt to read it failed.
 func (d Day) SeenSince(at time.Time) (roles *model.RoleCount, patches *model.PatchCount) {
 	isUsable := func(reading *report.LastRead) bool {
+		// Failed is the ID of a later run that couldn't read the same again.
 		return reading != nil && reading.Failed == "" && !reading.At.Before(at)
 	}
 

@@ -103,6 +103,7 @@ func (d Day) figures(now time.Time) ClusterFigures {
 		f.Others = append(f.Others, OtherCommand{When: action.When, Node: action.Node, Command: action.Command, Status: action.Status})
 	}
 	for _, s := range d.Series {
+		// The list has the backups of single hosts, such as each database, and not the export of the whole cluster.
 		if !s.IsWhole() {
 			f.Series = append(f.Series, SeriesFigures{Host: s.Host, Name: s.Name, Backup: runjson.BackupOf(s.Good, now), Copies: s.Copies()})
 		}

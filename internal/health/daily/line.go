@@ -58,7 +58,8 @@ func (d Day) backupWords(now time.Time) string {
 	return text + "the last " + d.Backup.Quality() + " one: " + d.goodBackup(now)
 }
 
-// seriesWords sums up the backups of several series: "4 of 4 backups verified, the oldest 03:04 UTC, 1.2 GiB, 2 copies".
+// seriesWords sums up a cluster that backs up several things, such as databases:
+// "4 of 4 backups verified, the oldest 03:04 UTC, 1.2 GiB, 2 copies".
 func (d Day) seriesWords(now time.Time) string {
 	overview := d.BackupOverview(now)
 	good := sumGoodSeries(overview)
@@ -147,7 +148,8 @@ func (d Day) hostsHealthWords() string {
 	}
 }
 
-// osWords describes the operating system's waiting updates, with the age of their reading. It returns "" if there is no reading.
+// osWords describes the operating system's waiting updates, and says how long ago alsbot read them from the nodes.
+// It returns "" if alsbot hasn't read them.
 func (d Day) osWords(now time.Time) string {
 	if d.OS == nil {
 		return ""

@@ -80,6 +80,7 @@ func (d Report) Verdict() model.Verdict {
 	}
 
 	for _, line := range v.Lines {
+		// Wrong marks a line that states a problem. The worst problem comes first.
 		if line.Wrong {
 			v.Summary += " " + strings.TrimSuffix(line.Text, ".") + "."
 			break
@@ -88,6 +89,7 @@ func (d Report) Verdict() model.Verdict {
 
 	var commands []model.Typed
 	for _, line := range v.Lines {
+		// Do is the command of the line's button.
 		if line.Do != "" {
 			commands = append(commands, line.Do)
 		}
@@ -132,8 +134,10 @@ func (d Report) title(clusters []judgedDay) string {
 func (d Report) resultWithoutNeedyClusters(clusters []judgedDay) string {
 	hasMutes := slices.ContainsFunc(clusters, judgedDay.isMuted) || len(d.OwnList.At(problem.Known).All) > 0
 	switch {
+	// Own says what is wrong with alsbot itself.
 	case d.Own != "":
 		return "alsbot itself needs you"
+		// For example, a run failed or a schedule didn't start, and that still needs somebody.
 	case len(d.setbacks(clusters).open) > 0:
 		return "not everything ran as planned"
 	case slices.ContainsFunc(clusters, judgedDay.hasUnknowns):
@@ -145,8 +149,9 @@ func (d Report) resultWithoutNeedyClusters(clusters []judgedDay) string {
 	}
 }
 
-// lines returns the whole message in one layout. If there are many clusters, those with nothing to report share a section.
-// The clusters whose own sections would make the message higher than maxPixels share another one.
+// lines returns the whole message of the daily report, with as much detail as the layout l allows. Normally each cluster has a section.
+// If there are many clusters, those with nothing to report share one. The clusters whose own sections would make the message
+// higher than maxPixels on a phone share another one.
 func (d Report) lines(title string, clusters []judgedDay, l layout, maxPixels int) []model.Line {
 	lines := []model.Line{{Text: title, Head: title, Opens: true}}
 	w := sectionWriter{layout: l, now: d.now(), commonFreeze: commonFreeze(clusters)}
@@ -184,6 +189,7 @@ func (d Report) closingLines(w sectionWriter, clusters []judgedDay) (lines []mod
 		lines = append(lines, model.Line{Text: fmt.Sprintf(format, args...)})
 	}
 
+	// Setbacks are failed runs, missed schedules and the like. The open ones need somebody, and the settled ones don't.
 	daySetbacks := d.setbacks(clusters)
 	if len(daySetbacks.open) > 0 {
 		lines = append(lines, model.Line{Icon: model.IconWarn, Text: strings.Join(daySetbacks.open, ". "), Wrong: true})
@@ -200,6 +206,7 @@ func (d Report) closingLines(w sectionWriter, clusters []judgedDay) (lines []mod
 	}
 
 	for _, r := range d.Runs {
+		// This is a sentence that says that the run rebooted alsbot's own host.
 		if r.OwnReboot != "" {
 			say("%s", r.OwnReboot)
 			break
@@ -225,6 +232,7 @@ func (d Report) closingLines(w sectionWriter, clusters []judgedDay) (lines []mod
 	}
 
 	lines = slices.Concat(lines, d.nextLines(w.events), d.skippedLines())
+	// Opens starts a new paragraph.
 	if len(lines) > 0 {
 		lines[0].Opens = true
 	}
@@ -254,6 +262,7 @@ func atTime(t, now time.Time) string {
 // pixels estimates the height of some lines on a phone, which wraps them after a space or a hyphen.
 func pixels(lines []model.Line) (height int) {
 	for _, line := range lines {
+		// The available height already allows for the small print.
 		if line.Small {
 			continue
 		}
@@ -262,9 +271,11 @@ func pixels(lines []model.Line) (height int) {
 		if line.Icon != "" {
 			text = "... " + text // An icon is about as wide as three letters.
 		}
+		// The line starts a paragraph.
 		if line.Opens {
 			height += paragraphPixels
 		}
+		// The line has a button.
 		if line.Do != "" {
 			height += buttonPixels
 		}

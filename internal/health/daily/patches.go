@@ -30,6 +30,7 @@ func (d Day) waiting() (names []string, count int) {
 		return d.Patches.Names, d.Patches.Waiting
 	}
 
+	// Insecure names the hosts that lack security updates.
 	if len(d.Updates().Insecure) == 0 {
 		return nil, 0
 	}
@@ -41,10 +42,12 @@ func (d Day) waiting() (names []string, count int) {
 	return names, max(len(names), 1)
 }
 
-// patchesLine says which patches or updates wait on a cluster, or when they go out if all are on plan. It doesn't repeat the
-// section's headline, and returns "" if nothing is left to say. It remembers the names, so that the next section can say "as above".
+// patchesLine says which patches or updates wait on a cluster. If schedules or requests will install all in time, it says when instead.
+// It doesn't repeat the section's headline, and returns "" if nothing is left to say.
+// It remembers the names, so that the next section can say "as above".
 func (w *sectionWriter) patchesLine(c judgedDay, headline problem.Line) string {
 	d := c.Day
+	// Leave out the muted hosts that don't answer.
 	d.Cluster = d.Answering()
 	names, count := d.waiting()
 	namesAbove := w.patchesAbove
@@ -70,7 +73,7 @@ func (w *sectionWriter) patchesLine(c judgedDay, headline problem.Line) string {
 }
 
 // patchesSuffix returns what follows the names of a cluster's waiting patches or updates, as far as the layout shows it:
-// the affected hosts, the number of urgent patches, and the age of the oldest fix. It warns if the reading of plain hosts is stale.
+// the affected hosts, the number of urgent patches, and the age of the oldest fix. It warns if the plain hosts' data is out of date.
 func (w *sectionWriter) patchesSuffix(d Day, headline problem.Line) (text string) {
 	if d.IsHosts() {
 		if w.extras {
@@ -85,6 +88,7 @@ func (w *sectionWriter) patchesSuffix(d Day, headline problem.Line) (text string
 
 	oldest := d.OldestFix()
 	days := machine.Fix{Since: oldest.Since}.Days(w.now)
+	// An empty State means that the fix waits for its installation, and isn't held back or waiting for a restart.
 	hasWaited := oldest.Name != "" && oldest.State == "" && days > 0
 	showsAge := w.urgency && !headline.Late // A headline about a late fix already states the age.
 	if hasWaited && showsAge {
@@ -124,8 +128,10 @@ func (w *sectionWriter) nothingWaits(d Day, headline problem.Line) string {
 		return "not read yet"
 	case isUnknown, len(updates.Unsupported) > 0:
 		return "unknown"
+		// A person or the config holds security updates back on these hosts.
 	case len(updates.Held) > 0:
 		return "none that alsbot may install"
+		// Some changelogs weren't read, or some updates come from an archive without a security suite.
 	case updates.Unread > 0, len(updates.Unsorted) > 0:
 		return prose.Count(updates.Other, "update") + ", of unknown urgency"
 	case updates.Other > 0:

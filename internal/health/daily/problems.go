@@ -16,8 +16,8 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// judge returns the cluster with the lines of its problems. The problems that only the daily report finds follow the others:
-// channels that refuse messages, and reads that failed. The failed reads aren't listed for an unreachable cluster.
+// judge returns the cluster together with its problems, as the daily report lists them. Two kinds that only this report finds come last:
+// Slack channels that refuse messages, and facts that couldn't be read from the cluster. The latter aren't listed if it is unreachable.
 func (d Day) judge(now time.Time) judgedDay {
 	health := d.Health(now)
 	lines := slices.Clone(health.Problems)
@@ -35,7 +35,7 @@ func (d Day) judge(now time.Time) judgedDay {
 	case health.Unreachable(): // The lost contact explains the failed reads.
 	case len(d.Unread) > 0:
 		add(problem.Unknown, problem.Words{Text: problem.Some(d.Unread), Next: report.CheckAgain(d.Name)})
-	case !report.NeedSomebody(lines): // A cluster with an unknown part must not count as fine.
+	case !report.NeedSomebody(lines): // Even without a problem, a cluster must not count as fine while some of its state is unknown.
 		unknowns := health.List.Where(func(p problem.Problem) bool { return p.Kind == problem.UnknownState })
 		lines = append(lines, unknowns.Lines()...)
 	}
@@ -95,7 +95,8 @@ type setbacks struct {
 	nextStep model.Typed
 }
 
-// setbacks collects the day's unsuccessful runs, missed schedules and lasting warnings, and the problems of alsbot itself.
+// setbacks collects what went wrong during the day, apart from the clusters' current problems: unsuccessful runs, missed schedules,
+// scheduled runs that still repeat an earlier warning (d.Lasting), and the problems of alsbot itself.
 func (d Report) setbacks(clusters []judgedDay) (s setbacks) {
 	s.addUnsuccessfulRuns(d, clusters)
 	s.addMissedSchedules(d)
@@ -114,7 +115,8 @@ func (d Report) setbacks(clusters []judgedDay) (s setbacks) {
 	return s
 }
 
-// addUnsuccessfulRuns counts the report's runs that failed or weren't confirmed. It omits those that a cluster's section explains.
+// addUnsuccessfulRuns adds clauses such as "2 runs failed" for the day's runs that failed or weren't confirmed. Runs that no longer need
+// anybody go to s.settled, and the others to s.open. It omits the runs that a cluster's section of the report already explains.
 func (s *setbacks) addUnsuccessfulRuns(d Report, clusters []judgedDay) {
 	var failed, unconfirmed int
 	var settled []string
@@ -146,7 +148,8 @@ func (s *setbacks) addUnsuccessfulRuns(d Report, clusters []judgedDay) {
 	s.settled = appendCount(s.settled, len(settled), "run", " failed ("+prose.FirstNames(settled, len(settled), 1, "")+")")
 }
 
-// addMissedSchedules counts the scheduled runs that didn't start. They are settled if each schedule that missed a time is settled.
+// addMissedSchedules adds a clause such as "2 scheduled runs didn't start". It goes to s.open, which lists what needs somebody,
+// unless d.Settled says of each affected schedule that it no longer needs anybody.
 func (s *setbacks) addMissedSchedules(d Report) {
 	areSettled := len(d.Slots.Misses) > 0
 	for _, schedule := range d.Slots.Misses {
@@ -172,7 +175,8 @@ func appendCount(clauses []string, count int, noun, suffix string) []string {
 	return clauses
 }
 
-// explains reports whether the cluster's section already accounts for a run that didn't succeed.
+// explains reports whether the cluster's section of the daily report already accounts for a run that didn't succeed.
+// For example, the section states the failed backup, so the report needn't also count its run as failed.
 func (c judgedDay) explains(r report.Run, now time.Time) bool {
 	for _, s := range c.BackupOverview(now).With(series.Failed, series.Suspect, series.Incomplete) {
 		if s.Run == r.ID {
@@ -196,6 +200,7 @@ func (c judgedDay) explains(r report.Run, now time.Time) bool {
 		return true
 	}
 
+	// The section also states the runs whose outcome is unknown, and the changes that runs left unfinished.
 	isLost := slices.ContainsFunc(c.Lost, func(lost problem.Run) bool { return lost.ID == r.ID })
 	return isLost || c.HasItemOf(r.ID, machine.Unfinished)
 }

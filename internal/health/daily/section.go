@@ -37,7 +37,7 @@ type sectionWriter struct {
 }
 
 // section returns the lines of one cluster: a headline with its worst problem, its further problems, its backup and its patches.
-// The headline gets a button for the first next step that no earlier section offered, if the layout allows another button.
+// The headline gets a button for the first suggested command that no earlier section offered, if the layout allows another button.
 func (w *sectionWriter) section(c judgedDay) []model.Line {
 	head := model.Line{Icon: model.IconGood, Head: "@" + c.Name, Text: "@" + c.Name, Opens: true}
 	problems := w.problemsOf(c)
@@ -135,8 +135,8 @@ func (w *sectionWriter) hasSomethingToReport(c judgedDay) bool {
 	return len(w.problemsOf(c)) > 0 || len(c.list.Plain()) > 0
 }
 
-// problemsOf returns the problems of a cluster as its section states them. Each fact appears once.
-// What people chose themselves, such as a freeze, comes last.
+// problemsOf returns the problems of a cluster, with the short texts that its section of the daily report shows. Each fact appears once:
+// a failed health check and the failed service behind it share a line. What people chose themselves, such as a freeze, comes last.
 func (w *sectionWriter) problemsOf(c judgedDay) []problem.Line {
 	var lines []problem.Line
 	for _, p := range c.problems {
@@ -180,6 +180,7 @@ func (d Day) servicesExplainChecks() bool {
 		if slices.Contains(*d.Roles.Healthy, host) {
 			continue
 		}
+		// Only the hosts that answered have an entry.
 		_, answers := (*d.Roles.Services)[host]
 		if !answers || !slices.Contains(withFailedService, host) {
 			return false
@@ -211,7 +212,8 @@ func commonFreeze(clusters []judgedDay) time.Time {
 	return clusters[0].Freezes[0].Until
 }
 
-// sharedSection returns one section for several clusters. Either all of them are fine, or the message has no space for their problems.
+// sharedSection returns one section of the daily report for several clusters, the worst of which has to come first.
+// Either all of them are fine, or the message has no space for their problems.
 func (w *sectionWriter) sharedSection(clusters []judgedDay) []model.Line {
 	switch len(clusters) {
 	case 0:

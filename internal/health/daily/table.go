@@ -44,6 +44,7 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 		return "none", "", ""
 	}
 
+	// proof is a word for how well the backup was checked.
 	proof, _ := lastGood.Assurance()
 	backup = prose.Age(now, cmp.Or(lastGood.Begun, lastGood.At)) + ", " + string(proof)
 	size = prose.Size(archives.DataSize(*lastGood))
@@ -59,6 +60,7 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 	if isLastExport {
 		size += fmt.Sprintf(" %+d%%", (last-usual)*100/usual)
 	}
+	// Places is the number of locations that should each have a copy.
 	if d.Places > 0 {
 		copies = fmt.Sprintf("%d of %d", overview.Copies(), d.Places)
 	}
@@ -93,7 +95,8 @@ func (d Day) patchesCell(now time.Time) string {
 	return cell
 }
 
-// rolesCell returns the cluster's cell in the column ROLES. It is "run" if nothing is down or drained, and "?" without a reading.
+// rolesCell returns the cluster's cell in the column ROLES, such as "2 down". It is "run" if nothing is down or drained,
+// and "?" if the roles couldn't be read.
 func (d Day) rolesCell() string {
 	drained := d.nodesWithItem(machine.Drained)
 	switch {

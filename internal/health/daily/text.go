@@ -72,13 +72,14 @@ func (w *detailsWriter) writeCluster(c judgedDay, now time.Time) {
 	}
 }
 
-// writeRuns lists the day's runs and their lasting warnings. It only counts the successful runs that copied or pruned backups.
+// writeRuns lists the day's runs in the report's details, and the runs that still repeat an earlier warning (d.Lasting).
+// It only counts the successful runs with which alsbot copied or pruned backups by itself.
 func (w *detailsWriter) writeRuns(d Report) {
 	w.line("\nLast %.0f h: %s, %s", d.To.Sub(d.From).Hours(), prose.Count(len(d.Runs), "run"), prose.Count(d.Reads, "check"))
 
 	housekeepingRuns := 0
 	for _, r := range d.Runs {
-		isHousekeeping := r.After != "" && r.Effect != model.Restart // An automatic undo also follows another run.
+		isHousekeeping := r.After != "" && r.Effect != model.Restart // Another run triggered this one, and this is no automatic undo.
 		if isHousekeeping && r.Good {
 			housekeepingRuns++
 			continue
@@ -105,7 +106,7 @@ func (w *detailsWriter) writeSchedules(d Report) {
 	if d.Slots.Came > 0 {
 		w.line("  %s", d.Slots.words())
 	}
-	if paused := d.pausedBesides(); len(paused) > 0 {
+	if paused := d.unlistedPausedSchedules(); len(paused) > 0 {
 		w.line("  Paused: %s", strings.Join(paused, ", "))
 	}
 }
@@ -123,7 +124,8 @@ func (w *detailsWriter) writeComing(d Report) {
 	}
 }
 
-// words lists the outcomes of the scheduled times. The numbers add up to Came.
+// words says what became of the day's scheduled runs, as in "5 scheduled runs due: 4 ran, 1 missed (nightly)".
+// The numbers add up to s.Came, the number of runs that were due.
 func (s Slots) words() string {
 	outcomes := []struct {
 		count int
