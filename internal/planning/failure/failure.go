@@ -51,6 +51,7 @@ func ExpectationOf(s model.Step) criterion {
 // Why says why the result of a step doesn't meet a criterion. failed is false if the result meets it. That doesn't prove that the
 // step had its effect: only a new reading of the cluster does.
 func Why(r model.Result, required criterion) (why Cause, failed bool) {
+	// The step has its own expectation, as in a procedure or a hook, which replaces the rules for kato's output.
 	if required.expect != nil {
 		return whyUnexpected(r, *required.expect, required.subject)
 	}
@@ -67,14 +68,16 @@ func Why(r model.Result, required criterion) (why Cause, failed bool) {
 	return Cause{Finding: stopFinding(r, text, fix), AtPrompt: atPrompt}, true
 }
 
-// whyUnexpected says why the result of a step doesn't meet an Expect. failed is false if the result meets it.
-// subject names step and node. The text begins with it, unless the Expect has its own text for the failure.
+// whyUnexpected says why the result of a step doesn't meet its Expect, which demands an exit status and perhaps a pattern in the output.
+// failed is false if the result meets it. subject names step and node.
+// The text begins with subject, unless the Expect has its own text for the failure.
 func whyUnexpected(r model.Result, expect model.Expect, subject string) (why Cause, failed bool) {
 	reason, unmet := firstUnmet(expect, r)
 	if reason == "" {
 		return Cause{}, false
 	}
 
+	// Else is the Expect's own text for the failure, and reason already contains it.
 	if unmet.Else != "" {
 		fix := model.Advice{Text: prose.Sentence(unmet.Fix)}
 		return Cause{Finding: stopFinding(r, reason, fix), Reason: reason}, true
@@ -93,8 +96,8 @@ func Occurred(r model.Result, required criterion) bool {
 	return failed
 }
 
-// uncleanExit says why a result fails CleanExit, by the most specific rule that applies. text is "" if the result meets CleanExit.
-// The text names command, or the step and its node if command is "".
+// uncleanExit says why a command didn't end cleanly: kato is missing, or the command hung, failed or printed an error of kato.
+// The most specific reason wins. text is "" if it ended cleanly. The text names command, or the step and its node if command is "".
 func uncleanExit(r model.Result, command string) (text string, fix model.Advice) {
 	subject := cmp.Or(command, r.Step+" on "+model.NodeName(r.Node))
 	prompt, atPrompt := kato.Prompt(r.Output)
@@ -137,8 +140,9 @@ func incompleteOutput(r model.Result) string {
 	return ""
 }
 
-// firstUnmet checks a result against an Expect, and then against each Expect in its Also. reason describes the first failure, and is ""
-// if there is none. If reason is the Else of an Expect, unmet is that Expect. Otherwise unmet is the zero value.
+// firstUnmet checks a command's exit status and output against an Expect, and then against each further Expect in its field Also.
+// reason describes the first failure, and is "" if there is none. An Expect may have its own text for a failure, in Else.
+// If reason is such a text, unmet is that Expect. Otherwise unmet is the zero value.
 func firstUnmet(expect model.Expect, r model.Result) (reason string, unmet model.Expect) {
 	lastWords := LastWords(r.Output)
 	// Not everyone may see this output, so the reason quotes none of it.
@@ -156,6 +160,7 @@ func firstUnmet(expect model.Expect, r model.Result) (reason string, unmet model
 	case r.Key == "":
 		return "it didn't run", model.Expect{}
 	case r.Trouble != "":
+		// Trouble says why the step has no exit status, such as a timeout.
 		return printed.Printable(r.Trouble, 200), model.Expect{}
 	case !hasExpectedExit && !elseDescribesExit:
 		return fmt.Sprintf("it ended with status %d%s", r.Exit, lastWords), model.Expect{}
@@ -175,7 +180,8 @@ func firstUnmet(expect model.Expect, r model.Result) (reason string, unmet model
 	return fmt.Sprintf("its output doesn't match %q%s", expect.Match, lastWords), model.Expect{}
 }
 
-// elseText returns Else with the node in place of {HERE}, and the value of each printed key=value line in place of {key}.
+// elseText returns an Expect's own text for a failure, which is Else, with its placeholders filled in.
+// {HERE} becomes the node. {key} becomes the value of a line key=value that the command printed.
 func elseText(expect model.Expect, r model.Result) string {
 	pairs := []string{"{HERE}", model.NodeName(r.Node)}
 	for key, value := range model.KeyValues(r.Output) {
@@ -200,7 +206,8 @@ func PromptFix(prompt string) model.Advice {
 	return model.Advise("To see what it asks, run the command once by hand on the node.")
 }
 
-// LastWords quotes an output as the end of a sentence: the line why=… that alsbot's scripts print, or else the last line.
+// LastWords quotes an output as the end of a sentence about a failure, such as one that begins "it ended with status 1".
+// It quotes the line why=… that alsbot's scripts print, or else the last line that is no marker of the apt scripts.
 func LastWords(out []byte) string {
 	if why := printed.Quotation(model.KeyValues(out)["why"], 300); why != "" {
 		return ": " + why

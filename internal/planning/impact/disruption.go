@@ -18,7 +18,8 @@ type Disruption struct {
 	Ends  bool   // Ends is true if the run ends a disruption instead of causing one.
 }
 
-// DisruptionOf returns what the owners of apps notice of a plan. It leaves out roles whose work other nodes take over.
+// DisruptionOf returns what the owners of apps notice of a plan, such as "no app can be reached", and how long that lasts.
+// It leaves out roles whose work other nodes take over.
 func DisruptionOf(p model.Plan) Disruption {
 	impact := Of(p)
 	action := p.Action()
@@ -68,6 +69,7 @@ func noticedOutages(stopping, covered []string) (clauses []string) {
 		isCovered := slices.Contains(covered, role)
 		switch {
 		case isCovered && role == "dea":
+			// A DEA is a node that runs apps. If it stops, its apps start again on the other DEAs.
 			clauses = append(clauses, "some apps restart")
 		case !isCovered && affectsApps(role):
 			clauses = append(clauses, OutageByRole[role])
@@ -85,7 +87,8 @@ func switchesMaintenance(s model.Step) bool {
 	return switches
 }
 
-// OutageOfStatus says, as a clause, what the owners of apps notice of the roles that don't run. It returns "" if they notice nothing.
+// OutageOfStatus says, as a clause, what the owners of apps notice of the roles that don't run, such as "no app can be reached".
+// It returns "" if they notice nothing, for example because another node takes over the work of a router.
 func OutageOfStatus(status kato.Status) string {
 	var clauses []string
 	for _, node := range status.Nodes(model.AnyRole) {
@@ -98,6 +101,7 @@ func OutageOfStatus(status kato.Status) string {
 		}
 	}
 
+	// If the whole cluster is down, the other clauses add nothing.
 	if slices.Contains(clauses, OutageByRole["primary"]) {
 		return OutageByRole["primary"]
 	}

@@ -17,8 +17,8 @@ import (
 // rolesBySeverity lists the roles whose outage matters most, the most severe first.
 var rolesBySeverity = []string{"primary", "router", "load_balancer", "dea", "filesystem", "mysql", "postgresql"}
 
-// AddRestart notes in the plan which of the stopping roles also run on other nodes, which Of needs. It also warns if the roles
-// will load patches of an earlier run when they start.
+// AddRestart completes a plan that stops or restarts roles of a cluster. It notes which of those roles other nodes take over, so that
+// the plan's outage can be described later. It also warns if the roles will load patches of an earlier run when they start.
 func AddRestart(p *model.Plan, c model.Cluster, checks model.Results) {
 	p.Findings.Add(oldcode.Warnings(c, *p, checks)...)
 
@@ -34,7 +34,8 @@ const factElsewhere = "roles that other nodes go on with"
 // rolesCovered returns the stopping roles whose work other nodes take over, as AddRestart noted them.
 func rolesCovered(p model.Plan) []string { return strings.Fields(p.Noted(factElsewhere)) }
 
-// Of returns what the plan stops, the most severe outage first.
+// Of returns what a plan interrupts: the roles that it stops with the most severe outage first, any other outage, and the nodes that it
+// changes. Known is false if the plan restarts something without naming the roles.
 func Of(p model.Plan) model.Impact {
 	impact := model.Impact{Known: true, Last: p.LastDurationNote(), Else: otherOutage(p)}
 
@@ -53,7 +54,8 @@ func Of(p model.Plan) model.Impact {
 	return impact
 }
 
-// otherOutage describes what a plan interrupts apart from roles. alsbot can't know what a hook stops.
+// otherOutage describes what a plan interrupts apart from roles, in words that follow "Stops".
+// A hook is a command from the config that runs with the plan, and alsbot can't know what it stops.
 func otherOutage(p model.Plan) string {
 	hasHooks := slices.ContainsFunc(p.Steps, model.Step.OfHook)
 	turnsMaintenanceOn := slices.ContainsFunc(p.Steps, func(s model.Step) bool {
@@ -84,6 +86,7 @@ func severityRank(p model.Plan, role string) int {
 	switch {
 	case role == "base":
 		return baseRank
+	// A DEA, which runs apps, keeps its rank even if other nodes take over, because its apps are down until they start there.
 	case role != "dea" && slices.Contains(rolesCovered(p), role):
 		return coveredRank
 	case role == "controller":
@@ -129,7 +132,7 @@ func affectedNodes(p model.Plan) []string {
 }
 
 // OutageOfRole says what stops working if a role stops on some nodes, or "" if that isn't known. elsewhere contains the roles whose
-// work other nodes take over.
+// work other nodes take over. A DEA is a node that runs apps.
 func OutageOfRole(role string, elsewhere []string) string {
 	switch {
 	case !slices.Contains(elsewhere, role):
@@ -140,8 +143,8 @@ func OutageOfRole(role string, elsewhere []string) string {
 	return "the other nodes with this role must take over"
 }
 
-// RolesElsewhere returns the interchangeable roles that keep running on some node while the roles in stopping are down. DEAs that
-// restart one after the other also count, because they take over each other's apps.
+// RolesElsewhere returns the roles whose work another node takes over while the roles in stopping are down, such as a second router.
+// DEAs, the nodes that run apps, also count if they restart one after the other, because they take over each other's apps.
 func RolesElsewhere(c model.Cluster, action model.RoleAction, stopping []model.RoleOnNode, status kato.Status) (roles []string) {
 	for _, role := range interchangeableRoles {
 		stoppingNodes := 0

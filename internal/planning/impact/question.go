@@ -17,6 +17,7 @@ import (
 // If there is no template, or a placeholder has no value, the line only names the operation and its target.
 func Question(op model.Operation, r model.Request, c model.Cluster, p model.Plan) string {
 	values := placeholderValues(op, r, c, p)
+	// A procedure that uses a host's backup gets its own line, which names that backup.
 	if backup, exists := hostBackupOf(r, c); exists {
 		return fmt.Sprintf("Run %s on %s with %s's backup of %s",
 			r.Operation, values.Fill("{target}"), backup.Node, c.FormatTime(backup.Taken()))
@@ -30,8 +31,9 @@ func Question(op model.Operation, r model.Request, c model.Cluster, p model.Plan
 	return values.Fill(op.Asks)
 }
 
-// placeholderValues returns the values for the template Operation.Asks: {@} is the cluster, {target} is the cluster or one of its
-// nodes, {backup} and the name of the first parameter are the argument, and {KEY} is the plan's fact with that key.
+// placeholderValues returns the values for Operation.Asks, the template of a line such as "Install dea-fix on @prod".
+// {@} is the cluster, and {target} is the cluster or one of its nodes. {backup} and the name of the first parameter are the argument.
+// {KEY} is the plan's fact with that key.
 func placeholderValues(op model.Operation, r model.Request, c model.Cluster, p model.Plan) model.Placeholders {
 	values := model.Placeholders{"{@}": {"@" + r.Cluster}, "{target}": {"@" + r.Cluster}, "{backup}": {"from " + r.Arg(0)}}
 	if len(op.Params) > 0 {
@@ -84,7 +86,8 @@ func targetNode(r model.Request, c model.Cluster, p model.Plan) string {
 	return ""
 }
 
-// hostBackupOf returns the backup with a file that an argument of a procedure names. exists is false unless the cluster has plain hosts.
+// hostBackupOf returns the backup that a request for a procedure of the config names by its run ID. The backup must have a file.
+// exists is false for any other request, and unless the cluster has plain hosts.
 func hostBackupOf(r model.Request, c model.Cluster) (backup backups.Archive, exists bool) {
 	isProcedure := r.Definition != ""
 	if !isProcedure || !c.IsHosts() {
@@ -103,6 +106,7 @@ var placeholderPattern = regexp.MustCompile(`\{.*?\}`)
 
 // Risk says in one sentence what the worst consequence of a plan is for users.
 func Risk(op model.Operation, p model.Plan) string {
+	// The plan has its own sentence.
 	if p.Brief.Risk != "" {
 		return p.Brief.Risk
 	}
@@ -111,6 +115,7 @@ func Risk(op model.Operation, p model.Plan) string {
 	isOnPlainHosts := len(p.Steps) > 0 && model.IsHostName(p.Steps[0].Node)
 	switch {
 	case p.Effect == model.Destroy, op.Loses != "":
+		// Loses is the operation's own description of the data that is lost.
 		return cmp.Or(op.Loses, "Overwrites or discards data") + "."
 	// Known is false if the plan restarts something without naming roles. On plain hosts, the sentence names hosts instead.
 	case !impact.Known && isOnPlainHosts:
@@ -128,8 +133,8 @@ func Risk(op model.Operation, p model.Plan) string {
 	return "While this runs, " + worst + "."
 }
 
-// worstOutage describes, as a clause, the first and most severe of a plan's outages. stops must not be empty.
-// If that outage is one of a service, the clause names all services that stop.
+// worstOutage describes, as a clause, the first and most severe of a plan's outages, such as "no app can be reached". stops must not be
+// empty. If that role offers apps a service, such as MySQL, the clause names all such services that stop.
 func worstOutage(p model.Plan, stops []model.Outage) string {
 	role := stops[0].Role
 	clause := cmp.Or(stops[0].For, role+" is down")
@@ -154,7 +159,8 @@ func lostServices(stops []model.Outage) (services []string) {
 	return prose.Unique(services)
 }
 
-// Extent says which roles a plan stops, and how long that takes. Further lines may list what the plan changes.
+// Extent says which roles a plan stops, and how long that takes, as in "Restarts router on 2 nodes. One node at a time."
+// A plan may have its own text instead, whose further lines may list what the plan changes.
 func Extent(p model.Plan) string {
 	if p.Brief.Extent != "" {
 		return p.Brief.Extent
@@ -173,6 +179,7 @@ func Extent(p model.Plan) string {
 	}
 
 	inTurn := p.Action().Roles == model.RestartsRoles && len(impact.Nodes) > 1
+	// A DEA is a node that runs apps. If stopping it is the worst outage, people need to know how many others can take its apps.
 	if len(impact.Stops) > 0 && impact.Stops[0].Role == "dea" {
 		// DEAs that restart in turn take over each other's apps, so the number of untouched DEAs would mislead.
 		deasTakeTurns := inTurn && len(impact.Stops[0].Nodes) != 1
@@ -190,6 +197,7 @@ func Extent(p model.Plan) string {
 	if impact.Last != "" {
 		sentences = append(sentences, impact.Last)
 	}
+	// Restore is how long a test restore took. It is set if only a backup can undo the plan.
 	if p.Restore > 0 {
 		sentences = append(sentences, RestoreWords(p))
 	}

@@ -27,7 +27,7 @@ func stepFailure(p model.Plan, rs model.Results) (first model.Finding, others []
 		case !anyFailed:
 			first = describeFailedStep(step, result, why)
 			anyFailed = true
-		// A tolerated step is left out of others, because the misses of the desired state report its effect.
+			// The plan continues after a tolerated step. It is left out of others, because the check of the cluster's state reports its effect.
 		case !step.Tolerate:
 			others = append(others, step.Name)
 		}
@@ -66,7 +66,8 @@ func katoCommandOf(s model.Step) string {
 	return command
 }
 
-// katoClaimedSuccess reports whether kato ran, and each of its steps ended with status 0 and without a word of failure.
+// katoClaimedSuccess reports whether kato, the cluster's administration tool, ran in a plan and claimed success every time.
+// Each of its steps must have ended with status 0 and without a word of failure.
 func katoClaimedSuccess(p model.Plan, rs model.Results) (claimed bool) {
 	for _, s := range p.Steps {
 		if katoCommandOf(s) == "" {
@@ -85,8 +86,8 @@ func katoClaimedSuccess(p model.Plan, rs model.Results) (claimed bool) {
 
 var probeFailedRoleLog = model.StepID{Key: "fallen-log", Label: "read the log of the role that is down"}
 
-// LogProbes returns the probe of the log of the first role that didn't come up, or none. If the results include that probe, the
-// verdict quotes the log's last error.
+// LogProbes returns the step that reads the log of the first role that didn't come up after a run, or none if no role is known to be down.
+// If the run's results include that step, the verdict quotes the log's last error.
 func LogProbes(v model.Verdict, c model.Cluster) []model.Step {
 	role, isDown := firstRoleDown(v.Found.Misses)
 	if !isDown {
@@ -104,7 +105,8 @@ func LogProbes(v model.Verdict, c model.Cluster) []model.Step {
 	return []model.Step{probeFailedRoleLog.Probe(c.StepNode(role.Node), tail).Tolerated().WithLimit(probe.SupervisedLimit)}
 }
 
-// firstRoleDown returns the first role that should run, and is known not to.
+// firstRoleDown returns the first role that should run after a change, and is known not to. The bool is false if there is none.
+// misses lists where the cluster differs from the state that the change was to bring about.
 func firstRoleDown(misses []state.Miss) (model.RoleOnNode, bool) {
 	for _, miss := range misses {
 		subject := miss.Desired.Subject
@@ -118,7 +120,7 @@ func firstRoleDown(misses []state.Miss) (model.RoleOnNode, bool) {
 	return model.RoleOnNode{}, false
 }
 
-// lastLogError quotes the last error in the log that LogProbes read. It returns "" if there is none.
+// lastLogError quotes the last error in the log of the first role that didn't come up. It returns "" if there is none, or no log was read.
 func lastLogError(rs model.Results, misses []state.Miss) string {
 	role, isDown := firstRoleDown(misses)
 	log, _ := rs.Of(probeFailedRoleLog, model.AnyNode)

@@ -23,8 +23,9 @@ func undoAdvice(r model.Request, c model.Cluster, words []string) model.Advice {
 	return next
 }
 
-// nextStep returns the one thing to do after a failure. An unreachable node, a role in the wrong state, or a maintenance mode that was
-// left on comes before another try.
+// nextStep returns the one thing that a person should do after a failed run. misses lists where the cluster differs from the desired state.
+// An unreachable node, a role in the wrong state, or a maintenance mode that was left on comes before another try.
+// wording.Again is the operation's own advice for that try.
 func nextStep(c model.Cluster, p model.Plan, misses []state.Miss, wording Wording) model.Advice {
 	// The operation said why its change didn't begin or continue, and has its own advice for that.
 	if wording.Halted != "" {
@@ -62,7 +63,8 @@ type missedRoles struct {
 	hasUnknown      bool // hasUnknown is true if the state of some other role is unknown.
 }
 
-// sortMissedRoles sorts the misses that are about roles by what a person has to do about them.
+// sortMissedRoles sorts the roles that aren't in their desired state after a run by what a person has to do about them:
+// check their node, start them, or stop them. misses lists all differences from the desired state.
 func sortMissedRoles(misses []state.Miss) (roles missedRoles) {
 	hasWrongRoleList := slices.ContainsFunc(groupMisses(misses), missGroup.isRoleList)
 	for _, miss := range misses {
@@ -79,6 +81,7 @@ func sortMissedRoles(misses []state.Miss) (roles missedRoles) {
 		case group.followsRoleList() && hasWrongRoleList:
 			// A role that wasn't added or removed needs no advice to start or stop it.
 		case miss.Found.Value == "", miss.Desired.Value == "":
+			// An empty value couldn't be read.
 			roles.hasUnknown = true
 		case miss.Desired.Value == "running":
 			roles.toStart = append(roles.toStart, role)
@@ -90,7 +93,8 @@ func sortMissedRoles(misses []state.Miss) (roles missedRoles) {
 	return roles
 }
 
-// maintenanceAdvice says how to correct maintenance mode, or how to check it if it is unknown. It is empty if no miss is about the mode.
+// maintenanceAdvice says how to correct maintenance mode if a run left it in the wrong state, or how to check it if it is unknown.
+// misses lists where the cluster differs from the desired state. The advice is empty if none of them is about the mode.
 func maintenanceAdvice(c model.Cluster, misses []state.Miss) (advice model.Advice) {
 	for _, miss := range misses {
 		if miss.Desired.Subject.Kind != subjectMode {
@@ -98,6 +102,7 @@ func maintenanceAdvice(c model.Cluster, misses []state.Miss) (advice model.Advic
 		}
 
 		if miss.Found.Value == "" {
+			// The mode couldn't be read.
 			advice = model.OfferTo("check", c.Command("maintenance", "status"))
 		} else {
 			advice = model.OfferTo("turn maintenance mode "+miss.Desired.Value, c.Command("maintenance", miss.Desired.Value))
@@ -109,6 +114,7 @@ func maintenanceAdvice(c model.Cluster, misses []state.Miss) (advice model.Advic
 // causeFirst puts "Find the cause first" before an advice that only repeats the failed command, because that command would fail again.
 // It returns any other advice unchanged, and also the advice after a cancelled step.
 func causeFirst(next model.Advice, c model.Cluster, p model.Plan, rs model.Results, misses []state.Miss) model.Advice {
+	// Commands are the commands that the advice mentions, and Offers are those that it offers to run.
 	if len(next.Offers) == 0 {
 		return next
 	}

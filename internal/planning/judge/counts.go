@@ -14,8 +14,8 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// SetReadTimes stamps the counts with the time at which their probes began. The end time would be misleading, because a node can
-// delay its answer.
+// SetReadTimes stamps the counts of stopped roles and of pending patches with the time at which the commands that read them began.
+// The end time would be misleading, because a node can delay its answer.
 func SetReadTimes(d *model.Data, rs model.Results) {
 	// If several of the probes ran, the last one in the list counts.
 	setToBeginning := func(at *time.Time, probes ...model.StepID) {
@@ -37,7 +37,8 @@ func SetReadTimes(d *model.Data, rs model.Results) {
 // maxPatchNames is how many options Slack takes in a list.
 const maxPatchNames = 100
 
-// CountPatches counts the patches of a list that are not installed.
+// CountPatches counts the patches in kato's list that aren't installed, in total and by severity.
+// Recommended and optional patches are mild, and all others are urgent.
 func CountPatches(list kato.PatchList) *model.PatchCount {
 	count := &model.PatchCount{
 		WhyUncertain: list.Mismatch(),
@@ -76,7 +77,7 @@ func severityOf(patch kato.Patch) string {
 	return severity
 }
 
-// CountRoles counts the roles of a status that do not run.
+// CountRoles counts the roles that don't run according to kato's status, and describes them and their effect on apps for people.
 func CountRoles(status kato.Status) *model.RoleCount {
 	down, total := probe.Unhealthy(status)
 	text := fmt.Sprintf("All %s on %s are running.", prose.Count(total, "role"), prose.Count(len(status), "node"))
@@ -96,7 +97,8 @@ func CountRoles(status kato.Status) *model.RoleCount {
 	return count
 }
 
-// nameRolesDown names the roles that don't run, and counts their nodes. The roles of an unreachable node aren't named.
+// nameRolesDown names the roles that don't run and counts their nodes, as in "router is down on 2 nodes".
+// Unreachable nodes are counted separately, and their roles aren't named.
 func nameRolesDown(status kato.Status) string {
 	var roles, clauses []string
 	unreachableNodes, affectedNodes := 0, 0
@@ -169,8 +171,8 @@ func describeRolesDown(status kato.Status, down, total int) string {
 	return text + "."
 }
 
-// Counts counts the pending patches and the stopped roles in the results of a plan's checks. A count is nil if its reading is
-// incomplete.
+// Counts counts the pending patches and the stopped roles in the results of a plan's checks.
+// A count is nil if kato's answer for it is missing or incomplete.
 func Counts(c model.Cluster, checks model.Results) (data model.Data) {
 	if list, err := probe.ReadPatches(c, checks, probe.PatchesID); err == nil {
 		allPatches, _ := AllPatches(c, checks, ReadingBefore) // Without that list, only the missing patches are known.

@@ -38,8 +38,9 @@ var (
 		probe.PatchNodesAfterID, probe.AllPatchesAfterID}
 )
 
-// ReadState returns the facts of a reading of the cluster. Each desired subject that the reading probed gets a fact: either a value,
-// or the reason why the value is unknown.
+// ReadState turns kato's answers into the state of a cluster: its roles, maintenance mode, versions, patches and nodes.
+// reading selects the answers from before or after a run. Each subject in desired about which kato was asked gets a fact:
+// either a value, such as "running" for a role, or the reason why the value is unknown.
 func ReadState(c model.Cluster, rs model.Results, reading Probes, desired []state.Desired) state.State {
 	facts := state.State{}
 	if wasProbed(rs, reading.roles) {
@@ -68,7 +69,8 @@ func wasProbed(rs model.Results, id model.StepID) bool {
 	return hasResult
 }
 
-// readMode adds maintenance mode to facts, as a subject of the given kind, if the probe ran.
+// readMode adds to facts whether maintenance mode is on, if the step id asked for that.
+// kind names the fact, because the mode during a run is kept apart from the mode before or after it.
 func readMode(facts state.State, rs model.Results, id model.StepID, kind string) {
 	if wasProbed(rs, id) {
 		isOn, err := probe.ReadStep(rs, id, kato.ReadBool)
@@ -92,7 +94,8 @@ func readVersions(c model.Cluster, facts state.State, rs model.Results, id model
 	}
 }
 
-// readNodes adds the list of roles of each node to facts. Before a change, the lists come from the survey of the cluster.
+// readNodes adds to facts which roles each node has. Before a change, that comes from the nodes that the cluster already lists.
+// After a change, it comes from kato's new list of nodes in rs.
 func readNodes(c model.Cluster, facts state.State, rs model.Results, reading Probes, desired []state.Desired) {
 	nodes := c.Nodes
 	var err error
@@ -127,7 +130,8 @@ func RolesValue(roles []string) string {
 	return strings.Join(slices.Sorted(slices.Values(prose.Unique(roles))), ", ")
 }
 
-// readRoles adds the condition of each role to facts, and the nodes that are in kato's status but not in its list of nodes.
+// readRoles adds to facts whether each role runs on its node, according to kato's status. A desired role that the status lacks gets
+// the reason why it is unknown. It also adds the nodes that are in the status but not in kato's list of nodes.
 func readRoles(c model.Cluster, facts state.State, rs model.Results, id model.StepID, desired []state.Desired) {
 	status, err := probe.ReadStatus(c, rs, id)
 	for _, goal := range desired {
@@ -159,7 +163,8 @@ func FactOf(value string, err error) state.Fact {
 // Unreachable is the value of a role whose node doesn't answer.
 const Unreachable = "unreachable"
 
-// roleFact turns kato's condition of a role into a fact. err is the error of reading the status.
+// roleFact turns kato's word for the state of a role, such as READY, into a fact such as "running". err is the error of reading the status.
+// Unread says why the state is unknown. Moving means that a later check may soon find another state.
 func roleFact(condition kato.Condition, err error) state.Fact {
 	switch {
 	case err != nil:
@@ -177,8 +182,8 @@ func roleFact(condition kato.Condition, err error) state.Fact {
 	return state.Fact{Value: string(condition), Moving: condition.Moving()}
 }
 
-// versionFact returns a node's version with the name of its numbering, so that ALS's versions aren't compared with Stackato's.
-// The value is katoGone if the node has no kato.
+// versionFact returns the version of kato on a node, from the result of the step id. The value is katoGone if the node has no kato.
+// ALS and Stackato number their versions differently. An ALS version gets a prefix, as in "ALS 1.3", so that the two aren't compared.
 func versionFact(rs model.Results, id model.StepID) state.Fact {
 	if r, _ := rs.Of(id, model.AnyNode); r.Trouble == "" && failure.MissingKato(r) {
 		return state.Fact{Value: katoGone}

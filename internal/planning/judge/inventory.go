@@ -7,9 +7,10 @@ import (
 	"alsbot/internal/model"
 )
 
-// PatchInventory says which patches a cluster has. waiting is kato's list of the missing patches. full is the list that contains the
-// installed patches too, and may be empty.
+// PatchInventory sorts a cluster's patches into those that are installed, missing, or installed on only some nodes.
+// waiting is kato's list of the missing patches. full is the list that contains the installed patches too, and may be empty.
 func PatchInventory(waiting, full kato.PatchList) *model.Inventory {
+	// Whole is false if kato's own count of the patches differs from its list.
 	inventory := &model.Inventory{Whole: waiting.Mismatch() == ""}
 	isDone := map[string]bool{}
 	for _, patch := range slices.Concat(waiting.Patches, full.Patches) {

@@ -44,8 +44,8 @@ type Wording struct {
 	ShouldNotify bool              // ShouldNotify is true if the cluster's channel must be notified of those changes.
 }
 
-// SetDesiredState stores the desired state and the present state in the plan. If the cluster is in the desired state already, the plan
-// has nothing to do, and the text in already says why.
+// SetDesiredState stores in a plan the state that its run is to bring about, such as "router runs", and the present state from rs.
+// If the cluster is in the desired state already, the plan has nothing to do, and the text in already says why.
 func SetDesiredState(p *model.Plan, c model.Cluster, rs model.Results, already string, desired ...state.Desired) {
 	p.Desired = desired
 
@@ -67,8 +67,9 @@ func DesiredRoles(pairs []model.RoleOnNode, value string) (desired []state.Desir
 	return desired
 }
 
-// ByDesiredState returns the Judge of an operation whose plan has a desired state. The Judge compares a new reading of the cluster with
-// that state. The function describe gets the reading as now, and must not change it.
+// ByDesiredState returns the function that decides whether a run of an operation worked. That function compares the cluster's state after
+// the run with the state that the plan was to bring about, such as "router runs". describe adds the operation's own facts and texts.
+// It gets the state after the run as now, and must not change it.
 func ByDesiredState(
 	describe func(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) Wording,
 ) func(model.Request, model.Cluster, model.Plan, model.Results) model.Verdict {
@@ -95,8 +96,9 @@ func ByDesiredState(
 	}
 }
 
-// compareStates compares the state after a run, which is now, with the plan's desired state and with the state before. It drops the
-// misses that the operation's wording calls moot, and adds the side effects that the wording lists.
+// compareStates returns where the cluster differs from the plan's desired state after a run, and what else changed. now is its state.
+// Each difference is a miss. It drops those that the operation lists as harmless or explained in wording.Moot.
+// It adds the side effects that the operation lists in wording.Besides.
 func compareStates(p model.Plan, rs model.Results, now state.State, wording Wording) state.Verdict {
 	comparison := state.Judge(p.Before, now, p.Desired, StepFailed(p, rs))
 
@@ -112,6 +114,7 @@ func compareStates(p model.Plan, rs model.Results, now state.State, wording Word
 // after a plain success that has no other advice. Without a rollback plan of the operation, the last backup is named.
 func withRollbackAdvice(v model.Verdict, r model.Request, c model.Cluster, p model.Plan, wording Wording) model.Advice {
 	next := v.Next
+	// Idle means that there was nothing to do, and Concern that something needs attention despite the success.
 	isPlainSuccess := v.Outcome == model.Succeeded && !v.Idle && !v.Concern
 	if isPlainSuccess {
 		next = next.Or(undoAdvice(r, c, wording.Undo))
@@ -146,7 +149,8 @@ func WithFacts(s, facts state.State) state.State {
 	return s
 }
 
-// noteVanishedRoles adds a fact to now for each role that kato's status showed before a run, and no longer shows.
+// noteVanishedRoles marks each role as missing that kato's status showed before a run, and no longer shows.
+// It adds those facts to now, the state after the run.
 func noteVanishedRoles(before, now state.State) {
 	// A state has the fact SubjectUnlisted only if kato's status could be read.
 	if _, hasStatus := now[state.Subject{Kind: SubjectUnlisted}]; !hasStatus {
@@ -173,7 +177,8 @@ func allowSameVersion(desired []state.Desired) []state.Desired {
 	return desired
 }
 
-// verdictOf returns the verdict on a run, with its texts and advice. found is the comparison of the state now with the desired state.
+// verdictOf returns the verdict on a run: its outcome, the texts for people, and the advice. now is the cluster's state after the run, and
+// found lists where that differs from the desired state. wording contains what the operation itself adds.
 func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State, found state.Verdict, wording Wording) model.Verdict {
 	v := model.Verdict{
 		Found:        found,
@@ -188,6 +193,7 @@ func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State,
 	case wording.Halted != "":
 		v.Outcome = model.Failed
 	case found.Moving():
+		// Something may still change by itself, such as a role that is starting.
 		v.Outcome = model.Waiting
 		v.Unseen = found.Outcome() == state.Unconfirmed
 	}
@@ -203,6 +209,7 @@ func verdictOf(c model.Cluster, p model.Plan, rs model.Results, now state.State,
 	}
 
 	if succeeded {
+		// The run did nothing only if kato said so, and the cluster's state is unchanged too.
 		v.Idle = wording.Idle && len(p.Before.Changes(now, nil)) == 0
 		describeSuccess(&v, wording, failedStep)
 	} else {
@@ -235,11 +242,12 @@ func describeSuccess(v *model.Verdict, wording Wording, failedStep model.Finding
 	v.Next = failedStep.Fix.And(wording.Next)
 }
 
-// describeFailure fills in the texts and the advice of a run that didn't reach its desired state, or not yet.
-// failedStep describes the first step that failed, and is empty if none did.
+// describeFailure fills in the texts and the advice of a run that didn't reach its desired state, or not yet. Each miss is one difference
+// from that state, such as a role that is down. failedStep describes the first step that failed, and is empty if none did.
 func describeFailure(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results, wording Wording, failedStep model.Finding) {
 	misses := v.Found.Misses
 	v.Account = failureAccount(p, rs, v.Found, wording, failedStep)
+	// The summary can't name so many problems, so a table lists them all.
 	if len(v.Account.Wrong) > model.MaxProblems {
 		v.Report = missTable(misses)
 	}
@@ -250,8 +258,8 @@ func describeFailure(v *model.Verdict, c model.Cluster, p model.Plan, rs model.R
 	}
 }
 
-// commonVersion returns the version of the nodes that have a desired version, without the name of its numbering.
-// isCommon is false unless all the nodes whose version is known have the same one.
+// commonVersion returns the version of kato that the nodes of an upgrade have after a run, without the prefix "ALS ".
+// Those are the nodes with a version in desired. isCommon is false unless all of them whose version is known have the same one.
 func commonVersion(now state.State, desired []state.Desired) (version string, isCommon bool) {
 	versions := versionsOf(now, desired)
 	if len(versions) != 1 || versions[0] == katoGone {
@@ -260,7 +268,8 @@ func commonVersion(now state.State, desired []state.Desired) (version string, is
 	return strings.TrimPrefix(versions[0], "ALS "), true
 }
 
-// failureAccount returns the account of a run that didn't reach its desired state: what is wrong, why, and what was and wasn't touched.
+// failureAccount describes a run that didn't reach its desired state: what is wrong, why, and what was and wasn't touched.
+// found.Misses lists the differences from that state. wording.Halted is set if the operation says why its change didn't begin or continue.
 func failureAccount(p model.Plan, rs model.Results, found state.Verdict, wording Wording, failedStep model.Finding) model.VerdictContent {
 	misses := found.Misses
 	// A change that was halted explains its own misses. Only roles that are known to be in a wrong state are worth naming.
@@ -276,6 +285,7 @@ func failureAccount(p model.Plan, rs model.Results, found state.Verdict, wording
 		Log:     lastLogError(rs, misses),
 		Touched: describeTouched(p, found.Misses, wording, untouched),
 	}
+	// A cause that only repeats what is wrong is left out.
 	if slices.ContainsFunc(misses, func(miss state.Miss) bool { return repeatsMiss(failedStep.Text, miss) }) {
 		account.Cause = ""
 	}
@@ -293,7 +303,8 @@ func failureAccount(p model.Plan, rs model.Results, found state.Verdict, wording
 	return account
 }
 
-// knownRoleMisses returns the misses of the roles whose state could be read.
+// knownRoleMisses picks, from the differences between a cluster and its desired state, the roles that are known to be in a wrong state.
+// A role without a value couldn't be read.
 func knownRoleMisses(misses []state.Miss) (known []state.Miss) {
 	for _, miss := range misses {
 		if miss.Desired.Subject.Kind == model.SubjectRole && miss.Found.Value != "" {
@@ -303,7 +314,8 @@ func knownRoleMisses(misses []state.Miss) (known []state.Miss) {
 	return known
 }
 
-// disprovesSuccess reports whether a group of misses would prove kato wrong if kato reported success for a plan.
+// disprovesSuccess reports whether a group of similar problems after a run would prove kato wrong if kato reported success.
+// An example is a patch that is still missing. A state that is unknown or still changing proves nothing.
 func (g missGroup) disprovesSuccess(p model.Plan) bool {
 	isCertain := g.Proven && g.Found.Value != "" && !g.silent()
 	if !isCertain || g.Found.Moving {
@@ -315,13 +327,15 @@ func (g missGroup) disprovesSuccess(p model.Plan) bool {
 	if g.Desired.Value == "running" && !wasNeverStarted {
 		return false
 	}
+	// If kato itself reported a failure, it claimed no success. Data can be left out of an import that did succeed.
 	return g.Found.Value != probe.CommandFailed && g.Desired.Subject.Kind != SubjectRestored
 }
 
 // describeTouched returns the sentences that say what a failed run changed, and what it didn't. Some of them may be empty.
-// untouched contains the nodes on which the restart never began.
+// misses lists the differences from the desired state. untouched contains the nodes on which the restart never began.
 func describeTouched(p model.Plan, misses []state.Miss, wording Wording, untouched []string) (sentences []string) {
-	// If the plan was about more than roles, and only roles are missing, the change itself worked. The empty state misses everything.
+	// If the plan was about more than roles, and only roles are wrong now, the change itself worked, such as the installation of a patch.
+	// An empty state misses everything, so its misses list all goals of the plan. Halted is set if the change didn't begin or continue.
 	isOnlyAboutRoles := onlyRoles(state.State{}.Misses(p.Desired))
 	changeWorked := wording.Halted == "" && onlyRoles(misses) && !isOnlyAboutRoles
 	if changeWorked {
@@ -341,7 +355,8 @@ func describeTouched(p model.Plan, misses []state.Miss, wording Wording, untouch
 	return sentences
 }
 
-// repeatsMiss reports whether the reason why a run stopped between two steps only says again that a role is in the state of a miss.
+// repeatsMiss reports whether the reason why a run stopped between two steps only repeats that a role is in the wrong state.
+// miss is a difference from the desired state, and the reason repeats it if it contains a clause like "dea on 10.0.0.12 is stopped".
 func repeatsMiss(reason string, miss state.Miss) bool {
 	if miss.Desired.Subject.Kind != model.SubjectRole || miss.Found.Value == "" {
 		return false
@@ -357,11 +372,11 @@ func noteSideEffects(v *model.Verdict, c model.Cluster, p model.Plan, now state.
 	if len(failedToo) > 0 {
 		v.AddRemark("These steps failed too: "+prose.List(failedToo), model.Advice{})
 	}
-	if started := startedAlong(p, now); len(started) > 0 {
+	if started := rolesStartedUnasked(p, now); len(started) > 0 {
 		v.Account.Remarks = append(v.Account.Remarks, "Started along, though stopped before: "+model.RoleWords(started))
 	}
 
-	// An unreachable node that is reported as a miss is not reported again as a side effect.
+	// Besides lists the changes that the plan didn't ask for. An unreachable node that is already reported as a problem is left out.
 	silent := silentNodes(v.Found.Misses)
 	var sideEffects []state.Change
 	for _, change := range v.Found.Besides {
@@ -381,7 +396,7 @@ func noteSideEffects(v *model.Verdict, c model.Cluster, p model.Plan, now state.
 	v.AddRemark(state.Verdict{Besides: sideEffects}.Beyond(), next)
 }
 
-// silentNodes returns the nodes that the sentences about the misses call unreachable.
+// silentNodes returns the nodes whose roles aren't confirmed to be in their desired state, because those nodes don't answer.
 func silentNodes(misses []state.Miss) (nodes []string) {
 	for _, group := range groupMisses(misses) {
 		if group.silent() {
@@ -391,9 +406,9 @@ func silentNodes(misses []state.Miss) (nodes []string) {
 	return nodes
 }
 
-// startedAlong returns the roles that were stopped before the run and run now, although the plan wasn't about starting roles.
+// rolesStartedUnasked returns the roles that were stopped before the run and run now, although the plan wasn't about starting roles.
 // Somebody may have stopped them on purpose.
-func startedAlong(p model.Plan, now state.State) (started []model.RoleOnNode) {
+func rolesStartedUnasked(p model.Plan, now state.State) (started []model.RoleOnNode) {
 	if p.Action().Roles.OnlyStarts() {
 		return nil
 	}
@@ -408,7 +423,7 @@ func startedAlong(p model.Plan, now state.State) (started []model.RoleOnNode) {
 	return started
 }
 
-// onlyRoles reports whether there are misses, and all of them are about roles or their restart.
+// onlyRoles reports whether a cluster differs from its desired state, and all those differences are about roles or their restart.
 func onlyRoles(misses []state.Miss) bool {
 	for _, miss := range misses {
 		if kind := miss.Desired.Subject.Kind; kind != model.SubjectRole && kind != subjectRestart {
@@ -418,7 +433,7 @@ func onlyRoles(misses []state.Miss) bool {
 	return len(misses) > 0
 }
 
-// rolesRunningNote says that the roles run, if the desired state demands that and no role is missed. Otherwise it returns "".
+// rolesRunningNote says that the roles run, if the plan demanded that and no role differs from its desired state. Otherwise it returns "".
 // After a failure, this is what people ask first.
 func rolesRunningNote(desired []state.Desired, misses []state.Miss) string {
 	rolesShouldRun := slices.ContainsFunc(desired, func(goal state.Desired) bool {
@@ -446,7 +461,7 @@ func StepFailed(p model.Plan, rs model.Results) bool {
 	return false
 }
 
-// missTable lists all misses in a table, for a verdict whose summary can't name them all.
+// missTable lists all differences between a cluster and its desired state in a table, for a verdict whose summary can't name them all.
 func missTable(misses []state.Miss) string {
 	var rows [][]string
 	for _, miss := range misses {

@@ -42,14 +42,15 @@ func WithMaintenance(c model.Cluster, p *model.Plan, rs model.Results) (ok bool)
 	return true
 }
 
-// DesiredModes returns the desired state for WithMaintenance: the mode is on during the run and off afterwards. It returns nil if the
-// mode was already on.
+// DesiredModes returns what a plan must achieve if its steps switch maintenance mode: the mode is on during the run and off afterwards.
+// It returns nil if the plan has no step that turns the mode off, because the mode was already on.
 func DesiredModes(p model.Plan) []state.Desired {
 	turnOffKey := probe.MaintenanceSwitchID(false).Key
 	if !slices.ContainsFunc(p.Steps, func(s model.Step) bool { return s.ResultKey() == turnOffKey }) {
 		return nil
 	}
 
+	// If the mode isn't seen to be on meanwhile, the run is unconfirmed, but hasn't failed.
 	meanwhile := state.Desired{Subject: state.Subject{Kind: subjectModeDuring}, Value: "on", MissIsUnconfirmed: true}
 	return []state.Desired{DesiredMode("off"), meanwhile}
 }

@@ -19,7 +19,8 @@ type missGroup struct {
 	names, nodes []string
 }
 
-// groupMisses merges the misses that one sentence can describe, and returns the groups with the most important first.
+// groupMisses merges the differences between a cluster and its desired state that one sentence can describe, such as the same role that
+// is down on three nodes. It returns the groups with the most important first.
 func groupMisses(misses []state.Miss) (groups []missGroup) {
 	for _, miss := range misses {
 		subject := miss.Desired.Subject
@@ -36,8 +37,8 @@ func groupMisses(misses []state.Miss) (groups []missGroup) {
 	return groups
 }
 
-// rank orders the groups, the lowest rank first. A node that doesn't answer comes first, because it explains the rest. Then follow
-// outages, other known problems, and last what is unknown.
+// rank orders the groups of problems that a run left, the lowest rank first. A node that doesn't answer comes first, because it explains
+// the rest. Then follow outages, other known problems, and last what is unknown.
 func (g missGroup) rank() int {
 	const (
 		rankUnreachable = iota
@@ -60,8 +61,8 @@ func (g missGroup) rank() int {
 	return rankOther
 }
 
-// fits reports whether a miss fits the group's sentence. A group has either one name or one node, because "A and B on X and Y"
-// would claim all four combinations.
+// fits reports whether one more difference from the desired state can share the group's sentence, such as "dea didn't stop on X and Y".
+// A group has either one name or one node, because "A and B on X and Y" would claim all four combinations.
 func (g missGroup) fits(miss state.Miss) bool {
 	subject := miss.Desired.Subject
 	hasSameValues := g.Found.Value == miss.Found.Value && g.Desired.Value == miss.Desired.Value
@@ -95,7 +96,8 @@ func (g missGroup) onNodes() string {
 	return " on " + prose.UpToThree(g.nodes)
 }
 
-// sentence says what is wrong with the group's subjects after a plan ran.
+// sentence describes a group of similar problems that a run left, as in "router didn't stop on 10.0.0.12".
+// Desired is what the plan was to bring about, and Found is what the cluster has instead.
 func (g missGroup) sentence(p model.Plan) string {
 	switch kind, found := g.Desired.Subject.Kind, g.Found.Value; {
 	case g.silent():
@@ -130,6 +132,7 @@ func (g missGroup) sentence(p model.Plan) string {
 	case kind == SubjectOldPlace:
 		return "The old place is no link to the new one, and holds " + found
 	case commandNames[kind] != "" && found == probe.CommandFailed:
+		// commandNames has the commands, such as an import, whose effect only kato's own records show.
 		return commandNames[kind] + " didn't finish"
 	case commandNames[kind] != "":
 		return commandNames[kind] + " didn't happen"
@@ -154,7 +157,8 @@ func describeDesiredVersion(desired state.Desired) string {
 	}
 }
 
-// describeUnknown returns the sentence for a fact that couldn't be read.
+// describeUnknown returns the sentence for something that a run was to bring about, and that couldn't be read afterwards.
+// An example is "The state of router is unknown".
 func (g missGroup) describeUnknown(p model.Plan) string {
 	switch kind := g.Desired.Subject.Kind; {
 	case kind == model.SubjectRole:
@@ -174,7 +178,7 @@ func (g missGroup) describeUnknown(p model.Plan) string {
 	return prose.Capitalized(cmp.Or(g.names[0], g.Desired.Subject.Kind)) + " is unknown"
 }
 
-// describeRoles returns the sentence for roles that aren't in the desired state.
+// describeRoles returns the sentence for roles that aren't in the desired state after a run, such as "router didn't stop on 10.0.0.12".
 func (g missGroup) describeRoles(p model.Plan) string {
 	roles := prose.UpToThree(g.names)
 	switch found := g.Found.Value; {
@@ -207,7 +211,7 @@ func (g missGroup) describePatches(p model.Plan) string {
 	}
 }
 
-// restartedRoles returns the roles that a plan restarts on the group's nodes.
+// restartedRoles returns the roles that a plan restarts on the nodes that a group of problems is about.
 func (g missGroup) restartedRoles(p model.Plan) []string {
 	// A group about the whole cluster has the one node "", and includes all roles.
 	isWholeCluster := g.nodes[0] == ""
@@ -265,8 +269,9 @@ func rolesWithout(roles, excluded []string) (rest []string) {
 	return rest
 }
 
-// describeMisses returns a sentence for each group that no other group explains, the nodes on which a restart never began, and the
-// reason why the first unknown fact couldn't be read. The groups must be in the order of groupMisses.
+// describeMisses returns a sentence for each group of problems that a run left, unless another group explains it. For example, a role that
+// is down explains the failed restart on its node. untouched contains the nodes on which a restart never began.
+// whyUnknown says why the first unknown fact couldn't be read. The groups must be in the order of groupMisses.
 func describeMisses(groups []missGroup, p model.Plan) (wrong, untouched []string, whyUnknown string) {
 	hasWrongRoleList := slices.ContainsFunc(groups, missGroup.isRoleList)
 	var reportedNodes []string // These are the nodes whose problem an earlier group already explains.
@@ -289,6 +294,7 @@ func describeMisses(groups []missGroup, p model.Plan) (wrong, untouched []string
 			reportedNodes = append(reportedNodes, "")
 		}
 
+		// If a role wasn't added or removed, that is reported, and the role's state needs no sentence of its own.
 		if g.followsRoleList() && hasWrongRoleList {
 			continue
 		}
@@ -308,8 +314,8 @@ func (g missGroup) isRestartNotBegun() bool {
 	return isRestartOnNodes && g.Found.Value == probe.NotBegun
 }
 
-// isExplainedBy reports whether the group is about a restart or an upgrade, and only on nodes whose problem was already reported.
-// A further sentence would add nothing then.
+// isExplainedBy reports whether a group of problems is about a restart or an upgrade, and only on nodes with an already reported problem.
+// A further sentence would add nothing then: a role that is down already explains the failed restart on its node.
 func (g missGroup) isExplainedBy(reportedNodes []string) bool {
 	consequences := []string{subjectRestart, SubjectVersion, SubjectVersions, SubjectUpgrading}
 	if !slices.Contains(consequences, g.Desired.Subject.Kind) {
@@ -327,7 +333,7 @@ func (g missGroup) isExplainedBy(reportedNodes []string) bool {
 // isRoleList reports whether the group is about which roles a node has, and not about their state.
 func (g missGroup) isRoleList() bool { return g.Desired.Subject.Kind == SubjectRoleList }
 
-// followsRoleList reports whether a role's miss may only be the consequence of a role that wasn't added or removed.
+// followsRoleList reports whether a role may be in the wrong state only because a run failed to add it to its node, or to remove it.
 func (g missGroup) followsRoleList() bool {
 	notAdded := g.Found.Value == RoleAbsent
 	notRemoved := g.Desired.Value == "stopped" && g.Found.Value == "running"

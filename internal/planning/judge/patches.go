@@ -21,8 +21,8 @@ func AppliesTo(c model.Cluster, patch kato.Patch, node string) bool {
 	return slices.ContainsFunc(patch.Roles, func(role string) bool { return slices.Contains(listed.Roles, role) })
 }
 
-// onlyFor reports whether a patch applies to no node other than the given one.
-func onlyFor(c model.Cluster, patch kato.Patch, node string) bool {
+// appliesOnlyToNode reports whether a patch applies to no node other than the given one.
+func appliesOnlyToNode(c model.Cluster, patch kato.Patch, node string) bool {
 	return !slices.ContainsFunc(c.Nodes, func(other kato.Node) bool { return other.IP != node && AppliesTo(c, patch, other.IP) })
 }
 
@@ -43,7 +43,7 @@ func PatchOn(name, node string) state.Subject {
 }
 
 // readPatches adds to facts where each patch is installed that kato lists or the desired state names. It also adds how many patches
-// kato lists, and whether kato's own count agrees with its list.
+// kato lists, and whether kato's own count agrees with its list. reading selects kato's answers from before or after a run.
 func readPatches(c model.Cluster, facts state.State, rs model.Results, reading Probes, desired []state.Desired) {
 	// The desired patches get a fact even after an error, because the other list may answer for them.
 	waiting, waitingErr := probe.ReadPatches(c, rs, reading.patches)
@@ -57,6 +57,7 @@ func readPatches(c model.Cluster, facts state.State, rs model.Results, reading P
 		return
 	}
 
+	// None means that no count is wrong. If kato's count differs from its list, the fact counts as unreadable.
 	facts[state.Subject{Kind: SubjectCounted}] = state.Fact{Value: state.None}
 	if mismatch := waiting.Mismatch(); mismatch != "" {
 		facts[state.Subject{Kind: SubjectCounted}] = state.Fact{Unread: mismatch}
@@ -77,8 +78,8 @@ func readPatches(c model.Cluster, facts state.State, rs model.Results, reading P
 	}
 }
 
-// AllPatches reads the list that contains the installed patches too, from the first source that can be read.
-// If no source can be read, it returns the error of the last one.
+// AllPatches reads kato's list that contains the installed patches too. reading selects the answers from before or after a run.
+// It takes the first of three kato commands whose answer can be read. If none can, it returns the error of the last one.
 func AllPatches(c model.Cluster, rs model.Results, reading Probes) (full kato.PatchList, err error) {
 	for _, id := range []model.StepID{reading.patchNodes, reading.allPatches, probe.PatchText.ID(reading.patchNodes)} {
 		full, err = probe.ReadPatches(c, rs, id)
@@ -118,7 +119,7 @@ func patchFact(c model.Cluster, subject state.Subject, waiting, full kato.PatchL
 	case !patch.PendingOn(subject.Node):
 		return state.Fact{Value: PatchInstalled}
 	// The patch waits somewhere, but the list doesn't say whether on this node or on another node that needs it.
-	case !patch.Nodes && !onlyFor(c, patch, subject.Node):
+	case !patch.Nodes && !appliesOnlyToNode(c, patch, subject.Node):
 		return state.Fact{Unread: NotByNode}
 	}
 	return state.Fact{Value: PatchMissing}

@@ -42,8 +42,9 @@ const (
 // RestartOf returns the subject of the restart on a node.
 func RestartOf(node string) state.Subject { return state.Subject{Kind: subjectRestart, Node: node} }
 
-// CommandFact returns the outcome of steps[index], which runs a kato command. outputShowsFailure is true if the step's output reports a
-// failure. The command counts as done only if that is false, and kato's log or history confirms the success.
+// CommandFact returns the outcome of steps[index], which runs a kato command such as "restart". outputShowsFailure is true if the step's
+// output reports a failure. The command counts as done only if that is false, and kato's log or history confirms the success.
+// The exit status isn't enough, because some versions of kato always end with 0. If the outcome is unknown, Unread says why.
 func CommandFact(
 	c model.Cluster, p model.Plan, rs model.Results, steps []model.Step, index int, command string, outputShowsFailure bool,
 ) state.Fact {
