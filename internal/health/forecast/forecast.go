@@ -101,7 +101,8 @@ type Forecast struct {
 	now     time.Time
 }
 
-// Judge decides about each piece of work. The commands that it suggests contain their times in the zone of now.
+// Judge decides for each piece of waiting work, such as a security update or a reboot, whether a schedule or a request will do it in time.
+// If not, the decision's Cause says why. The commands that Judge suggests contain their times in the zone of now.
 // Only Judge calls the function fields of the scheduled changes, so those may read from a transaction that the forecast outlives.
 func Judge(c Cluster, waiting []Work, now time.Time) *Forecast {
 	result := &Forecast{cluster: c, now: now, Decisions: make([]Decision, 0, len(waiting))}
@@ -112,10 +113,12 @@ func Judge(c Cluster, waiting []Work, now time.Time) *Forecast {
 		isLate := hasLimit && latest(decision.At, now).Sub(work.Since) > c.MaxAge
 		if decision.Cause == OnPlan && isLate {
 			decision.Cause = TooLate
+			// The version is held back because a host failed with it, and no corrected version came in time.
 			if decision.Kind == Held {
 				decision.Cause = Uncorrected
 			}
 		}
+		// The fix missed the day that a daily report named for it.
 		if decision.Cause == OnPlan && result.hasSlipped(decision) {
 			decision.Cause = Slipped
 		}
@@ -127,9 +130,10 @@ func Judge(c Cluster, waiting []Work, now time.Time) *Forecast {
 	return result
 }
 
-// decide returns the best decision that any scheduled change of the cluster gives some work, however late that is.
-// The best decision is the earliest that is on plan, or else the one with the lowest cause.
+// decide says when some work, such as an update, will be done, however late that is. It asks each schedule and open request of the cluster.
+// The earliest one that will do the work wins. If none will, the result has the reason that comes first among the constants of Cause.
 func (c Cluster) decide(w Work, now time.Time) Decision {
+	// A version with which a host failed waits for its correction. That counts as on plan, without a time.
 	if w.Kind == Held {
 		return Decision{Work: w}
 	}

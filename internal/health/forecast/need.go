@@ -35,7 +35,8 @@ func (c Cause) IsReported() bool { return c > OnPlan && c <= LeftOut }
 // Need returns the first need. found is false if there is none, or if the lack of a schedule is all that there is to say.
 func (f *Forecast) Need() (n Need, found bool) { return f.need, f.need.Cause != OnPlan }
 
-// firstNeed returns the need with the lowest cause, which covers all work that the same scheduled change leaves undone for that cause.
+// firstNeed returns the first thing that a person has to do so that the waiting updates get installed, such as to resume a paused schedule.
+// It takes the reason that comes first among the constants of Cause, and covers all work that the same schedule leaves undone for it.
 // It returns the zero Need if there is none. Reboots, restarts, and work that can wait or has no schedule don't count.
 func (f *Forecast) firstNeed() Need {
 	needy := f.where(func(d Decision) bool {
@@ -52,6 +53,7 @@ func (f *Forecast) firstNeed() Need {
 	})
 	alike := f.where(func(d Decision) bool {
 		hasSameReason := d.Cause == first.Cause && d.change == first.change
+		// Only updates and patches have a name. Reboots and restarts have none.
 		return hasSameReason && d.Name != ""
 	})
 
@@ -70,10 +72,12 @@ func (f *Forecast) where(keep func(Decision) bool) (kept []Decision) {
 	return kept
 }
 
-// why returns a clause that says why some work isn't on plan. alike contains all decisions with the same cause and
-// the same scheduled change as d. The clause names their fixes.
+// why returns a clause that says why an update won't be installed in time, such as "schedule nightly is paused, and won't install curl".
+// alike contains the decisions about all updates that wait for the same reason and the same schedule or request as d.
+// The clause names those updates.
 func (f *Forecast) why(d Decision, alike []Decision) string {
 	fixes := prose.Series(namesOf(alike))
+	// Uncorrected means that a version is held back because a host failed with it, and that no corrected version came in time.
 	if d.Cause == Uncorrected && f.mayBeInnocent(d) {
 		return fixes + " went back together with other updates, and may be innocent"
 	}
@@ -83,6 +87,7 @@ func (f *Forecast) why(d Decision, alike []Decision) string {
 	if d.isAtWork() {
 		return fixes + " " + prose.IsOrAre(len(namesOf(alike))) + " being installed"
 	}
+	// Without a schedule's name, the change is a single request.
 	if d.change.AwaitsApproval && d.change.Schedule == "" {
 		return "the request for " + fixes + " still needs an approval"
 	}
@@ -121,8 +126,8 @@ func (f *Forecast) why(d Decision, alike []Decision) string {
 	}
 }
 
-// whyHeld returns a clause that says since when some late fixes are held back. That time comes from the cluster's suspect versions,
-// because the age of a fix doesn't show when it was held back.
+// whyHeld returns a clause about late security updates that are held back because a host failed with them: "curl is held back since 03:10".
+// That time comes from the cluster's records of such suspect versions, because the age of a fix doesn't show when it was held back.
 func (f *Forecast) whyHeld(fixes []string) string {
 	held := prose.Series(fixes) + " " + prose.IsOrAre(len(fixes)) + " held back"
 	suspects := f.where(func(d Decision) bool { return d.Item == machine.Suspect })
@@ -159,33 +164,40 @@ func (f *Forecast) mayBeInnocent(d Decision) bool {
 // isAtWork reports whether the request that will do the work is already running.
 func (d Decision) isAtWork() bool { return d.change != nil && d.change.IsAtWork }
 
-// remedy returns what a person should do about work that isn't on plan: a command to type, and a sentence about what to do by hand.
-// Either may be empty. alike contains all decisions with the same cause and the same scheduled change as d.
+// remedy returns what a person should do about an update that no schedule will install in time: a command to type,
+// and a sentence about what to do by hand. Either may be empty.
+// alike contains the decisions about all updates that wait for the same reason and the same schedule or request as d.
 func (f *Forecast) remedy(d Decision, alike []Decision) (do model.Typed, byHand string) {
 	if d.isAtWork() {
 		return model.Cluster{Name: f.cluster.Name}.Command("runs", "running"), ""
 	}
 
 	switch d.Cause {
+	// A host failed with the version, and no corrected version came in time.
 	case Uncorrected:
 		return f.remedyUncorrected(d)
 	case Paused:
 		return d.change.command("resume"), ""
+		// The schedule's last run went on without these hosts.
 	case LeftOut:
-		return onNodes(d.change.Request, nodesOf(alike)), ""
+		return commandForNodes(d.change.Request, nodesOf(alike)), ""
+		// The waiting versions aren't known, so the hosts have to be read again.
 	case Unread:
 		return f.cluster.statusCommand(), ""
+		// The schedule patches other packages or other hosts.
 	case Uncovered:
 		forAllPackages := d.change.Request
 		forAllPackages.Args = nil
-		return onNodes(forAllPackages, nodesOf(alike)), "Add a schedule that covers the rest."
+		return commandForNodes(forAllPackages, nodesOf(alike)), "Add a schedule that covers the rest."
 	case Untestable:
 		return f.remedyUntestable(d, alike)
 	case TooLate, Slipped:
 		return f.remedyLate(d)
+		// The schedule's last run should have installed the update, and didn't.
 	case PassedOver:
 		showLastRun := model.Typed("run " + d.change.Last().Run)
 		return d.change.command("run"), model.Advise("Remove the obstacle first. To see it, type %s.", showLastRun).Text
+		// No schedule installs the version on the staging cluster.
 	case Untried:
 		return model.Cluster{Name: d.change.Test.Staging.Name}.Command(d.change.Request.Operation), ""
 	case Blocked:
@@ -199,8 +211,10 @@ func (f *Forecast) remedy(d Decision, alike []Decision) (do model.Typed, byHand 
 	}
 }
 
-// remedyUncorrected returns the command and the advice for a held version that got no correction in time.
+// remedyUncorrected returns the command and the advice for a version that is held back because a host failed with it,
+// and for which no corrected version came in time.
 func (f *Forecast) remedyUncorrected(d Decision) (do model.Typed, byHand string) {
+	// Several packages were rolled back together, so this one may not be the bad one.
 	if f.mayBeInnocent(d) {
 		return f.cluster.statusCommand(), "" // The answer to this command offers to try each held version.
 	}
@@ -212,8 +226,9 @@ func (f *Forecast) remedyUncorrected(d Decision) (do model.Typed, byHand string)
 	return do, model.Advise("Ask the maintainer for a correction. If the version is safe, type %s.", f.installUntested(d)).Text
 }
 
-// remedyUntestable returns the command and the advice for fixes that staging can't test. The command installs those fixes of alike
-// that wait for no other test. alike is overwritten.
+// remedyUntestable returns the command and the advice for updates that the staging cluster can't test, because it lacks the package
+// or a host with the same release. alike contains the decisions about those updates, including d, and is overwritten.
+// The command installs, without a test, those of them that wait for no other test.
 func (f *Forecast) remedyUntestable(d Decision, alike []Decision) (do model.Typed, byHand string) {
 	ready := slices.DeleteFunc(alike, func(other Decision) bool { return other.ready.at.After(f.now) })
 	if len(ready) > 0 {
@@ -234,8 +249,8 @@ func (c Cluster) statusCommand() model.Typed {
 	return model.Cluster{Name: c.Name}.Command("patch", "status")
 }
 
-// remedyLate returns the quickest command that installs a late fix without skipping its test.
-// If there is no such command, byHand says how to install the fix without the test.
+// remedyLate returns the quickest command that installs an update which its schedule would install too late.
+// The command doesn't skip the update's test on the staging cluster. If there is no such command, byHand says how to skip the test.
 func (f *Forecast) remedyLate(d Decision) (do model.Typed, byHand string) {
 	// The offered version appeared long after the fix began to wait, so a newer version replaced an earlier one.
 	wasReplaced := d.change.Test != nil && d.Seen.Sub(d.Since) > d.change.Test.For
@@ -243,6 +258,7 @@ func (f *Forecast) remedyLate(d Decision) (do model.Typed, byHand string) {
 		byHand = model.Advise("If a newer version comes before each test has ended, type %s.", f.installUntested(d)).Text
 	}
 
+	// This is the schedule or request that has yet to install the version on staging, or nil.
 	onStaging := d.ready.stagingChange
 	switch {
 	case onStaging != nil && onStaging.Schedule != "": // The test can begin sooner.
@@ -250,6 +266,7 @@ func (f *Forecast) remedyLate(d Decision) (do model.Typed, byHand string) {
 	case !d.ready.at.After(f.now): // No test remains to wait for.
 		return d.change.command("run"), ""
 	case onStaging == nil && d.change.Schedule != "": // An extra run after the test may come before the schedule.
+		// This is the schedule's usual time of day, after the test has ended.
 		night := d.change.Night(d.ready.at)
 		isSooner := d.At.IsZero() || night.Before(d.At)
 		if !night.IsZero() && isSooner {
@@ -273,7 +290,7 @@ func (sc *ScheduledChange) command(verb string) model.Typed {
 // maxNamed is how many packages or hosts a command names. The next report offers the others.
 const maxNamed = 20
 
-// installUntested returns the command that installs some fixes without a test. On ALS, it installs only the first fix.
+// installUntested returns the command that installs some updates without a test on staging. On ALS, it installs only the first patch.
 func (f *Forecast) installUntested(fixes ...Decision) model.Typed {
 	c := model.Cluster{Name: f.cluster.Name}
 	if !f.cluster.IsHosts {
@@ -294,8 +311,9 @@ func (f *Forecast) installUntested(fixes ...Decision) model.Typed {
 	return c.Command(words[:min(len(words), 1+maxNamed)]...)
 }
 
-// onNodes returns a request's command, limited to the first maxNamed nodes and without --skip. Without nodes, the request is unchanged.
-func onNodes(r model.Request, nodes []string) model.Typed {
+// commandForNodes returns a request's command, limited to the first maxNamed nodes and without --skip.
+// Without nodes, the request is unchanged.
+func commandForNodes(r model.Request, nodes []string) model.Typed {
 	if len(nodes) > 0 {
 		r = withFlag(r, model.FlagNode, strings.Join(nodes[:min(len(nodes), maxNamed)], ","))
 		delete(r.Flags, model.FlagSkip)
@@ -312,8 +330,9 @@ func withFlag(r model.Request, name, value string) model.Request {
 	return r
 }
 
-// Mark adds the forecast to open items, for the screens: the plan if all work of an item is on plan, or else the first need
-// of the cluster for updates and suspect versions. Items without any work stay as they are.
+// Mark writes into each open item, such as a host's pending reboot, when schedules will take care of it, so that screens can show that.
+// If they won't do so in time, items about updates and suspect versions get the cluster's first reason, and the command that helps.
+// Items for which the forecast has no work stay as they are.
 func (f *Forecast) Mark(items []machine.ShownItem) {
 	type itemKey struct {
 		node string

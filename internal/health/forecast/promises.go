@@ -13,10 +13,11 @@ import (
 // key identifies a fix for as long as it waits. It stays the same when a newer version takes the place of the offered one.
 func (w Work) key() string { return strings.TrimSpace(w.Name + " " + w.From) }
 
-// Promises returns the promised time of each waiting fix, after a daily report showed a forecast, which may be nil.
-// A promise ends with its fix. A later forecast doesn't postpone a promise, unless a request took the fix over
+// Promises returns when each waiting security update should be installed, according to the daily reports so far.
+// If a report says "2 fixes go out on Friday", Friday is a promise, and people are told if it is broken.
+// f is the forecast that the newest report showed, and may be nil. updatesUnknown is true if that report didn't know which updates wait,
+// and so named no day. A promise ends with its fix. A later forecast doesn't postpone a promise, unless a request took the fix over
 // or somebody decided that the fix can wait.
-// updatesUnknown is true if the report didn't know which updates wait, and so named no day.
 func Promises(f *Forecast, updatesUnknown bool) map[string]time.Time {
 	promised := map[string]time.Time{}
 	if f == nil {
@@ -36,6 +37,7 @@ func Promises(f *Forecast, updatesUnknown bool) map[string]time.Time {
 		}
 
 		current := promised[fix.key()]
+		// An overdue promise may move: such a fix is back on plan only if, for example, a request took it over.
 		wouldPostpone := previous.Before(current) && !f.isOverdue(previous)
 		if current.IsZero() || wouldPostpone {
 			promised[fix.key()] = previous
@@ -45,8 +47,9 @@ func Promises(f *Forecast, updatesUnknown bool) map[string]time.Time {
 	return promised
 }
 
-// newPromises returns the times that a daily report promises for some fixes, by their keys. There has to be at least one fix,
-// and all have to be on plan. A request that awaits approval promises nothing.
+// newPromises returns the time by which a daily report says that each security update will be installed, by the update's key.
+// There has to be at least one update, and a schedule or a request has to install each in time.
+// A request that awaits approval promises nothing.
 func (f *Forecast) newPromises(fixes []Decision) map[string]time.Time {
 	firstDay := day(slices.MinFunc(fixes, compareAt).At, f.now)
 	lastTime := slices.MaxFunc(fixes, compareAt).At
@@ -72,7 +75,8 @@ func (f *Forecast) isOverdue(promised time.Time) bool {
 	return f.now.After(promised.Add(startPatience))
 }
 
-// hasSlipped reports whether a fix that is otherwise on plan missed its promised day, and now goes out on a later day.
+// hasSlipped reports whether a security update missed the day that a daily report named for it, and would now be installed on a later day.
+// It is false if somebody rejected the schedule's last request, because that person decided that the update can wait.
 func (f *Forecast) hasSlipped(d Decision) bool {
 	promised := f.cluster.Promised[d.key()]
 	isPromisedFix := d.Kind == Fix && !promised.IsZero()

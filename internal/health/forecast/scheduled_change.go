@@ -72,7 +72,8 @@ func (sc *ScheduledChange) installs() bool {
 	return sc.Request.Operation == patchHosts || sc.Request.Operation == patchALS
 }
 
-// covers reports whether the change's command does some work, once that work is ready.
+// covers reports whether the command of this schedule or request would do some work, such as an update or a reboot on one host.
+// It ignores when the command runs, and any test on staging. No command covers an update that a person or the config holds back.
 func (sc *ScheduledChange) covers(w Work) bool {
 	isOnOtherHost := sc.Hosts != nil && !sc.Hosts[w.Node]
 	if w.Kind == Excluded || isOnOtherHost {
@@ -92,7 +93,7 @@ func (sc *ScheduledChange) covers(w Work) bool {
 		rebootsEveryHost := operation == reboot && sc.Request.Has("all")
 		return restartsServices || patchesEverything || rebootsEveryHost
 	case Unrated:
-		// An unrated update is installed only if a request chooses it, or with --all.
+		// A vendor's update without a CVE is installed only if a request names it or is bound to its version, or with --all.
 		choosesPackages := !namesNothing || sc.Only != nil
 		if !choosesPackages && !sc.Request.Has("all") {
 			return false
@@ -102,7 +103,7 @@ func (sc *ScheduledChange) covers(w Work) bool {
 	return sc.installs() && sc.coversSoftware(w.Software)
 }
 
-// coversSoftware reports whether the change's command includes all the given packages, patches or services.
+// coversSoftware reports whether the command of this schedule or request includes all the given packages, patches or services.
 // An empty list stands for unknown software, which only a command without arguments includes.
 func (sc *ScheduledChange) coversSoftware(needed []model.Software) bool {
 	namesNothing := len(sc.Request.Args) == 0
@@ -113,6 +114,7 @@ func (sc *ScheduledChange) coversSoftware(needed []model.Software) bool {
 	for _, software := range needed {
 		namesSoftware := func(arg string) bool { return arg == software.Name || baseline.Short(arg) == software.Name }
 		isIncluded := namesNothing || slices.ContainsFunc(sc.Request.Args, namesSoftware)
+		// A request installs exactly the versions in its plan.
 		if sc.Only != nil {
 			isIncluded = sc.Only[software]
 		}
@@ -123,8 +125,9 @@ func (sc *ScheduledChange) coversSoftware(needed []model.Software) bool {
 	return true
 }
 
-// decide returns when this change will do some work, or why it won't. The cause is Unscheduled if the change is irrelevant to the work.
-// A request that won't do the work is always irrelevant: only schedules are named as the reason why work waits.
+// decide returns when this schedule or request will do some work, such as an update on one host, or why it won't.
+// The cause is Unscheduled if it has nothing to do with the work. That is also the result for a request that won't do the work,
+// because only schedules are named as the reason why work waits.
 func (sc *ScheduledChange) decide(w Work, now time.Time) Decision {
 	unscheduled := Decision{Work: w, Cause: Unscheduled}
 	isRequest := sc.Schedule == ""
@@ -135,13 +138,16 @@ func (sc *ScheduledChange) decide(w Work, now time.Time) Decision {
 		return unscheduled
 	}
 
+	// ready says when the version will have passed its test on staging, or what blocks that test.
 	decision := Decision{Work: w, change: sc, ready: sc.Test.readiness(w, now)}
 	ready := decision.ready
 	switch {
+	// The version failed on staging, so plain hosts hold it back.
 	case ready.isSuspect && sc.Hosts != nil:
 		decision.Kind = Held
 	case !isCovered:
 		decision.Cause = Uncovered
+		// The schedule is paused, or keeps failing.
 	case sc.Inactive != OnPlan:
 		decision.Cause = sc.Inactive
 	case ready.blocker != OnPlan:
@@ -154,6 +160,7 @@ func (sc *ScheduledChange) decide(w Work, now time.Time) Decision {
 		if decision.At.IsZero() {
 			decision.Cause = TooLate
 		} else if !isRequest && ready.at.Before(now) {
+			// The work is ready, so the schedule's last run may already have failed to do it.
 			decision.Cause = sc.Last().causeFor(w, ready)
 		}
 	}
@@ -164,10 +171,12 @@ func (sc *ScheduledChange) decide(w Work, now time.Time) Decision {
 	return decision
 }
 
-// causeFor says why work still waits although it was due at a schedule's last time. It returns OnPlan for newer or excused work.
+// causeFor says why an update or other work still waits, although the schedule's last run should have done it.
+// It returns OnPlan, for no fault, if the work came too late for that run, or was skipped for a reason that ends by itself.
 func (l Last) causeFor(w Work, ready readiness) Cause {
 	isExcused := func(software model.Software) bool { return slices.Contains(l.Excused, software.Name) }
 	switch {
+	// The test on staging ended after that run was due, or began after its work was chosen.
 	case ready.at.After(l.At), ready.known.After(l.Asked):
 		return OnPlan
 	case slices.Contains(l.LeftOut, w.Node): // This comes before w.Seen: alsbot sees the updates of a dead host only when the host is back.

@@ -54,7 +54,8 @@ type readiness struct {
 // rollTime is the time that the forecast allows for the run that brings a version to staging.
 const rollTime = 30 * time.Minute
 
-// readiness returns when all versions of some work will have passed the test, or what blocks that. A nil Test demands no test.
+// readiness returns when all package versions of an update will have passed their test on the staging cluster, or what blocks that.
+// A blocker of OnPlan means that nothing does. A nil Test demands no test, and reboots and restarts need none.
 func (t *Test) readiness(w Work, now time.Time) (total readiness) {
 	switch {
 	case t == nil, w.Kind == Reboot, w.Kind == Restart:
@@ -65,6 +66,7 @@ func (t *Test) readiness(w Work, now time.Time) (total readiness) {
 
 	for _, software := range w.Software {
 		ready := t.forecast(candidate{Software: software, release: w.Release, isUnrated: w.Kind == Unrated}, now)
+		// Staging doesn't have the package at all, and the command allows such updates.
 		if ready.isLacking && t.WithUntestable {
 			ready = readiness{at: w.Seen.Add(t.For)} // Instead of a test, the version waits for as long as a test would take.
 		}
@@ -83,7 +85,8 @@ func (t *Test) readiness(w Work, now time.Time) (total readiness) {
 	return total
 }
 
-// forecast returns the readiness of one version. It caches its answers, because most hosts need the same versions.
+// forecast returns when one package version will have passed its test on the staging cluster, or what blocks that.
+// It caches its answers, because most hosts need the same versions.
 func (t *Test) forecast(c candidate, now time.Time) readiness {
 	if cached, ok := t.forecasts[c]; ok {
 		return cached
@@ -94,6 +97,7 @@ func (t *Test) forecast(c candidate, now time.Time) readiness {
 	t.forecasts[c] = readiness{blocker: Untried} // This ends the recursion if two clusters wait for each other.
 
 	best := t.forecastOnBestNode(c, now)
+	// A host failed with this version.
 	if t.Staging.Suspects[c.String()] {
 		best = readiness{blocker: Blocked, isSuspect: true}
 	}
@@ -102,7 +106,8 @@ func (t *Test) forecast(c candidate, now time.Time) readiness {
 	return best
 }
 
-// forecastOnBestNode returns the readiness of a version on the node of staging where its test ends first, or else has the lowest blocker.
+// forecastOnBestNode returns the earliest time at which a package version will have passed its test on any node of the staging cluster.
+// If the test can end on no node, the result has the blocker that comes first among the constants of Cause. OnPlan means no blocker.
 // The blocker is Untestable if no node has both the package and the right release.
 func (t *Test) forecastOnBestNode(c candidate, now time.Time) readiness {
 	if len(t.Staging.Nodes) == 0 {
@@ -111,14 +116,14 @@ func (t *Test) forecastOnBestNode(c candidate, now time.Time) readiness {
 
 	best := readiness{blocker: Untestable, isLacking: true}
 	for i, node := range t.Staging.Nodes {
-		installed, hasPackage := versionOn(node, c.Name)
+		installed, hasPackage := installedVersion(node, c.Name)
 		best.isLacking = best.isLacking && !hasPackage
 		releaseFits := node.Release == c.release || c.release == "" // A host that couldn't be read has no release.
 
 		var onNode readiness
 		switch {
 		case !t.Staging.IsHosts, hasPackage && releaseFits:
-			onNode = t.forecastOn(i, c, installed, now)
+			onNode = t.forecastOnNode(i, c, installed, now)
 		case len(node.Stays) == 0: // alsbot knows no software of this node.
 			onNode = readiness{blocker: Blocked}
 		default:
@@ -134,8 +139,9 @@ func (t *Test) forecastOnBestNode(c candidate, now time.Time) readiness {
 	return best
 }
 
-// versionOn returns the version of a package that is installed on a node, and whether there is one.
-func versionOn(n versionage.Node, name string) (model.Software, bool) {
+// installedVersion returns the version of a package that is installed on a node, and whether there is one.
+func installedVersion(n versionage.Node, name string) (model.Software, bool) {
+	// A stay is the period that a version spent on the node. It has no end while the version is installed.
 	for software, stay := range n.Stays {
 		if software.Name == name && stay.Until.IsZero() {
 			return software, true
@@ -144,9 +150,10 @@ func versionOn(n versionage.Node, name string) (model.Software, bool) {
 	return model.Software{}, false
 }
 
-// forecastOn returns the readiness of a version on the node of staging that has the index i.
+// forecastOnNode returns when a package version will have worked for t.For on the staging node with the index i, or what blocks that.
 // installed is the version of the same package that the node has now.
-func (t *Test) forecastOn(i int, c candidate, installed model.Software, now time.Time) readiness {
+func (t *Test) forecastOnNode(i int, c candidate, installed model.Software, now time.Time) readiness {
+	// stay is the period that the version spent on the node. bench knows the node's failures, and judges whether the version passes.
 	node, bench := t.Staging.Nodes[i], t.Staging.Benches[i]
 	version := c.Software
 	stay, isOnNode := node.Stays[version]
@@ -155,14 +162,15 @@ func (t *Test) forecastOn(i int, c candidate, installed model.Software, now time
 	if apt.CompareVersions(installed.Version, version.Version) > 0 {
 		hasPassed := isOnNode && passesBy(now)
 		if !hasPassed {
-			// Follow the newer version that the node has instead. The next reading will find that version in the archive.
+			// Follow the newer version that the node has instead. The hosts will be offered that version when they are next read.
 			version, isOnNode = installed, true
 			stay = node.Stays[version]
 		}
 	}
 
 	// If the version doesn't run yet, its test begins when staging installs it, or reboots.
-	mayRunLater := !bench.IsOut && !isExcludedOn(bench.State, version.Name)
+	// IsOut is true if a run left the node drained or half changed.
+	mayRunLater := !bench.IsOut && !isUpdateExcluded(bench.State, version.Name)
 	if stay.Since.IsZero() && mayRunLater {
 		work := Work{Kind: Fix, Node: node.Name, Software: []model.Software{version}, Release: c.release, Seen: now}
 		if isOnNode {
@@ -170,7 +178,7 @@ func (t *Test) forecastOn(i int, c candidate, installed model.Software, now time
 		} else if c.isUnrated {
 			work.Kind = Unrated
 		}
-		return t.after(t.Staging.decide(work, now))
+		return t.readinessAfterWork(t.Staging.decide(work, now))
 	}
 
 	latestEnd := now.Add(t.For + time.Minute)
@@ -185,8 +193,8 @@ func (t *Test) forecastOn(i int, c candidate, installed model.Software, now time
 	return readiness{known: stay.Since, at: timeAfter(neededSeconds)}
 }
 
-// isExcludedOn reports whether a person or the config holds back the security update of a binary package on a machine.
-func isExcludedOn(state machine.State, packageName string) bool {
+// isUpdateExcluded reports whether a person or the config holds back the security update of a binary package on a machine.
+func isUpdateExcluded(state machine.State, packageName string) bool {
 	if state.Updates.HeldSecurity <= 0 {
 		return false
 	}
@@ -195,9 +203,10 @@ func isExcludedOn(state machine.State, packageName string) bool {
 	})
 }
 
-// after returns the readiness of a version whose test begins once staging has done some work. onStaging is the decision about that work.
-// If staging is hidden, the result reveals neither its scheduled change nor the exact blocker.
-func (t *Test) after(onStaging Decision) readiness {
+// readinessAfterWork returns when a version will have passed its test, if the staging cluster first has to install it or to reboot.
+// onStaging says when staging will do that, or why it won't. If some viewers may not see staging (t.Hidden),
+// the result reveals neither its schedule or request nor the exact blocker.
+func (t *Test) readinessAfterWork(onStaging Decision) readiness {
 	ready := readiness{stagingChange: onStaging.change, isSuspect: onStaging.Kind == Held}
 	switch cause := onStaging.Cause; {
 	case !onStaging.At.IsZero():

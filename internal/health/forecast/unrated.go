@@ -29,8 +29,8 @@ type Vendor struct {
 	ByHand string
 }
 
-// JudgeUnrated decides about the unrated updates of some machines. It groups them by their archive and by whether they are on plan.
-// It omits the versions that are held back.
+// JudgeUnrated decides whether schedules will install the unrated updates: those from a vendor's archive whose changelog names no CVE.
+// It groups them by their archive, and by whether anything will install them. It omits the versions that are held back.
 func JudgeUnrated(c Cluster, nodes []model.OSNode, now time.Time) (vendors []Vendor) {
 	type groupKey struct {
 		archive  string
@@ -71,7 +71,7 @@ func JudgeUnrated(c Cluster, nodes []model.OSNode, now time.Time) (vendors []Ven
 			vendor.Plan = day(slices.MaxFunc(decisions, compareAt).At, now)
 		} else if now.Sub(vendor.Since) > UnratedPatience {
 			vendor.IsDue = true
-			vendor.Do, vendor.ByHand = c.nextStepFor(decisions, now)
+			vendor.Do, vendor.ByHand = c.nextStepForUnrated(decisions, now)
 		}
 		vendors = append(vendors, vendor)
 	}
@@ -79,9 +79,10 @@ func JudgeUnrated(c Cluster, nodes []model.OSNode, now time.Time) (vendors []Ven
 	return vendors
 }
 
-// nextStepFor returns the next command for some unrated updates. The command keeps the test of the first schedule that has one.
+// nextStepForUnrated returns the next command toward installing some of a vendor's updates whose changelog names no CVE.
+// If a schedule tests its updates on a staging cluster, the command keeps the test of the first such schedule.
 // byHand describes the change of the config with which schedules would install later updates.
-func (c Cluster) nextStepFor(decisions []Decision, now time.Time) (do model.Typed, byHand string) {
+func (c Cluster) nextStepForUnrated(decisions []Decision, now time.Time) (do model.Typed, byHand string) {
 	install := model.Request{Operation: patchHosts, Cluster: c.Name}
 	var updates []expedite.Update
 	for _, d := range decisions {
@@ -101,16 +102,18 @@ func (c Cluster) nextStepFor(decisions []Decision, now time.Time) (do model.Type
 		}
 	}
 
-	return expedite.Next(install, stage, updates).Do, c.forLaterUpdates(decisions[0], stage)
+	return expedite.Next(install, stage, updates).Do, c.adviceForLaterUpdates(decisions[0], stage)
 }
 
-// forLaterUpdates returns a sentence that says what to change, so that schedules install a vendor's later updates.
-func (c Cluster) forLaterUpdates(d Decision, stage model.Stage) string {
+// adviceForLaterUpdates returns a sentence that says what to change, so that schedules install a vendor's later updates.
+// d says why a present update of that vendor waits. stage names the staging cluster, if a schedule uses one.
+func (c Cluster) adviceForLaterUpdates(d Decision, stage model.Stage) string {
 	clusters := "@" + c.Name
 	switch {
 	case d.Cause == Untestable:
 		return "For later updates, give @" + d.change.Test.Staging.Name + " the package too, or add --" + model.FlagWithUntestable +
 			" to schedule " + d.change.Schedule + "."
+		// No schedule installs the version on staging.
 	case d.Cause == Untried:
 		clusters = "@" + d.change.Test.Staging.Name
 	case d.Cause != Unscheduled:

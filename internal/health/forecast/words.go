@@ -12,7 +12,8 @@ import (
 
 // This file describes the work that is on plan.
 
-// Plan says when the work that is on plan will be done. It names up to maxNames of the fixes that come first.
+// Plan says when schedules and requests will do the waiting work, as in "2 fixes go out today; web1 will reboot on Friday".
+// It covers only work that will be done in time, and names up to maxNames of the fixes that come first.
 // It returns "" if there is no such work, or if the forecast is nil.
 func (f *Forecast) Plan(maxNames int) string {
 	if f == nil {
@@ -37,6 +38,7 @@ func (f *Forecast) Plan(maxNames int) string {
 		clauses = append(clauses, "what runs old code restarts "+lastDay(restarts))
 	}
 
+	// A trial installs a suspect version that is probably innocent once more, on the host that failed with it.
 	trials := planned(Trial)
 	if len(trials) > 0 {
 		clauses = append(clauses, prose.Series(namesOf(trials))+" will be tried again "+lastDay(trials))
@@ -96,13 +98,14 @@ func day(t, now time.Time) string {
 	return "on " + t.Format("Monday 2 Jan")
 }
 
-// countOf counts fixes as `status` and `os status` do: one for each binary package.
+// countOf counts security updates as `status` and `os status` do: one for each binary package, however many hosts need it.
 func countOf(fixes []Decision) int {
 	packages := map[string]bool{}
 	for _, d := range fixes {
 		for _, software := range d.Software {
 			packages[software.Name] = true
 		}
+		// The binary packages are unknown, so the source package counts once.
 		if len(d.Software) == 0 {
 			packages[d.Name] = true
 		}
@@ -128,7 +131,8 @@ func nodesOf(decisions []Decision) (nodes []string) {
 	return prose.Unique(nodes)
 }
 
-// OfHost says what becomes of the fixes that wait on one host. It is "" if there is none.
+// OfHost says when the security updates that wait on one host will be installed, as in "2 fixes go out today".
+// If some won't be installed in time, it only counts them. It is "" if none waits.
 func (f *Forecast) OfHost(host string) string {
 	if f == nil {
 		return ""

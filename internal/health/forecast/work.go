@@ -11,27 +11,33 @@ import (
 
 // This file finds the waiting work in the open items of machines.
 
-// isPlannable reports whether a schedule or a request can end an open item, so that no person has to act.
+// isPlannable reports whether a schedule or a request can do what a machine still needs, so that no person has to act.
+// The item may be missing updates, a reboot, services that still run replaced code, or a version with which the machine failed (Suspect).
 func isPlannable(item machine.ShownItem) bool {
 	switch item.Kind {
 	case machine.Updates:
+		// Unread means that it isn't certain whether the machine lacks updates.
 		return !item.Unread
 	case machine.Suspect:
+		// The host is still out of service, several packages have to be tried one by one, or its run ended before its checks passed.
 		needsRepair := item.Rollback != nil || len(item.Together) > 0 || item.Unchecked
 		return item.IsAboutPackages() && !needsRepair
 	case machine.NeedsReboot, machine.OldCode:
 		needsPerson := item.ByHand || item.Remedy == machine.ByPerson
 		isBlocked := len(item.Blockers) > 0 || item.RestartRisk != nil
+		// Futile means that an earlier reboot didn't help.
 		return !needsPerson && !isBlocked && !item.Futile
 	default:
 		return false
 	}
 }
 
-// WorkOf returns the work that would end an open item of a machine. It returns none if only a person can end the item.
+// WorkOf turns something that a machine still needs (an open item) into the updates, the reboot or the restart that a schedule could do.
+// It returns none if only a person can end the item. s is the record of that machine.
 func WorkOf(item machine.ShownItem, s machine.State) []Work {
 	work := Work{Node: item.Node, Item: item.Kind, Release: s.Updates.Release, Since: item.Since, Seen: item.Since}
 	switch {
+	// IsOut is true if a run left the machine drained or half changed.
 	case !isPlannable(item), item.Kind == machine.Suspect && s.Left.IsOut():
 		return nil
 	case item.Kind == machine.Updates:
@@ -47,13 +53,15 @@ func WorkOf(item machine.ShownItem, s machine.State) []Work {
 		}
 	}
 
+	// The work has waited as long as the oldest security update that depends on it.
 	if item.Oldest != nil {
 		work.Since = item.Oldest.Since
 	}
 	return []Work{work}
 }
 
-// suspectsOf returns one piece of work for each suspect version of an item. common contains the fields that all of them share.
+// suspectsOf returns one piece of work for each package version that is suspect because a host failed with it.
+// Such a version is held back, or tried once more if it is probably innocent. common contains the fields that all results share.
 func suspectsOf(common Work, item machine.ShownItem) (suspects []Work) {
 	common.Kind = Held
 	if item.Unproven {
@@ -82,6 +90,7 @@ func fixesOf(common Work, s machine.State) (fixes []Work) {
 	}
 
 	for _, fix := range s.Left.Fixes {
+		// It waits only for a restart or a reboot.
 		if fix.Installed {
 			continue
 		}
@@ -98,6 +107,7 @@ func fixesOf(common Work, s machine.State) (fixes []Work) {
 		}
 		work.Seen = cmp.Or(work.Seen, s.Updates.At)
 
+		// Excluded is for a hold by a person or the config. Held is for a version with which a host failed.
 		if fix.Held && s.Updates.HeldSecurity > 0 {
 			work.Kind = Excluded
 		} else if fix.Held {

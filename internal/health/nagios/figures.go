@@ -33,6 +33,7 @@ func backupFigures(c report.Cluster, now time.Time) Finding {
 	switch snapshot := archives.SnapshotOf(*backup); {
 	case snapshot != nil:
 		location = "backup " + backup.Run + " in " + snapshot.Repository
+		// The file is gone from its node, or is damaged there.
 	case !backup.OnNode():
 		location = "backup " + backup.Run + ", of which only copies are left"
 	case c.IsHosts():
@@ -98,7 +99,7 @@ func severities(counts map[string]int) (words, data string) {
 	return words, data
 }
 
-// roleFigures counts the roles or hosts that are down, as performance data. The text names a run that is in progress,
+// roleFigures counts the ALS roles or plain hosts that are down, as performance data for Nagios. The text names a run that is in progress,
 // or sums the roles up if they are healthy. It returns the zero Finding if the roles were never read.
 func roleFigures(c report.Cluster, h report.Health) Finding {
 	if c.Roles == nil || c.Roles.Data.Roles == nil {

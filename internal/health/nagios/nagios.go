@@ -52,6 +52,7 @@ func Health(lists ...problem.List) Finding {
 		level := entry.AsLevel()
 		count[level]++
 
+		// Known means muted, and Follows names the problem that causes this one. The levels up to Unknown are the three worst.
 		isMutedCause := level == problem.Known && entry.Follows == ""
 		if level <= problem.Unknown || isMutedCause {
 			clauses = append(clauses, entry.Where()+": "+entry.Sentence())
@@ -141,10 +142,12 @@ func (f Finding) withProblems(list problem.List) Finding {
 	return f
 }
 
-// withStaleReading adds why the reading of a part of the cluster's health no longer counts, if that is so. An OK finding can become
-// Unknown, but a problem that the stale reading found keeps its state. maxAge is how long a reading counts.
+// withStaleReading adds to a Nagios result that its data is missing or out of date, if that is so. part says when and how that data,
+// such as the list of patches, was last read. An OK finding can become Unknown, but a problem in the old data keeps its state.
+// maxAge is how long the data counts as current.
 func (f Finding) withStaleReading(h report.Health, part report.Part, maxAge time.Duration) Finding {
 	isStatedByProblem := h.Unreachable() && part.Name == problem.OfRoles
+	// An empty Why means that the data is current.
 	if part.Why == "" || isStatedByProblem {
 		return f
 	}

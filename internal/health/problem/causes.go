@@ -10,8 +10,9 @@ import (
 
 // This file says which problems follow from others.
 
-// linkCauses sets Follows in each problem that another problem explains. Lost contact explains nearly everything.
-// A problem that has its cause on the same host also takes over the next steps of that cause.
+// linkCauses sets Follows in each problem that another problem explains, such as a backup that failed because its disk is full.
+// Lost contact with the cluster explains nearly everything.
+// A problem that has its cause on the same host also takes over the suggested commands of that cause.
 func (s *search) linkCauses() {
 	causesByHost := map[string][]Problem{}
 	for _, p := range s.all {
@@ -24,6 +25,7 @@ func (s *search) linkCauses() {
 	isUnreachable := s.Contact.Clause != ""
 	for i := range s.all {
 		p := &s.all[i]
+		// A kind that blocks, such as a run with an unknown outcome, keeps changes waiting until a person acts.
 		isIndependentOfContact := p.Kind == Unreachable || p.Kind == Frozen || kinds[p.Kind].blocks
 		if isUnreachable && !isIndependentOfContact {
 			p.Follows = subjectOfContact
@@ -54,10 +56,12 @@ func (p Problem) followsFrom(cause Problem) bool {
 	case HostDown:
 		return p.Kind != HostDown && p.Kind != DataGone
 	case DiskFull:
+		// A full disk explains a failed or overdue backup only if the backups are written to that disk.
 		return cause.hasBackups && isBackup
 	default: // The cause is a service that is down or missing.
 		hasSource := isBackup && p.series.Good != nil && p.series.Good.Source != nil
 		isDumpOfService := hasSource && cause.isAboutServerOf(p.series.Good.Source.Kind)
+		// p.service is the service behind a failed web site or check.
 		return isDumpOfService || p.service == cause.Name
 	}
 }
@@ -71,7 +75,7 @@ func (p Problem) isAboutServerOf(kind source.Kind) bool {
 	return kind.HasServers() && isMySQL
 }
 
-// CauseOfFailure returns the subject of the problem that explains why a run failed on a host, or "".
+// CauseOfFailure returns the ID of the problem that explains why a run failed on a host, such as "db1:disk:/data", or "".
 // isBackup is true for a run that takes backups.
 func (l List) CauseOfFailure(host string, isBackup bool) string {
 	for _, p := range l.All {
@@ -88,7 +92,7 @@ func (l List) CauseOfFailure(host string, isBackup bool) string {
 		return ""
 	}
 
-	// Otherwise a backup's failure is explained only if each failed series of the host follows from another problem.
+	// Otherwise the failure is explained only if each failed backup of the host, such as that of a database, has another problem as its cause.
 	cause := ""
 	for _, p := range l.All {
 		isFailedSeries := p.series != nil && p.series.HasFailed()

@@ -43,12 +43,13 @@ func Entries(lists ...List) []Entry {
 	return entries
 }
 
-// entries returns one entry for each subject of the list. If a subject has several problems, such as two kinds of missing updates,
-// its entry joins the texts of those at the worst level.
+// entries returns one entry for each subject of the list. A subject is the ID of a problem, such as "db1:disk:/data".
+// If several problems have the same, such as two kinds of missing updates, their entry joins the texts of those at the worst level.
 func (l List) entries() (entries []Entry) {
 	indexOfSubject := map[string]int{}
 	for _, p := range l.All {
 		entry := l.entryOf(p)
+		// A lower level is more urgent.
 		i, isListed := indexOfSubject[p.Subject]
 		switch {
 		case !isListed:
@@ -110,6 +111,7 @@ func (e Entry) Where() string {
 // Sentence returns the entry's text. For a muted problem, it adds when the mute ends.
 func (e Entry) Sentence() string {
 	switch {
+	// Known is the level of a muted problem.
 	case e.AsLevel() != Known:
 		return e.Text
 	case e.IsMutedUntilSolved:
@@ -118,11 +120,13 @@ func (e Entry) Sentence() string {
 	return e.Text + " (muted until " + prose.Written(e.MutedUntil) + ")"
 }
 
-// Row returns the entry's row on a screen. If people can mute the problem, the row ends with the subject that they have to type.
+// Row returns the problem's row on a screen. If people can mute the problem, the row ends with the ID that they have to type,
+// such as `db1:disk:/data`.
 func (e Entry) Row() model.Line {
 	const maxText = 300
 	row := model.Line{Icon: e.AsLevel().Icon(), Head: e.Where(), Text: printed.Within(e.Sentence(), maxText), Wrong: e.NeedsPerson()}
 
+	// An IdleMute is only a reminder of a mute, and a problem that is OnPlan will be solved by a schedule.
 	offersMute := e.Kind.CanBeMuted() && e.Kind != IdleMute && e.AsLevel() != OnPlan
 	if offersMute {
 		row.Text += " · `" + e.Subject + "`"
@@ -139,6 +143,7 @@ func Headline(entries []Entry) model.Line {
 		}
 	}
 
+	// Work that a schedule will do in time, and mere notes, still allow "All is well". A freeze or a muted problem doesn't.
 	isUnusual := func(e Entry) bool { return e.AsLevel() != OnPlan && e.AsLevel() != Noted }
 	switch {
 	case needy == 1:

@@ -16,8 +16,9 @@ import (
 
 // This file turns the faults of a cluster's backup series into problems.
 
-// findBackups adds the problems of a cluster's backups. Problems with the same rank are shown in the order in which they are added,
-// so a failed export of the whole cluster comes before the overdue backups, and the other failed series come after those.
+// findBackups adds the problems of a cluster's backups. A series is one thing that is backed up regularly, such as a database,
+// or the export of a whole ALS cluster. Problems with the same rank are shown in the order in which they are added.
+// So a failed export of the whole cluster comes before the overdue backups, and the other failed series come after those.
 func findBackups(s *search) {
 	failed := s.failedSeries()
 	if len(failed) > 0 && failed[0].IsWhole() {
@@ -31,6 +32,7 @@ func findBackups(s *search) {
 	}
 
 	for _, state := range s.Backups.With(series.Incomplete) {
+		// A gap is data that the backup should contain, and doesn't.
 		if len(gapsOf(state)) > 0 {
 			p := s.addSeries(BackupFailed, state, failedWords(nil, []series.State{state}))
 			p.Run = state.Run
@@ -46,8 +48,8 @@ func findBackups(s *search) {
 	s.findUncheckedRepositories()
 }
 
-// failedSeries returns the series whose last backup failed or is suspect. It omits those that findOverdue reports instead:
-// an overdue series of a host, and the export of a cluster that has no good backup at all.
+// failedSeries returns the things, such as databases, whose last backup failed or is suspect. It omits those that findOverdue reports
+// instead: a host's backup that is also overdue, and the export of a cluster that has no good backup at all.
 func (s *search) failedSeries() (failed []series.State) {
 	for _, state := range s.Backups.With(series.Failed, series.Suspect) {
 		isClusterWithoutBackup := state.IsWhole() && state.Good == nil
@@ -114,7 +116,8 @@ func (s *search) addBackupClause(kind Kind, text string) {
 	}
 }
 
-// addSeries adds a problem about one backup series. The result is valid until the next problem is added.
+// addSeries adds a problem about the backups of one thing, such as a database or a whole ALS cluster.
+// The returned pointer is valid until the next problem is added.
 func (s *search) addSeries(kind Kind, state series.State, w Words) *Problem {
 	name := state.Name
 	if state.IsWhole() {
@@ -145,8 +148,8 @@ func lastBackupOf(s series.State) string {
 	return "the last backup of " + s.String()
 }
 
-// andMore returns a suffix for a clause about the first of some series. The suffix names a second series, or counts several more.
-// There has to be at least one series.
+// andMore returns a suffix for a clause about the first of several things that are backed up, such as databases.
+// The suffix names a second one, or counts several more. states must not be empty.
 func andMore(states []series.State) string {
 	switch len(states) {
 	case 1:
@@ -163,8 +166,9 @@ func gapsOf(s series.State) source.Notes {
 	return slices.DeleteFunc(s.Good.Notes.Gaps(), func(n source.Note) bool { return n.Kind == source.Unmounted })
 }
 
-// failedWords describes the series whose last backup failed or is suspect, and those whose last backup is incomplete.
-// Either list may be empty, but not both. The next step is about the first failed series, or else the first incomplete one.
+// failedWords describes backups that failed or are suspect, and backups that lack some data, in one text.
+// Each element of the lists is one thing that is backed up, such as a database. Either list may be empty, but not both.
+// The suggested command is about the first failed backup, or else the first incomplete one.
 func failedWords(failed, incomplete []series.State) Words {
 	var clauses []string
 	first := slices.Concat(failed, incomplete)[0]
@@ -177,6 +181,7 @@ func failedWords(failed, incomplete []series.State) Words {
 
 	if len(failed) > 0 {
 		clause := fmt.Sprintf("the last backup of %s %s%s", failed[0], lastOutcome(failed[0]), andMore(failed))
+		// Trouble says why the backup couldn't even be tried.
 		if failed[0].Trouble != "" {
 			clause += ": " + failed[0].Trouble
 			w.ByHand = failed[0].Fix
@@ -196,7 +201,8 @@ func failedWords(failed, incomplete []series.State) Words {
 	return w
 }
 
-// withGapAdvice returns w with the steps that close a gap in the last backup of a series, or that accept the gap.
+// withGapAdvice returns w with advice about a gap: data that the last backup should contain, and doesn't.
+// The advice is to remove the cause and back up again, or to accept the gap if that is allowed.
 func withGapAdvice(w Words, state series.State, gap source.Note) Words {
 	w.ByHand = gap.Advice()
 	if !state.IsWhole() {
@@ -210,7 +216,8 @@ func withGapAdvice(w Words, state series.State, gap source.Note) Words {
 	return w
 }
 
-// joinFailed describes several failed or incomplete backups in one line. If a problem belongs to no series, its words stand for all.
+// joinFailed describes several failed or incomplete backups in one line.
+// If a problem isn't about one particular backup, its words stand for all.
 func joinFailed(_ List, problems []Problem) Words {
 	var failed, incomplete []series.State
 	for _, p := range problems {
@@ -227,13 +234,15 @@ func joinFailed(_ List, problems []Problem) Words {
 	return failedWords(failed, incomplete)
 }
 
-// findOverdue adds the problems of backups that are missing or overdue. If a series stands for the whole cluster, its text doesn't name it.
+// findOverdue adds a problem for each thing, such as a database, whose backup is missing or overdue.
+// If the backup stands for the whole cluster, as an ALS export does, the text says only "its last backup".
 func (s *search) findOverdue() {
 	facts := s.Backups
 	overdue := facts.With(series.Overdue)
 	whole := slices.IndexFunc(overdue, func(state series.State) bool { return state.Good != nil && facts.StandsAlone(state) })
 
 	switch {
+	// The cluster has no good backup at all.
 	case facts.Lacks:
 		s.addNoBackup()
 		if s.IsHosts() { // This one problem stands for all series of the hosts.
@@ -262,11 +271,13 @@ func (s *search) addNoBackup() {
 	p := s.add(BackupOverdue, "", "", Words{Text: "no backup", Next: facts.Take, Critical: true})
 	p.isOfAllSeries = true
 
+	// A good backup exists, but it is of a machine that had the cluster's name before.
 	if facts.Former != nil {
 		p.Text, p.Next = facts.Former.OfFormerCore(), "backups"
 		return
 	}
 
+	// An early problem is shown on screens, but gets no alert yet.
 	p.IsEarly = facts.IsFirstDay
 	if facts.Running != "" {
 		p.Text, p.Next = "its first backup is still running", model.Typed("run "+facts.Running)
@@ -277,7 +288,7 @@ func (s *search) addNoBackup() {
 }
 
 // joinOverdue describes several overdue backups in one line. If the first problem is about the whole cluster,
-// the text of the second follows. The further series are only named or counted.
+// the text of the second follows. The further backups are only named or counted.
 func joinOverdue(_ List, problems []Problem) Words {
 	w := problems[0].Words
 	if problems[0].isOfAllSeries {
@@ -300,7 +311,8 @@ func seriesOf(problems []Problem) (states []series.State) {
 	return states
 }
 
-// findMissingCopies adds one problem for all series whose last good backup lacks a copy. Its words describe the first of these series.
+// findMissingCopies adds one problem for all backups that lack a copy in one of the configured locations, such as a bucket.
+// Its text describes the first of them, as in "backup ID has 1 of 2 copies".
 func (s *search) findMissingCopies() {
 	facts := s.Backups
 	lacking := facts.With(series.Uncopied)
@@ -333,6 +345,7 @@ func (s *search) findMissingCopies() {
 		Next:   model.Typed(next + " @" + s.Cluster),
 		ByHand: "Check that " + behind.Place + " is reachable, and has room.",
 	}
+	// The location has no good copy at all, and the config doesn't say whether to encrypt the copies.
 	if facts.IsUndecided && behind.Newest.IsZero() {
 		w.ByHand = backups.ChooseEncryption("`backup` of @" + s.Cluster)
 	}
@@ -343,7 +356,8 @@ func (s *search) findMissingCopies() {
 	s.add(CopyMissing, "", "", w)
 }
 
-// findUnrestorable adds one problem if a backup didn't load in its rehearsal, or else if a rehearsal is overdue.
+// findUnrestorable adds one problem if a backup didn't load in its rehearsal, which is a test restore.
+// Otherwise it adds one if a rehearsal is overdue.
 func (s *search) findUnrestorable() {
 	unloadable := s.Backups.With(series.Unloadable, series.Unproven)
 	unrehearsed := s.Backups.With(series.Unrehearsed)

@@ -66,7 +66,8 @@ func (s *search) findVanishingCopies() {
 	}
 }
 
-// findExposedBackups adds a problem for each series whose last good backup is in an unsafe location.
+// findExposedBackups adds a problem for each last good backup that is kept in an unsafe location,
+// such as on the same disk as its data.
 func (s *search) findExposedBackups() {
 	for _, state := range s.Backups.Series {
 		if state.Good == nil {
@@ -88,7 +89,7 @@ func (s *search) findExposedBackups() {
 
 // findGoneData adds a problem for each database, server, stack or folder that an earlier backup contained, and that is now gone.
 func (s *search) findGoneData() {
-	if s.Stored.Began.IsZero() { // alsbot hasn't yet recorded which series ended before it began to watch for lost data.
+	if s.Stored.Began.IsZero() { // alsbot hasn't yet recorded which backups had already stopped before it began to watch for lost data.
 		return
 	}
 
@@ -99,8 +100,9 @@ func (s *search) findGoneData() {
 	}
 }
 
-// describeLoss returns the words for some data that is gone, and the name of that data for the problem's subject.
-// server is set only for a single database, so that equally named databases of two servers get different subjects.
+// describeLoss describes data that earlier backups contained, and that is now gone from its host: a disk, some folders,
+// a Compose stack, a database server or a database. name identifies that data in the problem's ID.
+// server is set only for a single database, so that equally named databases of two servers get different IDs.
 func (s *search) describeLoss(loss series.Loss) (w Words, name, server string) {
 	backup := loss.Of
 	accept := s.command("backups", "accept", loss.ID)
@@ -111,6 +113,7 @@ func (s *search) describeLoss(loss series.Loss) (w Words, name, server string) {
 		IsAlwaysShown: true,
 	}
 
+	// Places contains the folders, volumes or disks that are gone from a backup which is otherwise still taken.
 	switch {
 	case loss.Places != nil && loss.Places[0].Lost.IsUnmounted:
 		first := loss.Places[0]
@@ -128,7 +131,7 @@ func (s *search) describeLoss(loss series.Loss) (w Words, name, server string) {
 	case backup.Source.Kind == source.Compose:
 		name = backup.File
 		w.Text = "the " + backup.Series() + " is gone"
-	case backup.Source.Accounts: // The series of a server's accounts stands for the whole database server.
+	case backup.Source.Accounts: // The backup of a server's accounts stands for the whole database server.
 		name = strings.TrimSpace(backup.Source.Kind.Title() + " " + backup.Source.Server)
 		w.Text = name + " on " + backup.Node + " has stopped or is gone, so its databases get no backup"
 		w.Next = s.command("backups")
@@ -144,7 +147,8 @@ func (s *search) describeLoss(loss series.Loss) (w Words, name, server string) {
 	return w, name, server
 }
 
-// findFailedRehearsals adds a problem for each series whose last rehearsal failed for another reason than a bad backup.
+// findFailedRehearsals adds a problem for each series of backups, such as those of one database, whose last test restore failed.
+// It leaves out those whose backup itself is bad or missing, because other problems report that.
 func (s *search) findFailedRehearsals() {
 	for _, state := range s.Backups.Series {
 		failure, hasFailed := s.Stored.Rehearsals[state.String()]
@@ -154,6 +158,7 @@ func (s *search) findFailedRehearsals() {
 		}
 
 		stillFails := hasFailed && state.Rehearsed.Before(failure.At)
+		// Unrestorable is the ID of a backup that didn't load.
 		hasUsableBackup := state.Good != nil && state.Unrestorable == ""
 		if !stillFails || !hasUsableBackup {
 			continue
@@ -192,6 +197,7 @@ func (s *search) findUnprotected() {
 			IsAlwaysShown: true,
 		})
 		p.Since, p.row = find.Since, find.String()
+		// The server's name tells equally named databases of two servers apart.
 		if len(find.Databases) > 0 {
 			p.Subject = withPart(p.Subject, plainWord(find.Name()))
 		}
@@ -209,8 +215,8 @@ func (s *search) findUnprotected() {
 	}
 }
 
-// nameOfFind returns the name of some data without a backup, for its problem's subject. For a database server, the name lists
-// the databases, so that a mute doesn't hide the next database on the same server.
+// nameOfFind returns the name of some data without a backup, for the ID by which people mute its problem. For a database server,
+// the name lists the databases, so that a mute doesn't hide the next database on the same server.
 func nameOfFind(f coverage.Find) string {
 	if len(f.Databases) > 0 {
 		return strings.Join(f.Databases, ",")

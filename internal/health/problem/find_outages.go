@@ -18,6 +18,7 @@ import (
 // findLostContact adds a problem if the whole cluster is unreachable.
 func findLostContact(s *search) {
 	contact := s.Contact
+	// The cluster is reachable.
 	if contact.Clause == "" {
 		return
 	}
@@ -73,7 +74,7 @@ func findOutages(s *search) {
 	}
 
 	outages := s.outages()
-	if len(outages) == 0 { // Only the reading of `status` says what is down, so one problem stands for all of it.
+	if len(outages) == 0 { // Only `status` saw what is down, and no periodic check did. One problem stands for all of it.
 		s.add(RoleDown, "", "", s.outageWords())
 	}
 	for _, outage := range outages {
@@ -108,6 +109,7 @@ func (s *search) addOutage(outage machine.CheckResult) {
 	kind, name := RoleDown, outage.Name
 
 	switch outage.What {
+	// The host doesn't answer.
 	case machine.Silent:
 		kind, name = HostDown, ""
 		w.Text = outage.Host + " is unreachable"
@@ -130,7 +132,8 @@ func (s *search) addOutage(outage machine.CheckResult) {
 	p.Since, p.service = outage.Since, outage.Service
 }
 
-// joinOutages describes several outages in one line. If they are all outages of the cluster, the line is the summary from `status`.
+// joinOutages describes several hosts, checks or roles that are down, in one line.
+// If nothing else is down in the cluster, the line is the summary from `status`.
 func joinOutages(l List, problems []Problem) Words {
 	w := joinTexts(l, problems)
 	if len(problems) >= len(l.Facts.outages()) {
@@ -155,7 +158,8 @@ func findServices(s *search) {
 	s.findFailedUnits()
 }
 
-// findDownServices adds a problem for each service or web site that an open item names as failed.
+// findDownServices adds a problem for each service or web site that a host's record lists as failed.
+// Where a restart may help, the problem also offers that command.
 func (s *search) findDownServices() {
 	for _, item := range s.itemsOf(machine.FailedService) {
 		// A service that keeps restarting, or that an update broke, would only fail again after a restart.
@@ -167,6 +171,7 @@ func (s *search) findDownServices() {
 			single.Subjects = []string{name}
 			p := s.addItem(ServiceDown, name, single)
 
+			// If the name is that of a web site, remember its web server, whose failure would explain this one.
 			if sites := s.Sites[item.Node].Named(name); len(sites) > 0 {
 				p.service = sites[0].Server
 			}
@@ -192,6 +197,7 @@ func (s *search) findMissingServices() {
 			Next:   s.command("restart", result.Name, "--"+model.FlagNode, result.Host),
 			ByHand: "Enable " + result.Name + " there, so that the next reboot starts it. If it is retired, add it to roll.ignore.",
 		})
+		// The problem gets no alert until a second check finds the same.
 		p.Since, p.IsEarly = result.Since, !result.Again
 	}
 }
@@ -230,7 +236,8 @@ func findDisks(s *search) {
 	}
 }
 
-// findUnknowns adds one problem for all that is unknown about the cluster. Its level is Chosen if a run in progress is the only reason.
+// findUnknowns adds one problem for all that is unknown about the cluster, such as updates that weren't read for too long.
+// If a run in progress is the only reason, the problem gets the level Chosen, which needs nobody.
 func findUnknowns(s *search) {
 	if len(s.Unknowns) == 0 {
 		return

@@ -22,7 +22,8 @@ func findLostRuns(s *search) {
 	}
 }
 
-// findSilentNode adds a problem if a run waits for an unresponsive node, or else if the hourly probe found an abandoned node.
+// findSilentNode adds a problem if a run waits for a node that doesn't answer.
+// Otherwise it adds one if alsbot's hourly probe found the same of the node of a run that somebody gave up on.
 func findSilentNode(s *search) {
 	if r := s.Unresponsive; r.ID != "" {
 		p := s.add(SilentNode, "", "", Words{Text: "the node of run " + r.ID + " doesn't answer", Next: model.Typed("run " + r.ID)})
@@ -71,7 +72,8 @@ func findBrokenSchedules(s *search) {
 	}
 }
 
-// findMaintenance adds a problem if maintenance mode is on. Its level is Chosen until the hourly probe finds that no run needs the mode.
+// findMaintenance adds a problem if ALS's maintenance mode is on. The mode counts as intended (the level Chosen), and needs nobody,
+// until alsbot's hourly probe finds that it was left on although no run needs it.
 func findMaintenance(s *search) {
 	if s.MaintenanceLeft.Text != "" {
 		s.addFinding(Maintenance, s.MaintenanceLeft)
@@ -81,7 +83,7 @@ func findMaintenance(s *search) {
 	}
 }
 
-// itemsOf returns the open items of a kind, apart from work in progress.
+// itemsOf returns what the machines still need of one kind, such as reboots. It omits what a run is working on right now.
 func (s *search) itemsOf(kind machine.Kind) (items []machine.ShownItem) {
 	for _, item := range s.items {
 		if item.Kind == kind && !item.AtWork {
@@ -96,10 +98,10 @@ func wordsOf(s openitem.Statement) Words {
 	return Words{Text: s.Text, Brief: s.Brief, Next: s.Do, ByHand: s.ByHand, IsAboutUpdates: s.Installable}
 }
 
-// addItem adds the problem of an open item. If a schedule will end the item, the problem is OnPlan, and has no next step.
-// The result is valid until the next problem is added.
+// addItem adds a problem for something that a machine still needs (an open item), such as a reboot. If a schedule will do that in time,
+// the problem is OnPlan, and suggests no command. The returned pointer is valid until the next problem is added.
 func (s *search) addItem(kind Kind, name string, item machine.ShownItem) *Problem {
-	// The statement about the item depends only on the other items of its own node.
+	// The description of the item depends only on the other items of its own node.
 	nodeItems := s.Items
 	nodeItems.Items = s.itemsByNode[item.Node]
 	statement := nodeItems.StatementsOf(item)[0]
@@ -108,6 +110,7 @@ func (s *search) addItem(kind Kind, name string, item machine.ShownItem) *Proble
 	p.Since = item.Since
 	p.Run = item.Run
 	p.item = &item
+	// If a schedule failed to do this work, its own message already told people.
 	p.Reported = s.leftBySchedule[itemKey{item.Node, item.Kind}]
 
 	if item.Forecast.Plan != "" {
@@ -121,8 +124,8 @@ func (s *search) addItem(kind Kind, name string, item machine.ShownItem) *Proble
 	return p
 }
 
-// joinItems describes the open items of several problems in one line, so that hosts with the same item share a clause.
-// Problems without an item, and those on plan, keep their own clauses at the end.
+// joinItems describes in one line what several machines still need (their open items). Hosts with the same item, such as a pending reboot,
+// share a clause. Problems without an item, and those that a schedule will solve in time, keep their own clauses at the end.
 func joinItems(l List, problems []Problem) Words {
 	var items []machine.ShownItem
 	var others []Words
@@ -151,8 +154,9 @@ func joinItems(l List, problems []Problem) Words {
 	return w
 }
 
-// findLeftByRuns adds the problems of what runs left on the hosts: drained hosts, unfinished changes, suspect versions and leaking pins.
-// While an update has a host broken, no layout may hide the changes and the pins.
+// findLeftByRuns adds problems for what runs left behind: drained or skipped hosts, unfinished changes, versions with which a host failed,
+// and apt pins that no longer keep a version out. While an update has a host broken, the daily report must show all but the drained hosts,
+// however little space it has.
 func findLeftByRuns(s *search) {
 	for _, item := range s.itemsOf(machine.Drained) {
 		// The messages of a repair in this cluster already said that the host is drained.
@@ -166,7 +170,7 @@ func findLeftByRuns(s *search) {
 	runHasProblem := map[string]bool{}
 	for _, kind := range []machine.Kind{machine.Unfinished, machine.LeftOut, machine.Suspect} {
 		for _, item := range s.itemsOf(kind) {
-			// The problem of the updates already covers a suspect version that the forecast explains.
+			// The problem of the missing updates already says why this version waits.
 			isCoveredByUpdates := kind == machine.Suspect && item.Forecast.Why != ""
 			// A run's item about the whole cluster adds nothing to that run's items about single nodes.
 			isCoveredByNodes := kind == machine.Unfinished && item.Node == "" && runHasProblem[item.Run]
@@ -186,8 +190,9 @@ func findLeftByRuns(s *search) {
 	}
 }
 
-// withPossibleSteps returns w with next steps that can work now. If an update broke a host, the first step of that host's repair
-// becomes the next step of each kind that the repair ends. A step that a freeze would refuse moves into the advice.
+// withPossibleSteps returns w with suggested commands that can work now. If an update broke a host, the first command of its repair
+// replaces w.Next for each kind of problem that the repair would end, such as a service that is down.
+// A command that a freeze would refuse is no longer offered, and moves into the advice.
 func (f Facts) withPossibleSteps(kind Kind, w Words) Words {
 	if f.Rollback != nil && kinds[kind].isOfRepair {
 		w.Next = failedhost.Next(*f.Rollback).Command()
@@ -206,10 +211,10 @@ func (f Facts) withPossibleSteps(kind Kind, w Words) Words {
 	return w
 }
 
-// findOldCode adds the problems of services and roles that run old code.
+// findOldCode adds problems for services and ALS roles that weren't restarted after an update, and so still run the replaced code.
 func findOldCode(s *search) {
 	for _, item := range s.itemsOf(machine.OldCode) {
-		// On ALS nodes, old code of the operating system is no problem of the cluster, unless a restart is risky.
+		// On ALS nodes, the operating system's services are no problem of the cluster, unless their restart failed on another host.
 		isALSOrRisky := item.ALS != nil || item.RestartRisk != nil
 		if !s.IsHosts() && !isALSOrRisky {
 			continue

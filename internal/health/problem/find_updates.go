@@ -11,8 +11,8 @@ import (
 
 // This file finds the patches and updates that wait, and sets those that are on plan apart.
 
-// findUpdates adds the problems of waiting patches or updates. It then merges them with the late fix and with the forecast,
-// if there are any, so that no update is reported twice.
+// findUpdates adds the problems of waiting patches or updates. It then merges them with the fix that has waited beyond os.max_age (s.Late),
+// and with the forecast of what the schedules will install, so that no update is reported twice.
 func findUpdates(s *search) {
 	first := len(s.all)
 	if s.IsHosts() {
@@ -24,6 +24,7 @@ func findUpdates(s *search) {
 	if late := s.Late; late != nil { // The late fix replaces the critical problem that has the same next step.
 		s.removeFrom(first, func(p Problem) bool { return p.Critical && p.Next == late.Next })
 		p := s.add(Updates, "", "", *late)
+		// A higher stage means that the problem got worse, which causes a new alert.
 		p.Rank, p.Stage = RankLate, 1
 	}
 
@@ -38,8 +39,9 @@ func (s *search) removeFrom(first int, remove func(Problem) bool) {
 	s.all = s.all[:first+len(kept)]
 }
 
-// unplanned returns the hosts on which some kind of work needs a person. The patches of ALS have the host "".
-func (s *search) unplanned(kind forecast.Kind) map[string]bool {
+// hostsWithUnplannedWork returns the hosts that have some kind of work, such as security updates, that nothing will do in time.
+// Work that can wait doesn't count. The patches of ALS have the host "".
+func (s *search) hostsWithUnplannedWork(kind forecast.Kind) map[string]bool {
 	hosts := map[string]bool{}
 	for _, decision := range s.Forecast.Decisions {
 		needsPerson := decision.Cause != forecast.OnPlan && !decision.CanWait
@@ -50,7 +52,8 @@ func (s *search) unplanned(kind forecast.Kind) map[string]bool {
 	return hosts
 }
 
-// findPatches adds a problem if urgent patches of ALS wait and aren't known to be on plan, or else if the number of patches is uncertain.
+// findPatches adds a problem if urgent patches of ALS wait, and no schedule or request is known to install them in time.
+// Otherwise it adds one if the number of patches is uncertain.
 func (s *search) findPatches() {
 	patches := s.Patches
 	if patches == nil {
@@ -59,7 +62,8 @@ func (s *search) findPatches() {
 
 	// The forecast can judge only the patches whose names are known.
 	isForecastComplete := s.Forecast != nil && len(patches.Names) == patches.Waiting
-	areOnPlan := isForecastComplete && !s.unplanned(forecast.Fix)[""]
+	// The patches of ALS belong to no host, so their key is "".
+	areOnPlan := isForecastComplete && !s.hostsWithUnplannedWork(forecast.Fix)[""]
 	status := s.command("patch", "status")
 
 	switch {
@@ -105,12 +109,13 @@ func (s *search) findOSUpdates() {
 	}
 }
 
-// missingUpdates returns the open items of security updates that are neither on plan nor being installed.
-// It omits the hosts for which another problem says the same.
+// missingUpdates returns an item for each host that lacks security updates which are neither being installed nor scheduled in time.
+// It omits the hosts for which another problem says the same: those that couldn't be read because they are down,
+// and those whose updates a person or the config holds back.
 func (s *search) missingUpdates() []machine.ShownItem {
 	var lacksFixes, hasExcluded map[string]bool
 	if s.Forecast != nil {
-		lacksFixes, hasExcluded = s.unplanned(forecast.Fix), s.unplanned(forecast.Excluded)
+		lacksFixes, hasExcluded = s.hostsWithUnplannedWork(forecast.Fix), s.hostsWithUnplannedWork(forecast.Excluded)
 	}
 
 	isSilent := map[string]bool{}
@@ -143,10 +148,10 @@ func joinUnsupported(_ List, problems []Problem) Words {
 	return w
 }
 
-// explainByForecast adds the forecast to the problems about updates, which begin at the index first.
-// It says why the schedules won't install the updates, or when they will.
+// explainByForecast adds to the problems about updates why the schedules won't install them in time, or else when they will.
+// Those problems begin at the index first of s.all.
 func (s *search) explainByForecast(first int) {
-	// A late fix is the most important problem about missing updates.
+	// A fix that has waited beyond os.max_age is the most important problem about missing updates.
 	worst := slices.IndexFunc(s.all, func(p Problem) bool { return p.Late })
 	if worst < 0 {
 		worst = slices.IndexFunc(s.all, isMissingUpdate)
@@ -185,6 +190,7 @@ func (s *search) replaceByNeed(first int, need forecast.Need, missing *Problem) 
 	}
 
 	stage := 0
+	// The update has waited beyond os.max_age. The higher stage marks the problem as worse, which causes a new alert.
 	if missing != nil && missing.Late {
 		w.Late = true
 		w.Rank = RankLate
@@ -207,11 +213,12 @@ func (s *search) replaceByNeed(first int, need forecast.Need, missing *Problem) 
 	p.Stage, p.Follows = stage, follows
 }
 
-// findUnrated adds one problem for the unrated updates of each vendor's archive. If only some updates of an archive are on plan,
-// the problem is about the others.
+// findUnrated adds one problem for each vendor's apt archive with waiting updates that are unrated: their changelog names no CVE.
+// If schedules will install only some updates of an archive, the problem is about the others.
 func findUnrated(s *search) {
 	hasUnplanned := map[string]bool{}
 	for _, vendor := range s.Unrated {
+		// Nothing will install these updates.
 		if vendor.Plan == "" {
 			hasUnplanned[vendor.Archive] = true
 		}
@@ -228,8 +235,8 @@ func findUnrated(s *search) {
 	}
 }
 
-// describeUnrated returns the words and the level for a vendor's unrated updates.
-// They need a person only after they have waited too long without a plan.
+// describeUnrated returns the text and the urgency for a vendor's updates that may or may not be security updates.
+// They need a person only after they have waited too long, and no schedule will install them.
 func describeUnrated(vendor forecast.Vendor, now time.Time) (Words, Level) {
 	packages := prose.Series(vendor.Sources) + " from " + vendor.Archive
 	verb := "has an unrated update"
@@ -274,7 +281,8 @@ func findReleases(s *search) {
 	}
 }
 
-// Clauses says what is wrong with the operating system. It also covers ALS nodes, where those faults don't count as problems.
+// Clauses says what is wrong with the operating system, such as missing security updates or a pending reboot.
+// It also covers ALS nodes, where those faults don't count as problems.
 func (os OS) Clauses() (clauses []string) {
 	s := newSearch(Facts{Cluster: os.Items.Cluster, Items: os.Items, OS: os})
 	s.findOSUpdates()

@@ -55,8 +55,8 @@ func (l List) Hosts(limit int) (worst []Host, working, others int) {
 // Host returns the summary of one host.
 func (l List) Host(name string) Host { return l.summarizeHost(name, l.worstByHost()) }
 
-// worstByHost returns the worst problem of each host that has one. It ignores what is on plan or only noted,
-// and the waiting fixes, which a host's summary states separately.
+// worstByHost returns the worst problem of each host that has one, which is the problem with the lowest level. It ignores mere notes,
+// what a schedule will solve in time, and the waiting security updates, which a host's summary states separately.
 func (l List) worstByHost() map[string]Problem {
 	worst := map[string]Problem{}
 	for _, p := range l.All {
@@ -91,7 +91,8 @@ func (l List) areSeenWorking() bool {
 	return isReachable && areRolesKnown && len(down) >= roles.Down
 }
 
-// summarizeHost returns the summary of one host. worst is the result of worstByHost.
+// summarizeHost sums up one host for a screen: whether it works, its waiting updates, and when it was last patched and backed up.
+// Of several things that it backs up, the oldest good backup counts. worst contains the worst problem of each host that has one.
 func (l List) summarizeHost(name string, worst map[string]Problem) Host {
 	host := Host{Name: name, Icon: model.IconGood, State: "works", Fixes: l.Facts.Forecast.OfHost(name), Patched: l.Facts.Patched[name]}
 	if p, ok := worst[name]; ok {

@@ -231,8 +231,8 @@ func (k Kind) CanBeMuted() bool {
 	}
 }
 
-// IsReminded reports whether a channel without a daily report gets a daily reminder of the kind. What is down gets no reminder.
-// Neither do the updates, because the scheduled reads report those.
+// IsReminded reports whether a channel without a daily report gets a daily reminder of problems of the kind. What is down gets none,
+// apart from a node that keeps a run waiting. Neither do the updates, because the schedules that check for updates report those.
 func (k Kind) IsReminded() bool {
 	if k == SilentNode {
 		return true
@@ -241,14 +241,15 @@ func (k Kind) IsReminded() bool {
 	rules := kinds[k]
 	isOfUpdates := rules.part == OfPatches && k != OldCode
 	isOfNotifier := k == MailRefused || k == HookRefused
+	// A kind that blocks, such as a run that awaits its review, keeps changes waiting until a person acts.
 	if rules.blocks || isOfUpdates || isOfNotifier {
 		return false
 	}
 	return rules.level == NeedsYou
 }
 
-// ReportedAs returns the event with which mail and webhooks were notified of the run that caused a problem of the kind.
-// It is "" if only the channel was notified.
+// ReportedAs returns the event of the config's notify section, such as "failed", that announced the run which caused such a problem.
+// Mail recipients and webhooks with that event already know of the problem. It is "" if only the Slack channel was notified.
 func (k Kind) ReportedAs() string {
 	switch k {
 	case LostRun:

@@ -41,7 +41,7 @@ func (l List) In(parts ...Part) List {
 	return l.Where(func(p Problem) bool { return slices.Contains(parts, p.Kind.Part()) })
 }
 
-// Count returns the number of problems, as every answer counts them: one for each subject.
+// Count returns the number of problems, as every answer counts them. Problems with the same ID (Subject) count once.
 func Count(problems []Problem) int {
 	subjects := map[string]bool{}
 	for _, p := range problems {
@@ -65,6 +65,7 @@ func (l List) WithoutConsequences() List {
 	if !isUnreachable {
 		return l
 	}
+	// Known is the level of a muted problem.
 	if l.All[0].Level == Known {
 		return l.Where(func(p Problem) bool { return p.Follows == "" })
 	}
@@ -80,8 +81,8 @@ type lineKey struct {
 	variant string
 }
 
-// lineKeyOf returns the key of a problem's line. Reboots that need different steps get different keys,
-// and so do muted problems whose mutes end on different days.
+// lineKeyOf returns a key that is equal for the problems that may share a line on a screen: those with a similar kind and the same level.
+// Reboots that need different steps get different keys, and so do muted problems (the level Known) whose mutes end on different days.
 func (l List) lineKeyOf(p Problem) lineKey {
 	key := lineKey{group: p.Kind.Group(), level: p.Level}
 	if p.Kind == Reboot {
@@ -93,7 +94,8 @@ func (l List) lineKeyOf(p Problem) lineKey {
 	return key
 }
 
-// Lines returns the list as people read it. Similar problems share a line, if their kind has a function that joins their words.
+// Lines returns the problems as lines for a screen. Similar problems, such as several full disks, share a line,
+// if their kind has a function that joins their texts.
 func (l List) Lines() (lines []Line) {
 	indexOfLine := map[lineKey]int{}
 	for _, p := range l.All {
@@ -114,7 +116,7 @@ func (l List) Lines() (lines []Line) {
 	return lines
 }
 
-// join replaces the words of a line by words that describe all its problems, if the line's kind can be joined.
+// join gives a line of a screen one text and one suggested command for all its problems, if their kind has a function that joins them.
 func (line *Line) join(l List) {
 	first := line.Problem
 	join := kinds[first.Kind].join
@@ -124,6 +126,7 @@ func (line *Line) join(l List) {
 
 	line.Words = l.Facts.withPossibleSteps(first.Kind, join(l, line.All))
 	line.Rank = first.Rank
+	// No other problem causes the first one.
 	if first.Follows == "" {
 		return
 	}
@@ -140,8 +143,8 @@ func (line *Line) join(l List) {
 	line.Next, line.Also = first.Next, first.Also
 }
 
-// Plain returns the lines about problems that need nobody: what is noted or muted, and unrated updates that are on plan.
-// It omits the consequences of other problems, unless they have a mute of their own.
+// Plain returns the lines about problems that need nobody: mere notes, muted problems, and vendors' updates that a schedule will install.
+// It omits other work that schedules will do, and the consequences of other problems unless they have a mute of their own.
 func (l List) Plain() (lines []string) {
 	const maxText = 240
 

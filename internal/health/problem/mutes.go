@@ -10,8 +10,8 @@ import (
 
 // This file says which problems a mute covers.
 
-// applyMutes gives the muted problems the level Known. A mute whose subject has no problem becomes a problem of the kind IdleMute,
-// so that nobody forgets the mute.
+// applyMutes gives the problems that people muted the level Known, so that they need nobody. A mute whose problem doesn't exist now
+// is listed itself, with the kind IdleMute, so that nobody forgets the mute.
 func (s *search) applyMutes() {
 	idle := maps.Clone(s.Mutes)
 	for i := range s.all {
@@ -19,6 +19,7 @@ func (s *search) applyMutes() {
 		delete(idle, p.Subject)
 
 		mute := s.muteOf(*p)
+		// Chosen is the level of a state that people want, such as maintenance mode.
 		canBeMuted := p.Level != Chosen && p.Kind.CanBeMuted()
 		if canBeMuted && !mute.Until.IsZero() {
 			p.Level, p.Mute = Known, mute
@@ -31,8 +32,8 @@ func (s *search) applyMutes() {
 	}
 }
 
-// muteOf returns the mute that covers a problem, or the zero value. Only the mute of an unreachable cluster or host
-// also covers the problems that follow from its subject.
+// muteOf returns the mute that covers a problem, or the zero value. Mutes are stored by the problem's ID (Subject).
+// Only the mute of an unreachable cluster or host also covers the problems that this outage causes, which name it in Follows.
 func (f Facts) muteOf(p Problem) problemstore.Mute {
 	mute, isMuted := f.Mutes[p.Subject]
 	switch {
@@ -76,8 +77,8 @@ func (f Facts) KnownAway() (hosts []string) {
 	return hosts
 }
 
-// WithMutes returns a copy of some open items as `status` shows them. If all problems about an item's updates, reboot or old code
-// are muted, the item gets a forecast that says so. It then warns no more than work that is on plan.
+// WithMutes returns a copy of what some machines still need (their open items), as `status` shows it. If people muted all problems about
+// an item's updates, reboot or restarts, its forecast says until when. The item then warns no more than work that a schedule will do.
 func (l List) WithMutes(items []machine.ShownItem) []machine.ShownItem {
 	type workKey struct {
 		host string
@@ -109,6 +110,7 @@ func (l List) WithMutes(items []machine.ShownItem) []machine.ShownItem {
 			continue
 		}
 
+		// Known is the level of a muted problem, and the least urgent level. So all problems with this key are muted.
 		if p := worst[key]; p.Level == Known {
 			items[i].Forecast = machine.ItemForecast{Plan: prefix + l.KnownUntil(p)}
 		}

@@ -109,7 +109,7 @@ func (s ownSearch) findRefusedNotices() error {
 	return nil
 }
 
-// findRefusal adds a problem if one receiver has missed all notices for a day. name is the receiver's name in the problem's subject,
+// findRefusal adds a problem if one mail recipient or webhook has missed all notices for a day. name is its name in the problem's ID,
 // key is the key of its outage in the store, and prefix is the beginning of the problem's text.
 func (s ownSearch) findRefusal(kind Kind, name, key, prefix string) error {
 	outage, hasOutage, err := problemstore.Outages.Get(s.tx, key)
@@ -150,7 +150,8 @@ func (s ownSearch) findRefusedTokens() error {
 	})
 }
 
-// ReadAlertHistory returns the mutes of a cluster, and when people were first notified of each subject that has an open alert.
+// ReadAlertHistory returns the mutes of a cluster, and when people were first notified of each problem that has an open alert.
+// Both are keyed by the problem's ID (its subject), such as "db1:disk:/data".
 func ReadAlertHistory(tx store.Tx, cluster string, now time.Time) (AlertHistory, error) {
 	mutes, err := problemstore.Mutes(tx, cluster, now)
 	if err != nil {

@@ -104,7 +104,8 @@ type Problem struct {
 }
 
 // ShouldNotify reports whether people are notified of the problem without asking, in an alert or in the message of a run.
-// That requires a level that needs a person, or the default level of the problem's kind.
+// The problem has to need a person, or still have the default level of its kind, as a notice that a release's support ends does.
+// So a problem that is muted, or that a schedule will solve, notifies nobody.
 func (p Problem) ShouldNotify() bool {
 	if p.Kind.Delivery() == Never {
 		return false
@@ -153,7 +154,8 @@ type itemKey struct {
 	item machine.Kind
 }
 
-// newSearch returns a search without any problem yet, and indexes the open items of the facts for the finders.
+// newSearch returns an empty collector for a cluster's problems. It indexes what the machines still need (their open items) by node,
+// and notes which items wait because of a schedule that already posted a message, such as about its failure.
 func newSearch(f Facts) *search {
 	s := &search{Facts: f, items: f.Items.Sorted(), itemsByNode: map[string][]machine.ShownItem{}}
 	for _, item := range f.Items.Items {

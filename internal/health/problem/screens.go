@@ -18,8 +18,9 @@ const maxAddedRows = 5
 
 const nothingNeedsYou = "Nothing needs you."
 
-// MarkStatus adds the problems of single hosts to the verdict of `status` or `nodes`: to its rows, its headline, its summary
-// and its next step. It changes nothing unless a problem has a label or is muted, because the screen already shows the others.
+// MarkStatus adds the problems of single hosts, such as a full disk, to the answer of `status` or `nodes`: to its rows, its headline,
+// its summary and its suggested command. A problem has a Label if those commands don't describe it themselves.
+// Nothing changes unless a problem has a label or is muted (the level Known).
 func (l List) MarkStatus(v *model.Verdict) {
 	l = l.In(OfRoles).Where(func(p Problem) bool {
 		isSuspectVersion := p.item != nil && p.item.Kind == machine.Suspect
@@ -50,8 +51,8 @@ func (l List) MarkStatus(v *model.Verdict) {
 	l.adviseOnStatus(v)
 }
 
-// markHostRows adds the list's problems to the rows of their hosts on a screen, which it changes. needyHosts counts the hosts
-// that need a person. remarks repeats the good rows that now name a problem, because a verdict's summary leaves out good rows.
+// markHostRows adds the list's problems to the rows of their hosts on the screen of `status`, which it changes. needyHosts counts the hosts
+// that need a person. remarks repeats the rows that keep their good icon but now name a problem, because the summary omits good rows.
 func (l List) markHostRows(screen []model.Line) (marked []model.Line, needyHosts int, remarks []string) {
 	var hosts []string
 	problemsByHost := map[string][]Problem{}
@@ -88,8 +89,8 @@ func (l List) markHostRows(screen []model.Line) (marked []model.Line, needyHosts
 	return screen, needyHosts, remarks
 }
 
-// adviseOnStatus corrects the next step of a verdict of `status`. A verdict without a concern gets none.
-// If the first problem that needs a person is a missing service or a full disk, the verdict gets that problem's step.
+// adviseOnStatus corrects the command that the answer of `status` suggests. If the answer found nothing of concern, it suggests none.
+// If the first problem that needs a person is a missing service or a full disk, the answer gets that problem's advice.
 func (l List) adviseOnStatus(v *model.Verdict) {
 	if !v.Concern {
 		v.Next = model.Advice{}
@@ -125,8 +126,8 @@ func severityOf(row model.Line) int {
 	}
 }
 
-// markHost adds the labels of a host's problems to its row. The row gets the icon of the worst problem if that needs a person,
-// or else may be marked as muted. The row of a host on which a run is in progress keeps its icon.
+// markHost adds short texts about a host's problems, such as "/data is 95 % full", to its row in `status`. The row gets the icon
+// of the worst problem if that needs a person, or else may be marked as muted. While a run works on the host, the row keeps its icon.
 func (l List) markHost(row *model.Line, problems []Problem, worst Problem) {
 	for _, p := range problems {
 		if p.Label != "" {
@@ -153,8 +154,8 @@ func (l List) markHost(row *model.Line, problems []Problem, worst Problem) {
 // kindsWithoutBackupRow contains the kinds that concern backups, but that the screen of `backups` doesn't show by itself.
 var kindsWithoutBackupRow = []Kind{DiskFull, DataGone, RehearsalFailed, CopiesExposed, CopiesVanish, Unchecked}
 
-// MarkBackups adds the list's problems to the verdict of `backups` on plain hosts. Rows whose problems need nobody stop warning,
-// problems without a row get one, and the headline is corrected to match.
+// MarkBackups adds the list's problems to the answer of `backups` on plain hosts. Rows whose problems need nobody stop warning,
+// for example if they are muted. Problems without a row, such as a full backup disk, get one. The headline is corrected to match.
 func (l List) MarkBackups(v *model.Verdict) {
 	l = l.Where(func(p Problem) bool { return p.Kind.Part() == OfBackup || p.hasBackups })
 	if len(v.Screen) == 0 {
@@ -168,6 +169,7 @@ func (l List) MarkBackups(v *model.Verdict) {
 	lines := further.Lines()
 	for i, line := range lines[:min(len(lines), maxAddedRows)] {
 		row := model.Line{Icon: line.Level.Icon(), Text: prose.Sentence(line.Text) + " " + line.ByHand, Wrong: true}
+		// The problem is muted.
 		if line.Level == Known {
 			row.Text, row.Wrong = line.Plainly(l)+".", false
 		}
@@ -239,17 +241,19 @@ type OnUpdates struct {
 	Next model.Advice
 }
 
-// OnUpdates decides whether the waiting updates need a person, and what to say about them.
-// next is the step that the command's result offers by itself.
+// OnUpdates decides what to add to the answer of a command such as `os status` that found waiting updates: whether they need a person,
+// and a sentence about them. next is the advice that the command's answer gives by itself.
 func (l List) OnUpdates(next model.Advice) OnUpdates {
 	l = l.Where(func(p Problem) bool { return p.Kind.Part() == OfPatches || p.Kind == Unfinished })
 	needy, muted := l.Needy().Lines(), l.At(Known)
+	// plan says when schedules will install the updates, or is "". Unrated updates come from a vendor, and name no CVE.
 	plan := l.Facts.Forecast.Plan(0)
 	hasUnrated := len(l.Facts.Unrated) > 0
 
 	switch {
 	case l.Facts.UpdatesUnknown:
 		return OnUpdates{Next: next}
+		// Why says why the schedules won't install the updates in time.
 	case len(needy) > 0 && needy[0].Why != "":
 		next = model.Advice{Text: needy[0].ByHand}
 		if needy[0].Next != "" {

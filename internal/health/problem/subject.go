@@ -25,20 +25,23 @@ var untypable = regexp.MustCompile(`[^A-Za-z0-9._/@\x{80}-\x{10FFFF}-]+|[\pC\pZ\
 // maxNameInSubject keeps a subject within what the parser accepts.
 const maxNameInSubject = 120
 
-// SubjectOf returns the subject of a problem, as in db1:disk:/data. The subject of an unreachable host is only the host's name.
+// SubjectOf returns the ID of a problem, which people type to mute it, as in db1:disk:/data.
+// The ID of an unreachable host is only the host's name.
 func SubjectOf(kind Kind, host, name string) string {
 	if kind == HostDown {
 		return host
 	}
 
 	subject := plainWord(cmp.Or(host, wholeCluster)) + ":" + kinds[kind].word
+	// The name is that of a path or a database, so two different names must not give the same ID.
 	if kinds[kind].namesData {
 		return withPart(subject, exactWord(name))
 	}
 	return withPart(subject, plainWord(name))
 }
 
-// withPart appends a part to a subject, unless the part is empty. A part that is too long is cut, and ends with a digest of the whole part.
+// withPart appends a part to a problem's ID, as "/data" to "db1:disk", unless the part is empty.
+// A part that is too long is cut, and ends with a digest of the whole part.
 func withPart(subject, part string) string {
 	const digestBytes = 4
 
