@@ -67,7 +67,8 @@ type tracker struct {
 	roles []model.RoleOnNode
 }
 
-// follow takes the next entry of kato's history. If its command succeeded, follow drops the roles whose processes the command ended.
+// follow takes the next entry of kato's history, and updates the list of the roles that still run the code from before a patch.
+// If the entry's command succeeded, follow drops the roles whose processes that command ended, for example by a restart.
 func (t *tracker) follow(entry kato.Action) {
 	if !strings.EqualFold(entry.Status, "succeeded") {
 		return

@@ -15,7 +15,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Describe says, as a clause, which roles may still run the old code, and which run caused that.
+// Describe says, as a clause, which roles may still run the code from before a change of patches, and which run caused that.
 func Describe(record model.OldCode) string {
 	code := "old"
 	// After a revert, the code that still runs is the patched one.
@@ -24,14 +24,15 @@ func Describe(record model.OldCode) string {
 	}
 
 	roles := model.RoleWords(record.Roles)
+	// Unsure means that it is unknown which nodes the patches reached.
 	if record.Unsure {
 		return fmt.Sprintf("%s may still run the %s code: run %s broke off while it changed their patches", roles, code, record.Run)
 	}
 	return fmt.Sprintf("%s may still run the %s code: run %s changed their patches and didn't restart them", roles, code, record.Run)
 }
 
-// Summary joins the descriptions of all records, and returns the ID of the last run among them. Both are "" if no role runs old
-// code.
+// Summary describes all roles that may still run the code from before a patch, because nothing restarted them. Each record has the roles
+// that one run left so. run is the ID of the last of those runs. Both results are "" if there is no such role.
 func Summary(records []model.OldCode) (text, run string) {
 	var clauses []string
 	for _, record := range records {
@@ -43,8 +44,9 @@ func Summary(records []model.OldCode) (text, run string) {
 	return prose.List(clauses), run
 }
 
-// waitsOnlyFor reports whether a record names its patches, and all of them are among the given patches.
-func waitsOnlyFor(record model.OldCode, patches []string) bool {
+// isOnlyAboutPatches reports whether the roles of a record await a restart only because of some of the given patches.
+// It returns false if the record doesn't name its patches.
+func isOnlyAboutPatches(record model.OldCode, patches []string) bool {
 	_, names := commandOf(record)
 	for _, name := range names {
 		if !slices.Contains(patches, name) {
@@ -61,9 +63,10 @@ func Without(record model.OldCode, gone func(model.RoleOnNode) bool) model.OldCo
 	return record
 }
 
-// Remaining returns the records without the roles that somebody restarted since, according to their processes or kato's history,
-// and without those that a lost run turns out not to have patched. Roles that kato's status doesn't show move to Away.
-// A record without any role left is dropped.
+// Remaining updates the records of the roles that a run patched without a restart, so that they may still run the earlier code.
+// It drops the roles that somebody restarted since, according to their processes or kato's history in rs. It also drops those that
+// a run whose result nobody saw turns out not to have patched. A record without any role left is dropped.
+// Roles that kato's status doesn't show move to Away, because they may come back as they were.
 func Remaining(c model.Cluster, records []model.OldCode, rs model.Results) (remaining []model.OldCode) {
 	history := historyIn(rs)
 	status, statusErr := probe.ReadStatus(c, rs, probe.RolesID)
@@ -112,8 +115,8 @@ func historyIn(rs model.Results) []kato.Action {
 	return history
 }
 
-// notRestarted returns the roles of a record, including those in Away, that no later command in kato's history restarted or stopped.
-// An entry whose time can't be read counts as later.
+// notRestarted returns the roles that a run patched without a restart, and that no later command in kato's history restarted or stopped.
+// It includes the record's roles in Away, which kato's status didn't show. An entry whose time can't be read counts as later.
 func notRestarted(c model.Cluster, record model.OldCode, history []kato.Action) []model.RoleOnNode {
 	t := tracker{core: cmp.Or(record.Core, c.CoreIP()), roles: slices.Concat(record.Roles, record.Away)}
 	for _, entry := range history {
@@ -128,7 +131,7 @@ func notRestarted(c model.Cluster, record model.OldCode, history []kato.Action) 
 	return t.roles
 }
 
-// splitAway divides roles into those for which isAway is false, and those for which it is true. Neither result is nil.
+// splitAway divides roles into those that kato's status shows, and those that it doesn't, for which isAway is true. Neither result is nil.
 func splitAway(roles []model.RoleOnNode, isAway func(model.RoleOnNode) bool) (present, away model.RolePairs) {
 	present, away = model.RolePairs{}, model.RolePairs{}
 	for _, role := range roles {
@@ -144,7 +147,8 @@ func splitAway(roles []model.RoleOnNode, isAway func(model.RoleOnNode) bool) (pr
 // FindingKey is the key of the finding that roles run the old code. Stored plans contain it.
 const FindingKey = "interrupted"
 
-// WithProbe returns a plan's checks with the steps of Probes added that they lack.
+// WithProbe adds steps to a plan's checks that show whether the roles which still ran the code from before a patch have restarted.
+// The steps read kato's history and the nodes' processes. It skips those that the checks already have.
 func WithProbe(c model.Cluster, checks []model.Step) []model.Step {
 	for _, step := range Probes(c) {
 		isHistory := step.Key == probe.HistoryID.Key // One history is enough, from whichever node.
@@ -168,10 +172,11 @@ func Warnings(c model.Cluster, p model.Plan, rs model.Results) (warnings model.F
 	for _, record := range Remaining(c, c.History.OldCode, rs) {
 		// Only the roles that the plan restarts matter.
 		record = Without(record, func(role model.RoleOnNode) bool { return !slices.Contains(p.Roles, role) })
-		if len(record.Roles) == 0 || waitsOnlyFor(record, p.PatchNames()) {
+		if len(record.Roles) == 0 || isOnlyAboutPatches(record, p.PatchNames()) {
 			continue
 		}
 		if c.History.HidesCommandOf(record.Run) {
+			// This cluster's viewers may not see that run, so its command isn't shown.
 			record.What = ""
 		}
 

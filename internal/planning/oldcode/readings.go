@@ -9,7 +9,8 @@ import (
 	"alsbot/internal/planning/probe"
 )
 
-// Probes returns the probes that show whether roles with old code restarted: kato's history, and the processes of their nodes.
+// Probes returns the read-only steps that show whether the roles which a run patched without a restart have restarted since.
+// They read kato's history, and the processes of those roles' nodes. There are none if the cluster has no such roles.
 func Probes(c model.Cluster) []model.Step {
 	if len(c.History.OldCode) == 0 {
 		return nil
@@ -26,7 +27,8 @@ func Probes(c model.Cluster) []model.Step {
 	return append(probe.SupervisedOn(c, slices.Compact(nodes)), probe.History(c, probe.HistoryID))
 }
 
-// stepNode returns the name under which steps reach a node of a record. Without a survey, only the record knows the core's address.
+// stepNode returns the name under which steps reach a node whose roles await a restart after a patch. The core has a fixed name.
+// If the cluster's nodes weren't listed for this request, only the record knows the core's address.
 func stepNode(c model.Cluster, record model.OldCode, node string) string {
 	if node == record.Core {
 		return model.Core
@@ -34,7 +36,8 @@ func stepNode(c model.Cluster, record model.OldCode, node string) string {
 	return c.StepNode(node)
 }
 
-// hasNewProcesses reports whether the results show that a role runs, and has none of the processes left that ran the old code.
+// hasNewProcesses reports whether a role has restarted since a run patched it. The role must run, according to the results, and have
+// none of the processes left that the record noted as running the earlier code.
 func hasNewProcesses(c model.Cluster, record model.OldCode, rs model.Results, role model.RoleOnNode) bool {
 	onNode, isKnown := probe.SupervisedNow(c, rs, stepNode(c, record, role.Node))
 	now := OwnProcesses(onNode, role.Role)
@@ -57,7 +60,8 @@ func OwnProcesses(processes []string, role string) (own []string) {
 	return own
 }
 
-// wasNotReached reports whether kato's list proves that a record's run, whose result nobody saw, changed none of its patches on a node.
+// wasNotReached reports whether a run that broke off while it installed or reverted patches changed none of them on a node.
+// kato's list of patches must prove that. It returns false unless the record is Unsure, which means that nobody saw the run's result.
 func wasNotReached(record model.OldCode, list kato.PatchList, node string) bool {
 	action, names := commandOf(record)
 	if !record.Unsure || len(names) == 0 {
@@ -88,8 +92,8 @@ func wasNotReached(record model.OldCode, list kato.PatchList, node string) bool 
 	return true
 }
 
-// commandOf returns what the operation of a record does, and the names of its patches.
-// The record's field What contains the two words of the operation, and then the names.
+// commandOf returns what the run that left roles without a restart did to patches, such as install or revert them, and their names.
+// The record's field What contains the two words of the operation, and then the names, as in "patch install dea-fix".
 func commandOf(record model.OldCode) (action model.PatchAction, patches []string) {
 	words := strings.Fields(record.What)
 	if len(words) < 2 {

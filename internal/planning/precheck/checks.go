@@ -56,7 +56,8 @@ func sshProbes(c model.Cluster, node string) []model.Step {
 	return []model.Step{probeSSH.Probe(node, SSHScript.Command(others...)).Tolerated().WithLimit(limit)}
 }
 
-// readSSH returns the finding of CoreReaches for a node. It is empty if the node reached all other nodes.
+// readSSH judges whether a node reached all other nodes by SSH without a password, which kato needs.
+// It returns the problem, or an empty finding if there is none.
 func readSSH(c model.Cluster, node string, rs model.Results) model.Finding {
 	result, ran := rs.Of(probeSSH, node)
 	values := model.KeyValues(result.Output)
@@ -139,6 +140,7 @@ func FreeResource(what, key string, need int64, level model.Level, why string, f
 		probes: func(_ model.Cluster, node string) []model.Step { return []model.Step{SpaceProbe(node)} },
 		read: func(_ model.Cluster, node string, rs model.Results) model.Finding {
 			r, ok := rs.Of(SpaceID, node)
+			// Trouble says why the step has no exit status, such as a timeout.
 			if !ok || r.Trouble != "" {
 				trouble := prose.TextOrNone(printed.Printable(r.Trouble, 160))
 				return unchecked(model.Stop, model.NodeName(node)+" didn't report its free "+what+": "+trouble, r.Fix.AsSentence())
@@ -150,6 +152,7 @@ func FreeResource(what, key string, need int64, level model.Level, why string, f
 				return unchecked(model.Warn, "the free "+what+" of "+model.NodeName(node)+" couldn't be read",
 					model.Advise("Check with %s and %s on the node.", model.Typed("df"), model.Typed("free")))
 			case free < need:
+				// Volatile means that the problem changes by itself, so approvals ignore it unless it stops the plan.
 				return model.Finding{Level: level,
 					Text:     fmt.Sprintf("%s has %s of free %s, but needs %s", model.NodeName(node), prose.Size(free), what, prose.Size(need)),
 					Volatile: true}
@@ -193,11 +196,13 @@ var RolesRun = Check{
 	read:   readRolesRun,
 }
 
-// readRolesRun returns the finding of RolesRun. It is empty if all roles run, and kato's status agrees with its list of nodes.
+// readRolesRun checks before a change that all roles run, and that kato's status agrees with its list of nodes.
+// It returns the first problem, or an empty finding if there is none.
 func readRolesRun(c model.Cluster, _ string, rs model.Results) model.Finding {
 	status, err := probe.ReadStatus(c, rs, probe.RolesID)
 	if err != nil {
 		finding := model.FindingOf(model.Stop, err)
+		// This key says that the precondition couldn't be checked, and not that it is violated.
 		finding.Key = uncheckedKey
 		return finding
 	}
@@ -309,7 +314,8 @@ var NoOtherJob = Check{
 	},
 }
 
-// NoOtherJobs returns the need NoOtherJob for the node where kato will run, and for the core, from which kato works on all nodes.
+// NoOtherJobs returns the preconditions that no other kato job is running: on the node where kato will run, and on the core, from which
+// kato works on all nodes.
 func NoOtherJobs(node string) []Need {
 	needs := []Need{{Check: NoOtherJob, Node: node}}
 	if node != model.Core {

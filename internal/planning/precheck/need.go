@@ -66,8 +66,9 @@ type Need struct {
 	Warn bool
 }
 
-// CommandNeed returns the precondition that a read-only step ends as its Expect says. If it doesn't, the finding has this level,
-// and its text begins with why. fix replaces the advice of the Expect. why and fix may be empty.
+// CommandNeed returns the precondition that a read-only step ends with the status and output that its Expect demands.
+// If it doesn't, the plan gets a finding with this level, whose text begins with why. fix replaces the advice of the Expect.
+// why and fix may be empty.
 func CommandNeed(s model.Step, level model.Level, why, fix string) Need {
 	return Need{Node: s.Node, Check: Check{
 		Name: s.Name, Key: s.Key,
@@ -137,8 +138,8 @@ func Probes(c model.Cluster, needs []Need) []model.Step {
 	return model.UniqueSteps(steps)
 }
 
-// Evaluate returns a finding for each need that isn't met, and the names of the checks that are met on all of their nodes.
-// The name of a check with OnNode is followed by those nodes.
+// Evaluate judges a plan's preconditions by the results of their checks. It returns a finding for each that isn't met on its node.
+// met names those that are met on all of their nodes, such as "all roles are running". With OnNode, a name is followed by those nodes.
 func Evaluate(c model.Cluster, needs []Need, rs model.Results) (findings []model.Finding, met []string) {
 	var names []string
 	isUnmet := map[string]bool{}
@@ -166,7 +167,7 @@ func Evaluate(c model.Cluster, needs []Need, rs model.Results) (findings []model
 	return findings, met
 }
 
-// Apply adds a finding to the plan for each need that is not met, and one note that names those that are.
+// Apply adds a finding to the plan for each precondition that isn't met, and one note that names those that are.
 func Apply(p *model.Plan, c model.Cluster, needs []Need, rs model.Results) {
 	findings, met := Evaluate(c, needs, rs)
 	p.Findings = append(p.Findings, findings...)
