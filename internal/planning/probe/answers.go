@@ -24,7 +24,8 @@ type sourceTest struct {
 // errorOf returns only the error of a call with two results.
 func errorOf[T any](_ T, err error) error { return err }
 
-// katoTest returns the test of whether read understands the answer of a kato command. words are the arguments of kato.
+// katoTest returns a test of whether alsbot understands the answer of a kato command. words are the arguments of kato, and read is the
+// parser of the answer. consequence tells people what happens if the answer can't be read.
 func katoTest[T any](c model.Cluster, id model.StepID, words string, read func([]byte) (T, error), consequence string) sourceTest {
 	return sourceTest{
 		probe:       Kato(c, id, strings.Fields(words)...).Tolerated(),
@@ -34,13 +35,14 @@ func katoTest[T any](c model.Cluster, id model.StepID, words string, read func([
 	}
 }
 
-// withSecond returns the test with a further reader, which falls back to the second source.
+// withSecond returns the test with a further reader, which falls back to another kato command if the first answer can't be read.
 func (t sourceTest) withSecond(read func(rs model.Results) error) sourceTest {
 	t.readWithSecond = read
 	return t
 }
 
-// sourceTests returns a test for each source that alsbot reads on a cluster's core.
+// sourceTests returns the tests of whether alsbot understands what it reads on a cluster's core: kato's answers, its log and its processes.
+// Each test says what happens if its answer can't be read. withSecond adds a fallback to kato's JSON form of the same answer.
 func sourceTests(c model.Cluster) []sourceTest {
 	const asItIs = "alsbot shows the output of that command as it is."
 	tests := []sourceTest{
@@ -116,8 +118,9 @@ func CheckAnswers(c model.Cluster, rs model.Results) (answers []model.Readabilit
 	return answers
 }
 
-// check says whether alsbot understands the answer to the test's probe. If neither that answer nor its second sources can be read,
-// an entry for each second source follows.
+// check says whether alsbot understands the answer to one test, such as the output of `kato status`. Problem is "" if it does.
+// Some answers have second sources, which are other kato commands that give the same facts as JSON.
+// If neither the answer nor those can be read, an entry for each second source follows.
 func (t sourceTest) check(c model.Cluster, rs model.Results) []model.Readability {
 	result, _ := rs.Find(t.probe.Key, model.AnyNode)
 	answer := model.Readability{Source: t.source, Consequence: t.consequence, Output: result.Output}

@@ -42,9 +42,10 @@ func History(c model.Cluster, id model.StepID) model.Step {
 	return Kato(c, id, "history", "--json").Tolerated()
 }
 
-// HistoryBefore returns the probes that show later whether an entry of kato's log or history is newer than a step on this node.
-// They run last, because what somebody else does between them and the step looks like the step's own work. The clock is read after the
-// history, so the history may also be read a little earlier, unless UndatedHistory says otherwise.
+// HistoryBefore returns the checks that note the node's clock, kato's history and the end of kato's log just before a step on this node.
+// They show later whether an entry there is newer than the step. They run last, because what somebody else does between them and the
+// step looks like the step's own work. The clock is read after the history, so the history may also be read a little earlier,
+// unless UndatedHistory says otherwise.
 func HistoryBefore(c model.Cluster, node string) []model.Step {
 	clock := Clock(node)
 	// Last makes a probe wait for the ordinary checks, and VeryLast also for the other Last probes.
@@ -110,7 +111,8 @@ const (
 	subjectHistoryText = "the digest of kato's history"
 )
 
-// NoteHistory notes in a plan what the probes of HistoryBefore found about a command, so that RecordedOf can recognize new entries.
+// NoteHistory notes in a plan which entries kato's history has for a command before the run, and what the node's clock shows.
+// After the run, this tells the run's own entries from earlier ones. rs must contain the results of HistoryBefore.
 func NoteHistory(p *model.Plan, rs model.Results, command string) {
 	p.Note(SubjectHistory, historyFingerprint(rs, HistoryID, command))
 	// There is no fingerprint if the history couldn't be parsed. A digest of its text can still show later that nothing was added.
@@ -199,7 +201,7 @@ func NewestFirst(entries []kato.Action) bool {
 	return isDescending && !isAscending
 }
 
-// historyFingerprint returns the fingerprint of a command's entries in kato's history, for newEntries to compare with.
+// historyFingerprint returns a short summary of a command's entries in kato's history, by which new entries are recognized after a run.
 // It returns "" if the history could not be read.
 func historyFingerprint(rs model.Results, id model.StepID, command string) string {
 	entries, known := readHistory(rs, id, command)
@@ -209,7 +211,8 @@ func historyFingerprint(rs model.Results, id model.StepID, command string) strin
 	return fingerprint(entries)
 }
 
-// fingerprint describes a list of entries as "COUNT:DIGEST NEWEST": their number, their digest, and the mark of the newest entry.
+// fingerprint summarizes entries of kato's history as "COUNT:DIGEST NEWEST": their number, their digest, and the time and status of the
+// newest entry. A later reading of the history is compared with it to find the new entries.
 func fingerprint(entries []kato.Action) string {
 	last := kato.Action{}
 	if len(entries) > 0 {
@@ -218,7 +221,8 @@ func fingerprint(entries []kato.Action) string {
 	return fmt.Sprintf("%d:%.16s %s", len(entries), model.DigestOf(entries), last.Mark())
 }
 
-// newEntries returns the entries of a command that kato's history gained since NoteHistory. known is false if that can't be determined.
+// newEntries returns the entries for a command, such as "restart", that kato's history gained since the plan was made.
+// The plan has notes of the history and of the node's clock at that time. known is false if the new entries can't be determined.
 func newEntries(p model.Plan, rs model.Results, command string) (fresh []kato.Action, known bool) {
 	entries, known := readHistory(rs, probeHistoryAfter, command)
 	if !known {
@@ -251,7 +255,7 @@ func newEntries(p model.Plan, rs model.Results, command string) (fresh []kato.Ac
 	return markEarlierUnclear(fresh, clock)
 }
 
-// lastMarked returns the index of the last entry whose Mark is mark, or -1.
+// lastMarked returns the index of the last entry of kato's history whose time and status are those in mark, or -1.
 func lastMarked(entries []kato.Action, mark string) int {
 	for i, entry := range slices.Backward(entries) {
 		if entry.Mark() == mark {
@@ -261,8 +265,8 @@ func lastMarked(entries []kato.Action, mark string) int {
 	return -1
 }
 
-// markEarlierUnclear returns the entries, with the status "unclear" for those that are older than clock. They may belong to an earlier
-// command, or the clock was set back. known is false if the time of an entry cannot be read.
+// markEarlierUnclear returns entries of kato's history, with the status "unclear" for those that are older than clock, the node's time
+// before the run. They may belong to an earlier command, or the clock was set back. known is false if an entry's time can't be read.
 func markEarlierUnclear(entries []kato.Action, clock string) (marked []kato.Action, known bool) {
 	since, err := time.Parse(time.RFC3339, clock)
 	if err != nil { // Without a clock, the position in the list decides.
@@ -285,8 +289,9 @@ func markEarlierUnclear(entries []kato.Action, clock string) (marked []kato.Acti
 	return marked, true
 }
 
-// mayBelongTo reports whether an entry of kato's history can belong to a step. The nodes must match if both are known. The entry must
-// have all words of the step or, if command isn't "", exactly the words of command.
+// mayBelongTo reports whether an entry of kato's history can be the record of a step. The nodes must match if both are known.
+// The entry must have the step's whole command line. If command isn't "", those bare words, such as "restart", are accepted too,
+// because some versions of kato may not record arguments.
 func mayBelongTo(entry kato.Action, c model.Cluster, s model.Step, command string) bool {
 	entryNode := c.CanonicalName(entry.Node)
 	stepNode := s.Node
@@ -319,8 +324,9 @@ func recordsArguments(entries []kato.Action, command string) bool {
 	})
 }
 
-// RecordedOf returns what kato recorded of steps[index]. All of steps run command. A failure in kato's log or its history counts.
-// A success in the log counts unless the history contradicts it, because kato can log success for a command that did nothing.
+// RecordedOf returns how steps[index] ended according to kato's own log and history. All of steps run command, such as "restart".
+// A failure in either counts. A success in the log counts unless the history has no new entry, which gives EvidenceDisputed.
+// The reason is that kato can log success for a command that did nothing.
 func RecordedOf(c model.Cluster, p model.Plan, rs model.Results, steps []model.Step, index int, command string) evidence {
 	inLog := logEvidence(c, rs, steps, index, command)
 	inHistory := historyEvidence(c, p, rs, steps, index, command)
@@ -336,7 +342,8 @@ func RecordedOf(c model.Cluster, p model.Plan, rs model.Results, steps []model.S
 	return EvidenceSuccess
 }
 
-// historyEvidence returns what kato's history says of steps[index]. All of steps run command.
+// historyEvidence returns how steps[index] ended according to the entries that kato's history gained during the run.
+// All of steps run command, such as "restart". It returns evidenceNone if the new entries can't be determined.
 func historyEvidence(c model.Cluster, p model.Plan, rs model.Results, steps []model.Step, index int, command string) evidence {
 	fresh, known := newEntries(p, rs, command)
 	if !known {
@@ -348,8 +355,9 @@ func historyEvidence(c model.Cluster, p model.Plan, rs model.Results, steps []mo
 	return evidenceOf(entries[index])
 }
 
-// matchEntries returns the entry of each step among the new entries, in the order of the steps. Each entry counts once, and a step
-// without one gets the zero Action. withArguments is true if kato records commands with their arguments.
+// matchEntries finds the record of each step among fresh, the new entries of kato's log or history. All steps run command, such as
+// "restart". The result has the order of the steps. Each entry counts once, and a step without one gets the zero Action.
+// withArguments is true if kato records commands with their arguments.
 func matchEntries(c model.Cluster, fresh []kato.Action, steps []model.Step, command string, withArguments bool) []kato.Action {
 	matched := make([]kato.Action, len(steps))
 	isUsed := make([]bool, len(fresh))

@@ -24,7 +24,7 @@ var (
 	logMark = regexp.MustCompile(`^\d{1,20}:\d{1,18}$`)
 )
 
-// logProbe returns the probe of the end of the log on the node where kato will run.
+// logProbe returns the check that marks where kato's log ends on a node before kato runs, so that its new lines can be found later.
 func logProbe(node string) model.Step {
 	probe := probeLog.Probe(node, katoLogScript.Command()).Tolerated()
 	// The probe runs after all other checks, so that its mark is as close to the run as it can be.
@@ -33,7 +33,8 @@ func logProbe(node string) model.Step {
 	return probe
 }
 
-// logAfter returns the probe of what kato logged about a command since logProbe ran. It returns none if logProbe failed.
+// logAfter returns the step that reads what kato logged about a command during a run. It begins at the mark of the log's earlier end,
+// which logProbe put into rs. It returns no step if there is no such mark.
 func logAfter(rs model.Results, command string) []model.Step {
 	r, _ := rs.Of(probeLog, model.AnyNode)
 	mark := model.KeyValues(r.Output)["mark"]
@@ -43,7 +44,8 @@ func logAfter(rs model.Results, command string) []model.Step {
 	return []model.Step{probeLogAfter.Probe(r.Node, katoLogScript.Command(mark, command)).Tolerated()}
 }
 
-// logEvidence returns what kato's log says of steps[index]. All of steps run command.
+// logEvidence returns how steps[index] ended according to the lines that kato.log gained during the run.
+// All of steps run command, such as "restart". It returns evidenceNone if those lines can't be read.
 func logEvidence(c model.Cluster, rs model.Results, steps []model.Step, index int, command string) evidence {
 	r, _ := rs.Of(probeLogAfter, model.AnyNode)
 	if !r.OK() || r.Cut {

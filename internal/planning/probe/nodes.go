@@ -131,14 +131,14 @@ var (
 	OldRolesID = model.StepID{Key: "old-roles", Label: "list the old cluster's roles"}
 )
 
-// KatoOnOldCore returns a probe that runs kato on the old core, which is host, by SSH from node. A shell interprets words, the arguments
-// of kato, so they must contain nothing that a person typed.
+// KatoOnOldCore returns a read-only step that runs kato on host, the core of the old cluster from which an import reads, by SSH from node.
+// A shell interprets words, the arguments of kato, so they must contain nothing that a person typed.
 func KatoOnOldCore(id model.StepID, host, node, words string) model.Step {
 	return OnOldCore(id, host, node, `exec bash -lc 'PATH="$HOME/bin:$PATH"; kato `+words+`'`)
 }
 
-// OnOldCore returns a probe that runs a command line on the old core, which is host, by SSH from node. A shell interprets words, so they
-// must contain nothing that a person typed.
+// OnOldCore returns a read-only step that runs a command line on host, the core of the old cluster from which an import reads.
+// It connects by SSH from node. A shell interprets words, so they must contain nothing that a person typed.
 func OnOldCore(id model.StepID, host, node, words string) model.Step {
 	argv := []string{"ssh", "-n", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=10", "--", host, words}
 	return id.Probe(node, argv).Tolerated()

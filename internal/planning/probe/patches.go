@@ -6,7 +6,8 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// ReadPatches reads a list of patches. It gives each node its canonical name, because kato may list the core as 127.0.0.1.
+// ReadPatches reads kato's list of patches from the result of the step id.
+// It gives each node the name that it has in the list of nodes, because kato may list the core as 127.0.0.1.
 func ReadPatches(c model.Cluster, rs model.Results, id model.StepID) (kato.PatchList, error) {
 	list, err := PatchesIn(rs, id)
 	if err != nil {

@@ -27,7 +27,8 @@ func ReadStep[T any](rs model.Results, step model.StepID, read func([]byte) (T, 
 	return IfComplete(ReadPart(rs, step, read))
 }
 
-// ReadPart is like ReadStep. With an error it also returns the part that could be parsed, which is only for display.
+// ReadPart parses the result of a step with read. It returns an error if the step has no result, failed, or can't be parsed in full.
+// With an error it also returns the part that could be parsed, which is only for display.
 func ReadPart[T any](rs model.Results, step model.StepID, read func([]byte) (T, error)) (T, error) {
 	r, ok := rs.Of(step, model.AnyNode)
 	if !ok {
@@ -44,8 +45,9 @@ func ReadAnswer[T any](r model.Result, label string, read func([]byte) (T, error
 	return value, answerError(r, label, readErr)
 }
 
-// answerError says why the result of a step isn't a complete answer, or returns nil. readErr is the error of parsing its output.
-// A step without an exit status, without kato, or at a prompt gives an error of model.Unanswered, which explains more than readErr.
+// answerError says why the result of a step isn't a complete answer of kato, or returns nil. readErr is the error of parsing its output.
+// If kato never answered, the error says why, which explains more than readErr. Such an error is marked with model.Unanswered.
+// That is so if the step has no exit status (Trouble), the node has no kato, or the command waited at a prompt.
 func answerError(r model.Result, label string, readErr error) error {
 	if r.Trouble != "" || failure.MissingKato(r) {
 		why, _ := failure.Why(r, failure.CleanExit)
@@ -76,8 +78,9 @@ func answerError(r model.Result, label string, readErr error) error {
 	return errors.New(strings.Join(reasons, "; "))
 }
 
-// PartialVerdict returns the verdict on an incomplete read: first what is missing, which err says, and then what was read.
-// read describes the part that was read, and partial contains the report on that part.
+// PartialVerdict returns the verdict on a read-only command, such as `status`, whose answer could be parsed only in part.
+// It fails the run, and says first what is missing, which is err, and then what was parsed.
+// read describes the parsed part in a few words, and partial contains the report on that part.
 func PartialVerdict(err error, read string, partial model.Verdict) model.Verdict {
 	v := UnreadVerdict(model.FindingOf(model.Stop, err))
 	hasOnlyHeader := len(partial.Table) == 1
@@ -99,7 +102,7 @@ func ShownLines(out []byte) int {
 	return count
 }
 
-// UnreadVerdict returns the verdict on a read whose result is missing or can't be used.
+// UnreadVerdict returns the failed verdict on a read-only command whose answer is missing or can't be used. f says why.
 func UnreadVerdict(f model.Finding) model.Verdict {
 	return model.Verdict{Outcome: model.Failed, Summary: prose.Sentence(f.Text), Next: f.Fix.Or(model.ReadOutput)}
 }

@@ -40,8 +40,8 @@ func supervisedProbe(c model.Cluster, id model.StepID, node string) model.Step {
 	return id.Probe(c.StepNode(node), processesScript.Command()).Tolerated().WithLimit(SupervisedLimit)
 }
 
-// Supervised returns the probes of the processes before a restart. They are for the given node or, if node is "", for each node that has
-// one of the roles. Without roles, that is every node.
+// Supervised returns the checks that list the processes which supervisord runs, so that new process IDs can prove a restart later.
+// They are for the given node or, if node is "", for each node that has one of the roles. Without roles, that is every node.
 // They run last, so that somebody else's restart is unlikely to fall between them and the run.
 func Supervised(c model.Cluster, roles []string, node string) []model.Step {
 	var nodes []string
@@ -55,8 +55,8 @@ func Supervised(c model.Cluster, roles []string, node string) []model.Step {
 	return SupervisedOn(c, nodes)
 }
 
-// SupervisedOn returns the probes of the processes on some nodes, which run after all other checks. This evidence is optional, so it
-// returns none for more than maxSupervisedNodes.
+// SupervisedOn returns the checks that list the processes which supervisord runs on some nodes, so that new IDs can prove a restart later.
+// They run after all other checks. This evidence is optional, so it returns none for more than maxSupervisedNodes.
 func SupervisedOn(c model.Cluster, nodes []string) (probes []model.Step) {
 	if len(nodes) > maxSupervisedNodes {
 		return nil
@@ -111,8 +111,9 @@ func NoteKeptProcesses(p *model.Plan, c model.Cluster, rs model.Results) {
 	noteProcesses(p, c, rs, keepsRunning)
 }
 
-// noteProcesses notes in a plan the present processes of each node with one of the plan's roles, unless they are unknown or were noted
-// before. If the roles restart, that is without keepsRunning, it also adds a probe that lists the processes again afterwards.
+// noteProcesses notes in a plan the present process IDs on each node with one of the plan's roles, so that a restart can be proved later.
+// It skips a node whose processes are unknown or were noted before. keepsRunning is true if the plan doesn't restart the roles.
+// Otherwise it also adds a step that lists the processes again after the run.
 func noteProcesses(p *model.Plan, c model.Cluster, rs model.Results, keepsRunning bool) {
 	isDone := map[string]bool{}
 	for _, role := range p.Roles {
@@ -143,11 +144,11 @@ type Restarts struct {
 	Unknown []model.RoleOnNode // their processes are unknown, before or after the run
 }
 
-// RestartsOf compares the processes of roles with those before the run. Processes that roles share don't count, because kato keeps
-// them running for the other roles.
+// RestartsOf sorts roles by whether they restarted in a run: all, some or none of their process IDs are new, or that is unknown.
+// Processes that roles share don't count, because kato keeps them running for the other roles.
 func RestartsOf(c model.Cluster, p model.Plan, rs model.Results, pairs []model.RoleOnNode) (restarts Restarts) {
 	for _, role := range pairs {
-		// No source says that kato restarts the role base together with a node's other roles.
+		// Nothing known about kato says that it restarts the role base together with a node's other roles, so base isn't judged then.
 		isOtherRoleOfNode := func(other model.RoleOnNode) bool { return other.Node == role.Node && other != role }
 		if role.Role == "base" && slices.ContainsFunc(pairs, isOtherRoleOfNode) {
 			continue
@@ -187,7 +188,8 @@ func countProcesses(role string, before, now []string) (total, old int) {
 	return total, old
 }
 
-// Fact returns the outcome of a restart. reported is the outcome according to kato, which counts only if the processes don't decide.
+// Fact returns whether a restart of roles happened, judged by their process IDs. Same lists the roles without any new process, Partly
+// those with some, and Renewed those with only new ones. reported is the outcome according to kato, which counts if the IDs don't decide.
 func (r Restarts) Fact(reported state.Fact) state.Fact {
 	// A command that never began restarted nothing, whatever the processes show.
 	if reported.Value == NotBegun {

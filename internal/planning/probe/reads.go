@@ -20,7 +20,7 @@ type (
 // KatoID is the common part of the IDs that KatoStepID returns.
 var KatoID = model.StepID{Key: "kato", Label: "run kato"}
 
-// KatoStepID returns the ID for the step of a read that runs one kato command. word is the first word of the operation's name.
+// KatoStepID returns the ID for the step of a read-only operation that runs one kato command. word is the first word of its name.
 func KatoStepID(word string) model.StepID { return KatoID.For(word, " "+word) }
 
 // PlanKatoRead returns a Plan that runs one kato command on the core. args returns the words that follow "kato".
@@ -42,7 +42,7 @@ func JudgeAnswer(id model.StepID, judge func(answer model.Result) model.Verdict)
 	}
 }
 
-// NoAnswer returns the verdict on a read whose step has no result.
+// NoAnswer returns the verdict on a read-only operation whose step has no result.
 func NoAnswer() model.Verdict {
 	return model.Verdict{Outcome: model.Failed, Summary: "No answer.", Next: model.Advise("Try again.")}
 }
@@ -58,8 +58,8 @@ func ShowAnswer(answer model.Result) model.Verdict {
 	return model.Verdict{Outcome: model.Succeeded, Summary: fmt.Sprintf("kato's answer: %d lines.", ShownLines(answer.Output))}
 }
 
-// PlanOnEveryNode returns a Plan that runs the same read-only command on every node, and continues if a node fails. The
-// operation must set Survey, or the nodes are unknown.
+// PlanOnEveryNode returns a Plan that runs the same read-only command on every node, and continues if a node fails.
+// The operation must set Survey, so that alsbot lists the cluster's nodes first.
 func PlanOnEveryNode(id model.StepID, argv func(model.Cluster) []string) planFunc {
 	return func(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 		p := model.NewReadPlan(r)
@@ -75,7 +75,8 @@ func PlanOnEveryNode(id model.StepID, argv func(model.Cluster) []string) planFun
 // healthy is false if the answer needs attention.
 type nodeRow func(output []byte) (text string, healthy bool)
 
-// JudgeEveryNode returns a Judge that shows a table with one row for each node. The run fails if a node didn't answer.
+// JudgeEveryNode returns the function that judges a read-only command which ran on every node. Its verdict shows a table with one row
+// for each node, and fails if a node didn't answer. row turns a node's output into its text, which is "" if the output is no answer.
 // unhealthy completes the summary "2 of 5 nodes …". If it is empty, the summary says only that all nodes answered.
 func JudgeEveryNode(id model.StepID, row nodeRow, unhealthy string) judgeFunc {
 	return func(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
@@ -97,6 +98,7 @@ func JudgeEveryNode(id model.StepID, row nodeRow, unhealthy string) judgeFunc {
 			rows = append(rows, []string{model.NodeName(node), text})
 		}
 
+		// Whole means that people needn't see the raw output.
 		v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Concern: concerns > 0}
 		v.Summary = "All " + prose.Count(len(rows), "node") + " answered."
 		if unhealthy != "" {

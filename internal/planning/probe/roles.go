@@ -124,7 +124,8 @@ func RolesDownAgain(c model.Cluster, p model.Plan, rs model.Results) (string, er
 	return prose.List(down), nil
 }
 
-// RestartedRoles returns the roles that kato stopped or restarted according to its output, except for those in shown.
+// RestartedRoles returns the roles that kato stopped or restarted in a run, according to its output.
+// It leaves out the roles in shown, which people already know of from the plan.
 func RestartedRoles(c model.Cluster, p model.Plan, rs model.Results, shown []model.RoleOnNode) (roles []model.RoleOnNode) {
 	for _, step := range p.Steps {
 		result, _ := rs.Find(step.ResultKey(), step.Node)
@@ -165,7 +166,8 @@ func rolesInOutput(c model.Cluster, step model.Step, output []byte) (roles []mod
 	return roles
 }
 
-// StatusAdvice says what to do about the roles that do not run.
+// StatusAdvice says what to do about the roles that don't run according to kato's status: check the connection to a node that doesn't
+// answer, wait for roles that are starting, read the log of a FATAL role, or start the stopped ones.
 func StatusAdvice(c model.Cluster, status kato.Status) (advice model.Advice) {
 	var hasMoving, hasStopped bool
 	var fatal []model.RoleOnNode
@@ -238,7 +240,7 @@ func OnlyMoving(status kato.Status) bool {
 	return true
 }
 
-// OtherRoles returns the roles of a state that aren't in pairs, sorted.
+// OtherRoles returns the roles in a cluster's state, each with its node, except for those in pairs. The result is sorted.
 func OtherRoles(now state.State, pairs []model.RoleOnNode) (others []model.RoleOnNode) {
 	for subject := range now {
 		role := model.RoleOnNode{Role: subject.Name, Node: subject.Node}
@@ -251,8 +253,8 @@ func OtherRoles(now state.State, pairs []model.RoleOnNode) (others []model.RoleO
 	return others
 }
 
-// StatusIsComplete reports whether a status includes every node and role that the survey found. It returns false without a list
-// of nodes.
+// StatusIsComplete reports whether kato's status includes every node and role of the cluster's list of nodes.
+// It returns false without such a list.
 func StatusIsComplete(nodes []kato.Node, status kato.Status) bool {
 	// A node named Core is only a placeholder for a list of nodes that couldn't be read.
 	if len(nodes) == 0 || nodes[0].IP == model.Core {

@@ -57,8 +57,9 @@ var sources = []source{
 	{[]model.StepID{PatchNodesID, PatchNodesAfterID}, readable(kato.ReadPatches), []secondSource{PatchText}},
 }
 
-// SecondSources returns the probes to run because the answers of some steps can't be read. The caller adds their results
-// to the others. It returns none for a node that didn't answer or has no kato, because another question wouldn't help.
+// SecondSources returns the fallback steps for kato's answers that can't be read, such as a JSON form in place of `kato node list`.
+// The caller runs them, and adds their results to the others.
+// It returns none for a node that didn't answer or has no kato, because another question wouldn't help.
 func SecondSources(c model.Cluster, steps []model.Step, rs model.Results) (more []model.Step) {
 	for _, step := range steps {
 		r, ran := rs.Find(step.ResultKey(), step.Node)
@@ -74,8 +75,8 @@ func SecondSources(c model.Cluster, steps []model.Step, rs model.Results) (more 
 	return more
 }
 
-// secondProbes returns the probes of the second sources for a step with the result r. It returns none if the step doesn't ask for this
-// source, or if its answer can be read.
+// secondProbes returns the fallback steps that ask kato for the same facts in another form, if a step's result r can't be read.
+// src describes one kind of answer, such as the list of nodes. It returns none if the step asks for something else.
 func (src source) secondProbes(c model.Cluster, step model.Step, r model.Result) (probes []model.Step) {
 	i := slices.IndexFunc(src.probes, func(id model.StepID) bool { return id.Key == step.ResultKey() })
 	if i < 0 {
@@ -86,7 +87,7 @@ func (src source) secondProbes(c model.Cluster, step model.Step, r model.Result)
 		return nil
 	}
 
-	// The oldest kato isn't asked for the array of patches. The array also lacks the installed patches, which --all lists.
+	// patchArray is the JSON list of waiting patches. The oldest kato isn't asked for it. It lacks the installed patches, which --all lists.
 	arrayHelps := c.Generation != model.ALS10 && !slices.Contains(step.Argv, "--all")
 	for _, second := range src.instead {
 		if second != patchArray || arrayHelps {
@@ -96,7 +97,8 @@ func (src source) secondProbes(c model.Cluster, step model.Step, r model.Result)
 	return probes
 }
 
-// probe returns the step that asks the second source. It runs the same kato on the same node as the first step, whose ID is id.
+// probe returns the step that runs a fallback command of kato, because the answer of the step first can't be read.
+// It runs the same kato on the same node as that step, whose ID is id.
 func (s secondSource) probe(id model.StepID, first model.Step) model.Step {
 	// The first step ran kato on an import's old core, whose host is the last argument but one.
 	if first.Argv[0] == "ssh" {
@@ -114,7 +116,8 @@ func (s secondSource) probe(id model.StepID, first model.Step) model.Step {
 	return s.ID(id).Probe(first.Node, argv).Tolerated().WithLimit(first.Limit)
 }
 
-// NodeListIn reads a list of nodes, from the second source if necessary. With an error it returns the readable part, only for display.
+// NodeListIn reads the output of `kato node list` from the result of the step id. If that can't be read, it falls back to a second
+// source, kato's JSON map of nodes. With an error it returns the readable part, only for display.
 func NodeListIn(rs model.Results, id model.StepID) ([]kato.Node, error) {
 	nodes, err := ReadPart(rs, id, kato.ReadNodes)
 	if err == nil {
@@ -136,7 +139,8 @@ func NodeListIn(rs model.Results, id model.StepID) ([]kato.Node, error) {
 	return second, nil
 }
 
-// RolesIn reads a status of roles, from the second source if necessary. With an error it returns the readable part, only for display.
+// RolesIn reads the output of `kato status` from the result of the step id. If that can't be read, it falls back to a second source,
+// kato's JSON maps of nodes and of processes. With an error it returns the readable part, only for display.
 func RolesIn(rs model.Results, id model.StepID) (kato.Status, error) {
 	status, err := ReadPart(rs, id, kato.ReadStatus)
 	if err == nil {
@@ -149,6 +153,7 @@ func RolesIn(rs model.Results, id model.StepID) (kato.Status, error) {
 	second := processes.ByRole(nodes)
 	first, _ := rs.Of(id, model.AnyNode)
 	hasSecond := nodesErr == nil && len(second) > 0
+	// The second source isn't believed if it shows all roles as healthy, while the unreadable text reports a problem with one.
 	if hasSecond && !second.DeniedBy(first.Output) {
 		return second, nil
 	}
@@ -162,7 +167,8 @@ func RolesIn(rs model.Results, id model.StepID) (kato.Status, error) {
 	return status, err
 }
 
-// ProcessesIn reads a list of processes, from the second source if necessary. With an error it returns the readable part, only for display.
+// ProcessesIn reads the output of `kato process list` from the result of the step id. If that can't be read, it falls back to the JSON
+// form of that list. With an error it returns the readable part, only for display.
 func ProcessesIn(rs model.Results, id model.StepID) (kato.Status, error) {
 	status, err := ReadPart(rs, id, kato.ReadProcesses)
 	if err == nil {
@@ -176,7 +182,8 @@ func ProcessesIn(rs model.Results, id model.StepID) (kato.Status, error) {
 	return second, nil
 }
 
-// PatchesIn reads a list of patches, from the second source if necessary. With an error it returns the readable part, only for display.
+// PatchesIn reads the output of `kato patch status` from the result of the step id. If that can't be read, it falls back to kato's JSON
+// array of patches. With an error it returns the readable part, only for display.
 func PatchesIn(rs model.Results, id model.StepID) (kato.PatchList, error) {
 	list, err := ReadPart(rs, id, kato.ReadPatches)
 	if err == nil {
@@ -226,8 +233,9 @@ func IfComplete[T any](v T, err error) (T, error) {
 	return v, nil
 }
 
-// ShownAsItIs returns the verdict on a read whose answer has an unknown layout. People see the output itself. The verdict is a Concern,
-// because alsbot doesn't know what the output says. isShowable is false if the step failed, or its answer is empty or incomplete.
+// ShownAsItIs returns the verdict on a read-only kato command whose answer has an unknown layout. People see the output itself.
+// The verdict asks for attention (Concern), because alsbot doesn't know what the output says.
+// isShowable is false if the step failed, or its answer is empty or incomplete.
 func ShownAsItIs(r model.Result) (v model.Verdict, isShowable bool) {
 	v = model.Verdict{
 		Outcome: model.Succeeded,

@@ -18,16 +18,17 @@ func SurveySteps(katoPath string) []model.Step {
 	}
 }
 
-// ReadSurvey reads the results of SurveySteps. A configured generation takes precedence over the one that the version gives.
-// If the nodes cannot be listed, the cluster counts as its core alone, with a warning. A finding of level Stop means that nothing can
-// be planned.
+// ReadSurvey reads kato's version and the cluster's nodes from the results of SurveySteps, with which planning begins.
+// A generation is a family of kato's versions that behave alike. A configured one takes precedence over the one that the version gives.
+// If the nodes cannot be listed, the cluster counts as its core alone, with a warning.
+// A finding of level Stop means that nothing can be planned.
 func ReadSurvey(
 	rs model.Results, configured model.Generation,
 ) (generation model.Generation, version string, nodes []kato.Node, findings []model.Finding) {
 	// With a configured generation, the version is optional.
 	version, err := surveyVersion(rs)
 	if err != nil && configured == "" {
-		return "", "", nil, []model.Finding{stopFor(rs, VersionID, err, FixGeneration)}
+		return "", "", nil, []model.Finding{findingForUnreadStep(rs, VersionID, err, FixGeneration)}
 	}
 
 	generation = cmp.Or(configured, GenerationOf(version))
@@ -40,8 +41,8 @@ func ReadSurvey(
 	return generation, version, nodes, findings
 }
 
-// surveyNodes returns the nodes in the results of a survey, and findings about their list. If the list can't be read in full, it returns
-// the readable nodes, or else only the core, with a warning. If the core didn't answer or has no kato, it returns no nodes.
+// surveyNodes returns a cluster's nodes from the result of `kato node list`, and findings about that list. If it can't be read in full,
+// it returns the readable nodes, or else only the core, with a warning. If the core didn't answer or has no kato, it returns no nodes.
 func surveyNodes(rs model.Results) ([]kato.Node, []model.Finding) {
 	onlyCore := []kato.Node{{IP: model.Core}}
 	r, wasAsked := rs.Of(NodesID, model.AnyNode)
@@ -82,9 +83,9 @@ func surveyVersion(rs model.Results) (string, error) {
 	return ReadStep(rs, VersionID, kato.ReadVersion)
 }
 
-// stopFor returns the finding for a probe that could not be read. If the step itself failed, the finding says why. Otherwise it has err,
-// which is the reader's error, and the advice fix.
-func stopFor(rs model.Results, step model.StepID, err error, fix model.Advice) model.Finding {
+// findingForUnreadStep returns the finding that stops a plan because the answer of a step can't be read. If the step itself failed,
+// the finding says why. Otherwise it has err, which is the parser's error, and the advice fix.
+func findingForUnreadStep(rs model.Results, step model.StepID, err error, fix model.Advice) model.Finding {
 	if r, ok := rs.Of(step, model.AnyNode); ok {
 		if why, failed := failure.Why(r, failure.CleanExit); failed {
 			return why.Finding
