@@ -198,7 +198,8 @@ var Met = store.Bucket[time.Time]{Name: clusterkeys.DailyMet}
 // unresponsiveFor is how long a node may not answer before it is reported.
 const unresponsiveFor = 15 * time.Minute
 
-// Read returns the records of a cluster's runs and backups, without its readings. To judge its health, use ReadWhole.
+// Read returns what the store knows of a cluster's runs and backups. It omits what alsbot last saw of its roles, patches and updates.
+// To judge the cluster's health, use ReadWhole.
 func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
 	unresponsive, err := unresponsiveRuns(tx, now)
 	if err != nil {
@@ -209,7 +210,7 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cl
 	return c, err
 }
 
-// ReadWhole is ReadAll for one cluster.
+// ReadWhole returns all that the store knows of one cluster, which is enough to judge its health. For several clusters, use ReadAll.
 func ReadWhole(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
 	clusters, err := ReadAll(tx, cfg, []config.Cluster{in}, now)
 	if err != nil {
@@ -218,7 +219,8 @@ func ReadWhole(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time
 	return clusters[0], nil
 }
 
-// ReadAll is Read and AddReadings for several clusters, with the forecast and the coverage of each.
+// ReadAll returns all that the store knows of some clusters: their runs and backups, their last known roles and updates,
+// the data that has no backup, and when schedules will install the waiting updates.
 // It goes through the open runs once, however many clusters there are.
 func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now time.Time) ([]Cluster, error) {
 	unresponsive, err := unresponsiveRuns(tx, now)
@@ -282,8 +284,8 @@ func unresponsiveRuns(tx store.Tx, now time.Time) (map[string]problem.Run, error
 	return unresponsive, err
 }
 
-// readRecords returns what the store keeps under a cluster's name, and the current records of the cluster's backups.
-// unresponsive is the cluster's entry in the result of unresponsiveRuns.
+// readRecords reads the stored state of a cluster: what runs left behind, whether it is reachable, its backups and its freezes.
+// It also returns the current records of those backups. unresponsive is a run of the cluster whose node doesn't answer, or the zero value.
 // A record that can't be read doesn't hide the others: all are read, and the errors are joined.
 func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unresponsive problem.Run,
 	now time.Time) (Cluster, []runs.Backup, error) {
@@ -306,7 +308,7 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unresponsiv
 		c.Met = now.UTC().Round(0) // The first check for alerts can come before the engine has recorded a new cluster.
 	}
 
-	c.Lost, err = lostOn(tx, c.Name)
+	c.Lost, err = lostRuns(tx, c.Name)
 	errs = append(errs, err)
 	c.OldCode, err = runs.OldCode(tx, c.Name)
 	errs = append(errs, err)
@@ -354,8 +356,8 @@ func (c *Cluster) readUnreviewed(tx store.Tx, cfg *config.Config) error {
 	})
 }
 
-// lostOn returns the runs on a cluster whose outcome is unknown.
-func lostOn(tx store.Tx, cluster string) (lost []problem.Run, err error) {
+// lostRuns returns the runs on a cluster whose outcome is unknown.
+func lostRuns(tx store.Tx, cluster string) (lost []problem.Run, err error) {
 	ids, err := runs.LostOn(tx, cluster)
 	if err != nil {
 		return nil, err

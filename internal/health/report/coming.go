@@ -40,7 +40,8 @@ type Event struct {
 	eachFrozen bool // The event stands for several clusters, and each has the same freeze.
 }
 
-// Starting returns the events that will start, in order. A skipped schedule is listed at the time when it runs again.
+// Starting returns the coming runs and scheduled times that will really start, in order. It drops the events with a reason in Skipped,
+// such as a freeze. If it is known when a skipped schedule runs again, it is listed at that time.
 func Starting(events []Event) []Event {
 	var starting []Event
 	for _, e := range events {

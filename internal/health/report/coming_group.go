@@ -16,7 +16,8 @@ type Folded struct {
 // IsMember reports whether the event is one cluster's part of a schedule on a group.
 func (e Event) IsMember() bool { return e.Group != "" && e.Cluster != "" }
 
-// Fold joins the events of each schedule on a group that differ only in their cluster. It keeps the order.
+// Fold turns the coming events into lines, in the same order. A schedule on a group of clusters has an event for each cluster.
+// Those events share one line if they differ only in their cluster.
 func Fold(events []Event) (lines []Folded) {
 	type lineKey struct {
 		schedule, skipped string

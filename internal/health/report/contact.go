@@ -36,8 +36,8 @@ const contactRefresh = 15 * time.Minute
 // Lost reports whether the last attempt to reach the core failed.
 func (c Contact) Lost() bool { return c.Cause != "" }
 
-// ReadContact returns the contact with a cluster's present core. It returns the zero value if the stored contact
-// belongs to another machine, which had the cluster's name before.
+// ReadContact returns the record of whether alsbot reaches a cluster. It returns the zero value if that record belongs to another machine,
+// which had the cluster's name before. The field Core identifies the machine by its address and host keys.
 func ReadContact(tx store.Tx, cluster string) (Contact, error) {
 	contact, _, err := contacts.Get(tx, cluster)
 	if err != nil {
@@ -60,8 +60,8 @@ func (c Contact) Covers(attempt Contact) bool {
 	return c.Cause == attempt.Cause && attempt.At.Sub(c.At).Abs() < contactRefresh
 }
 
-// RecordContact records an attempt to reach a cluster's core. The attempt needs At and, if it failed, Cause, Fix and
-// Login. Its Reached may name an answer of the core that was never written.
+// RecordContact records an attempt to reach a cluster, and keeps track of when an outage began (Since) and of the last answer (Reached).
+// The attempt needs At and, if it failed, Cause, Fix and Login. Its Reached may name an earlier answer that was never stored.
 func RecordContact(tx store.Tx, cluster string, attempt Contact) error {
 	previous, err := ReadContact(tx, cluster)
 	if err != nil {

@@ -12,9 +12,10 @@ import (
 
 // This file says which cluster can put a drained machine back in service.
 
-// noteDrainer records in the item of a drained node whether its cluster can undrain it. drainer names the cluster whose run drained
-// the node. The item is Foreign if the undrain steps of the two clusters may differ, and also Abandoned if drainer no longer has
-// the machine. DrainedAs gets the machine's name in drainer, but only if the viewers of the item's cluster may see drainer.
+// noteDrainer records whether the cluster in can put a drained machine back in service. A machine can belong to several clusters,
+// and drainer names the one whose run drained it. The item is marked Foreign if the undrain steps of the two clusters may differ,
+// and also Abandoned if drainer no longer has the machine.
+// DrainedAs gets the machine's name in drainer, but only if the viewers of the item's cluster may see drainer.
 func noteDrainer(cfg *config.Config, in config.Cluster, drainer string, item *machine.ShownItem) {
 	other, _ := cfg.Cluster(drainer)
 	if other.Name == in.Name {

@@ -25,7 +25,8 @@ type Holding struct {
 	FirstSeen bool
 }
 
-// HoldingOf returns how much of a list of patches or package versions a cluster is known to have. The list must not be empty.
+// HoldingOf returns how many of some ALS patches or package versions a cluster is known to have installed, and since when.
+// The list must not be empty.
 func HoldingOf(tx store.Tx, cluster string, list []model.Software) (Holding, error) {
 	arePackages := list[0].Version != "" // A patch has no version.
 	inv, err := readInventory(tx, cluster, arePackages)
@@ -45,6 +46,7 @@ func HoldingOf(tx store.Tx, cluster string, list []model.Software) (Holding, err
 		installed := entries[i]
 		holding.Count++
 
+		// The version isn't on all nodes if some node still has an older one.
 		isOlder := func(e entry) bool { return apt.CompareVersions(e.Version, software.Version) < 0 }
 		if installed.Partly || slices.ContainsFunc(entries, isOlder) {
 			holding.Whole = false
@@ -89,8 +91,9 @@ func Elsewhere(tx store.Tx, cfg *config.Config, clusters []config.Cluster, list 
 	return whereInstalled(holdings, list) + " " + howHealthy(holdings, health, now), nil
 }
 
-// whereInstalled returns a sentence that names the cluster which has had the most of a list the longest, and mentions the others.
-// Clusters that have the whole list are preferred. There has to be at least one holding.
+// whereInstalled says on which clusters some patches or package versions are installed, as in "Already on @staging since …".
+// Each holding says how much of the list one cluster has, and there has to be at least one. The sentence names the cluster
+// that has had the most the longest, and mentions the others. Clusters that have the whole list are preferred.
 func whereInstalled(holdings []Holding, list []model.Software) string {
 	var whole []Holding
 	for _, holding := range holdings {
@@ -111,6 +114,7 @@ func whereInstalled(holdings []Holding, list []model.Software) string {
 	}
 
 	since := " since "
+	// alsbot didn't install it, and so knows only when it first saw it.
 	if best.FirstSeen {
 		since = ", first seen "
 	}
@@ -142,8 +146,8 @@ func otherClusters(holdings []Holding, besides string) string {
 	return fmt.Sprintf("%d other clusters", len(others))
 }
 
-// howHealthy returns a sentence about the health of some clusters, which names the worst. Good health is given with its time,
-// because the message may stay as it is for hours.
+// howHealthy returns a sentence about the health of the clusters that already have some patches or versions (holdings).
+// It names the worst. Good health is given with its time, because the message may stay as it is for hours.
 func howHealthy(holdings []Holding, health map[string]Health, now time.Time) string {
 	byRank := func(a, b Holding) int { return cmp.Compare(health[a.Cluster].Rank(), health[b.Cluster].Rank()) }
 	worst := slices.MinFunc(holdings, byRank).Cluster

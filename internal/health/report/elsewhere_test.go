@@ -43,7 +43,7 @@ func TestAReadingOfSomeNodesProvesNoPackageForAll(t *testing.T) {
 	one, two := model.Software{Name: "app", Version: "1"}, model.Software{Name: "app", Version: "2"}
 	var inv inventory
 	read := func(day int64, whole bool, seen ...model.Software) {
-		inv.Entries = inv.after(model.Inventory{Installed: seen, Whole: whole}, true, origin{at: time.Unix(day*86400, 0)})
+		inv.Entries = inv.updatedEntries(model.Inventory{Installed: seen, Whole: whole}, true, origin{at: time.Unix(day*86400, 0)})
 	}
 	read(1, true, one)
 	if read(2, false, two); len(inv.Entries) != 2 || !inv.Entries[1].Partly {

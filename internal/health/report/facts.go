@@ -21,7 +21,8 @@ import (
 // firstDay is how long a new cluster may be without a backup before that is reported.
 const firstDay = 24 * time.Hour
 
-// readFacts adds the facts that only the list of problems needs. archives contains the current records of the cluster's backups.
+// readFacts reads what is needed only to find the cluster's problems: mutes and alerts, the results of alsbot's periodic checks,
+// and lost data. archives contains the current records of the cluster's backups.
 func (c *Cluster) readFacts(tx store.Tx, cfg *config.Config, in config.Cluster, archives []backups.Archive, now time.Time) (err error) {
 	facts := &c.stored
 	if facts.AlertHistory, err = problem.ReadAlertHistory(tx, c.Name, now); err != nil {
@@ -63,8 +64,8 @@ func (c *Cluster) readBackupFacts(tx store.Tx, in config.Cluster, archives []bac
 	return nil
 }
 
-// readCheckResults adds what the last periodic check saw. If a muted host doesn't answer, it also joins the updates of the other hosts
-// to a separate reading, so that the muted host doesn't make all updates unknown.
+// readCheckResults adds what the last periodic check saw, such as hosts that are down. If a muted host doesn't answer (c.away),
+// it also sums up the waiting updates of the other hosts separately, so that the muted host doesn't make all updates unknown.
 func (c *Cluster) readCheckResults(tx store.Tx, now time.Time) error {
 	checkResults, err := problemstore.CheckResultsOf(tx, c.Name)
 	if err != nil {
@@ -128,7 +129,8 @@ func (c Cluster) Answering() Cluster {
 	return c
 }
 
-// facts returns all that the list of problems is made from. h says which readings still count.
+// facts returns all that package problem needs to find the cluster's problems.
+// h says which information, such as the list of patches, is missing or out of date.
 func (c Cluster) facts(now time.Time, h Health) problem.Facts {
 	facts := c.stored
 	facts.Cluster, facts.Hosts = c.Name, c.Hosts
@@ -164,6 +166,7 @@ func (c Cluster) contactFacts(now time.Time) problem.Contact {
 		Detail:   c.Contact.Detail(now),
 		Since:    c.Contact.Since,
 	}
+	// The cause is a key or a setting, which a person has to correct.
 	if c.Contact.Login && !c.Contact.Fix.Empty() {
 		contact.Fix = c.Contact.Fix.AsSentence().Text
 	}
@@ -189,7 +192,8 @@ func (c Cluster) backupFacts(now time.Time) problem.Backups {
 	return facts
 }
 
-// addRuns adds what runs left behind to the facts. It omits the old code on muted hosts that don't answer.
+// addRuns adds what runs left behind to the facts, such as unknown outcomes, drained hosts, and runs that await a review.
+// On muted hosts that don't answer, it omits the services that still need a restart after an update.
 func (c Cluster) addRuns(f *problem.Facts) {
 	f.Lost, f.Unresponsive = c.Lost, c.Unresponsive
 	f.OldCode = c.OldCode
@@ -215,18 +219,20 @@ func (c Cluster) addMode(f *problem.Facts) {
 		return
 	}
 
-	// A reading's Since names a run that may have switched the mode after the reading.
+	// Mode is what alsbot last saw of the mode. Its Since names a run that may have switched the mode after that.
 	f.Maintenance = c.Mode.Data.Maintenance == "on" && c.Mode.Since == ""
 
-	// A newer reading that found the mode off replaces the hourly probe's finding.
+	// If the mode was seen off later, the hourly probe's finding that it was left on is out of date.
 	if c.Mode.Data.Maintenance == "off" && c.Mode.At.After(f.MaintenanceLeft.Since) {
 		f.MaintenanceLeft = problemstore.Finding{}
 	}
 }
 
-// addUpdates adds the late fix and the operating system's updates to the facts. It ignores the muted hosts that don't answer.
+// addUpdates adds the operating system's updates to the facts, and the fix that has waited beyond os.max_age, if any.
+// It ignores the muted hosts that don't answer.
 func (c Cluster) addUpdates(f *problem.Facts) {
 	answering := c.Answering()
+	// The forecast already reports the versions that are held back because a host failed with them.
 	answering.suspectsAreJudged = c.Forecast != nil
 
 	f.Late = answering.lateFix(f.Now)

@@ -13,8 +13,8 @@ import (
 
 // This file hands the work that waits on a cluster to package forecast.
 
-// addForecast decides about the work that waits on a cluster, and marks the cluster's items with the result.
-// The cluster's readings have to be complete. Without waiting work, it reads no schedules.
+// addForecast works out whether schedules will do a cluster's waiting updates, reboots and restarts in time, and stores the result in c.
+// c has to contain the last known patches and updates already. If nothing waits, it reads no schedules.
 func (rd *scheduledChangeReader) addForecast(in config.Cluster, c *Cluster) {
 	work := append(rd.workOfItems(in, c), c.waitingPatches()...)
 	if len(work) == 0 {
@@ -25,7 +25,7 @@ func (rd *scheduledChangeReader) addForecast(in config.Cluster, c *Cluster) {
 	c.Forecast.Mark(c.Items)
 }
 
-// workOfItems returns the work that would end a cluster's open items. It omits the muted hosts that don't answer,
+// workOfItems returns the updates, reboots and restarts that a cluster's machines still need. It omits the muted hosts that don't answer,
 // and the operating system of ALS nodes, which is no part of the cluster's health.
 func (rd *scheduledChangeReader) workOfItems(in config.Cluster, c *Cluster) (work []forecast.Work) {
 	if len(c.Items) == 0 {
@@ -41,7 +41,7 @@ func (rd *scheduledChangeReader) workOfItems(in config.Cluster, c *Cluster) (wor
 		}
 	}
 
-	// The record of a host shows that a version is suspect only after the host's next reading.
+	// A version is held back as soon as any host fails with it. The records of the other hosts show that only after they are read again.
 	for i, w := range work {
 		if w.Kind == forecast.Fix && slices.ContainsFunc(w.Software, rd.isSuspect) {
 			work[i].Kind = forecast.Held
@@ -70,8 +70,8 @@ func (c Cluster) waitingPatches() (work []forecast.Work) {
 	return work
 }
 
-// addUnrated decides about the unrated updates on the plain hosts that answer, apart from suspect versions.
-// Without such updates, it reads no schedules.
+// addUnrated works out whether schedules will install the unrated updates: those from a vendor's archive whose changelog names no CVE.
+// It covers the plain hosts that answer, and omits versions with which a host failed. Without such updates, it reads no schedules.
 func (rd *scheduledChangeReader) addUnrated(in config.Cluster, c *Cluster) {
 	reading := c.Answering().OS
 	hasReading := reading != nil && reading.Data.OS != nil

@@ -64,9 +64,11 @@ func FreezesAt(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) 
 
 	for _, entry := range cfg.Freezes {
 		end := entry.Ends(at.In(zone))
+		// A zero end means that this freeze of the config isn't in effect at that time.
 		if end.IsZero() || !entry.Covers(c.Name) {
 			continue
 		}
+		// A stored record may say that somebody ended this freeze early.
 		if f := freezeOf(entry, end); !slices.ContainsFunc(stored, f.liftedBy) {
 			freezes = append(freezes, f)
 		}
@@ -76,7 +78,8 @@ func FreezesAt(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) 
 	return freezes, nil
 }
 
-// FreezesOn is like FreezesAt, but adds the freezes of the clusters that share a machine with c, because those stop its changes too.
+// FreezesOn returns all freezes that stop changes on a cluster at a time, the one that ends last first.
+// Unlike FreezesAt, it includes the freezes of the clusters that share a machine with c.
 // A freeze that applies under several names is listed once. If the viewers of c may not see the frozen cluster,
 // the freeze shows neither that cluster, nor its author, nor its reason.
 func FreezesOn(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) ([]Freeze, error) {
@@ -116,8 +119,9 @@ func (f Freeze) isCoveredBy(other Freeze) bool {
 	return isSame && !other.Until.Before(f.Until)
 }
 
-// neighborsToCheck returns the clusters that share a machine with a cluster, without most of those that can't be frozen at a time.
-// That saves reads: a machine may have very many names, and usually few clusters have a freeze. If in doubt, it returns all of them.
+// neighborsToCheck returns the clusters that share a machine with a cluster and may be frozen at a time, because their freezes apply too.
+// If few freezes are stored and none of the config is near, only the clusters with a stored freeze count. Otherwise it returns all of them.
+// That saves reads: a machine may belong to very many clusters, and usually few of them have a freeze.
 func neighborsToCheck(tx store.Tx, cfg *config.Config, cluster string, at time.Time) []string {
 	const maxRecords = 16
 	var withRecord []string
@@ -172,6 +176,7 @@ func AddFreeze(tx store.Tx, cluster string, f Freeze) error {
 	const noLimit = 0
 	now := time.Now()
 	err := Freezes.DeleteFunc(tx, store.Range{Prefix: cluster}, noLimit, func(key string, old Freeze) bool {
+		// Lifted contains the ends of the config's freezes that somebody ended early. Until then, the record has to keep them lifted.
 		stillMatters := now.Before(old.Until) || slices.ContainsFunc(old.Lifted, now.Before)
 		return isKeyOf(cluster, key) && !stillMatters
 	})
@@ -200,6 +205,7 @@ func (f Freeze) String() string {
 
 // frozenOut returns a function that reports whether some freezes would refuse a command that alsbot suggests on a cluster.
 func frozenOut(cfg *config.Config, in config.Cluster, freezes []Freeze) func(model.Typed) bool {
+	// The field Backups is true for a freeze that lets backups run.
 	stopsBackups := slices.ContainsFunc(freezes, func(f Freeze) bool { return !f.Backups })
 	backupProcedures := series.Procedures(cfg, in)
 

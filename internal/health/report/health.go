@@ -96,8 +96,9 @@ func (h Health) State() State {
 	return Good
 }
 
-// Unknowns returns clauses that say which parts are unknown and why, after AtWork if that is set. Parts with the same reason
-// share a clause. For an unreachable cluster it returns none, because the lost contact explains them all.
+// Unknowns returns clauses that say what is unknown about the cluster and why, such as "roles, patches not read yet".
+// A clause about a run in progress (AtWork) comes first. Topics with the same reason share a clause.
+// For an unreachable cluster it returns none, because the lost contact explains them all.
 func (h Health) Unknowns() (clauses []string) {
 	if h.Unreachable() {
 		return nil
@@ -109,6 +110,7 @@ func (h Health) Unknowns() (clauses []string) {
 	var reasons []string
 	namesByReason := map[string][]string{}
 	for _, part := range h.Parts() {
+		// If busy is true, the run in progress is the reason, and already has its clause.
 		if !part.IsUnknown() || part.busy {
 			continue
 		}
@@ -149,13 +151,14 @@ const (
 	RankGood
 )
 
-// Health judges what is known of a cluster. Times in its texts are in the zone of now.
+// Health judges what is known of a cluster: it lists the problems, and rates each topic, such as the backups, as good, bad or unknown.
+// Times in its texts are in the zone of now.
 func (c Cluster) Health(now time.Time) Health {
 	h := c.parts(now)
 	h.List = problem.Find(c.facts(now, h))
 
 	for _, p := range []*Part{&h.Contact, &h.Roles, &h.Backup, &h.Patches, &h.Queue, &h.Freeze, &h.Maintenance} {
-		p.State = p.stateIn(h.List)
+		p.State = p.stateFromProblems(h.List)
 	}
 	h.Problems = h.List.WithoutConsequences().Where(isShown).Lines()
 	return h
@@ -167,9 +170,9 @@ func isShown(p problem.Problem) bool {
 	return p.Level.NeedsPerson() || isChosen
 }
 
-// stateIn returns the state of a part according to the list. While the cluster is unreachable, a part with a stale reading
-// is Unknown even if it has problems, because those problems may have ended.
-func (p Part) stateIn(list problem.List) State {
+// stateFromProblems rates one topic of a cluster's health, such as its patches. p.Why is set if the data about it is missing or outdated.
+// While the cluster is unreachable, such a topic is Unknown even if it has problems, because those problems may have ended.
+func (p Part) stateFromProblems(list problem.List) State {
 	isStaleAndUnreachable := p.Why != "" && list.Facts.Contact.Clause != ""
 	switch {
 	case slices.ContainsFunc(list.In(p.Name).All, isShown) && !isStaleAndUnreachable:
@@ -180,8 +183,8 @@ func (p Part) stateIn(list problem.List) State {
 	return Good
 }
 
-// parts returns a Health that contains only AtWork and the parts: when each was read, and whether that reading still counts.
-// The states of the parts aren't set yet.
+// parts begins the Health of a cluster. For each topic, such as the roles, it says when alsbot last read it (At), why that data may be
+// out of date (Why), and which command reads it again (Check). It also sets AtWork, but doesn't yet rate the topics as good or bad.
 func (c Cluster) parts(now time.Time) Health {
 	h := Health{
 		Contact: Part{
@@ -228,13 +231,15 @@ func (c Cluster) parts(now time.Time) Health {
 	return h
 }
 
-// excuse marks the parts that are unknown only because the cluster, or a muted host, doesn't answer.
+// excuse marks the topics of h, such as the patches, whose data is out of date only because the cluster or a muted host doesn't answer.
+// That outage is already listed, so they aren't reported as unknown too.
 func (c Cluster) excuse(h *Health, now time.Time) {
 	switch {
 	case c.Contact.Lost(): // The lost contact is a problem itself, unless it is muted.
 		h.Roles.excused = true
 		h.Patches.excused = true
 		h.Maintenance.excused = true
+		// Some muted hosts don't answer. The updates are excused if those of all other hosts are known.
 	case len(c.away) > 0:
 		h.Patches.excused = c.Answering().WhyOSIsStale(now) == ""
 	}
@@ -243,6 +248,7 @@ func (c Cluster) excuse(h *Health, now time.Time) {
 // whyContactIsUnknown says why it is unknown whether the core can be reached; "" if it is known.
 func (c Cluster) whyContactIsUnknown(now time.Time) string {
 	switch {
+	// The cluster is known to be unreachable.
 	case c.Contact.Lost():
 		return ""
 	case c.isRebooting():
@@ -256,8 +262,8 @@ func (c Cluster) whyContactIsUnknown(now time.Time) string {
 	return ""
 }
 
-// whyStale says why the last reading of a command may not describe the cluster now. It returns "" if the reading is current.
-// reading is one of the cluster's own readings, and may be nil. maxAge is how long the reading counts.
+// whyStale says why the stored result of a command, such as `status`, may not describe the cluster now. It returns "" if it is current.
+// reading is that result: one of c's own fields, such as c.Roles. It may be nil. maxAge is how long it counts.
 func (c Cluster) whyStale(reading *LastRead, command string, maxAge time.Duration, now time.Time) string {
 	isOfRoles := reading == c.Roles
 	roles := reading.roles()
@@ -270,6 +276,7 @@ func (c Cluster) whyStale(reading *LastRead, command string, maxAge time.Duratio
 		return "no `" + command + "` has succeeded yet"
 	case reading.Failed != "":
 		return fmt.Sprintf("the last `%s` failed, in run %s", command, reading.Failed)
+		// A periodic check failed. Such a check has no run.
 	case !reading.FailedAt.IsZero():
 		return fmt.Sprintf("the last `%s` failed", command)
 	case reading.Unhealthy != "":

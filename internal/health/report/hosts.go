@@ -30,7 +30,8 @@ func (c Cluster) BackUp() model.Typed {
 	return ""
 }
 
-// adaptToHosts adapts the parts of a cluster's health to plain hosts.
+// adaptToHosts changes the topics of a cluster's health from those of ALS to those of plain hosts. The hosts replace the roles,
+// the operating system's updates replace the patches, and there is no maintenance mode.
 func (h *Health) adaptToHosts(c Cluster, now time.Time) {
 	h.Roles.word = "hosts"
 	h.Patches = Part{

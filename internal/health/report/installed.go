@@ -50,8 +50,8 @@ func inventoryKey(cluster string, packages bool) string {
 	return cluster + "/patches"
 }
 
-// readInventory returns a cluster's record of packages, or of patches. The record is empty if the cluster's name
-// now belongs to other machines than when it was written.
+// readInventory returns the record of which package versions a cluster has, or of which ALS patches if packages is false.
+// The record is empty if the cluster's name now belongs to other machines than when it was written. Core identifies the machines.
 func readInventory(tx store.Tx, cluster string, packages bool) (inventory, error) {
 	inv, _, err := inventories.Get(tx, inventoryKey(cluster, packages))
 	if err != nil {
@@ -98,7 +98,7 @@ func RecordInstalled(tx store.Tx, r *runs.Run) error {
 	})
 }
 
-// forgetPatches removes a cluster's record of patches, and the times for which it has had them.
+// forgetPatches removes the record of which ALS patches a cluster has, and of how long each has run there.
 func forgetPatches(tx store.Tx, cluster string) error {
 	if err := inventories.Delete(tx, inventoryKey(cluster, ofPatches)); err != nil {
 		return err
@@ -106,14 +106,14 @@ func forgetPatches(tx store.Tx, cluster string) error {
 	return versionage.Forget(tx, cluster, versionage.Patches)
 }
 
-// patchesAfterRun returns what can be recorded of a cluster's patches after a run that has a plan.
-// seen is the inventory of the run's verdict. Both it and the result may be nil.
+// patchesAfterRun returns what can be recorded about the installed and missing ALS patches of a cluster after a run that has a plan.
+// seen is the list of patches that the run itself read. Both it and the result may be nil.
 func patchesAfterRun(r runs.Run, seen *model.Inventory) *model.Inventory {
 	if seen == nil && r.Request.Action().Patches == model.RevertsPatches {
 		seen = &model.Inventory{Missing: ops.SoftwareOf(*r.Plan)} // Nobody knows whether the patches are still there.
 	}
 
-	// The list of this kato may be true only of the node on which it ran.
+	// With --only-this-node, the list from kato on ALS 1.0 may be true only of the node on which it ran.
 	isOfOneNode := r.Cluster.Generation == model.ALS10 && r.Request.Has("only-this-node")
 	if seen == nil || !isOfOneNode {
 		return seen
@@ -137,7 +137,8 @@ type origin struct {
 	began    time.Time
 }
 
-// recordInventories records the inventories of a reading. from.at counts only if the reading has no time of its own.
+// recordInventories stores which ALS patches and which package versions were just seen on a cluster, as far as data lists them.
+// from names the run that saw them, if any. from.at counts only if data has no time of its own.
 func recordInventories(tx store.Tx, cluster string, data model.Data, from origin) error {
 	if data.Patches != nil {
 		from.at = cmp.Or(data.Patches.At, from.at)
@@ -156,8 +157,8 @@ func recordInventories(tx store.Tx, cluster string, data model.Data, from origin
 	return nil
 }
 
-// recordInventory updates a cluster's record of patches, or of packages, with a reading, unless the record is newer.
-// It also passes the reading to package versionage, which tracks for how long each version has run.
+// recordInventory stores which package versions were just seen on a cluster, or which ALS patches if packages is false.
+// It does nothing if the stored record is newer. It also informs package versionage, which tracks for how long each version has run.
 func recordInventory(tx store.Tx, cluster string, packages bool, seen model.Inventory, from origin) error {
 	inv, err := readInventory(tx, cluster, packages)
 	if err != nil {
@@ -169,7 +170,7 @@ func recordInventory(tx store.Tx, cluster string, packages bool, seen model.Inve
 		return nil
 	}
 
-	entries := inv.after(seen, packages, from)
+	entries := inv.updatedEntries(seen, packages, from)
 	if packages {
 		installation := versionage.Installation{Versions: from.planned, Began: from.began}
 		err = versionage.See(tx, cluster, versionage.Packages, seen.Witnesses, installation)
@@ -188,7 +189,8 @@ func recordInventory(tx store.Tx, cluster string, packages bool, seen model.Inve
 	return inventories.Put(tx, inventoryKey(cluster, packages), inv)
 }
 
-// patchWitness returns the patches that are on every node that needs them, as one witness that stands for the whole cluster.
+// patchWitness lists the ALS patches that are on every node that needs them, in the form in which package versionage tracks their age.
+// That form describes one node, so the core stands for the whole cluster.
 func patchWitness(entries []entry) model.Witness {
 	w := model.Witness{Node: model.Core, Runs: map[model.Software]bool{}}
 	for _, e := range entries {
@@ -199,8 +201,9 @@ func patchWitness(entries []entry) model.Witness {
 	return w
 }
 
-// after returns the sorted entries of a record after a reading. An entry whose state stays the same keeps its time and its run.
-func (inv inventory) after(seen model.Inventory, packages bool, from origin) (entries []entry) {
+// updatedEntries merges what was just seen on a cluster into the stored list of its package versions, or of its ALS patches.
+// The result is sorted. An entry whose state stays the same keeps its time and its run. seen.Whole is true if all nodes were fully read.
+func (inv inventory) updatedEntries(seen model.Inventory, packages bool, from origin) (entries []entry) {
 	unseen := map[model.Software]entry{}
 	for _, e := range inv.Entries {
 		unseen[e.Software] = e
@@ -238,8 +241,8 @@ func (inv inventory) after(seen model.Inventory, packages bool, from origin) (en
 	return entries
 }
 
-// newEntry returns the entry for some software that a reading saw, with the values of Partly and Missing that state has.
-// The entry names the reading's run if that run caused the state.
+// newEntry returns the record of a patch or package version that was just seen, with the values of Partly and Missing that state has.
+// The entry names the run of o if that run installed or reverted the software.
 func (o origin) newEntry(software model.Software, state entry) entry {
 	e := entry{Software: software, Since: o.at, Partly: state.Partly, Missing: state.Missing}
 
@@ -253,8 +256,8 @@ func (o origin) newEntry(software model.Software, state entry) entry {
 	return e
 }
 
-// isStillTrue reports whether a stored entry can be kept, because the entry from a new reading adds nothing to it.
-// packages is true if the entries are about package versions.
+// isStillTrue reports whether the stored entry of a patch or package version can be kept, because what was just seen (current)
+// adds nothing to it. packages is true if the entries are about package versions. Partly means that only some nodes are known to have it.
 func (e entry) isStillTrue(current entry, packages bool) bool {
 	wasJustReverted := current.Missing && current.Run != ""
 	if e.Missing != current.Missing || wasJustReverted {
@@ -276,8 +279,8 @@ func (inv inventory) named(name string) []entry {
 	return inv.Entries[start:end]
 }
 
-// Reverted returns what a run proved and its cluster has lost since: patches that are missing again, and versions in whose place
-// every node has an older one. A newer version doesn't take the proof away.
+// Reverted returns the software that a run installed and verified (proof), and that its cluster has lost since.
+// That is each patch that is missing again, and each version in whose place every node has an older one. A newer version is no loss.
 func Reverted(tx store.Tx, r runs.Run, proof model.Proof) (gone []string, err error) {
 	proved := proof.Software()
 	arePackages := proved[0].Version != "" // A patch has no version.

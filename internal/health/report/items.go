@@ -26,8 +26,8 @@ import (
 
 // This file reads the records of a cluster's machines, with their open items.
 
-// OpenItems returns the open items of a cluster's machines, the most urgent first. Each item is completed with what screens need:
-// the run that left it, who can end it, and the schedule that patches the host.
+// OpenItems returns what a cluster's machines still need, such as a reboot or an undrain, the most urgent first. Each of these items
+// is completed with what screens need: the run that left it, who can end it, and the schedule that patches the host.
 func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.ShownItem, error) {
 	machines, err := machinestore.States(tx, in.Name)
 	if err != nil {
@@ -53,6 +53,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 			headByID[item.Run] = run
 		}
 
+		// A rolling procedure skipped the host, and retention has removed that run since.
 		isLeftOutByRemovedRun := item.Kind == machine.LeftOut && run.ID == ""
 		if isLeftOutByRemovedRun && !hasProcedure(cfg, in, item.Procedure) {
 			continue // Nobody could run the procedure here, or acknowledge its run.
@@ -107,8 +108,9 @@ func hasProcedure(cfg *config.Config, in config.Cluster, name string) bool {
 	})
 }
 
-// noteRun records in an open item what screens show of the run that left it. state is the record of the item's machine.
+// noteRun adds to an open item, such as a drained host, what screens show of the run that left it. state is the record of its machine.
 // run is the zero value if the item has no run, or if retention removed the run. It may belong to another cluster that shares the machine.
+// The run's command is removed if the viewers of this cluster may not read it.
 func noteRun(cfg *config.Config, in config.Cluster, run runs.Run, state machine.State, item *machine.ShownItem) {
 	runExists := run.ID != ""
 	item.RunText = run.Brief()
@@ -116,6 +118,7 @@ func noteRun(cfg *config.Config, in config.Cluster, run runs.Run, state machine.
 	item.OfUndo = osupdates.IsUndo(run.Request)
 	item.AtWork = runExists && !run.State.Final()
 	item.Rebooting = item.AtWork && state.RebootingIn == item.Run
+	// Settled is set once a person acknowledged the run. A Baseline remains until the machine is checked or accepted.
 	item.Acknowledged = run.Settled != nil && state.Left.Baseline == nil
 
 	if runExists && run.Request.Cluster != in.Name { // The procedure may not exist on this cluster.
@@ -133,8 +136,8 @@ func noteRun(cfg *config.Config, in config.Cluster, run runs.Run, state machine.
 	}
 }
 
-// noteByHand records in an open item whether a person has to end it without alsbot. That is so if alsbot's command doesn't apply,
-// or if the item needs a reboot of alsbot's own host that the config doesn't allow. state is the record of the item's machine.
+// noteByHand records whether a person has to do what a machine needs (item) without alsbot. That is so if alsbot's command doesn't apply,
+// as for a host in os.never_reboot, or if alsbot's own host needs a reboot that the config doesn't allow. state is the machine's record.
 func noteByHand(cfg *config.Config, in config.Cluster, state machine.State, item *machine.ShownItem) {
 	hasNoCommand := lacksCommand(cfg, in, item.Node, item.Item)
 	awaitsReboot := item.Kind == machine.NeedsReboot || item.Remedy == machine.ByReboot
@@ -147,8 +150,8 @@ func noteByHand(cfg *config.Config, in config.Cluster, state machine.State, item
 	}
 }
 
-// ItemsFor returns the open items with which a request is judged. For `status` and `nodes`, the items also say what is on plan or muted.
-// Without that, their screens would warn of each item.
+// ItemsFor returns what a cluster's machines still need, such as reboots, for the answer to a request. For `status` and `nodes`,
+// these items also say whether a schedule will take care of them, or whether they are muted. Otherwise those screens would warn of each.
 func ItemsFor(tx store.Tx, cfg *config.Config, in config.Cluster, req model.Request) ([]machine.ShownItem, error) {
 	items, err := OpenItems(tx, cfg, in)
 	if err != nil {
@@ -168,8 +171,9 @@ func ItemsFor(tx store.Tx, cfg *config.Config, in config.Cluster, req model.Requ
 	return c.Health(in.Now()).List.WithMutes(c.Items), nil
 }
 
-// addRollbackPlans gives the items of each failed host its rollback plan. That includes hosts that failed under another cluster's name,
-// if the viewers of this cluster may see that cluster. While a lost run blocks the queue, that run comes first, and no item gets a plan.
+// addRollbackPlans attaches the plan for repairing a host that an update broke to that host's open items, such as its failed services.
+// That includes hosts that failed under another cluster's name, if the viewers of this cluster may see that cluster.
+// While a run with an unknown outcome blocks the queue, that run comes first, and no item gets a plan.
 func addRollbackPlans(tx store.Tx, cfg *config.Config, in config.Cluster, items []machine.ShownItem) error {
 	if !slices.ContainsFunc(items, machine.ShownItem.OutOfService) {
 		return nil
@@ -201,8 +205,9 @@ func addRollbackPlans(tx store.Tx, cfg *config.Config, in config.Cluster, items 
 	return nil
 }
 
-// attachRollbackPlan gives a plan to those items of a cluster that the rollback of a failed host would end. names contains all names
-// of that host. While a run is in progress on the host, that run comes first, and no item gets the plan.
+// attachRollbackPlan attaches the plan for repairing a host that an update broke to the open items which that repair would end,
+// such as a failed service. names contains the host's names in all clusters.
+// While a run is in progress on the host, that run comes first, and no item gets the plan.
 func attachRollbackPlan(cluster string, items []machine.ShownItem, names []machine.Name, plan machine.RollbackPlan) {
 	isOfFailedHost := func(item machine.ShownItem) bool {
 		return slices.Contains(names, machine.Name{Cluster: cluster, Node: item.Node})
@@ -234,7 +239,8 @@ func mayQuote(cfg *config.Config, in config.Cluster, r runs.Run) bool {
 	return r.Request.Cluster == in.Name || audience.OfCluster(cfg, in.Name).MaySee(r.Request.Cluster)
 }
 
-// lacksCommand reports whether alsbot's command for an item doesn't apply to a node, so that a person has to act by hand.
+// lacksCommand reports whether alsbot has no command for what a node needs (item), so that a person has to act by hand.
+// An example is the reboot of a host in os.never_reboot.
 func lacksCommand(cfg *config.Config, in config.Cluster, node string, item machine.Item) bool {
 	switch {
 	case item.Kind == machine.NeedsReboot, item.Remedy == machine.ByReboot:
@@ -268,8 +274,8 @@ func (c Cluster) Unhealthy() []string {
 	return c.OpenItems().Where(machine.ShownItem.IsUnhealthy).Nodes()
 }
 
-// RolesSummary returns the last reading of the roles or hosts as a sentence. It returns "" in place of "All hosts are healthy" while
-// an open item says otherwise.
+// RolesSummary returns the sentence with which the last check summed up the roles or hosts, or "" if there is none.
+// It also returns "" in place of "All hosts are healthy" while a host's record says otherwise, for example because it is drained.
 func (c Cluster) RolesSummary() string {
 	if c.Roles == nil {
 		return ""
@@ -306,7 +312,8 @@ func (c Cluster) isRebooting() bool {
 	return slices.Contains(rebooting, model.Core) || areAllHosts
 }
 
-// outdatedByWork reports whether a reading is out of date because of a run that is still in progress. The reading may be nil.
+// outdatedByWork reports whether stored data about the cluster, such as its roles, is out of date because of a run that is still
+// in progress. reading may be nil. Its field Since names the run that changed the cluster after the data was read.
 func (c Cluster) outdatedByWork(reading *LastRead) bool {
 	if reading == nil {
 		return false

@@ -44,7 +44,8 @@ type Updates struct {
 	items openitem.List
 }
 
-// Updates sums up the last reading of the operating system, and the machines' open items about it.
+// Updates sums up the operating system's waiting updates and reboots on all nodes. It combines what alsbot last read from the nodes
+// with their open items, which record what each machine still needs.
 func (c Cluster) Updates() Updates {
 	u := c.lastUpdates()
 	u.items = c.OpenItems().Where(func(item machine.ShownItem) bool {
@@ -80,7 +81,7 @@ func (u Updates) nodesWith(kind machine.Kind) []string {
 	return u.items.Where(func(item machine.ShownItem) bool { return item.Kind == kind }).Nodes()
 }
 
-// lastUpdates sums up the last reading of the operating system. It is the zero value if there is none.
+// lastUpdates sums up the operating system's waiting updates, as alsbot last read them from the nodes. It is zero if it never did.
 func (c Cluster) lastUpdates() (u Updates) {
 	if c.OS == nil || c.OS.Data.OS == nil {
 		return u
@@ -94,7 +95,7 @@ func (c Cluster) lastUpdates() (u Updates) {
 	}
 
 	for _, node := range reading.Nodes {
-		if c.suspectsAreJudged { // The forecast reports the suspect updates, so they don't count here.
+		if c.suspectsAreJudged { // The forecast already reports the updates with which a host failed, so they don't count here.
 			node.Security -= node.SuspectSecurity
 			node.SuspectSecurity = 0
 		}
@@ -119,7 +120,8 @@ func (c Cluster) lastUpdates() (u Updates) {
 	return u
 }
 
-// add adds the reading of one node to the sums. If the node's updates are unknown, it adds the reason instead of most figures.
+// add adds the waiting updates of one node to the cluster's summary. Each count is that of the node that has the most.
+// If the node's updates are unknown, it adds the reason instead of most figures.
 func (u *Updates) add(node model.OSNode) {
 	listIf := func(nodes *[]string, applies bool) {
 		if applies {
@@ -127,7 +129,7 @@ func (u *Updates) add(node model.OSNode) {
 		}
 	}
 
-	if node.SuspectSecurity > 0 { // Like other missing updates, the suspect ones still count after a reading that failed.
+	if node.SuspectSecurity > 0 { // Updates with which a host failed still count as missing, even if this node couldn't be read.
 		u.Security = max(u.Security, node.Security)
 		node = node.WithSuspectsHeld()
 	}
@@ -143,6 +145,7 @@ func (u *Updates) add(node model.OSNode) {
 		return
 	}
 
+	// alsbot couldn't tell whether services still need a restart after an update.
 	if node.OldCodeUnknown != "" {
 		u.Unknown = append(u.Unknown, node.Node+" may run old code: "+node.OldCodeUnknown)
 	}
@@ -165,9 +168,10 @@ func (u Updates) facts() problem.OS {
 	return problem.OS{Items: u.items, Unsupported: u.Unsupported, Held: u.Held}
 }
 
-// String describes all that the reading found, as a clause without the reading's age.
+// String describes the waiting updates and reboots in one clause, such as "no security updates waiting; 3 other updates".
 func (u Updates) String() string {
 	clauses := u.facts().Clauses()
+	// These apt archives have no security suite, so their updates can't be told apart.
 	if len(u.Unsorted) > 0 {
 		clauses = append(clauses, "updates from "+prose.UpToThree(u.Unsorted)+" are waiting, and may be security updates")
 	}
@@ -190,7 +194,7 @@ func (u Updates) String() string {
 	return strings.Join(clauses, "; ")
 }
 
-// WhyOSIsStale says why the last reading may not describe the operating system now; "" if it does.
+// WhyOSIsStale says why the stored list of the operating system's updates may be out of date or incomplete. It is "" if it is current.
 func (c Cluster) WhyOSIsStale(now time.Time) string {
 	if why := c.whyStale(c.OS, readOS, PatchesFresh, now); why != "" {
 		return why

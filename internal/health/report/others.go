@@ -20,9 +20,10 @@ type Ran struct {
 // replica's.
 const clocksApart = 2 * time.Minute
 
-// ByOthers returns the kato actions since a time that none of alsbot's own commands explains. Each command explains one action per node,
-// because somebody else may run the same command too. apart returns the difference between a node's clock and alsbot's. An action
-// with an unreadable time is included. An action dated in the future comes from a wrong clock, and is left out.
+// ByOthers returns the entries of kato's history since a time that people ran without alsbot. ours contains the commands that alsbot sent.
+// Each of those explains one action per node, because somebody else may run the same command too.
+// apart returns the difference between a node's clock and alsbot's. An action with an unreadable time is included.
+// An action dated in the future comes from a wrong clock, and is left out.
 func ByOthers(actions []kato.Action, ours []Ran, since time.Time, apart func(node string) time.Duration) (others []kato.Action) {
 	type commandOnNode struct {
 		command int // command is an index of ours.
@@ -63,7 +64,8 @@ func (r Ran) ranAround(at time.Time, tolerance time.Duration) bool {
 	return !at.Before(r.From.Add(-tolerance)) && !at.After(r.To.Add(tolerance))
 }
 
-// explains reports whether an action is this command. The path of kato and a wrapper such as sudo make no difference.
+// explains reports whether an entry of kato's history is this command, which alsbot sent.
+// The path of kato and a wrapper such as sudo make no difference.
 func (r Ran) explains(action kato.Action) bool {
 	if r.Argv == nil { // Such an entry stands for any command in a period whose records were lost.
 		return true

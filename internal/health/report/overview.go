@@ -63,7 +63,7 @@ func (h Health) problemsHeadline() string {
 	return text
 }
 
-// countProblems counts the problems of some lines, one for each subject.
+// countProblems counts the problems that some lines of a screen stand for. Problems with the same ID (Subject) count once.
 func countProblems(lines []problem.Line) int {
 	var problems []problem.Problem
 	for _, line := range lines {
@@ -72,7 +72,8 @@ func countProblems(lines []problem.Line) int {
 	return problem.Count(problems)
 }
 
-// Row returns the line of a cluster whose health is h.
+// Row returns the line of a cluster for screens that list many clusters. h is the cluster's health.
+// The row is Intended if people chose all its problems, as with a freeze, or muted them.
 func (c Cluster) Row(h Health) Row {
 	row := Row{Name: c.Name, State: h.State(), Rank: h.Rank(), Text: h.Headline()}
 	row.Intended = row.State == Bad && !NeedSomebody(h.Problems)
@@ -118,7 +119,8 @@ func (r Row) Urgent() bool { return r.isUrgent }
 // NeedsAttention reports whether the cluster has a problem that nobody chose.
 func (r Row) NeedsAttention() bool { return r.State == Bad && !r.Intended }
 
-// orderInRank returns a number that orders the rows of one rank. The worst row has the lowest number.
+// orderInRank returns a number that orders the clusters whose worst problems have the same rank. The worst has the lowest number.
+// A row is Intended if people chose or muted all its problems.
 func (r Row) orderInRank() int {
 	switch {
 	case r.Rank == problem.RankUnreachable:

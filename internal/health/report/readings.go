@@ -57,7 +57,8 @@ func (l *LastRead) patches() *model.PatchCount {
 	return l.Data.Patches
 }
 
-// RecordReading records the roles and patches that a run read in passing, unless a newer reading is on record.
+// RecordReading stores the state of the roles and patches that a run saw in passing, unless newer data is on record.
+// It also updates the record of the installed software.
 func RecordReading(tx store.Tx, run string, c model.Cluster, d model.Data) error {
 	cluster := readings.Cluster{Name: c.Name, Core: c.Core}
 	seen := readings.Seen{Run: run, Includes: c.Changed, Data: model.Data{Roles: d.Roles, Patches: d.Patches}}
@@ -77,7 +78,8 @@ func RecordMode(tx store.Tx, run, cluster, mode string, began time.Time) error {
 	return stored.See(tx, readings.Seen{Run: run, At: began, Data: model.Data{Maintenance: mode}})
 }
 
-// RecordFailure records a failed attempt to read what a command shows. run is "" for alsbot's periodic checks.
+// RecordFailure records that a command such as `status` failed to read a cluster, so that its stored result no longer counts as current.
+// run is "" for alsbot's periodic checks.
 func RecordFailure(tx store.Tx, run, cluster, command string, began time.Time) error {
 	stored, err := readingsOf(tx, cluster)
 	if err != nil {
@@ -92,7 +94,7 @@ func readingsOf(tx store.Tx, cluster string) (readings.Cluster, error) {
 	return readings.Cluster{Name: cluster, Core: core}, err
 }
 
-// AddReadings adds the last readings of roles, patches, the operating system and maintenance mode.
+// AddReadings loads what alsbot last saw of the cluster: its roles, its patches, the operating system's updates, and maintenance mode.
 func (c *Cluster) AddReadings(tx store.Tx) error {
 	now := time.Now()
 	cluster, err := readingsOf(tx, c.Name)
@@ -122,7 +124,7 @@ func (c *Cluster) AddReadings(tx store.Tx) error {
 	return c.noteRunningChange(tx)
 }
 
-// noteLaterFailure marks a reading that found no host down, if a host failed a check after that reading.
+// noteLaterFailure marks the stored result "no host is down" as out of date, if a host failed a health check after that result.
 func (c *Cluster) noteLaterFailure(machines machine.Cluster, now time.Time) {
 	count := c.Roles.roles()
 	if count == nil || count.Down != 0 {
@@ -156,7 +158,8 @@ func (c *Cluster) noteHosts(machines machine.Cluster) {
 	}
 }
 
-// shownReading returns a stored reading as screens get it. It returns nil for one that is too old, or dated in the future.
+// shownReading converts stored data about a cluster, such as the last result of `status`, to the form that screens get.
+// It returns nil for data that is too old, or dated in the future.
 func shownReading(r readings.Reading, now time.Time) *LastRead {
 	if now.Sub(r.At) > readings.MaxAge || !machine.IsPlausible(r.At, now) {
 		return nil
@@ -165,9 +168,9 @@ func shownReading(r readings.Reading, now time.Time) *LastRead {
 	return &LastRead{Run: r.Run, At: r.At, Summary: r.Summary, Data: r.Data, Since: r.OutdatedBy(), Failed: failed.Run, FailedAt: failed.At}
 }
 
-// osReading joins the readings of the operating system on a cluster's present machines, however old they are.
-// It returns nil if none was read. The result has the time of its newest part, and its data have the time of the oldest.
-// hosts is empty for ALS. failed is the last failed attempt to read the operating system, if any.
+// osReading joins the stored lists of waiting updates of a cluster's present machines, however old they are.
+// It returns nil if no machine was read. The result has the time of the newest list, and its Data has the time of the oldest.
+// hosts is empty for ALS. failed is the last failed attempt to read the updates, if any.
 func osReading(machines machine.Cluster, hosts []string, failed readings.Event, now time.Time) *LastRead {
 	alsNodes := machines[model.Core].Nodes
 	areNodesUnknown := len(hosts) == 0 && len(alsNodes.Names) == 0
@@ -194,6 +197,7 @@ func osReading(machines machine.Cluster, hosts []string, failed readings.Event, 
 			joined.At = readAt
 			joined.Run = state.Updates.Run
 		}
+		// Both fields name a run that changed a machine after its updates were read.
 		joined.Since = cmp.Or(joined.Since, state.Updates.OutdatedBy)
 	}
 
@@ -203,8 +207,8 @@ func osReading(machines machine.Cluster, hosts []string, failed readings.Event, 
 	return joined
 }
 
-// noteRunningChange marks the readings whose subjects a run is changing now as outdated, however new they are.
-// It also records whether that run is backing the cluster up.
+// noteRunningChange marks the stored data that a run in progress is changing as outdated, however new it is. For example,
+// the list of patches doesn't count during an installation. It also records whether that run is backing the cluster up.
 func (c *Cluster) noteRunningChange(tx store.Tx) error {
 	const exceptNoRun = ""
 	id, err := runs.Holder(tx, c.Name, exceptNoRun)
@@ -238,8 +242,8 @@ func (c *Cluster) noteRunningChange(tx store.Tx) error {
 	return nil
 }
 
-// newHosts returns the hosts that joined the config since the last check. Unlike the others, they have no reading of any kind.
-// If no host has a reading of its services, none counts as new.
+// newHosts returns the hosts that joined the config since the last check: alsbot knows neither their services nor their updates.
+// If it knows the services of no host at all, none counts as new.
 func newHosts(machines machine.Cluster, hosts []string) (unread []string) {
 	hasServices := func(host string) bool { return machines[host].Services.CountsServices }
 	if !slices.ContainsFunc(hosts, hasServices) {

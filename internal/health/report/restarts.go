@@ -13,7 +13,8 @@ import (
 	"alsbot/store"
 )
 
-// addRestartRisks marks the items about old code and reboots on those plain hosts where a restart would repeat a restart that failed.
+// addRestartRisks marks the pending restarts and reboots (items) of plain hosts that would repeat a failure.
+// For example, a service didn't come back with a new version on one host, and another host still has to restart it with that version.
 func addRestartRisks(tx store.Tx, cfg *config.Config, in config.Cluster, machines machine.Cluster, items []machine.ShownItem) error {
 	if !in.IsHosts() || !slices.ContainsFunc(items, machine.ShownItem.IsOldService) {
 		return nil
@@ -44,7 +45,8 @@ type restartFailures struct {
 	installedByOthers []string
 }
 
-// readRestartFailures reads the failed restarts of all clusters, apart from the configured clusters that the viewers of in may not see.
+// readRestartFailures reads which services failed to restart after an update, and with which versions, in all clusters.
+// It omits the configured clusters that the viewers of the cluster in may not see.
 func readRestartFailures(tx store.Tx, cfg *config.Config, in config.Cluster) (failures restartFailures, err error) {
 	suspectsByCluster, err := machinestore.Suspects(tx)
 	if err != nil {
@@ -67,6 +69,7 @@ func readRestartFailures(tx store.Tx, cfg *config.Config, in config.Cluster) (fa
 
 			failures.restarts = append(failures.restarts, failedhost.FailedRestarts(suspect, in.Name, hostLabel)...)
 			failures.held = append(failures.held, suspect.Subjects...)
+			// The versions were installed before the run that failed, which only restarted services with them.
 			if suspect.IsAboutOldCode() {
 				failures.installedByOthers = append(failures.installedByOthers, suspect.Subjects...)
 			}
@@ -76,8 +79,9 @@ func readRestartFailures(tx store.Tx, cfg *config.Config, in config.Cluster) (fa
 	return failures, nil
 }
 
-// markRisk records in an item the first failed restart that a restart on the item's host would repeat, if there is one,
-// and the offered versions that may correct it. state is the record of that host.
+// markRisk marks a host's pending restart or reboot (item) as risky, if a service already failed to restart with a version
+// that this host may have. It records the first such failure, and the packages whose offered versions may correct it.
+// state is the record of the item's host.
 func (f restartFailures) markRisk(item *machine.ShownItem, state machine.State) {
 	offered := state.Updates.Offers.Versions()
 

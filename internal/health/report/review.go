@@ -8,7 +8,8 @@ import (
 	"alsbot/store"
 )
 
-// NextWithReview returns what to do after a run. While a finished break-glass run has no review, the advice ends with how to give one.
+// NextWithReview returns what to do after a run. A break-glass run starts without approval, and has to be reviewed afterwards.
+// Until that is done, the advice for such a finished run ends with how to review it.
 // The run doesn't store this advice, because a review or a new config outdates it.
 func NextWithReview(tx store.Tx, cfg *config.Config, r runs.Run) (model.Advice, error) {
 	_, isUnreviewed, err := Unreviewed.Get(tx, r.Request.Cluster+"/"+r.ID)
@@ -31,6 +32,7 @@ func NextWithReview(tx store.Tx, cfg *config.Config, r runs.Run) (model.Advice, 
 	}
 
 	review := model.Advise("It started without approval, so the daily report lists it until you type %s.", command)
+	// Without Slack, the requester may review the run. The last sentence names anything else that `acknowledge` would release.
 	releases, err := runview.WhatAcknowledgingReleases(tx, r)
 	return next.Ended().And(review).And(releases), err
 }

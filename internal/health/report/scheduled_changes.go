@@ -41,7 +41,8 @@ type scheduledChangeReader struct {
 // because package forecast calls it back through functions without an error result.
 func (rd *scheduledChangeReader) noteError(err error) { rd.err = errors.Join(rd.err, err) }
 
-// readCluster returns what package forecast needs to know of a cluster: above all the schedules and open requests that do its waiting work.
+// readCluster returns what package forecast needs to predict when a cluster's waiting updates, reboots and restarts will be done.
+// Above all, those are the schedules and open requests that patch, reboot or restart it.
 func (rd *scheduledChangeReader) readCluster(in config.Cluster) forecast.Cluster {
 	c := forecast.Cluster{Name: in.Name, IsHosts: in.IsHosts(), MaxAge: in.OS.MaxAge}
 
@@ -105,7 +106,8 @@ func (rd *scheduledChangeReader) openRuns(cluster string) []runs.Run {
 	return rd.open[cluster]
 }
 
-// changeOfRequest returns an open run as a scheduled change. It returns nil if the run has no work.
+// changeOfRequest describes a waiting or running request for package forecast: what it installs, on which hosts, and when it starts.
+// It returns nil if the run has no steps.
 func (rd *scheduledChangeReader) changeOfRequest(in config.Cluster, r runs.Run) *forecast.ScheduledChange {
 	if r.Plan == nil || len(r.Plan.Steps) == 0 {
 		return nil
@@ -140,7 +142,8 @@ func (rd *scheduledChangeReader) changeOfRequest(in config.Cluster, r runs.Run) 
 	return change
 }
 
-// changeOfSchedule returns a schedule as a scheduled change. It returns nil if the schedule's cron line can't be parsed.
+// changeOfSchedule describes a schedule that patches, reboots or restarts, for package forecast: what it does, on which hosts,
+// when it starts next, and whether it is paused or failing. It returns nil if the schedule's cron line can't be parsed.
 func (rd *scheduledChangeReader) changeOfSchedule(in config.Cluster, s configured.Schedule) *forecast.ScheduledChange {
 	times, err := timetable.Parse(s.Cron, s.Timezone)
 	if err != nil {
@@ -212,11 +215,11 @@ func (rd *scheduledChangeReader) actualStart(in config.Cluster, due time.Time) (
 // maxSkippedTimes is how many times of a schedule are tried to find one that will start.
 const maxSkippedTimes = 50
 
-// nextStartFunc returns the function forecast.ScheduledChange.Next for a schedule. That function returns the schedule's first start
-// for work that can be planned from known on, and installed from ready on. It caches its answers.
+// nextStartFunc returns a function that says when a schedule will first install an update. Its argument known is the time from which
+// a request can include the update, and ready is when the update's test on staging ends. The function caches its answers.
 func (rd *scheduledChangeReader) nextStartFunc(in config.Cluster, s configured.Schedule, record runs.Schedule,
 	times timetable.Timetable) func(known, ready time.Time) time.Time {
-	// A slot whose request already has its plan takes no further work.
+	// A slot is one time of the cron line. If the request for a slot already has its plan, no further update can join it.
 	takenSlot := record.AskedFor
 	isStillPlanning := func(r runs.Run) bool { return r.ID == record.Request && r.State == runs.Planned }
 	if slices.ContainsFunc(rd.openRuns(in.Name), isStillPlanning) {
@@ -240,8 +243,9 @@ func (rd *scheduledChangeReader) nextStartFunc(in config.Cluster, s configured.S
 	}
 }
 
-// firstStart returns the start of a schedule's first run that is due at or after from, and that nothing stops.
-// It skips takenSlot, which may be zero. It returns the zero time if none of the next maxSkippedTimes slots will start.
+// firstStart returns the start of a schedule's first run that is due at or after from, and that nothing stops. A slot is one time
+// of the cron line. takenSlot, which may be zero, is skipped, because its run is already planned and can take no further work.
+// It returns the zero time if none of the next maxSkippedTimes slots will start.
 func (rd *scheduledChangeReader) firstStart(in config.Cluster, s configured.Schedule, times timetable.Timetable,
 	from, takenSlot time.Time) time.Time {
 	slot := times.Next(from.Add(-time.Second))
@@ -249,7 +253,7 @@ func (rd *scheduledChangeReader) firstStart(in config.Cluster, s configured.Sche
 		start, frozenUntil := rd.actualStart(in, slot)
 		isTaken := slot.Equal(takenSlot)
 		isFrozen := !frozenUntil.IsZero()
-		missesWindow := s.Ask != 0 && !start.Equal(slot) // With `ask`, only a slot inside a maintenance window counts.
+		missesWindow := s.Ask != 0 && !start.Equal(slot) // A schedule that asks for approval counts only inside a maintenance window.
 		if !isTaken && !isFrozen && !missesWindow {
 			return start
 		}
@@ -267,7 +271,8 @@ func latest(a, b time.Time) time.Time {
 	return a
 }
 
-// readLast returns what became of a schedule's last time. If that went wrong, a later success of the same command takes its place.
+// readLast returns how a schedule's last run went, and which hosts and packages it left out. The forecast explains with that
+// why an update still waits. If the run went wrong, a later success of the same command takes its place.
 func (rd *scheduledChangeReader) readLast(s configured.Schedule, record runs.Schedule) forecast.Last {
 	slot, _, err := runs.LastSlot(rd.tx, s.Key())
 	rd.noteError(err)
@@ -279,6 +284,7 @@ func (rd *scheduledChangeReader) readLast(s configured.Schedule, record runs.Sch
 	}
 
 	last := judgeLastTime(s, record, slot, r)
+	// With these two causes, nothing went wrong that a later run could make up for. PassedOver means that the run succeeded.
 	if last.Cause != forecast.OnPlan && last.Cause != forecast.PassedOver {
 		laterRun, isCaughtUp, err := runs.CaughtUpBy(rd.tx, s.Request, last.Asked)
 		rd.noteError(err)
@@ -299,8 +305,8 @@ func (rd *scheduledChangeReader) readLast(s configured.Schedule, record runs.Sch
 	return last
 }
 
-// judgeLastTime returns the outcome of a schedule's last time, from its record, its last slot and its last run.
-// The cause in the result applies to work that was due then and still waits.
+// judgeLastTime says how a schedule's last time went, from its record, its last due time (slot) and its last run.
+// The Cause in the result explains any update that was due then and still waits. Its zero value means that the next run is good enough.
 func judgeLastTime(s configured.Schedule, record runs.Schedule, slot runs.Slot, r runs.Run) forecast.Last {
 	isSlotNewest := !slot.At.Before(r.Slot)
 	wasNotApproved := slot.Outcome == runs.SlotMissed && s.Ask > 0
@@ -314,14 +320,17 @@ func judgeLastTime(s configured.Schedule, record runs.Schedule, slot runs.Slot, 
 	case wasNotApproved && isSlotNewest:
 		last = forecast.Last{Asked: slot.At.Add(-s.Ask), At: slot.At, Cause: forecast.Missed}
 	case r.State == runs.Succeeded && ranPresentCommand:
+		// The run succeeded, so it must have skipped whatever still waits.
 		last.Cause = forecast.PassedOver
 	case r.Repair.Works, brokeHost:
+		// A bad update stopped the run.
 		last.Cause = forecast.Stopped
 	case record.Failing != "":
 		last.Cause = forecast.Failing
 	}
 
 	if last.Cause == forecast.Missed || last.Cause == forecast.Stopped {
+		// Updates that the run found while it made its plan count as part of that run.
 		last.Asked = last.Asked.Add(planningTime)
 	}
 	return last
@@ -330,7 +339,7 @@ func judgeLastTime(s configured.Schedule, record runs.Schedule, slot runs.Slot, 
 // planningTime allows for the reading of a run's own plan, which comes a little after the run's request.
 const planningTime = 10 * time.Minute
 
-// stillLeftOut returns the hosts that a successful run left out, and that have had no turn since. For any other run it returns none.
+// stillLeftOut returns the hosts that a successful run skipped, and that no run has worked on since. For any other run it returns none.
 func (rd *scheduledChangeReader) stillLeftOut(r runs.Run) (hosts []string) {
 	for _, host := range r.LeftOut() {
 		state, err := machinestore.Get(rd.tx, machine.Name{Cluster: r.Request.Cluster, Node: host})
@@ -342,7 +351,8 @@ func (rd *scheduledChangeReader) stillLeftOut(r runs.Run) (hosts []string) {
 	return hosts
 }
 
-// testOf returns the terms of a request's --tested-on, or nil if the request has no such flag.
+// testOf returns on which staging cluster, and for how long, an update has to work before a request may install it.
+// It returns nil if the request has no --tested-on.
 func (rd *scheduledChangeReader) testOf(in config.Cluster, req model.Request) *forecast.Test {
 	if !req.Has(model.FlagTestedOn) {
 		return nil
@@ -358,7 +368,8 @@ func (rd *scheduledChangeReader) testOf(in config.Cluster, req model.Request) *f
 	}
 }
 
-// readStaging returns the software and the scheduled changes of a cluster that --tested-on names. It reads each cluster only once.
+// readStaging returns what the forecast needs to know of a staging cluster, which --tested-on names: its installed software,
+// and the schedules and requests that patch it. It reads each cluster only once.
 func (rd *scheduledChangeReader) readStaging(in config.Cluster) *forecast.Staging {
 	if cached := rd.stagings[in.Name]; cached != nil {
 		return cached

@@ -15,7 +15,8 @@ import (
 
 // This file reads a cluster's backups, and hands them to package series, which judges them.
 
-// BackupOverview returns the state of all the cluster's backup series. Every screen prints this value.
+// BackupOverview returns the state of all the cluster's backup series. A series is one thing that is backed up regularly,
+// such as a database, or the export of a whole ALS cluster. Every screen prints this value.
 func (c Cluster) BackupOverview(now time.Time) series.Overview {
 	overview := series.Overview{Series: slices.Clone(c.Series), Now: now, Limit: c.Limit, Lacks: c.HasBackups() && c.Backup == nil}
 
@@ -24,12 +25,14 @@ func (c Cluster) BackupOverview(now time.Time) series.Overview {
 	if !c.IsHosts() || lacksSeries {
 		overview.Series = slices.Insert(overview.Series, 0, c.wholeSeries())
 	} else {
+		// Even without a schedule, the newest backup has to become overdue at some time.
 		overview.Series = series.WithWatch(overview.Series, c.Backup, c.Limit)
 	}
 	return overview
 }
 
-// wholeSeries returns the series of the exports of the whole cluster. Its due time doesn't depend on schedules.
+// wholeSeries sums up the exports of the whole cluster: the last good one, the outcome of the newest, and where copies exist.
+// The next export is due when the last good one is c.Limit old, whatever the schedules say.
 func (c Cluster) wholeSeries() series.State {
 	state := series.State{Name: "@" + c.Name, Command: "export cluster", Good: c.Backup}
 	if newest := c.Newest; newest != nil {
@@ -64,14 +67,15 @@ func (c Cluster) wholeSeries() series.State {
 // hasPlausibleTime reports whether a backup's time can be true. A backup from the future would never become too old.
 func hasPlausibleTime(b runs.Backup, now time.Time) bool { return b.At.Before(now.Add(time.Minute)) }
 
-// noteTrouble adds a clause to c.Archives if a recent reading found something wrong with a backup's file.
+// noteTrouble adds a clause to c.Archives if a recent check of a backup's file found something wrong, such as damage.
 func (c *Cluster) noteTrouble(b runs.Backup, now time.Time) {
 	if clause := b.ReadingTrouble(now.Add(-backupstore.TroubleBack)); clause != "" {
 		c.Archives = append(c.Archives, clause)
 	}
 }
 
-// readExports fills in the backups of an ALS cluster from the records of its archives, which are sorted oldest first.
+// readExports fills in the backups of an ALS cluster: the newest export, the last good one, the recent ones, and the last test restore.
+// archives contains the records of its archives, the oldest first.
 func (c *Cluster) readExports(tx store.Tx, cfg *config.Config, archives []runs.Backup, now time.Time) error {
 	core, err := runs.Core(tx, c.Name)
 	if err != nil {
@@ -100,6 +104,7 @@ func (c *Cluster) readExports(tx store.Tx, cfg *config.Config, archives []runs.B
 
 		backup.Core = nil
 		c.noteTrouble(backup, now)
+		// Without a scratch cluster, no test restore is possible, so none can become overdue.
 		if hasScratchCluster && backup.Restored.After(c.Restored) {
 			c.Restored = backup.Restored
 		}
@@ -117,7 +122,8 @@ func (c *Cluster) readExports(tx store.Tx, cfg *config.Config, archives []runs.B
 	return nil
 }
 
-// readProduced fills in the backups of plain hosts: the files of their sources and procedures.
+// readProduced fills in the newest backup of a cluster of plain hosts, the backup that represents the cluster, and any damage to files.
+// It considers only the files of backup.sources and of the backup procedures that the config still has.
 func (c *Cluster) readProduced(archives []runs.Backup, now time.Time) {
 	for _, backup := range archives {
 		isOfSource := backup.Source != nil && c.Sources
@@ -149,8 +155,8 @@ func replacesNewest(file runs.Backup, newest *runs.Backup) bool {
 	}
 }
 
-// chooseBackup sets the backup that stands for a cluster of plain hosts. That is the last good backup of the series
-// that is overdue longest, or else the newest good backup of a source or a backup procedure.
+// chooseBackup sets c.Backup, the one backup that represents a cluster of plain hosts, which may back up many databases and paths.
+// It takes the last good backup of whichever is overdue longest, or else the newest good one of backup.sources or of a backup procedure.
 func (c *Cluster) chooseBackup(now time.Time) {
 	for _, state := range c.Series {
 		good := state.Good

@@ -23,7 +23,7 @@ const (
 	defaultBand = 0.5
 )
 
-// unusualFigures returns a clause about an unusual size, and one about an unusual duration. Each may be "".
+// unusualFigures returns a clause if the last export's size is far from the usual size, and another for its duration. Each may be "".
 func (c Cluster) unusualFigures() (size, duration string) {
 	if last, usual, ok := c.UsualSize(); ok && c.IsUnusual(last, usual) {
 		size = fmt.Sprintf("its last backup has %s, and %s are usual", prose.Size(last), prose.Size(usual))
@@ -57,7 +57,7 @@ func (c Cluster) lastAndMedian(figureOf func(runs.Backup) int64) (last, median i
 	var figures []int64
 	first := max(len(c.Exports)-UsualOf-1, 0)
 	for _, export := range c.Exports[first:] {
-		// Somebody accepted this backup as the new baseline, so earlier figures don't count.
+		// Somebody accepted this backup as the new normal, so earlier figures don't count.
 		if export.AcceptedBy != "" {
 			figures = nil
 		}

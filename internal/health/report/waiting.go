@@ -38,7 +38,8 @@ func (w Wait) Age(now time.Time) time.Duration {
 	return max(now.Sub(w.Since), 0)
 }
 
-// Words says in a clause how long the fix has waited. It is "" if there is none, and during its first day.
+// Words says how long a security fix has waited, as in "curl has waited 3 days on web1".
+// It is "" if there is no fix, and during its first day.
 func (w Wait) Words(now time.Time) string {
 	days := machine.Fix{Since: w.Since}.Days(now)
 	if w.Name == "" || days == 0 {
@@ -121,6 +122,7 @@ func (c Cluster) OldestUpdate() Wait {
 	}
 
 	switch {
+	// The fix is installed, and takes effect only after a restart or a reboot.
 	case fix.Installed:
 		wait.State = " to run"
 	case fix.Held:
@@ -130,8 +132,8 @@ func (c Cluster) OldestUpdate() Wait {
 	return wait
 }
 
-// nodesWaitingFor returns the nodes that have waited for a cluster's oldest fix as long as its first node, to within an hour.
-// The times differ a little, because without a changelog's date each node has the time of its own reading.
+// nodesWaitingFor returns the nodes whose oldest security fix is the given one, and has waited as long to within an hour.
+// The times differ a little: if the changelog gives no date, the wait begins when alsbot first saw the update on each node.
 func (c Cluster) nodesWaitingFor(fix machine.Fix) (nodes []string) {
 	for _, item := range c.Items {
 		isSamePackage := item.Oldest != nil && item.Oldest.Source == fix.Source
@@ -159,9 +161,10 @@ func waitingSources(machines machine.Cluster, hosts []string) (sources []string)
 	return prose.Unique(sources)
 }
 
-// lateFix describes the fix that has waited beyond os.max_age. It returns nil if there is none.
+// lateFix describes the oldest security fix or urgent patch, if it has waited beyond os.max_age. Otherwise it returns nil.
 func (c Cluster) lateFix(now time.Time) *problem.Words {
 	fix := c.OldestFix()
+	// A mild patch isn't urgent, and may wait for any time.
 	hasLimit := c.MaxFixAge != 0 && !fix.mild
 	if !hasLimit || fix.Age(now) <= c.MaxFixAge {
 		return nil
@@ -179,6 +182,7 @@ func (c Cluster) lateFix(now time.Time) *problem.Words {
 		Critical: true,
 		Late:     true,
 	}
+	// An empty State means that the fix waits for its installation, and isn't held back or waiting for a restart.
 	if fix.State == "" && late.Brief != "" { // The daily report's line about patches names the fix, so the brief text needn't.
 		late.Brief = "a fix has waited " + machine.DaysInWords(machine.Fix{Since: fix.Since}.Days(now))
 		late.IsAboutUpdates = true
@@ -208,8 +212,8 @@ func patchesSince(tx store.Tx, cluster string) (since map[string]time.Time, err 
 	return since, nil
 }
 
-// ReadsWaitingUpdates reports whether a request reads all waiting updates or patches, and its verdict warns of nothing else.
-// The list of problems then already contains all that the verdict warns of.
+// ReadsWaitingUpdates reports whether a run only listed all waiting updates or patches, as `os status` does, and warned only of those.
+// The cluster's list of problems then already contains all that the run's verdict warns of.
 func ReadsWaitingUpdates(req model.Request, in config.Cluster, v model.Verdict) bool {
 	isProcedure := req.Definition != ""
 	if isProcedure {
