@@ -15,8 +15,9 @@ import (
 	"alsbot/internal/text/printed"
 )
 
-// readLines calls understand for each complete line of an answer. It returns an error if no line was understood, if a line that isn't
-// noise wasn't understood, or if the answer is cut off. what names the answer in errors, as in "the list of nodes".
+// readLines calls understand for each complete line of kato's answer. understand parses the line, and reports whether it could.
+// readLines returns an error if no line was understood, if the answer is cut off, or if a line wasn't understood and isn't noise,
+// such as a login banner. what names the answer in errors, as in "the list of nodes".
 func readLines(out []byte, what string, understand func(line string) bool) error {
 	lines := printed.Lines(out)
 	// The lines before a cut are still read, so that the caller gets the readable part.
@@ -73,7 +74,7 @@ func Ended(out []byte) error {
 	return nil
 }
 
-// asJSON returns an answer without its lines of noise, and reports whether the rest is a JSON array or object.
+// asJSON returns kato's answer without noise, such as login banners, and reports whether the rest is a JSON array or object.
 func asJSON(out []byte) (text []byte, isJSON bool) {
 	trimmed := strings.TrimSpace(strings.Join(linesWithoutNoise(out), "\n"))
 	isArrayOrObject := strings.HasPrefix(trimmed, "[") || strings.HasPrefix(trimmed, "{")

@@ -27,6 +27,7 @@ func ReadBool(out []byte) (bool, error) {
 	err := readLines(out, "the configuration", func(line string) bool {
 		word := strings.ToLower(scalar(line))
 		isBool := word == "true" || word == "false"
+		// False makes the line an error, which is also right for a second value.
 		if !isBool || value != "" {
 			return false
 		}

@@ -14,9 +14,9 @@ var (
 	changedAsRead = regexp.MustCompile(`(?i)\bfile changed as we read it\b`)
 )
 
-// WhyExportIsSuspect quotes the line of an export's output that makes its archive suspect, although the archive can be read. Such a line
-// calls a part failed or skipped. With an exit status other than 0, it may also say that a file changed while it was read. With status 0,
-// any complaint counts. It returns "" if there is no such line.
+// WhyExportIsSuspect quotes the line of `kato data export` that makes its archive suspect, although the archive can be read. Such a line
+// calls a part failed or skipped. With an exit status other than 0, it may also say that a file changed while it was read.
+// With status 0, any error message counts. It returns "" if there is no such line.
 func WhyExportIsSuspect(out []byte, exit int) string {
 	for _, line := range printed.Lines(out) {
 		reportsMissingPart := incompletePattern.MatchString(line) && !isNoise(line)

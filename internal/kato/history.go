@@ -28,7 +28,8 @@ var historyLog = regexp.MustCompile(`^\[info\] \(\d+\) INVOKE-ADMIN-ACTION (\{.*
 // historyName is what errors call the output of `kato history`.
 const historyName = "kato's history"
 
-// readEntries reads the entries of a JSON array, or of lines of kato.log. With an error, it returns the lines that it could read.
+// readEntries reads the commands that kato recorded, from the JSON array of `kato history` or from lines of kato.log.
+// With an error, it returns the entries that it could read.
 func readEntries(out []byte) (entries []entry, err error) {
 	if text, isJSON := asJSON(out); isJSON {
 		if json.Unmarshal(text, &entries) != nil {

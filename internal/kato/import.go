@@ -77,7 +77,8 @@ func WhyImportIsSuspect(out []byte) string {
 	return ""
 }
 
-// isFailureLine reports whether a line that isn't noise has a word of failure, or says that a part is missing.
+// isFailureLine reports whether a line of kato's output has a word of failure, or says that a part of an export or import is missing.
+// Noise, such as a login banner or harmless progress, never counts.
 func isFailureLine(line string) bool {
 	if isNoise(line) {
 		return false
@@ -88,7 +89,7 @@ func isFailureLine(line string) bool {
 // MentionsFailure reports whether an output, in whatever layout, has a word of failure.
 func MentionsFailure(out []byte) bool { return slices.ContainsFunc(printed.Lines(out), isFailureLine) }
 
-// LastError quotes the last line of a log that has a word of failure or is a complaint. It returns "" if there is no such line.
+// LastError quotes the last line of a log that has a word of failure or looks like an error message. It returns "" if there is none.
 func LastError(log []byte) string {
 	for _, line := range slices.Backward(printed.Lines(log)) {
 		// A line that begins with "==> " is the heading that tail prints above each file.

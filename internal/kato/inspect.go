@@ -27,6 +27,7 @@ func ReadTests(out []byte) (Tests, error) {
 	var tests Tests
 	lastFailed := false
 	countAgrees := false
+	// The callback parses one line, and reports whether it understood that line.
 	err := readLines(out, "the list of tests", func(line string) bool {
 		if m := testCount.FindStringSubmatch(line); m != nil {
 			total := tests.Passed + len(tests.Failed)

@@ -18,7 +18,8 @@ var jobWords = []string{"data export", "data import", "data repair", "node upgra
 	"node detach", "node migrate", "node reset", "process restart", "patch install", "patch reinstall", "patch revert", "patch update",
 	"patch reset", "relocate", "role add", "role remove", "start", "stop", "restart"}
 
-// ReadJobs finds kato's jobs in the output of `ps -o pid= -o args=`. It returns only the first process of each command.
+// ReadJobs finds the running kato commands that change the cluster, such as "patch install", in the output of `ps -o pid= -o args=`.
+// It returns only the first process of each command.
 func ReadJobs(out []byte) (jobs []Job, err error) {
 	err = readLines(out, "the list of processes", func(line string) bool {
 		words := strings.Fields(line)
@@ -42,7 +43,8 @@ func ReadJobs(out []byte) (jobs []Job, err error) {
 	return jobs, err
 }
 
-// jobOf returns the entry of jobWords that a command line runs, or "". argv must not be empty.
+// jobOf returns the kato command that a process runs, such as "patch install", if it is one of jobWords, which interfere with each other.
+// Otherwise it returns "". argv is the command line of the process, and must not be empty.
 func jobOf(argv []string) string {
 	katoIndex := slices.IndexFunc(argv, func(word string) bool { return path.Base(word) == "kato" })
 	// With --status, a command only reads.

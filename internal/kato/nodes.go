@@ -52,8 +52,9 @@ func (n Node) Merge(other Node) Node {
 	return n
 }
 
-// mergeCoreNames makes one node of all names of the core, and sorts the nodes. A cluster that began as a micro cloud still lists
-// 127.0.0.1, with the roles of that time. Only the entry with the core's own address is kept up to date.
+// mergeCoreNames makes one node of all names of the core, which is the node with the role primary, and sorts the nodes.
+// A cluster that began as a single node still lists 127.0.0.1, with the roles of that time.
+// Only the entry with the core's own address is kept up to date.
 func mergeCoreNames(nodes []Node) []Node {
 	var machines, loopbacks []Node
 	for _, node := range nodes {
@@ -82,6 +83,7 @@ func mergeCoreNames(nodes []Node) []Node {
 // kato's order of roles. With an error, it returns the nodes that it could read. A node whose roles couldn't be read then has none.
 func ReadNodes(out []byte) ([]Node, error) {
 	var nodes []Node
+	// The callback parses one line, and reports whether it understood that line.
 	err := readLines(out, "the list of nodes", func(line string) bool {
 		ip, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 		ip = strings.TrimRight(ip, ":,")

@@ -49,7 +49,7 @@ func ReportsNoProblem(out []byte) bool {
 	return !slices.ContainsFunc(lines, alarmingWord.MatchString)
 }
 
-// isNoise reports whether a line says nothing about the cluster.
+// isNoise reports whether a line of a node's output says nothing about the cluster, such as a login banner or harmless progress.
 func isNoise(line string) bool {
 	line = strings.TrimSpace(line)
 	if line == "" {

@@ -57,7 +57,8 @@ func (l PatchList) Find(name string) (Patch, bool) {
 	return Patch{}, false
 }
 
-// Mismatch says that kato's count differs from its list, or returns "". Some versions count wrongly, so alsbot relies on the list.
+// Mismatch returns a clause if the number of patches that kato prints differs from the patches that it lists, and otherwise "".
+// Some versions count wrongly, so alsbot relies on the list.
 func (l PatchList) Mismatch() string {
 	if l.Count < 0 { // kato printed no count.
 		return ""
@@ -115,10 +116,11 @@ func parsePatchList(out []byte) (PatchList, error) {
 	return list, nil
 }
 
-// isComplete reports whether a patch has a valid name, roles and nodes, on which restarts and verdicts depend.
+// isComplete reports whether a patch's entry in kato's list has a valid name, roles and nodes.
+// alsbot needs them to decide what to restart, and whether an installation worked.
 func (p Patch) isComplete() bool {
 	hasRoles := p.Roles != nil && allRoleNames(p.Roles)
-	// A kato that prints IDs prints the nodes too.
+	// A kato that prints IDs prints the nodes too. Nodes is true if the entry says on which nodes the patch is.
 	lacksNodes := p.ID != 0 && !p.Nodes
 	if !NamePattern.MatchString(p.Name) || !hasRoles || lacksNodes {
 		return false
@@ -151,7 +153,8 @@ type patchText struct {
 	depth int // depth is the indentation of the last patch's name.
 }
 
-// readLine reads one line: the count, the title, a patch's name, or a detail below a name. It reports whether it understood the line.
+// readLine reads one line of `kato patch status`: the count, the title, a patch's name, or a detail below a name.
+// It reports whether it understood the line.
 func (t *patchText) readLine(line string) bool {
 	list := t.list
 	if noPatches.MatchString(line) {

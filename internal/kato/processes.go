@@ -40,7 +40,7 @@ var sharedProcesses = map[string][]string{
 // RolesSharing returns the roles that need a process, if there are several. Such a process runs as long as one of them does.
 func RolesSharing(process string) []string { return slices.Clone(sharedProcesses[process]) }
 
-// OwnProcess reports whether a process belongs to a role and to no other.
+// OwnProcess reports whether a process belongs to a role and to no other, as router2g belongs to the role router.
 func OwnProcess(role, process string) bool {
 	process = strings.ReplaceAll(process, "-", "_")
 	if sharedProcesses[process] != nil {
@@ -52,7 +52,7 @@ func OwnProcess(role, process string) bool {
 	return isNamedAfterRole || slices.Contains(roleProcesses[role], process)
 }
 
-// ReadNodeConfig reads the output of `kato config get node --json`, and returns what ReadNodes would.
+// ReadNodeConfig reads a cluster's nodes and their roles from the output of `kato config get node --json`. The nodes are sorted by IP.
 func ReadNodeConfig(out []byte) ([]Node, error) {
 	const what = "kato's map of nodes"
 	var config map[string]struct{ Roles map[string]string }
@@ -74,7 +74,7 @@ func ReadNodeConfig(out []byte) ([]Node, error) {
 	return mergeCoreNames(nodes), nil
 }
 
-// ReadProcessStates reads the output of `kato process list --json`, and returns what ReadProcesses would.
+// ReadProcessStates reads the state of each process on each node, such as RUNNING, from the output of `kato process list --json`.
 func ReadProcessStates(out []byte) (Status, error) {
 	const what = "kato's map of processes"
 	var states map[string]map[string]string
@@ -117,7 +117,8 @@ func (s Status) ByRole(nodes []Node) Status {
 	return roles
 }
 
-// addRoles adds the conditions of one node's roles, which it derives from the conditions of the node's processes.
+// addRoles adds the state of each role of one node, which it derives from the states of the node's processes, such as RUNNING or FATAL.
+// A role is no healthier than its processes. A role without a known process is Unknown.
 func (s Status) addRoles(node string, roles []string, processes map[string]Condition) {
 	names := slices.Sorted(maps.Keys(processes))
 	hasRole := map[string]bool{}

@@ -37,8 +37,8 @@ func (c Condition) Down() bool { return c == "STOPPED" || c == "EXITED" }
 // Silent reports whether the role's node did not answer. The role's real condition is not known then.
 func (c Condition) Silent() bool { return c == "UNREACHABLE" || c == "OFFLINE" }
 
-// Worse combines two conditions of one role, and never prefers the healthy one. A role of which one part runs and another has
-// stopped is partly running.
+// Worse combines two states of one role, such as those of two of its processes, and never prefers the healthy one.
+// A role of which one part runs and another has stopped is partly running.
 func Worse(a, b Condition) Condition {
 	switch {
 	case a.Healthy() && b.Down(), a.Down() && b.Healthy():
@@ -64,8 +64,8 @@ func ReadProcesses(out []byte) (Status, error) {
 	return readConditions(out, "the list of processes")
 }
 
-// readConditions parses a listing of roles or processes with their conditions. A line that is indented below a role counts for that
-// role. what names the listing in errors.
+// readConditions parses kato's listing of roles or processes with their states, such as RUNNING. A line that is indented below a role
+// counts for that role. what names the listing in errors.
 func readConditions(out []byte, what string) (Status, error) {
 	parser := conditionParser{status: Status{}, roleDepth: -1}
 	if err := readLines(out, what, parser.readLine); err != nil {
@@ -88,7 +88,8 @@ type conditionParser struct {
 	roleDepth int
 }
 
-// readLine reads a heading, "NODE", "NAME CONDITION" or "NODE NAME CONDITION". It reports whether it understood the line.
+// readLine reads one line of kato's listing of roles or processes: a heading, "NODE", "NAME CONDITION" or "NODE NAME CONDITION".
+// A condition is a state such as RUNNING. readLine reports whether it understood the line.
 func (p *conditionParser) readLine(line string) bool {
 	isAtTop := p.node == "" && len(p.status) == 0
 	if isAtTop && isHeading(line) {
@@ -115,8 +116,9 @@ func (p *conditionParser) readLine(line string) bool {
 	return p.readCondition(words, indentation(line))
 }
 
-// readCondition reads the words "NAME CONDITION" of a line that is indented by depth. A line that is indented more than the roles is a
-// process, and counts for the role above it. readCondition reports whether it understood the words.
+// readCondition reads the words "NAME CONDITION", such as "router RUNNING", of a line of kato's status that is indented by depth.
+// A line that is indented more than the roles is a process, and counts for the role above it.
+// readCondition reports whether it understood the words.
 func (p *conditionParser) readCondition(words []string, depth int) bool {
 	if len(words) < 2 || !RolePattern.MatchString(words[0]) {
 		return false
@@ -133,6 +135,7 @@ func (p *conditionParser) readCondition(words []string, depth int) bool {
 		return false
 	}
 
+	// The first role of a node sets the indentation of all its roles.
 	if p.roleDepth < 0 {
 		p.roleDepth = depth
 	}
@@ -150,7 +153,8 @@ func (p *conditionParser) readCondition(words []string, depth int) bool {
 // notInHeadings matches the names of nodes, and counts such as "3 of 4". A line with them is more than a title.
 var notInHeadings = regexp.MustCompile(`\d+\.\d+\.\d+\.\d+|[0-9a-f]:[0-9a-f:]|localhost|\d+ of \d`)
 
-// isHeading reports whether a line above a status is only a title: it names no node, role or condition, and reports no problem.
+// isHeading reports whether a line at the top of kato's status is only a title. It must name no node, role or state, such as RUNNING,
+// and must report no problem.
 func isHeading(line string) bool {
 	if isNoise(line) || notInHeadings.MatchString(line) {
 		return false
@@ -162,8 +166,8 @@ func isHeading(line string) bool {
 	return !slices.ContainsFunc(wordsOf(line), isRoleOrCondition) && ReportsNoProblem([]byte(line+"\n"))
 }
 
-// DeniedBy reports whether a text that couldn't be parsed contradicts the status: the status shows all roles as healthy, but the
-// text reports a problem with one of them.
+// DeniedBy reports whether an output of `kato status` that couldn't be parsed contradicts this status, which came from other commands.
+// That is so if the status shows all roles as healthy, but the text reports a problem with one of them.
 func (s Status) DeniedBy(text []byte) bool {
 	for _, roles := range s {
 		for _, condition := range roles {
