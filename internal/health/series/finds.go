@@ -13,8 +13,8 @@ const (
 	rowsPerFind = 3 // On a phone, the row of a find takes as much space as the rows of this many good series.
 )
 
-// FindRows returns the rows about data that no series backs up, each with the line of config that would cover it.
-// Further rows name the hosts that couldn't be searched, and say where alsbot searched.
+// FindRows returns the rows of `backups` about data that alsbot found on the hosts, and that no backup covers. Each has the line of config
+// that would cover the data. Further rows name the hosts that couldn't be searched, and say where alsbot searched.
 func FindRows(c coverage.Cluster) (rows []model.Line) {
 	for _, find := range c.Finds[:min(len(c.Finds), maxFindRows)] {
 		rows = append(rows, model.Line{Icon: model.IconWarn, Head: find.String(), Text: "no backup. " + find.Fix()})
@@ -41,7 +41,8 @@ func FindRows(c coverage.Cluster) (rows []model.Line) {
 	return rows
 }
 
-// headlineOfGood returns the headline for series that are all good. It says "everything" only if a search found no other data.
+// headlineOfGood returns the headline of `backups` if all configured backups are good. c is the result of searching the hosts
+// for data without a backup. The headline says "everything" only if that search found none.
 func headlineOfGood(c coverage.Cluster) model.Line {
 	switch {
 	case len(c.Finds) > 0:

@@ -25,10 +25,12 @@ func (l Location) IsBehind(now time.Time) bool {
 	return !l.Missing.IsZero() && now.Sub(l.Missing) >= copiesWithin
 }
 
-// Locate returns the state of a series' copies in each of some locations. records contains the series' backups, the oldest first.
+// Locate says for each location of copies, such as a bucket, which is the newest backup with a good copy there, and since when
+// a copy is missing. records contains the backups of one thing, such as a database, the oldest first.
 func Locate(records []backups.Archive, places []string) (locations []Location) {
 	for _, place := range places {
 		location := Location{Place: strings.TrimSuffix(place, "/")}
+		// Away is set while the location is unreachable.
 		isUsableHere := func(c backups.Copy) bool { return c.Dir() == location.Place && c.Good() && c.Away.IsZero() }
 
 		for _, backup := range records {

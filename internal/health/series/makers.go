@@ -19,16 +19,18 @@ type maker struct {
 	onlyBacksUp bool
 }
 
-// makersOf returns the steps of procedures and hooks that produce a file on a cluster.
+// makersOf returns the steps of the config's procedures and hooks that produce a backup file on a cluster.
 func makersOf(cfg *config.Config, in config.Cluster) (makers []maker) {
 	for _, procedure := range cfg.Procedures {
 		isForCluster := len(procedure.Clusters) == 0 || slices.Contains(procedure.Clusters, in.Name)
 		for _, step := range procedure.Steps {
+			// Misfit says why the procedure can't run on the cluster, and is "" if it can.
 			if step.Produces != "" && isForCluster && procedure.Misfit(in) == "" {
 				makers = append(makers, maker{
-					operation:   procedure.Name,
-					step:        step,
-					params:      procedure.Params,
+					operation: procedure.Name,
+					step:      step,
+					params:    procedure.Params,
+					// A procedure with a stronger effect, such as a restart, does more than back up.
 					onlyBacksUp: procedure.Effect == string(model.Change),
 				})
 			}
@@ -55,8 +57,9 @@ func Procedures(cfg *config.Config, in config.Cluster) (names []string) {
 	return prose.Unique(names)
 }
 
-// series returns a backup, or a stand-in for one, of each series that the step has now. A series may come more than once.
-// Those are the series that the step already produced on the present nodes, and those that a schedule asks for.
+// series lists the backups that this step of a procedure or hook is expected to make, such as its dump on each host.
+// It returns the files that the step already produced on the present nodes, and a made-up record for each host that a schedule covers.
+// So the same kind of backup on a host may come more than once.
 func (m maker) series(in config.Cluster, records []backups.Archive, schedules []schedule) []backups.Archive {
 	present := m.producedOnPresentNodes(in, records)
 	for _, s := range schedules {
@@ -70,8 +73,8 @@ func (m maker) series(in config.Cluster, records []backups.Archive, schedules []
 	return present
 }
 
-// producedOnPresentNodes returns the records of the files that the step produced on nodes on which it still runs.
-// records and the result are sorted oldest first.
+// producedOnPresentNodes returns the records of the backup files that this step of a procedure or hook produced,
+// on the nodes on which it still runs. records and the result are sorted oldest first.
 func (m maker) producedOnPresentNodes(in config.Cluster, records []backups.Archive) (produced []backups.Archive) {
 	lastRunByArgs := map[string]string{}
 	for _, backup := range slices.Backward(records) {
@@ -80,10 +83,11 @@ func (m maker) producedOnPresentNodes(in config.Cluster, records []backups.Archi
 			continue
 		}
 
+		// For such a file, Contents has the command's arguments, and Of is the run that made it.
 		args := backup.Contents
 		lastRunByArgs[args] = cmp.Or(lastRunByArgs[args], backup.Of)
 
-		// Arguments that a person mistyped once begin no series.
+		// A failed run with arguments that a person typed may be a typo, so alsbot doesn't expect further backups with those.
 		isMistake := args != "" && !backup.Scheduled && backup.Verdict == backups.Failed
 		if isMistake {
 			continue
@@ -102,7 +106,8 @@ func (m maker) producedOnPresentNodes(in config.Cluster, records []backups.Archi
 	return produced
 }
 
-// runsOn reports whether the step runs on a plain host. args contains the arguments of its command, which may choose the host.
+// runsOn reports whether this step of a procedure or hook runs on a plain host. The step's `on` names all hosts, one host or a role.
+// args contains the arguments of its command, which replace placeholders such as {HOST} in `on`.
 func (m maker) runsOn(host config.Host, args string) bool {
 	target := m.step.On
 	for i, value := range strings.Fields(args) {

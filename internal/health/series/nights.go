@@ -31,8 +31,9 @@ const NightsLegend = "Last 14 nights (" + nightGood + " good, " + nightPartial +
 // Both are "" for the exports of an ALS cluster.
 type Nights map[[2]string]string
 
-// ReadNights reads the records of the last nights. A night is the 24 hours before the present time of day, so that the last sign is
-// empty only if a backup is overdue. A night is good if one of its backups was verified, even if retention has removed the file since.
+// ReadNights returns a row of signs, such as ✓✓✗✓, for each thing that a cluster backs up, with one sign for each of the last nights.
+// A night is the 24 hours before the present time of day, so that the last sign is empty only if a backup is overdue.
+// A night is good if one of its backups was verified, even if retention has removed the file since.
 func ReadNights(tx store.Tx, cluster string, now time.Time) (Nights, error) {
 	const day = 24 * time.Hour
 
@@ -44,6 +45,7 @@ func ReadNights(tx store.Tx, cluster string, now time.Time) (Nights, error) {
 			return now.Sub(backup.At) < nightsShown*day // Stop at the first such backup that also ended before the nights.
 		}
 
+		// The exports of an ALS cluster have no File, and keep the empty key.
 		key := [2]string{}
 		if backup.File != "" {
 			state := stateOf(backup, nil)
@@ -78,7 +80,7 @@ func betterSign(a, b string) string {
 	return a
 }
 
-// signOf returns the sign that a backup would give its night.
+// signOf returns the sign for a backup in the row of the last nights: failed, incomplete or good. A failed test restore counts as failed.
 func signOf(a backups.Archive) string {
 	switch {
 	case a.Verdict != backups.Verified, a.FailedRehearsal():
@@ -92,7 +94,8 @@ func signOf(a backups.Archive) string {
 // OfExports returns the signs of an ALS cluster's exports, or "".
 func (n Nights) OfExports() string { return n[[2]string{}] }
 
-// AddTo puts the signs of each series before the text of its row.
+// AddTo puts the signs of the last nights, such as ✓✓✗✓, before the text of each backup's row on a screen.
+// states lists the things that are backed up, whose names are the heads of the rows.
 func (n Nights) AddTo(screen []model.Line, states []State) {
 	signs := map[string]string{}
 	for _, s := range states {

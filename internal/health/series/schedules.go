@@ -67,6 +67,7 @@ func schedulesOf(tx store.Tx, cfg *config.Config, in config.Cluster) (schedules 
 			return nil, err
 		}
 
+		// A backup can't be expected from before alsbot had the schedule with its present times and command.
 		countsFrom := cmp.Or(record.Since, record.Last, time.Now())
 		schedules = append(schedules, schedule{
 			operation: req.Operation,
@@ -105,24 +106,25 @@ func chosenHosts(req model.Request, cluster model.Cluster) map[string]bool {
 	return hosts
 }
 
-// makes reports whether the schedule's runs make the series to which a backup belongs.
+// makes reports whether the schedule makes backups like the given one: with the same command and arguments, on the same host.
 func (s schedule) makes(backup backups.Archive) bool {
 	isSameCommand := backup.Operation == s.operation && backup.Contents == s.args
 	coversHost := s.hosts == nil || s.hosts[backup.Node]
 	return isSameCommand && coversHost
 }
 
-// dueBy returns the time from which a series is overdue: the earliest due time of the schedules that make it.
-// It returns the zero time if nobody expects a new backup.
-// sample is any backup of the series, or a stand-in. good is its last good backup or nil, and records contains its backups.
+// overdueFrom returns the time from which the backup of one thing, such as a database, is overdue. That is the earliest due time
+// of the schedules that back it up. It returns the zero time if nobody expects a new backup.
+// sample is any backup of that thing, or a made-up record for one. good is its last good backup or nil, and records contains all of them.
 // lastRun is when its command last made any backup, and limit is backup.max_age.
-func dueBy(schedules []schedule, sample backups.Archive, good *backups.Archive, records []backups.Archive, lastRun time.Time,
+func overdueFrom(schedules []schedule, sample backups.Archive, good *backups.Archive, records []backups.Archive, lastRun time.Time,
 	limit time.Duration) (due time.Time) {
 	for _, s := range schedules {
 		if s.makes(sample) {
 			due = earlier(due, s.due(good, records, lastRun, limit))
 		}
 	}
+	// Source is nil for the file of a procedure or hook. Without a schedule, nobody expects a new one.
 	if !due.IsZero() || sample.Source == nil {
 		return due
 	}
@@ -141,15 +143,15 @@ func dueBy(schedules []schedule, sample backups.Archive, good *backups.Archive, 
 	return due
 }
 
-// due returns the time from which a series of this schedule is overdue: its last good backup is older than limit,
-// and the schedule's next run has had time to end. good is that backup or nil, and records contains all backups of the series.
+// due returns the time from which this schedule's backup of one thing, such as a database, is overdue. For that, the last good backup
+// has to be older than limit, and the next run must have had time to end. good is that backup or nil, and records contains all attempts.
 // lastRun is when the schedule's command last made any backup.
 func (s schedule) due(good *backups.Archive, records []backups.Archive, lastRun time.Time, limit time.Duration) time.Time {
-	if good == nil && len(records) > 0 { // A series without a good backup counts from its first try.
+	if good == nil && len(records) > 0 { // Without a good backup, the limit counts from the first attempt.
 		return records[0].At.Add(limit)
 	}
 
-	from := later(s.since, lastRun) // A series that was never tried is newer than the last run of its command.
+	from := later(s.since, lastRun) // Something that was never tried, such as a new database, appeared after the command's last run.
 	runTime := min(margin, limit)
 	if good != nil {
 		from = good.At

@@ -17,8 +17,8 @@ import (
 // maxRows is how many rows fit on a phone. The others are counted.
 const maxRows = 8
 
-// Screen returns the headline and the rows of `backups`, the worst first. uncovered describes the data that no series backs up.
-// Its rows come between the series with a fault and the good ones. Rows that don't fit on a phone are only counted.
+// Screen returns the headline and the rows of `backups`, one for each thing that is backed up, the worst first. uncovered describes
+// the data that has no backup. Its rows come between the faulty backups and the good ones. Rows that don't fit on a phone are only counted.
 func (o Overview) Screen(uncovered coverage.Cluster) (screen []model.Line) {
 	var bad, warning, good []model.Line
 	for _, s := range o.Series {
@@ -36,7 +36,7 @@ func (o Overview) Screen(uncovered coverage.Cluster) (screen []model.Line) {
 	headline := o.headline(len(bad), len(warning), uncovered)
 	uncovered.Unsearched = o.withoutKnownOutages(uncovered.Unsearched)
 
-	// The finds take space from the good rows, but never from the rows with a fault.
+	// The rows about data without a backup take space from the good rows, but never from the rows with a fault.
 	rows := slices.Concat(bad, warning, good)
 	shownFaulty := min(len(bad)+len(warning), maxRows)
 	freeRows := maxRows - rowsPerFind*len(uncovered.Finds)
@@ -56,8 +56,8 @@ func (o Overview) Screen(uncovered coverage.Cluster) (screen []model.Line) {
 	return append(screen, summary)
 }
 
-// headline returns the headline of `backups`, given how many rows of the series have the icon of an error, and of a warning.
-// uncovered describes the data that no series backs up.
+// headline returns the headline of `backups`, such as "2 of 5 backups need you." badRows and warningRows count the rows
+// with the icon of an error, and of a warning. uncovered describes the data that has no backup.
 func (o Overview) headline(badRows, warningRows int, uncovered coverage.Cluster) model.Line {
 	if badRows+warningRows == 0 {
 		return headlineOfGood(uncovered)
@@ -96,6 +96,7 @@ func (o Overview) countSentence(count int, singular, plural string) string {
 func (o Overview) withoutKnownOutages(unsearched []coverage.UnsearchedHost) (remaining []coverage.UnsearchedHost) {
 	isOutOfReach := map[string]bool{}
 	for _, s := range o.Series {
+		// Unseen is set if no place that has the backup can be reached.
 		if s.Good != nil && s.Good.Unseen() != "" {
 			isOutOfReach[s.Host] = true
 		}
@@ -118,7 +119,8 @@ func (o Overview) hasAny(s State, faults ...Fault) bool {
 // isNewestUnverified reports whether the series has a newest backup, and that backup is in any other state than verified.
 func (s State) isNewestUnverified() bool { return s.Last != "" && s.Last != backups.Verified }
 
-// row returns the row of a series. It is Wrong if the series has a fault. Its Do makes the copies that are missing.
+// row returns the row of `backups` for one thing that is backed up, such as a database. Wrong is true if its backups have a fault.
+// Do is the command that makes the missing copies, if that is possible.
 func (o Overview) row(s State) model.Line {
 	row := model.Line{Icon: model.IconGood, Head: s.String(), Text: o.rowText(s), Wrong: o.hasAny(s, Faults...)}
 	lacksCopies := s.Copies() < len(s.Locations)
@@ -126,11 +128,12 @@ func (o Overview) row(s State) model.Line {
 	switch {
 	case o.hasAny(s, Failed, Suspect, Unloadable, OutOfReach, None, Overdue), s.Good == nil, s.isNewestUnverified():
 		row.Icon = model.IconBad
+		// Unseen is set if no place that has the backup can be reached.
 	case row.Wrong, lacksCopies, s.Good.Unseen() != "":
 		row.Icon = model.IconWarn
 	}
 
-	// alsbot copies a backup only from its node.
+	// alsbot copies a backup only from its node, and Away is set while that node is unreachable.
 	canBeCopied := s.Good != nil && s.Good.OnNode() && s.Good.Away.IsZero()
 	if lacksCopies && canBeCopied {
 		row.Do = model.Typed("backups fetch " + s.Good.Run)
@@ -138,7 +141,8 @@ func (o Overview) row(s State) model.Line {
 	return row
 }
 
-// rowText describes a series: what is wrong with its newest backup, and the age, the copies and the rehearsal of its last good backup.
+// rowText describes the backups of one thing, such as a database, as in "5 h old, 2 copies, rehearsed 3 days ago". It says what is wrong
+// with the newest backup, and gives the age and the copies of the last good one. A rehearsal is a test restore.
 func (o Overview) rowText(s State) string {
 	var trouble string
 	switch {
@@ -183,11 +187,12 @@ func (o Overview) rowText(s State) string {
 	return strings.Join(facts, ", ")
 }
 
-// copyWords says how many copies the last good backup of a series has, or in which repository it is.
+// copyWords says how many copies the last good backup has, or in which restic repository it is. s.Good must not be nil.
 func (o Overview) copyWords(s State) string {
 	copies := s.Copies()
 	snapshot := archives.SnapshotOf(*s.Good)
 	switch {
+	// For a restic snapshot, only a small receipt is copied to the locations, and not the data.
 	case snapshot != nil && copies < len(s.Locations):
 		return "in " + snapshot.Repository + ", its receipt lacks a copy"
 	case snapshot != nil:

@@ -62,8 +62,10 @@ func (s State) IsOverdue(now time.Time) bool { return !s.Due.IsZero() && now.Aft
 // HasFailed reports whether the newest backup failed or is suspect.
 func (s State) HasFailed() bool { return s.Last == backups.Failed || s.Last == backups.Suspect }
 
-// Read returns the state of each series that a cluster's config has now. current is the result of backupstore.Current.
+// Read returns the state of each series of backups that a cluster's config has now. A series is one thing that is backed up regularly,
+// such as a database on one host. current contains the cluster's backup records, as backupstore.Current returns them.
 func Read(tx store.Tx, cfg *config.Config, in config.Cluster, current []backups.Archive, now time.Time) ([]State, error) {
+	// These are the steps of procedures and hooks that produce backup files.
 	makers := makersOf(cfg, in)
 	if len(makers) == 0 && !configured.HaveSources(in) {
 		return nil, nil
@@ -83,7 +85,7 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, current []backups.
 		lastRunByCommand[commandOf(file)] = file.At
 	}
 
-	// Each sample is a backup of one series, or a stand-in for such a backup.
+	// Each sample names one series that should exist. It is a real backup, or a made-up record for one.
 	samples := samplesOfSources(in, files)
 	for _, m := range makers {
 		samples = append(samples, m.series(in, files, schedules)...)
@@ -105,7 +107,7 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, current []backups.
 		}
 
 		state := stateOf(sample, records)
-		state.Due = dueBy(schedules, sample, state.Good, records, lastRunByCommand[commandOf(sample)], in.Backup.MaxAge)
+		state.Due = overdueFrom(schedules, sample, state.Good, records, lastRunByCommand[commandOf(sample)], in.Backup.MaxAge)
 		state.Locations = Locate(records, in.Backup.Fetch)
 		if commandOnlyBacksUp(sample, makers) {
 			state.Command = commandOf(sample)
@@ -128,6 +130,7 @@ func producedFiles(records []backups.Archive, now time.Time) []backups.Archive {
 
 // commandOnlyBacksUp reports whether the command that makes a backup does nothing else, so that screens may offer to run it again.
 func commandOnlyBacksUp(backup backups.Archive, makers []maker) bool {
+	// The backups of backup.sources come from alsbot's own command, which does nothing else.
 	if backup.Source != nil {
 		return true
 	}
@@ -137,7 +140,8 @@ func commandOnlyBacksUp(backup backups.Archive, makers []maker) bool {
 // commandOf returns the command that made a file, without flags.
 func commandOf(a backups.Archive) string { return strings.TrimSpace(a.Operation + " " + a.Contents) }
 
-// stateOf sums up the records of a series, which are sorted oldest first. sample is any backup of the series, or a stand-in for one.
+// stateOf sums up the backups of one thing, such as a database: the newest, the last good one, and the last test restore (rehearsal).
+// records is sorted oldest first. sample supplies only the host and the name, so it may be a made-up record.
 func stateOf(sample backups.Archive, records []backups.Archive) State {
 	state := State{Host: sample.Node, Name: sample.File}
 	if sample.Source == nil {
@@ -153,6 +157,7 @@ func stateOf(sample backups.Archive, records []backups.Archive) State {
 			state.Good, state.Last = &backup, backup.Verdict
 		}
 
+		// A backup that passed its test restore clears the failure of an older one.
 		if backup.FailedRehearsal() {
 			state.Unrestorable = backup.Run
 		} else if !backup.Restored.IsZero() {
@@ -167,8 +172,8 @@ func stateOf(sample backups.Archive, records []backups.Archive) State {
 	return state
 }
 
-// samplesOfSources returns a stand-in for a backup of each series of a cluster's sources.
-// Which databases a source has on a host is known from that host's last backup.
+// samplesOfSources returns a made-up backup record for each thing that backup.sources should back up, such as each database on each host.
+// The records only name those things. Which databases a host has is known from its last backup.
 func samplesOfSources(in config.Cluster, records []backups.Archive) (samples []backups.Archive) {
 	lastPartsByHost := map[string][]source.Part{}
 	for _, backup := range archives.LastRound(records) {

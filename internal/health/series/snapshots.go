@@ -21,8 +21,8 @@ type Snapshots struct {
 	why string // why is the reason why the first failing location failed.
 }
 
-// ReadSnapshots returns the state of the snapshots of alsbot's store. It has one series, or none if the config has no snapshots.
-// The series counts as failed only if all its locations fail.
+// ReadSnapshots returns the state of the snapshots of alsbot's own store, in the form of a backup series, so that the same rules judge it.
+// The result has no series if the config has no snapshots. The snapshots count as failed only if all their locations fail.
 func ReadSnapshots(tx store.Tx, cfg *config.Config, now time.Time) (Snapshots, error) {
 	snapshots := Snapshots{Now: now, Limit: snapshotLimit}
 	if len(cfg.Store.Snapshots.To) == 0 {
@@ -67,6 +67,7 @@ func (s Snapshots) Trouble() string {
 	switch fault {
 	case Failed:
 		return fmt.Sprintf("the snapshot of its store has failed, and %s (%s)", lastGood, s.why)
+		// Some locations work, and at least one has failed for too long.
 	case Uncopied:
 		return fmt.Sprintf("the snapshot of its store is missing in %s (%s)", affected[0].Behind(s.Now)[0].Place, s.why)
 	default:
@@ -82,14 +83,14 @@ func (s Snapshots) Newest() *backups.Archive {
 	return s.Series[0].Good
 }
 
-// Words describes the newest good snapshot; "" if there is none.
+// Words gives the age and the size of the newest good snapshot of alsbot's store, and counts the working locations. It is "" without one.
 func (s Snapshots) Words() string {
 	good := s.Newest()
 	if good == nil {
 		return ""
 	}
 
-	// Looking copiesWithin ahead also counts the locations that began to fail only recently.
+	// Behind ignores failures that are younger than copiesWithin. Asking about a later time makes those count too.
 	state := s.Series[0]
 	working := len(state.Locations) - len(state.Behind(s.Now.Add(copiesWithin)))
 	return fmt.Sprintf("%s old, %s, read back in %d of %s", prose.Age(s.Now, good.At), prose.Size(good.Size),

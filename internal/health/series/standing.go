@@ -49,7 +49,8 @@ type Overview struct {
 	Lacks bool
 }
 
-// Has reports whether a series has a fault.
+// Has reports whether the backups of one thing, such as a database, have a fault. s.Last is the state of the newest backup,
+// and s.Good is the last good one. s.Unrestorable is the ID of a backup that failed its test restore (rehearsal), or "".
 func (o Overview) Has(s State, f Fault) bool {
 	switch f {
 	case Failed:
@@ -79,8 +80,8 @@ func (o Overview) Has(s State, f Fault) bool {
 	return false
 }
 
-// needsCopies reports whether the series has a good backup that should have copies.
-// A file that somebody once produced by hand needs none: it has no due time, and belongs to no source.
+// needsCopies reports whether there is a good backup that should be copied to the configured locations.
+// A file that somebody once produced by hand needs no copies: no schedule makes it due, and it doesn't come from backup.sources.
 func (s State) needsCopies() bool {
 	if s.Good == nil {
 		return false
@@ -88,7 +89,8 @@ func (s State) needsCopies() bool {
 	return !s.Due.IsZero() || s.Good.Source != nil
 }
 
-// With returns the series that have one of some faults. If Overdue is the only fault given, the series that is overdue longest comes first.
+// With returns the things that are backed up, such as databases, whose backups have one of some faults.
+// If Overdue is the only fault given, the one that is overdue longest comes first.
 func (o Overview) With(faults ...Fault) (affected []State) {
 	for _, s := range o.Series {
 		if o.hasAny(s, faults...) {
@@ -127,7 +129,8 @@ func (o Overview) Verified() (verified []State) {
 	return verified
 }
 
-// Copies returns the lowest number of copies that the last good backup of any series has. It ignores the series that need no copies.
+// Copies returns the lowest number of copies among the last good backups of all databases, paths and other things that are backed up.
+// It ignores those that need no copies.
 func (o Overview) Copies() int {
 	var counts []int
 	for _, s := range o.Series {
@@ -141,9 +144,9 @@ func (o Overview) Copies() int {
 	return slices.Min(counts)
 }
 
-// WithWatch returns the series of plain hosts, and gives one of them a due time if none has one. Without any schedule, backups may come
-// from cron or from people, so the series of the newest backup is due when that backup is limit old. newest may be nil.
-// The argument isn't changed.
+// WithWatch makes sure that the backups of plain hosts can become overdue even without a schedule, when they come from cron or from people.
+// If none of the states has a due time, the one with the newest backup becomes due when that backup is limit old.
+// newest may be nil. The argument isn't changed.
 func WithWatch(states []State, newest *backups.Archive, limit time.Duration) []State {
 	hasDueTime := slices.ContainsFunc(states, func(s State) bool { return !s.Due.IsZero() })
 	if hasDueTime || newest == nil || limit <= 0 {

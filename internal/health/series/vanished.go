@@ -21,14 +21,16 @@ type Loss struct {
 	Ended  []backups.Archive
 }
 
-// Losses returns the data that the hosts of a cluster have lost. records contains the cluster's backups, the oldest first.
-// accepted contains the ID of the last backup of each series whose end needs nobody, by the name of the series.
+// Losses returns the data that earlier backups contained and the newest no longer found, such as a dropped database or an emptied folder.
+// records contains the cluster's backups, the oldest first. A series is the backups of one thing, such as a database.
+// accepted lists the series whose end needs nobody: it maps the name of each to the ID of its last backup.
 func Losses(in config.Cluster, records []backups.Archive, accepted map[string]string) (losses []Loss) {
+	// round contains the records of the last backup run of each host.
 	round := archives.LastRound(records)
-	isCovered := coveredBy(in)
+	isCovered := configCoverageFunc(in)
 	lastBackups := lastVerified(records)
 
-	// First come the places that are gone from series which go on.
+	// First come the folders, volumes and disks that are gone from archives which are still taken.
 	for _, backup := range lastBackups {
 		if _, hasLostPlaces := backup.Notes.Of(source.Departed); !hasLostPlaces {
 			continue
@@ -40,7 +42,7 @@ func Losses(in config.Cluster, records []backups.Archive, accepted map[string]st
 		}
 	}
 
-	// Then come the series that ended. Those of one stack or one server make one loss.
+	// Then comes what is no longer backed up at all. All that belonged to one Compose stack or one database server makes one loss.
 	var ended []backups.Archive
 	for _, backup := range vanished(round, lastBackups) {
 		if isCovered(backup) && accepted[backup.Series()] != backup.Run {
@@ -61,8 +63,8 @@ func Losses(in config.Cluster, records []backups.Archive, accepted map[string]st
 	return losses
 }
 
-// nestingDepth orders backups from the whole to its parts: a stack stands for its database servers,
-// and the accounts of a server stand for its databases.
+// nestingDepth orders backups from the whole to its parts: a Compose stack, then a database server, then a single database.
+// The backup of a server's accounts stands for that server.
 func nestingDepth(backup backups.Archive) int {
 	switch {
 	case backup.Source.Kind == source.Compose:
@@ -74,7 +76,8 @@ func nestingDepth(backup backups.Archive) int {
 	}
 }
 
-// includes reports whether the series of a backup ended as a part of the loss, because its database server or its stack is gone.
+// includes reports whether the data of a backup disappeared as a part of this loss, so that it needs no report of its own.
+// For example, a database is gone because its whole server or its Compose stack is gone.
 func (l Loss) includes(backup backups.Archive) bool {
 	if l.Of.Node != backup.Node {
 		return false
@@ -83,20 +86,22 @@ func (l Loss) includes(backup backups.Archive) bool {
 	part := backup.Source
 	isOfLostServer := slices.ContainsFunc(l.Ended, func(other backups.Archive) bool {
 		isSameServer := other.Source.Kind == part.Kind && other.Source.Server == part.Server
+		// The backup of a server's accounts stands for the whole server.
 		return other.Source.Accounts && isSameServer
 	})
 	if isOfLostServer {
 		return true
 	}
 
-	// If a stack lost only some places, that can explain the end of a whole server, but not the end of a single database.
+	// If a stack lost only some folders or volumes (Places), that can explain the end of a whole server, but not of a single database.
 	isSameStack := l.Of.Source.Kind == source.Compose && l.Of.Source.Stack == part.Stack
 	isExplainedByStack := l.Places == nil || part.Accounts
 	return isSameStack && isExplainedByStack
 }
 
-// coveredBy returns a function that reports whether a cluster's config still has a backup's host, and the backup's source on that host.
-func coveredBy(in config.Cluster) func(backups.Archive) bool {
+// configCoverageFunc returns a function that reports whether the config still asks for a backup like a given one.
+// For that, the cluster must still have the backup's host, and an entry of backup.sources must cover the same data on that host.
+func configCoverageFunc(in config.Cluster) func(backups.Archive) bool {
 	rolesByHost := map[string][]string{}
 	for _, host := range in.Hosts {
 		rolesByHost[host.Name] = host.Roles
@@ -112,7 +117,8 @@ func coveredBy(in config.Cluster) func(backups.Archive) bool {
 	}
 }
 
-// lastVerified returns the last verified backup of each series of a source. records and the result are sorted oldest first.
+// lastVerified returns the last verified backup of each thing that backup.sources backs up, such as each database on each host.
+// records and the result are sorted oldest first.
 func lastVerified(records []backups.Archive) (last []backups.Archive) {
 	isListed := map[string]bool{}
 	for _, backup := range slices.Backward(records) {
@@ -127,8 +133,8 @@ func lastVerified(records []backups.Archive) (last []backups.Archive) {
 	return last
 }
 
-// lostPlaces returns the losses of those places of an archive that are gone and need a person.
-// Places that the same backup was the last to contain make one loss.
+// lostPlaces returns the places, such as folders, volumes or disks, that are gone from an archive, and whose loss needs a person.
+// Places that the same earlier backup was the last to contain make one Loss, which has that backup's ID.
 func lostPlaces(archive backups.Archive) (losses []Loss) {
 	for _, place := range archive.Source.Layout.Lost() {
 		if !place.Lost.NeedsYou {
@@ -146,8 +152,9 @@ func lostPlaces(archive backups.Archive) (losses []Loss) {
 	return losses
 }
 
-// vanished returns those of lastBackups whose database, server or stack no longer appears in round.
-// lastBackups contains the last verified backup of each series, and round the records of the last backup run of each host.
+// vanished returns the last backups of the databases, database servers and Compose stacks that no longer exist on their hosts.
+// lastBackups contains the last verified backup of each thing that was backed up. round contains the records of each host's
+// last backup run, so whatever is missing there may be gone.
 func vanished(round, lastBackups []backups.Archive) (gone []backups.Archive) {
 	type stackKey struct{ host, stack string }
 	isPresent := map[string]bool{}
