@@ -23,7 +23,8 @@ const (
 	replaced = "A newer message took this over."
 )
 
-// postAndFollow posts a message of an alert, and remembers it as the message that later passes edit when the alert's problems change.
+// postAndFollow posts a message of an alert, and stores it in a.Shown, so that it can be edited when the alert's problems change.
+// Without Slack there is nothing to edit, so nothing is stored.
 func (f *follower) postAndFollow(a *problemstore.Alert, m Message) (err error) {
 	m.ID = a.ID
 	if a.Posted > 0 {
@@ -43,9 +44,10 @@ func (f *follower) postAndFollow(a *problemstore.Alert, m Message) (err error) {
 	return f.post(m, announcesEnd)
 }
 
-// editMessages edits the message of each alert whose problems changed.
+// editMessages edits the Slack message of each alert whose problems changed.
 func (f *follower) editMessages() error {
 	for _, a := range f.alerts {
+		// The alert has no message that may still need an edit.
 		if a.Shown == nil {
 			continue
 		}
@@ -61,8 +63,9 @@ func (f *follower) editMessages() error {
 	return nil
 }
 
-// updateMessage brings the message that follows an alert up to date. shown is that message as Slack has it now.
+// updateMessage edits an alert's Slack message so that it describes the present problems. shown is that message as Slack has it now.
 func (f *follower) updateMessage(a *problemstore.Alert, shown Message) error {
+	// The message announced the end of an outage, and names a problem that the outage left behind.
 	if shown.Left != "" {
 		return f.editEnd(a, shown)
 	}
@@ -99,9 +102,10 @@ func (f *follower) editEnd(a *problemstore.Alert, shown Message) error {
 	return nil
 }
 
-// editReleased updates the message of an alert whose problems all left it without a message about their end.
-// The message then says what became of them: a newer alert has them, or they are muted, on plan, or solved.
+// editReleased edits the Slack message of an alert that has no open problem left, and whose end got no message of its own.
+// The message then says what became of the problems: a newer alert has them, they are muted, a schedule took them over, or they are solved.
 func (f *follower) editReleased(a *problemstore.Alert, shown Message) error {
+	// About contains the IDs of the problems with which the alert began. An IdleMute is only the reminder of a mute.
 	remaining := f.List.Where(func(p problem.Problem) bool { return p.Kind != problem.IdleMute && slices.Contains(a.About, p.Subject) })
 	hasNewAlert := slices.ContainsFunc(a.About, func(subject string) bool { return f.alertOf[subject] != nil })
 	muted := remaining.At(problem.Known).All
@@ -111,7 +115,7 @@ func (f *follower) editReleased(a *problemstore.Alert, shown Message) error {
 		return f.closeMessage(a, problem.Noted.Icon(), replaced)
 	case len(muted) > 0: // The message stays open, because the mute may end or change.
 		return f.postEdit(a, withReplacedText(shown, model.IconKnown, prose.Sentence(remaining.KnownUntil(muted[0]))))
-	case len(remaining.Needy().All) > 0 || !f.mayEnd(problem.Kind(a.Kind)): // A later pass will decide.
+	case len(remaining.Needy().All) > 0 || !f.mayEnd(problem.Kind(a.Kind)): // It is too early to say. A later comparison will decide.
 		return nil
 	case len(remaining.All) > 0:
 		return f.closeMessage(a, problem.OnPlan.Icon(), planned)
@@ -120,7 +124,8 @@ func (f *follower) editReleased(a *problemstore.Alert, shown Message) error {
 	}
 }
 
-// closeMessage gives the message that follows an alert its final icon and text. It does nothing if the alert has no such message.
+// closeMessage edits an alert's Slack message for the last time, for example to "Solved."
+// It does nothing if the alert has no message that is still being edited.
 func (f *follower) closeMessage(a *problemstore.Alert, icon, text string) error {
 	if a.Shown == nil {
 		return nil
@@ -143,7 +148,7 @@ func withReplacedText(shown Message, icon, text string) Message {
 	return Message{ID: shown.ID, Thread: shown.Thread, Icon: icon, Text: text, Was: cmp.Or(shown.Was, shown.Text)}
 }
 
-// postEdit replaces the message that follows an alert by m, unless that message already says the same.
+// postEdit replaces an alert's current Slack message (a.Shown) by m, unless that message already says the same.
 func (f *follower) postEdit(a *problemstore.Alert, m Message) error {
 	encoded, err := json.Marshal(m)
 	if err != nil {

@@ -74,7 +74,8 @@ type follower struct {
 	present map[string]problem.Problem
 }
 
-// newFollower reads the alerts of the cluster of a pass's list, and indexes them and the list's problems by their subjects.
+// newFollower prepares to compare a cluster's present problems (pass.List) with the alerts that people already got.
+// It reads those alerts, and indexes them and the problems by subject, which is a problem's ID, such as "db1:disk:/data".
 func newFollower(tx store.Tx, pass Pass) (*follower, error) {
 	f := &follower{
 		Pass:    pass,
@@ -108,7 +109,8 @@ func newFollower(tx store.Tx, pass Pass) (*follower, error) {
 	return f, nil
 }
 
-// Follow notifies people of the problems that began, changed or ended since the last pass.
+// Follow compares a cluster's present problems (p.List) with its stored alerts. It notifies people of the problems that began,
+// changed or ended since the last call.
 func Follow(tx store.Tx, p Pass) error {
 	f, err := newFollower(tx, p)
 	if err != nil {
@@ -163,6 +165,7 @@ func (f *follower) endAlerts() error {
 			a.Over = cmp.Or(problem.Over(f.problemsOf(a).All), a.Over)
 		}
 
+		// a.Over is the text about the end, such as "web1 came back". It is "" if the end of such problems isn't announced.
 		isSolved := hasSolved && !hasMuted && !a.IsOpen()
 		if isSolved && a.Over != "" {
 			ended = append(ended, a)
@@ -178,7 +181,8 @@ func (f *follower) endAlerts() error {
 	return nil
 }
 
-// releaseFinished takes the subjects that are muted or solved out of an alert. The results say whether it found any of each sort.
+// releaseFinished takes the problems that are muted or solved out of an alert, and records when each solved one ended.
+// A subject is the ID of a problem. The results say whether it found any of each sort.
 func (f *follower) releaseFinished(a *problemstore.Alert, isMuted map[string]bool) (hasSolved, hasMuted bool) {
 	for subject := range a.Open {
 		_, isPresent := f.present[subject]
@@ -195,8 +199,8 @@ func (f *follower) releaseFinished(a *problemstore.Alert, isMuted map[string]boo
 	return hasSolved, hasMuted
 }
 
-// mayEnd reports whether this pass may conclude that a problem of a kind is solved, if the list no longer contains the problem.
-// Only a periodic check can show the end of an outage, and a run in progress hides problems.
+// mayEnd reports whether a problem of a kind counts as solved if the present list no longer contains it. Only a periodic check (f.Check)
+// can show the end of an outage, and a run in progress hides problems. The caller may also keep one kind open (f.Keeps).
 func (f *follower) mayEnd(kind problem.Kind) bool {
 	if kind == problem.Unreachable {
 		return f.Check != nil
@@ -209,7 +213,7 @@ func (f *follower) mayEnd(kind problem.Kind) bool {
 	return !f.IsAtWork && kind != f.Keeps
 }
 
-// release takes a subject out of its alert, if it has one.
+// release takes a problem out of its open alert, if it has one. subject is the problem's ID.
 func (f *follower) release(subject string) {
 	if a := f.alertOf[subject]; a != nil {
 		delete(a.Open, subject)
@@ -237,19 +241,21 @@ type route struct {
 // Consequences come last, so that they can join the threads of their causes.
 func (f *follower) beginAlerts() error {
 	urgent := f.List.At(problem.Urgent)
+	// Follows names the problem that causes this one, or is "".
 	independent := f.List.Where(func(p problem.Problem) bool { return p.Level != problem.Urgent && p.Follows == "" })
 	consequences := f.List.Where(func(p problem.Problem) bool { return p.Level != problem.Urgent && p.Follows != "" })
 
 	for _, list := range []problem.List{urgent, independent, consequences} {
-		if err := f.beginAlertsFor(list); err != nil {
+		if err := f.beginAlertsForList(list); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// beginAlertsFor opens and announces alerts for those problems of a list that need an announcement now: one alert for each route.
-func (f *follower) beginAlertsFor(list problem.List) error {
+// beginAlertsForList opens and announces alerts for those problems of a list that need an announcement now.
+// Similar problems that are announced in the same way, such as in the same Slack thread, have the same route and share one alert.
+func (f *follower) beginAlertsForList(list problem.List) error {
 	var routes []route
 	problemsByRoute := map[route][]problem.Problem{}
 	for _, p := range list.All {
@@ -276,8 +282,9 @@ func (f *follower) beginAlertsFor(list problem.List) error {
 	return nil
 }
 
-// announce notifies people of a new alert about the problems of a list. If a run already reported them, only the targets that
-// didn't get the run's message are notified. If the answer to a read showed them, nobody is.
+// announce notifies people of a new alert about the problems of a list, usually in Slack, by mail and by webhook.
+// If a run's message already reported the problems, only the mail recipients and webhooks that didn't get it are notified.
+// If the answer to a command such as `os status` showed them, nobody is.
 func (f *follower) announce(a *problemstore.Alert, list problem.List) error {
 	switch {
 	case a.HasThread():
@@ -290,7 +297,7 @@ func (f *follower) announce(a *problemstore.Alert, list problem.List) error {
 }
 
 // needsAnnouncement reports whether a problem needs a new alert: it has none, it got worse, or its present alert is too quiet for it now.
-// An early problem waits, and so does an outage until a second periodic check confirms it.
+// A problem that may well end by itself (IsEarly) waits, and so does an outage until a second periodic check confirms it.
 func (f *follower) needsAnnouncement(p problem.Problem) bool {
 	if p.IsEarly {
 		return false
@@ -304,9 +311,10 @@ func (f *follower) needsAnnouncement(p problem.Problem) bool {
 
 	a := f.alertOf[p.Subject]
 	switch {
+	// a.Open contains the stage at which the problem was announced. The stage rises when the problem gets worse.
 	case a == nil, p.Stage > a.Open[p.Subject]:
 		return true
-	case a.Voice == problemstore.ByRun: // Announce it once neither a run nor a cause accounts for it any more.
+	case a.Voice == problemstore.ByRun: // So far only a run's message reported it. Announce it once neither a run nor a cause accounts for it.
 		return !f.isReported(f.present[p.Subject]) && p.Follows == ""
 	case !a.Returned.IsZero(): // The problem came back, and so far only its old thread says so.
 		return f.now.Sub(a.Returned) >= lastingReturn
@@ -324,8 +332,10 @@ func (f *follower) isReported(p problem.Problem) bool {
 	}
 
 	switch p.Kind.Delivery() {
+	// Problems of this kind, such as a failed backup, are always stated by another message.
 	case problem.ByRun:
 		return true
+		// Periodic checks find this kind, but a failed run may have named the problem first.
 	case problem.ByCheck:
 		return f.Check.IsReported(p)
 	default:
@@ -339,7 +349,8 @@ func followsFailure(p problem.Problem) bool {
 }
 
 // routeOf decides how people are notified of a problem that needs an announcement. By default, it gets a message in the channel.
-// isDue is false if the problem has to wait because of its cause.
+// It may instead be a reply in the thread of its cause or of its earlier alert, or get no message because people saw it elsewhere.
+// isDue is false if the problem has to wait because of its cause, which is the problem that p.Follows names.
 func (f *follower) routeOf(p problem.Problem) (r route, isDue bool) {
 	r = route{voice: problemstore.Aloud, group: alertGroupOf(p)}
 
@@ -361,12 +372,15 @@ func (f *follower) routeOf(p problem.Problem) (r route, isDue bool) {
 		// People were already notified of the problem, and it got worse. It gets a new message in the channel.
 	case causeHasThread && p.Level >= cause.Level: // The problem is no more urgent than its cause.
 		r.voice, r.parent = problemstore.InThread, causeAlert
+		// The same problem ended a short time ago, and continues its old thread.
 	case earlier != nil && earlier.HasThread():
 		r.voice = problemstore.InThread
 		r.parent = earlier
 		r.isReturn = true
+		// Last time, only the answer to a command showed the problem, so its return gets no message either.
 	case earlier != nil && earlier.Voice == problemstore.ByRead:
 		r.voice = problemstore.ByRead
+		// An alert of another cluster explains all new problems.
 	case f.Within != nil && p.Kind != problem.TokenRefused:
 		r.voice, r.parent = problemstore.InThread, f.Within
 	}
@@ -388,7 +402,7 @@ func alertGroupOf(p problem.Problem) problem.Kind {
 	}
 }
 
-// endedLately returns the newest alert in which a subject ended within the last returnsWithin, or nil.
+// endedLately returns the newest alert in which the problem with the ID subject ended within the last returnsWithin, or nil.
 func (f *follower) endedLately(subject string) *problemstore.Alert {
 	for _, a := range slices.Backward(f.alerts) {
 		if endedAt, ok := a.Gone[subject]; ok && f.now.Sub(endedAt).Abs() < returnsWithin {
@@ -398,8 +412,8 @@ func (f *follower) endedLately(subject string) *problemstore.Alert {
 	return nil
 }
 
-// openAlert creates the alert of some problems, and takes their subjects out of any earlier alerts. It posts nothing.
-// There has to be at least one problem, and the first gives the alert its kind.
+// openAlert creates the record of an alert about some problems, and takes them out of any earlier alerts. It posts nothing.
+// r says how the alert is announced, and in whose thread. There has to be at least one problem, and the first gives the alert its kind.
 func (f *follower) openAlert(r route, problems []problem.Problem) *problemstore.Alert {
 	first := problems[0]
 	id := runs.TimeKey(f.now) + "-" + runs.NewID(f.cluster+"/"+first.Subject+"/"+string(r.voice))
@@ -425,6 +439,7 @@ func (f *follower) openAlert(r route, problems []problem.Problem) *problemstore.
 			f.release(p.Subject)
 		}
 		f.alertOf[p.Subject] = a
+		// The stage is stored so that a problem that gets worse can be announced again.
 		a.Open[p.Subject] = max(a.Open[p.Subject], p.Stage)
 
 		if !p.Since.IsZero() && p.Since.Before(a.Since) {
@@ -499,7 +514,7 @@ func (f *follower) save() error {
 }
 
 // isExpired reports whether an alert can be deleted: it is over, its message needs no further edit, and its last event is old enough.
-// An alert without a thread is needed only to recognize a problem that comes back, so it expires sooner.
+// An alert without a Slack thread is needed only to recognize a problem that comes back, so it expires sooner.
 func (f *follower) isExpired(a *problemstore.Alert) bool {
 	if a.IsOpen() || a.Shown != nil {
 		return false

@@ -111,7 +111,7 @@ func (f *follower) messageOf(a *problemstore.Alert, list problem.List) Message {
 	return m
 }
 
-// offerMute gives a message the command that mutes its problems.
+// offerMute gives an alert's message the command that mutes its problems. If there are too many, it offers the command that lists them.
 // The mute of an outage ends with that outage, so that people are notified of the next one.
 func (f *follower) offerMute(m *Message, list problem.List) {
 	var subjects []string
@@ -149,6 +149,7 @@ func (f *follower) offerMute(m *Message, list problem.List) {
 // It mentions people only if the message opens a thread, and the problem is urgent.
 func (f *follower) postBeginning(a *problemstore.Alert, list problem.List) error {
 	m := f.messageOf(a, list)
+	// Aloud means that the alert gets a message of its own in the channel, and not a reply in a thread.
 	m.Opens = a.Voice == problemstore.Aloud
 	if m.Opens && list.All[0].Level == problem.Urgent {
 		m.Mention = f.mentions()
@@ -182,7 +183,7 @@ func (f *follower) postReminder(a *problemstore.Alert, list problem.List) error 
 	return f.send(m, a.Sent)
 }
 
-// postEnd announces that an alert is over: to the targets that got the alert, and in its thread if it has one.
+// postEnd announces that an alert is over: to the mail recipients and webhooks that got the alert, and in its Slack thread if it has one.
 func (f *follower) postEnd(a *problemstore.Alert) error {
 	m := f.endOf(a)
 	if err := f.send(m, a.Sent); err != nil {
@@ -203,18 +204,20 @@ func (f *follower) postEnd(a *problemstore.Alert) error {
 	return f.post(m, isSolved)
 }
 
-// endOf returns the message about the end of an alert. The message names the first problem that the alert's cause left behind,
-// unless it is only a quiet reply in a thread, or alsbot is about to catch up on the missed backup.
+// endOf returns the message about the end of an alert. If a related problem remains, the message adds it after "But",
+// such as a host that is back but still drained. It doesn't if it is only a quiet reply in a thread,
+// or if alsbot is about to catch up on the missed backup.
 func (f *follower) endOf(a *problemstore.Alert) Message {
 	m := Message{Thread: a.Thread, IsLoud: a.Voice == problemstore.Aloud, Icon: model.IconGood, Text: f.describeEnd(a)}
 
-	leftBehind := f.leftBehindBy(a).Lines()
+	leftBehind := f.problemsLeftBehind(a).Lines()
 	isQuietReply := a.HasThread() && !m.IsLoud
 	if len(leftBehind) == 0 || isQuietReply || f.IsMakingUp {
 		return m
 	}
 
 	first := leftBehind[0]
+	// These fields allow an edit that removes the added sentence, once that problem is over too.
 	m.Left, m.End = first.Subject, m.Text
 	m.Icon = model.IconWarn
 	m.Text += " But " + printed.Within(first.Text, maxText) + "."
@@ -224,7 +227,8 @@ func (f *follower) endOf(a *problemstore.Alert) Message {
 	return m
 }
 
-// describeEnd returns the sentence that says that an alert is over. It claims a recovery only if no urgent problem remains.
+// describeEnd returns the sentence that says that an alert is over. a.Over says what is true now, such as "web1 came back".
+// The sentence claims a recovery only if no urgent problem remains.
 func (f *follower) describeEnd(a *problemstore.Alert) string {
 	duration := " after " + prose.Duration(max(f.now.Sub(a.Since), 0))
 	switch {
@@ -242,9 +246,9 @@ func (f *follower) describeEnd(a *problemstore.Alert) string {
 // isOutage reports whether an alert is about something that a periodic check found down.
 func isOutage(a *problemstore.Alert) bool { return problem.Kind(a.Kind).Delivery() == problem.ByCheck }
 
-// leftBehindBy returns the problems that still need a person after an alert ended: those that were announced in the same thread,
-// and after an outage also the drained hosts and the unfinished changes.
-func (f *follower) leftBehindBy(a *problemstore.Alert) problem.List {
+// problemsLeftBehind returns the problems that still need a person after an alert ended. Those are the problems that were announced
+// in the same Slack thread, and after an outage also the drained hosts and the unfinished changes.
+func (f *follower) problemsLeftBehind(a *problemstore.Alert) problem.List {
 	return f.List.Needy().Where(func(p problem.Problem) bool {
 		if other := f.alertOf[p.Subject]; other != nil && other.Thread == a.Thread {
 			return true

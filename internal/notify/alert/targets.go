@@ -22,7 +22,8 @@ func IsMail(cfg *config.Config, target string) bool {
 	})
 }
 
-// targetsOf returns the names of the targets of notify that get the events of some problems, each once.
+// targetsOf returns the mail recipients and webhooks that should hear of some problems, each once.
+// They are the entries of the config's notify section that subscribe to the problems' events.
 func (f *follower) targetsOf(problems []problem.Problem) (targets []string) {
 	var events []string
 	for _, p := range problems {
@@ -57,7 +58,8 @@ func (f *follower) notify(a *problemstore.Alert, list problem.List, m Message) e
 	return f.send(m, a.Sent)
 }
 
-// notifyBesideRun sends problems that a run reported to those targets of notify that aren't notified of such runs.
+// notifyBesideRun sends problems that a run's message already reported to the mail recipients and webhooks that didn't get that message.
+// Those subscribe to such problems, but not to such runs.
 func (f *follower) notifyBesideRun(a *problemstore.Alert, list problem.List) error {
 	kind := list.All[0].Kind
 	if event := kind.ReportedAs(); event != "" {

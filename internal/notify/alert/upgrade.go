@@ -17,7 +17,7 @@ import (
 // This file migrates the alerts and mutes of 1.6.0. That needs the config and the list of problems, so it can't be done when the store
 // is opened. An alert of that release has no About, and a mute has no Kind.
 
-// Upgrade migrates a cluster's alerts from alsbot 1.6.0, and the mutes of the problems in its list.
+// Upgrade migrates a cluster's alerts from alsbot 1.6.0, and the mutes of the problems in its list. Some problems have other IDs now.
 // It reports whether it changed any, so that the list is out of date now.
 func Upgrade(tx store.Tx, cfg *config.Config, list problem.List) (hasChanged bool, err error) {
 	f, err := newFollower(tx, Pass{Config: cfg, List: list})
@@ -26,6 +26,7 @@ func Upgrade(tx store.Tx, cfg *config.Config, list problem.List) (hasChanged boo
 	}
 
 	for _, a := range f.alerts {
+		// Release 1.6.0 didn't store About.
 		if a.About == nil && a.IsOpen() {
 			if err := f.upgradeAlert(a); err != nil {
 				return false, err
@@ -44,14 +45,14 @@ func Upgrade(tx store.Tx, cfg *config.Config, list problem.List) (hasChanged boo
 	return hasChanged || hasMovedMutes, nil
 }
 
-// upgradeAlert migrates an open alert of alsbot 1.6.0. It renames the subjects that changed since then,
+// upgradeAlert migrates an open alert of alsbot 1.6.0. It replaces the IDs of problems (subjects) that changed since then,
 // and fills in what that release didn't store.
 func (f *follower) upgradeAlert(a *problemstore.Alert) (err error) {
 	for subject, stage := range maps.Clone(a.Open) {
-		for _, p := range f.renamedFrom(subject) {
+		for _, p := range f.problemsWithOldSubject(subject) {
 			delete(a.Open, subject)
 			a.Open[p.Subject] = stage
-			if p.Kind == problem.LeakingPin { // Such a pin already had a message of its own.
+			if p.Kind == problem.LeakingPin { // An apt pin that doesn't hold already had a message of its own, so this alert gets none.
 				a.Voice = problemstore.ByRead
 			}
 		}
@@ -75,14 +76,14 @@ func (f *follower) upgradeAlert(a *problemstore.Alert) (err error) {
 	return err
 }
 
-// upgradeMutes moves each mute of alsbot 1.6.0 to the new subjects of its problems. It reports whether it moved any.
+// upgradeMutes moves each mute of alsbot 1.6.0 to the IDs (subjects) that its problems have now. It reports whether it moved any.
 func (f *follower) upgradeMutes() (hasMoved bool, err error) {
 	for subject, mute := range f.List.Facts.Mutes {
 		if mute.Kind != "" { // A later release wrote this mute.
 			continue
 		}
 
-		for _, p := range f.renamedFrom(subject) {
+		for _, p := range f.problemsWithOldSubject(subject) {
 			mute.Kind = string(p.Kind)
 			hasMoved = true
 			if err := problemstore.DeleteMute(f.tx, f.cluster, subject); err != nil {
@@ -99,9 +100,9 @@ func (f *follower) upgradeMutes() (hasMoved bool, err error) {
 // untypableIn160 matches the characters that alsbot 1.6.0 left out of a subject.
 var untypableIn160 = regexp.MustCompile(`[^A-Za-z0-9._/@-]+`)
 
-// renamedFrom returns the problems that had the given subject in alsbot 1.6.0, and have another one now.
-// It returns none if a problem still has that subject.
-func (f *follower) renamedFrom(subject string) []problem.Problem {
+// problemsWithOldSubject returns the problems whose ID (subject) was the given one in alsbot 1.6.0, and is another one now.
+// It returns none if a problem still has that ID.
+func (f *follower) problemsWithOldSubject(subject string) []problem.Problem {
 	isInUse := func(p problem.Problem) bool { return p.Subject == subject && p.Kind != problem.IdleMute }
 	if slices.ContainsFunc(f.List.All, isInUse) {
 		return nil
@@ -110,7 +111,7 @@ func (f *follower) renamedFrom(subject string) []problem.Problem {
 	return f.List.Where(func(p problem.Problem) bool { return f.hadSubjectIn160(p, subject) }).All
 }
 
-// hadSubjectIn160 reports whether alsbot 1.6.0 would have given a problem the given subject.
+// hadSubjectIn160 reports whether alsbot 1.6.0 would have given a problem the ID subject, such as "db1:disk:/data".
 func (f *follower) hadSubjectIn160(p problem.Problem, subject string) bool {
 	const maxName = 120
 
