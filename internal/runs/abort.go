@@ -45,7 +45,8 @@ func (l *Ledger) EndIfDamaged(ctx context.Context, loaded Run) (damaged bool, er
 // This program can continue and verify a run only if release oldestMajor.oldestMinor.0, or a later one, started it.
 const oldestMajor, oldestMinor = 1, 6
 
-// EndIfTooOld ends a run that was started by a release before the oldest supported one. ownVersion is the version of this program.
+// EndIfTooOld ends a running run that a release of alsbot started which is too old for this program to continue its work.
+// loaded is the run as Load returned it, and ownVersion is the version of this program.
 // If tooOld is true, the caller must not execute the run.
 func (l *Ledger) EndIfTooOld(ctx context.Context, loaded Run, ownVersion string) (tooOld bool, err error) {
 	// A run on a group has no plan. Its members have runs of their own.
@@ -90,12 +91,14 @@ func isTooOld(p model.Plan) bool {
 	return minor < oldestMinor
 }
 
-// abandon ends a started change in the state Lost, even if none of its commands is running. why is a clause for the run's message.
+// abandon gives up on a started change, and ends it in the state Lost even if none of its commands is running. Lost means that a
+// person has to check the outcome. The run's message gives the reason, the clause why, and says which hosts the run already touched.
 func (r *Run) abandon(why string) {
 	r.Unstall()
 	r.Remark = ""
 
 	cleanUp := ""
+	// InFlight finds a step whose command may still be running on its node.
 	if i := r.InFlight(); i >= 0 {
 		r.Lose(i, why)
 	} else {
@@ -126,6 +129,7 @@ func (r *Run) abort(tx store.Tx, why string, fix model.Advice) error {
 	switch {
 	case r.State == Awaiting:
 		return Invalidate(tx, r, why+". Nothing changed")
+		// A sequence is a change on a group of clusters, which it works on one after another.
 	case r.IsSequence():
 		r.State = Failed
 		r.Trouble = why + ". " + r.describeSequenceProgress()
@@ -151,9 +155,10 @@ func (r *Run) adviseSmallerRequest() model.Advice {
 		r.Request.Cluster)
 }
 
-// describeSequenceProgress says how many clusters of an aborted sequence are done, and what happens to the others.
-// A member's own run continues although its sequence ends.
+// describeSequenceProgress says how far an aborted change on a group of clusters got: how many clusters are done, and what happens
+// to the others. The run on the cluster that is being changed continues, although the group's run ends.
 func (r *Run) describeSequenceProgress() string {
+	// turn is the index of the first cluster that isn't done.
 	turn := r.Turn()
 	text := fmt.Sprintf("%d of %d clusters are done", turn, len(r.Members))
 	if turn == len(r.Members) {
@@ -161,6 +166,7 @@ func (r *Run) describeSequenceProgress() string {
 	}
 
 	member := r.Members[turn]
+	// An empty Run means that no run was requested for this cluster yet.
 	if member.Run == "" {
 		return text + ". The others are untouched"
 	}

@@ -73,8 +73,9 @@ func SetCurrent(tx store.Tx, run, digest string) (current bool, err error) {
 	return true, approvals.Put(tx, run, approval)
 }
 
-// SetShown sets Approval.Unshown and Approval.Filed, and reports whether the record changed. Call it in the transaction that
-// records where the request was posted. It sends no message.
+// SetShown records whether approvers can read the whole plan of a run in Slack, and reports whether the record changed.
+// unshown is the reason why they can't, or "" if they can. filed is true if the whole plan is in the request's thread.
+// Call it in the transaction that records where the request was posted. It sends no message.
 func SetShown(tx store.Tx, run, unshown string, filed bool) (changed bool, err error) {
 	approval, ok, err := approvals.Get(tx, run)
 	if err != nil || !ok {

@@ -8,8 +8,9 @@ import (
 	"alsbot/store"
 )
 
-// Record appends a decision about a run to the audit log, in the transaction that makes the decision. Within a transition of that
-// run, the entry covers everything that the transition changes.
+// Record appends a decision about a run, such as an approval, to the audit log. Call it in the transaction that makes the decision.
+// The entry contains a digest of the run's record, so that later edits can be detected. Inside Ledger.Transition of the same run,
+// the entry is written last, so its digest includes everything that the transition changes.
 func Record(tx store.Tx, by Principal, action, run, detail string) error {
 	entry := auditlog.Entry{By: by, Action: action, Detail: detail}
 	// A transition wraps its transaction in a revision, which writes the entries once the record is stored.
@@ -22,9 +23,9 @@ func Record(tx store.Tx, by Principal, action, run, detail string) error {
 	return rev.close(by)
 }
 
-// recordAsked appends the first audit entry of a run that was just stored. The entry's digest must cover the run in its stored
-// form, so Record reads the run back. That decoding is skipped for a run that is only a request, because such a run equals its
-// stored form, unless the JSON encoder replaced invalid UTF-8.
+// recordAsked appends the first audit entry of a run that was just stored, which says who requested what. The entry contains a digest
+// of the run in its stored form, so Record reads the run back. A run that has no plan or steps yet equals its stored form, and so
+// needn't be decoded again, unless the JSON encoder replaced invalid UTF-8 in it.
 func recordAsked(tx store.Tx, r *Run) error {
 	raw, err := tx.Get(records.Name, r.ID)
 	if err != nil {
@@ -90,11 +91,14 @@ func (rev *revision) closeWith(r Run, by Principal) error {
 		entry.Cluster = r.Request.Cluster
 		entry.Was = rev.digestBefore
 		entry.Covers = digest
-		if entry.Change, err = changeAt(rev.Tx, r, entry.Action); err != nil {
+		// The entries for a run's start and end also get details, such as the command and its approvers.
+		if entry.Change, err = auditDetails(rev.Tx, r, entry.Action); err != nil {
 			return err
 		}
 
+		// The entry for a new state has that state as its action.
 		isEndOfRun := r.State.Final() && entry.Action == string(r.State)
+		// The entries about removed kernels and installed packages come just before the entry of the run's end.
 		if isEndOfRun {
 			if err := notePurged(rev.Tx, r); err != nil {
 				return err

@@ -8,9 +8,10 @@ import (
 	"alsbot/store"
 )
 
-// changeAt returns the details that an audit entry with this action records about a run. The result is nil unless the action is
-// the run's start, or the end of a change that has a verdict.
-func changeAt(tx store.Tx, r Run, action string) (*auditlog.Change, error) {
+// auditDetails returns the details that an audit entry with this action keeps about a run, such as its command and its approvers.
+// Only two entries have details: that of the run's start, and that of the end of a change whose result was judged in a verdict.
+// For any other entry, the result is nil.
+func auditDetails(tx store.Tx, r Run, action string) (*auditlog.Change, error) {
 	if action != string(r.State) { // Only the entry of a new state has that state as its action.
 		return nil, nil
 	}
@@ -20,6 +21,7 @@ func changeAt(tx store.Tx, r Run, action string) (*auditlog.Change, error) {
 		if err != nil {
 			return nil, err
 		}
+		// ByHost tells readers that later entries say which packages each host got.
 		change.ByHost = r.patchesOS()
 		return &change, nil
 	}
@@ -53,7 +55,8 @@ func changeAtEnd(r Run) *auditlog.Change {
 
 const maxSummaryBytes = 2000
 
-// ChangeOf returns what the audit log records when a run starts.
+// ChangeOf returns what the audit log records when a run starts: the command, its reason, its approvers and the software to install.
+// That keeps the list of changes complete after retention removed the run. Of a read or a dry run, it records only that it is a read.
 func ChangeOf(tx store.Tx, r Run) (change auditlog.Change, err error) {
 	if r.Effect == model.Read || r.Request.Dry {
 		return auditlog.Change{Effect: string(model.Read)}, nil
@@ -79,12 +82,14 @@ func ChangeOf(tx store.Tx, r Run) (change auditlog.Change, err error) {
 	}
 
 	hasPlannedUpdates := r.Plan != nil && r.Plan.Updates != nil
+	// For `os undo`, the software is the older versions that the run goes back to.
 	if osupdates.IsUndo(r.Request) && hasPlannedUpdates {
 		for _, p := range r.Plan.Updates.Packages {
 			change.Software = append(change.Software, model.Software{Name: p.Name, Version: p.New}.String())
 		}
 	}
 
+	// Drained lists the nodes that were already out of service when the host-by-host change began.
 	if r.Plan != nil && r.Plan.Roll != nil {
 		change.Drained = r.Plan.Roll.Drained
 	}

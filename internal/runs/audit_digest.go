@@ -12,8 +12,9 @@ import (
 	"alsbot/store"
 )
 
-// digestOf returns the hex SHA-256 of the decisions about a run and its approval. Sizes, remarks, output and the location of
-// messages are left out. r must be as the store returns it, because storing replaces invalid UTF-8.
+// digestOf returns the hex SHA-256 by which the audit log detects edits of a run and its approval. It covers the decisions: who requested
+// what, the plan, the votes and the outcome. Sizes, remarks, output and the location of messages are left out.
+// r must be as the store returns it, because storing replaces invalid UTF-8.
 //
 // Stored entries depend on every byte that is hashed here. A new field of a record changes no digest, since the
 // lists are explicit. To cover one, append it to a list only where it is set, as coveredVerdict does.
@@ -59,8 +60,9 @@ func stamp(t time.Time) string {
 // coveredPerson returns the fields of a principal that a run's digest covers.
 func coveredPerson(p Principal) []string { return []string{string(p.Source), p.ID, p.Handle} }
 
-// coveredSequence returns the fields by which a run's digest covers a sequence: for a member, the ID of its sequence, and for the
-// sequence itself, its members. The result is empty for any other run.
+// coveredSequence returns the fields that a run's audit digest includes if the run belongs to a change on a group of clusters.
+// For the run on one cluster, that is the ID of the group's run. For the group's run, it is the group, the run that it resumes, and
+// each cluster with its command and run. The result is empty for any other run.
 func coveredSequence(r Run) (fields []string) {
 	if r.Sequence != nil {
 		return []string{r.Sequence.Run}
@@ -108,7 +110,7 @@ func coveredCommand(r Run) any {
 	}
 }
 
-// coveredPlan returns what a run's digest covers of the plan: the plan's own digest, and the findings and facts that people saw.
+// coveredPlan returns the parts of a plan that go into the run's audit digest: the plan's own digest, and the texts that people saw.
 func coveredPlan(r Run) any {
 	if r.Plan == nil {
 		return []string{r.Digest}
@@ -137,9 +139,11 @@ type coveredStep struct {
 	Expect           *model.Expect `json:",omitempty"`
 }
 
-// coveredArgv returns what a run's digest covers of the commands of some steps. plan is the run's plan, or nil.
+// coveredArgv returns the fields of some steps that go into a run's audit digest, so that an edit of a stored command is detected.
+// plan is the run's plan, or nil.
 func coveredArgv(plan *model.Plan, steps []model.Step) (covered []coveredStep) {
 	if plan != nil {
+		// In newer formats of plans, a hash stands for each command.
 		steps = model.AsDigested(plan.Format, steps)
 	}
 
@@ -154,6 +158,7 @@ func coveredArgv(plan *model.Plan, steps []model.Step) (covered []coveredStep) {
 			Tolerate: step.Tolerate,
 			Expect:   step.Expect,
 		}
+		// Save is set if the step stores a backup, and Load if it reads one.
 		if step.Save != nil {
 			fields.Save = append([]string{step.Save.Dir, step.Save.Name, step.Save.SHA256}, step.Save.Recipients...)
 		}

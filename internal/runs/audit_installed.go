@@ -66,9 +66,9 @@ func noteInstalled(tx store.Tx, r Run) error {
 	return nil
 }
 
-// installations groups the run's hosts by the planned packages that they got. For a host that was inspected after the run, the
-// verdict says which packages changed. Otherwise the installation's exit status counts, which is 0 only if dpkg lists all planned
-// versions.
+// installations finds out which of the planned packages each host got, and groups the hosts that got the same packages. For a host
+// that was inspected after the run, the verdict says which packages changed. Otherwise the installation's exit status counts, which
+// is 0 only if dpkg lists all planned versions.
 func (r *Run) installations(planned *changelog.Planned) (groups []changelog.Installation) {
 	changedOn := map[string][]string{}
 	if r.Verdict != nil && r.Verdict.Data.OS != nil {
@@ -91,6 +91,7 @@ func (r *Run) installations(planned *changelog.Planned) (groups []changelog.Inst
 		}
 
 		node := step.Step.Turn.Node
+		// changedOn[node] is nil if no inspection says what changed on the host.
 		allInstalled := changedOn[node] == nil && step.exitedWithZero()
 		var installed []changelog.Package
 		for _, i := range plannedOn[node] {
@@ -123,8 +124,9 @@ func addInstallation(groups []changelog.Installation, host changelog.Host, packa
 // exitedWithZero reports whether the step's command is known to have ended with exit status 0.
 func (s StepRecord) exitedWithZero() bool { return s.Exit != nil && *s.Exit == 0 }
 
-// fixesOf returns the CVEs that the changelogs of a plan's packages list, by the key of each package's span of versions. The result
-// is divided into parts that each fit into an audit entry. The CVEs come from the store, which may know more by now than the plan.
+// fixesOf returns the CVEs that a plan's updates fix, according to their changelogs. Each key stands for a span: the versions of one
+// source package from the installed one to the new one. The result is divided into parts that each fit into an audit entry.
+// The CVEs come from the store, which may know more by now than the plan.
 func fixesOf(tx store.Tx, planned *changelog.Planned) (parts []map[string]changelog.Fixes) {
 	done := map[changelog.Span]bool{{}: true} // A package without a span is skipped.
 	space := 0                                // space is how many more CVEs fit into the last part.

@@ -34,8 +34,8 @@ func notePurged(tx store.Tx, r Run) error {
 	return nil
 }
 
-// purgedBy returns the packages that a step removed, with their versions. If the verdict doesn't list them, the step's exit
-// status counts, which is 0 only if dpkg lists none of the planned packages.
+// purgedBy returns the packages of old kernels that a step removed from its host, with their versions. The inspection after the run
+// normally lists them. Otherwise the step's exit status counts, which is 0 only if dpkg lists none of the planned packages.
 func (r *Run) purgedBy(step StepRecord) (purged []string) {
 	planned := osupdates.PurgedBy(step.Step)
 	if len(planned) == 0 || !step.Sent {

@@ -34,6 +34,7 @@ func VerifyAudit(ctx context.Context, st store.Store, head auditlog.AuditHead) (
 			return nil
 		}
 
+		// why is empty if the log contains the entry that head identifies.
 		why, err := head.LackedBy(tx, v.last)
 		if why != "" {
 			v.complain("the log doesn't have the given head: %s", why)
@@ -87,10 +88,10 @@ func (v *verifier) checkLink(key string, raw []byte) bool {
 	return true
 }
 
-// followDigest checks that an entry begins with the digest with which the previous entry about the same run ended. A difference
-// means that the record was changed in between. The entry then becomes the run's newest.
+// followDigest detects an edit of a run's record between two audit entries. Each entry has the digest of the record before it (Was)
+// and after it (Covers). Was must equal Covers of the previous entry about the same run. The entry then becomes the run's newest.
 func (v *verifier) followDigest(entry auditlog.Entry) {
-	// Covers is the run's digest. A note has none. The first release, whose entries have Form 0, also recorded decisions without it.
+	// A note decides nothing, and has no digest. The first release, whose entries have Form 0, also recorded decisions without one.
 	isNote := entry.Form != 0 && entry.Covers == ""
 	if entry.Run == "" || isNote {
 		return
@@ -125,6 +126,7 @@ func (v *verifier) checkRecords(tx store.Tx) error {
 
 	// The scan removed each run that has a record from v.newest.
 	for _, id := range slices.Sorted(maps.Keys(v.newest)) {
+		// Covers is the record's digest. The entries of the first release have none, and don't count here.
 		if entry := v.newest[id]; entry.Covers != "" {
 			v.complain("run %s: its record is gone since audit entry %d (%s), and retention didn't remove it",
 				id, entry.Seq, auditlog.Describe(entry))

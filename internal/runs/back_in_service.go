@@ -23,8 +23,8 @@ type Back struct {
 // backWithin is how long after its end a failed roll is still updated when its hosts come back.
 const backWithin = 14 * 24 * time.Hour
 
-// noteBackInService is called when a run ends. If that run may have repaired hosts, it updates each recent failed roll of the
-// cluster whose hosts are all back in service.
+// noteBackInService is called when a run ends. A failed host-by-host change may have left hosts drained or half changed, and this run
+// may have repaired them. Each recent failed run of the cluster whose hosts are all back in service gets its message updated.
 func noteBackInService(tx store.Tx, ended *Run) error {
 	isStartedChange := ended.Effect != model.Read && !ended.Started.IsZero()
 	if !isStartedChange || ops.BacksUp(ended.Request) {
@@ -53,8 +53,8 @@ func noteBackInService(tx store.Tx, ended *Run) error {
 	return nil
 }
 
-// noteBack sets Run.Back in a failed roll, and updates the roll's message, if all nodes that the roll left out of service are
-// back. It leaves alone a roll whose message already reports a repair.
+// noteBack updates the message of a failed host-by-host change once all nodes that it left drained or half changed are back in service.
+// It records those nodes and the time in Run.Back. It leaves alone a run whose message already reports a repair.
 func noteBack(tx store.Tx, id string, now time.Time) error {
 	r, _, err := Get(tx, id)
 	if err != nil {
@@ -75,6 +75,7 @@ func noteBack(tx store.Tx, id string, now time.Time) error {
 		if err != nil {
 			return err
 		}
+		// The node is still drained, or still has an unfinished change.
 		if state.Left.IsOut() {
 			return nil
 		}
@@ -86,13 +87,14 @@ func noteBack(tx store.Tx, id string, now time.Time) error {
 	return Post(tx, Outgoing{Kind: PostRun, Run: id})
 }
 
-// leftOutOfService returns the sorted nodes that a roll drained or changed, and that weren't in service at its end.
+// leftOutOfService returns the sorted nodes that a host-by-host change drained or changed, and that weren't in service at its end.
 func (r *Run) leftOutOfService() []string {
 	traces := r.traces()
 	var nodes []string
 	for _, node := range slices.Sorted(maps.Keys(traces)) {
 		trace := traces[node]
 		wasTouched := trace.Drained || trace.Changed
+		// A node has relapsed if it failed a check, or lost a service, while other nodes were being changed.
 		stayedInService := trace.InService && !trace.Relapsed
 		if wasTouched && !stayedInService {
 			nodes = append(nodes, node)

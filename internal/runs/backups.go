@@ -62,6 +62,7 @@ func recordResults(tx store.Tx, r *Run) error {
 	var checked, made []Backup
 	for _, b := range slices.Concat(r.archives(), r.failedFiles()) {
 		b.By = r.backupOwner()
+		// Restored is set if the run rehearsed a restore of this backup. On an ALS cluster, that took the whole run.
 		if !b.Restored.IsZero() && !r.Cluster.IsHosts() {
 			b.RestoreTook = took
 		}
@@ -73,7 +74,7 @@ func recordResults(tx store.Tx, r *Run) error {
 		}
 	}
 
-	// Record the readings first, because a new archive may have the path of an archive that was moved.
+	// The checked backups are updated first, because a new archive may have the path of an archive that was moved.
 	if err := RecordBackupReadings(tx, r.Request.Cluster, checked, r.Ended); err != nil {
 		return err
 	}
@@ -102,6 +103,7 @@ func recordDuration(tx store.Tx, r *Run, took time.Duration) error {
 	if wasIdle || r.Effect == model.Read {
 		return nil
 	}
+	// Plans with the same scope change about as much, and so should take about equally long.
 	return durations.Put(tx, durationKey(r.Request)+"#"+r.Plan.Scope(), took)
 }
 
@@ -162,8 +164,9 @@ func (r *Run) workedUntil() (lastEnd time.Time) {
 	return r.Ended
 }
 
-// RecordBackupReadings updates recorded backups with what a check found at a time. Each reading contains the ID of a backup and
-// the fields that changed. A reading belongs to the given cluster unless it names another cluster.
+// RecordBackupReadings updates recorded backups with what a check found at a time, for example that a file is missing or damaged.
+// Each reading is a partial Backup, with the backup's ID in Run and the fields that changed.
+// A reading belongs to the given cluster unless it names another cluster.
 func RecordBackupReadings(tx store.Tx, cluster string, readings []Backup, at time.Time) error {
 	// Index the readings by cluster and ID, because there may be a thousand.
 	byCluster := map[string]map[string][]Backup{}
@@ -221,9 +224,11 @@ func backupID(r *Run, b Backup) string {
 	return ids.OfFile(r.ID, b.Node, cmp.Or(b.Path, "/"+b.File))
 }
 
-// addBackup records an archive or file that a run made. A new archive replaces any earlier one at the same path. offset is added to
-// the backup's time, so that each backup of one run has its own key.
+// addBackup records a backup that a run made. That is an archive exported from an ALS cluster or, if b.File is set, a file such as
+// a database dump. A new archive replaces any earlier one at the same path. offset is added to the backup's time, so that each backup
+// of one run has its own key.
 func addBackup(tx store.Tx, r *Run, b Backup, offset time.Duration) error {
+	// This is the safety export that a restore makes before it replaces data.
 	if b.IsBeforeRestore() {
 		return AddExportBeforeRestore(tx, r, b)
 	}
@@ -256,6 +261,7 @@ func addBackup(tx store.Tx, r *Run, b Backup, offset time.Duration) error {
 func markReplaced(tx store.Tx, r *Run, archive Backup) error {
 	gone := Backup{Gone: "replaced by that of run " + r.ID, GoneAt: r.Ended}
 	return UpdateBackups(tx, archive.Cluster, func(old Backup) (Backup, bool) {
+		// Gone is empty while alsbot knows of no reason why the archive left its node.
 		isAtSamePath := old.Path == archive.Path && old.Node == archive.Node && old.Gone == ""
 		if !isAtSamePath {
 			return old, false
@@ -294,8 +300,8 @@ func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) 
 	return backupstore.Index(tx, cluster)
 }
 
-// withoutNeedlessLayout drops the layout from the record of an archive that is gone everywhere. That saves space, because records
-// outlast their files by months.
+// withoutNeedlessLayout drops the description of an archive's contents from its record, once the archive and all its copies are gone.
+// That saves space, because records outlast their files by months.
 func withoutNeedlessLayout(b Backup) Backup {
 	if b.Source != nil && isGoneEverywhere(b) {
 		part := *b.Source
@@ -320,7 +326,8 @@ func BackupsWithCopies(tx store.Tx, cluster string) ([]Backup, error) {
 	return chosenBackups(tx, cluster, backupstore.WithCopies)
 }
 
-// chosenBackups returns the backups of a cluster that pass the filter, oldest first, and sets Held in each.
+// chosenBackups returns the backups of a cluster that pass the filter, oldest first. It sets Held in those that retention must keep
+// because a run needs them, such as the source of a running restore.
 // A damaged record doesn't hide the backups that were read: they are returned along with the error.
 func chosenBackups(tx store.Tx, cluster string, filter backupstore.Filter) (list []Backup, err error) {
 	scanErr := backupstore.Scan(tx, store.Range{Prefix: cluster + "/"}, filter, func(_ string, b Backup) bool {
@@ -370,9 +377,9 @@ func (r Run) checksumAt(arg string) string {
 	return r.Plan.Facts[i].Value
 }
 
-// heldBackups returns the backups that retention must keep, in all clusters. Three kinds of runs hold backups:
-//   - A change that is open, or lost and not acknowledged, holds the backups that it names.
-//   - The last run that replaced a cluster's data holds what is needed to repeat or undo it.
+// heldBackups returns the backups that retention must keep because a run needs them, in all clusters. Three kinds of runs hold backups:
+//   - A change holds the backups that its command names until it ends, or, if its outcome is unknown, until somebody acknowledges it.
+//   - The last run that replaced a cluster's data, such as a restore, holds what is needed to repeat or undo it.
 //   - An unfinished run of that kind holds the same, until the same command succeeds or somebody acknowledges the run.
 func heldBackups(tx store.Tx) (heldSet, error) {
 	held := heldSet{}
@@ -388,7 +395,8 @@ func heldBackups(tx store.Tx) (heldSet, error) {
 	return held, nil
 }
 
-// addForOpenRuns holds the backups that open runs use. A lost run counts until it is acknowledged, because it stays in its queue.
+// addForOpenRuns protects from retention the backups that unended runs use, such as the source of a restore. A run whose outcome is
+// unknown counts too until a person acknowledges it. Such a run is found in its queue, where it stays until then.
 func (held heldSet) addForOpenRuns(tx store.Tx) error {
 	runIDs, err := Active(tx)
 	if err != nil {
@@ -423,7 +431,8 @@ func (held heldSet) addForOpenRuns(tx store.Tx) error {
 	return nil
 }
 
-// addForLastReplacements holds the backups that are needed to repeat or undo the last run that replaced each cluster's data.
+// addForLastReplacements protects from retention the backups that are needed to repeat or undo the last run that replaced each
+// cluster's data, such as a restore.
 func (held heldSet) addForLastReplacements(tx store.Tx) error {
 	var runIDs []string
 	if err := changed.Scan(tx, store.Range{}, func(key, id string) bool {
@@ -448,8 +457,8 @@ func (held heldSet) addForLastReplacements(tx store.Tx) error {
 	return nil
 }
 
-// addForUnfinishedReplacements holds the backups that are needed to repeat or undo each run that began to replace data, didn't
-// finish, and is still an open item of its cluster.
+// addForUnfinishedReplacements protects from retention the backups that are needed to repeat or undo each run that began to replace
+// data and didn't finish, such as a failed restore. A run counts as long as its cluster still lists it as an unfinished change.
 func (held heldSet) addForUnfinishedReplacements(tx store.Tx) error {
 	var runIDs []string
 	if err := machinestore.ClusterItems.Scan(tx, store.Range{}, func(_ string, items []machine.ClusterItem) bool {
@@ -477,11 +486,13 @@ func (held heldSet) addForUnfinishedReplacements(tx store.Tx) error {
 	return nil
 }
 
-// addForReplacement holds the backups of a run that replaced a cluster's data. It holds the run's source, in case the run has to be
-// repeated. It holds the run's own export and the last good backup before its start, in case the run has to be undone.
+// addForReplacement protects from retention the backups of a run that replaced a cluster's data, such as a restore. It keeps the
+// backup that the run loaded, in case the run has to be repeated. It keeps the run's own safety export and the last good backup
+// before its start, in case the run has to be undone.
 func (held heldSet) addForReplacement(tx store.Tx, r Run) error {
 	held.addArguments(r)
 	if r.Plan != nil && backup.ExportsFirst(*r.Plan) {
+		// The safety export has the ID of its run.
 		held[r.ID] = true
 	}
 
@@ -496,8 +507,9 @@ func (held heldSet) addForReplacement(tx store.Tx, r Run) error {
 	})
 }
 
-// addArguments holds the backups that a change names in its arguments. An archive that is named by its path is held by its
-// checksum, if the plan knows it. A read holds nothing, and neither does a follow-up that alsbot itself started after another run.
+// addArguments protects from retention the backups that a change names in its arguments. An archive that is named by its path is kept
+// by its checksum, if the plan knows it. A read protects nothing, and neither does a run that alsbot itself started after another run,
+// such as the copy after a backup.
 func (held heldSet) addArguments(r Run) {
 	isFollowUp := r.After != ""
 	if r.Effect == model.Read || isFollowUp {
@@ -542,7 +554,8 @@ func LastBackup(tx store.Tx, cluster string) (last Backup, ok bool, err error) {
 }
 
 // lastBackup returns the newest good backup of a whole cluster, or nil. It ignores a backup that a wrong clock dated in the future,
-// because that backup would never become too old. If the cluster's core is on record, it also ignores the backups of other cores.
+// because that backup would never become too old. It also ignores backups from another machine that had the cluster's name earlier.
+// For that it compares the address and host keys of the core, the cluster's main node, if they are on record.
 func lastBackup(tx store.Tx, cluster string) (last *Backup, err error) {
 	core, err := Core(tx, cluster)
 	if err != nil {

@@ -14,7 +14,8 @@ import (
 // maxSearched is how many of a cluster's runs are searched.
 const maxSearched = 500
 
-// CaughtUpBy returns the ID of the newest run that did all the work of a request, and succeeded after a time.
+// CaughtUpBy finds a later run that did the work of a request which failed or never started. It returns the ID of the newest run
+// that did all that work, and succeeded after since.
 func CaughtUpBy(tx store.Tx, req model.Request, since time.Time) (id string, found bool, err error) {
 	searched := 0
 	err = LatestHeads(tx, req.Cluster, func(r Run) bool {
@@ -37,6 +38,7 @@ func includes(wide, req model.Request) bool {
 			delete(wantedFlags, name)
 		}
 	}
+	// --with-untestable only modifies --tested-on, so it makes no difference without that flag.
 	if !wide.Has(model.FlagTestedOn) {
 		delete(wantedFlags, model.FlagWithUntestable)
 	}

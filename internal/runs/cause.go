@@ -16,11 +16,13 @@ func (r *Run) Mistyped() bool {
 
 // Misworded reports whether the command has to be reworded, because the same command would be refused again.
 func (r *Run) Misworded() bool {
+	// The command was refused before it got a plan.
 	if r.Plan == nil {
 		return r.Cause.Code == cause.Wording
 	}
 
 	finding, isStopped := r.Plan.Stopped()
+	// Reword marks advice to type another command.
 	isStoppedForWording := isStopped && finding.Fix.Reword
 	return isStoppedForWording || r.Next.Reword
 }
@@ -41,7 +43,8 @@ func (r *Run) completeCause() {
 	}
 }
 
-// isHeldBack reports whether a suspect update stopped the run, in its plan or between two turns.
+// isHeldBack reports whether the run stopped because one of its updates is suspected of having broken a host.
+// The run may have stopped in its plan, or between two hosts.
 func (r *Run) isHeldBack() bool {
 	stoppedBetweenTurns := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Cause == cause.Suspect })
 	stoppedInPlan := r.Plan != nil && suspect.Stops(*r.Plan)

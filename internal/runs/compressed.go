@@ -17,14 +17,15 @@ type bulk struct {
 	Members []Member     `json:"members,omitempty"`
 }
 
-// compress returns a copy of a run whose bulk is compressed. Nothing is lost, so the audit log covers the run as before.
+// compress returns a copy of a run in which the large parts, such as the plan and the steps, are compressed with gzip, so that it fits
+// into one record. Nothing is lost, so the run's digest in the audit log stays valid.
 func compress(r Run) (packedRun, error) {
 	parts := bulk{Plan: r.Plan, Steps: r.Steps}
 	r.Plan = nil
 	r.Steps = nil
 
-	// Head and RenameAll find the members only in plain text, so the members are compressed only in a failed sequence.
-	// A sequence has no other bulk, and Head decodes a failed sequence in full.
+	// A sequence is a change on a group, and its members are the group's clusters, which are its only large part. Head and RenameAll
+	// find them only in plain text. So they are compressed only in a failed sequence, which Head decodes in full.
 	if r.IsSequence() && r.State == Failed {
 		parts.Members = r.Members
 		r.Members = nil

@@ -42,7 +42,8 @@ func Core(tx store.Tx, cluster string) (marks []string, err error) {
 	return marks, err
 }
 
-// Marks returns all marks of a cluster. Unlike Core, it includes every host of a large cluster.
+// Marks returns the recorded addresses and host keys that identify the machines of a cluster. Unlike Core, it includes every host of
+// a large cluster, most of which are stored in further records.
 func Marks(tx store.Tx, cluster string) ([]string, error) {
 	marks, err := Core(tx, cluster)
 	if err != nil || len(marks) < model.FewHosts {
@@ -59,8 +60,9 @@ func Marks(tx store.Tx, cluster string) ([]string, error) {
 	return withMoreHosts(marks, more), nil
 }
 
-// SplitMarks divides the marks of a cluster into those that Core returns, and the rest. The addresses of hosts come first in marks,
-// and the host keys follow. core gets the first model.FewHosts addresses and the host keys, and more gets the other addresses.
+// SplitMarks divides the addresses and host keys of a cluster's machines, so that the cluster's main record stays small.
+// In marks, the addresses of hosts come first, and the host keys follow. core, which Core returns, gets the first model.FewHosts
+// addresses and the host keys. more gets the other addresses.
 func SplitMarks(marks []string) (core, more []string) {
 	end := model.FewHosts
 	for end < len(marks) && IsHostMark(marks[end]) {
@@ -77,7 +79,9 @@ func withMoreHosts(core, more []string) []string {
 	return slices.Insert(core, min(len(core), model.FewHosts), more...)
 }
 
-// SetCore records the address and host keys of a cluster's core, or the marks of all its hosts.
+// SetCore records which machines a cluster's name stands for, so that alsbot notices when the config gives the name to others.
+// marks contains the address and host keys of an ALS cluster's main node, its core, or those of all hosts of a cluster of plain hosts.
+// The addresses of a large cluster are spread over several records.
 func SetCore(tx store.Tx, cluster string, marks []string) error {
 	core, more := SplitMarks(marks)
 	if err := cores.Put(tx, cluster, core); err != nil {
@@ -102,7 +106,8 @@ func SameCore(a, b []string) bool {
 	return machine.ShareMark(a, b)
 }
 
-// Cores returns the marks of every recorded core by cluster. The first mark is the address, and the others are host keys.
+// Cores returns, by cluster, the recorded marks that identify the cluster's machines. For an ALS cluster, the first mark is the address
+// of its main node, the core, and the others are host keys. A cluster of plain hosts has an address for each host.
 func Cores(tx store.Tx) (map[string][]string, error) {
 	marksOf := map[string][]string{}
 	if err := cores.Scan(tx, store.Range{}, func(cluster string, marks []string) bool {
@@ -129,8 +134,9 @@ func CoresAt(ctx context.Context, path string) (marksOf map[string][]string, err
 	return CoresFrom(func(bucket string) (map[string]json.RawMessage, error) { return store.Records(ctx, path, bucket) })
 }
 
-// CoresFrom is like Cores, but gets the records of each bucket from read. After an error it continues, and also returns the marks
-// that it could read, because the check of the config uses them anyway.
+// CoresFrom returns, by cluster, the recorded addresses and host keys of the cluster's machines. Unlike Cores, it needs no transaction,
+// and gets the records of each bucket from read. After an error it continues, and also returns what it could read, because the check
+// of the config uses that anyway.
 func CoresFrom(read func(bucket string) (map[string]json.RawMessage, error)) (map[string][]string, error) {
 	coreRecords, coresErr := read(cores.Name)
 	hostRecords, hostsErr := read(moreHosts.Name)
@@ -155,9 +161,10 @@ func CoresFrom(read func(bucket string) (map[string]json.RawMessage, error)) (ma
 }
 
 // namesSharing returns a cluster's name, followed by the other clusters that share a machine with it. It considers the clusters
-// whose names begin a key of the bucket. It reads the stored marks and not the config, because a run may still be active under a
-// name that was removed from the config. It compares only addresses, because a cloned cluster has the host keys of its original.
-// With an error, it returns the names that it found until then.
+// that have a record in the bucket, such as those with a queued run. With an error, it returns the names that it found until then.
+//
+// It reads the stored addresses (marks) and not the config, because a run may still be active under a name that was removed from the
+// config. It doesn't compare host keys, because a cloned cluster has those of its original.
 func namesSharing(tx store.Tx, cluster, bucket string) ([]string, error) {
 	names := []string{cluster}
 	if cluster == "" {

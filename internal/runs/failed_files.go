@@ -16,7 +16,8 @@ func (r *Run) archives() []Backup {
 	return r.Verdict.Archives
 }
 
-// failedFiles returns a failed record for each file that a run was to make and didn't, in whichever state the run ended.
+// failedFiles returns the record of a failed backup for each file, such as a database dump, that a run was to make and didn't.
+// The state in which the run ended makes no difference.
 func (r *Run) failedFiles() (failed []Backup) {
 	wasAttempted := !r.Started.IsZero() || r.State == Failed
 	if r.Plan == nil || r.Request.Dry || !wasAttempted {
@@ -29,7 +30,7 @@ func (r *Run) failedFiles() (failed []Backup) {
 		made[fileOnNode{b.Node, b.File}] = true
 	}
 
-	for _, b := range slices.Concat(r.sourceFiles(), r.producedFiles()) {
+	for _, b := range slices.Concat(r.failedSourceFiles(), r.failedProducedFiles()) {
 		if !made[fileOnNode{b.Node, b.File}] {
 			failed = append(failed, b)
 		}
@@ -37,9 +38,10 @@ func (r *Run) failedFiles() (failed []Backup) {
 	return failed
 }
 
-// sourceFiles returns a failed record for each series that the run backs up. failedFiles drops those that the run did make.
+// failedSourceFiles returns the record of a failed backup for each thing that the run's plan backs up on a host, such as a database.
+// The plan calls each of those a series. The caller, failedFiles, drops the records of the backups that the run did make.
 // The backup script removes its own unfinished file, so a record names a leftover file only if its step's outcome is unknown.
-func (r *Run) sourceFiles() (files []Backup) {
+func (r *Run) failedSourceFiles() (files []Backup) {
 	if r.Request.Operation != archives.TakeSources {
 		return nil
 	}
@@ -54,6 +56,7 @@ func (r *Run) sourceFiles() (files []Backup) {
 	for _, series := range r.Plan.Series {
 		b := Backup{File: series.Part.Name(), Source: &series.Part, Node: series.Node, Verdict: backups.Failed,
 			Trouble: series.Blocker, Fix: series.Fix.Text}
+		// The command of a lost run may still be running, so its file isn't called a leftover.
 		if hasUnknownOutcome[series.Node] && r.State != Lost {
 			b.Leftover = series.Path
 		}
@@ -63,9 +66,10 @@ func (r *Run) sourceFiles() (files []Backup) {
 	return files
 }
 
-// producedFiles returns a failed record for each step of a procedure or hook with `produces`. failedFiles drops those that the run
-// did make. A record names a leftover file only if the step is known to have failed, because any other file may be complete.
-func (r *Run) producedFiles() (files []Backup) {
+// failedProducedFiles returns the record of a failed backup for each step that the config says makes a file, with `produces` in a
+// procedure or hook. The caller, failedFiles, drops the records of the files that the run did make. A record names a leftover file
+// only if the step is known to have failed, because any other file may be complete.
+func (r *Run) failedProducedFiles() (files []Backup) {
 	for i, s := range r.Steps {
 		// Produces marks the step that reads a file. The step before it makes that file.
 		if s.Step.Produces == "" || i == 0 {

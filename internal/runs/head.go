@@ -29,8 +29,9 @@ type head struct {
 	Verdict               struct{ Summary string }
 }
 
-// Head is a faster Get that leaves out the plan, the steps and the verdict. A run that failed before it began is returned in full,
-// because Mistyped needs its plan. Run.Why works on the result, but may return "" if the run is stored in parts or compressed.
+// Head reads only the fields of a run that lists show, which is faster than Get. It leaves out the plan, the steps and the verdict.
+// A run that failed before it began is returned in full, because Mistyped needs its plan to recognize a wrongly worded command.
+// Run.Why works on the result, but may return "" if the run is so large that it is stored in parts or compressed.
 func Head(tx store.Tx, id string) (Run, bool, error) {
 	h, ok, err := store.Bucket[head]{Name: records.Name}.Get(tx, id)
 	if h.State == Failed && h.Started.IsZero() {
@@ -58,7 +59,8 @@ func Head(tx store.Tx, id string) (Run, bool, error) {
 	}, ok, err
 }
 
-// UnmarshalJSON reads the head of a record. It caches the result, because lists read the same few records again and again.
+// UnmarshalJSON decodes the fields that lists show from the stored record of a run. It caches the result, because lists read the same
+// few records again and again.
 func (h *head) UnmarshalJSON(record []byte) error {
 	key := sha256.Sum256(record)
 	if cached, ok := decodedHeads.get(key); ok {

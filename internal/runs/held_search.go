@@ -5,7 +5,7 @@ import (
 	"alsbot/store"
 )
 
-// addSearched holds the backups that an open run searches for a file, or from which it restores several things.
+// addSearched protects from retention the backups that an unended run searches for a file, or from which it restores several things.
 // The run's arguments don't name all those backups, but its plan does.
 func (held heldSet) addSearched(tx store.Tx, openRun Run) error {
 	req := openRun.Request
@@ -20,6 +20,7 @@ func (held heldSet) addSearched(tx store.Tx, openRun Run) error {
 	}
 
 	for _, series := range whole.Plan.Series {
+		// Backup is the ID of the backup that the run reads for this database or set of files, if any.
 		if series.Backup != "" {
 			held[series.Backup] = true
 		}

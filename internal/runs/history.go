@@ -22,8 +22,9 @@ const (
 	maxSizes     = 7      // A new backup is compared with the sizes of this many verified backups.
 )
 
-// History returns what the store knows about an operation on a cluster. withArchives adds the existing archives and the last good
-// backup. withEarlier adds the earlier archives with which a new archive is compared.
+// History returns what the plan for a request needs from the store: the cluster's backups, the state of its machines, and how long the
+// operation took before. withArchives adds the existing archives and the last good backup. withEarlier adds the earlier archives with
+// which a new archive is compared.
 func (l *Ledger) History(ctx context.Context, req model.Request, withArchives, withEarlier bool) (h model.History, err error) {
 	err = l.st.View(ctx, func(tx store.Tx) (err error) {
 		h, err = readHistory(tx, req, withArchives, withEarlier)
@@ -32,7 +33,9 @@ func (l *Ledger) History(ctx context.Context, req model.Request, withArchives, w
 	return h, err
 }
 
-// readHistory does the work of Ledger.History within a transaction.
+// readHistory collects what the plan for a request needs from the store: the cluster's backups, the state of its machines, and how long
+// the operation took before. withArchives adds the existing archives and the last good backup. withEarlier adds the earlier archives
+// with which a new archive is compared.
 func readHistory(tx store.Tx, req model.Request, withArchives, withEarlier bool) (model.History, error) {
 	h, err := ownArchives(tx, req, withArchives, withEarlier)
 	if err != nil {
@@ -67,8 +70,9 @@ func readHistory(tx store.Tx, req model.Request, withArchives, withEarlier bool)
 	return h, err
 }
 
-// ownArchives returns a history with the backups of the request's cluster, newest first. For an export, it fills in Sizes, the
-// baseline for a new backup. With withEarlier, it fills in Earlier. With withArchives, it fills in Archives and Older.
+// ownArchives returns a history with the backups of the request's cluster, newest first. For an export, it fills in Sizes, the sizes of
+// recent exports, against which a suspiciously small one stands out. With withEarlier, it fills in Earlier, the archives with which a
+// new one is compared. With withArchives, it lists the backups in Archives, and counts those beyond the limit in Older.
 func ownArchives(tx store.Tx, req model.Request, withArchives, withEarlier bool) (model.History, error) {
 	listsBackups := withArchives || withEarlier
 	isExport := strings.HasPrefix(req.Operation, "export ")
@@ -118,12 +122,15 @@ type archiveCollector struct {
 	passedSeries     map[string]bool // passedSeries contains the series of the files that were added.
 }
 
-// add enters the next older backup into the lists of the history to which it belongs.
+// add enters a cluster's next older backup into the history that a plan gets. The backup may count among the usual sizes, among the
+// earlier archives with which a new one is compared, and in the list of backups.
 func (c *archiveCollector) add(b Backup) {
+	// Held means that retention must keep the backup, because a run needs it.
 	// An export's own request names its path. That must not hold the earlier archive at that path.
 	isHeldByPath := c.held[b.Path] && !c.withEarlier
 	b.Held = isHeldByPath || c.held[b.Run] || c.held[b.Of] || c.held[b.SHA256]
 
+	// This is true for an ALS export, made on the machine that has the cluster's name now. Other backups have a File.
 	isArchiveOfCore := SameCore(b.Core, c.core) && b.File == ""
 	b.Core = nil
 
@@ -132,11 +139,11 @@ func (c *archiveCollector) add(b Backup) {
 	isComparable := isArchiveOfCore && isOfSameCommand && b.Verdict == backups.Verified
 	if isComparable && !c.hasAllSizes {
 		c.history.Sizes = append(c.history.Sizes, b.Size)
-		// Sizes from before an accepted backup are no baseline.
+		// An approver accepted this backup although it was small, so older sizes no longer say what is usual.
 		c.hasAllSizes = b.AcceptedBy != "" || len(c.history.Sizes) == maxSizes
 	}
 
-	// Lists of members are large, so only the newest comparable archives of each node keep theirs, and only in Earlier.
+	// Members lists the top paths inside an archive. It is large, so only each node's newest comparable archives keep it, in Earlier.
 	if isComparable && c.withMembers[b.Node] < maxSizes {
 		c.withMembers[b.Node]++
 	} else {
@@ -156,8 +163,8 @@ func (c *archiveCollector) add(b Backup) {
 }
 
 // checkSuperseded reports whether a newer backup makes a failure of b irrelevant, and remembers b for the older backups that follow.
-// An archive is superseded by a good backup of the whole cluster. A file is superseded by any newer file of its series, unless its
-// failure left a partial file that is still on the host.
+// An ALS export is superseded by a good backup of the whole cluster. A file is superseded by any newer file of its series, such as the
+// same database on the same host. The exception is a failure that left a partial file which is still on the host.
 func (c *archiveCollector) checkSuperseded(b Backup) bool {
 	if b.Whole() && b.Good() {
 		c.passedGoodBackup = true
@@ -216,7 +223,8 @@ func addForeignArchives(tx store.Tx, req model.Request, h *model.History) error 
 	})
 }
 
-// addPastDurations adds to h how long the last successful runs of the request's operation took, by scope.
+// addPastDurations adds to h how long the last successful runs of the request's operation took, so that a plan can estimate its time.
+// h.Took has them by scope, which is a digest of how much a plan changes. h.Last gets a duration that was stored without a scope.
 func addPastDurations(tx store.Tx, req model.Request, h *model.History) (err error) {
 	if h.Last, _, err = durations.Get(tx, durationKey(req)); err != nil {
 		return err
@@ -246,7 +254,7 @@ func (l *Ledger) Files(ctx context.Context, req model.Request) (files []Backup, 
 			}
 
 			versions[key]++
-			if b.AcceptedBy != "" { // Sizes from before an accepted backup are no baseline.
+			if b.AcceptedBy != "" { // An approver accepted this file's size, so older sizes no longer say what is usual.
 				versions[key] = maxSizes
 			}
 			files = append(files, Backup{Run: b.Run, File: b.File, Node: b.Node, Size: b.Size})
@@ -257,7 +265,7 @@ func (l *Ledger) Files(ctx context.Context, req model.Request) (files []Backup, 
 	return files, err
 }
 
-// RestoreTime returns how long the last rehearsal of one of a cluster's backups took; 0 if that isn't on record.
+// RestoreTime returns how long the last test restore of a backup of the whole cluster took, or 0 if none is on record.
 func RestoreTime(tx store.Tx, cluster string) (time.Duration, error) {
 	var last Backup
 	err := backupRecords.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, b Backup) bool {

@@ -53,8 +53,8 @@ func Installation(ctx context.Context, st store.Store) (string, error) {
 	return name, err
 }
 
-// SlotID derives the ID of a scheduled run. All replicas derive the same ID. Another installation derives a different ID even for
-// the same schedule and time, because both may write files that are named after the run to one server.
+// SlotID derives the ID of the run that a schedule starts at a time. All replicas derive the same ID. Another installation of alsbot
+// derives a different ID even for the same schedule and time. Both may write files that are named after the run to one server.
 func SlotID(tx store.Tx, schedule string, at time.Time) (string, error) {
 	identity, err := installation.Get(tx)
 	if err != nil {

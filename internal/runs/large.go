@@ -23,10 +23,11 @@ var (
 	stepsByHost = store.Bucket[[]placedStep]{Name: "runs.steps"} // The key is ID/host.
 )
 
-// isStoredInParts reports whether the run is on a large cluster, is about many backups of plain hosts, or is a daily report
-// with the facts of many hosts.
+// isStoredInParts reports whether the run may outgrow one record of the store, and so is split into several. That applies to a run on
+// a large cluster, a run about many backups of plain hosts, and a daily report with the facts of many hosts.
 func (r *Run) isStoredInParts() bool {
 	const fewBackups, fewSeries = 100, 10
+	// A series is one thing that is backed up on one host, such as a database.
 	hasManySeries := r.Plan != nil && len(r.Plan.Series) > fewSeries
 	hasManyBackups := len(r.Cluster.History.Archives) > fewBackups || hasManySeries
 	isLargeBackup := r.Cluster.IsHosts() && hasManyBackups
@@ -49,8 +50,8 @@ type placedStep struct {
 // hostKey returns the key of the record that contains a step. All steps of a host's turn share a record, wherever they run.
 func hostKey(run string, s model.Step) string { return run + "/" + cmp.Or(s.Turn.Node, s.Node) }
 
-// divide splits a run that is stored in parts. rest contains the plan, the verdict, and what the run knows of each host and backup.
-// outline contains everything else, except for the steps, which are in neither result.
+// divide splits a large run for the store. outline is the small main record. rest contains what grows with the cluster: the plan, the
+// verdict, and what the run knows of each host and backup. The steps are in neither result, because each host has a record for its own.
 func divide(r Run) (outline, rest packedRun) {
 	parts := Run{Plan: r.Plan, Verdict: r.Verdict}
 	shape := &layout{Steps: len(r.Steps), Roll: r.Plan != nil && r.Plan.Roll != nil}
@@ -65,7 +66,7 @@ func divide(r Run) (outline, rest packedRun) {
 	return packedRun{plainRun: (*plainRun)(&r), Layout: shape}, pack(parts)
 }
 
-// exchangeHosts swaps those fields of two clusters that contain an entry for each host.
+// exchangeHosts swaps those fields of two clusters that grow with the number of hosts. A large run stores them apart from the rest.
 func exchangeHosts(a, b *model.Cluster) {
 	a.Nodes, b.Nodes = b.Nodes, a.Nodes
 	a.Covered, b.Covered = b.Covered, a.Covered
@@ -84,7 +85,8 @@ func moveBackups(from, to *model.History) {
 	from.Files = nil
 }
 
-// placedSteps groups the steps of a run by the keys of the records in which they are stored.
+// placedSteps groups the steps of a large run by the keys of their records in the store, one record for each host.
+// Each step gets its index in the run, so that readSteps can restore the order.
 func placedSteps(r Run) map[string][]placedStep {
 	byHost := map[string][]placedStep{}
 	for i, s := range r.Steps {
@@ -98,7 +100,8 @@ func placedSteps(r Run) map[string][]placedStep {
 	return byHost
 }
 
-// putLarge stores a run in parts. It rewrites the steps of a host only if they changed.
+// putLarge stores a run that is too large for one record. It writes the small main record, the plan and verdict, and one record for
+// the steps of each host. It rewrites the steps of a host only if they changed.
 func putLarge(tx store.Tx, r Run) error {
 	outline, rest := divide(r)
 	if err := storedRuns.Put(tx, r.ID, outline); err != nil {
@@ -130,7 +133,8 @@ func putLarge(tx store.Tx, r Run) error {
 	return nil
 }
 
-// complete returns the whole run for its stored record. It reads the parts that have their own records, and the scripts.
+// complete returns the whole run for its main record in the store. It adds what is stored apart: the plan, steps and verdict of
+// a large run, and the texts of the scripts, which runs share.
 func complete(tx store.Tx, outline packedRun) (Run, error) {
 	r, err := withParts(tx, outline)
 	if err != nil {
@@ -140,10 +144,11 @@ func complete(tx store.Tx, outline packedRun) (Run, error) {
 	return r, err
 }
 
-// withParts returns the run for its stored record, with the parts that have their own records. Scripts remain references.
-// The record of a run that isn't stored in parts is complete already.
+// withParts puts a large run together from its records: the main record, outline, and those with the plan, the verdict and the steps.
+// It doesn't load the texts of scripts, so the steps still contain references to them.
 func withParts(tx store.Tx, outline packedRun) (Run, error) {
 	r := outline.run()
+	// A run without a layout was stored in one record, and is complete already.
 	if outline.Layout == nil {
 		return r, nil
 	}
@@ -170,7 +175,7 @@ func withParts(tx store.Tx, outline packedRun) (Run, error) {
 	return r, err
 }
 
-// readSteps returns the steps of a run from the records of its hosts. count is the number of steps according to the run's outline.
+// readSteps returns the steps of a large run, which are stored in one record for each host. count is how many there should be.
 func readSteps(tx store.Tx, r Run, count int) ([]StepRecord, error) {
 	const implausible = 1 << 20 // A damaged count must not exhaust the memory.
 	if count < 0 || count > implausible {
@@ -219,7 +224,8 @@ func deleteParts(tx store.Tx, id string) error {
 	return deleteBelow(tx, stepsByHost.Name, id)
 }
 
-// largestRecord returns the size in bytes of the largest record of a run that is stored in parts.
+// largestRecord returns the size in bytes of the largest record of a run that is split over several: its main record, or the steps of
+// one host. The plan and the verdict don't count, because they are cut into small pieces.
 func largestRecord(r Run) (size int, err error) {
 	outline, _ := divide(r)
 	values := []any{outline}
@@ -238,9 +244,11 @@ func largestRecord(r Run) (size int, err error) {
 	return size, nil
 }
 
-// runOfHost returns a run that contains only the steps of one host. That is enough to find out what the host's turn did.
+// runOfHost builds a partial run from a large run's main record and the steps of one host. That is enough to find out what the run did
+// to that host, without reading the steps of all others.
 func runOfHost(outline packedRun, steps []placedStep) Run {
 	r := outline.run()
+	// The real plan isn't loaded. This stub only says that the run works host by host.
 	if outline.Layout.Roll {
 		r.Plan = &model.Plan{Roll: &turn.Roll{}}
 	}

@@ -49,8 +49,8 @@ type Ledger struct {
 // NewLedger returns a ledger on a store. The ledger calls the hooks in order for each run that becomes final.
 func NewLedger(st store.Store, onEnd ...EndHook) *Ledger { return &Ledger{st: st, onEnd: onEnd} }
 
-// Create writes a new run with its indexes, its audit entry and the outbox row for its message. A private read gets no message
-// until it ends.
+// Create writes a new run with its indexes, its audit entry and the outbox row that has its Slack message sent. A private read, whose
+// result only the requester sees, gets no message until it ends.
 func Create(tx store.Tx, r *Run) error {
 	timeAndID := TimeKey(r.Asked) + "/" + r.ID
 	if err := byTime.Put(tx, timeAndID, r.ID); err != nil {
@@ -65,6 +65,7 @@ func Create(tx store.Tx, r *Run) error {
 	if err := active.Put(tx, r.ID, r.State); err != nil {
 		return err
 	}
+	// A night is the set of changes that are planned for the same moment.
 	if err := addToNight(tx, *r); err != nil {
 		return err
 	}
@@ -142,6 +143,7 @@ func (l *Ledger) Transition(ctx context.Context, id string, by Principal, fn fun
 
 		result = r
 		stateBefore := r.State
+		// Traces say what the run did to each host so far. recordTurns stores the difference in the hosts' records.
 		tracesBefore := r.traces()
 		err = revise(tx, r, by, func(tx store.Tx) error {
 			if err := fn(tx, &r); err != nil {
@@ -188,8 +190,8 @@ func storeChanged(tx store.Tx, by Principal, stateBefore State, r *Run) error {
 	return Record(tx, by, string(r.State), r.ID, r.Why())
 }
 
-// completeFinal fills in what a final run still lacks before it is stored: the time of its end, its cause and its advice. If the
-// run just entered its final state, completeFinal also records which updates the run makes suspect.
+// completeFinal fills in what an ended run still lacks before it is stored: the time of its end, the cause of a failure, and the advice
+// on what to do next. If the run just ended, completeFinal also records which updates are suspected of having broken a host.
 func completeFinal(tx store.Tx, r *Run, hasNewState bool) error {
 	if r.Ended.IsZero() {
 		r.Ended = time.Now()
@@ -209,7 +211,8 @@ func completeFinal(tx store.Tx, r *Run, hasNewState bool) error {
 	return nil
 }
 
-// enterState writes what follows from a run's new state: the outbox row for its message, and its entry in the active list or its end.
+// enterState writes what follows from a run's new state. It has the run's Slack message updated through the outbox. Then it notes the
+// state in the list of active runs or, if the state is final, does the bookkeeping for the run's end.
 func (l *Ledger) enterState(tx store.Tx, r *Run) error {
 	// A read goes from planned to running at once, so its message is sent only at the end, or as a progress update.
 	if r.Effect != model.Read || r.State.Final() {
@@ -224,13 +227,14 @@ func (l *Ledger) enterState(tx store.Tx, r *Run) error {
 	return l.end(tx, r)
 }
 
-// end takes a final run off the active list and, unless it is lost, out of its queue. It records what later runs need to know,
-// calls the hooks, and adds outbox rows for the run's file and output.
+// end does the bookkeeping for a run that just ended. It takes the run off the active list, and records what later runs need to know,
+// such as new backups. It calls the hooks, and has the run's file and output posted.
 func (l *Ledger) end(tx store.Tx, r *Run) error {
 	if err := active.Delete(tx, r.ID); err != nil {
 		return err
 	}
 
+	// A lost run, whose outcome is unknown, blocks its queue until a person acknowledges it.
 	if r.State != Lost {
 		if err := Dequeue(tx, r); err != nil {
 			return err
@@ -253,7 +257,8 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 	return postAttachments(tx, r)
 }
 
-// postAttachments adds the outbox rows for what follows the message of a final run: its sheet, its file and its output.
+// postAttachments has the outbox send what follows the message of an ended run: the table of all hosts (the sheet), a file for the
+// requester, and the output of the steps.
 func postAttachments(tx store.Tx, r *Run) error {
 	if r.Verdict != nil && r.Verdict.Sheet != "" {
 		if err := Post(tx, Outgoing{Kind: PostSheet, Run: r.ID}); err != nil {
@@ -282,7 +287,8 @@ func (l *Ledger) Amend(ctx context.Context, id string, fn func(r *Run)) error {
 	return l.st.Update(ctx, func(tx store.Tx) error { return amend(tx, id, fn) })
 }
 
-// amend is Ledger.Amend within a transaction.
+// amend lets fn change the details of a stored run, without a new state or a new message. It writes an audit entry only if the run's
+// digest changes. If the change shows that the run did more to a host, that host's record is updated too.
 func amend(tx store.Tx, id string, fn func(r *Run)) error {
 	r, err := getExisting(tx, id)
 	if err != nil {
@@ -321,7 +327,9 @@ func (l *Ledger) Fail(ctx context.Context, id, trouble string, next model.Advice
 	return l.FailFor(ctx, id, cause.Cause{Code: cause.Other}, trouble, next)
 }
 
-// FailFor is like Fail, and also records the cause of the failure for programs.
+// FailFor ends a run as failed. trouble explains the failure to people, why is its cause for programs, and next is the advice.
+// If a command may still be running on a node, the run becomes lost instead, which blocks the cluster's queue until a person checks.
+// A run that waits for approval becomes void.
 func (l *Ledger) FailFor(ctx context.Context, id string, why cause.Cause, trouble string, next model.Advice) error {
 	_, err := l.Transition(ctx, id, System, func(tx store.Tx, r *Run) error {
 		if r.State.Final() {
@@ -383,6 +391,7 @@ func (r *Run) adviceAfterFailure() model.Advice {
 		return model.Advice{}
 	}
 
+	// After is set in a run that alsbot started by itself, here to copy a new backup off its node.
 	isAutomaticCopy := r.After != "" && r.Request.Operation == backup.Fetch.Name
 	// The cause is unknown if the advice is only the generic sentence about reading the output.
 	isCauseUnknown := r.Next.Generic && r.Next.Specific().Empty()
@@ -398,8 +407,9 @@ func (r *Run) adviceAfterFailure() model.Advice {
 	}
 }
 
-// flagIfStoreWasRestored sets MayHaveRun for a void run if the store was restored since the request. The lost records may have shown a
-// start, so the advice is to reconcile and not to retry.
+// flagIfStoreWasRestored sets MayHaveRun for a run that ends as void, seemingly without having started, if alsbot's own store was
+// restored from a snapshot since the request. The records that were lost may have shown a start, so the advice is to reconcile and
+// not to retry.
 func (r *Run) flagIfStoreWasRestored(tx store.Tx) (err error) {
 	if r.State != Void || slices.ContainsFunc(r.Steps, StepRecord.OnNode) {
 		return nil

@@ -14,14 +14,16 @@ import (
 
 // This file records what the end of a roll means for the hosts that the roll didn't reach.
 
-// recordLeftOut opens an item on each host that a roll left out, so that the host isn't forgotten. After `os patch`, such a host
-// counts as lacking updates until a reading says otherwise. No reading can show whether a host had a procedure, so that item stays
-// until the procedure succeeds on the host.
+// recordLeftOut notes on each host that a host-by-host change skipped or couldn't reach that it missed the change, so that the host
+// isn't forgotten. The note is an open item in the host's record. After `os patch`, the host counts as lacking updates until its
+// updates are read again. No check can show whether a host had a procedure from the config, so that item stays until the procedure
+// succeeds on the host.
 func recordLeftOut(tx store.Tx, r *Run) error {
 	item := machine.Item{Since: time.Now().UTC().Round(0), Run: r.ID, Procedure: r.procedure()}
 	isOSPatch := item.Procedure == "" && r.Request.Operation == osupdates.Patch.Name
 	wasCarriedOut := !r.Started.IsZero() || r.State == Succeeded
 	switch {
+	// The run is a procedure that reached at least one host.
 	case r.hasRolledOut():
 		item.Kind = machine.LeftOut
 		item.Command = itemCommand(r.Request)
@@ -33,7 +35,8 @@ func recordLeftOut(tx store.Tx, r *Run) error {
 		return nil
 	}
 
-	// The item of a failed run has no CatchUp. It must not replace an item which says that the host missed a successful run.
+	// CatchUp is the command that succeeded on the other hosts, so the item of a failed run has none.
+	// Such an item must not replace one which says that the host missed a successful run.
 	takesPrecedence := func(old machine.Item) bool {
 		missedSameProcedure := old.Kind == machine.LeftOut && old.IsOfProcedure(item.Procedure)
 		return missedSameProcedure && old.CatchUp != "" && item.CatchUp == ""
@@ -56,10 +59,11 @@ func recordLeftOut(tx store.Tx, r *Run) error {
 	return nil
 }
 
-// redirectRetries is called when a rolling procedure ends. It finds the open items that the same procedure left earlier with other
-// arguments, and sets their CatchUp to this run's command. A retry of the earlier runs would bring the older arguments to
-// hosts that already got the newer ones.
+// redirectRetries is called when a host-by-host procedure from the config ends. Earlier runs of it, with other arguments, may have left
+// work open on some hosts, such as a failed deployment of an older version. A retry of those runs would bring the older arguments to
+// hosts that already got the newer ones. So their open items get this run's command as the way to catch up.
 func redirectRetries(tx store.Tx, r *Run) error {
+	// catchUp is empty if this run failed.
 	if !r.hasRolledOut() || r.catchUp() == "" {
 		return nil
 	}
@@ -107,7 +111,8 @@ func (r *Run) catchUp() string {
 // isWithoutFault reports whether a run ended with nothing known to be wrong. A procedure that verifies nothing ends unconfirmed.
 func (s State) isWithoutFault() bool { return s == Succeeded || s == Unconfirmed }
 
-// hasRolledOut reports whether the run is a rolling procedure that changed a machine, or that began a turn in continuing an earlier run.
+// hasRolledOut reports whether the run is a host-by-host procedure from the config that has changed a machine. If the run continues an
+// earlier run, which may have made the changes, it is enough that it began to work on a host.
 func (r *Run) hasRolledOut() bool {
 	if r.procedure() == "" {
 		return false
@@ -120,12 +125,13 @@ func (r *Run) hasRolledOut() bool {
 	return false
 }
 
-// wasDoneEarlier reports whether a host already got this run's procedure: from the run that this run retries, or as a part of
-// another cluster in the same sequence.
+// wasDoneEarlier reports whether a host already got this run's procedure, so that skipping it leaves nothing to do. The host may have
+// got it from the run that this run retries, or through another cluster of the same change on a group.
 func (r *Run) wasDoneEarlier(host string) bool {
 	if r.procedure() == "" {
 		return false
 	}
+	// Covers is true for a host that another cluster of the group took care of.
 	if r.Cluster.Covers(host) {
 		return true
 	}

@@ -18,8 +18,8 @@ import (
 // unfinishedFor is how long an unfinished change is reported if nobody acknowledges it.
 const unfinishedFor = 7 * 24 * time.Hour
 
-// recordLeftovers records what a finished run leaves on its cluster: a partial change, hosts that it left out, and roles with
-// old code. A run that found nothing to do counts as a success.
+// recordLeftovers records what is still to do after an ended change: a change that is only half done, hosts that the run skipped, and
+// ALS roles that are down or still need a restart. A success clears such records of earlier runs, even if it found nothing to do.
 func recordLeftovers(tx store.Tx, r *Run) error {
 	changesNothing := r.Effect == model.Read || r.Request.Dry
 	if changesNothing || r.Request.Cluster == "" {
@@ -44,7 +44,8 @@ func (r Run) Operation() model.Operation { return ops.OperationOn(r.Cluster.Kind
 // work returns what the run works on.
 func (r *Run) work() work.Work { return work.Of(r.Request, r.Cluster, r.Plan) }
 
-// clusterItem returns the item that the run leaves on its cluster if it doesn't finish.
+// clusterItem returns the record which says that this run left a change on its cluster half done, such as a failed restore.
+// Its Operation, Target and Source decide which later success closes it.
 func (r *Run) clusterItem() machine.ClusterItem {
 	item := machine.ClusterItem{
 		Item:      r.pendingItem(machine.Unfinished),
@@ -61,8 +62,9 @@ func (r *Run) clusterItem() machine.ClusterItem {
 	return item
 }
 
-// updateClusterItems opens an item for a run that left a partial change. A success closes the items of the runs whose work it covers.
-// Each source of data has its own item, because each archive may still be needed.
+// updateClusterItems keeps a cluster's list of half-done changes, its items, up to date when a run ends. A run that broke off is added.
+// A success removes the runs whose work it did too. Restores from different archives have separate items, because each archive may
+// still be needed.
 func updateClusterItems(tx store.Tx, r *Run) error {
 	item := r.clusterItem()
 	isOfSameCommand := func(old machine.ClusterItem) bool {
@@ -76,12 +78,13 @@ func updateClusterItems(tx store.Tx, r *Run) error {
 		return nil
 	}
 
-	// A retry that found all turns done proves nothing about other runs since.
+	// A retry that found all hosts done, and so never started, proves nothing about other runs since.
 	continuesRoll := r.Plan != nil && r.Plan.Roll != nil && len(r.Plan.Roll.Earlier) > 0
 	if continuesRoll && r.Started.IsZero() {
 		return closeContinuedItems(tx, r)
 	}
 
+	// A successful import doesn't settle an earlier one if its backup contained less data.
 	isCompleteFor, err := completeness(tx, r, item.Source)
 	if err != nil {
 		return err
@@ -100,7 +103,7 @@ func updateClusterItems(tx store.Tx, r *Run) error {
 	})
 }
 
-// closeContinuedItems closes the cluster's items of the runs that a retry continues.
+// closeContinuedItems removes the runs that a successful retry continues from the cluster's list of half-done changes.
 func closeContinuedItems(tx store.Tx, retry *Run) error {
 	continued, err := Continued(tx, *retry)
 	if err != nil {
@@ -112,10 +115,10 @@ func closeContinuedItems(tx store.Tx, retry *Run) error {
 	})
 }
 
-// covers reports whether the successful run r did all the work of an unfinished run.
+// covers reports whether the successful run r did all the work of an earlier run that broke off, so that nothing of it is left to do.
 func (r *Run) covers(unfinished work.Work) bool {
 	done := r.work()
-	if len(unfinished.Machines) == 0 { // The unfinished run was on the whole cluster. Hosts that r skipped keep their own items.
+	if len(unfinished.Machines) == 0 { // The earlier run was on the whole cluster. Hosts that r skipped are tracked by themselves.
 		done.Skipped = nil
 	}
 	if r.hasRolledOut() { // The arguments of a rolling procedure say what the machines get, and replace what they got before.
@@ -124,7 +127,8 @@ func (r *Run) covers(unfinished work.Work) bool {
 	return done.Covers(unfinished)
 }
 
-// unfinishedWork returns the work of an item's run. If that run's record is gone or damaged, the item stands for the whole cluster.
+// unfinishedWork returns what the run behind a cluster's half-done change worked on, such as its machines. If that run's record is gone
+// or damaged, the work counts as being on the whole cluster.
 func unfinishedWork(tx store.Tx, item machine.ClusterItem) work.Work {
 	if r, found, err := Get(tx, item.Run); found && err == nil {
 		return r.work()
@@ -132,11 +136,12 @@ func unfinishedWork(tx store.Tx, item machine.ClusterItem) work.Work {
 	return work.OfRequest(model.Request{Operation: item.Operation})
 }
 
-// completeness returns a predicate for the successful run r, which took its data from source. The predicate gets the source of an
-// unfinished run, and reports whether r brought all the data that the unfinished run was to bring.
+// completeness decides whether the successful run r, such as an import, makes up for earlier runs that broke off. source is where r
+// took its data from. The returned function gets the source of an earlier run, and reports whether r brought all the data that the
+// earlier run was to bring.
 //
-// Only an import can lack data. An import is complete if its source is an old core, or a verified backup that excludes either
-// nothing or the same parts as the unfinished run's backup.
+// Only an import can lack data. An import is complete if it read directly from the main node of an old cluster (the old core).
+// It is also complete if it read a verified backup that excludes either nothing or the same parts as the earlier run's backup.
 func completeness(tx store.Tx, r *Run, source string) (func(earlierSource string) bool, error) {
 	op := r.Operation()
 	isImport := len(op.Params) > 0 && op.Params[0].Kind == model.KindSource
@@ -144,7 +149,7 @@ func completeness(tx store.Tx, r *Run, source string) (func(earlierSource string
 		return func(string) bool { return true }, nil
 	}
 
-	exclusions := map[string]string{} // The Contents of each verified and complete backup, by its ID and by its SHA-256.
+	exclusions := map[string]string{} // What each verified, complete backup excludes ("" for nothing), by ID and by SHA-256.
 	isSourceABackup := false
 	if err := backupRecords.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
 		if b.Run == source {
@@ -157,6 +162,7 @@ func completeness(tx store.Tx, r *Run, source string) (func(earlierSource string
 		// Restores names an export whose archives are complete for this operation, although they don't cover the cluster.
 		isCompleteForOp := op.Restores != "" && b.Operation == op.Restores
 		switch {
+		// The safety export before a restore excludes nothing.
 		case b.IsBeforeRestore():
 			exclusions[b.Run] = ""
 			exclusions[b.SHA256] = ""
@@ -195,6 +201,7 @@ func (r Run) Unfinished() bool {
 func Unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err error) {
 	items, _, err := machinestore.ClusterItems.Get(tx, cluster)
 	for _, item := range items {
+		// The same list contains suspect updates, which aren't unfinished runs.
 		if item.Kind == machine.Suspect || !now.Before(item.Expires) {
 			continue
 		}
@@ -211,7 +218,7 @@ func Unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err err
 	return list, err
 }
 
-// forgetItems closes the cluster's item of a run that retention removes.
+// forgetItems takes a run that retention removes off its cluster's list of half-done changes.
 func forgetItems(tx store.Tx, r Run) error {
 	if r.Request.Cluster == "" {
 		return nil

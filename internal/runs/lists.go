@@ -39,7 +39,7 @@ func EachTouched(tx store.Tx, cluster string, since time.Time, fn func(Run)) err
 	return err
 }
 
-// touchedIDs returns the IDs of the runs for EachTouched, each once: first those from the audit log, then the other open runs.
+// touchedIDs returns the IDs of the runs that have audit entries since a time, newest first, and then those of the other unended runs.
 // Some may belong to other clusters. If either list can't be read, the IDs that were found are returned along with the error.
 func touchedIDs(tx store.Tx, cluster string, since time.Time) ([]string, error) {
 	var ids []string
@@ -176,7 +176,8 @@ func olderThatRanSince(tx store.Tx, cluster string, since time.Time, get Reader,
 	return nil
 }
 
-// latest is like Latest, and reads each run with get.
+// latest calls fn with the runs of a cluster, newest first, until fn returns false. An empty cluster selects all clusters.
+// get reads each run.
 func latest(tx store.Tx, cluster string, get Reader, fn func(Run) bool) error {
 	if cluster != "" {
 		return latestIn(tx, byCluster, cluster+"/", get, fn)
@@ -198,6 +199,7 @@ func latestIn(tx store.Tx, index store.Bucket[string], prefix string, get Reader
 			readErr = err
 			return false
 		}
+		// An entry whose run is gone is skipped.
 		return !ok || fn(r)
 	}); err != nil {
 		return err
@@ -232,7 +234,7 @@ func (l *Ledger) InProgress(ctx context.Context) ([]Run, error) {
 }
 
 // EndedBefore returns the runs that ended before limit, oldest first, and at most `most` of them. It leaves out the runs that people
-// still have to be able to acknowledge: lost runs, and runs whose updates are suspect.
+// still have to be able to acknowledge: runs with an unknown outcome, and runs whose updates are suspected of having broken a host.
 func (l *Ledger) EndedBefore(ctx context.Context, limit time.Time, most int) (old []Run, err error) {
 	err = l.st.View(ctx, func(tx store.Tx) error {
 		var readErr error
@@ -259,7 +261,8 @@ func (l *Ledger) EndedBefore(ctx context.Context, limit time.Time, most int) (ol
 	return old, err
 }
 
-// removableRun reads a run, and reports whether retention may remove it: it ended before limit, and needs no acknowledgment.
+// removableRun reads a run, and reports whether retention may remove it. The run must have ended before limit. It stays while its
+// updates are suspected of having broken a host, and while its outcome is unknown and nobody acknowledged that.
 func removableRun(tx store.Tx, id string, limit time.Time) (r Run, isRemovable bool, err error) {
 	r, ok, err := records.Get(tx, id)
 	if err != nil || !ok {

@@ -42,9 +42,11 @@ func (r *Run) Lose(i int, why string) {
 	r.Trouble += "The later steps didn't run, and alsbot won't rerun anything" + r.describeSkippedCleanUp(i)
 }
 
-// becomeLost gives a run the state Lost, and the advice that goes with it.
+// becomeLost gives a run the state Lost, which means that its outcome is unknown. It advises people to check the cluster and then to
+// acknowledge the run, and adds the plan's own advice for this case.
 func (r *Run) becomeLost() {
 	r.State = Lost
+	// Troubled lists the steps that hold up the next hosts, which matters only while the run is open.
 	r.Troubled = nil
 	r.Next = model.Advise("check %s and the output (type %s). Once you know the outcome, type %s: other runs can then start",
 		r.ShownBy(), model.Typed("output "+r.ID), model.Typed("acknowledge "+r.ID))
@@ -91,8 +93,8 @@ func (r *Run) ShownBy() model.Advice {
 const maxListedCleanUpSteps = 20
 
 // describeSkippedCleanUp returns a sentence that lists the clean-up steps after step i that didn't run, so that people can run them.
-// The text begins with ". ", to be appended to a message, and is "" if there are no such steps. It leaves out the steps of the
-// nodes whose turn in a roll didn't come.
+// The text begins with ". ", to be appended to a message, and is "" if there are no such steps. In a host-by-host change, it leaves
+// out the steps for other hosts than that of step i, whose turn didn't come.
 func (r *Run) describeSkippedCleanUp(i int) string {
 	var skipped []string
 	for _, s := range r.Steps[i+1:] {

@@ -18,8 +18,8 @@ import (
 
 // This file records what runs leave open on machines. It does so in the transaction that records the step.
 
-// itemCommand returns a request's command in the form that the open items of machines store in Item.Command: without its cluster,
-// time and reason, and without the hosts that it skips.
+// itemCommand returns a request's command in the form in which a machine's record names the command that left work open there.
+// It drops the cluster, the time, the reason and the skipped hosts, so that a repetition of the command gives the same text.
 func itemCommand(req model.Request) string {
 	req = req.Plain()
 	req.Cluster = ""
@@ -29,12 +29,14 @@ func itemCommand(req model.Request) string {
 	return req.Command()
 }
 
-// rollsLeft returns what a plan needs to classify the open items of a cluster's machines: the request's command in the form that
-// items store, and the IDs of the runs that opened an item and are still active.
+// rollsLeft returns what a plan needs to judge the open items of a cluster's machines, such as a drained host. Command is the request's
+// command as items store it, to recognize what the same command left earlier. AtWork lists the runs that opened an item and are
+// still active, so that their work in progress isn't mistaken for a failure.
 func rollsLeft(tx store.Tx, req model.Request, machines map[string]machine.Record) (turn.Left, error) {
 	left := turn.Left{Command: itemCommand(req)}
 	for _, record := range machines {
 		for _, item := range record.Items {
+			// An item without a run was found by a check.
 			if item.Run == "" || slices.Contains(left.AtWork, item.Run) {
 				continue
 			}
@@ -79,8 +81,8 @@ func (r *Run) machineName(node string) machine.Name {
 	return machine.Name{Cluster: r.Request.Cluster, Node: r.Cluster.StepNode(node)}
 }
 
-// pendingItem returns a new item of a machine, opened now by this run. The item is marked as pending, which means that the run's
-// plan promised a machine without it.
+// pendingItem returns a new open item for a machine's record, which says that this run left something to do, such as a reboot.
+// The item is marked as pending: the run's plan promised to leave no such work, so a retry can't succeed while the item is open.
 func (r *Run) pendingItem(kind machine.Kind) machine.Item {
 	return machine.Item{
 		Kind:      kind,
@@ -89,19 +91,22 @@ func (r *Run) pendingItem(kind machine.Kind) machine.Item {
 		Command:   itemCommand(r.Request),
 		Procedure: r.procedure(),
 		Pending:   true,
-		OfRepair:  r.By == System && osupdates.IsPatch(r.Request),
+		// alsbot patches by itself only to put back what an automatic undo removed.
+		OfRepair: r.By == System && osupdates.IsPatch(r.Request),
 	}
 }
 
 // procedure returns the name of the run's procedure, or "" for one of alsbot's own commands.
 func (r *Run) procedure() string {
+	// Only a procedure from the config has a definition.
 	if r.Request.Definition == "" {
 		return ""
 	}
 	return r.Request.Operation
 }
 
-// traces returns, by node, what each turn of the run's roll did to its machine so far. Turns that haven't begun are left out.
+// traces returns, by node, what a host-by-host change (a roll) did to each machine so far: whether it drained it, changed it, and saw
+// it healthy again. A turn is the steps for one node. Nodes whose turns haven't begun are left out, and any other run has no traces.
 func (r *Run) traces() map[string]roll.Trace {
 	if r.Plan == nil || r.Plan.Roll == nil {
 		return nil
@@ -136,8 +141,9 @@ func (r *Run) traces() map[string]roll.Trace {
 	return traces
 }
 
-// recordTurns updates the records of machines with what a run's turns did since tracesBefore was taken. Only the difference counts,
-// so a late change of an old run reopens nothing that another run closed.
+// recordTurns updates the record of each machine with what a host-by-host change just did there, such as draining it or finding it
+// healthy. tracesBefore is what r.traces returned before the run's record changed. Only the difference counts, so a late update of
+// an old run doesn't reopen work that another run finished.
 func recordTurns(tx store.Tx, r *Run, tracesBefore map[string]roll.Trace) error {
 	for node, after := range r.traces() {
 		before := tracesBefore[node]
@@ -153,7 +159,8 @@ func recordTurns(tx store.Tx, r *Run, tracesBefore map[string]roll.Trace) error 
 	return nil
 }
 
-// applyTurn changes a machine's state by the difference between two traces of its turn.
+// applyTurn updates a machine's state with the latest progress of a host-by-host change on it. before and after say what the run had
+// done to the machine at two moments. For example, a drain opens the item "drained" in the machine's record, and the undrain closes it.
 func (r *Run) applyTurn(state *machine.State, node string, before, after roll.Trace) {
 	record := &state.Left
 	if after.Drained || after.Changed {
@@ -175,9 +182,10 @@ func (r *Run) applyTurn(state *machine.State, node string, before, after roll.Tr
 	}
 	followFlag(machine.Drained, before.Drained, after.Drained)
 	followFlag(machine.Unfinished, before.Changed, after.Changed)
+	// The machine failed while other hosts were being changed.
 	followFlag(machine.Unfinished, before.Relapsed, after.Relapsed)
 
-	// Until it is healthy again, a machine keeps the baseline that it has to get back.
+	// The baseline is what ran on the machine before the change. It is kept until the machine is healthy again.
 	justChanged := after.Changed && !before.Changed
 	justRelapsed := after.Relapsed && !before.Relapsed
 	if justChanged || justRelapsed {
@@ -194,7 +202,8 @@ func (r *Run) applyTurn(state *machine.State, node string, before, after roll.Tr
 	}
 }
 
-// withdrawItem closes the item of a kind that this run opened on a machine. An item that was open before the run started stays open.
+// withdrawItem takes back what this run noted in a machine's record, such as a drain, when it turns out that the step never began.
+// An item of this kind that was open before the run started stays open.
 func (r *Run) withdrawItem(record *machine.Record, kind machine.Kind) {
 	record.CloseIf(func(item machine.Item) bool {
 		isOpenedByRun := item.Run == r.ID && !item.Since.Before(r.Started)
@@ -202,7 +211,8 @@ func (r *Run) withdrawItem(record *machine.Record, kind machine.Kind) {
 	})
 }
 
-// applyReboot changes what a machine's state says about reboots by the difference between two traces of its turn.
+// applyReboot updates what a machine's state says about reboots: that one is in progress, is done, or is still needed.
+// before and after say what this run had done to the machine at two moments.
 func (r *Run) applyReboot(state *machine.State, before, after roll.Trace) {
 	if after.Rebooting {
 		state.RebootingIn = r.ID
@@ -218,8 +228,8 @@ func (r *Run) applyReboot(state *machine.State, before, after roll.Trace) {
 	}
 }
 
-// noteHealthy records that a machine passed its checks after the work of its turn. It closes the items that the turn completes,
-// and records the services with which the machine passed.
+// noteHealthy records that a machine passed its checks after this run worked on it. It closes the open items that this settles, such as
+// an unfinished patch. It also records which services are now known to work there. trace is what the run did to the machine.
 func (r *Run) noteHealthy(state *machine.State, node string, trace roll.Trace) {
 	now := time.Now().UTC().Round(0)
 	if osupdates.IsUndo(r.Request) {
@@ -227,6 +237,7 @@ func (r *Run) noteHealthy(state *machine.State, node string, trace roll.Trace) {
 	}
 
 	record := &state.Left
+	// The machine no longer has to get back to what ran on it before the change.
 	record.Baseline = nil
 
 	// A retry may only have to wait for the health of a machine that the run before it changed. That counts as work too.
@@ -238,13 +249,14 @@ func (r *Run) noteHealthy(state *machine.State, node string, trace roll.Trace) {
 		state.Unhealthy = state.Unhealthy.After(isUnhealthy, now)
 	}
 
+	// The baseline lists what ran before the change. All of that works again, except for the losses that were only reported.
 	if passed := r.baselineOf(node); passed != nil {
-		required := passed.Without(r.reportedOf(node)).Required(r.Cluster.Roll.Ignore)
+		required := passed.Without(r.reportedLossesOf(node)).Required(r.Cluster.Roll.Ignore)
 		state.Services = state.Services.AfterTurn(required, now)
 	}
 }
 
-// continuesProcedure reports whether an item is an unfinished turn of a procedure with the same command as this run. An item with
+// continuesProcedure reports whether an open item of a machine is a half-done procedure with the same command as this run. An item with
 // a CatchUp doesn't count, because the procedure ran on other hosts with newer arguments since.
 func (r *Run) continuesProcedure(item machine.Item) bool {
 	isUnfinishedProcedure := isUnfinishedTurn(item) && item.Procedure != ""
@@ -257,8 +269,9 @@ func (r *Run) undrains(item machine.Item) bool {
 	return item.Kind == machine.Drained && !slices.Contains(r.Cluster.ForeignDrains, item.Run)
 }
 
-// noteDrain records that the run drained a node. If the node was drained already, the new item replaces the old one, and keeps its
-// age and what is known of the node's health at that time.
+// noteDrain records that the run took a node out of service, and whether the node was already unhealthy then. In that case somebody
+// else may have taken it out. If the node was drained already, the new item replaces the old one, and keeps its age and what is known
+// of the node's health at that time.
 func (r *Run) noteDrain(record *machine.Record, node string) {
 	item := r.pendingItem(machine.Drained)
 	item.WasUnhealthy = slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Unhealthy && s.Step.Turn.Node == node })
@@ -281,7 +294,7 @@ func (r *Run) noteDrain(record *machine.Record, node string) {
 	record.Open(item)
 }
 
-// baselineOf returns the baseline that the run took of a host, or nil.
+// baselineOf returns what the run found running on a host before it changed the host, such as services and containers, or nil.
 func (r *Run) baselineOf(host string) *baseline.Baseline {
 	for i := range r.Steps {
 		if s := &r.Steps[i]; s.Step.Turn.Node == host && s.Services.Baseline != nil {
@@ -291,8 +304,9 @@ func (r *Run) baselineOf(host string) *baseline.Baseline {
 	return nil
 }
 
-// reportedOf returns the losses that the comparison with a host's baseline only reported, without failing the host.
-func (r *Run) reportedOf(host string) []baseline.Loss {
+// reportedLossesOf returns what ran on a host before the change and no longer does, without that failing the host.
+// An example is a service that moved to another host. The step that compares the host before and after only reports such losses.
+func (r *Run) reportedLossesOf(host string) []baseline.Loss {
 	for i := range r.Steps {
 		if r.Steps[i].Step.Turn == (turn.Part{Node: host, Phase: turn.Compare}) {
 			return r.Steps[i].Services.Reported
@@ -301,7 +315,8 @@ func (r *Run) reportedOf(host string) []baseline.Loss {
 	return nil
 }
 
-// noteRebootDue records that a machine needs a reboot which it didn't get in its turn.
+// noteRebootDue records that a machine needs a reboot which this run didn't give it. trace is what the run did to the machine.
+// If the run was to reboot it, the item is pending, which keeps a retry from succeeding without the reboot.
 func (r *Run) noteRebootDue(state *machine.State, trace roll.Trace) {
 	item := r.pendingItem(machine.NeedsReboot)
 	item.Pending = trace.RebootPromised
@@ -309,9 +324,10 @@ func (r *Run) noteRebootDue(state *machine.State, trace roll.Trace) {
 	state.LeaveReboot(item)
 }
 
-// completes reports whether a turn of this run that ended healthy closes an item about an unfinished or a missed turn. didWork is
-// true if the turn changed the machine. Such a turn closes all items of its operation, whatever their arguments. An unfinished
-// change is also closed by the same command, and by an operation that repairs it.
+// completes is called when this run found a machine healthy after working on it. It reports whether that closes an open item of the
+// machine, which says that an earlier run skipped the machine or left it half changed. didWork is true if this run changed the machine.
+// It then closes all such items of its operation, whatever their arguments. A half-done change is also closed by the same command,
+// and by an operation that repairs it, as an undo repairs a patch.
 func (r *Run) completes(item machine.Item, didWork bool) bool {
 	isOfSameOperation := item.Procedure == r.procedure() && strings.HasPrefix(item.Command+" ", r.Request.Operation+" ")
 	isRedone := isOfSameOperation && didWork
@@ -328,7 +344,8 @@ func (r *Run) completes(item machine.Item, didWork bool) bool {
 	return isRedone || isRepaired || item.Command == itemCommand(r.Request)
 }
 
-// recordReboots records the reboots that an ended procedure made without a roll. recordTurns records those of a roll.
+// recordReboots notes in the machines' states the reboots that an ended procedure made, unless it worked host by host (as a roll).
+// recordTurns records the reboots of a roll.
 func recordReboots(tx store.Tx, r *Run) error {
 	for _, step := range r.Steps {
 		isInRoll := step.Step.Turn.Node != ""
@@ -338,7 +355,7 @@ func recordReboots(tx store.Tx, r *Run) error {
 
 		if err := machinestore.Update(tx, r.machineName(step.Step.Node), func(state *machine.State) {
 			state.Worked = step.Ended
-			if !state.Reboot.At.After(step.Ended) { // A later reading knows better whether the machine needs a reboot.
+			if !state.Reboot.At.After(step.Ended) { // A check after the reboot knows better whether the machine needs another.
 				state.Rebooted()
 			}
 		}); err != nil {
@@ -349,14 +366,16 @@ func recordReboots(tx store.Tx, r *Run) error {
 	return nil
 }
 
-// reviseBaselines adjusts the baselines that the failed hosts of a run have to get back, by what the run's comparisons found.
-// For example, a service that somebody switched off needn't come back.
+// reviseBaselines adjusts what the failed hosts of a run have to run again before they count as healthy. That list, the baseline, was
+// taken before the change. The run's comparison with it may have shown, for example, that somebody switched a service off.
+// Such a service needn't come back.
 func reviseBaselines(tx store.Tx, r *Run) error {
 	if r.State == Succeeded {
 		return nil
 	}
 
 	for _, step := range r.Steps {
+		// Reported losses didn't fail the host. Revivals are restarts with which alsbot tried to bring something back.
 		hasFindings := len(step.Services.Reported) > 0 || len(step.Services.Revivals) > 0
 		if step.Step.Turn.Phase != turn.Compare || !hasFindings {
 			continue

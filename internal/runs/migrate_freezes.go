@@ -16,9 +16,10 @@ type freezeOfSchema3 struct {
 	Lifted  []time.Time `json:"lifted,omitempty"`
 }
 
-// freezesAreAList is the migration to schema 3. Until then, a cluster could have only one freeze that a person typed. The migration
-// moves that freeze from the key CLUSTER to CLUSTER/ID, so that there can be several. The key CLUSTER keeps only the list of the
-// config's freezes that were lifted. An earlier version would overlook every typed freeze, so it must refuse the store.
+// freezesAreAList is the migration to schema 3. A freeze is a period in which a cluster must not be changed. Until schema 3, a cluster
+// could have only one freeze that a person typed. The migration moves that freeze from the key CLUSTER to CLUSTER/ID, so that there can
+// be several. The key CLUSTER keeps only the list of the config's freezes that were lifted. An earlier version would overlook every
+// typed freeze, so it must refuse the store.
 func freezesAreAList(tx store.Tx) error {
 	freezes := store.Bucket[freezeOfSchema3]{Name: "freezes"}
 	oldByCluster := map[string]freezeOfSchema3{}

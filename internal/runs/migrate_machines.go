@@ -10,8 +10,9 @@ import (
 	"alsbot/store"
 )
 
-// machinesHaveRecords is the migration to schema 4. It moves what was kept by run and cluster into the records of machines. An
-// earlier version would overlook a drained host, so it must refuse the store.
+// machinesHaveRecords is the migration to schema 4, which gives each machine a record of what it still needs. It moves there what was
+// kept by run and cluster: drained hosts, half-done changes, and ALS roles that need a restart. An earlier version would overlook
+// a drained host, so it must refuse the store.
 func machinesHaveRecords(tx store.Tx) error {
 	if err := moveRolls(tx); err != nil {
 		return err
@@ -22,7 +23,8 @@ func machinesHaveRecords(tx store.Tx) error {
 	return moveOldCode(tx)
 }
 
-// adoptOpenRuns enters the open runs into their nights, and records what running rolls did to their machines so far.
+// adoptOpenRuns brings the unended runs into schema 4. It indexes each by its planned start (its night), and writes into the records
+// of machines what host-by-host changes did there so far.
 func adoptOpenRuns(tx store.Tx) error {
 	ids, err := Active(tx)
 	if err != nil {
@@ -56,7 +58,8 @@ type rollsOfSchema3 struct {
 	} `json:"stopped"`
 }
 
-// moveRolls turns the drained nodes and the stopped rolls into open items, and empties their bucket.
+// moveRolls migrates what host-by-host changes (rolls) left behind according to schema 3: drained nodes and half-changed nodes.
+// Each becomes an open item in the record of its machine, and the old bucket is emptied.
 func moveRolls(tx store.Tx) error {
 	rolls := store.Bucket[rollsOfSchema3]{Name: "runs.rolls"}
 	leftByCluster := map[string]rollsOfSchema3{}
@@ -82,8 +85,8 @@ func moveRolls(tx store.Tx) error {
 	return nameRetriedRuns(tx, leftByCluster)
 }
 
-// moveDrained opens an item for each drained node of a cluster. The item names the last run that drained the node, if the store
-// still has that run.
+// moveDrained migrates the list of a cluster's drained nodes from schema 3. Each node gets an open item in its machine's record.
+// The item names the last run that drained the node, if the store still has that run.
 func moveDrained(tx store.Tx, cluster string, nodes []string) error {
 	if len(nodes) == 0 {
 		return nil
@@ -129,7 +132,8 @@ func openItem(tx store.Tx, name machine.Name, item machine.Item) error {
 	return machinestore.Update(tx, name, func(state *machine.State) { state.Left.Open(item) })
 }
 
-// moveStopped opens an item for each node on which a stopped roll began its change, and which the roll didn't see healthy since.
+// moveStopped migrates a cluster's stopped host-by-host changes from schema 3. A node that such a run began to change, and didn't see
+// healthy afterwards, gets an open item about an unfinished change in its machine's record.
 func moveStopped(tx store.Tx, cluster string, left rollsOfSchema3) error {
 	for _, stopped := range left.Stopped {
 		r, ok, err := records.Get(tx, stopped.Run)
@@ -143,6 +147,7 @@ func moveStopped(tx store.Tx, cluster string, left rollsOfSchema3) error {
 		traces := r.traces()
 		for _, progress := range stopped.Nodes {
 			trace := traces[progress.Node]
+			// A retry may only have continued a change that the run before it began.
 			wasBegunEarlier := slices.ContainsFunc(r.Plan.Roll.Earlier, func(earlier turn.Progress) bool {
 				return earlier.Node == progress.Node && earlier.State == turn.Begun
 			})
@@ -164,7 +169,8 @@ func moveStopped(tx store.Tx, cluster string, left rollsOfSchema3) error {
 	return nil
 }
 
-// nameRetriedRuns sets RetryOf in each open retry that has no plan yet, to the stopped run that the retry was going to continue.
+// nameRetriedRuns sets RetryOf in each unended retry of schema 3 that has no plan yet, and so doesn't say which run it continues.
+// That run is the stopped host-by-host change with the same command, which leftByCluster lists.
 func nameRetriedRuns(tx store.Tx, leftByCluster map[string]rollsOfSchema3) error {
 	ids, err := Active(tx)
 	if err != nil {

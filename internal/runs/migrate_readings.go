@@ -14,8 +14,9 @@ import (
 	"alsbot/store"
 )
 
-// readingsAreRecords is the migration to schema 5. Until then, health was rebuilt from a week of runs, and from readings that were
-// stored in the form of runs. A run that can't be read only leaves a part of the health unknown, and the store still opens.
+// readingsAreRecords is the migration to schema 5, which stores what was last seen of each cluster and machine, such as waiting updates,
+// in records called readings. Until then, health was rebuilt from a week of runs, and from checks that were stored in the form of runs.
+// A run that can't be read only leaves a part of the health unknown, and the store still opens.
 func readingsAreRecords(tx store.Tx) error {
 	oldReadings, err := takeAll[Run](tx, "looks") // The keys begin with the cluster's name and a slash.
 	if err != nil {
@@ -47,8 +48,8 @@ func readingsAreRecords(tx store.Tx) error {
 	return err
 }
 
-// moveReading converts one reading that schema 4 stored under key in the form of a run. It drops the reading if the cluster has
-// another core by now. osChanges contains, by cluster, the last change of the operating system.
+// moveReading migrates the result of one check of a cluster, which schema 4 stored under key in the form of a run. It drops the result
+// if the cluster's name now stands for another machine. osChanges contains, by cluster, the last change of the operating system.
 func moveReading(tx store.Tx, key string, reading Run, osChanges map[string]readings.Event) error {
 	reading.Request.Cluster, _, _ = strings.Cut(key, "/")
 	if !isOfPresentCore(tx, reading) {
@@ -102,8 +103,8 @@ func moveRecords(tx store.Tx) error {
 	return nil
 }
 
-// stateFromRecord divides the items of a machine's record of schema 4. Those that stand for a reading become the state's readings of
-// reboots, processes and updates. Those that runs left remain open items.
+// stateFromRecord converts a machine's record of schema 4, in which all that the machine needed was a list of items. A needed reboot,
+// services that need a restart, and waiting updates get their own fields in the state. What runs left, such as a drain, stays an item.
 func stateFromRecord(tx store.Tx, record machine.Record) machine.State {
 	state := machine.State{Left: machine.Record{Fixes: record.Fixes, Baseline: record.Baseline}}
 	for _, item := range record.Items {
@@ -115,6 +116,7 @@ func stateFromRecord(tx store.Tx, record machine.Record) machine.State {
 			state.Reboot.Blockers = item.Blockers
 		case item.IsOldService():
 			state.Processes = machine.ProcessReading{Since: item.Since, Old: item.Subjects, Remedy: item.Remedy}
+			// An Unread item only says that a run skipped the machine.
 		case item.Kind == machine.Updates && !item.Unread:
 			state.Updates.Since = item.Since
 			state.Updates.Packages = item.Subjects
@@ -126,7 +128,8 @@ func stateFromRecord(tx store.Tx, record machine.Record) machine.State {
 	return state
 }
 
-// procedureOf returns the procedure that left an item. It returns "" if no procedure did, or if the item's run is gone.
+// procedureOf returns the name of the config's procedure whose run left an open item, such as a drain, on a machine.
+// It returns "" if no procedure did, or if the item's run is gone.
 func procedureOf(tx store.Tx, item machine.Item) string {
 	if item.Run == "" {
 		return ""
@@ -150,7 +153,7 @@ func moveFailedChecks(tx store.Tx) error {
 	return nil
 }
 
-// moveUnfinished turns the list of the runs that may have left a partial change into items of their clusters.
+// moveUnfinished migrates the runs that may have left a change half done from schema 4's single list to the lists of their clusters.
 func moveUnfinished(tx store.Tx) error {
 	runIDs, err := takeAll[string](tx, "runs.unfinished")
 	if err != nil {
@@ -172,8 +175,8 @@ func moveUnfinished(tx store.Tx) error {
 	return nil
 }
 
-// replayRuns records the readings of the last week's runs, and of the last changes, which may have been requested earlier.
-// It returns, by cluster, the last change of the operating system.
+// replayRuns rebuilds, for schema 5, what was last seen of each cluster. It goes through the last week's runs, and through the last
+// changes, which may have been requested earlier. It returns, by cluster, the last change of the operating system.
 func replayRuns(tx store.Tx) (osChanges map[string]readings.Event, err error) {
 	ids, err := takeRunsToReplay(tx)
 	if err != nil {
@@ -203,8 +206,9 @@ func replayRuns(tx store.Tx) (osChanges map[string]readings.Event, err error) {
 	return osChanges, nil
 }
 
-// takeRunsToReplay returns the IDs of the last changes of each cluster, followed by the IDs of the last week's runs. It also deletes
-// the entries of the bucket changed that are about one subject of a cluster, except for those about replaced data.
+// takeRunsToReplay returns the runs from which the migration to schema 5 rebuilds each cluster's health: the last changes of each
+// cluster, followed by the last week's runs. It also deletes the obsolete entries with keys CLUSTER/SUBJECT from the bucket changed.
+// The entries about a whole cluster and about its replaced data stay.
 func takeRunsToReplay(tx store.Tx) (ids []string, err error) {
 	const noLimit = 0
 	if err := changed.DeleteFunc(tx, store.Range{}, noLimit, func(key, id string) bool {
@@ -222,7 +226,8 @@ func takeRunsToReplay(tx store.Tx) (ids []string, err error) {
 	return ids, err
 }
 
-// replayRun records what an ended run read and completed, and what a later check found out about its result.
+// replayRun records, for the migration to schema 5, what an ended run saw of its cluster, and which half-done changes it completed.
+// If a check after the run's end found ALS roles down again, it records that too.
 func replayRun(tx store.Tx, r *Run) error {
 	if err := recordClusterReadings(tx, r); err != nil {
 		return err
@@ -282,17 +287,19 @@ func closeRedone(tx store.Tx, r *Run) error {
 		}
 	}
 
-	// Only a run on the whole cluster closes the cluster's own items.
+	// The cluster has its own list of half-done changes, from which only a run on the whole cluster removes any.
 	isOnWholeCluster := !r.Request.Has(model.FlagNode)
 	return machinestore.UpdateCluster(tx, r.Request.Cluster, func(item machine.ClusterItem) bool {
 		return isOnWholeCluster && isRedone(item.Item)
 	})
 }
 
-// moveOS gives each machine its part of a cluster's last reading of the operating system, which schema 4 stored under key in the form
-// of a run. lastChange is the cluster's last change of the operating system. If it came after the reading, the reading is outdated.
+// moveOS migrates a cluster's last check of the operating system, such as waiting updates, into the states of its machines. Schema 4
+// stored that check, reading, under key in the form of a run. lastChange is the cluster's last change of the operating system.
+// If it came after the check, the results are marked as outdated.
 func moveOS(tx store.Tx, key string, reading Run, lastChange readings.Event) error {
 	inventory := *reading.Verdict.Data.OS
+	// The nodes of a large cluster were stored apart.
 	if len(inventory.Nodes) == 0 {
 		inventory.Nodes, _ = hostsOfReadings.Get(tx, key) // Hosts whose reading is damaged count as not read.
 	}
@@ -335,8 +342,9 @@ func moveOS(tx store.Tx, key string, reading Run, lastChange readings.Event) err
 	return nil
 }
 
-// moveNode adds what an old reading says about a node to its machine's state. event identifies that reading. If hasItems is true,
-// the state already says which security updates and which reboot the machine needs, and the reading must not bring those back.
+// moveNode migrates what a check of schema 4 found on a node, such as waiting updates, into its machine's state. event identifies that
+// check. If hasItems is true, the state already says which security updates and which reboot the machine needs. That may be newer than
+// the check, which must not bring back needs that have ended since.
 func moveNode(state *machine.State, node model.OSNode, event readings.Event, hasItems bool) {
 	before := state.Updates
 	node.SecurityNames = before.Packages

@@ -19,10 +19,12 @@ import (
 // This file remembers which services haven't yet started with the modules of an update. If such a service fails at its next start,
 // that update is a likelier cause than the run which restarted the service.
 
-// recordOldModules records the services that a run left running with old modules, and forgets those that it restarted successfully.
+// recordOldModules remembers the services that still run with old modules, because a run updated the modules without restarting them.
+// If such a service fails at its next start, that update is suspected. Services that the run restarted successfully are forgotten.
 func recordOldModules(tx store.Tx, r *Run) error {
 	inspected := r.readNodes()
 	for _, step := range r.Steps {
+		// This step confirmed that all that ran on the host before the change runs again.
 		isPassedComparison := step.Step.Turn.Phase == turn.Compare && !step.HasFailed()
 		if !isPassedComparison {
 			continue
@@ -61,9 +63,9 @@ func (r *Run) updateModules(state *machine.State, restarted []string, processes 
 	state.OldModules = nil // ModuleUpdates included this older form of the list.
 }
 
-// failuresOfEarlierModules returns a failure for each earlier run that updated the modules of a service which this run lost. The
-// service just started with those modules for the first time, so they are suspect. ownCase is the case about this run's own updates
-// on the failed host.
+// failuresOfEarlierModules blames earlier runs for a service that failed on a host in this run. An earlier run may have updated the
+// service's modules without restarting it. The service just started with those modules for the first time, so they are suspect.
+// The result has one failure for each such run. ownCase describes the failed host, and the suspicion against this run's own updates.
 func (r *Run) failuresOfEarlierModules(tx store.Tx, ownCase failedhost.Case) (failures []failedhost.Failure, err error) {
 	if r.State != Failed || r.Plan.Roll == nil {
 		return nil, nil
@@ -107,16 +109,16 @@ func (r *Run) failuresOfEarlierModules(tx store.Tx, ownCase failedhost.Case) (fa
 	return failures, nil
 }
 
-// isInvolvedInFailure reports whether a service may be the reason why a host failed in this run's roll: the host lost the service,
-// or it lost a site after the service was restarted, or the roll exists to restart the service.
+// isInvolvedInFailure reports whether a service may be the reason why a host failed in this run. That is so if the service no longer
+// runs, or if a website stopped working and the service was restarted, or if the run's purpose is to restart that service.
 func (r *Run) isInvolvedInFailure(unit string, blame machine.Blame) bool {
 	isLost := slices.Contains(blame.Lost, unit)
 	isBehindLostSite := slices.ContainsFunc(blame.Lost, baseline.IsSite) && slices.Contains(blame.Restarted, unit)
 	return isLost || isBehindLostSite || unit == r.Plan.Roll.Unit
 }
 
-// addModuleUpdate adds the service of a module update to a failure, along with the versions of those modules that the earlier run
-// installed on the failed host.
+// addModuleUpdate adds to a host's failure a service that broke when it first loaded modules which an earlier run had updated.
+// The versions of those modules become suspect, as far as that run kept their old packages on the host for an undo.
 func addModuleUpdate(failure *failedhost.Failure, update machine.ModuleUpdate, earlier Run) {
 	failure.Blame.Lost = prose.Unique(append(failure.Blame.Lost, update.Unit))
 

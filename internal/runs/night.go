@@ -13,13 +13,15 @@ import (
 // nights lists the runs of each night. A sequence is listed under each of its clusters.
 var nights = store.Bucket[string]{Name: clusterkeys.Nights} // cluster/time/ID → ID
 
-// NightOf returns the time of the night to which a run belongs, which is its planned start. It is zero for a run without a night.
+// NightOf returns the planned start of a change, from --at or from a schedule. Changes with the same planned start form a night,
+// and run in order on each cluster. The result is zero for a read, a dry run, and a change without a planned start.
 func NightOf(r Run) time.Time {
 	switch {
 	case r.Effect == model.Read || r.Request.Dry:
 		return time.Time{}
 	case !r.At.IsZero(): // The run was requested with --at.
 		return r.At
+		// The run is one cluster's part of a change on a group.
 	case r.Sequence != nil:
 		return r.Sequence.At
 	}
@@ -38,7 +40,7 @@ func ClustersOf(r Run) []string {
 	return names
 }
 
-// OfNight returns the IDs of the runs and sequences that a cluster has in a night.
+// OfNight returns the IDs of the changes on a cluster that are planned for one moment, night. That includes changes on its groups.
 func OfNight(tx store.Tx, cluster string, night time.Time) (ids []string, err error) {
 	err = nights.Scan(tx, store.Range{Prefix: cluster + "/" + TimeKey(night) + "/"}, func(_, id string) bool {
 		ids = append(ids, id)
@@ -47,7 +49,8 @@ func OfNight(tx store.Tx, cluster string, night time.Time) (ids []string, err er
 	return ids, err
 }
 
-// nightKeys returns the keys under which the bucket of nights lists a run.
+// nightKeys returns the keys under which a change is indexed by its planned start (its night), one for each of its clusters.
+// A run without a planned start has none.
 func nightKeys(r Run) (keys []string) {
 	night := NightOf(r)
 	if night.IsZero() {
@@ -59,7 +62,7 @@ func nightKeys(r Run) (keys []string) {
 	return keys
 }
 
-// addToNight lists a run in the bucket of nights, if the run belongs to a night.
+// addToNight indexes a change by its planned start (its night), if it has one, so that changes for the same moment can be ordered.
 func addToNight(tx store.Tx, r Run) error {
 	for _, key := range nightKeys(r) {
 		if err := nights.Put(tx, key, r.ID); err != nil {
@@ -69,7 +72,7 @@ func addToNight(tx store.Tx, r Run) error {
 	return nil
 }
 
-// removeFromNight removes a run from the bucket of nights.
+// removeFromNight removes a change from the index of changes by their planned start, which is called their night.
 func removeFromNight(tx store.Tx, r Run) error {
 	for _, key := range nightKeys(r) {
 		if err := nights.Delete(tx, key); err != nil {

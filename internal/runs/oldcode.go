@@ -15,8 +15,9 @@ import (
 // This file records failures that old code may have caused. Old code is a version that a host got before a run, and with which a
 // service started for the first time in that run.
 
-// recordOldCode opens the cases about the old code of each host that failed in a run. Old code is a version that the host got
-// earlier, and with which a service started for the first time in this run. These cases come before those about the run's own packages.
+// recordOldCode makes earlier updates suspect when a host failed in a run. Old code is a version that the host got earlier, and with
+// which a service started for the first time in this run. A case is the stored suspicion against the versions of one failed host.
+// The cases about old code are opened before those about the run's own packages.
 func recordOldCode(tx store.Tx, r *Run) error {
 	if r.State == Succeeded || !r.Cluster.IsHosts() {
 		return nil
@@ -33,15 +34,17 @@ func recordOldCode(tx store.Tx, r *Run) error {
 		hostCase := failedhost.Case{Item: r.suspectItem(), FailedHost: host, Blame: r.blameOf(inspected[host], host)}
 		wasUnhealthy := r.wasUnhealthy(host)
 
-		// Without a lost service, the restarts are to blame only if the host was healthy before its turn and the run failed.
+		// If no service went down, the restarts are to blame only if the host was healthy before the run reached it, and the run failed.
 		brokeInTurn := r.State == Failed && !wasUnhealthy
 		if len(hostCase.Blame.Lost) == 0 && !brokeInTurn {
 			continue
 		}
 
+		// A host that was already broken may have open cases. Only the versions that those don't explain become suspect.
 		if wasUnhealthy {
 			hostCase.Blame.OldCode = openCases.Of(host).Unexplained(hostCase.Blame)
 		}
+		// The versions that an undo just removed from the host can't be the cause.
 		if osupdates.IsUndo(r.Request) {
 			hostCase.Blame.Cleared = nil
 			hostCase.Blame.OldCode = withoutVersions(hostCase.Blame.OldCode, r.attempts()[host].Gone)
@@ -67,8 +70,9 @@ func withoutVersions(oldCode []baseline.OldCode, versions []string) (rest []base
 	return rest
 }
 
-// divideByInstaller divides the old code of a failed host by the run that installed it. It returns a failure for each earlier run
-// that can undo its part, because it kept the previous packages, oldest run first. A last failure contains the remaining old code.
+// divideByInstaller finds the earlier runs that installed the suspect versions of a failed host, so that each can be undone.
+// The versions are in hostCase.Blame.OldCode: a service started with them for the first time in this run. The result has a failure for
+// each earlier run that kept the previous packages for an undo, oldest run first. A last failure contains the remaining versions.
 func (r *Run) divideByInstaller(tx store.Tx, hostCase failedhost.Case) (failures []failedhost.Failure, err error) {
 	name := r.machineName(hostCase.FailedHost)
 	state, err := machinestore.Get(tx, name)
@@ -77,6 +81,7 @@ func (r *Run) divideByInstaller(tx store.Tx, hostCase failedhost.Case) (failures
 	}
 
 	rest := hostCase.Blame.OldCode
+	// Each set contains the previous packages that one run kept on the host.
 	for _, set := range slices.Backward(state.Kept) {
 		if len(rest) == 0 {
 			break
@@ -116,8 +121,8 @@ func (r *Run) divideByInstaller(tx store.Tx, hostCase failedhost.Case) (failures
 	return failures, nil
 }
 
-// splitUndoable divides old code into the part that one run can undo, and the rest. installed contains the versions that the run
-// installed, and kept the names of the packages whose previous versions it kept.
+// splitUndoable divides suspect package versions into those that an undo of one earlier run can take back, and the rest.
+// installed contains the versions that the run installed, and kept the names of the packages whose previous versions it kept.
 func splitUndoable(oldCode []baseline.OldCode, installed, kept []string) (undoable, rest []baseline.OldCode) {
 	for _, code := range oldCode {
 		if slices.Contains(installed, code.Version) && slices.Contains(kept, code.Package()) {
@@ -143,8 +148,8 @@ func (r *Run) installedOn(host string) (versions []string) {
 	return versions
 }
 
-// recordRestartsAnyway is called for a run that succeeded. If approvers accepted the risk of restarting a service with suspect
-// versions, the success proves those versions, and they are released.
+// recordRestartsAnyway is called for a run that succeeded. Approvers may have accepted the risk of restarting a service with package
+// versions that are suspected of having broken a host. The success proves that those versions work, so they are no longer held back.
 func recordRestartsAnyway(tx store.Tx, r *Run) error {
 	if r.Plan.Roll == nil {
 		return nil
@@ -162,6 +167,7 @@ func recordRestartsAnyway(tx store.Tx, r *Run) error {
 
 		// A version that is also a risk for a service that wasn't tried stays suspect, because it may break only that service.
 		proved := slices.DeleteFunc(tried, func(version string) bool { return slices.Contains(untried, version) })
+		// The baseline says which services run on the host. The proof holds only for those.
 		hostBaseline := step.Services.Baseline
 		if hostBaseline == nil || len(proved) == 0 {
 			continue
@@ -175,8 +181,9 @@ func recordRestartsAnyway(tx store.Tx, r *Run) error {
 	return nil
 }
 
-// notLoadedOn returns the suspect versions that a host already had when its turn began, and that a service hadn't loaded yet.
-func (r *Run) notLoadedOn(host string) (versions []string) {
+// unloadedSuspectsOn returns the suspect package versions that a host already had before this run changed it, and with which a service
+// hadn't been restarted yet. A version is suspect if a host failed with it.
+func (r *Run) unloadedSuspectsOn(host string) (versions []string) {
 	for _, s := range r.Steps {
 		if s.Step.Turn.Node == host {
 			for _, risk := range s.Services.RestartRisks {

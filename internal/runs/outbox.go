@@ -119,8 +119,8 @@ func EachUnsent(tx store.Tx, kind Kind, fn func(Outgoing)) error {
 // approvalsWithin is how far Outbox searches for approval requests, as a multiple of the number of rows that the caller wants.
 const approvalsWithin = 20
 
-// Outbox returns the first n rows, oldest first, followed by the approval requests among the next rows. A backlog in one channel
-// must not delay approvals in another channel.
+// Outbox returns the first n unsent Slack messages, oldest first, followed by the approval requests among the next ones. A backlog in
+// one channel must not delay approvals in another channel.
 func (l *Ledger) Outbox(ctx context.Context, n int) ([]Outgoing, error) {
 	var rows []Outgoing
 	err := l.st.View(ctx, func(tx store.Tx) error {

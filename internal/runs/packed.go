@@ -28,7 +28,7 @@ type packedRun struct {
 	Layout *layout `json:"layout,omitempty"`
 }
 
-// UnmarshalJSON reads a stored run, and restores what pack or compress took out of it.
+// UnmarshalJSON reads a stored run. It expands what was shortened to fit the record, and fills in what earlier versions didn't store.
 func (p *packedRun) UnmarshalJSON(b []byte) error {
 	type fields packedRun // This type has no methods, so decoding it doesn't lead here again.
 	if p.plainRun == nil {
@@ -44,11 +44,12 @@ func (p *packedRun) UnmarshalJSON(b []byte) error {
 
 	p.Words = nil
 	p.Compressed = nil
-	if p.Layout == nil { // The cause depends on the plan, which an outline lacks.
+	if p.Layout == nil { // A run with a layout has its plan in another record, and the cause depends on the plan.
 		(*Run)(p.plainRun).deriveEarlierCause()
 	}
 
-	// Earlier versions stored offers only in the verdict. The run gets those offers if the run and the verdict have the same advice.
+	// Offers are the commands behind a message's buttons. Earlier versions stored them only in the verdict.
+	// The run gets those offers if the run and the verdict have the same advice.
 	verdictHasOffers := p.Verdict != nil && len(p.Verdict.Next.Offers) > 0
 	if verdictHasOffers && p.Next.Text == p.Verdict.Next.Text {
 		p.Next = p.Verdict.Next
@@ -82,6 +83,7 @@ func (runBucket) Get(tx store.Tx, id string) (Run, bool, error) {
 
 // Put stores a run. A final run is compressed if it doesn't fit otherwise, so that even a run whose record is full can be ended.
 func (runBucket) Put(tx store.Tx, id string, r Run) error {
+	// Runs share the texts of long scripts, so the record gets only references to them.
 	r, scripts := withReferences(r)
 	if err := scriptstore.Set(tx, id, scripts); err != nil {
 		return err
@@ -113,7 +115,7 @@ func (runBucket) Delete(tx store.Tx, id string) error {
 	return scriptstore.Set(tx, id, nil)
 }
 
-// storedForm returns a run in the form for the store, which is packed if its commands are large.
+// storedForm returns a run in the form for the store. If its commands are large, each distinct word of them is stored only once.
 func storedForm(r Run) packedRun {
 	size := 0
 	for _, argv := range r.commands() {
@@ -141,7 +143,8 @@ func (r Run) RecordSize() (int, error) {
 	return len(record), nil
 }
 
-// commands returns a pointer to each Argv that pack replaces. Stored records depend on this choice.
+// commands returns a pointer to the arguments of each command that is shortened when a large run is stored: those of the run's steps,
+// and of its plan's steps and verification. Stored records depend on this choice, so it must not change.
 func (r *Run) commands() (argvs []*[]string) {
 	for i := range r.Steps {
 		argvs = append(argvs, &r.Steps[i].Step.Argv)
@@ -159,7 +162,8 @@ func (r *Run) commands() (argvs []*[]string) {
 	return argvs
 }
 
-// pack returns a copy of a run in which each command is replaced by the indexes of its words in the shared list Words.
+// pack shrinks a run whose steps repeat the same words, such as the same package names for each host. It returns a copy in which each
+// distinct word is stored once in Words, and each command is a list of indexes into Words, such as "0 1 2".
 func pack(r Run) packedRun {
 	r = withOwnSteps(r)
 	packed := packedRun{plainRun: (*plainRun)(&r)}
@@ -182,7 +186,8 @@ func pack(r Run) packedRun {
 	return packed
 }
 
-// unpack restores what pack or compress took out of a run.
+// unpack expands a run that was shortened to fit its record. Either its large parts were compressed with gzip, or each command was
+// replaced by indexes into the list Words, such as "0 1 2". A run with neither stays as it is.
 func (p packedRun) unpack() error {
 	if len(p.Compressed) > 0 {
 		return p.decompress()

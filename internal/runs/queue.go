@@ -22,7 +22,7 @@ const ownQueueSuffix = "+aside"
 
 // QueueOf returns the name of the queue that a request belongs to.
 func QueueOf(req model.Request) string {
-	if ops.OperationOf(req).Aside { // The operation doesn't affect the cluster's service.
+	if ops.OperationOf(req).Aside { // The operation, such as copying backups, doesn't affect the cluster's service.
 		return req.Cluster + ownQueueSuffix
 	}
 	return req.Cluster
@@ -59,7 +59,8 @@ func Enqueue(tx store.Tx, r *Run) error {
 	return EnqueueAt(tx, r, position)
 }
 
-// EnqueueStored is Enqueue for a run that isn't the subject of the current transition. It also writes the run's record.
+// EnqueueStored puts a run at the end of its queue, and writes the run's record. Use it instead of Enqueue if no Ledger.Transition of
+// this run is going to write the record.
 func EnqueueStored(tx store.Tx, r *Run) error {
 	if err := Enqueue(tx, r); err != nil {
 		return err
@@ -101,6 +102,7 @@ func Queue(tx store.Tx, name string) (ids []string, err error) {
 // readQueue returns the IDs of the runs in a queue, in order, and the time at which the last of them joined. It merges the queues of
 // all clusters that share a machine. With an error, it returns the runs that it found, so that a blocked queue never looks empty.
 func readQueue(tx store.Tx, name string) (ids []string, lastJoined time.Time, err error) {
+	// A cluster's second queue is for work that doesn't affect its service, such as copying backups.
 	ownCluster, isSecondQueue := strings.CutSuffix(name, ownQueueSuffix)
 	clusters, err := namesSharing(tx, ownCluster, queue.Name)
 	errs := []error{err}
@@ -131,8 +133,8 @@ func readQueue(tx store.Tx, name string) (ids []string, lastJoined time.Time, er
 	return ids, lastJoined, errors.Join(errs...)
 }
 
-// InQueue counts the runs in a cluster's queue that wait for their turn, and the lost runs that block the queue. It reads no record
-// of a run. If only a part of the queue could be read, it counts that part, and returns the error too.
+// InQueue counts the runs that wait in a cluster's queue, and the lost runs, which block it because their outcome is unknown. It reads
+// no record of a run. If only a part of the queue could be read, it counts that part, and returns the error too.
 func InQueue(tx store.Tx, cluster string) (waiting, lost int, err error) {
 	ids, queueErr := Queue(tx, cluster)
 	for _, id := range ids {
@@ -171,7 +173,8 @@ func TryAcquire(tx store.Tx, r *Run) (bool, error) {
 	return holder == "", nil
 }
 
-// Holder returns the ID of the run that blocks a queue because it is running or lost, or "". It ignores the run with the ID except.
+// Holder returns the ID of the run that blocks a queue, or "". A run blocks it while it is running, or while it is lost: its outcome is
+// unknown, and nobody acknowledged that. Holder ignores the run with the ID except.
 func Holder(tx store.Tx, name, except string) (id string, err error) {
 	ids, err := Queue(tx, name)
 	if err != nil {
@@ -205,14 +208,14 @@ func LastChange(tx store.Tx, cluster string) (id string, err error) {
 	return id, err
 }
 
-// MissedTurn returns the time at which a queued run's turn came, if alsbot wasn't watching then: the previous run's command ended on
-// its node long before alsbot saw that. Otherwise it returns the zero time.
+// MissedTurn returns the time at which a queued run could have started, if alsbot was down or out of contact then. That is the case
+// if the previous run's command ended on its node long before alsbot saw that. Otherwise it returns the zero time.
 func MissedTurn(tx store.Tx, r *Run) (came time.Time, err error) {
 	id, err := LastChange(tx, r.Request.Cluster)
 	if err != nil {
 		return time.Time{}, err
 	}
-	// The last change is that of the main queue, so it says nothing about the second queue.
+	// The last change is that of the main queue. It says nothing about the second queue, in which copies of backups wait.
 	if id == "" || !r.isInMainQueue() {
 		return time.Time{}, nil
 	}
@@ -236,7 +239,8 @@ func MissedTurn(tx store.Tx, r *Run) (came time.Time, err error) {
 // isInMainQueue reports whether a run belongs to its cluster's main queue, which has the cluster's name.
 func (r *Run) isInMainQueue() bool { return QueueOf(r.Request) == r.Request.Cluster }
 
-// Changes lists the subjects that a run may have changed on its cluster.
+// Changes lists what a run may have changed on its cluster, such as the ALS roles or the installed patches. What was last seen of those
+// subjects is then outdated.
 func Changes(r Run) []model.Subject {
 	if r.Effect == model.Read || r.Started.IsZero() {
 		return nil

@@ -19,8 +19,9 @@ import (
 
 // This file records what runs read, and which readings they made outdated.
 
-// recordReadings updates the readings of an ended run's cluster and machines. A verdict contains only what could be read, so its
-// data counts whatever the run's outcome.
+// recordReadings stores what an ended run saw of its cluster and machines, such as waiting updates and health. Those records are called
+// readings. It also marks the readings that the run's changes made outdated. A verdict contains only what could be read, so its data
+// counts whatever the run's outcome.
 func recordReadings(tx store.Tx, r *Run) error {
 	// A run on a group already recorded each cluster by itself. The status of some hosts says nothing about their cluster.
 	if r.Request.Cluster == "" || status.IsOfSome(r.Request) {
@@ -50,7 +51,8 @@ func recordReadings(tx store.Tx, r *Run) error {
 	return recordHealth(tx, r.Cluster, r.Verdict.Data.Roles)
 }
 
-// recordClusterReadings records which subjects of its cluster an ended run changed, read, or failed to read.
+// recordClusterReadings updates what is known of an ended run's cluster, by subject, such as its ALS roles or its patches.
+// It records which subjects the run changed, which it failed to read, and what it saw of the others.
 func recordClusterReadings(tx store.Tx, r *Run) error {
 	if err := outdateReadings(tx, r); err != nil {
 		return err
@@ -68,6 +70,7 @@ func recordClusterReadings(tx store.Tx, r *Run) error {
 		return nil
 	}
 
+	// Includes names the last change that is known to have ended before the cluster was read.
 	seen := readings.Seen{Event: began, Summary: r.Verdict.Summary, Data: r.Verdict.Data, Includes: r.Cluster.Changed}
 	if r.Effect != model.Read { // A change reads the cluster at its end, so the reading includes that change.
 		seen.At = r.Ended
@@ -76,8 +79,8 @@ func recordClusterReadings(tx store.Tx, r *Run) error {
 	return cluster.See(tx, seen)
 }
 
-// outdateReadings marks the readings of the subjects that an ended run may have changed as outdated. It does so on the run's
-// cluster, and on each cluster that shares a machine with it.
+// outdateReadings marks what was last seen of a cluster as outdated, as far as an ended run may have changed it: for example its ALS
+// roles, its patches or its maintenance mode. It does so on the run's cluster, and on each cluster that shares a machine with it.
 func outdateReadings(tx store.Tx, r *Run) error {
 	subjects := slices.Clip(Changes(*r)) // The slice may belong to the catalogue, so append must copy it.
 	changedMode := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Sent && readings.ChangesMode(r.Effect, s.Step) })
@@ -153,8 +156,9 @@ func outdateUpdates(tx store.Tx, r *Run) error {
 	return nil
 }
 
-// RecordMachines updates the records of a cluster's machines with what a read found. It leaves out a machine on which a run worked
-// since the read began. If a change ended on the cluster since the read was planned, the read closes no unfinished change.
+// RecordMachines updates the records of a cluster's machines with what a read-only check found, such as updates, services and health.
+// It leaves out a machine on which a run worked since the check began. If a change ended on the cluster since the check was planned,
+// a healthy result closes no unfinished change.
 func RecordMachines(tx store.Tx, c model.Cluster, data model.Data) error {
 	read := &Run{ID: c.Run, Effect: model.Read, Request: model.Request{Cluster: c.Name}, Cluster: c}
 	if err := recordOS(tx, read, data.OS); err != nil {
@@ -188,7 +192,8 @@ func RecordMachines(tx store.Tx, c model.Cluster, data model.Data) error {
 	return recordHealth(tx, c, data.Roles)
 }
 
-// recordOS records the waiting updates, the needed reboots and the old code that a run read on its machines. reading may be nil.
+// recordOS records what a run found out about the operating systems of its machines: waiting updates, needed reboots, and services that
+// need a restart. reading is nil if the run didn't look.
 func recordOS(tx store.Tx, r *Run, reading *model.OSReading) error {
 	if reading == nil {
 		return nil
@@ -214,18 +219,20 @@ func recordOS(tx store.Tx, r *Run, reading *model.OSReading) error {
 	return cluster.SeeSubject(tx, readings.OS, readings.Seen{Event: event})
 }
 
-// applyOSReading updates a machine's state with what the run read of its operating system. trace is what the run's own turn did to
-// the machine, and event identifies the reading. Without such a turn, a reading is ignored if another run worked there since.
+// applyOSReading updates a machine's state with what the run found out about its operating system, such as waiting updates. event says
+// when the run looked, and trace is what the run itself did to the machine. If the run only looked, its findings are ignored if
+// another run worked on the machine since.
 func (r *Run) applyOSReading(state *machine.State, node model.OSNode, trace roll.Trace, event readings.Event, now time.Time) {
 	hadTurn := trace.Changed || trace.Drained
 	if hadTurn {
-		state.Updates.OutdatedBy = "" // Even if another run's reading is newer than this one, it comes after the turn.
+		state.Updates.OutdatedBy = "" // Even if another run's findings are newer than these, they come after this run's change.
 	} else if machine.IsNewer(state.Worked, event.At, now) {
 		return
 	}
 
 	readings.SeeNode(state, node, event, trace.Rebooted)
 
+	// Futile means that a reboot was already tried, and didn't help.
 	needsReboot := state.Reboot.Need == machine.Needed && !state.Reboot.Futile
 	if hadTurn && trace.RebootPromised && needsReboot {
 		trace.BootID = state.Reboot.BootID
@@ -233,8 +240,8 @@ func (r *Run) applyOSReading(state *machine.State, node model.OSNode, trace roll
 	}
 }
 
-// recordHealth records which machines of a cluster a reading found healthy, and closes the open items that this settles: ALS roles
-// that were down, and unfinished changes that a person acknowledged. roles may be nil.
+// recordHealth records which machines of a cluster a check found healthy. It closes the open items that this settles: ALS roles that
+// were down, and half-done changes that a person acknowledged. roles is the check's result, also for plain hosts, and may be nil.
 func recordHealth(tx store.Tx, c model.Cluster, roles *model.RoleCount) error {
 	if roles == nil {
 		return nil
@@ -243,7 +250,7 @@ func recordHealth(tx store.Tx, c model.Cluster, roles *model.RoleCount) error {
 	if err := leftroles.RecordRunning(tx, c, roles); err != nil { // ALS roles that run again need no acknowledgment.
 		return err
 	}
-	if err := recordSpells(tx, c, roles); err != nil {
+	if err := recordUnhealthyPeriods(tx, c, roles); err != nil {
 		return err
 	}
 
@@ -293,7 +300,7 @@ func closeAcknowledged(tx store.Tx, name machine.Name, record machine.Record, he
 		}
 
 		wasAcknowledged := r.Settled != nil && !r.Settled.At.After(healthyAt)
-		// A reading compares no services, so it can't end a baseline that nobody accepted.
+		// A baseline lists the services that have to come back. A health check doesn't compare those, so the item stays then.
 		return wasAcknowledged && record.Baseline == nil
 	}
 
@@ -303,9 +310,10 @@ func closeAcknowledged(tx store.Tx, name machine.Name, record machine.Record, he
 	return readErr
 }
 
-// recordSpells records the periods in which those machines are unhealthy that may serve to test updates: the first
-// model.MaxWitnesses plain hosts, or an ALS cluster as a whole. It ignores an ALS cluster on which a change is running.
-func recordSpells(tx store.Tx, c model.Cluster, roles *model.RoleCount) error {
+// recordUnhealthyPeriods records when machines are unhealthy, because that time doesn't count toward the test of an update on a staging
+// cluster. It tracks only the machines that may serve for such tests: the first model.MaxWitnesses plain hosts, or an ALS cluster as
+// a whole. roles is the result of a health check.
+func recordUnhealthyPeriods(tx store.Tx, c model.Cluster, roles *model.RoleCount) error {
 	at := cmp.Or(roles.At, c.PlannedAt())
 	switch {
 	case c.IsHosts() && roles.Healthy != nil:
@@ -313,6 +321,7 @@ func recordSpells(tx store.Tx, c model.Cluster, roles *model.RoleCount) error {
 		witnesses := hosts[:min(len(hosts), model.MaxWitnesses)]
 		passed := func(host string) bool { return slices.Contains(*roles.Healthy, host) }
 		return machinestore.SeeHealth(tx, c.Name, witnesses, passed, at)
+		// Busy names a run that is changing the cluster. Roles may be down on purpose then.
 	case !c.IsHosts() && c.Busy == "":
 		var down []string
 		if roles.NotRunning != nil {
@@ -337,6 +346,7 @@ func isChanging(tx store.Tx, cluster string) bool {
 
 		r, _, _ := Get(tx, id)
 		isChangeOfCluster := r.Request.Cluster == cluster && r.Effect != model.Read
+		// After is set in a run that alsbot itself requested, such as the copy after a backup.
 		isRunningOrFollowUp := r.State == Running || r.After != ""
 		if isChangeOfCluster && isRunningOrFollowUp {
 			return true

@@ -50,7 +50,8 @@ type tally struct {
 	isOverflow bool // isOverflow is true for a tally of any refusals beyond the limits, rather than of the repetitions of one.
 }
 
-// Refused records a refusal in the audit log, or only counts it if it is in the log already. Most calls write nothing.
+// Refused records in the audit log that a person's command or button press was refused. A repetition is only counted, and written
+// later, so most calls write nothing.
 func (l *Ledger) Refused(ctx context.Context, refusal Refusal) error {
 	refusal.What = auditlog.Cut(refusal.What, maxRefusalWhat)
 	refusal.Why = auditlog.Cut(refusal.Why, maxRefusalWhy)
@@ -84,8 +85,9 @@ func (l *Ledger) noteAll(ctx context.Context, entries []auditlog.Entry) error {
 	})
 }
 
-// count counts one refusal, and returns the audit entries that are due: the counts of a window that is over, and the refusal's own
-// entry unless it is a repetition or beyond the limits.
+// count counts one refused command, and keeps a flood of them from growing the audit log. Refusals are tallied for a window of ten
+// minutes. count returns the audit entries that are due: the tallies of a window that is over, and the refusal's own entry unless it is
+// a repetition or beyond the limits.
 func (rs *refusals) count(refusal Refusal, now time.Time) (due []auditlog.Entry) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -106,6 +108,7 @@ func (rs *refusals) count(refusal Refusal, now time.Time) (due []auditlog.Entry)
 		numOfPerson++
 		earlier := t.Refusal
 		earlier.By = refusal.By
+		// A person with an overflow tally is already beyond the limits, so any further refusal is counted there.
 		if earlier == refusal || t.isOverflow {
 			rs.tallies[i].unlogged++
 			return due
@@ -122,8 +125,8 @@ func (rs *refusals) count(refusal Refusal, now time.Time) (due []auditlog.Entry)
 	return append(due, refusal.entry(refusal.What+": "+refusal.Why))
 }
 
-// countOverflow counts a person's first refusal beyond the limits. Each person gets one tally for such refusals. When there are too
-// many tallies, all further people share the last one. The caller holds rs.mu.
+// countOverflow counts a person's first refused command beyond the limit of audit entries. Each person gets one counter, a tally, for
+// all such refusals. When there are too many tallies, all further people share the last one. The caller holds rs.mu.
 func (rs *refusals) countOverflow(by Principal) {
 	switch numTallies := len(rs.tallies); {
 	case numTallies < maxTallies:
@@ -137,8 +140,8 @@ func (rs *refusals) countOverflow(by Principal) {
 	}
 }
 
-// flush ends the window if it is over, or in any case with force. It returns the audit entries for the refusals that were only
-// counted in that window. The caller holds rs.mu.
+// flush ends the period in which repeated refusals of commands are only counted, if it is over, or in any case with force.
+// It returns the audit entries that report those counts. The caller holds rs.mu.
 func (rs *refusals) flush(now time.Time, force bool) (due []auditlog.Entry) {
 	if !force && now.Before(rs.until) {
 		return nil

@@ -17,8 +17,9 @@ import (
 
 // This file gives failed runs the next step of a repair, and keeps that advice up to date.
 
-// adviseRepair sets the advice of a run that failed at a broken host to the next step of that host's rollback plan. It also adds the
-// consequences to the verdict's summary. A lost run keeps its own advice, because no repair can start while it blocks the queue.
+// adviseRepair tells people how to repair a host that an update broke. It sets the failed run's advice to the next step of that host's
+// rollback plan, such as an undo, and adds the consequences to the run's summary. A lost run, whose outcome is unknown, keeps its own
+// advice, because no repair can start while it blocks the queue.
 func adviseRepair(tx store.Tx, r *Run) error {
 	if r.State == Succeeded || r.State == Lost {
 		return nil
@@ -30,6 +31,7 @@ func adviseRepair(tx store.Tx, r *Run) error {
 	}
 
 	hosts := r.failedHosts()
+	// A host without a rollback plan has the zero value, which names no run.
 	first := slices.IndexFunc(hosts, func(host string) bool { return rollbacks[host].Run != "" })
 	if first < 0 {
 		return nil
@@ -42,6 +44,7 @@ func adviseRepair(tx store.Tx, r *Run) error {
 		r.advise(failedhost.AfterRoll(rollback, r.Next, roll.GoOn(r.ID)))
 	}
 
+	// The cases say which package versions are now suspect, and so held back from other hosts.
 	cases, err := machinestore.SuspectsOf(tx, r.Request.Cluster)
 	if err != nil {
 		return err
@@ -61,7 +64,8 @@ func (r *Run) advise(next model.Advice) {
 	}
 }
 
-// failedHosts returns the hosts whose turns failed, followed by the subjects and nodes of the finding that stopped the plan.
+// failedHosts returns the hosts on which this run's steps failed. If a problem stopped the run already in its plan, the result also
+// contains the names that the problem is about, which may include other things than hosts.
 func (r *Run) failedHosts() (hosts []string) {
 	for _, s := range r.Steps {
 		// A step of the phase Others checks the other hosts, so its failure says nothing about the host whose turn it is.
@@ -78,14 +82,15 @@ func (r *Run) failedHosts() (hosts []string) {
 // recentRuns is how many of a cluster's runs are searched for advice that is out of date.
 const recentRuns = 200
 
-// renewAdvice is called when a run ends. After an undo or a patch, it updates the advice of the cluster's earlier failed runs to the
-// present step of their repair. Their messages would otherwise offer a step that was taken already.
+// renewAdvice is called when a run ends. An undo or a patch may be a step in repairing a host that an update broke. The cluster's earlier
+// failed runs then get the next step of that repair as their advice. Their messages would otherwise offer a step that was taken already.
 func renewAdvice(tx store.Tx, ended *Run) error {
 	isStartedPatch := osupdates.IsPatch(ended.Request) && !ended.Started.IsZero()
 	mayBeRepairStep := osupdates.IsUndo(ended.Request) || isStartedPatch
 	if ended.Request.Dry || !mayBeRepairStep {
 		return nil
 	}
+	// Without suspect package versions, no repair is going on.
 	if suspects := ended.Cluster.Suspects; len(suspects.Held) == 0 && len(suspects.Allowed) == 0 {
 		return nil
 	}
@@ -115,8 +120,9 @@ func renewAdvice(tx store.Tx, ended *Run) error {
 	return nil
 }
 
-// renewAdviceOf gives one failed run the present step of its broken host's rollback plan, and updates the run's message if the offered
-// commands differ. It leaves alone a run that names no broken host, or whose automatic repair is still in progress.
+// renewAdviceOf updates the advice of a run whose update broke a host, so that it offers the next step of the repair. rollbacks contains
+// those steps for each host that is still broken. The run's message is updated only if the offered commands differ.
+// It leaves alone a run that names no broken host, or whose automatic repair is still in progress.
 func renewAdviceOf(tx store.Tx, id string, rollbacks map[string]machine.RollbackPlan) error {
 	outline, err := getExistingOutline(tx, id)
 	if err != nil {

@@ -19,8 +19,9 @@ import (
 // Each step is created in the transaction that ends the patch or the step before, so a crash neither loses nor repeats a step.
 // The failed run of `os patch` keeps the list of the steps, and gets their outcome.
 
-// continueRepair is called when a run ends. If the run is a failed patch that is to be undone automatically, or a step of such a
-// repair, continueRepair requests the next step. If no step follows, it records the outcome of the repair in the patch.
+// continueRepair drives the automatic undo of a patch that broke a host (`os.on_failure: undo`). It is called when any run ends. If that
+// run is such a failed patch, or a step of its repair, continueRepair requests the next step, which is a run of its own.
+// If no step follows, it records the outcome of the repair in the patch's run.
 func continueRepair(tx store.Tx, ended *Run) error {
 	patch, isUnderRepair, err := patchUnderRepair(tx, ended)
 	if err != nil || !isUnderRepair {
@@ -63,10 +64,12 @@ func continueRepair(tx store.Tx, ended *Run) error {
 	})
 }
 
-// patchUnderRepair returns the failed patch whose automatic repair an ended run begins or continues: the run itself, or the patch
-// to which it belongs as a step. isUnderRepair is false if there is no such patch.
+// patchUnderRepair returns the failed run of `os patch` that alsbot undoes automatically, if an ended run begins or continues that
+// repair. The ended run is either that patch itself, or an undo or patch that alsbot requested as a step of the repair.
+// isUnderRepair is false if there is no such patch.
 func patchUnderRepair(tx store.Tx, ended *Run) (patch Run, isUnderRepair bool, err error) {
 	isUndoOrPatch := osupdates.IsUndo(ended.Request) || osupdates.IsPatch(ended.Request)
+	// After is set only in a run that alsbot requested by itself, and names the run that triggered it.
 	isStep := ended.After != "" && isUndoOrPatch
 	if !isStep {
 		brokeHost := ended.Repair.Host != "" && ended.Verdict != nil
@@ -80,9 +83,9 @@ func patchUnderRepair(tx store.Tx, ended *Run) (patch Run, isUnderRepair bool, e
 	return patch, patch.Repair.InProgress(), nil
 }
 
-// mayBeFollowed reports whether alsbot may request another automatic step after this run. The run's outcome must be known, and nobody
-// may have cancelled it. A run that never started may be followed only if its plan found that the undo needs more packages, is
-// needless, or has only excluded packages.
+// mayBeFollowed reports whether the automatic undo of a failed patch may take another step after this run. The run's outcome must be
+// known, and nobody may have cancelled it. A run that never started may be followed only if its plan found that the undo needs more
+// packages, is needless, or has only excluded packages.
 func (r *Run) mayBeFollowed() bool {
 	hasOutcome := r.State == Failed || r.State == Succeeded
 	hasUnknownStep := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Unknown })
@@ -99,8 +102,8 @@ func (r *Run) mayBeFollowed() bool {
 	return !r.Started.IsZero()
 }
 
-// brokenHosts returns the sorted hosts that were healthy before a patch, and failed with its packages. It leaves out a host that lost
-// a site during the turn of another host, because the site may depend on that other host.
+// brokenHosts returns the sorted hosts that were healthy before a patch, and failed with its packages. It leaves out a host on which
+// a website stopped working while another host was being patched too, because the site may depend on that other host.
 func (r *Run) brokenHosts() (hosts []string) {
 	for host, packages := range r.packagesOfFailedHosts() {
 		lostSiteBesideOthers := slices.ContainsFunc(r.Steps, func(s StepRecord) bool {
@@ -115,8 +118,8 @@ func (r *Run) brokenHosts() (hosts []string) {
 	return hosts
 }
 
-// requestStep creates the run for the next step of a patch's automatic repair, and adds it to patch. previous is the run that just
-// ended: the patch itself, or the step before. The new run takes that run's place in the queue, so no other change comes between.
+// requestStep creates the run for the next step in automatically undoing a failed patch, and lists it in patch. previous is the run that
+// just ended: the patch itself, or the step before. The new run takes that run's place in the queue, so no other change comes between.
 func requestStep(tx store.Tx, patch, previous *Run, action failedhost.Action) error {
 	req := requestFor(action)
 	req.Reason = "run " + patch.ID + " has failed"
@@ -164,7 +167,8 @@ func requestFor(action failedhost.Action) model.Request {
 	}
 }
 
-// stepsTaken returns what each automatic step after a failed patch did, in order.
+// stepsTaken returns what each run did that alsbot requested by itself to repair a failed patch, in order. Such a step is an undo,
+// or a patch that puts undone versions back.
 func stepsTaken(tx store.Tx, patch Run) ([]failedhost.Taken, error) {
 	var taken []failedhost.Taken
 	lostByPatch := patch.lostNames()
@@ -183,8 +187,9 @@ func stepsTaken(tx store.Tx, patch Run) ([]failedhost.Taken, error) {
 	return taken, nil
 }
 
-// asRepairStep returns what a run did as a step of an automatic repair. lostByPatch contains the services and sites that the failed
-// patch had already broken, which don't count as a cost of the step.
+// asRepairStep sums up a run that alsbot requested to repair a failed patch: which hosts it reached, on which it helped, and what else
+// it broke. The run is an undo, or a patch that puts undone versions back. lostByPatch contains the services and websites that the
+// failed patch had already broken, which don't count as a cost of the step.
 func (r *Run) asRepairStep(lostByPatch []string) failedhost.Taken {
 	taken := failedhost.Taken{
 		Packages: r.Request.Args[1:], // The first argument of an undo is the ID of the patch.
@@ -211,6 +216,7 @@ func (r *Run) asRepairStep(lostByPatch []string) failedhost.Taken {
 
 		isHealthyAfterPutBack := taken.PutsBack && trace.Healthy
 		switch {
+		// attempt.Gone contains the versions that the undo took off the host.
 		case attempt.Result == failedhost.Helped || isHealthyAfterPutBack:
 			taken.Passed = append(taken.Passed, host)
 			taken.Helped = prose.Unique(append(taken.Helped, attempt.Gone...))
@@ -224,7 +230,7 @@ func (r *Run) asRepairStep(lostByPatch []string) failedhost.Taken {
 	return taken
 }
 
-// lostNames returns the names of the services, sites and other things that a run's comparisons with baselines found missing.
+// lostNames returns the names of the services, websites and other things that worked before this run changed a host, and not after.
 func (r *Run) lostNames() (names []string) {
 	for _, s := range r.Steps {
 		for _, loss := range s.Services.Lost {
@@ -234,8 +240,9 @@ func (r *Run) lostNames() (names []string) {
 	return names
 }
 
-// concludeRepair ends the automatic repair of a patch. It writes the outcome of the steps and the advice for people into patch, which
-// the caller stores. last is the last step, which just ended.
+// concludeRepair ends the automatic undo of a failed patch. It finds out which hosts are repaired and which are still broken, and writes
+// that outcome and the advice for people into patch, which the caller stores. last is the last automatic run, which just ended, and
+// taken says what all those runs did. rollbacks contains the next steps for each host that is still out of service.
 func concludeRepair(tx store.Tx, patch, last *Run, rollbacks map[string]machine.RollbackPlan, taken []failedhost.Taken) error {
 	machines, err := machinestore.Of(tx, patch.Request.Cluster)
 	if err != nil {
@@ -270,9 +277,10 @@ func concludeRepair(tx store.Tx, patch, last *Run, rollbacks map[string]machine.
 		}
 	}
 
+	// Held lists the versions that stay held back as suspect, and Keeping the healthy hosts that still have them.
 	outcome.Held = cases.HeldBy(patch.ID, !isAnyOut)
 	outcome.Lacking, outcome.Missing = patch.missingUpdates(outcome)
-	outcome.Keeping = patch.passedWith(outcome.Held)
+	outcome.Keeping = patch.healthyHostsWithVersions(outcome.Held)
 	patch.Repair = failedhost.Progress{Steps: patch.Repair.Steps, Over: true, Works: len(outcome.Broken) == 0}
 
 	if len(outcome.Broken) > 0 {
@@ -290,6 +298,7 @@ func concludeRepair(tx store.Tx, patch, last *Run, rollbacks map[string]machine.
 // hasWorkLeft is true if the patch's own cluster still lacks updates, or has a host that is out of service.
 func (r *Run) runToRetry(hasWorkLeft bool) string {
 	switch {
+	// The patch is part of a change on a group of clusters, and wasn't its last cluster.
 	case r.Sequence != nil && r.Sequence.Nth < r.Sequence.Of: // The later clusters of the sequence wait too.
 		return r.Sequence.Run
 	case hasWorkLeft:
@@ -299,8 +308,9 @@ func (r *Run) runToRetry(hasWorkLeft bool) string {
 	}
 }
 
-// handOver hands a repair that didn't succeed over to people. It sets the patch's advice to the next step for the first host that is
-// still broken, and completes the outcome with why alsbot stopped. last is the last automatic step, and record is that host's record.
+// handOver hands an automatic undo that didn't repair all hosts over to people. It sets the failed patch's advice to the next step for
+// the first host that is still broken. If something kept the last automatic run, last, from finishing, it adds that reason to outcome.
+// record says what that host still needs.
 func (r *Run) handOver(outcome *failedhost.Outcome, last *Run, rollbacks map[string]machine.RollbackPlan, record machine.Record) {
 	host := outcome.Broken[0]
 	result := last.attempts()[host].Result
@@ -312,6 +322,7 @@ func (r *Run) handOver(outcome *failedhost.Outcome, last *Run, rollbacks map[str
 
 	rollback, hasRollback := rollbacks[host]
 	isOnlyDrained := record.Has(machine.Drained) && !record.Has(machine.Unfinished)
+	// A lost run, whose outcome is unknown, blocks the queue, so no repair could start.
 	isQueueFree := last.State != Lost
 	switch {
 	case isQueueFree && hasRollback:
@@ -326,8 +337,8 @@ func (r *Run) handOver(outcome *failedhost.Outcome, last *Run, rollbacks map[str
 	}
 }
 
-// passedWith returns the hosts on which a patch installed at least one of the versions, and which didn't fail.
-func (r *Run) passedWith(versions []string) (hosts []string) {
+// healthyHostsWithVersions returns the hosts on which a patch installed at least one of the package versions, and which didn't fail.
+func (r *Run) healthyHostsWithVersions(versions []string) (hosts []string) {
 	failed := r.packagesOfFailedHosts()
 	isListed := func(software model.Software) bool { return slices.Contains(versions, software.String()) }
 	for _, s := range r.Steps {
@@ -372,8 +383,9 @@ func downtime(patch, last *Run) (longest time.Duration) {
 	return longest
 }
 
-// missingUpdates returns the hosts that lack updates of a patch after its repair, and the number of those updates. An update is
-// missing if it was never sent to a host, or was undone in vain. Versions that stay held back don't count: no run may install them.
+// missingUpdates returns the hosts that lack updates of a failed patch after its automatic undo, and the number of those updates.
+// An update is missing if it was never sent to a host, or if undoing it didn't help and something else repaired the host.
+// Versions that stay held back as suspect don't count, because no run may install them.
 func (r *Run) missingUpdates(outcome failedhost.Outcome) (hosts []string, count int) {
 	var undoneInVain []string
 	for _, taken := range outcome.Taken {

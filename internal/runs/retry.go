@@ -41,8 +41,8 @@ func Continued(tx store.Tx, r Run) (earlier []Run, err error) {
 	return earlier, nil
 }
 
-// AddContinued adds to the history h of a retry what the runs that it continues did: their IDs, the packages that they attempted to
-// install, and how far their roll got.
+// AddContinued tells a retry, r, what the runs before it did, so that it continues their work. It adds to the history h their IDs,
+// the packages that they attempted to install, and which hosts they finished. A roll is a run that changes one host after another.
 func AddContinued(tx store.Tx, r Run, h *model.History) error {
 	continued, err := Continued(tx, r)
 	if err != nil {
@@ -82,8 +82,8 @@ func AddContinued(tx store.Tx, r Run, h *model.History) error {
 	return nil
 }
 
-// addProgress records in left how far the last roll before a retry got, so that the retry skips the turns that are done.
-// isOtherRetry is true if that roll is another retry of the same run, and not a run that the retry names.
+// addProgress records in left which hosts the last attempt at a host-by-host change finished, so that a retry skips them. The work on
+// one host is its turn. isOtherRetry is true if last is another retry of the same run, and not a run that this retry names.
 func addProgress(left *turn.Left, last Run, isOtherRetry bool) {
 	progress := last.RollProgress()
 	hasTurnsLeft := slices.ContainsFunc(progress, func(p turn.Progress) bool { return p.State != turn.Done })
@@ -100,9 +100,9 @@ func addProgress(left *turn.Left, last Run, isOtherRetry bool) {
 // hasBegunRoll reports whether the run is a roll, and has started.
 func (r Run) hasBegunRoll() bool { return !r.Started.IsZero() && r.Plan != nil && r.Plan.Roll != nil }
 
-// withOtherRetries returns the runs that r continues, together with their other retries that already ended. Each message keeps its
-// button, so people may retry a run that another retry took further, or completed. The run that started last comes first.
-// continued must not be empty.
+// withOtherRetries returns the runs that the retry r continues, together with their other retries that already ended. Each Slack message
+// keeps its retry button, so people may retry a run that another retry took further, or completed. The run that started last comes
+// first. continued must not be empty.
 func withOtherRetries(tx store.Tx, r Run, continued []Run) ([]Run, error) {
 	oldest := continued[len(continued)-1]
 	var retries []Run

@@ -20,7 +20,8 @@ func OldCode(tx store.Tx, cluster string) ([]model.OldCode, error) {
 	return leftroles.OldCode(machines), nil
 }
 
-// RecordRestarts removes from the cluster's OldCode the roles that, by the probes' results, were restarted or removed without alsbot.
+// RecordRestarts updates the list of ALS roles that still run the code from before a patch. It removes the roles that were restarted
+// or removed without alsbot, according to the results of the commands that just inspected the cluster.
 func RecordRestarts(tx store.Tx, c model.Cluster, results model.Results) error {
 	if c.IsHosts() {
 		return nil
@@ -30,7 +31,7 @@ func RecordRestarts(tx store.Tx, c model.Cluster, results model.Results) error {
 	})
 }
 
-// recordRoles records which ALS roles an ended change leaves down or with old code.
+// recordRoles records which ALS roles an ended change leaves down, and which it patched without a restart, so that they run old code.
 func recordRoles(tx store.Tx, r *Run) error {
 	if r.Started.IsZero() || r.Plan == nil || r.Cluster.IsHosts() {
 		return nil
@@ -56,8 +57,8 @@ func recordRoles(tx store.Tx, r *Run) error {
 	})
 }
 
-// moveOldCode is a part of the migration to schema 4. It moves the roles with old code from the bucket that listed them by cluster
-// into the records of their machines.
+// moveOldCode is a part of the migration to schema 4. Old code means ALS roles that were patched, and not restarted since.
+// It moves those roles from the bucket that listed them by cluster into the records of their machines.
 func moveOldCode(tx store.Tx) error {
 	bucket := store.Bucket[[]model.OldCode]{Name: "runs.interrupted"}
 	oldCodeOf := map[string][]model.OldCode{}

@@ -6,7 +6,7 @@ import (
 	"alsbot/internal/patch/roll"
 )
 
-// RollProgress says what the run's roll did to each node so far. It returns nil for a run that is no roll.
+// RollProgress says how far a host-by-host change (a roll) got on each node. It returns nil for any other run.
 func (r Run) RollProgress() []turn.Progress {
 	if r.Plan == nil {
 		return nil
@@ -14,7 +14,7 @@ func (r Run) RollProgress() []turn.Progress {
 	return roll.Progress(*r.Plan, r.resultsOf(r.Steps))
 }
 
-// LeftOut returns the hosts that the run's roll left out: those that were skipped, and those that didn't answer.
+// LeftOut returns the hosts that a host-by-host change left out: those that were skipped, and those that didn't answer.
 func (r Run) LeftOut() []string {
 	if r.Plan == nil {
 		return nil
@@ -58,7 +58,8 @@ func (s StepRecord) Result() model.Result {
 		result.Exit = *s.Exit
 	}
 
-	// No node claims a repeatable step, so Begun says nothing about it. A reboot that was ordered counts as begun.
+	// Begun is set when a node claims a command that outlives its SSH connection. A repeatable step is a plain SSH command, so Begun says
+	// nothing about it. A reboot that was ordered counts as begun.
 	mayHaveBegun := s.Begun || s.Step.Repeatable || s.Reboot.State == turn.Ordered
 	result.NotBegun = s.Exit == nil && !mayHaveBegun
 	return result

@@ -188,6 +188,7 @@ func (r Run) BriefWithoutTime() string {
 
 // MissedItsTime reports whether a run with --at ended without starting, although nobody cancelled or rejected it.
 func (r Run) MissedItsTime() bool {
+	// The run has no --at, or never got as far as its queue.
 	if r.At.IsZero() || r.Queued.IsZero() {
 		return false
 	}
@@ -238,8 +239,9 @@ func (r *Run) Printed() int64 {
 	return n
 }
 
-// InFlight returns the index of a step whose command may be running on its node, or -1. Repeatable steps don't count.
-// A roll may have several such steps. A step that is listed in Run.Troubled is then preferred.
+// InFlight returns the index of a step whose command may still be running on its node, or -1. Repeatable steps don't count, because
+// they end with their SSH connection. Several hosts may have such a step at once. A step with a reported problem, such as an
+// unreachable node, is then preferred. Run.Troubled lists those steps.
 func (r *Run) InFlight() int {
 	troubled := slices.IndexFunc(r.Steps, func(s StepRecord) bool { return s.InFlight() && slices.Contains(r.Troubled, s.ID) })
 	if troubled >= 0 {
@@ -250,6 +252,7 @@ func (r *Run) InFlight() int {
 
 // RightsKnown clears the remark that the run waits because alsbot couldn't look up somebody's rights.
 func (r *Run) RightsKnown() {
+	// Unsure is the time since which the rights couldn't be looked up.
 	if !r.Unsure.IsZero() {
 		r.Remark = ""
 		r.Unsure = time.Time{}
@@ -311,7 +314,8 @@ type StepRecord struct {
 	Unknown bool `json:"unknown,omitempty"`
 }
 
-// HasFailed reports whether a step failed, and its failure ends the run. It is false for a tolerated step, and for one that was left out.
+// HasFailed reports whether a step failed, and its failure ends the run. It is false for a step that may fail (Tolerate), and for one
+// whose host the run skipped.
 func (s StepRecord) HasFailed() bool {
 	if s.Ended.IsZero() || s.Step.Tolerate || s.LeftOut {
 		return false

@@ -61,7 +61,8 @@ var (
 	slots     = store.Bucket[Slot]{Name: "slots"}         // The key is name/time.
 )
 
-// MoveSchedules moves the records of schedules to other keys, all at once. keys maps each former key to the present one.
+// MoveSchedules moves the records of schedules to other keys, all at once, together with their histories. keys maps each former key to
+// the present one. A key is a schedule's name, followed by ` @CLUSTER` for one cluster of a group.
 func MoveSchedules(tx store.Tx, keys map[string]string) error {
 	// All old keys are deleted first, so that one schedule may take the key that another gives up.
 	var moved []Schedule
@@ -98,8 +99,8 @@ func PutSlot(tx store.Tx, schedule string, s Slot) error {
 	return slots.Put(tx, schedule+"/"+TimeKey(s.At), s)
 }
 
-// LastSlot returns the row of a schedule that was written last; ok is false if there is none. It skips the rows with times after
-// Schedule.Last, which are from a clock that was ahead.
+// LastSlot returns what happened at a schedule's latest recorded time: whether it ran, was skipped or was missed. ok is false if there
+// is no such row. It skips the rows with times after Schedule.Last, which are from a clock that was ahead.
 func LastSlot(tx store.Tx, schedule string) (slot Slot, ok bool, err error) {
 	stored, _, err := Schedules.Get(tx, schedule)
 	if err != nil {
@@ -117,7 +118,8 @@ func LastSlot(tx store.Tx, schedule string) (slot Slot, ok bool, err error) {
 	return slot, ok, err
 }
 
-// SlotsBetween returns the rows of a schedule whose time is at or after from, and before to. The newest comes first.
+// SlotsBetween returns what happened at each scheduled time of a schedule, such as a run or a miss. It covers the times at or after
+// from, and before to. The newest comes first.
 func SlotsBetween(tx store.Tx, schedule string, from, to time.Time) (rows []Slot, err error) {
 	err = slots.Scan(tx, store.Range{Prefix: schedule + "/", Reverse: true}, func(_ string, row Slot) bool {
 		if row.At.Before(from) {
@@ -131,7 +133,8 @@ func SlotsBetween(tx store.Tx, schedule string, from, to time.Time) (rows []Slot
 	return rows, err
 }
 
-// ForgetSlots removes the rows of a schedule, except for the newest `keep` rows. One call removes at most `most` rows.
+// ForgetSlots trims a schedule's history, which has a row for each scheduled time, to the newest `keep` rows.
+// One call removes at most `most` rows.
 func ForgetSlots(tx store.Tx, schedule string, keep, most int) error {
 	stored, _, err := Schedules.Get(tx, schedule)
 	if err != nil {

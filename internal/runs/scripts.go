@@ -60,7 +60,8 @@ func withOwnSteps(r Run) Run {
 	return r
 }
 
-// referencedHash returns the hash of a step's script, if the step contains a reference in the place of the script's text.
+// referencedHash returns the hash of a step's script, if the step contains only a reference to it. Stored runs have such references,
+// so that the text of each script is stored once.
 func referencedHash(s *model.Step) (hash string, isReference bool) {
 	if len(s.Argv) <= atText {
 		return "", false
@@ -68,8 +69,9 @@ func referencedHash(s *model.Step) (hash string, isReference bool) {
 	return strings.CutPrefix(s.Argv[atText], referencePrefix)
 }
 
-// withReferences returns a copy of a run in which references replace the texts of long scripts. scripts contains those texts by
-// their hashes, as scriptstore.Set takes them. The text is "" for a script that the run already had only as a reference.
+// withReferences prepares a run for the store, which keeps each long script only once. It returns a copy of the run in which the script
+// of each command `SHELL -c TEXT` is replaced by a reference with its hash. scripts contains the texts by their hashes, as
+// scriptstore.Set takes them. The text is "" for a script that the run already had only as a reference.
 func withReferences(r Run) (_ Run, scripts map[string]string) {
 	r = withOwnSteps(r)
 	scripts = map[string]string{}
@@ -103,7 +105,8 @@ func withReferences(r Run) (_ Run, scripts map[string]string) {
 	return r, scripts
 }
 
-// readScripts replaces the references in a run that was just decoded by their texts. A reference to a damaged script stays.
+// readScripts puts the texts of scripts back into a run that was just decoded. A stored run has only their hashes, because runs share
+// the texts. If a stored text is missing or altered, the step keeps the hash.
 func (r *Run) readScripts(tx store.Tx) error {
 	textByHash := map[string]string{}
 	for _, step := range r.allSteps() {
@@ -121,6 +124,7 @@ func (r *Run) readScripts(tx store.Tx) error {
 			textByHash[hash] = text
 		}
 
+		// The text is empty if it is missing or altered.
 		if text != "" {
 			step.Argv[atText] = text
 		}
@@ -130,7 +134,7 @@ func (r *Run) readScripts(tx store.Tx) error {
 }
 
 // damagedScript returns a clause that names the first script which is missing or altered in the store, or "" if there is none.
-// The run must have been read whole, so that only such scripts are still references.
+// The run must have been read whole. That replaces each stored hash by its script's text, so a remaining hash means damage.
 func (r *Run) damagedScript() string {
 	for _, step := range r.allSteps() {
 		hash, isReference := referencedHash(step)

@@ -17,7 +17,8 @@ func (m Member) HasDoneItsWork() bool {
 	return m.State == Succeeded || isIncompleteBackup
 }
 
-// Turn returns the index of the first member of a sequence that hasn't done its work, or the number of members if all have.
+// Turn returns the index of the cluster that a change on a group has reached: the first whose run hasn't done its work.
+// If all are done, it returns the number of clusters.
 func (r Run) Turn() int {
 	if i := slices.IndexFunc(r.Members, func(m Member) bool { return !m.HasDoneItsWork() }); i >= 0 {
 		return i
@@ -50,9 +51,11 @@ type Position struct {
 	FollowsGap bool `json:"follows_gap,omitempty"`
 }
 
-// String returns the position as a clause, such as "2 of 3 in @production; @prod-eu has succeeded".
+// String says where a cluster stands in a change on its group, such as "2 of 3 in @production; @prod-eu has succeeded".
 func (p Position) String() string {
 	text := fmt.Sprintf("%d of %d in @%s", p.Nth, p.Of, p.Group)
+	// Early means that the cluster before this one wasn't done yet, and FollowsGap that its backup was incomplete.
+	// After names that cluster. It is empty if there is none, or if some readers may not see it.
 	followsSuccess := !p.Early && !p.FollowsGap
 	switch {
 	case !followsSuccess && p.After != "":

@@ -10,13 +10,14 @@ import (
 // Skips reports whether step i is skipped. See Skipped.
 func (r *Run) Skips(i int) bool { return r.Skipped()[i] }
 
-// Skipped reports for each step whether it is skipped because of a failure or a cancel, or because an earlier step of its search
-// through backups already gave the answer.
+// Skipped reports for each step whether it is skipped because of a failure or a cancel. In a search for a file through several backups,
+// the remaining steps are also skipped once one gave the answer.
 //
-// A clean-up step still runs if the command began. Before that, it could undo somebody else's work. Hooks after the command always
-// run. In a roll, the turn of the clean-up step's own node must have begun.
+// A clean-up step, marked Always, still runs if the run's command began. Before that, it could undo somebody else's work. Hooks after
+// the command always run. In a host-by-host change (a roll), the work on the clean-up step's own node must have begun.
 //
-// In a guarded roll, several turns may be running. A failure ends its own turn and keeps new turns from beginning. The others finish.
+// A turn is the steps for one node. A guarded roll, whose plan has a Roll, may run several turns at once. A failure ends its own turn
+// and keeps new turns from beginning. The others finish.
 func (r *Run) Skipped() []bool {
 	isGuardedRoll := r.Plan != nil && r.Plan.Roll != nil
 	turns, anyStepFailed := r.turnStates()
@@ -69,7 +70,8 @@ func (s StepRecord) endsSearch() bool {
 	return !s.Ended.IsZero() && !searchGoesOn
 }
 
-// turnStates returns, by node, which turns began or were left out, and whether any step of the run failed.
+// turnStates returns, for a host-by-host change, the nodes on which the work has begun and those that the run skipped.
+// A node that still waits has no entry. anyFailed is true if any step of the run failed.
 func (r *Run) turnStates() (turns map[string]turn.State, anyFailed bool) {
 	turns = map[string]turn.State{}
 	for i := range r.Steps {
@@ -87,7 +89,7 @@ func (r *Run) turnStates() (turns map[string]turn.State, anyFailed bool) {
 }
 
 // Verifying reports whether the steps of a running run have ended, as far as the record knows, and only the verification is left.
-// The steps of a read are recorded with its verdict, so a read never reports true.
+// The steps of a read-only command are stored only at its end, so such a run never reports true.
 func (r Run) Verifying() bool {
 	if r.State != Running || len(r.Steps) == 0 {
 		return false

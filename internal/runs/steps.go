@@ -10,8 +10,8 @@ import (
 
 // This file contains what a running run reads and writes at each step. None of it costs more on a large cluster than on a small one.
 
-// LoadOutline is Load for a caller that needs only the state of a run, and what people decided about it. The plan, the steps,
-// their scripts, the verdict and the hosts may be missing.
+// LoadOutline reads only a run's main record, for a caller that needs just the run's state and what people decided about it.
+// That is faster than Load. The plan, the steps, their scripts, the verdict and the hosts may be missing.
 func (l *Ledger) LoadOutline(ctx context.Context, id string) (r Run, err error) {
 	err = l.st.View(ctx, func(tx store.Tx) error {
 		outline, err := getExistingOutline(tx, id)
@@ -24,7 +24,8 @@ func (l *Ledger) LoadOutline(ctx context.Context, id string) (r Run, err error) 
 	return r, err
 }
 
-// AmendOutline is a faster Amend. fn may change only fields that LoadOutline returns and the audit log doesn't cover, such as Remark.
+// AmendOutline lets fn change a run's main record, without reading the plan and steps of a large run or writing an audit entry.
+// So fn may change only fields that LoadOutline returns and the audit log doesn't cover, such as Remark.
 func (l *Ledger) AmendOutline(ctx context.Context, id string, fn func(r *Run)) error {
 	return l.st.Update(ctx, func(tx store.Tx) error {
 		outline, err := getExistingOutline(tx, id)
@@ -50,7 +51,7 @@ func (l *Ledger) PutStep(ctx context.Context, id string, step StepRecord) (given
 			return nil
 		}
 
-		// A step that ended no longer keeps new turns from starting.
+		// Troubled lists the steps with a problem, which keep the work on further hosts from starting. A step that ended no longer does.
 		if !step.Ended.IsZero() && slices.Contains(outline.Troubled, step.ID) {
 			outline.Troubled = slices.DeleteFunc(outline.Troubled, func(stepID string) bool { return stepID == step.ID })
 			if err := putOutline(tx, outline); err != nil {
@@ -64,12 +65,13 @@ func (l *Ledger) PutStep(ctx context.Context, id string, step StepRecord) (given
 	return givenUp, err
 }
 
-// putStep replaces a step in the one record that contains it: the run's own record, or its host's record if the run is stored in
-// parts. outline is the run's own record.
+// putStep replaces a step in the one stored record that contains it, and updates the record of the step's machine.
+// outline is the run's main record, which contains all steps of a small run.
 func putStep(tx store.Tx, outline packedRun, step StepRecord) error {
 	r := outline.run()
 	key := hostKey(r.ID, step.Step)
 	var placed []placedStep
+	// A large run has a layout, and stores the steps of each host in a record of their own.
 	if outline.Layout != nil {
 		var err error
 		if placed, _, err = stepsByHost.Get(tx, key); err != nil {
@@ -112,8 +114,9 @@ func (r *Run) stepIndex(id string) int {
 	return slices.IndexFunc(r.Steps, func(s StepRecord) bool { return s.ID == id })
 }
 
-// putOutline stores a run's own record, as getExistingOutline returned it. It leaves the run's other records alone.
+// putOutline stores a run's main record, as getExistingOutline returned it. It leaves the further records of a large run alone.
 func putOutline(tx store.Tx, outline packedRun) error {
+	// Without a layout, this record is the whole run.
 	if outline.Layout == nil {
 		return records.Put(tx, outline.ID, outline.run())
 	}

@@ -18,8 +18,8 @@ import (
 
 // This file turns the end of a run into the events of package failedhost, which decides which package versions are suspect.
 
-// recordSuspects records what an ended run showed about updates: which versions are suspect, proved or undone. It is called before
-// the run is written, because the next step of a repair becomes the run's advice.
+// recordSuspects records what an ended run showed about package versions: which may have broken a host and so are suspect, which proved
+// to work, and which were undone. It is called before the run is written, because the next step of a repair becomes the run's advice.
 func recordSuspects(tx store.Tx, r *Run) error {
 	changesNothing := r.Effect == model.Read || r.Request.Dry
 	if changesNothing || r.Plan == nil || r.Request.Cluster == "" {
@@ -63,11 +63,12 @@ func (r *Run) suspectItem() machine.Item {
 	return item
 }
 
-// recordFailures opens a case for each machine that a run changed, and that wasn't healthy at the run's end. The versions that the
-// machine got become suspect.
+// recordFailures makes the versions suspect that a machine got in a run, if the machine wasn't healthy at the run's end. Suspect versions
+// are held back from other hosts. Each failed machine gets a case, which is the stored record of that suspicion.
 func recordFailures(tx store.Tx, r *Run) error {
 	failedBeforeStart := r.State == Failed && r.Started.IsZero()
 	if failedBeforeStart && osupdates.IsPatch(r.Request) {
+		// The patch never started, so the packages that it names weren't installed again after an undo.
 		return machinestore.Apply(tx, r.Request.Cluster, failedhost.NotReinstalled(r.Request.Args))
 	}
 
@@ -79,7 +80,7 @@ func recordFailures(tx store.Tx, r *Run) error {
 	var failed failedhost.Failed
 	for _, host := range slices.Sorted(maps.Keys(softwareOf)) {
 		hostCase := failedhost.Case{Item: r.suspectItem(), FailedHost: host}
-		// A run that didn't fail ended before it could check the host, unless the host failed a check after its turn.
+		// A run that didn't fail, such as a cancelled one, ended before it could check the host. Relapsed means that a later check failed.
 		hostCase.Unchecked = r.State != Failed && !traces[host].Relapsed
 		for _, software := range softwareOf[host] {
 			hostCase.Subjects = append(hostCase.Subjects, software.String())
@@ -88,6 +89,7 @@ func recordFailures(tx store.Tx, r *Run) error {
 			hostCase.Blame = r.blameOf(inspected[host], host)
 		}
 
+		// A service may also have failed with modules that an earlier run had updated.
 		ofModules, err := r.failuresOfEarlierModules(tx, hostCase)
 		if err != nil {
 			return err
@@ -99,8 +101,9 @@ func recordFailures(tx store.Tx, r *Run) error {
 	return machinestore.Apply(tx, r.Request.Cluster, failed)
 }
 
-// blameOf returns what is known about why a host failed. inspected is what the verdict says about the host. If that contains no
-// blame, blameOf derives the blame from the run's steps, without their output.
+// blameOf returns what is known about why a host failed, such as the services that went down and the packages that they use.
+// inspected is what the inspection after the run found on the host. If that has no answer, blameOf derives one from the run's steps,
+// without their output.
 func (r *Run) blameOf(inspected model.OSNode, host string) machine.Blame {
 	if inspected.Blame != nil {
 		return *inspected.Blame
@@ -108,15 +111,17 @@ func (r *Run) blameOf(inspected model.OSNode, host string) machine.Blame {
 	return osupdates.BlameOf(r.Cluster, *r.Plan, r.resultsOf(r.Steps), host)
 }
 
-// wasUnhealthy reports whether a host was already unhealthy before its turn, according to the plan or to the turn's first step.
+// wasUnhealthy reports whether a host was already unhealthy before this run changed it, according to the plan or to its first step.
 func (r *Run) wasUnhealthy(host string) bool {
+	// Lacking lists the hosts that still missed services after an earlier run.
 	if r.Plan.Roll != nil && slices.Contains(r.Plan.Roll.Lacking, host) {
 		return true
 	}
 	return slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Unhealthy && s.Step.Turn.Node == host })
 }
 
-// wasFailing reports whether a host was already unhealthy before its turn, and the run's installation on it succeeded.
+// wasFailing reports whether a host was already unhealthy before this run changed it, and the run's installation on it succeeded.
+// If such a host is still unhealthy, the new packages needn't be the cause.
 func (r *Run) wasFailing(host string) bool {
 	if !r.wasUnhealthy(host) {
 		return false
@@ -126,8 +131,8 @@ func (r *Run) wasFailing(host string) bool {
 	})
 }
 
-// packagesOfFailedHosts returns the hosts that the run changed, and that didn't pass their turns or failed afterwards. The value for
-// each host lists the versions that it may have got, and those that dpkg refused there.
+// packagesOfFailedHosts returns the hosts that the run changed, and that didn't pass their checks or failed later in the run (relapsed).
+// The value for each host lists the versions that it may have got, and those that dpkg refused there.
 func (r *Run) packagesOfFailedHosts() map[string][]model.Software {
 	packagesOf := map[string][]model.Software{}
 	for host, trace := range r.traces() {
@@ -182,7 +187,8 @@ func (r *Run) patchesOfFailedNodes() map[string][]model.Software {
 	return patchesOf
 }
 
-// recordProofs records the hosts that passed their turns with suspect versions which the run was allowed to install.
+// recordProofs clears package versions of the suspicion that they break hosts. It applies if the run was allowed to install such
+// versions, and a host stayed healthy with them.
 func recordProofs(tx store.Tx, r *Run) error {
 	if len(r.Cluster.Suspects.Allowed) == 0 {
 		return nil
@@ -195,7 +201,7 @@ func recordProofs(tx store.Tx, r *Run) error {
 			continue
 		}
 
-		proved := r.provedOn(host, inspected)
+		proved := r.versionsProvedByHost(host, inspected)
 		if len(proved.Tried) == 0 && len(proved.Named) == 0 {
 			continue
 		}
@@ -207,9 +213,11 @@ func recordProofs(tx store.Tx, r *Run) error {
 	return nil
 }
 
-// provedOn returns which suspect versions a host that passed its turn has proved. inspected is what the verdict says about the host.
-// A version counts if the host was to try it again, or if a person named it and the whole run succeeded.
-func (r *Run) provedOn(host string, inspected model.OSNode) failedhost.Proved {
+// versionsProvedByHost returns the suspect package versions that a host proved to work by staying healthy with them. inspected is what
+// the inspection after the run found on the host. A version counts if this host was chosen to try it again (its trial), or if a person
+// named it and the whole run succeeded.
+func (r *Run) versionsProvedByHost(host string, inspected model.OSNode) failedhost.Proved {
+	// The baseline lists the host's services. Without one, the host counts as running any service.
 	hostBaseline := r.baselineOf(host)
 	runsService := func(service string) bool { return hostBaseline == nil || hostBaseline.Has(service) }
 	proved := failedhost.Proved{Began: r.Started, Runs: runsService}
@@ -217,7 +225,7 @@ func (r *Run) provedOn(host string, inspected model.OSNode) failedhost.Proved {
 	for _, allowed := range r.Cluster.Suspects.Allowed {
 		version := allowed.String()
 		// A version proves nothing unless it is installed, and the services have loaded it.
-		if !slices.Contains(inspected.SuspectsInstalled, version) || slices.Contains(r.notLoadedOn(host), version) {
+		if !slices.Contains(inspected.SuspectsInstalled, version) || slices.Contains(r.unloadedSuspectsOn(host), version) {
 			continue
 		}
 
@@ -236,6 +244,7 @@ func (r *Run) provedOn(host string, inspected model.OSNode) failedhost.Proved {
 func recordKept(tx store.Tx, r *Run) error {
 	for _, s := range r.Steps {
 		set := osupdates.KeptSetOf(s.Step)
+		// set is empty unless the step keeps packages for an undo.
 		if set == "" || !s.Sent {
 			continue
 		}
@@ -248,7 +257,7 @@ func recordKept(tx store.Tx, r *Run) error {
 	return nil
 }
 
-// hasSuspects reports whether updates are still suspect because of the run.
+// hasSuspects reports whether package versions are still held back because a host failed with them in this run, or got them from it.
 func (r *Run) hasSuspects(tx store.Tx) (bool, error) {
 	if r.Effect == model.Read || osupdates.IsUndo(r.Request) {
 		return false, nil

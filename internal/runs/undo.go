@@ -17,8 +17,9 @@ import (
 
 // This file records what a run of `os undo` took back, and what it tried in vain.
 
-// recordUndo records what an undo did on each host. A machine may belong to several clusters, so the attempt goes to each cluster
-// that has a case about the machine. If no cluster has one, the attempt goes to the undo's own cluster.
+// recordUndo records what a run of `os undo` achieved on each host, so that the cases about suspect versions are updated. A case is
+// a cluster's record that a host failed with some versions. A machine may belong to several clusters, so the attempt goes to each
+// cluster that has a case about the machine. If no cluster has one, the attempt goes to the undo's own cluster.
 func recordUndo(tx store.Tx, r *Run) error {
 	attempts := r.attempts()
 	event := func(hosts map[string]failedhost.Attempt) failedhost.Undone {
@@ -61,7 +62,8 @@ func recordUndo(tx store.Tx, r *Run) error {
 	return machinestore.Apply(tx, r.Request.Cluster, event(ownAttempts))
 }
 
-// attempts returns, by host, what an undo did on each host that it reached, or what kept it from beginning there.
+// attempts returns, by host, what a run of `os undo` achieved on each host that it reached, or what kept it from beginning there.
+// Each attempt also lists what the undo's plan left out on that host.
 func (r *Run) attempts() map[string]failedhost.Attempt {
 	if r.Plan == nil {
 		return nil
@@ -76,7 +78,7 @@ func (r *Run) attempts() map[string]failedhost.Attempt {
 		host := step.Step.Node
 		isSentUndo := osupdates.IsUndoing(step.Step) && step.Sent
 		if isSentUndo && traces[host].Changed {
-			attempts[host] = r.attemptOf(step, traces[host], inspected[host], results)
+			attempts[host] = r.undoAttemptOf(step, traces[host], inspected[host], results)
 		}
 	}
 
@@ -88,9 +90,10 @@ func (r *Run) attempts() map[string]failedhost.Attempt {
 	return attempts
 }
 
-// attemptOf returns what the undoing step of one host achieved. trace is that host's turn, inspected is what the verdict says about
-// the host, and results are those of all steps of the run.
-func (r *Run) attemptOf(step StepRecord, trace roll.Trace, inspected model.OSNode, results model.Results) failedhost.Attempt {
+// undoAttemptOf returns what `os undo` achieved on one host: which versions it took off, and whether that brought the host back. step is
+// the step that downgrades the packages, and trace is what the run did to the host. inspected is what the inspection after the run
+// found there, and results are those of all steps of the run.
+func (r *Run) undoAttemptOf(step StepRecord, trace roll.Trace, inspected model.OSNode, results model.Results) failedhost.Attempt {
 	var attempt failedhost.Attempt
 	for _, pkg := range osupdates.UndoneBy(step.Step) {
 		if !slices.Contains(inspected.Untouched, pkg.Name) {
@@ -108,6 +111,7 @@ func (r *Run) attemptOf(step StepRecord, trace roll.Trace, inspected model.OSNod
 	default:
 		host := step.Step.Node
 		blame := r.blameOf(inspected, host)
+		// The comparison is the step that checks whether the services from before run again.
 		comparison, wasCompared := roll.Compared(results, host)
 
 		attempt.Result = failedhost.DidNotHelp
@@ -116,6 +120,7 @@ func (r *Run) attemptOf(step StepRecord, trace roll.Trace, inspected model.OSNod
 		if wasCompared { // A comparison that failed without naming a lost service didn't check them all.
 			attempt.Compared = comparison.OK() || len(comparison.Services.LostServices()) > 0
 		}
+		// The cost is what worked before the undo, and no longer does.
 		attempt.Cost = roll.CostOf(r.Plan.Roll, host, blame.Lost, comparison.Services.Lost)
 		attempt.WasHealthy = !r.wasUnhealthy(host)
 	}
@@ -141,8 +146,8 @@ func (r *Run) nodeNamer(tx store.Tx) (nameOf func(machine.Name) string, err erro
 	}, nil
 }
 
-// closeRepaired closes the cluster's items about unfinished changes that a successful undo or patch repaired. It does so only when
-// no machine of the cluster is out of service any more.
+// closeRepaired removes from the cluster's list of half-done changes those that a successful undo or patch repaired, such as a failed
+// patch. It does so only when no machine of the cluster is drained or half changed any more.
 func closeRepaired(tx store.Tx, r *Run) error {
 	isUndoOrPatch := osupdates.IsUndo(r.Request) || osupdates.IsPatch(r.Request)
 	succeededWithWork := r.State == Succeeded && !r.Started.IsZero()
@@ -164,9 +169,9 @@ func closeRepaired(tx store.Tx, r *Run) error {
 	return machinestore.UpdateCluster(tx, r.Request.Cluster, isRepaired)
 }
 
-// repairs reports whether this run, if it leaves a host healthy, repairs the unfinished change that an item describes. An undo
-// repairs a patch, and the earlier attempts to fix that patch. A patch repairs an undo, and the automatic step that put an undo's
-// versions back. Nothing repairs the item of a procedure.
+// repairs reports whether this run, if it leaves a host healthy, repairs a half-done change that an earlier run left there. item
+// describes that change. An undo repairs a patch, and the earlier attempts to fix that patch, such as a reboot. A patch repairs an undo,
+// and the automatic step that put an undo's versions back (OfRepair). Nothing repairs a procedure from the config.
 func (r *Run) repairs(item machine.Item) bool {
 	if item.Procedure != "" {
 		return false

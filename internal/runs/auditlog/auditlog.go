@@ -113,8 +113,8 @@ func Append(tx store.Tx, entry Entry) error {
 	return tx.Put(Bucket.Name, auditKey(entry.Seq), hashed)
 }
 
-// lastHead returns the head of the log. For speed, it takes the number from the last entry's key and the hash from its bytes. It
-// decodes the entry only if the entry doesn't look like those that alsbot writes.
+// lastHead returns the number and the hash of the log's last entry, to which the next entry is chained. For speed, it takes the number
+// from the entry's key and the hash from its bytes. It decodes the entry only if it doesn't look like those that alsbot writes.
 func lastHead(tx store.Tx) (AuditHead, error) {
 	var head AuditHead
 	if err := tx.Scan(Bucket.Name, "", "", newestFirst, func(key string, raw []byte) bool {

@@ -37,8 +37,8 @@ func ParseHead(text string) (AuditHead, error) {
 	return AuditHead{Seq: seq, Hash: match[2]}, nil
 }
 
-// LackedBy checks that the log contains the entry that h identifies. last is the log's last entry. It returns a clause that says why
-// the log lacks the entry, or "" if the log contains it. Every log contains the zero head.
+// LackedBy checks that the audit log contains the entry that h identifies by its number and hash. last is the log's last entry.
+// It returns a clause that says why the log lacks the entry, or "" if the log contains it. The zero h is in every log.
 func (h AuditHead) LackedBy(tx store.Tx, last Entry) (string, error) {
 	if h.Seq > last.Seq {
 		return fmt.Sprintf("the store is older. Its log ends at entry %d (%s) and doesn't have entry %d",
@@ -53,8 +53,8 @@ func (h AuditHead) LackedBy(tx store.Tx, last Entry) (string, error) {
 		h.Seq, Describe(entry)), nil
 }
 
-// Next decodes the stored entry that comes after this head, and checks it byte by byte. The error says how the chain is broken there.
-// The entry is returned in that case too, as far as it can be read.
+// Next checks one link of the audit log's hash chain. h is the number and hash of an entry, and key and raw are the stored entry that
+// follows it. The error says how the chain is broken there. The decoded entry is returned in that case too, as far as it can be read.
 func (h AuditHead) Next(key string, raw []byte) (Entry, error) {
 	seq := h.Seq + 1
 	var entry Entry

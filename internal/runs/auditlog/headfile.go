@@ -31,8 +31,9 @@ type HeadFile struct {
 // keepEvery is the shortest time between two writes of Follow.
 const keepEvery = time.Second / 2
 
-// Read returns the head in the file. It returns the zero head if there is no file, which means that an earlier version wrote the
-// store, or that the store was copied here. The error wraps ErrHead if the file's content is damaged.
+// Read returns the head in the file, which is the number and hash of the last audit entry that alsbot noted outside the store.
+// It returns the zero head if there is no file, which means that an earlier version wrote the store, or that the store was copied here.
+// The error wraps ErrHead if the file's content is damaged.
 func (f HeadFile) Read() (AuditHead, error) {
 	raw, err := os.ReadFile(f.Path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -55,8 +56,9 @@ func (f HeadFile) Check(ctx context.Context, st store.Store) error {
 	return err
 }
 
-// Keep writes the log's current head to the file, unless Check would fail. It reads the head in a write transaction: a read
-// transaction may see entries that aren't on disk yet, and the file must never be ahead of the store.
+// Keep writes the number and hash of the last audit entry to the file, so that alsbot notices if an older store replaces this one.
+// It writes nothing if the log lacks the entry that the file names. It reads the log in a write transaction: a read transaction may
+// see entries that aren't on disk yet, and the file must never be ahead of the store.
 func (f HeadFile) Keep(ctx context.Context, st store.Store) error {
 	kept, last, err := f.compare(ctx, st)
 	if err != nil || last == kept {
@@ -102,8 +104,9 @@ func (f HeadFile) giveToStoreOwner(file *renameio.PendingFile) error {
 	return nil
 }
 
-// compare returns the head in the file and the head of the log. The error wraps ErrHead if the file is damaged or the log lacks its
-// entry, unless the log recorded a restore since the file was written.
+// compare detects a store that was replaced by an older one. It returns the audit entry that the file beside the store names, kept, and
+// the log's last entry. The error wraps ErrHead if the file is damaged or the log lacks its entry, unless the log recorded a restore
+// since the file was written.
 func (f HeadFile) compare(ctx context.Context, st store.Store) (kept, last AuditHead, err error) {
 	// A damaged file is reported only after the log was read, because a recorded restore excuses it.
 	kept, readErr := f.Read()
@@ -133,8 +136,9 @@ func (f HeadFile) compare(ctx context.Context, st store.Store) (kept, last Audit
 	return kept, last, err
 }
 
-// checkLog returns an error that wraps ErrHead if the log, whose last entry is last, lacks the kept entry. Without a kept entry, it
-// still recognizes a restored snapshot: only a snapshot's log ends with the snapshot's own entry.
+// checkLog returns an error that wraps ErrHead if the audit log lacks the entry kept, which the file beside the store names. The store
+// was then replaced or rewritten. last is the log's last entry. Without a kept entry, checkLog still recognizes a restored snapshot:
+// only a snapshot's log ends with the entry about taking that snapshot.
 func (f HeadFile) checkLog(tx store.Tx, kept AuditHead, last Entry) error {
 	hasNoHead := kept == AuditHead{}
 	// In a shared store, a replica may just have no head file yet, while another replica took a snapshot.
@@ -152,8 +156,8 @@ func (f HeadFile) checkLog(tx store.Tx, kept AuditHead, last Entry) error {
 	return nil
 }
 
-// isRestoreRecorded reports whether the log recorded a restore since the file was written. That happens if alsbot was killed before
-// it updated the file, or if the file belongs to a replica that was on standby.
+// isRestoreRecorded reports whether the audit log recorded a restore of the store since the file was written, which explains a mismatch
+// between them. That happens if alsbot was killed before it updated the file, or if the file belongs to a replica that was on standby.
 func (f HeadFile) isRestoreRecorded(tx store.Tx) (bool, error) {
 	info, err := os.Stat(f.Path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -165,9 +169,9 @@ func (f HeadFile) isRestoreRecorded(tx store.Tx) (bool, error) {
 	return RestoredSince(tx, info.ModTime())
 }
 
-// Restored records in the log that alsbot continues with a store that doesn't match the kept head, and then writes the new head to
-// the file. detail describes the mismatch. notify runs in the same transaction, and gets the time of the store's last entry, which
-// is zero for an empty store.
+// Restored records in the audit log that alsbot continues with a store that lacks the entry which the file names, such as a restored
+// snapshot. It then writes the log's new last entry to the file. detail describes the mismatch. notify runs in the same transaction,
+// and gets the time of the store's last entry, which is zero for an empty store.
 func (f HeadFile) Restored(ctx context.Context, st store.Store, detail string, notify func(tx store.Tx, last time.Time) error) error {
 	var last Entry
 	err := st.Update(ctx, func(tx store.Tx) error {
@@ -212,8 +216,8 @@ func RestoredSince(tx store.Tx, since time.Time) (restored bool, err error) {
 	return restored, parseErr
 }
 
-// Forgotten returns the period whose records were lost by restores after since. It reaches from the last entry before the oldest of
-// those restores to the newest restore. Both times are zero if there was no restore.
+// Forgotten returns the period of which alsbot has no records, because its store was restored from a snapshot after since. The period
+// reaches from the last entry before the oldest of those restores to the newest restore. Both times are zero if there was no restore.
 func Forgotten(tx store.Tx, since time.Time) (from, to time.Time, err error) {
 	// The entries come newest first, so the entry before a restore is the next one that the callback gets.
 	precedesRestore := false
@@ -234,8 +238,8 @@ func Forgotten(tx store.Tx, since time.Time) (from, to time.Time, err error) {
 	return from, to, err
 }
 
-// Follow writes the head at once and after each change of the log, until ctx ends. It retries after a failure. It calls report with
-// the error when writing starts to fail, and with nil when writing works again.
+// Follow keeps the number and hash of the last audit entry in the file, until ctx ends. It writes at once and after each change of the
+// log, and retries after a failure. It calls report with the error when writing starts to fail, and with nil when writing works again.
 func (f HeadFile) Follow(ctx context.Context, st store.Store, report func(error)) error {
 	changed := st.Watch(ctx, Bucket.Name)
 	isFailing := false

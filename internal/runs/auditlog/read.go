@@ -105,7 +105,7 @@ func oneLine(raw []byte) []byte {
 	return line.Bytes()
 }
 
-// HeadOf returns the head of an exported log from its last line.
+// HeadOf returns the number and hash of the last entry of an exported audit log. line is the export's last line.
 func HeadOf(line []byte) (AuditHead, error) {
 	var entry Entry
 	if err := json.Unmarshal(line, &entry); err != nil {
