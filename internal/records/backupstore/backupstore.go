@@ -49,8 +49,9 @@ func Find(tx store.Tx, cluster, id string) (backup backups.Archive, ok bool, err
 	return backup, ok, err
 }
 
-// Current returns the few records that show the state of a cluster's backups, the oldest first. Those are the records that Index
-// chose, and any newer ones. A damaged record doesn't hide the others: the list is returned along with the error.
+// Current returns the few records that show the state of a cluster's backups, such as the last good backup of each database, the oldest
+// first. Those are the records that Index chose, and any newer ones. A damaged record doesn't hide the others: the list is returned
+// along with the error.
 func Current(tx store.Tx, cluster string, now time.Time) ([]backups.Archive, error) {
 	prefix := cluster + "/"
 	keys, indexErr := indexedKeys(tx, cluster)
@@ -94,7 +95,8 @@ func indexedKeys(tx store.Tx, cluster string) (keys []string, err error) {
 	return keys, err
 }
 
-// Index chooses anew which of a cluster's records Current returns. It writes only the entries of the index that change.
+// Index chooses anew the few records that show the state of a cluster's backups, such as the last good backup of each database.
+// Current then needn't read all records. Index writes only the entries of the index that change.
 func Index(tx store.Tx, cluster string) error {
 	chosen := choice{now: time.Now(), series: map[string]*series{}}
 	if err := Records.Scan(tx, store.Range{Prefix: cluster + "/"}, func(key string, b backups.Archive) bool {

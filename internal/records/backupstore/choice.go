@@ -32,10 +32,11 @@ type series struct {
 	lastLocations []string
 }
 
-// add considers the next record of a cluster. The records must come oldest first.
+// add decides whether the health report needs the next record of a cluster's backups. The records must come oldest first. Most count
+// only within their series, such as the backups of one database on one host. Recent exports and recent errors always count.
 func (c *choice) add(key string, b backups.Archive) {
 	name := b.Series()
-	if b.File == "" { // The health report distinguishes the exports of different cores.
+	if b.File == "" { // An ALS export has no File. The report tells exports apart by the machine that made them.
 		name += " " + strings.Join(b.Core, " ")
 	}
 
@@ -51,8 +52,9 @@ func (c *choice) add(key string, b backups.Archive) {
 	}
 }
 
-// add gives the next record of a series each role for which it qualifies. The records come oldest first, so a record replaces the
-// previous one in a role such as "last good".
+// add notes why the health report may need the next backup of a series, such as the backups of one database on one host. Each reason
+// is a role, such as "last good". The records come oldest first, so a record replaces the previous one in a role.
+// A rehearsal is a test restore.
 func (s *series) add(key string, b backups.Archive) {
 	s.byRole["last"] = key
 	if b.Good() {
@@ -75,8 +77,9 @@ func (s *series) add(key string, b backups.Archive) {
 	}
 }
 
-// addVerified gives the next verified record of a series the roles that only verified backups have. For each location, those are the
-// last backup with a copy there, and the backup after it, since which the location is behind.
+// addVerified notes why the health report may need the next verified backup of a series, such as the backups of one database.
+// For each location of copies, the report needs the last backup with a copy there. It also needs the backup after that one, which says
+// since when the location is behind. Each such reason is a role. The records come oldest first.
 func (s *series) addVerified(key string, b backups.Archive) {
 	if s.byRole["first verified"] == "" {
 		s.byRole["first verified"] = key
@@ -89,6 +92,7 @@ func (s *series) addVerified(key string, b backups.Archive) {
 
 	s.lastLocations = nil
 	for _, backupCopy := range b.GoodCopies() {
+		// Away is set while the location is unreachable.
 		if backupCopy.Away.IsZero() {
 			s.byRole["last in "+backupCopy.Dir()] = key
 			s.lastLocations = append(s.lastLocations, backupCopy.Dir())

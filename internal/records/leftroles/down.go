@@ -10,8 +10,8 @@ import (
 	"alsbot/store"
 )
 
-// RecordRun records which roles an ended run left down, and closes the items of the roles that it saw running. A role counts as down
-// unless it was seen running. verdict is nil if nothing could be read after the run.
+// RecordRun records which ALS roles an ended run left down, as open items of their machines. It takes the roles that the run saw running
+// off the earlier items. A role counts as down unless it was seen running. verdict is nil if nothing could be read after the run.
 func RecordRun(tx store.Tx, c model.Cluster, run string, ended time.Time, p model.Plan, verdict *model.Verdict) error {
 	desired, down := rolesAfter(p, verdict)
 	if len(desired) == 0 {
@@ -72,6 +72,7 @@ func rolesAfter(p model.Plan, verdict *model.Verdict) (desired, down []model.Rol
 		isDown := verdict == nil
 		stateAfter := "" // It stays empty if the role's state is unknown.
 		if verdict != nil {
+			// A miss is a goal of the plan that the check after the run didn't find reached.
 			for _, miss := range verdict.Found.Misses {
 				if miss.Desired.Subject == goal.Subject {
 					isDown = true
@@ -96,8 +97,8 @@ func rolesAfter(p model.Plan, verdict *model.Verdict) (desired, down []model.Rol
 	return desired, down
 }
 
-// RecordRunning closes the items of the roles that are running according to a reading. If no role is down, that includes roles that
-// left the cluster. A reading closes no item that is newer than the reading. count may be nil.
+// RecordRunning takes the ALS roles that a status check found running off the list of roles that runs left down. If no role is down,
+// that includes roles that left the cluster. A role that went down after the check stays on the list. count may be nil.
 func RecordRunning(tx store.Tx, c model.Cluster, count *model.RoleCount) error {
 	if count == nil || c.IsHosts() {
 		return nil
@@ -115,7 +116,8 @@ func RecordRunning(tx store.Tx, c model.Cluster, count *model.RoleCount) error {
 	})
 }
 
-// withoutRoles returns copies of the items without the roles for which remove is true. It drops an item that has no role left.
+// withoutRoles takes the ALS roles for which remove is true out of some open items, each of which lists roles on one node.
+// It returns copies, and drops an item that has no role left.
 func withoutRoles(items []machine.Item, remove func(machine.Item, model.RoleOnNode) bool) (remaining []machine.Item) {
 	for _, item := range items {
 		var roles []string

@@ -21,7 +21,8 @@ func UpdateOldCode(tx store.Tx, cluster string, change func([]model.OldCode) []m
 	})
 }
 
-// byRun converts the items about old code, of which a run leaves one on each node, to one entry for each run.
+// byRun groups the ALS roles that were patched and not restarted (old code) by the run that patched them.
+// The machines' records have one item for each run and node, and the result has one entry for each run.
 func byRun(items []machine.Item) (list []model.OldCode) {
 	for _, item := range items {
 		i := slices.IndexFunc(list, func(old model.OldCode) bool { return old.Run == item.Run })
@@ -40,6 +41,7 @@ func byRun(items []machine.Item) (list []model.OldCode) {
 		old := &list[i]
 		node := item.ALS.Node
 		old.Roles = append(old.Roles, pairsOf(item.Subjects, node)...)
+		// Away lists roles that the cluster's status doesn't show now. They may come back with the old code.
 		old.Away = append(old.Away, pairsOf(item.ALS.Away, node)...)
 		*old = old.WithProcesses(node, item.ALS.Processes)
 	}
@@ -51,7 +53,8 @@ func byRun(items []machine.Item) (list []model.OldCode) {
 	return list
 }
 
-// byNode converts each run's entry about old code to one item for each node. It is the reverse of byRun.
+// byNode converts the lists of ALS roles that each run patched and didn't restart (old code) to the form of the machines' records.
+// That is one item for each run and node. It is the reverse of byRun.
 func byNode(list []model.OldCode) (items []machine.Item) {
 	for _, old := range list {
 		for _, node := range nodesOf(slices.Concat(old.Roles, old.Away)) {

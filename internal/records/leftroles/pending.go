@@ -11,7 +11,7 @@ import (
 	"alsbot/internal/planning/probe"
 )
 
-// NotePending adds findings to a plan about what earlier runs of its operation left pending: roles that they left down, and restarts
+// NotePending adds warnings to a plan about what earlier runs of its operation left undone: ALS roles that they left down, and restarts
 // that they promised. continues is true for a retry, and for a run on whose success further clusters wait. Such a run is stopped,
 // because its success would say that the earlier work is done. Any other run is only warned.
 // results are those of the plan's checks. The cluster's records must already reflect them.
@@ -27,11 +27,12 @@ func NotePending(p *model.Plan, c model.Cluster, results model.Results, continue
 	if len(down) > 0 && needsFinding {
 		pending = append(pending, downFinding(c, results, down, run))
 	}
-	if continues && p.Effect == model.Restart { // Any patch plan already warns of old code.
+	if continues && p.Effect == model.Restart { // Any patch plan already warns of roles that weren't restarted.
 		pending = append(pending, missedRestarts(*p, c)...)
 	}
 
 	if continues && len(pending) > 0 {
+		// Nothing says why a plan has nothing to do. This plan must stop instead of succeeding.
 		p.Nothing = ""
 		for i := range pending {
 			pending[i].Level = model.Stop
@@ -50,6 +51,7 @@ func finishes(p model.Plan, command string) bool {
 	}
 
 	sharesPatch := slices.ContainsFunc(strings.Fields(patches), func(name string) bool { return slices.Contains(p.PatchNames(), name) })
+	// Nothing is set in a plan that has nothing to do.
 	return p.Nothing != "" || sharesPatch
 }
 
@@ -58,8 +60,8 @@ func restarts(p model.Plan, role model.RoleOnNode) bool {
 	return p.Nothing == "" && p.Effect == model.Restart && slices.Contains(p.Roles, role)
 }
 
-// stillDown returns the roles that earlier runs left down, if the plan would finish those runs without restarting the roles. It also
-// returns the ID of the last of those runs.
+// stillDown returns the ALS roles that earlier runs left down, and that would stay down although this plan seems to complete those runs.
+// That happens if the plan repeats their operation without restarting the roles. It also returns the ID of the last of those runs.
 func stillDown(p model.Plan, c model.Cluster) (down []model.RoleOnNode, run string) {
 	for _, item := range itemsOf(c.History.Machines, machine.Unfinished) {
 		if !finishes(p, item.Command) {
@@ -94,8 +96,8 @@ func downFinding(c model.Cluster, results model.Results, down []model.RoleOnNode
 	return finding
 }
 
-// missedRestarts returns a finding for each earlier run that a plan would finish, and that didn't restart the roles which it promised
-// to restart. Roles that the plan restarts itself don't count.
+// missedRestarts returns a warning for each earlier run that patched ALS roles and didn't restart them as its plan promised. It covers
+// only the runs that this plan would seem to complete. Roles that the plan restarts itself don't count.
 func missedRestarts(p model.Plan, c model.Cluster) (findings model.Findings) {
 	for _, old := range c.History.OldCode {
 		old = oldcode.Without(old, func(role model.RoleOnNode) bool { return restarts(p, role) })

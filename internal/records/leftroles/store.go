@@ -14,8 +14,8 @@ import (
 	"alsbot/store"
 )
 
-// recordName returns the name of the node in whose record an item is stored. The core's record also takes the items of nodes that
-// have no usable address, because the config can't lead to those nodes.
+// recordName returns the name of the node in whose record an open item about ALS roles is stored. The record of the core, the cluster's
+// main node, also takes the items of nodes that have no usable address, because the config can't lead to those nodes.
 func recordName(item machine.Item) string {
 	node := item.ALS.Node
 	hasUsableAddress := kato.IsIP(node) && !kato.IsLoopback(node)
@@ -25,8 +25,9 @@ func recordName(item machine.Item) string {
 	return node
 }
 
-// itemsOf returns the items of a kind that are about ALS roles, the oldest first. A core that is also a plain host has the same record
-// under both names, so an item counts only under the name that recordName gives it.
+// itemsOf returns the machines' open items of a kind that are about ALS roles, such as roles that a run left down, the oldest first.
+// A cluster's main node (core) that is also a plain host has the same record under both names. So an item counts only under the name
+// that recordName gives it.
 func itemsOf(records map[string]machine.Record, kind machine.Kind) (items []machine.Item) {
 	for name, record := range records {
 		for _, item := range record.Items {
@@ -43,7 +44,8 @@ func itemsOf(records map[string]machine.Record, kind machine.Kind) (items []mach
 	return items
 }
 
-// replaceItems changes a cluster's items of a kind that are about ALS roles. change gets all of them, and returns the new ones.
+// replaceItems rewrites a cluster's open items of one kind about ALS roles, such as roles that a run left down. They are spread over the
+// records of the machines. change gets all of them, and returns the new ones.
 func replaceItems(tx store.Tx, cluster string, kind machine.Kind, change func([]machine.Item) []machine.Item) error {
 	records, err := machinestore.Of(tx, cluster)
 	if err != nil {

@@ -27,12 +27,12 @@ func NoteFailedChecks(tx store.Tx, cluster string, hosts []string, at time.Time)
 	return nil
 }
 
-// SeeServices records the services that a reading saw on each host. at is when the reading began. The reading is ignored on a host
-// on which a run worked since then, or which has a newer reading.
+// SeeServices records the services that a check saw on each host. at is when the check began. The check is ignored on a host on which
+// a run worked since then, or which has newer results.
 func SeeServices(tx store.Tx, cluster string, servicesOf map[string]baseline.Services, at time.Time) error {
 	for host, services := range servicesOf {
 		err := Update(tx, machine.Name{Cluster: cluster, Node: host}, func(state *machine.State) {
-			// A host that is out of service is in a turn, which compares the services across its own reboot. So no boot is tracked.
+			// A run that has a host out of service compares its services across a reboot by itself. So no boot is tracked here.
 			if state.Left.IsOut() {
 				state.Services.Boots.ID = ""
 				services.Boot = ""
@@ -52,9 +52,8 @@ func SeeServices(tx store.Tx, cluster string, servicesOf map[string]baseline.Ser
 	return nil
 }
 
-// SeeHealth records which of some machines passed their checks in a reading that began at a time. down contains the ALS roles that
-// don't run. A failure isn't recorded while a run works on the machine, nor while the machine is unreachable, which is recorded as an
-// absence instead.
+// SeeHealth records which of some machines passed a health check that began at a time. down contains the ALS roles that don't run.
+// A failure isn't recorded while a run works on the machine, nor while the machine is unreachable, which is recorded as an absence.
 func SeeHealth(tx store.Tx, cluster string, nodes []string, passes func(node string) bool, at time.Time, down ...string) error {
 	for _, node := range nodes {
 		err := Update(tx, machine.Name{Cluster: cluster, Node: node}, func(state *machine.State) {
@@ -72,7 +71,8 @@ func SeeHealth(tx store.Tx, cluster string, nodes []string, passes func(node str
 	return nil
 }
 
-// SeeNeeds records which packages the faulty services of a machine belong to or load. needs contains those packages by service.
+// SeeNeeds records which packages the failing services of a machine belong to or load, so that a failure on staging can be held against
+// the right updates. needs contains those packages by service.
 func SeeNeeds(tx store.Tx, name machine.Name, needs map[string][]string) error {
 	return Update(tx, name, func(state *machine.State) {
 		state.Services.Faults = maps.Clone(state.Services.Faults) // Update detects a change only in a new map.

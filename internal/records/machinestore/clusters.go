@@ -11,8 +11,8 @@ import (
 // ClusterItems contains the open items that belong to a whole cluster. The key is the cluster's name.
 var ClusterItems = store.Bucket[[]machine.ClusterItem]{Name: clusterkeys.ClusterItems}
 
-// UpdateCluster closes those of a cluster's unfinished changes for which isOver is true, and then adds the opened items. It never
-// closes an item about suspect versions.
+// UpdateCluster edits a cluster's list of half-done changes, such as a failed restore. It removes those for which isOver is true, and
+// then adds the opened items. The same list contains the package versions that are suspect, which it never removes.
 func UpdateCluster(tx store.Tx, cluster string, isOver func(machine.ClusterItem) bool, opened ...machine.ClusterItem) error {
 	items, _, err := ClusterItems.Get(tx, cluster)
 	if err != nil {

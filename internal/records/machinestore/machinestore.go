@@ -39,7 +39,7 @@ func nameOf(key string) machine.Name {
 	return machine.Name{Cluster: cluster, Node: node}
 }
 
-// Of returns the records of a cluster's machines that have open items, by node.
+// Of returns, by node, the records of a cluster's machines that still need something, such as a reboot or the end of a drain.
 func Of(tx store.Tx, cluster string) (map[string]machine.Record, error) {
 	machines, err := States(tx, cluster)
 	return machines.Records(), err
@@ -66,8 +66,8 @@ func States(tx store.Tx, cluster string) (machine.Cluster, error) {
 	return machines, errors.Join(errs...)
 }
 
-// storedStates returns the states of a cluster's machines as they are stored, by node. For an ALS cluster, that includes the nodes
-// behind the core, which have no registered names.
+// storedStates returns the states of a cluster's machines as they are stored, by node. The config names only the main node of an ALS
+// cluster, its core. The other nodes have IDs that begin with the core's, and are found by that prefix.
 func storedStates(tx store.Tx, cluster string) (machine.Cluster, error) {
 	ids, err := idsOf(tx, cluster+"/")
 	if err != nil {
@@ -140,7 +140,8 @@ func Update(tx store.Tx, name machine.Name, change func(*machine.State)) error {
 	return UpdateID(tx, id, change)
 }
 
-// UpdateID is like Update, but finds the machine by its ID.
+// UpdateID changes the state of the machine with an ID, and writes it only if change made a difference. It compares with a shallow
+// copy, so change must replace a slice or a map, and not edit it.
 func UpdateID(tx store.Tx, id machine.ID, change func(*machine.State)) error {
 	before, _, err := states.Get(tx, string(id))
 	if err != nil {
@@ -155,7 +156,7 @@ func UpdateID(tx store.Tx, id machine.ID, change func(*machine.State)) error {
 	return states.Put(tx, string(id), after)
 }
 
-// CloseAll closes the items for which isOver is true, on all machines, and reports whether there were any.
+// CloseAll closes the open items, such as a drain, for which isOver is true, on all machines. It reports whether there were any.
 func CloseAll(tx store.Tx, isOver func(machine.Item) bool) (closedAny bool, err error) {
 	var ids []machine.ID
 	if err := states.Scan(tx, store.Range{}, func(id string, state machine.State) bool {
@@ -176,9 +177,9 @@ func CloseAll(tx store.Tx, isOver func(machine.Item) bool) (closedAny bool, err 
 	return len(ids) > 0, nil
 }
 
-// lookUp returns the ID that a name stands for. The ID of an ALS node is derived from that of its core. Any other name that Register
-// hasn't seen gets a provisional ID, and isKnown is false. That happens in a migration, which has no config. The next Register moves
-// the record to its machine.
+// lookUp returns the ID of the machine that a cluster and node name stand for. The config lists only the main node of an ALS cluster,
+// its core, so the ID of any other ALS node is derived from the core's. Any other name that Register hasn't seen gets a provisional ID,
+// and isKnown is false. That happens in a migration, which has no config. The next Register moves the record to its machine.
 func lookUp(tx store.Tx, name machine.Name) (id machine.ID, isKnown bool, err error) {
 	id, isKnown, err = names.Get(tx, keyOf(name))
 	if err != nil || isKnown {
@@ -195,15 +196,16 @@ func lookUp(tx store.Tx, name machine.Name) (id machine.ID, isKnown bool, err er
 	return machine.ID(provisional + keyOf(name)), false, nil
 }
 
-// Register stores which machine each name of the config stands for: each plain host, and each core. If a name got a new address and
-// the old address is no longer in the config, the open items follow the name. The records of other machines that are no longer in the
-// config are removed.
+// Register stores which machine each name of the config stands for: each plain host, and the main node of each ALS cluster. If a name
+// got a new address and the old address is no longer in the config, the machine's state, such as a pending reboot, follows the name.
+// The records of other machines that are no longer in the config are removed.
 func Register(tx store.Tx, config map[machine.Name]machine.ID) error {
 	registered, err := idsOf(tx, "")
 	if err != nil {
 		return err
 	}
 
+	// A stay is the period in which a name stood for one machine.
 	if err := recordStays(tx, registered, config); err != nil {
 		return err
 	}
@@ -245,7 +247,7 @@ func replaceNames(tx store.Tx, registered map[string]machine.ID, config map[mach
 	}
 
 	for key, oldID := range obsolete {
-		// An ALS node that got a provisional ID is now known through its core.
+		// The config doesn't list this ALS node. It had a provisional ID, and now gets one derived from its cluster's main node.
 		name := nameOf(key)
 		core, isALS := config[machine.Name{Cluster: name.Cluster, Node: kato.Core}]
 		if isALS && kato.IsIP(name.Node) {
@@ -261,10 +263,11 @@ func replaceNames(tx store.Tx, registered map[string]machine.ID, config map[mach
 }
 
 // moveOrRemove removes the states of the machines whose IDs aren't present in the config. If movedTo contains a new ID for such a
-// machine, its state is merged into the state with that ID. The nodes of an ALS cluster follow their core.
+// machine, its state is merged into the state with that ID. The nodes of an ALS cluster follow its main node, the core.
 func moveOrRemove(tx store.Tx, present map[machine.ID]bool, movedTo map[machine.ID]machine.ID) error {
 	gone := map[machine.ID]machine.State{}
 	if err := states.Scan(tx, store.Range{}, func(id string, state machine.State) bool {
+		// The ID of an ALS node begins with that of its core, which is what the config lists.
 		configID, _, _ := strings.Cut(id, behindCore)
 		if !present[machine.ID(configID)] {
 			gone[machine.ID(id)] = state

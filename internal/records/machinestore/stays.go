@@ -26,12 +26,14 @@ func (s Stay) Covers(at time.Time) bool {
 	return !at.Before(s.From) && !endedEarlier
 }
 
-// recordStays records the difference between the registered names, which are given by key, and those of a config. It ends the stay of
-// each name that is gone or stands for another machine now, and begins a stay for each new name in a cluster that existed before.
+// recordStays keeps the history of which machine each host name stood for. A stay is one such period. registered contains the stored
+// names by key, and config those of a new config. It ends the stay of each name that is gone or stands for another machine now,
+// and begins a stay for each new name in a cluster that existed before.
 func recordStays(tx store.Tx, registered map[string]machine.ID, config map[machine.Name]machine.ID) error {
 	now := time.Now().UTC().Round(0)
 	isKnownCluster := map[string]bool{}
 	for key, id := range registered {
+		// A provisional ID belongs to a name that no config has listed yet.
 		if strings.HasPrefix(string(id), provisional) {
 			continue
 		}
@@ -78,8 +80,8 @@ func beginStay(tx store.Tx, key string, id machine.ID, at time.Time) error {
 	return Stays.Put(tx, key, append(stays, Stay{ID: id, From: at}))
 }
 
-// withOpenStay returns the stays of a registered name, whose present machine has the given ID. The last stay is the open one of that
-// machine. If the store contains no open stay, withOpenStay adds it to the result.
+// withOpenStay returns the periods (stays) in which a host name stood for each machine. id is its present machine, and the last stay is
+// that machine's, which hasn't ended. If the store contains no such stay, withOpenStay adds it to the result.
 func withOpenStay(tx store.Tx, key string, id machine.ID) ([]Stay, error) {
 	stays, _, err := Stays.Get(tx, key)
 	if err != nil {
@@ -95,7 +97,7 @@ func withOpenStay(tx store.Tx, key string, id machine.ID) ([]Stay, error) {
 	return stays, nil
 }
 
-// AllStays returns the stays of all names, past and present.
+// AllStays returns, for each past and present host name, the periods in which it stood for each machine.
 func AllStays(tx store.Tx) (map[machine.Name][]Stay, error) {
 	registered, err := idsOf(tx, "")
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 
 // This file keeps the items about suspect updates. Each belongs to the cluster of the host that failed with the update.
 
-// Suspects returns the items about suspect updates, by cluster.
+// Suspects returns, by cluster, the records of package versions that are suspect because a host failed with them.
 func Suspects(tx store.Tx) (map[string][]machine.ClusterItem, error) {
 	itemsOf := map[string][]machine.ClusterItem{}
 	err := ClusterItems.Scan(tx, store.Range{}, func(cluster string, items []machine.ClusterItem) bool {
@@ -26,7 +26,7 @@ func Suspects(tx store.Tx) (map[string][]machine.ClusterItem, error) {
 	return itemsOf, err
 }
 
-// SuspectsOf returns one cluster's items about suspect updates, the oldest first.
+// SuspectsOf returns one cluster's records of package versions that are suspect because a host failed with them, the oldest first.
 func SuspectsOf(tx store.Tx, cluster string) (failedhost.State, error) {
 	items, _, err := ClusterItems.Get(tx, cluster)
 	if err != nil {
@@ -37,7 +37,7 @@ func SuspectsOf(tx store.Tx, cluster string) (failedhost.State, error) {
 	return slices.DeleteFunc(items, isOfOtherKind), nil
 }
 
-// HasSuspects reports whether updates are still suspect because a run failed with them, or because it installed them.
+// HasSuspects reports whether package versions are still suspect because a host failed with them in a run, or got them from that run.
 // With an error, the answer covers the records that were read.
 func HasSuspects(tx store.Tx, run string) (bool, error) {
 	itemsOf, err := Suspects(tx)
@@ -56,7 +56,8 @@ func Apply(tx store.Tx, cluster string, event failedhost.Event) error {
 	return updateSuspects(tx, cluster, func(state failedhost.State) failedhost.State { return failedhost.Apply(state, event) })
 }
 
-// ApplyEverywhere applies an event to every cluster that has items about suspect updates.
+// ApplyEverywhere applies an event to the records of suspect package versions in all clusters. For example, a host that works with
+// a version may clear it of a suspicion that arose in another cluster.
 func ApplyEverywhere(tx store.Tx, event failedhost.Event) error {
 	itemsOf, err := Suspects(tx)
 	if err != nil {
@@ -71,7 +72,8 @@ func ApplyEverywhere(tx store.Tx, event failedhost.Event) error {
 	return nil
 }
 
-// updateSuspects replaces a cluster's items about suspect updates by what change returns. It writes nothing if they stay the same.
+// updateSuspects replaces a cluster's records of suspect package versions, with which a host failed, by what change returns.
+// It writes nothing if they stay the same.
 func updateSuspects(tx store.Tx, cluster string, change func(failedhost.State) failedhost.State) error {
 	before, err := SuspectsOf(tx, cluster)
 	if err != nil {
@@ -92,8 +94,9 @@ func updateSuspects(tx store.Tx, cluster string, change func(failedhost.State) f
 	return ClusterItems.Put(tx, cluster, append(others, after...))
 }
 
-// ReviseSuspects lets revise change each item about suspect updates, in all clusters, and closes the items that have no version left.
-// A change is detected by comparing with a shallow copy, so revise must replace a slice and not edit it.
+// ReviseSuspects lets revise change each record of package versions with which a host failed, in all clusters. It closes the records
+// that have no version left in Subjects. A change is detected by comparing with a shallow copy, so revise must replace a slice and
+// not edit it.
 func ReviseSuspects(tx store.Tx, revise func(cluster string, item *machine.ClusterItem)) error {
 	itemsOf, err := Suspects(tx)
 	if err != nil {
@@ -113,8 +116,9 @@ func ReviseSuspects(tx store.Tx, revise func(cluster string, item *machine.Clust
 	return nil
 }
 
-// Current returns some of a cluster's items about suspect updates, each with only the versions that a host has or is offered. It drops
-// an item without such a version. The other versions stay held back, because a mirror may offer them again, but nobody is warned of them.
+// Current returns the suspect package versions that people should still be warned of. Each item lists the versions with which one host
+// failed. Current keeps those that some host has installed or is offered by apt, and drops an item without such a version.
+// The other versions stay held back, because a mirror may offer them again.
 func Current(tx store.Tx, cluster string, items []machine.ClusterItem) (current []machine.ClusterItem, err error) {
 	var seen map[string]bool // Filling it reads all machines, so that happens only when it is needed.
 	for _, item := range items {
@@ -123,6 +127,7 @@ func Current(tx store.Tx, cluster string, items []machine.ClusterItem) (current 
 			return nil, err
 		}
 
+		// Subjects lists the item's versions. Some of them are no longer on the failed host.
 		if len(onFailedHost) < len(item.Subjects) {
 			if seen == nil {
 				if seen, err = suspectsInReadings(tx); err != nil {
@@ -142,8 +147,8 @@ func Current(tx store.Tx, cluster string, items []machine.ClusterItem) (current 
 	return current, nil
 }
 
-// versionsOnFailedHost returns the versions of an item that its failed host still has. It returns none if that host was removed from
-// the config.
+// versionsOnFailedHost returns the suspect package versions that are still installed on the host that failed with them, which item
+// names. It returns none if that host was removed from the config.
 func versionsOnFailedHost(tx store.Tx, cluster string, item machine.ClusterItem) ([]string, error) {
 	if item.Machine == "" { // Machine is set only while the config lacks the host's machine.
 		return item.OnFailedHost(), nil
@@ -156,8 +161,8 @@ func versionsOnFailedHost(tx store.Tx, cluster string, item machine.ClusterItem)
 	return item.OnFailedHost(), nil
 }
 
-// withCurrentVersions returns an item with only the versions that are on its failed host, that were seen in the last reading of any
-// machine, or that may be offered to the failed host again.
+// withCurrentVersions reduces the record of a failed host's suspect package versions to those that still matter. They are on that host
+// (onFailedHost), were in the last check of any machine's updates (seen), or may be offered to the failed host again.
 func withCurrentVersions(tx store.Tx, cluster string, item machine.ClusterItem, onFailedHost []string,
 	seen map[string]bool) (machine.ClusterItem, error) {
 	state, err := Get(tx, machine.Name{Cluster: cluster, Node: item.FailedHost})
@@ -165,7 +170,7 @@ func withCurrentVersions(tx store.Tx, cluster string, item machine.ClusterItem, 
 		return item, err
 	}
 
-	// A reading from before a version was withdrawn can't show whether the host is offered that version again.
+	// A withdrawn version was undone or downgraded. A check from before that can't show whether apt offers the version again.
 	isReadingStale := !state.Updates.At.IsZero() && state.Updates.At.Before(item.Blame.WithdrawnAt)
 	return failedhost.Only(item, func(version string) bool {
 		mayBeOffered := isReadingStale && slices.Contains(item.Blame.Withdrawn, version)
@@ -173,7 +178,8 @@ func withCurrentVersions(tx store.Tx, cluster string, item machine.ClusterItem, 
 	}), nil
 }
 
-// suspectsInReadings returns the set of suspect versions that occur in the last reading of any machine. The set is never nil.
+// suspectsInReadings returns the package versions that are suspected of breaking hosts, and that the last check of any machine's updates
+// found. The set is never nil.
 func suspectsInReadings(tx store.Tx) (map[string]bool, error) {
 	seen := map[string]bool{}
 	err := states.Scan(tx, store.Range{}, func(_ string, state machine.State) bool {
@@ -185,8 +191,8 @@ func suspectsInReadings(tx store.Tx) (map[string]bool, error) {
 	return seen, err
 }
 
-// RollbackPlans returns the rollback plan of each failed host of a cluster that is out of service. The keys are the hosts' names as
-// steps use them.
+// RollbackPlans returns how to repair each host of a cluster that failed with an update and is still out of service, for example by an
+// undo. The keys are the hosts' names as steps use them.
 func RollbackPlans(tx store.Tx, cluster string) (map[string]machine.RollbackPlan, error) {
 	cases, err := SuspectsOf(tx, cluster)
 	if err != nil {
@@ -210,15 +216,17 @@ func RollbackPlans(tx store.Tx, cluster string) (map[string]machine.RollbackPlan
 		return nil, readErr
 	}
 
+	// Each plan also considers the versions that apt now offers to its host.
 	for host, plan := range plans {
 		plans[host] = cases.WithOffers(plan, offeredTo[host])
 	}
 	return plans, nil
 }
 
-// followFailedHosts gives each item about suspect packages the name that its failed host has in a new config, and moves the item if
-// the host is in another cluster now. registered contains the IDs of the earlier config by their keys. If the new config lacks the
-// machine, the item keeps the name, because only the address may have changed. It then keeps the machine's ID in Machine too.
+// followFailedHosts keeps the records of suspect package versions attached to their failed hosts when the config changes. Each record
+// gets its host's new name, and moves if the host is in another cluster now. registered contains the IDs of the earlier config by their
+// keys. If the new config lacks the machine, the record keeps the name, because only the address may have changed. It then keeps the
+// machine's ID in Machine too.
 func followFailedHosts(tx store.Tx, registered map[string]machine.ID, config map[machine.Name]machine.ID) error {
 	movedTo := map[string][]machine.ClusterItem{}
 	if err := ReviseSuspects(tx, func(cluster string, item *machine.ClusterItem) {

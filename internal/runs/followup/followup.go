@@ -29,9 +29,10 @@ type Backups struct {
 	occasion string // occasion keeps the IDs of these follow-up runs apart from those of other follow-ups of the same maker.
 }
 
-// Made returns the backups that a run made and verified. A run that is itself a follow-up has none.
+// Made returns the backups that a run made and verified, which may need a copy and a prune next. A follow-up run has none.
 func Made(r *runs.Run) Backups {
 	if r.After != "" {
+		// After is set in a run that alsbot itself requested after another run, such as a copy.
 		return Backups{}
 	}
 
@@ -47,7 +48,8 @@ func Accepted(r *runs.Run, id string) Backups {
 	return Backups{maker: r, ids: []string{id}, occasion: "/accepted/" + id}
 }
 
-// mayNeedRuns reports whether the run made a backup, or may have left an unfinished file.
+// mayNeedRuns reports whether a copy or a prune may have to follow the run: it made a backup, or it has a step that writes a file, which
+// may have been left unfinished.
 func (b Backups) mayNeedRuns() bool {
 	if len(b.ids) > 0 {
 		return true
@@ -58,8 +60,8 @@ func (b Backups) mayNeedRuns() bool {
 	return slices.ContainsFunc(b.maker.Steps, func(s runs.StepRecord) bool { return s.Step.Produces != "" })
 }
 
-// Create records the runs that the config requires after the backups: a copy of each backup if the cluster has locations for copies,
-// and a prune if retention has something to remove.
+// Create records the runs that the config requires after some new backups. Each backup gets a run that copies it off its node, if the
+// cluster has locations for copies. One further run prunes old backups, if retention has something to remove.
 func (b Backups) Create(tx store.Tx, cfg *config.Config) error {
 	if !b.mayNeedRuns() {
 		return nil
@@ -101,7 +103,8 @@ func (b Backups) needsPrune(keep backups.Keep, records []runs.Backup) bool {
 	return !keep.Off() && len(archives.Leftovers(reachable)) > 0
 }
 
-// Kick calls kick with the ID of each run that Create may have recorded.
+// Kick calls kick with the ID of each run that Create may have recorded to copy or prune the backups, so that the caller can start it.
+// Some of those runs may not exist.
 func (b Backups) Kick(kick func(id string)) {
 	if b.mayNeedRuns() {
 		kick(b.runID(prune))
@@ -128,7 +131,8 @@ func (b Backups) newRun(operation string, args ...string) *runs.Run {
 	}
 }
 
-// runID returns the ID of a follow-up run. It is derived from the ID of the run that made the backups, so Create and Kick agree on it.
+// runID returns the ID of the run that copies or prunes after a backup. It is derived from the ID of the run that made the backups,
+// so it can be computed again without a lookup.
 func (b Backups) runID(operation string, args ...string) string {
 	key := b.maker.ID + b.occasion + "/" + operation
 	// A run can make several backups. Those whose ID isn't the run's own add their ID, so that each gets its own follow-up.

@@ -25,8 +25,8 @@ func IsCopy(r runs.Run) bool { return r.By == runs.System && r.Request.Operation
 // IsCatchUp reports whether a run catches up on missing copies.
 func IsCatchUp(r runs.Run) bool { return r.CatchesUpIn != "" }
 
-// Narrow limits what a catch-up run knows of its cluster to the work that it was created for. It removes from c the other locations,
-// and the other files of the same backup run. For any other run, it does nothing.
+// Narrow limits a run that makes up for missing copies of backups to the copies that it was created for. It removes from c the other
+// locations for copies, and the other files of the same backup run. For any other run, it does nothing.
 func Narrow(r runs.Run, c *model.Cluster) {
 	if !IsCatchUp(r) {
 		return
@@ -53,9 +53,9 @@ type Gap struct {
 	lastAttempt time.Time // lastAttempt is when the last futile run was requested.
 }
 
-// Gaps returns what a location lacks of a cluster's backups, the newest first. records are all backups of the cluster. Gaps leaves out
-// a backup whose automatic copy a person cancelled, and one whose run isn't on record, which could hide such a cancellation. It also
-// leaves out copies that would only vanish again.
+// Gaps returns the backups of a cluster that still need a copy in a location, such as an S3 bucket, the newest first. Each gap is what
+// one run can copy. records are all backups of the cluster. Gaps leaves out a backup whose automatic copy a person cancelled, and one
+// whose run isn't on record, which could hide such a cancellation. It also leaves out copies that the location would delete again.
 func Gaps(tx store.Tx, c config.Cluster, records []backups.Archive, location string, now time.Time) ([]Gap, error) {
 	known, err := copystore.Get(tx, c.Name, location)
 	if err != nil {
@@ -76,8 +76,9 @@ func Gaps(tx store.Tx, c config.Cluster, records []backups.Archive, location str
 	return wanted, nil
 }
 
-// groupIntoGaps groups the backups that a location lacks by the run that can copy them, the newest first. missing is sorted oldest
-// first. A backup is left out if alsbot gave up one of its copies, according to known.
+// groupIntoGaps groups the backups that lack a copy in a location, the newest first. Each group, a gap, is what one run can copy.
+// missing is sorted oldest first. A backup is left out if alsbot gave up replacing one of its copies, because the location would delete
+// it again. known records that.
 func groupIntoGaps(missing []backups.Archive, location string, known copystore.Location) (gaps []Gap) {
 	isGivenUp := func(backupCopy backups.Copy) bool { return known.Vanished[backupCopy.Place].GivenUp }
 	for _, backup := range slices.Backward(missing) {
@@ -109,7 +110,7 @@ func lacking(c config.Cluster, records []backups.Archive, location string, now t
 
 	var copied, missing []backups.Archive
 	for _, backup := range records {
-		backup.Held = false // A hold is temporary, and must not bring back a copy that retention removed.
+		backup.Held = false // A run may need the backup for now, but that must not bring back a copy that retention removed.
 
 		if i := slices.IndexFunc(backup.Copies, isUsableCopy); i >= 0 {
 			backup.Seen = backup.Copies[i].Seen // Retention judges the copy, and not the file on the node.
@@ -130,6 +131,7 @@ func lacking(c config.Cluster, records []backups.Archive, location string, now t
 func canBeCopied(c config.Cluster, backup backups.Archive) bool {
 	isOnKnownNode := backup.Node != "" && backup.OnNode() && !isOnRemovedHost(c, backup)
 
+	// File is empty for the export of an ALS cluster.
 	hasSizeLimit := backup.File == "" && c.Backup.MaxSize > 0 // The limit applies only to archives.
 	isTooLarge := hasSizeLimit && backup.Size > int64(c.Backup.MaxSize)
 	return backup.Verdict == backups.Verified && isOnKnownNode && !isTooLarge
@@ -143,9 +145,9 @@ func isOnRemovedHost(c config.Cluster, backup backups.Archive) bool {
 	return !slices.ContainsFunc(c.Hosts, func(host config.Host) bool { return host.Name == backup.Node })
 }
 
-// readAttempts completes a gap from the store: the run that made its backups, and the runs that tried to copy them. It drops the
-// files whose first automatic copy a person cancelled. isWanted is false if nothing is left to copy, if the run that made the
-// backups isn't on record, or if a person cancelled a catch-up run.
+// readAttempts looks up the history of some backups that lack a copy in a location: the run that made them, and the runs that tried to
+// make up for the copy. It drops the files whose first automatic copy a person cancelled. isWanted is false if nothing is left to copy,
+// if the run that made the backups isn't on record, or if a person cancelled a later attempt.
 func (g *Gap) readAttempts(tx store.Tx) (isWanted bool, err error) {
 	maker, exists, err := runs.Get(tx, cmp.Or(g.Files[0].Of, g.id))
 	if err != nil || !exists {
@@ -173,6 +175,7 @@ func (g *Gap) readAttempts(tx store.Tx) (isWanted bool, err error) {
 			return false, nil
 		}
 
+		// An attempt was futile if it was to copy a file that is still missing.
 		wasFutile := slices.ContainsFunc(g.Files, func(file backups.Archive) bool { return slices.Contains(attempt.CatchesUp, file.Run) })
 		if wasFutile {
 			g.futile++
@@ -182,8 +185,8 @@ func (g *Gap) readAttempts(tx store.Tx) (isWanted bool, err error) {
 	}
 }
 
-// dropCancelledFiles removes from a gap the files whose first automatic copy a person cancelled. That copy followed the run that made
-// the file, or the acceptance of a suspect file.
+// dropCancelledFiles removes from some backups that lack a copy those whose first automatic copy a person cancelled, so that alsbot
+// doesn't override that decision. That copy followed the run that made the file or, for a suspiciously small file, its acceptance.
 func (g *Gap) dropCancelledFiles(tx store.Tx) error {
 	copyAfterBackup := Backups{maker: g.Maker}.runID(fetch, g.id)
 
@@ -218,9 +221,9 @@ const (
 	longestPause  = 24 * time.Hour
 )
 
-// Due returns those gaps of one location that may be tried now, those with the fewest futile attempts first. Each gap gets one attempt
-// soon after its backup. Further attempts share a pause that doubles, so that a lasting blocker costs one run a day, however many
-// backups wait.
+// Due decides which missing copies of backups in one location may be tried now. Each gap is what one run can copy, and those with the
+// fewest failed attempts come first. Each gap gets one attempt soon after its backup. Further attempts share a pause that doubles,
+// so that a lasting problem costs one run a day, however many backups wait.
 func Due(gaps []Gap, now time.Time) []Gap {
 	pause := shortestPause / 2 // The first futile attempt doubles it to shortestPause.
 	for _, gap := range gaps {
@@ -243,8 +246,8 @@ func Due(gaps []Gap, now time.Time) []Gap {
 	return due
 }
 
-// Create records the run that copies the gap's files, and returns its ID. It creates nothing and returns "" while alsbot copies
-// another backup of the cluster, and if the run exists already.
+// Create records the run that makes the missing copies of these backups, and returns its ID. It creates nothing and returns "" while
+// alsbot copies another backup of the cluster, and if the run exists already.
 func (g Gap) Create(tx store.Tx, cluster string) (string, error) {
 	openIDs, err := runs.Active(tx)
 	if err != nil {
@@ -256,6 +259,7 @@ func (g Gap) Create(tx store.Tx, cluster string) (string, error) {
 	g.Maker = &maker
 	r := g.nextAttempt().newRun(fetch, g.id)
 
+	// The new run's own ID is in the list, so that an existing run with that ID is found too.
 	for _, id := range append(openIDs, r.ID) {
 		other, _, err := runs.Head(tx, id)
 		if err != nil {

@@ -18,9 +18,9 @@ import (
 // IsPrune reports whether a run prunes backups, and alsbot requested it by itself.
 func IsPrune(r runs.Run) bool { return r.By == runs.System && r.Request.Operation == prune }
 
-// Offload returns the prune that removes backups from their nodes because of backup.keep_on_host. If isDue is true, the caller
-// creates that run. Offload doesn't wait for a verified backup, because a full disk allows none. The run's ID is derived from the
-// last backup and from the files to remove, so the same work is tried once after each backup.
+// Offload returns the run that frees disk space on the nodes by removing backups beyond backup.keep_on_host, once they have copies
+// elsewhere. If isDue is true, the caller creates that run. Offload doesn't wait for a verified backup, because a full disk allows none.
+// The run's ID is derived from the last backup and from the files to remove, so the same work is tried once after each backup.
 func Offload(tx store.Tx, c config.Cluster, now time.Time) (r *runs.Run, isDue bool, err error) {
 	records, err := runs.Backups(tx, c.Name)
 	if err != nil {
@@ -34,6 +34,7 @@ func Offload(tx store.Tx, c config.Cluster, now time.Time) (r *runs.Run, isDue b
 
 	newest := records[len(records)-1]
 	makerID, err := backupToFollow(tx, c, cmp.Or(newest.Of, newest.Run))
+	// makerID is empty while other work on the backups is in progress, or after a prune that didn't succeed.
 	if err != nil || makerID == "" {
 		return nil, false, err
 	}
@@ -44,6 +45,7 @@ func Offload(tx store.Tx, c config.Cluster, now time.Time) (r *runs.Run, isDue b
 	}
 	maker.Request.Cluster = c.Name // The cluster may have been renamed.
 
+	// The key that decrypts copies is part of the ID too, so adding it to the config allows a new attempt.
 	hasIdentity := c.Backup.AgeIdentity != ""
 	occasion := fmt.Sprint("/offload/", model.DigestOf(surplus), hasIdentity)
 	r = Backups{maker: &maker, occasion: occasion}.newRun(prune)
@@ -55,9 +57,9 @@ func Offload(tx store.Tx, c config.Cluster, now time.Time) (r *runs.Run, isDue b
 	return r, !wasTried, nil
 }
 
-// surplusOf returns a text for each file that a prune would try to remove from its node, according to the records. Each text contains
-// the backup's ID and the times of its copies. While a location is unreachable there is nothing to try, and that location has its
-// own alert.
+// surplusOf returns a text for each backup that a prune would try to remove from its node, according to the records. Each text contains
+// the backup's ID and the times of its copies, so that a new copy counts as new work. While a location for copies is unreachable there
+// is nothing to try, and that location has its own alert.
 func surplusOf(c config.Cluster, records []backups.Archive, now time.Time) (surplus []string) {
 	for _, location := range c.Backup.Fetch {
 		if !hasReachableCopy(records, location) {
@@ -77,6 +79,7 @@ func surplusOf(c config.Cluster, records []backups.Archive, now time.Time) (surp
 
 		decision := decisions[backup.Run]
 		hasAllCopies := len(copyTimes) == len(c.Backup.Fetch)
+		// Leaves means that the backup is to stay only in its copies. Remove means that retention no longer wants it.
 		canBeOffloaded := decision.Leaves && hasAllCopies
 		if decision.Remove || canBeOffloaded {
 			surplus = append(surplus, fmt.Sprint(backup.Run, copyTimes))
@@ -97,9 +100,9 @@ func hasReachableCopy(records []backups.Archive, location string) bool {
 	return false
 }
 
-// backupToFollow returns the ID of the last run that tried to make a backup of a cluster. newestMaker is the run of the newest record
-// of a backup. The result is "" while a backup, a copy or a prune is in progress, and if an automatic prune failed or was cancelled
-// since that run.
+// backupToFollow returns the ID of the last run that tried to make a backup of a cluster, to which an automatic prune is attached.
+// newestMaker is the run of the newest record of a backup. The result is "" if no prune may start: while a backup, a copy or a prune is
+// in progress, and if an automatic prune failed or was cancelled since that run.
 func backupToFollow(tx store.Tx, c config.Cluster, newestMaker string) (id string, err error) {
 	err = runs.LatestHeads(tx, c.Name, func(r runs.Run) bool {
 		takesBackup := ops.OperationOf(r.Request).Purpose == model.TakesBackup && !r.Request.Dry

@@ -48,7 +48,7 @@ func Set(tx store.Tx, run string, scripts map[string]string) error {
 
 	newHashes := slices.Sorted(maps.Keys(scripts))
 	for _, hash := range newHashes {
-		// The text is stored first, because storeText takes a missing text that has users for damage.
+		// The text is stored before the run is listed as its user. Otherwise storeText would report a new text as having been missing.
 		if text := scripts[hash]; text != "" {
 			if err := storeText(tx, hash, text); err != nil {
 				return err
