@@ -28,7 +28,8 @@ type Locations struct {
 	Snapshots []string            `json:"snapshots"`
 }
 
-// Read returns the locations whose newest recorded file is plain, for the copies of some clusters and for the snapshots.
+// Read returns the locations whose newest recorded file is unencrypted (plain). It covers the copies of some clusters' backups, and the
+// snapshots of alsbot's own store.
 func Read(tx store.Tx, clusters []string) (Locations, error) {
 	plain := Locations{Copies: map[string][]string{}}
 	for _, cluster := range clusters {
@@ -50,6 +51,7 @@ func Read(tx store.Tx, clusters []string) (Locations, error) {
 	}
 
 	for location, last := range status.Locations {
+		// Good is the time of the newest snapshot that was read back there.
 		if !last.Good.IsZero() && !last.Encrypted {
 			plain.Snapshots = append(plain.Snapshots, location)
 		}
@@ -72,7 +74,8 @@ func newestCopies(tx store.Tx, cluster string) (map[string]backups.Copy, error) 
 	return newestIn, err
 }
 
-// Decide returns each location of a config that waits for a choice about encryption, and whether it continues to get plain files.
+// Decide returns each location for which the config doesn't say whether to encrypt. Such a location continues to get unencrypted files
+// if its newest file is unencrypted, and otherwise gets no files.
 func (plain Locations) Decide(cfg *config.Config) (decided []Undecided) {
 	for _, undecided := range cfg.Undecided() {
 		getsPlain := undecided.IsForSnapshots() && slices.Contains(plain.Snapshots, undecided.Location)
@@ -86,7 +89,8 @@ func (plain Locations) Decide(cfg *config.Config) (decided []Undecided) {
 	return decided
 }
 
-// ReadUndecided returns the locations of a config that wait for a choice about encryption.
+// ReadUndecided returns the locations of backup copies and snapshots for which the config doesn't say whether to encrypt.
+// Each result says whether the location continues to get unencrypted files, or gets none.
 func ReadUndecided(tx store.Tx, cfg *config.Config) ([]Undecided, error) {
 	undecided := cfg.Undecided()
 	if len(undecided) == 0 {
@@ -110,7 +114,7 @@ func ClosedToCopies(tx store.Tx, cfg *config.Config, c config.Cluster) ([]string
 	if c.Backup.HasChosenEncryption() {
 		return nil, nil
 	}
-	return closedAmong(tx, cfg, c.Backup.Fetch, func(u Undecided) bool { return !u.IsForSnapshots() })
+	return closedLocations(tx, cfg, c.Backup.Fetch, func(u Undecided) bool { return !u.IsForSnapshots() })
 }
 
 // ClosedToSnapshots returns the locations that get no snapshots until somebody chooses about encryption.
@@ -118,12 +122,12 @@ func ClosedToSnapshots(tx store.Tx, cfg *config.Config) ([]string, error) {
 	if cfg.Store.Snapshots.HasChosenEncryption() {
 		return nil, nil
 	}
-	return closedAmong(tx, cfg, cfg.Store.Snapshots.To, Undecided.IsForSnapshots)
+	return closedLocations(tx, cfg, cfg.Store.Snapshots.To, Undecided.IsForSnapshots)
 }
 
-// closedAmong returns those of some locations that get no files, because they don't continue to get plain ones. applies selects the
-// kind of file: copies or snapshots.
-func closedAmong(tx store.Tx, cfg *config.Config, locations []string, applies func(Undecided) bool) (closed []string, err error) {
+// closedLocations returns those of some locations that get no files while the config doesn't say whether to encrypt. Only a location that
+// already gets unencrypted (plain) files stays open. applies selects the kind of file: copies of backups, or snapshots of the store.
+func closedLocations(tx store.Tx, cfg *config.Config, locations []string, applies func(Undecided) bool) (closed []string, err error) {
 	undecided, err := ReadUndecided(tx, cfg)
 	if err != nil {
 		return nil, err
@@ -159,7 +163,8 @@ func (u Undecided) Section() string {
 // String says in a clause what happens at the location.
 func (u Undecided) String() string { return u.clause(u.Files()) }
 
-// clause says what happens at the location to the named kind of files, such as "copies and snapshots".
+// clause says what happens at a location for which the config doesn't say whether to encrypt: it gets unencrypted files, or none.
+// files names their kind, such as "copies and snapshots".
 func (u Undecided) clause(files string) string {
 	if u.GetsPlain {
 		return "the " + files + " in " + u.Location + " aren't encrypted"
@@ -167,7 +172,8 @@ func (u Undecided) clause(files string) string {
 	return "no " + files + " go to " + u.Location + " until the config chooses whether to encrypt them"
 }
 
-// Clauses says what happens at some locations. Copies and snapshots that are treated alike in one location share a clause.
+// Clauses describes the locations for which the config doesn't say whether to encrypt, such as "the copies in /srv/b aren't encrypted".
+// Copies and snapshots that are treated alike in one location share a clause.
 func Clauses(locations []Undecided) (clauses []string) {
 	for _, u := range locations {
 		var files []string

@@ -49,7 +49,8 @@ type Check struct {
 	IsBackingUp func() bool
 }
 
-// See records the results of a check, unless a newer check is on record. If nothing changed, it writes nothing.
+// See records the problems that a health check of a cluster found, such as a full disk, unless a newer check is on record.
+// If nothing changed, it writes nothing.
 func See(tx store.Tx, c Check) error {
 	stored, err := CheckResultsOf(tx, c.Cluster)
 	if err != nil {
@@ -68,7 +69,8 @@ func See(tx store.Tx, c Check) error {
 	return checkResults.Put(tx, c.Cluster, CheckResults{At: c.At, All: results})
 }
 
-// SeeUnreadable records that a cluster's roles couldn't be read, unless that is on record already. The other check results stay.
+// SeeUnreadable adds to a cluster's problems that the state of its ALS roles couldn't be read, unless that is on record already.
+// The problems that earlier checks found stay.
 func SeeUnreadable(tx store.Tx, cluster, why string, at time.Time) error {
 	stored, err := CheckResultsOf(tx, cluster)
 	if err != nil {
@@ -94,8 +96,8 @@ func keyOf(result machine.CheckResult) checkResultKey {
 	return checkResultKey{what: result.What, host: result.Host, name: result.Name}
 }
 
-// After returns a cluster's check results after this check, given those from before it. A problem that continues keeps its beginning.
-// A host that couldn't be read keeps its earlier results. A host that is only rebooting is no problem.
+// After returns a cluster's problems after this health check, such as full disks, given those from before it. A problem that continues
+// keeps its beginning. A host that couldn't be read keeps its earlier problems. A host that is only rebooting is no problem.
 func (c Check) After(tx store.Tx, before []machine.CheckResult) ([]machine.CheckResult, error) {
 	earlier := map[checkResultKey]machine.CheckResult{}
 	for _, result := range before {
@@ -114,9 +116,11 @@ func (c Check) After(tx store.Tx, before []machine.CheckResult) ([]machine.Check
 		old, continues := earlier[keyOf(*result)]
 		result.Since = cmp.Or(old.Since, c.At)
 
+		// Again marks a problem that at least two checks have seen.
 		wasSeenEarlier := old.Again || old.Since.Before(c.At)
 		result.Again = continues && wasSeenEarlier
 
+		// Only the first problems keep the text of their cause, so that the record of a large cluster stays small.
 		if i >= maxCauses && result.What != machine.RoleDown {
 			result.Cause = ""
 		}
@@ -131,8 +135,8 @@ func (c Check) After(tx store.Tx, before []machine.CheckResult) ([]machine.Check
 	return results[:min(len(results), maxCheckResults)], nil
 }
 
-// leavesUnknown reports whether the check couldn't see if an earlier result still holds, because it couldn't read that host. The check
-// always sees whether a host has an outage, and it may have read the disks of a host whose services it couldn't read.
+// leavesUnknown reports whether this health check couldn't see if an earlier problem still exists, because it couldn't read that host.
+// The check always sees whether a host has an outage, and it may have read the disks of a host whose services it couldn't read.
 func (c Check) leavesUnknown(old machine.CheckResult) bool {
 	if old.IsOutage() || !slices.Contains(c.Unread, old.Host) {
 		return false
@@ -161,6 +165,7 @@ func (c Check) fullDisks(tx store.Tx, earlier map[checkResultKey]machine.CheckRe
 			result.HasBackups = hasBackups
 			result.LacksSpace = hasBackups && neededBytes > disk.SpaceForBackups()
 
+			// A full disk stays full down to a lower limit, so that a disk that hovers at the limit is one problem.
 			_, wasFull := earlier[keyOf(result)]
 			isStillFull := wasFull && disk.Percent >= stillFull
 			if result.LacksSpace || disk.Percent >= baseline.NearlyFull || isStillFull {
@@ -180,8 +185,8 @@ func (c Check) fullDisks(tx store.Tx, earlier map[checkResultKey]machine.CheckRe
 	return full, nil
 }
 
-// backupSizes returns how many bytes the last good backups of the present series take on each disk. Each key is that of the disk's
-// check result.
+// backupSizes estimates how many bytes the next backups need on each disk. For each thing that the last run backed up on a host, such as
+// a database (a series), it adds the size of the last verified backup. Each key is that of the check result about a full disk.
 func backupSizes(tx store.Tx, cluster string) (map[checkResultKey]int64, error) {
 	records, err := backupstore.Current(tx, cluster, time.Now())
 	if err != nil {

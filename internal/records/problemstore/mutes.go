@@ -21,7 +21,7 @@ type Mute struct {
 // MutesBucket holds the mutes. The key is cluster/subject.
 var MutesBucket = store.Bucket[Mute]{Name: clusterkeys.Mutes}
 
-// Mutes returns the mutes of a cluster that are in force at a time, by their subjects.
+// Mutes returns the problems of a cluster about which people want no notifications at a time. The keys are the problems' subjects.
 func Mutes(tx store.Tx, cluster string, now time.Time) (map[string]Mute, error) {
 	mutes := map[string]Mute{}
 	err := MutesBucket.Scan(tx, store.Range{Prefix: cluster + "/"}, func(key string, mute Mute) bool {
@@ -33,7 +33,8 @@ func Mutes(tx store.Tx, cluster string, now time.Time) (map[string]Mute, error) 
 	return mutes, err
 }
 
-// PutMute adds or replaces the mute of a subject, and deletes the cluster's mutes that already ended.
+// PutMute records that people want no notifications about one problem of a cluster, which subject identifies. It replaces an earlier
+// mute of that problem, and deletes the cluster's mutes that already ended.
 func PutMute(tx store.Tx, cluster, subject string, mute Mute, now time.Time) error {
 	const noLimit = 0
 	hasEnded := func(_ string, old Mute) bool { return !old.Until.After(now) }

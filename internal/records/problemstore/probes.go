@@ -32,8 +32,8 @@ func FindingOf(tx store.Tx, cluster string, p Probe) (Finding, error) {
 	return finding, err
 }
 
-// NoteFinding records what a probe found, or deletes the record if it found nothing. A finding that lasts keeps its beginning, unless
-// a wrong clock put that beginning into the future.
+// NoteFinding records the problem that an hourly probe found, such as maintenance mode left on. An empty Text means that it found none,
+// and deletes the record. A problem that lasts keeps its beginning, unless a wrong clock put that beginning into the future.
 func NoteFinding(tx store.Tx, cluster string, p Probe, finding Finding) error {
 	before, err := FindingOf(tx, cluster, p)
 	if err != nil {

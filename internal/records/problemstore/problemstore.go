@@ -39,7 +39,8 @@ func BackupsOf(tx store.Tx, cluster string) (Backups, error) {
 	return facts, err
 }
 
-// UpdateBackups changes the facts about a cluster's backups. The maps that change gets aren't nil.
+// UpdateBackups changes the facts about a cluster's backups that their own records lack, such as the last failed test restore.
+// The maps that change gets aren't nil.
 func UpdateBackups(tx store.Tx, cluster string, change func(*Backups)) error {
 	facts, err := BackupsOf(tx, cluster)
 	if err != nil {

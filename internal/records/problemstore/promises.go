@@ -18,7 +18,8 @@ func PromisesOf(tx store.Tx, cluster string) (map[string]time.Time, error) {
 	return promised, err
 }
 
-// PutPromises replaces the promised times of a cluster's waiting fixes. If nothing changed, it writes nothing.
+// PutPromises stores the times by which daily reports said that a cluster's waiting security fixes would be installed.
+// It replaces the earlier times. If nothing changed, it writes nothing.
 func PutPromises(tx store.Tx, cluster string, promised map[string]time.Time) error {
 	before, err := PromisesOf(tx, cluster)
 	if err != nil {

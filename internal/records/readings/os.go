@@ -10,8 +10,9 @@ import (
 
 // This file converts between what a run reports of a node's operating system, and the readings in the machine's state.
 
-// SeeNode records in a machine's state what a read found on its node. It leaves alone each subject that has a newer reading.
-// read identifies the reading, and rebooted is true if the same run just rebooted the node.
+// SeeNode records in a machine's state what a check found on its node: a needed reboot, apt pins, services that need a restart, and
+// waiting updates. It overwrites nothing that a newer check stored. read identifies the check, and rebooted is true if the same run
+// just rebooted the node.
 func SeeNode(state *machine.State, node model.OSNode, read Event, rebooted bool) {
 	now := time.Now()
 
@@ -27,6 +28,7 @@ func SeeNode(state *machine.State, node model.OSNode, read Event, rebooted bool)
 		}
 	}
 
+	// Unlisted means that the check didn't ask for the node's updates.
 	if !node.Unlisted && !machine.IsNewer(state.Updates.At, read.At, now) {
 		state.SeeUpdates(UpdatesOf(node, read), node.Fixes)
 	}
@@ -59,7 +61,8 @@ func UpdatesOf(node model.OSNode, read Event) machine.UpdateReading {
 	}
 }
 
-// NodeOf returns the readings of a machine as a run would report them, with at most model.MaxOSNames names in each list.
+// NodeOf converts what is stored about a machine's updates, reboot and restarts to the form in which a run reports them.
+// Each list has at most model.MaxOSNames names.
 func NodeOf(name string, state machine.State) model.OSNode {
 	shorten := func(names []string) []string { return names[:min(len(names), model.MaxOSNames)] }
 	updates := state.Updates

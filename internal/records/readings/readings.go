@@ -55,13 +55,15 @@ type Reading struct {
 	Change  Event    `json:"change,omitzero"`  // Change is the last act of the last run that may have changed the subject.
 }
 
-// OutdatedBy returns the ID of a run that may have changed the subject after the reading, or "".
+// OutdatedBy returns the ID of a run that may have changed what this reading saw, such as a cluster's patches, after it was taken.
+// It returns "" if the reading is still current.
 func (r Reading) OutdatedBy() string {
+	// Includes names the last change that is known to have ended before the reading.
 	if r.Change.Run == r.Includes {
 		return ""
 	}
 
-	// If the run that made the change also made the reading, and the reading doesn't include it, the run read for its plan.
+	// If one run made both the reading and the change, it took this reading for its plan, before the change.
 	wasReadForPlan := r.Change.Run == r.Run
 	if wasReadForPlan || r.Change.At.After(r.At) {
 		return r.Change.Run
@@ -69,7 +71,8 @@ func (r Reading) OutdatedBy() string {
 	return ""
 }
 
-// Failed returns the attempt to read that failed after the reading, or the zero Event.
+// Failed returns the failed attempt to check this subject, such as a cluster's patches, if it came after the last successful check.
+// Otherwise it returns the zero Event.
 func (r Reading) Failed(now time.Time) Event {
 	if machine.IsNewer(r.Failure.At, r.At, now) {
 		return r.Failure
@@ -83,19 +86,22 @@ type Cluster struct {
 	Core []string // If Core is empty, any reading under the name counts.
 }
 
-// Get returns the reading of a subject. It is the zero value if there is none, or if the stored reading is of other machines.
+// Get returns what was last seen of one subject on the cluster, such as its patches. The result is the zero value if there is no such
+// reading, or if the cluster's name stood for other machines then.
 func (c Cluster) Get(tx store.Tx, subject model.Subject) (Reading, error) {
 	reading, _, err := Bucket.Get(tx, c.Name+"/"+string(subject))
 	if err != nil {
 		return Reading{}, err
 	}
+	// Marks are the addresses and host keys that identify machines.
 	if !machine.ShareMark(reading.Core, c.Core) {
 		return Reading{}, nil
 	}
 	return reading, nil
 }
 
-// put stores the reading of a subject, with the marks of the cluster's machines if they are known.
+// put stores what was last seen of one subject on the cluster, such as its patches. It adds the addresses and host keys of the
+// cluster's machines if they are known, so that the reading doesn't count if the name goes to other machines.
 func (c Cluster) put(tx store.Tx, subject model.Subject, reading Reading) error {
 	if len(c.Core) > 0 {
 		reading.Core = c.Core
@@ -103,8 +109,8 @@ func (c Cluster) put(tx store.Tx, subject model.Subject, reading Reading) error 
 	return Bucket.Put(tx, c.Name+"/"+string(subject), reading)
 }
 
-// See records the roles, the patches and the maintenance mode that a read found, each as far as seen.Data contains it. If the data of
-// a subject has its own time, that time replaces seen.At.
+// See records what a check found on an ALS cluster: the state of its roles, its patches and its maintenance mode. It records each of
+// these subjects only if seen.Data contains it. If the data of a subject has its own time, that time replaces seen.At.
 func (c Cluster) See(tx store.Tx, seen Seen) error {
 	seeSubject := func(subject model.Subject, at time.Time, summary string) error {
 		ofSubject := seen
@@ -133,7 +139,8 @@ func (c Cluster) See(tx store.Tx, seen Seen) error {
 	return seeSubject(Mode, seen.At, seen.Summary)
 }
 
-// SeeSubject records a read of one subject, unless a newer read is on record, or a wrong clock dated this read in the future.
+// SeeSubject records what a check found about one subject of the cluster, such as its patches. It does nothing if a newer check is on
+// record, or if a wrong clock dated this check in the future.
 func (c Cluster) SeeSubject(tx store.Tx, subject model.Subject, seen Seen) error {
 	reading, err := c.Get(tx, subject)
 	if err != nil {
@@ -146,6 +153,7 @@ func (c Cluster) SeeSubject(tx store.Tx, subject model.Subject, seen Seen) error
 	}
 
 	reading.Seen = seen
+	// This check is known to have come after the last change of the subject.
 	if reading.Change.Run == seen.Includes {
 		reading.Change.At = time.Time{} // All later reads include the change too, even if a wrong clock dated it in the future.
 	}
@@ -159,7 +167,8 @@ func (c Cluster) SeeFallen(tx store.Tx, check Event, text string) error {
 	return c.See(tx, Seen{Event: check, Includes: check.Run, Data: model.Data{Roles: roles}})
 }
 
-// Fail records a failed attempt to read the subject that a command shows. Most commands show no subject, and change nothing here.
+// Fail records that a command failed to read its subject, as when `patch status` couldn't list the cluster's patches.
+// What was last seen of that subject then no longer counts as known. For most other commands, it does nothing.
 func (c Cluster) Fail(tx store.Tx, command string, attempt Event) error {
 	subject, showsSubject := shownBy[command]
 	if !showsSubject {
@@ -178,7 +187,8 @@ func (c Cluster) Fail(tx store.Tx, command string, attempt Event) error {
 	return c.put(tx, subject, reading)
 }
 
-// Outdate records that a run may have changed a subject, unless a newer change is on record.
+// Outdate records that a run may have changed a subject of the cluster, such as its patches, so that what was last seen is outdated.
+// It does nothing if a newer change is on record.
 func (c Cluster) Outdate(tx store.Tx, subject model.Subject, change Event) error {
 	reading, err := c.Get(tx, subject)
 	if err != nil {

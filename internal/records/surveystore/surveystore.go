@@ -17,7 +17,8 @@ import (
 // surveys holds the last survey of each host. The key is cluster/host.
 var surveys = store.Bucket[coverage.Survey]{Name: clusterkeys.Surveys}
 
-// Record stores a new survey of a host that was made at a time, merged with the earlier survey. If nothing changed, it writes nothing.
+// Record stores a survey, which lists the data found on a host, such as databases, so that data without a backup can be reported.
+// It is merged with the host's earlier survey. at is when it was made. If nothing changed, Record writes nothing.
 func Record(tx store.Tx, cluster, host string, survey coverage.Survey, terms coverage.Terms, at time.Time) error {
 	key := cluster + "/" + host
 	earlier, _, _ := surveys.Get(tx, key) // The new survey replaces one that can't be read.
@@ -32,8 +33,8 @@ func Record(tx store.Tx, cluster, host string, survey coverage.Survey, terms cov
 	return surveys.Put(tx, key, survey)
 }
 
-// Read compares the stored surveys of a cluster with the present config, to find the data that has no backup. It reports nothing for
-// a cluster that has no sources of backups.
+// Read finds the data on a cluster's hosts that has no backup. It compares each host's stored survey, the list of the data found there,
+// with the present config. It reports nothing for a cluster that has no sources of backups.
 func Read(tx store.Tx, cfg *config.Config, cluster config.Cluster) (coverage.Cluster, error) {
 	if !configured.HaveSources(cluster) {
 		return coverage.Cluster{}, nil

@@ -12,8 +12,9 @@ import (
 	"alsbot/store"
 )
 
-// Benches returns the nodes of a cluster, and for each node, at the same index, what the store knows of its machine. items contains
-// the cluster's open items. A damaged record hides no other: what was read is returned along with the error.
+// Benches reads what is needed to judge for how long updates have worked on a staging cluster. It returns the nodes with their software,
+// and at the same index a bench for each, which is the state of its machine. items contains what the cluster's machines still need,
+// such as the end of a drain. A damaged record hides no other: what was read is returned along with the error.
 func Benches(tx store.Tx, c config.Cluster, kind Kind, items []machine.ShownItem) ([]Node, []Bench, error) {
 	nodes, err := Get(tx, c.Name, kind)
 	errs := []error{err}
@@ -25,6 +26,7 @@ func Benches(tx store.Tx, c config.Cluster, kind Kind, items []machine.ShownItem
 
 		isOut := slices.ContainsFunc(items, func(item machine.ShownItem) bool {
 			concernsNode := item.Node == node.Name || kind == Patches // For patches, the core stands for the whole cluster.
+			// AtWork means that a run is still working on the machine, which is no failure.
 			return concernsNode && item.OutOfService() && !item.AtWork
 		})
 		benches[i] = Bench{Name: node.Name, State: state, Ignore: c.Roll.Ignore, IsOut: isOut}
@@ -48,8 +50,9 @@ func StagingOf(tx store.Tx, c config.Cluster, kind Kind, items []machine.ShownIt
 	return Staging{Nodes: nodes, Benches: benches, Suspects: suspects}, errors.Join(benchesErr, suspectsErr)
 }
 
-// AddTrials fills into tested how each version on staging will stand at a time, by the release of the operating system. A version can
-// pass its test only on a node for which counts is true.
+// AddTrials fills into tested how the test (trial) of each package version on a staging cluster will stand at a time. A version passes
+// by working there for tested.For. The trials are grouped by the release of the operating system. A version can pass only on a node for
+// which counts is true. tested.Silent is set if a node doesn't count, or if there is none.
 func (s Staging) AddTrials(tested *model.Tested, at time.Time, counts func(node string) bool) {
 	tested.Partial = len(s.Nodes) == model.MaxWitnesses // The cluster may have further nodes, which aren't recorded.
 	tested.Silent = len(s.Nodes) == 0
@@ -80,14 +83,16 @@ func (s Staging) AddTrials(tested *model.Tested, at time.Time, counts func(node 
 	}
 }
 
-// addTrialsOfNode adds the versions of one node to trials, which keeps the best trial of each version over all nodes. enough is how
-// long a version has to work in order to pass.
+// addTrialsOfNode judges each package version on one staging node: has it worked there for the duration enough by the time at?
+// It adds the results to trials, which keeps the best result of each version over all nodes. bench is the state of the node's machine.
 func (s Staging) addTrialsOfNode(trials model.Trials, node Node, bench Bench, at time.Time, enough time.Duration) {
+	// A stay is the period that a version spent on the node.
 	for software, stay := range node.Stays {
 		isInstalled := stay.Until.IsZero()
 		trials.Has[software.Name] = trials.Has[software.Name] || isInstalled
 
 		trial := bench.Try(software, stay, at, enough)
+		// A host of the staging cluster failed with this version.
 		if s.Suspects[software.String()] {
 			trial.Why = model.Harmful
 		}

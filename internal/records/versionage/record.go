@@ -23,14 +23,14 @@ type batch struct {
 	Versions []string `json:"versions"`
 }
 
-// compare orders two stays by all their times. It returns 0 only if they are equal.
+// compare orders two periods in which a version was on a node by all their times. It returns 0 only if they are equal.
 func (s Stay) compare(other Stay) int {
 	return cmp.Or(s.Since.Compare(other.Since), s.Until.Compare(other.Until), s.After.Compare(other.After),
 		s.Away.From.Compare(other.Away.From), s.Away.Until.Compare(other.Away.Until))
 }
 
-// pack converts nodes to their stored form. The same nodes always give the same record, so that a reading without a change writes
-// nothing.
+// pack converts the software of some nodes to its compact stored form. Versions that were on the same nodes for the same period, their
+// stay, share a batch. The same nodes always give the same record, so that a check that finds no change writes nothing.
 func pack(nodes []Node) (r record) {
 	type versionStay struct {
 		version string
@@ -58,7 +58,8 @@ func pack(nodes []Node) (r record) {
 	return r
 }
 
-// addVersion adds a version to the last batch if that batch has the same stay on the same nodes, and otherwise to a new batch.
+// addVersion adds a package version to the stored record, with its stay, the period that it spent on the nodes with these indexes.
+// It joins the last batch of versions if that batch has the same stay on the same nodes, and otherwise begins a new batch.
 func (r *record) addVersion(version string, stay Stay, nodes []int) {
 	if len(r.Batches) > 0 {
 		last := &r.Batches[len(r.Batches)-1]
@@ -70,7 +71,8 @@ func (r *record) addVersion(version string, stay Stay, nodes []int) {
 	r.Batches = append(r.Batches, batch{Stay: stay, On: nodes, Versions: []string{version}})
 }
 
-// unpack returns the nodes of a record, each with the stays of its versions. It is the reverse of pack.
+// unpack returns the nodes of a stored record, each with the periods (stays) that its package versions spent on it.
+// The record stores versions with the same period and nodes together, as a batch. unpack is the reverse of pack.
 func (r *record) unpack() []Node {
 	nodes := slices.Clone(r.Nodes)
 	for i := range nodes {

@@ -36,15 +36,17 @@ type setback struct {
 	isRepeated bool   // isRepeated is true if the same trouble occurred at least repeatedAt times during the test.
 }
 
-// Try returns how the test of a version on this machine stands at a time, which may be in the future. The version passes if it has
-// worked for the duration enough by then. A fault of a service that owns or loads the version sets its time back to zero, unless an
-// undo ended that fault. During any other fault or outage, the version's time stands still.
+// Try judges whether a package version has worked on this staging machine for the duration enough by a time, which may be in the future.
+// stay is the period that the version spent there. A fault of a service that owns or loads the version sets its time back to zero,
+// unless an undo ended that fault. During any other fault or outage, the version's time stands still. All those periods are setbacks.
+// The result's Why says why the version hasn't passed, and is empty if it has.
 func (b Bench) Try(software model.Software, stay Stay, at time.Time, enough time.Duration) model.Trial {
 	setbacks := b.setbacks(software, stay)
 	now := time.Now()
 
 	// If the machine is broken now, the setbacks and the state are changed as if the trouble ended at this moment.
 	broken := model.Trial{Node: b.Name}
+	// A run left the machine drained or half changed, and the version is still installed.
 	if b.IsOut && stay.Until.IsZero() {
 		broken.Why = model.Broken
 		b.State.NoteUndo(now) // b is a copy, which shows what an undo at this moment would leave.
@@ -69,12 +71,13 @@ func (b Bench) Try(software model.Software, stay Stay, at time.Time, enough time
 	return broken
 }
 
-// trialAfter returns how the test of a version stands at a time, after setbacks that have all ended. The result's Why is empty if the
-// version has worked for the duration enough.
+// trialAfter judges whether a package version has worked on this staging machine for the duration enough by a time. stay is the period
+// that the version spent there. setbacks are the periods of trouble, such as a failed service, which must all have ended. They pause
+// the version's time, or restart it if the version may be the cause. The result's Why is empty if the version has passed.
 func (b Bench) trialAfter(stay Stay, setbacks []setback, at time.Time, enough time.Duration) model.Trial {
 	at = cmp.Or(stay.Until, at) // The test of a version ends when it is replaced.
 
-	// away contains the periods in which the version wasn't seen running. In paused, the setbacks are added to those.
+	// away contains the periods in which the version wasn't seen running, and paused adds the setbacks. Outside measures the rest.
 	away := slices.Concat(b.State.Absences, b.State.Undone, machine.Absences{stay.Away})
 	paused := slices.Clone(away)
 	for _, s := range setbacks {
@@ -91,6 +94,7 @@ func (b Bench) trialAfter(stay Stay, setbacks []setback, at time.Time, enough ti
 
 		// A repeated fault of an unrelated service resets only a test that hadn't passed yet.
 		isRepeatedDuringTest := s.isRepeated && paused.Outside(trial.Since, s.From) < enough
+		// isOwn means that the failed service may use the version.
 		countsAgainstVersion := s.isOwn || isRepeatedDuringTest
 		if countsAgainstVersion && !b.State.WasUndone(s.Spell) {
 			trial.Since = s.Until
@@ -98,6 +102,7 @@ func (b Bench) trialAfter(stay Stay, setbacks []setback, at time.Time, enough ti
 		}
 	}
 
+	// The version is installed, but its time hasn't started.
 	if stay.Since.IsZero() {
 		trial.Why = model.NotRunning
 		return trial
@@ -110,6 +115,7 @@ func (b Bench) trialAfter(stay Stay, setbacks []setback, at time.Time, enough ti
 
 	blamed := cmp.Or(resettingService, lastFailedService)
 	switch {
+	// The machine is unreachable now.
 	case b.State.Absences.Lasts():
 		trial.Why = model.Unread
 	case blamed != "" && away.Outside(stay.Since, at) >= enough: // Without the setbacks, the version would have passed.
@@ -121,9 +127,11 @@ func (b Bench) trialAfter(stay Stay, setbacks []setback, at time.Time, enough ti
 	return trial
 }
 
-// setbacks returns the periods of trouble that matter to a version, the oldest first: failed checks, roles that were down, and faults
-// of services. A fault that is older than the version matters only if the service owns or loads the version.
+// setbacks returns the periods of trouble on a staging machine that matter to the test of a package version, the oldest first: failed
+// checks, ALS roles that were down, and faults of services. stay is the period that the version spent on the machine.
+// A fault that is older than the version matters only if the service owns or loads the version.
 func (b Bench) setbacks(software model.Software, stay Stay) (setbacks []setback) {
+	// Trouble is the version's own if the version may have caused it. That restarts its test, which other trouble mostly just pauses.
 	const own, unrelated = true, false
 	add := func(service string, isOwn bool, spells ...machine.Spell) {
 		setbacks = append(setbacks, b.setbacksFrom(spells, stay, service, isOwn)...)
@@ -157,8 +165,9 @@ func (b Bench) setbacks(software model.Software, stay Stay) (setbacks []setback)
 	return setbacks
 }
 
-// setbacksFrom converts the spells of one kind of trouble, the oldest first, to setbacks for the stay of a version. It leaves out the
-// spells that began after the version was replaced. service is "" if the trouble is no service's.
+// setbacksFrom converts the periods (spells) of one kind of trouble, the oldest first, to setbacks in the test of a package version.
+// stay is the period that the version spent on the machine. Trouble that began after the version was replaced is left out.
+// service is "" if the trouble is no service's. isOwn is true if the version may have caused the trouble.
 func (b Bench) setbacksFrom(spells []machine.Spell, stay Stay, service string, isOwn bool) (setbacks []setback) {
 	numDuringTest := 0
 	for _, spell := range spells {
@@ -176,7 +185,8 @@ func (b Bench) setbacksFrom(spells []machine.Spell, stay Stay, service string, i
 	return setbacks
 }
 
-// Troubles names what keeps the machine from testing now, in no particular order. The names are only for comparing two readings.
+// Troubles names what keeps a staging machine from testing updates now, in no particular order: it is out of service, unhealthy or
+// unreachable, or a service has failed. The names aren't shown to people. They only reveal a difference between two checks.
 func (b Bench) Troubles() (troubles []string) {
 	add := func(name string) { troubles = append(troubles, b.Name+" "+name) }
 	if b.IsOut {
@@ -213,8 +223,8 @@ func mayUse(service string, fault machine.Fault, software model.Software) bool {
 	return !fault.NeedsAreKnown || slices.Contains(fault.Needs, name)
 }
 
-// Faulty returns the sorted services that had a fault since a time, and whose packages therefore matter to the tests. It leaves out
-// containers and ignored services.
+// Faulty returns the sorted services of a staging machine that failed since a time. Their packages have to be known, to decide which
+// updates may be at fault. It leaves out containers, and the services that the config ignores.
 func (b Bench) Faulty(since time.Time) (services []string) {
 	for service, fault := range b.State.Services.Faults {
 		hadFault := fault.Lasts() || fault.Until.After(since)

@@ -82,8 +82,9 @@ func Forget(tx store.Tx, cluster string, kind Kind) error {
 	return records.Delete(tx, cluster+"/"+string(kind))
 }
 
-// See records a reading of the software on a cluster. witnesses are the nodes whose software is tracked. A witness that wasn't read
-// keeps its times, and a node that is no witness any more loses them. installation is what the reading's run just installed.
+// See records which software a check found on a cluster, so that alsbot knows for how long each version has run there. witnesses are
+// the nodes whose software is tracked. A witness that wasn't read keeps its times, and a node that is no witness any more loses them.
+// installation is what the same run just installed, if anything.
 func See(tx store.Tx, cluster string, kind Kind, witnesses []model.Witness, installation Installation) error {
 	key := cluster + "/" + string(kind)
 	stored, _, err := records.Get(tx, key)
@@ -143,8 +144,8 @@ func nodeWithID(nodes []Node, id machine.ID) Node {
 	return Node{ID: id}
 }
 
-// see replaces a node's software by that of a reading. It starts the time of each version that runs now, and for which mayCount is
-// true. installation is what the reading's run just installed.
+// see updates the node's record of which versions it has had, and for which periods (stays), with what a check found there: witness.
+// It starts the time of each version that runs now, and for which mayCount is true. installation is what the same run just installed.
 func (n *Node) see(witness model.Witness, installation Installation, mayCount func(model.Software) bool) {
 	now := time.Now().UTC().Round(0)
 	if n.Release != witness.Release { // Tests on another release of the operating system don't count.
@@ -184,8 +185,8 @@ func (n *Node) see(witness model.Witness, installation Installation, mayCount fu
 	n.Stays = stays
 }
 
-// stayOfInstalled returns the stay of a version that a reading found installed on the node. It continues the version's earlier stay if
-// it can, and otherwise returns a new stay whose time hasn't started.
+// stayOfInstalled returns the period on this node, the stay, of a version that a check found installed. It continues the version's
+// earlier stay if it can, and otherwise returns a new stay whose time hasn't started. installation is what the same run just installed.
 func (n *Node) stayOfInstalled(software model.Software, isRunning bool, installation Installation, now time.Time) Stay {
 	stay, isKnown := n.Stays[software]
 
@@ -200,6 +201,7 @@ func (n *Node) stayOfInstalled(software model.Software, isRunning bool, installa
 		return stay
 	}
 
+	// After is a time at which the node didn't have the version yet, so that earlier faults aren't held against it.
 	if slices.Contains(installation.Versions, software) {
 		return Stay{After: installation.Began}
 	}
@@ -217,7 +219,7 @@ func wasUpgraded(software model.Software, installed map[string]string) bool {
 }
 
 // isClusterSettled reports whether the new patches of an ALS cluster can be working: no run left one of its machines out of service,
-// or with roles that run old code.
+// or with roles that still need a restart to load a patch.
 func isClusterSettled(tx store.Tx, cluster string) (bool, error) {
 	machines, err := machinestore.States(tx, cluster)
 	if err != nil {
