@@ -17,22 +17,25 @@ import (
 
 // This file guards the backup files that `alsbot recover` adopted. Anybody who can write to their location may have planted them.
 
-// loadsBackups reports whether an operation may run what a backup contains.
+// loadsBackups reports whether an operation may run what a backup contains, as a restore does. Merely taking or keeping backups doesn't.
 func loadsBackups(op model.Operation) bool {
+	// Archives is false for an operation that has nothing to do with backups.
 	if !op.Archives {
 		return false
 	}
 
-	isProcedure := op.Definition != "" // A procedure may both load a file and produce one.
+	isProcedure := op.Definition != "" // A procedure is an operation from the config. It may both load a file and produce one.
 	onlyTakesOrKeeps := op.Purpose == model.KeepsBackups || op.Purpose == model.TakesBackup
 	return isProcedure || !onlyTakesOrKeeps
 }
 
-// WithEffectOfBackup returns a new run with the effect that follows from the backup that the run names. A run that loads an adopted
-// file needs the same approval as a restore. If the backup can't be determined, the run keeps its effect.
+// WithEffectOfBackup raises the effect of a new run to Destroy if the run loads an adopted backup, so that it is approved like a restore.
+// An adopted backup is a file that `alsbot recover` found, and anybody who can write to its location may have planted it.
+// If the backup can't be determined, the run keeps its effect.
 func (p *Planner) WithEffectOfBackup(ctx context.Context, r runs.Run) runs.Run {
 	r = p.withoutOwnHost(ctx, r)
 	op := p.Rules.OperationOf(r.Request)
+	// A Scratch operation is a rehearsal. It destroys only a cluster without value, and usually needs no approval.
 	isApprovedLikeRestore := r.Effect == model.Destroy && !op.Scratch
 	if !loadsBackups(op) || isApprovedLikeRestore || r.OnGroup() {
 		return r
@@ -68,15 +71,15 @@ func (p *Planner) WithEffectOfBackup(ctx context.Context, r runs.Run) runs.Run {
 	return r
 }
 
-// skipsApproval reports whether a run needs no approval only because it is a rehearsal on a scratch cluster.
+// skipsApproval reports whether a run needs no approval only because it rehearses a restore on a scratch cluster, which may be wiped.
 func (p *Planner) skipsApproval(op model.Operation, r runs.Run) bool {
 	guardsRestores := slices.Contains(p.Rules.ApprovalFor(r).Effects, string(model.Destroy))
 	isRealRehearsal := op.Scratch && !r.Request.Dry
 	return isRealRehearsal && guardsRestores && !p.Rules.NeedsApproval(r)
 }
 
-// guardAdopted adds a finding that says where the adopted files of a plan come from. The finding stops a scheduled run, and a run that
-// isn't approved like a restore. For other runs it is a warning.
+// guardAdopted warns if a plan loads adopted backups: files that `alsbot recover` found, and that somebody may have planted.
+// The warning says where they come from. It stops a scheduled run, and a run that isn't approved like a restore.
 func (p *Planner) guardAdopted(op model.Operation, r runs.Run, c model.Cluster, plan *model.Plan) {
 	if !loadsBackups(op) {
 		return
@@ -106,17 +109,19 @@ func (p *Planner) guardAdopted(op model.Operation, r runs.Run, c model.Cluster, 
 	plan.Findings = slices.Insert(plan.Findings, 0, finding)
 }
 
-// adoptedBackupsOf returns the adopted backups that a request and its plan load.
+// adoptedBackupsOf returns those backups that a request and its plan load which `alsbot recover` found, and adopted into the records.
 func adoptedBackupsOf(req model.Request, c model.Cluster, plan model.Plan) []backups.Archive {
 	adopted := hostbackup.Adopted(req, c)
 
 	// With --missing, an older backup may have taken the place of a snapshot that restic has forgotten.
+	// Series has an entry for each thing that is backed up, such as a database on a host.
 	for _, work := range plan.Series {
 		archive, err := archives.Recorded(c, work.Backup)
 		if err != nil || archive.AdoptedFrom == "" {
 			continue
 		}
 
+		// An entry with a Blocker got no step in the plan.
 		isLoaded := work.Blocker == "" && req.Has(archives.FlagMissing)
 		isListed := slices.ContainsFunc(adopted, func(listed backups.Archive) bool { return listed.Run == archive.Run })
 		if isLoaded && !isListed {
@@ -135,6 +140,7 @@ func adoptedBackupsOf(req model.Request, c model.Cluster, plan model.Plan) []bac
 	}
 
 	archive := c.History.Archives[i]
+	// File is set if a hook or a procedure made the file, which is then no archive for an import.
 	if archive.AdoptedFrom == "" || archive.File != "" {
 		return nil
 	}

@@ -20,8 +20,8 @@ import (
 // openLimit is how long a location may take to open a copy.
 const openLimit = 15 * time.Second
 
-// checkArchived stops a plan that can't read a backup until somebody restores a copy from archive storage. A step that verifies
-// a copy is changed to read another copy, if another one is readable.
+// checkArchived stops a plan that can't read a backup until somebody restores a copy from archive storage, such as Glacier.
+// A step that verifies a copy is changed to read another copy, if another one is readable.
 func (p *Planner) checkArchived(ctx context.Context, r model.Request, c model.Cluster, plan *model.Plan) error {
 	if IsStopped(*plan) {
 		return nil
@@ -60,8 +60,8 @@ func (p *Planner) checkArchived(ctx context.Context, r model.Request, c model.Cl
 	return nil
 }
 
-// isLoadRequired reports whether a run can't do without the backup that a step loads. A run can do without a tolerated step, unless
-// the run restores what is missing, or the step searches the run's only backup.
+// isLoadRequired reports whether a run can't do without the backup that a step loads. Usually it can if the step may fail (Tolerate).
+// The exceptions are `restore --missing`, and a step that searches the run's only backup.
 func isLoadRequired(req model.Request, plan model.Plan, s model.Step) bool {
 	if !s.Tolerate || req.Has(archives.FlagMissing) {
 		return true
@@ -69,8 +69,9 @@ func isLoadRequired(req model.Request, plan model.Plan, s model.Step) bool {
 	return archives.IsSearch(s) && len(plan.Series) == 1
 }
 
-// avoidArchived tries to open the copies of a backup in order. If it meets a copy in archive storage, it returns the first later
-// copy that opens, or else the error of the archived copy. Otherwise both results are nil, and other faults are left to the run.
+// avoidArchived looks for a way around a copy of a backup that is in archive storage, such as Glacier. It opens the copies in order.
+// After an archived copy, it returns the first later copy that opens, or else the error of the archived copy.
+// If it meets no archived copy, both results are nil, and other faults are left to the run.
 func (p *Planner) avoidArchived(ctx context.Context, clusterName string, candidates []backups.Copy) (
 	readable *backups.Copy, archived *copies.ArchivedError) {
 	if !slices.ContainsFunc(candidates, isInBucket) {
@@ -112,9 +113,10 @@ func (p *Planner) tryOpening(ctx context.Context, clusterName string, backupCopy
 	return nil
 }
 
-// hasOriginal reports whether the original of a backup is recorded on a node that answers. A node of another cluster isn't asked,
-// and is assumed to answer.
+// hasOriginal reports whether the original file of a backup is recorded on a node that answers, so that no copy is needed.
+// A node of another cluster isn't asked, and is assumed to answer.
 func (p *Planner) hasOriginal(ctx context.Context, c model.Cluster, load model.Load) (bool, error) {
+	// Without a node, only copies of the backup are left.
 	if load.Node == "" {
 		return false, nil
 	}

@@ -48,8 +48,8 @@ func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error
 	return r, nil
 }
 
-// withoutOwnHost removes --node from a new run if the flag only names the host from which the backup was taken. Without the flag,
-// the run has a weaker effect. Any other run is returned unchanged, and planning reports what is wrong with it.
+// withoutOwnHost removes --node from a new restore if the flag only names the host from which the backup was taken. Without the flag,
+// the run has a weaker effect, which decides its approval. Any other run is returned unchanged, and planning reports what is wrong with it.
 func (p *Planner) withoutOwnHost(ctx context.Context, r runs.Run) runs.Run {
 	if !hostbackup.MayNameOwnHost(r.Request) {
 		return r
@@ -91,8 +91,8 @@ func (p *Planner) ResolveLatest(ctx context.Context, r runs.Run) (runs.Run, erro
 	return resolved, err
 }
 
-// noteAcceptedLosses marks the last backup of each series that was ended on purpose, so that `restore --missing` skips the series.
-// It changes the elements of history.
+// noteAcceptedLosses keeps `restore --missing` from bringing back data that was removed on purpose, such as a dropped database.
+// A series consists of the backups of one such thing. The function marks in history the last backup of each series that ended on purpose.
 func noteAcceptedLosses(tx store.Tx, req model.Request, history []backups.Archive) error {
 	if req.Operation != archives.RestoreSource || !req.Has(archives.FlagMissing) {
 		return nil
@@ -111,8 +111,8 @@ func noteAcceptedLosses(tx store.Tx, req model.Request, history []backups.Archiv
 	return nil
 }
 
-// mayMeanLatestOf reports whether `latest` in a request may stand for the last backup of another cluster.
-func mayMeanLatestOf(op model.Operation, req model.Request, cluster string) bool {
+// mayUseLatestBackup reports whether a request may use the last backup of another cluster, as with `latest --from CLUSTER`.
+func mayUseLatestBackup(op model.Operation, req model.Request, cluster string) bool {
 	if op.Scratch { // A rehearsal needs no --from.
 		return true
 	}
@@ -166,7 +166,7 @@ func (p *Planner) foreignBackupsOf(tx store.Tx, op model.Operation, req model.Re
 	}
 
 	for _, c := range p.Config.Clusters {
-		if !mayMeanLatestOf(op, req, c.Name) || c.Name == req.Cluster {
+		if !mayUseLatestBackup(op, req, c.Name) || c.Name == req.Cluster {
 			continue
 		}
 
@@ -175,6 +175,7 @@ func (p *Planner) foreignBackupsOf(tx store.Tx, op model.Operation, req model.Re
 			return nil, err
 		}
 
+		// The list of the archive's contents is left out.
 		last.Members = nil
 		if exists && !slices.Contains(req.Args, last.Run) { // A backup that the request names is in the list already.
 			foreign = append(foreign, last)
@@ -230,10 +231,11 @@ func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, 
 	return nil
 }
 
-// checkImportRights refuses an import from the core of another cluster that the requester doesn't operate. That core contains the
-// same data as the cluster's backups.
+// checkImportRights refuses an import from the core node of another ALS cluster, unless the requester operates that cluster.
+// That node contains the same data as the cluster's backups.
 func (p *Planner) checkImportRights(ctx context.Context, op model.Operation, r runs.Run) error {
 	host := op.OldCore(r.Request)
+	// An empty host means that the request doesn't import from a running core node.
 	if host == "" {
 		return nil
 	}
@@ -256,8 +258,8 @@ func (p *Planner) checkImportRights(ctx context.Context, op model.Operation, r r
 	return nil
 }
 
-// recordArchives records what the checks found out about archives. If the operation needs the last verified backup, it checks
-// that the backup still exists, and otherwise falls back to an earlier backup.
+// recordArchives records what a plan's checks found out about backup files, such as that one is missing. If the operation needs the
+// last verified backup, it checks that the backup still exists, and otherwise falls back to an earlier backup.
 func (p *Planner) recordArchives(ctx context.Context, op model.Operation, r runs.Run, seen model.Results, cluster *model.Cluster) error {
 	updated, changed := backup.WithReadings(r.Request, *cluster, seen)
 	if !op.Relies { // The operation doesn't need the last verified backup.
@@ -296,7 +298,7 @@ func (p *Planner) findMissing(ctx context.Context, op model.Operation, r runs.Ru
 			continue
 		}
 
-		if err := p.findMissingOf(ctx, op, r, c); err != nil {
+		if err := p.findMissingBackups(ctx, op, r, c); err != nil {
 			return err
 		}
 	}
@@ -304,9 +306,9 @@ func (p *Planner) findMissing(ctx context.Context, op model.Operation, r runs.Ru
 	return nil
 }
 
-// findMissingOf searches the nodes of the cluster c for those of its missing backups that a run may use, and records what it finds.
-// It skips another cluster than the run's, unless the requester operates that cluster.
-func (p *Planner) findMissingOf(ctx context.Context, op model.Operation, r runs.Run, c config.Cluster) error {
+// findMissingBackups searches the nodes of the cluster c for backups that are recorded as missing and that a run may use.
+// It records what it finds. It skips another cluster than the run's, unless the requester operates that cluster.
+func (p *Planner) findMissingBackups(ctx context.Context, op model.Operation, r runs.Run, c config.Cluster) error {
 	isOwnCluster := c.Name == r.Request.Cluster
 	cluster := model.Cluster{Name: c.Name, Host: reach.CoreHost(c), BackupDir: c.Backup.Directory, Asked: r.Asked,
 		Now: time.Now().UTC().Round(0)}
@@ -318,7 +320,7 @@ func (p *Planner) findMissingOf(ctx context.Context, op model.Operation, r runs.
 		}
 
 		for _, b := range recorded {
-			mayBeUsed := isOwnCluster || mayMeanLatestOf(op, r.Request, c.Name) || slices.Contains(r.Request.Args, b.Run)
+			mayBeUsed := isOwnCluster || mayUseLatestBackup(op, r.Request, c.Name) || slices.Contains(r.Request.Args, b.Run)
 			if b.Seen == backups.Missing && mayBeUsed {
 				cluster.History.Archives = append(cluster.History.Archives, b)
 			}
@@ -348,7 +350,7 @@ func (p *Planner) findMissingOf(ctx context.Context, op model.Operation, r runs.
 	return p.recordBackups(ctx, &cluster, changed)
 }
 
-// recordBackups stores the new state of the backups that a reading of a cluster found changed.
+// recordBackups stores the new state of the backups that were found changed on a cluster, for example missing or back again.
 func (p *Planner) recordBackups(ctx context.Context, cluster *model.Cluster, changed []backups.Archive) error {
 	if len(changed) == 0 || ctx.Err() != nil {
 		return ctx.Err()
@@ -360,8 +362,8 @@ func (p *Planner) recordBackups(ctx context.Context, cluster *model.Cluster, cha
 // runs also kept the records of all other backups, those would fill half of the store.
 var nightlyOperations = []string{archives.TakeSources, backup.Fetch.Name, backup.Prune.Name}
 
-// keepBackupsForVerdict reduces the backups in a cluster's history, which is stored with the run, to those that the verdict needs.
-// If a step produces a file, it also adds the records of earlier files.
+// keepBackupsForVerdict keeps a run's record small. The cluster's history is stored with the run, so it is reduced to the backups that
+// are needed to judge the run's outcome (the verdict). If a step produces a file, the records of earlier files are added.
 func (p *Planner) keepBackupsForVerdict(ctx context.Context, op model.Operation, req model.Request, c *model.Cluster,
 	plan model.Plan) (err error) {
 	usesHostBackups := c.IsHosts() && op.Archives

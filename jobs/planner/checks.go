@@ -22,7 +22,8 @@ type earlyProbes struct {
 	err     error
 }
 
-// runChecks runs the operation's checks, except those that already ran early, and returns the results of all checks.
+// runChecks runs the read-only commands from which an operation makes its plan, and returns all their results. It doesn't repeat the
+// checks in early, which ran while the cluster's nodes were listed.
 // It also adds to cluster what the checks lead to: changelogs, the records of an imported archive, and Busy.
 func (p *Planner) runChecks(ctx context.Context, op model.Operation, r runs.Run, cluster *model.Cluster,
 	early earlyProbes) (model.Results, error) {
@@ -40,7 +41,7 @@ func (p *Planner) runChecks(ctx context.Context, op model.Operation, r runs.Run,
 		return nil, err
 	}
 
-	if p.mayStartOnThisReading(r) {
+	if p.mayStartFromThisPlan(r) {
 		if seen, err = p.renewHistory(ctx, *cluster, checks, seen); err != nil {
 			return nil, err
 		}
@@ -50,7 +51,7 @@ func (p *Planner) runChecks(ctx context.Context, op model.Operation, r runs.Run,
 		return nil, err
 	}
 
-	if p.isPlanReadByPerson(r) { // Nobody else has a use for the forecasts.
+	if p.isPlanReadByPerson(r) { // The forecasts say which services use the updated packages. Only people need that.
 		forecasts, err := p.Prober.Probe(ctx, *cluster, osupdates.ForecastProbes(r.Request, *cluster, seen))
 		if err != nil {
 			return nil, err
@@ -100,8 +101,9 @@ func (p *Planner) withChangelogs(ctx context.Context, op model.Operation, req mo
 	return append(seen, rechecked...), nil
 }
 
-// checksOf returns the checks of a run. The check of kato's history waits for the other checks only if one of them may take long.
-// Otherwise the node's clock, which is read after all checks, shows which entries of the history are older than the run.
+// checksOf returns the read-only commands from which a run's plan is made. On ALS, one of them lists the history of the admin tool kato,
+// so that older entries aren't taken for the run's work. That check waits for the others only if one of them may take long.
+// Otherwise the node's clock, which is read after all checks, shows which entries are older than the run.
 func (p *Planner) checksOf(op model.Operation, r runs.Run, c model.Cluster) ([]model.Step, error) {
 	if op.Checks == nil {
 		return nil, nil
@@ -113,11 +115,12 @@ func (p *Planner) checksOf(op model.Operation, r runs.Run, c model.Cluster) ([]m
 	}
 
 	checks = slices.Clone(checks)
+	// A restart on ALS may end the wait of roles that still run the code from before a patch, so those roles are read too.
 	if r.Effect == model.Restart && !c.IsHosts() {
 		checks = oldcode.WithProbe(c, checks)
 	}
 
-	historyMustWait := p.mayStartOnThisReading(r) && slices.ContainsFunc(checks, isLong)
+	historyMustWait := p.mayStartFromThisPlan(r) && slices.ContainsFunc(checks, isLong)
 	if !historyMustWait {
 		for i := range checks {
 			// A check that is Last waits for the others. Now only the VeryLast checks still do.
@@ -128,9 +131,9 @@ func (p *Planner) checksOf(op model.Operation, r runs.Run, c model.Cluster) ([]m
 	return checks, nil
 }
 
-// mayStartOnThisReading reports whether a run may start without another reading of its cluster. That is false for a dry run, and for
-// the first plan of a run that needs approval, because the cluster is read again after the approval.
-func (p *Planner) mayStartOnThisReading(r runs.Run) bool {
+// mayStartFromThisPlan reports whether a run may start with the plan that is being made, without a new look at its cluster. That is
+// false for a dry run. It is also false for the first plan of a run that needs approval, because it is planned again after the approval.
+func (p *Planner) mayStartFromThisPlan(r runs.Run) bool {
 	if r.Request.Dry {
 		return false
 	}
@@ -140,8 +143,9 @@ func (p *Planner) mayStartOnThisReading(r runs.Run) bool {
 // isLong reports whether a check may take longer than an ordinary probe.
 func isLong(s model.Step) bool { return s.Limit > reach.ProbeLimit }
 
-// probeRest runs the checks that didn't run early. It returns the results of all checks in their order, followed by the results that
-// Probe added from second sources. If an early step isn't among the checks, the early results are dropped, and all checks run.
+// probeRest runs the checks that didn't already run (early) while the cluster's nodes were listed. It returns the results of all checks
+// in their order, followed by those of the extra commands that Probe ran as second sources of the same facts.
+// If an early step isn't among the checks, the early results are dropped, and all checks run.
 func (p *Planner) probeRest(ctx context.Context, c model.Cluster, checks []model.Step, early earlyProbes) (model.Results, error) {
 	isObsolete := func(s model.Step) bool { return indexOf(checks, s) < 0 }
 	if slices.ContainsFunc(early.steps, isObsolete) {
@@ -185,8 +189,9 @@ func indexOf(steps []model.Step, s model.Step) int {
 	})
 }
 
-// renewHistory reads kato's history again if it was read at the same time as other checks, and the node's clock can't date its
-// entries. The checks that must be the newest (Last) are repeated too. It returns seen with the new results appended.
+// renewHistory makes sure that older entries in the history of kato, the admin tool of ALS, aren't taken for the run's own work.
+// If the node's clock can't date the entries, the history must be read after the other checks, so it is read again unless it was.
+// The checks that must be the newest (Last) are repeated too. It returns seen with the new results appended.
 func (p *Planner) renewHistory(ctx context.Context, c model.Cluster, checks []model.Step, seen model.Results) (model.Results, error) {
 	history, undated := probe.UndatedHistory(checks, seen)
 	if !undated || history.Last {

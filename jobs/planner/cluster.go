@@ -59,6 +59,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	if err := p.AddStage(ctx, r, &cluster); err != nil {
 		return cluster, err
 	}
+	// With --like, the request repeats what an earlier run installed and verified.
 	if cluster.Like, err = p.Promotions().Proof(ctx, r); err != nil {
 		return cluster, err
 	}
@@ -138,8 +139,8 @@ func (p *Planner) clusterFromConfig(op model.Operation, r runs.Run, c config.Clu
 	return cluster
 }
 
-// scheduleToOffer returns the name of the patch schedule that the answer to a run should offer instead of the bare command for
-// patching. It returns "" if the answer may offer the command.
+// scheduleToOffer decides what the answer to a run suggests for installing pending updates. It returns the name of the cluster's patch
+// schedule if the answer should point to that schedule, and "" if it may offer the command for patching.
 func (p *Planner) scheduleToOffer(op model.Operation, r runs.Run, c config.Cluster) string {
 	// On ALS, the schedule installs kato's patches, and kato installs no packages.
 	isAboutPackagesOnALS := !c.IsHosts() && op.Family == osupdates.Patch.Family
@@ -158,7 +159,8 @@ func (p *Planner) scheduleToOffer(op model.Operation, r runs.Run, c config.Clust
 	return ""
 }
 
-// addHistory adds to cluster what the store knows of its past: earlier runs, backups, open items and the last change.
+// addHistory adds to cluster what the store knows of its past: earlier runs, backups and the last change. It also adds the open items,
+// which are things left to do on hosts, such as a pending reboot.
 func (p *Planner) addHistory(ctx context.Context, op model.Operation, r runs.Run, c config.Cluster, cluster *model.Cluster) (err error) {
 	if cluster.History, err = p.Ledger.History(ctx, r.Request, op.Archives, op.Earlier); err != nil {
 		return err
@@ -176,6 +178,7 @@ func (p *Planner) addHistory(ctx context.Context, op model.Operation, r runs.Run
 		if cluster.History.Open, err = report.OpenItems(tx, p.Config, c); err != nil {
 			return err
 		}
+		// Unprotected contains the hosts whose backup failed earlier in the same night. A disruptive run leaves them out.
 		if cluster.Unprotected, err = p.Queues.Unprotected(tx, r); err != nil {
 			return err
 		}
@@ -189,7 +192,8 @@ func (p *Planner) addHistory(ctx context.Context, op model.Operation, r runs.Run
 	})
 }
 
-// addForeignDrains lists in c.ForeignDrains the runs of other clusters that drained one of its hosts, if op can't undo that drain.
+// addForeignDrains lists in c.ForeignDrains the runs of other clusters that left one of c's hosts drained, if op can't undo that drain.
+// This happens when two clusters list the same machine, and have different steps to take it out of service.
 func addForeignDrains(op model.Operation, c *model.Cluster) {
 	for _, item := range c.History.Open {
 		// Once the cluster that drained a host no longer lists the host, `undrain` in any cluster puts the host back.
@@ -203,7 +207,8 @@ func addForeignDrains(op model.Operation, c *model.Cluster) {
 	}
 }
 
-// destinations returns the state of each location to which a cluster's backups are copied.
+// destinations returns each location to which a cluster's backups are copied, with its free space. A location is Undecided, and gets
+// no copies, until the config chooses whether to encrypt them.
 func (p *Planner) destinations(ctx context.Context, c config.Cluster) (locations []model.CopyLocation, err error) {
 	var closed []string
 	err = p.Store.View(ctx, func(tx store.Tx) (err error) {
@@ -227,8 +232,8 @@ func (p *Planner) Promotions() promotion.Finder {
 	return promotion.Finder{Config: p.Config, Store: p.Store, Rights: p.Rights, Commands: p.Commands}
 }
 
-// expectedStart returns the time after which a run's plan names its archive. A run that waited is planned again before it
-// starts, so its last plan contains the true time.
+// expectedStart returns when a run is expected to start. The name of the run's backup archive contains that time.
+// A run that waited is planned again before it starts, so its last plan contains the true time.
 func expectedStart(r runs.Run) time.Time {
 	start := time.Now().UTC().Round(0)
 	switch {

@@ -12,8 +12,8 @@ import (
 	"alsbot/store"
 )
 
-// coveredNodes returns the nodes of a run's cluster on which the run's sequence has already done the same work. That happens if
-// a machine is also listed in an earlier cluster of the sequence.
+// coveredNodes returns the nodes that a run can leave out, because the same command has already handled them in another cluster.
+// That happens in a sequence, which runs a command on the clusters of a group one by one, if two of the clusters list the same machine.
 func (p *Planner) coveredNodes(ctx context.Context, r runs.Run, c config.Cluster) (nodes []string, err error) {
 	machines := p.Config.Machines()
 	if len(machines.Sharing(c.Name)) == 0 {
@@ -43,7 +43,7 @@ func (p *Planner) coveredNodes(ctx context.Context, r runs.Run, c config.Cluster
 	ownIndex := position.Nth - 1
 	isDone := map[string]bool{}
 	for i, m := range sequence.Members {
-		willBeDone := gate.IsEarly(r) && i < ownIndex // An early run starts only if the clusters before it succeed.
+		willBeDone := gate.IsEarly(r) && i < ownIndex // A run that is requested before its turn starts only if the clusters before it succeed.
 		succeeds := m.State == runs.Succeeded || willBeDone
 		isDone[m.Cluster] = succeeds && m.Command == sequence.Members[ownIndex].Command
 	}
@@ -61,7 +61,7 @@ func (p *Planner) coveredNodes(ctx context.Context, r runs.Run, c config.Cluster
 	return nodes, nil
 }
 
-// hostsLeftOut returns the hosts that the successful members of a sequence left out.
+// hostsLeftOut returns the hosts that were skipped by the successful runs of a sequence, which runs a command on clusters one by one.
 func hostsLeftOut(tx store.Tx, sequence runs.Run) (map[machine.Name]bool, error) {
 	leftOut := map[machine.Name]bool{}
 	for _, m := range sequence.Members {
@@ -81,7 +81,8 @@ func hostsLeftOut(tx store.Tx, sequence runs.Run) (map[machine.Name]bool, error)
 	return leftOut, nil
 }
 
-// positionOf returns a run's position in a sequence, or nil. The retry of a member that didn't succeed has that member's position.
+// positionOf returns a run's position in a sequence, which runs a command on the clusters of a group one by one. It returns nil for
+// a run outside of any sequence. The retry of a run that didn't succeed has that run's position.
 func positionOf(tx store.Tx, r runs.Run) (*runs.Position, error) {
 	for r.Sequence == nil && r.RetryOf != "" {
 		earlier, exists, err := runs.Get(tx, r.RetryOf)
@@ -101,6 +102,7 @@ func positionOf(tx store.Tx, r runs.Run) (*runs.Position, error) {
 // another node, and of a procedure that takes each cluster's own backup.
 func (p *Planner) isSameWork(operation string, a, b machine.Name) bool {
 	i := slices.IndexFunc(p.Config.Procedures, func(procedure config.Procedure) bool { return procedure.Name == operation })
+	// An operation that isn't a procedure from the config is one of alsbot's own.
 	if i < 0 {
 		return true
 	}

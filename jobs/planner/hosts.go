@@ -18,7 +18,7 @@ import (
 	"alsbot/jobs/reach"
 )
 
-// rollOf converts the roll of a cluster in the config to the type that operations use.
+// rollOf converts a cluster's settings for changing its hosts in turns (drain, health checks, undrain) to the type that operations use.
 func rollOf(cfg *config.Config, c config.Cluster) model.Roll {
 	tasks := func(steps []config.Step) (converted []model.Task) {
 		for _, s := range steps {
@@ -31,6 +31,7 @@ func rollOf(cfg *config.Config, c config.Cluster) model.Roll {
 	}
 
 	converted := model.Roll{Drain: tasks(c.Roll.Drain), Healthy: tasks(c.Roll.Healthy), Undrain: tasks(c.Roll.Undrain), Pause: c.Roll.Pause}
+	// The budget is how many hosts may be out of service at once.
 	if c.Budget() > 1 {
 		converted.MaxUnavailable = c.Budget()
 	}
@@ -48,8 +49,8 @@ func rollOf(cfg *config.Config, c config.Cluster) model.Roll {
 	return converted
 }
 
-// delegateOf returns the host on which a step of a cluster's roll runs, under the name that steps use for that host.
-// It returns "" for a step without `on`.
+// delegateOf returns the host that the `on` of a drain, health or undrain step names, such as a load balancer. The result is the name
+// that a plan's steps use for that host. It is "" for a step without `on`.
 func delegateOf(cfg *config.Config, c config.Cluster, s config.Step) string {
 	if s.On == "" {
 		return ""
@@ -66,9 +67,11 @@ func delegateOf(cfg *config.Config, c config.Cluster, s config.Step) string {
 	return model.OfCluster(matches[0].Node, matches[0].Cluster)
 }
 
-// bindHosts limits a roll to the plain hosts for which people approved it or chose a time. If one of those hosts has left the config,
-// only a run that was planned for later goes on without it. Any other run is refused, because its people are there to request it again.
+// bindHosts keeps a new plan for a host-by-host change (a roll) to the hosts for which people approved it or chose a time.
+// If one of those hosts has left the config, only a run that was planned for later goes on without it.
+// Any other run is refused, because its people are there to request it again.
 func (p *Planner) bindHosts(r runs.Run, c *model.Cluster) error {
+	// IsBound is true if the run already has the plan of a roll with something to do.
 	if !c.IsHosts() || !roll.IsBound(*c) {
 		return nil
 	}
@@ -85,7 +88,7 @@ func (p *Planner) bindHosts(r runs.Run, c *model.Cluster) error {
 			return err
 		}
 		return roll.Bind(c, r.Cluster, nil)
-	case c.Renewed: // Approvers see the request anew, with each address and host key that has changed.
+	case c.Renewed: // Another alsbot version planned it. Approvers see it anew, with each changed address and host key.
 		return roll.Bind(c, r.Cluster, nil)
 	}
 
@@ -140,6 +143,7 @@ func takesFlag(op model.Operation, name string) bool {
 
 // RequireOperation refuses an operation that a cluster doesn't have. The config may have changed since the request was parsed.
 func RequireOperation(op model.Operation, c config.Cluster) error {
+	// Some operations need backup.sources, which lists what to back up on plain hosts.
 	lacksSources := op.NeedsSources && c.IsHosts() && !configured.HaveSources(c)
 	allowsCluster := len(op.Clusters) == 0 || slices.Contains(op.Clusters, c.Name)
 	if op.AvailableOn(configured.Kind(c)) && !lacksSources && allowsCluster {
@@ -149,9 +153,9 @@ func RequireOperation(op model.Operation, c config.Cluster) error {
 		Next: model.Advise("To see the commands that it has, type %s.", model.Typed("help"))}
 }
 
-// checkContact stops a procedure that would change plain hosts if one of them doesn't answer. The procedure's own checks may not
-// reach every host, and the gate can wait only for a host that planning found unreachable. A roll checks its hosts itself.
-// It returns seen with the new results appended.
+// checkContact stops a procedure from the config that would change plain hosts, if one of them doesn't answer. The procedure's own checks
+// may not reach every host, and a run can wait for a host only if planning found it unreachable.
+// A procedure that takes its hosts in turns checks their health itself. It returns seen with the new results appended.
 func (p *Planner) checkContact(ctx context.Context, op model.Operation, c model.Cluster, plan *model.Plan,
 	seen model.Results) (model.Results, error) {
 	isProcedure := op.Definition != ""
@@ -176,6 +180,7 @@ func (p *Planner) checkContact(ctx context.Context, op model.Operation, c model.
 	}
 
 	for _, a := range answers {
+		// Trouble says why a command has no exit status, such as a timeout.
 		if a.Trouble != "" {
 			plan.Findings = append(plan.Findings, model.Finding{Level: model.Stop, Key: "no-contact", Subjects: []string{a.Node},
 				Text: a.Node + ": " + a.Trouble, Fix: a.Fix.AsSentence()})

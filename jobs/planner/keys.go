@@ -12,6 +12,7 @@ import (
 
 // checkKeys stops a plan that needs an encrypted copy of a backup, if the config has no key for any copy.
 func (p *Planner) checkKeys(ctx context.Context, c model.Cluster, plan *model.Plan) error {
+	// The plan has an entry in Series for each backup that it searches.
 	if len(plan.Series) > 1 && slices.ContainsFunc(plan.Steps, archives.IsSearch) {
 		return nil // A search may not need its older backups, and it reports the backups that it can't read.
 	}

@@ -10,8 +10,8 @@ import (
 	"alsbot/store"
 )
 
-// mutedUnreachableHosts returns the muted hosts that a scheduled run leaves out, because they don't answer now. It returns none for
-// a run that people approve, which has its own rule for dead hosts.
+// mutedUnreachableHosts returns the hosts that a scheduled run leaves out, because somebody muted their problems and they don't answer.
+// It returns none for a run that people approve ahead (AskedAhead), which has its own rule for dead hosts.
 func (p *Planner) mutedUnreachableHosts(ctx context.Context, op model.Operation, c model.Cluster) ([]string, error) {
 	isUnattended := c.Scheduled && !c.AskedAhead
 	canLeaveOutHosts := takesFlag(op, model.FlagSkip) || op.NeedsSources

@@ -9,8 +9,8 @@ import (
 	"alsbot/store"
 )
 
-// AddOpenItems gives a run's cluster its open items and its hosts' services, which the run's record doesn't keep.
-// A cluster that has left the config has none.
+// AddOpenItems loads into a run what its record doesn't keep: the services of its cluster's hosts, and the cluster's open items, such as
+// pending reboots. A cluster that has left the config has none.
 func (p *Planner) AddOpenItems(ctx context.Context, r *runs.Run) error {
 	c, isConfigured := p.Config.Cluster(r.Request.Cluster)
 	if !isConfigured {

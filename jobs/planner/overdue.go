@@ -16,15 +16,16 @@ import (
 // findingOverdue is the key of the warning that a host should have a newer backup.
 const findingOverdue = "backup-overdue"
 
-// warnOfOverdue warns the approvers of a roll if a backup of one of its hosts is overdue. A list of backup files gets the same
-// warning, for all hosts of the cluster.
+// warnOfOverdue warns the approvers of a host-by-host change (a roll) if a backup of one of its hosts is overdue. A list of backup files
+// gets the same warning, for all hosts of the cluster.
 func (p *Planner) warnOfOverdue(tx store.Tx, r runs.Run, plan *model.Plan) error {
 	c, _ := p.Config.Cluster(r.Request.Cluster)
 
-	// The screen of series needs no warning, because it follows the list of problems.
+	// The list with one row for each thing that is backed up (a series) needs no warning, because it follows the list of problems.
 	showsSeries := backup.ShowsSeries(r.Request, model.Cluster{Kind: model.HostsCluster})
 	isList := r.Request.Operation == backup.List.Name && c.IsHosts() && !showsSeries
 	isRollOrList := plan.Roll != nil || isList
+	// Nothing is set if the plan has nothing to do.
 	if !isRollOrList || plan.Nothing != "" {
 		return nil
 	}

@@ -142,8 +142,8 @@ func (p *Planner) BuildUntilCancelled(ctx context.Context, d *driver.Driver, r r
 	return cluster, plan, err
 }
 
-// Build surveys the cluster, runs the operation's checks, and makes the plan. It changes nothing on the cluster, so it may be called
-// again at any time.
+// Build reads a run's cluster, and makes the plan. It leaves out suspect versions, with which a host has failed, and versions that
+// the cluster named by --tested-on hasn't tested. It changes nothing on the cluster, so it may be called again at any time.
 func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.Plan, error) {
 	op, err := p.operationOf(r)
 	if err != nil {
@@ -184,8 +184,8 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 		return cluster, plan, err
 	}
 
-	// An unproven version that the plan can't try on its failed host is held back, which needs a new plan.
-	// The loop ends, because each round holds at least one more version back.
+	// A suspect version that is probably innocent may be tried again, but first on the host that failed with it. If the plan can't do that,
+	// the version is held back, which needs a new plan. The loop ends, because each round holds at least one more version back.
 	for {
 		var changed bool
 		suspects, changed = suspect.WithoutFailedTrials(plan, cluster, suspects)
@@ -198,7 +198,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 	}
 
 	if cluster.Scheduled && op.Family == osupdates.Patch.Family {
-		if err := p.readNeedsAhead(ctx, cluster); err != nil {
+		if err := p.readServicePackagesAhead(ctx, cluster); err != nil {
 			return cluster, plan, err
 		}
 	}
@@ -215,7 +215,9 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 	return cluster, plan, nil
 }
 
-// readAndPlan makes the plan of an operation from the present state of its cluster.
+// readAndPlan makes the plan of an operation from the present state of its cluster. It lists the nodes (the survey), runs the operation's
+// checks, and lets the operation choose the steps. Then it adds hooks, warnings, and reasons to stop.
+// suspects contains the updates with which hosts have failed.
 func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Run, suspects []suspect.Update) (
 	model.Cluster, model.Plan, error) {
 	cluster, err := p.clusterOf(ctx, op, r)
@@ -268,7 +270,7 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 		return cluster, plan, err
 	}
 
-	// The success of such a run would mean that earlier work is done too, so pending work stops the run.
+	// The success of such a run would mean that earlier work is done too. So ALS roles that earlier runs left unfinished stop the run.
 	stopsIfPending := r.Retry || r.Sequence != nil || p.Rules.TakesOneAtATime(r)
 	leftroles.NotePending(&plan, cluster, seen, stopsIfPending)
 	impact.AddRestart(&plan, cluster, seen)
@@ -292,7 +294,7 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 		plan.Format = model.CondensedFormat
 	}
 
-	if err := p.addBindings(ctx, r, cluster, &plan); err != nil {
+	if err := p.addApprovalTerms(ctx, r, cluster, &plan); err != nil {
 		return cluster, plan, err
 	}
 
@@ -300,8 +302,8 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	return cluster, plan, err
 }
 
-// addRunState adds to cluster what depends on the run and its earlier plan: the hosts that it is limited to, what an undo takes back,
-// and the suspect versions that it leaves out.
+// addRunState adds to cluster what depends on the run and its earlier plan: the hosts that it is limited to, and what an undo takes back.
+// It also adds the versions that the run leaves out because a host failed with them (suspects).
 func (p *Planner) addRunState(ctx context.Context, op model.Operation, r runs.Run, suspects []suspect.Update,
 	cluster *model.Cluster) (err error) {
 	isPlannedByOtherVersion := r.Plan != nil && r.Plan.Version != p.Version
@@ -372,9 +374,9 @@ func (p *Planner) addTargets(cluster model.Cluster, plan *model.Plan) error {
 	return nil
 }
 
-// addBindings adds to a plan the other things that an approval covers: how each node is reached, when the run may start, and the
+// addApprovalTerms adds to a plan what an approval covers besides the steps: how each node is reached, when the run may start, and the
 // warnings about other runs.
-func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster model.Cluster, plan *model.Plan) error {
+func (p *Planner) addApprovalTerms(ctx context.Context, r runs.Run, cluster model.Cluster, plan *model.Plan) error {
 	if err := p.addTargets(cluster, plan); err != nil {
 		return err
 	}
@@ -398,6 +400,7 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster model.Clu
 		return err
 	}
 
+	// A retry or an undo deals with an earlier run, so it needs no warning about what that run left half done.
 	continued := cluster.History.Rolls.Run
 	if osupdates.IsUndo(r.Request) {
 		continued = r.Request.Arg(0)
@@ -405,10 +408,12 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster model.Clu
 	return p.addWarnings(ctx, r, continued, plan)
 }
 
-// warnOfLaterBackup warns if a disruptive run has the time of a scheduled backup. People expect that backup to protect the run.
+// warnOfLaterBackup warns if a disruptive run is planned for the same time as a scheduled backup, but would run before it.
+// People expect that backup to protect the run.
 func (p *Planner) warnOfLaterBackup(r runs.Run, plan *model.Plan) {
 	at := gate.TimeOf(r)
 	isDisruptiveAndAhead := isDisruptive(r) && time.Now().Before(at)
+	// Resumes is true for a run that brings service back, as `start` does.
 	if !isDisruptiveAndAhead || p.Rules.GatePolicy(r).Resumes {
 		return
 	}
@@ -506,8 +511,8 @@ func warnOfPartialChange(tx store.Tx, r runs.Run, continued string, plan *model.
 	return nil
 }
 
-// warnOfRefusal warns in a dry run if the gate would end the real run. A real run needs no such warning, because it is refused, or
-// ends at its turn.
+// warnOfRefusal warns in a dry run if the rules for starting runs would end the real run. A real run needs no such warning, because it
+// is refused, or ends when it is first in its queue.
 func (p *Planner) warnOfRefusal(tx store.Tx, r runs.Run, plan *model.Plan) {
 	if !r.Request.Dry {
 		return

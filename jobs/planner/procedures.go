@@ -8,14 +8,15 @@ import (
 	"alsbot/internal/ops/configured"
 )
 
-// HookApplies reports whether a hook is meant for a cluster. `restart` means roles on ALS and a service on plain hosts. If a hook
-// around such an operation includes an ALS cluster, it applies only to ALS clusters.
+// HookApplies reports whether a hook from the config is meant for a cluster. Some operations have two meanings: `restart` restarts
+// roles on ALS, and a service on plain hosts. If a hook around such an operation includes an ALS cluster, it applies only to ALS clusters.
 func HookApplies(cfg *config.Config, h config.Hook, c config.Cluster) bool {
 	return h.AppliesTo(c.Name) && !MeansRoles(cfg, h.Around, c, h.AppliesTo)
 }
 
-// MeansRoles reports whether an operation stands for its ALS form, which works on roles, and so excludes the cluster of plain hosts c.
-// That is the case if ALS clusters are among its targets too. isMeant reports whether a cluster is among the targets.
+// MeansRoles reports whether the cluster of plain hosts c is excluded from an operation with two meanings. For example, `restart` restarts
+// roles on ALS, and a service on plain hosts. If any target is an ALS cluster, the roles are meant.
+// isMeant reports whether a cluster is among the targets.
 func MeansRoles(cfg *config.Config, operation string, c config.Cluster, isMeant func(cluster string) bool) bool {
 	worksOnRoles := model.ActionOf(operation).Roles != ""
 	if !c.IsHosts() || !worksOnRoles {

@@ -19,8 +19,8 @@ import (
 	"alsbot/store"
 )
 
-// CheckRoles reads a cluster's roles as `status` does, and records contact and roles for the cluster's health. It creates no run
-// and no audit entry. A cluster that can't be read gives a failed verdict. An error comes from the store or from ctx.
+// CheckRoles reads a cluster's health as `status` does, and records whether the cluster answered and which of its roles run. It creates
+// no run and no audit entry. A cluster that can't be read gives a failed verdict. An error comes from the store or from ctx.
 func (p *Planner) CheckRoles(ctx context.Context, cluster string) (model.Verdict, error) {
 	began := time.Now().UTC().Round(0)
 	r := runs.Run{Asked: began, Request: model.Request{Operation: "status", Cluster: cluster}, Effect: model.Read}
@@ -51,10 +51,11 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (model.Verdict
 	if err != nil {
 		verdict.Summary, verdict.Next = reach.Explain(err)
 	} else {
-		verdict = op.Judge(r.Request, c, plan, seen) // Conclude would drop the table of a large cluster.
+		verdict = op.Judge(r.Request, c, plan, seen) // verdicts.Conclude would also judge, but drop the table of a large cluster.
 	}
 
 	const noRun = ""
+	// Without roles, the cluster couldn't be read.
 	if verdict.Data.Roles == nil {
 		return verdict, p.Store.Update(ctx, func(tx store.Tx) error {
 			contact, err := report.ReadContact(tx, cluster)
@@ -84,6 +85,7 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (model.Verdict
 func (p *Planner) RecordReading(ctx context.Context, run string, c model.Cluster, d model.Data, seen model.Results) error {
 	hasSoftware := d.OS != nil || d.Patches != nil || d.PackageInventory != nil
 	hasState := d.Roles != nil || d.Maintenance != ""
+	// OldCode lists the ALS roles that weren't restarted after a patch.
 	awaitsRestarts := len(c.History.OldCode) > 0
 	if !hasSoftware && !hasState && !awaitsRestarts {
 		return nil
@@ -100,6 +102,7 @@ func (p *Planner) RecordReading(ctx context.Context, run string, c model.Cluster
 			return err
 		}
 
+		// Maintenance is empty if the run didn't read whether ALS is in maintenance mode.
 		if d.Maintenance == "" || len(seen) == 0 {
 			return nil
 		}
@@ -128,7 +131,7 @@ func (p *Planner) recordHosts(ctx context.Context, c model.Cluster, seen model.R
 	})
 }
 
-// recordNodes records which nodes a survey found in an ALS cluster. Nearly always nothing has changed, and nothing is written.
+// recordNodes records which nodes an ALS cluster has just listed, in the record of its core node. It writes only if they have changed.
 func (p *Planner) recordNodes(ctx context.Context, c model.Cluster) error {
 	core := machine.Name{Cluster: c.Name, Node: model.Core}
 	current := machine.NodeReading{Names: c.NodeNames(), Core: c.CoreIP()}

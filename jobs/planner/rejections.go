@@ -26,6 +26,7 @@ func (p *Planner) BuildForApprovers(ctx context.Context, d *driver.Driver, r run
 		return cluster, plan, err
 	}
 
+	// Nothing is set if the plan has nothing to do.
 	wouldRun := plan.Nothing == "" && !IsStopped(plan)
 	if !wouldRun || !p.Rules.NeedsApproval(r) {
 		return cluster, plan, nil
@@ -33,7 +34,7 @@ func (p *Planner) BuildForApprovers(ctx context.Context, d *driver.Driver, r run
 
 	r.Plan = &plan
 	err = p.Store.View(ctx, func(tx store.Tx) error {
-		decisions, err := p.decisionsOn(tx, r)
+		decisions, err := p.similarDecisions(tx, r)
 		if err != nil {
 			return err
 		}
@@ -58,13 +59,14 @@ type otherDecision struct {
 	identical bool // the other request would do the same on the same nodes
 }
 
-// decisionsOn returns the recent decisions on other requests with the same verb and cluster as a run, the newest first.
-func (p *Planner) decisionsOn(tx store.Tx, r runs.Run) ([]otherDecision, error) {
+// similarDecisions returns the recent approvals and rejections of other requests with a run's verb and cluster, the newest first.
+func (p *Planner) similarDecisions(tx store.Tx, r runs.Run) ([]otherDecision, error) {
 	since := r.Asked.Add(-rejectionMemory)
 	expiresAfter := p.Rules.ApprovalFor(r).ExpiresAfter
 	ownWork := work.Of(r.Request, r.Cluster, r.Plan)
 
 	var ids []string
+	// The search goes from the newest run to older ones, until the callback returns false.
 	err := runs.LatestHeads(tx, r.Request.Cluster, func(other runs.Run) bool {
 		if other.ID != r.ID && work.VerbOf(other.Request) == ownWork.Verb {
 			ids = append(ids, other.ID)
@@ -111,8 +113,8 @@ func decidingVote(approval runs.Approval) runs.Vote {
 	return runs.Vote{}
 }
 
-// rejectionWarning returns the warning about a recent rejection, or nil. votes are the approvals that the run already has.
-// A new warning makes them invalid only if the rejected request is identical, and somebody else than the only approver rejected it.
+// rejectionWarning returns the warning that a similar request was recently rejected, or nil. votes are the approvals that the run already
+// has. A new warning makes them invalid only if the rejected request is identical, and somebody else than the only approver rejected it.
 func rejectionWarning(newestFirst []otherDecision, votes []runs.Vote) []model.Finding {
 	d, found := relevantRejection(newestFirst)
 	if !found {

@@ -11,7 +11,8 @@ import (
 	"alsbot/store"
 )
 
-// closeRoleItems closes the open items about ALS roles if a plan's checks show that their cause is gone. It puts the new records into c.
+// closeRoleItems clears the notes that an ALS role is down or needs a restart after a patch, if a plan's checks show that this is over.
+// It puts the updated records into c.
 func (p *Planner) closeRoleItems(ctx context.Context, c *model.Cluster, seen model.Results) error {
 	if len(seen) == 0 || !leftroles.Any(c.History.Machines) {
 		return nil

@@ -50,8 +50,8 @@ func howToShrink(op model.Operation, cluster model.Cluster, fitting int) model.A
 	return model.Advise("Divide the work into several commands with fewer steps.")
 }
 
-// afterLastStep returns the smallest record that a run can have when all steps of a plan have succeeded. The record contains no output
-// and no verdict, so that its size stops no plan that could be completed.
+// afterLastStep predicts a run's record after all steps of a plan have succeeded, so that its size can be checked before the start.
+// It returns the smallest possible record, without output and verdict, so that its size stops no plan that could be completed.
 func (p *Planner) afterLastStep(r runs.Run, cluster model.Cluster, plan *model.Plan) runs.Run {
 	r.Cluster = cluster
 	r.Plan = plan
@@ -72,9 +72,10 @@ func (p *Planner) afterLastStep(r runs.Run, cluster model.Cluster, plan *model.P
 		s.Exit = new(int)
 
 		switch {
-		case s.Step.If != "": // The node may need no reboot.
+		case s.Step.If != "": // The step runs only if the node needs a reboot, and it may need none.
 			s.Reboot.State = turn.Needless
 		case s.Step.Turn.Waits():
+			// alsbot itself does the waiting, so no command is left on the node.
 			s.Sent = true
 		default:
 			s.Sent = true

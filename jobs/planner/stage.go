@@ -13,8 +13,8 @@ import (
 	"alsbot/store"
 )
 
-// AddStage sets c.Stage for a run whose answer may offer updates to a person. The stage says which versions the cluster's staging runs.
-// A scheduled run needs no stage, because its answer offers the schedule instead.
+// AddStage sets c.Stage for a run whose answer may offer updates to a person. The stage says which versions run on the cluster's staging,
+// which is the cluster that tests updates first. A scheduled run needs no stage, because its answer offers the schedule instead.
 func (p *Planner) AddStage(ctx context.Context, r runs.Run, c *model.Cluster) error {
 	if !osupdates.NeedsStage(r.Request) || c.Scheduled {
 		return nil
@@ -23,6 +23,7 @@ func (p *Planner) AddStage(ctx context.Context, r runs.Run, c *model.Cluster) er
 	p.findStages.Do(func() { p.stages = configured.Stages(p.Config) })
 	stage := new(p.stages[c.Name])
 	c.Stage = stage
+	// Without a test, the cluster has no staging.
 	if stage.Test == nil {
 		return nil
 	}

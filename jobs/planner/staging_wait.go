@@ -25,13 +25,14 @@ const (
 	startPatience = gate.StartBy / 2
 )
 
-// AwaitStaging waits out the pause before a schedule plans its request again, if the last plan found trouble on staging. It returns
-// as soon as some of that trouble has ended, or the driver is woken. The result is how long the driver still has to sleep.
+// AwaitStaging shortens the pause before a schedule plans its request again, if the last plan left out versions because of trouble on
+// staging. Staging is the cluster that tests updates first. It returns as soon as some of that trouble has ended, or the driver is woken.
+// The result is how long the driver still has to sleep.
 func (p *Planner) AwaitStaging(ctx context.Context, d *driver.Driver, r runs.Run, tested *model.Tested, pause time.Duration) time.Duration {
 	if tested == nil || len(tested.Troubles) == 0 {
 		return pause
 	}
-	if !tested.Suspended && !tested.Silent { // The trouble holds no version back.
+	if !tested.Suspended && !tested.Silent { // No version waits for a repair, and every node answered.
 		return pause
 	}
 
@@ -56,8 +57,9 @@ func (p *Planner) AwaitStaging(ctx context.Context, d *driver.Driver, r runs.Run
 	return time.Until(until)
 }
 
-// awaitRecovery lets a run that is due wait while a fault on staging suspends one of the run's versions. It waits until startPatience
-// after the run's time at most, and reports whether staging has improved.
+// awaitRecovery lets a run that is due wait for the repair of staging, the cluster that tests updates first. It waits only if one of the
+// run's versions would count as tested once staging works again (Suspended).
+// It waits until startPatience after the run's time at most, and reports whether staging has improved.
 func (p *Planner) awaitRecovery(ctx context.Context, r runs.Run, tested *model.Tested) bool {
 	isSuspended := func(software model.Software) bool {
 		for release := range tested.Releases {
@@ -86,12 +88,13 @@ func (p *Planner) awaitRecovery(ctx context.Context, r runs.Run, tested *model.T
 	return false
 }
 
-// hasImproved reads staging's health, and reports whether at least one of the troubles that a plan found is over.
+// hasImproved reads the health of the cluster that tests updates first, and reports whether a trouble that a plan found there is over.
 func (p *Planner) hasImproved(ctx context.Context, r runs.Run, tested *model.Tested) bool {
 	if _, err := p.CheckRoles(ctx, tested.On); err != nil {
 		return false
 	}
 
+	// A bench is a machine on which versions are tested.
 	var benches []versionage.Bench
 	err := p.Store.View(ctx, func(tx store.Tx) (err error) {
 		_, benches, err = p.Promotions().Benches(tx, tested.On, promotion.KindOf(r.Request))

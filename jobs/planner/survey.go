@@ -30,8 +30,8 @@ type surveyResult struct {
 
 func surveyOf(c model.Cluster) surveyResult { return surveyResult{c.Generation, c.Version, c.Nodes} }
 
-// survey reads the version and the nodes into cluster. It returns a plan that contains only the survey's findings, and the results of
-// the checks that ran at the same time as the survey.
+// survey reads the version and the nodes of an ALS cluster into cluster. To save time, it also runs the checks that the last known nodes
+// suggest. It returns a plan that contains only the survey's findings, and the results of those early checks.
 func (p *Planner) survey(ctx context.Context, op model.Operation, r runs.Run, cluster *model.Cluster) (model.Plan, earlyProbes, error) {
 	if cluster.IsHosts() { // The config has already named the nodes.
 		return model.Plan{}, earlyProbes{}, nil
@@ -54,7 +54,7 @@ func (p *Planner) survey(ctx context.Context, op model.Operation, r runs.Run, cl
 
 	_ = g.Wait() // The error of the early checks counts only if the new survey leads to the same checks.
 	if cluster.Generation != assumed.Generation {
-		early = earlyProbes{} // The generation decides which second sources are asked.
+		early = earlyProbes{} // The generation of ALS decides which other commands are asked to confirm a check.
 	}
 	return surveyPlan, early, err
 }
@@ -84,7 +84,8 @@ func (p *Planner) readSurvey(ctx context.Context, cluster *model.Cluster) (surve
 	return surveyPlan, p.recordNodes(ctx, *cluster)
 }
 
-// earlyChecks returns the cluster as it was last surveyed, and the checks that may run before a new survey has confirmed that.
+// earlyChecks returns the checks that may already run while an ALS cluster's version and nodes are read again (the survey).
+// It also returns the cluster with the last known version and nodes, on which those checks are based.
 func (p *Planner) earlyChecks(ctx context.Context, op model.Operation, r runs.Run, c model.Cluster) (model.Cluster, earlyProbes) {
 	last := p.lastSurvey(ctx, r)
 	if len(last.nodes) == 0 {
@@ -111,8 +112,8 @@ func (p *Planner) earlyChecks(ctx context.Context, op model.Operation, r runs.Ru
 	return c, early
 }
 
-// mayRunEarly reports whether a check is a short call of kato on the core that names no node. Any other check might reach a machine
-// that has left the cluster.
+// mayRunEarly reports whether a check may run before an ALS cluster's list of nodes is confirmed. Only a short call of the admin tool kato
+// on the core node may, if it names no node. Any other check might reach a machine that has left the cluster.
 func mayRunEarly(c model.Cluster, s model.Step) bool {
 	if s.Node != model.Core || s.Last || isLong(s) {
 		return false
@@ -127,7 +128,8 @@ func mayRunEarly(c model.Cluster, s model.Step) bool {
 	return !slices.ContainsFunc(c.NodeNames(), func(node string) bool { return strings.Contains(line, node) })
 }
 
-// lastSurvey returns the newest survey of a run's cluster, from memory or from recent runs. Without a survey, the result has no nodes.
+// lastSurvey returns the last known version and nodes of a run's ALS cluster, from memory or from recent runs. If nothing is known,
+// the result has no nodes.
 func (p *Planner) lastSurvey(ctx context.Context, r runs.Run) surveyResult {
 	cached, _ := p.surveys.Load(r.Request.Cluster)
 	if last, ok := cached.(surveyResult); ok {
@@ -145,6 +147,7 @@ func (p *Planner) lastSurvey(ctx context.Context, r runs.Run) surveyResult {
 		return runs.Latest(tx, r.Request.Cluster, func(other runs.Run) bool {
 			last = surveyOf(other.Cluster)
 			searched++
+			// True continues the search with the next older run.
 			return len(last.nodes) == 0 && searched < runsSearched
 		})
 	})

@@ -23,7 +23,8 @@ import (
 
 // This file gets the facts for package suspect.
 
-// storedSuspects returns the items about suspect updates, by cluster. With an error, it returns the items that could be read.
+// storedSuspects returns, by cluster, the records of updates that are suspect because a host failed with them.
+// With an error, it returns the records that could be read.
 func (p *Planner) storedSuspects(ctx context.Context) (itemsByCluster map[string][]machine.ClusterItem, err error) {
 	err = p.Store.View(ctx, func(tx store.Tx) error {
 		itemsByCluster, err = machinestore.Suspects(tx)
@@ -32,9 +33,9 @@ func (p *Planner) storedSuspects(ctx context.Context) (itemsByCluster map[string
 	return itemsByCluster, err
 }
 
-// ReviewSuspects inspects the failed hosts that a run's cluster contains under any name. If a host is healthy again, it releases the
-// host's suspect versions. It also inspects the failed hosts whose acknowledgement waits for such a reading. A cluster on which
-// another run works keeps its items.
+// ReviewSuspects checks whether updates that are held back because a host failed with them may be installed again.
+// It inspects the failed hosts that a run's cluster contains under any name, and releases the versions of a host that is healthy again.
+// It also inspects the failed hosts whose acknowledgement waits for such a check. Nothing changes for a cluster on which another run works.
 func (p *Planner) ReviewSuspects(ctx context.Context, r runs.Run) error {
 	// Each cluster whose items could be read gets its review, whatever fails for the others.
 	itemsByCluster, err := p.storedSuspects(ctx)
@@ -53,18 +54,20 @@ func (p *Planner) ReviewSuspects(ctx context.Context, r runs.Run) error {
 	return err
 }
 
-// isDueForReview reports whether a run is a reason to review a suspect item of the given cluster.
+// isDueForReview reports whether a run is a reason to look again at a host that failed with an update. item records that failure, and
+// belongs to the given cluster. Once a person has acknowledged the failure (Accepted), any run is a reason.
 func (p *Planner) isDueForReview(r runs.Run, cluster string, item machine.ClusterItem) bool {
 	if cluster == r.Request.Cluster || item.Blame.Accepted {
 		return true
 	}
 
 	// The failed host of another cluster counts if the run's cluster lists the same machine.
-	return item.IsAboutPackages() && p.nameIn(r.Request.Cluster, cluster, item.FailedHost) != ""
+	return item.IsAboutPackages() && p.nameInCluster(r.Request.Cluster, cluster, item.FailedHost) != ""
 }
 
-// nameIn returns the name under which cluster lists the machine that is called node in the cluster other. It returns "" if there is none.
-func (p *Planner) nameIn(cluster, other, node string) string {
+// nameInCluster returns the name under which cluster lists the machine that is called node in the cluster other.
+// It returns "" if there is none.
+func (p *Planner) nameInCluster(cluster, other, node string) string {
 	if cluster == other {
 		return node
 	}
@@ -84,10 +87,11 @@ func (p *Planner) nameIn(cluster, other, node string) string {
 	return ""
 }
 
-// review inspects the failed hosts of some suspect items of one cluster, and stores the updated items. If the hosts can't be read,
-// it only carries out the items' acknowledgements.
+// review inspects hosts of one cluster that failed with an update, and releases the versions that are no longer suspect. Each item
+// records one such failure. If the hosts can't be read, it releases only what a person's acknowledgement allows.
 func (p *Planner) review(ctx context.Context, r runs.Run, cluster string, items []machine.ClusterItem) error {
 	c, seen, isRead := p.readFailedHosts(ctx, r, cluster, items)
+	// Busy is the ID of another run that is working on the cluster.
 	if ctx.Err() != nil || c.Busy != "" {
 		return nil
 	}
@@ -96,7 +100,7 @@ func (p *Planner) review(ctx context.Context, r runs.Run, cluster string, items 
 	for i, item := range items {
 		reviewed[i] = suspect.Settle(c, item)
 		if isRead {
-			ownName := p.nameIn(r.Request.Cluster, cluster, item.FailedHost)
+			ownName := p.nameInCluster(r.Request.Cluster, cluster, item.FailedHost)
 			reviewed[i] = suspect.Review(c, item, seen, hasObserved(r, ownName))
 		}
 	}
@@ -138,8 +142,8 @@ func hasObserved(r runs.Run, host string) bool {
 	})
 }
 
-// readFailedHosts runs the probes of a review. ok is false if the cluster is busy or can't be read. There is no error, because the run
-// itself reports why a cluster can't be read.
+// readFailedHosts reads the present state of the hosts that failed with an update, which items name. ok is false if another run is working
+// on the cluster, or it can't be read. There is no error, because the run itself reports why a cluster can't be read.
 func (p *Planner) readFailedHosts(ctx context.Context, r runs.Run, cluster string, items []machine.ClusterItem) (
 	c model.Cluster, seen model.Results, ok bool) {
 	statusRun := runs.Run{ID: r.ID, Asked: r.Asked, Request: model.Request{Operation: status.Status.Name, Cluster: cluster}}
@@ -163,21 +167,23 @@ func (p *Planner) readFailedHosts(ctx context.Context, r runs.Run, cluster strin
 	return c, seen, err == nil
 }
 
-// SuspectsFor returns the suspect updates that count for a cluster: those whose failed hosts the cluster's viewers may see. If their
-// rights are unknown, an update counts too, but its failed host isn't named. With an error, it returns the updates that could be read.
+// SuspectsFor returns the updates that a cluster should avoid, because a host failed with them. A failure in another cluster counts if
+// this cluster's viewers may see that cluster. If their rights are unknown, it counts too, but the failed host isn't named.
+// With an error, it returns the updates that could be read.
 func (p *Planner) SuspectsFor(ctx context.Context, cluster string) ([]suspect.Update, error) {
 	itemsByCluster, err := p.storedSuspects(ctx)
 	return p.SuspectsAmong(ctx, cluster, itemsByCluster), err
 }
 
-// SuspectsAmong is like SuspectsFor, for a caller that has already read the items of each cluster.
+// SuspectsAmong returns the updates that a cluster should avoid, given the failures of hosts that are recorded for each cluster.
+// It leaves out the failures in clusters that this cluster's viewers may not see. If their rights are unknown, the host isn't named.
 func (p *Planner) SuspectsAmong(ctx context.Context, cluster string, itemsByCluster map[string][]machine.ClusterItem) []suspect.Update {
 	var updates []suspect.Update
 	for _, name := range slices.Sorted(maps.Keys(itemsByCluster)) {
 		owner, isConfigured := p.Config.Cluster(name)
 		visible, lookupErr := p.Rights.SeenByViewersOf(ctx, cluster, access.Clusters{owner})
 		for _, item := range itemsByCluster[name] {
-			update := suspect.Update{ClusterItem: item, Host: p.nameIn(cluster, name, item.FailedHost)}
+			update := suspect.Update{ClusterItem: item, Host: p.nameInCluster(cluster, name, item.FailedHost)}
 			switch {
 			case name == cluster:
 				update.Where = model.NodeName(update.FailedHost)
@@ -196,7 +202,8 @@ func (p *Planner) SuspectsAmong(ctx context.Context, cluster string, itemsByClus
 	return updates
 }
 
-// heldBackVersions returns the suspect versions that a run leaves out. visible contains the suspect updates that count for the cluster.
+// heldBackVersions returns the versions that a run leaves out, because a host failed with them. visible contains those suspect updates
+// that the cluster's viewers may know of.
 //
 // The apt pins on hosts follow the list of suspect updates, and may be out of date. So the pins count only where the list can be
 // incomplete: after an undo, and on a machine that failed in a cluster which this cluster's viewers may not see.
@@ -226,7 +233,8 @@ func (p *Planner) heldBackVersions(ctx context.Context, op model.Operation, r ru
 	return held, nil
 }
 
-// stopAtBrokenHosts gives each finding that stops a plan at a broken host the next step of that host's repair.
+// stopAtBrokenHosts improves the findings that stop a plan because of a host that an earlier update broke. Each of them gets the next
+// step of that host's repair, such as an undo.
 func stopAtBrokenHosts(plan *model.Plan, c model.Cluster) {
 	for i, finding := range plan.Findings {
 		isAbout := func(item machine.ShownItem) bool {

@@ -43,15 +43,16 @@ type staging struct {
 // faultPeriod returns how far back the faults of staging's services are examined: twice the time of the test.
 func (s staging) faultPeriod() time.Duration { return 2 * s.tested.For }
 
-// readStaging finds out which versions count as tested for a run.
+// readStaging finds out which versions count as tested for a run. Staging is the cluster that --tested-on names, which gets updates first.
 //
-// For a first plan, a version counts if it will have been tested for long enough by the run's time. That needs a reading of staging.
+// For a first plan, a version counts if it will have been tested for long enough by the run's time. Staging must answer for that.
 // For the check before the start, a version counts if it has been tested by now. If staging doesn't answer then, the records are used.
 func (p *Planner) readStaging(ctx context.Context, r runs.Run) (s staging, err error) {
 	hasPlanWithWork := r.Plan != nil && len(r.Plan.Steps) > 0
 	s.isBound = r.Cluster.Tested != nil && hasPlanWithWork
 	starts := gate.StartsAt(r, time.Now(), p.Rules.GatePolicy(r))
 
+	// The run was planned before, so it keeps the terms of its test, and checks them again only when it is due.
 	if s.isBound {
 		s.tested = new(*r.Cluster.Tested)
 		if r.State == runs.Running || starts.After(time.Now()) {
@@ -82,8 +83,8 @@ func (p *Planner) readStaging(ctx context.Context, r runs.Run) (s staging, err e
 	return s, nil
 }
 
-// refreshStaging brings the store's records of staging up to date, as far as a run needs that. It returns the nodes whose software
-// it read. Before a start that people are watching, it reads only the packages of failed services.
+// refreshStaging updates the store's records of staging, the cluster that --tested-on names. It returns the nodes whose software it read.
+// If a run already has its plan (isBound) and people are watching its start, it reads only the packages of failed services.
 func (p *Planner) refreshStaging(ctx context.Context, r runs.Run, s *staging) (readNodes []string, err error) {
 	kind := promotion.KindOf(r.Request)
 	if !s.isBound || p.isForLater(r) {
@@ -91,13 +92,13 @@ func (p *Planner) refreshStaging(ctx context.Context, r runs.Run, s *staging) (r
 	}
 
 	if kind == versionage.Packages && p.findCluster(ctx, r, s) == nil {
-		return nil, p.readNeeds(ctx, s.cluster, s.faultPeriod()) // A service may have failed since the request.
+		return nil, p.readServicePackages(ctx, s.cluster, s.faultPeriod()) // A service may have failed since the request.
 	}
 	return nil, nil
 }
 
-// addTrials fills s.tested from the store with how each version will stand when a run starts. In a first plan, only the readNodes of
-// staging can pass a version.
+// addTrials fills s.tested from the store with how far each version's test on the staging cluster will have come when a run starts.
+// Unless the run already has its plan (isBound), only the nodes that were just read (readNodes) can prove that a version works.
 func (p *Planner) addTrials(ctx context.Context, r runs.Run, s staging, starts time.Time, readNodes []string) error {
 	if now := time.Now(); now.After(starts) {
 		starts = now
@@ -121,8 +122,8 @@ func (p *Planner) addTrials(ctx context.Context, r runs.Run, s staging, starts t
 	return nil
 }
 
-// newTest returns the terms of a request's --tested-on, or nil without that flag. For a scheduled run, it first waits a while for
-// a change that is running on staging.
+// newTest returns on which cluster and for how long a request's updates must have been tested (--tested-on), or nil without that flag.
+// For a scheduled run, it first waits a while for a change that is running on that cluster.
 func (p *Planner) newTest(ctx context.Context, r runs.Run) (*model.Tested, error) {
 	if err := p.Promotions().CheckTested(ctx, r); err != nil || !promotion.IsTested(r.Request) {
 		return nil, err
@@ -132,6 +133,7 @@ func (p *Planner) newTest(ctx context.Context, r runs.Run) (*model.Tested, error
 	tested := &model.Tested{On: stagingConfig.Name, WithUntestable: r.Request.Has(model.FlagWithUntestable)}
 	tested.For, _ = span.ParseDuration(r.Request.Flag(model.FlagTestedFor)) // Without the flag, any time will do.
 
+	// A schedule with `ask` requests its approval ahead of the run's time.
 	if gate.IsAskedAhead(r) {
 		p.awaitChanges(ctx, stagingConfig.Name, time.Until(r.At)/4) // The approvers keep most of their time.
 	} else if r.By.Source == runs.FromSchedule {
@@ -179,7 +181,7 @@ func (p *Planner) awaitChanges(ctx context.Context, cluster string, patience tim
 	}
 }
 
-// checkStaging reads staging's health and software, and records both. It returns the nodes that were read.
+// checkStaging reads and records the health and software of the cluster that --tested-on names. It returns the nodes that were read.
 func (p *Planner) checkStaging(ctx context.Context, r runs.Run, s *staging, kind versionage.Kind) (readNodes []string, err error) {
 	stagingConfig, isConfigured := p.Config.Cluster(s.tested.On)
 	if !isConfigured {
@@ -188,6 +190,7 @@ func (p *Planner) checkStaging(ctx context.Context, r runs.Run, s *staging, kind
 
 	s.tested.On = stagingConfig.Name
 	health, err := p.CheckRoles(ctx, stagingConfig.Name)
+	// Without roles, the cluster couldn't be read.
 	if err != nil || health.Data.Roles == nil {
 		return nil, err
 	}
@@ -205,20 +208,21 @@ func (p *Planner) checkStaging(ctx context.Context, r runs.Run, s *staging, kind
 		return []string{model.Core}, nil
 	}
 
+	// A witness is the software of one node. Its Runs is nil if the node wasn't read.
 	for _, witness := range software.PackageInventory.Witnesses {
 		if witness.Runs != nil {
 			readNodes = append(readNodes, witness.Node)
 		}
 	}
 
-	return readNodes, p.readNeeds(ctx, s.cluster, s.faultPeriod())
+	return readNodes, p.readServicePackages(ctx, s.cluster, s.faultPeriod())
 }
 
 var stepNeeds = model.StepID{Key: "tested-needs", Label: "find the packages of failed services"}
 
-// readNeedsAhead calls readNeeds for a cluster with failed services, if a patch schedule uses the cluster as its staging. As long as
-// the packages of a failed service are unknown, reports must count its fault against every version.
-func (p *Planner) readNeedsAhead(ctx context.Context, c model.Cluster) error {
+// readServicePackagesAhead finds out which packages a cluster's failed services use, if another cluster's patch schedule tests its updates
+// here. As long as the packages of a failed service are unknown, reports must count its fault against every version.
+func (p *Planner) readServicePackagesAhead(ctx context.Context, c model.Cluster) error {
 	const recently = 2 * 24 * time.Hour
 	hasFaults := slices.ContainsFunc(c.NodeNames(), func(host string) bool { return len(c.History.Services[host].Faults) > 0 })
 	testsHere := func(other config.Cluster) bool {
@@ -227,11 +231,13 @@ func (p *Planner) readNeedsAhead(ctx context.Context, c model.Cluster) error {
 	if !hasFaults || !slices.ContainsFunc(p.Config.Clusters, testsHere) {
 		return nil
 	}
-	return p.readNeeds(ctx, c, recently)
+	return p.readServicePackages(ctx, c, recently)
 }
 
-// readNeeds finds the services on staging that had a fault within the given time. It records which packages they belong to or load.
-func (p *Planner) readNeeds(ctx context.Context, c model.Cluster, within time.Duration) error {
+// readServicePackages records which packages the recently failed services of a test cluster belong to or load. A fault then counts only
+// against the test of those packages. within says how far back faults are considered.
+func (p *Planner) readServicePackages(ctx context.Context, c model.Cluster, within time.Duration) error {
+	// A bench is a machine on which versions are tested.
 	var benches []versionage.Bench
 	err := p.Store.View(ctx, func(tx store.Tx) (err error) {
 		_, benches, err = p.Promotions().Benches(tx, c.Name, versionage.Packages)
@@ -270,8 +276,8 @@ func (p *Planner) findCluster(ctx context.Context, r runs.Run, s *staging) (err 
 	return err
 }
 
-// readSoftware reads staging's packages or patches, and sets s.cluster. For patches, it also notes in s.tested the roles that each
-// patch affects. ok is false if the reading failed, or if the list of patches is incomplete.
+// readSoftware reads the packages or ALS patches of the cluster that --tested-on names, and sets s.cluster. For patches, it also notes in
+// s.tested the roles that each patch affects. ok is false if the cluster can't be read, or if the list of patches is incomplete.
 func (p *Planner) readSoftware(ctx context.Context, r runs.Run, s *staging, kind versionage.Kind) (
 	software model.Data, seen model.Results, ok bool) {
 	if err := p.findCluster(ctx, r, s); err != nil {
@@ -302,14 +308,15 @@ func (p *Planner) readSoftware(ctx context.Context, r runs.Run, s *staging, kind
 	return software, seen, err == nil && isComplete
 }
 
-// noteTrials warns if some of what a plan installs may not run on staging yet. It also drops the trials and offers from s.tested,
-// which only planning needs.
+// noteTrials warns if a plan installs software that the test cluster (--tested-on) has installed, but may not be running yet.
+// It also drops from s.tested the details of each version, which only planning needs.
 func (p *Planner) noteTrials(ctx context.Context, s staging, plan *model.Plan) {
 	tested := s.tested
 	if tested == nil {
 		return
 	}
 
+	// Only a run's first plan looks this up. Later plans keep the answer.
 	if !s.isBound {
 		p.findUse(ctx, s, *plan)
 	}
@@ -321,8 +328,8 @@ func (p *Planner) noteTrials(ctx context.Context, s staging, plan *model.Plan) {
 	}
 }
 
-// findUse notes in s.tested since when staging has run what a first plan installs (Since), and which of that software is installed
-// there but may not run yet (Unsure).
+// findUse notes in s.tested since when the test cluster (--tested-on) has run all that a plan installs (Since). It also notes which of
+// that software is installed there, but may not run yet (Unsure).
 func (p *Planner) findUse(ctx context.Context, s staging, plan model.Plan) {
 	tested := s.tested
 	for release := range tested.Releases {

@@ -53,13 +53,14 @@ func lastUpdate(tx store.Tx, cluster string) (id string, err error) {
 			candidates = append(candidates, r.ID)
 		}
 		searched++
+		// True continues the search with the next older run.
 		return searched < maxRunsSearched
 	})
 
 	for _, id := range candidates {
 		r, _, getErr := runs.Get(tx, id)
 		err = errors.Join(err, getErr)
-		if len(installedOn(r)) > 0 {
+		if len(nodesWithInstallation(r)) > 0 {
 			return id, err
 		}
 	}
@@ -67,8 +68,8 @@ func lastUpdate(tx store.Tx, cluster string) (id string, err error) {
 	return "", err
 }
 
-// installedOn returns the nodes to which a run sent an installation of packages, whether or not the installation succeeded.
-func installedOn(r runs.Run) (nodes []string) {
+// nodesWithInstallation returns the nodes to which a run sent an installation of packages, whether or not it succeeded.
+func nodesWithInstallation(r runs.Run) (nodes []string) {
 	for _, s := range r.Steps {
 		if osupdates.IsInstallation(s.Step) && s.Sent {
 			nodes = append(nodes, s.Step.Turn.Node)
@@ -77,8 +78,8 @@ func installedOn(r runs.Run) (nodes []string) {
 	return nodes
 }
 
-// undoable returns what an undo is to take back on the cluster c. That is what was installed by the run that the request names, and by
-// the runs which that run continues.
+// undoable returns the packages that `os undo RUN` is to take back on the cluster c. Those were installed by the named run and, if that
+// was a retry, by the runs which it continues. It refuses a run that can't be undone.
 func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (model.Undoable, error) {
 	visible, err := p.Rights.Visible(ctx, r.By, access.AllClusters)
 	if err != nil {
@@ -101,6 +102,7 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 		if err != nil {
 			return err
 		}
+		// A case records that a host failed with certain versions.
 		cases, err := machinestore.SuspectsOf(tx, c.Name)
 		if err != nil {
 			return err
@@ -129,26 +131,28 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 	return *u, err
 }
 
-// addUpdates adds to u what the named run and the runs that it continues installed on the hosts of c. It reports whether any of those
-// runs sent an installation, to whichever host.
+// addUpdates adds to the undo u what the named run installed on the hosts of c, and what the earlier attempts in continued did.
+// cases records the hosts that failed with an update. It reports whether any of those runs sent an installation, to whichever host.
 func (p *Planner) addUpdates(u *model.Undoable, c model.Cluster, named runs.Run, continued []runs.Run, cases failedhost.State) bool {
 	u.Ended = named.Ended
 	u.Gone = map[string][]string{}
 	for _, hostCase := range cases {
+		// Withdrawn versions were already undone, or downgraded by hand.
 		u.Gone[hostCase.FailedHost] = append(u.Gone[hostCase.FailedHost], hostCase.Blame.Withdrawn...)
 	}
 
-	installedAny := len(installedOn(named)) > 0
+	installedAny := len(nodesWithInstallation(named)) > 0
 	p.addInstalled(u, c, named, allHosts)
 	for host, packages := range u.Hosts {
 		u.Own[host] = slices.Clone(packages)
 	}
 
 	for _, earlier := range continued {
-		installedAny = installedAny || len(installedOn(earlier)) > 0
+		installedAny = installedAny || len(nodesWithInstallation(earlier)) > 0
 		p.addInstalled(u, c, earlier, allHosts)
 	}
 
+	// An undo that alsbot requested by itself leaves out the hosts on which the run installed nothing.
 	if installedAny && !u.Automatic {
 		p.addUnreached(u, c, named, cases)
 	}
@@ -176,10 +180,10 @@ func requireUpdate(id string, r runs.Run, isVisible bool, alternative model.Advi
 // allHosts is the argument with which addInstalled isn't limited to one host.
 const allHosts = ""
 
-// addInstalled adds to u the packages that a run installed. The run must be older than the runs that were added so far.
-// Unless onlyHost is allHosts, it adds the packages of that host alone.
+// addInstalled adds to the undo u the packages that a run installed, by host. The run must be older than the runs that were added so far.
+// Unless onlyHost is allHosts, it adds the packages of that host alone. With allHosts, it also notes the hosts that the run broke.
 func (p *Planner) addInstalled(u *model.Undoable, c model.Cluster, r runs.Run, onlyHost string) {
-	installed := installedOn(r)
+	installed := nodesWithInstallation(r)
 	if len(installed) == 0 {
 		return
 	}
@@ -187,6 +191,7 @@ func (p *Planner) addInstalled(u *model.Undoable, c model.Cluster, r runs.Run, o
 	planned := osupdates.UpdatesOf(r.Cluster, *r.Plan)
 	u.Sources = append(u.Sources, planned.Sources...)
 	names := p.presentNames(c, r)
+	// A group consists of nodes with the same updates, which it lists as indexes of planned.Packages.
 	for _, group := range planned.Groups {
 		for _, node := range group.Nodes {
 			host, isListed := names[node]
@@ -205,8 +210,8 @@ func (p *Planner) addInstalled(u *model.Undoable, c model.Cluster, r runs.Run, o
 	}
 }
 
-// addUnreached adds to u the hosts on which a run kept the old packages, but installed nothing. It also adds the services that the
-// run's versions cost other hosts.
+// addUnreached adds to the undo u the hosts on which a run saved the old packages, but installed nothing. Another installer may have
+// updated them since. It also adds the services that stopped working on other hosts with the run's versions, which cases records.
 func (p *Planner) addUnreached(u *model.Undoable, c model.Cluster, r runs.Run, cases failedhost.State) {
 	if r.Plan == nil {
 		return
@@ -219,6 +224,7 @@ func (p *Planner) addUnreached(u *model.Undoable, c model.Cluster, r runs.Run, c
 
 	for _, s := range r.Steps {
 		if len(s.Services.Lost) > 0 {
+			// The apps are the services behind the websites that stopped answering. The undo has to restart them.
 			_, apps := osupdates.Serving(resultsOfTurn(r, s.Step.Turn.Node))
 			u.Apps = prose.Unique(append(u.Apps, apps...))
 		}
@@ -252,8 +258,8 @@ func withEarlier(packages []changelog.Package, earlier changelog.Package) []chan
 	return packages
 }
 
-// addFailedHost adds a host that is out of service to u.FailedHosts, if its turn in a run failed or an undo left it out of service.
-// node is the host's name in that run, and host is its present name.
+// addFailedHost notes in the undo u that a host which is out of service failed in a run, and which services stopped working there.
+// A host that an undo left out of service counts as failed too. node is the host's name in that run, and host is its present name.
 func addFailedHost(u *model.Undoable, c model.Cluster, r runs.Run, node, host string) {
 	blame := u.FailedHosts[host]
 	hasFailed := slices.ContainsFunc(c.History.Open, func(item machine.ShownItem) bool {
@@ -269,6 +275,7 @@ func addFailedHost(u *model.Undoable, c model.Cluster, r runs.Run, node, host st
 	}
 
 	results := resultsOfTurn(r, node)
+	// These are the services behind the websites that stopped answering. apps contains those that the undo has to restart.
 	serving, apps := osupdates.Serving(results)
 	blame.Lost = prose.Unique(append(blame.Lost, apps...))
 	lostServices := slices.ContainsFunc(results, func(result model.Result) bool { return len(result.Services.Lost) > 0 })
@@ -291,8 +298,8 @@ func resultsOfTurn(r runs.Run, node string) (rs model.Results) {
 	return rs
 }
 
-// addCases adds to u.FailedHosts what the open cases of a cluster know of each failed host. A case holds back the versions of one
-// failure of one host. named is the run that the undo names.
+// addCases adds to the undo u what is recorded about each failed host, such as its lost services and the packages that own them.
+// A case is the record of one failure of one host, and holds back the versions involved. named is the run that the undo names.
 func (p *Planner) addCases(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, cases failedhost.State) error {
 	for host := range u.Hosts {
 		open := cases.Of(host)
@@ -303,7 +310,7 @@ func (p *Planner) addCases(tx store.Tx, u *model.Undoable, c model.Cluster, name
 			continue
 		}
 
-		blame.Works = !hasCase // The case of a host that works is closed by the next reading.
+		blame.Works = !hasCase // Without a case, the host needs no undo: a case is closed once its host is seen to work.
 		for _, hostCase := range slices.Backward(open) {
 			if err := p.addEarlier(tx, u, c, named, hostCase, host); err != nil {
 				return err
@@ -325,14 +332,16 @@ func (p *Planner) addCases(tx store.Tx, u *model.Undoable, c model.Cluster, name
 	return nil
 }
 
-// addEarlier adds to u the packages that a host received between the failure of a case and the named run. Without them, the undo
-// would end at a suspect version.
+// addEarlier adds to the undo u the packages that a host received between a failure, which hostCase records, and the named run.
+// Without them, the undo would go back only to a version with which the host failed.
 func (p *Planner) addEarlier(tx store.Tx, u *model.Undoable, c model.Cluster, named runs.Run, hostCase failedhost.Case, host string) error {
+	// From is set if the versions came from an earlier run, and a service failed only later, at its first start with them.
 	if hostCase.Blame.From != "" {
 		return nil
 	}
 
-	// The run that caused the failure counts too, as long as one of its suspect versions is still installed.
+	// Later lists the runs that updated the host while it was broken. The run that caused the failure counts too, as long as one of its
+	// suspect versions (Subjects) is still installed.
 	ids := hostCase.Blame.Later
 	isStillInstalled := func(version string) bool { return !slices.Contains(hostCase.Blame.Withdrawn, version) }
 	if slices.ContainsFunc(hostCase.Subjects, isStillInstalled) {
@@ -370,7 +379,7 @@ func (p *Planner) presentNames(c model.Cluster, r runs.Run) map[string]string {
 
 	names := map[string]string{}
 	if clusterOfRun, _ := p.Config.Cluster(r.Request.Cluster); clusterOfRun.Name == present.Name {
-		for _, node := range slices.Concat(installedOn(r), r.Cluster.NodeNames()) {
+		for _, node := range slices.Concat(nodesWithInstallation(r), r.Cluster.NodeNames()) {
 			if _, isListed := present.Host(node); isListed || !present.IsHosts() {
 				names[node] = node
 			}
