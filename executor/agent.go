@@ -32,8 +32,8 @@ func (a *agentConn) Write(p []byte) (int, error) {
 	return a.conn.Write(p)
 }
 
-// useAgent takes the login's keys from the agent that SSH_AUTH_SOCK names: the key public and its certificates, or all keys if public
-// is nil. why is a clause that says why the agent is needed. The cause of an error begins with that clause.
+// useAgent takes the login's keys from the agent that SSH_AUTH_SOCK names. It takes only the key public and its certificates, or all
+// keys if public is nil. why says why the agent is needed, as in "it has a passphrase", and begins the cause of an error.
 func (l *login) useAgent(ctx context.Context, why string, public ssh.PublicKey) error {
 	const alternative = ", or set identity_file to a private key without a passphrase"
 	socket := os.Getenv("SSH_AUTH_SOCK")
@@ -65,6 +65,7 @@ func (l *login) useAgent(ctx context.Context, why string, public ssh.PublicKey) 
 	}
 
 	file := "KEY"
+	// Without an identity_file, the advice keeps the placeholder.
 	if l.file != "" {
 		file = privateFile(l.file)
 	}
@@ -93,6 +94,7 @@ func (l *login) withoutDSA(agentKeys []ssh.Signer) []ssh.Signer {
 		}
 	}
 
+	// With identities.only, the agent's other keys aren't offered anyway, so a DSA key among them needs no warning.
 	wouldBeOffered := l.identities == nil || !l.identities.Only
 	if len(usable) < len(agentKeys) && wouldBeOffered {
 		skipped := refuseDSALogin("", "it is a DSA key")

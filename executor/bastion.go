@@ -26,6 +26,7 @@ func (t Target) Through(identityFiles ...string) Target {
 // Bastions returns the bastions that lead to a target, the nearest to alsbot first. Each bastion is reached through the bastions
 // before it. They share the target's known_hosts, and their host keys are checked like those of any other host.
 func (t Target) Bastions() ([]Target, error) {
+	// Via lists the bastions, as in "ops@gate:22,ops@inner:22". Without it, alsbot connects directly.
 	if t.Via == "" {
 		return nil, nil
 	}
@@ -47,6 +48,7 @@ func (t Target) Bastions() ([]Target, error) {
 
 		bastion := Target{Name: "bastion " + hop, Addr: addr, User: user, IdentityFile: t.IdentityFile, KnownHosts: t.KnownHosts,
 			Via: strings.Join(hops[:i], ","), Legacy: t.Legacy, cluster: t.cluster}
+		// A bastion without a key file of its own uses that of the target.
 		if i < len(keyFiles) {
 			bastion.IdentityFile = keyFiles[i]
 		}
@@ -58,8 +60,8 @@ func (t Target) Bastions() ([]Target, error) {
 	return bastions, nil
 }
 
-// open opens the byte stream to ep: over TCP, or through the SSH connection to the last bastion of ep. The pool shares that connection
-// like any other. The errors are of type *Error.
+// open opens the byte stream to the sshd at ep: over TCP, or through the SSH connection to the last bastion of ep. The pool shares that
+// connection like any other. Either way, open keeps to the rate of connections that ep's sshd allows. The errors are of type *Error.
 func (p *pool) open(ctx context.Context, ep endpoint) (net.Conn, error) {
 	bastions, err := Target(ep).Bastions()
 	if err != nil {
@@ -75,6 +77,7 @@ func (p *pool) open(ctx context.Context, ep endpoint) (net.Conn, error) {
 	login := last.User + "@" + last.Addr
 	for {
 		c, warm, err := p.get(ctx, last.endpoint())
+		// err is an *Error, which already explains why alsbot can't log in to the bastion.
 		if kindOf(err) != "" {
 			return nil, atBastion(login, err)
 		}
@@ -86,6 +89,7 @@ func (p *pool) open(ctx context.Context, ep endpoint) (net.Conn, error) {
 		switch {
 		case err == nil:
 			return nc, nil
+			// alsbot gave up waiting for the bastion to finish the login.
 		case !c.isLoggedIn() && c.gaveUpAfter.Load() != 0:
 			return nil, atBastion(login, slowLoginError(c, err))
 		case warm && !c.alive(): // The connection to the bastion had died unnoticed. Try again with a new connection.

@@ -16,10 +16,10 @@ const tombstoneDays = 30
 // ErrRunsOn is wrapped by the Error that Cancel returns if the command keeps running.
 var ErrRunsOn = errors.New("some of its processes can't be killed")
 
-// Cancel ends a durable command. If the command has not begun, Cancel revokes it permanently. Otherwise it sends TERM to the command's
-// whole process tree and, after grace, KILL. grace is rounded to whole seconds. Cancel returns when the node has answered, and Run
-// then returns too. Processes that moved to a session of their own, as daemons do, keep running. Canceling a command that has ended
-// changes nothing.
+// Cancel ends a durable command, which is one that Run started and that outlives its SSH connection. If the command has not begun,
+// Cancel revokes it permanently. Otherwise it sends TERM to the command's whole process tree and, after grace, KILL. grace is rounded
+// to whole seconds. Cancel returns when the node has answered, and Run then returns too. Processes that moved to a session of their
+// own, as daemons do, keep running. Canceling a command that has ended changes nothing.
 func (x *Executor) Cancel(ctx context.Context, t Target, id string, grace time.Duration) error {
 	seconds := int64(max(0, grace).Round(time.Second) / time.Second)
 	answer, err := x.callForHeader(ctx, t, grace+callTimeout, "cancelling "+id, "cancel", id, itoa(seconds))
@@ -27,6 +27,7 @@ func (x *Executor) Cancel(ctx context.Context, t Target, id string, grace time.D
 		return err
 	}
 
+	// An Orphan also still runs, but the wrapper that would record its exit status has died.
 	if state := states[answer.state]; state == Running || state == Orphan {
 		return &Error{
 			Kind: Node, Node: t.Name, Doing: "cancelling " + id, Cause: ErrRunsOn.Error(), Err: ErrRunsOn,
@@ -64,8 +65,8 @@ type Held struct {
 // tombstoneDays.
 const maxListLines = 100_000
 
-// List returns every durable command that the node has a record of, cleaned
-// ones included, to compare with the store.
+// List returns every command of Run that the node has a record of, so that the caller can compare them with alsbot's own records.
+// It includes commands whose output Clean has deleted.
 func (x *Executor) List(ctx context.Context, t Target) ([]Held, error) {
 	var commands []Held
 	err := x.call(ctx, t, callTimeout, "listing runs", "list", "-", nil, func(_ *stream, r *replyReader) (err error) {
@@ -76,7 +77,8 @@ func (x *Executor) List(ctx context.Context, t Target) ([]Held, error) {
 	return commands, err
 }
 
-// readList reads the node's reply to "list". After an error, it also returns the commands that it has read so far.
+// readList reads the node's reply to "list", which has the ID, state and time of each command that the node remembers. After an error,
+// it also returns the commands that it has read so far.
 func readList(r *replyReader) ([]Held, error) {
 	var commands []Held
 	unixTimes := map[string]int64{} // The key is the command's ID.
@@ -88,6 +90,7 @@ func readList(r *replyReader) ([]Held, error) {
 		if lines == maxListLines {
 			return commands, badReply("a list of more than %d lines", maxListLines)
 		}
+		// Each line of a list must name the ID of a command.
 		if h.run == "" {
 			return commands, badReply("not a list")
 		}
@@ -107,8 +110,9 @@ func readList(r *replyReader) ([]Held, error) {
 	}
 }
 
-// callForHeader makes a call about the command id, and returns the node's reply, which must be a header without output.
-// The parameters are those of call.
+// callForHeader asks the node to do something with the command id, such as "cancel" or "clean" (verb). It returns the node's reply,
+// which must be one header line with the command's state, and no output. doing describes the call in errors, as in "cleaning ID".
+// The node may stay silent for silenceLimit.
 func (x *Executor) callForHeader(
 	ctx context.Context, t Target, silenceLimit time.Duration, doing, verb, id string, args ...string,
 ) (header, error) {
@@ -123,6 +127,7 @@ func (x *Executor) callForHeader(
 			return err
 		}
 
+		// h.run is set only in the lines of a list, and h.len counts the bytes of output that follow.
 		isStateOnly := h.state != "" && h.run == "" && h.len == 0
 		if !isStateOnly {
 			return badReply("not an answer to this")
@@ -142,8 +147,9 @@ const notAPoll = false
 // waits for a clean-up.
 const answerLimit = 10 * time.Minute
 
-// call runs the node script once with verb, id and args, and has read parse the reply. doing describes the call in errors, as in
-// "listing runs". The node may stay silent for silenceLimit, and its whole answer may take answerLimit longer than that.
+// call sends the node the shell script that manages alsbot's commands there, and runs it once with verb, id and args. verb is an action
+// such as "list" or "cancel". read parses the reply. doing describes the call in errors, as in "listing runs". The node may stay silent
+// for silenceLimit, and its whole answer may take answerLimit longer than that.
 func (x *Executor) call(
 	ctx context.Context, t Target, silenceLimit time.Duration, doing, verb, id string, args []string,
 	read func(*stream, *replyReader) error,
@@ -182,7 +188,8 @@ func (x *Executor) call(
 
 var ownerPattern = regexp.MustCompile(`^[a-zA-Z0-9-]{1,64}$`)
 
-// owner returns the installation ID that marks a runs_dir on the node. It fails if that ID or t.RunsDir is invalid.
+// owner returns the ID of this alsbot installation. The node writes it into runs_dir, its directory for alsbot's commands, and then
+// refuses other installations. owner fails if that ID or t.RunsDir is invalid.
 func (x *Executor) owner(t Target) (string, error) {
 	owner := x.Owner
 	if owner == "" {

@@ -45,7 +45,8 @@ func (t Target) endpoint() endpoint {
 	return endpoint(t)
 }
 
-// dial makes an SSH connection. Its errors are of type *Error, without a node's name.
+// dial makes an SSH connection: it reads the keys and known_hosts, waits until the sshd can take another handshake, and logs in.
+// Its errors are of type *Error, without a node's name.
 func (p *pool) dial(ctx context.Context, ep endpoint) (*ssh.Client, *activityConn, error) {
 	l, err := readLogin(ctx, Target(ep))
 	if err != nil {
@@ -72,7 +73,7 @@ func (p *pool) dial(ctx context.Context, ep endpoint) (*ssh.Client, *activityCon
 }
 
 // logInWithRedials logs in, and tries again after a pause if a busy sshd dropped the connection. It stops after the last of the redials,
-// or when the door d allows no further connection without a wait.
+// or when d, which limits the rate of connections to this sshd, allows no further connection without a wait.
 func (p *pool) logInWithRedials(
 	ctx context.Context, d *door, ep endpoint, l *login, hosts knownHosts,
 ) (client *ssh.Client, nc *activityConn, err error) {
@@ -158,11 +159,13 @@ func (p *pool) handshake(
 	server := versionOf(greeted.greeting())
 	failure := l.refusal(ep, server, err)
 	isExplained := kindOf(err) != "" // checkHost has returned an *Error.
+	// refusal returns nil if the handshake failed at another step than the login.
 	if failure == nil || isExplained {
 		timedOut := errors.Is(handshakeCtx.Err(), context.DeadlineExceeded)
 		failure = handshakeError(ep, hosts, timedOut, err)
 	}
 
+	// These two facts decide whether alsbot dials again at once, and whether it remembers a refusal for a while.
 	failure.dropped = failure.symptom == closesEarly && !keyShown.Load()
 	failure.penalized = server.hasPenalties()
 	return nil, nil, failure

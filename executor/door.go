@@ -90,7 +90,8 @@ func newLoginInputs(ep endpoint, l *login, hosts knownHosts) loginInputs {
 	return inputs
 }
 
-// doorTo returns the door of an endpoint's sshd, and creates it on first use. It also counts ep among the door's endpoints.
+// doorTo returns the door of an endpoint's sshd, which limits the connections and logins to that server. It creates the door on first
+// use. It also records ep there, so that the door knows how many separate connections the server has to take.
 func (p *pool) doorTo(ep endpoint) *door {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -121,15 +122,16 @@ func (p *pool) doorTo(ep endpoint) *door {
 func (d *door) admit(ctx context.Context, inputs loginInputs, logIn func() error) error {
 	arrived := time.Now()
 	state := d.stateOf(inputs.account)
-	endTrial, err := acquire(ctx, state.trial)
+	unlockAccount, err := acquire(ctx, state.trial)
 	if err != nil {
 		return errClosed
 	}
 
+	// The account is known to work, so its other logins needn't wait for this one.
 	if d.acceptedLately(state) {
-		endTrial()
+		unlockAccount()
 	} else {
-		defer endTrial()
+		defer unlockAccount()
 	}
 
 	endHandshake, err := acquire(ctx, d.handshakes)
@@ -148,7 +150,7 @@ func (d *door) admit(ctx context.Context, inputs loginInputs, logIn func() error
 	return err
 }
 
-// stateOf returns the state of an account, and creates it on first use.
+// stateOf returns what recent logins have shown of an account (a user and its keys) on this sshd. It creates the state on first use.
 func (d *door) stateOf(a account) *accountState {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -210,7 +212,8 @@ func (d *door) record(inputs loginInputs, began time.Time, err error) {
 	}
 }
 
-// recordOutage records that an attempt found the server unreachable. The caller holds d.mu.
+// recordOutage records that an attempt found the server unreachable, so that waiting connections get that error without an attempt of
+// their own. The caller holds d.mu.
 func (d *door) recordOutage(failure *Error) {
 	d.condition = serverDown
 	d.outage = failure
@@ -218,7 +221,7 @@ func (d *door) recordOutage(failure *Error) {
 	d.limitSeen = time.Time{} // The refusal that looked like a limit may have been the start of this outage.
 }
 
-// remembered returns a failure as it is reported to logins that weren't tried.
+// remembered returns a copy of a login's error for later logins that alsbot skips. Its advice adds when alsbot will try again.
 func remembered(failure *Error) *Error {
 	repeated := *failure
 	repeated.Next += fmt.Sprintf("; alsbot asks this host again after %v", loginMemory)

@@ -42,9 +42,9 @@ const (
 	serverReturning                  // The port is open again, but no login has succeeded yet.
 )
 
-// connect calls dial when the rate allows another connection to ep. If the wait is long and the server is down, connect returns the
-// last error at once. If the server refuses the connection as a rate limit would, connect waits and tries again.
-// bastion is the login of the last bastion, or "". The errors are of type *Error.
+// connect calls dial to open a connection to ep, as soon as that won't trigger a firewall's rate limit such as `ufw limit ssh`. If the
+// wait is long and the server is down, connect returns the last error at once. If the server refuses the connection as a rate limit
+// would, connect waits and tries again. bastion is the user@host:port of the last bastion, or "". The errors are of type *Error.
 func (d *door) connect(ctx context.Context, ep endpoint, bastion string, dial func() (net.Conn, error)) (net.Conn, error) {
 	arrived := time.Now()
 	release, err := acquire(ctx, d.connecting)
@@ -85,8 +85,9 @@ func (d *door) connect(ctx context.Context, ep endpoint, bastion string, dial fu
 	}
 }
 
-// waitOrOutage returns how long a connection has to wait for its attempt. If the server is down, it returns the error of the last
-// attempt instead, unless the wait is short and that error is older than arrived, the time at which the connection began to wait.
+// waitOrOutage returns how long a connection must wait to stay below the server's rate limit. arrived is when it began to wait.
+// If the server is down, waitOrOutage returns the error of the last attempt instead, so that the caller fails at once. A server that is
+// down is still tried if the wait is short, and no other attempt has failed since arrived.
 func (d *door) waitOrOutage(arrived time.Time) (time.Duration, *Error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -103,6 +104,7 @@ func (d *door) waitOrOutage(arrived time.Time) (time.Duration, *Error) {
 
 	repeated := *d.outage
 	repeated.repeated = true
+	// The error is older than this call, so its advice says how old it is.
 	if !failedWhileWaiting {
 		if repeated.Next != "" {
 			repeated.Next += "; "
@@ -122,10 +124,12 @@ func (d *door) mayConnectNow() bool {
 	return d.untilNextAttempt() == 0
 }
 
-// untilNextAttempt returns the time until the rate allows an attempt. The caller holds d.mu.
+// untilNextAttempt returns how long alsbot must wait before it connects to this sshd, to stay below `ufw limit ssh`. That rule refuses
+// the sixth connection in 30 s. After an outage, the attempts are fewer and further apart. The caller holds d.mu.
 //
-// If many clusters share a server, each further five of them would wait for half a minute. Most servers have no rate limit, and only
-// a sixth connection can show whether a server has one. So a crowded server gets its connections at once, until it refuses one.
+// A server is crowded if more than five clusters need their own connections to it, as with a shared bastion. Each further five of them
+// would wait for half a minute. Most servers have no rate limit, and only a sixth connection can show whether a server has one.
+// So a crowded server gets its connections at once, until it refuses one.
 func (d *door) untilNextAttempt() time.Duration {
 	hadRecentOutage := d.condition != serverUp && time.Since(d.outageSeen) < rateWindow
 	hasKnownLimit := time.Since(d.limitSeen) < limitMemory
@@ -166,8 +170,9 @@ func (d *door) untilAged(nth int, age time.Duration) time.Duration {
 	return max(0, age-time.Since(d.attempts[len(d.attempts)-nth]))
 }
 
-// recordAttempt records an attempt to open a connection. failure is nil if the attempt succeeded. The result says whether the server
-// seems to limit the rate as `ufw limit` does. The caller then waits and tries again, and does not report an outage.
+// recordAttempt records an attempt to open a connection, both for the rate limit and for whether the server is up. failure is nil if
+// the attempt succeeded. The result says whether the server seems to limit the rate as `ufw limit` does. The caller then waits and
+// tries again, and does not report an outage.
 func (d *door) recordAttempt(began time.Time, failure *Error, loopback bool) (hitLimit bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -190,6 +195,7 @@ func (d *door) recordAttempt(began time.Time, failure *Error, loopback bool) (hi
 		// The firewall counted the refusal more than once, so wait for a whole window.
 		d.attempts = slices.Repeat([]time.Time{now}, attemptsPerWindow)
 		return true
+		// Only the errors of an unreachable server have a symptom, such as "doesn't answer".
 	case refused, failure != nil && failure.symptom != "":
 		d.recordOutage(failure)
 	case failure == nil && d.condition == serverDown:

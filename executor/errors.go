@@ -180,6 +180,7 @@ func handshakeError(ep endpoint, hosts knownHosts, timedOut bool, err error) *Er
 	case strings.Contains(err.Error(), "unknown key algorithm: "+strconv.Quote(dsaType)):
 		e = refuseDSA(ep.Addr, "its host certificate is signed with DSA")
 		e.Err = errCertificate
+		// HostKeyDB is nil if no known_hosts file was read.
 	case noCommonHostKey && hosts.HostKeyDB != nil:
 		return hostKeyTypeError(ep, hosts, err)
 	case noCommonAlgorithm:
@@ -214,6 +215,7 @@ func hostKeyTypeError(ep endpoint, hosts knownHosts, err error) *Error {
 	}
 
 	e.Cause = fmt.Sprintf("alsbot sent nothing: the node offers no host key of a type that is in %s", ep.KnownHosts)
+	// The matching key may be on a line of known_hosts that can't be parsed.
 	if len(hosts.unread) > 0 {
 		e.Cause += "; unreadable there: " + hosts.unreadText()
 	}

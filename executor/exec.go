@@ -17,6 +17,7 @@ import (
 // When ctx ends, Exec asks sshd to end the command. Equal calls with low priority may share an answer: see WithLowPriority.
 func (x *Executor) Exec(ctx context.Context, t Target, argv []string, out io.Writer) (int, error) {
 	ask := func(out io.Writer) (int, error) { return x.Feed(ctx, t, argv, nil, out) }
+	// The call has normal priority, so it shares no answer.
 	if ctx.Value(lowPriorityKey{}) == nil {
 		return ask(out)
 	}
@@ -80,6 +81,7 @@ func loginLine(t Target, nonce string, argv []string, hasStdin bool) string {
 	markAndRun := printMarker + ` begin\n' && exec ` + Quote(argv) + restoreStdin
 	command := Quote([]string{markAndRun}) + " </dev/null 2>&1"
 
+	// The command must run as another user than the one who logs in.
 	if user := t.suUser(); user != "" {
 		setUser := "u=" + Quote([]string{user}) + "\n"
 		refuseUnknownShell := printMarker + ` error=shell %s\n' "$s"; exit 126` + "\nesac\n"
@@ -124,7 +126,8 @@ func awaitBegin(r *replyReader) error {
 	return nil
 }
 
-// loginError explains why a login did not reach the command. err is the error of awaitBegin.
+// loginError explains why the login shell on the node did not start the command, for example because a login profile exited.
+// err is the failure to read the marker line that precedes the command's output.
 func loginError(t Target, s *stream, r *replyReader, err error) error {
 	if unknownShell, ok := errors.AsType[*refusal](err); ok {
 		e := &Error{Kind: Setup, Node: t.Name, Doing: "running a command", Err: err}
@@ -132,6 +135,7 @@ func loginError(t Target, s *stream, r *replyReader, err error) error {
 		return e.advised("give that user a Bourne shell: on the node, %s", "chsh -s /bin/bash "+t.suUser())
 	}
 
+	// The connection or the call failed, so the login shell isn't to blame.
 	if !errors.Is(err, io.EOF) && !errors.Is(err, errBadReply) {
 		return withNode(t, err)
 	}
@@ -145,6 +149,7 @@ func loginError(t Target, s *stream, r *replyReader, err error) error {
 	}
 
 	e := &Error{Kind: Node, Node: t.Name, Doing: "running a command", Err: err}
+	// r.noise is what the login printed in place of the marker.
 	e.Cause = fmt.Sprintf("%v, and nothing shows that the command began: %s", err, quoted(string(r.noise)+" "+s.stderr.String()))
 	e.Next = "check run_as, and that the user's login works and ends in a Bourne shell"
 	return e

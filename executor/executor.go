@@ -142,7 +142,8 @@ func (x *Executor) Connections() int { return x.pool.connections() }
 const pollPatience = 5 * time.Second
 
 // connection returns the open connection to t, or makes a new one. warm says whether the connection existed before the call.
-// For a poll, connection returns an Unreachable error after pollPatience.
+// poll is true for a call that follows the output of a running command. Such a call gets an Unreachable error after pollPatience, so
+// that people soon learn that the node doesn't answer.
 func (x *Executor) connection(ctx context.Context, t Target, poll bool) (c *conn, warm bool, err error) {
 	if !poll {
 		return x.pool.get(ctx, t.endpoint())
@@ -160,11 +161,13 @@ func (x *Executor) connection(ctx context.Context, t Target, poll bool) (c *conn
 	return c, warm, err
 }
 
-// open starts a command line on t over its warm connection. The stream fails if the node is silent for silenceLimit.
+// open starts a command line on t, and reuses the open ("warm") connection if there is one. The stream fails if the node is silent for
+// silenceLimit. poll is true for a long call that follows the output of a running command. Only a few polls may run at once on a
+// connection, so a poll may have to wait.
 //
 // open retries only if nothing was sent: once if a warm connection turns out to be dead, and for sessionPatience if the node has no
 // session free. A poll retries only once, and only for a refused session, because its caller must first notify people that the node is
-// unreachable. A poll also waits for one of the few slots for polls.
+// unreachable.
 func (x *Executor) open(ctx context.Context, t Target, poll bool, r request, silenceLimit time.Duration) (*stream, error) {
 	sessionDeadline := time.Now().Add(sessionPatience)
 	for attempt := 1; ; attempt++ {

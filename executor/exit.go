@@ -65,6 +65,7 @@ func (s *stream) closeAfterExit(exited, sessionEnded <-chan struct{}, client *ss
 			return // The connection is dead, so all its sessions end.
 		}
 
+		// The counter rises at the start and at the end of each read, so it is odd during a read.
 		readWasWaiting := readsBefore%2 == 1
 		if readWasWaiting && s.reads.Load() == readsBefore { // The same read still waits, so no output has arrived.
 			_ = session.Close()

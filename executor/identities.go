@@ -19,8 +19,8 @@ type Identities struct {
 	Agent string // Agent is a socket, or "none". The default is SSH_AUTH_SOCK.
 }
 
-// Offering returns the target with its own identities, and with those of each bastion of Via. If a host's identities are nil, alsbot
-// offers only its identity file. Otherwise alsbot offers the identity file first, and then Files.
+// Offering returns the target with the SSH keys to try (its identities), and with those for each bastion of Via. If a host's identities
+// are nil, alsbot offers only its identity file. Otherwise alsbot offers the identity file first, and then the keys of Files.
 func (t Target) Offering(own *Identities, bastions ...*Identities) Target {
 	t.identities = ""
 	perHost := append([]*Identities{own}, bastions...)
@@ -32,7 +32,8 @@ func (t Target) Offering(own *Identities, bastions ...*Identities) Target {
 	return t
 }
 
-// offered returns what Offering has set, with one element of bastions for each bastion of Via.
+// offered returns the SSH keys that are configured for the target itself, and for each bastion of Via, as Offering stored them.
+// An element is nil for a host that has no such list of keys.
 func (t Target) offered() (own *Identities, bastions []*Identities) {
 	var stored []*Identities
 	if t.identities != "" {
@@ -58,6 +59,7 @@ func (l *login) useIdentities(ctx context.Context, ids Identities) error {
 		}
 	}
 
+	// Only is ssh's IdentitiesOnly.
 	if !ids.Only {
 		l.offer(agentKeys...)
 	}
@@ -123,8 +125,10 @@ func (l *login) fileKeys(agentKeys []ssh.Signer) (usable []ssh.Signer) {
 			signer = signerFor(keys[i].public, signers)
 		}
 
+		// Neither alsbot nor the agent can sign with this key.
 		if signer == nil {
 			why := failures[i]
+			// The file was readable, but it has a passphrase or contains only a public key.
 			if why == nil {
 				why = keyError(file, keys[i].whyAgent+", and no SSH agent has this key", nil).advised("run %s", "ssh-add "+privateFile(file))
 			}
@@ -144,7 +148,7 @@ func (l *login) fileKeys(agentKeys []ssh.Signer) (usable []ssh.Signer) {
 	return usable
 }
 
-// identitiesText describes the keys that useIdentities has gathered.
+// identitiesText describes the keys of a login with several keys, as in "the key FILE or the keys of the SSH agent at SOCKET".
 func (l *login) identitiesText() string {
 	var parts []string
 	for _, file := range l.usedFiles {

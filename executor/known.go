@@ -88,6 +88,7 @@ func loadKnown(path string) (knownHosts, error) {
 		}
 	}
 
+	// Every line is valid, so the library can read the file itself.
 	if len(readable) == len(lines) {
 		k.HostKeyDB, err = knownhosts.NewDB(path)
 		return k, err
@@ -96,6 +97,7 @@ func loadKnown(path string) (knownHosts, error) {
 	if k.HostKeyDB, err = parseKnown(readable); err != nil {
 		return k, err
 	}
+	// The skipped lines still matter: alsbot names a host's DSA key in its error, and refuses a host whose key may be revoked.
 	if k.dsaHosts, err = withDummyKeys(dsaHosts); err != nil {
 		return k, err
 	}

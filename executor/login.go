@@ -72,7 +72,8 @@ func (t Target) Login(ctx context.Context) (Login, error) {
 	return description, nil
 }
 
-// readLogin gathers the keys for a target. Without identities, the SSH agent signs if there is no identity file, or if that file has a
+// readLogin gathers the SSH keys that alsbot offers a target. If the config lists several keys (identities), it tries them as ssh does,
+// the identity file first. Otherwise it uses the identity file. The SSH agent then signs if there is no such file, or if the file has a
 // passphrase or contains a public key. After a success, the caller must close the login.
 func readLogin(ctx context.Context, t Target) (*login, error) {
 	l := &login{}
@@ -147,10 +148,12 @@ func (l *login) close() {
 // String describes the offered keys for a message, as in "the key FILE".
 func (l *login) String() string {
 	switch {
+	// The config lists several keys to try.
 	case l.identities != nil:
 		return l.identitiesText()
 	case l.agent == nil:
 		return "the key " + l.file
+		// No identity_file is set.
 	case l.file == "":
 		return "the keys of the SSH agent at " + l.agent.socket
 	}
@@ -183,11 +186,13 @@ func (l *login) problems() (problems []string) {
 	return problems
 }
 
-// renewal says how to replace a certificate.
+// renewal returns the advice for replacing a login certificate, which depends on where alsbot takes its keys from.
 func (l *login) renewal() string {
+	// The config lists several keys, in files or in the agent.
 	if l.identities != nil {
 		return "get a new certificate, and replace the old one in its file or in the SSH agent; alsbot needs no restart"
 	}
+	// No identity_file is set, so all keys come from the agent.
 	if l.file == "" {
 		return "get a new certificate and add it to the SSH agent; alsbot needs no restart"
 	}
@@ -207,6 +212,7 @@ func (l *login) refusal(ep endpoint, server serverVersion, err error) *Error {
 		e.Kind = Setup
 		e.Cause = fmt.Sprintf("the SSH agent at %s didn't sign: %s", l.agent.socket, quoted(err.Error()))
 		return e.advised("check that it runs, and add the key without %s: no one is there to confirm", "ssh-add -c")
+		// No single key file is set, so alsbot offered the agent's keys or a configured list (identities).
 	case tooMany && l.file == "":
 		e.Cause = fmt.Sprintf("the host ended the login before alsbot had tried all of %s", l)
 		e.Next = "set identity_file to the public half of the right key"
@@ -230,10 +236,12 @@ func (l *login) adviseOnRejection(e *Error, ep endpoint, server serverVersion) *
 		return e.advised("its OpenSSH is too old for Ed25519 keys, so make a key with %s, and "+e.Next, "ssh-keygen -t ecdsa")
 	}
 
+	// The config lists several keys, and the host needs only one of them.
 	if l.identities != nil {
 		e.Next = "put the public half of one key in that user's authorized_keys on that host"
 	}
 
+	// An invalid certificate is the likeliest reason. With a valid one, the host may not trust its authority or its user names.
 	if problems := l.problems(); len(problems) > 0 {
 		e.Cause += ": " + strings.Join(problems, ", and ")
 		e.Next = l.renewal()
@@ -243,6 +251,7 @@ func (l *login) adviseOnRejection(e *Error, ep endpoint, server serverVersion) *
 			ep.User, ssh.FingerprintSHA256(certs[0].SignatureKey))
 	}
 
+	// These errors are about keys that alsbot couldn't offer, such as an unreadable file.
 	for _, skipped := range l.skipped {
 		e.Next += ". Also, alsbot is " + skipped.Error()
 		e.Commands = append(e.Commands, skipped.Commands...)

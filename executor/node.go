@@ -49,7 +49,9 @@ func newScripts() scripts {
 	}
 }
 
-// line returns the command line of one call: the node script, preceded by a command that sets its arguments.
+// line returns the command line of one call to the node script, which manages alsbot's commands on a node. The line sets the script's
+// arguments, and then contains the whole script. verb is the action, such as "cancel", and id names the command that it applies to.
+// owner is the ID of this installation, and nonce marks the reply.
 func (s scripts) line(verb string, t Target, owner, nonce, id string, args ...string) string {
 	runsDirAndOwner := Quote([]string{t.RunsDir, owner})
 	idAndArgs := Quote(append([]string{id}, args...))
@@ -78,8 +80,9 @@ var states = map[string]State{
 	"corrupt":  Lost,
 }
 
-// stateReason explains to people why a command has no exit status. state is the node's word, or "denied" (see run.denied).
-// The result is "" for a state that needs no explanation.
+// stateReason explains to people why a command has no exit status. state is the word with which the node reports the command, or
+// "denied" if the node contradicts its earlier report that the command ran. The result is "" for a state that needs no explanation.
+// runs_dir is the node's directory for the records of commands, and the wrapper is the script that starts a command and records its end.
 func stateReason(state string) string {
 	switch state {
 	case "none":
@@ -101,7 +104,8 @@ func stateReason(state string) string {
 	return ""
 }
 
-// refusalError turns the node's refusal into an error for people.
+// refusalError turns a refusal of alsbot's script on the node, such as "space" for a full disk, into an error with advice for people.
+// doing describes the call, as in "listing runs". runs_dir is the node's directory for the records of alsbot's commands.
 func refusalError(t Target, doing string, r *refusal) *Error {
 	e := &Error{Kind: Node, Node: t.Name, Doing: doing, Cause: r.text, Err: r}
 	switch r.code {
@@ -132,8 +136,9 @@ func refusalError(t Target, doing string, r *refusal) *Error {
 	return e
 }
 
-// validRunsDir reports whether path may be a runs_dir. It must be a clean path, absolute or relative, without control characters and
-// `..`. It must name a directory of its own, so neither the root nor the home directory.
+// validRunsDir reports whether path may be a runs_dir, the node's directory for the records of alsbot's commands. It must be a clean
+// path, absolute or relative to the home directory, without control characters and `..`. It must name a directory of its own, so
+// neither the root nor the home directory.
 func validRunsDir(path string) bool {
 	for _, r := range path {
 		if r < ' ' || r == 0x7f {

@@ -49,6 +49,7 @@ func (p *pool) get(ctx context.Context, ep endpoint) (c *conn, warm bool, err er
 		p.slots[ep] = s
 		go p.connect(s, ep)
 	} else {
+		// If another caller is still dialing, the connection is not warm, and this call waits for the same attempt.
 		warm = s.done()
 	}
 	p.mu.Unlock()
@@ -71,7 +72,7 @@ func (s *slot) done() bool {
 	}
 }
 
-// dead reports whether the slot must be replaced: its attempt failed, or its connection has died or is retired.
+// dead reports whether the pool must dial again: the attempt to connect failed, or the connection has died or takes no new calls.
 func (s *slot) dead() bool {
 	if !s.done() {
 		return false

@@ -52,8 +52,9 @@ func shellMayConvert(r rune) bool {
 // outsideQuotes moves the characters that shells read differently out of the single quotes, and begins a new argument at each line end.
 var outsideQuotes = strings.NewReplacer(`'`, `'\''`, `\`, `'\\'`, `!`, `'\!'`, "\n", `' '`)
 
-// inOctal is anyShell for a script with bytes that a shell might convert. It writes these bytes as octal escapes, which printf decodes
-// on the node. That costs the node one more process.
+// inOctal wraps a script for /bin/sh in a command line that every login shell reads alike, even if the script has non-ASCII or control
+// bytes. It writes these bytes, and those that shells quote differently, as octal escapes. printf decodes them on the node, which costs
+// one more process there.
 func inOctal(script string) string {
 	var b strings.Builder
 	b.Grow(len(script) + len(script)/4)

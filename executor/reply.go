@@ -62,7 +62,8 @@ func newReplyReader(r io.Reader, nonce string) *replyReader {
 	return &replyReader{Reader: bufio.NewReaderSize(r, 4<<10), nonce: nonce}
 }
 
-// line returns the text after the marker of the next line that carries this call's nonce. It skips up to maxNoise bytes before it.
+// line returns the next line from alsbot's script on the node, without its marker "ALSB1 NONCE ". It skips up to maxNoise bytes of other
+// text before that line, such as the messages of a login profile.
 func (r *replyReader) line() (string, error) {
 	skipped := 0
 	atLineStart := true
@@ -112,8 +113,9 @@ func (r *replyReader) header() (header, error) {
 // gatherFor is how long a continuous flow of output is collected, because the receiver syncs every piece to disk.
 const gatherFor = 100 * time.Millisecond
 
-// body passes the n bytes of output to emit, in pieces of at most a chunk. It then reads the reply's last line, and returns the
-// checksum in that line. The last heldBack bytes are passed on only after a valid last line.
+// body passes the n bytes of a command's output in a reply to emit, in pieces of at most chunk bytes. It then reads the reply's last
+// line, and returns the checksum in that line. The last heldBack bytes are passed on only after a valid last line. If the node sent too
+// little output, that line could otherwise pass for output.
 func (r *replyReader) body(n int64, emit func([]byte) error) (sum string, err error) {
 	buf := make([]byte, min(n, chunk))
 	buffered := 0
@@ -175,7 +177,8 @@ func (r *replyReader) lastLine() (sum string, err error) {
 	return last.sum, nil
 }
 
-// parseHeader reads what follows "ALSB1 NONCE ".
+// parseHeader parses a line of a node's reply, after its marker "ALSB1 NONCE ". The line reports a command's state, an entry of a list,
+// the end of the reply, or an error. For an error, such as "error=space TEXT", parseHeader returns a *refusal.
 func parseHeader(text string) (header, error) {
 	if rest, ok := strings.CutPrefix(text, "error="); ok {
 		code, detail, _ := strings.Cut(rest, " ")
@@ -205,7 +208,7 @@ func parseEnd(sum string) (header, error) {
 	return header{end: true, sum: sum}, nil
 }
 
-// parseLine reads the first line of a reply, or a line of a list.
+// parseLine parses a line from the node that gives a command's state, or an entry of the node's list of commands or of their times.
 func parseLine(text string) (header, bool) {
 	switch {
 	case strings.HasPrefix(text, "at="):
@@ -216,7 +219,8 @@ func parseLine(text string) (header, bool) {
 	return parseState(text)
 }
 
-// parseState reads "state=S rc=N|- size=N off=N len=N".
+// parseState parses the line "state=S rc=N|- size=N off=N len=N", with which the node reports on a command. rc is the exit status, and
+// size counts all output so far. The len bytes of output that follow the line begin at the offset off.
 func parseState(text string) (h header, ok bool) {
 	values, ok := fieldValues(text, "state", "rc", "size", "off", "len")
 	if !ok {
@@ -237,8 +241,8 @@ func parseState(text string) (h header, ok bool) {
 	return h, numbersOK && isKnownState && lengthFits && offsetFits
 }
 
-// parseListed reads "run=ID state=S rc=N|- size=N" of a list, and the command
-// that may follow.
+// parseListed parses an entry of the node's list of commands: "run=ID state=S rc=N|- size=N". rc is the exit status, and size counts
+// the bytes of output. The command line may follow after " cmd=".
 func parseListed(text string) (h header, ok bool) {
 	text, h.cmd, _ = strings.Cut(text, " cmd=")
 	values, ok := fieldValues(text, "run", "state", "rc", "size")

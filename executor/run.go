@@ -54,7 +54,7 @@ func (x *Executor) Run(ctx context.Context, t Target, c Command, sink Sink) (Exi
 	r := &run{x: x, t: t, c: c, sink: sink, from: c.Offset, off: c.Offset, sum: sha256.New()}
 	pauses := backoff.NewExponentialBackOff()
 	// The pause stays short even after a day, so that people soon see that a node
-	// is back. The node's door decides which of these calls really connect.
+	// is back. The limit on the rate of connections decides which of these calls really connect.
 	pauses.InitialInterval = 1500 * time.Millisecond
 	pauses.MaxInterval = 3 * time.Second
 	pauses.RandomizationFactor = 0.33
@@ -62,6 +62,7 @@ func (x *Executor) Run(ctx context.Context, t Target, c Command, sink Sink) (Exi
 	pace := rate.NewLimiter(callsPerSecond, callsAtOnce)
 
 	for {
+		// The node may have the command, from an earlier call of Run or from this one.
 		mayBeOnNode := r.c.Sent || r.mayHaveArrived
 		if r.tooLate() && !mayBeOnNode {
 			return Exit{State: NotBegun, Why: r.tooLateText()}, nil
@@ -152,8 +153,8 @@ func (r *run) tooLate() bool {
 	return r.revoking || time.Now().After(r.c.StartBy)
 }
 
-// step makes one call to the node and processes its reply. If done is true, Run returns exit and err. Otherwise Run makes another
-// call, unless err is an error that a retry can't fix.
+// step asks the node once to start the command or to report on it, and passes new output to the sink. If done is true, Run returns exit
+// and err. Otherwise Run asks again, unless err is an error that a retry can't fix.
 func (r *run) step(ctx context.Context) (exit Exit, done bool, err error) {
 	h, err := r.call(ctx)
 	if r.sinkErr != nil {
@@ -165,11 +166,13 @@ func (r *run) step(ctx context.Context) (exit Exit, done bool, err error) {
 
 	state := states[h.state]
 	switch {
+	// An Orphan still runs too, but its exit status won't be recorded.
 	case state == Running, state == Orphan:
 		return Exit{}, false, nil
+		// The command had begun, but the node no longer has a record of that.
 	case state == Prepared, state == "none":
 		return r.withSize(Exit{State: Lost, Why: stateReason(h.state)}), true, nil
-	case r.denied(state):
+	case r.contradictsEarlierStart(state):
 		return r.withSize(Exit{State: Lost, Why: stateReason("denied")}), true, nil
 	case r.off < h.size && h.len > 0:
 		return Exit{}, false, nil // More output is waiting.
@@ -178,7 +181,7 @@ func (r *run) step(ctx context.Context) (exit Exit, done bool, err error) {
 	return r.exitFrom(h), true, r.verify(h)
 }
 
-// exitFrom returns the Exit that the node's last reply about an ended command describes.
+// exitFrom turns the node's last reply about an ended command into the result of Run, with its exit status or the reason for having none.
 func (r *run) exitFrom(h header) Exit {
 	state := states[h.state]
 	noProcessLeft := h.state == "lost" || h.state == "rebooted"
@@ -195,8 +198,9 @@ func (r *run) exitFrom(h header) Exit {
 	return r.withSize(exit)
 }
 
-// denied reports whether the node's state says that the command never began, although the node showed it as running earlier.
-func (r *run) denied(state State) bool {
+// contradictsEarlierStart reports whether the node now says that the command never began, although it showed the command as running
+// earlier. That means that somebody changed the node's records.
+func (r *run) contradictsEarlierStart(state State) bool {
 	if !r.begun() {
 		return false
 	}
@@ -213,8 +217,9 @@ func (r *run) withSize(e Exit) Exit {
 	return e
 }
 
-// call sends one request to the node and reads its reply. It sends "start" until the command is known to have begun, and then "poll".
-// After StartBy it sends "revoke" instead of "start".
+// call sends one request about the command to the node, and reads the reply. It sends "start" until the command is known to have begun,
+// and then "poll", which waits for more output or for the end. After StartBy, the latest time to begin, it sends "revoke" instead of
+// "start". That makes the node refuse the command for good, unless it has begun already.
 func (r *run) call(ctx context.Context) (header, error) {
 	nonce := nonce()
 	owner, err := r.x.owner(r.t)
@@ -223,6 +228,7 @@ func (r *run) call(ctx context.Context) (header, error) {
 	}
 
 	poll := r.begun()
+	// The node sends output from the offset r.off. Its final checksum covers the output from r.from, where this Run began to read.
 	args := []string{itoa(r.off), itoa(maxPollOutput), itoa(r.from)}
 	verb := "start"
 	req := request{}
@@ -235,6 +241,7 @@ func (r *run) call(ctx context.Context) (header, error) {
 		verb = "revoke"
 		r.revoking = true
 	default:
+		// The node gets the user for su, the command, and the two scripts that run it detached from the SSH session.
 		args = append(args, r.t.suUser(), Quote(r.c.Argv), r.x.scripts.runner, r.x.scripts.child)
 		if r.c.Input != "" {
 			args = append(args, "input")
@@ -283,9 +290,10 @@ func (r *run) retryable(err error) bool {
 	return false
 }
 
-// reportLink notifies the sink once that the node is unreachable. It notifies the sink a second time if a later error shows that a
-// start may have arrived at the node.
+// reportLink notifies the sink once that the node is unreachable. It notifies the sink a second time if a later error shows that the
+// request to start the command may have arrived. The caller can then no longer assume that the command didn't begin.
 func (r *run) reportLink(err error) {
+	// Only the kind Unreachable guarantees that nothing was sent.
 	startMayHaveArrived := kindOf(err) != Unreachable && !r.begun()
 	isFirstPossibleArrival := startMayHaveArrived && !r.mayHaveArrived
 	if !r.linkDown || isFirstPossibleArrival {

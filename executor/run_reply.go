@@ -11,8 +11,8 @@ import (
 	"alsbot/store/crashpoint"
 )
 
-// read processes one reply. It reports to the sink, in order, that the node is
-// reachable again, that the command has begun, and its output.
+// read processes one reply of the node about the command. It reports to the sink, in order, that the node is reachable again, that the
+// command has begun, and its output. It returns the reply's header, with the checksum from the reply's last line.
 func (r *run) read(s *stream, reply *replyReader) (header, error) {
 	h, err := reply.header()
 	if err != nil {
@@ -35,6 +35,7 @@ func (r *run) read(s *stream, reply *replyReader) (header, error) {
 		}
 	}
 
+	// The command still runs, but the wrapper that would record its exit status has died.
 	if h.state == "orphan" && !r.orphan {
 		r.orphan = true
 		r.sink.Orphan()
@@ -62,7 +63,8 @@ func showsBegun(state string) bool {
 	return true
 }
 
-// checkHeader returns an error if h can't be the answer to the call that was just sent.
+// checkHeader returns an error if h, the first line of the node's reply, can't be the answer to the request that was just sent. The line
+// must give the command's state, and any output must continue at r.off, where alsbot stopped reading.
 func (r *run) checkHeader(h header) error {
 	wasPoll := r.begun()
 	isStateLine := h.state != "" && h.run == "" && !h.end
@@ -74,6 +76,7 @@ func (r *run) checkHeader(h header) error {
 		return badReply("not an answer to this")
 	case h.state == "none" && wasPoll: // The node has lost its record, so the offsets mean nothing.
 		return nil
+		// After a request to start, the command can't still be unknown ("none") or only waiting to begin ("prepared").
 	case isPending && !wasPoll:
 		return badReply("state %s after a start", h.state)
 	case h.off != r.off || !lengthFits:
@@ -116,7 +119,8 @@ func (r *run) verify(h header) error {
 	return e
 }
 
-// replyError turns err, the error of reading a reply, into an error for people. It returns nil if err is nil.
+// replyError turns err, the error of reading a node's reply, into an error for people. It returns nil if err is nil. doing describes the
+// call, as in "listing runs". If the reply ended early, the error quotes what the node printed instead.
 func replyError(t Target, s *stream, reply *replyReader, doing string, err error) error {
 	var refused *refusal
 	switch {

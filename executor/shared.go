@@ -50,7 +50,9 @@ func (a *answer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// do writes the answer to q to out. It reuses an answer whose command was sent after this call began, and otherwise calls ask.
+// do runs the read-only command q by calling ask, writes its output to out, and returns its exit status. Only a few equal commands run
+// on a node at once. A call that had to wait reuses the result of an equal command that was sent after the call began, so no caller
+// gets stale data.
 func (s *shared) do(ctx context.Context, q question, out io.Writer, ask func(io.Writer) (int, error)) (int, error) {
 	s.mu.Lock()
 	if s.open[q] == nil {
@@ -75,6 +77,7 @@ func (s *shared) do(ctx context.Context, q question, out io.Writer, ask func(io.
 	}
 	defer release()
 
+	// upTo is the number of the last call that had arrived when the command of that answer was sent.
 	if a := group.last.Load(); a != nil && number <= a.upTo {
 		if a.err != nil {
 			return 0, a.err

@@ -145,6 +145,7 @@ func (s *stream) serve(c *conn, r request, begun chan<- error) {
 
 	err = session.Wait()
 	close(sessionEnded)
+	// A plain command's output has no end marker, so only the connection can show that the output is complete.
 	if r.plain {
 		err = c.confirmEnd(err)
 	}
@@ -206,6 +207,7 @@ func (c *conn) confirmEnd(waitErr error) error {
 		return waitErr
 	}
 
+	// c.reading contains a token exactly while the library waits for bytes from the connection.
 	select {
 	case token := <-c.reading:
 		c.reading <- token
@@ -240,8 +242,8 @@ func (s *stream) readAhead(stdout io.Reader) {
 // abandon closes a session whose output nobody reads any more. sshd keeps the session until the command has ended. If that takes long,
 // abandon retires the connection, so that new calls use another connection and don't run out of sessions.
 func (s *stream) abandon(session *ssh.Session, r request) {
-	// A read is of no use without its reader. OpenSSH 7.9 and later pass the signal to the read's process group.
-	// Calls about durable commands, and commands that still have input to store, are left to end by themselves.
+	// A read-only command (plain, without stdin) is of no use without its reader. OpenSSH 7.9 and later pass the signal to its process
+	// group. Calls about the commands of Run, and commands that still have input to store, are left to end by themselves.
 	if r.plain && r.stdin == nil {
 		_ = session.Signal(ssh.SIGTERM)
 	}
@@ -276,6 +278,7 @@ func (s *stream) next() error {
 		return s.last.err
 	}
 
+	// Most commands print little, so a large buffer is allocated only after a read has filled a small one.
 	filledSmallBuffer := s.last.n == firstRead && len(s.last.buf) == firstRead
 	if filledSmallBuffer {
 		s.last.buf = make([]byte, readSize)

@@ -65,7 +65,8 @@ func (x *Executor) HostKeys(ctx context.Context, t Target, effort Effort) ([]Hos
 	return keys, withNode(t, err)
 }
 
-// hostKeys does the work of HostKeys. Its errors lack the node's name.
+// hostKeys asks a host for its keys, and says for each whether known_hosts trusts it. A host with a valid certificate gives only that
+// certificate. effort says how many connections this may cost. The errors lack the node's name.
 func (x *Executor) hostKeys(ctx context.Context, ep endpoint, effort Effort) (keys []HostKeyOf, err error) {
 	hosts, err := readKnown(ep.KnownHosts)
 	if errors.Is(err, os.ErrNotExist) {
@@ -87,8 +88,10 @@ func (x *Executor) hostKeys(ctx context.Context, ep endpoint, effort Effort) (ke
 			Line: knownhosts.Line([]string{ep.Addr}, cert.Key), Note: note}}, nil
 	}
 
+	// Each element of families costs one connection, in which the host shows one key of those types.
 	families := keyFamilies
 	switch effort {
+	// The caller logs in next, so that login can verify the keys that known_hosts lists.
 	case BeforeLogin:
 		listed, err := x.listedKeys(ctx, ep, hosts)
 		if err != nil {
@@ -98,6 +101,7 @@ func (x *Executor) hostKeys(ctx context.Context, ep endpoint, effort Effort) (ke
 			return listed, nil
 		}
 		families = [][]string{slices.Concat(keyFamilies...)}
+		// One connection asks for the key that a login would be shown.
 	case OneKey:
 		// A host that is about to be trusted may have a revoked key of any type, so all its keys are checked.
 		listed := hosts.keyAlgorithms(ep.Addr)
@@ -114,6 +118,7 @@ func (x *Executor) hostKeys(ctx context.Context, ep endpoint, effort Effort) (ke
 		return nil, err
 	}
 
+	// The note says why the host's certificate doesn't count, if one was expected.
 	keys[0].Note = note
 	return keys, nil
 }
