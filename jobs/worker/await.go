@@ -27,8 +27,8 @@ const watchEvery = time.Minute
 // go away.
 type blockerCheck func() (why string, waits bool, err error)
 
-// await repeats a check until its blocker is gone or final, or until patience has passed, and returns the last blocker. It also returns
-// when ctx ends, so the caller must check ctx before it trusts the result.
+// await repeats a check until it finds no obstacle, or one that waiting won't remove, or until patience has passed. It returns the last
+// obstacle, or "". It also returns when ctx ends, so the caller must check ctx before it trusts the result.
 func await(ctx context.Context, patience time.Duration, check blockerCheck) (string, error) {
 	deadline := time.Now().Add(patience)
 	for {
@@ -57,9 +57,9 @@ func (w *Worker) recordHeartbeat(ctx context.Context, run string, s *runs.StepRe
 	return w.putStep(ctx, run, *s)
 }
 
-// prepareResumedSteps prepares the steps of a change that an earlier attempt left unfinished. It marks as late a step that alsbot didn't
-// watch for a long time, if no record on the step's node will show that. It also resets a turn's check of the other nodes, so that it
-// runs again, if no step has followed that check yet.
+// prepareResumedSteps prepares the steps of a change that continues after an interruption, such as a restart of alsbot.
+// It marks as late a step that alsbot didn't watch for a long time, if no record on the step's node will show that.
+// It also resets the check that enough other nodes are healthy, so that it runs again, if no step has followed that check yet.
 func prepareResumedSteps(r *runs.Run) {
 	for i := range r.Steps {
 		s := &r.Steps[i]
@@ -113,7 +113,7 @@ func (w *Worker) awaitHealth(ctx context.Context, d *driver.Driver, r *runs.Run,
 	})
 }
 
-// runServiceStep runs work as step i, which alsbot carries out itself, and records the step's start and end. work returns why the step
+// runOwnStep runs work as step i, which alsbot carries out itself, and records the step's start and end. work returns why the step
 // failed, or "". The context of work ends when a person cancels or ends the run.
 func (w *Worker) runOwnStep(ctx context.Context, d *driver.Driver, r *runs.Run, i int, work func(context.Context) (string, error)) error {
 	if err := w.beginStep(ctx, r, i); err != nil {
@@ -140,8 +140,8 @@ func (w *Worker) runOwnStep(ctx context.Context, d *driver.Driver, r *runs.Run, 
 	return w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
 }
 
-// checkHealth is the blockerCheck of step i, which waits for a healthy node. ctx is for the store, and probing is for the probes, which
-// a person may interrupt.
+// checkHealth checks once whether the node of step i is healthy. It returns why not, or "", and whether waiting may help.
+// ctx is for the store, and probing is for the commands on the node, which a person may interrupt.
 func (w *Worker) checkHealth(ctx, probing context.Context, r *runs.Run, i int) (why string, waits bool, err error) {
 	s := &r.Steps[i]
 	s.Cause = ""
@@ -176,7 +176,8 @@ func (w *Worker) probeHealth(ctx context.Context, c model.Cluster, list roll.Che
 	return append(seen, followUps...), err
 }
 
-// readPatiently is like readUntil, but repeats a step that has a Patience until the step ends as expected, or that time has passed.
+// readPatiently runs a step that only reads, and stops it when the context reading ends. A step with a Patience is repeated until its
+// result is as expected, or that time has passed. If the run is already cancelled, nothing is repeated.
 func (w *Worker) readPatiently(ctx, reading context.Context, recorder *stepRecorder, cancelled bool) (exit executor.Exit, stepErr error) {
 	if recorder.rec.Step.Patience == 0 || cancelled {
 		return w.readUntil(ctx, reading, recorder, cancelled)
@@ -185,8 +186,10 @@ func (w *Worker) readPatiently(ctx, reading context.Context, recorder *stepRecor
 	_, err := await(reading, recorder.rec.Step.Patience, func() (string, bool, error) {
 		exit, stepErr = w.readUntil(ctx, reading, recorder, false)
 		if stepErr == nil && w.checkExpectation(ctx, *recorder.rec, exit) == nil {
+			// An empty reason ends the waiting. Below, true asks for another try.
 			return "", false, nil
 		}
+		// A run that only reads records no heartbeat.
 		if recorder.onlyReads {
 			return "not yet", true, nil
 		}

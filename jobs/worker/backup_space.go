@@ -51,9 +51,11 @@ func (w *Worker) warnOfSpace(ctx context.Context, r runs.Run, results model.Resu
 	return nil
 }
 
-// recurringFiles returns the verified files that a run made. It omits those of a person's special request, which won't recur.
+// recurringFiles returns the verified backup files that a run made and that later runs will make again, for a forecast of disk space.
+// It omits those of a person's special request, such as an export of chosen contents.
 func recurringFiles(r runs.Run, v model.Verdict) (files []backups.Archive) {
 	for _, archive := range v.Archives {
+		// An archive has no run's ID until it is recorded.
 		isNew := archive.Run == ""
 		if !isNew || archive.Verdict != backups.Verified {
 			continue
@@ -62,6 +64,7 @@ func recurringFiles(r runs.Run, v model.Verdict) (files []backups.Archive) {
 		archive.Operation = r.Request.Operation
 		archive.Begun = r.Started
 		archive.Contents = archives.Contents(r.Request)
+		// A hook or a procedure made the file.
 		if archive.File != "" {
 			archive.Contents = strings.Join(r.Request.Args, " ")
 		}

@@ -21,7 +21,8 @@ import (
 	"alsbot/store"
 )
 
-// maySend reports whether step i is needed, and whether the gate allows sending it. If the answer is no, maySend ends the step.
+// maySend reports whether step i is still needed, and whether the rules for running changes (the gate) allow sending it now.
+// For example, a node may need no reboot. If the answer is no, maySend ends the step.
 func (w *Worker) maySend(ctx context.Context, r *runs.Run, i int) (bool, error) {
 	s := &r.Steps[i]
 	if s.Sent && s.Step.Turn.Phase != turn.Others { // A check of the other nodes is repeated after a crash.
@@ -55,8 +56,8 @@ func (w *Worker) maySend(ctx context.Context, r *runs.Run, i int) (bool, error) 
 	return false, w.withhold(ctx, r, i, notSent(answer))
 }
 
-// hasWork reports whether step i of a turn has anything to do. If the node just answered that no service runs old code, hasWork ends
-// the step that would restart those services, without sending it.
+// hasWork reports whether step i has anything to do. Only the step that restarts services after an update may not: if the node just
+// answered that no service runs replaced files, hasWork ends that step without sending it.
 func (w *Worker) hasWork(ctx context.Context, r *runs.Run, i int) (bool, error) {
 	s := &r.Steps[i]
 	if s.Sent || !osupdates.IsRestart(s.Step) {
@@ -90,8 +91,8 @@ func (w *Worker) withhold(ctx context.Context, r *runs.Run, i int, why error) er
 	return w.endStep(ctx, r, i, executor.Exit{}, why)
 }
 
-// mayBegin is like maySend, but also checks the cluster if the plan requires that before step i. If the step may not begin, only
-// clean-up steps follow. r must be the whole run, and not a lane's copy.
+// mayBegin reports whether step i is needed and allowed, and checks the cluster first if the plan requires that. If the step may not
+// begin, only clean-up steps follow. r must be the whole run, and not the copy with one host's steps (a lane).
 func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op model.Operation, r *runs.Run, i int) (bool, error) {
 	if r.Steps[i].Sent {
 		return true, nil
@@ -111,8 +112,8 @@ func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op model.Operat
 		*r = replanned
 	}
 
-	// An operation with Holds checks the cluster between two steps that change something.
-	if last := changedBefore(*r, i); op.Holds != nil && last >= 0 {
+	// Some operations check the cluster between two steps that change something. Their Holds says why the run must not go on.
+	if last := previousChange(*r, i); op.Holds != nil && last >= 0 {
 		held, err := w.checkBetweenSteps(ctx, d, op, r, last)
 		return !held, err
 	}
@@ -123,8 +124,8 @@ func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op model.Operat
 // notSent returns the error of a step that the gate didn't allow.
 func notSent(answer gate.Answer) error { return errors.New("it wasn't sent, because " + answer.Why) }
 
-// afterHooks asks the gate again before the main command of a run whose hooks have run, because the hooks may have taken hours.
-// It waits while the gate waits for contact with a node. It returns the run with its present plan, or an error that says what changed.
+// afterHooks checks again whether a run's main command may start, because the hooks before it may have taken hours. It keeps trying
+// while a node doesn't answer. It returns the run with its present plan, or an error that says what changed.
 func (w *Worker) afterHooks(ctx context.Context, d *driver.Driver, r runs.Run) (runs.Run, error) {
 	for {
 		answer, found, err := w.Recheck.Decide(ctx, d, r, gate.AfterHooks, gate.Found{})
@@ -160,9 +161,9 @@ func (w *Worker) afterHooks(ctx context.Context, d *driver.Driver, r runs.Run) (
 	}
 }
 
-// changedBefore returns the index of the last step before step i that changes the cluster. It returns -1 if there is none, or if
-// step i changes nothing. Clean-up steps and the steps of hooks don't count.
-func changedBefore(r runs.Run, i int) int {
+// previousChange returns the index of the last step before step i that changes the cluster. It returns -1 if there is none, or if
+// step i changes nothing. Clean-up steps (Always) and the steps of hooks don't count.
+func previousChange(r runs.Run, i int) int {
 	changes := func(s runs.StepRecord) bool { return !s.Step.Repeatable && !s.Step.Always && !s.Step.OfHook() }
 	if !changes(r.Steps[i]) {
 		return -1
@@ -180,8 +181,8 @@ func changedBefore(r runs.Run, i int) int {
 // then no answer comes.
 const betweenProbeLimit = 30 * time.Second
 
-// checkBetweenSteps probes the cluster until the operation allows the run to continue after step i. If the plan's patience ends first,
-// it marks step i as failed, so that no further change follows, and returns true.
+// checkBetweenSteps waits after step i until an ALS cluster's roles are in a state in which the operation may make its next change.
+// If the plan's patience ends first, it marks step i as failed, so that no further change follows, and returns true.
 func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op model.Operation, r *runs.Run, i int) (bool, error) {
 	results, err := w.results(ctx, *r)
 	if err != nil {

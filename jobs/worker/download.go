@@ -23,8 +23,9 @@ const downloadsAtOnce = 32
 // isDownload reports whether step i prepares its host without disturbing it, and may run in parallel with the steps of other hosts.
 func isDownload(r *runs.Run, i int) bool { return r.Effect != model.Read && r.Steps[i].Step.Parallel }
 
-// endOfDownloads returns the index after the steps that may run in parallel with step first. Each host has one lane among those steps.
-// If a host comes up again after other hosts, its step waits for all those lanes. So the steps of a host always keep their order.
+// endOfDownloads returns the index after the steps that may run in parallel with step first, such as the downloads of packages.
+// The consecutive steps of one host (a lane) run in order. If a host comes up again after other hosts, the range ends there.
+// So the steps of a host always keep their order.
 func endOfDownloads(r *runs.Run, first int) int {
 	hasLane := map[string]bool{}
 	for i := first; i < len(r.Steps); i++ {
@@ -60,8 +61,8 @@ func (w *Worker) download(ctx context.Context, d *driver.Driver, r *runs.Run, fi
 	}
 }
 
-// hostsToLeaveOut returns the hosts whose downloads failed, if the roll can go on without them and without the hosts that it left out
-// before. Otherwise it returns none.
+// hostsToLeaveOut returns the hosts whose downloads failed, if the run can go on without them and without the hosts that it left out
+// before. Otherwise it returns none, for example if the cause of a failure also concerns the other hosts.
 func (w *Worker) hostsToLeaveOut(ctx context.Context, r *runs.Run, downloads []runs.StepRecord) (hosts []string, err error) {
 	var failed runs.Run
 	var alreadyLeftOut []string
@@ -69,7 +70,7 @@ func (w *Worker) hostsToLeaveOut(ctx context.Context, r *runs.Run, downloads []r
 		switch {
 		case s.LeftOut:
 			alreadyLeftOut = append(alreadyLeftOut, s.Step.Node)
-		case s.HasFailed() && s.Started.IsZero(): // The gate withheld the step, which stops the whole run.
+		case s.HasFailed() && s.Started.IsZero(): // alsbot refused to send the step, which stops the whole run.
 			return nil, nil
 		case s.HasFailed():
 			failed.Steps = append(failed.Steps, s)
@@ -86,6 +87,7 @@ func (w *Worker) hostsToLeaveOut(ctx context.Context, r *runs.Run, downloads []r
 	if len(hosts) == 0 || slices.ContainsFunc(results, concernsOtherHosts) {
 		return nil, nil
 	}
+	// Only a run that changes its hosts in turns (a roll) can leave some out.
 	if r.Cancel != nil || r.Plan.Roll == nil {
 		return nil, nil
 	}
@@ -95,7 +97,7 @@ func (w *Worker) hostsToLeaveOut(ctx context.Context, r *runs.Run, downloads []r
 	return hosts, nil
 }
 
-// leaveOut marks the downloads and the turns of some hosts as left out.
+// leaveOut takes some hosts out of a run after their downloads failed. It marks their downloads, and the first step of their turns.
 func leaveOut(r *runs.Run, hosts []string, now time.Time) {
 	for i := range r.Steps {
 		s := &r.Steps[i]
@@ -113,8 +115,8 @@ func leaveOut(r *runs.Run, hosts []string, now time.Time) {
 	}
 }
 
-// downloadUntilFailure runs the remaining downloads among the steps from first up to end, in one lane for each host. After a failure
-// or a cancel, no further lane begins.
+// downloadUntilFailure runs the remaining downloads among the steps from first up to end. Each host's steps run in order in one goroutine
+// (a lane). After a failure or a cancel, no further lane begins. It returns a step whose outcome is unknown, if there is one.
 func (w *Worker) downloadUntilFailure(ctx context.Context, d *driver.Driver, r *runs.Run, first, end int) (*lostStep, error) {
 	ls := w.newLanes(d, r)
 	for laneEnd := first; laneEnd < end; {
@@ -150,7 +152,7 @@ func (w *Worker) downloadUntilFailure(ctx context.Context, d *driver.Driver, r *
 	return ls.lost, ls.err
 }
 
-// runInOrder runs all steps of a lane, unless its host stops answering.
+// runInOrder runs the steps of one host (a lane) one after the other. It stops early if the host stops answering.
 func (ls *lanes) runInOrder(ctx context.Context, l *lane) error {
 	for i := range l.run.Steps {
 		if err := ls.runStep(ctx, l, i); err != nil {

@@ -73,7 +73,8 @@ func (ls *lanes) newLane(first, end int) *lane {
 	return l
 }
 
-// start runs work for a lane in a new goroutine. A panic, an error or a lost step halts all lanes that haven't started.
+// start runs the work of one host (a lane) in a new goroutine. After a panic, an error or a step with an unknown outcome (lost),
+// no further lane starts.
 func (ls *lanes) start(l *lane, work func() error) {
 	ls.atWork[l] = true
 	go func() {
@@ -90,7 +91,8 @@ func (ls *lanes) start(l *lane, work func() error) {
 	}()
 }
 
-// runStep runs step i of a lane, unless it has ended or is skipped. Call it on the lane's goroutine.
+// runStep runs step i of one host's steps (a lane), unless the step has ended or is skipped. If it fails, or its outcome is unknown
+// (lost), no further lane starts. Call it on the lane's goroutine.
 func (ls *lanes) runStep(ctx context.Context, l *lane, i int) error {
 	if l.lost != nil || !isLeft(l.run.Steps[i], l.run.Skips(i)) {
 		return nil
@@ -104,7 +106,8 @@ func (ls *lanes) runStep(ctx context.Context, l *lane, i int) error {
 	return cmp.Or(ctx.Err(), err)
 }
 
-// runIfAllowed runs step i of a lane if the gate and the step's guard allow it, and if the step has anything to do.
+// runIfAllowed runs step i of one host's steps (a lane) after three checks. The run must still be allowed to send it, the step must not
+// stop a service that wouldn't start again (its guard), and it must have something to do.
 func (ls *lanes) runIfAllowed(ctx context.Context, l *lane, i int) (err error) {
 	if begins, err := ls.w.maySend(ctx, &l.run, i); !begins || err != nil {
 		return err
@@ -120,7 +123,7 @@ func (ls *lanes) runIfAllowed(ctx context.Context, l *lane, i int) (err error) {
 	return err
 }
 
-// awaitEnd returns the next lane that ends. Meanwhile it wakes the lanes whenever the run's driver is woken.
+// awaitEnd waits until the steps of one host (a lane) end, and returns that lane. Meanwhile it passes on each signal, such as a cancel.
 func (ls *lanes) awaitEnd() *lane {
 	for {
 		select {
@@ -149,7 +152,8 @@ func (ls *lanes) wake() {
 	}
 }
 
-// collect copies the steps and the outcome of an ended lane back to the run, and returns the lane. It repeats a panic of the lane.
+// collect takes over the results of a goroutine that ran one host's steps (a lane), and has ended. It copies the steps and the outcome
+// back to the run, and returns the lane. It repeats a panic of the lane.
 func (ls *lanes) collect(l *lane) *lane {
 	delete(ls.atWork, l)
 	copy(ls.run.Steps[l.first:], l.run.Steps)

@@ -101,6 +101,7 @@ func (co Courier) loadFrom(ctx context.Context, recorder *stepRecorder, l model.
 // fails that check, it sends the whole archive again. It returns the step's exit status.
 func (co Courier) loadOnce(ctx context.Context, recorder *stepRecorder, l model.Load, from location, t *transfer) (status int, err error) {
 	for {
+		// The node's script knows three actions: "look" reports what has arrived, "keep" verifies the file, and "drop" deletes it.
 		answer, status, err := co.runLoadAction(ctx, recorder, "look")
 		if err != nil || status != 0 {
 			return status, err

@@ -19,8 +19,8 @@ import (
 
 // This file guards the offload: the step that removes a backup's file from its node, so that only its copies remain.
 
-// readingsBefore returns the steps that read copies just before step i.
-func readingsBefore(r *runs.Run, i int) []runs.StepRecord {
+// copyChecksBefore returns the steps directly before step i that read copies of a backup, to check that they are intact.
+func copyChecksBefore(r *runs.Run, i int) []runs.StepRecord {
 	first := i
 	for first > 0 && r.Steps[first-1].Step.Copy != nil {
 		first--
@@ -28,8 +28,8 @@ func readingsBefore(r *runs.Run, i int) []runs.StepRecord {
 	return r.Steps[first:i]
 }
 
-// resetCopyReadings resets the steps that read copies before each offload that hasn't been sent, so that they run again. The copies
-// may have changed while alsbot was stopped.
+// resetCopyReadings makes a resumed run check a backup's copies again before it removes the original from its node (an offload).
+// The copies may have changed while alsbot was stopped.
 func resetCopyReadings(r *runs.Run) {
 	for i, s := range r.Steps {
 		_, offloads := backup.Offloads(s.Step)
@@ -38,22 +38,23 @@ func resetCopyReadings(r *runs.Run) {
 			continue
 		}
 
-		readings := readingsBefore(r, i)
+		readings := copyChecksBefore(r, i)
 		for k, old := range readings {
 			readings[k] = runs.StepRecord{Step: old.Step, ID: old.ID, Blob: old.Blob}
 		}
 	}
 }
 
-// skipUnsafeOffload ends step i without sending it, if the step is an offload that is no longer safe. An offload is safe if each
-// location of the present config has just shown an intact copy, keep_on_host is unchanged, and no request needs the file.
+// skipUnsafeOffload ends step i without sending it, if the step removes a backup's original from its node (an offload), and that is no
+// longer safe. It is safe if each location of the present config has just shown an intact copy, keep_on_host is unchanged, and no
+// request needs the file.
 func (w *Worker) skipUnsafeOffload(ctx context.Context, r *runs.Run, i int) (skipped bool, err error) {
 	id, offloads := backup.Offloads(r.Steps[i].Step)
 	if !offloads {
 		return false, nil
 	}
 
-	readings, err := w.results(ctx, runs.Run{Steps: readingsBefore(r, i)})
+	readings, err := w.results(ctx, runs.Run{Steps: copyChecksBefore(r, i)})
 	if err != nil {
 		return false, err
 	}
@@ -77,9 +78,9 @@ func (w *Worker) skipUnsafeOffload(ctx context.Context, r *runs.Run, i int) (ski
 	return true, w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
 }
 
-// readFor reads a copy for a run. For a prune, it also checks the copy's record, and that the copy will stay readable, because the
-// copy will be all that is left of the backup.
-func (co Courier) readFor(ctx context.Context, r runs.Run, c config.Cluster, backupCopy backups.Copy) (copies.ReadResult, error) {
+// readCopyForRun reads a copy of a backup to its end. For a prune, it also checks the record that is stored next to the copy, and that
+// the copy will stay readable. The copy will then be all that is left of the backup.
+func (co Courier) readCopyForRun(ctx context.Context, r runs.Run, c config.Cluster, backupCopy backups.Copy) (copies.ReadResult, error) {
 	result, err := copies.Read(ctx, co.Config, c, backupCopy)
 	if err != nil {
 		return result, err

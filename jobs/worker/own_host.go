@@ -46,7 +46,8 @@ func (rb *reboot) mayReboot(bootID string) bool {
 	return isPlanned || !ownhost.Has(bootID)
 }
 
-// awaitOthers stores the order to reboot the alsbot host, once no other run is working. bootID is the host's present boot ID.
+// awaitOthers stores the order to reboot the host on which alsbot runs, once no other run is working. bootID is that host's present
+// boot ID. failure says why the step fails, and err is a fault of alsbot's own. After othersPatience, the reboot is left out (Yielded).
 // If it leaves the step unsent and returns no failure, the step's record says why the host doesn't reboot.
 func (rb *reboot) awaitOthers(ctx, waiting context.Context, bootID string) (failure, err error) {
 	s := rb.recorder.rec
@@ -77,7 +78,7 @@ func (rb *reboot) awaitOthers(ctx, waiting context.Context, bootID string) (fail
 			}
 		}
 
-		if time.Since(previous.Watched) >= watchEvery { // The gate must not take this wait for an absence of alsbot.
+		if time.Since(previous.Watched) >= watchEvery { // Without this heartbeat, the wait would look as if alsbot had been down.
 			previous.Watched = time.Now().UTC().Round(0)
 			if err := rb.w.putStep(ctx, rb.r.ID, *previous); err != nil {
 				return nil, err
@@ -102,7 +103,7 @@ func (rb *reboot) otherWorkingRun(ctx context.Context) (id string, err error) {
 // tryToAnnounce makes the last checks before a reboot of the alsbot host, and stores the order if they pass. isDecided is true if the
 // order is stored, or if a check has withheld the reboot. It is false if another run began or this run was cancelled in the meantime.
 func (rb *reboot) tryToAnnounce(ctx context.Context, bootID string, hasWaited bool) (isDecided bool, err error) {
-	if hasWaited { // The guard's last observation of the host is old by now.
+	if hasWaited { // The last check that the host's services would start again is old by now.
 		begins, err := rb.w.checkGuard(ctx, rb.r, rb.step)
 		if err != nil {
 			return false, err
@@ -182,6 +183,7 @@ func (rb *reboot) announce(ctx context.Context, bootID string) error {
 // awaitNotice gives a message a short time to leave the outbox. It then refreshes the run, so that a cancel during that time counts.
 func (rb *reboot) awaitNotice(ctx context.Context, notice string) error {
 	_, err := await(ctx, noticePatience, func() (unsent string, waits bool, err error) {
+		// The wait goes on as long as unsent isn't empty.
 		err = rb.w.Store.View(ctx, func(tx store.Tx) error {
 			return runs.EachUnsent(tx, runs.PostChannel, func(row runs.Outgoing) {
 				if row.Text == notice {

@@ -22,7 +22,8 @@ type readAhead struct {
 	seen model.Results
 }
 
-// begin starts to read some hosts in the background, unless it has done so before. It first gives the last turns a moment to start.
+// begin starts the final checks of some finished hosts in the background, while the last hosts of a run are still being changed.
+// It first gives those changes a moment to start. A second call does nothing.
 func (a *readAhead) begin(ctx context.Context, w *Worker, r *runs.Run, hosts []string) {
 	if a.done != nil {
 		return
@@ -30,6 +31,7 @@ func (a *readAhead) begin(ctx context.Context, w *Worker, r *runs.Run, hosts []s
 
 	var stamps, readings []model.Step
 	for _, s := range tolerant(r.Plan.Verify) {
+		// A stamp changes when its host reboots or dpkg changes anything. It shows later whether the early results are still valid.
 		if osupdates.HoldsWithStamp(s) && slices.Contains(hosts, s.Node) {
 			stamps = append(stamps, osupdates.StampProbe(s.Node))
 			s.Last = true // The readings follow the stamps.
@@ -48,7 +50,7 @@ func (a *readAhead) begin(ctx context.Context, w *Worker, r *runs.Run, hosts []s
 	}()
 }
 
-// end stops the reading, and returns its results by host. A second call returns none.
+// end stops the final checks that were started early in the background, and returns their results by host. A second call returns none.
 func (a *readAhead) end() map[string]model.Results {
 	if a.done == nil {
 		return nil
@@ -61,8 +63,8 @@ func (a *readAhead) end() map[string]model.Results {
 	return byHost
 }
 
-// probeForVerdict runs the verification of a run. If the run went well, it uses the early results that are still valid. All other
-// probes run now.
+// probeForVerdict runs the final checks that show whether a run had its effect. ahead may contain results from hosts that finished early.
+// If the run went well, those that are still valid are used. All other checks run now.
 func (w *Worker) probeForVerdict(ctx context.Context, r runs.Run, ahead *readAhead) (model.Results, error) {
 	probes := tolerant(r.Plan.Verify)
 	early := ahead.end()
@@ -87,8 +89,9 @@ func (w *Worker) probeForVerdict(ctx context.Context, r runs.Run, ahead *readAhe
 	return append(seen, rest...), err
 }
 
-// dropStaleResults deletes from early the hosts whose results are no longer valid. They are valid if they are settled and no older
-// than a health check may be, and if the host's stamp is still the same.
+// dropStaleResults deletes from early the hosts whose final checks, which ran ahead of time, have to be repeated. A host's results are
+// valid if they found nothing pending, and are no older than a health check may be. The host's stamp, its first result, must also be
+// unchanged. A stamp changes when the host reboots or dpkg changes anything.
 func (w *Worker) dropStaleResults(ctx context.Context, c model.Cluster, early map[string]model.Results) {
 	isUseless := func(result model.Result) bool {
 		return !osupdates.IsSettled(result) || time.Since(result.Began) > healthHolds

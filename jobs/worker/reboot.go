@@ -163,11 +163,13 @@ func (rb *reboot) carryOut(ctx, waiting context.Context) (failure, err error) {
 	return rb.awaitNewBoot(ctx, waiting)
 }
 
-// awaitNewBoot sends the order, and waits until the node has a new boot ID. Its results are those of carryOut.
+// awaitNewBoot sends the order to reboot, and waits until the node has a new boot ID. failure is the reason why the step fails, or nil.
+// err is a fault of alsbot's own, such as an error of the store. waiting ends when a person cancels or ends the run.
 func (rb *reboot) awaitNewBoot(ctx, waiting context.Context) (failure, err error) {
 	s := rb.recorder.rec
 	mayPass := false // The last failure may go away by waiting.
 	check := func() (string, bool, error) {
+		// The check returns why the node hasn't rebooted yet, or "", and whether to keep waiting.
 		failure, mayPass = rb.inspect(waiting)
 		if failure == nil {
 			return "", false, nil
@@ -214,6 +216,7 @@ func (rb *reboot) firstBootID(ctx context.Context) (id string, failure error) {
 		if failure == nil {
 			return "", false, nil
 		}
+		// The bool asks for another try.
 		return failure.Error(), !hasOtherHostKey(failure), nil
 	})
 	return id, cmp.Or(err, failure)
@@ -275,7 +278,8 @@ func (rb *reboot) inspect(ctx context.Context) (failure error, waits bool) {
 	return fmt.Errorf("the node still has its old boot ID after %s", prose.Duration(s.Step.Patience)), true
 }
 
-// order starts the order on the node, or attaches to it for a while. It is a durable command, so the node starts it only once.
+// order sends the command that reboots the node, or follows it for a while if it was sent before. The node starts it only once.
+// It notes in rb whether the command runs, has ended, or has failed.
 func (rb *reboot) order(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, contactLimit)
 	defer cancel()
@@ -284,6 +288,7 @@ func (rb *reboot) order(ctx context.Context) {
 	startBy := rb.recorder.startBy()
 	forbidden := !rb.mayReboot(s.Reboot.From)
 	if forbidden {
+		// A deadline in the past revokes a command that hasn't begun.
 		startBy = expiredStartBy
 	}
 
@@ -292,6 +297,7 @@ func (rb *reboot) order(ctx context.Context) {
 		Offset: s.Size, Started: s.Begun, StartBy: startBy, Sent: rb.sent,
 	}, expectingOutage{rb.recorder})
 	rb.sent = true
+	// The state is empty until the command's end is known.
 	rb.over = exit.State != ""
 	rb.running = exit.State == "" && s.Begun && ctx.Err() != nil
 
@@ -305,6 +311,7 @@ func (rb *reboot) order(ctx context.Context) {
 		rb.refusal = rb.w.checkExpectation(rb.recorder.ctx, *s, exit)
 	case neverBegan && forbidden:
 		rb.refusal = errors.New("the order wasn't sent, because os.never_reboot now lists the node")
+		// AllowSelf has advice if the node is excluded only because alsbot runs there.
 		if !roll.AllowSelf(rb.r.Cluster, s.Step.Node).Empty() {
 			rb.refusal = errors.New("the order wasn't sent, because os.reboot_self is now off")
 		}
@@ -326,7 +333,7 @@ func isStartError(err error) bool {
 	return slices.Contains(kinds, nodeErr.Kind)
 }
 
-// withdraw ends an order that may still run or begin. A node that doesn't answer is left alone.
+// withdraw cancels an order to reboot that may still run or begin on the node. A node that doesn't answer is left alone.
 func (rb *reboot) withdraw(ctx context.Context) {
 	if !rb.sent || rb.over {
 		return

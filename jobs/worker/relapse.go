@@ -20,8 +20,8 @@ import (
 
 // This file contains what a roll does about the hosts that passed their turns: it notes what they proved, and inspects them again.
 
-// trialsOf returns the trials of a turn, which are the things that the turn puts to the test: the services that restarted in it, and the
-// versions that it installed. A turn in which nothing restarted has no trials. The first host of each trial is observed for a crash loop.
+// trialsOf returns what the change of one host puts to the test (its trials): the services that restarted, and the versions that it
+// installed. If nothing restarted, there are none. The first host with each trial is watched for a crash loop.
 func trialsOf(steps []runs.StepRecord, restarted []string) (trials []string) {
 	for _, service := range restarted {
 		template, _, _ := strings.Cut(service, "@") // All instances of a systemd template are one trial.
@@ -35,7 +35,8 @@ func trialsOf(steps []runs.StepRecord, restarted []string) (trials []string) {
 	return trials
 }
 
-// noteTrials notes the trials of an ended turn as passed, if the turn's host was observed without a failure.
+// noteTrials remembers the service restarts and versions (trials) that a finished host has proved, so that later hosts needn't be watched
+// as long. A host proves them only if its services were watched for a crash loop, without a failure.
 func (ro *rolling) noteTrials(steps []runs.StepRecord) {
 	check := checkOfPhase(steps, turn.Compare)
 	if !check.Observed {
@@ -59,9 +60,9 @@ type checkedHost struct {
 	beside   []string // beside lists the other hosts whose turns were running when a site was lost.
 }
 
-// passedAmong returns those of some hosts that completed their turns, and were back at their baselines then. Each comes with the
-// baseline that it still has to meet.
-func (ro *rolling) passedAmong(hosts []string) (passed []checkedHost) {
+// hostsThatPassed returns those of some hosts that this run has changed, and whose services and sites all worked again afterwards.
+// Each comes with its baseline: what ran there before the change, and so must still run.
+func (ro *rolling) hostsThatPassed(hosts []string) (passed []checkedHost) {
 	for i, turnSpan := range ro.turns {
 		h := ro.fleet.Hosts[i]
 		wasCompared := h.Stage == roll.Finished && ro.run.Plan.Roll.Compares
@@ -75,6 +76,7 @@ func (ro *rolling) passedAmong(hosts []string) (passed []checkedHost) {
 			continue
 		}
 
+		// Reported contains what had gone without failing the host, such as a container that finished its work.
 		reported := checkOfPhase(steps, turn.Compare).Reported
 		expected := before.Without(reported).While(baseline.InService).BetweenTurns()
 		passed = append(passed, checkedHost{name: h.Name, index: i, baseline: expected})
@@ -92,9 +94,9 @@ func inspectProbes(hosts []checkedHost) (probes []model.Step) {
 	return probes
 }
 
-// relapsedAmong returns those of some hosts that have lost a part of their baselines, with their losses. A service that has moved to
-// another host is no loss. seen contains the results of inspectProbes.
-func (ro *rolling) relapsedAmong(ctx context.Context, hosts []checkedHost, seen model.Results) (relapsed []checkedHost) {
+// findRelapsedHosts returns those of some hosts on which something has stopped working since their change succeeded, such as a service.
+// Each comes with what it has lost. A service that has moved to another host doesn't count. seen contains the results of inspectProbes.
+func (ro *rolling) findRelapsedHosts(ctx context.Context, hosts []checkedHost, seen model.Results) (relapsed []checkedHost) {
 	byNode := seen.ByNode()
 	for _, h := range hosts {
 		observation := roll.ObservationOf(byNode[h.name], h.name)
@@ -103,7 +105,7 @@ func (ro *rolling) relapsedAmong(ctx context.Context, hosts []checkedHost, seen 
 		// No package's script runs after a turn, so a service that is switched off now was switched off on purpose.
 		h.baseline = h.baseline.Without(h.baseline.SwitchedOff(observation))
 		h.lost = h.baseline.Recheck(observation, rules)
-		if moved := ro.w.movesAmong(ctx, ro.run, h.name, h.lost); len(moved) > 0 {
+		if moved := ro.w.findMovedServices(ctx, ro.run, h.name, h.lost); len(moved) > 0 {
 			h.lost = h.baseline.Without(moved).Recheck(observation, rules)
 		}
 		if len(h.lost) > 0 {
@@ -119,7 +121,8 @@ func (ro *rolling) recoveryPatience() time.Duration {
 	return 2 * roll.RulesOf(ro.run.Cluster).Recovery()
 }
 
-// checkAtTheEnd inspects all hosts that passed their turns once more. A host that has failed since, and doesn't recover, fails the run.
+// checkAtTheEnd inspects all hosts that were changed successfully once more, after the last host. A host that has failed since, and
+// doesn't recover, fails the run. Nothing is checked if later steps have already begun, or the config now leads to other machines.
 func (ro *rolling) checkAtTheEnd(ctx context.Context) error {
 	stepsAfterRoll := ro.run.Steps[ro.turns[len(ro.turns)-1].end:]
 	checkedBefore := slices.ContainsFunc(stepsAfterRoll, func(s runs.StepRecord) bool { return s.Sent })
@@ -146,15 +149,15 @@ func (ro *rolling) checkAtTheEnd(ctx context.Context) error {
 	return nil
 }
 
-// compareAtTheEnd compares all hosts that passed their turns with their baselines. It fails each host that has lost something, unless
-// the host recovers by itself, or after alsbot starts the lost service. A cancel ends the comparison.
+// compareAtTheEnd checks that all successfully changed hosts still run what they ran before (their baselines). It fails each host that
+// has lost a service or a site, unless the host recovers by itself, or after alsbot starts the service. A cancel ends the comparison.
 func (ro *rolling) compareAtTheEnd(ctx context.Context) error {
-	hosts := ro.passedAmong(ro.run.Cluster.NodeNames())
+	hosts := ro.hostsThatPassed(ro.run.Cluster.NodeNames())
 	began := time.Now()
 	for len(hosts) > 0 && ro.run.Cancel == nil {
 		probing, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
 		seen, err := ro.w.Prober.Probe(probing, ro.run.Cluster, inspectProbes(hosts))
-		hosts = ro.relapsedAmong(probing, hosts, seen)
+		hosts = ro.findRelapsedHosts(probing, hosts, seen)
 		stop()
 		if err := cmp.Or(ctx.Err(), err, ro.w.refresh(ctx, ro.run)); err != nil {
 			return err
@@ -175,7 +178,7 @@ func (ro *rolling) compareAtTheEnd(ctx context.Context) error {
 		failed := lostMoreThanSites(hosts)
 		switch {
 		case hasWaited: // The observations are outdated, so the comparison begins anew.
-			hosts = ro.passedAmong(ro.run.Cluster.NodeNames())
+			hosts = ro.hostsThatPassed(ro.run.Cluster.NodeNames())
 			began = time.Now()
 		case len(failed) == 0:
 			return nil
@@ -197,7 +200,8 @@ func (ro *rolling) awaitReturn(ctx context.Context, failed []checkedHost) (hasWa
 	return ro.awaitSites(ctx, failed)
 }
 
-// failOutsideTurns fails some hosts with their losses, and halts the roll.
+// failOutsideTurns fails some hosts that lost a service or a site while they weren't being changed, either before or after their turns.
+// No further host begins its turn then.
 func (ro *rolling) failOutsideTurns(ctx context.Context, hosts ...checkedHost) error {
 	for _, h := range hosts {
 		fail := ro.failAfterTurn
@@ -217,7 +221,8 @@ func (ro *rolling) failAfterTurn(ctx context.Context, h checkedHost) error {
 	return ro.w.failComparison(ctx, ro.run, ro.comparisonOf(h.index), h)
 }
 
-// failComparison marks the comparison step s, which had passed, as failed with the losses of h, and stores the step.
+// failComparison marks the step s, which compares a host's services with their state before the change, as failed, and stores it.
+// The step had passed, but the host h has lost services or sites since.
 func (w *Worker) failComparison(ctx context.Context, r *runs.Run, s *runs.StepRecord, h checkedHost) error {
 	s.Services.Lost = h.lost
 	s.Services.Beside = h.beside
@@ -249,6 +254,7 @@ func (ro *rolling) checkHealthAtTheEnd(ctx, waiting context.Context) error {
 		h := ro.fleet.Hosts[i]
 		offset := indexOfPhase(ro.run.Steps[turnSpan.first:turnSpan.end], turn.Healthy)
 		check := &ro.run.Steps[turnSpan.first+offset]
+		// Returns is true for a host that was only put back in service, without any work.
 		if check.Exit != nil && !h.Returns {
 			nodes = append(nodes, h.Name)
 			checks[h.Name] = check
@@ -298,6 +304,7 @@ func (ro *rolling) awaitHealthy(ctx context.Context, nodes []string, patience ti
 		}
 
 		hasWaitedBefore := ro.halted.Load() && ro.health[unhealthy[0]].Why != ""
+		// Any text keeps the wait going, as long as the bool is true.
 		return "a node has relapsed", !hasWaitedBefore && ro.run.Cancel == nil, nil
 	})
 	return unhealthy, health, err

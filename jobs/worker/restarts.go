@@ -21,8 +21,8 @@ func (ro *rolling) readSuspects(ctx context.Context) (err error) {
 	return err
 }
 
-// failedRestartsFor returns the restarts that failed on other hosts with suspect versions, and that a host's turn must not repeat.
-// A version doesn't count if the turn is allowed to install it, or if the host that failed with it has passed with it in this roll.
+// failedRestartsFor returns the service restarts that a host must not try, because they failed on another host with a suspect version.
+// A version doesn't count if this run may install it on the host, or if the host that failed has now proved that it works.
 func (ro *rolling) failedRestartsFor(host string) (forbidden []baseline.FailedRestart) {
 	c := ro.run.Cluster
 	for _, update := range ro.suspects {
@@ -53,22 +53,25 @@ func (ro *rolling) plannedVersion(host, packageName string) (version model.Softw
 	return version
 }
 
-// isCleared reports whether the host on which a restart failed has passed its turn in this roll with the same suspect version.
+// isCleared reports whether a suspect version has turned out to work. A service failed to restart with it on some host, and that same
+// host has now passed its turn in this run, with the version still installed.
 func (ro *rolling) isCleared(update suspect.Update, restart baseline.FailedRestart) bool {
 	if !osupdates.IsPatch(ro.run.Request) { // Only the plan of a patch has just read which versions the failed host has.
 		return false
 	}
 
 	hasVersion := slices.Contains(update.OnFailedHost(), restart.Version)
+	// An empty name means that this run installs no other version there.
 	keepsVersion := ro.plannedVersion(update.Host, restart.Package()).Name == ""
-	return hasVersion && keepsVersion && ro.hasPassedWith(update.Host, restart)
+	return hasVersion && keepsVersion && ro.provesVersion(update.Host, restart)
 }
 
-// hasPassedWith reports whether a host proves that a version works, although a service failed to restart with that version on
-// another host. The host must have passed its turn in this roll, with the service already running the new version.
-func (ro *rolling) hasPassedWith(host string, restart baseline.FailedRestart) bool {
-	for _, h := range ro.passedAmong([]string{host}) { // The list is empty unless the host passed.
+// provesVersion reports whether a host proves that a version works, although a service failed to restart with that version earlier.
+// The host must have passed its turn in this run, with the service already running the new version.
+func (ro *rolling) provesVersion(host string, restart baseline.FailedRestart) bool {
+	for _, h := range ro.hostsThatPassed([]string{host}) { // The list is empty unless the host passed.
 		steps := ro.run.Steps[ro.turns[h.index].first:ro.turns[h.index].end]
+		// OldCode lists the installed versions whose services still ran the replaced files when the turn began.
 		oldCode := checkOfPhase(steps, turn.Baseline).OldCode
 		ranOldCode := len(baseline.FailedRestartRisks(oldCode, []baseline.FailedRestart{restart})) > 0
 		wasObserved := checkOfPhase(steps, turn.Compare).Observed
@@ -79,7 +82,8 @@ func (ro *rolling) hasPassedWith(host string, restart baseline.FailedRestart) bo
 	return false
 }
 
-// subjectsBeforeRestart returns what a guard's inspection must read for noteBeforeRestart. before is the turn's baseline check.
+// subjectsBeforeRestart returns the services and sites to inspect just before a restart or a reboot, for noteBeforeRestart. before is
+// the host's state before its change. There are none unless services still ran the replaced files of an earlier update (OldCode).
 func subjectsBeforeRestart(before baseline.Check) []string {
 	if len(before.OldCode) == 0 {
 		return nil
@@ -87,9 +91,10 @@ func subjectsBeforeRestart(before baseline.Check) []string {
 	return before.Baseline.While(baseline.Drained).Subjects()
 }
 
-// noteBeforeRestart records evidence in the guarded step s. The evidence later shows whether a loss was caused by the turn's own updates
-// or by those of another installer, which may have run since the baseline. It records whether something was lost before any restart,
-// and the old code that neither the baseline nor the plan explains. After a reboot it records nothing.
+// noteBeforeRestart records in s, a step that restarts services or reboots, evidence about who is to blame if a service then fails.
+// The cause may be this run's updates, or those of another installer. before is the host's state before its change, and observation
+// is its state now. It records whether something had already stopped working (LostEarly). It also records the updates that await
+// a restart (OldCode), and that neither before nor the plan explains. After a reboot it records nothing.
 func noteBeforeRestart(r *runs.Run, s *runs.StepRecord, before baseline.Check, observation baseline.Observation) {
 	hasRebooted := slices.ContainsFunc(r.Steps, func(other runs.StepRecord) bool { return other.Reboot.State == turn.Rebooted })
 	if hasRebooted {

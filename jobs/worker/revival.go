@@ -18,8 +18,9 @@ import (
 // site, is a revival. It is followed by a probation, in which the service must keep working. No turn runs meanwhile, because the host's
 // own update may be what crashes the service.
 
-// revive starts the lost services that alsbot may start, if one of the failed hosts has such a service, and waits for their probation.
-// hasWaited is true if it waited, so that the caller's observations are outdated. It halts the roll if a service doesn't last.
+// revive starts services that stopped on the failed hosts while another host was being changed, as far as alsbot may start them.
+// It then watches them for a while (the probation), and halts the run if one doesn't last.
+// hasWaited is true if it waited, so that the caller's observations are outdated.
 func (ro *rolling) revive(ctx context.Context, failed []checkedHost) (hasWaited bool, err error) {
 	var hosts []string
 	for _, h := range failed {
@@ -79,32 +80,34 @@ type bystander struct {
 	watch *baseline.Watch
 }
 
-// watchBetweenTurns returns the watch that compares the fleet's host at an index with the baseline b, outside the host's turn.
+// watchBetweenTurns returns a watch that checks whether the host at an index still runs the services and sites in b, while other hosts
+// are being changed. The watch knows which services alsbot has already started or restarted there.
 func (ro *rolling) watchBetweenTurns(index int, b baseline.Baseline) *baseline.Watch {
 	comparison := ro.comparisonOf(index)
 	revivals := ro.revivalsOn(ro.fleet.Hosts[index].Name)
 
 	watch := roll.WatchOf(ro.run.Cluster, comparison.Step, b)
 	watch.Baseline.Sites = b.Sites // The host is in service.
-	watch.StartedBefore = append(startedBy(revivals), baseline.HadStopped(&b, comparison.Services.Started)...)
+	watch.StartedBefore = append(startedServices(revivals), baseline.HadStopped(&b, comparison.Services.Started)...)
 	watch.RestartedBefore = baseline.Revived(revivals)
 	return watch
 }
 
-// bystandersAmong returns those of some hosts that the turn of another host may have cost a service or a site.
-func (ro *rolling) bystandersAmong(hosts []string) (bystanders []bystander) {
-	for _, h := range ro.passedAmong(hosts) {
+// findBystanders returns those of some hosts that may have lost a service or a site through the change of another host, such as
+// a database server. They are either finished or still waiting. Each comes with a watch for what it should be running.
+func (ro *rolling) findBystanders(hosts []string) (bystanders []bystander) {
+	for _, h := range ro.hostsThatPassed(hosts) {
 		if ro.othersHaveWorkedAfter(ro.comparisonOf(h.index)) {
 			bystanders = append(bystanders, bystander{h.name, h.index, ro.watchBetweenTurns(h.index, h.baseline)})
 		}
 	}
 
-	for _, index := range ro.waitingAmong(hosts) {
+	for _, index := range ro.waitingHostIndexes(hosts) {
 		if hasFailed := ro.run.Steps[ro.turns[index].first].HasFailed(); hasFailed {
 			continue
 		}
 
-		// A waiting host has no baseline yet, so the services and sites that the plan noted stand in for it.
+		// A waiting host's state hasn't been recorded yet, so the services and sites that the plan noted stand in for it.
 		name := ro.fleet.Hosts[index].Name
 		noted := baseline.Of(ro.run.Plan.Roll.NotedOn(name)...)
 		noted.Sites = ro.run.Plan.Roll.SitesOn(name)
@@ -114,10 +117,11 @@ func (ro *rolling) bystandersAmong(hosts []string) (bystanders []bystander) {
 	return bystanders
 }
 
-// othersHaveWorkedAfter reports whether the turn of another host is running, or has run since a step ended.
+// othersHaveWorkedAfter reports whether another host than the step's is being changed now, or has been since the step ended.
 func (ro *rolling) othersHaveWorkedAfter(step *runs.StepRecord) bool {
 	for i := len(ro.run.Steps) - 1; i >= 0; i-- {
 		other := &ro.run.Steps[i]
+		// The health check stands for the end of a host's change.
 		endsOtherTurn := other.Step.Turn.Phase == turn.Healthy && other.Step.Turn.Node != step.Step.Turn.Node
 		if endsOtherTurn && !other.Ended.Before(step.Ended) {
 			return true
@@ -126,9 +130,10 @@ func (ro *rolling) othersHaveWorkedAfter(step *runs.StepRecord) bool {
 	return len(ro.atWork) > 0
 }
 
-// revivable inspects some hosts, and returns the starts of services that are due there.
+// revivable inspects some hosts that aren't being changed, and returns the stopped services that alsbot may start there now.
+// Such a service may have stopped because of another host's change.
 func (ro *rolling) revivable(ctx context.Context, hosts []string) (due []baseline.Revival) {
-	bystanders := ro.bystandersAmong(hosts)
+	bystanders := ro.findBystanders(hosts)
 	var probes []model.Step
 	for _, h := range bystanders {
 		probes = append(probes, h.inspectProbe())
@@ -156,14 +161,16 @@ func (ro *rolling) recordOfRevivals() *runs.StepRecord {
 	return &ro.run.Steps[ro.turns[index].end-1]
 }
 
-// recordRevivals stores some revivals. It is called before their orders are sent, so that no crash of alsbot leads to a second order.
+// recordRevivals stores which services alsbot is about to start or restart on hosts outside their turns. It is called before the orders
+// are sent, so that no crash of alsbot leads to a second order.
 func (ro *rolling) recordRevivals(ctx context.Context, due []baseline.Revival) error {
 	record := ro.recordOfRevivals()
 	record.Services.Revivals = slices.Concat(record.Services.Revivals, due)
 	return ro.w.putStep(ctx, ro.run.ID, *record)
 }
 
-// stepsWithRevivals returns the steps in which revivals are stored. It skips the running turns, whose steps belong to their lanes.
+// stepsWithRevivals returns the steps which record that alsbot started or restarted a service to bring it or its site back (a revival).
+// It skips the hosts that are being changed, because other goroutines own their steps.
 func (ro *rolling) stepsWithRevivals() (steps []*runs.StepRecord) {
 	for index, turnSpan := range ro.turns {
 		if ro.fleet.Hosts[index].Stage == roll.AtWork {
@@ -178,7 +185,8 @@ func (ro *rolling) stepsWithRevivals() (steps []*runs.StepRecord) {
 	return steps
 }
 
-// revivals returns all revivals that are stored outside the running turns.
+// revivals returns the recorded starts and restarts with which alsbot tried to bring back a service or a site in this run.
+// It skips those that are stored with a host that is being changed.
 func (ro *rolling) revivals() (revivals []baseline.Revival) {
 	for _, s := range ro.stepsWithRevivals() {
 		revivals = append(revivals, s.Services.Revivals...)
@@ -186,6 +194,7 @@ func (ro *rolling) revivals() (revivals []baseline.Revival) {
 	return revivals
 }
 
+// revivalsOn returns the starts and restarts with which alsbot tried to bring back a service or a site on one host.
 func (ro *rolling) revivalsOn(host string) (revivals []baseline.Revival) {
 	for _, revival := range ro.revivals() {
 		if revival.Host == host {
@@ -195,9 +204,10 @@ func (ro *rolling) revivalsOn(host string) (revivals []baseline.Revival) {
 	return revivals
 }
 
-// startedBy returns the services that some revivals started because they were down. It omits the restarts for lost sites.
-func startedBy(revivals []baseline.Revival) (services []string) {
+// startedServices returns the services that alsbot started because they were down. It omits restarts that were meant to repair a site.
+func startedServices(revivals []baseline.Revival) (services []string) {
 	for _, revival := range revivals {
+		// Service is set only for a site, and names the service behind it.
 		if revival.Service == "" {
 			services = append(services, revival.Loss.Name)
 		}
@@ -212,7 +222,8 @@ type probation struct {
 	answered time.Time // answered is when the host last answered an inspection.
 }
 
-// probations returns the probations that are open according to the run's steps.
+// probations returns the hosts on which alsbot started or restarted a service to bring it back, and that have yet to prove that it keeps
+// running. It finds them in the run's steps, so they survive a crash of alsbot.
 func (ro *rolling) probations() (open []*probation) {
 	var hosts []string
 	lost := map[string][]baseline.Loss{}
@@ -223,10 +234,11 @@ func (ro *rolling) probations() (open []*probation) {
 		}
 	}
 
-	for _, h := range ro.bystandersAmong(hosts) {
+	for _, h := range ro.findBystanders(hosts) {
 		h.watch = h.watch.OnProbation(lost[h.name])
 		if baseline.OnlySites(lost[h.name]) {
-			h.watch.Check.Beside = ro.lastAtWork(checkedHost{name: h.name, index: h.index})
+			// Beside names the host whose change may have broken the sites.
+			h.watch.Check.Beside = ro.lastChangedHost(checkedHost{name: h.name, index: h.index})
 		}
 		open = append(open, &probation{bystander: h, lost: lost[h.name], answered: time.Now()})
 	}
@@ -234,8 +246,8 @@ func (ro *rolling) probations() (open []*probation) {
 	return open
 }
 
-// awaitProbations waits until each started service has lasted. After a crash of alsbot, the probations begin again. If one fails,
-// or the run is cancelled, each host whose probation is still open fails with its losses.
+// awaitProbations watches the services that alsbot started to bring them back, until each has run for long enough (its probation).
+// If one stops again, or the run is cancelled, each host that is still being watched fails. After a crash of alsbot, the wait begins again.
 func (ro *rolling) awaitProbations(ctx context.Context) error {
 	open := ro.probations()
 	if len(open) == 0 {
@@ -271,8 +283,8 @@ func (ro *rolling) awaitProbations(ctx context.Context) error {
 	return ro.w.remark(ctx, ro.run, "")
 }
 
-// observe inspects each host on probation once, and sleeps until the next inspection is due. It returns the probations that go on or
-// that failed, and halts the roll if one failed.
+// observe inspects once each host on which a service that alsbot brought back must prove that it lasts (a probation). It then sleeps until
+// the next inspection is due. It returns the probations that go on or that failed, and halts the run if one failed.
 func (ro *rolling) observe(ctx context.Context, open []*probation) (remaining []*probation, err error) {
 	waiting, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
 	defer stop()
@@ -317,9 +329,10 @@ func (ro *rolling) observe(ctx context.Context, open []*probation) (remaining []
 	return remaining, nil
 }
 
-// see passes an observation to the probation's watch. It returns the time until the next inspection, or 0 if the watch has its result.
-// It ignores a short loss of contact, which says nothing about a service.
+// see judges one inspection of a host whose restarted services must prove that they last. It returns the time until the next inspection,
+// or 0 if the result is clear. It ignores a short loss of contact, which says nothing about a service.
 func (p *probation) see(observation baseline.Observation) time.Duration {
+	// An observation without systemd units means that the host gave no answer.
 	if observation.HasUnits() {
 		p.answered = time.Now()
 	} else if time.Since(p.answered) < p.watch.Patience+baseline.ProbationPause {
@@ -328,7 +341,7 @@ func (p *probation) see(observation baseline.Observation) time.Duration {
 	return p.watch.See(observation, time.Now()).Wait
 }
 
-// noteLasted records that the probations of some hosts succeeded.
+// noteLasted records that the services which alsbot started or restarted on some hosts, to bring them back, have run for long enough.
 func (ro *rolling) noteLasted(ctx context.Context, hosts []string) error {
 	for _, s := range ro.stepsWithRevivals() {
 		updated := slices.Clone(s.Services.Revivals)
@@ -349,8 +362,8 @@ func (ro *rolling) noteLasted(ctx context.Context, hosts []string) error {
 	return nil
 }
 
-// recordRollHeartbeat keeps the gate from taking a wait between turns for an absence of alsbot. After a real absence, when the gate
-// already refuses the next turn, it records nothing, so that the gap stays on record.
+// recordRollHeartbeat records that alsbot is still there while it waits between two hosts. Otherwise the wait would look as if alsbot had
+// been down, and the next host would be refused. After a real absence it records nothing, so that the refusal stands.
 func (ro *rolling) recordRollHeartbeat(ctx context.Context) error {
 	if i := indexOfPhase(ro.run.Steps, turn.Others); i < 0 || ro.w.Rules.MaySendStep(*ro.run, i).Ends() {
 		return nil
@@ -358,7 +371,7 @@ func (ro *rolling) recordRollHeartbeat(ctx context.Context) error {
 	return ro.w.recordHeartbeat(ctx, ro.run.ID, ro.recordOfRevivals())
 }
 
-// probationRemark returns the remark that explains to people why a roll waits for some probations.
+// probationRemark returns the text that tells people why a run waits: alsbot brought back services, and watches whether they last.
 func probationRemark(open []*probation) string {
 	var started []string
 	for _, p := range open {

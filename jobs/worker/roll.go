@@ -63,7 +63,8 @@ type rolling struct {
 // isTurn reports whether a step of a run belongs to a turn of a guarded roll.
 func isTurn(r *runs.Run, i int) bool { return r.Plan.Roll != nil && r.Steps[i].Step.Turn.Node != "" }
 
-// newRolling returns the state for the roll whose turns consist of the steps from first up to end.
+// newRolling returns the state for a roll, which changes hosts in turns. The turns consist of the steps from first up to end, and each
+// host's steps are consecutive.
 func (w *Worker) newRolling(d *driver.Driver, r *runs.Run, first, end int) *rolling {
 	ro := &rolling{
 		lanes:         w.newLanes(d, r),
@@ -90,8 +91,9 @@ func (w *Worker) newRolling(d *driver.Driver, r *runs.Run, first, end int) *roll
 	return ro
 }
 
-// roll runs the turns that consist of the steps from first up to end. It returns when no turn is running, and none can begin.
-// It returns a step whose outcome is unknown, if there is one. In a large roll, it starts ahead on the hosts that have finished.
+// roll changes hosts in turns, which consist of the steps from first up to end. It returns when no turn is running, and none can begin.
+// It returns a step whose outcome is unknown, if there is one.
+// With many hosts, it uses ahead to start the final checks of the finished hosts while the last turns are running.
 func (w *Worker) roll(ctx context.Context, d *driver.Driver, r *runs.Run, first, end int, ahead *readAhead) (*lostStep, error) {
 	ro := w.newRolling(d, r, first, end)
 	if err := ro.readSuspects(ctx); err != nil {
@@ -131,12 +133,14 @@ func (w *Worker) roll(ctx context.Context, d *driver.Driver, r *runs.Run, first,
 	}
 }
 
-// resumeTurns notes which turns earlier attempts completed, and continues the turns that those attempts only began.
+// resumeTurns picks up a host-by-host change after an interruption, such as a restart of alsbot. It notes which hosts are finished or
+// left out, and continues the hosts whose change had only begun.
 func (ro *rolling) resumeTurns(ctx context.Context) {
 	skipped := ro.run.Skipped()
 	for index, turnSpan := range ro.turns {
 		steps := ro.run.Steps[turnSpan.first:turnSpan.end]
 		hasBegun := slices.ContainsFunc(steps, func(s runs.StepRecord) bool {
+			// The check that enough other hosts are healthy (Others) doesn't touch the host.
 			isTouched := s.Sent || !s.Ended.IsZero()
 			return isTouched && s.Step.Turn.Phase != turn.Others
 		})
@@ -162,7 +166,8 @@ func (ro *rolling) hasWaitingHost() bool {
 	return slices.ContainsFunc(ro.fleet.Hosts, func(h roll.Host) bool { return h.Stage == roll.Waiting })
 }
 
-// awaitTurn waits until a turn ends, and notes all turns that have ended. If no turn will follow, it first ends the turns' pauses.
+// awaitTurn waits until the change of one host (its turn) ends, and notes all turns that have ended. If no turn will follow, it first
+// ends the pauses that only delay the next host.
 func (ro *rolling) awaitTurn() {
 	if ro.halted.Load() || !ro.hasWaitingHost() {
 		ro.endPauses()
@@ -178,8 +183,8 @@ func (ro *rolling) noteEndedTurns() {
 	}
 }
 
-// noteEnd notes that a lane's turn has ended, and counts its host as healthy. That does no harm if the turn failed, because the roll is
-// halted then, and the fleet isn't consulted again.
+// noteEnd notes that the change of a lane's host has ended, and counts that host as healthy. That does no harm if the change failed,
+// because the run is halted then, and no further host is chosen.
 func (ro *rolling) noteEnd(l *lane) {
 	h := &ro.fleet.Hosts[ro.hostOf[l.first]]
 	ro.fleet.Finish(ro.hostOf[l.first])
@@ -195,8 +200,8 @@ func (ro *rolling) noteEnd(l *lane) {
 	}
 }
 
-// startTurns starts as many turns as the budget allows. If no turn is running and none can begin, it waits a while for the nodes to
-// recover. Then it passes over the unfit hosts, or stops the roll.
+// startTurns begins to change as many hosts as may be out of service at once, each after a health check. If no host is being changed and
+// none can begin, it waits a while for the nodes to recover. Then it leaves out the hosts that can't have a turn, or stops the run.
 func (ro *rolling) startTurns(ctx context.Context) error {
 	var blockedSince time.Time
 	for {
@@ -256,7 +261,8 @@ func (ro *rolling) startTurns(ctx context.Context) error {
 	}
 }
 
-// patienceFor returns how long the roll waits for the reason to go away why the next turn can't begin.
+// patienceFor returns how long to wait when the next host can't begin its change for the reason in blocked. A host that failed after its
+// own change (Relapsed) gets at least the time that its services need to recover.
 func (ro *rolling) patienceFor(blocked roll.Decision) time.Duration {
 	patience := ro.run.Steps[ro.turns[blocked.Host].first].Step.Patience
 	if blocked.Reason == roll.Relapsed && ro.run.Plan.Roll.Compares {
@@ -279,17 +285,18 @@ func (ro *rolling) mayStartTurns(ctx context.Context) (bool, error) {
 // errOutdated says that a check before a turn waited for a lost service or site, and must be repeated.
 var errOutdated = errors.New("the check of the hosts is outdated")
 
-// checkBeforeTurns checks the nodes whose health matters for the next turns, and asks the gate. It returns the nodes whose turns may
-// begin on the strength of that check. If no turn may begin any more, it stops the roll at the fleet's host with the index next.
+// checkBeforeTurns checks the health and the services of the nodes that matter before the next hosts leave service, and whether the run
+// may still go on. It returns the nodes whose change may begin on the strength of that check.
+// If none may begin any more, it stops the run at the host with the index next.
 func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []string, err error) {
 	if begins, err := ro.w.maySend(ctx, ro.run, ro.turns[next].first); !begins || err != nil {
 		ro.halted.Store(true)
 		return nil, err
 	}
 
-	checked, ready := ro.dueForCheck()
-	passed := ro.passedAmong(checked)
-	waiting := ro.waitingAmong(checked)
+	checked, ready := ro.nodesDueForCheck()
+	passed := ro.hostsThatPassed(checked)
+	waiting := ro.waitingHostIndexes(checked)
 	probes := slices.Concat(ro.checklist.Probes(checked...), inspectProbes(passed), ro.glanceProbes(waiting))
 	if moved := ro.w.movedNode(*ro.run, probes); moved != "" {
 		return nil, ro.stop(ctx, next, errors.New("the config has changed: "+moved))
@@ -307,8 +314,8 @@ func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []stri
 		return nil, err
 	}
 
-	failed := ro.failedAmong(waiting, seen)
-	relapsed := ro.relapsedAmong(ctx, passed, seen)
+	failed := ro.findFailedWaitingHosts(waiting, seen)
+	relapsed := ro.findRelapsedHosts(ctx, passed, seen)
 	if err := ro.handleLosses(ctx, failed, relapsed); err != nil || ro.halted.Load() {
 		return nil, err
 	}
@@ -334,8 +341,8 @@ func (ro *rolling) checkBeforeTurns(ctx context.Context, next int) (ready []stri
 	return ready, nil
 }
 
-// handleLosses gives the losses of waiting hosts (failed) and of passed hosts (relapsed) a chance to return. It returns errOutdated
-// if it waited for that. Otherwise it fails each waiting host that has lost more than sites, which halts the roll.
+// handleLosses lets services and sites come back that have stopped on hosts before (failed) or after (relapsed) their own change.
+// It returns errOutdated if it waited for that. Otherwise it fails each waiting host that has lost more than sites, which halts the run.
 func (ro *rolling) handleLosses(ctx context.Context, failed, relapsed []checkedHost) error {
 	hasWaited, err := ro.awaitReturn(ctx, slices.Concat(failed, relapsed))
 	if err != nil {
@@ -348,11 +355,12 @@ func (ro *rolling) handleLosses(ctx context.Context, failed, relapsed []checkedH
 	return ro.failOutsideTurns(ctx, lostMoreThanSites(failed)...)
 }
 
-// noteHealth notes the health of the nodes that were checked at a time. A relapsed host that has lost more than sites counts as
-// unhealthy, even if its health checks passed.
+// noteHealth notes the health of the nodes that were checked at a time. relapsed contains the finished hosts on which something has
+// stopped working since. They count as unhealthy even if their health checks passed, unless only websites are affected.
 func (ro *rolling) noteHealth(checked []string, seen model.Results, relapsed []checkedHost, at time.Time) {
 	maps.Copy(ro.health, ro.checklist.Read(seen, checked...))
 	for _, h := range lostMoreThanSites(relapsed) {
+		// An empty reason means that the host is healthy.
 		if ro.health[h.name].Why == "" {
 			ro.health[h.name] = roll.Health{Why: roll.LostClause("there", h.lost)}
 		}
@@ -363,7 +371,8 @@ func (ro *rolling) noteHealth(checked []string, seen model.Results, relapsed []c
 	}
 }
 
-// hasNewFailure reports whether a host outside its turn failed its last check, while the fleet still takes the host for healthy.
+// hasNewFailure reports whether a host that isn't being changed failed its last health check, while the choice of the next hosts (the
+// fleet) still takes it for healthy.
 func (ro *rolling) hasNewFailure() bool {
 	return slices.ContainsFunc(ro.fleet.Hosts, func(h roll.Host) bool {
 		countsAsHealthy := h.Stage != roll.AtWork && !h.Unhealthy
@@ -371,8 +380,8 @@ func (ro *rolling) hasNewFailure() bool {
 	})
 }
 
-// stopIfSuspect stops the roll at the fleet's host with the index next, if one of the plan's updates has become suspect in another
-// cluster since the plan.
+// stopIfSuspect stops the run at the host with the index next, if a host of another cluster has failed with one of the plan's updates
+// since the plan was made.
 func (ro *rolling) stopIfSuspect(ctx context.Context, next int) error {
 	err := ro.readSuspects(ctx) // The updates that could be read stop the roll even after an error.
 	for _, update := range suspect.Among(*ro.run.Plan, ro.suspects) {
@@ -384,10 +393,11 @@ func (ro *rolling) stopIfSuspect(ctx context.Context, next int) error {
 	return err
 }
 
-// dueForCheck returns the nodes to check before the next turns: those that would go next, the nodes that share a role with them, those
-// that finished last, those with a revival, and those whose last check is too old. If no node would go, it adds the unhealthy nodes,
-// which block the others. ready contains the nodes that may go after the check.
-func (ro *rolling) dueForCheck() (nodes, ready []string) {
+// nodesDueForCheck returns the nodes whose health is checked before more hosts leave service. In a small or an ALS cluster, those are all.
+// Otherwise they are the next nodes, those that share a role with them, those that finished last, and those whose last check is too old.
+// Nodes on which alsbot brought a service back count too. If no node could go next, so do the unhealthy nodes, which block the others.
+// ready contains the nodes that may go after the check.
+func (ro *rolling) nodesDueForCheck() (nodes, ready []string) {
 	ready = ro.fleet.WouldGo()
 	finishedLast := ro.finished[max(0, len(ro.finished)-recentHosts):]
 	due := slices.Concat(ready, ro.fleet.MatesOf(ready), finishedLast)
@@ -415,8 +425,8 @@ func (ro *rolling) dueForCheck() (nodes, ready []string) {
 	return nodes, ready
 }
 
-// startChecked starts the turns that may begin, as long as their nodes are among those that were just checked. began is when that check
-// began. It returns the first decision of the fleet that it didn't carry out.
+// startChecked begins to change the hosts that may go next, as long as they are among those whose health was just checked. began is when
+// that check began. It returns the first decision about the next host that it didn't carry out.
 func (ro *rolling) startChecked(ctx context.Context, checked []string, began time.Time) roll.Decision {
 	for {
 		next := ro.fleet.Next()
@@ -441,7 +451,7 @@ func (ro *rolling) stop(ctx context.Context, index int, why error) error {
 	return ro.w.endStep(ctx, ro.run, first, executor.Exit{}, why)
 }
 
-// passOver records that a host gets no turn, because it is unfit, or because its role can't do without it.
+// passOver leaves a host out of the run, and records why. Either the host is unhealthy or silent, or too few others have its role.
 func (ro *rolling) passOver(ctx context.Context, decision roll.Decision) error {
 	h := &ro.fleet.Hosts[decision.Host]
 	h.Stage = roll.NoTurn

@@ -8,8 +8,8 @@ import (
 	"alsbot/store"
 )
 
-// recordRollbackExport stores the export that precedes a restore, if step i completed that export. The record can't wait for the verdict:
-// a run whose import is lost gets no verdict, and people need the export most then.
+// recordRollbackExport records the backup that is taken just before a restore, if step i completed it. The record can't wait for the
+// run's end: a run whose restore has an unknown outcome is never judged, and people need that backup most then.
 func (w *Worker) recordRollbackExport(ctx context.Context, r runs.Run, i int) error {
 	if !backup.NamesArchiveBeforeRestore(r.Steps[i].Step) {
 		return nil

@@ -130,7 +130,7 @@ func (co Courier) readCopy(ctx context.Context, recorder *stepRecorder, backupCo
 		return fmt.Errorf("cluster @%s is no longer in alsbot's config", r.Cluster.Name)
 	}
 
-	result, err := co.readFor(ctx, r, cluster, backupCopy)
+	result, err := co.readCopyForRun(ctx, r, cluster, backupCopy)
 	if errors.As(err, new(*copies.ArchivedError)) {
 		recorder.line("archived=yes")
 	} else if errors.Is(err, copies.ErrNoKey) {

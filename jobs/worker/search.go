@@ -67,6 +67,7 @@ func (co Courier) searchAt(ctx context.Context, recorder *stepRecorder, l model.
 	case archives.SearchAbsent, archives.SearchEmpty, archives.SearchElsewhere:
 		return archives.SearchGoesOn, nil
 	case backups.Missing, backups.Altered, unreadable:
+		// Only the node's own file has no read function.
 		if from.read != nil { // alsbot has checked what it sent, so the copy isn't to blame.
 			return 0, &locationError{unreadable, errors.New("the data on the host differs from what alsbot sent")}
 		}

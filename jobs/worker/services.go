@@ -34,7 +34,8 @@ type serviceStep struct {
 // succeeds.
 type serviceWork func(s serviceStep, ctx, waiting context.Context) (why string, err error)
 
-// runServiceStep carries out step i of a lane with work, if the gate allows it. It halts the roll if the step fails.
+// runServiceStep carries out step i of a host, which records or compares its services, if the run may still send steps. work does that.
+// If the step fails, no further host begins.
 func (ro *rolling) runServiceStep(ctx context.Context, l *lane, i int, work serviceWork) error {
 	begins, err := ro.w.maySend(ctx, &l.run, i)
 	if begins && err == nil {
@@ -77,7 +78,8 @@ func checkOfPhase(steps []runs.StepRecord, phase turn.Phase) baseline.Check {
 	return baseline.Check{}
 }
 
-// takeBaseline records what runs on the host. If a service has only just started, it first waits to see whether that service lasts.
+// takeBaseline records what runs on the host before it is changed (the baseline). If a service has only just started, it first waits to
+// see whether that service lasts. It returns why the host can't be read, or "".
 func (s serviceStep) takeBaseline(ctx, waiting context.Context) (why string, err error) {
 	host := s.record.Step.Node
 	var stored machine.State
@@ -89,12 +91,13 @@ func (s serviceStep) takeBaseline(ctx, waiting context.Context) (why string, err
 	}
 
 	plan := *s.run.Plan.Roll
-	if indexOfPhase(s.run.Steps, turn.Work) < 0 { // The turn only brings its host back, and restarts nothing.
+	if indexOfPhase(s.run.Steps, turn.Work) < 0 { // The turn only brings its host back, so it doesn't restart the run's Unit.
 		plan.Unit = ""
 	}
 
 	subjects := baseline.AllSites(s.run.Cluster.Roll.Ignore, plan.SitesOn(host))
 	if len(subjects) > 0 {
+		// The host asks each site several times, to find those that fail now and then.
 		subjects = append(subjects, baseline.Repeatedly)
 	}
 
@@ -110,12 +113,13 @@ func (s serviceStep) takeBaseline(ctx, waiting context.Context) (why string, err
 		if taken := s.record.Services.Baseline; taken != nil && inherited == nil {
 			taken.NoteUnsteady(func(site string) bool { return stored.Services.IsUnsteady(site, time.Now()) })
 		}
+		// As long as the host gives no usable answer, it is asked again.
 		return observation.Unread, true, nil
 	})
 }
 
-// compare inspects the host until its watch has decided whether the host is back at its baseline. Meanwhile it starts or restarts the
-// services that the watch asks for.
+// compare inspects a changed host until it is clear whether everything that ran before (the baseline) runs again. A watch judges each
+// inspection, and may ask for services to be started or restarted. compare returns what is still lost, as a clause, or "".
 func (s serviceStep) compare(ctx, waiting context.Context) (why string, err error) {
 	before := checkOfPhase(s.run.Steps, turn.Baseline)
 	if before.Baseline == nil {
@@ -145,8 +149,8 @@ func (s serviceStep) compare(ctx, waiting context.Context) (why string, err erro
 		}
 
 		next := watch.See(observation, time.Now())
-		s.showOthersTo(watch, host)
-		if moved := s.w.movesAmong(waiting, &s.run, host, watch.Check.Lost); len(moved) > 0 {
+		s.noteOtherTurns(watch, host)
+		if moved := s.w.findMovedServices(waiting, &s.run, host, watch.Check.Lost); len(moved) > 0 {
 			watch.Settled = append(watch.Settled, moved...)
 			next.Wait = time.Second // The watch decides again, without the services that other hosts took over.
 		}
@@ -178,7 +182,8 @@ func (s serviceStep) compare(ctx, waiting context.Context) (why string, err erro
 	return why, nil
 }
 
-// comparisonWatch returns the watch with which the step compares its host with the baseline in before. That baseline must not be nil.
+// comparisonWatch returns the watch that decides whether a changed host again runs what it ran before. before contains that earlier state,
+// and its Baseline must not be nil.
 func (s serviceStep) comparisonWatch(before baseline.Check) *baseline.Watch {
 	var endedBeforeReboot []baseline.Loss
 	for _, other := range s.run.Steps {
@@ -192,6 +197,7 @@ func (s serviceStep) comparisonWatch(before baseline.Check) *baseline.Watch {
 	watch.Check.Started = s.record.Services.Started
 	watch.Check.Retried = s.record.Services.Retried
 
+	// The host is watched for a crash loop if it failed in an earlier run (Inherited), or is the first with a restart or a version.
 	isUntried := func(trial string) bool { return !s.passedTrials[trial] }
 	watch.IsTrial = func(restarted []string) bool {
 		return before.Inherited || slices.ContainsFunc(trialsOf(s.run.Steps, restarted), isUntried)
@@ -199,11 +205,11 @@ func (s serviceStep) comparisonWatch(before baseline.Check) *baseline.Watch {
 	return watch
 }
 
-// watchOf returns a watch for a lane's comparison step and the baseline b. The watch knows what the roll has done to the host so far,
-// also before a crash of alsbot.
+// watchOf returns a watch that checks whether a lane's host runs the services and sites in b. The watch knows what this run has done to
+// the host so far: starts, restarts, a reboot and changed packages. That includes what was done before a crash of alsbot.
 func (l *lane) watchOf(comparison *runs.StepRecord, b baseline.Baseline) *baseline.Watch {
 	watch := roll.WatchOf(l.run.Cluster, comparison.Step, b)
-	watch.StartedBefore = startedBy(l.revived)
+	watch.StartedBefore = startedServices(l.revived)
 	watch.RestartedBefore = baseline.Revived(l.revived)
 	watch.Check.Revivals = comparison.Services.Revivals
 
@@ -218,7 +224,8 @@ func (l *lane) watchOf(comparison *runs.StepRecord, b baseline.Baseline) *baseli
 	return watch
 }
 
-// comparesAfterFailure reports whether step i of a turn is a comparison that runs although the turn failed.
+// comparesAfterFailure reports whether step i, which compares a host's services with their state before the change, runs although an
+// earlier step failed. That is so after a refused reboot, a package that dpkg refused, or a failed restart during a repair.
 func comparesAfterFailure(r *runs.Run, steps []runs.StepRecord, i int) bool {
 	isOpenComparison := steps[i].Step.Turn.Phase == turn.Compare && steps[i].Ended.IsZero()
 	if !isOpenComparison || r.Cancel != nil {
@@ -236,7 +243,7 @@ func comparesAfterFailure(r *runs.Run, steps []runs.StepRecord, i int) bool {
 	})
 }
 
-// start orders the start of some services. It records them first, so that no crash of alsbot leads to a second order.
+// start starts some stopped services on the step's host. It records them first, so that no crash of alsbot leads to a second start.
 func (s serviceStep) start(ctx, waiting context.Context, services []string) error {
 	if len(services) == 0 {
 		return nil
@@ -252,7 +259,8 @@ func (s serviceStep) start(ctx, waiting context.Context, services []string) erro
 	return nil
 }
 
-// retry orders the restart of the services and containers of some losses. Like start, it records them first.
+// retry restarts some services and containers that don't work after the host's change. It records them first, so that no crash of alsbot
+// leads to a second restart.
 func (s serviceStep) retry(ctx, waiting context.Context, lost []baseline.Loss) error {
 	if len(lost) == 0 {
 		return nil
@@ -268,8 +276,8 @@ func (s serviceStep) retry(ctx, waiting context.Context, lost []baseline.Loss) e
 	return nil
 }
 
-// explainLosses adds to a check the journal of its first lost service, and the services behind its lost sites. It returns the losses
-// as a clause, or "" if there are none.
+// explainLosses collects evidence about what has stopped working on a host. It adds to check the journal of the first lost service, and
+// the services behind the lost websites. It returns what is lost as a clause, or "" if nothing is.
 func (w *Worker) explainLosses(ctx context.Context, r *runs.Run, host string, check *baseline.Check) string {
 	if len(check.Lost) == 0 {
 		return ""
@@ -289,9 +297,9 @@ func (w *Worker) explainLosses(ctx context.Context, r *runs.Run, host string, ch
 	return roll.LostClause("on "+host, check.Lost)
 }
 
-// movesAmong returns those of a host's losses whose services other hosts have taken over. It inspects the other hosts only if a lost
-// service is of a kind that can move.
-func (w *Worker) movesAmong(ctx context.Context, r *runs.Run, host string, lost []baseline.Loss) []baseline.Loss {
+// findMovedServices returns those of a host's stopped services that other hosts have taken over, as under a cluster manager.
+// It inspects the other hosts only if one of the services is of a kind that can move.
+func (w *Worker) findMovedServices(ctx context.Context, r *runs.Run, host string, lost []baseline.Loss) []baseline.Loss {
 	if !slices.ContainsFunc(lost, func(loss baseline.Loss) bool { return loss.MayHaveMoved }) {
 		return nil
 	}
@@ -311,9 +319,9 @@ func (w *Worker) movesAmong(ctx context.Context, r *runs.Run, host string, lost 
 	return roll.Moves(r.Plan.Roll, lost, seen, time.Since(r.Started)+time.Second)
 }
 
-// checkGuard inspects a host just before step i of its turn, if that step has a guard. If a service wouldn't start again, the guard
-// stops the turn, skips the reboot, or exempts the service from the restart. begins is false if checkGuard ended the step, or if the run
-// was cancelled.
+// checkGuard inspects a host just before step i, if the step's Guard asks for that. If a service wouldn't start again, for example because
+// its config is broken, the Guard says what follows. The host's change stops, the reboot is skipped, or the service isn't restarted.
+// begins is false if checkGuard ended the step, or if the run was cancelled.
 func (w *Worker) checkGuard(ctx context.Context, r *runs.Run, i int) (begins bool, err error) {
 	s := &r.Steps[i]
 	before := checkOfPhase(r.Steps, turn.Baseline)
@@ -351,8 +359,8 @@ func (w *Worker) checkGuard(ctx context.Context, r *runs.Run, i int) (begins boo
 	return true, nil
 }
 
-// inspectForGuard inspects the host of the guarded step s, and returns the host's present restart risks. It also notes in s what the
-// comparison will need to know. before is the turn's baseline check.
+// inspectForGuard inspects a host just before the step s, and returns the reasons why services wouldn't start again, such as a broken
+// config. It also notes in s what the later comparison of the services needs to know. before is the host's state before its change.
 func (w *Worker) inspectForGuard(ctx context.Context, r *runs.Run, s *runs.StepRecord, before baseline.Check) []baseline.RestartRisk {
 	command := baseline.PrecheckCommand(subjectsBeforeRestart(before)...)
 	if s.Step.Guard == turn.ExemptsUnits { // Only running services can block a restart.

@@ -14,9 +14,9 @@ import (
 
 // This file waits for the sites that hosts have lost outside their turns. A proxy loses its site whenever its upstream has a turn.
 
-// lastAtWork returns the other host whose turn ran last, as a list of one name. The list is empty if no other turn has run since the
-// comparison of the host h.
-func (ro *rolling) lastAtWork(h checkedHost) (last []string) {
+// lastChangedHost returns the other host that was changed last, which may have broken a site of the host h, as a list of one name.
+// The list is empty if no other host was changed since the services of h were compared.
+func (ro *rolling) lastChangedHost(h checkedHost) (last []string) {
 	latest := ro.comparisonOf(h.index).Ended
 	for i := range ro.run.Steps {
 		s := &ro.run.Steps[i]
@@ -31,7 +31,7 @@ func (ro *rolling) lastAtWork(h checkedHost) (last []string) {
 	return last
 }
 
-// lostMoreThanSites returns those of some hosts that have lost something else than sites.
+// lostMoreThanSites returns those of some hosts on which more than websites have stopped working, for example a service.
 func lostMoreThanSites(hosts []checkedHost) (selected []checkedHost) {
 	for _, h := range hosts {
 		if !baseline.OnlySites(h.lost) {
@@ -47,9 +47,9 @@ type siteWait struct {
 	watch *baseline.Watch
 }
 
-// awaitSites waits until the sites that the failed hosts have lost are back, and fails each host whose sites don't return. hasWaited is
-// true if it waited, so that the caller's observations are outdated. It does nothing while any of the hosts has lost more than sites,
-// because that loss may be the cause.
+// awaitSites waits for websites that stopped answering on hosts which aren't being changed, such as a proxy whose upstream restarts.
+// It fails each host whose sites don't return. hasWaited is true if it waited, so that the caller's observations are outdated.
+// It does nothing while any of the hosts has lost more than sites, because that may be the cause.
 func (ro *rolling) awaitSites(ctx context.Context, failed []checkedHost) (hasWaited bool, err error) {
 	// A site that comes and goes gets only one wait after each turn, so that the roll comes to an end.
 	var due []checkedHost
@@ -81,11 +81,12 @@ func (ro *rolling) awaitSites(ctx context.Context, failed []checkedHost) (hasWai
 	return true, ro.awaitProbations(ctx)
 }
 
-// newSiteWaits returns the waits for the lost sites of some hosts, and notes that those hosts have had their wait.
+// newSiteWaits prepares the wait for websites that stopped answering on some hosts, and notes that those hosts have had their wait.
+// The services behind a site may be restarted only if the change of another host may have broken it.
 func (ro *rolling) newSiteWaits(hosts []checkedHost) (waits []*siteWait) {
 	for _, h := range hosts {
 		ro.sitesAwaited[h.name] = true
-		h.beside = ro.lastAtWork(h)
+		h.beside = ro.lastChangedHost(h)
 		followsOtherTurn := len(h.beside) > 0
 		if followsOtherTurn && ro.halted.Load() { // A turn that failed explains the loss.
 			continue
@@ -99,7 +100,8 @@ func (ro *rolling) newSiteWaits(hosts []checkedHost) (waits []*siteWait) {
 	return waits
 }
 
-// followSites sets a remark on the run, and inspects the hosts of some waits until each wait has ended, or the run is cancelled.
+// followSites inspects hosts whose websites stopped answering, until each site is back or has failed, or the run is cancelled.
+// Meanwhile a remark on the run tells people what it waits for.
 func (ro *rolling) followSites(ctx context.Context, waits []*siteWait) (err error) {
 	first := waits[0]
 	if err := ro.w.remark(ctx, ro.run, "waiting until "+baseline.Called(first.lost[0].Name)+" works again on "+first.name); err != nil {
@@ -120,8 +122,8 @@ func (ro *rolling) followSites(ctx context.Context, waits []*siteWait) (err erro
 	return nil
 }
 
-// inspectSites inspects the host of each wait once, and sleeps until the next inspection is due. It fails the hosts whose sites didn't
-// return in time, and returns the waits that go on.
+// inspectSites inspects once each host whose websites stopped answering, and sleeps until the next inspection is due. It may restart the
+// services behind those sites. It fails the hosts whose sites didn't return in time, and returns the waits that go on.
 func (ro *rolling) inspectSites(ctx context.Context, waits []*siteWait) (remaining []*siteWait, err error) {
 	waiting, stop := ro.driver.CancelOnDecision(ctx, ro.w.Ledger, *ro.run)
 	defer stop()
@@ -161,7 +163,8 @@ func (ro *rolling) inspectSites(ctx context.Context, waits []*siteWait) (remaini
 	return remaining, cmp.Or(err, ctx.Err(), ro.recordRollHeartbeat(ctx), ro.w.refresh(ctx, ro.run))
 }
 
-// restartBetweenTurns restarts the services behind a host's lost sites, if the host's watch asks for that. It reports whether it did.
+// restartBetweenTurns restarts the services behind the websites that stopped answering on a host which isn't being changed.
+// It does so only if next, the result of the last inspection, names such sites. It reports whether it restarted anything.
 func (ro *rolling) restartBetweenTurns(ctx context.Context, h *siteWait, next baseline.Next) (isRestarted bool, err error) {
 	if len(next.LostSites) == 0 || ro.halted.Load() {
 		return false, nil
@@ -183,7 +186,7 @@ func (ro *rolling) restartBetweenTurns(ctx context.Context, h *siteWait, next ba
 		return false, err
 	}
 
-	// The probation shows what came of the order.
+	// Later inspections show whether the restart helped.
 	ro.w.runOnHost(ctx, ro.run, h.name, baseline.RenewCommand(baseline.Revived(due)...))
 	return true, nil
 }

@@ -16,8 +16,9 @@ import (
 
 // This file contains what a turn does about its host's sites, beyond the comparison.
 
-// showOthersTo passes to the watch of a lane's host which other turns are running. A turn that only pauses doesn't count.
-func (l *lane) showOthersTo(watch *baseline.Watch, host string) {
+// noteOtherTurns tells the watch of a host which other hosts are being changed, because a website that stopped answering may depend on
+// them. A host that only pauses after its change doesn't count.
+func (l *lane) noteOtherTurns(watch *baseline.Watch, host string) {
 	var others []string
 	anyIsChanging := false
 	for name, phase := range l.turnsAtWork.Range {
@@ -37,8 +38,8 @@ func (w *Worker) inspectBehindSites(ctx context.Context, r *runs.Run, host strin
 	return roll.ObservationIn(w.runOnHost(ctx, r, host, baseline.PrecheckCommand(allSites...)))
 }
 
-// restartInTurn restarts the services behind the lost sites, if a lane's watch asks for that. It first records the restarts in the
-// comparison step, so that no crash of alsbot leads to a second order, or skips the probation.
+// restartInTurn restarts the services behind websites that don't answer after their host's change, if next names such sites.
+// It first records the restarts in the step comparison. So after a crash of alsbot, they are neither repeated nor left unwatched.
 func (w *Worker) restartInTurn(ctx, waiting context.Context, l *lane, comparison *runs.StepRecord, watch *baseline.Watch,
 	next baseline.Next) error {
 	if len(next.LostSites) == 0 {
@@ -63,7 +64,7 @@ func (w *Worker) restartInTurn(ctx, waiting context.Context, l *lane, comparison
 	return nil
 }
 
-// hasJustReturned reports whether step i of a turn has put its host back in service, so that at most the pause is left.
+// hasJustReturned reports whether step i has put a changed host back in service without any failure, so that at most a pause is left.
 func (l *lane) hasJustReturned(i int) bool {
 	steps := l.run.Steps
 	last := len(steps) - 1
@@ -71,14 +72,15 @@ func (l *lane) hasJustReturned(i int) bool {
 		last--
 	}
 
+	// Exit is nil unless the step ran to its end.
 	if i != last || steps[i].Exit == nil {
 		return false
 	}
 	return l.lost == nil && !slices.ContainsFunc(steps, runs.StepRecord.HasFailed)
 }
 
-// hasHiddenSitesPending reports whether a turn still has to compare the sites that its drain hid. Those sites can be compared only
-// after the undrain. A turn that failed doesn't compare them.
+// hasHiddenSitesPending reports whether some of a host's websites still have to be checked after its change. Those sites don't answer
+// while the host is drained, so they can be checked only after the undrain. After a failed step, they aren't checked.
 func hasHiddenSitesPending(steps []runs.StepRecord) bool {
 	before := checkOfPhase(steps, turn.Baseline).Baseline
 	if before == nil || len(before.Hidden()) == 0 {
@@ -89,8 +91,9 @@ func hasHiddenSitesPending(steps []runs.StepRecord) bool {
 	return !areBack && !slices.ContainsFunc(steps, runs.StepRecord.HasFailed)
 }
 
-// compareHiddenSites waits for the sites that the drain hid from the comparison, and fails the comparison step if a site is lost.
-// lastStep is the turn's step that has just ended. After a crash of alsbot, the wait begins again.
+// compareHiddenSites waits, after a host's undrain, for the websites that couldn't be checked while the host was drained. If a site
+// doesn't come back, it fails the step that compared the host's services.
+// lastStep is the host's step that has just ended. After a crash of alsbot, the wait begins again.
 func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, lastStep *runs.StepRecord) error {
 	if !hasHiddenSitesPending(l.run.Steps) {
 		return nil
@@ -102,7 +105,7 @@ func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, lastStep *ru
 	expected := before.Without(comparison.Services.Reported)
 	watch := l.watchOf(comparison, expected).OfSites(expected.Hidden(), baseline.Check{})
 
-	// The revivals that lasted come first in the list. The watch continues only the others.
+	// A revival is a restart of the service behind a site. Those that lasted come first in the list. The watch continues only the others.
 	var lasted []baseline.Revival
 	for _, revival := range comparison.Services.Revivals {
 		if revival.Lasted {
@@ -118,7 +121,7 @@ func (ro *rolling) compareHiddenSites(ctx context.Context, l *lane, lastStep *ru
 	for {
 		result := ro.w.runOnHost(ctx, &l.run, host, baseline.GlanceCommand(watch.Subjects()...))
 		next := watch.See(roll.ObservationIn(result), time.Now())
-		l.showOthersTo(watch, host)
+		l.noteOtherTurns(watch, host)
 		if err := ro.w.restartInTurn(ctx, waiting, l, comparison, watch, next); err != nil {
 			return err
 		}

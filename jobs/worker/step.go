@@ -28,7 +28,8 @@ const CancelGrace = 10 * time.Second
 // storeRestored is the reason for a run whose outcome is unknown after a restore of the store.
 const storeRestored = "alsbot's store was restored since this began"
 
-// runStep runs step i to its end, in the manner that its kind needs, and records the result. See runStepWith for the results.
+// runStep runs step i to its end, in the manner that its kind needs, and records the result. A command that fails is no error: the
+// failure is in the step's record. If the outcome is unknown, the exit has the state Lost.
 func (w *Worker) runStep(ctx context.Context, d *driver.Driver, r *runs.Run, i int) (executor.Exit, error) {
 	switch s := r.Steps[i].Step; {
 	case s.Turn.Waits():
@@ -36,6 +37,7 @@ func (w *Worker) runStep(ctx context.Context, d *driver.Driver, r *runs.Run, i i
 	case s.Reboots:
 		return executor.Exit{}, w.runReboot(ctx, d, r, i)
 	case s.Repeatable:
+		// A step that is safe to repeat runs as a plain SSH command. Any other keeps running on its node without alsbot.
 		return w.runStepWith(ctx, d, r, i, w.runPlainly)
 	}
 	return w.runStepWith(ctx, d, r, i, w.runDurably)
@@ -111,8 +113,8 @@ type stepAttempt struct {
 	err        error
 }
 
-// handleAttempt decides what an attempt at step i means. If it shows how the command ended, the step ends. Otherwise the step stays
-// open, and its outcome is either unknown, or left to the next attempt. The results are those of runStepWith.
+// handleAttempt decides what an attempt to run step i on its node means. If it shows how the command ended, the step ends. Otherwise the
+// step stays open: an exit with the state Lost means that its outcome is unknown, and after an error the step is tried again.
 func (w *Worker) handleAttempt(ctx context.Context, r *runs.Run, i int, attempt stepAttempt) (executor.Exit, error) {
 	record := &r.Steps[i]
 	recorder := attempt.recorder
@@ -253,7 +255,7 @@ func checkTarget(r *runs.Run, s runs.StepRecord, t executor.Target) error {
 	return nil
 }
 
-// runPlainly runs a repeatable step as a plain SSH command, which ends with its connection. After a crash it simply runs again.
+// runPlainly runs a step that is safe to repeat as a plain SSH command, which ends with its connection. After a crash it simply runs again.
 func (w *Worker) runPlainly(ctx context.Context, d *driver.Driver, recorder *stepRecorder, cancelled bool) (executor.Exit, error) {
 	reading, stop := w.untilDecision(ctx, d, recorder.run, recorder.rec.Step)
 	defer stop()
@@ -269,8 +271,8 @@ func (w *Worker) untilDecision(ctx context.Context, d *driver.Driver, run string
 	return d.CancelOnDecision(ctx, w.Ledger, r)
 }
 
-// readUntil runs a repeatable step once, until it ends or its time is up. reading is the context from untilDecision, whose end
-// interrupts the step. With cancelled, the step doesn't begin.
+// readUntil runs once a step that is safe to repeat, until it ends or its time is up. The context reading ends, and interrupts the step,
+// when a person cancels or ends the run. With cancelled, the step doesn't begin.
 func (w *Worker) readUntil(ctx, reading context.Context, recorder *stepRecorder, cancelled bool) (executor.Exit, error) {
 	if cancelled {
 		return executor.Exit{}, driver.ErrCancelled
@@ -341,7 +343,7 @@ func (w *Worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.
 		s.Ended = time.Now().UTC().Round(0)
 	}
 
-	// The exit status of a durable command is known, whatever became of its output.
+	// A command that runs on without alsbot leaves its exit status on the node, whatever became of its output.
 	isStatusValid := failure == nil || !s.Step.Repeatable
 	if exit.State == executor.Finished && isStatusValid {
 		s.Exit = &exit.Status
@@ -356,7 +358,7 @@ func (w *Worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.
 	}
 
 	if r.Effect == model.Read {
-		return nil // The steps of a read are stored only with its verdict.
+		return nil // A run that only reads stores its steps at its end.
 	}
 	if err := w.putStep(ctx, r.ID, *s); err != nil {
 		return err
@@ -391,8 +393,9 @@ func (w *Worker) read(ctx context.Context, recorder *stepRecorder) (int, error) 
 	return w.Runner.Exec(ctx, recorder.target, recorder.rec.Step.Command(), recorder)
 }
 
-// needsCore reports whether step i is the first step of a read that has nothing to report if the step can't be sent.
-// A read of archives does have something to report: its verdict records which archives are out of reach.
+// needsCore reports whether a read-only run should end at once if its step i can't reach the core node of its ALS cluster. That is so for
+// the first step, unless the step may fail or a clean-up step (Always) exists. A run about backups goes on too, because its result records
+// which archives are out of reach.
 func (w *Worker) needsCore(r runs.Run, i int) bool {
 	beginsRead := r.Effect == model.Read && i == 0
 	if !beginsRead || r.Steps[i].Step.Tolerate {
@@ -404,7 +407,8 @@ func (w *Worker) needsCore(r runs.Run, i int) bool {
 	return !readsArchives && !hasCleanUp
 }
 
-// endUnreachable ends a read whose first step couldn't reach the core. It returns driver.ErrEnded once the end is on record.
+// endUnreachable fails a read-only run whose first step couldn't reach the core node of its ALS cluster. It returns driver.ErrEnded once
+// the end is on record.
 func (w *Worker) endUnreachable(ctx context.Context, r *runs.Run, unreachable *reach.UnreachableError) error {
 	if err := w.endStep(ctx, r, 0, executor.Exit{}, unreachable); err != nil {
 		return err

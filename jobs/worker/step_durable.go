@@ -82,12 +82,13 @@ func (sr *stepRecorder) command(secret string) executor.Command {
 	}
 }
 
-// runToItsEnd is like runDurably, for a command that must not be interrupted. A cancel only keeps the command from beginning. A command
-// that exceeds its time limit fails once it has ended.
+// runToItsEnd starts or follows a command on a node that must not be interrupted, such as dpkg. A cancel only keeps the command from
+// beginning. A command that exceeds its time limit fails once it has ended.
 func (w *Worker) runToItsEnd(ctx context.Context, d *driver.Driver, recorder *stepRecorder, secret string,
 	cancelled bool) (executor.Exit, error) {
 	command := recorder.command(secret)
 	if cancelled {
+		// A deadline in the past revokes a command that hasn't begun.
 		command.StartBy = expiredStartBy
 	}
 
@@ -167,7 +168,9 @@ type guard struct {
 	nodeKnows chan struct{}
 }
 
-// watch guards the step until ctx ends.
+// watch cancels a running command on its node if a person cancels the run, if it takes too long, or if it waits at a prompt.
+// It only stops following the command if the run has ended, or if the node of a step that changes no live data stays silent.
+// Otherwise it returns when ctx ends.
 func (g *guard) watch(ctx context.Context) {
 	tick := time.NewTicker(verifyPause)
 	defer tick.Stop()
@@ -226,7 +229,8 @@ func (g *guard) end(ctx context.Context) (confirmed bool) {
 	return err == nil
 }
 
-// noteRevocation handles the result of a request to end a step that may never have begun. It closes nodeKnows if the node got the request.
+// noteRevocation handles the result of a request to cancel a command that may never have begun. If the node got the request, it closes
+// nodeKnows: a later attempt to start the command then begins nothing.
 func (g *guard) noteRevocation(ctx context.Context, err error) {
 	nodeKnows := err == nil || errors.Is(err, executor.ErrRunsOn)
 	if !nodeKnows {

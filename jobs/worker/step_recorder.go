@@ -225,8 +225,8 @@ func (sr *stepRecorder) remark(text string) {
 	sr.amend(func(r *runs.Run) { sr.setRemark(r, text) })
 }
 
-// setRemark is like remark, within a transaction. A run has only one remark. r.Troubled lists the running steps that have a reason for
-// a remark, and the run keeps a remark as long as that list isn't empty.
+// setRemark sets the text that tells people about a step's trouble, such as a lost contact. The text "" says that the trouble is over.
+// A run has only one remark. r.Troubled lists the running steps with trouble, and the run keeps a remark as long as that list isn't empty.
 func (sr *stepRecorder) setRemark(r *runs.Run, text string) {
 	r.Troubled = slices.DeleteFunc(r.Troubled, func(step string) bool { return step == sr.rec.ID })
 	if text != "" {

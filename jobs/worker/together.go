@@ -14,8 +14,8 @@ import (
 
 // This file runs the steps of a read that needn't wait for each other.
 
-// countParallelSteps returns how many steps run in parallel from step i on, including that step. The result exceeds 1 only for a read,
-// because a change uses lanes to work on several hosts.
+// countParallelSteps returns how many steps run in parallel from step i on, including that step. The result exceeds 1 only for a run
+// that only reads. A run that changes hosts has its own way to work on several at once (lanes).
 func countParallelSteps(r runs.Run, i int) int {
 	if r.Effect != model.Read {
 		return 1

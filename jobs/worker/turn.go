@@ -16,7 +16,8 @@ import (
 
 // This file runs the turn of one node, in its lane.
 
-// startTurn begins or continues the turn of the fleet's host at an index, in a new lane.
+// startTurn begins or continues the change of the host at an index (its turn). The turn runs in a new goroutine, with a copy of the run
+// that contains only the host's steps (a lane).
 func (ro *rolling) startTurn(ctx context.Context, index int) {
 	h := &ro.fleet.Hosts[index]
 	h.Stage = roll.AtWork
@@ -38,7 +39,8 @@ func (ro *rolling) startTurn(ctx context.Context, index int) {
 	})
 }
 
-// runTurn runs the steps of a turn in their order.
+// runTurn runs the steps that change one host, in their order. Once the host is back in service, it checks the websites that couldn't
+// answer while the host was drained.
 func (ro *rolling) runTurn(ctx context.Context, l *lane) error {
 	for i := range l.run.Steps {
 		if err := ro.runTurnStep(ctx, l, i); err != nil {
@@ -55,14 +57,15 @@ func (ro *rolling) runTurn(ctx context.Context, l *lane) error {
 	return nil
 }
 
-// runTurnStep runs step i of a turn in the manner that its phase needs. It does nothing for a step that has ended or is skipped.
+// runTurnStep runs step i of one host's change, in the manner that its phase needs. It does nothing for a step that has ended or is
+// skipped. Baseline records what runs on the host before the change, and Compare checks that the same runs afterwards.
 func (ro *rolling) runTurnStep(ctx context.Context, l *lane, i int) error {
 	s := l.run.Steps[i]
 	phase := s.Step.Turn.Phase
 	l.turnsAtWork.Store(s.Step.Turn.Node, phase)
 
 	switch {
-	case phase == turn.Others: // The roll made this check before it started the lane, so the step is only stored.
+	case phase == turn.Others: // The other hosts' health was checked before this host began, so the step is only stored.
 		return ro.w.putStep(ctx, l.run.ID, s)
 	case comparesAfterFailure(&l.run, l.run.Steps, i):
 		return ro.runServiceStep(ctx, l, i, serviceStep.compare)
@@ -80,8 +83,8 @@ func (ro *rolling) runTurnStep(ctx context.Context, l *lane, i int) error {
 	return ro.runStep(ctx, l, i)
 }
 
-// pause carries out step i, the pause at the end of a turn. The turn keeps its place in the roll's budget meanwhile, which delays the
-// next turn. The pause ends early if no turn is going to follow.
+// pause carries out step i, the pause after a host's change. The host still counts against the limit of unavailable hosts meanwhile,
+// which delays the next host. The pause ends early if no host is going to follow.
 func (ro *rolling) pause(ctx context.Context, l *lane, i int) error {
 	begins, err := ro.w.maySend(ctx, &l.run, i)
 	if !begins || err != nil {
@@ -124,7 +127,8 @@ func isDelegated(r *runs.Run, s runs.StepRecord) bool {
 	return drains && s.Step.Node != r.Cluster.StepNode(s.Step.Turn.Node)
 }
 
-// delegateLocksOf returns the locks of a run. A step that an earlier attempt sent may still be running, so it holds its lock already.
+// delegateLocksOf returns a lock for each host that drains and undrains other hosts in a run, such as a load balancer. A full channel is
+// locked. A step that an earlier attempt sent may still be running, so it holds its lock already.
 func delegateLocksOf(r *runs.Run) delegateLocks {
 	locks := delegateLocks{}
 	for _, s := range r.Steps {
@@ -143,9 +147,10 @@ func delegateLocksOf(r *runs.Run) delegateLocks {
 	return locks
 }
 
-// runDelegated runs step i of a lane once no other turn has a step running on the same delegate.
+// runDelegated runs step i, which drains or undrains a host from another host, such as a load balancer. That host runs one at a time.
 func (ro *rolling) runDelegated(ctx context.Context, l *lane, i int) error {
 	lock := ro.delegates[l.run.Steps[i].Step.Node]
+	// A step that was sent before alsbot restarted holds the lock already.
 	if !l.run.Steps[i].InFlight() {
 		if locked, err := ro.awaitLock(ctx, l, i, lock); !locked {
 			return err
@@ -165,8 +170,8 @@ func (ro *rolling) runDelegated(ctx context.Context, l *lane, i int) error {
 	return ro.runStep(ctx, l, i)
 }
 
-// awaitLock waits for the lock of the delegate that runs step i. It gives up if the run is cancelled. From time to time it records in
-// the previous step that alsbot is still there, so that the gate doesn't take a long queue for an absence of alsbot.
+// awaitLock waits until the host that runs step i, such as a load balancer, has finished the step of another host. It gives up if the run
+// is cancelled. It records a heartbeat in the previous step, so that a long wait doesn't look as if alsbot had been down.
 func (ro *rolling) awaitLock(ctx context.Context, l *lane, i int, lock chan<- struct{}) (locked bool, err error) {
 	waiting, stop := l.driver.CancelOnDecision(ctx, ro.w.Ledger, l.run)
 	defer stop()
@@ -181,7 +186,7 @@ func (ro *rolling) awaitLock(ctx context.Context, l *lane, i int, lock chan<- st
 		case <-time.After(watchEvery):
 		}
 
-		// After a real absence, the record stays as it is, and the gate sees the gap.
+		// After a real absence, the record stays as it is, so that the next step is refused as too late.
 		wasPresent := time.Since(previous.Watched) < gate.StartBy || time.Since(previous.Ended) < gate.StartBy
 		if !wasPresent {
 			continue

@@ -19,7 +19,7 @@ import (
 // verifyPause is how long the worker waits before it probes a cluster again, for example one that is still starting.
 const verifyPause = 3 * time.Second
 
-// judge verifies the effect of a run on the cluster, and ends the run.
+// judge ends a run whose steps are over. It checks the run's effect on the cluster, and stores the result (the verdict).
 func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation, r runs.Run, ahead *readAhead) error {
 	w.adoptSelfReboot(&r)
 	results, err := w.results(ctx, r)
@@ -38,7 +38,7 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 		return err
 	}
 
-	// A read may lead to new apt pins, which change the open items. The verdict is made again then.
+	// What a read-only run found may change the apt pins on hosts, and so the list of things left to do. The verdict is made again then.
 	if r.Effect == model.Read && w.Pins.AfterReading(probing, r.Request.Cluster, verdict.Data, results.Unreached()) {
 		if err := w.Recheck.Planner.AddOpenItems(ctx, &r); err != nil {
 			return err
@@ -79,8 +79,8 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op model.Operation
 	})
 }
 
-// verify probes the cluster until the verdict is clear. If the plan's patience is over first, or probing ends, the last verdict stands.
-// results are those of the run's steps. When ctx has ended, verify returns no verdict and no error.
+// verify checks the cluster until it is clear whether a run had its effect (the verdict). If the plan's patience is over first, or probing
+// ends, the last verdict stands. results are those of the run's steps. When ctx has ended, verify returns no verdict and no error.
 func (w *Worker) verify(ctx, probing context.Context, op model.Operation, r runs.Run, results model.Results,
 	ahead *readAhead) (model.Verdict, error) {
 	if moved := w.resultsIfMoved(r); moved != nil {
@@ -136,8 +136,8 @@ func (w *Worker) resultsIfMoved(r runs.Run) model.Results {
 	return failed
 }
 
-// movedNode checks whether the config now leads one of some probes to another machine than the plan of a change names. It returns the
-// first difference as a clause, or "". For a read, it always returns "".
+// movedNode checks whether the config now leads one of some probes to another machine than the run's plan names, as after a change of
+// address. It returns the first difference as a clause, or "". For a run that only reads, it always returns "".
 func (w *Worker) movedNode(r runs.Run, probes []model.Step) string {
 	if r.Effect == model.Read {
 		return ""
@@ -188,6 +188,7 @@ func conclude(r *runs.Run, v model.Verdict) {
 	if r.Cancel != nil {
 		cancelCounts = !isClear || cutShort(*r)
 	}
+	// Unseen means that the result depends on a node that can't be asked.
 	waitsForUnreachable := v.Outcome == model.Waiting && v.Unseen
 	isUnconfirmed := v.Outcome == model.Unconfirmed || waitsForUnreachable
 

@@ -13,10 +13,12 @@ import (
 // This file watches the hosts that still wait for their turns. The turn of one host may cost another a service, such as an app that
 // doesn't outlive the restart of its database.
 
-// waitingAmong returns those of some hosts that wait for a turn, and of which the plan noted running services, as indexes into the fleet.
-// It returns none before the first turn has finished, and for a roll that only brings failed hosts back.
-func (ro *rolling) waitingAmong(hosts []string) (waiting []int) {
+// waitingHostIndexes returns those of some hosts that are in service and wait for their change, as indexes into the fleet. Only hosts of
+// which the plan noted running services count, because the change of another host may stop those services.
+// It returns none before the first host is finished, and for a run that only brings failed hosts back (Rescues).
+func (ro *rolling) waitingHostIndexes(hosts []string) (waiting []int) {
 	plan := ro.run.Plan.Roll
+	// Returns is true for a host that is only put back in service, without any work.
 	hasBegun := slices.ContainsFunc(ro.fleet.Hosts, func(h roll.Host) bool { return h.Stage == roll.Finished && !h.Returns })
 	if !hasBegun || plan.Rescues {
 		return nil
@@ -42,8 +44,9 @@ func (ro *rolling) glanceProbes(waiting []int) (probes []model.Step) {
 	return probes
 }
 
-// failedAmong returns those of some waiting hosts that have lost a service or a site. seen contains the results of glanceProbes.
-func (ro *rolling) failedAmong(waiting []int, seen model.Results) (failed []checkedHost) {
+// findFailedWaitingHosts returns the hosts on which a service or a site has stopped working while they waited for their change.
+// waiting contains the hosts to consider, as indexes into the fleet. seen contains the results of glanceProbes.
+func (ro *rolling) findFailedWaitingHosts(waiting []int, seen model.Results) (failed []checkedHost) {
 	byNode := seen.ByNode()
 	for _, index := range waiting {
 		name := ro.fleet.Hosts[index].Name
@@ -56,7 +59,8 @@ func (ro *rolling) failedAmong(waiting []int, seen model.Results) (failed []chec
 	return failed
 }
 
-// failBeforeTurn stops the roll at the turn of a waiting host. The lost services stay in the host's record until they run again.
+// failBeforeTurn stops the run at a host on which services or sites stopped working before its own change began. Those services stay in
+// the host's record until they run again.
 func (ro *rolling) failBeforeTurn(ctx context.Context, h checkedHost) error {
 	check := baseline.Check{Lost: h.lost, Relapsed: true, Beside: h.beside}
 	check.Baseline = new(roll.BaselineOfWaiting(ro.run.Cluster, ro.run.Plan.Roll, h.name, check.LostServices()))

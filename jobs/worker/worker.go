@@ -129,8 +129,8 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 	return w.judge(ctx, d, op, r, ahead)
 }
 
-// endOfPart returns the index after the part of a run that begins at step first. A part is all turns of a guarded roll, some
-// downloads, or one step.
+// endOfPart returns the index after the steps that are run together with step first. Those are all steps that change hosts in turns,
+// or some parallel downloads, or else the one step alone.
 func endOfPart(r *runs.Run, first int) int {
 	if isDownload(r, first) && !isTurn(r, first) {
 		return endOfDownloads(r, first)
@@ -147,7 +147,8 @@ func endOfPart(r *runs.Run, first int) int {
 	return end
 }
 
-// runPart runs what is left of a part of a run. It returns a step whose outcome is unknown, if there is one.
+// runPart runs what is left of a range of steps: one step, some parallel downloads, or all steps that change hosts in turns.
+// It returns a step whose outcome is unknown, if there is one.
 func (w *Worker) runPart(ctx context.Context, d *driver.Driver, op model.Operation, r *runs.Run, part span,
 	ahead *readAhead) (lost *lostStep, err error) {
 	first, end := part.first, part.end
@@ -188,7 +189,8 @@ func isLeft(s runs.StepRecord, skipped bool) bool {
 // the step if its outcome is unknown.
 func (w *Worker) carryOut(ctx context.Context, d *driver.Driver, r *runs.Run, i int) (lost *lostStep, err error) {
 	s := &r.Steps[i]
-	// Some commands end with figures that come from the results of earlier steps. A command that was sent must stay as it is.
+	// Some commands end with figures that come from the results of earlier steps, such as those that select the name of an archive.
+	// A command that was sent must stay as it is.
 	if needsFigures := s.Step.Weigh && !s.Sent; needsFigures {
 		results, err := w.results(ctx, *r)
 		if err != nil {
@@ -256,8 +258,8 @@ func (w *Worker) restoredSince(ctx context.Context, since time.Time) (restored b
 	return restored, err
 }
 
-// Collect fetches the remaining output and the exit status of step i of a lost run, once the command has ended on its node. It
-// updates r and the stored output, but not the ledger. If the command has finished, an error concerns only its output.
+// Collect fetches the remaining output and the exit status of step i of a run whose outcome was unknown, once the command has ended on its
+// node. It updates r and the stored output, but not the run's record. If the command has finished, an error concerns only its output.
 func (w *Worker) Collect(ctx context.Context, r *runs.Run, i int, t executor.Target) (executor.Exit, error) {
 	s := &r.Steps[i]
 	recorder := &stepRecorder{w: w, ctx: ctx, run: r.ID, rec: s, target: t}
