@@ -21,7 +21,8 @@ type ballast struct {
 	tried time.Time // tried is the time of the last call of fill or release.
 }
 
-// fill reserves the ballast if the disk has enough free space. Otherwise it removes what is left of the file, and sets b.gone.
+// fill creates the ballast, a file that reserves space which the store can free when the disk is full. If the disk lacks the space, fill
+// removes what is left of the file, and sets b.gone.
 func (b *ballast) fill() {
 	if b.size <= 0 {
 		return
@@ -60,7 +61,7 @@ func (b *ballast) reserve() error {
 	return allocate(f, b.size)
 }
 
-// release deletes the ballast, and reports whether that freed any space.
+// release deletes the ballast, the file that reserves space for a full disk. It reports whether that freed any space.
 func (b *ballast) release() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -76,7 +77,7 @@ func (b *ballast) release() bool {
 // refillInterval is the longest time until the store notices that the disk has free space again.
 const refillInterval = 10 * time.Second
 
-// refill tries to reserve the ballast again after it was released, at most once every refillInterval.
+// refill tries to reserve disk space again after a full disk made the store give it up. It tries at most once every refillInterval.
 func (b *ballast) refill() {
 	b.mu.Lock()
 	due := b.gone && time.Since(b.tried) > refillInterval

@@ -27,6 +27,7 @@ type blobDir struct {
 // OpenOutput keeps blobs in files in dir, which it creates.
 func OpenOutput(dir string) (Output, error) { return openBlobDir(dir) }
 
+// openBlobDir opens the directory that keeps long output in one file per blob, and creates the directory if necessary.
 func openBlobDir(dir string) (*blobDir, error) {
 	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
@@ -109,6 +110,7 @@ func (d *blobDir) writeAndSync(path string, offset int64, p []byte) (err error) 
 		return fmt.Errorf("offset %d is not within its %d bytes", offset, info.Size())
 	}
 
+	// A crash point does nothing in production. Tests kill the process there.
 	crashpoint.Point(crashpoint.BeforeBlob)
 	if _, err := f.WriteAt(p, offset); err != nil {
 		return err

@@ -125,7 +125,8 @@ func OpenBolt(path string, opts ...Option) (Store, error) {
 	return s, nil
 }
 
-// openBolt does the work of OpenBolt. After an error, the database is closed and the lock is released again.
+// openBolt locks the database at path, checks or creates it, migrates its schema, and starts its writer. It also reserves some disk space
+// (the ballast), which is freed if the disk fills up. After an error, the database is closed and the lock is released again.
 func openBolt(path string, set settings) (_ *boltStore, err error) {
 	lock, err := acquire(path+".lock", lockWait)
 	if err != nil {
@@ -172,6 +173,7 @@ func openBolt(path string, set settings) (_ *boltStore, err error) {
 func prepare(path string, set settings) error {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
+		// The store may have been moved or lost, and then left files behind.
 		if err := handleMissingFile(path, set.lost); err != nil {
 			return err
 		}
@@ -249,6 +251,8 @@ func openFile(path string, temporary bool) (*bolt.DB, *os.File, error) {
 	return db, file, err
 }
 
+// View runs fn in a read-only transaction. If the database is a local copy of a remote store such as etcd, View fails unless that copy
+// is known to be current.
 func (s *boltStore) View(ctx context.Context, fn func(Tx) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -329,8 +333,8 @@ func (c contextWriter) Write(p []byte) (int, error) {
 	return c.w.Write(p)
 }
 
-// Close writes the queued updates, closes the database and gives up the right to write. A mirror's file is removed. Each step is tried,
-// even if an earlier step failed. Later calls return the result of the first call.
+// Close writes the queued updates, closes the database and gives up the right to write. If the file is only a local copy of a remote
+// store (the primary), it is removed. Each step is tried, even if an earlier step failed. Later calls return the first call's result.
 func (s *boltStore) Close() error {
 	s.once.Do(func() {
 		s.stop()

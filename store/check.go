@@ -92,8 +92,9 @@ func check(path, mode string) error {
 	return err
 }
 
-// readInChild runs readFile in a child process, and returns its result. bucket is the name of the bucket to read, "" for only the
-// schema, fullCheck or recordsCheck. The error is ErrHeld or ErrDamaged, wrapped, or says why there is no result.
+// readInChild reads or checks the database at path in a child process, because bbolt can crash or hang on a damaged file. bucket is the
+// name of the bucket to read, "" for only the schema, or fullCheck or recordsCheck for a check of the file. The error is ErrHeld or
+// ErrDamaged, wrapped, or says why there is no result.
 func readInChild(ctx context.Context, path, bucket string) (childResult, error) {
 	size, err := sizeIfReadable(path) // A file that can't be opened must not be reported as damaged.
 	if err != nil {
@@ -106,8 +107,10 @@ func readInChild(ctx context.Context, path, bucket string) (childResult, error) 
 	}
 
 	switch {
+	// The child couldn't judge the file, for example because it was killed for lack of memory.
 	case result.Unknown != "":
 		return result, errors.New(result.Unknown + ". That says nothing about its records, so keep the file")
+		// Another process has the file open.
 	case result.Held:
 		return result, errOtherProgram
 	case result.Damage != "":
@@ -134,8 +137,9 @@ func sizeIfReadable(path string) (int64, error) {
 	return info.Size(), f.Close()
 }
 
-// runChild starts this program again to read the file at path, which has size bytes, and waits for the result. It stops the child and
-// returns an error if ctx ends or the disk stalls. A child that dies without an answer gives a result too.
+// runChild starts this program again to read the database at path, because a damaged file can crash its reader. bucket names the bucket
+// to read, or the kind of check. The file has size bytes. runChild waits for the result, but stops the child and returns an error if ctx
+// ends or the disk stalls. A child that dies without an answer gives a result too.
 func runChild(ctx context.Context, path, bucket string, size int64) (childResult, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -169,13 +173,15 @@ func runChild(ctx context.Context, path, bucket string, size int64) (childResult
 	return result, nil
 }
 
-// causeOfDeath returns the result for a child that ended without an answer. err is how it ended, and size is that of the checked file.
-// A child that crashed or used up its processor time has found damage. A child that was killed for another reason has no result.
+// causeOfDeath judges a database file whose checking process (child) ended without an answer. err is how it ended, and size is that of
+// the file. A child that crashed or used up its processor time has found damage. If it was killed for another reason, the file's state
+// is unknown.
 func causeOfDeath(child *os.ProcessState, err error, stderr string, size int64) childResult {
 	line, _, _ := strings.Cut(stderr, "\n")
 	// On a busy machine, the kernel enforces the limit before the reported time has reached it, so half of the limit counts.
 	hitTimeLimit := child.UserTime()+child.SystemTime() >= workLimit(size)/2
 
+	// A crash of Go prints its reason on stderr, so an empty line means that the child was killed.
 	switch {
 	case line == "" && hitTimeLimit:
 		return childResult{Damage: endlessLoop}
@@ -187,8 +193,9 @@ func causeOfDeath(child *os.ProcessState, err error, stderr string, size int64) 
 	return childResult{Damage: strings.TrimPrefix(line, "fatal error: ")}
 }
 
-// readFile opens the database read-only in this process, and checks it or reads from it. bucket is as for readInChild.
-// Each failure is reported in the result.
+// readFile opens the database read-only in this process, and checks it or reads from it. bucket is the name of the bucket to read, ""
+// for only the schema, or fullCheck or recordsCheck for a check of the file. Each failure is reported in the result: as Damage, as Held
+// if another process has the file open, or as Unknown if the system is at fault.
 func readFile(path, bucket string) (r childResult) {
 	defer func() { // Recover from a fault, in case this doesn't run in a child process.
 		if v := recover(); v != nil {
@@ -241,7 +248,8 @@ func readFile(path, bucket string) (r childResult) {
 // isCheck reports whether the child's argument bucket asks for a check of the whole file, instead of naming a bucket.
 func isCheck(bucket string) bool { return bucket == fullCheck || bucket == recordsCheck }
 
-// readOptions returns the options with which readFile opens a file of size bytes. bucket is as for readInChild.
+// readOptions returns the options for opening a database of size bytes read-only. bucket is the name of the bucket to read, or fullCheck
+// or recordsCheck for a check of the whole file.
 func readOptions(bucket string, size int64) *bolt.Options {
 	if !isCheck(bucket) {
 		return &bolt.Options{ReadOnly: true, Timeout: lockWait / 10}
@@ -251,6 +259,7 @@ func readOptions(bucket string, size int64) *bolt.Options {
 	// file's end faults. Without that space, the reference may reach other memory and seem valid.
 	const reach = 8 << 30
 	opts := &bolt.Options{ReadOnly: true, Timeout: lockWait, PreLoadFreelist: true, InitialMmapSize: int(size) + reach}
+	// A full check reads every page anyway, so all pages are mapped at once.
 	if bucket == fullCheck {
 		opts.MmapFlags = readWhole
 	}

@@ -22,7 +22,8 @@ func copyChecked(path, mode string, w io.Writer) error {
 	return nil
 }
 
-// copyFile locks the database at path, checks it, and writes it to w. mode is fullCheck or recordsCheck.
+// copyFile locks the database at path, checks it for damage, and writes it to w. mode is fullCheck, or recordsCheck for a check that
+// needs little memory.
 func copyFile(path, mode string, w io.Writer) (err error) {
 	lock, err := acquire(path+".lock", lockWait)
 	if err != nil {

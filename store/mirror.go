@@ -38,9 +38,9 @@ type Change struct {
 // record names a key.
 type record struct{ bucket, key string }
 
-// OpenMirror opens a store whose records are kept in primary, and whose blobs are kept in output. The store reads from a local copy at
-// path, which no other process may use: OpenMirror replaces that file, and Close removes it. primary and output are closed with the
-// store, or at once if OpenMirror fails.
+// OpenMirror opens a store whose records are kept in primary, a remote store such as etcd. Its long output (blobs) is kept in output.
+// The store reads from a local copy at path, which no other process may use: OpenMirror replaces that file, and Close removes it.
+// primary and output are closed with the store, or at once if OpenMirror fails.
 func OpenMirror(path string, primary Primary, output Output, opts ...Option) (Store, error) {
 	set := newSettings(opts)
 	set.primary = primary
@@ -51,7 +51,8 @@ func OpenMirror(path string, primary Primary, output Output, opts ...Option) (St
 	return s, nil
 }
 
-// openMirror creates the local copy at path, and loads the primary's records into it. After an error, the copy is removed.
+// openMirror creates a local database at path, and loads all records of the remote store (the primary, such as etcd) into it. After an
+// error, the local file is removed.
 func openMirror(path string, set settings, output Output) (_ *boltStore, err error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // A killed process may have left a file.
 		return nil, err
@@ -83,7 +84,8 @@ const loadBatch = 10_000
 // denseFill is how full bbolt makes the pages of a bucket whose keys arrive in order. No later key has to fit in between them.
 const denseFill = 0.95
 
-// load copies the primary's records into an empty file, and brings both to this program's schema.
+// load copies the records of the remote store (the primary, such as etcd) into the empty local database db, and brings both to this
+// program's schema. An empty primary needs no migration, and only gets the current schema number.
 func load(db *bolt.DB, set settings) error {
 	count, err := copyRecords(db, set.primary)
 	if err != nil {
@@ -145,7 +147,7 @@ func copyRecords(db *bolt.DB, primary Primary) (int, error) {
 	return count, nil
 }
 
-// checkCurrent returns an error if the store is a mirror, and another process may have changed the primary's records.
+// checkCurrent returns an error if the store is a local copy of a remote store (the primary) that another process may have changed.
 func (s settings) checkCurrent() error {
 	if s.primary == nil {
 		return nil
@@ -153,7 +155,8 @@ func (s settings) checkCurrent() error {
 	return s.primary.Current()
 }
 
-// newTx wraps a writable bbolt transaction. In a mirror, the transaction also tracks its changes for publish.
+// newTx wraps a writable bbolt transaction. If the database is a local copy of a remote store (the primary), the transaction also tracks
+// its changes, so that they can be committed there.
 func newTx(tx *bolt.Tx, set settings) *boltTx {
 	t := &boltTx{tx: tx, ordered: set.ordered}
 	if set.primary != nil {
@@ -162,8 +165,10 @@ func newTx(tx *bolt.Tx, set settings) *boltTx {
 	return t
 }
 
-// saveOldValue keeps the value that a key of the bucket b has before its first change. Only a mirror needs that, for publish.
+// saveOldValue keeps the value that a key of the bucket b has before its first change in this transaction. A local copy of a remote
+// store, such as etcd, needs the old values to send its changes there.
 func (t *boltTx) saveOldValue(bucket, key string, b *bolt.Bucket) {
+	// There is no remote store.
 	if t.before == nil {
 		return
 	}
@@ -174,8 +179,8 @@ func (t *boltTx) saveOldValue(bucket, key string, b *bolt.Bucket) {
 	}
 }
 
-// publish commits the transaction's changes in the primary. The transaction itself may be committed only after that has succeeded.
-// Without a primary, publish does nothing.
+// publish commits the transaction's changes in primary, the remote store of which this database is a local copy. The local transaction
+// may be committed only after that has succeeded. Without a primary, publish does nothing.
 func (t *boltTx) publish(primary Primary) error {
 	if primary == nil {
 		return nil
@@ -196,8 +201,8 @@ func (t *boltTx) publish(primary Primary) error {
 	return primary.Commit(changes)
 }
 
-// failMirror handles a write error of the mirror's own file. The mirror may now lack committed records, so fell marks the
-// writer as broken and gives up the store.
+// failMirror handles a write error of the local copy (the mirror) of a remote store such as etcd. The copy may now lack committed
+// records, so failMirror marks the writer as broken and gives up the remote store.
 func (w *writer) failMirror(err error) error {
 	const format = "%w: alsbot can't use its copy of the store, %s (%v): restart alsbot, which loads it again"
 	err = fmt.Errorf(format, ErrBroken, w.db.Path(), err) //nolint:errorlint // a full disk here isn't a full store

@@ -33,6 +33,7 @@ func handleMissingFile(path string, report func(output string)) error {
 		return fmt.Errorf("%w: its records were copied to another store, and its file is now %s. "+
 			"Set store.engine to the other one. To use this one again, rename the file back", ErrMoved, MovedPath(path))
 	}
+	// No other file of a store is there, so this is a new installation.
 	if companions(path) == nil {
 		return nil
 	}

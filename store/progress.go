@@ -37,8 +37,9 @@ func workLimit(size int64) time.Duration {
 // endlessLoop describes the damage of a file whose check exceeds its limit of processor time or memory.
 const endlessLoop = "reading it goes round in a circle"
 
-// limitWork makes this child process end if it loops while it reads the file at path. The kernel enforces a limit of processor time.
-// A loop that allocates could reach the service's memory limit first, so the heap is limited too, to a size that no intact file needs.
+// limitWork makes this child process end if a damaged database at path sends it into a loop. bucket names the bucket to read, or the
+// kind of check. The kernel enforces a limit of processor time. A loop that allocates could reach the service's memory limit first, so
+// the heap is limited too, to a size that no intact file needs.
 func limitWork(path, bucket string) {
 	info, err := os.Stat(path) //nolint:gosec // The path of the store comes from the config.
 	if err != nil {
@@ -81,8 +82,9 @@ const (
 // toParent receives the marks of progress. They are discarded unless this process is the child.
 var toParent = io.Discard
 
-// readAhead reads a file in order, which brings it into the system's cache, and reports the progress to the parent. bbolt turns the
-// system's read-ahead off, so after a reboot it would wait for the disk at each page.
+// readAhead reads a database file in order, which brings it into the system's cache. bbolt turns the system's read-ahead off, so after a
+// reboot it would wait for the disk at each page. readAhead prints a mark for each piece, so that the parent process, which waits for
+// the check of the file, can tell a slow disk from a stalled one.
 func readAhead(path string) error {
 	f, err := os.Open(path) //nolint:gosec // The path of the store comes from the config.
 	if err != nil {
@@ -114,7 +116,8 @@ type progress struct {
 	stalled *time.Timer
 }
 
-// newProgress returns the collector for the check of a file of size bytes. It calls stop if the child reports nothing for stallLimit.
+// newProgress returns the writer for the stdout of the child process that checks a database of size bytes. It calls stop if the child
+// reports no progress for stallLimit.
 func newProgress(path string, size int64, stop func(error)) *progress {
 	stalled := time.AfterFunc(stallLimit, func() {
 		stop(fmt.Errorf("its disk has delivered nothing for %v. That says nothing about its records, so keep the file, and check the disk",
@@ -123,8 +126,9 @@ func newProgress(path string, size int64, stop func(error)) *progress {
 	return &progress{path: path, size: size, logged: time.Now(), stalled: stalled}
 }
 
-// Write collects more output, and counts the pieces that the child has read. While the child still reads the file, each call restarts
-// the timer for a stalled disk, and the progress is logged now and then.
+// Write collects the stdout of the child process that checks the database. After its greeting, the child prints one space (pieceMark) for
+// each piece of the file that it has read, and other text only after the whole file. Until then, each call restarts the timer for a
+// stalled disk, and the progress is logged now and then.
 func (p *progress) Write(more []byte) (int, error) {
 	p.text.Write(more)
 

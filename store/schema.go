@@ -113,8 +113,8 @@ func copyAndSync(db *bolt.DB, path string) error {
 	})
 }
 
-// applyMigrations runs all migrations after the schema from in one transaction, and records the new schema. A mirror commits the
-// changes in its primary first.
+// applyMigrations runs all migrations after the schema from in one transaction, and records the new schema. If db is a local copy of a
+// remote store such as etcd (the primary), the changes are committed there first.
 func applyMigrations(db *bolt.DB, set settings, from int) error {
 	return db.Update(func(tx *bolt.Tx) error {
 		t := newTx(tx, set)

@@ -118,8 +118,8 @@ func (t *boltTx) Scan(bucket, prefix, from string, reverse bool, fn func(key str
 	return nil
 }
 
-// seekLast moves c to the record at which a reverse scan starts: the last key that isn't behind the keys with prefix, nor behind from,
-// if from is set. The caller must check that this key has the prefix.
+// seekLast moves c to the record at which a reverse scan starts. That is the last key with prefix or, if from is set, the last such key
+// that doesn't sort after from. If no such key exists, the result is an earlier key or nil, so the caller must check its prefix.
 func seekLast(c *bolt.Cursor, prefix, from string) (key, value []byte) {
 	end := prefixEnd(prefix)
 	startsAtFrom := from != "" && (end == "" || from < end)
@@ -127,6 +127,7 @@ func seekLast(c *bolt.Cursor, prefix, from string) (key, value []byte) {
 		end = from
 	}
 
+	// Neither prefix nor from sets an upper limit.
 	if end == "" {
 		return c.Last()
 	}
@@ -192,6 +193,7 @@ func (t *boltTx) beforeWrite(bucket, key string, b *bolt.Bucket) {
 	t.changed[bucket] = true
 	t.writes++
 
+	// The keys of an ordered bucket only grow, so its pages need no space for later insertions.
 	if t.ordered[bucket] {
 		b.FillPercent = denseFill
 	}

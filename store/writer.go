@@ -133,8 +133,8 @@ func (w *writer) run() {
 	}
 }
 
-// take removes up to maxGroup calls from the queue, and claims and returns those whose callers still wait. closed is true if the writer
-// was stopped, and the queue is now empty.
+// take removes up to maxGroup queued updates, and returns those whose callers still wait. It marks them as claimed, so that their callers
+// can no longer cancel them. closed is true if the writer was stopped, and the queue is now empty.
 func (w *writer) take() (group []*call, closed bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -160,8 +160,9 @@ func (w *writer) take() (group []*call, closed bool) {
 // goroutine, as a test's FailNow does.
 var errExited = errors.New("an update of the store has ended its goroutine")
 
-// commitGroup writes a group and then releases its callers. It releases no caller earlier, because the error of one fn may depend on
-// what another call of the group wrote, which becomes true only with the commit. On a full disk, it frees the ballast and tries again.
+// commitGroup commits several updates in one transaction, and then wakes their callers. It wakes no caller earlier, because the error of
+// one update may depend on what another one wrote, which becomes true only with the commit. On a full disk, it deletes the file that
+// reserves space for this case (the ballast), and tries again.
 func (w *writer) commitGroup(group []*call) {
 	err := errExited // This value remains only if a fn ends the goroutine.
 	defer func() {
@@ -189,8 +190,8 @@ func (w *writer) commitGroup(group []*call) {
 	w.ballast.refill()
 }
 
-// write runs a group in one transaction. If a fn fails after it has written,
-// write rolls back and runs the other calls again without it.
+// write runs a group of updates in one transaction. If an update fails after it has written, write rolls back and runs the others again
+// without it. The error of each update is left in its err. The returned error applies to the whole group.
 func (w *writer) write(group []*call) error {
 	if err := w.broken.Load(); err != nil {
 		return *err
@@ -209,8 +210,8 @@ func (w *writer) write(group []*call) error {
 	}
 }
 
-// attempt runs a group's calls in one transaction and commits it. It skips the calls that failed in an earlier attempt. If a call fails
-// after it has written, attempt rolls back and returns retry as true.
+// attempt runs a group of updates in one transaction and commits it, first in the remote store (the primary) if there is one. It skips
+// the updates that failed in an earlier attempt. If an update fails after it has written, attempt rolls back and returns retry as true.
 func (w *writer) attempt(group []*call) (retry bool, err error) {
 	defer func() {
 		if v := recover(); v != nil { // This is a panic of bbolt itself. guarded catches those of fn.
@@ -269,7 +270,7 @@ func (w *writer) attempt(group []*call) (retry bool, err error) {
 }
 
 // checkNotReplaced returns ErrReplaced if the open file was removed or replaced. bbolt would keep writing to it, and the writes would be
-// lost. A mirror is temporary, and isn't checked.
+// lost. The local copy of a remote store (the primary) is temporary, and isn't checked.
 func (w *writer) checkNotReplaced() error {
 	if w.set.primary != nil {
 		return nil
@@ -321,6 +322,7 @@ func (w *writer) explain(err error) error {
 		}
 	}
 
+	// The file is only a local copy of a remote store, such as etcd.
 	if w.set.primary != nil {
 		return w.failMirror(err)
 	}
@@ -348,10 +350,12 @@ func (w *writer) Ready() error {
 	if err := w.checkNotReplaced(); err != nil {
 		return err
 	}
+	// The records are kept in a remote store, so its space counts.
 	if w.set.primary != nil {
 		return w.set.primary.Ready()
 	}
 
+	// The ballast is a file that reserves disk space. While it can't be created again, the disk counts as full.
 	w.ballast.refill()
 	if w.ballast.released() {
 		return fmt.Errorf("%w: make room on the disk of %s", ErrFull, w.path)

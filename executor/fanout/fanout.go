@@ -14,8 +14,9 @@ const (
 	NodesAtOnce = 64
 )
 
-// Each calls read for each item, and returns when all calls have returned. nodeOf names the node of an item. The reads of one
-// node begin in the order of the items. A node that hangs counts only once against NodesAtOnce, however many reads it has.
+// Each calls read for each item concurrently, and returns when all calls have returned. An item is something to ask a node, and nodeOf
+// names that node. The calls for one node begin in the order of the items. A node that hangs counts only once against NodesAtOnce,
+// however many items it has.
 func Each[T any](items []T, nodeOf func(T) string, read func(i int, item T)) {
 	var nodes []string
 	indexes := map[string][]int{}
