@@ -13,7 +13,8 @@ import (
 
 // This file ties the request of a schedule with `ask` to that schedule. Such a schedule requests its run ahead of time, for approval.
 
-// askFacts returns the gate's facts about the schedule of a stored request, if a schedule with `ask` made that request.
+// askFacts returns what has become of the schedule that requested a run ahead of time, for approval. The schedule may have been changed
+// or paused since. The result is empty for any other run, and for a run that isn't stored yet.
 func (q *Manager) askFacts(tx store.Tx, r runs.Run) (gate.Ask, error) {
 	if !gate.IsAskedAhead(r) || r.ID == "" {
 		return gate.Ask{}, nil
@@ -25,14 +26,16 @@ func (q *Manager) askFacts(tx store.Tx, r runs.Run) (gate.Ask, error) {
 	}
 
 	return gate.Ask{
-		Changed:  !q.Rules.StillAsks(r),
+		Changed: !q.Rules.StillAsks(r),
+		// A pause empties the schedule's Request. Last is the newest of its times that the scheduler has recorded.
 		Paused:   exists && schedule.Request != r.ID,
 		Recorded: !schedule.Last.Before(r.Slot),
 	}, nil
 }
 
-// askAgain handles a new run that retries the request of a schedule with `ask`. If the schedule's time is still to come, the run becomes
-// the schedule's own request, and so keeps its place in its night and in its group. The audit log records the person who retried.
+// askAgain handles a new run that retries a request which a schedule made ahead of time, for approval. If the schedule's time (Slot) is
+// still to come, the run becomes the schedule's own request. So it keeps its place among the runs of that time, and in its group.
+// The audit log records the person who retried.
 // askAgain refuses the retry if the schedule has an open request. It leaves any other run unchanged.
 func (q *Manager) askAgain(tx store.Tx, r *runs.Run) error {
 	if r.RetryOf == "" || r.At.IsZero() {
@@ -77,8 +80,8 @@ func (q *Manager) askAgain(tx store.Tx, r *runs.Run) error {
 	return runs.Schedules.Put(tx, schedule.Name, schedule)
 }
 
-// withoutRetried returns the runs of a night without the ended requests for which their schedule has asked again. It always keeps the
-// run with the ID keepID.
+// withoutRetried filters the runs that are planned for one time (a night). It drops a schedule's request for approval if a later request
+// of the same schedule has replaced it. It always keeps the run with the ID keepID.
 func withoutRetried(night []runs.Run, keepID string) (current []runs.Run) {
 	for _, r := range night {
 		replaces := func(later runs.Run) bool { return later.By == r.By && later.Asked.After(r.Asked) }

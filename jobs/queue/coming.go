@@ -151,6 +151,7 @@ func (q *Manager) comingSchedule(tx store.Tx, s config.Schedule, waiting map[str
 		entry.Skipped = "paused by " + stored.Paused.By.Name()
 		return entry, nil
 	}
+	// Skipped says why the schedule won't run at that time, and is "" if it will.
 	if entry.Skipped == "" {
 		return entry, nil
 	}
@@ -174,8 +175,8 @@ func (q *Manager) comingSchedule(tx store.Tx, s config.Schedule, waiting map[str
 	return entry, nil
 }
 
-// followRequest corrects the forecast of a slot by the state of the run that was requested for it. id is that run's ID, or "" if the
-// request was withdrawn.
+// followRequest corrects the forecast for a schedule's next time, for which the schedule has already requested approval. id is the ID of
+// the requested run, or "" if the request was withdrawn.
 func (e *comingEntry) followRequest(tx store.Tx, id string) error {
 	if id == "" {
 		e.Skipped = "its request was withdrawn"
@@ -196,11 +197,13 @@ func (e *comingEntry) followRequest(tx store.Tx, id string) error {
 		e.Skipped = fmt.Sprintf("its request, run %s, %s", id, statewords.Of(r.State).Ended)
 	}
 
+	// A queued run has its approvals.
 	e.Asks = r.State != runs.Queued
 	return nil
 }
 
-// forecastSlot says what will become of one slot of a schedule. lastRun is the event of the schedule's last run, if that run still waits.
+// forecastSlot says whether a schedule will run at one of its times (slot), or why that time will be skipped. lastRun is the event of the
+// schedule's last run, if that run still waits.
 func (q *Manager) forecastSlot(tx store.Tx, s config.Schedule, slot time.Time, lastRun report.Event) (comingEntry, error) {
 	r, refusal := q.Rules.RequestFor(s, slot)
 	r.Asked = slot.UTC()
@@ -220,7 +223,7 @@ func (q *Manager) forecastSlot(tx store.Tx, s config.Schedule, slot time.Time, l
 	return entry, nil
 }
 
-// forecastEntry asks the gate when a run is due and whether it will start then.
+// forecastEntry returns when a run is due, and why it won't start then if that is already known, for example because of a freeze.
 func (q *Manager) forecastEntry(tx store.Tx, r runs.Run) (entry comingEntry, err error) {
 	answer, err := q.Forecast(tx, r)
 	if err != nil {

@@ -79,8 +79,8 @@ func (q *Manager) begunDuplicate(tx store.Tx, r runs.Run) (*runs.Run, error) {
 	return nil, nil
 }
 
-// withoutNeedless returns the heads of some runs without those that are void because a duplicate did their work. Such an end is no
-// failure, and must not keep the runs behind it from starting.
+// withoutNeedless filters some runs, which are given without their plans and steps (heads). It drops those that ended unstarted because
+// another run did the same work. Such an end is no failure, and must not keep the runs behind it from starting.
 func (q *Manager) withoutNeedless(tx store.Tx, heads []runs.Run) ([]runs.Run, error) {
 	var rest []runs.Run
 	for _, head := range heads {
@@ -96,7 +96,8 @@ func (q *Manager) withoutNeedless(tx store.Tx, heads []runs.Run) ([]runs.Run, er
 	return rest, nil
 }
 
-// isVoidedByDuplicate reports whether a run is void, and a duplicate had begun by the time when the run ended.
+// isVoidedByDuplicate reports whether a run ended unstarted (Void) because another run with the same work had begun by then.
+// head is the run without its plan and steps.
 func (q *Manager) isVoidedByDuplicate(tx store.Tx, head runs.Run) (bool, error) {
 	if head.State != runs.Void {
 		return false, nil
@@ -106,7 +107,7 @@ func (q *Manager) isVoidedByDuplicate(tx store.Tx, head runs.Run) (bool, error) 
 	if err != nil {
 		return false, err
 	}
-	if r.IsSequence() { // The head stands in for a member that was never requested.
+	if r.IsSequence() { // The ID is that of a run on a group, which never requested its run on this cluster.
 		return false, nil
 	}
 
@@ -117,7 +118,7 @@ func (q *Manager) isVoidedByDuplicate(tx store.Tx, head runs.Run) (bool, error) 
 	return !duplicate.Started.After(r.Ended) && gate.WatchesForDuplicates(r, q.Rules.GatePolicy(r)), nil
 }
 
-// queuedDuplicate returns the first duplicate that is queued before a run and is going to start, or nil.
+// queuedDuplicate returns the first run that does the same work as r, is queued before it, and is going to start. It may return nil.
 func (q *Manager) queuedDuplicate(tx store.Tx, r runs.Run, now time.Time) (duplicate *runs.Run, err error) {
 	ownPosition := q.Position(r)
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(other runs.Run) error {
@@ -135,6 +136,7 @@ func (q *Manager) queuedDuplicate(tx store.Tx, r runs.Run, now time.Time) (dupli
 			return err
 		}
 
+		// The other run must neither be refused nor lack an approval.
 		if answer := gate.Decide(other, now, facts); !answer.Ends() && !answer.Asks {
 			duplicate = &other
 		}

@@ -16,7 +16,7 @@ import (
 
 // The gate decides whether a run may start. This file gathers the facts for it, and decides nothing.
 
-// MomentOf returns the moment, in the gate's terms, that the state of an open run stands for.
+// MomentOf returns the stage of an open run's life, such as "just approved". The stage decides which rules for starting the run apply.
 func MomentOf(r runs.Run, a runs.Approval) gate.Moment {
 	switch {
 	case r.State == runs.Planned:
@@ -32,7 +32,8 @@ func MomentOf(r runs.Run, a runs.Approval) gate.Moment {
 	return gate.Started
 }
 
-// AskGate asks the gate about a run, with the stored facts and those that the caller has just found.
+// AskGate returns whether a run may start, has to wait, or must end. The gate contains the rules for that. It gets the stored facts, and
+// in found those that the caller has just looked up, such as people's rights.
 func (q *Manager) AskGate(tx store.Tx, r runs.Run, moment gate.Moment, found gate.Found) (gate.Answer, error) {
 	now := time.Now()
 	facts, err := q.factsOf(tx, r, moment, now)
@@ -57,7 +58,8 @@ func watchesForDuplicates(r runs.Run, p gate.Policy) bool {
 	return isWaiting && gate.WatchesForDuplicates(r, p)
 }
 
-// factsOf returns the stored facts about a run that the gate needs at a moment of the run's life.
+// factsOf reads from the store what is needed to decide whether a run may start: its approval, freezes, its queue, and other runs with
+// the same time (its night) or the same work (a duplicate). moment is the stage of the run's life, which decides what is needed.
 func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.Time) (facts gate.Facts, err error) {
 	facts.Moment = moment
 	if facts.Policy, err = q.policyOf(tx, r); err != nil {
@@ -108,14 +110,15 @@ func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.
 	return facts, nil
 }
 
-// waitingFacts returns queueFacts for a waiting run, completed with a run of another queue that blocks it. Of the runs ahead, it omits
-// the needless ones, and hides the commands that the run's viewers may not read.
+// waitingFacts returns what keeps a queued run waiting: the runs ahead of it, and a run of another queue that blocks it (Neighbour).
+// It omits the runs ahead that ended because another run did their work, and hides the commands that the run's viewers may not read.
 func (q *Manager) waitingFacts(tx store.Tx, r runs.Run) (gate.Queue, error) {
 	facts, err := queueFacts(tx, r)
 	if err != nil {
 		return facts, err
 	}
 
+	// Free means that nothing in the run's own queue keeps it from starting.
 	if facts.Free {
 		if facts.Neighbour, _, err = q.neighbourAtWork(tx, r); err != nil {
 			return facts, err
@@ -169,7 +172,8 @@ func (q *Manager) freezesAt(tx store.Tx, c config.Cluster, at time.Time) ([]gate
 	return freezes, nil
 }
 
-// queueFacts returns the gate's facts about a run's position in its queue.
+// queueFacts returns a run's position in its queue: whether it has joined, and which runs were ahead of it when it did. Free is true if
+// the run is first, and no other run is running or has an unknown outcome.
 func queueFacts(tx store.Tx, r runs.Run) (facts gate.Queue, err error) {
 	if facts.Joined, err = runs.Enqueued(tx, &r); err != nil || !facts.Joined {
 		return facts, err

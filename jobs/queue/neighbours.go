@@ -16,7 +16,7 @@ import (
 // This file keeps a roll apart from a restart of its delegate, the host that a step of the roll names with `on`. That host may belong to
 // another cluster, with another queue. A run of such a queue is called a neighbour.
 
-// hasDelegates reports whether the roll of any cluster has a step with `on`.
+// hasDelegates reports whether any cluster has a drain, health or undrain step that runs on another host (`on`), such as a load balancer.
 func (q *Manager) hasDelegates() bool {
 	isDelegated := func(s config.Step) bool { return s.On != "" }
 	for _, c := range q.Config.Clusters {
@@ -29,7 +29,8 @@ func (q *Manager) hasDelegates() bool {
 }
 
 // neighbourAtWork returns a running run that keeps the run r from starting. Either it reboots the alsbot host, or one of the two runs
-// restarts a host that the other's roll needs. id is "" if there is no such run. why is a clause for people.
+// restarts a host that the other needs for its drain or health steps, such as a load balancer.
+// id is "" if there is no such run. why is a clause for people.
 func (q *Manager) neighbourAtWork(tx store.Tx, r runs.Run) (id, why string, err error) {
 	rebooting, _, err := q.RebootingSelf(tx)
 	if err != nil {
@@ -56,8 +57,8 @@ func (q *Manager) neighbourAtWork(tx store.Tx, r runs.Run) (id, why string, err 
 	return id, "one of the two restarts a host that the other needs", err
 }
 
-// disturbs reports whether the run restart may restart one of its own hosts on which the run rolling, of another cluster, runs steps
-// of its roll. Both runs must have plans.
+// disturbs reports whether the run restart may restart a host that the run rolling, of another cluster, needs. An example is the load
+// balancer on which rolling drains its own hosts. Both runs must have plans.
 func (q *Manager) disturbs(restart, rolling runs.Run) bool {
 	mayRestartHosts := restart.Effect == model.Restart || restart.Effect == model.Destroy
 	if rolling.Plan.Roll == nil || !mayRestartHosts {
@@ -81,7 +82,8 @@ func (q *Manager) disturbs(restart, rolling runs.Run) bool {
 	})
 }
 
-// WakeNeighbours makes the runs of all queues ask the gate again, if the config allows that a run waits for a run of another queue.
+// WakeNeighbours makes the runs of all queues check again whether they may start. It does so only if the config allows that a run waits
+// for a run of another queue, because of a shared load balancer or a reboot of the alsbot host.
 func (q *Manager) WakeNeighbours(ctx context.Context) {
 	if !q.hasDelegates() && !q.mayRebootSelf() {
 		return

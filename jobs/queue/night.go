@@ -20,7 +20,8 @@ import (
 	"alsbot/store"
 )
 
-// nightFacts returns the gate's facts about a run's night. A night is the runs that are planned for the same time, and keep their order.
+// nightFacts returns what the other runs of a run's night mean for its start. A night consists of the runs that are planned for the same
+// time, such as a backup, a patch and a restart. They keep their order, and the failure of one may stop the later ones.
 func (q *Manager) nightFacts(tx store.Tx, r runs.Run) (night gate.Night, err error) {
 	if runs.NightOf(r).IsZero() {
 		return night, nil
@@ -63,14 +64,15 @@ func (q *Manager) nightFacts(tx store.Tx, r runs.Run) (night gate.Night, err err
 		return night, err
 	}
 
+	// The run brings service back, as `start` does.
 	if q.Rules.GatePolicy(r).Resumes {
 		night = night.ForResuming(time.Now())
 	}
 	return night, nil
 }
 
-// policyOf returns what the config says about a run. For a run that brings service back, it also notes whether the run ends a night
-// that has already begun. With an error, the policy lacks only that note.
+// policyOf returns what the config says about a run's start. A run that brings service back (Resumes) may follow others that are planned
+// for the same time (its night). If one of those has begun, the policy notes that too. With an error, it lacks only that note.
 func (q *Manager) policyOf(tx store.Tx, r runs.Run) (gate.Policy, error) {
 	p := q.Rules.GatePolicy(r)
 	hasWindows := len(p.Cluster.Windows) > 0
@@ -94,7 +96,7 @@ func (q *Manager) isDue(tx store.Tx, r runs.Run) bool {
 	return gate.IsDue(r, time.Now(), p)
 }
 
-// hostsLackingBackup returns the hosts on which a failed backup of sources left a series without a verified file.
+// hostsLackingBackup returns the hosts on which a failed backup run left something, such as a database, without a verified file.
 func hostsLackingBackup(r runs.Run) []string {
 	isFailedBackup := r.State == runs.Failed && r.Request.Operation == archives.TakeSources
 	if !isFailedBackup || r.Verdict == nil {
@@ -103,10 +105,11 @@ func hostsLackingBackup(r runs.Run) []string {
 	return hostbackup.HostsLackingBackup(*r.Plan, *r.Verdict)
 }
 
-// Unprotected returns the hosts that a disruptive run has to leave out, because their backups failed in its night.
+// Unprotected returns the hosts that a disruptive run has to leave out, because their backups failed in an earlier run for the same time.
 func (q *Manager) Unprotected(tx store.Tx, r runs.Run) ([]string, error) {
 	c, _ := q.Config.Cluster(r.Request.Cluster)
 	isHarmless := r.Effect == model.Read || r.Effect == model.Change
+	// Resumes is true for a run that brings service back, as `start` does.
 	if len(c.Backup.Sources) == 0 || isHarmless || q.Rules.GatePolicy(r).Resumes {
 		return nil, nil
 	}
@@ -121,8 +124,8 @@ func (q *Manager) Unprotected(tx store.Tx, r runs.Run) ([]string, error) {
 // stuckAfter is how long a cluster stays stopped or in maintenance while an earlier cluster of its group is unreachable in mid-run.
 const stuckAfter = 30 * time.Minute
 
-// isDelayed reports whether a run's time has come, but the run waits for its window, or for an earlier cluster of its sequence that has
-// long been unreachable.
+// isDelayed reports whether a run's time has come, but the run still waits for its maintenance window. A run on one cluster of a group
+// (a sequence) is also delayed if it waits for an earlier cluster that has long been unreachable.
 func (q *Manager) isDelayed(tx store.Tx, r runs.Run) (bool, error) {
 	now := time.Now()
 	switch {
@@ -132,13 +135,14 @@ func (q *Manager) isDelayed(tx store.Tx, r runs.Run) (bool, error) {
 		return true, nil
 	case r.Sequence != nil:
 		return isStuck(tx, r.Sequence.Run, now)
-	case isStandIn(r): // A stand-in has the ID of its sequence.
+	case isStandIn(r): // The sequence hasn't requested this run yet, so r is a placeholder with its ID.
 		return isStuck(tx, r.ID, now)
 	}
 	return false, nil
 }
 
-// isStuck reports whether the running member of a sequence has had no contact with its node for longer than stuckAfter.
+// isStuck reports whether a command that goes through a group's clusters one by one (a sequence) hangs. That is so if its current run has
+// had no contact with its node for longer than stuckAfter.
 func isStuck(tx store.Tx, sequenceID string, now time.Time) (bool, error) {
 	sequence, _, err := runs.Get(tx, sequenceID)
 	if err != nil {
@@ -160,8 +164,8 @@ func isStuck(tx store.Tx, sequenceID string, now time.Time) (bool, error) {
 // isStandIn reports whether a run only stands in for a member that its sequence hasn't requested yet. See unrequestedMember.
 func isStandIn(r runs.Run) bool { return r.Text == "" }
 
-// laterFacts returns the gate's facts about the runs that come after the run r in its night. A scheduled run is independent of the later
-// runs, except those that were requested ahead for approval.
+// laterFacts describes the runs that are planned for the same time as r, and come after it: whether they are approved, and whether they
+// bring back what r stops. A scheduled run is independent of the later runs, except those that were requested ahead for approval.
 func (q *Manager) laterFacts(tx store.Tx, r runs.Run, later []runs.Run) ([]gate.Later, error) {
 	isScheduled := !r.Slot.IsZero()
 	var facts []gate.Later
@@ -213,7 +217,8 @@ func resumes(later, earlier model.Request) bool {
 	return earlierAction.Roles == model.StopsRoles && laterAction.Roles == model.StartsRoles && sameRoles
 }
 
-// othersInNight returns the runs that come before and after a run in its night and in its queue, in their order.
+// othersInNight returns the other runs of a run's queue that are planned for the same time (its night). They are split into those that
+// come before and after the run, each in their order.
 func (q *Manager) othersInNight(tx store.Tx, r runs.Run) (earlier, later []runs.Run, err error) {
 	ids, err := runs.OfNight(tx, r.Request.Cluster, runs.NightOf(r))
 	if err != nil {
@@ -232,6 +237,7 @@ func (q *Manager) othersInNight(tx store.Tx, r runs.Run) (earlier, later []runs.
 			return nil, nil, err
 		}
 
+		// A command on a group counts through a placeholder, until it has requested its run on this cluster.
 		if found && other.IsSequence() {
 			other, found = q.unrequestedMember(other, r.Request.Cluster)
 		}
@@ -251,8 +257,8 @@ func (q *Manager) othersInNight(tx store.Tx, r runs.Run) (earlier, later []runs.
 	return night[:i], night[i+1:], nil
 }
 
-// moveRetypedBackups reorders a sorted night in place. If somebody typed a backup again after an earlier one had ended without
-// starting, the new backup moves to just behind the earlier one, and so takes its position.
+// moveRetypedBackups reorders in place the sorted runs that are planned for one time. If somebody typed a backup again after an earlier
+// one had ended without starting, the new backup moves to just behind the earlier one. So it takes the position of the earlier one.
 func (q *Manager) moveRetypedBackups(night []runs.Run) {
 	isReplaced := map[string]bool{}
 	for i, retyped := range night {
@@ -282,8 +288,8 @@ func (q *Manager) compareInNight(a, b runs.Run) int {
 	return gate.Compare(position(a), position(b))
 }
 
-// unrequestedMember returns a stand-in for the run that a sequence hasn't requested on a cluster yet. ok is false if that run exists,
-// or if the cluster isn't in the sequence.
+// unrequestedMember returns a placeholder for a run that doesn't exist yet. The sequence seq runs a command on a group's clusters one by
+// one, and will request that run when it reaches the cluster. ok is false if the run exists, or if the cluster isn't in the sequence.
 func (q *Manager) unrequestedMember(seq runs.Run, cluster string) (standIn runs.Run, ok bool) {
 	i := slices.IndexFunc(seq.Members, func(m runs.Member) bool { return m.Cluster == cluster })
 	if i < 0 || seq.Members[i].Run != "" {
@@ -310,7 +316,8 @@ func (q *Manager) unrequestedMember(seq runs.Run, cluster string) (standIn runs.
 	return standIn, true
 }
 
-// isPending reports whether the run r has to wait outside its queue for an earlier run of its night. queued lists the IDs in that queue.
+// isPending reports whether the run r has to wait outside its queue for a run that is planned for the same time, and must come first.
+// queued lists the IDs in that queue.
 func (q *Manager) isPending(tx store.Tx, earlier, r runs.Run, queued []string) bool {
 	if earlier.State.Final() || !q.isDue(tx, earlier) { // A run that waits for its window delays no other run.
 		return false
@@ -322,7 +329,7 @@ func (q *Manager) isPending(tx store.Tx, earlier, r runs.Run, queued []string) b
 		return !earlierInQueue || earlierPosition > ownPosition
 	}
 
-	// A queued run that never had to wait for others of its night (Held) joins the queue together with r.
+	// Held is when a run first waited for others with the same time. A queued run that never did joins the queue together with r.
 	joinTogether := earlier.State == runs.Queued && earlier.Held.IsZero()
 	return !earlierInQueue && !joinTogether
 }
@@ -341,10 +348,12 @@ func (q *Manager) scheduleMembers(r runs.Run) (members []config.Schedule) {
 	return members
 }
 
-// leadersOf returns the state of a run's command on the clusters that come before the run's cluster. The gate calls those leaders.
+// leadersOf returns how a command on a group has gone on the clusters that come before a run's cluster (its leaders). The run starts only
+// after they have succeeded.
 func (q *Manager) leadersOf(tx store.Tx, r runs.Run) (leaders []gate.Leader, err error) {
+	// A person's command on the group has requested the run before its turn. Otherwise only a schedule can have leaders.
 	if gate.IsEarly(r) {
-		leader, err := leaderIn(tx, *r.Sequence)
+		leader, err := leaderInSequence(tx, *r.Sequence)
 		return []gate.Leader{leader}, err
 	}
 
@@ -352,7 +361,7 @@ func (q *Manager) leadersOf(tx store.Tx, r runs.Run) (leaders []gate.Leader, err
 		if s.Cluster == r.Request.Cluster {
 			break
 		}
-		leader, err := leaderAt(tx, s, r.Slot)
+		leader, err := leaderOfSchedule(tx, s, r.Slot)
 		if err != nil {
 			return nil, err
 		}
@@ -362,9 +371,10 @@ func (q *Manager) leadersOf(tx store.Tx, r runs.Run) (leaders []gate.Leader, err
 	return leaders, nil
 }
 
-// leaderIn returns the state of a sequence on all clusters before a position, as one leader. The sequence's record decides, so that
-// a run starts only when its sequence has moved on to it.
-func leaderIn(tx store.Tx, position runs.Position) (gate.Leader, error) {
+// leaderInSequence returns how a command that goes through a group's clusters one by one (a sequence) has gone before a position.
+// Those clusters are still open, have failed, or have succeeded. The sequence's record decides, so that a run starts only when its
+// sequence has moved on to it.
+func leaderInSequence(tx store.Tx, position runs.Position) (gate.Leader, error) {
 	sequence, found, err := runs.Get(tx, position.Run)
 	if err != nil {
 		return gate.Leader{}, err
@@ -377,6 +387,7 @@ func leaderIn(tx store.Tx, position runs.Position) (gate.Leader, error) {
 	hasStopped := !found || sequence.State.Final()
 	if !hasStopped && isAtEarlierCluster { // The current member hasn't done its work, so its end stops the sequence.
 		state := sequence.Members[current].State
+		// The state is empty until the run is requested.
 		hasStopped = state != "" && state.Final()
 	}
 
@@ -394,9 +405,10 @@ func leaderIn(tx store.Tx, position runs.Position) (gate.Leader, error) {
 	return successfulLeader(previous), nil
 }
 
-// leaderAt returns the state of one time of a schedule on one cluster. Its text names no cluster, because the readers of a later
-// cluster's channel may not be allowed to see that name.
-func leaderAt(tx store.Tx, s config.Schedule, at time.Time) (gate.Leader, error) {
+// leaderOfSchedule returns how a schedule's run for a time has gone on one cluster, for a later cluster of the group that waits for it.
+// The run is still open, has failed, or has succeeded. The text names no cluster, because the readers of a later cluster's channel may not
+// be allowed to see that name.
+func leaderOfSchedule(tx store.Tx, s config.Schedule, at time.Time) (gate.Leader, error) {
 	record, _, err := runs.Schedules.Get(tx, s.Key())
 	if err != nil {
 		return gate.Leader{}, err
@@ -409,10 +421,12 @@ func leaderAt(tx store.Tx, s config.Schedule, at time.Time) (gate.Leader, error)
 	case len(slots) == 0: // The time is still to be recorded, or the cluster has joined the schedule since.
 		return gate.Leader{Open: record.Last.Before(at)}, nil
 	case slots[0].Paused:
+		// A paused cluster delays no other.
 		return gate.Leader{}, nil
 	case slots[0].Frozen:
 		return gate.Leader{Failure: "a cluster before this one is frozen"}, nil
 	case slots[0].Run == "":
+		// No run was created, and Outcome says why.
 		return gate.Leader{Failure: fmt.Sprintf("a cluster before this one has %s its run", slots[0].Outcome)}, nil
 	}
 
@@ -439,7 +453,8 @@ func successfulLeader(r runs.Run) gate.Leader {
 	return gate.Leader{Ended: r.Ended}
 }
 
-// WakeNight makes the open runs of a night ask the gate again. Call it after one of that night's runs or sequences has moved on.
+// WakeNight makes the waiting runs that are planned for the same time as moved (its night) check again whether they may start.
+// Call it after that run has moved on.
 func (q *Manager) WakeNight(ctx context.Context, moved runs.Run) {
 	night := runs.NightOf(moved)
 	if night.IsZero() {

@@ -25,7 +25,7 @@ func TestOnlyASuccessLetsAScheduleGoOnToItsNextCluster(t *testing.T) {
 		err := st.Update(t.Context(), func(tx store.Tx) (err error) {
 			unwritten := errors.Join(runs.Create(tx, &runs.Run{ID: s.Name, State: state}),
 				runs.PutSlot(tx, s.Key(), runs.Slot{At: at, Outcome: runs.SlotRan, Run: s.Name}))
-			leader, err = leaderAt(tx, s, at)
+			leader, err = leaderOfSchedule(tx, s, at)
 			return errors.Join(err, unwritten)
 		})
 		if stops := leader.Failure != ""; err != nil || leader.Open || stops != (state != runs.Succeeded) {

@@ -47,8 +47,8 @@ func (q *Manager) Create(tx store.Tx, r *runs.Run) error {
 	return runs.Create(tx, r)
 }
 
-// JoinIfDue puts a run that just got its last approval into its queue, unless the run waits for its time or its window. Otherwise a
-// run that is approved later, and checked more quickly, would overtake it.
+// JoinIfDue puts a run that just got its last approval into its queue, unless the run waits for its time or its maintenance window.
+// It joins at once so that a run which is approved later, and checked more quickly, can't overtake it.
 func (q *Manager) JoinIfDue(tx store.Tx, r *runs.Run) error {
 	if !q.isDue(tx, *r) {
 		return nil
@@ -83,8 +83,8 @@ func Leave(tx store.Tx, r *runs.Run) error {
 	return nil
 }
 
-// Join puts a due run into its queue, unless it is already there. Other runs that have become due join with it, all in the gate's
-// order, so the order doesn't depend on which driver wakes first.
+// Join puts a due run into its queue, unless it is already there. Other runs that have become due join with it, all in their proper
+// order, so the order doesn't depend on which run's goroutine wakes first.
 func (q *Manager) Join(tx store.Tx, r *runs.Run) error {
 	if isInQueue, err := runs.Enqueued(tx, r); isInQueue || err != nil {
 		return err
@@ -124,7 +124,7 @@ func (q *Manager) Join(tx store.Tx, r *runs.Run) error {
 	return nil
 }
 
-// joinUnlessHeld puts a stored run into its queue, unless the run has to wait outside for others of its night.
+// joinUnlessHeld puts a stored run into its queue, unless it has to wait outside for other runs that are planned for the same time.
 func (q *Manager) joinUnlessHeld(tx store.Tx, r *runs.Run) error {
 	night, err := q.nightFacts(tx, *r)
 	if err != nil || night.WaitsFor() != "" {
@@ -176,7 +176,7 @@ func (q *Manager) Waiting(ctx context.Context, id string) (text string, err erro
 	return text, err
 }
 
-// describeWait returns the text of Waiting for a run that is queued or awaits approval, within a transaction.
+// describeWait returns the text that tells people what a queued run waits for. For a run that awaits approval, it names only a freeze.
 func (q *Manager) describeWait(tx store.Tx, r runs.Run) (string, error) {
 	answer, err := q.Forecast(tx, r)
 	if err != nil {
@@ -184,11 +184,13 @@ func (q *Manager) describeWait(tx store.Tx, r runs.Run) (string, error) {
 	}
 
 	switch {
+	// Rule is the rule that the run would break.
 	case answer.Rule == gate.NotFrozen:
 		return "won't start while " + answer.Why, nil
 	case r.State == runs.Awaiting:
 		return "", nil
 	case answer.Rule == gate.SameName:
+		// The cluster was renamed since the request.
 		c, _ := q.Config.Cluster(r.Request.Cluster)
 		return "waiting: " + clusteridentity.RenameAdvice(r.Request.Cluster, c.Name), nil
 	case answer.Ends():
@@ -227,7 +229,7 @@ func (q *Manager) describePosition(tx store.Tx, r runs.Run) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if len(lost) > 0 { // A lost run blocks the queue wherever it stands, because the clock may have been set back.
+	if len(lost) > 0 { // An unknown outcome blocks the queue from any position, because the clock may have been set back.
 		return "the " + BlockedText(r.Request.Cluster, lost[0]), nil
 	}
 

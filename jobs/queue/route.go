@@ -19,7 +19,7 @@ import (
 	"alsbot/store"
 )
 
-// Route decides where a run with a new plan goes: to its end, to the approvers, into the queue or, for a read, to its steps.
+// Route decides where a run with a new plan goes: to its end, to the approvers, or into the queue. A run that only reads starts at once.
 func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 	r.Unstall()
 	if finding, isStopped := r.Plan.Stopped(); isStopped {
@@ -35,7 +35,8 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 		return nil
 	}
 
-	// Work that turns up later waits for the schedule's next time, because nobody is there to approve it at night.
+	// Nothing is set if the plan has no work. If a schedule requests its approval ahead, work that turns up later waits for its next time,
+	// because nobody is there to approve it at night. A run that brings service back (Resumes) is the exception.
 	if r.Plan.Nothing != "" && gate.IsAskedAhead(*r) && !q.Rules.GatePolicy(*r).Resumes {
 		EndWithNothingToDo(r)
 		return nil
@@ -75,7 +76,7 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 	return q.Enqueue(tx, r)
 }
 
-// routeRead starts a read, and ends a dry run with its plan.
+// routeRead starts a run that only reads, or ends it if there is nothing to do. A dry run ends too, with its plan as the result.
 func (q *Manager) routeRead(r *runs.Run) {
 	switch {
 	case r.Plan.Nothing != "":
@@ -90,8 +91,8 @@ func (q *Manager) routeRead(r *runs.Run) {
 	}
 }
 
-// keepsWaitingForWork reports whether a run whose plan has no work stays open. It does if its time or its turn is still to come, or if
-// it has to wait for other runs of its night.
+// keepsWaitingForWork reports whether a run whose plan has no work stays open, because there may be work by the time when it starts.
+// It does if its time or its turn is still to come, or if it has to wait for other runs that are planned for the same time.
 func (q *Manager) keepsWaitingForWork(tx store.Tx, r runs.Run) (bool, error) {
 	night, err := q.nightFacts(tx, r)
 	if err != nil {
@@ -108,7 +109,7 @@ func (q *Manager) keepsWaitingForWork(tx store.Tx, r runs.Run) (bool, error) {
 }
 
 // mayHaveWorkLater reports whether a run that has nothing to do now may have something to do at its turn, as `maintenance off` has
-// behind `maintenance on`. It is false behind a lost run, which may block the queue for days.
+// behind `maintenance on`. It is false behind a run with an unknown outcome (lost), which may block the queue for days.
 func mayHaveWorkLater(tx store.Tx, r runs.Run) (bool, error) {
 	if time.Now().Before(gate.TimeOf(r)) {
 		return true, nil
@@ -133,6 +134,7 @@ func EndWithNothingToDo(r *runs.Run) {
 	verdict := WithWorstFinding(model.Verdict{Outcome: model.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true,
 		Next: r.Plan.Next}, *r.Plan)
 	r.Next = r.Plan.Next
+	// The plan has no work only because it skipped the waiting updates.
 	if skipped.Waits(*r.Plan) {
 		verdict = installedNothing(*r.Plan)
 		r.Next = verdict.Next
@@ -198,7 +200,7 @@ func DescribePlan(p model.Plan) string {
 	return b.String() + p.Text()
 }
 
-// Admit sets the start time of a new run, and refuses a run that can't start then.
+// Admit sets the start time of a new run, and refuses a run that can't start then, for example during a freeze.
 func (q *Manager) Admit(ctx context.Context, r *runs.Run) error {
 	if err := cmp.Or(q.Rules.CheckApprovable(*r), q.Rules.CheckGlassNeeded(*r), q.Rules.SetStart(r)); err != nil {
 		return err

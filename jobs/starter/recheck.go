@@ -45,6 +45,7 @@ func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r 
 	}
 
 	// Keep the old plan if either plan has no work, or if the new one is stopped. The check before the start handles these cases.
+	// Nothing says why a plan has nothing to do, and is "" if it has steps.
 	lacksWork := plan.Nothing != "" || r.Plan.Nothing != ""
 	if lacksWork || planner.IsStopped(plan) {
 		cluster = r.Cluster
@@ -101,8 +102,9 @@ type Rechecker struct {
 	Planner  *planner.Planner
 }
 
-// Decide asks the gate, makes each lookup of rights or reading of the cluster that the gate requires, and asks again. It returns the
-// gate's last answer, and found with the new facts. The error is driver.ErrInterrupted if a person cancelled or ended the run meanwhile.
+// Decide finds out whether a run may start, by asking the gate, which contains the rules for that. If the gate needs people's present
+// rights or a new plan, Decide gets them and asks again. It returns the gate's last answer, and found with the new facts.
+// The error is driver.ErrInterrupted if a person cancelled or ended the run meanwhile.
 func (rc *Rechecker) Decide(ctx context.Context, d *driver.Driver, r runs.Run, moment gate.Moment, found gate.Found) (gate.Answer,
 	gate.Found, error) {
 	for {
@@ -127,8 +129,8 @@ func (rc *Rechecker) Decide(ctx context.Context, d *driver.Driver, r runs.Run, m
 	}
 }
 
-// readingFollows reports whether the gate will require a reading of the cluster if everybody still has their access. It is false while
-// Slack doesn't answer, so that the cluster isn't read at each attempt.
+// readingFollows reports whether a run will have to be planned again if everybody still has their access. Both can then be checked at
+// the same time. It is false while Slack doesn't answer, so that the cluster isn't read at each attempt.
 func (rc *Rechecker) readingFollows(ctx context.Context, r runs.Run, moment gate.Moment, found gate.Found) bool {
 	found.Rights = &gate.Rights{} // The zero value means that everybody has their access.
 	answer, err := rc.Queues.ConsultGate(ctx, r, moment, found)
@@ -140,8 +142,8 @@ func (rc *Rechecker) readingFollows(ctx context.Context, r runs.Run, moment gate
 	return answer.For == gate.Read && slackAnswers
 }
 
-// lookUpAndRead looks up rights while it reads the cluster. It returns no reading if somebody may lack access, or if Slack took
-// longer than the cluster: the reading has to be the last thing before a start.
+// lookUpAndRead asks Slack for people's present rights while it plans a run again from its cluster's state (the reading). It returns no
+// reading if somebody may lack access, or if Slack took longer than the cluster: the reading has to be the last thing before a start.
 func (rc *Rechecker) lookUpAndRead(ctx context.Context, d *driver.Driver, r runs.Run) (found gate.Found, err error) {
 	readCtx, cancelRead := context.WithCancel(ctx)
 	defer cancelRead()
@@ -150,6 +152,7 @@ func (rc *Rechecker) lookUpAndRead(ctx context.Context, d *driver.Driver, r runs
 	var g errgroup.Group
 	g.Go(func() (err error) {
 		found.Rights, err = rc.lookUp(ctx, r)
+		// Empty Rights mean that everybody has their access.
 		if err == nil && *found.Rights == (gate.Rights{}) {
 			allowed.Store(true)
 		} else {
@@ -218,6 +221,7 @@ func (rc *Rechecker) lookUp(ctx context.Context, r runs.Run) (*gate.Rights, erro
 
 // stillHas looks up whether a person still has the role with which they requested or approved a run.
 func (rc *Rechecker) stillHas(ctx context.Context, r runs.Run, person runs.Principal, role reply.Role) gate.Rights {
+	// OwnVote returns a reason if the approver is the requester. The config may have linked their accounts since.
 	if why := rc.Rights.OwnVote(person, r); role == reply.Approver && why != "" {
 		return gate.Rights{Lost: why}
 	}
@@ -243,8 +247,8 @@ func (rc *Rechecker) mayStillRequest(ctx context.Context, r runs.Run) gate.Right
 	return gate.Rights{}
 }
 
-// read plans a run again, and returns the result for the gate. A failure to plan is part of that result. read returns an error only if
-// the failure says nothing about the cluster.
+// read plans a run again from the present state of its cluster, for the decision whether it may start. A failure to plan is part of the
+// result. read returns an error only if the failure says nothing about the cluster.
 func (rc *Rechecker) read(ctx context.Context, d *driver.Driver, r runs.Run) (*gate.Replan, error) {
 	build := rc.Planner.BuildForApprovers
 	if r.State == runs.Running { // A rejection of a later request changes nothing for a run whose hooks have run.
@@ -286,7 +290,7 @@ func (rc *Rechecker) movedNode(r runs.Run, dropped turn.HostChanges) string {
 	return ""
 }
 
-// Replan puts the result of planning a run into the gate's terms. err is the error of planning, or nil.
+// Replan wraps a run's new plan for the decision whether it may start, and notes any reason to wait. err is the error of planning, or nil.
 func Replan(r runs.Run, cluster model.Cluster, plan model.Plan, err error) *gate.Replan {
 	reading := &gate.Replan{Cluster: cluster, Plan: plan}
 	if err != nil {
@@ -297,7 +301,7 @@ func Replan(r runs.Run, cluster model.Cluster, plan model.Plan, err error) *gate
 	return reading
 }
 
-// notePlanningError notes in a reading why planning failed, and whether the cause is a node that doesn't answer.
+// notePlanningError notes in reading why a run couldn't be planned again. If the cause is a node that doesn't answer, it sets NoContact.
 func notePlanningError(reading *gate.Replan, err error) {
 	if refusal, ok := errors.AsType[*model.Refusal](err); ok {
 		reading.Failed = refusal.Text
@@ -321,16 +325,17 @@ func notePlanningError(reading *gate.Replan, err error) {
 	}
 }
 
-// noteReasonToWait notes in a reading whether its plan may get better by waiting (NoContact), and whether the run could go on without
-// what is missing (CanGoOn).
+// noteReasonToWait notes in reading whether a run's new plan may get better by waiting (NoContact), for example for a node that doesn't
+// answer. It also notes whether the run could go on without what is missing (CanGoOn).
 func noteReasonToWait(reading *gate.Replan, r runs.Run) {
 	cluster, plan := reading.Cluster, reading.Plan
-	if suspect.Stops(plan) { // A failed host that is down is no reason to wait.
+	if suspect.Stops(plan) { // The plan stops at an update with which a host failed. It is no reason to wait if that host is down.
 		return
 	}
 
 	isStopped := planner.IsStopped(plan)
-	isBeforeAsking := r.Plan == nil && gate.IsAskedAhead(r) // This is the first plan of a schedule with `ask`.
+	isBeforeAsking := r.Plan == nil && gate.IsAskedAhead(r) // This is the first plan of a schedule that requests its approval ahead.
+	// Staging is the cluster that tests updates first. Suspended means that a version would count as tested once staging is repaired.
 	stagingIsBroken := cluster.Tested != nil && cluster.Tested.Suspended
 	if isBeforeAsking && stagingIsBroken && !isStopped {
 		reading.NoContact = cluster.Tested.Blocker()
@@ -390,8 +395,9 @@ func newlyUnreached(r runs.Run, plan model.Plan) (nodes []string) {
 	return nodes
 }
 
-// unreadBeforeAsking returns a clause about what a schedule's first plan couldn't read, and would have to leave out until the schedule's
-// next time. It returns "" if there is nothing. skipsDead is true if that is a dead host, and the plan has work for the other hosts.
+// unreadBeforeAsking returns a reason why a schedule should wait before it asks for approval, or "". The reason is something that its
+// first plan couldn't read, such as an unreachable host, and would have to leave out until the schedule's next time.
+// skipsDead is true if that is a dead host, and the plan has work for the other hosts.
 func unreadBeforeAsking(c model.Cluster, plan model.Plan) (clause string, skipsDead bool) {
 	var missing []string
 	for _, node := range plan.Unreached {
@@ -417,8 +423,8 @@ func leavesOutMore(r runs.Run, plan model.Plan) bool {
 	return r.Plan != nil && len(model.NewlyLeftOut(*r.Plan, plan)) > 0
 }
 
-// AdoptPlan gives a run the plan of a new reading, if there is one. That plan must do the same as the run's plan. The run is then
-// judged against the last probes before its start.
+// AdoptPlan gives a run the plan that was just made again from its cluster's state, unless reading is nil. That plan must do the same as
+// the run's plan. The run is then judged against the last probes before its start.
 func AdoptPlan(r *runs.Run, reading *gate.Replan) {
 	if reading == nil {
 		return

@@ -45,8 +45,8 @@ type Starter struct {
 	CaughtUp <-chan struct{}
 }
 
-// Proceed asks the gate about a run that is approved or queued, and acts on the answer. It returns how long the driver may sleep
-// unless it is woken.
+// Proceed starts or ends a run that is approved or queued, or lets it wait. The gate, which contains the rules for starting runs, decides.
+// Proceed returns how long the run's goroutine (the driver) may sleep unless it is woken.
 func (s *Starter) Proceed(ctx context.Context, d *driver.Driver, r runs.Run, moment gate.Moment) (time.Duration, error) {
 	found := gate.Found{Rights: d.Rights}
 	d.Rights = nil
@@ -58,7 +58,7 @@ func (s *Starter) Proceed(ctx context.Context, d *driver.Driver, r runs.Run, mom
 		return 0, err
 	}
 
-	// Before the run joins its queue, the slots that passed while alsbot was down get their runs, which may come first.
+	// Before the run joins its queue, the scheduled times that passed while alsbot was down get their runs, which may come first.
 	if answer.For == gate.Place {
 		select {
 		case <-s.CaughtUp:
@@ -74,6 +74,7 @@ func (s *Starter) Proceed(ctx context.Context, d *driver.Driver, r runs.Run, mom
 	switch {
 	case answer.Starts() && moment == gate.Approved:
 		d.Rights = found.Rights // If the run's turn has come already, these rights are fresh enough for its start.
+		// Other runs that are planned for the same time may have waited for this one.
 		s.Queues.WakeNight(ctx, r)
 	case answer.For == gate.Turn:
 		err = s.showWait(ctx, d)
@@ -87,7 +88,8 @@ func (s *Starter) Proceed(ctx context.Context, d *driver.Driver, r runs.Run, mom
 	return PauseFor(answer, r), err
 }
 
-// PauseFor returns how long a driver sleeps after an answer of the gate.
+// PauseFor returns how long a run that may not start yet sleeps before it checks again. answer says what the run waits for, such as its
+// time, other runs, or a node. The result is 0 if the run can go on at once.
 func PauseFor(answer gate.Answer, r runs.Run) (pause time.Duration) {
 	switch answer.For {
 	case gate.Time, gate.Window:
@@ -136,8 +138,8 @@ func (s *Starter) showWait(ctx context.Context, d *driver.Driver) error {
 	return err
 }
 
-// Apply asks the gate and stores the result in one transaction, so that no freeze, cancel or other run can come in between. seen is the
-// run as the caller read it. Apply does nothing if the stored run has moved on since.
+// Apply decides whether a run starts, ends or waits, and stores the result in the same transaction. So no freeze, cancel or other run can
+// come in between. seen is the run as the caller read it. Apply does nothing if the stored run has moved on since.
 func (s *Starter) Apply(ctx context.Context, seen runs.Run, moment gate.Moment, found gate.Found) error {
 	_, err := s.Ledger.Transition(ctx, seen.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
 		approval, _, err := runs.GetApproval(tx, r.ID)
@@ -186,7 +188,7 @@ func (s *Starter) start(tx store.Tx, r *runs.Run, reading *gate.Replan) error {
 	return appowners.NotifyOwners(s.Config)(tx, r)
 }
 
-// endUnstarted ends a run that has sent nothing, in the state and with the reason that the gate gave.
+// endUnstarted ends a run that may not start, in the state and with the reason in answer. It adds what people can do next.
 func endUnstarted(tx store.Tx, r *runs.Run, answer gate.Answer) error {
 	r.Unstall()
 	end := runs.Invalidate
@@ -204,6 +206,7 @@ func endUnstarted(tx store.Tx, r *runs.Run, answer gate.Answer) error {
 		r.Next = model.OfferTo("request it for now", model.Typed(r.Request.Plain().Command()))
 	}
 
+	// A freeze has stopped the run that would have brought service back.
 	if answer.LeavesDown != "" {
 		r.Trouble += ". " + answer.LeavesDown
 		r.Cause = cause.Cause{Code: cause.LeftDown}
@@ -265,9 +268,9 @@ func (s *Starter) handleWait(tx store.Tx, r *runs.Run, approval runs.Approval, a
 	}
 }
 
-// waitInQueue records that a run waits for its turn, and updates the run's message.
+// waitInQueue records that a run waits for other runs ahead of it, and updates the run's message.
 func waitInQueue(tx store.Tx, r *runs.Run, answer gate.Answer) error {
-	// A run with a time notes the run of another queue that it waits for, because its lateness counts from the end of that run.
+	// Behind may name a run of another queue. A run with a time notes it, because its lateness counts from the end of that run.
 	waitsForNeighbour := answer.Behind != "" && !r.At.IsZero()
 	if waitsForNeighbour && !slices.Contains(r.Ahead, answer.Behind) {
 		r.Ahead = append(r.Ahead, answer.Behind)
@@ -333,9 +336,11 @@ func leaveQueue(tx store.Tx, r *runs.Run) error {
 	return updateMessage(tx, r)
 }
 
-// stall records since when a run has waited for Slack or for a node, and updates the run's message. reading may be nil.
+// stall records since when a run has waited for Slack or for a node that doesn't answer, and says so in the run's message.
+// reading is the run's newest plan, and may be nil.
 func stall(tx store.Tx, r *runs.Run, answer gate.Answer, reading *gate.Replan) error {
 	now := time.Now().UTC().Round(0)
+	// Unsure is the time since which people's rights can't be looked up in Slack.
 	alreadyWaitsForSlack := answer.For == gate.Slack && !r.Unsure.IsZero()
 	alreadyWaitsForNode := answer.For == gate.Contact && r.NoContact != nil
 	if alreadyWaitsForSlack || alreadyWaitsForNode {
@@ -368,9 +373,9 @@ func stall(tx store.Tx, r *runs.Run, answer gate.Answer, reading *gate.Replan) e
 	return updateMessage(tx, r)
 }
 
-// replan replaces the plan of a run with a different one. The run keeps its position in the queue.
+// replan replaces the plan of a run with a different one, and decides anew whether it needs approval. It keeps its position in the queue.
 func (s *Starter) replan(tx store.Tx, r *runs.Run, answer gate.Answer, reading *gate.Replan) error {
-	if r.Plan.Nothing != "" { // A form showed no steps that the new plan could differ from.
+	if r.Plan.Nothing != "" { // Shown identifies the plan that a form showed. A plan without steps is nothing to compare with.
 		r.Shown = ""
 	}
 
