@@ -65,7 +65,7 @@ func (p *Pool) Kick(id string) {
 	p.start(d)
 }
 
-// Remove forgets a driver that has returned. If the driver has missed a kick, Remove starts a new one.
+// Remove forgets a run's goroutine (its driver) that has returned. If a signal to wake it came too late, Remove starts a new one.
 func (p *Pool) Remove(d *Driver) {
 	p.mu.Lock()
 	delete(p.byRun, d.Run)

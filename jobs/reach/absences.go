@@ -26,8 +26,9 @@ type machineContact struct {
 	isAway, isKnown bool
 }
 
-// recordAbsence notes a call to a plain host or a core, and stores the beginning or the end of that machine's absence. isLost is true
-// if the call got no contact. Only the first model.MaxWitnesses machines of a cluster are recorded.
+// recordAbsence notes a call to a plain host or an ALS core node, and stores when an outage of that machine begins or ends. isLost is true
+// if the call got no contact. Outages matter only for machines on which updates are tested (witnesses), so only the first
+// model.MaxWitnesses machines of a cluster are recorded.
 func (l *ContactLog) recordAbsence(ctx context.Context, c config.Cluster, t executor.Target, isLost bool) error {
 	listings := l.Config.Machines().Of(c.Name)
 	witnesses := listings[:min(len(listings), model.MaxWitnesses)]
@@ -60,7 +61,7 @@ func (l *ContactLog) recordAbsence(ctx context.Context, c config.Cluster, t exec
 		lastAnswer = contact.answered
 	}
 
-	// A machine that has never answered has no absence.
+	// The record changes only if it disagrees with this call. A machine that has never answered has no absence.
 	if stored.Absences.Lasts() != isLost && !lastAnswer.IsZero() {
 		err := l.Store.Update(ctx, func(tx store.Tx) error {
 			return machinestore.Update(tx, witnesses[i].Name, func(s *machine.State) {

@@ -8,8 +8,8 @@ import (
 	"alsbot/internal/model"
 )
 
-// Foreign returns the nodes whose runs_dir belongs to another installation. The executor checks that only for durable commands, so
-// a probe that writes has to ask first.
+// Foreign returns the nodes whose runs_dir, where alsbot keeps its commands, belongs to another installation of alsbot. The executor
+// checks that only for commands that run on without a connection, so a plain command that writes has to ask first.
 func Foreign(ctx context.Context, p *Prober, c model.Cluster, nodes []string) (foreign []string) {
 	isForeign := make([]bool, len(nodes))
 	fanout.Each(nodes, func(node string) string { return node }, func(i int, node string) {

@@ -86,7 +86,7 @@ func (p *Prober) round(ctx context.Context, c model.Cluster, steps []model.Step,
 	return failure
 }
 
-// SecondSources runs the alternative probes that the cluster offers for results that are unreadable.
+// SecondSources runs other commands that give the same facts, for those results whose output can't be parsed. It returns their results.
 func (p *Prober) SecondSources(ctx context.Context, cluster model.Cluster, steps []model.Step, results model.Results) model.Results {
 	alternatives := probe.SecondSources(cluster, steps, results)
 	if len(alternatives) == 0 {
