@@ -21,7 +21,8 @@ import (
 // readEvery is the time between two readings of a location. It is a little less than a week, because the check comes only each hour.
 const readEvery = 7*24*time.Hour - 2*time.Hour
 
-// readWeekly reads the newest copy of each series in a location, if that is due. The first week begins with the location's first copy.
+// readWeekly reads backup copies back from their location once a week, to find damage, and posts what it finds. It reads the newest copy
+// of each series, such as the backups of one database. The first week begins with the location's first copy.
 func (k *copyKeeper) readWeekly(ctx context.Context, check *locationCheck) error {
 	isFirst := check.record.Read.IsZero()
 	isDue := isFirst || check.now.Sub(check.record.Read).Abs() >= readEvery
@@ -48,8 +49,9 @@ func (check *locationCheck) saveRecord(tx store.Tx) error {
 	return copystore.Put(tx, check.cluster.Name, check.location.Where, check.record)
 }
 
-// readNewest reads the copies of each series, from the newest back to the first sound copy, and returns the readings. It also marks the
-// copies in check.present as sound or damaged. With an error, it returns the readings that it made before.
+// readNewest reads backup copies back from a location, and returns whether each was sound or damaged. For each series, such as the
+// backups of one database, it goes from the newest copy back to the first sound one. It also marks the copies in check.present.
+// With an error, it returns what it found before.
 func readNewest(ctx context.Context, check *locationCheck) (readings []runs.Backup, err error) {
 	hasSoundCopy := map[string]bool{}
 	for i, b := range slices.Backward(check.present) {
@@ -60,7 +62,7 @@ func readNewest(ctx context.Context, check *locationCheck) (readings []runs.Back
 
 		seen := backups.Sound
 		switch err := copies.Compare(ctx, check.location, path.Base(backupCopy.Place), backupCopy); {
-		case errors.As(err, new(*copies.ArchivedError)): // Nothing can be read without a thaw, which costs money.
+		case errors.As(err, new(*copies.ArchivedError)): // The copy is in cold storage, and restoring it costs money.
 			hasSoundCopy[b.Series()] = true
 			continue
 		case errors.Is(err, copies.ErrOther):
@@ -78,7 +80,7 @@ func readNewest(ctx context.Context, check *locationCheck) (readings []runs.Back
 	return readings, nil
 }
 
-// damageAlert returns the message about the damaged copies among some readings, or "" if none is damaged.
+// damageAlert returns the message about the damaged ones among some backup copies that were just read back, or "" if none is damaged.
 func damageAlert(check *locationCheck, readings []runs.Backup) string {
 	var damaged []string
 	for _, b := range readings {

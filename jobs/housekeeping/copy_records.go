@@ -13,8 +13,8 @@ import (
 	"alsbot/store/installation"
 )
 
-// describeCopies writes a record beside each good copy that some backups have in a location. It corrects a record that is out of date,
-// for example because the backup's verdict changed.
+// describeCopies writes a record file beside each good backup copy in a location, so that the backup can be recovered without alsbot's
+// store. It corrects a record that is out of date, for example because the backup's verdict changed.
 func (k *copyKeeper) describeCopies(ctx context.Context, c config.Cluster, location offsite.Location, list []runs.Backup) error {
 	var identity installation.Identity
 	err := k.st.View(ctx, func(tx store.Tx) (err error) {
@@ -24,6 +24,7 @@ func (k *copyKeeper) describeCopies(ctx context.Context, c config.Cluster, locat
 	if err != nil {
 		return err
 	}
+	// A record names the installation of alsbot that wrote it, so none is written before this one has a name.
 	if len(list) == 0 || identity.Name == "" {
 		return nil
 	}
@@ -47,6 +48,7 @@ func (k *copyKeeper) describeCopies(ctx context.Context, c config.Cluster, locat
 
 			record := offsite.Describe(b, backupCopy, identity, c.Backup.AgeRecipients)
 			digest := model.DigestOf(record)
+			// k.described remembers the digest of each record that this process already wrote.
 			if lastDigest, _ := k.described.Load(backupCopy.Place); hasRecord[name] && lastDigest == digest {
 				continue
 			}

@@ -17,8 +17,8 @@ import (
 // refusalPause is how long retention leaves a copy alone after its location refused to delete it.
 const refusalPause = 24 * time.Hour
 
-// removeOld removes the copies that retention doesn't keep. It returns the places of the removed copies, also with an error. Before it
-// removes a copy, it verifies the copy that is kept in its place.
+// removeOld removes from a location the backup copies that retention doesn't keep. It returns the paths of the removed copies, also with
+// an error. Before it removes a copy, it verifies the copy that is kept in its place.
 func (k *copyKeeper) removeOld(ctx context.Context, check *locationCheck) (gone []string, err error) {
 	decisions := backups.Retain(backups.Keep(check.cluster.Backup.Keep), check.present, check.retentionTime)
 	var old []runs.Backup
@@ -60,7 +60,8 @@ func (k *copyKeeper) removeOld(ctx context.Context, check *locationCheck) (gone 
 	return gone, errors.Join(errs...)
 }
 
-// noteRemoving stores which copies are about to be removed, so that their absence doesn't count as a loss after a crash.
+// noteRemoving stores which backup copies retention is about to remove. If alsbot crashes in between, their absence then doesn't count
+// as a loss.
 func (k *copyKeeper) noteRemoving(ctx context.Context, check *locationCheck, old []runs.Backup) error {
 	var places []string
 	for _, b := range old {
@@ -88,6 +89,7 @@ func (k *copyKeeper) noteRefusal(ctx context.Context, check *locationCheck, refu
 		if err := check.saveRecord(tx); err != nil {
 			return err
 		}
+		// The last refusal was recent, so the channel already knows.
 		if sinceLastRefusal <= episodeGap {
 			return nil
 		}

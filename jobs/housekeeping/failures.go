@@ -21,8 +21,9 @@ import (
 
 // This file relates failed runs to the list of problems.
 
-// relateFailure is the EndHook that decides whether people should be notified of the failure of a scheduled run or of an automatic copy,
-// and whether a scheduled run is tried again. It comes before the hooks that notify people.
+// relateFailure returns the hook for a run's end that handles the failure of a scheduled run or of an automatic copy of a backup.
+// It decides whether people are notified, or already know the cause, such as a host that is down.
+// It also decides whether a scheduled run is tried again. It comes before the hooks that notify people.
 func relateFailure(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		c, isConfigured := cfg.Cluster(r.Request.Cluster)
@@ -33,31 +34,32 @@ func relateFailure(cfg *config.Config) runs.EndHook {
 			return noteFailedCopy(tx, cfg, c, r)
 		case r.By.Source != runs.FromSchedule:
 			return nil
-		case r.State != runs.Failed || r.Repair.Host != "": // No further try is needed, or a repair takes over.
+		case r.State != runs.Failed || r.Repair.Host != "": // The run didn't fail, or an update broke a host, which needs a repair.
 			return problemstore.FurtherTries.Delete(tx, cfg.ScheduleKey(r.By.ID, c.Name))
 		}
 
 		health, err := healthOf(tx, cfg, c)
 		if err != nil {
-			return nil //nolint:nilerr // If the list can't be read, people are notified of the failure as usual.
+			return nil //nolint:nilerr //nolint:nilerr // If the cluster's problems can't be read, people are notified of the failure as usual.
 		}
 
 		return noteFailure(tx, cfg, failure{
 			Run:        *r,
 			List:       health.List,
 			Nodes:      escalation.FailedNodes(*r),
-			Unreached:  unreachedBy(*r),
+			Unreached:  unreachedNodes(*r),
 			LacksLists: osupdates.LacksLists(r.Plan, r.Verdict),
 		})
 	}
 }
 
-// unreachedBy returns the nodes that gave a run no answer, while it was planned or while it ran.
-func unreachedBy(r runs.Run) (nodes []string) {
+// unreachedNodes returns the nodes that gave a run no answer, while it was planned or while it ran.
+func unreachedNodes(r runs.Run) (nodes []string) {
 	if r.Plan != nil {
 		nodes = slices.Clone(r.Plan.Unreached)
 	}
 	for _, s := range r.Steps {
+		// The step had an error and no exit status, so its node never answered.
 		if s.Trouble != "" && s.Exit == nil {
 			nodes = append(nodes, s.Step.Node)
 		}
@@ -72,7 +74,8 @@ const (
 	maxReasonLength = 300
 )
 
-// noteRehearsal is the EndHook that records the series whose rehearsal failed. A person's request that was refused doesn't count.
+// noteRehearsal returns the hook for a run's end that records a failed rehearsal, which is a test restore of backups. The failure is
+// stored for each series that the run tested, such as one database on one host. A person's request that was refused doesn't count.
 func noteRehearsal(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		isRehearsal := r.Request.Operation == alsrestore.Rehearse.Name && r.Request.Definition == "" && !r.Request.Dry
@@ -108,8 +111,8 @@ func noteRehearsal(cfg *config.Config) runs.EndHook {
 	}
 }
 
-// rehearsedCluster returns the cluster whose backups a rehearsal tried, or "" if that is unknown. On ALS, a rehearsal runs on a scratch
-// cluster, so the backups are those of the cluster in --from, or of the only ALS cluster that isn't a scratch cluster.
+// rehearsedCluster returns the cluster whose backups a test restore tried, or "" if that is unknown. On ALS, the test runs on a scratch
+// cluster, which has no valuable data. So the backups are those of the cluster in --from, or else of the only non-scratch one.
 func rehearsedCluster(cfg *config.Config, r runs.Run) string {
 	if c, _ := cfg.Cluster(r.Request.Cluster); c.IsHosts() {
 		return c.Name
@@ -131,8 +134,8 @@ func rehearsedCluster(cfg *config.Config, r runs.Run) string {
 	return candidates[0]
 }
 
-// noteFailedCopy puts a failed automatic copy into the thread of the open alert about copies. If no alert is open, it opens one, for which
-// the run's own escalation is the announcement.
+// noteFailedCopy handles a failed automatic copy of a backup. If an alert about missing copies is open, the run's message goes into the
+// thread of that alert. Otherwise it opens such an alert silently, because the run itself notifies people of its failure.
 func noteFailedCopy(tx store.Tx, cfg *config.Config, c config.Cluster, r *runs.Run) error {
 	escalated, err := escalation.After(tx, r)
 	if err != nil {
@@ -143,6 +146,7 @@ func noteFailedCopy(tx store.Tx, cfg *config.Config, c config.Cluster, r *runs.R
 		return err
 	}
 
+	// This failure isn't one that people are called for.
 	if !escalated.Due {
 		return nil
 	}

@@ -18,8 +18,8 @@ func followUp(cfg *config.Config) runs.EndHook {
 // kickFollowers wakes the engine for the runs that follow a run.
 func (hk *Housekeeper) kickFollowers(r runs.Run) { followup.Made(&r).Kick(hk.engine.Kick) }
 
-// reportFailedFollower posts in the cluster's channel that an automatic follow-up run didn't succeed, because nobody watches its
-// thread. If mentions is true, the message also mentions the people who are called after a failure.
+// reportFailedFollower posts in the cluster's channel that an automatic run after a backup, such as its copy, didn't succeed.
+// Nobody watches its thread. If mentions is true, the message also mentions the people who are called after a failure.
 func reportFailedFollower(tx store.Tx, r *runs.Run, mentions bool) error {
 	if r.State == runs.Succeeded {
 		return nil

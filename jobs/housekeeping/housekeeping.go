@@ -87,10 +87,12 @@ func Hooks(cfg *config.Config) []runs.EndHook {
 	}
 }
 
-// Ended starts the runs that follow a finished run, and removes its files from the nodes. The files of a lost run stay, so that
-// people can inspect them. After a change, Ended also updates the cluster's alerts.
+// Ended is called after a run has ended. It starts the runs that follow a backup, such as its copy, and removes the run's files from
+// the nodes. If the run's outcome is unknown, the files stay, so that people can inspect them.
+// After a change, Ended also updates the cluster's alerts.
 func (hk *Housekeeper) Ended(ctx context.Context, r runs.Run) {
 	hk.kickFollowers(r)
+	// A successful copy of a backup lets the next missing copy start.
 	if r.Request.Operation == backup.Fetch.Name && r.State == runs.Succeeded {
 		hk.wakeCopyCatchUp()
 	}
@@ -109,7 +111,8 @@ const (
 	cleanupEvery      = 10 * time.Minute
 )
 
-// Run works at once and then at intervals, until ctx ends. Only the check of contact and roles waits for its first interval.
+// Run does all background maintenance until ctx ends: health checks, alerts, retention, copies of backups, snapshots of the store,
+// cleanups on nodes, and reminders. Each job runs at once and then at intervals. Only the health check waits for its first interval.
 func (hk *Housekeeper) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	wg.Go(func() { every(ctx, housekeepingEvery, hk.doHourlyWork) })
@@ -194,13 +197,13 @@ func (hk *Housekeeper) whilePending(ctx context.Context, bucket string, interval
 func (hk *Housekeeper) doHourlyWork(ctx context.Context, passed time.Duration) {
 	if passed == 0 {
 		hk.logUnlessDone(ctx, "indexing the records of backups", hk.indexBackups(ctx))
-	} else { // After a start, the snapshot that is due gets its chance first.
+	} else { // The call at the start skips this, so that an overdue snapshot of the store is taken before it can raise an alert.
 		hk.logUnlessDone(ctx, "following the problems of alsbot itself", hk.updateOwnAlerts(ctx))
 	}
 
 	hk.logUnlessDone(ctx, "removing old records", hk.pruneRecords(ctx, passed))
 	hk.logUnlessDone(ctx, "looking at backups and nodes", hk.updateAllAlerts(ctx))
-	hk.logUnlessDone(ctx, "removing old packages from hosts", hk.expireKept(ctx, time.Now()))
+	hk.logUnlessDone(ctx, "removing old packages from hosts", hk.removeExpiredPackages(ctx, time.Now()))
 	hk.logUnlessDone(ctx, "looking for maintenance mode that was left on", hk.watchMaintenance(ctx))
 }
 

@@ -21,9 +21,9 @@ import (
 
 var stepExpire = model.StepID{Key: "os-expire", Label: "remove the kept packages"}
 
-// expireKept removes the kept sets of old packages that are older than os.undo_within, unless an update of their run is suspect.
-// A host that doesn't answer is asked again next time.
-func (hk *Housekeeper) expireKept(ctx context.Context, now time.Time) error {
+// removeExpiredPackages removes the old package files that `os patch` kept on hosts for an undo, once they are older than os.undo_within.
+// They stay while an update of their run is suspected of breaking a host. A host that doesn't answer is asked again next time.
+func (hk *Housekeeper) removeExpiredPackages(ctx context.Context, now time.Time) error {
 	isSuspect, err := hk.currentSuspects(ctx, now)
 	if err != nil {
 		return err
@@ -33,14 +33,15 @@ func (hk *Housekeeper) expireKept(ctx context.Context, now time.Time) error {
 		if !c.IsHosts() {
 			continue
 		}
-		if err := hk.expireOn(ctx, c, now, isSuspect); err != nil {
+		if err := hk.expireClusterPackages(ctx, c, now, isSuspect); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// currentSuspects returns the set of suspect versions that some host has or is offered. It releases the others when they are old.
+// currentSuspects returns the suspect package versions, with which a host failed, that some host still has or is offered by apt.
+// It also stops holding back the other suspect versions, once they are old.
 func (hk *Housekeeper) currentSuspects(ctx context.Context, now time.Time) (current map[string]bool, err error) {
 	current = map[string]bool{}
 	var itemsByCluster map[string][]machine.ClusterItem
@@ -71,8 +72,9 @@ func (hk *Housekeeper) currentSuspects(ctx context.Context, now time.Time) (curr
 	})
 }
 
-// expireOn removes the expired sets of old packages from the hosts of one cluster. isSuspect comes from currentSuspects.
-func (hk *Housekeeper) expireOn(ctx context.Context, c config.Cluster, now time.Time, isSuspect map[string]bool) error {
+// expireClusterPackages deletes from a cluster's hosts the old package files that were kept for an undo and are no longer needed.
+// isSuspect contains the versions that are suspected of breaking a host, whose undo must remain possible.
+func (hk *Housekeeper) expireClusterPackages(ctx context.Context, c config.Cluster, now time.Time, isSuspect map[string]bool) error {
 	var expired map[string][]machine.KeptSet
 	err := hk.st.View(ctx, func(tx store.Tx) (err error) {
 		expired, err = hk.expiredSets(tx, c, now, isSuspect)
@@ -108,7 +110,8 @@ func (hk *Housekeeper) expireOn(ctx context.Context, c config.Cluster, now time.
 	return errors.Join(probeErr, recordErr)
 }
 
-// expiredSets returns, by host, the kept sets of a cluster that are older than its os.undo_within and that no undo needs.
+// expiredSets returns, by host, the sets of old package files that patches kept for an undo and that may be deleted. They are older than
+// the cluster's os.undo_within, and no undo needs them. isSuspect contains the versions that are suspected of breaking a host.
 func (hk *Housekeeper) expiredSets(tx store.Tx, c config.Cluster, now time.Time,
 	isSuspect map[string]bool) (map[string][]machine.KeptSet, error) {
 	states, err := machinestore.States(tx, c.Name)
@@ -138,8 +141,9 @@ func (hk *Housekeeper) expiredSets(tx store.Tx, c config.Cluster, now time.Time,
 	return expired, nil
 }
 
-// needsNoUndo reports whether a kept set on a host of c may be removed: os.undo_within of its run's own cluster is over too, none of the
-// run's versions is suspect, and no run that might use the set is running on c.
+// needsNoUndo reports whether the old package files that a patch kept on a host of c may be deleted. Three things must be true.
+// The time os.undo_within is over also for the cluster on which the patch was requested. None of the versions that the patch installed is
+// suspected of breaking a host. No run holds the queue of c, because it might use the files.
 func (hk *Housekeeper) needsNoUndo(tx store.Tx, c config.Cluster, set machine.KeptSet, now time.Time,
 	isSuspect map[string]bool) (bool, error) {
 	r, _, err := runs.Get(tx, set.Run)

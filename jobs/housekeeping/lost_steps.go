@@ -22,21 +22,21 @@ func (hk *Housekeeper) resolveLostStep(ctx context.Context, r *runs.Run, i int, 
 		return false, err
 	}
 
-	// If the config now leads to another runs directory, that directory knows nothing about the step.
+	// A node keeps its record of each command in a runs directory. If the config now leads to another, that knows nothing of the step.
 	if runsDir := worker.RunsDirID(target); s.Place != "" && s.Place != runsDir {
 		return false, hk.warnOnce(ctx, *r, fmt.Sprintf("alsbot sent run %s (%s) to %s, but the config now names %s. "+
 			"It may still be running at the old place: check that before you change anything on @%s.",
 			r.ID, r.Brief(), s.Place, runsDir, r.Request.Cluster))
 	}
 
-	held, err := hk.exec.List(ctx, target)
+	commands, err := hk.exec.List(ctx, target)
 	if err != nil {
 		down[target] = true
 		return false, err
 	}
 
 	hk.logNode(r, s, nil)
-	switch stateOf(held, s.ID) {
+	switch stateOf(commands, s.ID) {
 	case executor.Running, executor.Orphan: // An orphan is alive without the wrapper that started it.
 		return false, hk.warnOnce(ctx, *r, fmt.Sprintf("%s answers, and run %s (%s) still runs there. "+
 			"Do not change anything on @%s until it ends; alsbot will post that here. To end it, stop its processes on the node.",
@@ -75,8 +75,8 @@ func stateOf(held []executor.Held, id string) executor.State {
 	return executor.NotBegun
 }
 
-// recordOutcome records what became of step i of a lost run, and notifies people. outcome is a clause without its subject, such as
-// "ended on web1 with exit status 0".
+// recordOutcome records what alsbot later learned about step i of a run, whose outcome was unknown, and notifies people.
+// outcome is a clause without its subject, such as "ended on web1 with exit status 0".
 func (hk *Housekeeper) recordOutcome(ctx context.Context, r *runs.Run, i int, outcome string) error {
 	r.Steps[i].Trouble += "; later, alsbot found that it " + outcome
 	r.Steps[i].Unknown = false
@@ -105,7 +105,7 @@ func (hk *Housekeeper) recordOutcome(ctx context.Context, r *runs.Run, i int, ou
 	return err
 }
 
-// warnOnce warns the cluster's channel, once for each run, that an acknowledged run may still be running.
+// warnOnce warns the cluster's channel, once for each run, that a run which somebody gave up on may still be running on its node.
 func (hk *Housekeeper) warnOnce(ctx context.Context, r runs.Run, text string) error {
 	return hk.st.Update(ctx, func(tx store.Tx) error {
 		files, _, err := remoteFilesOf.Get(tx, r.ID)

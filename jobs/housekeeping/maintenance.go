@@ -32,8 +32,8 @@ const (
 // seenOff holds when the watch last saw maintenance mode off. A run that turned it on before that time isn't the cause any more.
 var seenOff = store.Bucket[time.Time]{Name: clusterkeys.MaintenanceOff} // The key is the cluster's name.
 
-// watchMaintenance checks whether maintenance mode is on although no run needs it. If the mode can't be read, it becomes unknown,
-// and no alert is posted.
+// watchMaintenance checks on each ALS cluster whether maintenance mode, which blocks all deployments, is on although no run needs it.
+// If the mode can't be read, it is recorded as unknown, and no alert is posted.
 func (hk *Housekeeper) watchMaintenance(ctx context.Context) error {
 	errs := make([]error, len(hk.cfg.Clusters)) // One cluster's failure doesn't stop the others.
 	var g errgroup.Group
@@ -54,8 +54,8 @@ func (hk *Housekeeper) watchMaintenance(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// checkMaintenance reads and records the maintenance mode of one cluster. Unless kato needs the mode, it also updates the problem and
-// the alert about a mode that was left on.
+// checkMaintenance reads and records the maintenance mode of one ALS cluster, and updates the alert about a mode that was left on.
+// It leaves the alert alone while the cluster's admin tool, kato, is doing work that may need the mode.
 func (hk *Housekeeper) checkMaintenance(ctx context.Context, c config.Cluster) error {
 	const noRun = "" // A periodic check belongs to no run.
 	began := time.Now()
@@ -65,6 +65,7 @@ func (hk *Housekeeper) checkMaintenance(ctx context.Context, c config.Cluster) e
 	}
 
 	return hk.st.Update(ctx, func(tx store.Tx) error {
+		// The mode couldn't be read.
 		if mode == "" {
 			return report.RecordFailure(tx, noRun, c.Name, readMaintenance, began.UTC().Round(0))
 		}
@@ -116,8 +117,9 @@ func (hk *Housekeeper) probeMaintenance(ctx context.Context, c config.Cluster) (
 	return verdict.Data.Maintenance, needed
 }
 
-// noteMaintenance records whether maintenance mode was left on, which is a problem, after a probe found it on or off. began is the start
-// of the probe.
+// noteMaintenance records the problem that an ALS cluster's maintenance mode was left on, or ends that problem if the mode is off.
+// It is no problem while a change may need the mode, or within maintenanceGrace after a run turned it on.
+// began is when the check of the mode began.
 func noteMaintenance(tx store.Tx, c config.Cluster, isOn bool, began time.Time) error {
 	finding := problemstore.Finding{Since: began.UTC().Round(0)}
 	if !isOn {
@@ -161,8 +163,8 @@ func noteMaintenance(tx store.Tx, c config.Cluster, isOn bool, began time.Time) 
 	return problemstore.NoteFinding(tx, c.Name, problemstore.MaintenanceLeft, finding)
 }
 
-// whoTurnedOn returns the run that turned maintenance mode on, or nil, and when it did so. mayBeNeeded is true if a change is running, or
-// ran after the probe of the mode began, because any change may need the mode.
+// whoTurnedOn returns the run that turned a cluster's maintenance mode on, or nil, and when it did so. began is when the current check of
+// the mode began. mayBeNeeded is true if a change is running or ended after began, because any change may need the mode.
 func whoTurnedOn(tx store.Tx, cluster string, began time.Time) (switcher *runs.Run, since time.Time, mayBeNeeded bool, err error) {
 	lastOff, _, err := seenOff.Get(tx, cluster)
 	if err != nil {

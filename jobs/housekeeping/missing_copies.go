@@ -29,7 +29,8 @@ func (hk *Housekeeper) wakeCopyCatchUp() {
 	}
 }
 
-// catchUpCopies searches for missing copies, and applies backup.keep_on_host, whenever it is woken, until ctx ends.
+// catchUpCopies works whenever it is woken, until ctx ends. It starts the runs that make missing copies of backups. It also applies
+// backup.keep_on_host, which removes backups from their hosts once they are copied.
 func (hk *Housekeeper) catchUpCopies(ctx context.Context) {
 	complete := map[string]string{}
 	for {
@@ -48,13 +49,13 @@ func (hk *Housekeeper) catchUpCopies(ctx context.Context) {
 	}
 }
 
-// catchUpNext starts a cluster's next run that catches up on missing copies. If none can start, it brings the alert about copies up to
-// date. complete is the memory of dueGaps.
+// catchUpNext starts a cluster's next run that makes missing copies of backups. If none can start, it brings the alert about copies up to
+// date. complete remembers the clusters that lacked no copy last time. A gap is a set of backups that one run copies to one location.
 func (hk *Housekeeper) catchUpNext(ctx context.Context, c config.Cluster, complete map[string]string) error {
 	var records []runs.Backup
 	var due map[string][]followup.Gap
 	err := hk.st.View(ctx, func(tx store.Tx) (err error) {
-		records, due, err = hk.dueGaps(tx, c, complete)
+		records, due, err = hk.dueMissingCopies(tx, c, complete)
 		return err
 	})
 	if err != nil {
@@ -67,7 +68,7 @@ func (hk *Housekeeper) catchUpNext(ctx context.Context, c config.Cluster, comple
 			continue
 		}
 
-		if gap, err = hk.firstPossible(ctx, c, records, where, due[where]); err != nil {
+		if gap, err = hk.firstCopyableGap(ctx, c, records, where, due[where]); err != nil {
 			hk.log.Debug("missing copies have to wait", "cluster", c.Name, "location", where, "reason", err)
 		}
 		if len(gap.Files) > 0 {
@@ -99,10 +100,10 @@ func (hk *Housekeeper) catchUpNext(ctx context.Context, c config.Cluster, comple
 	return nil
 }
 
-// dueGaps returns the records of a cluster's backups and, by location, the missing copies that are due for a try.
-// complete contains, by cluster, the digest of records that lack no copy, and dueGaps updates it. While the digest is unchanged, dueGaps
-// returns nothing, so that the records aren't decoded each hour.
-func (hk *Housekeeper) dueGaps(tx store.Tx, c config.Cluster, complete map[string]string) (records []runs.Backup,
+// dueMissingCopies returns the records of a cluster's backups and, by location, the missing copies that are due for another try.
+// complete contains, by cluster, the digest of records that lack no copy, and this function updates it. While the digest is unchanged,
+// it returns nothing, so that the records aren't decoded each hour.
+func (hk *Housekeeper) dueMissingCopies(tx store.Tx, c config.Cluster, complete map[string]string) (records []runs.Backup,
 	due map[string][]followup.Gap, err error) {
 	digest, err := backupstore.Digest(tx, c.Name)
 	if err != nil || digest == complete[c.Name] {
@@ -122,6 +123,7 @@ func (hk *Housekeeper) dueGaps(tx store.Tx, c config.Cluster, complete map[strin
 	due = map[string][]followup.Gap{}
 	lacksCopies := false
 	for _, where := range c.Backup.Fetch {
+		// This location gets no copies until somebody decides whether they are encrypted.
 		if slices.Contains(closed, where) {
 			continue
 		}
@@ -140,10 +142,11 @@ func (hk *Housekeeper) dueGaps(tx store.Tx, c config.Cluster, complete map[strin
 	return records, due, nil
 }
 
-// firstPossible returns the first of a location's gaps with files that are still on their nodes, and that the location can take. The
-// result contains only those files, and is empty if no gap qualifies. records contains all backups of the cluster.
-// Asking first keeps an outage from filling the store with failed runs.
-func (hk *Housekeeper) firstPossible(ctx context.Context, c config.Cluster, records []runs.Backup, where string,
+// firstCopyableGap selects backups that can be copied now to a location which lacks them. Each gap is a set of such backups for one run.
+// The result is the first gap with files that are still on their nodes and fit into the location, and contains only those files.
+// It is empty if no gap qualifies. records contains all backups of the cluster.
+// Asking the nodes and the location first keeps an outage from filling the store with failed runs.
+func (hk *Housekeeper) firstCopyableGap(ctx context.Context, c config.Cluster, records []runs.Backup, where string,
 	gaps []followup.Gap) (followup.Gap, error) {
 	location, err := hk.tryLocation(ctx, where)
 	if err != nil {
@@ -153,6 +156,7 @@ func (hk *Housekeeper) firstPossible(ctx context.Context, c config.Cluster, reco
 	var silentNodes []string
 	var errs []error // The next gap may be on other nodes, so it still gets its try.
 	for _, gap := range gaps {
+		// Maker is the run that made the backups.
 		cluster := gap.Maker.Cluster
 		cluster.Name = c.Name
 		cluster.History.Archives = records

@@ -19,7 +19,8 @@ import (
 	"alsbot/store"
 )
 
-// mentionPeople is the EndHook that notifies people of how a run ended, where an edit of the run's message isn't enough.
+// mentionPeople returns the hook for a run's end that gets people's attention, because an edit of the run's Slack message notifies nobody.
+// It posts a failure that people are called for, raises an alarm about a planned run that didn't do its work, or mentions the requester.
 func mentionPeople(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		escalated, err := escalation.After(tx, r)
@@ -33,18 +34,21 @@ func mentionPeople(cfg *config.Config) runs.EndHook {
 
 		alarm := alarmAbout(*r)
 		switch {
+		// People are notified later, because alsbot is still undoing a bad update or is going to try a copy again.
 		case escalated.Waits:
 			return nil
 		case escalated.About.Repair.Over: // An automatic undo ended, and people now get the result of the patch.
 			return runs.Post(tx, runs.Outgoing{Kind: runs.PostFailure, Run: escalated.About.ID})
 		case isSuppressed && alarm == "": // The run's own message is in the thread of its cause.
 			return nil
+			// alsbot started this run by itself after another, for example to copy a backup.
 		case r.After != "":
 			return reportFailedFollower(tx, r, escalated.Due && cfg.HasSlack())
 		case alarm != "":
 			if err := runs.Alarm(tx, r, alarm, cfg.Notified(string(runs.Failed), r.Request.Cluster)); err != nil {
 				return err
 			}
+			// The failure is one that people are called for.
 		case escalated.Due:
 			return runs.Post(tx, runs.Outgoing{Kind: runs.PostFailure, Run: r.ID})
 		}
@@ -53,8 +57,8 @@ func mentionPeople(cfg *config.Config) runs.EndHook {
 	}
 }
 
-// mentionRequester mentions the requester when a run ends, as the config's notices say. A requester who got the answer at once, or who
-// cancelled the run, isn't mentioned.
+// mentionRequester mentions the requester in Slack when a run ends, as the config's notices say. A requester who got the answer at once,
+// or who cancelled the run, isn't mentioned. A sequence is a run on a group of clusters, and its members are the runs on each of them.
 func mentionRequester(tx store.Tx, cfg *config.Config, r *runs.Run) error {
 	isCancelledByRequester := r.Cancel != nil && r.Cancel.By.ID == r.By.ID
 	if r.By.Source != runs.FromSlack || r.Request.Dry || isCancelledByRequester {
@@ -63,6 +67,7 @@ func mentionRequester(tx store.Tx, cfg *config.Config, r *runs.Run) error {
 	if r.Sequence != nil && r.Origin.Channel != "" { // The sequence has a message there, and mentions the requester at its own end.
 		return nil
 	}
+	// The member at which a sequence stopped may call people about its failure itself.
 	if memberEscalates, err := escalation.IsLeftToMember(tx, *r); memberEscalates || err != nil {
 		return err
 	}
@@ -85,12 +90,14 @@ func mentionRequester(tx store.Tx, cfg *config.Config, r *runs.Run) error {
 	return nil
 }
 
-// alarmAbout returns the alarm about a run that people rely on and aren't watching, if it didn't do its work. Otherwise it returns "".
+// alarmAbout returns the alarm about a run that was planned for later, and that didn't start or installed nothing. People rely on such a
+// run and aren't watching it. For any other run, alarmAbout returns "".
 func alarmAbout(r runs.Run) string {
 	if r.MayHaveRun { // After a restore of the store, the run may have started after all.
 		return ""
 	}
 
+	// Offers contains the commands that the run already suggests, which then replace the advice to retry.
 	hasOwnAdvice := r.MissedItsTime() && r.State != runs.Failed && len(r.Next.Offers) > 0
 	if r.Cause.Code == cause.LeftDown || hasOwnAdvice {
 		return fmt.Sprintf("⛔ `%s` didn't start: %s. %s", r.Brief(), r.Trouble, r.Next.Text)
@@ -100,7 +107,8 @@ func alarmAbout(r runs.Run) string {
 	}
 
 	wasQueuedForLater := !gate.TimeOf(r).IsZero() && !r.Queued.IsZero()
-	// A request that a schedule made ahead, and that was open for at least half of its time, waited for staging.
+	// A schedule may request a run ahead of its time, for approval. If the request stayed open for at least half of that period, it was
+	// waiting for its updates to pass their test on the staging cluster.
 	waitedForStaging := gate.IsAskedAhead(r) && r.Ended.Sub(r.Asked) >= r.At.Sub(r.Asked)/2
 	wasReliedOn := wasQueuedForLater || waitedForStaging
 	if wasReliedOn && hasInstalledNothing(r) {
@@ -110,7 +118,8 @@ func alarmAbout(r runs.Run) string {
 	return ""
 }
 
-// hasInstalledNothing reports whether an installation succeeded by leaving out all of its updates, or all of its hosts.
+// hasInstalledNothing reports whether a patch counts as successful only because it skipped all of its updates, or all of its hosts.
+// That happens, for example, if every update is held back.
 func hasInstalledNothing(r runs.Run) bool {
 	hasResult := r.State == runs.Succeeded && r.Plan != nil && r.Verdict != nil
 	if !hasResult || !ops.InstallsSoftware(r.Request) {
@@ -123,11 +132,12 @@ func hasInstalledNothing(r runs.Run) bool {
 	return leftOutAllUpdates || leftOutAllHosts
 }
 
-// reportDropped is the EndHook that raises an alarm for a waiting change that a restore of the store ended, if no new request
-// takes its place. People have to know, because the change may be the one that brings service back.
+// reportDropped returns the hook for a run's end that raises an alarm if a waiting change was dropped because alsbot's store was restored.
+// People have to know, because the change may be the one that brings service back. There is no alarm if a new request takes its place.
 func reportDropped(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		isDroppedChange := r.MayHaveRun && r.Effect != model.Read && r.Cancel == nil
+		// It is neither an automatic run after another run, nor a run on a group of clusters.
 		isStandalone := r.After == "" && !r.IsSequence()
 		isReplaced := len(r.Next.Offers) > 0
 		if !isDroppedChange || !isStandalone || isReplaced {
@@ -140,9 +150,9 @@ func reportDropped(cfg *config.Config) runs.EndHook {
 	}
 }
 
-// reportStoppedSequence is the EndHook that raises an alarm when a sequence with --at stops at a later cluster whose run never
-// started. Nobody is watching the sequence, and no failed run reports it. The alarm goes to the people of that cluster, so it names no
-// other cluster.
+// reportStoppedSequence returns a hook for the end of a sequence, which runs a command on a group of clusters in order. The hook raises
+// an alarm when a sequence with --at stops at a later cluster whose run never started. Nobody is watching the sequence, and no failed run
+// reports it. The alarm goes to the people of that cluster, so it names no other cluster.
 func reportStoppedSequence(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		isFailedTimedSequence := r.IsSequence() && !r.At.IsZero() && r.State == runs.Failed
@@ -151,6 +161,7 @@ func reportStoppedSequence(cfg *config.Config) runs.EndHook {
 			return nil
 		}
 
+		// This is the cluster at which the sequence stopped.
 		member := r.Members[r.Turn()]
 		if member.Began || member.State == runs.Rejected {
 			return nil
@@ -177,7 +188,7 @@ func reportStoppedSequence(cfg *config.Config) runs.EndHook {
 // success.
 func countFailures(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
-		// A cancellation isn't a failure, and a request that wasn't approved counts as a missed time.
+		// A cancellation isn't a failure. If the schedule asked for approval and got none, that counts as a missed time, not as a failure.
 		wasNeverQueued := gate.IsAskedAhead(*r) && r.Queued.IsZero()
 		endedUnapproved := r.State == runs.Expired || r.State == runs.Rejected
 		isMissedTime := wasNeverQueued && endedUnapproved
@@ -223,9 +234,9 @@ func countSuccess(tx store.Tx, r runs.Run, state *runs.Schedule) error {
 	return nil
 }
 
-// countFailure counts a failed run in the state of its schedule, unless it is a further try of the same slot. state.Failing is the run
-// whose thread collects the failures. The run takes that place if the failures before it were suppressed, and so have no thread of their
-// own.
+// countFailure counts a failed run in the state of its schedule, unless it only repeats a failed run for the same scheduled time.
+// state.Failing is the run whose Slack thread collects the schedule's failures, normally the first. If that run was suppressed because
+// people knew its cause, it has no thread of its own, and this run takes its place.
 func countFailure(tx store.Tx, cfg *config.Config, r runs.Run, state *runs.Schedule) error {
 	isCatchUp, err := alert.IsCatchUp(tx, cfg, r)
 	if err != nil {
@@ -338,8 +349,8 @@ func remindIfDue(tx store.Tx, id string, now time.Time) error {
 	return runs.Post(tx, runs.Outgoing{Kind: runs.PostReminder, Run: id})
 }
 
-// reportReading is the EndHook that posts in the cluster's channel what a run found out about a backup, if people should be notified.
-// It stays silent if the run's own message is already public in that channel, as a scheduled run's is.
+// reportReading returns the hook for a run's end that posts in the cluster's channel if the run found a backup in a new state, such as
+// damaged. It stays silent if the run's own message is already public in that channel, as a scheduled run's is.
 func reportReading(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		c, _ := cfg.Cluster(r.Request.Cluster)

@@ -12,7 +12,8 @@ import (
 	"alsbot/store"
 )
 
-// offload starts the prune that backup.keep_on_host needs, if one is due. It may come days after its backup, so it obeys a freeze.
+// offload starts a run that removes already copied backups from their hosts, if backup.keep_on_host makes one due.
+// The run may come days after the backup, so it doesn't start during a freeze, which is a period in which changes are forbidden.
 func (hk *Housekeeper) offload(ctx context.Context, c config.Cluster) error {
 	if hk.cfg.KeepOnHostNow(c) == 0 {
 		return nil
@@ -25,6 +26,7 @@ func (hk *Housekeeper) offload(ctx context.Context, c config.Cluster) error {
 			return err
 		}
 
+		// Backups is true for a freeze that still allows backups.
 		blocksBackups := func(f report.Freeze) bool { return !f.Backups }
 		if slices.ContainsFunc(freezes, blocksBackups) {
 			return nil

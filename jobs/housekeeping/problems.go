@@ -29,7 +29,8 @@ func healthOf(tx store.Tx, cfg *config.Config, c config.Cluster) (report.Health,
 	return state.Health(c.Now()), nil
 }
 
-// updateAllAlerts makes the hourly pass over all clusters. It notes abandoned nodes, and updates the alerts.
+// updateAllAlerts opens and ends the alerts of all clusters, once an hour. Before that, it records as a problem any node that is still
+// unreachable after somebody gave up on a run there.
 func (hk *Housekeeper) updateAllAlerts(ctx context.Context) error {
 	var errs []error // One cluster's failure doesn't silence the others.
 	for _, c := range hk.cfg.Clusters {
@@ -105,33 +106,37 @@ func (hk *Housekeeper) refreshAfterMutes(ctx context.Context) {
 	}
 }
 
-// updateAlerts notifies people of the problems that began and ended on a cluster. The caller sets pass.Check after a periodic check, or
-// pass.BeginsNothing if no alert may be opened. updateAlerts fills in the rest.
+// updateAlerts compares a cluster's problems with its open alerts, and notifies people of the problems that began and ended.
+// The caller sets pass.Check after a periodic health check, or pass.BeginsNothing if no alert may be opened.
+// updateAlerts fills in the rest.
 func (hk *Housekeeper) updateAlerts(tx store.Tx, c config.Cluster, pass alert.Pass) error {
 	health, err := hk.healthForAlerts(tx, c)
 	if err != nil {
 		return err
 	}
 	pass.Config, pass.List = hk.cfg, health.List
+	// While a run works on a machine, it may hide problems, so no alert ends.
 	pass.IsAtWork = health.AtWork != ""
 
 	hasDailyReport, err := hk.isInDailyReport(tx, c.Name)
 	if err != nil {
 		return err
 	}
+	// Without a daily report, the alerts themselves remind people of open problems.
 	pass.Reminds = !hasDailyReport
 
 	if pass.Keeps, err = kindOfAlertToKeepOpen(tx, c, health.List); err != nil {
 		return err
 	}
+	// Scheduled runs that failed because of a problem are tried again once it has ended.
 	if pass.IsMakingUp, err = releaseTries(tx, hk.cfg, health.List); err != nil {
 		return err
 	}
 	return alert.Follow(tx, pass)
 }
 
-// healthForAlerts returns a cluster's health, like healthOf. Before that, it takes the steps that only the first pass on a cluster
-// needs: it notes old losses of data, and migrates the alerts of an earlier release.
+// healthForAlerts returns a cluster's health with its list of problems. The first call for a cluster takes two more steps before that.
+// It keeps data that vanished from the backups earlier from raising alerts now, and it migrates the alerts of an earlier release.
 func (hk *Housekeeper) healthForAlerts(tx store.Tx, c config.Cluster) (report.Health, error) {
 	health, err := healthOf(tx, hk.cfg, c)
 	if err != nil {
@@ -156,14 +161,14 @@ func (hk *Housekeeper) healthForAlerts(tx store.Tx, c config.Cluster) (report.He
 	return health, nil
 }
 
-// beginFollowing records that alsbot now follows a cluster's problems. It marks the series of backups whose data vanished before as
-// ended, so that they raise no alert.
+// beginFollowing records that alsbot now watches a cluster's problems. Data may have vanished before that, such as a dropped database.
+// It marks the series of backups of such data as ended, so that they raise no alert.
 func beginFollowing(tx store.Tx, facts problem.Facts) error {
 	return problemstore.UpdateBackups(tx, facts.Cluster, func(b *problemstore.Backups) {
 		b.Began = time.Now().UTC().Round(0)
 		for _, loss := range facts.Losses {
 			for _, last := range loss.Ended {
-				if last.AdoptedFrom == "" { // The last night before a recovery may lack some copies.
+				if last.AdoptedFrom == "" { // Backups that `alsbot recover` adopted don't count, because the last night's may lack some copies.
 					b.Ended[last.Series()] = last.Run
 				}
 			}
@@ -171,8 +176,8 @@ func beginFollowing(tx store.Tx, facts problem.Facts) error {
 	})
 }
 
-// updateOwnAlerts notifies people of the problems of alsbot itself. If snapshots share a location with copies that have an open alert,
-// new problems go into the thread of that alert.
+// updateOwnAlerts notifies people of the problems of alsbot itself, such as a failed snapshot of its store. If the snapshots share a
+// location with backup copies that have an open alert, new problems go into the thread of that alert.
 func (hk *Housekeeper) updateOwnAlerts(ctx context.Context) error {
 	return hk.st.Update(ctx, func(tx store.Tx) error {
 		list, err := problem.ReadOwn(tx, hk.cfg, time.Now())
@@ -183,6 +188,7 @@ func (hk *Housekeeper) updateOwnAlerts(ctx context.Context) error {
 			return err
 		}
 
+		// The alerts remind people of open problems, unless a daily report does that.
 		pass := alert.Pass{Config: hk.cfg, List: list, Reminds: true}
 		for _, c := range hk.cfg.Clusters {
 			hasDailyReport, err := hk.isInDailyReport(tx, c.Name)
@@ -231,7 +237,8 @@ func (hk *Housekeeper) isInDailyReport(tx store.Tx, cluster string) (isCovered b
 	return isCovered, nil
 }
 
-// forgetSuppressions removes up to limit suppressions whose runs retention removed.
+// forgetSuppressions removes up to limit records that say why a failed run needed no notification. It removes those whose runs are no
+// longer stored.
 func forgetSuppressions(tx store.Tx, limit int) error {
 	return problemstore.Suppressions.DeleteFunc(tx, store.Range{}, limit, func(id string, _ problemstore.Suppression) bool {
 		_, isKept, err := runs.Head(tx, id)
