@@ -129,7 +129,7 @@ func (hk *Housekeeper) updateAlerts(tx store.Tx, c config.Cluster, pass alert.Pa
 		return err
 	}
 	// Scheduled runs that failed because of a problem are tried again once it has ended.
-	if pass.IsMakingUp, err = releaseTries(tx, hk.cfg, health.List); err != nil {
+	if pass.IsMakingUp, err = makeRetriesDue(tx, hk.cfg, health.List); err != nil {
 		return err
 	}
 	return alert.Follow(tx, pass)

@@ -25,7 +25,8 @@ const (
 	recheckBy = 10 * time.Minute
 )
 
-// planRecheck is the EndHook that plans a recheck for a run that restarted roles and didn't fail.
+// planRecheck is called when a run ends. If the run restarted services of an ALS cluster and didn't fail, it plans a second check of
+// them, because a service may crash soon after its start.
 func planRecheck(tx store.Tx, r *runs.Run) error {
 	hasRestarted := r.Effect == model.Restart && !r.Request.Dry && len(r.Steps) > 0
 	hasEndedWell := r.State == runs.Succeeded || r.State == runs.Unconfirmed
@@ -35,7 +36,8 @@ func planRecheck(tx store.Tx, r *runs.Run) error {
 	return rechecks.Put(tx, r.ID, r.Ended.Add(recheckAfter))
 }
 
-// recheckRoles performs the rechecks that are due. It reports whether any recheck was planned.
+// recheckRoles checks a second time the ALS services that recent runs restarted, for each run whose check is due.
+// pending is true if any such check was planned, whether it is due or not.
 func (hk *Housekeeper) recheckRoles(ctx context.Context) (pending bool, _ error) {
 	var due []string
 	if err := hk.st.View(ctx, func(tx store.Tx) error {
@@ -58,8 +60,9 @@ func (hk *Housekeeper) recheckRoles(ctx context.Context) (pending bool, _ error)
 	return pending, errors.Join(errs...)
 }
 
-// recheckRun reads the roles again after a run. If some failed since, that is stored with the run and posted in its thread.
-// The result is dropped if another run changed the cluster in the meantime. A recheck isn't repeated, even if the roles can't be read.
+// recheckRun checks the services of an ALS cluster, called roles, a second time after a run restarted them. If some failed since, that is
+// stored with the run and posted in its thread. The result is dropped if another run changed the cluster in the meantime.
+// The check isn't repeated, even if the roles can't be read.
 func (hk *Housekeeper) recheckRun(ctx context.Context, id string) error {
 	r, _, err := hk.ledger.Load(ctx, id)
 	if err != nil {
@@ -92,8 +95,8 @@ func (hk *Housekeeper) recheckRun(ctx context.Context, id string) error {
 	return err
 }
 
-// recordFailedRoles stores with a run, and posts, that a recheck at a time found failed roles. failedRoles is a clause that names them.
-// It does nothing if another run changed the cluster since, or is changing it.
+// recordFailedRoles stores with a run, and posts, that ALS roles crashed soon after the run restarted them. failedRoles is a clause that
+// names them, and at is the time of the check. It does nothing if another run changed the cluster since, or is changing it.
 func recordFailedRoles(tx store.Tx, r *runs.Run, failedRoles string, at time.Time) error {
 	lastChange, err := runs.LastChange(tx, r.Request.Cluster)
 	if err != nil {

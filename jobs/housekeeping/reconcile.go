@@ -54,10 +54,9 @@ type reconciler struct {
 	prober *reach.Prober
 }
 
-// Reconcile asks every node of every cluster which durable commands it holds,
-// and compares them with the store. After the store was put back to an earlier
-// snapshot, the difference is what the store has forgotten. Reconcile runs
-// nothing and changes nothing.
+// Reconcile asks every node of every cluster which of alsbot's commands it still has a record of, and compares them with the store.
+// After the store was put back to an earlier snapshot, the difference is what the store has forgotten.
+// Reconcile runs nothing and changes nothing.
 func (rc reconciler) Reconcile(ctx context.Context) (Reconciled, error) {
 	var result Reconciled
 	targets, err := rc.everyNode(ctx, &result)
@@ -97,8 +96,8 @@ func (rc reconciler) Reconcile(ctx context.Context) (Reconciled, error) {
 	return result, err
 }
 
-// everyNode returns the target of every node once. If a cluster doesn't list its nodes, it uses the nodes that the last run saw. It notes
-// such clusters in result, and also the nodes that have no valid target.
+// everyNode returns the SSH target of every node of every cluster, once for each machine. If a cluster doesn't list its nodes, it uses the
+// nodes that the last run saw. It notes such clusters in result.Unnamed, and the nodes that have no valid target in result.Silent.
 func (rc reconciler) everyNode(ctx context.Context, result *Reconciled) ([]executor.Target, error) {
 	targets := map[executor.Target]executor.Target{} // Several clusters may share nodes.
 	for _, c := range rc.cfg.Clusters {
@@ -161,8 +160,9 @@ func (rc reconciler) lastSeenNodes(ctx context.Context, cluster string, listErr 
 		reason, last.ID, last.Asked.UTC().Format("2006-01-02 15:04 MST")), nil
 }
 
-// compare compares each command that a node holds with the store, and adds it to result. It reads the store after the node answered, so
-// a command that began in between is not unknown.
+// compare checks the commands of which a node has a record, given in held, against the runs in the store. It counts those that agree in
+// result.Known, and lists the others in result.Found. It reads the store after the node answered, so that it knows every command that
+// began in between.
 func (rc reconciler) compare(ctx context.Context, node string, held []executor.Held, result *Reconciled) error {
 	return rc.st.View(ctx, func(tx store.Tx) error {
 		for _, command := range held {
@@ -189,13 +189,15 @@ func (rc reconciler) compare(ctx context.Context, node string, held []executor.H
 	})
 }
 
-// disagreement describes a run's state in the store if it disagrees with what a node says of the run's command. Otherwise it returns "".
+// disagreement compares what a node says of a command with the stored run that the command belongs to. It returns "" if they agree.
+// Otherwise it returns the store's version for people, such as "failed, exit 1".
 func disagreement(r runs.Run, command executor.Held) string {
 	i := slices.IndexFunc(r.Steps, func(s runs.StepRecord) bool { return s.ID == command.ID })
 	neverRan := command.State == executor.Revoked || command.State == executor.Prepared || command.State == executor.NotBegun
 	switch {
 	case neverRan:
 		return ""
+		// The node ran a command of which the stored run has no step.
 	case i < 0:
 		return string(r.State) + ", not begun"
 	case r.State == runs.Running:

@@ -38,7 +38,7 @@ func activeRepairs(tx store.Tx) (repairs []runs.Run, err error) {
 	for _, id := range ids {
 		r, _, err := runs.Head(tx, id)
 		errs = append(errs, err)
-		if r.By == runs.System { // The head doesn't name the run that this run follows.
+		if r.By == runs.System { // Only alsbot's own runs need the whole record, which names the run that they follow.
 			r, _, err = runs.Get(tx, id)
 			errs = append(errs, err)
 		}
@@ -55,6 +55,7 @@ func activeRepairs(tx store.Tx) (repairs []runs.Run, err error) {
 func (hk *Housekeeper) alarmIfSlow(ctx context.Context, repair runs.Run) error {
 	_, err := hk.ledger.Transition(ctx, repair.After, runs.System, func(tx store.Tx, patch *runs.Run) error {
 		isSlow := patch.Repair.InProgress() && time.Since(patch.Ended) >= slowRepair
+		// Late is true once the alarm has been raised.
 		if !isSlow || patch.Repair.Late {
 			return runs.ErrUnchanged
 		}

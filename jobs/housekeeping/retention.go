@@ -63,7 +63,7 @@ func lastRequest(tx store.Tx, now time.Time) (at time.Time, err error) {
 	return at, err
 }
 
-// prune removes runs that ended longer ago than keep_runs, with their output, and then old answers, backups and slots. The audit log is
+// prune removes runs that ended longer ago than keep_runs, with their output, and then the store's other old records. The audit log is
 // kept forever, and gets an entry for each run that is removed.
 func (hk *Housekeeper) prune(ctx context.Context, now time.Time) error {
 	limit := now.Add(-hk.cfg.Store.KeepRuns)
@@ -101,8 +101,9 @@ func forgetRuns(tx store.Tx, old []runs.Run) error {
 	return runs.Forget(tx, old)
 }
 
-// pruneRest removes old answers, records of backups, suppressions, changelogs and slots, a limited number in each call. limit is the time
-// before which runs are removed. Each kind has its own transaction, so that one failure doesn't stop the others.
+// pruneRest removes the store's old records other than runs, a limited number in each call. These are answers to commands, records of
+// backups, reasons for suppressed notifications, changelogs, and the past times of schedules. limit is the time before which runs are
+// removed. Each kind has its own transaction, so that one failure doesn't stop the others.
 func (hk *Housekeeper) pruneRest(ctx context.Context, now, limit time.Time) error {
 	update := func(fn func(store.Tx) error) error { return hk.st.Update(ctx, fn) }
 	errs := []error{

@@ -35,7 +35,8 @@ type failure struct {
 	LacksLists bool
 }
 
-// noteFailure decides whether a failed scheduled run is tried again, and whether its message is suppressed or goes into another thread.
+// noteFailure decides whether a failed scheduled run is tried again, and whether people need a notification of it. They don't if they
+// know the cause, such as a host that is down. It then stores a suppression, which drops the message or puts it into the cause's thread.
 func noteFailure(tx store.Tx, cfg *config.Config, f failure) error {
 	r := f.Run
 	i := cfg.ScheduleOn(r.By.ID, r.Request.Cluster)
@@ -59,7 +60,7 @@ func noteFailure(tx store.Tx, cfg *config.Config, f failure) error {
 	}
 
 	if !isSuppressed && f.LacksLists {
-		if suppression, isSuppressed, err = shareMirror(tx, cfg, schedule, r); err != nil {
+		if suppression, isSuppressed, err = suppressRepeatedMirrorFailure(tx, cfg, schedule, r); err != nil {
 			return err
 		}
 	}
@@ -69,9 +70,11 @@ func noteFailure(tx store.Tx, cfg *config.Config, f failure) error {
 	return problemstore.Suppressions.Put(tx, r.ID, suppression)
 }
 
-// planFurtherTry stores whether and when a failed scheduled run is tried again. A read that people would be notified of, because it isn't
-// suppressed, is first repeated for a while, and retriesSilently is then true. Otherwise a read or a backup whose failure has known causes
-// is caught up on once, after these causes end.
+// planFurtherTry stores whether and when a failed scheduled run is tried again. causes contains the known problems that explain the
+// failure, such as a host that is down. isSuppressed is true if people need no notification of the failure.
+//
+// A read-only command whose failure would notify people is first repeated silently for a while, and retriesSilently is then true.
+// Otherwise a read-only command or a backup with known causes is repeated once, after these causes end. No other change is repeated.
 func planFurtherTry(tx store.Tx, cfg *config.Config, schedule config.Schedule, r runs.Run, causes []string,
 	isSuppressed bool) (retriesSilently bool, err error) {
 	previous, hasPrevious, err := problemstore.FurtherTries.Get(tx, schedule.Key())
@@ -84,17 +87,18 @@ func planFurtherTry(tx store.Tx, cfg *config.Config, schedule config.Schedule, r
 	}
 
 	again := problemstore.Again{Run: r.ID, Since: r.Asked, Slot: r.Slot, Causes: causes}
+	// A try without causes waited for no problem to end, so this run was a silent retry.
 	isSilentRetry := hasPrevious && len(previous.Causes) == 0
 	if isSilentRetry {
 		again.Since = previous.Since
 	}
 
-	// A run with a series follows earlier failures, so it begins no new round of silent retries.
+	// r.Series is set if the schedule was already failing. Such a run begins no new round of silent retries.
 	mayRetry := r.Series == "" || isSilentRetry
 	hasTriesLeft := mayRetry && r.Asked.Sub(again.Since) < tryFor-time.Minute
 	isRead := r.Effect == model.Read && !schedule.Daily()
 	needsRetry := isRead && !isSuppressed
-	if needsRetry && hasTriesLeft && mayWait(schedule, r) {
+	if needsRetry && hasTriesLeft && mayRetrySilently(schedule, r) {
 		again.Causes, again.Due = nil, r.Asked.Add(tryEvery)
 		return true, problemstore.FurtherTries.Put(tx, schedule.Key(), again)
 	}
@@ -109,9 +113,10 @@ func planFurtherTry(tx store.Tx, cfg *config.Config, schedule config.Schedule, r
 	return false, problemstore.FurtherTries.Delete(tx, schedule.Key())
 }
 
-// shareMirror handles a run whose hosts couldn't refresh their package lists. If another schedule in the same channel still fails for the
-// same reason, a read is suppressed, and goes into that schedule's thread. If no schedule does, this run's message opens such a thread.
-func shareMirror(tx store.Tx, cfg *config.Config, schedule config.Schedule,
+// suppressRepeatedMirrorFailure keeps a broken apt mirror from notifying a channel once for each schedule. r is a scheduled run whose hosts
+// couldn't refresh their package lists. If another schedule in the same channel still fails for that reason, the failure of a read-only
+// run goes into that schedule's thread. If no schedule does, this run's message opens such a thread.
+func suppressRepeatedMirrorFailure(tx store.Tx, cfg *config.Config, schedule config.Schedule,
 	r runs.Run) (suppression problemstore.Suppression, isSuppressed bool, err error) {
 	c, _ := cfg.Cluster(r.Request.Cluster)
 	key := "channel/" + c.Channel
@@ -137,9 +142,9 @@ func shareMirror(tx store.Tx, cfg *config.Config, schedule config.Schedule,
 	return problemstore.Suppression{}, false, problemstore.Mirrors.Put(tx, key, first)
 }
 
-// mayWait reports whether the notification of a read's failure can wait for further tries. It can't if the read found something that
-// people should know, or would be refused again. A schedule that runs at least every tryEvery needs no further tries.
-func mayWait(schedule config.Schedule, r runs.Run) bool {
+// mayRetrySilently reports whether a failed read-only run of a schedule may be repeated before people are notified. It may not if it found
+// something that people should know, or would be refused again. A schedule that runs at least every tryEvery needs no further tries.
+func mayRetrySilently(schedule config.Schedule, r runs.Run) bool {
 	times, err := timetable.Parse(schedule.Cron, schedule.Timezone)
 	if err != nil {
 		return false
@@ -150,8 +155,9 @@ func mayWait(schedule config.Schedule, r runs.Run) bool {
 	return !runsAgainSoon && !hasFoundSomething && !r.Next.Reword
 }
 
-// causes returns the subjects of the problems that explain the whole failure, or nil. A plain host that the run couldn't reach counts as
-// down, even if no check has noticed that yet.
+// causes returns the known problems that explain a scheduled run's failure, such as a host that is down. Each is given by its subject,
+// the key that identifies a problem. The result is nil unless the failure on every node is explained.
+// A plain host that the run couldn't reach counts as down, even if no check has noticed that yet.
 func (f failure) causes() (subjects []string) {
 	for _, node := range f.Nodes {
 		subject := f.List.CauseOfFailure(node, ops.TakesBackup(f.Run.Request))
@@ -168,8 +174,9 @@ func (f failure) causes() (subjects []string) {
 	return prose.Unique(subjects)
 }
 
-// suppression decides whether a failure needs no notification of its own, because each of its causes has an open alert or is muted.
-// The result names the thread of the first such alert. If all causes are muted, it has no thread, and the run gets no message.
+// suppression decides whether a scheduled run's failure needs no notification of its own. That is so if each problem in causes, such as
+// a host that is down, has an open alert or is muted. The result names the Slack thread of the first such alert, where the run's message
+// then goes. If all causes are muted, it has no thread, and the run gets no message.
 func (f failure) suppression(tx store.Tx, causes []string) (suppression problemstore.Suppression, isSuppressed bool, err error) {
 	if f.isMuted() {
 		return suppression, true, nil
@@ -197,8 +204,8 @@ func (f failure) suppression(tx store.Tx, causes []string) (suppression problems
 	return suppression, len(causes) > 0, nil
 }
 
-// isCoveredBy reports whether an alert already notified people of the subject that caused a failure. For a change other than a backup,
-// the alert must be older than the request, because the change itself may have caused a newer alert.
+// isCoveredBy reports whether an alert already notified people of the problem that caused a run's failure. subject is that problem's key.
+// For a change other than a backup, the alert must not be newer than the request, because the change itself may have caused it.
 func (f failure) isCoveredBy(a problemstore.Alert, subject string) bool {
 	if _, isOpen := a.Open[subject]; !isOpen || !a.HasThread() {
 		return false
@@ -208,9 +215,11 @@ func (f failure) isCoveredBy(a problemstore.Alert, subject string) bool {
 	return isHarmless || !a.Since.After(f.Run.Asked)
 }
 
-// isMuted reports whether the failure is a problem of its own on each of its nodes, and somebody muted all of these problems.
+// isMuted reports whether people have already muted a run's failure. The cluster's list of problems must name this run for each node on
+// which it failed, or for the whole cluster, and all of these problems must be muted.
 func (f failure) isMuted() bool {
 	ofRun := f.List.Where(func(p problem.Problem) bool { return p.Run == f.Run.ID })
+	// Known is the level of a muted problem.
 	muted := ofRun.At(problem.Known)
 	if len(ofRun.All) == 0 || len(muted.All) != len(ofRun.All) {
 		return false
@@ -233,9 +242,9 @@ func isMutedOutage(list problem.List, subject string) bool {
 	})
 }
 
-// releaseTries makes the further tries of a cluster's schedules due if the causes of their failures ended. It reports whether a backup is
-// among the tries that are due. list contains the cluster's problems.
-func releaseTries(tx store.Tx, cfg *config.Config, list problem.List) (isBackupDue bool, err error) {
+// makeRetriesDue lets a cluster's failed scheduled runs be tried again once the problems that made them fail have ended, as when a host
+// is back. It reports whether a backup is among the runs that are due. list contains the cluster's current problems.
+func makeRetriesDue(tx store.Tx, cfg *config.Config, list problem.List) (isBackupDue bool, err error) {
 	if lacksContact := list.Facts.Contact.Clause != ""; lacksContact {
 		return false, nil
 	}
@@ -245,7 +254,7 @@ func releaseTries(tx store.Tx, cfg *config.Config, list problem.List) (isBackupD
 			continue
 		}
 
-		isBackup, err := releaseTry(tx, schedule, list)
+		isBackup, err := makeRetryDue(tx, schedule, list)
 		if err != nil {
 			return false, err
 		}
@@ -254,10 +263,11 @@ func releaseTries(tx store.Tx, cfg *config.Config, list problem.List) (isBackupD
 	return isBackupDue, nil
 }
 
-// releaseTry makes the further try of one schedule due if the causes of its failure ended, and reports whether a backup is due now.
-// It drops a try that is too late, or whose run is no longer stored.
-func releaseTry(tx store.Tx, schedule config.Schedule, list problem.List) (isBackupDue bool, err error) {
+// makeRetryDue lets the failed run of one schedule be tried again if the problems that made it fail have ended. It reports whether a backup
+// is due now. It drops the retry if the failed run is no longer stored, or if a backup would be later than the schedule's catch_up allows.
+func makeRetryDue(tx store.Tx, schedule config.Schedule, list problem.List) (isBackupDue bool, err error) {
 	again, _, err := problemstore.FurtherTries.Get(tx, schedule.Key())
+	// Without causes, no retry is stored, or it waits only for its time.
 	if err != nil || len(again.Causes) == 0 {
 		return false, err
 	}
@@ -268,6 +278,7 @@ func releaseTry(tx store.Tx, schedule config.Schedule, list problem.List) (isBac
 	}
 
 	now := list.Facts.Now.UTC().Round(0)
+	// Only read-only commands and backups are tried again.
 	isBackup := r.Effect != model.Read
 	isTooLate := isBackup && now.Sub(again.Slot) > schedule.CatchUp
 	if !isKept || isTooLate {
@@ -276,6 +287,7 @@ func releaseTry(tx store.Tx, schedule config.Schedule, list problem.List) (isBac
 
 	// A muted host is no blocker, because the new run leaves it out.
 	isBlocked := slices.ContainsFunc(list.All, func(p problem.Problem) bool {
+		// An IdleMute is only a reminder of a mute, and no real problem.
 		isCause := slices.Contains(again.Causes, p.Subject) && p.Kind != problem.IdleMute
 		return isCause && !isMutedOutage(list, p.Subject)
 	})
@@ -285,6 +297,7 @@ func releaseTry(tx store.Tx, schedule config.Schedule, list problem.List) (isBac
 		return false, nil
 	}
 
+	// An earlier call already made the retry due.
 	if !again.Due.IsZero() {
 		return isBackup, nil
 	}

@@ -24,8 +24,9 @@ import (
 // announced contains the warnings of each schedule's last successful run. The key is that of the schedule.
 var announced = store.Bucket[[]string]{Name: "schedules.announced"}
 
-// judgeUrgency is the EndHook that sets how urgently people need to see a successful result: that of a schedule, of a read of the
-// updates, or of a tested patch that was requested in Slack. It needs the records that the run's end wrote.
+// judgeUrgency returns the hook for a run's end that decides whether the warnings of a successful run need a person now. They don't if
+// people already know them, or if a schedule will install the pending updates. It judges the runs of schedules, commands that list updates,
+// and patches with --tested-on that were requested in Slack. It needs the records that the run's end wrote.
 func judgeUrgency(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		if r.State != runs.Succeeded || r.Verdict == nil {
@@ -44,20 +45,23 @@ func judgeUrgency(cfg *config.Config) runs.EndHook {
 	}
 }
 
-// setAttention stores with a successful run whether its warnings are on plan, or were announced before.
+// setAttention stores with a successful run whether its warnings can be shown quietly. They can if they are only about pending updates
+// that a schedule will install, or if the previous run of the same schedule already warned of the same things.
 func setAttention(tx store.Tx, cfg *config.Config, c config.Cluster, r runs.Run) error {
 	isScheduled := r.By.Source == runs.FromSchedule
+	// Tested is set for a patch with --tested-on, which installs only what a staging cluster has run.
 	isTestedPatch := r.By.Source == runs.FromSlack && r.Cluster.Tested != nil && !r.Started.IsZero()
 	warnings := warningsOf(r)
 	shouldNotify := r.Verdict.ShouldNotify
 
 	isJudged := isScheduled || isTestedPatch || r.Effect == model.Read
 	if isAboutWaitingUpdates(r, c) && isJudged {
-		// If the list can't be read, the run keeps its own warning.
+		// The cluster's list of problems knows what will become of the updates. If it can't be read, the run keeps its own warning.
 		if health, err := healthOf(tx, cfg, c); err == nil {
 			replacesNext := isScheduled || isTestedPatch
 			showUpdates(&r, health.List, replacesNext)
 
+			// The run's message shows these problems, so they need no alert of their own.
 			hasNewProblem, err := alert.Carry(tx, cfg, health.List.In(problem.OfPatches), isScheduled)
 			if err != nil {
 				return err
@@ -78,6 +82,7 @@ func setAttention(tx store.Tx, cfg *config.Config, c config.Cluster, r runs.Run)
 		if err != nil {
 			return err
 		}
+		// Concern is true if the run warns of anything.
 		r.Attention.Announced = r.Verdict.Concern && !shouldNotify && !hasNewWarning
 	}
 
@@ -87,7 +92,8 @@ func setAttention(tx store.Tx, cfg *config.Config, c config.Cluster, r runs.Run)
 	return runs.SetAttention(tx, r.ID, r.Attention, r.Next)
 }
 
-// judgePrune lets the automatic prunes of a cluster announce a lasting warning only once.
+// judgePrune handles a successful automatic run that removed old backups. If it has a warning that stays true until a person acts, only the
+// first such run of the cluster announces it. Later runs are marked as already announced.
 func judgePrune(tx store.Tx, r runs.Run) error {
 	hasNewWarning, err := noteWarnings(tx, r.Request.Operation+" @"+r.Request.Cluster, warningsOf(r))
 	if err != nil {
@@ -99,7 +105,8 @@ func judgePrune(tx store.Tx, r runs.Run) error {
 	return runs.SetAttention(tx, r.ID, runs.Attention{Announced: true}, r.Next)
 }
 
-// noteWarnings stores the warnings of a schedule's run, which come from warningsOf. It reports whether the run before lacked one of them.
+// noteWarnings stores the keys of the warnings of a schedule's latest successful run. It reports whether any of them is new, which means
+// that the run before lacked it.
 func noteWarnings(tx store.Tx, schedule string, warnings []string) (hasNewWarning bool, err error) {
 	before, _, err := announced.Get(tx, schedule)
 	if err != nil || slices.Equal(before, warnings) {
@@ -120,18 +127,22 @@ const anyWarning = "warns"
 // compared, because their figures change.
 func warningsOf(r runs.Run) []string {
 	verdict := r.Verdict
+	// The run warns of nothing.
 	if !verdict.Concern {
 		return nil
 	}
 
 	keys := []string{anyWarning}
+	// Further warnings have only a text, so only their number is compared.
 	for i := range verdict.Warnings {
 		keys = append(keys, "remark "+strconv.Itoa(i))
 	}
+	// Lasting is a warning that stays true until a person acts.
 	if verdict.Lasting != "" {
 		keys = append(keys, "lasting")
 	}
 
+	// Screen contains the rows of the result as people see them. A row's icon shows whether it is a warning.
 	for _, row := range verdict.Screen {
 		isWarning := row.Icon != "" && row.Icon != model.IconGood
 		if row.Head != "" && isWarning {
@@ -151,8 +162,10 @@ func warningsOf(r runs.Run) []string {
 	return keys
 }
 
-// isAboutWaitingUpdates reports whether a run warns of nothing but the updates or patches that the list of problems contains.
+// isAboutWaitingUpdates reports whether a run's only warning is that updates or ALS patches aren't installed yet. The cluster's list of
+// problems tracks those too. Such a run either listed the pending updates, or was a patch that skipped some.
 func isAboutWaitingUpdates(r runs.Run, c config.Cluster) bool {
+	// Concern says that the run warns at all. Warnings lists its warnings, except those about pending updates.
 	hasOnlyMainWarning := r.Verdict.Concern && len(r.Verdict.Warnings) == 0
 	isProcedure := r.Request.Definition != ""
 	if !hasOnlyMainWarning || isProcedure || r.Plan == nil {
@@ -165,6 +178,7 @@ func isAboutWaitingUpdates(r runs.Run, c config.Cluster) bool {
 	case osupdates.Patch.Name:
 		return c.IsHosts() && skipped.Waits(*r.Plan)
 	}
+	// Any other command counts only if it skipped updates and so had nothing to start.
 	return skipped.Waits(*r.Plan) && r.Started.IsZero()
 }
 
@@ -181,6 +195,7 @@ func showUpdates(r *runs.Run, list problem.List, replacesNext bool) {
 // isAboutGoneDatabases reports whether a backup warns of nothing but databases that vanished. These get an alert with buttons.
 func isAboutGoneDatabases(tx store.Tx, cfg *config.Config, c config.Cluster, r runs.Run) bool {
 	verdict := r.Verdict
+	// Concern says that the run warns at all. Warnings and Lasting would contain warnings about other things.
 	hasOnlyMainWarning := verdict.Concern && len(verdict.Warnings) == 0 && verdict.Lasting == ""
 	if !ops.TakesBackup(r.Request) || !hasOnlyMainWarning {
 		return false

@@ -16,8 +16,9 @@ import (
 	"alsbot/store"
 )
 
-// peers returns the other clusters of the same kind as one cluster. A second name for the same machines is no other cluster. Scratch
-// clusters are left out, because what is installed there proves nothing.
+// peers returns the other clusters that could get the same updates as one cluster, because both are plain hosts or both are ALS.
+// A cluster that shares machines with it doesn't count. Scratch clusters, which test restores overwrite, are left out too, because
+// what is installed there proves nothing.
 func (f Finder) peers(cluster string) (peers access.Clusters) {
 	self, known := f.Config.Cluster(cluster)
 	if !known {
@@ -35,8 +36,8 @@ func (f Finder) peers(cluster string) (peers access.Clusters) {
 	return peers
 }
 
-// Of returns what the messages of a run say about other clusters. A request says where its patches are already installed, and a
-// success offers to do the same elsewhere. The result can be shown along with an error, which is only for the log.
+// Of returns what the messages of a patch run say about other clusters. A request says where its updates are already installed, and a
+// success offers to install the same on the next cluster. The result can be shown along with an error, which is only for the log.
 func (f Finder) Of(ctx context.Context, r runs.Run) (p reply.Promotion, err error) {
 	if !ops.InstallsSoftware(r.Request) || r.Plan == nil {
 		return p, nil
@@ -47,16 +48,19 @@ func (f Finder) Of(ctx context.Context, r runs.Run) (p reply.Promotion, err erro
 
 	peers := f.peers(r.Request.Cluster)
 	software := ops.SoftwareOf(*r.Plan)
+	// A plan is stopped if one of its checks forbids the run.
 	_, isStopped := r.Plan.Stopped()
 	if len(peers) == 0 || len(software) == 0 || isStopped {
 		return p, nil
 	}
 
+	// A run is proved if it installed its updates and verified them.
 	_, isProved := report.Proved(r)
 	isRequest := !r.State.Final() || r.Request.Dry
 	switch {
-	case isProved && r.Sequence != nil: // The sequence itself goes on to the next cluster.
+	case isProved && r.Sequence != nil: // The run is part of a run on a group, which goes on to the next cluster by itself.
 		return p, nil
+		// The request has --tested-on.
 	case r.Cluster.Tested != nil:
 		if isRequest {
 			p.Elsewhere, err = f.testedSince(ctx, r.Request.Cluster, *r.Cluster.Tested)
@@ -73,8 +77,8 @@ func (f Finder) Of(ctx context.Context, r runs.Run) (p reply.Promotion, err erro
 	return p, err
 }
 
-// elsewhere describes on which peers of a cluster some software is installed. It leaves out the peers that some reader of the request may
-// not see, and returns "" if that leaves none.
+// elsewhere describes on which other clusters, given as peers, the software of a patch request for one cluster is already installed.
+// It leaves out the peers that some reader of the request may not see, and returns "" if that leaves none.
 func (f Finder) elsewhere(ctx context.Context, cluster string, peers access.Clusters, software []model.Software) (text string, err error) {
 	peers, err = f.Rights.SeenByViewersOf(ctx, cluster, peers)
 	if err != nil || len(peers) == 0 {
@@ -88,8 +92,9 @@ func (f Finder) elsewhere(ctx context.Context, cluster string, peers access.Clus
 	return text, err
 }
 
-// offer suggests repeating a successful run with --like on the first peer that isn't known to have all its software. It never leads back
-// to an earlier stage, and it suggests nothing if no peer is left. A peer whose state can't be read is suggested along with the error.
+// offer suggests the next cluster for the updates of a successful run, with a command that repeats the run through --like.
+// It chooses the first of the peers that isn't known to have all the software, and none if no peer is left. It skips clusters that get
+// their updates earlier, such as staging. A peer whose state can't be read is suggested along with the error.
 func (f Finder) offer(ctx context.Context, r runs.Run, peers access.Clusters, software []model.Software) (p reply.Promotion, err error) {
 	err = f.Store.View(ctx, func(tx store.Tx) error {
 		earlier, err := earlierStages(tx, r)
@@ -117,7 +122,8 @@ func (f Finder) offer(ctx context.Context, r runs.Run, peers access.Clusters, so
 	return p, err
 }
 
-// earlierStages returns the cluster of the run that a run's --like names, and those of the runs that were promoted before that.
+// earlierStages returns the clusters that got a run's updates before it. With --like, a run installs what an earlier run installed.
+// earlierStages follows that chain back as far as the runs are still stored.
 func earlierStages(tx store.Tx, r runs.Run) (clusters []string, err error) {
 	for r.Cluster.Like != nil {
 		earlier, isKept, err := runs.Get(tx, r.Cluster.Like.Run)
@@ -134,8 +140,9 @@ func earlierStages(tx store.Tx, r runs.Run) (clusters []string, err error) {
 	return clusters, nil
 }
 
-// Narrow turns a form whose request has --like into the choice of where to repeat that run. It leaves only the other clusters of that
-// run's kind which the person may operate, and the groups that consist of these clusters. Any other form loses the flag --like.
+// Narrow adapts a Slack form to --like, the flag that installs exactly what an earlier run installed. A form with that flag becomes the
+// choice of where to repeat the run. It then offers only the other clusters of that run's kind which the person may operate, and the
+// groups that consist of these clusters. Any other form loses the flag --like.
 func (f Finder) Narrow(ctx context.Context, by runs.Principal, form *reply.Form) error {
 	id := form.Request.Flag(model.FlagLike)
 	hasLike := id != ""

@@ -26,8 +26,9 @@ import (
 
 // This file contains the second half of the route that package expedite begins: from a patch of staging to the cluster that tests there.
 
-// offerFromStaging offers what a person patched on staging for the clusters whose schedules test there. It also does so if staging had
-// all of that already. The command names no cluster if there are several, or if some readers of the run may not see the only one.
+// offerFromStaging suggests the next command after a person patched a staging cluster: the same patch on the clusters whose schedules name
+// it in --tested-on. It also does so if staging had all of those updates already.
+// The command names no cluster if there are several, or if some readers of the run may not see the only one.
 func (f Finder) offerFromStaging(ctx context.Context, r runs.Run) (p reply.Promotion, err error) {
 	if !isManualPatch(r) || !hasWorked(r) {
 		return p, nil
@@ -40,7 +41,7 @@ func (f Finder) offerFromStaging(ctx context.Context, r runs.Run) (p reply.Promo
 
 	var waiting access.Clusters
 	err = f.Store.View(ctx, func(tx store.Tx) (err error) {
-		waiting, err = f.clustersWaitingFor(tx, r, stages)
+		waiting, err = f.clustersThatNeedPatch(tx, r, stages)
 		return err
 	})
 	if err != nil || len(waiting) == 0 {
@@ -56,7 +57,8 @@ func (f Finder) offerFromStaging(ctx context.Context, r runs.Run) (p reply.Promo
 		stage.Limits = nil // The limits name the hosts of one cluster.
 	}
 
-	// The fix of a CVE is whole only with all packages of its source.
+	// --with-untestable also installs the updates of packages that staging lacks, and so can't test.
+	// The fix of a CVE needs it, because the fix is whole only with all packages of its source.
 	namesCVE := len(changelog.CVEsAmong(request.Args)) > 0
 	followsSchedule := stage.Test.WithUntestable && len(request.Args) == 0
 	withUntestable := namesCVE || followsSchedule
@@ -67,9 +69,9 @@ func (f Finder) offerFromStaging(ctx context.Context, r runs.Run) (p reply.Promo
 	return reply.Promotion{Command: expedite.Promoted(request, stage, withUntestable).Command(), Next: next}, err
 }
 
-// clustersWaitingFor returns the clusters that test on the cluster of a run, and may still need what the run asked for. It returns none if
-// the request names a package that is held back.
-func (f Finder) clustersWaitingFor(tx store.Tx, r runs.Run, stages map[string]model.Stage) (waiting access.Clusters, err error) {
+// clustersThatNeedPatch takes a patch r of a staging cluster. It returns the clusters whose schedules name that cluster in --tested-on,
+// and that may still need the same updates. It returns none if the request names a package that is held back because a host failed with it.
+func (f Finder) clustersThatNeedPatch(tx store.Tx, r runs.Run, stages map[string]model.Stage) (waiting access.Clusters, err error) {
 	isHeld, err := namesASuspect(tx, r.Request)
 	if err != nil || isHeld {
 		return nil, err
@@ -92,11 +94,12 @@ func (f Finder) clustersWaitingFor(tx store.Tx, r runs.Run, stages map[string]mo
 	return waiting, nil
 }
 
-// hasUntestableFix reports whether a cluster waits for the fix of a package that staging lacks. With an error, the answer is based on the
-// records that could be read.
+// hasUntestableFix reports whether a cluster waits for the fix of a package that isn't installed on staging, and so can't be tested there.
+// With an error, the answer is based on the records that could be read.
 func (f Finder) hasUntestableFix(ctx context.Context, cluster, staging string) (found bool, err error) {
 	err = f.Store.View(ctx, func(tx store.Tx) error {
 		tested := &model.Tested{On: staging}
+		// This fills tested with the packages that staging has.
 		trialsErr := f.AddTrials(tx, tested, versionage.Packages, time.Now(), versionage.AnyNode)
 		states, statesErr := machinestore.States(tx, cluster)
 
@@ -109,8 +112,8 @@ func (f Finder) hasUntestableFix(ctx context.Context, cluster, staging string) (
 	return found, err
 }
 
-// namesASuspect reports whether a request names a package that is held back anywhere. The same name in an offered command would release
-// the package on that cluster.
+// namesASuspect reports whether a request names a package that is held back on any cluster because a host failed with its update.
+// A patch that names such a package may install the bad version, so alsbot must not suggest that command for another cluster.
 func namesASuspect(tx store.Tx, req model.Request) (bool, error) {
 	itemsByCluster, err := machinestore.Suspects(tx)
 	if err != nil {
@@ -132,6 +135,7 @@ func namesASuspect(tx store.Tx, req model.Request) (bool, error) {
 func isManualPatch(r runs.Run) bool {
 	isPatch := osupdates.IsPatch(r.Request) && !r.Request.Dry
 	isByPerson := r.By.Source != runs.FromSchedule && r.By != runs.System
+	// It is neither part of a run on a group, nor a repetition of an earlier run through --like.
 	standsAlone := r.Sequence == nil && r.Cluster.Like == nil
 	return isPatch && isByPerson && standsAlone
 }
@@ -141,9 +145,11 @@ func hasWorked(r runs.Run) bool {
 	if r.State != runs.Succeeded {
 		return false
 	}
+	// Nothing says why a plan has no work.
 	if hadWorkToDo := r.Plan.Nothing == ""; hadWorkToDo {
 		return true
 	}
+	// There was nothing to do. That counts only if no update was skipped, and no fix is in doubt.
 	return !skipped.Waits(*r.Plan) && !osupdates.LeavesFixUnknown(*r.Plan)
 }
 

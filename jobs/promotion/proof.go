@@ -28,8 +28,8 @@ type Finder struct {
 	Commands model.Catalogue
 }
 
-// Check refuses a new run whose --like or --tested-on can't work, on its cluster or on a member of its group. commands returns the
-// catalog with which the command of a member is parsed.
+// Check refuses a new run whose --like or --tested-on can't work, on its cluster or on a member of its group. These flags limit a patch to
+// what an earlier run installed, or to what a staging cluster runs. commands returns the catalog with which a member's command is parsed.
 func (f Finder) Check(ctx context.Context, r runs.Run, commands func(cluster string) model.Catalogue) error {
 	promotionFlags := []string{model.FlagLike, model.FlagTestedOn, model.FlagTestedFor, model.FlagWithUntestable}
 	if !slices.ContainsFunc(promotionFlags, r.Request.Has) {
@@ -57,9 +57,9 @@ func (f Finder) Check(ctx context.Context, r runs.Run, commands func(cluster str
 	return nil
 }
 
-// Proof returns what the run that a request names with --like proved, or nil without that flag. A run that is planned again keeps
-// its proof, even after retention removed the earlier run. No refusal names the earlier run's cluster, because the readers of
-// the request's channel may not be allowed to see it.
+// Proof returns the versions that a request with --like may install: those that the named earlier run installed and verified.
+// It returns nil without that flag. A run that is planned again keeps its proof, even after retention removed the earlier run.
+// No refusal names the earlier run's cluster, because the readers of the request's channel may not be allowed to see it.
 func (f Finder) Proof(ctx context.Context, r runs.Run) (*model.Proof, error) {
 	if !ops.InstallsSoftware(r.Request) || !r.Request.Has(model.FlagLike) {
 		return nil, nil
@@ -76,7 +76,7 @@ func (f Finder) Proof(ctx context.Context, r runs.Run) (*model.Proof, error) {
 		if earlier, kept, err = runs.Get(tx, id); err != nil || !kept {
 			return err
 		}
-		earlier, err = completedBy(tx, earlier)
+		earlier, err = completingRetry(tx, earlier)
 		return err
 	})
 	if err != nil {
@@ -84,11 +84,12 @@ func (f Finder) Proof(ctx context.Context, r runs.Run) (*model.Proof, error) {
 	}
 
 	proof := r.Cluster.Like
+	// The run is being planned for the first time.
 	if proof == nil {
 		if err := f.requireVisible(ctx, r.By, id, earlier, kept); err != nil {
 			return nil, err
 		}
-		proved, err := provedFor(r.Request, earlier)
+		proved, err := proofForRequest(r.Request, earlier)
 		if err != nil {
 			return nil, err
 		}
@@ -101,8 +102,9 @@ func (f Finder) Proof(ctx context.Context, r runs.Run) (*model.Proof, error) {
 	return proof, f.requireStillInstalled(ctx, earlier, *proof)
 }
 
-// completedBy returns the retry that completed a roll which had stopped. For any other run, it returns that run.
-func completedBy(tx store.Tx, stopped runs.Run) (runs.Run, error) {
+// completingRetry takes a host-by-host patch that stopped halfway, and returns the later retry that finished its work. So --like can name
+// either run. For any other run, or if no retry finished the work, it returns the given run.
+func completingRetry(tx store.Tx, stopped runs.Run) (runs.Run, error) {
 	endedBadly := stopped.State.Final() && stopped.State != runs.Succeeded
 	isRoll := stopped.Plan != nil && stopped.Plan.Roll != nil
 	if !endedBadly || !isRoll {
@@ -153,8 +155,9 @@ func (f Finder) requireVisible(ctx context.Context, by runs.Principal, id string
 	return refuse(model.Advise("Old runs are removed. To see the latest, type %s", model.Typed("runs")), "There is no run %s", model.Code(id))
 }
 
-// provedFor returns what an earlier run proved, or a refusal that says why a request can't use that run.
-func provedFor(req model.Request, earlier runs.Run) (model.Proof, error) {
+// proofForRequest returns the versions that an earlier run installed and verified, for a request that names this run with --like.
+// The error is a refusal that says why the request can't use that run.
+func proofForRequest(req model.Request, earlier runs.Run) (model.Proof, error) {
 	proof, isProved := report.Proved(earlier)
 	id := earlier.ID
 	show := model.Typed("run " + earlier.ID)
@@ -178,7 +181,8 @@ func provedFor(req model.Request, earlier runs.Run) (model.Proof, error) {
 	return proof, nil
 }
 
-// requireStillInstalled refuses a proof whose software somebody reverted since, because they may have had a reason.
+// requireStillInstalled refuses a request with --like if somebody has since reverted software that the earlier run installed.
+// They may have had a reason. proof lists that software.
 func (f Finder) requireStillInstalled(ctx context.Context, earlier runs.Run, proof model.Proof) error {
 	return f.Store.View(ctx, func(tx store.Tx) error {
 		reverted, err := report.Reverted(tx, earlier, proof)

@@ -41,7 +41,8 @@ const (
 	maxReasonLength = 300
 )
 
-// Due returns the locations that need a new snapshot now.
+// Due returns the locations that need a new snapshot of alsbot's store now. A location gets one each day, and again after a failure.
+// A daily snapshot waits a while for running changes to end.
 func Due(tx store.Tx, cfg *config.Config, now time.Time) (due []string, err error) {
 	closed, err := plainfiles.ClosedToSnapshots(tx, cfg)
 	if err != nil {
@@ -61,6 +62,7 @@ func Due(tx store.Tx, cfg *config.Config, now time.Time) (due []string, err erro
 	}
 
 	for _, where := range cfg.Store.Snapshots.To {
+		// This location gets no snapshots until somebody decides whether they are encrypted.
 		if slices.Contains(closed, where) {
 			continue
 		}
@@ -69,6 +71,7 @@ func Due(tx store.Tx, cfg *config.Config, now time.Time) (due []string, err erro
 		age := now.Sub(last.Good)
 		// A negative age comes from a clock that was ahead.
 		isUrgent := age < 0 || age >= maxInterval || !last.Failing.IsZero()
+		// The last snapshot was taken before alsbot's first run.
 		lacksFirstRuns := last.Empty && hasRuns
 		isWanted := age >= interval || lacksFirstRuns
 		canBeTakenNow := isWanted && !isBusy
@@ -110,8 +113,8 @@ type Taken struct {
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// Take writes a snapshot to the locations in to, records how that went in each, and removes their old snapshots. by is who appears in the
-// audit log. The error is about the locations that lack the snapshot, and taken is valid along with it.
+// Take writes a snapshot of alsbot's store to the locations in to, records how that went in each, and removes their old snapshots.
+// by is who appears in the audit log. The error is about the locations that lack the snapshot, and taken is valid along with it.
 func Take(ctx context.Context, cfg *config.Config, st store.Store, by runs.Principal, to []string) (taken Taken, err error) {
 	stored, _ := taking.LoadOrStore(cfg.Store.Path, make(chan struct{}, 1))
 	lock := stored.(chan struct{})
@@ -137,6 +140,7 @@ func Take(ctx context.Context, cfg *config.Config, st store.Store, by runs.Princ
 
 	var errs []error // One location's failure doesn't stop the others.
 	for _, where := range to {
+		// This location gets no snapshots until somebody decides whether they are encrypted.
 		if slices.Contains(closed, where) {
 			undecided := plainfiles.Undecided{Location: where}
 			errs = append(errs, fmt.Errorf("%s. %s", undecided, backups.ChooseEncryption(undecided.Section())))
@@ -212,7 +216,8 @@ func (s *snapshot) create(ctx context.Context, st store.Store, by runs.Principal
 
 // prepare notes the snapshot in the store, and makes an empty directory for the temporary file.
 func (s *snapshot) prepare(ctx context.Context, st store.Store, by runs.Principal, to []string) error {
-	// A log that ends in a snapshot's entry, and has no head beside it, would count as a restored snapshot.
+	// The head file names the audit log's last entry. Without that file, a log that ends in a snapshot's entry would look like a store that
+	// was restored from the snapshot.
 	_ = changes.HeadFile(s.cfg).Keep(ctx, st) // The bot reports a head that can't be written.
 	if err := st.Update(ctx, func(tx store.Tx) error { return s.recordStart(tx, by, to) }); err != nil {
 		return err
@@ -224,8 +229,8 @@ func (s *snapshot) prepare(ctx context.Context, st store.Store, by runs.Principa
 	return os.Mkdir(s.dir, 0o700)
 }
 
-// recordStart writes to the audit log that by takes a snapshot for the locations in to. It also completes the snapshot's record from
-// the store.
+// recordStart writes to the audit log that the person or system in by takes a snapshot of the store for the locations in to.
+// It also fills in s.record, which describes the snapshot: which installation takes it, and whether the store has no runs yet.
 func (s *snapshot) recordStart(tx store.Tx, by runs.Principal, to []string) error {
 	status, err := snapshotstore.Get(tx)
 	if err != nil {
@@ -259,7 +264,8 @@ func (s *snapshot) recordStart(tx store.Tx, by runs.Principal, to []string) erro
 	return snapshotstore.Put(tx, status)
 }
 
-// copyTo writes the snapshot to a location, reads it back, and then writes its record there.
+// copyTo writes the snapshot of the store to a location, such as a directory or an S3 bucket, and reads it back. It then writes a record
+// file beside it that describes it. It refuses a directory whose disk is no longer mounted.
 func (s *snapshot) copyTo(ctx context.Context, where string) error {
 	ctx, cancel := context.WithTimeout(ctx, writeLimit)
 	defer cancel()
@@ -274,6 +280,7 @@ func (s *snapshot) copyTo(ctx context.Context, where string) error {
 		return err
 	}
 
+	// Point is the mount point of the location.
 	s.point = space.Point
 	lastCopy := backups.Copy{Point: s.before.Locations[where].Point}
 	if disk := lastCopy.Unmounted(s.point); disk != "" {
@@ -350,8 +357,8 @@ func (s *snapshot) recordResult(tx store.Tx, where string, failure error) error 
 	return snapshotstore.Put(tx, status)
 }
 
-// prune removes this installation's oldest snapshots from a location that received a new snapshot. Those of a lost installation stay,
-// and so do those that a bucket has locked. Each removal gets its try, whatever failed before.
+// prune removes this installation's oldest snapshots from a location that received a new snapshot. Those of another installation, such as a
+// lost one, stay. So do those that a bucket has locked. Each removal gets its try, whatever failed before.
 func (s *snapshot) prune(ctx context.Context, where string) error {
 	location, err := offsite.Open(s.cfg, where)
 	if err != nil {
