@@ -9,8 +9,8 @@ import (
 
 // This file reads from the config which clusters get their updates before others.
 
-// stagesBefore returns the clusters that get their updates before a cluster. A schedule's --tested-on says so, and so does the order of
-// a group, unless a schedule or another group says the opposite.
+// stagesBefore returns the clusters that get their updates before a cluster, as staging does before production. A schedule's --tested-on
+// says so. So does the order of the clusters in a group, unless a schedule or another group says the opposite.
 func (f Finder) stagesBefore(cluster string) (stages []string) {
 	// Both maps contain, by cluster, the clusters that come directly before it.
 	byTests := map[string][]string{}

@@ -61,7 +61,8 @@ func (f Finder) TestedProblem(req model.Request) error {
 	return nil
 }
 
-// CheckTested is TestedProblem for a requester. A cluster that they may not see gets the same refusal as a cluster that doesn't exist.
+// CheckTested returns a refusal if a run's --tested-on or --tested-for can't work. Beyond TestedProblem, it checks that the requester may
+// see the named cluster. A cluster that they may not see gets the same refusal as a cluster that doesn't exist.
 func (f Finder) CheckTested(ctx context.Context, r runs.Run) error {
 	if IsTested(r.Request) {
 		name := r.Request.Flag(model.FlagTestedOn)
@@ -76,7 +77,8 @@ func (f Finder) CheckTested(ctx context.Context, r runs.Run) error {
 	return f.TestedProblem(r.Request)
 }
 
-// Benches returns the nodes of the cluster that --tested-on names, and what the store knows of the machine of each node.
+// Benches returns the nodes of the staging cluster that --tested-on names. For each it also returns a bench, which is what the store knows
+// of that machine as a place where updates are tested. kind selects packages or ALS patches.
 func (f Finder) Benches(tx store.Tx, cluster string, kind versionage.Kind) ([]versionage.Node, []versionage.Bench, error) {
 	c, _ := f.Config.Cluster(cluster)
 	items, err := report.OpenItems(tx, f.Config, c)
@@ -86,8 +88,8 @@ func (f Finder) Benches(tx store.Tx, cluster string, kind versionage.Kind) ([]ve
 	return versionage.Benches(tx, c, kind, items)
 }
 
-// AddTrials fills in how far the software on the cluster tested.On will have come in its test at a time. A version can pass only on the
-// nodes for which counts returns true. After an error, tested still contains what could be read.
+// AddTrials fills tested with the versions on the staging cluster tested.On, and how far each will have come in its test there at a time.
+// A version can pass only on the nodes for which counts returns true. After an error, tested still contains what could be read.
 func (f Finder) AddTrials(tx store.Tx, tested *model.Tested, kind versionage.Kind, at time.Time, counts func(node string) bool) error {
 	c, _ := f.Config.Cluster(tested.On)
 	items, itemsErr := report.OpenItems(tx, f.Config, c)
@@ -96,8 +98,8 @@ func (f Finder) AddTrials(tx store.Tx, tested *model.Tested, kind versionage.Kin
 	return errors.Join(itemsErr, stagingErr)
 }
 
-// AddOffers fills in for how long any machine of a cluster has been offered each update, for a run that starts at a time. Only a request
-// with --with-untestable needs that.
+// AddOffers fills in tested for how long apt has been offering each update to any machine of a cluster, for a run that starts at a time.
+// Only a request with --with-untestable needs that, which also installs updates that the staging cluster can't test.
 func AddOffers(tx store.Tx, tested *model.Tested, cluster string, at time.Time) error {
 	if !tested.WithUntestable {
 		return nil
@@ -129,8 +131,8 @@ func KindOf(req model.Request) versionage.Kind {
 	return versionage.Packages
 }
 
-// testedSince returns a sentence that says since when the cluster tested.On has run all that a request on cluster installs. It returns ""
-// if that is unknown, or if the request's readers may not see the test cluster.
+// testedSince returns a sentence that says since when the staging cluster tested.On has been running all the updates of a request on
+// cluster. It returns "" if that is unknown, or if the request's readers may not see the staging cluster.
 func (f Finder) testedSince(ctx context.Context, cluster string, tested model.Tested) (string, error) {
 	staging, _ := f.Config.Cluster(tested.On)
 	visible, err := f.Rights.SeenByViewersOf(ctx, cluster, access.Clusters{staging})

@@ -22,8 +22,9 @@ type unproved struct {
 	origin   string // origin says where the software came from, as the end of a sentence.
 }
 
-// WarnOfUnproved warns in the plan of a request with --like of what it leaves out although people may expect it: what an attempt before
-// the proof's run installed, and what was installed beside that run's plan. proof is nil for a request without the flag.
+// WarnOfUnproved adds warnings to the plan of a request with --like, which installs exactly what an earlier run installed and verified.
+// That run's cluster may have got more: from a failed attempt before the run, or unplanned during it. People may expect that software too,
+// so the warnings say that it is left out. proof describes the earlier run, and is nil for a request without the flag.
 func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *model.Proof, plan *model.Plan) error {
 	if proof == nil {
 		return nil
@@ -46,7 +47,7 @@ func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *model
 			unproved{software: ops.UnplannedPatches(*earlier.Verdict), origin: "installed without a plan during run " + earlier.ID})
 
 		for _, candidate := range candidates {
-			names, err := onlyOn(tx, earlier.Request.Cluster, cluster, candidate.software)
+			names, err := softwareOnlyOnFirstCluster(tx, earlier.Request.Cluster, cluster, candidate.software)
 			if err != nil {
 				return err
 			}
@@ -63,8 +64,8 @@ func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *model
 	})
 }
 
-// attemptsBefore returns what the unsuccessful runs of the same command before the run r planned, the newest first. It leaves out what
-// is proved, and what a later run planned too.
+// attemptsBefore returns the software that unsuccessful runs of the same command planned to install shortly before the successful run r,
+// the newest run first. It leaves out what r itself installed, which is given in proved, and what a later run planned too.
 func attemptsBefore(tx store.Tx, r runs.Run, proved []model.Software) (attempts []unproved, err error) {
 	var ids []string
 	err = runs.LatestSince(tx, r.Request.Cluster, r.Started.Add(-attemptsWithin), runs.Head, func(head runs.Run) bool {
@@ -103,8 +104,8 @@ func attemptsBefore(tx store.Tx, r runs.Run, proved []model.Software) (attempts 
 	return attempts, nil
 }
 
-// onlyOn returns the names of the software in a list that one cluster has, and that the other cluster isn't known to have.
-func onlyOn(tx store.Tx, cluster, other string, list []model.Software) (names []string, err error) {
+// softwareOnlyOnFirstCluster returns the names of the software in a list that cluster has, and that other isn't known to have.
+func softwareOnlyOnFirstCluster(tx store.Tx, cluster, other string, list []model.Software) (names []string, err error) {
 	for _, software := range list {
 		onCluster, err := report.HoldingOf(tx, cluster, []model.Software{software})
 		if err != nil {
@@ -115,6 +116,7 @@ func onlyOn(tx store.Tx, cluster, other string, list []model.Software) (names []
 			return nil, err
 		}
 
+		// Count says how much of the software a cluster has. Whole is true if it is on every node that needs it.
 		if onCluster.Count > 0 && !onOther.Whole {
 			names = append(names, software.String())
 		}

@@ -15,7 +15,8 @@ import (
 
 // This file catches up on the scheduled reads and backups that failed. Package housekeeping decides when that is due.
 
-// catchUpDue requests the further tries of failed runs that are due. Most calls only read the store.
+// catchUpDue starts the retries of failed scheduled runs that are due, such as a backup whose host is reachable again.
+// Most calls only read the store.
 func (sc *Scheduler) catchUpDue(ctx context.Context) {
 	now := time.Now().UTC().Round(0)
 	var due []string
@@ -75,11 +76,12 @@ func (sc *Scheduler) catchUp(tx store.Tx, key string, now time.Time) (id string,
 	if err := problemstore.FurtherTries.Put(tx, key, again); err != nil {
 		return "", err
 	}
-	if state.Run != again.Run { // The run of a later slot takes the place of this try.
+	if state.Run != again.Run { // The schedule has run again since the failure, so no retry is needed.
 		return "", nil
 	}
 
 	r.ID, r.Asked = runs.NewID("again/"+again.Run), now
+	// The retry reports in the Slack thread of the schedule's first failure.
 	r.Series, r.Nth = state.Failing, state.Failures+1
 	if err := sc.Queues.Create(tx, &r); err != nil {
 		return "", err
@@ -89,8 +91,9 @@ func (sc *Scheduler) catchUp(tx store.Tx, key string, now time.Time) (id string,
 	return r.ID, runs.Schedules.Put(tx, key, state)
 }
 
-// catchUpRequest returns the run, without an ID, that catches up on a slot of the schedule with a key. isWanted is false if the schedule
-// is no longer configured, is paused or no longer fails, or if the run is a change that is too late or that the gate doesn't allow.
+// catchUpRequest returns a run, without an ID, that repeats the failed run of the schedule with a key. slot is the time for which that run
+// was scheduled. isWanted is false if the schedule is no longer configured, is paused or no longer fails. It is also false for a change
+// that is later than catch_up allows, or that a rule such as a freeze forbids.
 func (sc *Scheduler) catchUpRequest(tx store.Tx, key string, state runs.Schedule, slot, now time.Time) (r runs.Run, isWanted bool,
 	err error) {
 	var schedule config.Schedule

@@ -27,7 +27,8 @@ func (e advancedTimetable) Next(t time.Time) time.Time {
 	return e.Timetable.Next(t.Add(e.by)).Add(-e.by)
 }
 
-// askDue makes the requests whose time to ask has come. A request that had to wait, or failed, is tried again by each later call.
+// askDue requests approval for the next runs of the schedules with `ask`, which do so a fixed time before each run.
+// A request that had to wait, or failed, is tried again by each later call.
 func (sc *Scheduler) askDue(ctx context.Context, timers []*timer) {
 	now := time.Now().UTC().Round(0)
 	for _, t := range timers {
@@ -42,7 +43,8 @@ func (sc *Scheduler) askDue(ctx context.Context, timers []*timer) {
 	}
 }
 
-// ask requests the run for a schedule's next slot, if that is due. Most calls only read the store.
+// ask creates the next run of a schedule with `ask` ahead of its scheduled time, so that people can approve it. It does nothing until that
+// time is at most schedule.Ask away. Most calls only read the store.
 func (sc *Scheduler) ask(ctx context.Context, schedule config.Schedule, times timetable.Timetable, now time.Time) error {
 	slot := times.Next(now)
 	if slot.IsZero() || slot.Sub(now) > schedule.Ask {
@@ -81,8 +83,9 @@ func (sc *Scheduler) ask(ctx context.Context, schedule config.Schedule, times ti
 	return nil
 }
 
-// dueRequest returns the run that a schedule should request now for a slot, or nil, and the schedule's state. It waits for the schedule's
-// last run, whose work the plan must not repeat, and asks for nothing that a freeze or a window forbids.
+// dueRequest returns the run that a schedule with `ask` should now put up for approval, or nil, and the schedule's state. slot is the time
+// at which the run is to start. It waits for the schedule's last run, whose work the plan must not repeat.
+// It asks for nothing that a freeze or a maintenance window forbids.
 func (sc *Scheduler) dueRequest(tx store.Tx, schedule config.Schedule, times timetable.Timetable,
 	slot time.Time) (*runs.Run, runs.Schedule, error) {
 	state, known, err := runs.Schedules.Get(tx, schedule.Key())
@@ -91,6 +94,7 @@ func (sc *Scheduler) dueRequest(tx store.Tx, schedule config.Schedule, times tim
 	}
 
 	hasAsked := state.AskedFor.Equal(slot)
+	// An earlier scheduled time has to be recorded first.
 	hasUnrecordedSlot := times.Next(state.Last).Before(slot)
 	if state.Paused != nil || hasAsked || hasUnrecordedSlot {
 		return nil, state, nil
@@ -114,9 +118,9 @@ func (sc *Scheduler) dueRequest(tx store.Tx, schedule config.Schedule, times tim
 	return &r, state, nil
 }
 
-// sharesNight reports whether a schedule's cluster has an approved request for a slot. That run may start some minutes late, and
-// must not do so without the backup before it, or the `start` after it.
-func (sc *Scheduler) sharesNight(tx store.Tx, schedule config.Schedule, slot time.Time) (bool, error) {
+// hasApprovedRunAtSameTime reports whether a schedule with `ask` has an approved run on the same cluster for the scheduled time slot.
+// That run may start some minutes late, and must not do so without the backup before it, or the `start` after it.
+func (sc *Scheduler) hasApprovedRunAtSameTime(tx store.Tx, schedule config.Schedule, slot time.Time) (bool, error) {
 	ids, err := runs.OfNight(tx, schedule.Cluster, slot)
 	if err != nil {
 		return false, err
@@ -136,8 +140,8 @@ func (sc *Scheduler) sharesNight(tx store.Tx, schedule config.Schedule, slot tim
 	return false, nil
 }
 
-// slotOfRequest returns the row of a slot for which the schedule made a request in advance, and pings the schedule's monitor if that is
-// due. It starts nothing.
+// slotOfRequest decides what became of a scheduled time for which the schedule asked for approval in advance. Depending on the state of
+// that request, it returns a record that says ran, skipped or missed. It pings the schedule's monitor if that is due, and starts nothing.
 func (sc *Scheduler) slotOfRequest(tx store.Tx, schedule config.Schedule, state runs.Schedule, now time.Time,
 	whyMissed missExplainer) (runs.Slot, error) {
 	withdrawn := runs.Slot{At: state.AskedFor, Outcome: runs.SlotSkipped, Why: "its request was withdrawn"}
@@ -172,6 +176,7 @@ func (sc *Scheduler) slotOfRequest(tx store.Tx, schedule config.Schedule, state 
 			return ran, pings.End(tx, sc.Config, &r, runs.Notification{Run: r.ID, Cluster: schedule.Cluster, Text: r.Verdict.Summary})
 		}
 		return ran, nil
+		// A restore of alsbot's store may have lost the record of the run's start.
 	case isRestored && now.Sub(r.At) > onTime:
 		return missed(whyMissed(r.At, now)), nil
 	case r.State == runs.Rejected, r.State == runs.Void:

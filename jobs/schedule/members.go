@@ -22,8 +22,8 @@ func storedSchedules(tx store.Tx) (map[string][]runs.Schedule, error) {
 	return byName, err
 }
 
-// moveRecords gives each schedule the record that it had under another key. A key changes when a schedule goes from a cluster to
-// a group or back, and when a member's cluster is renamed. The record keeps its slots, so that none runs twice or is lost.
+// moveRecords gives each schedule the stored record that it had under another key. A key changes when a schedule goes from a cluster to
+// a group or back, and when a cluster in its group is renamed. The record keeps its past times, so that none runs twice or is lost.
 func (sc *Scheduler) moveRecords(tx store.Tx, stored map[string][]runs.Schedule) error {
 	newKeys := map[string]string{}
 	for _, schedule := range sc.Config.Schedules {
@@ -49,7 +49,7 @@ func (sc *Scheduler) moveRecords(tx store.Tx, stored map[string][]runs.Schedule)
 	return runs.MoveSchedules(tx, newKeys)
 }
 
-// lastInUse returns the records of the schedules that the previous config contained. If it contained none of them, it returns all.
+// lastInUse returns those stored records of schedules that the previous config contained. If it contained none of them, it returns all.
 func lastInUse(records []runs.Schedule) []runs.Schedule {
 	var inUse []runs.Schedule
 	for _, record := range records {
@@ -75,7 +75,8 @@ func commonPause(records []runs.Schedule) *runs.Vote {
 	return records[0].Paused
 }
 
-// isOtherMemberBusy reports whether another member of a schedule on a group has an open run.
+// isOtherMemberBusy takes the part of a group's schedule that belongs to one cluster. It reports whether the same schedule has an
+// unfinished run on another cluster of the group.
 func (sc *Scheduler) isOtherMemberBusy(tx store.Tx, schedule config.Schedule) (bool, error) {
 	for _, other := range sc.Config.Schedules {
 		if other.Name != schedule.Name || other.Cluster == schedule.Cluster {

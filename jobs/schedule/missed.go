@@ -45,7 +45,7 @@ func (c *slotChecks) lastGood() time.Time {
 	return c.last
 }
 
-// whyMissed is the missExplainer of a timer. It gives times in the slot's zone.
+// whyMissed returns a clause that says why alsbot missed the scheduled time slot, which it noticed only at now. Times are in slot's zone.
 func (c *slotChecks) whyMissed(slot, now time.Time) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -60,8 +60,9 @@ func (c *slotChecks) whyMissed(slot, now time.Time) string {
 	return "alsbot only got to it at " + clock(now) + ": its host was suspended or busy, or its clock was set forward"
 }
 
-// reportMissed notifies the schedule's channel of a slot that should have run and didn't, unless a pause or a freeze explains that. A
-// missed slot is also sent to the notification targets outside Slack. earlierSlots counts the slots before it that didn't run either.
+// reportMissed notifies a schedule's channel that a scheduled time was skipped or missed, unless a pause or a freeze explains that.
+// row is the record of that time. A missed time is also sent to the notification targets outside Slack.
+// earlierSlots counts the scheduled times before it that didn't run either.
 func (sc *Scheduler) reportMissed(tx store.Tx, s config.Schedule, zone *time.Location, row runs.Slot, isPaused bool,
 	earlierSlots int) error {
 	if row.Outcome == runs.SlotRan || isPaused || row.Frozen {
@@ -81,7 +82,8 @@ func (sc *Scheduler) reportMissed(tx store.Tx, s config.Schedule, zone *time.Loc
 	return runs.Notify(tx, runs.Notification{Cluster: s.Cluster, Text: text}, targets...)
 }
 
-// MissedText says that a slot of the schedule with a name didn't run, why, and what to type. n is the number of missed slots before it.
+// MissedText says that the schedule with a name didn't run at the time in row, why, and what to type. n is the number of times that it
+// missed just before.
 func MissedText(row runs.Slot, name string, zone *time.Location, n int) string {
 	how := "missed its run"
 	if row.Outcome == runs.SlotSkipped {
@@ -89,6 +91,7 @@ func MissedText(row runs.Slot, name string, zone *time.Location, n int) string {
 	}
 
 	text := fmt.Sprintf("Schedule %s %s at %s: %s. ", name, how, row.At.In(zone).Format(reply.TimeLayout), row.Why)
+	// During a freeze, there is no advice to run it by hand.
 	if row.Frozen {
 		return text
 	}

@@ -60,7 +60,8 @@ type timer struct {
 	quietFrom time.Time
 }
 
-// wakeTimes returns the timetables by which the timer has work: that of its slots, and those by which its schedules ask for approval.
+// wakeTimes returns the timetables by which the scheduler has to wake up for one cron line. The first has the scheduled times themselves.
+// The others have the earlier times at which schedules with `ask` request approval.
 func (t *timer) wakeTimes() []gocron.Cron {
 	tables := []gocron.Cron{t.times}
 	for _, s := range t.schedules {
@@ -71,8 +72,8 @@ func (t *timer) wakeTimes() []gocron.Cron {
 	return tables
 }
 
-// isQuiet reports whether a check would again find no slot, because none has come since the last check. That is no longer known once the
-// clock was set back.
+// isQuiet reports whether the store needn't be checked for due runs. That is so if the last check, at quietFrom, found none, and no
+// scheduled time has come since. That is no longer known once the clock was set back.
 func (t *timer) isQuiet(now time.Time) bool {
 	if t.quietFrom.IsZero() || now.Before(t.quietFrom) {
 		return false
@@ -83,7 +84,7 @@ func (t *timer) isQuiet(now time.Time) bool {
 // isIdle reports whether no slot has come since the timer's schedules were last settled.
 func (t *timer) isIdle() bool { return t.times.Next(t.checks.lastGood()).After(time.Now()) }
 
-// withNewSlots returns the timers that aren't idle.
+// withNewSlots returns the timers for which a scheduled time has come since their last successful check.
 func withNewSlots(timers []*timer) (busy []*timer) {
 	for _, t := range timers {
 		if !t.isIdle() {
@@ -98,7 +99,8 @@ type gocronLog struct{ *slog.Logger }
 
 func (l gocronLog) Info(msg string, args ...any) { l.Debug(msg, args...) }
 
-// Run handles the slots that passed while alsbot was down, and then each slot when it comes, until ctx ends.
+// Run starts the runs of the config's schedules at their times, until ctx ends. It first handles the times that passed while alsbot was
+// down. It also requests approvals in advance, and starts the retries of failed runs.
 func (sc *Scheduler) Run(ctx context.Context) error {
 	timers, err := sc.registerSchedules(ctx)
 	if err != nil {
@@ -182,9 +184,9 @@ func (sc *Scheduler) registerSchedules(ctx context.Context) ([]*timer, error) {
 	return sc.timers()
 }
 
-// registerSchedule brings the stored state of one schedule in line with the config. For a schedule that is new, is back in the config or
-// has another cron line, slots count from now on. A changed command resets the count of failures. siblings contains the stored records
-// with the schedule's name, one for each cluster.
+// registerSchedule brings the stored state of one schedule in line with the config. If the schedule is new, is back in the config or has
+// another cron line, only its times from now on count, so none counts as missed. A changed command resets the count of failures.
+// siblings contains the stored records with the schedule's name, one for each cluster.
 func registerSchedule(tx store.Tx, schedule config.Schedule, siblings []runs.Schedule, now time.Time) error {
 	before, isStored, err := runs.Schedules.Get(tx, schedule.Key())
 	if err != nil {

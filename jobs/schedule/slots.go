@@ -36,7 +36,8 @@ type dueSlots struct {
 
 func (d *dueSlots) newest() time.Time { return d.times[len(d.times)-1] }
 
-// settleDue settles the slots of some timers up to now: it records each slot once, and creates the runs that are due.
+// settleDue handles the scheduled times, called slots, that have come for some timers. It records each once as run, skipped or missed,
+// and creates the runs that are due. A timer is one cron line with the schedules that share it.
 func (sc *Scheduler) settleDue(ctx context.Context, timers []*timer) {
 	now := time.Now()
 	var allDue []*dueSlots
@@ -79,7 +80,7 @@ func (sc *Scheduler) settleDue(ctx context.Context, timers []*timer) {
 	}
 }
 
-// findDue returns the slots of a schedule that are to be settled. An error is in the result.
+// findDue returns the times of a schedule that have come and aren't recorded yet. An error is in the result.
 func (sc *Scheduler) findDue(ctx context.Context, schedule config.Schedule, t *timer, now time.Time) *dueSlots {
 	due := &dueSlots{schedule: schedule, timer: t}
 	due.err = sc.Store.View(ctx, func(tx store.Tx) error {
@@ -101,8 +102,9 @@ func (sc *Scheduler) findDue(ctx context.Context, schedule config.Schedule, t *t
 	return due
 }
 
-// inOrder divides the schedules that have due slots into series. The series can be settled concurrently, each in its order. The changes
-// of clusters that share machines form one series in the gate's order, because their runs join the queue as they are created.
+// inOrder divides the schedules that are due into lists that can be handled concurrently, each in its own order. A read-only command gets
+// a list of its own. The changes of clusters that share machines form one list, in the order in which they have to run, because their runs
+// join the queue as they are created.
 func (sc *Scheduler) inOrder(allDue []*dueSlots) (series [][]*dueSlots) {
 	machines := sc.Config.Machines()
 	changesByCircle := map[string][]*dueSlots{}
@@ -119,6 +121,7 @@ func (sc *Scheduler) inOrder(allDue []*dueSlots) (series [][]*dueSlots) {
 		}
 
 		r.Slot = due.newest()
+		// The key is the same for all clusters that shared machines link.
 		circle := machines.Circle(due.schedule.Cluster)
 		changesByCircle[circle] = append(changesByCircle[circle], due)
 		positions[due] = sc.Queues.Position(r)
@@ -132,7 +135,7 @@ func (sc *Scheduler) inOrder(allDue []*dueSlots) (series [][]*dueSlots) {
 	return series
 }
 
-// settleSlots records the due slots of a schedule, and starts the driver of the newest slot's run, if it has one.
+// settleSlots records the scheduled times that have come for one schedule, and starts the run for the newest time, if it gets one.
 func (sc *Scheduler) settleSlots(ctx context.Context, due *dueSlots, now time.Time) error {
 	if ctx.Err() != nil { // The list of slots may be incomplete.
 		return ctx.Err()
@@ -145,7 +148,7 @@ func (sc *Scheduler) settleSlots(ctx context.Context, due *dueSlots, now time.Ti
 		if err != nil {
 			return err
 		}
-		if !ok || !state.Last.Equal(due.last) { // Somebody else settled the slots.
+		if !ok || !state.Last.Equal(due.last) { // Somebody else has recorded these times in the meantime.
 			return nil
 		}
 
@@ -171,8 +174,8 @@ func (sc *Scheduler) settleSlots(ctx context.Context, due *dueSlots, now time.Ti
 	return nil
 }
 
-// recordSlots writes a row for each due slot of a schedule, and updates the schedule's state. Only the newest slot may run. It returns the
-// ID of that run, or "".
+// recordSlots writes a record for each time of a schedule that has come, and updates the schedule's state. There are several such times
+// after alsbot was down. Only the newest may run, and the others count as missed or skipped. It returns the ID of that run, or "".
 func (sc *Scheduler) recordSlots(tx store.Tx, due *dueSlots, state runs.Schedule, now time.Time) (runID string, err error) {
 	schedule := due.schedule
 	whyMissed := missExplainer(due.timer.checks.whyMissed)
@@ -223,12 +226,13 @@ func (sc *Scheduler) recordSlots(tx store.Tx, due *dueSlots, state runs.Schedule
 	return newestRow.Run, runs.Schedules.Put(tx, schedule.Key(), state)
 }
 
-// termsWhenLate returns, for slots that are found late, how late the newest slot may still run, and the explanation for missed slots.
-// catchUp is the schedule's own limit, unless the cause of the delay calls for another.
+// termsWhenLate applies when alsbot notices a schedule's time late, as after an outage. catchUp is how late the newest time may still run.
+// That is the schedule's own catch_up, unless the cause of the delay calls for another limit. whyMissed explains the missed times to
+// people.
 func (sc *Scheduler) termsWhenLate(tx store.Tx, due *dueSlots, state runs.Schedule) (catchUp time.Duration, whyMissed missExplainer,
 	err error) {
 	catchUp = due.schedule.CatchUp
-	sharesNight, err := sc.sharesNight(tx, due.schedule, due.newest())
+	sharesNight, err := sc.hasApprovedRunAtSameTime(tx, due.schedule, due.newest())
 	if err != nil {
 		return 0, nil, err
 	}
@@ -261,7 +265,8 @@ func (sc *Scheduler) termsWhenLate(tx store.Tx, due *dueSlots, state runs.Schedu
 	return catchUp, whyMissed, nil
 }
 
-// decideSlot decides whether the slot at a time runs, is skipped or is missed, and returns its row. If the slot runs, it creates the run.
+// decideSlot decides whether a schedule runs at its scheduled time at, or whether that time is skipped or missed, and returns the record
+// of it. A freeze, a pause or an unfinished earlier run skips the time. If the schedule runs, decideSlot creates the run.
 func (sc *Scheduler) decideSlot(tx store.Tx, schedule config.Schedule, state runs.Schedule, at, now time.Time,
 	whyMissed missExplainer) (runs.Slot, error) {
 	row := runs.Slot{At: at.UTC(), Paused: state.Paused != nil}
@@ -289,6 +294,7 @@ func (sc *Scheduler) decideSlot(tx store.Tx, schedule config.Schedule, state run
 	case state.Paused != nil:
 		row.Outcome, row.Why = runs.SlotSkipped, "paused by "+state.Paused.By.Name()
 		return row, nil
+		// The run was already created in advance, for approval.
 	case state.AskedFor.Equal(at):
 		return sc.slotOfRequest(tx, schedule, state, now, whyMissed)
 	case late > onTime && !mayCatchUp:
@@ -308,6 +314,7 @@ func (sc *Scheduler) decideSlot(tx store.Tx, schedule config.Schedule, state run
 		}
 	}
 
+	// The schedule needs approval in advance, and no request was made.
 	if schedule.Ask > 0 {
 		row.Outcome, row.Why = runs.SlotMissed, "alsbot couldn't request approval in time"
 		return row, nil
@@ -325,7 +332,8 @@ func (sc *Scheduler) decideSlot(tx store.Tx, schedule config.Schedule, state run
 	return row, sc.pingStart(tx, schedule, r)
 }
 
-// create gives a run the ID of its slot, and stores the run. created is false if the slot already has a run.
+// create stores the run of a schedule, with an ID that is derived from the schedule and the scheduled time. created is false if that time
+// already has a run.
 func (sc *Scheduler) create(tx store.Tx, schedule config.Schedule, state runs.Schedule, r *runs.Run,
 	now time.Time) (created bool, err error) {
 	if r.ID, err = runs.SlotID(tx, schedule.Key(), r.Slot); err != nil {

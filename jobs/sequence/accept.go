@@ -14,12 +14,14 @@ import (
 	"alsbot/store"
 )
 
-// Admit completes a new sequence. It refuses the sequence if its command takes no group, or if its first run would be refused.
+// Admit checks and completes a new sequence, which runs one command on the clusters of a group, its members, one after the other.
+// It refuses the sequence if the command takes no group, or if the run on the first cluster would be refused.
 func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 	for i := range seq.Members {
 		member := &seq.Members[i]
 		cluster, _ := c.Config.Cluster(member.Cluster)
 		member.Hidden = seq.Origin.Channel != "" && !audience.OfChannel(c.Config, seq.Origin.Channel).MaySee(cluster.Name)
+		// A retry of a sequence contains the clusters that are already done.
 		if member.State == runs.Succeeded {
 			continue
 		}
@@ -61,7 +63,7 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 	seq.State = runs.Running
 	seq.Text = seq.Request.Command()
 	return c.Store.View(ctx, func(tx store.Tx) (err error) {
-		seq.Remark, err = c.frozenLater(tx, *seq)
+		seq.Remark, err = c.warnOfLaterFreeze(tx, *seq)
 		return err
 	})
 }
@@ -71,7 +73,8 @@ func (c *Conductor) isNeverConfirmed(op model.Operation) bool {
 	return slices.ContainsFunc(c.Config.Procedures, func(p config.Procedure) bool { return p.Name == op.Name && len(p.Verify) == 0 })
 }
 
-// whyOnlyOneCluster returns a clause that says which part of a member's request makes sense on one cluster only, or "" if no part does.
+// whyOnlyOneCluster returns a clause that says why a command can't run on a group of clusters, for example because it names a host.
+// It returns "" if it can. seq is the run on the group, and req is its request for one cluster.
 func whyOnlyOneCluster(seq runs.Run, op model.Operation, req model.Request) string {
 	if seq.Request.Has(model.FlagBreakGlass) {
 		return "--" + model.FlagBreakGlass + " is for an emergency on one cluster"
@@ -112,7 +115,8 @@ func bareCommand(req model.Request) string {
 	return req.Plain().Command()
 }
 
-// Create stores a new sequence. It refuses one that would repeat what an open sequence has yet to do on some cluster.
+// Create stores a new sequence, which runs one command on the clusters of a group in order. It refuses the sequence if an unfinished one
+// has yet to run the same command on one of the clusters. Two sequences with different --at times are both allowed.
 func (c *Conductor) Create(tx store.Tx, seq *runs.Run) error {
 	isRunning := func(state runs.State) bool { return state == runs.Running }
 	err := runs.EachActive(tx, isRunning, func(other runs.Run) error {
@@ -136,7 +140,7 @@ func (c *Conductor) Create(tx store.Tx, seq *runs.Run) error {
 	return runs.Create(tx, seq)
 }
 
-// hasYetToDo reports whether a sequence has yet to run the command of another sequence's member on that member's cluster.
+// hasYetToDo reports whether seq, a run on a group of clusters, has yet to run member's command on member's cluster.
 func hasYetToDo(seq runs.Run, member runs.Member) bool {
 	for _, m := range seq.Members {
 		isSameWork := m.Cluster == member.Cluster && m.Command == member.Command
@@ -153,8 +157,9 @@ func refuseDuplicate(run string, m runs.Member) error {
 		Next: model.Advise("To see where it stands, type %s", model.Typed("run "+run))})
 }
 
-// frozenLater warns of the first freeze that would stop a sequence at a later member. It returns "" if there is none.
-func (c *Conductor) frozenLater(tx store.Tx, seq runs.Run) (string, error) {
+// warnOfLaterFreeze returns a warning if a freeze, which forbids changes, would stop a run on a group at one of the clusters that are still
+// to come. It names the first such freeze, and returns "" if there is none.
+func (c *Conductor) warnOfLaterFreeze(tx store.Tx, seq runs.Run) (string, error) {
 	for i := seq.Turn() + 1; i < len(seq.Members); i++ {
 		r, _, refusal := c.runOf(seq, i)
 		if refusal != nil || seq.Members[i].State == runs.Succeeded {

@@ -11,8 +11,9 @@ import (
 // This file handles the members of a sequence with --at whose runs are requested before their turns. Their approvers are then asked
 // during the day, and what brings service back doesn't depend on other clusters. The gate keeps these runs in the group's order.
 
-// requestEarly creates, before its turn, the run of the next member that needs approval or brings service back. It reports whether it
-// created one. A member that would be refused waits for its turn.
+// requestEarly creates the run for a later cluster of a group before that cluster's turn, if the run on the group has --at.
+// It does so for the next run that needs approval, so that approvers are asked during the day, or that brings service back, as `start`
+// does. It reports whether it created one. A run that would be refused waits for its turn.
 func (c *Conductor) requestEarly(ctx context.Context, seq runs.Run) (requested bool, err error) {
 	if seq.At.IsZero() || seq.Cancel != nil {
 		return false, nil
@@ -39,8 +40,8 @@ func (c *Conductor) requestEarly(ctx context.Context, seq runs.Run) (requested b
 	return false, nil
 }
 
-// followEarly copies the states of the later members' runs, which were requested early, into the sequence. If the sequence is cancelled,
-// it cancels one of these runs. hasChanged is true if it changed anything, and anyOpen if one of the runs has yet to end.
+// followEarly updates seq, a run on a group, with the states of the runs that it created in advance for its later clusters. If seq is
+// cancelled, it cancels one of these runs. hasChanged is true if it changed anything, and anyOpen if one of the runs has yet to end.
 func (c *Conductor) followEarly(ctx context.Context, seq runs.Run) (hasChanged, anyOpen bool, err error) {
 	members := slices.Clone(seq.Members)
 	for i := seq.Turn() + 1; i < len(members); i++ {

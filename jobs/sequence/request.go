@@ -29,8 +29,8 @@ const (
 	lookupPause = 15 * time.Second
 )
 
-// request creates the run of member i, or stops the sequence if that run would be refused. If Slack doesn't say who has access, it returns
-// the pause before the next try.
+// request creates the run for cluster i of seq, a run on a group, or stops seq if that run would be refused. If Slack doesn't say who has
+// access, it returns the pause before the next try.
 func (c *Conductor) request(ctx context.Context, seq runs.Run, i int) (pause time.Duration, err error) {
 	r, err := c.admittedRun(ctx, seq, i)
 	if errors.Is(err, errNoLookup) {
@@ -48,7 +48,7 @@ func (c *Conductor) request(ctx context.Context, seq runs.Run, i int) (pause tim
 	return 0, c.create(ctx, seq, i, r)
 }
 
-// create stores the run of member i together with its entry in the sequence, and wakes the run's driver.
+// create stores r, the run for cluster i of a group, together with its entry in seq, the run on the group. It then lets r begin.
 func (c *Conductor) create(ctx context.Context, seq runs.Run, i int, r runs.Run) error {
 	err := c.change(ctx, seq, func(tx store.Tx, seq *runs.Run) error {
 		seq.Members[i] = withRunState(seq.Members[i], r, nil, "")
@@ -69,8 +69,8 @@ func (c *Conductor) create(ctx context.Context, seq runs.Run, i int, r runs.Run)
 
 var errNoLookup = errors.New("alsbot can't look up the requester's access in Slack")
 
-// admittedRun returns the run of member i after the checks that a typed command passes. The error is a refusal if the run fails a check,
-// or errNoLookup.
+// admittedRun returns the run for cluster i of seq, a run on a group, after the same checks that a typed command passes, such as access.
+// The error is a refusal if the run fails a check, or errNoLookup if Slack doesn't say who has access.
 func (c *Conductor) admittedRun(ctx context.Context, seq runs.Run, i int) (runs.Run, error) {
 	if err := c.Store.View(ctx, func(tx store.Tx) error { return checkUnbroken(tx, seq, i) }); err != nil {
 		return runs.Run{}, err
@@ -102,7 +102,8 @@ func (c *Conductor) admittedRun(ctx context.Context, seq runs.Run, i int) (runs.
 	return r, err
 }
 
-// checkUnbroken refuses to request member i if the store was restored since the sequence began, or if the member's turn came long ago.
+// checkUnbroken refuses to go on to cluster i of seq, a run on a group, after an interruption. That is so if alsbot's store was restored
+// since seq began, or if the cluster's turn came long ago. Nobody expects the change any more then.
 func checkUnbroken(tx store.Tx, seq runs.Run, i int) error {
 	isRestored, err := auditlog.RestoredSince(tx, seq.Asked)
 	if err != nil {
@@ -128,7 +129,8 @@ func checkUnbroken(tx store.Tx, seq runs.Run, i int) error {
 	return nil
 }
 
-// whenTurnCame returns when it became the turn of member i: at the sequence's request, or when the run of the member before it ended.
+// whenTurnCame returns when seq, a run on a group, reached its cluster i. For the first cluster that is the time of the request, and for
+// the others the end of the run on the cluster before.
 func whenTurnCame(tx store.Tx, seq runs.Run, i int) (time.Time, error) {
 	if isFirst(seq, i) {
 		return seq.Asked, nil
@@ -147,8 +149,8 @@ func whenTurnCame(tx store.Tx, seq runs.Run, i int) (time.Time, error) {
 // memberID returns the ID of the run that a sequence requests for member i.
 func memberID(seq runs.Run, i int) string { return runs.NewID(fmt.Sprintf("%s/member/%d", seq.ID, i)) }
 
-// lastRequested returns the last member before i whose run the sequence requested itself, or the zero Member. The other
-// members before i were done when `retry` made the sequence.
+// lastRequested returns the last cluster before i for which seq, a run on a group, itself created a run, or the zero Member.
+// If `retry` made seq, some clusters were already done by earlier runs, and don't count.
 func lastRequested(seq runs.Run, i int) runs.Member {
 	for k, m := range slices.Backward(seq.Members[:i]) {
 		if m.Run == memberID(seq, k) {
@@ -161,7 +163,8 @@ func lastRequested(seq runs.Run, i int) runs.Member {
 // isFirst reports whether member i is the first that a sequence requests. Only that member waits for the time of --at.
 func isFirst(seq runs.Run, i int) bool { return i == seq.Turn() && lastRequested(seq, i).Run == "" }
 
-// runOf returns the new run of member i, with its operation. The error is a refusal if the config no longer allows that run.
+// runOf returns the new run for cluster i of seq, a run on a group, with its operation. It stores nothing.
+// The error is a refusal if the config no longer allows that run.
 func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, model.Operation, error) {
 	member := seq.Members[i]
 	cluster, known := clusteridentity.Listed(c.Config, member.Cluster)
@@ -188,7 +191,7 @@ func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, model.Operation, error
 	}
 
 	origin := seq.Origin
-	if member.Hidden { // The run's messages go to the cluster's own channel.
+	if member.Hidden { // Not all readers of the request's channel may see this cluster, so the run's messages go to its own channel.
 		origin = runs.Origin{}
 	}
 
@@ -199,7 +202,9 @@ func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, model.Operation, error
 	return r, op, nil
 }
 
-// positionOf returns what the run of member i knows of its sequence, if it is requested now.
+// positionOf returns what the run for cluster i knows of seq, the run on the whole group, if it is created now. Early means that earlier
+// clusters aren't done yet. Unattended means that it follows an earlier cluster's success. FollowsGap means that the cluster before it
+// made an incomplete backup.
 func positionOf(seq runs.Run, i int) *runs.Position {
 	return &runs.Position{
 		Run:        seq.ID,
@@ -223,7 +228,8 @@ func withStart(req model.Request, at string) model.Request {
 	return req
 }
 
-// visiblePredecessor returns the cluster of the member before i if the readers of member i may see it, and "" otherwise.
+// visiblePredecessor returns the name of the cluster that comes before cluster i in seq, a run on a group. It returns "" if there is none,
+// or if somebody who may see cluster i may not see it.
 func (c *Conductor) visiblePredecessor(ctx context.Context, seq runs.Run, i int) string {
 	if i == 0 {
 		return ""

@@ -115,7 +115,7 @@ func (c *Conductor) follow(ctx context.Context, seq runs.Run, i int) (pause time
 func (c *Conductor) updateMember(ctx context.Context, seq runs.Run, i int, member runs.Member) error {
 	var freezeWarning string
 	err := c.Store.View(ctx, func(tx store.Tx) (err error) {
-		freezeWarning, err = c.frozenLater(tx, seq)
+		freezeWarning, err = c.warnOfLaterFreeze(tx, seq)
 		return err
 	})
 	if err != nil {
