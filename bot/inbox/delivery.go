@@ -58,7 +58,7 @@ const (
 	KindSuggest              // a search in a form's list; Text is the search text, and Action is the list's block ID
 )
 
-// Key identifies the delivery. If Slack repeats a delivery, the key is the same.
+// Key identifies what a person typed or pressed in Slack. If Slack sends it a second time, the key is the same.
 func (d Delivery) Key() string {
 	h := sha256.New()
 	for _, field := range []string{d.ID, d.Team, d.User, d.Channel, d.Command, d.Text, d.Action, d.Value} {

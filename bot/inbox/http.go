@@ -88,8 +88,8 @@ func parseHTTPInteraction(body []byte, fallbackID string) (Delivery, error) {
 	return parseInteraction([]byte(form.Get("payload")), fallbackID)
 }
 
-// signedOnly returns a handler that parses and serves a request only if Slack signed it. parse gets the signature as fallbackID, which
-// identifies a delivery that has no ID of its own.
+// signedOnly returns a handler that parses and serves a request only if Slack signed it. parse turns the body into a Delivery, such as a
+// slash command or a button press. It gets the signature as fallbackID, which identifies a request that has no ID of its own.
 func (l Listener) signedOnly(parse func(body []byte, fallbackID string) (Delivery, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		body, ok := l.signedBody(w, r)
@@ -189,12 +189,13 @@ func checkSignature(h http.Header, body []byte, secret string) error {
 	return verifier.Ensure()
 }
 
-// serve passes a delivery to the bot, and answers the HTTP request with the bot's acknowledgment. The answer is status 503 if the bot
-// can't accept the delivery, or doesn't acknowledge it in time.
+// serve passes what a person typed or pressed (d) to the bot, and answers Slack's HTTP request with the bot's acknowledgment. The answer
+// is status 503 if the bot is too busy to accept d, or doesn't acknowledge it in time.
 func (l Listener) serve(ctx context.Context, w http.ResponseWriter, d Delivery) {
 	acked := make(chan json.RawMessage, 1)
 	acknowledge := func(payload json.RawMessage) bool {
 		acked <- payload
+		// This tells the bot that Slack gets the payload.
 		return true
 	}
 	if !l.Accept(ctx, d, acknowledge) {

@@ -40,8 +40,8 @@ func parseSocketCommand(raw []byte, fallbackID string) (Delivery, error) {
 	return newCommand(get, fallbackID)
 }
 
-// newCommand builds the delivery of a slash command. get returns a field of the payload, or "". fallbackID identifies the delivery if
-// the payload has no trigger. A payload without a user or a command is an error.
+// newCommand builds the Delivery for a slash command that a person typed. get returns a field of Slack's payload, or "". fallbackID
+// identifies the delivery if the payload has no trigger_id. A payload without a user or a command is an error.
 func newCommand(get func(string) string, fallbackID string) (Delivery, error) {
 	d := Delivery{
 		Kind: KindCommand, ID: cmp.Or(get("trigger_id"), fallbackID), Team: get("team_id"), Enterprise: get("enterprise_id"),
@@ -150,8 +150,9 @@ func parseInteraction(raw []byte, fallbackID string) (Delivery, error) {
 	return d, nil
 }
 
-// readAction sets the kind of the delivery d according to what the person did, with the fields that belong to that kind.
-// It leaves KindIgnored for an interaction that alsbot doesn't handle.
+// readAction sets the kind of the delivery d according to what the person did in Slack, with the fields that belong to that kind. A form
+// is the modal in which a person composes a command. A decision is the approval or rejection of a request. readAction leaves KindIgnored
+// for an interaction that alsbot doesn't handle. fallbackID identifies a button press that has no trigger.
 func (in interaction) readAction(d *Delivery, fallbackID string) {
 	isCommandShortcut := in.Type == "shortcut" && in.Callback == action.ShortcutCommand
 	isAgainShortcut := in.Type == "message_action" && in.Callback == action.ShortcutAgain
@@ -166,12 +167,15 @@ func (in interaction) readAction(d *Delivery, fallbackID string) {
 	case pressed && opensForm(in.Actions[0].ActionID):
 		d.Kind = KindForm
 		d.Step = FormOpen
+		// The form is filled in with the command that follows the first word of the button's value.
 		_, d.Text, _ = strings.Cut(in.Actions[0].Value, " ")
+		// The person chose a cluster in the menu on the Home tab.
 	case pressed && in.Actions[0].ActionID == action.ChooseCluster:
 		d.Kind = KindHome
 		d.Value = in.Actions[0].Option.Value
 	case callback == action.CallbackForm, callback == action.CallbackSend:
 		in.readForm(d)
+		// The person submitted the modal that confirms an approval or a rejection.
 	case in.Type == "view_submission" && decisionButtons[callback] != "":
 		// The modal's metadata contains the value of the pressed button, a space, and the channel.
 		lastSpace := max(strings.LastIndex(in.View.Private, " "), 0)
@@ -194,8 +198,9 @@ func opensForm(actionID string) bool {
 	return actionID == action.FormPrefix || strings.HasPrefix(actionID, action.FormPrefix+"-")
 }
 
-// readForm fills in what a person did with a form. The form's metadata contains the channel where it was opened. Once a plan is shown,
-// the metadata also contains that plan's digest and the command.
+// readForm fills in what a person did with the form in which they compose a command. They searched in a list, changed an input,
+// submitted the inputs, or confirmed the plan of what the command will do. The form's metadata contains the channel where it was opened.
+// Once a plan is shown, the metadata also contains that plan's digest and the command.
 func (in interaction) readForm(d *Delivery) {
 	d.Channel, d.Text, _ = strings.Cut(in.View.Private, " ")
 	switch in.Type + " " + in.View.Callback {
@@ -212,7 +217,7 @@ func (in interaction) readForm(d *Delivery) {
 	case "view_submission " + action.CallbackSend:
 		d.Kind = KindForm
 		d.Step = FormSend
-		// The form of a sequence names no plan, because each of its clusters gets its own.
+		// A command for several clusters in sequence names no plan here, because each of its clusters gets its own.
 		if strings.HasPrefix(d.Text, action.ShownPrefix) {
 			d.ShownPlan, d.Text, _ = strings.Cut(d.Text, " ")
 		}
@@ -258,8 +263,8 @@ func (e event) installedIn() string {
 	return cmp.Or(e.Authorizations[0].TeamID, e.TeamID)
 }
 
-// userTeams returns the workspaces that an event names as its author's. If they don't prove where the author belongs, it adds
-// slackapi.UnknownTeam.
+// userTeams returns the workspaces that an event names as its author's, so that people of other organizations can be refused. If they
+// don't prove where the author belongs, it adds slackapi.UnknownTeam, and the author is then looked up in Slack.
 func (e event) userTeams() []string {
 	teams := []string{e.Event.UserTeam, e.Event.SourceTeam, e.Event.Team}
 
@@ -361,6 +366,7 @@ func typedForm(encoded string) string {
 		return encoded
 	case "#":
 		return sign + cmp.Or(label, id)
+		// This is a user group, or a word such as @here.
 	case "!":
 		if label == "" && strings.HasPrefix(id, "subteam^") { // The typed name is lost, and the parser says what to type instead.
 			return encoded
@@ -368,6 +374,7 @@ func typedForm(encoded string) string {
 		return cmp.Or(label, "@"+id)
 	}
 
+	// Without a sign, the reference is a link.
 	return cmp.Or(label, strings.TrimPrefix(id, "mailto:"))
 }
 

@@ -40,9 +40,10 @@ func (l Listener) connect(ctx context.Context) error {
 	return g.Wait()
 }
 
-// keepConnected opens one socket after another until ctx ends, and runs serve for each. If Slack announces the end of a socket, the next
-// socket is opened before that end. The first socket that fails is replaced at once, because people are typing. If further sockets fail
-// early, the pauses grow. A pause after a failed renewal ends early if the socket that was to be renewed ends.
+// keepConnected opens one WebSocket to Slack after another until ctx ends, and runs serve for each. Slack greets a working socket with
+// "hello". If Slack announces the end of a socket, the next socket is opened before that end (a renewal). The first socket that fails is
+// replaced at once, because people are typing. If further sockets fail early, the pauses grow. A pause after a failed renewal ends early
+// if the socket that was to be renewed ends.
 func (l Listener) keepConnected(ctx context.Context, serve func(*socket, context.Context) error) {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -75,9 +76,10 @@ func (l Listener) keepConnected(ctx context.Context, serve func(*socket, context
 			greetedCtx = socketCtx
 
 			select {
+			// err is nil if Slack has only announced the end.
 			case err = <-s.leaving:
 			case <-time.After(untilRecount):
-				// Open a new socket, because only Slack's greeting says how many sockets the app has.
+				// Open a new socket, because only Slack's greeting counts the app's sockets, and so shows whether another program uses the app.
 			}
 		case err = <-s.leaving: // The socket failed before Slack greeted it.
 			pauseCtx = greetedCtx
@@ -101,9 +103,9 @@ func (l Listener) keepConnected(ctx context.Context, serve func(*socket, context
 	}
 }
 
-// pauseAfter waits after a socket ended with err, and reports whether ctx is still alive. A rate limit or a permanent error determines
-// the pause. Otherwise the pause is a random time between wait/2 and wait. Only that random pause ends early when pauseCtx ends, which
-// is ctx or derives from it.
+// pauseAfter waits before the next attempt to connect, after a socket to Slack ended with err. It reports whether ctx is still alive.
+// A rate limit or a permanent error, such as a revoked token, determines the pause. Otherwise the pause is a random time between wait/2
+// and wait. Only that random pause ends early when pauseCtx ends, which is ctx or derives from it.
 func pauseAfter(ctx, pauseCtx context.Context, err error, wait time.Duration) bool {
 	failure := slackapi.Classify(err)
 	switch {
@@ -209,6 +211,7 @@ func (s *socket) read(ctx context.Context) error {
 
 			s.Client.Outages.Recovered()
 			s.Log.Info("connected to Slack", "sockets", envelope.Sockets)
+			// Slack's count of sockets shows whether another program uses the app. The result is the time until the next count.
 			s.hello <- s.Client.Sockets.Compare(envelope.Sockets, s.Timing.StaleSockets, s.Log)
 		case envelope.Type == "disconnect" && envelope.Reason == "link_disabled":
 			// Nothing arrives on this socket any more. The next request for a socket will return the reason.
@@ -218,14 +221,16 @@ func (s *socket) read(ctx context.Context) error {
 		case envelope.Type == "disconnect":
 			s.Log.Info("Slack renews a socket", "reason", envelope.Reason)
 			s.requestSuccessor(nil)
+			// Only a message that must be acknowledged, such as a command or a button press, has an ID.
 		case envelope.ID != "":
 			s.deliver(ctx, envelope)
 		}
 	}
 }
 
-// deliver parses an envelope and passes it to Accept, which acknowledges it on this socket. Without an acknowledgment, Slack delivers
-// a mention again, and shows a person who pressed a button that the press had no effect. Once alsbot stops, deliver does nothing.
+// deliver parses a command, button press or event from Slack, and passes it to Accept, which acknowledges it on this socket. Without an
+// acknowledgment, Slack delivers a mention again, and shows a person who pressed a button that the press had no effect. Once alsbot
+// stops, deliver does nothing.
 func (s *socket) deliver(ctx context.Context, envelope slackapi.Envelope) {
 	select {
 	case <-s.stop:
@@ -253,12 +258,14 @@ func (s *socket) deliver(ctx context.Context, envelope slackapi.Envelope) {
 	}
 
 	s.unacked.Add(1)
+	// The bot is too busy, and won't acknowledge the envelope.
 	if !s.Accept(ctx, d, acknowledge) {
 		s.unacked.Add(-1)
 	}
 }
 
-// ack acknowledges an envelope and reports whether Slack got the payload. The payload is left out if the envelope accepts none.
+// ack tells Slack that a message on the socket (an envelope) has arrived. payload is an optional answer, which is left out if the
+// envelope accepts none. ack reports whether the acknowledgment was sent, with the payload if there is one.
 func (s *socket) ack(envelope slackapi.Envelope, payload json.RawMessage) bool {
 	answer := map[string]any{"envelope_id": envelope.ID}
 	if len(payload) > 0 && envelope.Answerable {

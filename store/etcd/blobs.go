@@ -185,8 +185,8 @@ func (b *blobs) DeleteBlob(ctx context.Context, name string) error {
 	return nil
 }
 
-// write sends ops as one transaction. It uses the same sequence numbers as the writes of records, so that a request that arrives late
-// can't bring back a deleted blob.
+// write sends ops as one etcd transaction. Like each write of records, it takes effect only if the counter of writes in etcd (the
+// sequence key) is unchanged. So a request that arrives late can't bring back a deleted blob.
 func (b *blobs) write(ops []clientv3.Op) error {
 	b.s.mu.Lock()
 	defer b.s.mu.Unlock()

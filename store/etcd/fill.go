@@ -47,11 +47,13 @@ func (s *Session) Fill(snapshot string, replace bool, output func(store.Output) 
 // opened. So that number is removed first and written last.
 const ownBuckets = "\x00"
 
-// deleteRecords removes all records. Without replace, it returns ErrNotEmpty if etcd contains a complete store.
+// deleteRecords removes all records from etcd, before a snapshot is copied in. Without replace, it returns ErrNotEmpty if etcd contains
+// a complete store.
 func (s *Session) deleteRecords(replace bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
+	// This replica has just got the lock, so it first finishes what the previous holder left undone.
 	if err := s.takeOver(); err != nil {
 		return err
 	}
@@ -69,7 +71,8 @@ func (s *Session) deleteRecords(replace bool) error {
 	return s.write([]clientv3.Op{clientv3.OpDelete(s.cfg.Prefix+keyData, clientv3.WithPrefix())})
 }
 
-// writeRecords writes all records of a snapshot in batches, the store's internal buckets last, and returns their number.
+// writeRecords writes all records of the snapshot tx to etcd in batches, and returns their number. The store's internal buckets, which
+// contain the schema number, come last. So an interrupted copy can't be opened as a store.
 func (s *Session) writeRecords(tx *bolt.Tx) (records int, err error) {
 	var batch, internal []store.Change
 	batchBytes := 0

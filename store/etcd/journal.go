@@ -22,7 +22,9 @@ import (
 // maxPiece is how many bytes of a journal one key contains.
 const maxPiece = 1 << 20
 
-// commitByJournal commits a large transaction by writing it to the journal, and then applies it. The caller holds mu.
+// commitByJournal commits a transaction that is too large for one etcd request. It first writes the changes in pieces to separate keys,
+// the journal. The last request also writes the number of pieces, which commits the transaction. Only then are the changes applied to
+// the records, and another replica can finish that after a crash. The caller holds mu.
 func (s *Session) commitByJournal(changes []change) error {
 	var encoded bytes.Buffer
 	if err := gob.NewEncoder(&encoded).Encode(changes); err != nil {
@@ -72,7 +74,8 @@ func (k *keys) dropJournal() clientv3.Op {
 	return clientv3.OpDelete(k.cfg.Prefix+keyJournal, clientv3.WithPrefix())
 }
 
-// splitIntoRequests divides changes into requests that etcd accepts. The last request also removes the journal.
+// splitIntoRequests divides the changes of a large transaction into requests that fit etcd's limits. The last request also removes the
+// journal, the copy of these changes from which another replica could finish them after a crash.
 func (k *keys) splitIntoRequests(changes []change) (requests [][]clientv3.Op) {
 	var ops []clientv3.Op
 	size := 0
@@ -91,8 +94,9 @@ func (k *keys) splitIntoRequests(changes []change) (requests [][]clientv3.Op) {
 	return append(requests, ops)
 }
 
-// takeOver prepares the first write of a replica that got the lock. It reads the sequence number, and records which clusters the store
-// belongs to. It then applies a committed journal of the previous holder, or removes an incomplete journal. The caller holds mu.
+// takeOver prepares the first write of a replica that got the lock. It reads the number of the last write, and records which clusters
+// the store belongs to. The previous holder may have left a journal, which is a large transaction stored in pieces. takeOver applies a
+// committed journal, and removes an incomplete one. The caller holds mu.
 func (s *Session) takeOver() error {
 	if err := s.loadSequence(); err != nil {
 		return err
@@ -138,7 +142,8 @@ func (s *Session) loadSequence() error {
 	return nil
 }
 
-// readJournal returns the changes of a committed journal, or nil if there is no such journal.
+// readJournal returns the changes of a large transaction that was committed to etcd in pieces (the journal), but may not be fully applied.
+// It returns nil if there is no such transaction. The journal's own key marks the commit, and contains the number of pieces.
 func (s *Session) readJournal() ([]change, error) {
 	mark, err := s.value(context.Background(), s.cfg.Prefix+keyJournal)
 	if err != nil || mark == nil {

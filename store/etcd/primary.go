@@ -12,8 +12,8 @@ import (
 	"alsbot/store"
 )
 
-// Open opens the store, once Serve has returned. The store reads from a local copy at path. If output is nil, the output of commands
-// is kept in etcd too.
+// Open opens the store, once this replica holds the lock (after Serve). The store reads from a local copy at path. If output is nil, the
+// output of commands is kept in etcd too.
 func (s *Session) Open(path string, output store.Output, opts ...store.Option) (store.Store, error) {
 	if output == nil {
 		output = &blobs{s: s}
@@ -44,8 +44,9 @@ func (k *keys) dataKey(bucket, key string) string {
 // ownKeys returns the prefix of the keys of the store's internal buckets.
 func (k *keys) ownKeys() string { return k.cfg.Prefix + keyData + url.PathEscape(ownBuckets) }
 
-// Commit writes a transaction. It uses one request if both the changes and their undoing fit into one, and the journal otherwise.
-// If the outcome of the request is unknown, Commit returns an error, and the changes are undone before the next write.
+// Commit writes a transaction to etcd. It uses one request if both the changes and their undoing fit into one. Otherwise it stores the
+// changes in pieces first (the journal), so that they still apply all or not at all. If the outcome of the request is unknown, Commit
+// returns an error, and the changes are undone before the next write.
 func (s *Session) Commit(changes []store.Change) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,7 +82,8 @@ func (s *Session) Commit(changes []store.Change) error {
 	return err
 }
 
-// prepare must precede a new write. It waits until etcd accepts writes, and sends the pending requests. The caller holds mu.
+// prepare must precede a new write. It waits until etcd accepts writes. It then sends what earlier writes left pending: the rest of a
+// large transaction, or the undoing of one whose outcome is unknown. The caller holds mu.
 func (s *Session) prepare() error {
 	if err := s.awaitWritable(); err != nil {
 		return err

@@ -13,9 +13,10 @@ import (
 	"alsbot/store"
 )
 
-// Serve waits until this replica holds the lock. Meanwhile it calls report with the serving replica, or with the reason why that is
-// unknown, whenever this may have changed. A replica that would migrate the store's schema first leaves the lock to older replicas.
-// It does so only for one lease, because they may be unable to serve.
+// Serve waits until this alsbot process (a replica) holds the lock in etcd, which makes it the one that serves. Meanwhile it calls report
+// with the serving replica, or with the reason why that is unknown, whenever this may have changed. A replica that would migrate the
+// store's schema first leaves the lock to older replicas, which couldn't serve after the migration. It does so only for the length of one
+// lease, because they may be unable to serve anyway.
 func (s *Session) Serve(ctx context.Context, report func(Replica, error)) error {
 	var yieldingSince time.Time // This is when the replica began to leave the free lock to older replicas.
 	for {
@@ -38,6 +39,7 @@ func (s *Session) Serve(ctx context.Context, report func(Replica, error)) error 
 				yieldingSince = time.Now()
 			}
 			pause(ctx, requestTimeout/8)
+			// Another replica serves, so wait until it gives up the lock.
 		default:
 			yieldingSince = time.Time{}
 			report(holder, nil)
@@ -67,8 +69,9 @@ func (s *Session) hasOlderReplica(ctx context.Context) bool {
 	return slices.ContainsFunc(registered, func(r Replica) bool { return r.Schema < s.self.Schema })
 }
 
-// acquire takes the lock if it is free, unless yield is true. The caller learns from holdsLock whether this replica got the lock.
-// If the lock was taken already, acquire returns the holder, and the revision of etcd at which the holder had the lock.
+// acquire takes the lock in etcd that lets this replica serve, if the lock is free. With yield, it only looks who holds the lock.
+// The caller learns from holdsLock whether this replica got the lock. If the lock was taken already, acquire returns the holder, and the
+// revision of etcd at which the holder had the lock.
 func (s *Session) acquire(ctx context.Context, yield bool) (holder Replica, revision int64, err error) {
 	selfJSON, err := json.Marshal(s.self)
 	if err != nil {
@@ -98,6 +101,7 @@ func (s *Session) acquire(ctx context.Context, yield bool) (holder Replica, revi
 	}
 
 	lockEntries := resp.Responses[0].GetResponseRange().Kvs
+	// The lock is free, and yield kept this replica from taking it.
 	if len(lockEntries) == 0 {
 		return holder, 0, nil
 	}
@@ -136,7 +140,8 @@ func Replicas(ctx context.Context, cfg Config) ([]Replica, error) {
 	return replicas(ctx, client, cfg.Prefix)
 }
 
-// replicas is Replicas for an open client. It reads the lock and the replicas in one transaction, so that they are consistent.
+// replicas returns the alsbot processes that are registered in etcd: first the one that serves, then the others, the oldest first.
+// It reads the lock and the registrations in one transaction, so that they are consistent.
 func replicas(ctx context.Context, client *clientv3.Client, prefix string) ([]Replica, error) {
 	resp, err := withTimeout(ctx, func(ctx context.Context) (*clientv3.TxnResponse, error) {
 		getLock := clientv3.OpGet(prefix + keyServing)

@@ -126,8 +126,9 @@ func (s *Session) keepAlive(ctx context.Context) {
 	}
 }
 
-// beat renews the lease. If the lease has ended, a serving replica loses the store, and a standby registers again. Any other failure
-// begins an outage for a serving replica, and a success tries to end the outage. At the end, beat wakes all who wait in Current.
+// beat renews this replica's lease in etcd once. If the lease has ended, a serving replica loses the store, and a standby registers
+// again. After any other failure, a serving replica pauses its writes (an outage), and a later success tries to resume them. At the end,
+// beat wakes all callers that wait to learn whether the lease is still alive.
 func (s *Session) beat(ctx context.Context) error {
 	began := time.Now()
 	err := s.renew(ctx)
@@ -156,10 +157,12 @@ func (s *Session) beat(ctx context.Context) error {
 	return err
 }
 
-// Current returns nil while this replica's lease is certain to be alive. If the lease may have ended, Current first asks etcd. So a
-// process that was paused notices the loss of its lock before it does anything.
+// Current returns nil while this replica's lease is certain to be alive, so that no other replica can have changed the store. If the lease
+// may have ended, Current first waits for a renewal (a beat). So a process that was paused notices the loss of its lock before it does
+// anything.
 func (s *Session) Current() error {
 	const maxBeats = 2 // The first beat may have begun before the pause.
+	// Why returns an error once this replica has lost the store.
 	for beats := 0; s.Why() == nil && s.leaseMayHaveEnded(); beats++ {
 		// If etcd is known to be unreachable, don't wait, because Slack expects a quick answer.
 		if beats == maxBeats || s.Ready() != nil {
@@ -173,7 +176,7 @@ func (s *Session) Current() error {
 	return s.Why()
 }
 
-// awaitBeat asks for a renewal of the lease at once, and waits for the end of the next beat, which may have begun earlier.
+// awaitBeat asks for a renewal of the lease (a beat) at once, and waits until the next renewal ends, which may have begun earlier.
 // It returns store.ErrClosed if the session is closed meanwhile.
 func (s *Session) awaitBeat() error {
 	s.beatMu.Lock()

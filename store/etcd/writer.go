@@ -56,8 +56,8 @@ func (s *Session) Ready() error {
 	return nil
 }
 
-// awaitWritable waits for the end of an outage. It returns an error if the outage lasts longer than requestTimeout, or if the store is
-// lost. The caller holds mu, which is released during the wait.
+// awaitWritable waits until etcd accepts writes again after a failure (an outage). It returns an error if the outage lasts longer than
+// requestTimeout, or if this replica has lost the store. The caller holds mu, which is released during the wait.
 func (s *Session) awaitWritable() error {
 	for s.outage.Load() != nil {
 		if err := s.Ready(); err != nil {
@@ -70,8 +70,8 @@ func (s *Session) awaitWritable() error {
 	return s.Why()
 }
 
-// tryToEndOutage sends the pending requests, and then an empty write, which tests etcd even if nothing is pending. The outage is over
-// only if both succeed.
+// tryToEndOutage tests whether etcd accepts writes again after a failure. It sends the requests that earlier writes left pending, and then
+// an empty write, which tests etcd even if nothing is pending. Other writes may resume only if both succeed.
 func (s *Session) tryToEndOutage() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -95,13 +95,17 @@ func (s *Session) sendPending() error {
 var errUnsure = errors.New("the outcome is unknown")
 
 // write sends operations as one transaction, which takes effect only while this replica holds the lock. It repeats the request until
-// etcd answers, for at most requestTimeout. If it fails with errUnsure, the next write decides the outcome: that write either finds
-// that this one took effect, or keeps it from ever taking effect. The caller holds mu.
+// etcd answers, for at most requestTimeout. The caller holds mu.
+//
+// Each attempt stores a new number in etcd's sequence key, and requires the previous number there. So a late request changes nothing,
+// and the stored number shows which attempt took effect. If write fails with errUnsure, the next write decides the outcome: that write
+// either finds that this one took effect, or keeps it from ever taking effect.
 func (s *Session) write(ops []clientv3.Op) error {
 	began := time.Now()
 	firstAttempt := s.tried + 1 // This is the sequence number of the first attempt.
 	var unsure error            // This becomes errUnsure once the outcome of an attempt is unknown.
 	for {
+		// This replica has lost the store.
 		if err := s.Why(); err != nil {
 			return err
 		}
@@ -157,8 +161,8 @@ func (s *Session) attempt(ops []clientv3.Op) (*clientv3.TxnResponse, error) {
 
 func decimal(n int64) string { return strconv.FormatInt(n, 10) }
 
-// sequenceIn returns the sequence number in the response to an attempt whose conditions were false. It returns store.ErrLost unless
-// this replica still holds the lock, and the number comes from one of its own earlier attempts.
+// sequenceIn returns the number of the last write that took effect, from etcd's response to a write whose conditions were false. It
+// returns store.ErrLost unless this replica still holds the lock, and the number comes from one of its own earlier attempts.
 func (s *Session) sequenceIn(resp *clientv3.TxnResponse) (int64, error) {
 	lock := resp.Responses[0].GetResponseRange()
 	sequence := resp.Responses[1].GetResponseRange()
@@ -168,6 +172,7 @@ func (s *Session) sequenceIn(resp *clientv3.TxnResponse) (int64, error) {
 
 	if len(sequence.Kvs) == 1 {
 		stored, err := strconv.ParseInt(string(sequence.Kvs[0].Value), 10, 64)
+		// s.sequence is the last number known to be stored, and s.tried is the highest number that this replica has sent.
 		isOurs := stored > s.sequence && stored <= s.tried
 		if err == nil && isOurs {
 			return stored, nil

@@ -31,7 +31,8 @@ func (id Identity) Includes(name string) bool {
 	return name == id.Name || slices.Contains(id.Formerly, name)
 }
 
-// Get returns the store's identity. It has no name before the first Ensure.
+// Get returns the name of this alsbot installation, with the names of the lost installations that it replaces. The name is "" before the
+// first Ensure.
 func Get(tx store.Tx) (Identity, error) {
 	name, _, err := names.Get(tx, "name")
 	if err != nil {
@@ -45,7 +46,7 @@ func Get(tx store.Tx) (Identity, error) {
 	return Identity{Name: name, Formerly: formerly}, nil
 }
 
-// Ensure returns the store's identity as Get does, but first gives the store a random name if it has none.
+// Ensure returns the name of this alsbot installation and those that it replaces. It first stores a random name if there is none.
 func Ensure(tx store.Tx) (Identity, error) {
 	id, err := Get(tx)
 	if err != nil || id.Name != "" {
@@ -56,8 +57,8 @@ func Ensure(tx store.Tx) (Identity, error) {
 	return id, names.Put(tx, "name", id.Name)
 }
 
-// Succeed records that the store is the successor of some lost installations, and returns its new identity. Only the last maxFormerly
-// names are kept.
+// Succeed records that this alsbot installation replaces some lost installations, so that their names count as its own. It returns the
+// new identity. Only the last maxFormerly names are kept.
 func Succeed(tx store.Tx, lost []string) (Identity, error) {
 	id, err := Ensure(tx)
 	if err != nil {
@@ -78,8 +79,8 @@ func Succeed(tx store.Tx, lost []string) (Identity, error) {
 	return id, lists.Put(tx, "formerly", id.Formerly)
 }
 
-// Renew gives a new name to a store that was restored from a snapshot, and records which snapshot that was. Nodes can then refuse the
-// alsbot that wrote the snapshot. The store becomes the successor of that installation, and of the installations in others.
+// Renew gives this installation a new name after its store was restored from a snapshot, and records which snapshot that was. Nodes can
+// then refuse the alsbot that wrote the snapshot. The old name, and the names in others, are kept as installations that this one replaces.
 func Renew(tx store.Tx, snapshot string, others []string) error {
 	old, err := Get(tx)
 	if err != nil {
