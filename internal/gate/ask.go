@@ -21,7 +21,7 @@ type Ask struct {
 // IsAskedAhead reports whether a schedule requested a run before its time, for approval.
 func IsAskedAhead(r runs.Run) bool { return !r.Slot.IsZero() && !r.At.IsZero() }
 
-// stillScheduled withdraws the request of a schedule that was changed, removed or paused since.
+// stillScheduled cancels a run that a schedule created in advance for approval, if the schedule was changed, removed or paused since.
 func (q question) stillScheduled() *Answer {
 	switch {
 	case q.Ask.Changed:
@@ -32,8 +32,8 @@ func (q question) stillScheduled() *Answer {
 	return nil
 }
 
-// slotRecorded makes the approved request of a schedule wait until the scheduler has recorded its slot. Otherwise it could overtake a
-// backup that is scheduled for the same moment, and has no run yet.
+// slotRecorded delays a run that a schedule created in advance for approval, until the scheduler has handled its scheduled time, the slot.
+// Otherwise it could overtake a backup that is scheduled for the same moment, and has no run yet.
 func (q question) slotRecorded() *Answer {
 	isDueRequest := IsAskedAhead(q.run) && !q.now.Before(q.run.Slot)
 	if !isDueRequest || q.Ask.Recorded {

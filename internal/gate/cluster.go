@@ -23,8 +23,8 @@ const (
 	deadAfter = 4 * time.Hour
 )
 
-// needsReading reports whether the cluster may have changed since the run's plan was made. The plan is trusted only for a run that can
-// start right after it was queued.
+// needsReading reports whether the cluster has to be read again, because it may have changed since the run's plan was made. The plan is
+// trusted only for a run that can start right after it was queued.
 func (q question) needsReading() bool {
 	r := q.run
 	hasWaited := r.Waited || q.now.Sub(r.Queued) > planValidFor
@@ -32,27 +32,30 @@ func (q question) needsReading() bool {
 	return q.Moment != Queued || hasWaited || changedByAnotherRun
 }
 
-// inContact has the cluster read again if that is needed, and makes a run wait for a node that doesn't answer. Once that wait has timed
-// out, the rule samePlan decides.
+// inContact asks the caller to read the cluster and plan again if the run's plan may be stale. q.Reading is the result, and is nil before.
+// It then makes the run wait for a node that doesn't answer. Once that wait has timed out, the rule samePlan decides.
 func (q question) inContact() *Answer {
 	switch {
 	case q.Reading == nil && q.needsReading():
 		return wait(Read, q.now, "")
+		// NoContact names the node that didn't answer, and is empty if all did.
 	case q.Reading == nil || q.Reading.NoContact == "":
 		return nil
 	}
 
-	if until := q.contactBy(); q.now.Before(until) {
+	if until := q.contactDeadline(); q.now.Before(until) {
 		return wait(Contact, until, q.Reading.NoContact)
 	}
 	return nil
 }
 
-// contactBy returns until when the run waits for contact with a node that q.Reading found silent. The zero time means that it doesn't wait.
-func (q question) contactBy() time.Time {
+// contactDeadline returns until when a run waits for a node that didn't answer when the cluster was just read. The zero time means that
+// it doesn't wait. The wait is short if it holds up people or other runs, or if the run can do without the node.
+// That doesn't apply to the core node of an ALS cluster, without which nothing works.
+func (q question) contactDeadline() time.Time {
 	r := q.run
 	if q.Moment == Planning {
-		if until, isDecided := q.contactByWhilePlanning(); isDecided {
+		if until, isDecided := q.contactDeadlineWhilePlanning(); isDecided {
 			return until
 		}
 	}
@@ -83,8 +86,10 @@ func (q question) contactBy() time.Time {
 	return until
 }
 
-// contactByWhilePlanning is the part of contactBy for a run without a plan. isDecided is false if the general limits apply.
-func (q question) contactByWhilePlanning() (until time.Time, isDecided bool) {
+// contactDeadlineWhilePlanning returns until when a run that has no plan yet waits for a node that doesn't answer. Only a scheduled change
+// waits at all. One that is created in advance for approval may wait until its start, r.At, comes near.
+// isDecided is false if the general limits of contactDeadline apply.
+func (q question) contactDeadlineWhilePlanning() (until time.Time, isDecided bool) {
 	r := q.run
 	somebodyWaitsForAnswer := r.By.Source != runs.FromSchedule || r.Effect == model.Read || r.Request.Dry
 	halfOfApprovalTime := r.At.Sub(r.Asked) / 2
@@ -92,12 +97,13 @@ func (q question) contactByWhilePlanning() (until time.Time, isDecided bool) {
 	switch {
 	case somebodyWaitsForAnswer:
 		return time.Time{}, true
+		// The plan can leave the silent host out, so approval is requested for the others once the host counts as dead.
 	case q.Reading.CanGoOn && q.Reading.SkipsDead:
 		timeOfAsking := r.At.Add(-q.AskAhead)
 		countsAsDead := timeOfAsking.Add(min(deadAfter, q.AskAhead/2))
 		rebootIsOver := r.Asked.Add(min(StartBy, halfOfApprovalTime)) // A late or repeated request still waits out a reboot.
 		return latest(countsAsDead, rebootIsOver), true
-	case IsAskedAhead(r) && q.Reading.CanGoOn: // The approvers keep half of their time.
+	case IsAskedAhead(r) && q.Reading.CanGoOn: // The plan can do without the node. The approvers keep half of their time.
 		return r.Asked.Add(halfOfApprovalTime), true
 	case IsAskedAhead(r): // There is no plan without the node, so the run waits until shortly before its time.
 		return r.At.Add(-min(StartBy, halfOfApprovalTime)), true
@@ -106,8 +112,8 @@ func (q question) contactByWhilePlanning() (until time.Time, isDecided bool) {
 	return time.Time{}, false
 }
 
-// samePlan ends a run whose cluster changed since people saw its plan. A run that nobody approved, or planned for a certain time, goes
-// on with the new plan.
+// samePlan ends a run whose cluster changed since people saw its plan. q.Reading contains the plan as it would be now, if one was made.
+// A run that nobody approved, and that has no --at, goes on with the new plan. wait(NewPlan, …) tells the caller to adopt that plan.
 func (q question) samePlan() *Answer {
 	if q.Reading == nil {
 		return nil
@@ -125,6 +131,7 @@ func (q question) samePlan() *Answer {
 	}
 
 	current := q.Reading.Plan
+	// A plan is stopped if one of its checks forbids the run. Nothing says why a plan has no work, and is otherwise empty.
 	_, isStopped := current.Stopped()
 	hadNothingToDo := q.run.Plan.Nothing != ""
 	hasNothingToDo := current.Nothing != "" && !isStopped
@@ -139,7 +146,7 @@ func (q question) samePlan() *Answer {
 			return nil
 		}
 	case Queued:
-		if suspect.Stops(current) { // The new plan fails the run, and names the next step.
+		if suspect.Stops(current) { // A patch that broke a host stops the new plan, which fails the run and names the next step.
 			return wait(NewPlan, q.now, "")
 		}
 		isTimedWithoutWork := hasNothingToDo && !TimeOf(q.run).IsZero()
@@ -163,7 +170,8 @@ func (q question) samePlan() *Answer {
 	return wait(NewPlan, q.now, diff)
 }
 
-// planDifference says how the new plan in q.Reading differs from the plan that people saw. It returns "" if no difference counts.
+// planDifference says how the plan as it would be now, in q.Reading, differs from the plan that people saw. It returns "" if no difference
+// counts.
 func (q question) planDifference() string {
 	shown, current := *q.run.Plan, q.Reading.Plan
 	op := ops.Lookup(shown.ClusterKind(), shown.Operation)
@@ -171,7 +179,7 @@ func (q question) planDifference() string {
 		return diff
 	}
 
-	// After the hooks, the run already has its steps, so it can no longer do less than it planned.
+	// Once the config's hooks before the command have run, the run already has its steps. So it can no longer do less than it planned.
 	if hosts := model.NewlyLeftOut(shown, current); len(hosts) > 0 {
 		return "it would now leave out " + prose.Series(hosts)
 	}
@@ -190,7 +198,8 @@ func approvedBy(a runs.Approval) string {
 	return a.Votes[0].By.Name() + " approved"
 }
 
-// hasRollbackBackup ends a run that only a backup can undo, if people decided about it with a recent backup and there is none now.
+// hasRollbackBackup ends a run that only a backup can undo, if the last backup is now older than backup.max_age. It does so only if there
+// was a recent backup when people approved the run or planned it with --at, because they relied on that.
 func (q question) hasRollbackBackup() *Answer {
 	maxAge := q.Cluster.Backup.MaxAge
 	needsRecentBackup := q.NeedsBackup && maxAge > 0

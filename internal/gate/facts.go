@@ -90,8 +90,8 @@ type Replan struct {
 	SkipsDead bool // That machine is a host of the cluster, and a schedule can ask for the others.
 }
 
-// Windowed reports whether a run may start only in its cluster's maintenance windows. Emergencies and runs that bring service back are
-// exempt, so that no window keeps a cluster stopped.
+// Windowed reports whether a run may start only in its cluster's maintenance windows. That applies to runs that restart services or destroy
+// data. Emergencies, repairs of failed hosts, and a planned `start` after a `stop` are exempt, so that no window keeps a cluster down.
 func (p Policy) Windowed(r runs.Run) bool {
 	if len(p.Cluster.Windows) == 0 || !disrupts(r) {
 		return false
@@ -101,8 +101,8 @@ func (p Policy) Windowed(r runs.Run) bool {
 	return !isExempt
 }
 
-// rescues reports whether a run only repairs failed hosts. Until it has a plan, an undo without a time is taken for such a run, so that
-// a freeze which would stop it refuses it at once.
+// rescues reports whether a run only repairs hosts that an update broke. Its plan says so. Until it has a plan, an undo without --at is
+// taken for such a run, so that a freeze which would stop it refuses it at once. So is a patch that alsbot started by itself.
 func rescues(r runs.Run) bool {
 	if r.Plan != nil {
 		return r.Plan.Roll != nil && r.Plan.Roll.Rescues

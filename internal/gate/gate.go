@@ -106,7 +106,8 @@ type question struct {
 	now time.Time
 }
 
-// Decide says whether a run may go on now, has to wait, or ends.
+// Decide says whether a run may go on now, has to wait, or ends. It asks the rules that apply at f.Moment, the point in the run's life,
+// such as its request or its next step. The first rule that objects decides.
 func Decide(r runs.Run, now time.Time, f Facts) Answer {
 	q := question{Facts: f, run: r, now: now}
 	for _, rule := range rules {

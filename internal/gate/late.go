@@ -31,14 +31,15 @@ const (
 func OpenFor(r runs.Run, now time.Time, limit time.Duration) time.Duration {
 	isBeforeStart := now.Before(r.At) || r.State == runs.Planned
 	switch {
+	// The run has no planned start time.
 	case TimeOf(r).IsZero():
 		return limit
 	case IsAskedAhead(r) && isBeforeStart: // A schedule's request is open until its time, whatever the limit.
 		return r.At.Sub(now)
-	case r.State == runs.Queued: // Only now, at its turn, the run turned out to need approval.
+	case r.State == runs.Queued: // The run is already queued, and only now turned out to need approval.
 		lastStart := latest(TimeOf(r), now).Add(StartBy)
 		return min(limit, lastStart.Sub(now))
-	case IsEarly(r): // The turn of a later cluster may come long after the sequence's --at.
+	case IsEarly(r): // The run is for a later cluster of a group, whose turn may come long after the group's --at.
 		return limit
 	}
 
@@ -65,6 +66,7 @@ func (q question) deadline() (by time.Time, why string) {
 	}
 
 	isWaiting := r.State == runs.Awaiting || r.State == runs.Queued
+	// Unsure is the time since which Slack hasn't said who has access.
 	lookupFails := !r.Unsure.IsZero()
 	mustBePlannedSoon := q.isHarmfulWhenLate() && !q.NeedsApproval
 	hasBegun := func(s runs.StepRecord) bool { return s.Sent || !s.Ended.IsZero() }
@@ -100,20 +102,22 @@ func (q question) lookupDeadline() (by time.Time, why string) {
 	return by, fmt.Sprintf("for %s, alsbot couldn't look up the access of its requester or approvers in Slack", StartBy)
 }
 
-// queueDeadline returns when a queued run expires, and the reason to show then. The zero time means never.
+// queueDeadline returns when a queued run expires because it hasn't started, and the reason to show then. The zero time means never.
+// A run's turn comes when it is first in its cluster's queue, and the cluster is free.
 func (q question) queueDeadline() (by time.Time, why string) {
 	r := q.run
+	// This is set if alsbot was down when the run's turn came.
 	missedTurn := q.Queue.MissedTurn
 	hasMissedTurn := q.Queue.Free && !missedTurn.IsZero()
 
 	switch {
 	case hasMissedTurn && q.isHarmfulWhenLate():
 		return missedTurn, notInTime(missedTurn)
-	case q.BreaksGlass: // After that time, somebody can approve the run instead.
+	case q.BreaksGlass: // The run skipped approval with --break-glass. After the deadline, somebody can approve it instead.
 		return r.Queued.Add(StartBy), notInTime(r.Queued)
 	case !r.At.IsZero():
 		return q.timedDeadline()
-	case IsEarly(r) && q.Night.WaitsFor() != "": // Each of the runs that it waits for has its own limit.
+	case IsEarly(r) && q.Night.WaitsFor() != "": // It waits for other runs of its group or of its time. Each of them has its own limit.
 		return time.Time{}, ""
 	case q.approved() || q.isHarmfulWhenLate():
 		return q.untimedDeadline()
@@ -122,8 +126,8 @@ func (q question) queueDeadline() (by time.Time, why string) {
 	return time.Time{}, ""
 }
 
-// untimedDeadline returns when a queued run without an --at of its own expires, and why. The time counts from the last decision about
-// the run or, if a sequence requested it early, from when it became due.
+// untimedDeadline returns when a queued run without an --at of its own expires, and why. The time counts from the run's last approval, or
+// else from its request. If a run on a group created it before its cluster's turn, the time counts from when it became due.
 func (q question) untimedDeadline() (by time.Time, why string) {
 	r := q.run
 	since, verb := q.lastDecision()
@@ -132,24 +136,26 @@ func (q question) untimedDeadline() (by time.Time, why string) {
 	}
 
 	limit := approvalValidFor
-	isDisruptionInNight := IsEarly(r) && disrupts(r) && !q.Resumes
+	// The run restarts services as part of a group's run with --at, and doesn't bring service back.
+	isPlannedDisruption := IsEarly(r) && disrupts(r) && !q.Resumes
 	if q.Windowed(r) {
 		limit += windowEvery
-	} else if isDisruptionInNight {
+	} else if isPlannedDisruption {
 		limit = q.Night.waitLimit(since, queueFor)
 	}
 
 	return since.Add(limit), fmt.Sprintf("its turn didn't come within %.0f hours after it was %s", limit.Hours(), verb)
 }
 
-// timedDeadline returns when a queued run with --at expires, and why. Its lateness counts from the moment when its turn comes.
+// timedDeadline returns when a queued run with --at expires, and why. It may wait for hours behind other runs. Once its turn comes, because
+// they have left the queue, it must start within StartBy.
 func (q question) timedDeadline() (by time.Time, why string) {
 	due := latest(q.run.At, q.Approval.Posted)
 
 	// attendedAt is when alsbot first acted on the run after it became due.
 	var attendedAt time.Time
 	switch {
-	case !q.run.Held.IsZero(): // Since then the run has waited outside its queue for others of its night.
+	case !q.run.Held.IsZero(): // Since then the run has waited outside its queue for other runs that are planned for the same time.
 		attendedAt = q.run.Held
 	case q.Queue.Joined:
 		attendedAt = q.run.Joined
@@ -159,6 +165,7 @@ func (q question) timedDeadline() (by time.Time, why string) {
 	}
 
 	limit := approvalValidFor
+	// The run restarts services, so its limit is shorter. Only a backup that runs before it extends the limit.
 	if q.plannedDisruption() {
 		limit = q.Night.waitLimit(due, queueFor)
 	}
@@ -175,11 +182,11 @@ func (q question) timedDeadline() (by time.Time, why string) {
 	return by, why
 }
 
-// turnAfter returns when the turn of a run that was due at a time came, because the runs ahead of it had left the queue. came is false
-// while one of them is still there.
+// turnAfter returns when a run that was due at a time became first in its cluster's queue, because the runs ahead of it had left.
+// came is false while one of them is still there.
 func (q question) turnAfter(due time.Time) (turn time.Time, came bool) {
 	turn = due
-	if !q.run.Held.IsZero() { // The run had to wait outside its queue for others of its night.
+	if !q.run.Held.IsZero() { // The run had to wait outside its queue for other runs that are planned for the same time.
 		if q.Night.HasOpenEarlier() || q.Night.WaitsFor() != "" {
 			return turn, false
 		}
@@ -224,9 +231,9 @@ func (q question) isHarmfulWhenLate() bool {
 	return isByPerson || q.run.Effect == model.Restart
 }
 
-// stepInTime ends a run whose next step would stop roles long after the step before, because alsbot was down or had no
-// contact. A step that starts roles may still run late. A late step that ends maintenance mode may not, because somebody else
-// may have turned that mode on since.
+// stepInTime ends a run whose next step would stop services long after the step before, because alsbot was down or had no contact.
+// A step that starts services may still run late. A late step that ends maintenance mode may not, because somebody else may have turned
+// that mode on since.
 func (q question) stepInTime() *Answer {
 	if q.inGuardedRoll() {
 		return q.rollInTime()
@@ -243,6 +250,7 @@ func (q question) stepInTime() *Answer {
 		return q.learnedLate(before[firstLate].Ended)
 	}
 
+	// Patience is set for a step that waits, for example for a node to be healthy.
 	onlyReadsOnce := step.Repeatable && step.Patience == 0
 	isHarmlessStep := step.Always || onlyReadsOnce // Always marks a clean-up step.
 	isHarmlessRun := !disrupts(q.run) || q.Resumes // Resumes marks a run that brings service back.

@@ -68,7 +68,8 @@ func TimeOf(r runs.Run) time.Time {
 // IsEarly reports whether a sequence requested a run before its turn.
 func IsEarly(r runs.Run) bool { return r.Sequence != nil && r.Sequence.Early }
 
-// PlannedAt returns when a person or the config put a run into its night. The runs of a night have this order.
+// PlannedAt returns when a person or the config planned a run: its scheduled time, or the time of its request or of its group's request.
+// Runs that are planned for the same start time run in this order.
 func PlannedAt(r runs.Run) time.Time {
 	switch {
 	case !r.Slot.IsZero():
@@ -79,7 +80,9 @@ func PlannedAt(r runs.Run) time.Time {
 	return r.Asked
 }
 
-// WaitsFor returns a clause that says what a run of this night waits for outside its queue, or "".
+// WaitsFor returns a clause that says what a run waits for before it joins its cluster's queue, or "". A night is the runs that are planned
+// for the same time, such as a backup, a `stop` and a `start`. The run may wait for an earlier one of them, for the approval of a later
+// one, or for earlier clusters of its group.
 func (n Night) WaitsFor() string {
 	for _, earlier := range n.Earlier {
 		if earlier.Pending {
@@ -88,7 +91,7 @@ func (n Night) WaitsFor() string {
 	}
 
 	for _, later := range n.Later {
-		// Once the night has begun, only the command that undoes the run is worth waiting for.
+		// Once one of the runs has started, only the command that undoes this run, such as the `start` after a `stop`, is worth waiting for.
 		isNeeded := later.Resumes || !n.hasBegun()
 		if later.Undecided && isNeeded {
 			return fmt.Sprintf("the approval of run %s (`%s`), which has the same time", later.Run.ID, later.Run.BriefWithoutTime())
@@ -106,8 +109,8 @@ func (n Night) hasBegun() bool {
 	return slices.ContainsFunc(n.Earlier, func(e Earlier) bool { return !e.Run.Started.IsZero() })
 }
 
-// waitLimit returns how long after it was due a run of the night still waits for its turn. That is longer than the usual limit only as
-// far as an earlier backup took the time.
+// waitLimit returns how long after it was due a run still waits for the earlier runs that are planned for the same time. That is the usual
+// limit, unless one of them is a backup. The limit then grows by the time that the backup took, up to about backupFor.
 func (n Night) waitLimit(due time.Time, usual time.Duration) time.Duration {
 	limit := usual
 	for _, earlier := range n.Earlier {
@@ -127,8 +130,8 @@ func (n Night) waitLimit(due time.Time, usual time.Duration) time.Duration {
 // followUpFor is how long the runs may take that follow a backup by themselves, to copy it and to remove old backups.
 const followUpFor = queueFor
 
-// leavesDown returns a sentence that says what stays stopped or in maintenance mode if the run doesn't start, because the run was to undo
-// an earlier run of the night. It returns "" if no such earlier run started.
+// leavesDown returns a sentence that says what stays down if a run doesn't start. That applies to a run such as `start`, which was to undo
+// an earlier `stop` or maintenance mode that was planned for the same time. It returns "" if no such earlier run started.
 func (n Night) leavesDown(cluster string) string {
 	for _, earlier := range n.Earlier {
 		r := earlier.Run
@@ -144,7 +147,8 @@ func (n Night) leavesDown(cluster string) string {
 	return ""
 }
 
-// lastEvent returns when the last thing happened for which a run of the night may have waited.
+// lastEvent returns when the last thing happened for which a planned run may have waited. That is the end of an earlier run with the same
+// start time, the decision on the approval of a later one, or the end of an earlier cluster of its group.
 func (n Night) lastEvent() (at time.Time) {
 	for _, earlier := range n.Earlier {
 		at = latest(at, earlier.Run.Ended)
@@ -158,9 +162,11 @@ func (n Night) lastEvent() (at time.Time) {
 	return at
 }
 
-// ForResuming returns the night as it is for a run that brings service back. Once the night has begun on its cluster, no failure
-// on another cluster stops that run, and it waits only a little for the clusters before it.
+// ForResuming returns what a planned run has to wait for if it brings service back, as `start` does. Once earlier runs with the same start
+// time, such as a `stop`, have begun on its cluster or are about to, it must not leave the cluster down. So no failure on another cluster
+// stops it then, and it waits only a little for the leaders, which are the clusters before it in its group.
 func (n Night) ForResuming(now time.Time) Night {
+	// A delayed run waits for its maintenance window or for an unreachable cluster, which may take long.
 	isImminent := func(e Earlier) bool { return !e.Run.State.Final() && !e.Delayed }
 	hasImminentEarlier := slices.ContainsFunc(n.Earlier, isImminent)
 	if !n.hasBegun() && !hasImminentEarlier {
@@ -187,8 +193,9 @@ func (n Night) ForResuming(now time.Time) Night {
 	return n
 }
 
-// reversalIsPlanned ends a run that stops roles or begins maintenance, if the command that was to undo that won't run. It doesn't
-// count a command that somebody typed again, or cancelled although it could run.
+// reversalIsPlanned ends a planned run that stops services or begins maintenance, if the command that was to undo that won't run.
+// An example is a `stop` whose `start`, planned for the same time, was rejected. The run goes on if somebody typed that command again, or
+// cancelled it although it could run.
 func (q question) reversalIsPlanned() *Answer {
 	if q.Moment != Forecast && TimeOf(q.run).After(q.now) { // Until the run's time, somebody can still type the command again.
 		return nil
@@ -196,7 +203,7 @@ func (q question) reversalIsPlanned() *Answer {
 
 	for _, later := range q.Night.Later {
 		r := later.Run
-		if later.Resumes && later.fellThrough() && !q.Night.hasReplacementFor(r) {
+		if later.Resumes && later.fellThrough() && !q.Night.hasReplacement(r) {
 			return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) was to undo it, and %s", r.ID, r.BriefWithoutTime(), statewords.Of(r.State).Ended))
 		}
 	}
@@ -204,7 +211,8 @@ func (q question) reversalIsPlanned() *Answer {
 	return nil
 }
 
-// fellThrough reports whether a later command ended without success, although no person chose that, and it wasn't merely mistyped.
+// fellThrough reports whether a command that was planned to follow a run, such as the `start` after a `stop`, ended without success.
+// It doesn't count if a person cancelled it on purpose, or if it was merely mistyped.
 func (l Later) fellThrough() bool {
 	r := l.Run
 	if !r.State.Final() || r.State == runs.Succeeded {
@@ -212,13 +220,14 @@ func (l Later) fellThrough() bool {
 	}
 
 	isByAlsbot := r.Cancel != nil && r.Cancel.By == runs.System
+	// A cancellation doesn't count as a choice if alsbot made it, or if the command lacked its approval anyway.
 	isCancelledOnPurpose := r.State == runs.Cancelled && !l.Unapproved && !isByAlsbot
 	return !isCancelledOnPurpose && !r.Mistyped()
 }
 
-// hasReplacementFor reports whether an open later command of the night does the work of the run r: the same command, or a command that
-// brings everything back.
-func (n Night) hasReplacementFor(r runs.Run) bool {
+// hasReplacement reports whether another command that is planned for the same time will do the work of the ended run r, such as a `start`.
+// It must be the same command, or a command that brings all services back.
+func (n Night) hasReplacement(r runs.Run) bool {
 	for _, later := range n.Later {
 		if later.Run.State.Final() {
 			continue
@@ -233,8 +242,10 @@ func (n Night) hasReplacementFor(r runs.Run) bool {
 	return false
 }
 
-// notOvertaken ends the run of a sequence whose night ended on its cluster without it. A run that needs a window may be that late.
+// notOvertaken ends one cluster's part of a run on a group, if a command that was planned to follow it has already started there.
+// For example, a late `stop` must not run after its `start`. A run that waits for a maintenance window may be overtaken by other commands.
 func (q question) notOvertaken() *Answer {
+	// A run that brings service back (Resumes) is welcome at any time.
 	if q.run.Sequence == nil || q.Resumes {
 		return nil
 	}
@@ -255,8 +266,8 @@ func (n Night) HasOpenEarlier() bool {
 	return slices.ContainsFunc(n.Earlier, func(e Earlier) bool { return !e.Run.State.Final() })
 }
 
-// nightInOrder keeps a run out of the queue until all that comes before it is ahead of it there. In the queue, the run would block
-// the very runs that it waits for.
+// nightInOrder keeps the order of the runs that are planned for the same time, called a night. It keeps a run out of the queue until all
+// that comes before it is ahead of it there. In the queue, the run would block the very runs that it waits for.
 func (q question) nightInOrder() *Answer {
 	why := q.Night.WaitsFor()
 	if why == "" || !IsDue(q.run, q.now, q.Policy) {
@@ -268,8 +279,8 @@ func (q question) nightInOrder() *Answer {
 	return wait(Others, time.Time{}, why)
 }
 
-// leadersSucceeded stops a sequence, or a schedule with one_at_a_time, at the first cluster that didn't succeed. It also ends a run
-// whose turn came long ago, while alsbot was stopped.
+// leadersSucceeded ends a run if the same command didn't succeed on an earlier cluster of its group, called a leader. That applies to a
+// change on a group, and to a schedule with one_at_a_time. It also ends a run whose leaders finished long ago, while alsbot was stopped.
 func (q question) leadersSucceeded() *Answer {
 	anyLeaderEnded := false
 	for _, leader := range q.Night.Leaders {
@@ -283,12 +294,13 @@ func (q question) leadersSucceeded() *Answer {
 	}
 
 	isAboutApproval := q.Moment&(Asking|Approved) != 0
+	// Held is the time since which the run has waited outside its queue.
 	hasWaitedForOthers := !isAboutApproval && !q.run.Held.IsZero()
 	if !anyLeaderEnded || !hasWaitedForOthers {
 		return nil
 	}
 
-	// A running alsbot puts a held run into its queue as soon as the run waits for nothing, not even for a window.
+	// While alsbot runs, it puts such a run into its queue as soon as the run waits for nothing, not even for a maintenance window.
 	wasUnattended := !q.Queue.Joined && q.Night.WaitsFor() == "" && !q.Windowed(q.run)
 	turn := latest(q.Night.lastEvent(), q.run.Slot) // A request without work ends long before its time.
 	if wasUnattended && q.now.Sub(turn) > followBy {
@@ -297,7 +309,8 @@ func (q question) leadersSucceeded() *Answer {
 	return nil
 }
 
-// noFailureBefore ends a disruptive run, such as a patch, if a backup or another run that came before it in its night failed.
+// noFailureBefore ends a disruptive run, such as a patch, if a backup or another run that was to come before it failed. It applies to a run
+// with --at or a schedule. The runs that are planned for the same time are called its night.
 func (q question) noFailureBefore() *Answer {
 	night := runs.NightOf(q.run)
 	// A run that brings service back (Resumes) may start after any failure.
@@ -309,8 +322,8 @@ func (q question) noFailureBefore() *Answer {
 	}
 
 	for _, backup := range q.Night.missingBackups(q.run) {
-		if len(backup.Lacking) == 0 { // Otherwise the rule backedUp decides, by the run's plan.
-			return q.endAfterBackup(backup)
+		if len(backup.Lacking) == 0 { // Lacking is set if the backup failed only on some hosts. The rule backedUp decides then.
+			return q.endBecauseBackupFailed(backup)
 		}
 	}
 
@@ -320,16 +333,17 @@ func (q question) noFailureBefore() *Answer {
 
 	for _, other := range q.predecessors() {
 		hasFailed := slices.Contains(failures, other.State) && !other.Mistyped()
-		if hasFailed && q.dueWith(other) {
-			return q.endAfter(other)
+		if hasFailed && q.wasOpenAtPlannedTime(other) {
+			return q.endBecauseRunFailed(other)
 		}
 	}
 
 	return nil
 }
 
-// predecessors returns the runs whose failure can stop the run: those ahead of it in the queue, and the earlier commands of its night.
-// The backups of the night have their own rules. So the result lacks them, except for those in the queue that didn't fail on single hosts.
+// predecessors returns the runs whose failure can stop a planned run: those ahead of it in the queue, and the earlier commands that are
+// planned for the same time. Backups among the latter have their own rules, and count only if they were ahead in the queue.
+// Even then, a backup that failed only on some hosts, listed in Lacking, is left out.
 func (q question) predecessors() (others []runs.Run) {
 	for _, ahead := range q.Queue.Ahead {
 		isPartialBackup := slices.ContainsFunc(q.Night.Earlier, func(e Earlier) bool { return e.Run.ID == ahead.ID && len(e.Lacking) > 0 })
@@ -347,13 +361,16 @@ func (q question) predecessors() (others []runs.Run) {
 	return others
 }
 
-// backedUp ends a disruptive run after a backup of its night failed, unless the run is a roll without the hosts that lack their backup.
+// backedUp ends a disruptive run, such as a patch, if a backup that was planned before it for the same time failed. A host-by-host run
+// may go on if the backup failed only on some hosts, listed in Lacking, and the plan leaves those hosts out.
 func (q question) backedUp() *Answer {
+	// A run that brings service back (Resumes) needs no backup.
 	if !disrupts(q.run) || q.Resumes {
 		return nil
 	}
 
 	plan := q.run.Plan
+	// The cluster was just read again, so the newer plan counts.
 	if q.Reading != nil {
 		plan = &q.Reading.Plan
 	}
@@ -361,14 +378,14 @@ func (q question) backedUp() *Answer {
 	for _, backup := range q.Night.missingBackups(q.run) {
 		isOnUnprotectedHost := func(s model.Step) bool { return slices.Contains(backup.Lacking, s.Turn.Node) }
 		if plan.Roll == nil || slices.ContainsFunc(plan.Steps, isOnUnprotectedHost) {
-			return q.endAfterBackup(backup)
+			return q.endBecauseBackupFailed(backup)
 		}
 	}
 
 	return nil
 }
 
-// Unprotected returns the hosts that a disruptive run has to leave out, because their backups failed in its night.
+// Unprotected returns the hosts that a disruptive run has to leave out, because the backup that was planned just before it failed on them.
 func (n Night) Unprotected(r runs.Run) (hosts []string) {
 	for _, backup := range n.missingBackups(r) {
 		hosts = append(hosts, backup.Lacking...)
@@ -376,8 +393,8 @@ func (n Night) Unprotected(r runs.Run) (hosts []string) {
 	return hosts
 }
 
-// missingBackups returns the backups before a run that ended without success. A backup doesn't count if a later backup of the
-// same machines replaces it, or if it had ended before the run was planned.
+// missingBackups returns the unsuccessful backups among those that were planned before the run r for the same time. A backup doesn't count
+// if a later backup of the same machines replaces it, or if it had ended before r was planned.
 func (n Night) missingBackups(r runs.Run) (missing []Earlier) {
 	for i, earlier := range n.Earlier {
 		backup := earlier.Run
@@ -404,14 +421,15 @@ func (n Night) missingBackups(r runs.Run) (missing []Earlier) {
 	return missing
 }
 
-// endAfter makes a run void because another run before it ended without success.
-func (q question) endAfter(other runs.Run) *Answer {
+// endBecauseRunFailed makes a run void because another run before it ended without success.
+func (q question) endBecauseRunFailed(other runs.Run) *Answer {
 	return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) came before it and %s", other.ID, other.Brief(), statewords.Of(other.State).Ended))
 }
 
-// endAfterBackup is endAfter for a backup. It repeats why the backup failed, because that is what people have to fix.
-func (q question) endAfterBackup(backup Earlier) *Answer {
-	answer := q.endAfter(backup.Run)
+// endBecauseBackupFailed makes a run void because the backup before it ended without success. The answer names the hosts that lack their
+// backup, and repeats why the backup failed, because that is what people have to fix.
+func (q question) endBecauseBackupFailed(backup Earlier) *Answer {
+	answer := q.endBecauseRunFailed(backup.Run)
 	if len(backup.Lacking) > 0 {
 		answer.Why += " on " + prose.NameOrCount(backup.Lacking, "host")
 	}
@@ -432,7 +450,7 @@ func (q question) plannedDisruption() bool {
 	return !q.run.At.IsZero() && disrupts(q.run) && !q.Resumes
 }
 
-// dueWith reports whether another run was still open at the time of this run's night, and when this run was planned.
-func (q question) dueWith(other runs.Run) bool {
+// wasOpenAtPlannedTime reports whether another run hadn't ended yet when this run was due, nor when this run was planned.
+func (q question) wasOpenAtPlannedTime(other runs.Run) bool {
 	return !other.State.Final() || !other.Ended.Before(latest(runs.NightOf(q.run), PlannedAt(q.run)))
 }

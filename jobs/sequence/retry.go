@@ -16,8 +16,9 @@ import (
 	"alsbot/store"
 )
 
-// Continue turns the new run seq into a sequence that goes on where the ended sequence old stopped. It has the same members, except for
-// those that left the config. A member is done if its command succeeded since the old sequence was requested, in whichever run.
+// Continue prepares the retry of a sequence, which runs one command on the clusters of a group, its members, in order. It makes the new run
+// seq go on where the ended sequence old stopped. seq has the same members, except for those that left the config.
+// A member is done if its command succeeded since the old sequence was requested, in whichever run.
 func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) error {
 	seq.Request.Cluster = ""
 	seq.Request.Group = old.Request.Group
@@ -53,14 +54,14 @@ func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) e
 	return c.authorize(ctx, *seq)
 }
 
-// continuedMember returns a member of an ended sequence as the continuing sequence begins with it. A member that didn't succeed starts
-// afresh, unless another run did its work after the old sequence was requested, which was at oldAsked.
+// continuedMember returns the state in which one cluster begins the retry of a run on a group. old is its state in the earlier run, which
+// was requested at oldAsked. A cluster that didn't succeed starts afresh, unless another run has done its work since oldAsked.
 func (c *Conductor) continuedMember(ctx context.Context, old runs.Member, oldAsked time.Time) (runs.Member, error) {
 	if old.State == runs.Succeeded {
 		return old, nil
 	}
 
-	done, err := c.doneSince(ctx, old, oldAsked)
+	done, err := c.findSuccessSince(ctx, old, oldAsked)
 	if err != nil {
 		return runs.Member{}, err
 	}
@@ -72,7 +73,7 @@ func (c *Conductor) continuedMember(ctx context.Context, old runs.Member, oldAsk
 	return member, nil
 }
 
-// authorize refuses a sequence unless its requester may give the command on each cluster that is left.
+// authorize refuses a run on a group unless its requester may give the command on each cluster that isn't done yet.
 func (c *Conductor) authorize(ctx context.Context, seq runs.Run) error {
 	for i, member := range seq.Members {
 		if member.State == runs.Succeeded {
@@ -91,13 +92,15 @@ func (c *Conductor) authorize(ctx context.Context, seq runs.Run) error {
 	return nil
 }
 
-// CheckRetryAlone refuses to retry a member's run by itself if another run did its work since, as that of a continued sequence does. It
-// also refuses while the run's sequence is open and the retry would overtake the earlier clusters.
+// CheckRetryAlone checks the separate retry of a run that was one cluster's part of a run on a group. It refuses if another run has done
+// the work since, for example in a retry of the whole group. It also refuses while the run on the group is unfinished, and the retry
+// would overtake the earlier clusters.
 func (c *Conductor) CheckRetryAlone(ctx context.Context, old runs.Run) error {
 	if old.State == runs.Succeeded {
 		return nil
 	}
 
+	// The run was created before its cluster's turn. Only a command that brings service back, such as `start`, may overtake.
 	if gate.IsEarly(old) && !c.Queues.Rules.GatePolicy(old).Resumes {
 		if seq, _, err := c.Ledger.Load(ctx, old.Sequence.Run); err == nil && !seq.State.Final() {
 			return model.NothingStarted(model.Refusal{Text: "by itself, this wouldn't wait for the earlier clusters of run " + seq.ID,
@@ -106,7 +109,7 @@ func (c *Conductor) CheckRetryAlone(ctx context.Context, old runs.Run) error {
 	}
 
 	member := runs.Member{Cluster: old.Request.Cluster, Command: bareCommand(old.Request)}
-	done, err := c.doneSince(ctx, member, old.Asked)
+	done, err := c.findSuccessSince(ctx, member, old.Asked)
 	if err != nil || done.ID == "" {
 		return err
 	}
@@ -114,10 +117,10 @@ func (c *Conductor) CheckRetryAlone(ctx context.Context, old runs.Run) error {
 		Next: model.Advise("To do it once more, type %s", model.Typed(member.Command+" @"+member.Cluster))})
 }
 
-// doneSince returns a successful run of a member's command that was requested since a time, or the zero Run. A success doesn't count
-// while the operation has pending work on a machine of the cluster. The error is a refusal if such a run is still open, or if nobody
-// knows its outcome.
-func (c *Conductor) doneSince(ctx context.Context, member runs.Member, since time.Time) (done runs.Run, err error) {
+// findSuccessSince returns a successful run of member's command on member's cluster that was requested since a time, or the zero Run.
+// A success doesn't count while that command still has unfinished work on a machine of the cluster.
+// The error is a refusal if such a run hasn't ended, or if nobody knows its outcome.
+func (c *Conductor) findSuccessSince(ctx context.Context, member runs.Member, since time.Time) (done runs.Run, err error) {
 	var sameCommand []runs.Run
 	var machines map[string]machine.Record
 	err = c.Store.View(ctx, func(tx store.Tx) (err error) {
@@ -153,7 +156,8 @@ func (c *Conductor) doneSince(ctx context.Context, member runs.Member, since tim
 	return done, nil
 }
 
-// hasPendingItem reports whether a machine has an open item that a run of an operation had promised to close.
+// hasPendingItem reports whether some machine still waits for work that a run of an operation had promised to do. An item is something
+// unresolved on a machine, and its Command is the command of the run that left it so.
 func hasPendingItem(machines map[string]machine.Record, operation string) bool {
 	for _, record := range machines {
 		for _, item := range record.Items {

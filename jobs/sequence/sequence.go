@@ -39,9 +39,11 @@ type Conductor struct {
 	Cancel   func(ctx context.Context, run string, d runs.Vote) error // cancels a member's run
 }
 
-// Advance makes the next move of an open sequence, and returns how long its driver may sleep unless it is woken. Each move is one
-// transaction, and follows from the stored records alone.
+// Advance makes the next move of an unfinished sequence, which runs one command on the clusters of a group, its members, in order.
+// It creates the next member's run, records that run's progress, or ends the sequence. It returns how long the caller may sleep unless it
+// is woken. Each move is one transaction, and follows from the stored records alone.
 func (c *Conductor) Advance(ctx context.Context, seq runs.Run) (pause time.Duration, err error) {
+	// This is the first member that isn't done.
 	i := seq.Turn()
 	if i == len(seq.Members) {
 		return 0, c.change(ctx, seq, succeed)
@@ -56,7 +58,7 @@ func (c *Conductor) Advance(ctx context.Context, seq runs.Run) (pause time.Durat
 	isCancelledBeforeRequest := member.Run == "" && seq.Cancel != nil
 	stopsHere := hasEnded(member) || isCancelledBeforeRequest
 	switch {
-	case stopsHere && hasOpenLaterRun: // The gate ends the runs of the later members, unless they have to bring service back.
+	case stopsHere && hasOpenLaterRun: // Runs were created in advance for later members. They end unstarted, unless they bring service back.
 		return driver.MaxSleep, nil
 	case stopsHere:
 		return 0, c.change(ctx, seq, stop)
@@ -70,7 +72,8 @@ func (c *Conductor) Advance(ctx context.Context, seq runs.Run) (pause time.Durat
 	return c.follow(ctx, seq, i)
 }
 
-// follow copies the state of the run of member i into the sequence, and returns how long the sequence's driver may sleep.
+// follow copies the state of the run on cluster i into seq, the run on the whole group, and passes a cancellation on in either direction.
+// It returns how long the caller may sleep.
 func (c *Conductor) follow(ctx context.Context, seq runs.Run, i int) (pause time.Duration, err error) {
 	r, approval, err := c.Ledger.Load(ctx, seq.Members[i].Run)
 	if errors.As(err, new(*runs.NotFoundError)) {
@@ -94,6 +97,7 @@ func (c *Conductor) follow(ctx context.Context, seq runs.Run, i int) (pause time
 	if !r.State.Final() {
 		return driver.MaxSleep, c.updateMember(ctx, seq, i, member)
 	}
+	// Other runs that are planned for the same time may be waiting for this cluster.
 	defer c.Queues.WakeNight(ctx, seq)
 
 	return 0, c.change(ctx, seq, func(_ store.Tx, seq *runs.Run) error {
@@ -102,7 +106,8 @@ func (c *Conductor) follow(ctx context.Context, seq runs.Run, i int) (pause time
 			return nil
 		}
 
-		// A run that succeeds in spite of its cancellation stops the sequence too, unless the sequence brings service back in a night.
+		// A run that succeeds in spite of its cancellation stops the sequence too. The exception is a sequence with --at that brings
+		// service back, as `start` does.
 		endsNight := !seq.At.IsZero() && c.Queues.Rules.GatePolicy(r).Resumes
 		if !endsNight {
 			seq.Cancel = r.Cancel
@@ -111,7 +116,8 @@ func (c *Conductor) follow(ctx context.Context, seq runs.Run, i int) (pause time
 	})
 }
 
-// updateMember stores the progress of member i, and the warning about a freeze of a later member, if either changed.
+// updateMember stores the progress of cluster i in seq, a run on a group, and the warning about a later cluster's freeze, if either
+// changed.
 func (c *Conductor) updateMember(ctx context.Context, seq runs.Run, i int, member runs.Member) error {
 	var freezeWarning string
 	err := c.Store.View(ctx, func(tx store.Tx) (err error) {
@@ -132,8 +138,8 @@ func (c *Conductor) updateMember(ctx context.Context, seq runs.Run, i int, membe
 	})
 }
 
-// change applies fn to the stored sequence, and updates its message. seen is the sequence as the caller read it. If the stored sequence
-// changed since, change does nothing, and the driver decides again.
+// change applies fn to the stored record of a sequence, which is a run on a group, and updates its Slack message. seen is the sequence as
+// the caller read it. If the stored sequence changed since, change does nothing, and the next call of Advance decides again.
 func (c *Conductor) change(ctx context.Context, seen runs.Run, fn func(store.Tx, *runs.Run) error) error {
 	_, err := c.Ledger.Transition(ctx, seen.ID, runs.System, func(tx store.Tx, seq *runs.Run) error {
 		cancelledMeanwhile := (seq.Cancel != nil) != (seen.Cancel != nil)
@@ -159,7 +165,7 @@ func hasSameProgress(a, b runs.Member) bool {
 	return a.Run == b.Run && a.State == b.State && a.Note == b.Note
 }
 
-// refuse records that member i gets no run, which stops the sequence. why is a clause.
+// refuse records that cluster i of seq, a run on a group, gets no run, which stops seq. why is a clause that gives the reason.
 func (c *Conductor) refuse(ctx context.Context, seq runs.Run, i int, why string) error {
 	defer c.Queues.WakeNight(ctx, seq)
 	return c.change(ctx, seq, func(_ store.Tx, seq *runs.Run) error {
@@ -169,8 +175,8 @@ func (c *Conductor) refuse(ctx context.Context, seq runs.Run, i int, why string)
 	})
 }
 
-// succeed ends a sequence whose members all did their work. It ends as unconfirmed if a member's backup is incomplete, and repeats the
-// first warning of a member. It takes a transaction only to fit Conductor.change.
+// succeed ends a run on a group after all its clusters, the members, did their work. It ends as unconfirmed if a member's backup is
+// incomplete, and otherwise repeats the first warning of a member. It takes a transaction only to fit Conductor.change.
 func succeed(_ store.Tx, seq *runs.Run) error {
 	seq.State = runs.Succeeded
 	seq.Remark = ""
@@ -196,7 +202,8 @@ func succeed(_ store.Tx, seq *runs.Run) error {
 	return nil
 }
 
-// stop ends a sequence at the member whose turn it is. A sequence is never lost: the member's own run blocks its queue.
+// stop ends a sequence, which is a run on a group, at the first cluster that didn't do its work. It sets the final state and the advice on
+// how to go on. If the outcome on that cluster is unknown, the sequence fails, because only the cluster's own run has to block its queue.
 func stop(tx store.Tx, seq *runs.Run) error {
 	i := seq.Turn()
 	member := seq.Members[i]

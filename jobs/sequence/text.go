@@ -14,19 +14,21 @@ import (
 // untouched is the note on a member whose turn hasn't come.
 const untouched = "untouched"
 
-// withRunState returns a member with the present state of its run. approval may be nil, and waitsFor says what a queued run waits for.
+// withRunState returns one cluster's entry in a run on a group, updated with the present state of that cluster's run r.
+// approval may be nil, and waitsFor says what a queued run waits for.
 func withRunState(member runs.Member, r runs.Run, approval *runs.Approval, waitsFor string) runs.Member {
 	member.Run = r.ID
 	member.State = r.State
-	member.Note = noteOn(r, approval, waitsFor)
+	member.Note = describeProgress(r, approval, waitsFor)
 	member.Began = !r.Started.IsZero()
 	member.Warned = r.Verdict != nil && r.Verdict.Concern
 	member.IsIncomplete = r.IsIncompleteBackup()
 	return member
 }
 
-// noteOn describes the progress of a member's run in a few words. approval may be nil, and waitsFor says what a queued run waits for.
-func noteOn(r runs.Run, approval *runs.Approval, waitsFor string) string {
+// describeProgress describes the state of one cluster's run in a few words, for the table of a run on a group.
+// approval may be nil, and waitsFor says what a queued run waits for.
+func describeProgress(r runs.Run, approval *runs.Approval, waitsFor string) string {
 	hasWarning := r.Verdict != nil && r.Verdict.Concern
 	isApprovalOpen := approval != nil && approval.State == runs.ApprovalWaiting
 
@@ -62,7 +64,7 @@ func noteOn(r runs.Run, approval *runs.Approval, waitsFor string) string {
 // clause returns a text without its full stop, as a part of another sentence.
 func clause(text string) string { return strings.TrimSuffix(text, ".") }
 
-// howToResume returns the next step after a sequence stopped at a member.
+// howToResume returns the advice on how to go on after a run on a group stopped at the cluster member.
 func howToResume(seq runs.Run, member runs.Member) model.Advice {
 	retry := model.Typed("retry " + seq.ID)
 	switch {
@@ -99,7 +101,7 @@ func Table(seq runs.Run) [][]string {
 // maxNamed is how many clusters the answer to a command names. It counts the others.
 const maxNamed = 3
 
-// Accepted returns the answer to the command that made a sequence.
+// Accepted returns the answer to a command that started a change on a group of clusters. It gives their order and any warnings.
 func Accepted(seq runs.Run) reply.Answer {
 	text := fmt.Sprintf("Run `%s`: ", seq.ID)
 	if seq.By.Source == runs.FromLocal { // Repeat the command, because a shell may have changed it.
@@ -121,7 +123,7 @@ func Accepted(seq runs.Run) reply.Answer {
 	return reply.Answer{Text: text, Run: seq.ID}
 }
 
-// describeOrder returns a clause that says with which cluster a sequence begins, when it does, and which clusters follow.
+// describeOrder returns a clause that says with which cluster a run on a group begins, when it does, and which clusters follow.
 func describeOrder(seq runs.Run) string {
 	var left []string
 	for i, member := range seq.Members {
