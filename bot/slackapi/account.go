@@ -23,10 +23,11 @@ type Account struct {
 // labelMarks removes the signs with which a name could pass for a list of several people.
 var labelMarks = strings.NewReplacer("(", "", ")", "", "@", "", ",", "")
 
-// Account asks Slack about a user, without the cache. A user whom Slack doesn't know counts as a stranger, and a missing scope gives
-// the standing access.NotLookedUp. Neither is an error.
+// Account asks Slack, without the cache, for a user's name and whether they are a full member, a guest, a bot or an outsider. A user
+// whom Slack doesn't know counts as an outsider (access.Stranger), and a missing scope gives access.NotLookedUp. Neither is an error.
 func (c *Client) Account(ctx context.Context, user string) (Account, error) {
 	account := Account{Label: user}
+	// The bot's own workspace must be known first, to compare it with the user's.
 	if c.self.Load() == nil {
 		if err := c.AuthTest(ctx); err != nil {
 			return account, err

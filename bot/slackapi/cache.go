@@ -43,8 +43,9 @@ type cacheEntry[T any] struct {
 	at    time.Time
 }
 
-// get returns what Slack says about an ID. If Slack doesn't answer, it returns an error and never an expired value. If one caller
-// gives up, the shared call continues for the others.
+// get returns what Slack says about the ID of a user or a user group. With access.Cached, the answer may be up to cacheAge old, and
+// look-ups are rate-limited. With access.Fresh, Slack is always asked. If Slack doesn't answer, get returns an error and never an expired
+// value. Callers for the same ID share one call, which continues for the others if one of them gives up.
 func (c *cache[T]) get(ctx context.Context, id string, freshness access.Freshness) (T, error) {
 	c.mu.Lock()
 	last, ok := c.known[id]

@@ -44,6 +44,7 @@ func (c *Client) Check(ctx context.Context, cfg *config.Config, running bool) []
 
 	groups, members := c.checkGroups(ctx, cfg)
 	channels := c.checkChannels(ctx, cfg)
+	// refused contains the listed users who get no access, such as guests. Too many of them can leave too few approvers.
 	people, refused := c.checkPeople(ctx, cfg, members) // These many calls come last, so that they can't make another check time out.
 	return slices.Concat(results, groups, people, checkQuorums(cfg, members, refused), channels)
 }
@@ -190,6 +191,7 @@ func (c *Client) checkAppToken(ctx context.Context, running bool) CheckResult {
 	case err != nil:
 		result.Err = fmt.Errorf("slack.app_token: %w. It must begin with xapp- and have connections:write", Explain(err))
 		return result
+		// A second socket would take some of the running bot's commands.
 	case running:
 		return result
 	}

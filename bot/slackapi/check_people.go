@@ -20,7 +20,8 @@ type grants struct {
 	places map[string][]string
 }
 
-// add records that a place lists these IDs. It skips "*", which stands for everybody.
+// add records that a place in the config, such as "access.approver", lists these IDs of users or user groups. It skips "*", which stands
+// for everybody.
 func (g *grants) add(place string, ids ...string) {
 	for _, id := range ids {
 		if id == "*" || slices.Contains(g.places[id], place) {
@@ -44,7 +45,8 @@ func (g *grants) users() []string {
 	return users
 }
 
-// grantsOf returns everybody whom a config lists, the approvers first.
+// grantsOf returns the IDs of all users and user groups to which a config gives rights, the approvers first. Each comes with the keys
+// that list it, so that a warning can say which entry to correct.
 func grantsOf(cfg *config.Config) grants {
 	g := grants{places: map[string][]string{}}
 	addLists := func(key string, list func(config.Access) []string) {
@@ -68,8 +70,9 @@ func grantsOf(cfg *config.Config) grants {
 	return g
 }
 
-// checkPeople warns of the listed people whom alsbot would refuse, and returns their IDs. members contains the users of the config's
-// user groups. The results are only warnings, because alsbot still works for everybody else.
+// checkPeople looks up the people to whom the config gives rights. It warns of those whom alsbot would refuse, such as guests and
+// deactivated accounts, and returns their IDs. members contains the users of the config's user groups. The results are only warnings,
+// because alsbot still works for everybody else.
 func (c *Client) checkPeople(
 	ctx context.Context, cfg *config.Config, members map[string][]string,
 ) (results []CheckResult, refused []string) {

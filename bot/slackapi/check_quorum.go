@@ -19,18 +19,20 @@ func checkQuorums(cfg *config.Config, members map[string][]string, refused []str
 	return results
 }
 
-// quorumWarning says why requests on a cluster can't get enough approvals. It returns "" if they can, if the cluster needs no approvals,
-// or if its approvers aren't known. members and refused are as for checkQuorums.
+// quorumWarning says why requests on a cluster can't get the required number of approvals (the quorum). It returns "" if they can, if the
+// cluster needs no approvals, or if its approvers aren't known. members contains the users of each Slack user group, and refused contains
+// the listed users who get no access, such as guests.
 func quorumWarning(cfg *config.Config, cluster config.Cluster, members map[string][]string, refused []string) string {
 	rules := cfg.ApprovalOf(cluster.Name)
 	rights := cluster.AccessOf(cfg.Access)
+	// Effects lists the kinds of commands that need an approval.
 	usesApprovals := len(rules.Effects) > 0 && len(rights.Approver) > 0
 	approvers, known := peopleIn(rights.Approver, members, refused)
 	if !usesApprovals || !known {
 		return ""
 	}
 
-	// An operator who is also an approver can't approve their own request, and so has one approver less.
+	// An operator who is also an approver can't approve their own request, unless rules.Self allows it, and so has one approver less.
 	operators, _ := peopleIn(rights.Operator, members, refused)
 	isOnlyOperator := func(id string) bool { return !slices.Contains(approvers, id) }
 	allOperatorsApprove := len(operators) > 0 && !slices.ContainsFunc(operators, isOnlyOperator)

@@ -94,7 +94,8 @@ func Advice(code string) string {
 	return "Slack says " + code
 }
 
-// class returns whether and when to retry after an error with this scope.
+// class says whether a call may be repeated after an error of this kind. It may after a rate limit, a problem of Slack, or a problem of
+// the app's token. An error about the message or its channel counts as a refusal.
 func (s ErrorScope) class() Class {
 	switch s {
 	case ScopeRate:

@@ -33,8 +33,8 @@ type Failure struct {
 	RetryAfter time.Duration // how long to wait, for RateLimited
 }
 
-// Classify says what an error means. It accepts nil. An error that it doesn't know counts as Unanswered, because a blind retry is
-// safe only if Slack can't have accepted the message.
+// Classify says whether Slack accepted the call that returned err, and whether the call may be repeated. It accepts nil. An error that it
+// doesn't know counts as Unanswered, because a blind retry is safe only if Slack can't have accepted the message.
 func Classify(err error) Failure {
 	if err == nil {
 		return Failure{Class: Accepted}
@@ -99,6 +99,7 @@ func (f Failure) Scope() ErrorScope { return errorMeanings[f.Code].scope }
 func IsPermanent(err error) bool {
 	failure := Classify(err)
 	passesByItself := failure.Scope() == ScopeSlack || failure.Scope() == ScopeRate
+	// A failure of the network has no code.
 	return failure.Code != "" && !passesByItself
 }
 

@@ -41,8 +41,8 @@ func orgWide(self *slack.AuthTestResponse) bool {
 	return self != nil && strings.HasPrefix(self.TeamID, "E")
 }
 
-// IsOwnWorkspace reports whether the workspace and organization of a delivery are the bot's own. It reports false until Slack has
-// said who the bot is.
+// IsOwnWorkspace reports whether a command or event from Slack comes from the bot's own workspace. team and enterprise are the IDs of its
+// workspace and its Enterprise Grid organization, and may be "". It reports false until Slack has said who the bot is.
 func (id *identity) IsOwnWorkspace(team, enterprise string) bool {
 	self := id.self.Load()
 	switch {
@@ -84,7 +84,8 @@ func (id *identity) isOwnTeam(team string) bool {
 	return team == self.TeamID || team == self.EnterpriseID
 }
 
-// namesOtherTeam reports whether any of the IDs is that of a foreign workspace. Empty IDs and UnknownTeam don't count.
+// namesOtherTeam reports whether any of the Slack team IDs is that of a foreign workspace. Empty IDs don't count, and neither does
+// UnknownTeam, the placeholder for a workspace that a payload doesn't prove.
 func (id *identity) namesOtherTeam(teams []string) bool {
 	for _, team := range teams {
 		isNamed := team != "" && team != UnknownTeam

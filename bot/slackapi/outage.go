@@ -61,7 +61,8 @@ func (o *OutageLog) recordCall(key token, err error) {
 	}
 }
 
-// Verdicts returns what is known of each token, by its config key. Without sockets, the app-level token counts as working.
+// Verdicts returns whether Slack accepted or refused each token at its last use, by the token's config key. hasSockets is false in HTTP
+// mode, which doesn't use the app-level token, so that token then counts as working.
 func (o *OutageLog) Verdicts(hasSockets bool) map[string]TokenStatus {
 	o.mu.Lock()
 	defer o.mu.Unlock()

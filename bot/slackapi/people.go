@@ -41,8 +41,8 @@ func (c *Client) fetchPerson(ctx context.Context, user string) (access.Person, e
 	return account.Person, err
 }
 
-// membershipOf says what the user u is in the bot's own workspace, or in the organization that the workspace belongs to.
-// self is Slack's answer about the bot.
+// membershipOf says whether the user u is a full member, a guest, a bot, deactivated, or a stranger from another organization. It judges
+// by the bot's own workspace, or the organization that the workspace belongs to. self is Slack's answer about the bot.
 func membershipOf(u slack.User, self slack.AuthTestResponse) access.Membership {
 	inOwnWorkspace := u.TeamID != "" && u.TeamID == self.TeamID
 	inOwnOrganization := self.EnterpriseID != "" && u.Enterprise.EnterpriseID == self.EnterpriseID
@@ -88,6 +88,7 @@ func (c *Client) IsStranger(ctx context.Context, user string, teams []string) (b
 	if namesOtherTeam && !inOrganization {
 		return true, nil
 	}
+	// UnknownTeam marks a payload that doesn't prove where the user belongs.
 	if !namesOtherTeam && !slices.Contains(teams, UnknownTeam) {
 		return false, nil
 	}

@@ -37,6 +37,7 @@ func options(m view.Message) []slack.MsgOption {
 		slack.MsgOptionDisableMediaUnfurl(),
 		slack.MsgOptionParse(false),
 	}
+	// The message is about a run, whose ID goes into the message's metadata.
 	if m.Run != "" {
 		opts = append(opts, slack.MsgOptionMetadata(slack.SlackMetadata{
 			EventType:    "alsbot",
@@ -69,6 +70,7 @@ func (c *Client) Post(ctx context.Context, to MessageRef, m view.Message) (at Me
 		return nil
 	})
 
+	// Slack refuses a reply in this thread.
 	if to.TS != "" && Classify(err).Scope() == ScopeTarget {
 		return c.Post(ctx, MessageRef{Channel: to.Channel}, m)
 	}
@@ -77,7 +79,7 @@ func (c *Client) Post(ctx context.Context, to MessageRef, m view.Message) (at Me
 	return at, err
 }
 
-// recordChannel records whether a channel accepts messages, for Closed.
+// recordChannel remembers whether a channel refused the last message, for example because it is archived, so that Closed can say why.
 func (c *Client) recordChannel(channel string, err error) {
 	failure := Classify(err)
 	switch {
@@ -110,9 +112,9 @@ func (c *Client) Update(ctx context.Context, at MessageRef, m view.Message) erro
 // classicFor is how long a workspace gets only classic blocks after it refused newer blocks.
 const classicFor = 24 * time.Hour
 
-// send sends m through request. If Slack refuses the layout, send tries simpler layouts: first without charts, tables and folded
-// parts, then as plain text with buttons, and at last without any blocks. After a refusal of the newer blocks alone, messages use only
-// classic blocks for classicFor.
+// send sends m through request. If Slack refuses the layout, send tries simpler layouts. The first has only classic blocks, without the
+// newer charts, tables and folded parts. Then comes plain text with buttons, and at last a message without any blocks. After a refusal
+// of the newer blocks alone, all messages use only classic blocks for the duration classicFor.
 func (c *Client) send(ctx context.Context, method string, m view.Message, request func(context.Context, view.Message) error) error {
 	attempt := func(m view.Message) error {
 		return c.call(ctx, method, CallLimit, func(ctx context.Context) error { return request(ctx, m) })

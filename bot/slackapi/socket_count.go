@@ -34,9 +34,9 @@ func (c *SocketCount) AddGreeted(n int) {
 	c.greeted += n
 }
 
-// Compare compares slackCount, the number of sockets in Slack's greeting, with alsbot's own count. It returns the time until the next
-// count. A surplus is blamed on another program only after it has lasted for staleFor, because Slack counts the sockets of a crashed
-// process for a while.
+// Compare detects whether another program is connected with the same Slack app, and so takes some of what people type. It compares
+// slackCount, the number of sockets in Slack's greeting, with alsbot's own count, and returns the time until the next count. A surplus
+// is blamed on another program only after it has lasted for staleFor, because Slack counts the sockets of a crashed process for a while.
 func (c *SocketCount) Compare(slackCount int, staleFor time.Duration, log *slog.Logger) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
