@@ -15,7 +15,7 @@ import (
 // ErrNoDay is the error of a text that has no reading. Like every error here, it continues a sentence that begins with the text.
 var ErrNoDay = errors.New("isn't a day")
 
-// Read returns the only reading of a text. If the text has several readings, the error lists them.
+// Read returns the day that a text such as "20 Dec 2027" means. If it can mean several days, as "3/4/2027" can, the error lists them.
 func Read(text string) (time.Time, error) {
 	readings := Readings(text)
 	switch len(readings) {
@@ -60,7 +60,8 @@ var (
 	ordinal = regexp.MustCompile(`(\d)(?:st|nd|rd|th)\b(?: of\b)?`)
 )
 
-// Readings returns the days that a text can mean, in order, each as midnight in UTC. A weekday in front must fit the day.
+// Readings returns all days that a text can mean, in order, each as midnight in UTC. "3/4/2027" gives 4 March and 3 April. A day without
+// a year has the year 0. A weekday in front must fit the day.
 func Readings(text string) (days []time.Time) {
 	text = strings.ToLower(strings.TrimSpace(text))
 	text = ordinal.ReplaceAllString(text, "$1")
@@ -69,6 +70,7 @@ func Readings(text string) (days []time.Time) {
 		return nil
 	}
 
+	// The parts are the text's numbers and words. Each order, such as "dmy", is one way to take them as day, month and year.
 	weekday, parts := cutWeekday(part.FindAllString(text, -1))
 	for _, order := range orders(text, parts) {
 		day, ok := inOrder(parts, order)
@@ -86,8 +88,8 @@ func Readings(text string) (days []time.Time) {
 	return days
 }
 
-// cutWeekday removes a weekday from the front of the parts of a text, and returns the weekday's full name, or "" if there is none.
-// A weekday is recognized only before three further parts: a day, a month and a year.
+// cutWeekday removes a weekday from the front of a date's numbers and words (parts), as in "mon 20 dec 2027". It returns the weekday's
+// full name, or "" if there is none. A weekday is recognized only before three further parts: a day, a month and a year.
 func cutWeekday(parts []string) (weekday string, rest []string) {
 	if len(parts) != 4 {
 		return "", parts
@@ -101,8 +103,8 @@ func cutWeekday(parts []string) (weekday string, rest []string) {
 	return "", parts
 }
 
-// orders returns the orders in which the parts of a text may stand: d is the day, m the month and y the year. parts are the text's
-// numbers and lower-case words.
+// orders returns the orders in which a written date may give its day (d), month (m) and year (y). "20 dec 2027" gives "dm" and "dmy",
+// and the caller drops an order of the wrong length. parts are the text's numbers and lower-case words.
 func orders(text string, parts []string) []string {
 	if len(parts) != 2 && len(parts) != 3 {
 		return nil
@@ -127,8 +129,8 @@ func orders(text string, parts []string) []string {
 	return []string{"dm", "md", "dmy", "mdy", "ymd"}
 }
 
-// inOrder reads the parts in one order, such as "dmy" for day, month and year. It reports whether they make a day that exists.
-// Without a year in the order, the year is 0.
+// inOrder reads a date's numbers and words (parts) in one order, such as "dmy" for day, month and year. It reports whether they make a
+// day that exists. Without a year in the order, the year is 0.
 func inOrder(parts []string, order string) (time.Time, bool) {
 	if len(parts) != len(order) {
 		return time.Time{}, false

@@ -162,7 +162,8 @@ func checkHost(host string) error {
 	return nil
 }
 
-// Expand returns the texts that a text with ranges stands for, in their order. A text without a range stands for itself.
+// Expand returns the hosts that a text with ranges stands for, in their order: "web[01:03]" gives web01, web02 and web03. A text without
+// a range stands for itself.
 func Expand(text string) ([]string, error) {
 	position := rangeForm.FindStringIndex(text)
 	if position == nil {
@@ -198,8 +199,8 @@ func Expand(text string) ([]string, error) {
 
 var errTooMany = fmt.Errorf("stands for more than %d hosts: write a smaller range", MaxRange)
 
-// valuesOf returns the values of a range from first to last, both included, in steps of stepText. The ends are both numbers or both
-// letters. If the first number has a leading zero, all numbers are padded to its width.
+// valuesOf returns the values of a range in a host name, such as 01, 02 and 03 for web[01:03]. They go from first to last, both included,
+// in steps of stepText. The ends are both numbers or both letters. If the first number has a leading zero, all are padded to its width.
 func valuesOf(first, last, stepText string) (values []string, err error) {
 	from, firstIsLetter := positionOf(first)
 	to, lastIsLetter := positionOf(last)
