@@ -18,8 +18,8 @@ import (
 	"alsbot/store"
 )
 
-// acceptLoss records that the loss of some data is intended, if the backup with the given ID is the last one that contains that data.
-// This ends the problem about the loss. For any other backup, acceptLoss changes nothing and returns an empty answer.
+// acceptLoss records that some data was removed from a host on purpose, such as a dropped database, so alsbot stops reporting it as lost.
+// id must be the ID of the last backup that contains that data. For any other backup, acceptLoss changes nothing, and the answer is empty.
 func (c call) acceptLoss(ctx context.Context, clusterName, id string) (ans reply.Answer, err error) {
 	cluster, _ := c.Config.Cluster(clusterName)
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
@@ -27,7 +27,7 @@ func (c call) acceptLoss(ctx context.Context, clusterName, id string) (ans reply
 		if err != nil {
 			return err
 		}
-		loss, isFound := lossEndingWith(series.Losses(cluster, current, nil), id)
+		loss, isFound := lossWithLastBackup(series.Losses(cluster, current, nil), id)
 		if !isFound {
 			return nil
 		}
@@ -50,13 +50,16 @@ func (c call) acceptLoss(ctx context.Context, clusterName, id string) (ans reply
 	return ans, err
 }
 
-// markLossAccepted stores that a loss is intended. It removes the lost places from the layouts of their series, and records the last
-// backup of each series that ended with the loss.
+// markLossAccepted stores that some data vanished from a host on purpose. A series is the successive backups of one thing on one host.
+// If a series goes on without some folders or volumes, its backups stop listing those as lost. If a whole series ended, as for a dropped
+// database, the ID of its last backup is stored as its accepted end.
 func markLossAccepted(tx store.Tx, cluster string, loss series.Loss) error {
+	// Places are the folders or volumes that vanished from a series that goes on.
 	if loss.Places != nil {
 		err := runs.UpdateBackups(tx, cluster, func(backup runs.Backup) (runs.Backup, bool) {
 			_, notesLoss := backup.Notes.Of(source.Departed)
 			if !notesLoss || backup.Series() != loss.Of.Series() {
+				// false leaves this backup's record unchanged.
 				return backup, false
 			}
 			backup.Source.Layout = backup.Source.Layout.Accepting(loss.ID)
@@ -75,7 +78,8 @@ func markLossAccepted(tx store.Tx, cluster string, loss series.Loss) error {
 	})
 }
 
-// namesOfLostData returns the names of the places that vanished in a loss, followed by the names of the series that ended with it.
+// namesOfLostData names the data that vanished from a host, for a message. Single folders and volumes come first. Then come the things
+// that get no backup at all any more, such as a dropped database.
 func namesOfLostData(loss series.Loss) []string {
 	var names []string
 	for _, place := range loss.Places {
@@ -87,9 +91,10 @@ func namesOfLostData(loss series.Loss) []string {
 	return names
 }
 
-// lossEndingWith returns the loss whose last backup has the given ID. One database of a larger loss can also be accepted by itself:
-// for the ID of its last backup, the result is a loss of that database alone.
-func lossEndingWith(losses []series.Loss, id string) (series.Loss, bool) {
+// lossWithLastBackup searches the cases of vanished data for the one whose last backup has the given ID, and reports whether it found one.
+// If a whole database server vanished, a person can also accept one of its databases alone. For the ID of that database's last backup,
+// the result is a loss of only that database.
+func lossWithLastBackup(losses []series.Loss, id string) (series.Loss, bool) {
 	for _, loss := range losses {
 		if loss.ID == id {
 			return loss, true

@@ -36,9 +36,11 @@ func acknowledgeOperation(detail string) model.Operation {
 	}
 }
 
-// acknowledge accepts the unknown outcome of a lost run and unblocks its cluster's queue. A run whose node has long been
-// unreachable becomes lost and acknowledged at once. Any operator may do this, whatever the run's effect: acknowledging starts
-// nothing, and the next runs need their own approval.
+// acknowledge answers `acknowledge ID`, with which a person says that they have dealt with a run. For a lost run, whose outcome is unknown,
+// that unblocks the cluster's queue. A run whose node has long been unreachable becomes lost and acknowledged at once. Updates that were
+// held back as suspect, because a host failed with them in this run, may be released for the other hosts.
+//
+// Any operator may do this, whatever the run's effect: acknowledging starts nothing, and the next runs need their own approval.
 func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 	if ans, isReview, err := c.review(ctx); isReview || err != nil {
 		return ans, err
@@ -61,7 +63,7 @@ func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 			return err
 		}
 
-		// Without Slack, accepting the outcome of a break-glass run also counts as its review.
+		// A --break-glass run skipped approval, and needs a review afterward. Without Slack, accepting its outcome counts as that review.
 		_, isUnreviewed, err := report.Unreviewed.Get(tx, reviewKey(*r))
 		if err != nil || !isUnreviewed {
 			return err
@@ -105,7 +107,8 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, vote runs.Vote) (reply.Answer, err
 	wasAcknowledged := r.Settled != nil
 	isLost := r.State == runs.Lost
 	hasKnownOutcome := r.State.Final() && !isLost
-	// These two conditions are true if the acknowledgement changes nothing but the baselines, or nothing but the open items.
+	// The first condition is true if all that changes is that the hosts' present services count as normal. The second is true if the run
+	// left hosts out or made updates suspect, and has no unknown outcome to accept.
 	onlyAcceptsServices := open.servicesSentence != "" && (wasAcknowledged || !open.leftUnfinished)
 	onlyClosesItems := !isLost && (open.hadLeftOutHosts || open.hadSuspects)
 
@@ -147,7 +150,8 @@ type leftovers struct {
 	patchesSentence  string // patchesSentence names the released ALS patches, after a leading space. It is "" if there are none.
 }
 
-// acceptLeftovers accepts what a run left open on machines: changed services, hosts that it left out, and suspect updates.
+// acceptLeftovers closes what a run left open on hosts, because a person acknowledges the run. That covers services that changed, hosts
+// that the run left out, and updates that are held back because a host failed with them. It returns what was open.
 func acceptLeftovers(tx store.Tx, r *runs.Run) (open leftovers, err error) {
 	if open.leftUnfinished, err = runs.LeftUnfinished(tx, *r); err != nil {
 		return leftovers{}, err
@@ -237,9 +241,9 @@ func whyNotGiveUp(r *runs.Run, now time.Time) string {
 	return ""
 }
 
-// review records that an approver reviewed a break-glass run of somebody else. Without Slack nobody is an approver, so any
-// operator may review the run, also its requester. isReview is false if the call means something else: the run needs no review, or has
-// an outcome to acknowledge.
+// review handles `acknowledge` for a run that skipped approval with --break-glass. It records that an approver other than the requester
+// has looked at the run afterward. Without Slack nobody is an approver, so any operator may review the run, also its requester.
+// isReview is false if the call is an ordinary acknowledgement: the run needs no review, or has an outcome to acknowledge.
 func (c call) review(ctx context.Context) (ans reply.Answer, isReview bool, err error) {
 	r, _, err := c.namedRun(ctx)
 	if err != nil {
@@ -288,7 +292,8 @@ func (c call) review(ctx context.Context) (ans reply.Answer, isReview bool, err 
 // reviewKey returns the key of a break-glass run in report.Unreviewed.
 func reviewKey(r runs.Run) string { return r.Request.Cluster + "/" + r.ID }
 
-// recordReview records that a break-glass run was reviewed. Without Slack, the audit entry says that the reviewer was no approver.
+// recordReview takes a run that skipped approval with --break-glass off the list of unreviewed runs, and writes the audit entry.
+// Without Slack, that entry says that the reviewer was no approver.
 func (c call) recordReview(tx store.Tx, r runs.Run) error {
 	detail := c.req.Reason
 	if !c.Config.HasSlack() {

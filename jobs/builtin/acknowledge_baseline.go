@@ -11,11 +11,12 @@ import (
 	"alsbot/store"
 )
 
-// acceptServices deletes the baselines of the hosts on which a run, or a run that it continues, is unfinished. The next roll then takes
-// those hosts as they are. It returns a sentence that says so, or "" if there is no such host.
+// acceptServices makes the present services count as normal on the hosts that a run, or an earlier run that it retries, left unfinished.
+// It deletes each host's baseline, the record of what ran there before the change, so the next change takes the host as it is.
+// It returns a sentence that says so, or "" if there is no such host.
 //
-// The first acknowledgement of a lost run accepts nothing: people must give it to unblock the queue, before any comparison showed them
-// the host.
+// The first acknowledgement of a lost run, whose outcome is unknown, accepts nothing. People must give it to unblock the queue, before
+// any comparison with the baseline showed them the host.
 func acceptServices(tx store.Tx, r *runs.Run) (sentence string, err error) {
 	if !r.State.Final() || awaitsAcknowledgement(*r) {
 		return "", nil
@@ -65,7 +66,7 @@ func idsWithContinued(tx store.Tx, r runs.Run) ([]string, error) {
 	return ids, nil
 }
 
-// hasBaseline reports whether a run took the baseline of a host.
+// hasBaseline reports whether a run recorded which services ran on a host, for a comparison after its change.
 func hasBaseline(r *runs.Run) bool {
 	return slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Services.Baseline != nil })
 }

@@ -24,8 +24,8 @@ const (
 	answerTime = 700 * time.Millisecond
 )
 
-// suspectMatcher returns a function that reports whether an item belongs to a run, or to a run that it continues. No item matches while
-// the run hasn't ended.
+// suspectMatcher returns a test for the records of suspect updates, which are held back because a host failed with them. The test is true
+// if the record comes from the run r, or from an earlier run that r continues as a retry. No record matches while r hasn't ended.
 func suspectMatcher(tx store.Tx, r runs.Run) (func(machine.ClusterItem) bool, error) {
 	runIDs, err := idsWithContinued(tx, r)
 	if err != nil {
@@ -34,7 +34,8 @@ func suspectMatcher(tx store.Tx, r runs.Run) (func(machine.ClusterItem) bool, er
 	return func(item machine.ClusterItem) bool { return r.State.Final() && slices.Contains(runIDs, item.Run) }, nil
 }
 
-// suspectsOf returns the items about the suspect updates of a run, and of the runs that it continues.
+// suspectsOf returns the records of the updates that are held back as suspect, because a host failed with them in the run r.
+// It includes those of the earlier runs that r continues as a retry.
 func suspectsOf(tx store.Tx, r runs.Run) ([]machine.ClusterItem, error) {
 	belongsToRun, err := suspectMatcher(tx, r)
 	if err != nil {
@@ -56,9 +57,9 @@ func suspectsOf(tx store.Tx, r runs.Run) ([]machine.ClusterItem, error) {
 	return suspects, nil
 }
 
-// acceptSuspects releases a run's suspect ALS patches, and returns a sentence about them with a leading space. It only marks the run's
-// suspect package versions as accepted, because their failed hosts have to be inspected first. hadAny is true if the run had suspect
-// updates of either kind.
+// acceptSuspects handles the updates that are held back as suspect because a host failed with them in a run that a person acknowledges.
+// It releases ALS patches at once, and returns a sentence about them with a leading space. It only marks package versions as accepted,
+// because their failed hosts have to be inspected first. hadAny is true if the run had suspect updates of either kind.
 func acceptSuspects(tx store.Tx, r *runs.Run) (hadAny bool, sentence string, err error) {
 	belongsToRun, err := suspectMatcher(tx, *r)
 	if err != nil {
@@ -76,6 +77,7 @@ func acceptSuspects(tx store.Tx, r *runs.Run) (hadAny bool, sentence string, err
 			accepted = append(accepted, item.Run)
 		} else {
 			patches = append(patches, item.Subjects...)
+			// The subjects are the names of the patches. Without them, the record holds nothing back.
 			item.Subjects = nil
 		}
 	})
@@ -97,9 +99,9 @@ func acceptSuspects(tx store.Tx, r *runs.Run) (hadAny bool, sentence string, err
 	return hadAny, sentence, nil
 }
 
-// settleSuspects inspects the failed hosts of a run that was just acknowledged, which may release its suspect versions. It returns
-// sentences, each with a leading space, that say what became of those versions. r and before are the run and its suspect items as they
-// were before the acknowledgement.
+// settleSuspects inspects the hosts that failed in a run that was just acknowledged. That may release the package versions that were held
+// back as the suspected cause. It returns sentences, each with a leading space, that say what became of those versions.
+// r and before are the run and the records of its suspect versions, as they were before the acknowledgement.
 func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.ClusterItem) (sentences string, err error) {
 	timeout := failedHostTimeout
 	if deadline, hasDeadline := ctx.Deadline(); hasDeadline {
@@ -130,15 +132,18 @@ func (c call) settleSuspects(ctx context.Context, r runs.Run, before []machine.C
 	return describeRelease(r, before, after) + rollbackAdvice(after, rollbackPlans), nil
 }
 
-// describeRelease returns sentences, each with a leading space, that say which suspect versions of a run were released and which are
-// still held back. before and after are the run's suspect items before and after its acknowledgement.
+// describeRelease tells a person who acknowledged a failed run which package versions other hosts may get again, and which are still held
+// back as suspect. before and after are the records of the run's suspect versions before and after the acknowledgement.
+// Each sentence of the result has a leading space.
 func describeRelease(r runs.Run, before, after []machine.ClusterItem) (sentences string) {
 	var oldCode, waiting, staying []string
 	for _, item := range after {
 		switch {
 		case item.IsAboutOldCode():
+			// The run didn't install these versions. It only restarted services with them.
 			oldCode = append(oldCode, item.Subjects...)
 		case item.Blame.Accepted:
+			// The person accepted these versions, but the failed host wasn't inspected yet.
 			waiting = append(waiting, item.Subjects...)
 		default:
 			staying = append(staying, item.Subjects...)
@@ -152,6 +157,7 @@ func describeRelease(r runs.Run, before, after []machine.ClusterItem) (sentences
 		for _, version := range item.Subjects {
 			if !slices.Contains(stillHeld, version) {
 				released = append(released, version)
+				// Kept lists the packages whose old versions are still on the host.
 				canUndo = canUndo || len(item.Blame.Kept) > 0
 			}
 		}
@@ -178,8 +184,9 @@ func describeRelease(r runs.Run, before, after []machine.ClusterItem) (sentences
 	return sentences
 }
 
-// rollbackAdvice returns the next step, with a leading space, for the first failed host whose update can be undone and wasn't accepted.
-// It returns "" if there is no such host. plansByHost contains the rollback plans of the hosts that are out of service.
+// rollbackAdvice returns advice, with a leading space, about the first host that failed with an update which can still be undone.
+// It skips updates that a person accepted, and returns "" if no host remains. suspects contains the records of the failed updates, and
+// plansByHost contains the rollback plans of the hosts that are out of service.
 func rollbackAdvice(suspects []machine.ClusterItem, plansByHost map[string]machine.RollbackPlan) string {
 	for _, item := range suspects {
 		plan, isOutOfService := plansByHost[item.FailedHost]

@@ -86,7 +86,8 @@ func (c call) listApprovals(ctx context.Context) (reply.Answer, error) {
 	return ans, nil
 }
 
-// waitingRuns returns a line for each coming event that is a run. The line says when the run will start, or why it won't.
+// waitingRuns returns a line for each run that waits for its start. The line says when the run will start, or why it won't.
+// coming also contains the next times of schedules, which have no run yet and get no line.
 func waitingRuns(coming []report.Event) string {
 	var lines strings.Builder
 	reasons := report.Reasons{}
@@ -105,6 +106,7 @@ func waitingRuns(coming []report.Event) string {
 			forecast = "Will need approval"
 		}
 
+		// Skipped is the reason why the run won't start, such as a freeze.
 		if event.Skipped != "" {
 			forecast = "Won't start"
 			why = ": " + reasons.Of(event)

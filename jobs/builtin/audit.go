@@ -127,7 +127,8 @@ type auditScope struct {
 // shows reports whether the person may see the entries about a cluster. cluster is "" for entries that belong to no cluster.
 func (s auditScope) shows(cluster string) bool { return s.operates[cluster] || s.operatesAll }
 
-// showsGroupRun reports whether an entry belongs to a run on a group, and the person may see the entries of all its members.
+// showsGroupRun reports whether an audit entry belongs to a run on a group of clusters, and the person may see the entries of all those
+// clusters. Such an entry names its run, but no cluster.
 func (s auditScope) showsGroupRun(tx store.Tx, entry auditlog.Entry) bool {
 	if entry.Cluster != "" || entry.Run == "" {
 		return false

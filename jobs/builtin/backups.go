@@ -36,8 +36,9 @@ var acceptCommand = definition{reply: call.acceptBackup, effect: model.Change, o
 	Params:  []model.Param{{Name: "ID", Kind: model.KindName, Help: "the ID of a suspect or incomplete backup, as `backups` shows it"}},
 }}
 
-// acceptBackup answers `backups accept`. A backup that is suspect only because of its size becomes verified. Paths that became empty in
-// the backup may be empty from then on, and its gaps count as intended. For the last backup of data that vanished, see acceptLoss.
+// acceptBackup answers `backups accept ID`, with which a person says that a doubtful backup is as intended. A backup that is suspect only
+// because it is small becomes verified. Paths that became empty in the backup may be empty from then on. Its gaps, such as a table whose
+// rows the dump lacks, count as intended. If it is the last backup of data that vanished from the host, that loss is accepted instead.
 func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 	id := c.req.Arg(0)
 	if c.req.Group != "" {
@@ -59,6 +60,7 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{}, err
 	}
 
+	// An empty answer means that the backup isn't the last one of vanished data.
 	if ans, err := c.acceptLoss(ctx, cluster, id); ans.Text != "" || err != nil {
 		return ans, err
 	}
@@ -112,8 +114,9 @@ type acceptance struct {
 	gaps    source.Notes // the gaps that are intended from now on
 }
 
-// applyTo returns a stored backup with the acceptance applied, and reports whether the acceptance concerns that backup. It concerns the
-// accepted backup itself, and the verified backups of the same series that aren't older.
+// applyTo returns a stored backup with a person's `backups accept` applied, and reports whether that command concerns the backup.
+// It concerns the accepted backup itself, and the verified backups of the same data (its series) that aren't older. In these, the accepted
+// empty paths and gaps, such as a table without its rows, are marked as intended.
 func (a acceptance) applyTo(stored runs.Backup) (runs.Backup, bool) {
 	isAccepted := stored.Run == a.backup.Run
 	isLaterInSeries := stored.Series() == a.backup.Series() && !stored.At.Before(a.backup.At)
@@ -130,7 +133,8 @@ func (a acceptance) applyTo(stored runs.Backup) (runs.Backup, bool) {
 	return stored, true
 }
 
-// auditDetail describes the acceptance for the audit log. reason is the reason that the person gave, or "".
+// auditDetail describes a `backups accept` for the audit log: the backup, its size, and the empty paths and other defects that were
+// accepted. reason is the reason that the person gave, or "".
 func (a acceptance) auditDetail(reason string) string {
 	detail := fmt.Sprintf("backup %s, %s", a.backup.Run, prose.Size(archives.DataSize(a.backup)))
 	if len(a.emptied.Subjects) > 0 {
@@ -145,11 +149,13 @@ func (a acceptance) auditDetail(reason string) string {
 	return detail
 }
 
-// describeConsequences returns sentences, each with a leading space, that say what the acceptance means for later backups.
+// describeConsequences returns sentences, each with a leading space, that say what a `backups accept` means for later backups.
+// A gap is a defect that made the backup incomplete, such as a table whose rows the dump lacks.
 func (a acceptance) describeConsequences() (text string) {
 	if len(a.emptied.Subjects) > 0 {
 		text += " From now on, " + a.emptied.Names() + " may be empty on " + a.backup.Node + "."
 	}
+	// AcceptedBy is set only for a backup whose small size was accepted.
 	if a.backup.AcceptedBy != "" {
 		text += " Later backups are compared with its size, " + prose.Size(archives.DataSize(a.backup)) + "."
 	}
@@ -163,8 +169,8 @@ func (a acceptance) describeConsequences() (text string) {
 	return text
 }
 
-// acceptableGaps returns the gaps that count as intended once a backup is accepted. Accepting the size of a suspect backup accepts no
-// gap, because the result of that backup didn't ask the person about its gaps.
+// acceptableGaps returns the defects of an incomplete backup that count as intended once a person accepts it, such as a table without its
+// rows. For a backup that is suspect because of its size, it returns none, because that backup's result didn't ask the person about them.
 func acceptableGaps(backup runs.Backup) (gaps source.Notes) {
 	if !backup.IsIncomplete() {
 		return nil
@@ -211,7 +217,8 @@ func noSuchBackup(id string) error {
 		Next: model.Advise("To see the backups, type %s", model.Typed("backups"))}
 }
 
-// acceptable returns a backup of a cluster, or the refusal that says why nobody can accept it now.
+// acceptable returns the backup that `backups accept` names, or the refusal that says why nobody can accept it now. A person can accept a
+// path that became empty, some gaps such as a table without its rows, or a size that is suspiciously small.
 func (c call) acceptable(tx store.Tx, cluster, id string) (backup runs.Backup, err error) {
 	stored, err := runs.Backups(tx, cluster)
 	if err != nil {
@@ -261,6 +268,7 @@ func (c call) acceptable(tx store.Tx, cluster, id string) (backup runs.Backup, e
 		why = "the file of backup " + id + " is gone or has changed"
 	case later >= 0:
 		why = "a later backup, " + stored[later].Run + ", is verified"
+		// A run of `backups prune` wouldn't be allowed to start now.
 	case prune.Ends():
 		why = prune.Why
 		next = model.Advise("Accept the backup after the freeze")

@@ -118,7 +118,8 @@ func catalogue(builtins []definition) model.Catalogue {
 	return commands
 }
 
-// completed returns op, which is one form of the command, with the fields that follow from the command's definition.
+// completed returns op, the grammar and help of a built-in command, with the fields that follow from the command's definition.
+// op is either the general form of the command, or its form for plain hosts.
 func (d definition) completed(op model.Operation) model.Operation {
 	op.Family = model.FamilyBuiltin
 	op.Builtin = d.reply != nil || d.instead != nil
@@ -135,8 +136,8 @@ type storedAnswer struct {
 
 var storedAnswers = store.Bucket[storedAnswer]{Name: "deliveries"} // by the key of the delivery
 
-// Answer answers a built-in command, or returns the command to request in its place. A command that changes something stores its
-// answer, so that a repeated delivery has no second effect.
+// Answer answers a built-in command such as `runs`. For `retry` and `schedule run`, it returns in instead the command to request in their
+// place. A command that changes something stores its answer, so that it has no second effect if Slack delivers it again.
 func (h *Handler) Answer(ctx context.Context, a reply.Ask, req model.Request) (ans reply.Answer, instead string, err error) {
 	command := h.find(req.Operation)
 	isChange := command.effect != model.Read
@@ -174,8 +175,10 @@ func (h *Handler) find(name string) definition {
 	return definitions[i]
 }
 
-// call runs a built-in command, after it has resolved the cluster or the group that the command names.
+// call runs a built-in command, after it has resolved the cluster or the group that the command names. A command such as `retry` gives no
+// answer, and returns in instead the text of another command to request.
 func (h *Handler) call(ctx context.Context, command definition, c call) (ans reply.Answer, instead string, err error) {
+	// A command that accepts the name of a removed cluster resolves the name itself.
 	if !command.takesRemoved {
 		if c.req, err = c.resolve(ctx); err != nil {
 			return ans, "", err

@@ -42,8 +42,8 @@ var retryCommand = definition{instead: call.retry, effect: model.Change, op: mod
 	Params:  runParam,
 }}
 
-// runToEnd returns the run that a command names, if the person may end it. Requesters may end their own reads and dry runs. Ending
-// a change needs an operator, even for its requester, who may have lost that role.
+// runToEnd returns the run that `cancel` or `acknowledge` names, if the person may end it. Requesters may end their own read-only commands
+// and dry runs. Ending a change needs an operator, even for its requester, who may have lost that role.
 func (c call) runToEnd(ctx context.Context) (runs.Run, error) {
 	r, _, err := c.namedRun(ctx)
 	if err != nil {
@@ -85,13 +85,13 @@ func requestToRepeat(r runs.Run) (model.Request, error) {
 
 	req := r.Request.Plain()
 	at := gate.TimeOf(r)
-	if time.Now().Before(at) { // The start time is that of the run's sequence.
+	if time.Now().Before(at) { // The run is one cluster's share of a change on a group, and that change's --at is still to come.
 		req.Flags = map[string][]string{model.FlagAt: {when.Full(at)}}
 		maps.Copy(req.Flags, r.Request.Flags)
 		return req, nil
 	}
 
-	// A change that was planned for the night, and never had its turn, must not start by day unnoticed.
+	// A change that was planned for the night, and never got its chance to start, must not start by day unnoticed.
 	isLongPast := !at.IsZero() && time.Since(at) > time.Hour
 	if isLongPast && !hadItsTurn(r) {
 		req.Reason = ""
@@ -121,8 +121,8 @@ func (c call) cancel(ctx context.Context) (reply.Answer, error) {
 	return c.cancelStored(ctx, r.ID, runs.Vote{By: c.By, At: time.Now().UTC().Round(0)})
 }
 
-// cancelStored cancels the run with the given ID, and wakes its driver. vote says who cancels and when. The caller has checked the
-// person's access.
+// cancelStored cancels the run with the given ID, and wakes the goroutine that drives it. vote says who cancels and when. The caller has
+// checked the person's access.
 func (h *Handler) cancelStored(ctx context.Context, id string, vote runs.Vote) (ans reply.Answer, err error) {
 	_, err = h.Ledger.Transition(ctx, id, vote.By, func(tx store.Tx, r *runs.Run) (err error) {
 		ans, err = cancelRun(tx, r, &vote)
@@ -156,12 +156,14 @@ func cancelRun(tx store.Tx, r *runs.Run, vote *runs.Vote) (reply.Answer, error) 
 	return cancelUnstarted(tx, r, vote)
 }
 
-// cancelRunning records that a running run has to stop. The run's driver then stops it. The answer says when that will happen.
+// cancelRunning records that a running run has to stop, and vote says who wants that. The goroutine that drives the run then stops it.
+// The answer says when that will happen.
 func cancelRunning(tx store.Tx, r *runs.Run, vote *runs.Vote) (reply.Answer, error) {
 	wasVerifying := r.Verifying()
 	r.Cancel = vote
 
 	text := fmt.Sprintf("Stopping run %s. Its command has %s to end; clean-up steps still run.", r.ID, worker.CancelGrace)
+	// This is the index of the step in progress, or negative if there is none.
 	current := r.InFlight()
 	stepMustFinish := current >= 0 && r.Steps[current].Step.Finishes
 	switch {

@@ -68,6 +68,7 @@ func (c call) orderChanges(ctx context.Context) (ans reply.Answer, err error) {
 		if err != nil {
 			return err
 		}
+		// Sharing names other clusters with the same machines. The list must not reveal those that the person may not read.
 		if !c.isEveryCluster(readable) {
 			query.Sharing = slices.DeleteFunc(query.Sharing, func(name string) bool { return !readable.Has(name) })
 		}
@@ -83,7 +84,8 @@ func (c call) orderChanges(ctx context.Context) (ans reply.Answer, err error) {
 	return ans, err
 }
 
-// addOrder puts a person's order for a list of changes into the outbox. It refuses a person who already waits for too many lists.
+// addOrder queues a person's request for the report of `changes` in the outbox, where it is worked on after the command was answered.
+// It refuses a person who already waits for too many such reports.
 func (c call) addOrder(tx store.Tx, query changes.Query) error {
 	waiting := 0
 	err := runs.EachUnsent(tx, runs.PostChanges, func(row runs.Outgoing) {
@@ -130,8 +132,8 @@ func (c call) isEveryCluster(clusters access.Clusters) bool {
 	return len(clusters) > 0
 }
 
-// auditedClusters returns the names of the clusters that the call means, as far as they are in readable, the clusters that the person
-// approves or operates. Only a person who may read every cluster also gets removed clusters, whose access rules are no longer known.
+// auditedClusters returns the names of the clusters that a `changes` command covers. They are limited to readable, the clusters that the
+// person approves or operates. Only a person who may read every cluster also gets removed clusters, whose access rules are no longer known.
 // A nil result stands for all clusters, including the removed ones.
 func (c call) auditedClusters(ctx context.Context, readable access.Clusters) (names []string, err error) {
 	if c.isEveryCluster(readable) {

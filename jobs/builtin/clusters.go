@@ -125,14 +125,17 @@ func (c call) readClusters(tx store.Tx, visible access.Clusters, locationOf func
 	return list, nil
 }
 
-// healthCell returns the text of a cluster's HEALTH column. For a healthy cluster, it also says what is intended or planned there.
+// healthCell returns the text of a cluster's HEALTH column in the answer to `clusters`. For a healthy cluster, it also mentions muted
+// problems, or work that is planned there.
 func healthCell(cluster report.Cluster, health report.Health, row report.Row) string {
+	// AtWork is empty unless a run is in progress on the cluster's machines.
 	wasNeverChecked := health.State() == report.Unknown && health.Contact.At.IsZero() && health.AtWork == ""
 	switch {
 	case wasNeverChecked:
 		return "not checked yet: type status @" + cluster.Name
 	case row.State != report.Good:
 		return health.Headline()
+		// The cluster counts as healthy because people muted all its problems.
 	case row.Intended:
 		return row.Text
 	}
@@ -169,7 +172,7 @@ func (c call) groupsSentence(visible access.Clusters) string {
 }
 
 // locationColumn returns the head of the column that says where clusters are, and a function that returns a cluster's cell. The column
-// shows the core. If all clusters consist of plain hosts, which have no core, it shows the number of hosts.
+// shows the core, the main node of an ALS cluster. If all clusters consist of plain hosts, which have no core, it shows how many they have.
 func locationColumn(clusters []config.Cluster) (head string, cell func(config.Cluster) string) {
 	anyHasCore := slices.ContainsFunc(clusters, func(c config.Cluster) bool { return !c.IsHosts() })
 	if anyHasCore || len(clusters) == 0 {
@@ -178,7 +181,7 @@ func locationColumn(clusters []config.Cluster) (head string, cell func(config.Cl
 	return "HOSTS", func(c config.Cluster) string { return strconv.Itoa(len(c.Hosts)) }
 }
 
-// describeBackups describes a cluster's last good backup, and the worst fault of the cluster's backup series.
+// describeBackups describes a cluster's last good backup, and adds the worst fault among all the things that are backed up there.
 func describeBackups(c report.Cluster) string {
 	if fault, _ := c.BackupOverview(time.Now()).Worst(); fault != series.Fine && c.Backup != nil {
 		return describeLastGoodBackup(c) + ", " + fault.String()
@@ -195,6 +198,7 @@ func describeLastGoodBackup(c report.Cluster) string {
 		return ago(c.Backup.At) + " (backup " + c.Backup.Run + " of " + c.Backup.Node + ")"
 	case c.Backup != nil:
 		return ago(c.Backup.At) + " (run " + c.Backup.Run + c.Backup.LeftOut() + ")"
+		// The only good backup is from a machine that was the cluster's core node before.
 	case c.Former != nil:
 		return ago(c.Former.At) + " (run " + c.Former.Run + ", of another core)"
 	}
@@ -202,7 +206,8 @@ func describeLastGoodBackup(c report.Cluster) string {
 	return "none known"
 }
 
-// queueState describes what is in a cluster's queue. If the node of the blocking run doesn't answer, advice says what to do.
+// queueState describes a cluster's queue of changes for the table of `clusters`: the run that blocks it, and how many wait behind that run.
+// If the node of the blocking run doesn't answer, advice says what to do.
 func (c call) queueState(tx store.Tx, cluster string) (text, advice string, err error) {
 	ids, err := runs.Queue(tx, cluster)
 	if err != nil || len(ids) == 0 {
@@ -215,7 +220,7 @@ func (c call) queueState(tx store.Tx, cluster string) (text, advice string, err 
 		if err != nil {
 			return "", "", err
 		}
-		// A lost or running run blocks the others, whatever its position. A lost run takes precedence.
+		// A running run blocks the others, whatever its position. So does a lost run, whose outcome is unknown, and it takes precedence.
 		takesPrecedence := r.State == runs.Running && blocking.State != runs.Lost
 		if i == 0 || r.State == runs.Lost || takesPrecedence {
 			blocking = r

@@ -101,6 +101,7 @@ func describeRun(r runs.Run, approval *runs.Approval, waits, elsewhere, releases
 	rec.add("requested", clock(r.Asked)+" by "+r.By.Name())
 	rec.add("reason", r.Request.Reason)
 	describeSequence(rec, r)
+	// This run was requested in place of an earlier one, and Changed says why.
 	if r.Replaces != "" {
 		rec.add("replaces", r.Replaces+": "+r.Changed)
 	}
@@ -110,7 +111,8 @@ func describeRun(r runs.Run, approval *runs.Approval, waits, elsewhere, releases
 
 	rec.add("elsewhere", elsewhere)
 	rec.add("digest", r.Digest)
-	if groupresult.Covers(r) { // The steps of such a run only contain the details of the rows, so they are left out.
+	// A read on a group gets one row for each cluster. Its steps only contain the details of these rows, so they are left out.
+	if groupresult.Covers(r) {
 		for _, row := range groupresult.Rows(r) {
 			rec.add(row.State.String(), row.Cluster+": "+row.Text)
 		}
@@ -130,7 +132,7 @@ func describeRun(r runs.Run, approval *runs.Approval, waits, elsewhere, releases
 func describeSteps(rec *record, r runs.Run) {
 	for i, step := range r.Steps {
 		state := stepState(step)
-		if r.Effect == model.Read && r.State == runs.Running { // The steps of a read are stored only at its end.
+		if r.Effect == model.Read && r.State == runs.Running { // The steps of a read-only command are stored only at its end.
 			state = "no result yet"
 		} else if r.MayHaveRun && !step.OnNode() { // A restore of the store may have lost the record of this step.
 			state = "not known"
@@ -156,6 +158,7 @@ func describeOutcome(rec *record, r runs.Run, waits, releases string) {
 	if r.Verdict != nil {
 		rec.add("verdict", r.Verdict.Summary)
 	}
+	// Since says that the hosts which the run left out of service are back.
 	if since := runview.Of(r).Since; since != "" {
 		rec.add("later", since)
 	}
@@ -185,6 +188,7 @@ func describeApproval(rec *record, r runs.Run, approval runs.Approval) {
 		if approval.State == runs.ApprovalWaiting {
 			rec.add("", "open until "+clock(approval.Expires))
 		}
+		// Unshown says why approvers can't read the whole plan in Slack.
 		if approval.Unshown != "" {
 			rec.add("", "no Approve button: "+approval.Unshown)
 		}
@@ -200,6 +204,7 @@ func describeApproval(rec *record, r runs.Run, approval runs.Approval) {
 // stepState describes how far a step got.
 func stepState(step runs.StepRecord) string {
 	switch {
+	// Exit is nil until the step's command has ended with a known status. Trouble says what went wrong, if anything did.
 	case step.Exit != nil && step.Trouble != "":
 		return fmt.Sprintf("exit %d, %s", *step.Exit, step.Trouble)
 	case step.Exit != nil:

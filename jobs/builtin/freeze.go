@@ -45,8 +45,8 @@ const (
 	flagAllowBackups = "allow-backups"
 )
 
-// freeze adds a freeze to all clusters that the call means, or to none. A channel doesn't narrow the command to its cluster:
-// people rely on a bare `freeze` to stop everything.
+// freeze answers `freeze`, which blocks changes until a time. It adds the freeze to all clusters that the command means, or to none.
+// A channel doesn't narrow the command to its cluster: people rely on a bare `freeze` to stop everything.
 func (c call) freeze(ctx context.Context) (reply.Answer, error) {
 	if c.req.Has(flagStopBackups) && c.req.Has(flagAllowBackups) {
 		return reply.Answer{}, model.Refuse(model.Advise("Leave one of them out."), "--stop-backups and --allow-backups contradict each other")
@@ -130,7 +130,7 @@ func (c call) addFreeze(tx store.Tx, cluster config.Cluster, added report.Freeze
 	}
 
 	change := freezeChanges{cluster: cluster, text: fmt.Sprintf("⛔ @%s is %s.", cluster.Name, added), freezes: []report.Freeze{added}}
-	for _, old := range replacedBy(added, present) {
+	for _, old := range freezesToReplace(added, present) {
 		change.replaces = true
 		change.text += fmt.Sprintf(" This replaces the freeze %s.", identifyFreeze(old))
 		if err := report.EndFreeze(tx, cluster.Name, old); err != nil {
@@ -153,10 +153,10 @@ func (c call) addFreeze(tx store.Tx, cluster config.Cluster, added report.Freeze
 // sameEnd is how far apart the ends of two freezes can be and still mean the same: "in 3 days" is later each time that it is typed.
 const sameEnd = 10 * time.Minute
 
-// replacedBy returns the present freezes that an added one corrects: those of the same author with the same reason or the same end.
+// freezesToReplace returns the present freezes that an added one corrects: those of the same author with the same reason or the same end.
 // A person who corrects a freeze to allow backups expects them to run, so that correction also replaces the author's shorter freezes
 // that stop backups. A colleague's freeze, and a freeze that lasts longer, always stay.
-func replacedBy(added report.Freeze, present []report.Freeze) []report.Freeze {
+func freezesToReplace(added report.Freeze, present []report.Freeze) []report.Freeze {
 	isRepeated := func(old report.Freeze) bool {
 		return old.Reason == added.Reason || added.Until.Sub(old.Until) <= sameEnd
 	}
@@ -172,6 +172,7 @@ func replacedBy(added report.Freeze, present []report.Freeze) []report.Freeze {
 			repeatsStopOfBackups = true
 		}
 	}
+	// Backups is true if the freeze lets backups go on.
 	allowsBackupsAgain := added.Backups && repeatsStopOfBackups
 
 	var replaced []report.Freeze
@@ -192,6 +193,7 @@ func describeFreezeEffect(cluster string, added report.Freeze, others []report.F
 	firstStrict := slices.IndexFunc(others, stopsBackups)
 	text := "No change starts, nor does a backup."
 	switch {
+	// added.Backups is true if the added freeze lets backups go on.
 	case added.Backups && firstStrict < 0:
 		text = "No change starts, but backups go on."
 	case added.Backups:
@@ -222,10 +224,10 @@ func (c call) freezesOn(tx store.Tx, cluster config.Cluster) ([]report.Freeze, e
 	return report.FreezesOn(tx, c.Config, cluster, time.Now())
 }
 
-// showWaiting updates the messages of the requests and queued runs on some clusters, under any of their names. It returns lines that
-// say which of these runs a freeze stops.
+// showWaiting has the Slack messages of the waiting runs on some clusters updated, after a freeze began or ended. That includes the runs on
+// other clusters with the same machines. It returns lines that say which runs on the given clusters a freeze stops.
 func (h *Handler) showWaiting(tx store.Tx, clusters access.Clusters) (stopped []string, err error) {
-	waiting, err := h.waitingOn(tx, clusters)
+	waiting, err := h.runsWaitingOnClusters(tx, clusters)
 	if err != nil {
 		return nil, err
 	}
@@ -241,7 +243,7 @@ func (h *Handler) showWaiting(tx store.Tx, clusters access.Clusters) (stopped []
 		if err != nil {
 			return nil, err
 		}
-		isStoppedByFreeze := forecast.Rule == gate.NotFrozen      // Rule is the rule that decided the forecast.
+		isStoppedByFreeze := forecast.Rule == gate.NotFrozen      // NotFrozen is the rule that refuses a start during a freeze.
 		if isStoppedByFreeze && clusters.Has(r.Request.Cluster) { // The person may not see the cluster's other names.
 			stopped = append(stopped, fmt.Sprintf("Run %s (`%s`) won't start.", r.ID, r.Brief()))
 		}
@@ -258,8 +260,9 @@ func (h *Handler) showWaiting(tx store.Tx, clusters access.Clusters) (stopped []
 	return stopped, nil
 }
 
-// waitingOn returns the runs that are queued or await approval on some clusters, or on a cluster that shares a machine with them.
-func (h *Handler) waitingOn(tx store.Tx, clusters access.Clusters) (waiting []runs.Run, err error) {
+// runsWaitingOnClusters returns the runs that are queued or await approval on some clusters, or on a cluster that shares a machine with
+// them.
+func (h *Handler) runsWaitingOnClusters(tx store.Tx, clusters access.Clusters) (waiting []runs.Run, err error) {
 	machines := h.Config.Machines()
 	isWaiting := func(state runs.State) bool { return state == runs.Queued || state == runs.Awaiting }
 	err = runs.EachActive(tx, isWaiting, func(r runs.Run) error {

@@ -23,8 +23,8 @@ import (
 // maxListedSingly is how many clusters or runs get a line of their own in an answer.
 const maxListedSingly = 3
 
-// operated returns the clusters that the call means, for a command that changes all of them or none. It refuses a person who
-// doesn't operate every member of a named group. `@all`, like no name, means all that the person operates.
+// operated returns the clusters for a command such as `freeze` or `mute`, which changes all of them or none. It refuses a person who
+// isn't an operator of every cluster of a named group. `@all`, like no name, means all clusters that the person operates.
 func (c call) operated(ctx context.Context) (access.Clusters, error) {
 	operated, err := c.Rights.RequireAnywhere(ctx, c.By, reply.Operator, c.req.Cluster)
 	if err != nil {
@@ -97,8 +97,9 @@ func clustersWhere(changes []freezeChanges, matches func(freezeChanges) bool) (n
 	return names
 }
 
-// announce records the changes of each cluster in the audit log under an action, and posts them in the cluster's channel. It returns
-// the lines of the answer. If summarize isn't nil, it writes the answer, and one message for all clusters that share a channel.
+// announce writes each cluster's added or ended freezes to the audit log, and posts them in the cluster's channel. action is "frozen" or
+// "unfrozen". It returns the lines of the answer. If summarize isn't nil, it writes the answer, and one message for all clusters that
+// share a channel.
 func (c call) announce(tx store.Tx, action string, changes []freezeChanges, summarize func([]freezeChanges) string) ([]string, error) {
 	changesByChannel := map[string][]freezeChanges{}
 	for _, change := range changes {
@@ -164,6 +165,7 @@ func (c call) summarizeFreeze(changes []freezeChanges) string {
 // summarizeFreezeEffect says what a freeze that was added to several clusters stops, and on which of them other freezes matter.
 func (c call) summarizeFreezeEffect(added report.Freeze, changes []freezeChanges) string {
 	text := "No change starts, nor does a backup."
+	// The added freeze lets backups go on.
 	if added.Backups {
 		text = "No change starts, but backups go on."
 		withoutBackups := clustersWhere(changes, func(change freezeChanges) bool { return slices.ContainsFunc(change.others, stopsBackups) })
@@ -178,6 +180,7 @@ func (c call) summarizeFreezeEffect(added report.Freeze, changes []freezeChanges
 	}
 
 	frozenLonger := clustersWhere(changes, func(change freezeChanges) bool {
+		// others begins with the longest other freeze, and freezes[0] is the added one.
 		return change.hasOthers() && change.others[0].Until.After(change.freezes[0].Until)
 	})
 	if len(frozenLonger) > 0 {

@@ -58,8 +58,8 @@ func (c call) readNotable(ctx context.Context) (result notable, err error) {
 	return result, err
 }
 
-// tally counts the runs that the call means and that need attention. maySee reports whether the person may see a run. Lost runs are
-// counted on the given clusters.
+// tally counts the running, waiting and recently failed runs on the cluster or group that `runs` names, for the headline of its answer.
+// maySee reports whether the person may see a run. Lost runs, whose outcome is unknown, are counted on the given clusters.
 func (c call) tally(ctx context.Context, clusters access.Clusters, maySee func(runs.Run) bool) (counts tally, err error) {
 	notables, err := c.notables.get("", func() (notable, error) { return c.readNotable(ctx) })
 	if err != nil {
@@ -68,6 +68,7 @@ func (c call) tally(ctx context.Context, clusters access.Clusters, maySee func(r
 
 	isMeant := c.filter()
 	for _, r := range notables.heads {
+		// A run on a group isn't counted if the run on one of its clusters already is.
 		if !maySee(r) || !isMeant(r) || countedByMember(r, notables.ids) {
 			continue
 		}
@@ -169,8 +170,8 @@ func (h *Handler) FindRuns(ctx context.Context, by runs.Principal, req model.Req
 	return c.findRuns(ctx, runs.Get, maySeeAll, n, math.MaxInt)
 }
 
-// findRuns returns the newest runs that match the call and for which maySee is true, at most limit of them. It gives up after it has
-// skipped maxSkipped other runs. read decides whether whole runs are read, or only their heads.
+// findRuns returns the newest runs that match the filters of a `runs` command and for which maySee is true, at most limit of them. It gives
+// up after it has skipped maxSkipped other runs. read decides whether whole runs are read, or only the few fields that lists show.
 func (c call) findRuns(ctx context.Context, read runs.Reader, maySee func(runs.Run) bool, limit, maxSkipped int) (list RunList, err error) {
 	if list.Since, err = c.sinceFlag(); err != nil {
 		return list, err
@@ -188,6 +189,7 @@ func (c call) findRuns(ctx context.Context, read runs.Reader, maySee func(runs.R
 			} else {
 				skipped++
 				if skipped == maxSkipped {
+					// The answer says that runs before this time weren't searched.
 					list.Cut = r.Asked
 				}
 			}
@@ -197,6 +199,7 @@ func (c call) findRuns(ctx context.Context, read runs.Reader, maySee func(runs.R
 			return err
 		}
 
+		// One cluster's index lacks the runs on its groups.
 		list.Runs, err = withGroupRuns(tx, list, read, matches, limit, maxSearched)
 		return err
 	})
@@ -220,13 +223,13 @@ func (c call) sinceFlag() (time.Time, error) {
 	return policy.FlagTime(c.req, "since", when.Since, cluster.Now())
 }
 
-// inState reports whether a run matches a word of RunStates. Every run matches "".
+// inState reports whether a run matches the word by which a person filters `runs`, such as "failed". Every run matches "".
 func inState(r runs.Run, word string) bool {
 	switch word {
 	case "failed":
 		for _, member := range r.Members {
 			if isFailure(runs.Run{State: member.State}) {
-				return false // The list already contains the member's run that stopped this sequence.
+				return false // This change on a group stopped at one cluster, and the list already contains that cluster's failed run.
 			}
 		}
 		return isFailure(r)
@@ -306,6 +309,7 @@ func (c call) runsHeadline(ctx context.Context, list RunList, meant access.Clust
 
 	var headline string
 	switch {
+	// The search gave up before it reached the oldest run.
 	case len(list.Runs) == 0 && !list.Cut.IsZero():
 		headline = "No recent run matches."
 	case isFiltered && len(list.Runs) == maxRows:
@@ -377,7 +381,7 @@ func (c call) runTable(ctx context.Context, list []runs.Run) (*table, error) {
 			cause = r.Why()
 		}
 
-		if hasFailed(r) && cause == "" { // The head of a large run lacks the cause.
+		if hasFailed(r) && cause == "" { // The list has only a short record of each run, which lacks the cause if the run is large.
 			whole, _, err := c.Ledger.Load(ctx, r.ID)
 			if err != nil {
 				return t, err

@@ -34,8 +34,8 @@ func (c call) filter() func(runs.Run) bool {
 	}
 }
 
-// withGroupRuns adds the matching runs on groups to the runs that a search found on one cluster, because that cluster's index doesn't
-// contain them. It returns the newest runs, at most limit of them, and reads no more than maxRead runs on groups.
+// withGroupRuns adds the matching runs on groups of clusters to the runs that a search found on one cluster, because that cluster's index
+// doesn't contain them. It returns the newest runs, at most limit of them, and reads no more than maxRead runs on groups.
 func withGroupRuns(tx store.Tx, found RunList, read runs.Reader, matches func(runs.Run) bool, limit, maxRead int) ([]runs.Run, error) {
 	list := found.Runs
 

@@ -85,7 +85,8 @@ func (c call) muteScope(ctx context.Context) (operated access.Clusters, mayMuteO
 	return operated, c.named() == "" && len(operated) == len(c.Config.Clusters), nil
 }
 
-// mute answers `mute`. It mutes all subjects that the call names, or none.
+// mute answers `mute`, which silences the alerts about a host or a problem for some time, as in `mute db1:disk --for 14d`.
+// It mutes all subjects that the command names, or none.
 func (c call) mute(ctx context.Context) (reply.Answer, error) {
 	operated, mayMuteOwn, err := c.muteScope(ctx)
 	if err != nil {
@@ -98,7 +99,7 @@ func (c call) mute(ctx context.Context) (reply.Answer, error) {
 	var sentences []string
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
 		sentences = nil
-		lists, err := c.listsOf(tx, operated)
+		lists, err := c.problemsOfClusters(tx, operated)
 		if err != nil {
 			return err
 		}
@@ -139,7 +140,8 @@ func (c call) refuseBareDuration() error {
 	return &model.Refusal{Text: needsEnd, Next: muteExample(meant, c.req.Args[last])}
 }
 
-// muteOne mutes a subject, records and posts the mute, and returns a sentence for the answer.
+// muteOne silences the alerts about one subject, such as the host `web1` or the problem `db1:disk`. It records and posts the mute, and
+// returns a sentence for the answer.
 func (c call) muteOne(tx store.Tx, s subject) (sentence string, err error) {
 	until, err := c.muteEnd(s)
 	if err != nil {
@@ -162,8 +164,8 @@ func (c call) muteOne(tx store.Tx, s subject) (sentence string, err error) {
 	return sentence, c.noteMute(tx, "muted", s, lasts+prose.Written(until))
 }
 
-// mutable returns the subjects that `mute` chooses from: the hosts of some lists of problems, and the subjects of their problems.
-// The problems of alsbot itself are included only if withOwn is true.
+// mutable returns the subjects that `mute` can silence: the hosts of some clusters, and the names of their problems, such as `db1:disk`.
+// lists contains the problems of each cluster. The problems of alsbot itself are included only if withOwn is true.
 func mutable(lists []problem.List, withOwn bool) (subjects []subject) {
 	for _, list := range lists {
 		cluster, now := list.Facts.Cluster, list.Facts.Now
@@ -178,12 +180,13 @@ func mutable(lists []problem.List, withOwn bool) (subjects []subject) {
 		}
 
 		for _, p := range list.All {
-			isPresent := p.Kind != problem.IdleMute // An idle mute is listed although its subject has no problem.
+			isPresent := p.Kind != problem.IdleMute // An IdleMute entry only lists a mute whose subject has no problem now.
 			if i, isListed := indexOf[p.Subject]; isListed {
 				subjects[i].isPresent = subjects[i].isPresent || isPresent
 				continue
 			}
 
+			// A schedule will solve such a problem in time, or people chose the state, as with a freeze.
 			isIntended := p.Level == problem.OnPlan || p.Level == problem.Chosen
 			if !isIntended && p.Kind != problem.UnknownState {
 				indexOf[p.Subject] = len(subjects)
@@ -202,8 +205,8 @@ func muteExample(mute model.Request, duration string) model.Advice {
 	return model.Advise("Type, for example, %s", model.Typed(mute.Command()))
 }
 
-// muteEnd returns when the mute of a subject ends, from --for, --until or --until-solved. It refuses a subject that can't be muted, and
-// an end that is past or more than a year away.
+// muteEnd returns when the mute of a host or a problem ends, from --for, --until or --until-solved. It refuses a problem that can't be
+// muted, and an end that is past or more than a year away.
 func (c call) muteEnd(s subject) (until time.Time, err error) {
 	example := muteExample(c.req, "14d")
 	endFlags := 0
@@ -245,8 +248,8 @@ func (c call) muteEnd(s subject) (until time.Time, err error) {
 	return until, nil
 }
 
-// choose returns the subjects that the call's words name. It refuses a word that fits no subject or several. noun is what the refusal
-// calls a subject, such as "mute".
+// choose returns the hosts or problems that the arguments of `mute` or `unmute` name, one for each word. It refuses a word that fits none
+// of the subjects, or several. noun is what the refusal calls a subject, such as "mute".
 func (c call) choose(subjects []subject, noun string) (chosen []subject, err error) {
 	for _, word := range prose.Unique(c.req.Args) {
 		fitting := subjectsFitting(subjects, word)
@@ -269,8 +272,8 @@ func (c call) choose(subjects []subject, noun string) (chosen []subject, err err
 	return chosen, nil
 }
 
-// subjectsFitting returns the subjects whose name is word. If there are none, it returns those whose name contains word as a whole part
-// between colons, in upper or lower case.
+// subjectsFitting returns the hosts or problems whose name is word. If there are none, it returns those whose name contains word as a whole
+// part between colons, in upper or lower case. For example, `disk` fits `db1:disk`.
 func subjectsFitting(subjects []subject, word string) []subject {
 	var exact, partial []subject
 	for _, s := range subjects {
@@ -287,7 +290,7 @@ func subjectsFitting(subjects []subject, word string) []subject {
 	return partial
 }
 
-// rankOf returns the sort key that puts problems before hosts, of which there may be many.
+// rankOf returns the sort key for the suggestions of `mute`. It puts problems before hosts, of which there may be many.
 func rankOf(s subject) int {
 	if s.isHost {
 		return 1
@@ -295,7 +298,8 @@ func rankOf(s subject) int {
 	return 0
 }
 
-// choices returns the call's command for each of some subjects.
+// choices returns the typed `mute` or `unmute` command once for each of some hosts or problems, so that the person can pick one.
+// Each command has that subject as its only argument, and names its cluster.
 func (c call) choices(subjects []subject) (commands []model.Typed) {
 	for _, s := range subjects {
 		req := c.req
@@ -323,6 +327,7 @@ func (c call) noteMute(tx store.Tx, action string, s subject, until string) erro
 	if cluster, _ := c.Config.Cluster(s.cluster); cluster.Channel != "" {
 		return runs.Post(tx, message)
 	}
+	// A problem of alsbot itself belongs to no cluster.
 	if s.cluster == problemstore.Itself {
 		return announce.Everywhere(tx, c.Config, message)
 	}
@@ -371,7 +376,7 @@ func (c call) unmute(ctx context.Context) (reply.Answer, error) {
 	return reply.Answer{Text: strings.Join(sentences, "\n")}, nil
 }
 
-// mutedSubjects returns the subjects that are muted on some clusters now. Only their cluster and their name are set.
+// mutedSubjects returns the hosts and problems that are muted on some clusters now. Only their cluster and their name are set.
 func mutedSubjects(tx store.Tx, clusters []string) (muted []subject, err error) {
 	for _, cluster := range clusters {
 		mutes, err := problemstore.Mutes(tx, cluster, time.Now())

@@ -30,8 +30,9 @@ const (
 	maxProblemText    = 300  // characters of a problem's text in the table
 )
 
-// listsOf returns the problems of some clusters. Those of alsbot itself come last, unless the call names a cluster or a group.
-func (c call) listsOf(tx store.Tx, clusters access.Clusters) ([]problem.List, error) {
+// problemsOfClusters returns a list of problems for each cluster. Those of alsbot itself come last, unless the command names a cluster or
+// a group.
+func (c call) problemsOfClusters(tx store.Tx, clusters access.Clusters) ([]problem.List, error) {
 	return report.Lists(tx, c.Config, clusters, c.named() == "")
 }
 
@@ -45,7 +46,7 @@ func (c call) listProblems(ctx context.Context) (reply.Answer, error) {
 
 	var lists []problem.List
 	err = c.Store.View(ctx, func(tx store.Tx) (err error) {
-		lists, err = c.listsOf(tx, visible)
+		lists, err = c.problemsOfClusters(tx, visible)
 		return err
 	})
 	if err != nil {

@@ -69,7 +69,8 @@ func (h *Handler) VisibleRun(ctx context.Context, by runs.Principal, id string) 
 	return r, approval, nil
 }
 
-// namedRun is VisibleRun for the run that a command names. If the command also names a cluster or a group, the run must belong to it.
+// namedRun returns the run whose ID is the command's first argument, with its approval, if the person may see it. If the command also names
+// a cluster or a group, the run must belong to it.
 func (c call) namedRun(ctx context.Context) (runs.Run, *runs.Approval, error) {
 	r, approval, err := c.VisibleRun(ctx, c.By, c.req.Arg(0))
 	if err != nil {
@@ -121,6 +122,7 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 		}
 	}
 
+	// The run skipped approval, so its next step may be a review.
 	if r.Request.Has(model.FlagBreakGlass) {
 		err := c.Store.View(ctx, func(tx store.Tx) (err error) {
 			r.Next, err = report.NextWithReview(tx, c.Config, r)
@@ -132,6 +134,7 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 	}
 
 	var releases model.Advice
+	// The run may have left a partial change. The record warns of what `acknowledge` would release.
 	if r.Unfinished() {
 		err := c.Store.View(ctx, func(tx store.Tx) (err error) {
 			releases, err = runview.WhatAcknowledgingReleases(tx, r)
@@ -149,9 +152,9 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 // maxOutputShown is how much output fits into an answer, in bytes.
 const maxOutputShown = 6000
 
-// authorizeOutput returns an error if a run is a read that the person may not request, so that they may not see its answer either.
-// Requesters may see their own reads, unless the operation is confidential. Local users are exempt, because `alsbot output` prints the
-// output for them anyway.
+// authorizeOutput returns an error if a person may not see the output of a read-only command, because they may not request that command.
+// Requesters may see their own output, unless the operation is confidential, as logs are. Users on the alsbot host are exempt, because
+// `alsbot output` prints the output for them anyway.
 func (h *Handler) authorizeOutput(ctx context.Context, by runs.Principal, r runs.Run) error {
 	if r.Effect != model.Read || reply.ForAllClusters(r.Request) {
 		return nil
@@ -186,7 +189,8 @@ func (h *Handler) authorizeOutput(ctx context.Context, by runs.Principal, r runs
 	return nil
 }
 
-// readable returns a run with masked secrets, and without the answer of a read that the person may not request.
+// readable returns a run as the person may see it. If it is a read-only command that they may not request, its answer is removed.
+// Secrets are masked, except in the run of a procedure, which is a command that the config defines.
 func (c call) readable(ctx context.Context, r runs.Run) runs.Run {
 	if r.Verdict != nil && c.authorizeOutput(ctx, c.By, r) != nil {
 		r.Verdict = &model.Verdict{Outcome: r.Verdict.Outcome, Summary: "Only those who may request this command can see its answer."}

@@ -119,8 +119,9 @@ func scheduleScreen(rows []model.Line, todo []string) []model.Line {
 // maxScheduleRows is how many schedules the screen for people shows. The table, which a pipe gets, contains all.
 const maxScheduleRows = 60
 
-// scheduleRows adds a row for each coming schedule to a table. The clusters of a schedule on a group share a row if their next time
-// is the same. It returns the rows for people, and what to do about the schedules that didn't run the last time.
+// scheduleRows adds a row to the table t of `schedule list` for each schedule in coming, the list of their next times. The clusters of a
+// schedule on a group share a row if their next time is the same. It returns the same rows as lines for people, and advice about the
+// schedules that didn't run the last time.
 func (h *Handler) scheduleRows(tx store.Tx, t *table, coming []report.Event) (rows []model.Line, todo []string, err error) {
 	for _, next := range report.Fold(coming) {
 		sched := h.Config.Schedules[h.Config.ScheduleOn(next.Schedule, next.Cluster)]
@@ -158,6 +159,7 @@ func (h *Handler) scheduleRows(tx store.Tx, t *table, coming []report.Event) (ro
 // scheduleRow returns the line that says what a schedule does, when it runs next, and how it ended the last time.
 func scheduleRow(name, command string, next report.Event, last lastResult) model.Line {
 	row := model.Line{Head: name, Icon: model.IconGood}
+	// next.Skipped is the reason why the schedule won't run at its next time, or "".
 	switch {
 	case next.Paused:
 		row.Icon = "🚫"
@@ -184,6 +186,7 @@ func scheduleRow(name, command string, next report.Event, last lastResult) model
 
 // nextCell says when a schedule really runs next, in its own time zone. If its next time is skipped, that is the time when it resumes.
 func nextCell(event report.Event) string {
+	// Skipped is the reason why the schedule won't run at its next time, or "". Asks is true if the run will need approval.
 	switch {
 	case event.Paused:
 		return event.Skipped
@@ -229,7 +232,8 @@ type lastResult struct {
 	hasConcern bool   // The run succeeded, but its result has a warning.
 }
 
-// withConcern returns the result with a note if its run found something wrong that isn't on plan. It reads the whole run.
+// withConcern adds ", with a warning" to a schedule's last result if its run succeeded, but found something wrong. A finding that a
+// schedule will handle in time is "on plan", and gets no warning. withConcern reads the whole run.
 func (last lastResult) withConcern(tx store.Tx) (lastResult, error) {
 	r, _, err := runs.Get(tx, last.run)
 	if err != nil {
@@ -248,8 +252,8 @@ const (
 	resultGood  = string(runs.Succeeded)
 )
 
-// lastResultOf returns what became of a schedule's last slot. If somebody requested the schedule's command by hand since then, it
-// returns the result of that run. Times in the table's cell are in the given zone.
+// lastResultOf returns what happened at a schedule's last cron time, which is called its slot. If somebody requested the schedule's command
+// by hand since then, it returns the result of that run. Times in the table's cell are in the given zone.
 func (h *Handler) lastResultOf(tx store.Tx, sched config.Schedule, zone *time.Location) (last lastResult, err error) {
 	slot, hasSlot, err := runs.LastSlot(tx, sched.Key())
 	if err != nil {
@@ -330,8 +334,8 @@ func (h *Handler) lastByHand(tx store.Tx, sched config.Schedule, since time.Time
 	return last, found, err
 }
 
-// runSchedule returns a schedule's command, to be requested by the person who typed `schedule run`. For several members of a
-// schedule, that is the command on their group.
+// runSchedule returns a schedule's command, to be requested by the person who typed `schedule run`. A schedule on a group has one entry for
+// each cluster. If the person means several of them, the result is the command on their group.
 func (c call) runSchedule(ctx context.Context) (command string, err error) {
 	meant, err := c.visibleSchedules(ctx)
 	if err != nil {
@@ -352,7 +356,8 @@ func (c call) runSchedule(ctx context.Context) (command string, err error) {
 }
 
 // visibleSchedules returns the schedule that a command names, if the person may see its cluster. For others, the error says that there is
-// no such schedule. Of a schedule on a group, it returns the members that the person may see and that the call means.
+// no such schedule. A schedule on a group has one entry for each cluster. The result then has the entries that the person may see, limited
+// to the cluster or group that the command names.
 func (c call) visibleSchedules(ctx context.Context) (meant []config.Schedule, err error) {
 	name := c.req.Arg(0)
 	visible, err := c.clusters(ctx)

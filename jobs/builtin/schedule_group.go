@@ -13,6 +13,7 @@ import (
 
 // This file contains what `schedule list` and `schedule run` need for a schedule on a group.
 
+// clustersOfSchedules returns the name of each schedule's cluster.
 func clustersOfSchedules(schedules []config.Schedule) (names []string) {
 	for _, s := range schedules {
 		names = append(names, s.Cluster)
@@ -20,7 +21,8 @@ func clustersOfSchedules(schedules []config.Schedule) (names []string) {
 	return names
 }
 
-// lastResultOfGroup is lastResultOf for the clusters of a schedule on a group that share a row.
+// lastResultOfGroup sums up how a schedule on a group ended the last time, for the clusters that share one row of `schedule list`.
+// The result's complaint is the advice for clusters on which the schedule didn't run, or "".
 func (h *Handler) lastResultOfGroup(tx store.Tx, row report.Folded) (lastResult, error) {
 	var complaint string
 	var results []string // the different results, in the order in which they first occur
@@ -96,8 +98,8 @@ func firstBadResult(results []string) string {
 	return resultGood
 }
 
-// groupToRun returns the group on which `schedule run` requests the command of several members of a schedule. A request takes one group,
-// so the members must be all of the schedule's group, or all of the group that the call names.
+// groupToRun returns the group on which `schedule run` requests a schedule's command. meant has the schedule's entry for each of several
+// clusters. A request takes one group, so these clusters must be all of the schedule's group, or all of the group that the person named.
 func (c call) groupToRun(meant []config.Schedule) (string, error) {
 	sched := meant[0]
 	namesNarrowerGroup := c.req.Group != "" && c.req.Group != config.GroupAll
@@ -107,6 +109,7 @@ func (c call) groupToRun(meant []config.Schedule) (string, error) {
 
 	namedMembers, _ := c.Config.Group(c.req.Group)
 	for _, member := range namedMembers {
+		// The schedule doesn't cover this cluster.
 		if c.Config.ScheduleOn(sched.Name, member.Name) < 0 {
 			return "", model.NothingStarted(model.Refusal{Text: fmt.Sprintf("schedule %s covers only a part of @%s", sched.Name, c.req.Group),
 				Next: model.Advise("For one cluster, type %s", model.Typed("schedule run "+sched.Key()))})

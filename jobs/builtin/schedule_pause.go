@@ -36,14 +36,14 @@ type switched struct {
 	withdrawn string     // the schedule's request for approval, which the pause ends
 }
 
-// setPaused pauses a schedule, or resumes it if pause is nil. The store keeps the pause, so it survives a restart. Of a schedule on a
-// group, setPaused changes all members that the call means, or none.
+// setPaused pauses the schedule that the command names, or resumes it if pause is nil. pause says who pauses and when. The store keeps the
+// pause, so it survives a restart. For a schedule on a group, setPaused changes all clusters that the command means, or none.
 func (c call) setPaused(ctx context.Context, pause *runs.Vote) (ans reply.Answer, err error) {
 	meant, err := c.visibleSchedules(ctx)
 	if err != nil {
 		return ans, err
 	}
-	if err := c.requireOperatorOf(ctx, meant); err != nil {
+	if err := c.requireOperatorOfSchedules(ctx, meant); err != nil {
 		return ans, err
 	}
 
@@ -80,6 +80,7 @@ func (c call) setPaused(ctx context.Context, pause *runs.Vote) (ans reply.Answer
 	})
 
 	for _, change := range changed {
+		// The pause withdrew this run's request for approval. Wake the run, so that it ends.
 		if change.withdrawn != "" {
 			c.Kick(change.withdrawn)
 		}
@@ -97,8 +98,9 @@ func (c call) shouldAnswerPublicly(changed []switched) bool {
 	return anyLacksChannel && !anyIsHidden
 }
 
-// requireOperatorOf refuses a person who doesn't operate every cluster of some schedules.
-func (c call) requireOperatorOf(ctx context.Context, meant []config.Schedule) error {
+// requireOperatorOfSchedules refuses a person who doesn't operate every cluster of a schedule. meant contains the schedule, or for a
+// schedule on a group its entry for each chosen cluster.
+func (c call) requireOperatorOfSchedules(ctx context.Context, meant []config.Schedule) error {
 	if meant[0].Group == "" {
 		return c.Rights.RequireRole(ctx, c.By, reply.Operator, meant[0].Cluster)
 	}
@@ -126,8 +128,9 @@ func (c call) requireOperatorOf(ctx context.Context, meant []config.Schedule) er
 		Next: model.Advise("For one cluster, type %s", model.Typed(c.req.Operation+" "+allowed[0].Key()))}
 }
 
-// storePause stores a schedule's record, in which the caller set or cleared the pause, and writes that to the audit log. A pause also
-// withdraws the schedule's request for its next time, unless that request is already running.
+// storePause stores a schedule's record, in which the caller set or cleared the pause, and writes that to the audit log. A schedule may
+// have asked ahead for approval of its next run. A pause withdraws that request, unless it is already running.
+// The result names the withdrawn request, and any other open run of the schedule, which the pause doesn't stop.
 func (c call) storePause(tx store.Tx, sched config.Schedule, stored runs.Schedule) (switched, error) {
 	cluster, _ := c.Config.Cluster(sched.Cluster)
 	change := switched{Schedule: sched, channel: cmp.Or(sched.Channel, cluster.Channel)}
@@ -166,7 +169,8 @@ func (c call) storePause(tx store.Tx, sched config.Schedule, stored runs.Schedul
 	return change, auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: sched.Cluster, Detail: "schedule " + sched.Name})
 }
 
-// postSwitched posts one message in each channel whose reports stop or resume. The message names only that channel's clusters.
+// postSwitched announces that a schedule was paused or resumed, with one message in each channel that gets its reports. The message names
+// only that channel's clusters.
 func (c call) postSwitched(tx store.Tx, changed []switched, paused bool) error {
 	var channels []string // in the order in which they first occur
 	changesByChannel := map[string][]switched{}
@@ -191,7 +195,8 @@ func (c call) postSwitched(tx store.Tx, changed []switched, paused bool) error {
 	return nil
 }
 
-// typedName returns what people type to mean a schedule, or those members of a schedule that the call chose.
+// typedName returns what people type after `schedule resume` to mean a schedule. For a schedule on a group, schedules has an entry for each
+// cluster that the command chose, and the result means those clusters.
 func (c call) typedName(schedules []config.Schedule) string {
 	switch {
 	case len(schedules) == 1:

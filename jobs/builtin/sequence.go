@@ -16,8 +16,9 @@ import (
 
 // This file contains what `cancel`, `retry`, `run` and `output` do with the record of a change on a group.
 
-// cancelSequence keeps an open sequence from requesting further runs, and then cancels its open run. It needs an operator of the cluster
-// whose turn it is, because such a person could also stop the sequence by cancelling the run on that cluster.
+// cancelSequence cancels a sequence: a change on a group, which requests a run on one cluster after the other. It stops further requests,
+// and then cancels the open run. It needs an operator of the cluster whose turn it is, because such a person could also stop the sequence
+// by cancelling the run on that cluster.
 func (c call) cancelSequence(ctx context.Context, seq runs.Run) (ans reply.Answer, err error) {
 	turn := min(seq.Turn(), len(seq.Members)-1) // If all members are done, the last one counts.
 	if err := c.Rights.RequireRole(ctx, c.By, reply.Operator, seq.Members[turn].Cluster); err != nil {
@@ -38,6 +39,7 @@ func (c call) cancelSequence(ctx context.Context, seq runs.Run) (ans reply.Answe
 		}
 		return runs.Post(tx, runs.Outgoing{Kind: runs.PostRun, Run: r.ID})
 	})
+	// An answer at this point says that there was nothing to cancel.
 	if err != nil || ans.Text != "" {
 		return ans, err
 	}
@@ -57,7 +59,8 @@ func (c call) cancelSequence(ctx context.Context, seq runs.Run) (ans reply.Answe
 	return ans, nil
 }
 
-// memberWithOpenRun returns the member of a sequence whose turn it is. ok is true if that member has a run that hasn't ended.
+// memberWithOpenRun returns the cluster at which a change on a group stands: the first member that hasn't done its work. ok is true if that
+// cluster has a run that hasn't ended.
 func memberWithOpenRun(seq runs.Run) (member runs.Member, ok bool) {
 	turn := seq.Turn()
 	if turn == len(seq.Members) {
@@ -67,19 +70,20 @@ func memberWithOpenRun(seq runs.Run) (member runs.Member, ok bool) {
 	return member, member.Run != "" && !member.State.Final()
 }
 
-// CancelMember cancels the run of a member on behalf of a person who cancelled its sequence. vote says who that was, and when.
+// CancelMember cancels one cluster's run on behalf of a person who cancelled the change on its group. vote says who that was, and when.
 func (h *Handler) CancelMember(ctx context.Context, id string, vote runs.Vote) error {
 	_, err := h.cancelStored(ctx, id, vote)
 	return err
 }
 
-// hasUsedItsTime reports whether a run is a sequence that began work on a member, and so got past its --at. The rest of such a sequence
-// has no start time of its own.
+// hasUsedItsTime reports whether a run is a change on a group that began work on a cluster, and so got past its --at. The remaining
+// clusters have no start time of their own.
 func hasUsedItsTime(r runs.Run) bool {
 	return slices.ContainsFunc(r.Members, func(m runs.Member) bool { return m.Began || m.State == runs.Succeeded })
 }
 
-// describeSequence adds a sequence's members to its record. To the record of a member's run, it adds the run's place in its sequence.
+// describeSequence adds to the text of `run ID` what concerns a sequence, a change that takes the clusters of a group one after the other.
+// The sequence itself gets a table of its clusters. The run on one of those clusters gets its position in the sequence.
 func describeSequence(rec *record, r runs.Run) {
 	if place := r.Sequence; place != nil {
 		rec.add("sequence", "run "+place.Run+", cluster "+place.String())

@@ -36,7 +36,8 @@ type reading[T any] struct {
 	err     error
 }
 
-// get returns the result of read, or that of another caller's read with the same key. Callers must not change the result.
+// get calls read, an expensive query of the store, and returns its result. Callers that wait with the same key share one call, so they must
+// not change the result.
 func (s *sharedRead[T]) get(key string, read func() (T, error)) (T, error) {
 	shared, isFirst := s.join(key)
 	if isFirst {
@@ -49,7 +50,8 @@ func (s *sharedRead[T]) get(key string, read func() (T, error)) (T, error) {
 	return shared.result, shared.err
 }
 
-// join adds a caller to the next read of a key. The first caller has to carry out that read.
+// join adds a caller to those who wait for the next query with a key, so that they can share its result. isFirst is true for the caller
+// who has to carry out that query.
 func (s *sharedRead[T]) join(key string) (shared *reading[T], isFirst bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -58,6 +60,7 @@ func (s *sharedRead[T]) join(key string) (shared *reading[T], isFirst bool) {
 		s.next = map[string]*reading[T]{}
 	}
 	if s.next[key] == nil {
+		// The query's own result replaces this error, unless the query panics.
 		s.next[key] = &reading[T]{done: make(chan struct{}), err: errReadAbandoned}
 	}
 
@@ -66,13 +69,15 @@ func (s *sharedRead[T]) join(key string) (shared *reading[T], isFirst bool) {
 	return shared, shared.callers == 1
 }
 
-// carryOut waits until earlier reads and the rest after them are over. It then reads for all callers that joined until then.
+// carryOut runs one query, read, for all callers that wait with the same key, and stores its result in shared. Queries run one at a time,
+// with a short rest between them, so that a flood of callers can't occupy a processor.
 func (s *sharedRead[T]) carryOut(key string, shared *reading[T], read func() (T, error)) {
 	defer close(shared.done)
 	s.turn.Lock()
 	defer s.turn.Unlock()
 	time.Sleep(time.Until(s.restUntil))
 
+	// Callers that arrive from now on wait for the next query, so that nobody gets a result that is older than their call.
 	s.mu.Lock()
 	delete(s.next, key)
 	s.mu.Unlock()

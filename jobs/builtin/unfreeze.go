@@ -37,7 +37,8 @@ type spreadFreeze struct {
 	clusters access.Clusters
 }
 
-// unfreeze ends the freezes that the call means. In Slack it ends one at most, and lets the person choose among several.
+// unfreeze answers `unfreeze`, which lets changes start again before a freeze is over. In Slack it ends one freeze at most, and lets the
+// person choose among several. The answer also mentions the person's other clusters that stay frozen.
 func (c call) unfreeze(ctx context.Context) (ans reply.Answer, err error) {
 	meant, others, err := c.toUnfreeze(ctx)
 	if err != nil {
@@ -104,9 +105,9 @@ func (c call) nothingToEnd(tx store.Tx, meant access.Clusters) ([]string, error)
 	return []string{"Nothing is frozen."}, nil
 }
 
-// toUnfreeze returns the clusters that the call means: the named ones, or else those of the call's channel, or else all that the person
-// operates. others contains the rest of the person's clusters, whose remaining freezes the answer mentions. For a call that names a
-// cluster or a group, others is set only in Slack or with --id.
+// toUnfreeze returns in meant the clusters that `unfreeze` applies to: the named ones, or else those of the channel, or else all that the
+// person operates. others contains the rest of the person's clusters, whose remaining freezes the answer mentions. For a command that names
+// a cluster or a group, others is set only in Slack or with --id.
 func (c call) toUnfreeze(ctx context.Context) (meant, others access.Clusters, err error) {
 	operated, err := c.operated(ctx)
 	if err != nil {
@@ -115,7 +116,7 @@ func (c call) toUnfreeze(ctx context.Context) (meant, others access.Clusters, er
 
 	if c.named() != "" {
 		if c.req.Has("id") || c.By.Source == runs.FromSlack {
-			others = c.operatedBesides(ctx, operated)
+			others = c.otherOperatedClusters(ctx, operated)
 		}
 		return operated, others, nil
 	}
@@ -139,9 +140,9 @@ func (c call) toUnfreeze(ctx context.Context) (meant, others access.Clusters, er
 	return meant, others, nil
 }
 
-// operatedBesides returns the clusters that the person operates besides the meant ones, or nil if no cluster besides those is frozen.
-// These clusters only get buttons, so an error leaves them out and doesn't fail the command.
-func (c call) operatedBesides(ctx context.Context, meant access.Clusters) access.Clusters {
+// otherOperatedClusters returns the clusters that the person operates besides those that `unfreeze` applies to, which are in meant.
+// It returns nil if no other cluster is frozen. These clusters only get buttons, so an error leaves them out and doesn't fail the command.
+func (c call) otherOperatedClusters(ctx context.Context, meant access.Clusters) access.Clusters {
 	var frozenLines []string
 	_ = c.Store.View(ctx, func(tx store.Tx) (err error) {
 		frozenLines, err = c.stillFrozen(tx, clustersExcept(c.Config.Clusters, meant))
@@ -165,8 +166,8 @@ func clustersExcept(clusters, excluded access.Clusters) (rest access.Clusters) {
 	return rest
 }
 
-// namedOn returns the present freezes of a cluster itself, or only the one that --id names.
-func (c call) namedOn(tx store.Tx, cluster config.Cluster) ([]report.Freeze, error) {
+// namedFreezesOfCluster returns the present freezes of a cluster itself, or only the one that --id names.
+func (c call) namedFreezesOfCluster(tx store.Tx, cluster config.Cluster) ([]report.Freeze, error) {
 	present, err := report.FreezesAt(tx, c.Config, cluster, time.Now())
 	if err != nil {
 		return nil, err
@@ -182,7 +183,7 @@ func (c call) namesAnother(freeze report.Freeze) bool {
 // namedFreezes returns the freezes that the call would end on some clusters. A freeze that applies to several of them counts once.
 func (c call) namedFreezes(tx store.Tx, clusters access.Clusters) (freezes []spreadFreeze, err error) {
 	for _, cluster := range clusters {
-		named, err := c.namedOn(tx, cluster)
+		named, err := c.namedFreezesOfCluster(tx, cluster)
 		if err != nil {
 			return nil, err
 		}
@@ -207,7 +208,7 @@ func (c call) namedFreezes(tx store.Tx, clusters access.Clusters) (freezes []spr
 func (c call) endFreezes(tx store.Tx, clusters access.Clusters) ([]string, error) {
 	var changes []freezeChanges
 	for _, cluster := range clusters {
-		named, err := c.namedOn(tx, cluster)
+		named, err := c.namedFreezesOfCluster(tx, cluster)
 		if err != nil {
 			return nil, err
 		}
@@ -221,7 +222,7 @@ func (c call) endFreezes(tx store.Tx, clusters access.Clusters) ([]string, error
 		}
 	}
 
-	// Names for the same core share their freezes, so the freezes that still apply are known only after all were ended.
+	// Clusters with the same machines share their freezes, so the freezes that still apply are known only after all were ended.
 	for i := range changes {
 		others, err := c.freezesOn(tx, changes[i].cluster)
 		if err != nil {
@@ -253,6 +254,7 @@ func (c call) describeUnfreeze(change freezeChanges) string {
 // stillUntil says until when a freeze still applies to a cluster. If the freeze belongs to another cluster, it also says how to end it.
 func stillUntil(cluster string, freeze report.Freeze) string {
 	text := fmt.Sprintf("⛔ @%s is still %s.", cluster, freeze)
+	// Through is the cluster that was frozen, which shares a machine with this one.
 	if freeze.Through != "" {
 		text += fmt.Sprintf(" To end that freeze, type `unfreeze @%s`.", freeze.Through)
 	}
