@@ -44,8 +44,9 @@ func nameOf(fsys fs.FS, entry string) string {
 	return name
 }
 
-// assemble returns the text of a file with all that it includes, without indentation, empty lines and comments. It panics if a file is
-// missing or contains an unknown "#:" line.
+// assemble returns a script's file as one text that can be sent to a node, without indentation, empty lines and comments. A line such as
+// ". apt/parts/shell.sh" is replaced by that file. After the line "#: as root", the rest is wrapped so that it runs as root. assemble
+// panics if a file is missing or contains an unknown "#:" line.
 func assemble(fsys fs.FS, file string) string {
 	var text strings.Builder
 	ending := ""
@@ -69,7 +70,8 @@ func assemble(fsys fs.FS, file string) string {
 	return text.String() + ending
 }
 
-// quoteFiles replaces each reference to files in a line, such as "-f A.awk" or "$(cat FILE)", by the files' text in single quotes.
+// quoteFiles replaces each reference to files in a script's line, such as "-f A.awk" or "$(cat FILE)", by the files' text in single
+// quotes. The node that runs the script doesn't have these files.
 func quoteFiles(fsys fs.FS, line string) string {
 	if !strings.Contains(line, ".awk") && !strings.Contains(line, "$(cat ") { // This saves the regular expression for most lines.
 		return line

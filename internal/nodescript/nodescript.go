@@ -34,8 +34,8 @@ type Script struct {
 // scripts contains each script by the path of its entry file.
 var scripts = findScripts()
 
-// findScripts returns the embedded scripts by the paths of their entry files. Each .sh file is an entry file, unless it is in a folder
-// named "parts". No script is assembled yet.
+// findScripts returns the embedded shell scripts by the paths of their main (entry) files. Each .sh file is an entry file, unless it is in
+// a folder named "parts", whose files are only included by others. A script's text is assembled at its first use.
 func findScripts() map[string]Script {
 	byEntry := map[string]Script{}
 	_ = fs.WalkDir(files, ".", func(file string, _ fs.DirEntry, _ error) error { // Embedded folders can always be read.
@@ -63,8 +63,8 @@ func Load(entry string) Script {
 // Command returns the argv `sh -c TEXT NAME ARG…`. Arguments never become part of the text.
 func (s Script) Command(args ...string) []string { return slices.Concat(s.command(), args) }
 
-// IsOwn reports whether a command runs one of these scripts under its name. It compares the whole text, because a user's procedure
-// can give any name to its script.
+// IsOwn reports whether argv runs one of alsbot's embedded scripts under its name. It compares the script's whole text, because a
+// procedure that a user wrote can give any name to its script.
 func IsOwn(argv []string) bool {
 	for _, script := range scripts {
 		prefix := script.command()

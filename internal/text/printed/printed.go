@@ -21,7 +21,8 @@ func Lines(out []byte) []string {
 	return lines
 }
 
-// cleanLine returns one line of output as Lines describes it, without spaces at its end.
+// cleanLine returns one line of a command's output as a terminal would show it. It drops escape sequences, control characters,
+// overwritten text and spaces at the end.
 func cleanLine(line string) string {
 	line = strings.TrimRight(line, "\r")
 	line = line[strings.LastIndexByte(line, '\r')+1:] // A carriage return overwrites the text before it.
@@ -43,7 +44,8 @@ func displayedRune(r rune) rune {
 	return r
 }
 
-// Printable returns s on one line, cut to about n characters, for use in a sentence.
+// Printable makes a text from outside, such as a node's output, safe to put into a sentence. The result is one line without control
+// characters and backticks, cut to about n characters.
 func Printable(s string, n int) string {
 	s = strings.Join(Lines([]byte(s)), " ")
 	s = strings.Join(strings.Fields(s), " ")
@@ -76,8 +78,8 @@ func Within(s string, n int) string {
 	return Printable(s, n)
 }
 
-// Quotation is Printable for the output of a node. It adds quotation marks that the text can't close, so that the text never reads
-// as alsbot's own words. An empty text stays empty.
+// Quotation returns a node's output as one printable line of about n characters, in quotation marks. The text can't close these marks,
+// so it never reads as alsbot's own words. An empty text stays empty.
 func Quotation(s string, n int) string {
 	s = strings.TrimRight(Printable(s, n), ". ")
 	if s == "" {
@@ -117,7 +119,7 @@ func plainQuote(r rune) rune {
 	return r
 }
 
-// QuotedName is Quotation for a name. It adds quotation marks only if the name contains spaces.
+// QuotedName returns a name from a node as one printable line of about n characters. A name with spaces gets quotation marks.
 func QuotedName(s string, n int) string {
 	s = Printable(s, n)
 	if strings.Contains(s, " ") {
@@ -126,7 +128,7 @@ func QuotedName(s string, n int) string {
 	return s
 }
 
-// QuotedNames applies QuotedName to each name, with a limit of 120 characters.
+// QuotedNames makes each name from a node safe to print, and cuts it to 120 characters. A name with spaces gets quotation marks.
 func QuotedNames(names []string) []string {
 	const maxLength = 120
 	quoted := make([]string, len(names))

@@ -31,9 +31,9 @@ func Table(rows [][]string) string {
 	return b.String()
 }
 
-// CutTable finds the Table of rows, or of the first two or more of those rows, in a text. It returns the rows that the text shows, with
-// the text before and after the table. If there is no such table, before is the whole text. It serves for stored reports, which keep
-// only their text and all their rows.
+// CutTable finds a table in the text of a stored report, which keeps only its text and all rows of its table. The text may show just the
+// first two or more of the rows, laid out by Table. CutTable returns the rows that the text shows, with the text before and after them.
+// If there is no such table, before is the whole text.
 func CutTable(text string, rows [][]string) (before string, shown [][]string, after string) {
 	maxShown := min(len(rows), strings.Count(text, "\n"))
 	for n := maxShown; n > 1; n-- {

@@ -79,7 +79,8 @@ func Visible(s string) string {
 	return b.String()
 }
 
-// hasInvisible reports whether Visible may have to change a text. It is fast on printable ASCII, which most output is.
+// hasInvisible reports whether a text may hide something from its reader: it has an invisible character other than a newline or a tab,
+// an invalid byte, or a combining mark. It is fast on printable ASCII, which most output is.
 func hasInvisible(s string) bool {
 	for i := 0; i < len(s); {
 		if c := s[i]; c < utf8.RuneSelf {

@@ -100,7 +100,7 @@ func UpToThree(names []string) string {
 	return JoinAll(names)
 }
 
-// Series is like UpToThree, but puts "and" before the last name if all names are shown: "a, b and c".
+// Series joins up to four names as "a, b and c". Of a longer list, it names three and counts the rest: "a, b, c and 2 others".
 func Series(names []string) string {
 	last := len(names) - 1
 	if last < 1 || last > maxNamesShown {
@@ -137,7 +137,8 @@ func NameOrCount(names []string, noun string) string {
 	return english.WordSeries(names, "and")
 }
 
-// AreCounted reports whether NameOrCount counts these names instead of listing them. A single name is always listed.
+// AreCounted reports whether names are too many or too long for a sentence, which then says "5 hosts" instead of listing them. A single
+// name is always listed.
 func AreCounted(names []string) bool {
 	if len(names) > maxNamesShown {
 		return true
@@ -147,7 +148,8 @@ func AreCounted(names []string) bool {
 	return len(names) > 1 && len(english.WordSeries(names, "and")) > maxLength
 }
 
-// SentenceKeeping is Sentence, except that a first word that is one of names, such as a host's name, isn't capitalized.
+// SentenceKeeping turns the clause s into a sentence, with a capital letter and a period. If the first word is one of names, such as the
+// host web1, it keeps its spelling.
 func SentenceKeeping(names []string, s string) string {
 	s = strings.TrimSpace(s)
 	firstWord, _, _ := strings.Cut(s, " ")

@@ -18,8 +18,8 @@ func Written(t time.Time) string { return t.UTC().Format(writtenLayout) }
 var writtenOrQuoted = regexp.MustCompile("“[^”\n]*”|\"[^\"\n]*\"|`[^`\n]*`|" +
 	`\b((?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) )?(\d{4}-\d\d-\d\d \d\d:\d\d)(:\d\d)? UTC\b`)
 
-// InZone converts the times in a text, as Written writes them, to the named zone. Times in quotations and commands stay as they are.
-// It changes nothing if the zone is unknown.
+// InZone converts the UTC times in a stored text, such as "2026-11-03 14:00 UTC", to the named zone. Times in quotations and commands
+// stay as they are. It changes nothing if the zone is unknown.
 func InZone(text, zone string) string {
 	if !strings.Contains(text, " UTC") {
 		return text

@@ -55,7 +55,8 @@ func cutWhile(text string, test func(text string, i int) bool) (first, rest stri
 	return text, ""
 }
 
-// needsEscape reports whether the character at offset i of text has to be written as an octal escape.
+// needsEscape reports whether the character at offset i of a shell word must be written as an octal escape. That is so if it might not
+// survive being shown in a message and pasted into a shell.
 func needsEscape(text string, i int) bool {
 	r, _ := utf8.DecodeRuneInString(text[i:])
 	// Messages join several spaces into one, so each space before another space is escaped.
@@ -101,8 +102,8 @@ func Names(names ...string) string { return NoLabel(Join(names...)) }
 // label matches what package mask takes for the beginning of a secret.
 var label = regexp.MustCompile(`(?i)(pass(word|wd|phrase)?|pwd|secret|token|key)[\\"' ]*[=:]|--(pas|tok|secret)|bearer |password '`)
 
-// NoLabel puts empty quotes into a name that reads like the label of a secret. Otherwise a message would mask the version in
-// passwd=1:4.13. Shells and alsbot's parser both drop the quotes.
+// NoLabel keeps a shell word from being masked as a secret. Messages hide what follows a label such as "passwd=", and would hide the
+// package version in passwd=1:4.13. So NoLabel puts empty quotes after the label's first letter. Shells and alsbot's parser drop them.
 func NoLabel(word string) string {
 	for {
 		match := label.FindStringIndex(word)

@@ -55,7 +55,7 @@ type term struct {
 
 var termForm = regexp.MustCompile(`^(\d+\.?\d*|\.\d+) ?(\pL+) ?`)
 
-// parseTerms splits a length into its terms. ok is false if the text is empty or isn't a length.
+// parseTerms splits a length of time such as "1h 30m" into its numbers with their units. ok is false for an empty or invalid text.
 func parseTerms(text string) (terms []term, ok bool) {
 	rest := strings.ToLower(strings.Join(strings.Fields(text), " "))
 	if rest == "0" { // Zero needs no unit.
@@ -98,8 +98,10 @@ var (
 	errSpan     = errors.New("isn't a time span: write whole years, months, weeks, days or hours, such as 1y6m, 2w, 30d or 72h")
 )
 
-// addTo returns the sum of a duration and the term. It fails for years and months, and if the sum would overflow.
+// addTo returns total plus the length of the term, which is a number with a unit, such as "1.5h". It fails for years and months, whose
+// length varies, and if the sum would overflow.
 func (t term) addTo(total time.Duration) (time.Duration, error) {
+	// Only years and months have no base unit of a fixed length.
 	if t.base == "" {
 		return 0, errVaries
 	}
@@ -113,7 +115,7 @@ func (t term) addTo(total time.Duration) (time.Duration, error) {
 	return total + d*factor, nil
 }
 
-// ParseDuration reads a fixed length, in which a day has 24 hours. The result is never negative.
+// ParseDuration reads a fixed length of time, such as "90s" or "2w". A day has 24 hours, and m is minutes. The result is never negative.
 func ParseDuration(text string) (total time.Duration, err error) {
 	terms, ok := parseTerms(text)
 	if !ok {
@@ -161,9 +163,10 @@ func Parse(text string) (span [4]int, err error) {
 // maxCount limits each field of a span, so that no calculation with dates overflows.
 const maxCount = 99999
 
-// count returns what a term adds to its field of a span. isWhole is false if that isn't a whole number of the field's unit, or if the
-// number is too large.
+// count converts a term such as "2w" to the years, months, days or hours in which a calendar span counts it: here 14 days. isWhole is
+// false if the result isn't a whole number, as for "90min", or if the number is too large.
 func (t term) count() (count int, isWhole bool) {
+	// The unit is years or months, which need no conversion.
 	if t.base == "" {
 		n, err := strconv.Atoi(t.number)
 		return n, err == nil && n <= maxCount
@@ -178,7 +181,8 @@ func (t term) count() (count int, isWhole bool) {
 	return int(d / fieldUnit), err == nil && d%fieldUnit == 0
 }
 
-// MinutesOrMonths returns the number of a text such as 6m, which is minutes as a duration and months as a span. Otherwise it returns 0.
+// MinutesOrMonths returns the number in a text such as "6m", which means minutes as a duration, but months as a span of the calendar.
+// For any other text, it returns 0.
 func MinutesOrMonths(text string) int {
 	terms, _ := parseTerms(text)
 	if len(terms) != 1 || terms[0].name != "m" {

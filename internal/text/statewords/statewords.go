@@ -34,7 +34,8 @@ var states = map[string]Words{
 	"void":              {Icon: "♻️", Label: "No longer valid", NothingRan: true, Ended: "didn't start"},
 }
 
-// Of returns the words for a state. Ended is "" unless the state is final. An unknown state gets a neutral icon, and its name as label.
+// Of returns the icon and the words that messages use for the state of a run, such as "failed". Ended is "" unless the state is final.
+// An unknown state gets a neutral icon, and its name as label.
 func Of[State ~string](state State) Words {
 	w := states[string(state)]
 	w.Icon = cmp.Or(w.Icon, "•")

@@ -29,6 +29,7 @@ func Period(text string, now time.Time) (from, to time.Time, err error) {
 	}
 
 	if year, first, months := namedMonths(words); months > 0 {
+		// The text names no year, so it means the latest such period that has begun.
 		if year == 0 {
 			year = now.Year()
 			if first > now.Month() {
@@ -145,6 +146,7 @@ func namedMonths(words string) (year int, first time.Month, months int) {
 
 	if match := quarterForm.FindStringSubmatch(words); match != nil {
 		yearBefore, yearAfter := match[1], match[3]
+		// A quarter may have its year before or after it, but not both.
 		if yearBefore == "" || yearAfter == "" {
 			quarter := number(match[2])
 			return number(yearBefore + yearAfter), time.Month(3*quarter - 2), 3

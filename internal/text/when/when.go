@@ -41,8 +41,8 @@ func Start(text string, now time.Time) (time.Time, error) {
 	return End(text, now)
 }
 
-// End reads a time in the future, in the zone of now. A day alone stands for its beginning. For a time that is past, or that has two
-// likely readings, the error is an *AmbiguousError.
+// End reads a time in the future that a person typed, such as "tomorrow 2am" or "in 2h", in the zone of now. A day alone stands for its
+// beginning. If the time is past, or the text can mean two times (readings), the error is an *AmbiguousError.
 func End(text string, now time.Time) (time.Time, error) {
 	p, err := parsePhrase(text, now)
 	switch {
@@ -50,10 +50,12 @@ func End(text string, now time.Time) (time.Time, error) {
 		return now, err
 	case p.ago:
 		return now, &AmbiguousError{[]time.Time{now.Add(-p.span)}}
+		// The text is a distance from now, such as "in 2h".
 	case p.span > 0:
 		return now.Add(p.span).Truncate(time.Second), nil
 	}
 
+	// past is the last matching time up to now, or zero. coming contains the next matching times.
 	past, coming := p.readingsAround(now)
 	if len(coming) == 0 {
 		if past.IsZero() {
@@ -66,7 +68,7 @@ func End(text string, now time.Time) (time.Time, error) {
 		return now, &AmbiguousError{coming[:2]}
 	}
 
-	// A time that has only just passed may be a mistake, so don't assume its next occurrence.
+	// A time of day that has just passed, or a date without a year that was recent, may be a mistake. Don't assume its next occurrence.
 	timeJustPassed := p.hours != nil && now.Sub(past) < 12*time.Hour
 	pastDateIsNearer := p.yearly && now.Sub(past) < coming[0].Sub(now)
 	if timeJustPassed || pastDateIsNearer {
@@ -85,8 +87,8 @@ func (p phrase) mayMeanBoth(earlier, later time.Time) bool {
 	return p.ambiguousDay || later.Sub(earlier) <= halfADay
 }
 
-// whyPast returns the error for a phrase whose last reading is past. The error also names the reading before it, if the person may
-// have meant that one.
+// whyPast returns the error for a typed time that can only mean moments in the past, of which last is the latest. The error also names
+// the moment before it if the person may have meant that one, such as the morning for "yesterday 9:00".
 func (p phrase) whyPast(last time.Time) error {
 	earlier, _ := p.readingsAround(last.Add(-time.Second))
 	if !earlier.IsZero() && p.mayMeanBoth(earlier, last) {
@@ -112,6 +114,7 @@ func Since(text string, now time.Time) (time.Time, error) {
 	if err != nil {
 		return now, err
 	}
+	// The text is a distance such as "2h", which counts back from now.
 	if p.span > 0 {
 		return now.Add(-p.span).Truncate(time.Second), nil
 	}
@@ -185,7 +188,8 @@ func separateWords(text string) string {
 	return joined.ReplaceAllString(text, "$1 $2")
 }
 
-// parsePhrase parses a text into a phrase: either a distance from now, or conditions on the day together with a time of day.
+// parsePhrase parses a time that a person typed. The result is either a distance from now, as for "in 2h", or conditions on the day with
+// a time of day, as for "Sat 02:00". A text may give only the day, or only the time of day.
 func parsePhrase(text string, now time.Time) (p phrase, err error) {
 	text = separateWords(text)
 	p.from = now
@@ -203,6 +207,7 @@ func parsePhrase(text string, now time.Time) (p phrase, err error) {
 		words = words[taken:]
 	}
 
+	// "Tonight at 9" has no am or pm, but means 21:00.
 	halfOfDayIsOpen := p.hours != nil && !p.explicit
 	if halfOfDayIsOpen && strings.Contains(strings.ToLower(text), "tonight") {
 		p.hours = []int{hourAtNight(p.hours[0])}
@@ -299,8 +304,8 @@ func offsetZone(word string) *time.Location {
 // the 11 of "20 Dec 11", 14.10 and 10-12.
 var dateForm = regexp.MustCompile(`(?i)^(\S+ \S+ \d{4}|\d\S* [a-z]\S+|[a-z]\S+ \d\S*|\d+/\d+|\d+\.\d+\.|\d+[./-]\w+[./-]\d+)$`)
 
-// takeDate reads the date that the words begin with into the phrase, and returns how many words it took: 0 if there is no date.
-// It prefers the longest date, of up to three words. A date with a year must have only one reading.
+// takeDate reads a date such as "20 Dec" or "2027-12-20" from the start of words into the phrase. It returns how many words it took: 0 if
+// there is no date. It prefers the longest date, of up to three words. A date with a year is an error if it can mean several days.
 func (p *phrase) takeDate(words []string) (taken int, err error) {
 	for n := min(len(words), 3); n > 0; n-- {
 		text := strings.Join(words[:n], " ")
@@ -316,6 +321,7 @@ func (p *phrase) takeDate(words []string) (taken int, err error) {
 			if err != nil {
 				return 0, err
 			}
+			// The later search for matching times starts from this date.
 			p.from = date.In(p.from.Location())
 		}
 
@@ -354,6 +360,7 @@ func namesWeekday(word string, day time.Time) bool {
 // readings. The week may begin on Sunday or on Monday.
 func (p *phrase) takeComingDay(which, word string) bool {
 	daysAhead := daysUntilWeekday(word, p.from)
+	// word is no weekday.
 	if daysAhead == 0 {
 		return false
 	}
@@ -392,6 +399,7 @@ func daysUntilWeekday(word string, from time.Time) int {
 func (p *phrase) takeDay(word string) bool {
 	now := p.from
 	offsets := dayOffsets(word)
+	// Shortly after midnight, people may still call the day that has begun "tomorrow".
 	if word == "tomorrow" && now.Hour() < smallHours {
 		offsets = []int{0, 1}
 		p.ambiguousDay = true
@@ -406,6 +414,7 @@ func (p *phrase) takeDay(word string) bool {
 	for offset := -1; offset < 6; offset++ {
 		if matches(noon(now, offset)) {
 			p.days = append(p.days, matches)
+			// A word without offsets from today is the name of a weekday.
 			p.weekday = p.weekday || offsets == nil
 			return true
 		}
@@ -434,7 +443,8 @@ func noon(t time.Time, n int) time.Time {
 	return time.Date(t.Year(), t.Month(), t.Day()+n, 12, 0, 0, 0, t.Location())
 }
 
-// takeClock reads a time of day such as 14:30 or 2am into the phrase. It returns false for any other word, and for a second time.
+// takeClock reads a time of day such as 14:30 or 2am into the phrase. If it may be morning or evening, p.hours gets both hours. takeClock
+// returns false for any other word, and if the phrase has a time of day already.
 func (p *phrase) takeClock(word string) bool {
 	match := clockForm.FindStringSubmatch(word)
 	if match == nil || p.hours != nil {
@@ -470,8 +480,9 @@ func (p *phrase) takeClock(word string) bool {
 	return hour < 24
 }
 
-// readingsAround returns the phrase's last reading up to now, which is zero if there is none, and its first readings after now. It
-// searches a year before and after p.from, and stops after the day on which it has found two coming readings.
+// readingsAround finds the moments (readings) that a typed time such as "Sat 02:00" can mean. past is the last one up to now, or zero if
+// there is none, and coming contains the first ones after now. It searches a year before and after p.from, and stops after the day on
+// which it has found two coming moments.
 func (p phrase) readingsAround(now time.Time) (past time.Time, coming []time.Time) {
 	const searchDays = 366
 	for n := -searchDays; n <= searchDays && len(coming) < 2; n++ {
@@ -480,7 +491,7 @@ func (p phrase) readingsAround(now time.Time) (past time.Time, coming []time.Tim
 			continue
 		}
 
-		for _, t := range p.readingsOn(day) {
+		for _, t := range p.readingsOnDay(day) {
 			t = t.In(now.Location())
 			if t.After(now) {
 				coming = append(coming, t)
@@ -503,8 +514,9 @@ func (p phrase) allowsDay(day time.Time) bool {
 	return true
 }
 
-// readingsOn returns the phrase's readings on a day, in order. A phrase without a time of day means the day's first moment.
-func (p phrase) readingsOn(day time.Time) (readings []time.Time) {
+// readingsOnDay returns the moments of a day that a typed time can mean, in order, such as 02:30 and 14:30 for "2:30". A phrase without a
+// time of day means the day's first moment.
+func (p phrase) readingsOnDay(day time.Time) (readings []time.Time) {
 	if p.hours == nil {
 		return []time.Time{calendar.Begins(day.Year(), day.Month(), day.Day(), day.Location())}
 	}
@@ -517,8 +529,8 @@ func (p phrase) readingsOn(day time.Time) (readings []time.Time) {
 	return slices.CompactFunc(readings, time.Time.Equal)
 }
 
-// readingsAtHour returns the moments that an hour of a day, with the phrase's minute and second, can mean. They may include duplicates.
-// A time that a change of the clocks skips or repeats has two readings, one for the offset before the change and one for that after it.
+// readingsAtHour returns the moments (readings) that an hour of a day, with the typed minute and second, can mean. They may include
+// duplicates. A time that daylight saving time skips or repeats has two readings: with the UTC offset before the change, and after it.
 func (p phrase) readingsAtHour(day time.Time, hour int) []time.Time {
 	inZone := func(zone *time.Location) time.Time {
 		return time.Date(day.Year(), day.Month(), day.Day(), hour, p.minute, p.second, 0, zone)
