@@ -31,6 +31,7 @@ const shownFor = 10 * time.Minute
 // in the command is reported in the answer.
 func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, err error) {
 	ask.By = e.rights.WithName(ctx, ask.By)
+	// Parse the text, and find the clusters that it is for. If it is no valid command, guess what the person meant.
 	command := e.place(ctx, ask, ask.Text)
 	isMisread := command.err == nil && grammar.IsMisread(ask.Text, command.req, command.commands)
 	guess := e.guess(ctx, ask, command.err, isMisread)
@@ -43,6 +44,7 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 
 	if guess.Command != "" { // The text isn't a command, but clearly means one that only reads.
 		defer func() {
+			// Slack must show this answer, even if the run's own message follows.
 			answer.Follows = false
 			answer.Small = strings.TrimSpace("alsbot has read that as `" + guess.Command + "`. " + answer.Small)
 		}()
@@ -85,13 +87,14 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 	return e.request(ctx, ask, typed, &command, chosen)
 }
 
-// request makes a run of a command. typed is what the person typed, which differs from command after `retry` and `schedule run`.
-// chosen is the cluster that the person named, or "". request writes the run's cluster into command, so that the audit entry of a
-// refusal can name it.
+// request turns a command into a stored run: it finds the cluster, checks the requester's access, and starts the run. typed is what the
+// person typed, which differs from command after `retry` and `schedule run`. chosen is the cluster that the person named, or "".
+// request writes the run's cluster into command, so that the audit entry of a refusal can name it.
 func (e *Engine) request(ctx context.Context, ask reply.Ask, typed placed, command *placed, chosen string) (reply.Answer, error) {
 	// The run's ID follows from the delivery, or from the plan that the person saw, so no command becomes two runs.
 	id := runs.NewID(ask.Key)
 	askedAt := time.Now().UTC().Round(0)
+	// The person saw a plan in a form or at a terminal, and agreed to it.
 	if ask.Shown != (reply.ShownPlan{}) {
 		id = planner.PreviewID(ask.By, ask.Shown.At)
 		askedAt = ask.Shown.At.UTC()
@@ -114,6 +117,7 @@ func (e *Engine) request(ctx context.Context, ask reply.Ask, typed placed, comma
 	// Find the run's cluster or group, and check the requester's access there.
 	var err error
 	switch {
+	// A read-only command without a cluster covers several clusters.
 	case len(command.covers) > 0:
 		err = e.addressSeveral(ctx, &run, command.op, access.Group{Clusters: command.covers})
 	case run.Retry:
@@ -144,6 +148,7 @@ func (e *Engine) request(ctx context.Context, ask reply.Ask, typed placed, comma
 	takesNote := answer.Run != "" && ask.By.Source != runs.FromLocal
 	note := cmp.Or(lateNote, grammar.ReasonNote(ask.Text, typed.commands))
 	if takesNote && note != "" {
+		// Slack must show this answer, even if the run's own message follows.
 		answer.Follows = false
 		answer.Text += " " + note
 	}
@@ -164,6 +169,7 @@ func planTooOld(by runs.Principal, req model.Request) reply.Answer {
 // dropPassedTime handles a button that is pressed after the --at of its command: it changes the run to start now, and returns a sentence
 // that says so. A run that no approver would see keeps its time, so that it is refused, and the refusal offers the command for now.
 func (e *Engine) dropPassedTime(ask reply.Ask, r *runs.Run) (note string) {
+	// Offered is true for a command from a button.
 	if !ask.Offered || r.OnGroup() {
 		return ""
 	}
@@ -257,7 +263,8 @@ func (e *Engine) notUnderstood(
 	return ans, err
 }
 
-// accept stores a new run and starts its driver. A second call with the same ID gets the same answer and has no other effect.
+// accept stores a new run and starts the goroutine that drives it. A second call with the same ID gets the same answer and has no other
+// effect.
 func (e *Engine) accept(ctx context.Context, r runs.Run) (reply.Answer, error) {
 	if e.drivers.Closed() {
 		return reply.Answer{Bad: true, Text: "Nothing started: alsbot is shutting down. Try again in a minute."}, nil
@@ -271,6 +278,7 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (reply.Answer, error) {
 	}
 
 	admit, create := e.queues.Admit, e.queues.Create
+	// This is a change on a group, which takes one cluster after the other.
 	if r.IsSequence() {
 		admit, create = e.sequences.Admit, e.sequences.Create
 	}
@@ -282,7 +290,8 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (reply.Answer, error) {
 		return reply.Refused(fmt.Errorf("storing the command: %w", err))
 	}
 
-	// A read that has to wait is kicked when its turn comes. A read that the limiter refuses needs its driver, which ends it.
+	// Only so many read-only commands run at once. One that has to wait is woken when its turn comes. One that is refused is woken now,
+	// so that its goroutine ends it.
 	if hasTurn, refusal := e.reads.acquire(r); hasTurn || refusal != nil {
 		e.Kick(r.ID)
 	}
@@ -372,7 +381,7 @@ func (e *Engine) Visible(ctx context.Context, by runs.Principal, id string) (run
 	return e.builtins.VisibleRun(ctx, by, id)
 }
 
-// Share shows the result of a private read in the channel where it was requested. Only its requester may do that.
+// Share shows everybody in the channel the result of a read-only command that only its requester saw there. Only that requester may do so.
 func (e *Engine) Share(ctx context.Context, id string, by runs.Principal) (reply.Answer, error) {
 	r, _, err := e.builtins.VisibleRun(ctx, by, id)
 	if err != nil {

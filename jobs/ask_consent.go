@@ -12,14 +12,16 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// requireConsent returns a *reply.Question if a person at a terminal has to agree to a new run. If a trial plan shows that the run would
-// do nothing, there is no question. The run is then bound to that plan, or becomes a dry run, so that it can't do anything unasked.
+// requireConsent returns a *reply.Question if a person at a terminal has to confirm a new run, such as a restart that nobody else approves.
+// It first makes a plan that isn't stored. If that plan shows that the run would do nothing, there is no question. The run is then bound to
+// that plan, or becomes a dry run, so that it can't do anything unasked.
 func (e *Engine) requireConsent(ctx context.Context, ask reply.Ask, r *runs.Run) error {
 	if !ask.NeedsConsent || !e.interruptsUnapproved(*r) {
 		return nil
 	}
 
 	trial := *r
+	// A change on a group gets no plan yet, so it always asks.
 	if r.IsSequence() {
 		trial.Members = slices.Clone(r.Members) // Admit rewrites the commands of the members.
 		if err := e.sequences.Admit(ctx, &trial); err != nil {
@@ -35,10 +37,12 @@ func (e *Engine) requireConsent(ctx context.Context, ask reply.Ask, r *runs.Run)
 		return err
 	}
 
+	// Nothing is the reason why there is nothing to do, or "".
 	isIdle := trial.Plan.Nothing != "" && trial.At.IsZero()
 	isIdleRetry := isIdle && r.Retry
 	switch {
 	case planner.IsStopped(*trial.Plan) || isIdleRetry:
+		// This binds the run to the plan.
 		r.Shown = trial.Plan.Digest()
 	case isIdle: // Behind another run in the queue, a real run could find work after all.
 		r.Request.Dry = true

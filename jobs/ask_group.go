@@ -31,7 +31,7 @@ func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, group access.Gro
 	}
 
 	for _, cluster := range group.Clusters {
-		req, op, err := e.requestOn(cluster, r.Request)
+		req, op, err := e.requestForCluster(cluster, r.Request)
 		if err != nil {
 			return err
 		}
@@ -44,9 +44,9 @@ func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, group access.Gro
 	return nil
 }
 
-// requestOn returns a group's request as one of its clusters understands it. On plain hosts, `patch install` is `os patch`. If the
+// requestForCluster returns a group's request as one of its clusters understands it. On plain hosts, `patch install` is `os patch`. If the
 // cluster can't take the request, the refusal names the cluster.
-func (e *Engine) requestOn(cluster config.Cluster, ofGroup model.Request) (model.Request, model.Operation, error) {
+func (e *Engine) requestForCluster(cluster config.Cluster, ofGroup model.Request) (model.Request, model.Operation, error) {
 	ofCluster := groupread.WithoutTableFlags(ofGroup)
 	ofCluster.Cluster, ofCluster.Group = cluster.Name, ""
 	commands := policy.CommandsOn(e.cfg, e.commands, cluster.Name)
@@ -82,8 +82,9 @@ func allowsCluster(op model.Operation, name string) bool {
 	return len(op.Clusters) == 0 || slices.Contains(op.Clusters, name)
 }
 
-// addressSeveral is addressGroup for a run that is to be stored: it also prepares a read for package groupread. The clusters that a read
-// covers in a channel are a group without a name.
+// addressSeveral turns a new run into a run on several clusters, and checks the requester's access on each. A read-only command also gets
+// one step for each cluster, which will contain that cluster's answer. For a command that covers the clusters of its channel, group has no
+// name.
 func (e *Engine) addressSeveral(ctx context.Context, r *runs.Run, op model.Operation, group access.Group) error {
 	if err := e.addressGroup(ctx, r, group); err != nil {
 		return err

@@ -44,7 +44,9 @@ func parsed(commands model.Catalogue, text string) placed {
 	return placed{commands: commands, req: req, op: op, err: err}
 }
 
-// place parses a text, and finds its clusters. If the request still has no cluster, the only one of the channel or the config applies.
+// place parses a text, and finds the clusters that it is for. If it names none, a host or the ID of a run or backup in it may imply one.
+// Otherwise a read-only command covers the clusters of its channel, and a change asks the person to choose.
+// If the request still has no cluster, the only one of the channel or the config applies.
 func (e *Engine) place(ctx context.Context, ask reply.Ask, text string) placed {
 	command := parsed(e.commandsFor(ctx, ask, text), text)
 	command.isChosen = command.req.Cluster != ""
@@ -66,7 +68,7 @@ func (e *Engine) place(ctx context.Context, ask reply.Ask, text string) placed {
 		return command // The check of the person's access reports the error.
 	}
 
-	// A cluster is near if it belongs to the channel. In a channel without clusters, all are near.
+	// The candidates are the clusters that have this command. One is near if it belongs to the channel, or if the channel has no clusters.
 	isVisible := func(c candidate) bool { return visibleClusters.Has(c.cluster.Name) }
 	isNear := func(c candidate) bool { return len(ofChannel) == 0 || ofChannel.Has(c.cluster.Name) }
 	candidates := e.candidatesFor(text)
@@ -78,6 +80,7 @@ func (e *Engine) place(ctx context.Context, ask reply.Ask, text string) placed {
 		return withID[0].asChosen()
 	}
 
+	// A command that names hosts goes to the clusters that have those hosts.
 	if slices.ContainsFunc(candidates, candidate.namesHosts) {
 		withHosts := withNamedHosts(candidates.where(isVisible))
 		nearWithHosts := withHosts.where(isNear)
@@ -103,12 +106,13 @@ func (e *Engine) place(ctx context.Context, ask reply.Ask, text string) placed {
 	if len(near) == 1 || isReadOfOnlyVisible {
 		return visible[0].onItsCluster()
 	}
-	return e.placeAmong(ctx, ask.By, visible, withID)
+	return e.chooseAmongClusters(ctx, ask.By, visible, withID)
 }
 
-// placeAmong places a command that may be meant for any of some visible candidates. withID contains the candidates on whose cluster the
-// run or the backup is that the command names. If the command decides nothing, a read covers all candidates, and a change asks the person.
-func (e *Engine) placeAmong(ctx context.Context, by runs.Principal, visible, withID candidateList) placed {
+// chooseAmongClusters finds the cluster of a command that names none, and that fits several clusters which the person may see. withID
+// contains the cluster of the run or the backup that the command names, if any, and that cluster wins. Otherwise a read-only command such
+// as `status` covers all the clusters, and a change asks the person.
+func (e *Engine) chooseAmongClusters(ctx context.Context, by runs.Principal, visible, withID candidateList) placed {
 	switch {
 	case len(withID) == 1 && visible.has(withID[0].cluster.Name):
 		return withID[0].asChosen()
@@ -190,7 +194,8 @@ func (list candidateList) has(cluster string) bool {
 	return slices.ContainsFunc(list, func(c candidate) bool { return c.cluster.Name == cluster })
 }
 
-// asReadOfAll returns one read that covers the clusters of all candidates.
+// asReadOfAll returns one read-only command, such as `status`, that covers all clusters in the list. Each entry has the command as its
+// cluster parsed it.
 func (list candidateList) asReadOfAll() placed {
 	if len(list) == 1 {
 		return list[0].onItsCluster()
@@ -216,7 +221,7 @@ func (e *Engine) withNamedService(ctx context.Context, candidates candidateList)
 	}
 
 	for _, c := range plainHosts {
-		if slices.Contains(e.namesOn(ctx, c.cluster.Name), c.req.Arg(0)+".service") {
+		if slices.Contains(e.knownNamesOfCluster(ctx, c.cluster.Name), c.req.Arg(0)+".service") {
 			return plainHosts
 		}
 	}
@@ -245,8 +250,9 @@ func (e *Engine) candidatesFor(text string) (candidates candidateList) {
 	return candidates
 }
 
-// withNamedHosts returns the candidates whose cluster may have all hosts that the command names. Only kato knows the nodes of ALS, and
-// such clusters often have the same private addresses. So each ALS cluster that accepts the command counts.
+// withNamedHosts returns those of the candidate clusters that may have all hosts that the command names, as with `--node web1`. The config
+// doesn't list the nodes of an ALS cluster: only its tool kato knows them. Such clusters also often have the same private addresses.
+// So each ALS cluster that accepts the command counts.
 func withNamedHosts(candidates candidateList) candidateList {
 	return candidates.where(func(c candidate) bool {
 		if !c.namesHosts() {
@@ -277,7 +283,8 @@ func namesOfHosts(cluster *config.Cluster) []string {
 	return names
 }
 
-// withNamedID returns the candidate whose cluster has the run or the backup that is the command's first argument, if there is one.
+// withNamedID returns the candidate cluster that has the run or the backup whose ID is the command's first argument, as in
+// `os undo k3v9t2`. The result is empty if there is no such cluster.
 func (e *Engine) withNamedID(ctx context.Context, by runs.Principal, candidates candidateList) candidateList {
 	candidates = candidates.where(candidate.beginsWithOwnID)
 	if len(candidates) == 0 {

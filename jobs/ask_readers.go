@@ -11,8 +11,9 @@ import (
 
 // This file keeps hidden clusters out of the channel in which a command was typed.
 
-// chooseReaders decides who sees the messages of a new run. isUnnamed is true if the person named only a schedule or a host, and not
-// its cluster. If that cluster is hidden in the channel, a read is private, and a change goes to the cluster's own channel.
+// chooseReaders decides who sees the messages of a new run, so that a channel doesn't learn of a cluster that its readers may not see.
+// isUnnamed is true if the person named only a schedule or a host, and not its cluster. If the channel may not see that cluster, only the
+// requester gets the answer of a read-only command. The messages of a change then go to the cluster's own channel.
 func (e *Engine) chooseReaders(ctx context.Context, ask reply.Ask, r *runs.Run, isUnnamed bool) {
 	r.Private = e.rules.AnswersPrivately(ask, r.Request, r.Effect)
 	if r.OnGroup() {
@@ -31,12 +32,14 @@ func (e *Engine) chooseReaders(ctx context.Context, ask reply.Ask, r *runs.Run, 
 	if policy.ReadOnly(*r) {
 		r.Private = true
 	} else {
+		// Without an origin, the messages go to the cluster's channel.
 		r.Origin = runs.Origin{}
 	}
 }
 
-// mayNameHidden reports whether the answer to a mention may name a cluster that is hidden in its channel. An answer may cover all
-// clusters that the person may see, unless it only says that a run started on chosen, the cluster that the person named.
+// mayNameHidden reports whether the answer to an @-mention of the bot may name a cluster that the channel's readers may not see. Such an
+// answer must be private. An answer may cover all clusters that the person may see, unless it only says that a run started on chosen, the
+// cluster that the person named.
 func (e *Engine) mayNameHidden(ctx context.Context, ask reply.Ask, chosen string, answer reply.Answer) bool {
 	isMention := ask.Origin.Thread != ""
 	if !isMention || answer.Public {

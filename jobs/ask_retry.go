@@ -7,8 +7,9 @@ import (
 	"alsbot/internal/runs"
 )
 
-// addressRetry is address for a run that `retry` requests in place of the run with the ID retriedID. The retry of a sequence continues
-// where the sequence stopped. The retry of a member's run repeats that cluster alone.
+// addressRetry finds the clusters of a run that `retry` requests in place of the run with the ID retriedID, and checks the requester's
+// access. A sequence is a change on a group, which takes one cluster after the other. Its retry continues where it stopped.
+// The retry of one cluster's run within a sequence repeats that cluster alone.
 func (e *Engine) addressRetry(ctx context.Context, r *runs.Run, op model.Operation, retriedID string) error {
 	retried, _, err := e.ledger.Load(ctx, retriedID)
 	if err != nil {

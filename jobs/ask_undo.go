@@ -14,8 +14,8 @@ import (
 
 // This file completes a request for `os undo` that lacks its run.
 
-// withLastUpdate handles a refusal, why, that is about an undo without a run: it returns the refusal with the offer to undo the cluster's
-// last update. It returns any other error unchanged, and also if it has nothing to offer.
+// withLastUpdate improves the refusal, why, of an `os undo` that lacks the ID of a run: it adds the offer to undo the cluster's last
+// update. It returns any other error unchanged, and also if it has nothing to offer.
 func (e *Engine) withLastUpdate(ctx context.Context, ask reply.Ask, req model.Request, why error) error {
 	var refusal *model.Refusal
 	if !errors.As(why, &refusal) {

@@ -64,8 +64,8 @@ func (e *Engine) askWhich(ctx context.Context, by runs.Principal, candidates can
 	return command
 }
 
-// withUnknownHost returns the command with a refusal as its answer, because no candidate has all the hosts that it names. Either a host
-// is unknown, or the hosts belong to different clusters.
+// withUnknownHost refuses a command because none of the candidate clusters has all the hosts that it names. Either a host is unknown, or
+// the hosts belong to different clusters. It returns the command with that refusal as its answer.
 func withUnknownHost(candidates candidateList) placed {
 	var known []string
 	for _, c := range candidates {
@@ -88,14 +88,15 @@ func withUnknownHost(candidates candidateList) placed {
 	return command
 }
 
-// withClusters completes the refusal of a guess. If the one command that it offers would be refused for lack of a cluster, the result
-// offers that command once for each possible cluster instead.
+// withClusters completes a refusal that suggests what the person may have meant to type. If the one command that it offers would be refused
+// for lack of a cluster, the result offers that command once for each possible cluster instead.
 func (e *Engine) withClusters(ctx context.Context, ask reply.Ask, refusal *model.Refusal) *model.Refusal {
 	if len(refusal.Next.Offers) != 1 {
 		return refusal
 	}
 
 	offer := model.Typed(refusal.Next.Offers[0])
+	// unclear is the answer that asks for a cluster, with a button for each. It is nil if the command's cluster is clear.
 	unclear := e.place(ctx, ask, string(offer)).unclear
 	if unclear == nil {
 		return refusal

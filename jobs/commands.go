@@ -46,7 +46,7 @@ func Commands(cfg *config.Config) (commands model.Catalogue, mistakes []config.M
 	return commands, mistakes
 }
 
-// asOperation returns a procedure as an operation of those clusters on which it can run.
+// asOperation turns a procedure, a command that the config defines, into an operation of those clusters on which it can run.
 func asOperation(cfg *config.Config, procedure config.Procedure) model.Operation {
 	op := configured.Procedure(procedure).Operation().WithCommonFlags()
 	if !cfg.HasHosts() {
@@ -58,6 +58,7 @@ func asOperation(cfg *config.Config, procedure config.Procedure) model.Operation
 	onHosts := false
 	for _, cluster := range cfg.Clusters {
 		isListed := len(procedure.Clusters) == 0 || slices.Contains(procedure.Clusters, cluster.Name)
+		// Misfit is the reason why the procedure can't run there.
 		if isListed && procedure.Misfit(cluster) == "" {
 			fitting = append(fitting, cluster.Name)
 			onALS = onALS || !cluster.IsHosts()
@@ -79,8 +80,8 @@ func asOperation(cfg *config.Config, procedure config.Procedure) model.Operation
 	return op
 }
 
-// withoutOverridden removes the overridable commands whose names conflict with a procedure, and the aliases that equal the procedure's
-// first word. It changes its argument.
+// withoutOverridden makes room for a procedure, a command that the config defines. It removes alsbot's own commands whose names conflict
+// with it, if they are marked as overridable. It also removes the aliases that equal the procedure's first word. It changes its argument.
 func withoutOverridden(commands model.Catalogue, procedure model.Operation) model.Catalogue {
 	commands = slices.DeleteFunc(commands, func(op model.Operation) bool { return op.Overridable && namesConflict(op, procedure) })
 	verb, _, _ := strings.Cut(procedure.Name, " ")
@@ -92,7 +93,8 @@ func withoutOverridden(commands model.Catalogue, procedure model.Operation) mode
 	return commands
 }
 
-// hookProblem says why a hook can't be used, and which of its keys is wrong. The text is "" for a usable hook.
+// hookProblem says why a hook of the config can't be used, and which of its keys is wrong. A hook runs steps before and after the command
+// that its key `around` names. The text is "" for a usable hook.
 func hookProblem(cfg *config.Config, commands model.Catalogue, hook config.Hook) (key, text string) {
 	op, exists := commands.Find(hook.Around)
 	if !exists {
@@ -152,8 +154,9 @@ func conflictingCommand(commands model.Catalogue, procedure model.Operation) str
 	return ""
 }
 
-// namesConflict reports whether a command would hide a procedure or be hidden by it, because the parser takes the longest name that the
-// typed words begin with. A procedure for plain hosts may begin like a command that they don't have, as `stop nginx` does.
+// namesConflict reports whether alsbot's command op would hide a procedure from the config, or be hidden by it. That can happen because the
+// parser takes the longest name that the typed words begin with. A procedure for plain hosts may begin like a command that they don't have,
+// as `stop nginx` does.
 func namesConflict(op, procedure model.Operation) bool {
 	// A config for plain hosts may have a procedure such as `nodes check` or `restart nginx` from before they had those commands.
 	cameLaterOnHosts := op.NeedsSources || op.Name == "nodes" || op.Name == "restart"
@@ -164,8 +167,8 @@ func namesConflict(op, procedure model.Operation) bool {
 	return strings.HasPrefix(op.Name+" ", procedure.Name+" ") || strings.HasPrefix(procedure.Name+" ", op.Name+" ")
 }
 
-// CheckCommands returns the problems of a config that only the catalogue reveals: those of Commands, and schedules whose command
-// can't be scheduled. It also changes cfg: each valid schedule gets the default of one_at_a_time.
+// CheckCommands returns the mistakes in a config that only the list of commands reveals: procedures whose name is taken, unusable hooks,
+// and commands that can't be scheduled. It also changes cfg: each valid schedule gets the default of one_at_a_time.
 func CheckCommands(cfg *config.Config) []config.Mistake {
 	commands, mistakes := Commands(cfg)
 	for i, entry := range cfg.Schedules {

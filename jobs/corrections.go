@@ -14,8 +14,8 @@ import (
 
 // This file answers people who type one command and mean another.
 
-// crontab answers a pasted crontab line with the matching command of alsbot, and shows how to schedule that command. times and line are
-// the two parts of the pasted text, as grammar.Crontab returns them.
+// crontab answers a pasted crontab line with the matching command of alsbot, and shows how to schedule that command. times is the cron
+// expression, or "" if none was pasted. line is the command that follows it.
 func (e *Engine) crontab(ctx context.Context, ask reply.Ask, commands model.Catalogue, times, line string) (reply.Answer, error) {
 	req, _, err := planner.Parse(commands, line)
 	if err != nil {

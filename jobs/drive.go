@@ -24,14 +24,15 @@ import (
 // retryStore is how long a driver sleeps after the store refused a transaction, for example because its disk is full.
 const retryStore = 2 * time.Second
 
-// drive carries a run from its stored state to its end. It reads the run from the store before each move, so it can stop at any
-// moment and start again.
+// drive is the goroutine of one run: it carries the run from its stored state to its end. It reads the run from the store before each move,
+// so it can stop at any moment and start again.
 func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 	defer e.drivers.Remove(d)
 
 	for ctx.Err() == nil {
 		r, approval, err := e.ledger.Load(ctx, d.Run)
-		if r.Sequence != nil { // Every change of a member's run is followed by a pass of this loop, so this keeps its sequence up to date.
+		// If the run is part of a change on a group, keep the group's run up to date. This loop makes a pass after each change of the run.
+		if r.Sequence != nil {
 			e.Kick(r.Sequence.Run)
 		}
 
@@ -57,7 +58,7 @@ func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 
 		d.SawOpen = true
 		runCtx := ctx
-		if policy.ReadOnly(r) { // Any viewer can start many reads. Give them low priority, so that changes still get an SSH session.
+		if policy.ReadOnly(r) { // Any viewer can start many read-only commands. Give them low priority, so that changes still get an SSH session.
 			runCtx = executor.WithLowPriority(ctx)
 			hasTurn, refusal := e.reads.acquire(r)
 			if refusal != nil {
@@ -78,8 +79,8 @@ func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 	}
 }
 
-// pauseAfter returns how long a driver sleeps after an error, or 0 without an error. It logs each error only once, because the same
-// error may last for days. If the error says that the run is too large to store, pauseAfter ends the run.
+// pauseAfter returns how long the goroutine d, which drives a run, sleeps after an error, or 0 without an error. It logs each error only
+// once, because the same error may last for days. If the error says that the run is too large to store, pauseAfter ends the run.
 func (e *Engine) pauseAfter(ctx context.Context, d *driver.Driver, r runs.Run, err error) time.Duration {
 	if errors.Is(err, store.ErrTooLong) { // Retrying is useless: the same record would be refused again.
 		e.log.Error("a run ends because it can't be stored", "run", r.ID, "error", err)
@@ -99,7 +100,8 @@ func (e *Engine) pauseAfter(ctx context.Context, d *driver.Driver, r runs.Run, e
 	return retryStore
 }
 
-// advance makes the next move of a run. It returns how long the driver may sleep unless it is woken.
+// advance makes the next move of a run, such as planning it, waiting for approval or running its steps. It returns how long d, the
+// goroutine that drives the run, may sleep unless it is woken.
 func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, approval *runs.Approval) (pause time.Duration, err error) {
 	// A panic fails this run with an explanation. Other runs continue.
 	defer func() {
@@ -122,6 +124,7 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, appr
 		return e.advanceGroup(ctx, d, r)
 	}
 
+	// Before a change begins, check once that the store wasn't restored from a snapshot since the request.
 	if r.Effect != model.Read && !d.StoreChecked && hasChangedNothing(r) {
 		d.StoreChecked, err = e.voidIfStoreRestored(ctx, r)
 		if !d.StoreChecked || err != nil {
@@ -150,12 +153,14 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, appr
 	return e.advanceChange(ctx, d, r, queue.MomentOf(r, approvalOrNone))
 }
 
-// advanceChange is advance for a run that changes something. It asks the gate before anything else.
+// advanceChange makes the next move of a run that changes something, and returns how long its goroutine may sleep. moment is the stage that
+// the run has reached. advanceChange first asks the gate, the set of rules that decide whether a run goes on, waits or ends.
 func (e *Engine) advanceChange(ctx context.Context, d *driver.Driver, r runs.Run, moment gate.Moment) (time.Duration, error) {
 	ans, err := e.queues.ConsultGate(ctx, r, moment, gate.Found{})
 	if err != nil {
 		return 0, err
 	}
+	// The run must not start, for example because of a freeze. Apply records its end.
 	if ans.Ends() {
 		return 0, e.starter.Apply(ctx, r, moment, gate.Found{})
 	}
@@ -166,6 +171,7 @@ func (e *Engine) advanceChange(ctx context.Context, d *driver.Driver, r runs.Run
 	switch moment {
 	case gate.Planning:
 		return e.plan(ctx, d, r)
+		// The run waits for approvers.
 	case gate.Asking:
 		return min(time.Until(ans.Until), driver.MaxSleep), e.approver.RecountApprovers(ctx, r)
 	case gate.Started:
@@ -176,7 +182,7 @@ func (e *Engine) advanceChange(ctx context.Context, d *driver.Driver, r runs.Run
 }
 
 // hasChangedNothing reports whether a run has not yet sent a step that changes something. Such a run has at most read, or copied an
-// archive to a node.
+// archive to a node. Steps of those kinds are Repeatable, and OnNode is true for any other step that was sent.
 func hasChangedNothing(r runs.Run) bool {
 	if r.Started.IsZero() {
 		return true
@@ -219,7 +225,7 @@ func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (mayContin
 		}
 
 		isObsolete := approvalExpired || startTimePassed || r.Cancel != nil
-		wasRequestedAhead := gate.IsEarly(*r) || gate.IsAskedAhead(*r) // by a sequence or by a schedule
+		wasRequestedAhead := gate.IsEarly(*r) || gate.IsAskedAhead(*r) // by a change on a group, or by a schedule
 		if isObsolete || wasRequestedAhead || !e.rules.NeedsApproval(*r) {
 			return nil // No new request replaces the run.
 		}
@@ -236,8 +242,8 @@ func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (mayContin
 	return false, nil
 }
 
-// plan probes the cluster, makes the run's plan and decides what comes next: an end, an approval, the cluster's queue, or, for a read,
-// the steps. It returns how long the driver may sleep.
+// plan inspects the cluster, makes the run's plan and decides what comes next: an end, an approval, the cluster's queue, or, for a
+// read-only command, the steps. It returns how long d, the goroutine that drives the run, may sleep.
 func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (time.Duration, error) {
 	if r.Request.Operation == reply.Daily {
 		return 0, e.reporter.Write(ctx, d, r)
@@ -255,7 +261,8 @@ func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (time.D
 	}
 
 	found := gate.Found{Reading: starter.Replan(r, cluster, plan, planErr)}
-	if found.Reading.NoContact != "" { // The gate decides whether the run waits for contact or ends.
+	// If a node didn't answer, the gate, which is the set of rules for starting, decides whether the run waits for contact or ends.
+	if found.Reading.NoContact != "" {
 		ans, err := e.queues.ConsultGate(ctx, r, gate.Planning, found)
 		if err != nil {
 			return 0, err
@@ -265,6 +272,7 @@ func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (time.D
 			if err := e.starter.Apply(ctx, r, gate.Planning, found); err != nil {
 				return pause, err
 			}
+			// If the plan left out updates because of trouble on the staging cluster, the pause ends as soon as that trouble does.
 			return e.planner.AwaitStaging(ctx, d, r, cluster.Tested, pause), nil
 		}
 	}
@@ -275,9 +283,11 @@ func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (time.D
 	return 0, e.recordPlan(ctx, r, cluster, plan)
 }
 
-// recordPlan stores the first plan of a run, and routes the run to its next state.
+// recordPlan stores the first plan of a run, and moves the run to its next state, such as waiting for approval. If too few people could
+// approve the run, it gets a remark that says so.
 func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster model.Cluster, plan model.Plan) error {
 	unapprovable := "" // why the request can't get enough approvals
+	// Nothing says why there is no work, if so.
 	willDoWork := !r.Request.Dry && plan.Nothing == "" && !planner.IsStopped(plan)
 	if willDoWork && e.rules.NeedsApproval(r) {
 		unapprovable = e.rights.WhyUnapprovable(ctx, r)
@@ -305,12 +315,14 @@ func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster model.Clust
 
 // finish is called after a run ended. It wakes the runs that may have waited for that run, and calls Options.Ended.
 func (e *Engine) finish(ctx context.Context, r runs.Run) {
+	// A night is the runs that are planned for the same time.
 	e.queues.WakeNight(ctx, r)
-	if r.IsSequence() { // A sequence has no queue, and the metrics already counted the runs of its members.
+	if r.IsSequence() { // A change on a group has no queue, and the metrics already counted the runs on its clusters.
 		return
 	}
 	if !policy.ReadOnly(r) {
 		e.queues.Wake(ctx, runs.QueueOf(r.Request))
+		// A run in another cluster's queue may have waited too.
 		e.queues.WakeNeighbours(ctx)
 	}
 	e.ended(ctx, r)

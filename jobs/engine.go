@@ -219,7 +219,7 @@ func (e *Engine) Run(ctx context.Context) error {
 // Commands returns all commands of the engine's config.
 func (e *Engine) Commands() model.Catalogue { return e.commands }
 
-// resume starts a driver for every run that is not final.
+// resume continues the runs that hadn't ended when alsbot last stopped, by starting a goroutine for each.
 func (e *Engine) resume(ctx context.Context) error {
 	// Register the clusters before a run needs them.
 	if err := clusteridentity.Register(ctx, e.st, e.cfg, time.Now()); err != nil {

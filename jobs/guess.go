@@ -18,8 +18,9 @@ import (
 	"alsbot/store"
 )
 
-// guess returns what a person probably means with a text that the parser refused with parseErr, or that it misread. It uses only names
-// that the person may see. Without an idea, it returns the zero Guess.
+// guess returns what a person probably means with a text that the parser refused with parseErr. isMisread is true if the parser accepted
+// the text, but took an ordinary word for an ID, as in `run backup`. The guess uses only names that the person may see.
+// Without an idea, guess returns the zero Guess.
 func (e *Engine) guess(ctx context.Context, ask reply.Ask, parseErr error, isMisread bool) grammar.Guess {
 	refusal, isRefusal := errors.AsType[*model.Refusal](parseErr)
 	isNotUnderstood := isRefusal && !refusal.Lacks // A command that only lacks an argument gets a form instead.
@@ -40,8 +41,8 @@ func (e *Engine) guess(ctx context.Context, ask reply.Ask, parseErr error, isMis
 	return guess
 }
 
-// surroundings returns the names that a guess may recognize in a text: the hosts, services, packages and databases of the clusters that
-// the text is meant for, and the ALS clusters and the schedules that the person may see.
+// surroundings returns the names that help to guess which command a free text means. Those are the hosts, services, packages and databases
+// of the clusters that the text is meant for, and the ALS clusters and the schedules that the person may see.
 func (e *Engine) surroundings(ctx context.Context, ask reply.Ask, text string, visible access.Clusters) (around grammar.Surroundings) {
 	var meant access.Clusters
 	named := grammar.NamedCluster(text)
@@ -63,7 +64,7 @@ func (e *Engine) surroundings(ctx context.Context, ask reply.Ask, text string, v
 	// The store is read only if the guess asks about a word, and then only once.
 	storedNames := sync.OnceValue(func() (names []string) {
 		for _, cluster := range meant {
-			names = append(names, e.namesOn(ctx, cluster.Name)...)
+			names = append(names, e.knownNamesOfCluster(ctx, cluster.Name)...)
 		}
 		return names
 	})
@@ -85,9 +86,9 @@ func (e *Engine) surroundings(ctx context.Context, ask reply.Ask, text string, v
 	return around
 }
 
-// namesOn returns the services, the waiting packages and the databases that the store knows on a cluster. It ignores errors of the
-// store: without the names, a guess is only offered, and not run.
-func (e *Engine) namesOn(ctx context.Context, cluster string) (names []string) {
+// knownNamesOfCluster returns the services, the packages with waiting updates and the databases that the store knows on a cluster. They
+// help to guess which command a person means. It ignores errors of the store: without the names, a guess is only offered, and not run.
+func (e *Engine) knownNamesOfCluster(ctx context.Context, cluster string) (names []string) {
 	_ = e.st.View(ctx, func(tx store.Tx) error {
 		states, _ := machinestore.States(tx, cluster)
 		for _, state := range states {
@@ -118,8 +119,8 @@ func isDecisionOrCrontab(text string) bool {
 	return slices.ContainsFunc(words[:min(2, len(words))], isDecision)
 }
 
-// withMeantCluster returns the text of a command with its cluster after an @. The cluster is the visible one whose bare name is in the
-// text, or else the only visible one with a host that the text names. Any other text is returned unchanged.
+// withMeantCluster adds an @ and a cluster to a text that lacks them, so that `status prod` becomes `status @prod`. The cluster is the
+// visible one whose bare name is in the text, or else the only visible one with a host that the text names. Any other text stays unchanged.
 func (e *Engine) withMeantCluster(ctx context.Context, ask reply.Ask, visible access.Clusters) string {
 	if grammar.NamedCluster(ask.Text) != "" {
 		return ask.Text

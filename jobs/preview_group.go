@@ -11,7 +11,8 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// previewGroup checks a command on a group as Ask would, and plans it for the group's first cluster.
+// previewGroup shows what a command on a group of clusters would do, without creating a run. It makes the checks of a real request, but
+// plans the command only for the group's first cluster.
 func (e *Engine) previewGroup(ctx context.Context, by runs.Principal, text string, group access.Group) (reply.Preview, error) {
 	req, op, err := planner.Parse(e.commandsFor(ctx, reply.Ask{By: by}, text), text)
 	if err != nil {
@@ -24,7 +25,7 @@ func (e *Engine) previewGroup(ctx context.Context, by runs.Principal, text strin
 	}
 
 	r.Text = r.Request.Command()
-	trial := r // Admit rewrites the commands of the members.
+	trial := r // Admit checks the request, and rewrites the command of each cluster, so it gets a copy.
 	trial.Members = slices.Clone(r.Members)
 	trial.Asked = time.Now()
 	if err := e.sequences.Admit(ctx, &trial); err != nil {

@@ -9,8 +9,8 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// Promotion returns what the messages of a run say about other clusters, from the store alone. A failure is only logged, because
-// the message has to go out anyway.
+// Promotion returns what the messages of a patch run say about other clusters: where its patches are already installed, and the command
+// that installs them elsewhere. It reads only the store. A failure is only logged, because the message has to go out anyway.
 func (e *Engine) Promotion(ctx context.Context, r runs.Run) reply.Promotion {
 	result, err := e.planner.Promotions().Of(ctx, r)
 	if err != nil {
@@ -28,7 +28,8 @@ func (e *Engine) checkLike(ctx context.Context, r runs.Run) error {
 	return e.planner.Promotions().Check(ctx, r, commandsOn)
 }
 
-// narrowedForm returns a form whose choices fit the --like of its request.
+// narrowedForm returns the form for a request. With --like, which repeats an earlier run's updates on another cluster, the form offers only
+// the clusters on which that works.
 func (e *Engine) narrowedForm(ctx context.Context, by runs.Principal, req model.Request, channel string) (reply.Form, error) {
 	form, err := e.forms.Form(ctx, by, req, channel)
 	if err != nil {

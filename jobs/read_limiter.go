@@ -47,8 +47,8 @@ func newReadLimiter(kick func(run string)) *readLimiter {
 	return &readLimiter{kick: kick, semaphores: map[string]*semaphore{}, waiters: map[string]*waiter{}}
 }
 
-// acquire reports whether a run may proceed. Otherwise the run waits in line, and is kicked when its turn comes. The error is a
-// refusal for a read that waited too long.
+// acquire limits how many read-only commands run at once, per cluster and per person. It reports whether a run may proceed. Otherwise the
+// run waits in line, and is woken when its turn comes. The error is a refusal for a run that waited too long.
 func (l *readLimiter) acquire(r runs.Run) (ok bool, err error) {
 	if !policy.ReadOnly(r) {
 		return true, nil // Changes aren't limited here.
@@ -73,6 +73,7 @@ func (l *readLimiter) acquire(r runs.Run) (ok bool, err error) {
 		w.advance()
 	}
 
+	// The run has both semaphores.
 	if w.held == len(w.needs) {
 		return true, nil
 	}
@@ -93,8 +94,8 @@ func (l *readLimiter) semaphoreFor(key string, size int) *semaphore {
 	return l.semaphores[key]
 }
 
-// advance takes the semaphores that the read still needs, and reports whether it has all of them. At a full semaphore it joins the
-// line.
+// advance takes the semaphores that a waiting read-only command still needs, its person's and then its cluster's. It reports whether the
+// command has all of them. At a full semaphore it joins the line. w.held counts the semaphores that it has.
 func (w *waiter) advance() bool {
 	for _, sem := range w.needs[w.held:] {
 		if sem.taken == sem.size {
@@ -108,7 +109,8 @@ func (w *waiter) advance() bool {
 	return true
 }
 
-// release passes the semaphores of an ended run to the next reads in line. It reports whether the limiter knew the run.
+// release frees the semaphores of a read-only command that ended, and wakes the next commands in line that can now run. It reports whether
+// the limiter knew the run.
 func (l *readLimiter) release(run string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

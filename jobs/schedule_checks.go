@@ -20,7 +20,9 @@ import (
 // scheduleProblem says why an entry of the config's schedules can't run. A cluster of a group that lacks the command is left out
 // with a warning in cfg, so that a new cluster doesn't stop the backups of the others.
 func scheduleProblem(cfg *config.Config, commands model.Catalogue, entry config.Schedule) error {
+	// A schedule on a group becomes one schedule, a member, for each cluster.
 	members := cfg.Expand(entry)
+	// The entry isn't split by cluster.
 	if !members[0].IsMember() {
 		return commandProblem(cfg, commands, members[0])
 	}
@@ -39,6 +41,7 @@ func scheduleProblem(cfg *config.Config, commands model.Catalogue, entry config.
 		cluster, _ := cfg.Cluster(member.Cluster)
 		op, isKnown := grammar.Meant(policy.CommandsOn(cfg, commands, cluster.Name), req.Operation)
 		hasCommand := isKnown && planner.RequireOperation(op, cluster) == nil
+		// In a group with an ALS cluster, `restart` means the roles of ALS, so plain hosts lack that command.
 		if !hasCommand || planner.MeansRoles(cfg, op.Name, cluster, isMember) {
 			lacking = append(lacking, member)
 			continue
@@ -98,8 +101,8 @@ func commandProblem(cfg *config.Config, commands model.Catalogue, sched config.S
 	return nil
 }
 
-// warnOfHiddenTests adds a warning to cfg if some readers of a schedule's messages may not see testedOn, the cluster that its --tested-on
-// names.
+// warnOfHiddenTests checks a schedule with --tested-on, which installs only the updates that already run on the cluster testedOn.
+// It adds a warning to cfg if some readers of the schedule's messages may not see that cluster.
 func warnOfHiddenTests(cfg *config.Config, sched config.Schedule, testedOn string) {
 	scheduled, _ := cfg.Cluster(sched.Cluster)
 	testCluster, _ := cfg.Cluster(testedOn)

@@ -10,8 +10,9 @@ import (
 	"alsbot/jobs/policy"
 )
 
-// withDefaultOrder returns an entry of the config's schedules with the default of one_at_a_time. That default is true for a command that
-// interrupts several clusters, but only if it moves no scheduled time, and makes no cluster miss its window.
+// withDefaultOrder returns an entry of the config's schedules with the default of one_at_a_time, which makes a group's clusters go one
+// after the other. That default is true for a command that interrupts the service of several clusters. It applies only if the clusters
+// share a time zone, so that no scheduled time moves, and if no cluster would miss its maintenance window.
 func withDefaultOrder(cfg *config.Config, commands model.Catalogue, entry config.Schedule) config.Schedule {
 	members := cfg.Expand(entry)
 	if entry.OneAtATime != nil || !interruptsSeveral(cfg, commands, members) {
@@ -35,7 +36,8 @@ func InterruptsSeveral(cfg *config.Config, members []config.Schedule) bool {
 	return interruptsSeveral(cfg, commands, members)
 }
 
-// interruptsSeveral is InterruptsSeveral for a caller that already has the config's commands.
+// interruptsSeveral reports whether a schedule covers several clusters, and its command can interrupt their service, as a restart does.
+// members contains the schedule's entry for each cluster.
 func interruptsSeveral(cfg *config.Config, commands model.Catalogue, members []config.Schedule) bool {
 	if len(members) < 2 {
 		return false
@@ -58,8 +60,9 @@ func interruptsSeveral(cfg *config.Config, commands model.Catalogue, members []c
 // slotsCompared is the number of scheduled times at which windowsOpenInOrder compares the windows. They cover a week of an hourly line.
 const slotsCompared = 7 * 24
 
-// windowsOpenInOrder reports whether no member's window opens earlier than the window of a member before it. One at a time, such a
-// cluster would spend each of its windows waiting.
+// windowsOpenInOrder reports whether the maintenance windows of a schedule's clusters open in the order of those clusters. members contains
+// the schedule's entry for each cluster. If they go one at a time, a cluster whose window opens before that of an earlier cluster would
+// spend each of its windows waiting.
 func windowsOpenInOrder(rules policy.Rules, members []config.Schedule) bool {
 	times, err := timetable.Parse(members[0].Cron, members[0].Timezone)
 	if err != nil {
@@ -76,6 +79,7 @@ func windowsOpenInOrder(rules policy.Rules, members []config.Schedule) bool {
 	for i := 0; i < slotsCompared && !slot.IsZero(); i++ {
 		var waits []time.Duration
 		for _, c := range clusters {
+			// This is the time from the cron time until the window opens.
 			waits = append(waits, c.Opens(slot))
 		}
 		if !slices.IsSorted(waits) {

@@ -30,7 +30,8 @@ func (e *Engine) MayDecide(ctx context.Context, id string, approve bool, by runs
 	return e.approver.MayDecide(ctx, id, approve, by)
 }
 
-// Form returns what a form offers a person, from the store alone. req is what the person entered so far.
+// Form returns the choices of a Slack form in which a person fills in a command, from the store alone. req is what the person entered so
+// far. With --like, the command repeats the updates of an earlier run on another cluster.
 func (e *Engine) Form(ctx context.Context, by runs.Principal, req model.Request, channel string) (reply.Form, error) {
 	if req.Has(model.FlagLike) { // The channel's cluster is usually the one that already has the patches.
 		channel = ""
@@ -85,7 +86,7 @@ func (e *Engine) Waiting(ctx context.Context, id string) (string, error) {
 	return e.queues.Waiting(ctx, id)
 }
 
-// StartsOnTime reports whether a queued run waits only for the time that was requested.
+// StartsOnTime reports whether a queued run waits only for its requested start time (--at), and nothing such as a freeze will stop it.
 func (e *Engine) StartsOnTime(ctx context.Context, r runs.Run) (bool, error) {
 	if !time.Now().Before(r.At) {
 		return false, nil
