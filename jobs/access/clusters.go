@@ -58,7 +58,8 @@ func (rs *Rights) ClustersOfChannel(channel string) (clusters Clusters) {
 	return clusters
 }
 
-// Near returns those of a person's visible clusters that a channel belongs to. If there is none, it returns all visible clusters.
+// Near returns those of a person's visible clusters that use a channel for their messages or approvals. If there is none, it returns all
+// visible clusters.
 func (rs *Rights) Near(visible Clusters, channel string) Clusters {
 	if near := rs.ClustersOfChannel(channel).among(visible); len(near) > 0 {
 		return near
@@ -147,8 +148,9 @@ func (rs *Rights) Shows(visible Clusters, cluster string) bool {
 	return len(visible) == len(rs.Config.Clusters)
 }
 
-// Catalogue returns those of the commands that concern these clusters. It leaves out the procedures that exist only on other clusters,
-// and the commands for sources if no cluster has any. If all these clusters consist of plain hosts, it returns only their commands.
+// Catalogue returns those of the commands that concern these clusters. It leaves out the config's procedures that exist only on other
+// clusters. It leaves out the commands for backups of plain hosts if no cluster has backup sources. If all these clusters consist of plain
+// hosts, and none is an ALS cluster, it returns only the commands for plain hosts.
 func (cs Clusters) Catalogue(commands model.Catalogue) model.Catalogue {
 	if !configured.HaveSources(cs...) {
 		commands = commands.WithoutSources()
@@ -176,8 +178,9 @@ func (cs Clusters) onlyHosts() bool {
 	return len(cs) > 0
 }
 
-// CommandsFor returns the commands of the cluster that a person means, by name or by channel. If that is unclear, it returns the
-// commands of all kinds of cluster that are Near. It ignores failed lookups, because the command itself reports them.
+// CommandsFor returns the commands of the cluster that a person means, by name or by channel. ALS clusters and plain hosts have different
+// commands. If the cluster is unclear, it returns the commands for all kinds of cluster in the channel, or else for all visible ones.
+// It ignores failed lookups, because the command itself reports them.
 func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, commands model.Catalogue, named, channel string) model.Catalogue {
 	// In these two cases, all clusters have the same commands.
 	if !rs.Config.HasHosts() {
@@ -203,8 +206,9 @@ func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, commands m
 	return commands
 }
 
-// Offered returns a filter for the operations to offer to a person: all of them to an operator of any visible cluster, and only reads to
-// others. Among those others, only approvers are offered the confidential reads. A failed lookup counts as not having the role.
+// Offered returns a filter for the commands that help and forms offer to a person. An operator of any visible cluster gets all of them,
+// and others get only read-only commands. Among those others, only approvers get the confidential ones, such as logs.
+// A failed lookup counts as not having the role.
 func (rs *Rights) Offered(ctx context.Context, by runs.Principal, visible Clusters) func(model.Operation) bool {
 	hasRole := func(role reply.Role) bool {
 		return slices.ContainsFunc(visible, func(c config.Cluster) bool {

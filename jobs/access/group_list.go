@@ -19,8 +19,8 @@ func (rs *Rights) NamedGroups(visible Clusters) (groups []Group) {
 	return groups
 }
 
-// groupsToSuggest returns the groups of a person who may see the visible clusters, as people type them. It leaves out the typed name,
-// which is refused only where a command takes no group.
+// groupsToSuggest returns the names, with an @, of the groups to suggest after an unknown cluster name. visible contains the clusters that
+// the person may see. It leaves out the typed name: a group's name is refused only where the command takes no group.
 func (rs *Rights) groupsToSuggest(visible Clusters, typed string) (names []string) {
 	for _, g := range rs.NamedGroups(visible) {
 		names = append(names, "@"+g.Name)

@@ -38,7 +38,8 @@ func (rs *Rights) ResolveGroup(ctx context.Context, by runs.Principal, name stri
 
 // group returns the group with the given name and members, as a person sees it who may see only the clusters cs.
 func (cs Clusters) group(name string, members []config.Cluster) Group {
-	if name == config.GroupAll { // The person may see a machine only under its second name.
+	// Two clusters may be the same machine, and the person may see only the second. So `all` is built anew from cs.
+	if name == config.GroupAll {
 		members, _ = (&config.Config{Clusters: cs}).Group(name)
 		return Group{Name: name, Clusters: members}
 	}
@@ -47,7 +48,8 @@ func (cs Clusters) group(name string, members []config.Cluster) Group {
 	return Group{Name: name, Clusters: visibleMembers, Partial: len(visibleMembers) < len(members)}
 }
 
-// AuthorizeMember is Authorize for one cluster of a group. If a reason is missing, the refusal says which cluster demands it.
+// AuthorizeMember refuses a request on a group that the person may not make on one of its clusters, req.Cluster. If --reason is missing,
+// the refusal says which cluster demands it.
 func (rs *Rights) AuthorizeMember(ctx context.Context, by runs.Principal, op model.Operation, req model.Request) error {
 	err := rs.Authorize(ctx, by, op, req)
 	if refusal, isRefusal := errors.AsType[*model.Refusal](err); isRefusal && refusal.Cause.Code == cause.NoReason {

@@ -26,8 +26,9 @@ type groupAnswer struct {
 	err      error
 }
 
-// inquire starts the lookups that decide whether a user is on each of some lists of user IDs and group IDs. It looks up the
-// groups of a list only if that list doesn't name the user. The lookups end with ctx.
+// inquire starts the Slack lookups that decide whether a user is on each of some access lists, which contain IDs of users and user groups.
+// It looks up the groups of a list only if that list doesn't name the user. The lookups run concurrently, and end with ctx.
+// f says whether cached answers will do.
 func inquire(ctx context.Context, dir Directory, user string, f Freshness, lists ...[]string) *inquiry {
 	var groups []string
 	for _, ids := range lists {
@@ -63,8 +64,8 @@ func inquire(ctx context.Context, dir Directory, user string, f Freshness, lists
 	return q
 }
 
-// inBackground starts a lookup, and returns a function that waits for its result. It waits on a channel, because simulated time
-// stands still while a goroutine waits for a lock.
+// inBackground starts the lookup of a person in Slack, and returns a function that waits for its result. It waits on a channel, because the
+// simulated time of tests stands still while a goroutine waits for a lock.
 func inBackground(lookUp func() (Person, error)) func() (Person, error) {
 	var person Person
 	var err error
@@ -80,10 +81,11 @@ func inBackground(lookUp func() (Person, error)) func() (Person, error) {
 	}
 }
 
-// listed reports whether the user is on one of the inquiry's lists, by name or by group. It returns as soon as one group contains the
-// user, so a group whose lookup fails or is slow delays nobody who is in another. If no group contains the user, the error joins the
-// errors of all failed lookups.
+// listed reports whether the user is on an access list, directly or through a Slack user group. The lookups of those groups must already
+// have been started for q. listed returns as soon as one group contains the user, so a failed or slow lookup delays nobody who is in
+// another group. If no group contains the user, the error joins the errors of all failed lookups.
 func (q *inquiry) listed(ids []string) (bool, error) {
+	// The person has no Slack account that alsbot knows.
 	if q.user == "" {
 		return false, nil
 	}

@@ -9,8 +9,8 @@ import (
 )
 
 // Meant returns the clusters that a request is about, as far as a person may see them: its cluster, the members of its group in
-// the group's order, or else all clusters. For the group `all` it returns every name of a machine, because each name has its own
-// records.
+// the group's order, or else all clusters. For the group `all`, it also returns clusters that are another name for the same machine,
+// because each name has its own records.
 func (rs *Rights) Meant(ctx context.Context, by runs.Principal, req model.Request) (Clusters, error) {
 	if req.Group == "" || req.Group == config.GroupAll {
 		return rs.Visible(ctx, by, req.Cluster)

@@ -53,7 +53,8 @@ type Ruling struct {
 	Err     error
 }
 
-// Check is Deny for several grants, and returns a ruling for each. It makes all lookups at the same time.
+// Check decides whether a person has each of some grants. A grant is a role on a cluster, such as operator on @prod. Check returns a ruling
+// for each, whose fields are both nil if the person has the role. It makes all lookups in Slack at the same time.
 func (rs *Rights) Check(ctx context.Context, p runs.Principal, f Freshness, grants ...Grant) []Ruling {
 	rulings := make([]Ruling, len(grants))
 
@@ -83,7 +84,8 @@ func (rs *Rights) Check(ctx context.Context, p runs.Principal, f Freshness, gran
 	return rulings
 }
 
-// rule decides whether the inquiry's user has a grant: the user must be among its holders, and a full member of the workspace.
+// rule decides whether the user that q looks up in Slack has a role on a cluster. holders contains the users and user groups to which the
+// config gives that role. The user must be among them, and be a full member of the workspace. An empty Ruling means yes.
 func (q *inquiry) rule(grant Grant, holders []string) Ruling {
 	isListed, err := q.listed(holders)
 	if err != nil {
@@ -100,7 +102,7 @@ func (q *inquiry) rule(grant Grant, holders []string) Ruling {
 	return Ruling{Refusal: person.Membership.Refusal()}
 }
 
-// holders returns the IDs of the users and groups to which the config gives a grant.
+// holders returns the IDs of the Slack users and user groups to which the config gives a role on a cluster.
 func (rs *Rights) holders(grant Grant) []string {
 	lists := audience.AccessTo(rs.Config, grant.cluster)
 	switch grant.role {
@@ -224,6 +226,7 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op model.Ope
 			Next: model.Advise("The list is `who` under that procedure in alsbot's config")}
 	}
 
+	// The operation sends its result as a file, by direct message.
 	if op.Private && !req.Dry {
 		if _, ok := rs.inSlack(by); !ok {
 			return rs.refuseWithoutAccount(by, "`"+op.Name+"` sends its file to the requester by direct message")
@@ -233,6 +236,7 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op model.Ope
 	// The remaining checks apply only to requests that somebody has to approve.
 	isExempt := req.Dry || by.Source == runs.FromSchedule
 	rules := policy.Rules{Config: rs.Config}
+	// Guards is true if the request needs approval.
 	if isExempt || !rules.Guards(req, effect) {
 		return nil
 	}
@@ -247,8 +251,9 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op model.Ope
 	return nil
 }
 
-// roleToRequest returns the role that a request with the given effect needs. A viewer may read and make dry runs, unless the checks leave
-// the cluster for another machine, or a read sends its requester a file. Everything else needs an operator.
+// roleToRequest returns the role that a request with the given effect needs. A viewer may request read-only commands and dry runs, with two
+// exceptions. One is a request whose checks already contact a machine outside the cluster, which op.Leaves reports. The other is a command
+// that sends its requester a file, which op.Private marks. Everything else needs an operator.
 func roleToRequest(op model.Operation, req model.Request, effect model.Effect) reply.Role {
 	if op.Leaves != nil && op.Leaves(req) {
 		return reply.Operator
@@ -369,7 +374,8 @@ func (rs *Rights) Visible(ctx context.Context, by runs.Principal, only string) (
 	return rs.RequireAnywhere(ctx, by, reply.Viewer, only)
 }
 
-// RequireAnywhere is Visible for any role.
+// RequireAnywhere lists the clusters on which a person has a role, and refuses a person who has it nowhere. If the parameter only is the
+// name of a cluster, it checks and lists just that cluster.
 func (rs *Rights) RequireAnywhere(ctx context.Context, by runs.Principal, role reply.Role, only string) (Clusters, error) {
 	if c, ok := rs.Config.Cluster(only); ok {
 		return Clusters{c}, rs.RequireRole(ctx, by, role, only)

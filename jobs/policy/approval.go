@@ -19,7 +19,7 @@ func (p Rules) ApprovalFor(r runs.Run) config.Approval {
 	return rules
 }
 
-// KeepRules records in a change how many approvals it needs now, so that a reload can't lower that number.
+// KeepRules records in the run of a change how many approvals it needs now, so that a reload of the config can't lower that number.
 func (p Rules) KeepRules(r *runs.Run) {
 	if !ReadOnly(*r) && p.NeedsApproval(*r) {
 		r.Quorum = p.ApprovalFor(*r).Quorum

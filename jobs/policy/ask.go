@@ -14,8 +14,9 @@ import (
 
 // This file contains the requests of schedules with `ask`.
 
-// RequestFor returns the run of a schedule for one of its times, without an ID. With `ask`, that is a request with --at, which
-// needs approval whatever its effect. The run's Slot is set even if the schedule's command is refused.
+// RequestFor returns the run of a schedule for slot, one of its cron times, without an ID. A schedule with `ask` requests approval ahead of
+// that time. Its run is a request with --at, which needs approval whatever its effect. The run's Slot is set even if the schedule's command
+// is refused.
 func (p Rules) RequestFor(sched config.Schedule, slot time.Time) (runs.Run, error) {
 	r, err := ScheduledRun(p.Config, p.Commands, sched)
 	r.Slot = slot.UTC()
@@ -32,7 +33,8 @@ func (p Rules) RequestFor(sched config.Schedule, slot time.Time) (runs.Run, erro
 	return r, nil
 }
 
-// StillAsks reports whether the schedule that requested a run would make the same request with the present config.
+// StillAsks reports whether a schedule that requested a run ahead of its time, for approval, would make the same request with the present
+// config. It is false if the schedule was removed, or if its time or command changed.
 func (p Rules) StillAsks(r runs.Run) bool {
 	i := p.ScheduleOf(r)
 	if i < 0 {
@@ -45,7 +47,7 @@ func (p Rules) StillAsks(r runs.Run) bool {
 		return false
 	}
 
-	slot := times.Next(r.Slot.Add(-time.Second)) // This is the run's own slot, if the cron line still has that time.
+	slot := times.Next(r.Slot.Add(-time.Second)) // This is the run's own scheduled time, if the cron line still has that time.
 	present, err := p.RequestFor(sched, slot)
 	return err == nil && present.Text == asRequested(r)
 }
@@ -53,7 +55,8 @@ func (p Rules) StillAsks(r runs.Run) bool {
 // timesCompared is how many times of a cron line are compared with `ask`. They cover a year of a daily line.
 const timesCompared = 400
 
-// AskProblem says why a schedule can't ask for approval of its run r. It returns nil if it can, or if the schedule has no `ask`.
+// AskProblem checks a schedule's key `ask`, which says how long before each cron time the schedule requests approval of its run r.
+// It returns why that can't work, or nil if it can, or if the schedule has no `ask`.
 func (p Rules) AskProblem(sched config.Schedule, r runs.Run) error {
 	switch {
 	case sched.Ask == 0:
@@ -73,7 +76,7 @@ func (p Rules) AskProblem(sched config.Schedule, r runs.Run) error {
 		return nil //nolint:nilerr // The config reports those mistakes at their own keys.
 	}
 
-	// If the run needs a window, at least one of the schedule's times has to lie in one.
+	// If the run needs a maintenance window, at least one of the schedule's times has to lie in one. Opens is 0 within a window.
 	rules := p.GatePolicy(r)
 	canStart := !rules.Windowed(r)
 	at := timesInUTC.Next(time.Now())

@@ -10,8 +10,8 @@ import (
 	"alsbot/store"
 )
 
-// breaksGlass reports whether a run starts without the approval that it would need, and outside the cluster's windows. A run that
-// once had to ask for approval breaks no glass any more.
+// breaksGlass reports whether a run uses --break-glass to start without the approval that it would need, and outside the cluster's
+// maintenance windows. The flag no longer counts for a run that once had to ask for approval.
 func (p Rules) breaksGlass(r runs.Run) bool {
 	neverNeededApproval := r.Quorum == 0
 	return r.Request.Has(model.FlagBreakGlass) && neverNeededApproval && p.allowsBreakGlass(r)
@@ -22,7 +22,7 @@ func (p Rules) allowsBreakGlass(r runs.Run) bool {
 	return slices.Contains(p.ApprovalFor(r).BreakGlass, string(r.Effect))
 }
 
-// CheckGlassNeeded refuses --break-glass for a run that needs neither approval nor a maintenance window.
+// CheckGlassNeeded refuses --break-glass, the flag for emergencies, if the run needs neither approval nor a maintenance window anyway.
 func (p Rules) CheckGlassNeeded(r runs.Run) error {
 	if !r.Request.Has(model.FlagBreakGlass) {
 		return nil
@@ -56,8 +56,8 @@ func CheckGlassRequest(r runs.Run) error {
 	return nil
 }
 
-// AnnounceBreakGlass announces the start of a break-glass run, and marks the run for review by an approver. It does nothing for
-// other runs.
+// AnnounceBreakGlass announces that a run starts without approval because of --break-glass, and marks the run for a later review by an
+// approver. It does nothing for other runs.
 func (p Rules) AnnounceBreakGlass(tx store.Tx, r *runs.Run) error {
 	if !p.breaksGlass(*r) {
 		return nil

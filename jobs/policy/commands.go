@@ -6,7 +6,8 @@ import (
 	"alsbot/internal/ops/configured"
 )
 
-// CommandsOn returns those of the commands that a cluster has. If the config has no such cluster, it returns all of them.
+// CommandsOn returns those of the commands that a cluster has, which depends on whether it is an ALS cluster or consists of plain hosts.
+// Plain hosts without backup sources lack the commands that need those. If the config has no such cluster, it returns all commands.
 func CommandsOn(cfg *config.Config, commands model.Catalogue, cluster string) model.Catalogue {
 	c, isKnown := cfg.Cluster(cluster)
 	switch {

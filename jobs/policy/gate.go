@@ -16,7 +16,8 @@ import (
 	"alsbot/internal/runs"
 )
 
-// MaySendStep asks the gate whether step i of a running run may be sent.
+// MaySendStep decides whether step i of a running run may be sent to its node now. For a change it asks the gate, the set of rules that
+// decide whether a run goes on, waits or ends. A read-only run may always go on.
 func (p Rules) MaySendStep(r runs.Run, i int) gate.Answer {
 	if ReadOnly(r) {
 		return gate.Answer{Verdict: gate.Start}
@@ -24,7 +25,8 @@ func (p Rules) MaySendStep(r runs.Run, i int) gate.Answer {
 	return gate.Decide(r, time.Now(), gate.Facts{Moment: gate.Step, Policy: p.GatePolicy(r), Step: i})
 }
 
-// GatePolicy returns what the config and the catalogue say about a run, in the form that the gate takes.
+// GatePolicy collects what the config and the run's command demand before the run may start, such as approvals and maintenance windows.
+// The result is input for package gate, which decides whether a run goes on, waits or ends.
 func (p Rules) GatePolicy(r runs.Run) gate.Policy {
 	op := p.OperationOf(r.Request)
 	result := gate.Policy{
@@ -46,7 +48,7 @@ func (p Rules) GatePolicy(r runs.Run) gate.Policy {
 	return result
 }
 
-// WithWindows returns a cluster with the windows that apply to it in place of its own, or the zero Cluster for an unknown name.
+// WithWindows returns a cluster with the maintenance windows that apply to it in place of its own, or the zero Cluster for an unknown name.
 func (p Rules) WithWindows(cluster string) config.Cluster {
 	c, _ := p.Config.Cluster(cluster)
 	c.Windows = p.Config.WindowsOf(cluster)
@@ -117,7 +119,7 @@ func ScheduledRun(cfg *config.Config, commands model.Catalogue, sched config.Sch
 		}
 	}
 
-	// An operation that runs only on a scratch cluster destroys nothing of value.
+	// A scratch cluster is one that the config marks as holding nothing of value. An operation that runs only there destroys no data.
 	effect := op.Effect(req)
 	destroysData := effect == model.Destroy && !op.Scratch
 	if destroysData && !req.Dry {

@@ -6,8 +6,9 @@ import (
 	"alsbot/internal/runs"
 )
 
-// GroupAnswersPrivately is AnswersPrivately for a run on a group. The person didn't name each cluster. So a cluster that has its own
-// access lists, and that not everybody may see, keeps the answer private outside its own channels. This applies to mentions too.
+// GroupAnswersPrivately reports whether the result of a read-only command on a group is shown only to the person who typed it. That is so
+// if the config makes the reads of one of its clusters private. It is also so if the channel's readers may not see one of the clusters,
+// because the person didn't name each. This second rule also applies if the command was an @-mention of the bot.
 func (p Rules) GroupAnswersPrivately(r runs.Run) bool {
 	if !isPerson(r.By) || !ReadOnly(r) {
 		return false

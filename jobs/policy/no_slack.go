@@ -21,7 +21,7 @@ func (p Rules) CheckApprovable(r runs.Run) error {
 		return nil
 	}
 
-	next := p.adviseBeside(r).
+	next := p.adviseRestoreBesideDatabase(r).
 		And(p.adviseFile(r)).
 		And(p.AdviseNoApproval(r)).
 		And(p.adviseBreakGlass(r)).
@@ -29,11 +29,12 @@ func (p Rules) CheckApprovable(r runs.Run) error {
 	return model.NothingStarted(model.Refusal{Text: "`" + r.Request.Operation + "` needs approval, and approvals need Slack", Next: next})
 }
 
-// adviseBeside handles a restore of a database: it offers the variant that loads the backup beside the live database, and so replaces
-// nothing. The advice is empty for other runs, and if that variant needs approval too.
-func (p Rules) adviseBeside(r runs.Run) model.Advice {
+// adviseRestoreBesideDatabase is for a restore of a database that nobody can approve. It offers the variant that loads the backup beside
+// the live database, and so replaces nothing. The advice is empty for other runs, and if that variant needs approval too.
+func (p Rules) adviseRestoreBesideDatabase(r runs.Run) model.Advice {
 	beside, isRestore := hostbackup.Beside(r.Request)
 	cluster, _ := p.Config.Cluster(beside.Cluster)
+	// A backup source without paths stands for databases.
 	hasDatabases := slices.ContainsFunc(cluster.Backup.Sources, func(source config.Source) bool { return len(source.Paths) == 0 })
 	if !isRestore || !hasDatabases {
 		return model.Advice{}
@@ -48,8 +49,8 @@ func (p Rules) adviseBeside(r runs.Run) model.Advice {
 		forShell(beside))
 }
 
-// adviseFile handles a restore of a path: it offers the variant that only unpacks that file or folder. The advice is empty for other
-// runs, and if that variant needs approval too.
+// adviseFile is for a restore of a path that nobody can approve. It offers the variant that only unpacks that file or folder. The advice is
+// empty for other runs, and if that variant needs approval too.
 func (p Rules) adviseFile(r runs.Run) model.Advice {
 	onlyFile, isRestore := hostbackup.OnlyFile(r.Request)
 	if !isRestore {
@@ -67,7 +68,7 @@ func (p Rules) adviseFile(r runs.Run) model.Advice {
 // AdviseNoApproval gives the line of the config with which a request would need no approval. `alsbot check` gives the same line.
 // There is no such advice for destroying data if the config already allows --break-glass for that.
 func (p Rules) AdviseNoApproval(r runs.Run) model.Advice {
-	// No list of effects lifts an approval that is needed for another reason than the effect.
+	// The config's line lists the effects, such as restart, that need approval. It can't lift an approval that has another reason.
 	const noEffect = ""
 	hasOtherReason := p.Guards(r.Request, noEffect) || r.By.Source == runs.FromSchedule
 	if hasOtherReason {

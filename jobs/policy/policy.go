@@ -25,11 +25,11 @@ type Rules struct {
 	Commands model.Catalogue
 }
 
-// Guards reports whether a request with this effect needs approval, whoever makes it. An operation that only wipes a scratch
-// cluster needs none.
+// Guards reports whether a request with this effect, such as a restart, needs approval, whoever makes it. An operation that only wipes a
+// scratch cluster, which the config marks as holding nothing of value, needs none.
 func (p Rules) Guards(req model.Request, effect model.Effect) bool {
 	cluster, _ := p.Config.Cluster(req.Cluster)
-	op := ops.OperationOn(configured.Kind(cluster), req) // No procedure is guarded, or limited to scratch clusters.
+	op := ops.OperationOn(configured.Kind(cluster), req) // No procedure from the config is Guarded, or limited to scratch clusters.
 
 	// Some operations need approval whatever the config says: always, or with the flag that GuardedWith names.
 	hasGuardedFlag := op.GuardedWith != "" && req.Has(op.GuardedWith)
@@ -37,6 +37,7 @@ func (p Rules) Guards(req model.Request, effect model.Effect) bool {
 		return true
 	}
 
+	// An approver has to see where a secret or a backup goes, if it goes to another node than an ALS cluster's main node, the core.
 	// This doesn't apply to plain hosts, because the config itself names the address of each, as it does for a core.
 	if !cluster.IsHosts() {
 		if SendsSecret(p.Config, req.Operation) || sendsBackup(p.Config, req.Operation) {
@@ -48,9 +49,9 @@ func (p Rules) Guards(req model.Request, effect model.Effect) bool {
 	return slices.Contains(p.Config.ApprovalOf(req.Cluster).Effects, string(effect)) && !onlyWipesScratch
 }
 
-// SendsSecret reports whether a command, as a procedure or through its hooks, sends a secret to another node than the core. An approver
-// has to see where the secret goes, because the core decides which machine a node's name stands for. That is true even for an address in
-// the config, which the core may claim as its own.
+// SendsSecret reports whether a command sends a secret to another node than the core, the main node of an ALS cluster. The command may do
+// so as a procedure from the config, or through its hooks. An approver has to see where the secret goes, because the core decides which
+// machine a node's name stands for. That is true even for an address in the config, which the core may claim as its own.
 func SendsSecret(cfg *config.Config, operation string) bool {
 	for _, procedure := range cfg.Procedures {
 		if procedure.Name == operation && anySendsSecret(procedure.Steps) {
@@ -74,8 +75,8 @@ func anySendsSecret(steps []config.Step) bool {
 	return slices.ContainsFunc(steps, func(step config.Step) bool { return step.Secret != "" && step.On != model.Core })
 }
 
-// IsScratch reports whether a cluster holds nothing of value. Every entry of the config that leads to the same core must say
-// `scratch`.
+// IsScratch reports whether a cluster holds nothing of value, and so may be wiped. The config must say `scratch` for it, and for every
+// other ALS cluster that is the same machine under another name.
 func IsScratch(cfg *config.Config, name string) bool {
 	cluster, isKnown := cfg.Cluster(name)
 	if !isKnown || !cluster.Scratch {
@@ -105,8 +106,8 @@ func (p Rules) NeedsApproval(r runs.Run) bool {
 	return !exempt
 }
 
-// fromCurrentSchedule reports whether the config still has the schedule that requested a run, with the same cluster and command, and
-// without `ask`. The config then stands for the run's approval.
+// fromCurrentSchedule reports whether the config still has the schedule that requested a run, with the same cluster and command. The config
+// then stands for the run's approval. A schedule with `ask` doesn't count, because it asks people to approve each run.
 func (p Rules) fromCurrentSchedule(r runs.Run) bool {
 	i := p.ScheduleOf(r)
 	if i < 0 {
@@ -130,6 +131,7 @@ func (p Rules) RequestApproval(tx store.Tx, r *runs.Run) error {
 	p.KeepRules(r)
 	rules := p.ApprovalFor(*r)
 	openFor := gate.OpenFor(*r, time.Now(), rules.ExpiresAfter)
+	// Remove any remark that the run waits for Slack or for a node.
 	r.Unstall()
 
 	if err := runs.Dequeue(tx, r); err != nil {
@@ -146,6 +148,7 @@ func (p Rules) RequestMore(tx store.Tx, r *runs.Run, approval runs.Approval) err
 	approval.Digest = r.Digest
 	approval.Expires = now.Add(gate.OpenFor(*r, now, p.ApprovalFor(*r).ExpiresAfter))
 	r.State = runs.Awaiting
+	// Remove any remark that the run waits for Slack or for a node.
 	r.Unstall()
 
 	if err := runs.Dequeue(tx, r); err != nil {
@@ -160,8 +163,8 @@ func asRequested(r runs.Run) string { return cmp.Or(r.Typed, r.Text) }
 // ReadOnly reports whether a run changes nothing.
 func ReadOnly(r runs.Run) bool { return r.Effect == model.Read || r.Request.Dry }
 
-// sendsBackup reports whether a procedure may bring a backup to another node than the core. As with
-// `backups put --node`, an approver has to see where the backup goes.
+// sendsBackup reports whether a procedure from the config may bring a backup to another node than the core, the main node of an ALS
+// cluster. As with `backups put --node`, an approver has to see where the backup goes.
 func sendsBackup(cfg *config.Config, operation string) bool {
 	takesBackup := func(param config.Param) bool { return param.Files != "" }
 	isOffCore := func(step config.Step) bool { return step.On != model.Core }
@@ -176,8 +179,8 @@ func sendsBackup(cfg *config.Config, operation string) bool {
 	return false
 }
 
-// AnswersPrivately reports whether the result of a read is shown only to the person who typed it. That is so if the config makes the
-// reads of its cluster private, or those of any cluster if the request names none.
+// AnswersPrivately reports whether the result of a read-only command is shown only to the person who typed it. That is so if the config
+// makes the reads of its cluster private, or those of any cluster if the request names none.
 func (p Rules) AnswersPrivately(ask reply.Ask, req model.Request, effect model.Effect) bool {
 	// A mention is answered in its thread, which others see.
 	isInThread := ask.Origin.Thread != "" && !p.OperationOf(req).Confidential

@@ -17,11 +17,14 @@ import (
 // maxAhead is how far ahead a run may start. An approver can't judge how the cluster will be months later.
 const maxAhead = 31 * 24 * time.Hour
 
-// Refusal turns the gate's refusal of a request into a refusal with a next step.
+// Refusal explains to a person why their request can't start, and adds a next step. ans is the refusing answer of the gate, the set of
+// rules for starting a run, and ans.Rule is the rule that the request broke.
 func (p Rules) Refusal(r runs.Run, ans gate.Answer) *model.Refusal {
 	switch {
+	// The config doesn't allow --break-glass here.
 	case ans.Rule == gate.GlassAllowed:
 		return model.NothingStarted(model.Refusal{Text: ans.Why, Next: requestAsUsual(r)})
+		// The --at lies outside the maintenance windows.
 	case ans.Rule == gate.TimeInWindow:
 		cluster := p.WithWindows(r.Request.Cluster)
 		nextOpening := r.At.Add(cluster.Opens(r.At)).In(cluster.Now().Location())
@@ -119,6 +122,7 @@ func (p Rules) StartClause(r runs.Run) string {
 	switch {
 	case now.Before(r.At):
 		return " on " + r.Request.Flag(model.FlagAt)
+		// The run is part of a change on a group, and its cluster's turn hasn't come.
 	case gate.IsEarly(r):
 		return " after the clusters before it, from " + FormatOpening(at) + " on"
 	case at.After(now):
