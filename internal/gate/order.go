@@ -17,14 +17,17 @@ type Position struct {
 	ID         string
 }
 
-// PositionOf returns the position of a run that is not in its queue yet. schedule is the index of its schedule in the config, if any.
+// PositionOf returns what decides a run's order among the runs that are about to join a cluster's queue. That is mainly the time at which
+// it is due. schedule is the index of its schedule in the config, if any.
 func PositionOf(r runs.Run, p Policy, schedule int) Position {
 	due := r.Asked
 	switch {
+	// The run, or its run on a group, has --at.
 	case !TimeOf(r).IsZero():
 		due = TimeOf(r)
 	case !r.Queued.IsZero(): // The run has waited for its window since then.
 		due = r.Queued
+		// Slot is the time for which a schedule started the run.
 	case !r.Slot.IsZero():
 		due = r.Slot
 	}
@@ -36,11 +39,12 @@ func Compare(a, b Position) int {
 	return cmp.Or(a.Due.Compare(b.Due), a.Asked.Compare(b.Asked), cmp.Compare(a.Schedule, b.Schedule), strings.Compare(a.ID, b.ID))
 }
 
-// StartsAt returns the earliest time at which a run may start: its --at, the opening of a window, or now.
+// StartsAt returns the earliest time at which a run may start: its --at, the opening of a maintenance window, or now.
 func StartsAt(r runs.Run, now time.Time, p Policy) time.Time {
 	if r.State == runs.Planned {
 		now = latest(now, r.Slot) // A forecast asks about a schedule's time that is still to come.
 	}
+	// The run belongs to a run on a group, and was created before its cluster's turn. It waits for the group's --at.
 	if IsEarly(r) {
 		now = latest(now, TimeOf(r))
 	}
@@ -48,7 +52,7 @@ func StartsAt(r runs.Run, now time.Time, p Policy) time.Time {
 	if r.At.After(now) {
 		return r.At
 	}
-	if !p.Windowed(r) || r.State == runs.Running { // A roll may outlast its window.
+	if !p.Windowed(r) || r.State == runs.Running { // A run that has started may outlast its window.
 		return now
 	}
 	return now.Add(p.Cluster.Opens(now))
@@ -73,8 +77,8 @@ func isRenamed(r runs.Run, p Policy) bool {
 	return p.Cluster.Name != "" && p.Cluster.Name != r.Request.Cluster
 }
 
-// takesItsPlace lets a run that is due join its queue. This rule comes before most rules that end a run, so that the runs which
-// are due at the same time learn how this run ends.
+// takesItsPlace tells the caller to put a run that is due into its cluster's queue. This rule comes before most rules that end a run,
+// so that the runs which are due at the same time learn how this run ends.
 func (q question) takesItsPlace() *Answer {
 	if q.Queue.Joined || !IsDue(q.run, q.now, q.Policy) {
 		return nil
@@ -116,7 +120,8 @@ func (q question) outsideWindows(at time.Time) bool {
 	return !at.IsZero() && q.Windowed(q.run) && q.Cluster.Opens(at) > 0
 }
 
-// windowOpen lets a run wait for the next window, unless the run was meant for a certain time or has begun.
+// windowOpen makes a run that needs a maintenance window wait for the next one, if none is open. It ends the run instead if it was meant
+// for a certain time, or if its hooks have already run.
 func (q question) windowOpen() *Answer {
 	switch {
 	case !q.outsideWindows(q.now):
@@ -136,12 +141,13 @@ func (q question) turnHasCome() *Answer {
 	}
 
 	answer := wait(Turn, time.Time{}, "")
+	// A run of another cluster may be in the way, for example because it reboots the alsbot host.
 	answer.Behind = q.Queue.Neighbour
 	return answer
 }
 
-// announce gives the forecast for a run that nothing stops: when it is due, and what it waits for until then. It checks the time of --at
-// again, because the windows may have changed since the request.
+// announce answers a screen that shows upcoming runs, for a run that no rule stops. It says when the run is due, and whether it waits for
+// its time, a maintenance window or its turn in the queue. It checks the time of --at again, because the windows may have changed.
 func (q question) announce() *Answer {
 	if q.outsideWindows(q.run.At) {
 		return q.timeInWindow()

@@ -16,8 +16,8 @@ func (q question) glassAllowed() *Answer {
 	return q.end(runs.Void, "`approval.break_glass` in alsbot's config doesn't have "+string(q.run.Effect)+" for @"+q.run.Request.Cluster)
 }
 
-// notFrozen ends a change during a freeze. A backup may run if all freezes allow backups. A run that alsbot starts by itself after another
-// run belongs to that run and is exempt, unless it restarts something, as an automatic undo does.
+// notFrozen ends a change during a freeze, which is a period in which changes are forbidden. A backup may run if all freezes allow backups.
+// A run that alsbot starts by itself after another run belongs to that run and is exempt, unless it restarts something, as an undo does.
 func (q question) notFrozen() *Answer {
 	isFollowUp := q.run.By == runs.System && !disrupts(q.run)
 	if q.run.Effect == model.Read || q.run.Request.Dry || isFollowUp {
@@ -43,6 +43,7 @@ func (q question) notFrozen() *Answer {
 // its hooks have already run.
 func (q question) rightsHold() *Answer {
 	switch rights := q.Rights; {
+	// The access hasn't been looked up yet, so the caller has to do that and ask again.
 	case rights == nil:
 		return wait(Lookup, q.now, "")
 	case rights.Lost != "" && q.Moment == AfterHooks:
@@ -65,8 +66,10 @@ func (q question) lacksVotes() bool {
 
 // hasApprovals makes a run wait for the approvals that it needs, and ends a run whose approval is for another plan.
 func (q question) hasApprovals() *Answer {
+	// A digest identifies a plan. An approval contains the digest of the plan that the approvers saw.
 	isForThisPlan := q.run.Digest != "" && q.Approval.Digest == q.run.Digest
 	switch {
+	// The request for approval is still open.
 	case q.Moment == Asking:
 		return wait(Approval, q.Approval.Expires, "")
 	case q.Moment == Queued && !q.NeedsApproval:
@@ -80,8 +83,8 @@ func (q question) hasApprovals() *Answer {
 	return nil
 }
 
-// WatchesForDuplicates reports whether a run ends if its duplicate begins first. An approval, or a use of --break-glass, must not
-// repeat a restart that happened after people gave it.
+// WatchesForDuplicates reports whether a run ends if another run of the same work begins first. An approval, or a use of --break-glass,
+// must not repeat a restart that happened after people gave it.
 func WatchesForDuplicates(r runs.Run, p Policy) bool {
 	isGuarded := p.NeedsApproval || p.BreaksGlass
 	return disrupts(r) && !r.Request.Dry && isGuarded

@@ -10,14 +10,14 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// inGuardedRoll reports whether the step that is to be sent belongs to a roll that checks the health of its nodes.
+// inGuardedRoll reports whether the next step is part of one node's work in a roll, which changes node after node and checks their health.
 func (q question) inGuardedRoll() bool {
 	isRoll := q.run.Plan != nil && q.run.Plan.Roll != nil
 	return isRoll && q.run.Steps[q.Step].Step.Turn.Node != ""
 }
 
-// rollInTime is stepInTime for a guarded roll. After a long absence of alsbot, the roll takes no node out of service, even if
-// later steps ended since. The steps that bring a node back are welcome at any time.
+// rollInTime fails a roll, which changes node after node, if alsbot was down or had no contact for long during the run. The roll then takes
+// no further node out of service, even if later steps ended since. Steps that check a node, bring it back or clean up may run at any time.
 func (q question) rollInTime() *Answer {
 	step := q.run.Steps[q.Step].Step
 	onlyReads := step.Repeatable && step.Tolerate // The step is a read whose failure stops nothing.
@@ -36,8 +36,9 @@ func (q question) failAfterAbsence() *Answer {
 	return q.end(runs.Failed, fmt.Sprintf("alsbot was down or had no contact for more than %s during the run", prose.Duration(StartBy)))
 }
 
-// wasAbsent reports whether alsbot left some steps unattended for long. Waiting for a reboot, or in a pause, is no absence.
-// Turns overlap and needn't begin in their order, so a step is compared only with the earlier steps of its own turn.
+// wasAbsent reports whether alsbot left a node-by-node run unattended for long. Waiting for a reboot, or in a pause, is no absence.
+// The steps of one node are its turn. Turns overlap and needn't begin in their order, so a step is compared only with the earlier steps of
+// its own turn.
 func wasAbsent(steps []runs.StepRecord, now time.Time) bool {
 	var lastActivity, lastActivityInTurn time.Time
 	for i := range steps {

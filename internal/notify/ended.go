@@ -18,10 +18,11 @@ import (
 	"alsbot/store"
 )
 
-// Ended returns the hook that reports the end of a run to the notification targets, and to the monitor of the run's schedule.
+// Ended returns the hook that reports the end of a run outside Slack: to the mail and webhook targets, and to the monitor that the run's
+// schedule pings. A suppressed failure, whose cause people already know, goes only to the targets that weren't told of that cause.
 func Ended(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
-		call, err := escalation.After(tx, r)
+		decision, err := escalation.After(tx, r)
 		if err != nil {
 			return err
 		}
@@ -33,18 +34,20 @@ func Ended(cfg *config.Config) runs.EndHook {
 			return err
 		}
 
-		// A run that missed its time has an alarm of its own.
-		mustEscalate := call.Due && !r.MissedItsTime()
+		// A run with --at that never started has an alarm of its own.
+		mustEscalate := decision.Due && !r.MissedItsTime()
 		needsNoNotification := isAnswered(r) && !mustEscalate
-		if call.Waits || needsNoNotification {
+		// Waits is true while alsbot is still undoing a bad update, or is going to try a copy again.
+		if decision.Waits || needsNoNotification {
 			return nil
 		}
 
-		targets := cfg.Notified(string(call.About.State), r.Request.Cluster)
+		targets := cfg.Notified(string(decision.About.State), r.Request.Cluster)
 		if r.State == runs.Lost { // A step of a repair may be lost, and then blocks the queue.
 			targets = prose.Unique(slices.Concat(targets, cfg.Notified(string(runs.Lost), r.Request.Cluster)))
 		}
 
+		// Without a thread, the failure is muted or is being retried silently.
 		getsNoMessage := isSuppressed && suppression.Thread == ""
 		if getsNoMessage {
 			targets = nil
@@ -53,20 +56,20 @@ func Ended(cfg *config.Config) runs.EndHook {
 		}
 
 		if !cfg.HasSlack() && !getsNoMessage {
-			if err := logResult(tx, call.About); err != nil {
+			if err := logResult(tx, decision.About); err != nil {
 				return err
 			}
 		}
 
-		if call.About.By.Source == runs.FromSchedule {
-			return notifyOfSchedule(tx, cfg, call, targets)
+		if decision.About.By.Source == runs.FromSchedule {
+			return notifyOfSchedule(tx, cfg, decision, targets)
 		}
-		return runs.Notify(tx, notificationOf(call.About), targets...)
+		return runs.Notify(tx, notificationOf(decision.About), targets...)
 	}
 }
 
-// pingEnd reports the end of a scheduled run to the schedule's monitor, if it has one. A run that succeeded before its time is reported
-// later, by the scheduler.
+// pingEnd reports the end of a scheduled run to the schedule's monitor, such as healthchecks.io, if it has one. A run that was created in
+// advance and succeeded before its time is reported later, by the scheduler.
 func pingEnd(tx store.Tx, cfg *config.Config, r *runs.Run) error {
 	isCatchUp, err := alert.IsCatchUp(tx, cfg, *r)
 	if err != nil {
@@ -74,7 +77,7 @@ func pingEnd(tx store.Tx, cfg *config.Config, r *runs.Run) error {
 	}
 
 	hasMonitor := r.By.Source == runs.FromSchedule && cfg.Pings(r.By.ID)
-	failsAgain := isCatchUp && r.State == runs.Failed // The monitor was already notified that this slot failed.
+	failsAgain := isCatchUp && r.State == runs.Failed // The run is a retry, and the monitor already knows of the failure.
 	if !hasMonitor || pings.IsEarly(*r) || failsAgain {
 		return nil
 	}
@@ -100,10 +103,11 @@ func notificationOf(r *runs.Run) runs.Notification {
 func logResult(tx store.Tx, r *runs.Run) error {
 	row := runs.Outgoing{Kind: runs.PostChannel, Cluster: r.Request.Cluster}
 	switch {
-	case r.After != "": // A follow-up run has its own alert.
+	case r.After != "": // A run that alsbot started after another, such as a copy, has its own alert.
 		return nil
 	case r.State == runs.Failed, r.State == runs.Lost, r.State == runs.Unconfirmed:
 		row.Text = describeEnd(r)
+		// Series names the first of the schedule's preceding failures, so the schedule works again.
 	case r.State == runs.Succeeded && r.Series != "":
 		row.Text = describeRecovery(r)
 		row.Solved = true
@@ -125,8 +129,9 @@ var notifiedFailures = store.Bucket[time.Time]{Name: "notify.failures"} // The k
 // almostDay is less than the day on which clocks go forward.
 const almostDay = 23 * time.Hour
 
-// notifyOfSchedule notifies each target of a schedule's first failure, of each failure that is escalated, of the number of further
-// failures once a day, and of the recovery. The daily report takes the place of that number for the targets that get it by mail.
+// notifyOfSchedule reports the end of a scheduled run to mail and webhook targets, without repeating the same failure each time.
+// A target learns of the first failure, of each failure that is escalated (call.Due), and of the recovery. It gets the number of further
+// failures once a day, unless it gets the daily report by mail.
 func notifyOfSchedule(tx store.Tx, cfg *config.Config, call escalation.Decision, targets []string) error {
 	r := call.About
 	schedule := cfg.ScheduleKey(r.By.ID, r.Request.Cluster)
@@ -135,6 +140,7 @@ func notifyOfSchedule(tx store.Tx, cfg *config.Config, call escalation.Decision,
 	}
 
 	n := notificationOf(r)
+	// Nth is the run's position among the consecutive failures, and Series is the ID of the first.
 	if r.Nth > 1 {
 		n.Text = fmt.Sprintf("%s. Failures in a row: %d, since run %s.", strings.TrimSuffix(n.Text, "."), r.Nth, r.Series)
 	}
@@ -180,7 +186,7 @@ func notifyOfRecovery(tx store.Tx, cfg *config.Config, r *runs.Run, schedule str
 			continue
 		}
 
-		if r.Series != "" { // Without a series, the schedule's command changed since the run began.
+		if r.Series != "" { // Series names the first failure. It is empty if the schedule's command changed since.
 			if err := runs.Notify(tx, n, target.Name); err != nil {
 				return err
 			}
@@ -200,7 +206,7 @@ func isAnswered(r *runs.Run) bool {
 	return isByPerson && changedNothing
 }
 
-// describeEnd says how a run ended, in the form that Slack's messages have for programs.
+// describeEnd says in one line of plain text how a run ended and why, in the form that Slack's messages have for programs.
 func describeEnd(r *runs.Run) string {
 	view := runview.Of(*r)
 	text := runview.Line(*r, r.Brief())

@@ -39,7 +39,8 @@ func (w webhook) send(ctx context.Context, n runs.Notification) error {
 	return post(ctx, w.client, w.url.Reveal(), "application/json", string(body))
 }
 
-// forChat returns the text of a notification for a chat service. Of a report, that is the title and the first lines that fit.
+// forChat returns the text of a notification for a chat service. A daily report that is too long is cut to its title and the first lines
+// that fit.
 func forChat(n runs.Notification) string {
 	if n.Report == "" {
 		return n.Text
@@ -81,6 +82,7 @@ func newPing(s config.Schedule) ping {
 	return ping{client: newClient(dialer), url: s.Ping}
 }
 
+// send calls the monitor's URL. For a start or a failure, it appends /start or /fail.
 func (p ping) send(ctx context.Context, n runs.Notification) error {
 	u, err := url.Parse(p.url.Reveal())
 	if err != nil {

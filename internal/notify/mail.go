@@ -26,6 +26,7 @@ type mailer struct {
 	to string
 }
 
+// send delivers a notification as a mail to the single address m.to, over a new SMTP connection.
 func (m mailer) send(ctx context.Context, n runs.Notification) error {
 	client, err := m.client(ctx)
 	if err != nil {
@@ -181,6 +182,7 @@ func (m mailer) message(n runs.Notification) *mail.Msg {
 		body += "\r\n" + n.Detail + "\r\n"
 	}
 
+	// The notification is a daily report, whose Text is its title.
 	if n.Report != "" {
 		subject = n.Text
 		body = n.Report
@@ -188,6 +190,7 @@ func (m mailer) message(n runs.Notification) *mail.Msg {
 
 	msg.Subject("[alsbot] " + subject)
 	msg.SetDateWithValue(n.At)
+	// To is "target:address". Only the target goes into the ID.
 	target, _, _ := strings.Cut(n.To, ":")
 	msg.SetMessageIDWithValue(fmt.Sprintf("%x.%s@%s", n.Seq, target, m.domain()))
 	msg.SetGenHeader("Auto-Submitted", "auto-generated")

@@ -167,8 +167,8 @@ func pingsOf(cfg *config.Config) (targets []target) {
 	return targets
 }
 
-// isOutdatedPing reports whether the schedule's next time has come since a ping was due. A monitor dates a ping by its arrival, so it
-// would credit the wrong run.
+// isOutdatedPing reports whether a ping for a schedule's monitor is so late that the schedule's next time has come. A monitor dates a ping
+// by its arrival, so it would credit the wrong run.
 func (nf *Notifier) isOutdatedPing(n runs.Notification) bool {
 	for _, s := range nf.Config.Schedules {
 		if runs.PingOf(s.Name) != n.To {

@@ -21,8 +21,9 @@ const (
 	briefOutage = time.Minute
 )
 
-// postMissed notifies the channel that a target didn't get a notification. why is a clause. If the channel already knows of the target's
-// outage, the notification is only counted, until the next warning is due.
+// postMissed tells the Slack channel that a target, such as a webhook or a schedule's monitor, didn't get a notification. why is a clause.
+// If the channel already knows of the target's outage, the notification is only counted. The warning is repeated once a day, unless a
+// daily report mentions the outage.
 func (nf *Notifier) postMissed(tx store.Tx, n runs.Notification, why string) error {
 	now := time.Now()
 	outage, isKnown, err := problemstore.Outages.Get(tx, n.To)
@@ -84,7 +85,7 @@ func (nf *Notifier) postReached(tx store.Tx, n runs.Notification) error {
 	return problemstore.Outages.Delete(tx, n.To)
 }
 
-// postInChannel posts a row in the channel that a notification is about: that of its cluster or schedule, or else of the first cluster.
+// postInChannel posts a message in the Slack channel of a notification's cluster or schedule, or else in that of the first cluster.
 func (nf *Notifier) postInChannel(tx store.Tx, n runs.Notification, row runs.Outgoing) error {
 	row.Kind = runs.PostChannel
 	row.Cluster = n.Cluster

@@ -78,6 +78,7 @@ func (nf *Notifier) next(ctx context.Context, q *queue) (n runs.Notification, du
 			if due.IsZero() || rowDue.Before(due) {
 				n, due = row, rowDue
 			}
+			// The search goes on only while nothing is due.
 			return rowDue.After(now) && !q.inOrder
 		})
 	})
@@ -124,6 +125,7 @@ func (nf *Notifier) handle(ctx context.Context, q *queue, n runs.Notification) {
 // send sends a notification and deletes it. It gives up on a notification that is too old, or that the target will never accept. An error
 // means that it has to be tried again. channelKnows is true if the channel was already warned that the notification is stuck.
 func (nf *Notifier) send(ctx context.Context, q *queue, n runs.Notification, channelKnows bool) error {
+	// A mail target only hands its notifications to the queues of its addresses.
 	if len(q.recipients) > 0 {
 		return nf.Store.Update(ctx, func(tx store.Tx) error { return passOn(tx, n, q.recipients) })
 	}
@@ -166,7 +168,7 @@ func (nf *Notifier) send(ctx context.Context, q *queue, n runs.Notification, cha
 	})
 }
 
-// passOn replaces the notification of a target with one in the queue of each of its recipients.
+// passOn replaces the notification for a mail target with one in the queue of each of its addresses.
 func passOn(tx store.Tx, n runs.Notification, recipients []target) error {
 	if err := runs.Notified(tx, n); err != nil {
 		return err

@@ -5,8 +5,8 @@ import (
 	"alsbot/internal/text/printed"
 )
 
-// shown returns a notification as people get it. Access rules don't apply to its readers, and no mask knows every secret. So the result
-// quotes nothing that a host printed, and instead names the command that shows the output.
+// shown prepares a stored notification for sending by mail, webhook or ping. alsbot's access rules don't apply to its readers, and masking
+// can't catch every secret. So the result quotes nothing that a host printed, and instead names the command that shows the output.
 func (nf *Notifier) shown(n runs.Notification) runs.Notification {
 	stored := n
 	n.Text = printed.WithoutQuotations(n.Text)

@@ -7,7 +7,7 @@ import (
 	"alsbot/store"
 )
 
-// Everywhere posts a row once in every channel that belongs to a cluster. Without Slack, its text goes into the log.
+// Everywhere posts a message once in every Slack channel that belongs to a cluster. Without Slack, its text goes into the log.
 func Everywhere(tx store.Tx, cfg *config.Config, row runs.Outgoing) error {
 	row.Kind = runs.PostChannel
 	isPosted := map[string]bool{}

@@ -32,7 +32,8 @@ type Decision struct {
 	Due bool
 }
 
-// IsRepairStep reports whether a run is a step of a repair that alsbot requested by itself.
+// IsRepairStep reports whether alsbot started a run by itself to repair the damage of a bad update. Such a run is an `os undo`, or a patch
+// that follows another run.
 func IsRepairStep(r runs.Run) bool {
 	if r.By != runs.System {
 		return false
@@ -42,8 +43,8 @@ func IsRepairStep(r runs.Run) bool {
 	return osupdates.IsUndo(r.Request) || isFollowUpPatch
 }
 
-// After decides whether the end of a run that just ended is escalated. That happens if an unattended change failed for a new reason, and
-// when the automatic repair of a patch is over.
+// After decides whether the end of a run is escalated, which means that people are called with a new message. That happens if a change that
+// nobody watches failed for a new reason, and when the automatic repair of a failed patch is over.
 func After(tx store.Tx, r *runs.Run) (Decision, error) {
 	if IsRepairStep(*r) {
 		patch, found, err := runs.Get(tx, r.After)
@@ -55,12 +56,13 @@ func After(tx store.Tx, r *runs.Run) (Decision, error) {
 		}
 	}
 
+	// A run that makes missing copies of backups is repeated by itself.
 	isTriedAgain := followup.IsCatchUp(*r) && r.State != runs.Lost
 	if r.Repair.InProgress() || isTriedAgain {
 		return Decision{About: r, Waits: true}, nil
 	}
 
-	// A sequence has its own alarm for a later cluster whose run never began.
+	// A run on a group with --at has its own alarm for a later cluster whose run never began.
 	isLaterMemberOfNight := r.Sequence != nil && r.Sequence.Unattended && !r.Sequence.At.IsZero()
 	if isLaterMemberOfNight && r.Started.IsZero() {
 		return Decision{About: r}, nil
@@ -79,7 +81,8 @@ func After(tx store.Tx, r *runs.Run) (Decision, error) {
 	return Decision{About: r, Waits: repeats && followup.IsCopy(*r), Due: !repeats}, nil
 }
 
-// IsLeftToMember reports whether the run at which a sequence stopped escalates its own failure, now or after its repair.
+// IsLeftToMember takes a sequence, which is a run on a group, that stopped at one cluster. It reports whether the run on that cluster calls
+// people about its failure itself, now or after its automatic repair. The sequence then needn't mention anybody.
 func IsLeftToMember(tx store.Tx, sequence runs.Run) (bool, error) {
 	isStoppedSequence := sequence.IsSequence() && sequence.Turn() < len(sequence.Members)
 	if !isStoppedSequence {
@@ -115,7 +118,7 @@ func isUnattended(r runs.Run) bool {
 	switch {
 	case isRecurring(r):
 		return true
-	case r.Sequence != nil && r.Sequence.Unattended: // The person requested the sequence, so its times count.
+	case r.Sequence != nil && r.Sequence.Unattended: // The run follows an earlier cluster of a group, so the group's times count.
 		at, asked = r.Sequence.At, cmp.Or(r.Sequence.Asked, asked)
 	case r.Queued.IsZero(): // The request was refused, and its requester has the answer.
 		return false
@@ -125,7 +128,8 @@ func isUnattended(r runs.Run) bool {
 	return !at.IsZero() || waited > time.Hour
 }
 
-// repeatsFailure reports whether a recurring run failed for the same reasons as its previous run, and broke no further host.
+// repeatsFailure reports whether a scheduled or automatic run failed for the same reasons as its previous run, and broke no further host.
+// People needn't be called again then.
 func repeatsFailure(tx store.Tx, r runs.Run) (bool, error) {
 	if !isRecurring(r) || r.State == runs.Lost {
 		return false, nil
@@ -144,6 +148,7 @@ func repeatsFailure(tx store.Tx, r runs.Run) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	// The run made an update suspect, or left a host half changed. Both are news.
 	if hasSuspects || hasBrokenHost(r, machines) {
 		return false, nil
 	}
@@ -176,9 +181,9 @@ func hasBrokenHost(r runs.Run, machines map[string]machine.Record) bool {
 // maxSearched is how many of a cluster's runs are searched for the previous run of a schedule.
 const maxSearched = 2000
 
-// previousRun returns the last other run that the same schedule requested, or the last follow-up run of the same operation. The result is
-// empty if there is none, and is only the run's head if it succeeded. Runs that were called off don't count, nor do failed catch-up runs,
-// of which nobody was notified.
+// previousRun returns the last other run of the same schedule or, for a run that alsbot started by itself, of the same operation.
+// The result is empty if there is none. For a success it is only the run's head, a summary without steps and plan.
+// Runs that were called off don't count, nor do failed retries of missing backup copies, of which nobody was notified.
 func previousRun(tx store.Tx, r runs.Run) (previous runs.Run, err error) {
 	searched := 0
 	err = runs.LatestHeads(tx, r.Request.Cluster, func(other runs.Run) (goOn bool) {
@@ -207,11 +212,12 @@ type reason struct {
 	cause     cause.Code
 }
 
-// reasonsOf returns the reasons why a run failed: its failed steps, its blocked series of backups, and the finding that stopped its plan.
-// If there is no such reason, the run's state is the only reason.
+// reasonsOf returns the reasons why a run failed, in a form that can be compared with another run. They are its failed steps, the backups
+// that its plan couldn't take, and the check that stopped its plan. If there is no such reason, the run's state is the only reason.
 func reasonsOf(r runs.Run) (reasons []reason) {
 	for _, s := range r.Steps {
 		hasBadExit := s.Exit != nil && *s.Exit != roll.GoodExit(s.Step)
+		// Trouble is set if the step has no exit status, as when its node was unreachable.
 		if s.Trouble == "" && !hasBadExit {
 			continue
 		}
@@ -241,8 +247,8 @@ func reasonsOf(r runs.Run) (reasons []reason) {
 	return reasons
 }
 
-// nodesOfStop returns the nodes of a run's cluster that may have caused the finding which stopped its plan. If there are none, the result
-// contains only "".
+// nodesOfStop returns the nodes that may be to blame when a check, described by finding, stopped a run's plan. They are the nodes that the
+// finding names, those that didn't answer, and a host that an update broke. If there are none, the result contains only "".
 func nodesOfStop(r runs.Run, finding model.Finding) (nodes []string) {
 	clusterNodes := r.Cluster.NodeNames()
 	for _, name := range slices.Concat(finding.Subjects, r.Plan.Unreached, []string{r.Repair.Host}) {

@@ -15,7 +15,7 @@ import (
 func End(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notification) error {
 	n.Signal = runs.SignalFail
 	if r.State == runs.Succeeded {
-		failed, pending, err := otherMembers(tx, cfg, r)
+		failed, pending, err := resultsOnOtherClusters(tx, cfg, r)
 		if err != nil {
 			return err
 		}
@@ -37,9 +37,9 @@ func End(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notification) erro
 // at that time, so the scheduler calls End then.
 func IsEarly(r runs.Run) bool { return r.State == runs.Succeeded && r.Ended.Before(r.At) }
 
-// otherMembers returns the other clusters of a run's schedule on which the last scheduled time failed, was skipped or was
-// missed. pending is true if the result on some cluster is still to come.
-func otherMembers(tx store.Tx, cfg *config.Config, r *runs.Run) (failed []string, pending bool, err error) {
+// resultsOnOtherClusters takes a run of a schedule on a group. It returns the group's other clusters on which the last scheduled time
+// failed, was skipped or was missed. pending is true if the result on some cluster is still to come.
+func resultsOnOtherClusters(tx store.Tx, cfg *config.Config, r *runs.Run) (failed []string, pending bool, err error) {
 	ownState, _, err := runs.Schedules.Get(tx, cfg.ScheduleKey(r.By.ID, r.Request.Cluster))
 	if err != nil {
 		return nil, false, err
@@ -60,7 +60,7 @@ func otherMembers(tx store.Tx, cfg *config.Config, r *runs.Run) (failed []string
 			return nil, false, err
 		}
 
-		// The scheduler may not have recorded the run's slot for this cluster yet.
+		// The scheduler may not have recorded the run's scheduled time for this cluster yet. Line is the schedule's cron line.
 		lacksSlot := state.Line == ownState.Line && state.Last.Before(r.Slot)
 		switch {
 		case lacksSlot || !result.Final():
@@ -73,8 +73,8 @@ func otherMembers(tx store.Tx, cfg *config.Config, r *runs.Run) (failed []string
 	return failed, pending, nil
 }
 
-// lastResult returns the state of the run of a schedule's last slot. A slot without a run counts as failed, and a schedule whose
-// first slot is still to come as succeeded.
+// lastResult returns the state of the run for a schedule's last scheduled time, called a slot. A time that was skipped or missed counts as
+// failed. A schedule whose first time is still to come counts as succeeded, and so does a failed run whose retry succeeded.
 func lastResult(tx store.Tx, schedule runs.Schedule) (runs.State, error) {
 	slot, hasSlot, err := runs.LastSlot(tx, schedule.Name)
 	if err != nil {
