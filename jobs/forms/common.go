@@ -20,8 +20,8 @@ const (
 // usualOperations are the operations that most people need, the most needed first. They stand in until a cluster has a history.
 var usualOperations = []string{"status", "patch status", "patch install", "backups", "backups take", "export cluster", "logs", "restart"}
 
-// addCommon gives a form without an operation the operations that people requested most on its cluster. near contains the clusters of
-// the form's channel. If the runs can't be read, the form still gets a list along with the error.
+// addCommon gives a Slack form in which no operation is chosen yet a short list of those that people requested most on its cluster. near
+// contains the clusters of the form's channel. If the runs can't be read, the form still gets a list along with the error.
 func addCommon(form *reply.Form, tx store.Tx, near access.Clusters) (err error) {
 	if form.Request.Operation != "" {
 		return nil
@@ -52,6 +52,7 @@ func addCommon(form *reply.Form, tx store.Tx, near access.Clusters) (err error) 
 	if slices.Contains(form.Clusters, form.Request.Cluster) {
 		searched := 0
 		err = runs.LatestHeads(tx, form.Request.Cluster, func(r runs.Run) bool {
+			// After is set if alsbot itself started the run after another, as for a copy.
 			isRetryOrFollowUp := r.Retry || r.After != ""
 			if r.By.Source == runs.FromSlack && !isRetryOrFollowUp {
 				countUse(r.Request.Operation)

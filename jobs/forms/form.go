@@ -121,13 +121,14 @@ func flagsWhere(flags []model.Flag, keep func(model.Flag) bool) (kept []model.Fl
 	return kept
 }
 
-// rulesOf returns the rules that shape the form of a cluster. Until a cluster is chosen, the form demands only what all visible clusters
-// demand, and offers what any of them allows.
+// rulesOf returns the rules of approval that shape a form: whether it demands a reason, and for which effects it offers --break-glass.
+// cluster is "" until the person has chosen one. The form then demands only what all visible clusters demand, and offers what any allows.
 func (b *Builder) rulesOf(cluster string, visible access.Clusters) config.Approval {
 	combined := config.Approval{Reason: true}
 	for _, c := range visible {
 		if cluster == "" || c.Name == cluster {
 			rules := b.Config.ApprovalOf(c.Name)
+			// Without effects, no command needs approval there.
 			demandsReason := rules.Reason && len(rules.Effects) > 0
 			combined.Reason = combined.Reason && demandsReason
 			combined.BreakGlass = append(combined.BreakGlass, rules.BreakGlass...)
@@ -170,6 +171,7 @@ func (b *Builder) addSchedules(form *reply.Form, visible access.Clusters) {
 // and for some operations those of the other visible clusters. A cluster whose backups can't be read doesn't hide the others.
 func addBackupChoices(form *reply.Form, tx store.Tx, visible access.Clusters) error {
 	op, _ := form.Operations.Find(form.Request.Operation)
+	// `latest` works for a rehearsal on plain hosts, and for alsbot's own restore. A procedure from the config has a Definition.
 	if op.Name == alsrestore.Rehearse.Name && op.Kinds == model.OnHosts {
 		addChoice(form, model.NamesBackup, model.Latest, "the latest of every series")
 	} else if op.Name == archives.RestoreSource && op.Definition == "" {
@@ -223,15 +225,15 @@ func addRun(form *reply.Form, r runs.Run) {
 
 	hasRun := r.State.Final() && !r.Started.IsZero()
 	if hasRun && osupdates.IsPatch(r.Request) {
-		addChoice(form, model.NamesUpdate, r.ID, fmt.Sprintf("%s, %s: %s", r.ID, r.State, cmp.Or(updatedBy(r), r.Text)))
+		addChoice(form, model.NamesUpdate, r.ID, fmt.Sprintf("%s, %s: %s", r.ID, r.State, cmp.Or(describeUpdatedPackages(r), r.Text)))
 	}
 	if !r.State.Final() {
 		addChoice(form, model.NamesOpenRun, r.ID, label)
 	}
 }
 
-// updatedBy names the packages of a run's plan, with the day of its start. It returns "" if the plan has none.
-func updatedBy(r runs.Run) string {
+// describeUpdatedPackages names the packages that a run planned to update, with the day of its start. It returns "" if the plan has none.
+func describeUpdatedPackages(r runs.Run) string {
 	var names []string
 	for _, pkg := range osupdates.PlannedPackages(*r.Plan) {
 		names = append(names, pkg.Name)
@@ -249,7 +251,7 @@ func addBackups(form *reply.Form, tx store.Tx, cluster, prefix string) error {
 	for _, backup := range slices.Backward(stored) {
 		label := backupLabel(backup)
 
-		// A file that was missing may be back, and the planner checks again.
+		// A file that was only found missing may be back, and the planner checks again. Gone is set if alsbot knows why the file is gone.
 		wasMissing := backup.Gone == "" && backup.Seen == backups.Missing
 		if wasMissing && !archives.IsUsable(backup) {
 			backup.Seen = ""
@@ -284,8 +286,9 @@ func backupLabel(backup runs.Backup) string {
 	return label
 }
 
-// fitsForm reports whether a form's command can take a backup. Only the restores of plain hosts take the sources of other
-// clusters, and they take nothing but sources.
+// fitsForm reports whether a form should offer a backup for its command. A backup of a plain host's files or database has a Source, and an
+// export of ALS has none. The restores of plain hosts take only backups with a Source, from any cluster. Other commands take those only
+// from the form's own cluster.
 func fitsForm(form reply.Form, backup runs.Backup) bool {
 	op, _ := form.Operations.Find(form.Request.Operation)
 	if op.NeedsSources && op.Kinds == model.OnHosts {
@@ -301,7 +304,8 @@ func addChoice(form *reply.Form, list model.Named, value, label string) {
 	}
 }
 
-// addSurvey offers the nodes and the roles of a cluster as a run found them. It also removes the flags that the cluster's kato lacks.
+// addSurvey makes a form offer the nodes and the roles of an ALS cluster, as an earlier run found them in c. It also removes the flags that
+// the cluster's version of kato, the command-line tool of ALS, lacks.
 func addSurvey(form *reply.Form, c model.Cluster) {
 	for i, op := range form.Operations {
 		form.Operations[i].Flags = flagsWhere(op.Flags, c.HasFlag)

@@ -10,16 +10,17 @@ import (
 	"alsbot/store"
 )
 
-// Frozen returns the gate's clause about the freeze in which a run would start. It returns "" if no freeze stops the run.
+// Frozen returns a clause such as "@prod is frozen until …" if a freeze of changes would keep a run from starting, and otherwise "".
 func (b *Builder) Frozen(tx store.Tx, r runs.Run) (string, error) {
 	ans, err := b.Queues.Forecast(tx, r)
+	// NotFrozen is the rule that refuses a start during a freeze.
 	if err != nil || ans.Rule != gate.NotFrozen {
 		return "", err
 	}
 	return ans.Why, nil
 }
 
-// markForbidden fills home.Forbidden with the commands of Home's buttons that a freeze would refuse.
+// markForbidden fills home.Forbidden with the commands of those buttons on Slack's Home tab that a freeze of changes would refuse.
 func (b *Builder) markForbidden(tx store.Tx, by runs.Principal, home *reply.Home) error {
 	type button struct{ command, cluster string }
 	var buttons []button

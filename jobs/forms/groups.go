@@ -33,8 +33,8 @@ func (b *Builder) offerGroups(form *reply.Form, groups []access.Group) {
 	}
 }
 
-// fitToGroup adapts a form to the group that is chosen in it. One cluster that demands a reason is enough, and a change on a group
-// names no node.
+// fitToGroup adapts a form to the group of clusters that is chosen in it. The form demands a reason if any of these clusters does.
+// Changes lose their flags that name nodes, such as --node, because a change on a group names no node.
 func (b *Builder) fitToGroup(form *reply.Form, members access.Clusters) {
 	demandsReason := func(c config.Cluster) bool { return b.rulesOf(c.Name, access.Clusters{c}).Reason }
 	form.NeedReason = slices.ContainsFunc(members, demandsReason)

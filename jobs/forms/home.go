@@ -55,7 +55,7 @@ func (b *Builder) Home(ctx context.Context, by runs.Principal) (home reply.Home,
 		if home.Coming, err = b.Queues.Coming(tx, b.Rights.Showing(visible)); err != nil {
 			return err
 		}
-		home.Schedules = schedulesIn(b.Config, home.Coming)
+		home.Schedules = nextRunsOfSchedules(b.Config, home.Coming)
 
 		if err := b.addOpenRuns(tx, by, visible, &home); err != nil {
 			return err
@@ -126,6 +126,7 @@ func (b *Builder) addOpenRuns(tx store.Tx, by runs.Principal, visible access.Clu
 			return err
 		}
 		isApprover := slices.Contains(home.Roles[r.Request.Cluster], reply.Approver)
+		// OwnVote objects if this is the person's own request.
 		mayDecide := isApprover && b.Rights.OwnVote(by, r) == ""
 		home.Waiting = append(home.Waiting, reply.Request{Run: r, Approval: approval, May: mayDecide, Frozen: frozen})
 		return nil
@@ -160,8 +161,9 @@ func (b *Builder) lastOwnRuns(tx store.Tx, by runs.Principal, visible access.Clu
 	return own, nil
 }
 
-// schedulesIn returns the schedules in a list of what is coming, with the paused ones last.
-func schedulesIn(cfg *config.Config, coming []report.Event) (next []reply.NextRun) {
+// nextRunsOfSchedules returns each schedule with its command and its next time, with the paused ones last. coming contains those times, and
+// also the waiting runs, which are skipped.
+func nextRunsOfSchedules(cfg *config.Config, coming []report.Event) (next []reply.NextRun) {
 	commands := map[string]string{}
 	for _, sched := range cfg.Schedules {
 		commands[sched.Name+" @"+sched.Cluster] = schedule.CommandOf(sched)

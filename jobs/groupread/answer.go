@@ -38,8 +38,9 @@ type answer struct {
 	guarded   bool     // Only some people may read the output, so it stays out of the row.
 }
 
-// ask asks member i of a run, and stores the details of its answer. A failure on the cluster becomes the member's verdict. The arrival has
-// an error only if the read was interrupted, or if the store failed.
+// ask runs a group's read-only command on cluster i of the run r, and stores the details of that cluster's answer. It returns the cluster's
+// row and step for the run's record. A failure on the cluster becomes the row's verdict. The result's err is set only if the command was
+// interrupted, or if the store failed.
 func (p *Poller) ask(ctx context.Context, r runs.Run, i int) arrival {
 	result := arrival{index: i, member: r.Members[i], step: r.Steps[i]}
 	result.step.Started = time.Now().UTC().Round(0)
@@ -48,6 +49,7 @@ func (p *Poller) ask(ctx context.Context, r runs.Run, i int) arrival {
 		result.err = errors.Join(err, ctx.Err()) // Either of the two may be nil.
 		return result
 	}
+	// The command failed before there was anything to judge.
 	if err != nil && ans.verdict.Outcome == "" {
 		ans.verdict = failure(r.ID, err)
 	}
@@ -81,7 +83,8 @@ func (p *Poller) storeDetails(ctx context.Context, blob string, details []byte) 
 	return p.Store.WriteBlob(ctx, blob, 0, details)
 }
 
-// answerOf runs a member's command. The answer may contain a verdict even if there is an error. A panic fails only this cluster's row.
+// answerOf runs a group's read-only command or dry run on one of its clusters, member. The answer may contain a verdict even if there is
+// an error. A panic fails only this cluster's row.
 func (p *Poller) answerOf(ctx context.Context, r runs.Run, member runs.Member) (ans answer, err error) {
 	defer func() {
 		if panicValue := recover(); panicValue != nil {
@@ -103,13 +106,15 @@ func (p *Poller) answerOf(ctx context.Context, r runs.Run, member runs.Member) (
 	}
 
 	reading, err := p.read(ctx, r, req)
+	// Who lists the only people who may request the command, so its output stays out of the group's table.
 	return answer{verdict: reading.Verdict, results: reading.Results, guarded: len(op.Who) > 0}, err
 }
 
-// read reads one cluster, and completes its verdict with what the list of problems says. The caller shows the verdict even if completing it
-// fails.
+// read runs a read-only command on one cluster of a group. It then adds to the verdict what the store knows, such as the cluster's open
+// problems for `status`. The caller shows the verdict even if that addition fails.
 func (p *Poller) read(ctx context.Context, r runs.Run, req model.Request) (reader.Result, error) {
 	reading, err := p.Reader.Read(ctx, r, req)
+	// Without a plan, there was nothing to do.
 	if err != nil || reading.Run.Plan == nil {
 		return reading, err
 	}
@@ -119,7 +124,8 @@ func (p *Poller) read(ctx context.Context, r runs.Run, req model.Request) (reade
 	return reading, err
 }
 
-// requestOf returns a member's request. The config may have been reloaded since the run was requested.
+// requestOf parses the command that a run on a group has for one of its clusters, member. The config may have been reloaded since the run
+// was requested.
 func (p *Poller) requestOf(r runs.Run, member runs.Member) (model.Request, model.Operation, error) {
 	cluster, ok := p.Config.Cluster(member.Cluster)
 	if !ok {
@@ -150,8 +156,8 @@ func failure(run string, err error) model.Verdict {
 // sentence adds a period to a text, unless the text already ends with one.
 func sentence(text string) string { return strings.TrimSuffix(text, ".") + "." }
 
-// row returns the part of a verdict that the run's record keeps. It is small, because the record contains the rows of all clusters.
-// Its field Whole is true if the row answers the question without the details.
+// row shortens one cluster's answer to its row in the table of a group's results. The row is small, because the run's record contains the
+// rows of all clusters. Its field Whole is true if the row answers the question, so that nobody needs the cluster's detailed output.
 func (a answer) row() *model.Verdict {
 	verdict := a.verdict
 	data := verdict.Data
@@ -185,8 +191,9 @@ func (a answer) row() *model.Verdict {
 	return row
 }
 
-// namesEachNode reports whether a reading's summary shows the answer of every node. That is so if it only counts the nodes of one answer
-// at most, and names the nodes of all other answers.
+// namesEachNode reports whether the summary of a check for one CVE lets a reader tell the result of every node. reading.Nodes groups the
+// nodes by their result. The summary names the nodes of a small group, but only counts those of a large one. If at most one group is
+// counted, its nodes are all that aren't named.
 func namesEachNode(reading model.CVEReading) bool {
 	counted := 0
 	for _, nodes := range reading.Nodes {
@@ -214,7 +221,7 @@ func (a answer) onlyLine() string {
 	return printed.Quotation(line, maxOneLine)
 }
 
-// details returns what a read of this cluster alone would have shown.
+// details returns the full text of one cluster's answer within a group: what the command would have shown for this cluster alone.
 func (a answer) details() []byte {
 	verdict := a.verdict
 	text := bytes.NewBufferString(verdict.Summary + "\n")

@@ -11,7 +11,7 @@ import (
 	"alsbot/jobs/queue"
 )
 
-// forecast plans a dry run on one cluster. Its row says what the command would do, when, and which approval it needs.
+// forecast plans a group's dry run on one of its clusters. The answer says what the command would do, when, and which approval it needs.
 func (p *Poller) forecast(ctx context.Context, r runs.Run, req model.Request, op model.Operation) (answer, error) {
 	trial := runs.Run{ID: r.ID, Text: req.Command(), Request: req, Effect: op.Effect(req), By: r.By, Asked: r.Asked, State: runs.Planned}
 	if err := p.Queues.Admit(ctx, &trial); err != nil {
@@ -31,6 +31,7 @@ func (p *Poller) forecast(ctx context.Context, r runs.Run, req model.Request, op
 	}
 
 	verdict := model.Verdict{Outcome: model.Succeeded, Whole: true}
+	// Nothing is the reason why there is nothing to do.
 	if plan.Nothing != "" {
 		verdict.Summary = sentence("Nothing to do: " + plan.Nothing)
 		return answer{verdict: verdict}, nil

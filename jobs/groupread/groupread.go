@@ -39,8 +39,8 @@ type Poller struct {
 	Signal   func(run string) // reports that a run's message is out of date
 }
 
-// Prepare refuses a read whose answer can't be a row. Otherwise it gives the new run a step for each cluster, whose output will be
-// the details of that cluster's answer.
+// Prepare sets up a new run of a read-only command on a group. It gives the run a step for each cluster, whose output will be the details
+// of that cluster's answer. It refuses a command whose answer can't be a row in a table of clusters, such as one that sends a file.
 func Prepare(r *runs.Run, op model.Operation) error {
 	if why := WhySingle(r.Request, op); why != "" {
 		example := r.Request
@@ -58,7 +58,8 @@ func Prepare(r *runs.Run, op model.Operation) error {
 	return nil
 }
 
-// WhySingle says why a read is for one cluster only, as the rest of a sentence about its command. It returns "" for most reads.
+// WhySingle says why a read-only command takes only one cluster and no group, as the rest of a sentence about that command. It returns ""
+// for most commands, and for every dry run.
 func WhySingle(req model.Request, op model.Operation) string {
 	if req.Dry {
 		return ""
@@ -83,7 +84,8 @@ type arrival struct {
 	err    error
 }
 
-// Poll asks the clusters that haven't answered, and ends the run with the last answer. It returns early if the run is cancelled.
+// Poll runs a group's read-only command on all clusters that haven't answered yet, at the same time. It ends the run with the last answer,
+// and returns early if the run is cancelled.
 func (p *Poller) Poll(ctx context.Context, d *driver.Driver, r runs.Run) error {
 	r, err := p.forgetStale(ctx, r)
 	if err != nil {
@@ -106,7 +108,8 @@ func (p *Poller) Poll(ctx context.Context, d *driver.Driver, r runs.Run) error {
 	return p.collect(readCtx, r, arrivals)
 }
 
-// forgetStale removes the answers that were stored more than staleAfter ago, before a restart. It returns the run without them.
+// forgetStale removes the clusters' answers that a run on a group stored more than staleAfter ago, before alsbot restarted. Those clusters
+// are then asked again, so that all answers describe the same moment. It returns the run without the old answers.
 func (p *Poller) forgetStale(ctx context.Context, r runs.Run) (runs.Run, error) {
 	isStale := func(s runs.StepRecord) bool { return !s.Ended.IsZero() && time.Since(s.Ended) > staleAfter }
 	if !slices.ContainsFunc(r.Steps, isStale) {
@@ -130,9 +133,9 @@ func (p *Poller) forgetStale(ctx context.Context, r runs.Run) (runs.Run, error) 
 	})
 }
 
-// collect stores the answers as they arrive, until the run ends. Answers that wait at the same time are stored in one transaction. A
-// private answer has no message until its end, so collect requests one if some clusters keep the person waiting.
-// The end of ctx is no error.
+// collect stores the answers of a group's clusters as they arrive, until the run ends. Answers that wait at the same time are stored in one
+// transaction. A run that only its requester sees normally has no message until its end. If some clusters keep the person waiting, collect
+// has a message posted early. The end of ctx is no error.
 func (p *Poller) collect(ctx context.Context, r runs.Run, arrivals chan arrival) error {
 	var overdue <-chan time.Time
 	for !r.State.Final() && ctx.Err() == nil {
@@ -161,7 +164,8 @@ func (p *Poller) collect(ctx context.Context, r runs.Run, arrivals chan arrival)
 	return nil
 }
 
-// storeAnswers adds answers to the run with an ID, and returns that run. The transaction that adds the last answer ends the run.
+// storeAnswers adds some clusters' answers to the run on their group, which has the given ID, and returns that run. The transaction that
+// adds the last answer ends the run.
 func (p *Poller) storeAnswers(ctx context.Context, id string, batch []arrival) (runs.Run, error) {
 	r, err := p.Ledger.Transition(ctx, id, runs.System, func(_ store.Tx, r *runs.Run) error {
 		if r.State.Final() {
@@ -194,7 +198,7 @@ func (p *Poller) storeAnswers(ctx context.Context, id string, batch []arrival) (
 	return r, nil
 }
 
-// conclude gives a run its verdict and its final state, after all its members answered.
+// conclude gives a read-only run on a group its verdict and its final state, after all its clusters answered.
 func conclude(r *runs.Run) {
 	verdict := groupresult.Verdict(*r)
 	r.State = runs.Succeeded

@@ -24,8 +24,9 @@ func WithoutTableFlags(req model.Request) model.Request {
 	return req
 }
 
-// readPatches reads the waiting patches of a cluster and, at the same time, all patches that the cluster knows. It needs both lists to
-// find the installed patches, because older versions of kato don't mark those in the list of all patches.
+// readPatches answers `patch status` for one cluster of a group. It reads the patches that wait for installation and, at the same time, all
+// patches that the cluster knows. It needs both lists to find the installed patches, because older versions of kato, the command-line tool
+// of ALS, don't mark those in the list of all patches.
 func (p *Poller) readPatches(ctx context.Context, r runs.Run, req model.Request) (answer, error) {
 	var known kato.PatchList
 	var isListed bool
@@ -43,6 +44,7 @@ func (p *Poller) readPatches(ctx context.Context, r runs.Run, req model.Request)
 	}
 
 	ans.installed = installed(known, waiting)
+	// nil means unknown, and an empty list means none.
 	if !isListed || ans.installed == nil {
 		ans.installed = nil
 		ans.verdict.Concern = true
@@ -54,8 +56,8 @@ func (p *Poller) readPatches(ctx context.Context, r runs.Run, req model.Request)
 	return ans, nil
 }
 
-// knownPatches returns the list of `patch status --all`. A failure isn't recorded, because the cluster's health depends only on the
-// list of waiting patches.
+// knownPatches runs `patch status --all` on an ALS cluster, and returns all patches that the cluster knows. ok is false if that fails.
+// A failure isn't recorded, because the cluster's health depends only on the list of patches that wait for installation.
 func (p *Poller) knownPatches(ctx context.Context, r runs.Run, req model.Request) (list kato.PatchList, ok bool) {
 	req.Flags = map[string][]string{"all": {""}}
 	c, plan, err := p.Planner.Build(ctx, runs.Run{ID: r.ID, By: r.By, Asked: r.Asked, Request: req, Effect: model.Read})
@@ -87,8 +89,9 @@ func (p *Poller) knownPatches(ctx context.Context, r runs.Run, req model.Request
 	return list, false
 }
 
-// installed returns the names of the known patches that don't wait. It returns nil if the list of waiting patches is uncertain or
-// incomplete, or if the two lists contradict each other. An empty list means that no patch is installed.
+// installed works out which patches an ALS cluster has installed: all known patches, except those that wait for installation. waiting is
+// the result of `patch status`. It returns nil if the list of waiting patches is uncertain or incomplete, or if the two lists contradict
+// each other. An empty list means that no patch is installed.
 func installed(known kato.PatchList, waiting reader.Result) []string {
 	count := waiting.Verdict.Data.Patches
 	if count == nil {
