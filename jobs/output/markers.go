@@ -9,7 +9,8 @@ import (
 	"alsbot/internal/runs"
 )
 
-// withoutMarkers returns the output of a run's step i without the lines that are meant for alsbot.
+// withoutMarkers returns the output of a run's step i without its markers: the lines that a script prints for alsbot to parse, and that
+// people aren't shown.
 func withoutMarkers(r runs.Run, i int, from io.Reader) io.Reader {
 	isMarker := r.Steps[i].Step.MarkerTest()
 	isProcedure := r.Request.Definition != ""
@@ -18,6 +19,7 @@ func withoutMarkers(r runs.Run, i int, from io.Reader) io.Reader {
 		// A step of a read on a group contains the output of all steps on one cluster, indented.
 		isMarker = func(line []byte) bool { return bytes.HasPrefix(line, []byte("  apt:")) }
 	}
+	// The step prints no markers.
 	if isMarker == nil {
 		return from
 	}
@@ -35,6 +37,7 @@ type markerFilter struct {
 	err      error  // err ended the input, and is returned once pending is empty.
 }
 
+// Read reads the stream without the lines for which isMarker is true. A line that is longer than the buffer arrives in several pieces.
 func (f *markerFilter) Read(p []byte) (int, error) {
 	for len(f.pending) == 0 && f.err == nil {
 		piece, err := f.from.ReadSlice('\n')

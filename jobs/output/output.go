@@ -44,8 +44,9 @@ const (
 	withoutProgress progress = false
 )
 
-// excerpt implements Output and Excerpt. It gives each step a share of maxBytes, so that no step can push out the output of the others.
-// On a large cluster, only the most important steps get a share.
+// excerpt returns about maxBytes from the end of a run's output, the size of all output, and whether the excerpt contains all of it.
+// It gives each step a share of maxBytes, so that no step can push out the output of the others. On a large cluster, only the most
+// important steps get a share. dpkg says whether dpkg's lines of progress stay.
 func (rd *Reader) excerpt(ctx context.Context, id string, maxBytes int, dpkg progress) (tail []byte, size int64, whole bool, err error) {
 	r, _, err := rd.Ledger.Load(ctx, id)
 	if err != nil {
@@ -73,6 +74,7 @@ const maxSteps = 20
 // The most important step is last.
 func mostImportantSteps(r runs.Run) (indexes []int) {
 	for i := range r.Steps {
+		// Skip the steps that weren't sent, and those without a command, such as a pause.
 		if r.Steps[i].Sent && !r.Steps[i].Step.Turn.Waits() {
 			indexes = append(indexes, i)
 		}
@@ -92,7 +94,8 @@ func mostImportantSteps(r runs.Run) (indexes []int) {
 	return indexes[len(indexes)-min(len(indexes), maxSteps):]
 }
 
-// excerptOf is excerpt for the steps with some indexes.
+// excerptOf returns about maxBytes from the end of what some steps of a run printed, labeled by step and node. indexes chooses the steps.
+// size is how much they printed in all, and whole is true if nothing was cut. dpkg says whether dpkg's lines of progress stay.
 func (rd *Reader) excerptOf(ctx context.Context, r runs.Run, indexes []int, maxBytes int, dpkg progress) (
 	tail []byte, size int64, whole bool, err error) {
 	whole = true
@@ -120,7 +123,7 @@ func (rd *Reader) excerptOf(ctx context.Context, r runs.Run, indexes []int, maxB
 		parts = append(parts, withLabels.Bytes())
 	}
 
-	tail, wasCut := joinWithin(parts, maxBytes)
+	tail, wasCut := joinWithinLimit(parts, maxBytes)
 	return tail, size, whole && !wasCut, nil
 }
 
@@ -143,9 +146,9 @@ func (rd *Reader) excerptOfStep(ctx context.Context, r runs.Run, i, maxBytes int
 	return text, skipped + int64(len(text)), skipped == 0, nil
 }
 
-// joinWithin joins the labeled outputs of steps, and shortens the largest ones so that all fit into about maxBytes of a message to Slack.
-// wasCut is true if it shortened any.
-func joinWithin(parts [][]byte, maxBytes int) (joined []byte, wasCut bool) {
+// joinWithinLimit joins the labeled outputs of steps, and shortens the largest ones so that all fit into about maxBytes of a message to
+// Slack. wasCut is true if it shortened any.
+func joinWithinLimit(parts [][]byte, maxBytes int) (joined []byte, wasCut bool) {
 	sizes := make([]int, len(parts))
 	for i, part := range parts {
 		sizes[i] = slackSize(part)
@@ -234,6 +237,7 @@ type labeller struct {
 	last         byte // the byte that was written last
 }
 
+// Write copies p with l.prefix, the name of a node, before each line. The heading l.head is written once, before the first line.
 func (l *labeller) Write(p []byte) (int, error) {
 	var b bytes.Buffer
 	for _, c := range p {

@@ -9,7 +9,8 @@ import (
 	"alsbot/internal/runs"
 )
 
-// writeMembers copies the output of each member of a sequence to w, below a line that names its cluster.
+// writeMembers copies the output of a change on a group, seq, to w. Each cluster that began its work has a run of its own, whose output
+// follows a line that names the cluster.
 func (rd *Reader) writeMembers(ctx context.Context, seq runs.Run, w io.Writer, form Form) error {
 	for _, member := range seq.Members {
 		if !member.Began {
@@ -19,7 +20,7 @@ func (rd *Reader) writeMembers(ctx context.Context, seq runs.Run, w io.Writer, f
 			return err
 		}
 
-		// Retention may have removed the run of a member before the sequence, which ended later.
+		// Retention may have removed a cluster's run before the group's run, which ended later.
 		err := rd.WriteOutput(ctx, member.Run, w, form)
 		if _, isGone := errors.AsType[*runs.NotFoundError](err); err != nil && !isGone {
 			return err

@@ -35,8 +35,9 @@ type Result struct {
 	Run runs.Run
 }
 
-// Read runs a request on its cluster, as a part of the run parent. Any failure is an error, and that includes a verdict that isn't a
-// success. A failure is recorded too, unless ctx was cancelled.
+// Read runs a read-only command such as `status` on one cluster, for the run parent, which is the daily report or a command on a group.
+// It records what it finds for the cluster's health. Any failure is an error, and that includes a verdict that isn't a success.
+// A failure is recorded too, unless ctx was cancelled.
 func (rd *Reader) Read(ctx context.Context, parent runs.Run, req model.Request) (Result, error) {
 	r := runs.Run{ID: parent.ID, By: parent.By, Asked: parent.Asked, Request: req, Effect: model.Read, Started: time.Now().UTC().Round(0)}
 	isShown := parent.OnGroup()
@@ -57,8 +58,9 @@ func (rd *Reader) Read(ctx context.Context, parent runs.Run, req model.Request) 
 	return result, readErr
 }
 
-// read plans a read, runs its steps and judges them. It sets the cluster and the plan of r. isShown is true if people get the verdict,
-// which then also needs the cluster's open items. After an error, the result still contains what the steps printed.
+// read plans a read-only command, runs its steps and judges their output. It sets the cluster and the plan of r. isShown is true if people
+// get the verdict, which then also needs the cluster's open items, such as a pending reboot. After an error, the result still contains what
+// the steps printed.
 func (rd *Reader) read(ctx context.Context, r *runs.Run, isShown bool) (result Result, err error) {
 	var plan model.Plan
 	if r.Cluster, plan, err = rd.Planner.Build(ctx, *r); err != nil {
@@ -69,6 +71,7 @@ func (rd *Reader) read(ctx context.Context, r *runs.Run, isShown bool) (result R
 		return result, err
 	}
 
+	// The summary will follow the cluster's name in a list.
 	r.Cluster.InList = true
 	if finding, stopped := plan.Stopped(); stopped {
 		return result, &model.Refusal{Text: finding.Text, Next: finding.Fix}
@@ -76,6 +79,7 @@ func (rd *Reader) read(ctx context.Context, r *runs.Run, isShown bool) (result R
 	if plan.Effect != model.Read {
 		return result, &model.Refusal{Text: "`" + op.Name + "` is no longer a read, so it didn't run"}
 	}
+	// Nothing is the reason why there is nothing to do.
 	if plan.Nothing != "" {
 		return Result{Verdict: model.Verdict{Outcome: model.Succeeded, Summary: "Nothing to do: " + plan.Nothing, Whole: true}}, nil
 	}
@@ -100,8 +104,9 @@ func (rd *Reader) read(ctx context.Context, r *runs.Run, isShown bool) (result R
 	return result, nil
 }
 
-// record stores what monitoring takes from a read, and that the read failed if it did. A verdict contains only figures that could be read,
-// so those of a failed verdict count too. The status of only some hosts isn't recorded.
+// record stores what a read-only command found on a cluster, such as the state of its backup files, for monitoring. It also stores that the
+// command failed, if it did. A verdict contains only figures that could be read, so those of a failed verdict count too.
+// A `status` of only some hosts isn't recorded.
 func (rd *Reader) record(ctx context.Context, r runs.Run, result Result, failed bool) error {
 	if status.IsOfSome(r.Request) {
 		return nil

@@ -28,6 +28,7 @@ func (rd *Reader) runSteps(ctx context.Context, c model.Cluster, steps []model.S
 
 		round := steps[:n]
 		steps = steps[n:]
+		// Always marks a clean-up step.
 		if hasFailed && !round[0].Always {
 			continue
 		}
@@ -59,7 +60,8 @@ func anyFailed(steps []model.Step, results model.Results) bool {
 	return false
 }
 
-// runRound runs steps together. It repeats all of them for as long as a step doesn't answer as expected and has patience left.
+// runRound runs some steps together on a cluster's nodes. It repeats all of them while any step doesn't give its expected result, such as a
+// certain output. Each step's Patience limits how long it causes repeats.
 func (rd *Reader) runRound(ctx context.Context, c model.Cluster, round []model.Step) (model.Results, error) {
 	began := time.Now()
 	for {
@@ -68,6 +70,7 @@ func (rd *Reader) runRound(ctx context.Context, c model.Cluster, round []model.S
 		for i, step := range round {
 			hasAnswered := err == nil && results[i].Trouble == ""
 			if hasAnswered {
+				// This is "" if the result is as expected, and otherwise says what is wrong.
 				unmet := roll.Unmet(step, results[i])
 				if unmet == "" {
 					continue
@@ -87,8 +90,8 @@ func (rd *Reader) runRound(ctx context.Context, c model.Cluster, round []model.S
 	}
 }
 
-// judge returns the verdict on a read, from the results of its steps and of the plan's verifying probes. It repeats those probes until the
-// verdict is clear, or the plan's patience is over.
+// judge returns the verdict on a read-only command, from the results of its steps and of the plan's verifying commands. It repeats those
+// commands while the verdict is still open, for at most plan.Patience.
 func (rd *Reader) judge(ctx context.Context, op model.Operation, r runs.Run, plan model.Plan,
 	stepResults model.Results) (model.Verdict, error) {
 	probes := slices.Clone(plan.Verify)
@@ -100,6 +103,7 @@ func (rd *Reader) judge(ctx context.Context, op model.Operation, r runs.Run, pla
 	for {
 		probeResults, _ := rd.Prober.Probe(ctx, r.Cluster, probes) // These probes report a failure in their results.
 		results := slices.Concat(stepResults, probeResults)
+		// For a command such as `os status`, add the fixes that the changelogs of the waiting updates list.
 		if err := rd.Planner.Changelogs.Consult(ctx, ctx, op, r.Request, &r.Cluster, results); err != nil {
 			return model.Verdict{}, err
 		}

@@ -74,8 +74,8 @@ func (f Form) ChoicesOf(p model.Param) []Choice {
 	return choices[:min(len(choices), MaxChoices)]
 }
 
-// Choices returns the known values of an argument or a flag. Its kind decides, and for other kinds than nodes, hosts and roles, names
-// says which list to take. If there are no values, the person types one.
+// Choices returns the values that a form offers for an argument or a flag. For nodes, hosts and roles, kind decides. For anything else,
+// such as backups or runs, names says which list to take. If there are no values, the person types one.
 func (n Names) Choices(kind model.ValueKind, names model.Named) []Choice {
 	switch kind {
 	case model.KindIP:

@@ -21,8 +21,8 @@ import (
 	"alsbot/store"
 )
 
-// addSeries gives the screen of `backups` a row for each thing that is backed up. A row shows the same state as the cluster's health, but
-// also takes into account the files that this run found missing or unreachable.
+// addSeries gives the answer to `backups` a row for each series: the successive backups of one thing, such as a database on one host. A row
+// shows the same state as the cluster's health, but also takes into account the files that this run found missing or unreachable.
 func (w Writer) addSeries(ctx context.Context, r runs.Run, results model.Results, verdict *model.Verdict) error {
 	cluster, isConfigured := w.Config.Cluster(r.Request.Cluster)
 	listsSeries := isConfigured && backup.ShowsSeries(r.Request, r.Cluster)
@@ -44,7 +44,7 @@ func (w Writer) addSeries(ctx context.Context, r runs.Run, results model.Results
 			verdict.Screen[0] = unscheduledHeadline(known.Series)
 			verdict.Screen = append(verdict.Screen, model.Line{Text: missingSchedule.Text})
 		}
-	case len(known.Coverage.Finds) > 0: // There is no backup yet.
+	case len(known.Coverage.Finds) > 0: // There is no backup yet, but the hosts have data that needs one.
 		verdict.Screen = append([]model.Line{{Icon: model.IconWarn, Text: verdict.Summary}}, series.FindRows(known.Coverage)...)
 	default: // If the config makes no backups any more, only the files can be listed.
 		verdict.Screen = nil
@@ -52,12 +52,12 @@ func (w Writer) addSeries(ctx context.Context, r runs.Run, results model.Results
 
 	adviseOnFinds(verdict, known.Coverage)
 	problems.MarkBackups(verdict)
-	nights.AddTo(verdict.Screen, known.Series) // This comes last, because the summary has no use for the nights.
+	nights.AddTo(verdict.Screen, known.Series) // Add the results of the last nights. This comes last, because the summary has no use for them.
 	return nil
 }
 
-// readSeries returns what the store knows of a cluster, and the last nights of its backups. The states of the series are computed with
-// the states of the files in results, which the store doesn't have yet.
+// readSeries returns what the store knows of a cluster, and how its backups went in the last nights. known.Series has the state of each
+// thing that is backed up. These states also use what the run r just saw of the backup files, in results, which the store doesn't have yet.
 func (w Writer) readSeries(ctx context.Context, cluster config.Cluster, r runs.Run, results model.Results) (
 	known report.Cluster, nights series.Nights, err error,
 ) {
@@ -82,8 +82,8 @@ func (w Writer) readSeries(ctx context.Context, cluster config.Cluster, r runs.R
 	return known, nights, err
 }
 
-// showSeries puts the rows of the series above a verdict's screen, and a legend below it. A verdict without advice gets the most urgent
-// next step: that of the worst problem, or else a first backup, or else a missing copy.
+// showSeries puts a row for each thing that is backed up, such as a database, above the answer to `backups`, and a legend below it.
+// A verdict without advice gets the most urgent next step: that of the worst problem, or else a first backup, or else a missing copy.
 func showSeries(verdict *model.Verdict, r runs.Run, known report.Cluster, problems problem.List) {
 	rows := problems.Facts.Backups.Screen(known.Coverage)
 	legend := []model.Line{{Small: true, Text: series.NightsLegend}, {Small: true, Text: "For each backup and its ID, add --all"}}
@@ -94,12 +94,14 @@ func showSeries(verdict *model.Verdict, r runs.Run, known report.Cluster, proble
 		switch worst := needPerson[0]; worst.Next {
 		case r.Cluster.Command("backups"): // That command shows this screen, which has the fix in a row.
 		case "":
+			// No command of alsbot helps, so say what to do by hand.
 			verdict.Next = model.Advice{Text: worst.ByHand}
 		default:
 			verdict.Next = model.OfferOnly(worst.Next)
 		}
 	}
 
+	// Last is empty if there is no backup yet, and Command is the command that takes one.
 	lacksFirstBackup := func(state series.State) bool { return state.Last == "" && state.Command != "" }
 	if i := slices.IndexFunc(known.Series, lacksFirstBackup); i >= 0 && verdict.Next.Empty() {
 		verdict.Next = model.OfferTo("take the first backup", r.Cluster.Command(known.Series[i].Command))
@@ -111,8 +113,8 @@ func showSeries(verdict *model.Verdict, r runs.Run, known report.Cluster, proble
 	}
 }
 
-// adviseOnFinds adds to the report of `backups` what the surveys found on the hosts. If there is data without a backup, it also says what
-// to do after adding that data to the config.
+// adviseOnFinds adds to the report of `backups` what alsbot's search for data found on the hosts. found.Finds is the data that has no
+// backup. If there is any, it also says what to do after adding that data to the config.
 func adviseOnFinds(verdict *model.Verdict, found coverage.Cluster) {
 	if sentences := found.Sentences(); len(sentences) > 0 {
 		verdict.Report += "\n" + strings.Join(sentences, "\n") + "\n"
@@ -132,8 +134,8 @@ func unscheduledHeadline(states []series.State) model.Line {
 	return model.Line{Icon: model.IconWarn, Text: "No backup has a copy, and none is scheduled."}
 }
 
-// addNights adds the results of the last nights to the list of an ALS cluster's archives: a line below the headline, and a legend at the
-// end. After an error, it still adds the nights that could be read.
+// addNights adds to the list of an ALS cluster's backups how its exports went in the last nights. That is a line below the headline, with
+// one sign for each night, and a legend at the end. After an error, it still adds the nights that could be read.
 func (w Writer) addNights(ctx context.Context, r runs.Run, verdict *model.Verdict) error {
 	if !backup.ShowsExports(r.Request, r.Cluster) || len(verdict.Screen) == 0 {
 		return nil

@@ -20,8 +20,9 @@ type Writer struct {
 	Store  store.Store
 }
 
-// CompleteRow is Complete for one cluster's answer to a read on a group, whose reading is already stored. For a read of waiting updates,
-// it says instead whether those updates need a person, as the end of a run on one cluster does.
+// CompleteRow adds what the store knows to one cluster's answer within a read-only command on a group. What the command found must already
+// be stored. If the answer lists waiting updates, CompleteRow says whether those need a person, as the end of a run on one cluster does.
+// Otherwise it makes the usual additions to `status` and `backups`.
 func (w Writer) CompleteRow(ctx context.Context, r runs.Run, results model.Results, verdict *model.Verdict) error {
 	cluster, _ := w.Config.Cluster(r.Request.Cluster)
 	if !report.ReadsWaitingUpdates(r.Request, cluster, *verdict) {

@@ -19,8 +19,8 @@ import (
 	"alsbot/store"
 )
 
-// markProblems marks the rows of `status` with the levels of the problems that follow from its reading. It finds those problems from the
-// verdict, because the store gets the reading only later.
+// markProblems marks the rows of the answer to `status` with how serious their problems are, such as urgent or muted. It works out those
+// problems from the verdict, because the store gets the results of this `status` only later.
 func (w Writer) markProblems(ctx context.Context, r runs.Run, verdict *model.Verdict) error {
 	cluster, isConfigured := w.Config.Cluster(r.Request.Cluster)
 	checkResults, isStatus := verdict.Data.CheckResults()
@@ -40,6 +40,7 @@ func (w Writer) markProblems(ctx context.Context, r runs.Run, verdict *model.Ver
 			return err
 		}
 
+		// Busy is set while another run is at work on the cluster.
 		isBackingUp := func() bool { return r.Cluster.Busy != "" }
 		check := problemstore.Check{Cluster: cluster.Name, At: time.Now(), CheckResults: checkResults, IsBackingUp: isBackingUp}
 		facts.CheckResults, err = check.After(tx, before.All)
@@ -49,7 +50,7 @@ func (w Writer) markProblems(ctx context.Context, r runs.Run, verdict *model.Ver
 		return err
 	}
 
-	if status.IsOfSome(r.Request) { // Only the hosts that were read count.
+	if status.IsOfSome(r.Request) { // With --node, only the hosts that were read count.
 		facts.Hosts = hostsRead(r)
 		isOfOtherHost := func(result machine.CheckResult) bool { return !slices.Contains(facts.Hosts, result.Host) }
 		facts.CheckResults = slices.DeleteFunc(facts.CheckResults, isOfOtherHost)
@@ -88,6 +89,7 @@ func (w Writer) describeHost(ctx context.Context, r runs.Run, verdict *model.Ver
 		host := health.List.Host(hosts[0])
 
 		updates := cmp.Or(host.Fixes, "no fix is waiting")
+		// Why is the reason why the waiting updates aren't known.
 		if host.Fixes == "" && health.Patches.Why != "" {
 			updates = "unknown"
 		}

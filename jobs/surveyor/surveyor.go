@@ -25,9 +25,9 @@ type Surveyor struct {
 	Prober *reach.Prober
 }
 
-// Survey searches all hosts of a cluster for data, until the context probing ends, and records the result of each host. A host that fails
-// is recorded as failed. Data that is found for the first time gets the time at. The caller just waited in vain for the hosts in
-// unreachable, so they aren't tried again.
+// Survey searches all hosts of a cluster for data that may need a backup, such as databases, and records the result of each host. The
+// search stops when the context probing ends. A host that fails is recorded as failed. Data that is found for the first time gets the time
+// at. The caller just waited in vain for the hosts in unreachable, so they aren't tried again.
 func (s Surveyor) Survey(ctx, probing context.Context, name string, at time.Time, unreachable []string) error {
 	cluster, _ := s.Config.Cluster(name)
 	if !configured.HaveSources(cluster) {

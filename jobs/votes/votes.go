@@ -79,11 +79,13 @@ func (s *Service) MayDecide(ctx context.Context, id string, approve bool, by run
 			"and alsbot can't tell whether that is you. "+
 			"Type `cancel %s`, then have someone request it in Slack.", r.By.ID, id)), nil
 	}
+	// The person requested the run, and the rules don't let requesters approve.
 	if s.Rights.OwnVote(by, r) != "" {
 		return r, refuse("Nothing changed: you requested this, so someone else must approve it. " +
 			"To withdraw it, type `cancel " + id + "`."), nil
 	}
 
+	// The gate, the set of rules for starting a run, may already rule this run out.
 	ruling, err := s.Queues.ConsultGate(ctx, r, gate.Press, gate.Found{})
 	if ruling.Ends() {
 		return r, refuse("Nothing changed: " + ruling.Why + "."), nil
@@ -94,7 +96,8 @@ func (s *Service) MayDecide(ctx context.Context, id string, approve bool, by run
 // refuse returns the answer that refuses a decision with a text.
 func refuse(text string) reply.Answer { return reply.Answer{Bad: true, Text: text} }
 
-// record stores a decision, if the request is still open, and wakes the run's driver. The caller has checked that the person may decide.
+// record stores a person's approval or rejection of a run, if its request is still open, and wakes the goroutine that drives the run.
+// The caller has checked that the person may decide.
 func (s *Service) record(ctx context.Context, id string, approve bool, why string, by runs.Principal) (reply.Answer, error) {
 	var ans reply.Answer
 	now := time.Now().UTC().Round(0)
@@ -223,7 +226,7 @@ func alreadyDecided(r runs.Run, approval runs.Approval) string {
 	return text + ". Nothing changed. To see the run, type `run " + r.ID + "`."
 }
 
-// RaiseQuorum records in an open request that a reload raised its quorum, so that its message shows the new number.
+// RaiseQuorum records that an open request needs more approvals since a reload of the config, so that its message shows the new number.
 func (s *Service) RaiseQuorum(ctx context.Context, id string) error {
 	_, err := s.Ledger.Transition(ctx, id, runs.System, func(tx store.Tx, r *runs.Run) error {
 		approval, _, err := runs.GetApproval(tx, id)
