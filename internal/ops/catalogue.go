@@ -94,6 +94,7 @@ func Lookup(kind model.ClusterKind, name string) model.Operation {
 // OperationOn returns the operation of a request in the form that it has on a kind of cluster. For a procedure of the config, it
 // returns the zero Operation, even if the procedure has the name of a built-in operation.
 func OperationOn(kind model.ClusterKind, r model.Request) model.Operation {
+	// Only a request for a procedure of the config has a Definition.
 	if r.Definition != "" {
 		return model.Operation{}
 	}

@@ -21,6 +21,7 @@ func SoftwareOf(p model.Plan) (list []model.Software) {
 
 // UnplannedPatches returns the patches that were installed during a run although its plan didn't contain them, sorted.
 func UnplannedPatches(v model.Verdict) (list []model.Software) {
+	// Besides contains the changes that the run found, and that its plan didn't ask for.
 	for _, change := range v.Found.Besides {
 		if change.Subject.Kind == model.SubjectPatch && change.After == judge.PatchInstalled {
 			list = append(list, model.Software{Name: change.Subject.Name})
@@ -29,8 +30,9 @@ func UnplannedPatches(v model.Verdict) (list []model.Software) {
 	return model.SortedSoftware(list)
 }
 
-// ProofOf returns the patches or package versions that a run installed and verified. Only a successful `patch install` or `os patch`
-// has such a proof. ok is false for all other runs, and for a run that installed nothing. The caller sets proof.Run.
+// ProofOf returns the patches or package versions that a run installed and verified, so that `--like RUN` can install the same elsewhere.
+// Only a successful `patch install` or `os patch` has such a proof. ok is false for all other runs, and for a run that installed nothing.
+// The caller sets proof.Run.
 func ProofOf(c model.Cluster, p model.Plan, v model.Verdict) (proof model.Proof, ok bool) {
 	if v.Outcome != model.Succeeded || len(p.Steps) == 0 {
 		return model.Proof{}, false

@@ -11,8 +11,8 @@ import (
 // This file detects a config under which nobody can approve a request, and advises on the line that fixes it.
 // `alsbot check` and the refusals share this advice.
 
-// Unapprovable says, as a clause, why nobody can approve an operator's request on a cluster. It returns "" if somebody can, or if
-// that depends on the members of a user group.
+// Unapprovable says why nobody can approve an operator's request on a cluster, such as "no one is an approver", and how to fix the config.
+// It returns "" if somebody can, or if that depends on the members of a user group.
 func Unapprovable(cfg *config.Config, c config.Cluster) (why string, fix model.Advice) {
 	rules := cfg.ApprovalOf(c.Name)
 	access := c.AccessOf(cfg.Access)
@@ -27,6 +27,7 @@ func Unapprovable(cfg *config.Config, c config.Cluster) (why string, fix model.A
 
 	// The ID of a Slack user group begins with S, and "*" stands for everybody.
 	isGroup := func(id string) bool { return id == "*" || strings.HasPrefix(id, "S") }
+	// With more approvers than a request needs, the others can approve an approver's request. rules.Self allows approving one's own.
 	hasSpareApprover := len(approvers) > rules.Quorum
 	if rules.Self || hasSpareApprover || slices.ContainsFunc(approvers, isGroup) {
 		return "", model.Advice{}
@@ -60,9 +61,11 @@ func adviseRule(purpose, rule, place string) model.Advice {
 		purpose, rule, place)
 }
 
-// placeOfRule says where in the config a key of `approval` must be written to apply to a cluster. hasKey reports whether a cluster's
-// entry sets that key. The top level has no effect on a cluster that overrides the key. It isn't advised either if clusters have
-// their own approvers or operators, because a key at the top level would weaken rules that work.
+// placeOfRule says where in the config a person should write a key of `approval`, such as `self`, so that it applies to the cluster c.
+// hasKey reports whether a cluster's entry sets that key.
+//
+// The top level is advised only if no cluster has its own value for the key, and none has its own approvers or operators.
+// A cluster's own value would override the top level, and a key at the top level would weaken other clusters' rules that work.
 func placeOfRule(cfg *config.Config, c config.Cluster, hasKey func(config.OwnApproval) bool) string {
 	hasOwnRules := func(other config.Cluster) bool {
 		hasOwnPeople := other.Access.Approver != nil || other.Access.Operator != nil

@@ -58,7 +58,8 @@ func Task(s config.Step, secret string) model.Task {
 		Produces: s.Produces, Reboots: s.Reboots, Expect: model.Expect{Exit: s.Expect.Exit, Match: s.Expect.Match}, Patience: s.Patience}
 }
 
-// Sources converts a cluster's backup.sources. It sorts the paths, so that their order in the config doesn't begin a new series.
+// Sources converts what a cluster backs up, its backup.sources, to the type that operations use. The paths of a source get sorted, so that
+// another order in the config doesn't make later backups count as backups of other data.
 func Sources(c config.Cluster) (sources []source.Source) {
 	for _, s := range c.Backup.Sources {
 		resolved := s.Resolved()

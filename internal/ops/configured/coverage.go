@@ -9,9 +9,10 @@ import (
 	"alsbot/internal/model/source"
 )
 
-// Terms returns, by the name of each host of a cluster, which of its data the config backs up or ignores. A machine that is in
-// several clusters gets the terms of all these clusters.
+// Terms returns, for each host of a cluster, the rules for finding data that has no backup. They say what the config backs up and ignores
+// there, and which directories contain alsbot's own backups. A machine that is in several clusters gets the rules of all these clusters.
 func Terms(cfg *config.Config, cluster config.Cluster) map[string]coverage.Terms {
+	// First collect the rules for each name of a machine. A shared machine has one name in each of its clusters.
 	byName := map[machine.Name]coverage.Terms{}
 	for _, c := range withSharing(cfg, cluster) {
 		sources := Sources(c)
@@ -33,6 +34,7 @@ func Terms(cfg *config.Config, cluster config.Cluster) map[string]coverage.Terms
 		}
 	}
 
+	// Then merge the rules of all names of each host.
 	byHost := map[string]coverage.Terms{}
 	machines := cfg.Machines()
 	for _, host := range machines.Of(cluster.Name) {

@@ -5,8 +5,8 @@ import (
 	"alsbot/internal/model"
 )
 
-// SelfReboot returns on which nodes of a cluster os.reboot_self applies. A machine that is in several clusters needs the key in each
-// of these clusters.
+// SelfReboot returns where the config key os.reboot_self applies in a cluster. That key allows alsbot to reboot the machine on which
+// alsbot itself runs. A machine that is in several clusters needs the key in each of them, and is otherwise listed as an exception.
 func SelfReboot(cfg *config.Config, c config.Cluster) model.SelfReboot {
 	if !c.OS.RebootSelf {
 		return model.SelfReboot{}

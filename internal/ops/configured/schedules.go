@@ -30,8 +30,8 @@ func (s Schedule) Hosts(cluster config.Cluster) []string {
 	return choice.Nodes
 }
 
-// Schedules returns the schedules of a cluster that run one of the named built-in operations. It leaves out schedules that only
-// plan, and operations that a procedure replaces on the cluster.
+// Schedules returns the schedules of a cluster that run one of the named built-in operations, such as "os patch". It leaves out schedules
+// that are dry runs (`plan os patch`). It also leaves out an operation if the team's procedure of the same name replaces it on the cluster.
 func Schedules(cfg *config.Config, c config.Cluster, operations ...string) (schedules []Schedule) {
 	var catalogue model.Catalogue
 	for _, name := range operations {
@@ -62,15 +62,16 @@ func Schedules(cfg *config.Config, c config.Cluster, operations ...string) (sche
 	return schedules
 }
 
-// PatchSchedule returns the first schedule that installs the pending patches or updates on all machines of a cluster, or the zero
-// Schedule. Commands that only read offer this schedule, because the bare command would install what the schedule's staging test
-// didn't cover.
+// PatchSchedule returns the first schedule that installs the pending patches or updates on all machines of a cluster, or the zero Schedule.
+// Answers such as that of `os status` offer to run this schedule instead of a bare `os patch`. The schedule may install only what was
+// tested on staging, while the bare command would install untested updates too.
 func PatchSchedule(cfg *config.Config, c config.Cluster) Schedule {
 	name := "patch install"
 	if c.IsHosts() {
 		name = "os patch"
 	}
 	for _, s := range Schedules(cfg, c, name) {
+		// Arguments would limit the run to some packages or patches, and --node to some machines.
 		if len(s.Request.Args) == 0 && !s.Request.Has(model.FlagNode) {
 			return s
 		}
@@ -87,7 +88,8 @@ func MissingBackupSchedule(cfg *config.Config, c config.Cluster) model.Advice {
 	return model.Advise("No schedule backs up @%s. Add `%s` to schedules.", c.Name, line)
 }
 
-// IsStaging reports whether a cluster has no backups, and a schedule names it in --tested-on.
+// IsStaging reports whether a cluster only serves to test updates for another cluster. That is so if it has no backups, and a schedule
+// that installs updates names it in --tested-on.
 func IsStaging(cfg *config.Config, c config.Cluster) bool {
 	isBackedUp := HaveSources(c) || len(Schedules(cfg, c, "export cluster")) > 0
 	if isBackedUp {
@@ -106,8 +108,9 @@ func IsStaging(cfg *config.Config, c config.Cluster) bool {
 	return false
 }
 
-// Stages returns, by the name of a cluster, its place between staging and production. Only the cluster's first schedule of `os patch`
-// with --tested-on counts. Stage.Test contains only the flags of that schedule, and no results.
+// Stages returns, by the name of a cluster, whether updates are tested on it for others, and where its own updates are tested first.
+// For example, a schedule `os patch --tested-on staging` of prod marks staging with IsStaging, and gives prod a Test.
+// Only a cluster's first such schedule counts. Stage.Test contains only the flags of that schedule, and no results.
 func Stages(cfg *config.Config) map[string]model.Stage {
 	stages := map[string]model.Stage{}
 	for _, c := range cfg.Clusters {
@@ -124,7 +127,7 @@ func Stages(cfg *config.Config) map[string]model.Stage {
 		stage.Test = &model.Tested{On: staging.Name, WithUntestable: req.Has(model.FlagWithUntestable)}
 		stage.Test.For, _ = span.ParseDuration(req.Flag(model.FlagTestedFor)) // Without the flag, any duration is enough.
 
-		// With several schedules, another schedule may do what these flags leave out.
+		// Note which hosts or reboots the schedule leaves out. With several schedules, another schedule may do what these flags leave out.
 		if len(schedules) == 1 {
 			stage.Limits = req.FlagsAmong(model.FlagNode, model.FlagSkip, "no-reboot")
 		}

@@ -9,8 +9,8 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Secrets returns the locations of a config's secrets on the alsbot host. The store and the files that are named after it count too,
-// because the store contains output that isn't masked.
+// Secrets returns where a config's secrets are on the alsbot host, so that backups of files can leave them out. alsbot's own database, the
+// store, counts too, because it contains output that isn't masked. So do the files whose names are the store's name with a suffix.
 func Secrets(cfg *config.Config) (secrets source.Secrets) {
 	for _, file := range cfg.SecretFiles() {
 		secrets.Paths = prose.Unique(append(secrets.Paths, ownhost.PathsOf(file)...))

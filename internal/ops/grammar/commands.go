@@ -16,8 +16,9 @@ func findByAlias(c model.Catalogue, word string) (model.Operation, bool) {
 	return c[i], true
 }
 
-// matchAlias returns the operation whose alias is the first word, unless the other words show that another command is meant.
-// For example, `backup verify` must not start an export, and `restore node` must not take "node" for the name of an old core.
+// matchAlias returns the operation whose alias is the first word, such as `export cluster` for `backup`. It returns false if the other
+// words show that another command is meant. For example, `backup verify` must not start an export, and `restore node` must not take
+// "node" for the name of an old core.
 func matchAlias(c model.Catalogue, words []word) (model.Operation, bool) {
 	if len(words) == 0 {
 		return model.Operation{}, false
@@ -25,6 +26,7 @@ func matchAlias(c model.Catalogue, words []word) (model.Operation, bool) {
 
 	op, ok := findByAlias(c, words[0].text)
 	isNodeFlag := func(w word) bool { return !w.quoted && strings.HasPrefix(w.text, "--"+model.FlagNode) }
+	// With --node, a person can't mean an operation that has no such flag.
 	if !takesFlag(op, model.FlagNode) && slices.ContainsFunc(words, isNodeFlag) {
 		return model.Operation{}, false
 	}
@@ -32,8 +34,8 @@ func matchAlias(c model.Catalogue, words []word) (model.Operation, bool) {
 		return op, ok
 	}
 
-	// The alias applies only if the next word is a backup, a flag or a path. On plain hosts, any word counts as a backup, because no
-	// other restore can be meant there.
+	// The alias applies only if the next word is a backup, a flag or a path. On plain hosts, whose restore has NeedsSources set, any word
+	// counts as a backup, because no other restore can be meant there.
 	next := words[1].text
 	takesBackup := len(op.Params) > 0 && op.Params[0].Names == model.NamesBackup
 	isBackup := takesBackup && (op.NeedsSources || isLatestOrID(next))

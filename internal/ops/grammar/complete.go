@@ -41,6 +41,7 @@ func CompleteWord(typed []string, last string, c model.Catalogue, values func(mo
 		return comp.suggestions
 	}
 
+	// The last word is a flag with the beginning of its value, such as --node=we.
 	if name, _, ok := strings.Cut(last, "="); ok {
 		if f, err := findFlag(op, name); err == nil {
 			comp.addFlagValues(name+"=", f)
@@ -53,6 +54,7 @@ func CompleteWord(typed []string, last string, c model.Catalogue, values func(mo
 		return comp.suggestions
 	}
 
+	// The next word is an argument. Suggest the parameter's fixed choices (OneOf), or else the known values of its kind.
 	param, ok := nextParam(op, rest)
 	if ok && param.OneOf == nil {
 		comp.addValues("", param.Kind, param.Names)
@@ -102,8 +104,8 @@ func (comp *completion) addFlagValues(prefix string, f model.Flag) {
 	comp.addValues(prefix, f.Kind, names)
 }
 
-// addVerbs suggests the next word of each operation whose name begins with the given words. For the first word of a command, it also
-// suggests the aliases.
+// addVerbs suggests the next word of each operation whose name begins with the given words, such as "install" after "patch".
+// For the first word of a command, it also suggests the aliases.
 func (comp *completion) addVerbs(c model.Catalogue, words []string) {
 	for _, op := range c {
 		if len(words) == 0 && op.Alias != "" {
@@ -151,6 +153,7 @@ func flagAwaitingValue(op model.Operation, rest []string) (model.Flag, bool) {
 		return model.Flag{}, false
 	}
 	f, err := findFlag(op, rest[len(rest)-1])
+	// A flag without a Kind is a switch, which takes no value.
 	return f, err == nil && f.Kind != ""
 }
 
@@ -164,6 +167,7 @@ func nextParam(op model.Operation, rest []string) (model.Param, bool) {
 		}
 	}
 
+	// A last parameter with Many takes all remaining arguments.
 	if last := len(op.Params) - 1; last >= 0 && op.Params[last].Many {
 		position = min(position, last)
 	}

@@ -31,13 +31,14 @@ type Surroundings struct {
 	LastUpdate func() string
 }
 
-// GuessFrom guesses what a person meant by a text that Parse refused. It returns false if the text may be meant for a procedure, or
-// if the text begins with a command whose own refusal helps more than a guess.
+// GuessFrom guesses what a person meant by a text that Parse refused, such as `os status` for "what updates are pending". around contains
+// the names that the text may use, such as those of hosts. It returns false if it has no guess, or if the text may be meant for a
+// procedure. It also returns false if the text begins with a command whose own refusal helps more than a guess.
 func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool) {
 	p := parser{catalogue: c}
 	words, err := split(WithoutApostrophes(text))
 
-	// A move comes first, because it names two clusters, which takeClusters refuses.
+	// A request to move a cluster, such as `migrate from old to new`, comes first. It names two clusters, which takeClusters refuses.
 	if guess, found := p.guessMove(words, around); found {
 		return guess, true
 	}
@@ -73,7 +74,8 @@ func GuessFrom(text string, c model.Catalogue, around Surroundings) (Guess, bool
 	return p.guess(words, around)
 }
 
-// guessTopic guesses which command some words ask for help on, and returns the `help` command for it.
+// guessTopic guesses which command some words ask for help on, and returns the `help` command for it. For example, the last word of
+// "how do i reboot" leads to `help os reboot`. It returns false if the words have a meaning, but match nothing in the table of synonyms.
 func (p *parser) guessTopic(words []word, around Surroundings) (Guess, bool) {
 	s := readSentence(words, around)
 	syn, found := s.firstSynonym(p.catalogue)
@@ -81,7 +83,8 @@ func (p *parser) guessTopic(words []word, around Surroundings) (Guess, bool) {
 		return Guess{}, false
 	}
 
-	// A synonym with advice and a command that only reads stands for something that alsbot can't do. The advice explains that.
+	// An entry with advice and a command that only reads stands for something that alsbot can't do, such as "deploy".
+	// The advice explains that, and so takes the place of the help.
 	op, _, _ := findByName(p.catalogue, asWords(syn.commandIn(p.catalogue)))
 	if syn.advice != "" && onlyReads(op) {
 		return p.applySynonym(syn, s, words, around)
@@ -91,7 +94,7 @@ func (p *parser) guessTopic(words []word, around Surroundings) (Guess, bool) {
 	known := []string{fillers, doing, machines, updating, backingUp, syn.words, syn.answers, showing}
 	unused := s.wordsExcept(strings.Join(known, " "))
 
-	// For a change that takes names, the unused words may be those names.
+	// Help that ignores a word is only offered. But if the command is a change that takes names, such as packages, the word may be a name.
 	if len(unused) > 0 && (syn.names == nowhere || onlyReads(op)) {
 		return refused(model.Offer("The nearest is %s.", model.Typed(help.Command())), "There is no help on %q", s.spelled(unused[0]))
 	}
@@ -110,6 +113,7 @@ func IsMisread(text string, r model.Request, c model.Catalogue) bool {
 			return false
 		}
 		return words[0] != ops.HelpCommand.Name && !strings.ContainsAny(words[0], "@-")
+		// A procedure of the config is never misread, and neither is a command without arguments.
 	case op.Definition != "" || len(r.Args) == 0:
 		return false
 	case op.Name == ops.HelpCommand.Name:
@@ -148,8 +152,8 @@ func LooseWords(text string) (words []string) {
 	return words
 }
 
-// guess guesses which command some words mean. It tries the plural of the first word, then a bare ID of a run, and then the table of
-// synonyms. words must not be empty.
+// guess guesses which command some words mean, and returns false if it finds none. It tries the plural of the first word, then a bare ID
+// of a run, and then the table of synonyms, which maps everyday words to commands. words must not be empty.
 func (p *parser) guess(words []word, around Surroundings) (Guess, bool) {
 	if p.mayMeanProcedure(words) {
 		return Guess{}, false
@@ -175,7 +179,8 @@ func (p *parser) guess(words []word, around Surroundings) (Guess, bool) {
 	return Guess{}, false
 }
 
-// firstSynonym returns the first synonym of the table that matches the sentence, and whose command is in the catalogue.
+// firstSynonym looks a typed sentence up in the table that maps everyday words to commands, such as "rollback" to `os undo`.
+// It returns the first entry that matches the sentence, and whose command is in the catalogue.
 func (s sentence) firstSynonym(c model.Catalogue) (synonym, bool) {
 	for _, syn := range synonyms {
 		if !s.matches(syn) {
@@ -199,7 +204,8 @@ func (s sentence) firstSynonym(c model.Catalogue) (synonym, bool) {
 	return synonym{}, false
 }
 
-// matches reports whether the sentence contains a word of each of a synonym's lists, and isn't about something else.
+// matches reports whether a typed sentence fits an entry of the table of synonyms, and isn't about something else. The sentence must
+// contain a word of each of the entry's lists. For "failed failure + what whats", the sentence "what failed" does.
 func (s sentence) matches(syn synonym) bool {
 	for list := range strings.SplitSeq(syn.words, " + ") {
 		if !s.hasAny(list) {
@@ -207,7 +213,7 @@ func (s sentence) matches(syn synonym) bool {
 		}
 	}
 
-	// `disable nginx` and `continue RUN` aren't about a schedule.
+	// `disable nginx` and `continue RUN` aren't about a schedule. The list named matches a host, or any word that the table doesn't know.
 	lacksSchedule := syn.names == asSchedule && !s.hasAny(timers+" "+schedule)
 	if lacksSchedule && (s.hasAny(named) || s.runID != "") {
 		return false
@@ -236,8 +242,8 @@ func (syn synonym) commandIn(c model.Catalogue) string {
 	return syn.onALS
 }
 
-// mayMeanProcedure reports whether some words begin with the name of a procedure, or with something similar to that name.
-// No guess may take the place of a procedure.
+// mayMeanProcedure reports whether some words begin with the name of a procedure, which is a command that the team defined in the config.
+// A similar name counts too. Callers then make no guess, because no guess may take the place of a procedure.
 func (p *parser) mayMeanProcedure(words []word) bool {
 	similar := slices.Concat(meantCommands(p.catalogue, firstTwo(words)), meantCommands(p.catalogue, words[0].text))
 	return slices.ContainsFunc(p.catalogue, func(op model.Operation) bool {
@@ -251,8 +257,9 @@ func beginsWithName(words []word, name string) bool {
 	return found
 }
 
-// applySynonym builds the command of a synonym from the sentence s, which was read from the words typed. The command runs at once only
-// if it changes nothing, and no word is left over. Otherwise the guess is a refusal that names the command.
+// applySynonym builds a command for a text that is no command, such as `logs nginx` for "show the log of nginx". syn is the matching entry
+// of the table of synonyms, and s is the sentence that was read from the words typed. The command runs at once only if it changes nothing,
+// and no word is left over. Otherwise the guess is a refusal that names the command. It returns false if it is better not to guess.
 func (p *parser) applySynonym(syn synonym, s sentence, typed []word, around Surroundings) (Guess, bool) {
 	op, rest, found := findByName(p.catalogue, asWords(syn.commandIn(p.catalogue)))
 	if !found || op.Definition != "" { // A procedure may have replaced the operation, and no guess may lead to a procedure.
@@ -261,6 +268,7 @@ func (p *parser) applySynonym(syn synonym, s sentence, typed []word, around Surr
 
 	reads := onlyReads(op)
 	names, unused := syn.leftoverWords(s, reads)
+	// With asSeries, the command takes the name of backed-up data, such as a database, and finds the backups by itself.
 	namesOneBackup := syn.names == asSeries && s.runID != "" // No guess may put another backup in the place of a typed ID.
 	if p.refusalHelpsMore(typed, op, s, names) || namesOneBackup {
 		return Guess{}, false
@@ -283,6 +291,7 @@ func (p *parser) applySynonym(syn synonym, s sentence, typed []word, around Surr
 		return Guess{}, false
 	}
 
+	// The command may run at once if every word is understood, and if it is a dry run of just what was typed, or only reads.
 	unused = slices.Concat(unplaced, unused, s.dropped, foreignFlags)
 	hasUnsureName := slices.ContainsFunc(names, func(name string) bool { return !s.isName(name, syn.names, around) })
 	isUnderstood := err == nil && len(unused) == 0 && !hasUnsureName
@@ -292,6 +301,7 @@ func (p *parser) applySynonym(syn synonym, s sentence, typed []word, around Surr
 		return Guess{Command: guessed.req.Command()}, true
 	}
 
+	// Otherwise nothing starts. The answer names the command, and the first word that it would ignore.
 	changesNothing := reads || guessed.req.Dry
 	ignoresOnlyHarmlessNames := syn.names == harmless && len(unused) == len(names)
 	fits := len(unused) == 0 || ignoresOnlyHarmlessNames
@@ -314,8 +324,9 @@ func lacksArgument(err error) bool {
 	return refusal != nil && refusal.Lacks
 }
 
-// leftoverWords returns the words of a sentence that the synonym doesn't account for. names may name a package, a service or a database.
-// unused asks for something that the command doesn't do, such as a time or an exception. reads is true if the command only reads.
+// leftoverWords returns the words of a typed sentence that its entry in the table of synonyms doesn't explain. In "restart nginx tomorrow",
+// names contains "nginx", because such a word may name a package, a service or a database. unused contains "tomorrow", because it asks for
+// something that the command doesn't do, as an exception would too. reads is true if the command only reads.
 func (syn synonym) leftoverWords(s sentence, reads bool) (names, unused []string) {
 	accounted := []string{syn.words, syn.answers, idle, showing}
 	if !reads {
@@ -343,7 +354,8 @@ func (syn synonym) leftoverWords(s sentence, reads bool) (names, unused []string
 		names = append(names, cron)
 	}
 
-	// In `patch the db server`, a word that is a filler elsewhere limits a change to some hosts.
+	// Elsewhere "db" means nothing, but in `patch the db server` it limits a change to some hosts, which the command would ignore.
+	// That doesn't matter for a command that takes a backup (harmless), or that works on the backups of named data (asSeries).
 	i := slices.IndexFunc(s.words, func(text string) bool { return isAmong(text, databases) })
 	limitMatters := !reads && syn.names != asSeries && syn.names != harmless
 	if i >= 0 && limitMatters {
@@ -378,15 +390,16 @@ func flagsFor(op model.Operation, typed []word) (flags []word, foreign []string,
 	return flags, foreign, isDry
 }
 
-// refusalHelpsMore reports whether the typed words begin with a real or mistyped command, whose own refusal helps more than guessing
-// the operation guessed. s is the sentence of those words, and names contains its words that the table of synonyms doesn't know.
+// refusalHelpsMore reports whether alsbot should show the parser's error for the typed words, instead of suggesting the operation guessed.
+// That is so if the words begin with a real or mistyped command, as `pathc status` does. s is the sentence of those words, and names
+// contains its words that the table of synonyms doesn't know.
 func (p *parser) refusalHelpsMore(typed []word, guessed model.Operation, s sentence, names []string) bool {
 	typedOp, _, found := findByName(p.catalogue, typed)
 	if !found && p.resemblesCommand(typed, names) {
 		return true
 	}
 
-	// Make no guess for a command of several words that only the other kind of cluster has.
+	// Make no guess for a command of several words that only the other kind of cluster has, such as `role add` of ALS on plain hosts.
 	other, _, exists := findByName(ops.Operations, typed)
 	isForOtherKind := exists && other.Name != typedOp.Name
 	if isForOtherKind && strings.Contains(other.Name, " ") {
@@ -402,6 +415,7 @@ func (p *parser) refusalHelpsMore(typed []word, guessed model.Operation, s sente
 	if len(s.flags) > 0 || isOtherSubcommand {
 		return true
 	}
+	// The first word is another real command, so the unknown words may be its arguments.
 	if isOtherCommand {
 		return len(names) > 0
 	}
@@ -434,8 +448,9 @@ func (p *parser) resemblesCommand(typed []word, names []string) bool {
 	return slices.Contains(names, first) && slices.ContainsFunc(ops.Operations, hasSameFirstWord)
 }
 
-// arguments returns the arguments and flags that pass names, and the sentence's run, schedule and hosts, to the synonym's operation op.
-// unplaced contains the names, the run and the hosts that op has no place for.
+// arguments turns what a typed sentence names into the arguments and flags of the guessed operation op. For "restart nginx on web1", the
+// words are `nginx --node web1`. names contains the words that may name a package, a service or a database, and syn.names says where they
+// go. unplaced contains the names, the ID of a run and the hosts that op can't take.
 func (syn synonym) arguments(op model.Operation, s sentence, names []string, around Surroundings) (words []word, unplaced []string) {
 	add := func(texts ...string) {
 		for _, text := range texts {
@@ -451,6 +466,7 @@ func (syn synonym) arguments(op model.Operation, s sentence, names []string, aro
 		s.runID = around.LastUpdate()
 	}
 
+	// A command on backups (asSeries) takes a path with --file, or the name of the backed-up data, such as a database, with --of.
 	namesFile := takesFlag(op, flagFile) && onlyPath(names) != ""
 	namesSeries := takesFlag(op, "of") && len(names) == 1
 	switch {
@@ -495,8 +511,9 @@ func (syn synonym) arguments(op model.Operation, s sentence, names []string, aro
 	return words, unplaced
 }
 
-// offer returns the advice that names req, the command that was guessed from a sentence. fits is true if the command accounts for all
-// words that matter. The command gets a button only if it changes nothing, or does no more than was typed.
+// offer returns the advice that names req, the command that was guessed from a sentence, such as "Did you mean `os reboot`?". fits is true
+// if the command accounts for all words that matter. WithOffers adds a button that runs the command. The command gets that button only if
+// it changes nothing, or does no more than was typed.
 func (syn synonym) offer(s sentence, req model.Request, changesNothing, fits bool) model.Advice {
 	var format string
 	switch {
@@ -511,6 +528,7 @@ func (syn synonym) offer(s sentence, req model.Request, changesNothing, fits boo
 	command := model.Typed(req.Command())
 	next := model.Advise(format, command)
 
+	// The command would use the latest backup, but the sentence has a word such as "yesterday".
 	wantsOlderBackup := syn.names == asSeries && s.hasAny(earlier)
 	isForLater := s.hasAny(later) || slices.ContainsFunc(s.words, clockTime.MatchString)
 	doesOnlyWhatWasTyped := fits && !syn.doesMore && !s.hasAny(negations)
@@ -541,6 +559,7 @@ func adviseOnOlderBackup(req model.Request, command model.Typed) model.Advice {
 	if strings.HasPrefix(req.Flag("of"), "/") { // The path may be that of one file in a backup.
 		delete(list.Flags, "of")
 	}
+	// Without a filter, list all backups. A switch such as --all has "" as its value.
 	if len(list.Flags) == 0 {
 		list.Flags = map[string][]string{"all": {""}}
 	}

@@ -8,8 +8,8 @@ import (
 	"alsbot/internal/model"
 )
 
-// guessMove recognizes a request to move an ALS cluster, such as `migrate from old to new`, and answers with the command for that.
-// No other guess names two clusters.
+// guessMove recognizes a request to move an ALS cluster, such as `migrate from old to new`, and returns false for other words. It starts
+// nothing, and answers with the command that restores the old cluster's backup on the new one. No other guess names two clusters.
 func (p *parser) guessMove(words []word, around Surroundings) (Guess, bool) {
 	if _, _, isCommand := findByName(p.catalogue, words); isCommand {
 		return Guess{}, false
@@ -59,6 +59,7 @@ func (p *parser) guessMove(words []word, around Surroundings) (Guess, bool) {
 	next := model.Advise(
 		"A move wipes the new cluster, and restores the old one's last backup there. Take that backup, and then type %s.", command)
 
+	// The command gets a button only if the text names both clusters and the direction, and says nothing else that matters.
 	usesAllWords := len(unmarkedClusters) == 0 && len(s.wordsExcept(idle+" from into onto cluster "+moving)) == 0
 	if hasBoth && hasDirection && usesAllWords {
 		next = next.WithOffers(command)

@@ -44,6 +44,7 @@ func Usage(op model.Operation) string {
 
 // flagWords returns a flag as the usage line shows it, such as "--all" or "--node HOST".
 func flagWords(f model.Flag) string {
+	// A flag without a Kind is a switch, which takes no value.
 	if f.Kind == "" {
 		return "--" + f.Name
 	}
@@ -94,6 +95,7 @@ func Help(c model.Catalogue, topic string) (string, error) {
 	if op, ok := c.Find(topic); ok {
 		return describe(op), nil
 	}
+	// On plain hosts, another name may stand for a command, such as `patch install` for `os patch`.
 	if op, ok := Meant(c, topic); ok && c.IsForHosts() {
 		return describe(op), nil
 	}
@@ -154,6 +156,7 @@ func describe(op model.Operation) string {
 
 	isGroupShown := map[string]bool{}
 	for _, f := range op.Flags {
+		// Flags that belong to a group are described together, in the place of the group's first flag.
 		switch {
 		case f.Group == "":
 			fmt.Fprintf(&b, "  %-20s %s\n", flagWords(f), f.Help)
@@ -194,7 +197,8 @@ func describeFlagGroup(op model.Operation, first model.Flag) string {
 	return b.String()
 }
 
-// effects names an operation's effect, and the flags that change it.
+// effects says for a command's help what the operation does to a cluster, such as "read" or "restart". For each flag that changes this
+// effect, it adds ", or EFFECT with --FLAG".
 func effects(op model.Operation) string {
 	plain := plainEffect(op)
 	out := string(plain)

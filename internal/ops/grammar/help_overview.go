@@ -24,7 +24,8 @@ var topics = []model.Topic{
 	model.TopicRuns, model.TopicSchedules, model.TopicSetup, model.TopicHelp,
 }
 
-// Overview returns the commands of a catalogue in groups. Procedures come last, with their summaries.
+// Overview returns the commands of a catalogue for the help, grouped by topic. The procedures that the team defined in the config have no
+// topic, and come last with their summaries. Empty groups are left out.
 func Overview(c model.Catalogue) (groups []HelpGroup) {
 	ranked := slices.Clone(c)
 	slices.SortStableFunc(ranked, func(a, b model.Operation) int { return cmp.Compare(a.Listing.Rank, b.Listing.Rank) })

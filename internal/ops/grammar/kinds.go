@@ -67,7 +67,8 @@ func (p *parser) absentOnHosts(words []word) error {
 }
 
 // absentSubcommand returns a refusal if the name of op and the next word together name a command that plain hosts don't have.
-// For example, `backups put` isn't `backups` with an argument. It returns nil for other words, and on ALS.
+// For example, `backups put` exists only on ALS, and isn't `backups` with an argument. rest contains the words after the name of op.
+// It returns nil for other words, and on ALS.
 func (p *parser) absentSubcommand(op model.Operation, rest []word) error {
 	if len(rest) == 0 || !p.catalogue.IsForHosts() {
 		return nil
@@ -92,7 +93,8 @@ var addSources = model.Advise("To set up backups, add the three lines below to t
 	"For databases, add a line with {postgresql: all}, {mariadb: all} or {mysql: all}. " +
 	"For other data, run a procedure with a step that `produces` a file.")
 
-// refuseOnHosts says that plain hosts don't have an operation, and what they have instead. typed is the command's first word.
+// refuseOnHosts refuses an operation that a cluster of plain hosts doesn't have, such as `export cluster` of ALS, and says what to do
+// instead. typed is the first word of the command, as the person typed it.
 func (p *parser) refuseOnHosts(op model.Operation, typed string) error {
 	subject := "Plain hosts have"
 	nextSubject := "They have"
@@ -108,6 +110,7 @@ func (p *parser) refuseOnHosts(op model.Operation, typed string) error {
 
 	isALSBackup := op.Name == "export cluster" || op.Name == "import cluster"
 	isForBackups := isALSBackup || op.NeedsSources
+	// The catalogue contains operations with NeedsSources only if the config says what to back up, in backup.sources.
 	hasSources := slices.ContainsFunc(p.catalogue, func(other model.Operation) bool { return other.NeedsSources })
 	isTypedByName := strings.HasPrefix(op.Name, strings.ToLower(typed)+" ") // It is false for an alias, such as `backup`.
 	switch {
@@ -149,6 +152,7 @@ func Meant(c model.Catalogue, name string) (model.Operation, bool) {
 	if op, ok := c.Find(name); ok {
 		return op, true
 	}
+	// Shell contains other command lines that stand for an operation, such as kato's "node list" for `nodes`.
 	if i := slices.IndexFunc(c, func(op model.Operation) bool { return slices.Contains(op.Shell, name) }); i >= 0 {
 		return c[i], true
 	}

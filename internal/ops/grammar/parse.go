@@ -105,6 +105,7 @@ func (p *parser) parse(words []word) error {
 		return p.parsePlan(op, rest)
 	}
 
+	// `COMMAND --help` means `help COMMAND`.
 	if op.Name != "help" && asksHelp(rest) {
 		p.req.Operation = "help"
 		p.req.Args = strings.Fields(op.Name)
@@ -117,7 +118,7 @@ func (p *parser) parse(words []word) error {
 	return p.readArgsAndFlags(op, rest)
 }
 
-// parsePlan reads the words after `plan` as a command, and marks the request as Dry. op is the operation `plan` itself.
+// parsePlan reads the words after `plan` as a command, and marks the request as a dry run. op is the operation `plan` itself.
 func (p *parser) parsePlan(op model.Operation, words []word) error {
 	if len(words) == 0 {
 		return refuseMissing(op, op.Params[0].Name, op.Params[0].Help)
@@ -134,6 +135,7 @@ func (p *parser) parsePlan(op model.Operation, words []word) error {
 	}
 
 	// `plan COMMAND --help` became a request for help, which is no longer Dry and is not refused.
+	// A Builtin command is one of alsbot itself, such as `runs`.
 	inner, ok := p.catalogue.Find(p.req.Operation)
 	isBuiltin := ok && inner.Builtin
 	if isBuiltin && p.req.Dry {
@@ -196,8 +198,9 @@ func findByName(c model.Catalogue, words []word) (op model.Operation, rest []wor
 	return model.Operation{}, nil, false
 }
 
-// fromShell translates a node's command line, as a handbook prints it, into the words of an alsbot command. One call removes only
-// one leading prompt, sudo or kato, so the caller has to try again with the result.
+// fromShell translates a node's command line, as a handbook prints it, into the words of an alsbot command. For example, `node list`
+// becomes `nodes`. One call removes only one leading prompt, sudo or kato, so the caller has to try again with the result.
+// ok is false if there is nothing to translate.
 func fromShell(c model.Catalogue, words []word) (translated []word, ok bool) {
 	prefixes := []string{"$", "#", "sudo", "kato"}
 	if len(words) > 0 && slices.Contains(prefixes, path.Base(strings.ToLower(words[0].text))) {
@@ -239,7 +242,7 @@ func (p *parser) readArgsAndFlags(op model.Operation, words []word) error {
 			return err
 		}
 
-		// A time flag may be typed without its dashes, if a value follows.
+		// A time flag may be typed without its dashes if a value follows, as in `freeze until Monday`.
 		mayBeBareFlag := !w.hasQuotes && len(words) > 0
 		if mayBeBareFlag && isBareTimeFlag(op, w.text) {
 			w.text = "--" + strings.ToLower(w.text)
@@ -258,6 +261,7 @@ func (p *parser) readArgsAndFlags(op model.Operation, words []word) error {
 	}
 
 	if err := p.checkArgs(op); err != nil {
+		// The cause may be a reason of several words without quotation marks.
 		return p.looseRefusal(op, err)
 	}
 
@@ -287,7 +291,8 @@ func (p *parser) takeFlag(op model.Operation, typed word, following []word) ([]w
 	}
 
 	if !hasQuotes {
-		// A reason without quotation marks is one word. The words after it are arguments, and are noted to explain a refusal.
+		// A reason without quotation marks is one word. In `--reason disk full`, "full" is an argument.
+		// Such words are noted in p.loose, so that a refusal can explain the mistake.
 		if flag.Name == model.FlagReason {
 			p.loose = looseWords(left)
 			p.looseAt = len(p.req.Args)
@@ -407,7 +412,8 @@ func (p *parser) setFlag(op model.Operation, f model.Flag, value string) error {
 		return p.setCluster(value)
 	}
 
-	// The usual advice for a mention is to use --cluster, which would make the value the run's own cluster.
+	// This flag names a second cluster, as --tested-on does. If Slack turned that name into a mention, the usual advice to use --cluster
+	// would be wrong, because the command would then run on that cluster.
 	if f.Kind == model.KindCluster && model.CheckMention(value) != nil {
 		return model.Refuse(model.Advise("Type the cluster's name there without @ or #."),
 			"Slack turned the value of --%s into a mention", f.Name)
@@ -421,6 +427,7 @@ func (p *parser) setFlag(op model.Operation, f model.Flag, value string) error {
 		value = strconv.FormatFloat(d.Seconds(), 'f', -1, 64)
 	}
 
+	// A flag without a Kind is a switch, which has no value to check.
 	if f.Kind != "" {
 		if err := model.CheckValue("--"+f.Name, f.Kind, value); err != nil {
 			return err
@@ -504,6 +511,7 @@ func checkArg(op model.Operation, param model.Param, value string) error {
 	if !slices.Contains(refusal.Next.Commands, op.Example) {
 		refusal.Next = refusal.Next.And(exampleLine(op))
 	}
+	// The argument says which backup to restore.
 	if param.Kind == model.KindSource {
 		refusal.Next = refusal.Next.And(model.OfferTo("choose from the backups", model.Typed(op.Name)))
 	}

@@ -23,8 +23,9 @@ func looseWords(after []word) (loose []string) {
 	return loose
 }
 
-// looseRefusal returns a better refusal than argsErr, the error about a request's arguments, if the arguments would be right without
-// the loose words: the words that follow a reason without quotation marks. Otherwise it returns argsErr.
+// looseRefusal improves argsErr, the error about a request's arguments, if the person forgot the quotation marks around a reason.
+// In `--reason disk full`, the reason is "disk", and "full" is a loose word, which the parser took for an argument.
+// If the arguments would be right without the loose words, the refusal advises quotation marks. Otherwise it returns argsErr.
 func (p *parser) looseRefusal(op model.Operation, argsErr error) error {
 	refusal, ok := errors.AsType[*model.Refusal](argsErr)
 	hasWrongArgument := ok && !refusal.Lacks
@@ -40,6 +41,7 @@ func (p *parser) looseRefusal(op model.Operation, argsErr error) error {
 		return argsErr
 	}
 
+	// The command takes a further, optional argument, so a loose word may also be a typo in that argument.
 	if next := len(quoted.req.Args); next < len(op.Params) && p.looseMayBeFor(op.Params[next]) {
 		// Offer no button: without its argument, the command would apply to all roles, or to all patches.
 		refusal.Next = model.Advise("If that word is part of the reason, put the reason in quotation marks.").And(refusal.Next)

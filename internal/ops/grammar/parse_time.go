@@ -29,7 +29,8 @@ var (
 	endsInDayNumber = regexp.MustCompile(`(^| )\d\d?(st|nd|rd|th)?$`)
 )
 
-// continuesTime reports whether the word next belongs to the value of a time flag that was read so far.
+// continuesTime reports whether the word next belongs to the value of a time flag that was read so far. A time without quotation marks
+// can have several words, as in `--at tomorrow 02:00`.
 func continuesTime(flag model.Flag, value, next string) bool {
 	_, err := span.ParseDuration(strings.TrimPrefix(strings.ToLower(value+" "+next), "in "))
 	isDuration := err == nil
@@ -37,8 +38,8 @@ func continuesTime(flag model.Flag, value, next string) bool {
 		return true
 	}
 
-	// Arguments may follow --at, so the `mon` of `service restart --at 02:00 mon` stays a service. A time that may be complete
-	// continues only with a month after a day.
+	// Arguments may follow --at, so the `mon` of `service restart --at 02:00 mon` stays a service. A value with a digit or "noon" may be
+	// complete. It continues only with a month after a day, as in "3 March".
 	if flag.Name == model.FlagAt && completeStart.MatchString(value) {
 		return monthName.MatchString(next) && endsInDayNumber.MatchString(value)
 	}

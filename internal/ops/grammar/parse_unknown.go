@@ -98,9 +98,11 @@ func firstTwo(words []word) string {
 	return words[0].text + " " + words[1].text
 }
 
-// corrections returns advice that lists the named operations, which the typed words may mean, in the %s of format. A button never does
-// more than what was typed: its command keeps `plan`, the arguments, the flags and the cluster. A change that can't keep them is
-// listed without a button.
+// corrections returns advice such as "Did you mean `patch install`?" for a mistyped command. names contains the operations that the typed
+// words may mean, and their commands go into the %s of format.
+//
+// Each command gets a button, which never does more than what was typed: it keeps `plan`, the arguments, the flags and the cluster.
+// A change that can't keep them is listed without a button.
 func (p *parser) corrections(format string, names []string, words []word) model.Advice {
 	var shown, offered []model.Typed
 	for _, name := range names {
@@ -125,7 +127,7 @@ func (p *parser) corrections(format string, names []string, words []word) model.
 }
 
 // withoutName returns the typed words without the operation's name, which may be misspelled or replaced by a synonym.
-// Only the first two words can stand for the name.
+// For `patch install`, the words `pathc install --node X` leave `--node X`. Only the first two words can stand for the name.
 func withoutName(op model.Operation, words []word) (rest []word) {
 	nameWords := strings.Fields(op.Name)
 	bothHaveTwoWords := len(nameWords) > 1 && len(words) > 1
@@ -156,8 +158,9 @@ func withoutName(op model.Operation, words []word) (rest []word) {
 	return rest
 }
 
-// meantCommands returns the names of the operations that a person may mean by the typed words: those that have the first word as a
-// synonym, or the two words in the other order. If there are none, it returns the names with the nearest spelling.
+// meantCommands returns the names of the operations that a person may mean by the typed words. The first word may be a synonym from
+// Operation.Also, such as "health" for `status`, or two words may be swapped, as in "install patch". If no operation fits like that,
+// it returns the names with the nearest spelling.
 func meantCommands(c model.Catalogue, typed string) []string {
 	words := strings.Fields(strings.ToLower(typed))
 	var names, meant []string

@@ -26,8 +26,8 @@ func onlyPath(names []string) string {
 	return candidates[0]
 }
 
-// adviseOnPath explains how to write a path for --file, if the extra arguments of a restore may belong to a path. Otherwise the advice
-// is empty. extra must not be empty.
+// adviseOnPath explains how to write a path for --file, if a restore has arguments too many that may belong to a path. For example,
+// `--file /srv/my notes` leaves "notes" in extra. Otherwise the advice is empty. extra must not be empty.
 func (p *parser) adviseOnPath(op model.Operation, extra []string) model.Advice {
 	switch {
 	case !takesFlag(op, flagFile):

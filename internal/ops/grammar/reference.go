@@ -27,8 +27,9 @@ type reference struct {
 // Markdown returns the text of docs/reference/commands.md: an introduction, two indexes, the commands of plain hosts, and then those
 // that only ALS has.
 //
-// The record of a release takes each heading of the third level for a command, and each flag up to the next such heading for a flag of
-// that command. So both indexes stand before the first command, and the two forms of a command share one section.
+// The list of commands and flags that is recorded for each release is read from this text. It takes each ### heading for a command, and
+// each flag up to the next such heading for a flag of that command. So both indexes stand before the first command, and a command's
+// forms for plain hosts and for ALS share one section.
 func Markdown(c model.Catalogue) string {
 	onHosts := c.For(model.HostsCluster)
 	var onlyALS, indexedForALS model.Catalogue
@@ -127,7 +128,8 @@ func (r *reference) writeFormOnALS(op, onHosts model.Operation) {
 	r.WriteString(asParagraphs(text + "\n" + strings.Join(differences, "") + strings.Join(op.Cautions, "\n")))
 }
 
-// arguments returns a list item for each argument and flag of a command. A group of flags has one item.
+// arguments returns a Markdown list item for each argument and flag of a command, for the reference. A group of flags has one item.
+// The flags that every change takes (Common) are left out, because the introduction lists them.
 func (r *reference) arguments(op model.Operation) (items []string) {
 	for _, p := range op.Params {
 		items = append(items, listItem(p.Name, p.Help))
@@ -147,6 +149,7 @@ func (r *reference) arguments(op model.Operation) (items []string) {
 		}
 	}
 
+	// Each flag of a group added the same item.
 	return slices.Compact(items)
 }
 
@@ -204,7 +207,7 @@ func effectWith(op model.Operation, flag string) model.Effect {
 	return op.Effect(model.Request{Operation: op.Name, Flags: map[string][]string{flag: {""}}})
 }
 
-// effectCell returns a command's effect, and the flags that change it.
+// effectCell returns the cell of the reference's index that names a command's effect, such as "restart", and the flags that change it.
 func effectCell(op model.Operation) string {
 	text := string(plainEffect(op))
 	for _, f := range op.Flags {
@@ -215,14 +218,15 @@ func effectCell(op model.Operation) string {
 	return text
 }
 
-// approvalCell says whether a command needs approval under the default config, and which flags change that.
+// approvalCell returns the cell of the reference's index that says whether a command needs approval. "yes" and "no" apply under the default
+// config, and "always" applies whatever the config says. Flags that change the answer follow, as in "no; yes with `--FLAG`".
 func approvalCell(op model.Operation) string {
 	if op.Guarded {
 		return "always"
 	}
 
 	byDefault := func(e model.Effect) string {
-		// A Scratch operation runs only on a cluster that holds nothing of value.
+		// A Scratch operation runs only on a cluster that holds nothing of value, so it needs no approval.
 		isDisruptive := e == model.Restart || e == model.Destroy
 		if isDisruptive && !op.Scratch {
 			return "yes"

@@ -33,8 +33,8 @@ var (
 	clockTime = regexp.MustCompile(`^\d+(:\d\d|[ap]m)`)
 )
 
-// readSentence sorts the words of a text that is no command. It recognizes the hosts and schedules of around, IP addresses, the ID of a
-// run, and phrases such as "back up".
+// readSentence sorts the words of a text that is no command, such as "is web1 up to date", so that the command can be guessed.
+// It recognizes the hosts and schedules that around names, IP addresses, and the ID of a run. A phrase such as "back up" becomes one word.
 func readSentence(words []word, around Surroundings) sentence {
 	s := sentence{spellings: map[string]string{}}
 
@@ -68,7 +68,7 @@ func readSentence(words []word, around Surroundings) sentence {
 		}
 	}
 
-	// Then sort the words of that line.
+	// Then sort the words of that line. In s.words, the placeholder host takes the place of a host's name.
 	for text := range strings.FieldsSeq(phrases.Replace(line)) {
 		equalsText := func(name string) bool { return strings.EqualFold(name, text) }
 		hostIndex := slices.IndexFunc(around.Hosts, equalsText)
@@ -108,8 +108,12 @@ func isAmong(text, list string) bool {
 	return mayBePlural && strings.Contains(padded, " "+strings.TrimSuffix(text, "s")+" ")
 }
 
-// hasAny reports whether the sentence contains a word of a list. In the list, the constant schedule matches the name of a schedule,
-// the constant named matches a host or any word that the table of synonyms doesn't know, and "cve" also matches the ID of a CVE.
+// hasAny reports whether the typed sentence contains a word of a list, whose words are separated by blanks. Three words of the list match
+// more than themselves:
+//
+//   - "<schedule>", the constant schedule, matches the name of a schedule.
+//   - "<name>", the constant named, matches a host, or a word that the table of synonyms doesn't know, such as "nginx".
+//   - "cve" also matches the ID of a CVE.
 func (s sentence) hasAny(list string) bool {
 	if s.schedule != "" && isAmong(schedule, list) {
 		return true
@@ -150,8 +154,8 @@ func (s sentence) wordsExcept(list string) []string {
 	return others
 }
 
-// changeVerb returns the verb with which the sentence asks for a change, or "". A word such as "backup" can be a verb or a noun, and
-// its neighbors decide that.
+// changeVerb returns the verb with which a typed sentence asks for a change, such as "install", or "" if it has none. A word such as
+// "backup" is a verb in "please backup web1", and a noun in "backup status". Its neighbors decide that.
 func (s sentence) changeVerb() string {
 	const (
 		beforeVerb = "please pls plz and then to you lets just now sudo os do should can could"
@@ -161,6 +165,7 @@ func (s sentence) changeVerb() string {
 	isQuestion := s.isQuestion()
 	padded := slices.Concat([]string{"please"}, s.words, []string{""}) // The first word stands where a verb may stand.
 	for i, text := range s.words {
+		// The list changing contains the words that always ask for a change, even in a question.
 		if slices.Contains(strings.Fields(changing), text) {
 			return text
 		}
@@ -169,6 +174,7 @@ func (s sentence) changeVerb() string {
 		}
 
 		before, after := padded[i], padded[i+2]
+		// An example is "do a backup".
 		if text == "do" && isAmong(after, "a the") {
 			return text
 		}
@@ -195,10 +201,11 @@ func (s sentence) isQuestion() bool {
 	return isAmong(s.words[0], "does did which what is are")
 }
 
-// isName reports whether a word that the table of synonyms doesn't know is surely the name of a package, a service or a database.
-// target says where the command would take the name.
+// isName reports whether a typed word that the table of synonyms doesn't know is surely the name of a package, a service or a database.
+// An example is "nginx" in "log of nginx". target says how the guessed command would take the name. With asSeries, it chooses backups.
 func (s sentence) isName(text string, target place, around Surroundings) bool {
-	// The store doesn't know every package or unit, so the word before the name counts too. It does know every series of backups.
+	// alsbot doesn't know every package or unit, so a word after "of" or "for" counts as a name too. It does know all data that it has backed
+	// up, so that rule doesn't apply to backups.
 	i := slices.Index(s.words, text)
 	isIntroduced := i > 0 && isAmong(s.words[i-1], "of for tail journalctl")
 	if isIntroduced && target != asSeries {

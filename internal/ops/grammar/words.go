@@ -12,9 +12,9 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// withoutBold removes the stars of bold text: those before a word, together with as many after the same word or a
-// later one. A star before the first word needs no partner, because no command begins with a wildcard. Every other
-// star stays, so that dea* is refused and not read as dea.
+// withoutBold removes the stars with which Slack marks bold text, so that *patch status* becomes patch status. It removes the stars before
+// a word, together with as many after the same word or a later one. A star before the first word needs no partner, because no command
+// begins with a wildcard. Every other star stays, so that the wildcard dea* is refused, and isn't read as the role dea.
 func withoutBold(text string) string {
 	const removed = -1
 	isMark := func(r rune) bool { return r == '*' || r == '`' }
@@ -234,8 +234,8 @@ func (s *splitter) take(r rune, rest []rune) {
 	}
 }
 
-// opensPair reports whether a character inside double quotes begins an inner quotation, and doesn't close the outer one.
-// rest contains the characters that follow.
+// opensPair reports whether a character inside double quotes begins an inner quotation, and doesn't close the outer one. An example is
+// the second quote in "/srv/the “old” files". rest contains the characters that follow.
 func opensPair(r rune, rest []rune) bool {
 	if r != '“' && r != '„' {
 		return false
@@ -252,6 +252,7 @@ func opensPair(r rune, rest []rune) bool {
 	if len(laterQuotes) < 2 || laterQuotes[0] == '"' {
 		return false
 	}
+	// Before a blank or an apostrophe, the character is taken for a closing quote.
 	return !unicode.IsSpace(rest[0]) && rest[0] != '\''
 }
 
@@ -330,9 +331,9 @@ var (
 	redirection = regexp.MustCompile(`(?:\s+\d|\s*&?)>>?\s*(?:&\d|[^\s;&|]+)|\s*\|\s*[^|;&]+$`)
 )
 
-// Crontab splits a crontab line that runs kato into its times and its kato command. times is "" for a line with only su, and
-// both are "" for any other text. Redirections are removed from the command. Everything else stays, such as a second command
-// after &&, so that Parse refuses what alsbot can't do.
+// Crontab splits a crontab line that runs kato into its times and its kato command. For "0 3 * * * root kato data export >/dev/null",
+// they are "0 3 * * *" and "data export". times is "" for a line with only su, and both are "" for any other text. Redirections are removed
+// from the command. Everything else stays, such as a second command after &&, so that Parse refuses what alsbot can't do.
 func Crontab(text string) (times, command string) {
 	match := crontab.FindStringSubmatch(strings.Map(straightQuote, unmarked(text)))
 	if match == nil {
@@ -345,6 +346,7 @@ func Crontab(text string) (times, command string) {
 		return "", ""
 	}
 
+	// Remove the quote that closes the command of `su -c`.
 	if end := strings.LastIndex(command, suQuote); suQuote != "" && end >= 0 {
 		command = command[:end] + command[end+1:]
 	}
