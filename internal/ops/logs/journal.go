@@ -33,7 +33,8 @@ var logsOnHosts = model.Operation{
 	Judge:   judgeJournal,
 }
 
-// planJournal plans one read of the named log on each host, or only on the host of --node. A host that fails doesn't stop the others.
+// planJournal plans `logs NAME` on plain hosts, where NAME is a unit of systemd, a container or a web site. It reads the log once on each
+// host, or only on the host of --node. A host that fails doesn't stop the others.
 func planJournal(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return model.Plan{}, err
@@ -72,7 +73,8 @@ type journalResults struct {
 	fix    model.Advice
 }
 
-// readJournals collects the output of each host that the plan reads. name is the unit, container or site that was requested.
+// readJournals collects the log lines that `logs` got from each host, and notes the hosts whose log is empty or couldn't be read.
+// name is the unit, container or web site that was requested.
 func readJournals(name string, p model.Plan, rs model.Results) (read journalResults) {
 	for _, s := range p.Steps {
 		res, _ := rs.Of(stepJournal, s.Node)

@@ -48,8 +48,8 @@ const (
 	factLogOthers = "nodes whose logs weren't read"
 )
 
-// planLogs plans to read the log on the first few nodes that have it, the most relevant first. It notes for the verdict which process
-// is down, and which nodes are left out.
+// planLogs plans `logs` on an ALS cluster. It reads the log on the first few nodes that have it, beginning with those where the process
+// is down. It notes for the verdict which process is down, and which nodes are left out.
 func planLogs(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return model.Plan{}, err
@@ -65,11 +65,12 @@ func planLogs(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		}
 
 		step := stepLogs.Probe(c.StepNode(place.node), probe.LogTailScript.Command(place.log, linesPerNode))
+		// With several nodes, one that fails must not keep the others from being read.
 		step.Tolerate = len(places) > 1
 		p.Steps = append(p.Steps, step)
 	}
 
-	// The first place is the worst one. These ranks mean that its process crashed or is stopped.
+	// The first node is in the worst condition. These ranks mean that its process crashed or is stopped.
 	if worst := places[0]; worst.rank() <= rankStopped {
 		p.Note(factLogDown, fmt.Sprintf("%s is %s on %s", worst.process, worst.condition, model.NodeName(worst.node)))
 	}
@@ -127,6 +128,7 @@ func judgeLogs(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 // logFailure returns a failed verdict and true if a node's result contains no usable log. ran is false if the node has no result.
 func logFailure(r model.Request, c model.Cluster, res model.Result, ran bool) (model.Verdict, bool) {
 	switch {
+	// Trouble means that the command has no exit status, as after a timeout.
 	case !ran || res.Trouble != "":
 		f, _ := failure.Why(res, failure.CleanExit)
 		return probe.UnreadVerdict(f.Finding), true

@@ -27,9 +27,11 @@ const (
 	rankSilent
 )
 
-// rank orders the logs of a role on its nodes by the role's state there, so that the log of a crash comes first.
+// rank says how likely a node's log is to explain a problem, going by the state of the process there. Lower is more likely, so that the
+// log of a crash comes first. A node that doesn't answer comes last.
 func (p logPlace) rank() int {
 	switch {
+	// These are the states that supervisord gives to a process that ended or can't start.
 	case p.condition == "FATAL", p.condition == "BACKOFF", p.condition == "EXITED":
 		return rankCrashed
 	case p.condition.Silent():
@@ -40,8 +42,9 @@ func (p logPlace) rank() int {
 	return rankStopped
 }
 
-// logChecks returns the probe that asks kato which processes are down, if the request leaves the choice of nodes to alsbot. The probe
-// may hang or fail, because the list of nodes still says where a role belongs.
+// logChecks returns the command that asks kato which processes are down, so that `logs` can prefer their nodes. It returns none if --node
+// chooses the node, or if no node has the named role or process. The command may hang or fail, because the list of nodes still says which
+// nodes have a role.
 func logChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if r.Has(model.FlagNode) || len(nodesRunning(c, r.Arg(0))) == 0 {
 		return nil, nil
@@ -49,7 +52,8 @@ func logChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	return []model.Step{probe.Kato(c, probe.ProcessesID, "process", "list", "--cluster").Tolerated().WithLimit(30 * time.Second)}, nil
 }
 
-// logPlaces returns where the logs of a request are. There is at least one place, and the most likely to explain a problem comes first.
+// logPlaces returns the nodes on which `logs NAME` can read, each with the log to read there. There is at least one: without a node that
+// has NAME, it is the core. The node whose log is most likely to explain a problem, such as a crash, comes first.
 func logPlaces(r model.Request, c model.Cluster, rs model.Results) (places []logPlace) {
 	name := r.Arg(0)
 	nodes := nodesRunning(c, name)
@@ -60,7 +64,7 @@ func logPlaces(r model.Request, c model.Cluster, rs model.Results) (places []log
 	processes, _ := probe.IfComplete(probe.ProcessesIn(rs, probe.ProcessesID))
 	processes = probe.WithCanonicalNames(c, processes)
 	for _, n := range nodes {
-		places = append(places, logPlaceOn(n, name, processes))
+		places = append(places, chooseLogOfNode(n, name, processes))
 	}
 
 	slices.SortStableFunc(places, func(a, b logPlace) int { return a.rank() - b.rank() })
@@ -88,9 +92,10 @@ func partOfRole(role, name string) bool {
 	return name == role || kato.OwnProcess(role, name) || slices.Contains(kato.RolesSharing(name), role)
 }
 
-// logPlaceOn chooses the log to read on a node. logs_end.sh finds the logs whose file names contain the name. A role also has
-// processes with other names, such as fence in the role dea. If such a process is in the worst condition, its log is read.
-func logPlaceOn(n kato.Node, name string, processes kato.Status) logPlace {
+// chooseLogOfNode chooses the log to read on a node for the name of a role or a process. Usually that is the name itself, because
+// logs_end.sh finds all logs whose file names contain it. But a role also has processes with other names, such as fence in the role dea.
+// If such a process is in the worst condition, its log is read. processes contains the state of each process, in the place of roles.
+func chooseLogOfNode(n kato.Node, name string, processes kato.Status) logPlace {
 	var named, others []logPlace
 	for _, process := range processes.Roles(n.IP) {
 		place := logPlace{node: n.IP, log: name, process: process, condition: processes.Of(n.IP, process)}
@@ -105,7 +110,7 @@ func logPlaceOn(n kato.Node, name string, processes kato.Status) logPlace {
 		}
 	}
 
-	// Among places of equal rank, the first wins, so the processes with the requested name come first.
+	// Among processes in an equally bad condition, the first wins, so the processes with the requested name come first.
 	candidates := slices.Concat(named, others)
 	if len(candidates) == 0 {
 		return logPlace{node: n.IP, log: name}

@@ -91,6 +91,7 @@ func judgeReport(_ model.Request, c model.Cluster, _ model.Plan, rs model.Result
 	}
 
 	switch {
+	// The script prints sound=yes if gzip can read the report.
 	case values["sound"] != "yes":
 		v.Outcome = model.Failed
 		v.Summary = "The report " + file + " is damaged: gzip can't read it."

@@ -79,6 +79,7 @@ func maintenanceSwitch(word string, on bool) model.Operation {
 			}
 
 			judge.SetDesiredState(&p, c, rs, "maintenance mode is "+word+" already", judge.DesiredMode(word))
+			// SetDesiredState sets Nothing if the mode is as requested already.
 			if p.Nothing != "" {
 				return p, nil
 			}

@@ -44,7 +44,7 @@ var Status = model.Operation{
 	Judge: probe.JudgeEveryNode(stepAgents, agentsRow, "have no monitoring agent"),
 }
 
-// agentsRow returns the monitoring agents that a node's probe printed. A node that reports an empty list is not healthy.
+// agentsRow returns the monitoring agents that were found on a node, as text for its row in `monitor status`. Having none is unhealthy.
 func agentsRow(output []byte) (text string, healthy bool) {
 	agents, isReported := model.KeyValues(output)["agents"]
 	if isReported && agents == "" {

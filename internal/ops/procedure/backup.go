@@ -19,7 +19,8 @@ type neededFile struct {
 	placeholder string
 }
 
-// neededFile returns the backup that a request names, with the transfers to the node that reads it. It is nil if the procedure takes none.
+// neededFile returns the backup whose ID is an argument of a procedure, such as a dump to restore. The result includes the transfers that
+// bring the file to the node whose steps read it. It is nil if the procedure takes no backup.
 func (p Procedure) neededFile(r model.Request, c model.Cluster, values model.Placeholders) (*neededFile, error) {
 	i := slices.IndexFunc(p.Params, model.Param.TakesBackup)
 	if i < 0 {
@@ -39,8 +40,8 @@ func (p Procedure) neededFile(r model.Request, c model.Cluster, values model.Pla
 	return &neededFile{archives.NewTransfers(c, node, archive), placeholder}, nil
 }
 
-// chooseLatest returns the request with `latest` replaced by the ID of the newest file that fits the procedure's parameter. On plain
-// hosts, it prefers the files of the host that will read the file. The procedure must have a parameter that takes a backup.
+// chooseLatest returns the request with the argument `latest` replaced by the ID of the newest backup that fits the procedure's parameter.
+// On plain hosts, it prefers the backups of the host that will read the file. The procedure must have a parameter that takes a backup.
 func (p Procedure) chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 	values, err := p.placeholders(r, c, nil)
 	if err != nil {
@@ -61,7 +62,8 @@ func (p Procedure) chooseLatest(r model.Request, c model.Cluster) (model.Request
 	return r, err
 }
 
-// readerOf returns the node whose steps use a placeholder. It returns a refusal unless there is exactly one such node.
+// readerOf returns the node that reads the backup which a procedure takes. That is the node whose steps use the backup's placeholder, such
+// as {DUMP}. It returns a refusal unless there is exactly one such node.
 func (p Procedure) readerOf(placeholder string, c model.Cluster, values model.Placeholders) (string, error) {
 	var tasks []model.Task
 	for _, t := range p.Steps {
@@ -96,8 +98,9 @@ func (f *neededFile) probes() []model.Step {
 	return f.Probes()
 }
 
-// provide adds the backup's facts and findings to a plan. It returns the placeholders with the file's path, and the steps that go
-// before and after the procedure's own steps. If f is nil, the procedure takes no backup, and the placeholders stay as they are.
+// provide plans how a backup, such as a dump to restore, gets to the node on which a procedure reads it. It adds the backup's facts and
+// findings to the plan, and returns the placeholders with the file's path on that node. If the file has to be copied there, before contains
+// the steps for that, and after those that remove the copy. If f is nil, the procedure takes no backup, and the placeholders stay the same.
 func (f *neededFile) provide(plan *model.Plan, c model.Cluster, values model.Placeholders,
 	rs model.Results) (filled model.Placeholders, before, after []model.Step) {
 	if f == nil {

@@ -27,8 +27,8 @@ func Judge(r model.Request, c model.Cluster, plan model.Plan, rs model.Results) 
 	return judgeProcedure(r, c, plan, markUnreadable(plan.Verify, rs))
 }
 
-// markUnreadable returns a copy of the results with Trouble set for each verification that printed no key=value line, although all of
-// alsbot's scripts print one. Such a result leaves the effect unknown. It doesn't show that the effect is missing.
+// markUnreadable returns a copy of the results in which a verification counts as not answered if it printed no key=value line. All of
+// alsbot's scripts print one. Such a result gets Trouble, like a timeout: it shows neither that the change worked, nor that it failed.
 func markUnreadable(verify []model.Step, rs model.Results) model.Results {
 	rs = slices.Clone(rs)
 	for i, res := range rs {

@@ -19,7 +19,8 @@ func HooksSurvey(hooks []model.Hook) bool {
 	return slices.ContainsFunc(hooks, func(h model.Hook) bool { return needsSurvey(h.Before, h.After) })
 }
 
-// WithHooks returns the plan with the steps of hooks around its own. A plan without steps gets no hooks.
+// WithHooks returns the plan with the steps of hooks around its own. Hooks are the team's own commands that the config runs before and
+// after an operation, such as the dump of a database. A plan without steps gets no hooks.
 func WithHooks(p model.Plan, c model.Cluster, hooks []model.Hook) (model.Plan, error) {
 	if len(p.Steps) == 0 {
 		return p, nil
@@ -52,8 +53,8 @@ func WithHooks(p model.Plan, c model.Cluster, hooks []model.Hook) (model.Plan, e
 	return p, nil
 }
 
-// hookFailureFacts lists which hooks fail the run and which only warn. As facts they are covered by the approval, so a later
-// change of the config can't weaken a hook unnoticed.
+// hookFailureFacts tells approvers which hooks fail the run if they fail, and which only cause a warning. Hooks are the team's own commands
+// before and after an operation. An approval covers the plan's facts, so a later change of the config can't weaken a hook unnoticed.
 func hookFailureFacts(hooks []model.Step) []model.Fact {
 	var stop, warn []string
 	for _, s := range hooks {
@@ -109,8 +110,8 @@ func hookSteps(c model.Cluster, when string, tasks []model.Task, h model.Hook, v
 	return steps, nil
 }
 
-// NoteHooks adds the failures of hooks to a verdict, because the operation's own judge doesn't see hooks. A hook whose failure isn't
-// tolerated fails the run.
+// NoteHooks adds the failures of hooks, the team's own commands before and after an operation, to a verdict. The operation's own judge
+// doesn't see hooks. A hook whose failure isn't tolerated fails the run.
 func NoteHooks(v *model.Verdict, p model.Plan, rs model.Results) {
 	for _, s := range p.Steps {
 		if !model.IsHookKey(s.Key) {
@@ -135,7 +136,9 @@ func NoteHooks(v *model.Verdict, p model.Plan, rs model.Results) {
 			v.Outcome = model.Failed
 			v.Next = model.ReadOutput
 			v.Account.Wrong = []string{"A hook failed: " + f.Text}
+			// What the operation itself achieved is still reported.
 			v.Account.Touched = []string{v.Account.Result}
+			// A hook before the operation failed, so the operation never began.
 		default:
 			v.Outcome = model.Failed
 			v.Next = model.ReadOutput

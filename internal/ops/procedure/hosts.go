@@ -10,8 +10,9 @@ import (
 
 // This file contains what differs for procedures and hooks on plain hosts.
 
-// paramsOnHosts returns the procedure's parameters as plain hosts take them. A role becomes a role of hosts. An IP address that a task
-// uses as its `on` becomes the name of a host. Any other IP address stays an IP address.
+// paramsOnHosts returns the parameters of a procedure of the config for a cluster of plain hosts, whose machines have names. A parameter
+// for an ALS role takes a role of hosts there. A parameter for an IP address takes a host's name if it says where a task runs, as in
+// `on: "{NODE}"`. Any other IP address stays an IP address.
 func (p Procedure) paramsOnHosts() []model.Param {
 	tasks := slices.Concat(p.Checks, p.Steps, p.Verify)
 	params := slices.Clone(p.Params)
@@ -40,8 +41,8 @@ func helpOnHosts(param model.Param) string {
 	}
 }
 
-// hostsOf returns the plain hosts that a task's On stands for. A task that names no host has the value Core there. alsbot runs it
-// only if the cluster has a single host, because neither "the first" nor "all" would be a safe guess.
+// hostsOf returns the plain hosts on which a task of the config runs. on is "all", "role:NAME", a host's name, or model.Core if the task
+// names no host. alsbot runs such a task only if the cluster has a single host, because neither "the first" nor "all" is a safe guess.
 func hostsOf(c model.Cluster, on string) ([]string, error) {
 	role, byRole := strings.CutPrefix(on, "role:")
 	switch {

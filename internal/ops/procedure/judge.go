@@ -21,8 +21,8 @@ type tally struct {
 	tolerated []string // a remark for each failure that doesn't count
 }
 
-// add records the result of each step in the table and in the observed state. okText is the table's text for a step that ended as
-// expected. add returns a text for each failure that counts, and the first advice that such a failure has.
+// add records how each of a procedure's steps ended, in the verdict's table and in the observed state. okText is the table's text for a
+// step that ended as expected. add returns a text for each failure that fails the procedure, and the first advice that such a failure has.
 func (t *tally) add(steps []model.Step, okText string) (failures []string, fix model.Advice) {
 	for _, s := range steps {
 		result, ran := t.byNode[s.Node].Find(s.ResultKey(), s.Node)
@@ -30,11 +30,13 @@ func (t *tally) add(steps []model.Step, okText string) (failures []string, fix m
 		t.rows = append(t.rows, []string{s.Name, model.NodeName(s.Node), cmp.Or(f.Reason, okText)})
 
 		fact := state.Fact{Value: cmp.Or(f.Reason, asExpected)}
+		// The step didn't run, or has no exit status, as after a timeout. Its outcome is unknown then.
 		if !ran || result.Trouble != "" {
 			fact = state.Fact{Unread: f.Reason}
 		}
 		t.observed[desiredOf(s).Subject] = fact
 
+		// Without a reason for a failure, the step ended as expected.
 		if f.Reason == "" {
 			continue
 		}
@@ -49,8 +51,8 @@ func (t *tally) add(steps []model.Step, okText string) (failures []string, fix m
 	return failures, fix
 }
 
-// judgeProcedure compares the result of each step and verification with what the plan expects of it. It doesn't read the config, so a
-// run in progress is judged by the definition that was approved.
+// judgeProcedure decides whether a procedure worked. It compares the result of each step and verification with what the plan expects of it.
+// It doesn't read the config, so a run in progress is judged by the definition that was approved.
 func judgeProcedure(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	results := tally{byNode: rs.ByNode(), rows: [][]string{{"COMMAND", "NODE", "RESULT"}}, observed: state.State{}}
 	failedSteps, stepFix := results.add(p.Steps, "done")
@@ -76,14 +78,15 @@ func judgeProcedure(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 		v.Summary = "Every step ended, but " + failedVerifications[0] + "."
 		v.Next = verificationFix.Or(model.ReadOutput)
 
-		// The outcome Waiting repeats the verification until the patience runs out. With Unseen, the run then ends as unconfirmed.
+		// Patience is how long a verification may take to pass. The outcome Waiting repeats it until then.
+		// Unseen means that its result is unknown, so that the run then ends as unconfirmed.
 		if p.Patience > 0 {
 			v.Unseen = v.Outcome == model.Unconfirmed
 			v.Outcome = model.Waiting
 		}
 	case p.Effect == model.Read:
 		v.Summary = fmt.Sprintf("%s ended as expected.", prose.Count(len(p.Steps), "command"))
-		// A read shows its output instead of the table.
+		// A procedure that only reads shows its output instead of the table.
 		v.Report, v.Table = "", nil
 	case len(p.Verify) == 0:
 		v.Outcome = model.Unconfirmed
@@ -109,10 +112,10 @@ func judgeProcedure(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 	return v.WithSummary()
 }
 
-// failureCounts reports whether the failure of a step counts against the procedure. A step that is tolerated lets the run go on, but
-// its failure still counts if the step only reads, or has Expect.Counts.
+// failureCounts reports whether a procedure fails if this step fails. Tolerate lets the run go on after the step, and usually makes the
+// failure a mere remark. But the failure still counts if the step only reads, or if Expect.Counts asks for that.
 func failureCounts(s model.Step) bool {
-	// A step with patience is repeatable too, because it runs until it ends as expected, but it may change things.
+	// Repeatable marks a step that only reads. A step with Patience has it too, because it is retried, but such a step may change things.
 	isRead := s.Repeatable && s.Patience == 0
 	alwaysCounts := s.Expect != nil && s.Expect.Counts
 	return !s.Tolerate || isRead || alwaysCounts

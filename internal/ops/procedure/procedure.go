@@ -49,7 +49,8 @@ type Procedure struct {
 // definitionDigits is how many digits of a procedure's digest make its Operation.Definition.
 const definitionDigits = 12
 
-// Operation returns the procedure as an operation of the catalogue.
+// Operation returns a procedure of the config as an operation that people can request, with one form for ALS and one for plain hosts.
+// If the procedure works host by host (Roll), the form for plain hosts gets the flags that choose the hosts.
 func (p Procedure) Operation() model.Operation {
 	var hostsFlags []model.Flag
 	if p.Roll {
@@ -79,8 +80,9 @@ func (p Procedure) form(params []model.Param, flags []model.Flag, defaultHelp fu
 			}
 			return p.probes(r, c)
 		},
-		Plan:         p.plan,
-		Definition:   model.DigestOf(p)[:definitionDigits],
+		Plan:       p.plan,
+		Definition: model.DigestOf(p)[:definitionDigits],
+		// A check with a typed argument may connect to a machine outside the cluster, so even a dry run needs an operator.
 		Leaves:       func(model.Request) bool { return p.checksParams() },
 		Archives:     slices.ContainsFunc(p.Params, model.Param.TakesBackup),
 		Judge:        judgeConfigured,
@@ -147,7 +149,8 @@ func needsSurvey(lists ...[]model.Task) bool {
 	return slices.ContainsFunc(slices.Concat(lists...), func(t model.Task) bool { return t.On != model.Core })
 }
 
-// probes returns the read-only steps whose results the plan needs, each once.
+// probes returns the read-only commands that must run before the procedure can be planned, each once. They are the procedure's checks,
+// the commands that look for the backup that it takes, and the health checks for a procedure that works node by node.
 func (p Procedure) probes(r model.Request, c model.Cluster) ([]model.Step, error) {
 	values, err := p.placeholders(r, c, nil)
 	if err != nil {
@@ -182,7 +185,8 @@ func (p Procedure) probes(r model.Request, c model.Cluster) ([]model.Step, error
 	return probes, nil
 }
 
-// needs turns tasks into preconditions, one for each node of each task. It leaves out the hosts that a roll's choice excludes.
+// needs turns tasks, such as a procedure's checks, into preconditions of its plan, one for each node of each task. choice contains the
+// hosts of a procedure that works host by host. A host that is left out there, as by --skip, gets no precondition.
 func (p Procedure) needs(tasks []model.Task, c model.Cluster, values model.Placeholders, choice roll.Choice) ([]precheck.Need, error) {
 	var needs []precheck.Need
 	isConcerned := p.checkedNodeFilter(c, values, choice)
@@ -201,8 +205,8 @@ func (p Procedure) needs(tasks []model.Task, c model.Cluster, values model.Place
 	return needs, nil
 }
 
-// alreadyDone returns the names of the verifications if the procedure has Once set and all of them are met before it runs.
-// Otherwise it returns "".
+// alreadyDone says why a procedure has nothing to do, such as "quotas are on, and set in the boot script", or returns "". It applies only
+// to a procedure with Once, whose verifications also run beforehand. If all of them pass already, the result contains their names.
 func (p Procedure) alreadyDone(r model.Request, c model.Cluster, rs model.Results) string {
 	if !p.Once {
 		return ""
@@ -221,7 +225,8 @@ func (p Procedure) alreadyDone(r model.Request, c model.Cluster, rs model.Result
 	return strings.Join(met, ", and ")
 }
 
-// plan returns the plan of a request: the findings of the checks, and the steps, with the delivery of a backup around them.
+// plan returns the plan for a request to run the procedure: the findings of its checks, and its steps. If the procedure takes a backup,
+// further steps may copy that file to the node first, and remove it afterwards. Plan.Nothing says why there is nothing to do, if so.
 func (p Procedure) plan(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	plan := model.NewPlan(r, p.Effect)
 	plan.Nothing = p.alreadyDone(r, c, rs)
@@ -234,7 +239,7 @@ func (p Procedure) plan(r model.Request, c model.Cluster, rs model.Results) (mod
 		return plan, err
 	}
 
-	if r.Definition != "" { // The definition also says how the steps are judged, so the approval must cover it.
+	if r.Definition != "" { // This hash of the config's procedure also covers how the steps are judged, so the approval must include it.
 		plan.Facts = []model.Fact{{Key: "definition", Name: "definition", Value: r.Definition}}
 	}
 
@@ -268,6 +273,7 @@ func (p Procedure) plan(r model.Request, c model.Cluster, rs model.Results) (mod
 		return plan, err
 	}
 
+	// The procedure runs all its steps on one node before the next node begins.
 	if p.Roll {
 		plan = asRoll(plan, c, rs, choice)
 		if plan.Nothing != "" {
@@ -275,7 +281,8 @@ func (p Procedure) plan(r model.Request, c model.Cluster, rs model.Results) (mod
 		}
 	}
 
-	// A sequence of runs changes each machine only once, so leave out the machines that it already covered.
+	// A command for several clusters runs on them one after the other, and changes a shared machine only once.
+	// Covered contains the machines on which it already ran through an earlier cluster.
 	if !p.Roll && len(c.Covered) > 0 {
 		plan.Steps = slices.DeleteFunc(plan.Steps, func(s model.Step) bool { return c.Covers(s.Node) })
 		plan.Facts = append(plan.Facts, c.CoveredFact())
@@ -289,8 +296,8 @@ func (p Procedure) plan(r model.Request, c model.Cluster, rs model.Results) (mod
 	return plan, nil
 }
 
-// withSteps returns the plan with the procedure's steps and verifications added. The steps of a procedure that only reads may be
-// repeated.
+// withSteps returns the plan with the procedure's steps and verifications added. A host that choice leaves out, as by --skip, gets no
+// verification. The steps of a procedure that only reads are marked as safe to repeat.
 func (p Procedure) withSteps(plan model.Plan, c model.Cluster, values model.Placeholders, choice roll.Choice) (model.Plan, error) {
 	var err error
 	plan.Steps, err = p.steps("step", p.Steps, c, values)

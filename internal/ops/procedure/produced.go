@@ -29,8 +29,9 @@ func readingStep(t model.Task, s model.Step, file string) model.Step {
 		Repeatable: true, Tolerate: true, Always: t.Always, Limit: model.ReadLimit, Produces: file}
 }
 
-// ProducedFiles returns the files that a run's commands made, as backups. It skips the file of a failed command, which may be partial
-// or old. The findings report files that are too large, failed their verification, or are suspiciously small.
+// ProducedFiles returns, as backups, the files that a run's hooks or procedure made, such as a dump of a database. It skips the file of a
+// failed command, which may be partial or old. The findings report files that are too large, failed their verification, or are suspiciously
+// small. Files that are too large are left out, and the other two kinds are marked as suspect.
 func ProducedFiles(p model.Plan, c model.Cluster, rs model.Results) (files []backups.Archive, findings []model.Finding) {
 	for i, s := range p.Steps {
 		// Produces marks the step that reads a file. The step before it made that file.
@@ -99,7 +100,8 @@ func readProducedFile(maker, reader model.Step, rs model.Results) (file backups.
 		Verdict: backups.Verified}, true
 }
 
-// minSizeOf returns the size below which a produced file is suspect. It is derived from the earlier files of the same command and node.
+// minSizeOf returns the size below which a file that a hook or a procedure made, such as a dump, is suspiciously small. It is derived from
+// the earlier files of the same command and node.
 func minSizeOf(c model.Cluster, file backups.Archive) int64 {
 	c.History.Sizes = nil // c is a copy.
 	for _, earlier := range c.History.Files {

@@ -9,8 +9,9 @@ import (
 	"alsbot/internal/patch/roll"
 )
 
-// choose returns the nodes that a request for a rolling procedure is about. Before the checks have run, rs is nil.
-// Any other procedure has the zero Choice, which excludes no node.
+// choose returns the nodes for a procedure that works node by node (Roll), as --node and --skip choose them. rs contains the results of the
+// health checks, which may exclude further nodes, and is nil before they have run. Any other procedure has the zero Choice, which excludes
+// no node.
 func (p Procedure) choose(r model.Request, c model.Cluster, rs model.Results) (roll.Choice, error) {
 	if !p.Roll {
 		return roll.Choice{}, nil
@@ -32,9 +33,9 @@ func (p Procedure) choose(r model.Request, c model.Cluster, rs model.Results) (r
 	return choice.Fit(c, rs), nil
 }
 
-// checkedNodeFilter returns a function that reports whether a procedure's checks and verifications run on a node. They run on all their
-// nodes, except in a roll on plain hosts. That leaves out the hosts that the choice excludes, and the hosts that have steps but weren't
-// chosen.
+// checkedNodeFilter returns a function that reports whether a procedure's checks and verifications run on a node. Usually they run on all
+// their nodes. The exception is a procedure that works on plain hosts one by one (Roll). With `--node web1`, it doesn't check web2, whose
+// steps won't run, but still checks a host that has only checks. It never checks a host that the choice excludes, as by --skip.
 func (p Procedure) checkedNodeFilter(c model.Cluster, values model.Placeholders, choice roll.Choice) func(node string) bool {
 	if !p.Roll || !c.IsHosts() {
 		return func(string) bool { return true }
@@ -53,8 +54,8 @@ func (p Procedure) checkedNodeFilter(c model.Cluster, values model.Placeholders,
 	return func(node string) bool { return !notChosen[node] && !choice.Excludes(node) }
 }
 
-// asRoll returns the plan with its steps arranged as a roll, which works node by node. Each chosen node gets the steps whose `on`
-// names it, in the procedure's order.
+// asRoll returns the plan with its steps arranged as a roll, in which one node finishes all its steps before the next node begins.
+// Each chosen node gets a turn with the steps whose `on` names it, in the procedure's order. Without any turn, the plan has nothing to do.
 func asRoll(plan model.Plan, c model.Cluster, rs model.Results, choice roll.Choice) model.Plan {
 	stepsOn := map[string][]model.Step{}
 	for _, s := range plan.Steps {
@@ -88,7 +89,8 @@ func asRoll(plan model.Plan, c model.Cluster, rs model.Results, choice roll.Choi
 	return plan
 }
 
-// judgeConfigured judges a procedure of the config: its commands, the transfer of its backup, and its roll or its reboots, if it has any.
+// judgeConfigured decides whether a procedure of the config worked. Besides its commands, it judges the transfer of a backup that the
+// procedure takes, and its reboots. If it works node by node, in a roll, it also judges each node's turn.
 func judgeConfigured(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	byNode := rs.ByNode()
 	isInTurn := func(s model.Step) bool { return s.Turn.Node != "" }
@@ -97,7 +99,7 @@ func judgeConfigured(r model.Request, c model.Cluster, p model.Plan, rs model.Re
 		return ran && isInTurn(s)
 	}
 
-	// The table leaves out a roll's own waits, and the steps of turns that didn't run. roll.Conclude reports on those.
+	// The table leaves out alsbot's own waiting between commands, and the steps of turns that didn't run. roll.Conclude reports on those.
 	commands := p
 	commands.Steps = nil
 	for _, s := range p.Steps {

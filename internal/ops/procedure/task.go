@@ -11,8 +11,8 @@ import (
 	"alsbot/internal/patch/roll"
 )
 
-// FillExpect returns a copy of an expectation of a built-in procedure with its placeholders filled in. In Match, the values are quoted,
-// so that they match literally.
+// FillExpect returns a copy of e, which says how a command of a built-in procedure must end, with placeholders such as {PATH} filled in.
+// Match is a regular expression, so the values are quoted there. Else is the message for a failure, and Also contains further expectations.
 func FillExpect(e model.Expect, values model.Placeholders) *model.Expect {
 	quoted := model.Placeholders{}
 	for name, words := range values {
@@ -29,8 +29,9 @@ func FillExpect(e model.Expect, values model.Placeholders) *model.Expect {
 	return &e
 }
 
-// placeholders returns the values of a request's placeholders. Before the checks have run, rs is nil. If p.Words refuses the request,
-// its error is returned together with the values that are known.
+// placeholders returns the values that a procedure's commands can use: the request's arguments, such as {PATH}, and {RUN} and {CLUSTER}.
+// A built-in procedure adds more with p.Words, which may need rs, the results of the checks. Before the checks have run, rs is nil.
+// If p.Words refuses the request, its error is returned together with the values that are known.
 func (p Procedure) placeholders(r model.Request, c model.Cluster, rs model.Results) (model.Placeholders, error) {
 	values := model.Placeholders{}
 	for i, param := range p.Params {
@@ -48,8 +49,8 @@ func (p Procedure) placeholders(r model.Request, c model.Cluster, rs model.Resul
 	return values, err
 }
 
-// steps returns one step for each task and node. part is "check", "step" or "verify". It says what the tasks are for, and begins the
-// keys of the steps.
+// steps turns some of the procedure's tasks into the steps of a plan, one for each task and node. part is "check", "step" or "verify".
+// It says what the tasks are for, and begins the keys of the steps.
 func (p Procedure) steps(part string, tasks []model.Task, c model.Cluster, values model.Placeholders) ([]model.Step, error) {
 	steps, err := tasksOn(c, part, tasks, values)
 	if err != nil {
@@ -63,7 +64,7 @@ func (p Procedure) steps(part string, tasks []model.Task, c model.Cluster, value
 			steps[i].Tolerate, steps[i].Repeatable = true, true
 		}
 
-		// Only some people may request this read, so the text of a failure must not quote its output.
+		// Who lists the only people who may request this procedure and read its output, so the text of a failure must not quote that output.
 		if expect := steps[i].Expect; expect != nil && isRestrictedRead {
 			steps[i].Expect = &model.Expect{Exit: expect.Exit, Match: expect.Match, Private: true}
 		}
@@ -108,7 +109,8 @@ func tasksOn(c model.Cluster, part string, tasks []model.Task, values model.Plac
 			s.Tolerate = t.Tolerate
 			s.Secret = t.Secret
 
-			// Only built-in tasks have keys, and only their verdict reads Expect. A step of the config may also reboot or wait.
+			// Only the tasks of alsbot's own procedures have keys, and their Expect has placeholders that only the verdict reads.
+			// A step of the config may also reboot its node, or be repeated until it ends as expected, which WithConduct sets up.
 			isBuiltIn := t.Key != ""
 			onlyReads := part == "check" || part == "verify"
 			if isBuiltIn {
