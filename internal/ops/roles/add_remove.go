@@ -130,7 +130,8 @@ func planAddRemove(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	return p, nil
 }
 
-// addRemoveFindings refuses roles that can't be added or removed, and warns of unknown roles and of what a removal interrupts.
+// addRemoveFindings checks a `role add` or `role remove` on an ALS node. It stops the plan for roles that can't be added or removed, and
+// warns of unknown roles and of what a removal interrupts. pairs contains each role to change, with its node.
 func addRemoveFindings(c model.Cluster, status kato.Status, pairs []model.RoleOnNode, isRemoval bool) (findings model.Findings) {
 	for _, pair := range pairs {
 		role := pair.Role
@@ -184,8 +185,9 @@ func desiredAfterAddRemove(c model.Cluster, operation string, pairs []model.Role
 	return append([]state.Desired{list}, judge.DesiredRoles(pairs, roleState)...)
 }
 
-// addRemoveWording returns the texts for the verdict on `role add` or `role remove`. It also corrects now, the state that was observed
-// after the run, for roles that are missing from the node's list of roles.
+// addRemoveWording returns the texts for the verdict on `role add` or `role remove`. now is the state that was observed after the run.
+// For a role that the node's list of roles lacks, Wording.Facts corrects that state. For example, a removed role that kato's status no
+// longer mentions counts as stopped.
 func addRemoveWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
 	isRemoval := r.Operation == opRoleRemoveName
 	wording := judge.Wording{Done: "Added: " + model.RoleWords(p.Roles), Again: model.ReadOutput, Facts: state.State{}}

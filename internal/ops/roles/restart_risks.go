@@ -10,15 +10,16 @@ import (
 	"alsbot/internal/patch/suspect"
 )
 
-// heedFailedRestarts handles the hosts on which a restart would load a version that failed on another host. If a person typed the
-// command and sees the warning, such a host keeps its turn in work. For a schedule, a retry, or a request from before the failure, the
-// host loses its turn. In both cases, the plan gets a finding.
+// heedFailedRestarts protects the hosts on which restarting a service would load a package version with which another host failed.
+// If a person typed the command and sees the warning, such a host is restarted anyway, and its risks count as accepted. For a schedule,
+// a retry, or a request from before the failure, the host is removed from work. In both cases, the plan gets a finding.
 func heedFailedRestarts(p *model.Plan, c model.Cluster, prechecked roll.Precheck, work *roll.Work) {
 	risky := roll.Precheck{}
 	var restartedAnyway, leftOut []string
 	work.Accepted = map[string][]baseline.RestartRisk{}
 
 	for _, t := range work.Turns {
+		// t is one host's part of the work, and its only step is the restart. Other risks, such as a broken config, aren't handled here.
 		var risks []baseline.RestartRisk
 		for _, risk := range roll.BlockingRisks(turn.Roll{}, t.Steps[0], prechecked[t.Node].RestartRisks) {
 			if risk.Kind == baseline.BadRestart {

@@ -68,7 +68,8 @@ func unitChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	return checks, nil
 }
 
-// planUnit gives a turn to each host on which the service runs, or should run. Hosts on which it is down go first.
+// planUnit plans `restart nginx` on plain hosts: it restarts a service of systemd on one host after the other. Each host on which the
+// service runs, or should run, gets a turn. Hosts on which it is down go first.
 func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Restart)
 	choice, err := roll.ChooseForWork(r, c)
@@ -91,6 +92,7 @@ func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		why, fix := whyNotRestart(c, host, observed, unit)
 
 		switch {
+		// Unread says why the host's services couldn't be read.
 		case observed.Unread != "":
 			p.Findings.StopAt(host, "The services of "+host+" can't be read: "+observed.Unread,
 				model.Advise("Check that host, or add --skip %s.", host))
@@ -139,6 +141,7 @@ func planUnit(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 // restart is allowed. The units that systemd restarts too must also be allowed.
 func whyNotRestart(c model.Cluster, host string, observed baseline.Observation, requested baseline.Unit) (why string, fix model.Advice) {
 	byHand := model.Advise("Do that by hand on %s.", host)
+	// A start of such a unit does a piece of work, instead of running a server.
 	if requested.IsJob() {
 		return "would repeat a job", byHand
 	}
@@ -162,8 +165,12 @@ func whyNotRestart(c model.Cluster, host string, observed baseline.Observation, 
 	return "", model.Advice{}
 }
 
-// shouldRun reports whether a service that is down may be started. A person or a cluster manager may have stopped a service on
-// purpose. So a stopped service starts only if a boot would start it, if it is in the host's baseline, or if --node names the host.
+// shouldRun reports whether `restart` may start a service that is down on a host. A service that has failed may always start. But a person
+// or a cluster manager may have stopped a service on purpose, so a stopped service starts only in these cases:
+//
+//   - A boot would start it.
+//   - It is in the host's baseline, which is what ran there before a change that is still unfinished.
+//   - --node names the host, and the service is disabled, or didn't come back after a reboot.
 func shouldRun(r model.Request, c model.Cluster, host string, u baseline.Unit) bool {
 	hostBaseline := c.History.Machines[host].Baseline
 	isNamed := slices.Contains(strings.Split(r.Flag(model.FlagNode), ","), host)
@@ -185,7 +192,8 @@ func followersOf(observed baseline.Observation, u baseline.Unit) (names []string
 	return names
 }
 
-// unitTurn returns a host's turn, whose only step restarts the unit. An unsafe unit is only started, and left alone if it runs.
+// unitTurn returns the work of `restart` on one host, whose only step restarts the unit. If a restart could cut the host off, or end
+// sessions or containers, the unit is only started, and left alone if it runs.
 func unitTurn(host string, u baseline.Unit) roll.Turn {
 	id := model.StepID{Key: keyRestartUnit, Label: "restart " + baseline.Short(u.Name)}
 	s := id.Step(host, baseline.RestartCommand(u.Name, u.IsUnsafe())).WithLimit(unitLimit)
@@ -234,12 +242,13 @@ func unitBrief(p model.Plan, down, up []roll.Turn, followers []string) model.Bri
 	return model.Brief{Risk: strings.TrimSpace(strings.Join(risk, " ")), Extent: roll.Extent(p)}
 }
 
-// judgeUnit judges the restart of a service on plain hosts. The check after each turn must show a new start of the service. The verdict
-// reports only the first host on which that failed.
+// judgeUnit decides whether `restart` of a service on plain hosts worked. On each host, the restart must succeed, and the check after it
+// must show a new start of the service. The verdict reports only the first host on which that failed.
 func judgeUnit(_ model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Account: model.VerdictContent{Result: "Nothing was left to restart"}}
 	restarted := roll.Restarted(rs)
 	byNode := rs.ByNode()
+	// stopped is true if the run ended early, at a step that failed or didn't run.
 	_, stopped := roll.StoppedAt(p, rs)
 	var hosts, services []string
 
@@ -281,8 +290,8 @@ func judgeUnit(_ model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	return roll.Conclude(v, c, p, rs)
 }
 
-// remarkOnUnfinished adds a remark to the verdict for each of the restarted hosts at which another run stopped. The restart may have
-// repaired such a host.
+// remarkOnUnfinished reminds people of earlier changes that didn't finish on the restarted hosts, such as a failed update. The restart may
+// have repaired such a host. It leaves out the changes that somebody acknowledged, or that a run is still working on.
 func remarkOnUnfinished(v *model.Verdict, c model.Cluster, restartedHosts []string) {
 	open := openitem.List{Cluster: c.Name, Hosts: true, Items: c.History.Open}
 	unfinished := open.Where(func(item machine.ShownItem) bool {
@@ -290,6 +299,7 @@ func remarkOnUnfinished(v *model.Verdict, c model.Cluster, restartedHosts []stri
 		return needsPerson && slices.Contains(restartedHosts, item.Node)
 	})
 
+	// The hosts have just passed their checks, so Passed drops the advice to roll an update back.
 	for _, statement := range unfinished.Passed().Statements() {
 		v.AddRemark(statement.Sentence(), statement.Advice)
 	}

@@ -80,9 +80,12 @@ var sshSetupTasks = procedure.Procedure{
 	}},
 }
 
-// sshPlaceholders fills in the placeholders of sshSetupTasks from the results of the checks, which are nil before the checks ran.
-// {ASKING} is the core if it has a key, and {KEYLESS} if it has none. {OTHERS} lists all nodes but the core, {AWAY} the nodes that the
-// core can't reach yet, and {HOSTS} their host keys.
+// sshPlaceholders returns the placeholders for the commands of `ssh setup`, which lets the core log in to the other nodes. rs contains the
+// results of the checks, and is nil before they ran. A command whose placeholder names no node doesn't run.
+//
+//   - {ASKING} is the core if it has an SSH key, and {KEYLESS} is the core if it has none.
+//   - {OTHERS} lists all nodes but the core.
+//   - {AWAY} lists the nodes that the core can't reach yet, and {HOSTS} their host keys.
 func sshPlaceholders(_ model.Request, c model.Cluster, rs model.Results) (model.Placeholders, error) {
 	otherNodes := slices.DeleteFunc(c.NodeNames(), func(ip string) bool { return c.StepNode(ip) == model.Core })
 	values := model.Placeholders{"{ASKING}": {model.Core}, "{KEYLESS}": nil, "{OTHERS}": otherNodes}
@@ -110,6 +113,7 @@ func sshPlaceholders(_ model.Request, c model.Cluster, rs model.Results) (model.
 
 	values["{KEY}"] = []string{coreKeys["own"]}
 	values["{FINGERPRINT}"] = []string{printed.QuotedName(cmp.Or(coreKeys["fingerprint"], coreKeys["own"]), 200)}
+	// The check prints the unreachable nodes as bad=IP IP.
 	values["{AWAY}"] = strings.Fields(model.KeyValues(reached.Output)["bad"])
 	for _, ip := range values["{AWAY}"] {
 		keys, _ := rs.Find("keys", c.StepNode(ip))

@@ -22,8 +22,8 @@ func desiredAfterStartStop(operation string, pairs []model.RoleOnNode) []state.D
 	return judge.DesiredRoles(pairs, "running")
 }
 
-// startStopWording returns the texts for the verdict on `start`, `stop` or `restart`, and what only that operation knows about the
-// desired and the observed state. now is the state that was observed after the run.
+// startStopWording returns the texts for the verdict on `start`, `stop` or `restart` of ALS roles. It also returns further conditions for
+// success, such as that the roles really restarted. now is the state that was observed after the run.
 func startStopWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
 	switch r.Operation {
 	case opStopName:
@@ -67,6 +67,7 @@ func stopWording(c model.Cluster, pairs []model.RoleOnNode, now state.State) jud
 		}
 	}
 
+	// If only some roles stopped, the verdict says which.
 	isIncomplete := len(stopped)+len(failed) < len(pairs)
 	if len(stopped) > 0 && isIncomplete {
 		wording.Touched = "Stopped: " + model.RoleWords(stopped)
@@ -103,8 +104,8 @@ func restartWording(c model.Cluster, p model.Plan, rs model.Results, now state.S
 	return wording
 }
 
-// afterStop interprets the state that was observed after a stop. facts marks each role whose node doesn't answer as unknown.
-// failed contains the roles that had crashed for good, and so needn't stop.
+// afterStop looks at the state of some roles after `stop`, and finds those that can't show as stopped. facts marks each role whose node
+// doesn't answer as unknown. failed contains the roles that had crashed for good, and so needn't stop.
 func afterStop(now state.State, pairs []model.RoleOnNode) (facts state.State, failed []model.RoleOnNode) {
 	facts = state.State{}
 	for _, pair := range pairs {
@@ -118,8 +119,8 @@ func afterStop(now state.State, pairs []model.RoleOnNode) (facts state.State, fa
 	return facts, failed
 }
 
-// desiredAfterRestart returns, for each node of the plan, the desired state that its roles restarted, and a fact that says whether they
-// did. The fact combines what the node's processes show with what kato recorded.
+// desiredAfterRestart returns what the verdict on `restart` compares for each node. desired requires that the node's roles restarted, and
+// facts says whether they did. The evidence is whether the roles have new processes, together with what kato recorded about its command.
 func desiredAfterRestart(c model.Cluster, p model.Plan, rs model.Results) (facts state.State, desired []state.Desired) {
 	facts = state.State{}
 	for i, s := range p.Steps {
@@ -141,6 +142,7 @@ func desiredAfterRestart(c model.Cluster, p model.Plan, rs model.Results) (facts
 func stillToRestart(pairs []model.RoleOnNode, facts state.State) (pending []model.RoleOnNode) {
 	for _, pair := range pairs {
 		outcome := facts[judge.RestartOf(pair.Node)].Value
+		// An empty value means that the outcome is unknown.
 		if outcome != "" && outcome != probe.CommandDone {
 			pending = append(pending, pair)
 		}

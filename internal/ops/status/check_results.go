@@ -13,8 +13,8 @@ import (
 // maxFailedUnits is how many failed units of one host become check results.
 const maxFailedUnits = 3
 
-// checkResultsOfHosts returns what `status` found wrong on plain hosts, their disks, and the hosts whose services weren't read.
-// Failed units matter least, so they come after the results of all hosts.
+// checkResultsOfHosts returns what `status` found wrong on plain hosts, for the list of problems. It also returns their disks, and the
+// hosts whose services weren't read. Failed units of systemd matter least, so they come after the other results of all hosts.
 func checkResultsOfHosts(hosts []hostState) model.CheckResults {
 	results := model.CheckResults{Disks: map[string][]baseline.Disk{}}
 	var failedUnits []machine.CheckResult
@@ -36,6 +36,7 @@ func checkResultsOfHosts(hosts []hostState) model.CheckResults {
 			results.Disks[host.name] = host.disks
 		}
 
+		// These services didn't come back after a reboot.
 		for _, name := range host.missing {
 			results.Found = append(results.Found, machine.CheckResult{What: machine.Missing, Host: host.name, Name: name})
 		}

@@ -109,10 +109,10 @@ func judgeProcesses(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 	return v
 }
 
-// readProcesses returns the processes in kato's answer, as a status that has processes in the place of roles. requestedNode is the value
-// of --node, or "". With an error, it still returns the part that was read, for display.
+// readProcesses returns the state of each process in the answer of `kato process list`. It uses kato.Status, with processes in the place of
+// roles. requestedNode is the value of --node, or "". With an error, it still returns the part that was read, for display.
 func readProcesses(c model.Cluster, p model.Plan, rs model.Results, requestedNode string) (kato.Status, error) {
-	if len(c.Nodes) == 0 { // The operation has no survey, so the nodes come from the plan's own step.
+	if len(c.Nodes) == 0 { // The nodes weren't looked up before this operation, so they come from the plan's own step.
 		c.Nodes, _ = probe.IfComplete(probe.NodeListIn(rs, probe.NodesID))
 	}
 
@@ -127,7 +127,7 @@ func readProcesses(c model.Cluster, p model.Plan, rs model.Results, requestedNod
 		return processes, err
 	}
 
-	// The answer must be about the requested node alone, unless kato named no node in it.
+	// The answer must be about the requested node alone. If kato named no node in it, the processes have the key "", and are accepted.
 	namesNodes := processes[""] == nil
 	isAboutOtherNodes := len(processes) > 1 || processes[requestedNode] == nil
 	if requestedNode != "" && namesNodes && isAboutOtherNodes {
@@ -177,8 +177,8 @@ var Inspect = model.Operation{
 	Judge:   probe.JudgeAnswer(stepInspect, judgeInspect),
 }
 
-// judgeInspect counts the tests by their lines, and compares that with kato's own count. kato's exit status says only whether a test
-// failed, and in old versions not even that.
+// judgeInspect says how many of the health tests of `kato inspect` passed, and names those that failed. It counts the tests by their lines,
+// and compares that with kato's own count. kato's exit status says only whether a test failed, and in old versions not even that.
 func judgeInspect(answer model.Result) model.Verdict {
 	tests, err := probe.ReadAnswer(answer, answer.Step, kato.ReadTests)
 

@@ -31,8 +31,10 @@ func itemsOf(c model.Cluster) openitem.List {
 	return openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: c.History.Open}
 }
 
-// withItems adds open items to a verdict, with their next step. No item changes the outcome.
+// withItems adds a cluster's open items to a verdict. An open item is something that a machine still needs, such as a reboot or the repair
+// of a failed service. The most urgent problem among them may change the advice, but no item changes the outcome.
 func withItems(v model.Verdict, items openitem.List) model.Verdict {
+	// Items that a schedule will take care of need no advice.
 	statements := items.Unplanned().Statements()
 	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Problem }); i >= 0 {
 		risks := items.WithRestartRisks().Statements()
@@ -45,8 +47,9 @@ func withItems(v model.Verdict, items openitem.List) model.Verdict {
 	return v
 }
 
-// adviseOnItems returns the next step for a cluster with open items. current is the verdict's advice so far, on what is down now.
-// problem is the most urgent problem among the items, and risks are their restart risks.
+// adviseOnItems chooses what `status` advises for a cluster with open items, such as pending updates or a drained host. current is the
+// advice so far, on what is down now. problem is the most urgent problem among the items. risks describes the items that stay open because
+// a restart could fail, as with a service whose config is broken.
 func adviseOnItems(current model.Advice, items openitem.List, problem openitem.Statement, risks []openitem.Statement) model.Advice {
 	// If an update is to blame, its rollback comes first. For a host that doesn't answer, the current advice still helps.
 	if plan, hasPlan := items.RollbackPlan(); hasPlan {
@@ -59,18 +62,21 @@ func adviseOnItems(current model.Advice, items openitem.List, problem openitem.S
 	// What is down has to be repaired before anything else.
 	if !current.Empty() {
 		hasUnhealthyItem := slices.ContainsFunc(items.Items, machine.ShownItem.IsUnhealthy)
+		// An item such as a drained host remains after the repair. Name its command too, unless that only shows or accepts the item.
 		if hasUnhealthyItem && !problem.OnlyShows {
 			return current.And(model.Advise("After the repair, type %s.", problem.Do))
 		}
 		return current
 	}
 
+	// If the schedules won't install the updates in time, this is the command that helps. It is "" otherwise.
 	unblockUpdates := lateForecast(items).Do
 	switch {
 	case problem.Kind.IsUnhealthy():
 		return problem.Advice
 	case len(risks) > 0:
 		return risks[0].Advice
+		// A leaking pin is more urgent: apt would install a version that alsbot should keep out.
 	case unblockUpdates != "" && problem.Kind != machine.LeakingPin:
 		return model.OfferTo("go on", model.Typed(unblockUpdates))
 	}
@@ -78,8 +84,8 @@ func adviseOnItems(current model.Advice, items openitem.List, problem openitem.S
 	return problem.Advice
 }
 
-// lateForecast returns the first forecast that says why the schedules won't install a cluster's updates in time. It is empty if the
-// schedules will, or if there are no updates.
+// lateForecast returns why the schedules won't install a cluster's pending updates in time, and the command that helps. It takes both from
+// the first item that has such a reason. The result is empty if the schedules will, or if there are no updates.
 func lateForecast(items openitem.List) machine.ItemForecast {
 	for _, item := range items.Items {
 		if item.Forecast.Why != "" {
@@ -89,8 +95,9 @@ func lateForecast(items openitem.List) machine.ItemForecast {
 	return machine.ItemForecast{}
 }
 
-// stillOpen returns the open items of plain hosts, updated by the state that was just read. An acknowledged change is over once its host
-// passes the checks. The stored failed services are replaced by those that fail now.
+// stillOpen returns what plain hosts still need, such as a reboot or a repair. It corrects the stored items with what `status` just found.
+// An unfinished change that a person acknowledged is over once its host passes the checks. The stored failed services are replaced by
+// those that fail now.
 func stillOpen(c model.Cluster, hosts []hostState) openitem.List {
 	byName := map[string]hostState{}
 	for _, h := range hosts {
@@ -101,6 +108,7 @@ func stillOpen(c model.Cluster, hosts []hostState) openitem.List {
 		h, isRead := byName[item.Node]
 		isAcknowledgedChange := item.Kind == machine.Unfinished && item.Acknowledged
 		isOver := isAcknowledgedChange && isRead && !h.isFailing()
+		// services is nil if the host's services couldn't be read.
 		isReplaced := item.Kind == machine.FailedService && h.services != nil
 		return !isOver && !isReplaced
 	})
@@ -110,11 +118,13 @@ func stillOpen(c model.Cluster, hosts []hostState) openitem.List {
 		if h.firstFailedCheck != "" && !h.isUnreachable {
 			unhealthy = append(unhealthy, h.name)
 		}
+		// Subjects contains the names of the failed services.
 		if len(h.failures.Subjects) > 0 {
 			open.Items = append(open.Items, machine.ShownItem{Node: h.name, Item: h.failures})
 		}
 	}
 
+	// Add a rollback plan for hosts that got a suspect update and now fail too, and give each item its next step.
 	open.Items = open.WithSpread(unhealthy...).WithNext()
 	return open
 }
@@ -139,7 +149,8 @@ const (
 	healthy
 )
 
-// worstFirst returns the hosts with their open items, in the order of their ranks.
+// worstFirst returns the hosts for the table of `status`, each with its open items, such as a pending reboot. Hosts that a run left out of
+// service come first, and then failing hosts. Hosts with unusual items follow, then those whose items many hosts share, and then the rest.
 func worstFirst(hosts []hostState, items openitem.List) []listedHost {
 	itemsByHost := map[string][]machine.ShownItem{}
 	for _, item := range items.Items {
@@ -197,8 +208,9 @@ func (t hostTable) listsAll(hostCount int) bool {
 	return hostCount <= maxListedHosts
 }
 
-// fill sets the table and the report of a verdict. If there are open items, each host's first row shows them, with the next step.
-// The table always contains every host. For a large cluster, the message lists only the worst hosts, and counts the others.
+// fill writes the table of hosts into the verdict of `status` or `nodes`. If a host has open items, such as a pending reboot, its first row
+// shows them, with the command to type next. v.Table always contains every host. For a large cluster, the message lists only the worst
+// hosts, and counts the others.
 func (t hostTable) fill(v *model.Verdict, hosts []hostState, items openitem.List) {
 	heads := t.heads
 	if len(items.Items) > 0 {
@@ -219,6 +231,7 @@ func (t hostTable) fill(v *model.Verdict, hosts []hostState, items openitem.List
 			v.Table = append(v.Table, append(row, emptyCells...))
 		}
 
+		// A lower rank is worse. Up to rareItems, a host is out of service, fails, or needs something that few others need.
 		isAmongWorst := h.rank <= rareItems && position < maxProblemHosts
 		if listsAll || isAmongWorst {
 			listedRows = len(v.Table)
@@ -247,12 +260,14 @@ func (t hostTable) fill(v *model.Verdict, hosts []hostState, items openitem.List
 		return
 	}
 
+	// The message shows the short form, and the report keeps the whole table.
 	v.Abridged = new(v.Report)
 	v.Report = prose.Table(v.Table)
 }
 
-// countHosts returns lines that count the hosts which a report doesn't list: the healthy hosts, the hosts with each of the first few
-// common sets of open items, and all others.
+// countHosts sums up the hosts that the report of a large cluster doesn't list, in lines such as "40 other hosts: ok, with no open item".
+// Open items are what a host still needs, such as a reboot. Each of the first few sets of items that many hosts share gets its own line.
+// The healthy hosts share one line, and so do all remaining hosts.
 func countHosts(hosts []listedHost) (text string) {
 	const various = "failing, or with various open items"
 	var kinds []string

@@ -21,12 +21,13 @@ const (
 	maxNeedsInRow = 2   // The row of a working host names at most this many things that the host still needs.
 )
 
-// screen returns the screen of plain hosts: a headline, the hosts' rows with the worst first, and notes on the whole cluster. In a large
-// cluster, only the first few hosts with problems get their own rows, and the others are counted. healthyHeadline is the headline if
-// there is nothing to report.
+// screen returns the answer of `status` or `nodes` on plain hosts: a headline, the hosts' rows with the worst first, and notes on the whole
+// cluster. In a large cluster, only the first few hosts with problems get their own rows, and the others are counted. items contains what
+// the hosts still need, such as a reboot. healthyHeadline is the headline if there is nothing to report.
 func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.List, healthyHeadline string) []model.Line {
 	var rows, counted []model.Line
 	listsAll := t.listsAll(len(hosts))
+	// These count the hosts that need a person, that a run is working on, and that have a warning.
 	var needy, busy, warned int
 	for _, h := range worstFirst(hosts, items) {
 		row := h.row(c)
@@ -39,6 +40,7 @@ func (t hostTable) screen(c model.Cluster, hosts []hostState, items openitem.Lis
 			warned++
 		}
 
+		// A lower rank is worse. Up to rareItems, a host is out of service, fails, or needs something that few others need.
 		standsOut := h.rank <= rareItems || h.mayHaveProblem()
 		isAmongWorst := standsOut && len(rows) < maxProblemHosts
 		if !listsAll && !isAmongWorst {
@@ -98,8 +100,8 @@ func allRun(c model.Cluster) string {
 	return prose.Count(len(c.Nodes), "host") + " run"
 }
 
-// countRows merges the rows of hosts that differ only in the host's name, and puts the number of hosts in its place. Only the first few
-// kinds of problem keep their text, and the others are merged as "something else". The rows of healthy hosts come last.
+// countRows merges the rows of hosts that differ only in the host's name, and puts a number such as "each of 12 hosts" in its place.
+// Only the first few kinds of problem keep their text, and the others are merged as "something else". The rows of healthy hosts come last.
 func countRows(rows []model.Line) (kinds []model.Line) {
 	var problems, good []model.Line
 	for _, row := range rows {
@@ -112,6 +114,7 @@ func countRows(rows []model.Line) (kinds []model.Line) {
 
 	var counts []int // the number of hosts of each kind
 	for _, row := range slices.Concat(problems, good) {
+		// Head is the host's name.
 		row.Head = ""
 		isKindTooMany := !slices.Contains(kinds, row) && len(kinds) >= maxNamedHosts
 		if isKindTooMany && row.Icon != model.IconGood {
@@ -138,7 +141,7 @@ func countRows(rows []model.Line) (kinds []model.Line) {
 	return kinds
 }
 
-// row returns a host's row on the screen, which names the host's worst problem. Line.Wrong is set if the host needs a person.
+// row returns a host's row in the answer of `status`, which names the host's worst problem. Line.Wrong is set if the host needs a person.
 func (h listedHost) row(c model.Cluster) model.Line {
 	// A run that works on the host explains its problems. It explains an unreachable host only during a reboot.
 	statements := h.items.Statements()
@@ -156,6 +159,7 @@ func (h listedHost) row(c model.Cluster) model.Line {
 		problem = h.whyUnknown()
 	}
 
+	// A drained host was taken out of service for a change, and hasn't been put back.
 	_, isDrained := h.findItem(machine.Drained)
 	switch {
 	case isDrained && problem == "":
@@ -166,13 +170,13 @@ func (h listedHost) row(c model.Cluster) model.Line {
 		return h.workingRow(c)
 	}
 
-	// The list of problems adds the disks and the failed units later.
+	// unread says what couldn't be read on the host. The list of problems adds the disks and the failed units later.
 	clauses := append([]string{problem}, h.unread...)
 	return model.Line{Icon: icon, Head: h.name, Text: strings.Join(clauses, "; "), Wrong: true}
 }
 
-// workingRow returns the row of a host that works. It warns of what the host needs and no schedule will do, and of what couldn't be
-// read. Without such a warning, the row says what the schedules will do.
+// workingRow returns the row of a host that works, for the answer of `status`. It warns of what the host needs and no schedule will do,
+// such as a reboot, and of what couldn't be read. Without such a warning, the row says what the schedules will do.
 func (h listedHost) workingRow(c model.Cluster) model.Line {
 	reboot, _ := h.findItem(machine.NeedsReboot)
 	var needs []string
@@ -180,7 +184,7 @@ func (h listedHost) workingRow(c model.Cluster) model.Line {
 		switch {
 		case s.Kind == machine.NeedsReboot && len(reboot.Blockers) > 0:
 			needs = append(needs, "needs a reboot, but "+prose.Series(reboot.Blockers)+" wouldn't come back")
-		case s.Kind != machine.Suspect: // A note below the rows names the updates that are held back.
+		case s.Kind != machine.Suspect: // Suspect updates are held back, and a note below the rows names them.
 			needs = append(needs, s.Label)
 		}
 	}
@@ -196,6 +200,7 @@ func (h listedHost) workingRow(c model.Cluster) model.Line {
 		return model.Line{Icon: model.IconGood, Head: h.name, Text: strings.Join(clauses, "; ")}
 	}
 
+	// A person must act if a procedure skipped the host, if apt would install a version that is held back, or if a restart could fail.
 	_, isLeftOut := h.findItem(machine.LeftOut)
 	_, hasLeak := h.findItem(machine.LeakingPin)
 	hasRestartRisk := len(h.items.WithRestartRisks().Items) > 0
@@ -220,8 +225,8 @@ func (h listedHost) findItem(kind machine.Kind) (machine.ShownItem, bool) {
 	return h.items.Items[i], true
 }
 
-// outage says what doesn't work on a host, and whether an update came before. statements describes the host's open items.
-// It returns "" for a host that works.
+// outage says what doesn't work on a host, such as `fails the check "http"`, or returns "" for a host that works. If the host has been out
+// of service since an update, the text says so. statements describes the host's open items, which include its failed services.
 func (h listedHost) outage(statements []openitem.Statement) string {
 	afterUpdate := ""
 	update, hasSuspectUpdate := h.findItem(machine.Suspect)
@@ -242,6 +247,7 @@ func (h listedHost) outage(statements []openitem.Statement) string {
 	switch {
 	case h.isUnreachable:
 		return "unreachable" + afterUpdate + ": " + cause
+		// A check fails too, for another reason than those services.
 	case hasFailedServices && h.failsOtherwise:
 		return failedServices + afterUpdate + "; " + failsCheck
 	case hasFailedServices:
@@ -253,7 +259,8 @@ func (h listedHost) outage(statements []openitem.Statement) string {
 	return ""
 }
 
-// whyUnknown says why a host that shows no outage can't be called healthy, or returns "".
+// whyUnknown says why a host can't be called healthy, although nothing is known to be down on it. Its services, containers or web sites
+// can't be read, or a change stopped halfway there. It returns "" if there is no such reason.
 func (h listedHost) whyUnknown() string {
 	change, isUnfinished := h.findItem(machine.Unfinished)
 	switch {
@@ -274,7 +281,8 @@ func (h listedHost) whyUnknown() string {
 	return ""
 }
 
-// notesOnHosts returns the notes that are about no single host: the updates that are held back, and changes of the whole cluster.
+// notesOnHosts returns the notes below the rows of `status`, which are about no single host. They name the updates that are held back as
+// suspect, because a host failed after them. They also describe what is still open for the whole cluster.
 func notesOnHosts(items openitem.List) (notes []model.Line) {
 	var held []string
 	for _, item := range items.Items {
@@ -296,7 +304,8 @@ func notesOnHosts(items openitem.List) (notes []model.Line) {
 	return append(notes, notesOf(clusterItems)...)
 }
 
-// notesOf returns a line for each of the most urgent statements about some items.
+// notesOf describes some open items, such as a pending reboot, as notes in the answer of `status`. Only the most urgent get a sentence
+// each, and a last line counts the others.
 func notesOf(items openitem.List) (notes []model.Line) {
 	statements := items.Statements()
 	for _, s := range statements[:min(len(statements), maxItemSentences)] {

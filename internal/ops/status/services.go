@@ -29,7 +29,8 @@ type glance struct {
 	missing, failedUnits []string
 }
 
-// mayHaveProblem reports whether the list of problems may contain something about the host.
+// mayHaveProblem reports whether a host has a lesser problem that `problems` may list: a nearly full disk, something that couldn't be read,
+// or a service that failed or didn't come back after a reboot.
 func (g glance) mayHaveProblem() bool {
 	hasFullDisk := slices.ContainsFunc(g.disks, func(d baseline.Disk) bool { return d.Percent >= baseline.NearlyFull })
 	hasGaps := g.isUnknown || len(g.unread) > 0
@@ -37,8 +38,8 @@ func (g glance) mayHaveProblem() bool {
 	return hasFullDisk || hasGaps || hasUnitsDown
 }
 
-// readGlance parses a host's answer to the probe of planHostStatus, and compares the services with those that the host had before.
-// The result is empty if the cluster doesn't compare services with a baseline.
+// readGlance parses what a host told `status` about its services, containers, web sites and disks. It compares them with what the host had
+// before, to find what has failed or can no longer be read. The result is empty if roll.ignore turns that comparison off for the cluster.
 func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	if !roll.Compares(c) {
 		return g
@@ -50,6 +51,7 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	if !observed.HasUnits() {
 		switch {
 		case slices.Contains(observed.Gaps, baseline.NoSystemd): // A host without systemd has no services to read.
+			// alsbot saw services running here before, so systemd should have answered.
 		case len(history.Lasting) > 0:
 			g.isUnknown = true
 		default:
@@ -59,11 +61,13 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	}
 
 	ignore := roll.RulesOf(c).Ignore
+	// Sites that may fail because of alsbot's own work don't count. updated is the host's history with the present state added.
 	services := observed.Services().Excusing(func(s baseline.Site) bool { return mayBeOwnWork(c, answer.Node, s) })
 	updated := history.After(services, answer.Began)
 	g.services = &services
 	g.failures, _ = updated.Item(ignore)
 
+	// Gaps are the reasons why something couldn't be read, such as a Docker that doesn't answer.
 	gaps := observed.GapsFor(ignore)
 	dockerFails := slices.Contains(gaps, baseline.DockerFails)
 	hadContainers := slices.ContainsFunc(updated.Lasting, baseline.IsContainer)
@@ -75,6 +79,7 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	}
 	g.lacksSites = slices.Contains(gaps, baseline.NoSites) && len(updated.Sites) > 0
 
+	// A failed unit that alsbot saw running before is in g.failures already. The others are listed apart.
 	for _, unit := range services.Failed {
 		isInOpenItem := slices.Contains(updated.Failed, unit)
 		isIgnored := ignore.HasUnit(unit) || baseline.IsContainer(unit) // Hosts keep many containers that ended long ago.
@@ -83,6 +88,7 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 		}
 	}
 
+	// These services listened on a port before a reboot, and haven't run since.
 	for _, unit := range updated.Boots.Missing {
 		if !ignore.HasUnit(unit) {
 			g.missing = append(g.missing, baseline.Short(unit))
@@ -92,10 +98,11 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	return g
 }
 
-// mayBeOwnWork reports whether alsbot's own work may be the reason why a site on a host fails.
+// mayBeOwnWork reports whether alsbot's own work may be the reason why a web site on a host fails. That is so while a run is changing any
+// host of the cluster. It is also so if the site's host is drained, and the site gives no answer or a gateway's error, such as 502.
 func mayBeOwnWork(c model.Cluster, host string, site baseline.Site) bool {
 	for _, item := range c.History.Open {
-		// The site may depend on any host that has its turn now. The roll itself then judges the site.
+		// The site may depend on any host that a run is changing now. That run then judges the site itself.
 		isInTurn := item.AtWork && (item.Kind == machine.Drained || item.Kind == machine.Unfinished)
 		if isInTurn {
 			return true
@@ -111,7 +118,8 @@ func mayBeOwnWork(c model.Cluster, host string, site baseline.Site) bool {
 	return false
 }
 
-// servicesOf returns the services of the hosts whose systemd answered, by host. They are stored in the readings of those machines.
+// servicesOf returns the services of the hosts whose systemd answered, by host. They are stored with what alsbot last read on each machine,
+// so that a later `status` notices a service that has failed since.
 func servicesOf(hosts []hostState) *map[string]baseline.Services {
 	byHost := map[string]baseline.Services{}
 	for _, h := range hosts {
@@ -144,6 +152,7 @@ func whyServicesAreUnknown(hosts []hostState) (clause string, check model.Typed)
 	case len(noDocker) > 0:
 		return "Docker doesn't answer on " + prose.NameOrCount(noDocker, "host") + ", so the containers are unknown", "docker ps"
 	case len(noSites) > 0:
+		// The program that checks the sites needs Perl.
 		return "the sites of " + prose.NameOrCount(noSites, "host") + " couldn't be asked", "sudo perl -v"
 	}
 

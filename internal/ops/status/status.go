@@ -30,7 +30,7 @@ func roleList(roles []string) string {
 // judgeStatus reports which roles run. It compares kato's status with the list of nodes, because kato may leave out a node, and a
 // role that is not in the status is not known to run.
 func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
-	if len(c.Nodes) == 0 { // The operation has no survey, so the nodes come from the plan's own step.
+	if len(c.Nodes) == 0 { // The nodes weren't looked up before this operation, so they come from the plan's own step.
 		c.Nodes, _ = probe.IfComplete(probe.NodeListIn(rs, probe.NodesID))
 	}
 
@@ -94,7 +94,8 @@ func tableOfRoles(status kato.Status) [][]string {
 	return slices.Concat(heading, down, running)
 }
 
-// onlyReboots reports whether a run is rebooting nodes, and those reboots explain each role that is down.
+// onlyReboots reports whether the roles that are down in an ALS cluster are down only because alsbot is rebooting their nodes.
+// It is false if no node is rebooting.
 func onlyReboots(c model.Cluster, status kato.Status) bool {
 	rebooting := itemsOf(c).Rebooting()
 	if len(rebooting) == 0 {
@@ -226,8 +227,8 @@ var Version = model.Operation{
 	Judge: judgeVersion,
 }
 
-// judgeVersion shows kato's version, and its generation, which comes from the cluster or else from the version. A version of no known
-// generation is a concern.
+// judgeVersion shows kato's version, and its generation: the family of releases that it behaves like. The generation is the one that is
+// already known for the cluster, or else is derived from the version. A version of no known generation is a concern.
 func judgeVersion(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	version, err := probe.ReadPart(rs, probe.VersionID, kato.ReadVersion)
 	if err != nil && version != "" {

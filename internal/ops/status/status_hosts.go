@@ -37,8 +37,8 @@ var statusOnHosts = model.Operation{
 	Judge:   judgeHostStatus,
 }
 
-// planHostStatus plans, for each chosen host, a probe that makes contact and the checks of roll.healthy. The probes are independent of
-// each other, so that a dead host delays no other host.
+// planHostStatus plans `status` on plain hosts. For each chosen host, one command proves that the host answers, and further commands run
+// the team's health checks from roll.healthy. The commands are independent of each other, so that a dead host delays no other host.
 func planHostStatus(r model.Request, c model.Cluster, _ model.Results) (model.Plan, error) {
 	p := model.NewReadPlan(r)
 	chosen, err := withChosenHosts(r, c)
@@ -48,7 +48,7 @@ func planHostStatus(r model.Request, c model.Cluster, _ model.Results) (model.Pl
 
 	for _, host := range chosen.NodeNames() {
 		contact := probe.Contact(host)
-		if roll.Compares(c) { // One session proves the contact, and reads the services.
+		if roll.Compares(c) { // Unless the config ignores all services, the same session also reads the services, and asks the host's web sites.
 			subjects := append(roll.AllSites(c, host), c.History.Services[host].Boots.Subjects()...)
 			contact.Argv = baseline.GlanceCommand(subjects...)
 		}
@@ -85,7 +85,8 @@ type hostState struct {
 	glance
 }
 
-// readHost returns the state of a host from the results of planHostStatus.
+// readHost returns what `status` found out about a plain host: whether it answers, the state of its services, and the result of each of the
+// team's health checks from roll.healthy. byNode contains the results of the run, by node.
 func readHost(c model.Cluster, host string, byNode map[string]model.Results) hostState {
 	h := hostState{name: host}
 	answer, _ := byNode[host].Of(probe.ContactID, host)
@@ -115,6 +116,7 @@ func readHost(c model.Cluster, host string, byNode map[string]model.Results) hos
 
 			h.firstFailedCheck = cmp.Or(h.firstFailedCheck, t.Name)
 			h.cause = cmp.Or(h.cause, f.Reason)
+			// A check such as `systemctl is-active nginx` only repeats that nginx has failed. Any other failed check is a further problem.
 			if !slices.Contains(h.failures.Subjects, service) {
 				h.failsOtherwise = true
 			}
@@ -123,14 +125,15 @@ func readHost(c model.Cluster, host string, byNode map[string]model.Results) hos
 		h.rows = append(h.rows, []string{host, t.Name, state})
 	}
 
+	// No check applies to the host, so its only row says that it answers.
 	if h.rows == nil {
 		h.rows = [][]string{{host, checkContact, model.CheckPassed}}
 	}
 	return h
 }
 
-// askedService returns the service that a check names, if the check runs systemctl on the host itself and the service is among services.
-// Otherwise it returns "".
+// askedService returns the service that a health check is about, such as "nginx" for `systemctl is-active nginx`. The check must run
+// systemctl on the host itself, and the service must be among services. Otherwise it returns "".
 func askedService(check model.Step, host string, services []string) string {
 	if check.Node != host || !slices.Contains(check.Argv, "systemctl") {
 		return ""
@@ -162,6 +165,7 @@ func judgeHostStatus(r model.Request, c model.Cluster, _ model.Plan, rs model.Re
 // The run fails only if no host of the whole cluster answers.
 func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdict {
 	wholeCluster := c
+	// whole is set if --node limited c to some hosts.
 	if table.whole != nil {
 		wholeCluster = *table.whole
 	}
@@ -183,12 +187,14 @@ func judgeHosts(c model.Cluster, rs model.Results, table hostTable) model.Verdic
 		hosts = append(hosts, h)
 	}
 
+	// If no host answers only because alsbot is rebooting them all, failingHosts is empty, and the run doesn't fail.
 	anyAnswers := slices.ContainsFunc(hosts, func(h hostState) bool { return !h.isUnreachable })
 	isClusterDown := table.whole == nil && !anyAnswers
 	if isClusterDown && len(failingHosts) > 0 {
 		return noHostAnswers(c, failingHosts[0])
 	}
 
+	// count is the summary of the hosts' health that monitoring stores. The switch below may still change it through its pointer.
 	count := countHealth(c, hosts, failingHosts)
 	whyUnknown, checkCommand := whyServicesAreUnknown(hosts)
 	if whyUnknown != "" && len(failingHosts) == 0 {
