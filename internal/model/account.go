@@ -26,7 +26,8 @@ type VerdictContent struct {
 // MaxProblems is how many problems a summary names. If there are more, the verdict's report contains a table of them.
 const MaxProblems = 3
 
-// WithSummary returns the verdict with a Summary that is written from its Account. Empty and repeated sentences are left out.
+// WithSummary returns the verdict with the Summary that people read about a run. It joins the texts of Account: the problems or the
+// result, what the run changed, why it failed, and further remarks. Empty and repeated sentences are left out.
 func (v Verdict) WithSummary() Verdict {
 	account := v.Account
 	texts := slices.Concat(v.openingTexts(), account.Touched, []string{account.Cause, account.Log}, account.Remarks)
@@ -65,7 +66,7 @@ func (v Verdict) openingTexts() []string {
 	case account.IsIncomplete: // The problem is certain, so it needs no prefix although the outcome is Unconfirmed.
 	case v.Outcome == Unconfirmed || waitsForUnreachableNode:
 		problems[0] = "Not confirmed: " + prose.Uncapitalized(problems[0])
-	case account.Claimed:
+	case account.Claimed: // ALS's admin tool kato reported success, although the first problem is proven.
 		problems[0] = "kato reported success, but " + prose.Uncapitalized(problems[0])
 	}
 	return problems
@@ -80,13 +81,14 @@ func (v Verdict) WithAccount() Verdict {
 	return v
 }
 
-// ReportGap records that the result of a run lacks something, and marks the verdict as a Concern. The first gap turns a successful
-// run into an unconfirmed one, and puts its fix before the verdict's other next steps.
+// ReportGap records that the result of a run lacks something, such as a directory that is missing from a backup. It marks the verdict
+// as needing attention. The first such report turns a successful run into an unconfirmed one, and puts fix before the other next steps.
 func (v *Verdict) ReportGap(what string, fix Advice) {
 	if v.Outcome == Succeeded {
 		v.Outcome = Unconfirmed
 		v.Next = fix.And(v.Next)
 		v.Account.IsIncomplete = true
+		// The summary will begin with the problem, so what the run achieved moves to the sentences after it.
 		v.Account.Touched = slices.Insert(v.Account.Touched, 0, v.Account.Result)
 	}
 
@@ -111,8 +113,10 @@ func (v *Verdict) RemarkOnWaiting(text string, next Advice) {
 	}
 }
 
-// WithFinding returns a successful verdict with a warning of the plan's checks added to its summary, and to its screen if it has one.
+// WithFinding adds a warning from the checks before a run to the verdict of that run, which succeeded. The warning goes into the
+// summary, and into Screen, the answer's layout in lines, if there is one.
 func (v Verdict) WithFinding(f Finding) Verdict {
+	// Said lists the warnings that the verdict already includes.
 	if v.Screen != nil && !slices.Contains(v.Said, f.Text) {
 		v.Screen = append(slices.Clip(v.Screen), Line{Icon: IconWarn, Text: prose.Sentence(f.Text)})
 	}
@@ -120,7 +124,7 @@ func (v Verdict) WithFinding(f Finding) Verdict {
 	v.Said = append(v.Said, f.Text)
 	v.Next = f.Fix.Or(v.Next)
 
-	// A temporary Account appends the warning to the summary.
+	// WithSummary writes the summary from Account. So a temporary Account holds the old summary and the warning, to join the two.
 	v.Account = VerdictContent{Result: v.Summary}
 	v.AddRemark(prose.Capitalized(f.Text), Advice{})
 	v = v.WithSummary()

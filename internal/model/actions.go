@@ -57,6 +57,7 @@ func ActionOf(operation string) Action { return actionByOperation[operation] }
 
 // Action returns what a request does to an ALS cluster. It returns the zero Action for a procedure, even one with an operation's name.
 func (r Request) Action() Action {
+	// Only a procedure, which is a command that the config defines, has a Definition.
 	if r.Definition != "" {
 		return Action{}
 	}

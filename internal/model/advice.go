@@ -37,7 +37,8 @@ type Buttons struct {
 	Text   string   `json:"text,omitempty"`
 }
 
-// and joins the short forms of two advices. It returns nil unless both advices have a short form.
+// and joins the short forms of two advices. A short form has the labels of an advice's buttons, and the text that is needed beside them.
+// It returns nil unless both advices have a short form.
 func (b *Buttons) and(next *Buttons) *Buttons {
 	if b == nil || next == nil {
 		return nil
@@ -53,8 +54,8 @@ type Typed string
 
 func (c Typed) String() string { return "`" + string(c) + "`" }
 
-// Advise formats an advice as fmt.Sprintf does. It collects Commands from the arguments of type Typed, []Typed and Advice.
-// All other arguments are only text, even if they contain back-ticks.
+// Advise returns an advice on what a person can do next, formatted as by fmt.Sprintf. An example is Advise("Type %s.", Typed("status")).
+// It collects Commands from the arguments of type Typed, []Typed and Advice. All other arguments are only text, even with back-ticks.
 func Advise(format string, args ...any) Advice {
 	var a Advice
 	formatArgs := make([]any, len(args))
@@ -64,6 +65,7 @@ func Advise(format string, args ...any) Advice {
 		case Typed:
 			a.Commands = append(a.Commands, string(arg))
 		case []Typed:
+			// The text shortens a long list, and Commands gets only the commands that the text names.
 			listed := arg[:min(len(arg), prose.MaxListed)]
 			a.Commands = append(a.Commands, commandStrings(listed)...)
 			formatArgs[i] = listCommands(arg)
@@ -108,7 +110,7 @@ func (a Advice) Or(other Advice) Advice {
 	return a
 }
 
-// And returns the advice followed by another one.
+// And joins two advices on what a person can do next, a first. Only the first MaxOffers of their offered commands keep a button.
 func (a Advice) And(next Advice) Advice {
 	switch {
 	case a.Empty():
@@ -130,7 +132,7 @@ func (a Advice) And(next Advice) Advice {
 	}
 }
 
-// Specific returns the advice without the generic sentence of ReadOutput.
+// Specific returns the advice without "Read the output of this run.", with which a Generic advice begins. The rest may be empty.
 func (a Advice) Specific() Advice {
 	if a.Generic {
 		a.Text = strings.TrimSpace(strings.TrimPrefix(a.Text, readOutput))
@@ -160,7 +162,7 @@ func (a Advice) Ended() Advice {
 	return a
 }
 
-// Filled returns a copy of the advice in which the placeholders of Text and Commands are replaced.
+// Filled returns a copy of the advice in which the placeholders of Text and Commands, such as NODE or @CLUSTER, are replaced.
 func (a Advice) Filled(placeholders *strings.Replacer) Advice {
 	a.Text = placeholders.Replace(a.Text)
 	a.Commands = slices.Clone(a.Commands)

@@ -14,7 +14,8 @@ type CheckResults struct {
 	Unread []string
 }
 
-// CheckResults returns the check results of a `status` that just ran. They aren't stored, so ok is false for all other data.
+// CheckResults returns what a `status` command that just ran found on the hosts, such as the state of their checks and disks.
+// These results aren't stored, so ok is false for the data of a stored run or of another command.
 func (d Data) CheckResults() (results CheckResults, ok bool) {
 	if d.Roles == nil || d.Roles.CheckResults == nil {
 		return CheckResults{}, false

@@ -198,12 +198,13 @@ func (c Cluster) RequireNode(name string) error {
 	return nil
 }
 
-// RequireListedNode is like RequireNode, but also returns a refusal if the cluster's nodes are unknown. Use it where alsbot itself
-// logs in to the node. RequireNode is enough where the address is only passed to kato.
+// RequireListedNode returns a refusal if the cluster has no node with this name, or if alsbot couldn't read its list of nodes.
+// Use it where alsbot itself logs in to the node. RequireNode is enough where the address is only passed to kato.
 func (c Cluster) RequireListedNode(name string) error {
 	if !c.HasNodeList() {
 		refusal := Refuse(Advise("Type %s to see why.", c.Command("nodes")),
 			"alsbot couldn't read which nodes @%s has, so it works only on the core", c.Name)
+		// The refusal blames a missing answer, and not the person's command.
 		return Unanswered(*refusal)
 	}
 	return c.RequireNode(name)
@@ -220,9 +221,9 @@ func (c Cluster) CoreIP() string {
 	return CoreOf(c.Nodes, c.Host)
 }
 
-// CoreOf returns the core's address as kato names it. It prefers the node that matches the configured host, then the first with
-// the role primary, then one with a loopback address, then the only node. It returns Core if there is none. A configured
-// loopback host is the end of a tunnel, and is ignored.
+// CoreOf returns the address of an ALS cluster's main node, the core, as the admin tool kato names it. It prefers the node that matches
+// the configured host, then the first with the role primary, then one with a loopback address, then the only node. It returns the
+// placeholder Core if there is none. A configured loopback host is the end of a tunnel, and is ignored.
 func CoreOf(nodes []kato.Node, host string) string {
 	isConfiguredHost := func(n kato.Node) bool { return !kato.IsLoopback(host) && kato.SameName(n.IP, host) }
 	isPrimary := func(n kato.Node) bool { return slices.Contains(n.Roles, "primary") }
@@ -237,13 +238,16 @@ func CoreOf(nodes []kato.Node, host string) string {
 	return Core
 }
 
-// CanonicalName returns the one name that alsbot uses for a node that kato knows under several names. A loopback address means the core.
+// CanonicalName returns the one name that alsbot uses for an ALS node that kato knows under several names. A loopback address means
+// the cluster's main node, the core. An unknown name is returned as it is.
 func (c Cluster) CanonicalName(name string) string {
 	for _, n := range c.Nodes {
+		// Also contains the node's other names.
 		if slices.Contains(n.Also, name) {
 			return n.Name()
 		}
 	}
+	// CoreIP returns the placeholder Core if the core's address is unknown.
 	if kato.IsLoopback(name) && c.CoreIP() != Core {
 		return c.CoreIP()
 	}
@@ -256,9 +260,9 @@ func (c Cluster) Micro() bool {
 	return !c.IsHosts() && len(c.Nodes) == 1 && kato.IsLoopback(c.Nodes[0].IP)
 }
 
-// StepNode returns where a step for a node runs. For the core that is Core, so that
-// the step uses the connection in the config. It is never a loopback address,
-// which would be the alsbot host.
+// StepNode returns the name by which a plan's steps refer to a node. A plain host keeps its name. The main node of ALS becomes the
+// placeholder Core, so that its steps use the connection in the config. The result for ALS is never a loopback address, which would
+// be the alsbot host.
 func (c Cluster) StepNode(name string) string {
 	if c.IsHosts() {
 		return name
@@ -292,11 +296,12 @@ func (c Cluster) KatoName() string {
 	return strings.TrimSpace("kato " + c.Version + " (" + string(c.Generation) + ")")
 }
 
-// Command joins words to a command for alsbot that a person can type, and appends the cluster as @name.
+// Command joins words to a command for alsbot that a person can type, and appends the cluster, as in `restart nginx @prod`.
 func (c Cluster) Command(words ...string) Typed {
 	words = slices.Clone(words)
 	for i, word := range words {
-		// Without NoLabel, the masking of secrets in messages would hide the end of a unit name such as vault@token:a.
+		// The masking of secrets in messages would take "token:" in a systemd unit such as vault@token:a for the label of a secret,
+		// and hide the rest. NoLabel prevents that.
 		if unitPattern.MatchString(word) {
 			words[i] = shell.NoLabel(word)
 		}
@@ -354,10 +359,12 @@ func (r Request) NamedNode(c Cluster) (string, error) {
 	if c.IsHosts() && len(c.Nodes) == 1 {
 		return c.Nodes[0].Name(), nil
 	}
+	// ALS has at most one known node here, which is its main node, the core.
 	return c.CoreIP(), nil
 }
 
-// AskForNode returns the advice for a request that lacks --node. If there are only a few nodes, each gets a button.
+// AskForNode returns the advice for a request that lacks --node. If there are only a few nodes, each gets a button that repeats the
+// request with that node. The advice is marked to say that the unchanged command would be refused again.
 func AskForNode(r Request, nodes []string) Advice {
 	if len(nodes) > MaxOffers {
 		return Advise("Add --node, with one of %s.", prose.List(nodes)).NeedingOtherWords()

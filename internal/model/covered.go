@@ -6,7 +6,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Covers reports whether the run's sequence already did its work on a node, through another cluster.
+// Covers reports whether a command on a group of clusters already did its work on a node, because an earlier cluster lists it too.
 func (c Cluster) Covers(node string) bool { return slices.Contains(c.Covered, c.StepNode(node)) }
 
 const factCovered = "covered"
@@ -22,6 +22,7 @@ func (c Cluster) AllCovered() string {
 	return "an earlier cluster of the group has covered " + c.coveredNames()
 }
 
+// coveredNames lists, for a sentence, the nodes on which a command on a group already did its work through an earlier cluster.
 func (c Cluster) coveredNames() string {
 	var names []string
 	for _, node := range c.Covered {

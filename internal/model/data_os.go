@@ -88,7 +88,8 @@ type OSNode struct {
 	LacksLists bool `json:"-"`
 }
 
-// WithSuspectsHeld returns the node as screens for people count it: its suspect security updates count as held back.
+// WithSuspectsHeld returns the node's counts of updates as people are shown them. Security updates that stay out because their versions
+// broke a host or were undone move from the installable updates to those that are held back. Monitoring counts them as missing instead.
 func (n OSNode) WithSuspectsHeld() OSNode {
 	if n.SuspectSecurity == 0 {
 		return n
@@ -98,6 +99,7 @@ func (n OSNode) WithSuspectsHeld() OSNode {
 	n.Held += n.SuspectSecurity
 	n.HeldSecurity += n.SuspectSecurity
 	n.SuspectSecurity = 0
+	// Names lists the suspect packages last, so this cuts them off.
 	n.Names = n.Names[:min(len(n.Names), n.Security)]
 	return n
 }
@@ -128,8 +130,8 @@ var fixClauses = map[FixState]string{
 // Clause returns a clause that says that the fix is in state s on these nodes.
 func (s FixState) Clause(nodes string) string { return fixClauses[s] + nodes }
 
-// Sentences returns a sentence for each state of the fix that some node is in, the worst state first. nodesIn returns the words for
-// the nodes that are in a state.
+// Sentences says where the fix of a CVE stands, as in "CVE-2026-1234: the fix is waiting on web1". There is a sentence for each state
+// that some node is in, the worst state first. nodesIn returns the words for the nodes that are in a state.
 func (r CVEReading) Sentences(nodesIn func(FixState) string) (sentences []string) {
 	for _, state := range FixStates {
 		if r.Counts[state] == 0 {
@@ -144,7 +146,7 @@ func (r CVEReading) Sentences(nodesIn func(FixState) string) (sentences []string
 		}
 	}
 
-	// FixRuns is the last of FixStates, so the last sentence is about it.
+	// RunsIn names the packages whose fix runs. FixRuns is the last of FixStates, so the last sentence is about that state.
 	if len(r.RunsIn) > 0 && r.Counts[FixRuns] > 0 {
 		sentences[len(sentences)-1] += ", in " + prose.Series(r.RunsIn)
 		sentences = append(sentences, "Other packages may be affected too")
@@ -166,7 +168,8 @@ const (
 	FixUnknown   FixState = "unknown"
 )
 
-// RebootNeed returns what the node reported about a reboot, in the form of the machine's record.
+// RebootNeed returns what the node reported about a reboot, in the form that alsbot stores for each machine. If the need is unknown,
+// both Needed and NotNeeded are false.
 func (n OSNode) RebootNeed() machine.RebootNeed {
 	return machine.RebootNeed{
 		Needed:    n.Reboot == RebootNeeded,

@@ -93,9 +93,11 @@ func (p Plan) Stopped() (Finding, bool) {
 	return Finding{}, false
 }
 
-// IsSeen reports whether a person sees the warning with this key and subject before the run starts. People see only the first plan of
-// their own request. So a warning in a later plan counts as seen only if the previous plan contained it too.
+// IsSeen reports whether a person sees a warning before the run starts, such as the warning that a host is unhealthy. key is the kind
+// of warning, and subject is what it is about, such as the host. People see only the first plan of their own request. So if the run
+// is planned again, the warning counts as seen only if the previous plan contained it too.
 func (c Cluster) IsSeen(key, subject string) bool {
+	// Nobody typed the request: it comes from a schedule, or from a run on a group that went on to its next cluster.
 	if c.Scheduled || c.Unattended {
 		return false
 	}

@@ -66,7 +66,8 @@ func (c Cluster) RequireFlags(r Request, flags []Flag) error {
 	return nil
 }
 
-// HasFlag reports whether the cluster's kato supports a flag. It compares versions of Stackato, so it translates ALS versions first.
+// HasFlag reports whether the cluster's version of the admin tool kato supports a flag. Flags name their first version in the numbering
+// of Stackato, the product on which ALS is based. So it translates an ALS version first.
 func (c Cluster) HasFlag(f Flag) bool {
 	version := c.Version
 	switch {

@@ -84,7 +84,8 @@ type OldCode struct {
 	Processes map[string][]string `json:"processes,omitempty"`
 }
 
-// WithProcesses returns a copy of the record with further processes of a node. It doesn't change the original's map.
+// WithProcesses returns a copy of the record with further processes of a node that still run the code from before a patch.
+// Each process is NAME=PID. It doesn't change the original's map.
 func (o OldCode) WithProcesses(node string, processes []string) OldCode {
 	if len(processes) == 0 {
 		return o
@@ -97,8 +98,8 @@ func (o OldCode) WithProcesses(node string, processes []string) OldCode {
 	return o
 }
 
-// HidesCommandOf reports whether the run of an open item belongs to a cluster that this cluster's viewers may not see.
-// Such an item is shown without its command.
+// HidesCommandOf reports whether this cluster's viewers may not see the command of a run that left work open on a shared machine.
+// The run then belongs to a cluster that is hidden from them, and its entry in Open has no Command.
 func (h History) HidesCommandOf(run string) bool {
 	return slices.ContainsFunc(h.Open, func(shown machine.ShownItem) bool { return shown.Run == run && shown.Command == "" })
 }

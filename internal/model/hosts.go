@@ -96,7 +96,8 @@ const CheckPassed = "ok"
 // CheckRebooting is the state of a host that fails its checks while a run waits for it to return from a reboot.
 const CheckRebooting = "rebooting"
 
-// IsHostName reports whether a step's node is a plain host. The nodes of ALS have addresses, not names.
+// IsHostName reports whether a step's node is a plain host. The nodes of ALS have addresses, not names. The placeholders Core, for the
+// main node of ALS, and Here, for alsbot's own host, don't count either.
 func IsHostName(node string) bool {
 	if node == "" || node == Core || node == Here {
 		return false
@@ -105,8 +106,8 @@ func IsHostName(node string) bool {
 	return !isAddress
 }
 
-// ClusterKind returns the kind of cluster that the plan's steps are for. Steps on a host of another cluster, whose name contains
-// an @, don't count, because a roll of ALS may drain its nodes from such a host.
+// ClusterKind returns whether the plan's steps are for plain hosts or for ALS. Steps on a host of another cluster, whose name contains
+// an @, don't count. A run on ALS may use such a host, for example a load balancer, to take its nodes out of service.
 func (p Plan) ClusterKind() ClusterKind {
 	isOnPlainHost := func(s Step) bool { return IsHostName(s.Node) && !strings.Contains(s.Node, "@") }
 	if slices.ContainsFunc(p.Steps, isOnPlainHost) {

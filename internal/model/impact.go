@@ -37,7 +37,7 @@ type Outage struct {
 	For   string   // what stops working, and for whom; "" if that isn't known
 }
 
-// LastDurationNote returns the note that DurationNote wrote into the plan, or "" if the plan has no such note.
+// LastDurationNote returns the plan's note "It took … last time.", which DurationNote wrote, or "" if the plan has no such note.
 func (p Plan) LastDurationNote() string {
 	for _, note := range p.Notes {
 		if strings.HasPrefix(note, durationNotePrefix) && strings.HasSuffix(note, durationNoteSuffix) {
@@ -52,16 +52,17 @@ const (
 	durationNoteSuffix = " last time."
 )
 
-// DurationNote returns the note on how long the same work took last time, or nil if that is unknown. Call it after the plan's steps,
-// desired states, roles and SubjectBytes are set, because Scope depends on them.
+// DurationNote returns the note "It took … last time." for a plan, or nil if no duration of similar work is on record. Plans are similar
+// if they have the same Scope. Call it after the plan's steps, desired states, roles and SubjectBytes are set: Scope depends on them.
 func (p Plan) DurationNote(c Cluster) []string {
 	lastDuration := c.History.Took[p.Scope()]
-	// The extent is "" for kato's own work.
+	// extent returns "" for the work of ALS's admin tool kato, such as patches and exports.
 	if c.History.Took == nil && p.extent() == "" {
 		lastDuration = c.History.Last // The first releases stored one duration for each command, without a scope.
 	}
 
-	// A run that continues a roll gets no note: a procedure's plan may still contain the nodes that its retry will leave out.
+	// A run that continues an interrupted host-by-host run gets no note. The plan of a procedure may still contain the nodes that
+	// its retry will leave out.
 	continuesRoll := len(c.History.Rolls.Nodes) > 0
 	if lastDuration <= 0 || continuesRoll {
 		return nil
@@ -69,8 +70,8 @@ func (p Plan) DurationNote(c Cluster) []string {
 	return []string{durationNotePrefix + prose.Duration(lastDuration) + durationNoteSuffix}
 }
 
-// Scope returns a short digest of what a plan changes, as far as its duration depends on that: roles, patches, amount of data and
-// extent. Plans with the same scope should take about equally long.
+// Scope returns the key under which the duration of a plan's work is recorded. Plans with the same key should take about equally long.
+// It is a short hash of the roles, the patches, the amount of data, and the numbers of nodes, packages and reboots.
 func (p Plan) Scope() string {
 	const digestLength = 12
 
@@ -85,9 +86,9 @@ func (p Plan) Scope() string {
 	return DigestOf(parts)[:digestLength]
 }
 
-// extent returns the numbers of a plan's nodes, packages and reboots as one string, for Scope. It returns "" for kato's work, which
-// roles, patches and sizes describe. It ignores the steps around the work, such as hooks and drains, because they may be added after
-// DurationNote is called.
+// extent measures how much work a plan is, so that Scope can match it with earlier runs that took about as long. It returns the numbers
+// of nodes, packages and reboots as one string. It returns "" for the work of ALS's admin tool kato, which roles, patches and sizes
+// describe. It ignores the steps around the work, such as hooks and drains, because they may be added after DurationNote is called.
 func (p Plan) extent() string {
 	exports := slices.ContainsFunc(p.Steps, func(s Step) bool { return s.ResultKey() == StepExport.Key })
 	isKatoWork := len(p.Roles) > 0 || len(p.PatchNames()) > 0 || exports
@@ -98,7 +99,9 @@ func (p Plan) extent() string {
 	nodes := map[string]bool{}
 	var packageWords, reboots int
 	for _, s := range p.Steps {
+		// In a run that goes host by host, the other phases are the drain, the health checks and the pause around a host's work.
 		isAroundTurn := s.Turn.Phase != "" && s.Turn.Phase != turn.Work
+		// These are reads, clean-ups, the config's hooks, and the making of a temporary directory.
 		isAuxiliary := s.Repeatable || s.Always || s.OfHook() || s.Key == StepPrepare.Key
 		if isAroundTurn || isAuxiliary {
 			continue

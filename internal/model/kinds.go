@@ -40,8 +40,10 @@ func (c Catalogue) availableOn(kind ClusterKind) Catalogue {
 	return available
 }
 
-// forHosts returns the operations that are available on plain hosts, each in its form for plain hosts.
+// forHosts returns the operations that are available on plain hosts, as opposed to ALS clusters. Each has the flags and the help text
+// for plain hosts.
 func (c Catalogue) forHosts() Catalogue {
+	// The catalogue is already converted.
 	if c.IsForHosts() {
 		return c
 	}
@@ -49,11 +51,12 @@ func (c Catalogue) forHosts() Catalogue {
 	forms := c.availableOn(HostsCluster)
 	for i, op := range forms {
 		forms[i] = op.forHosts()
-		if op.Definition != "" { // No command of alsbot leads to a procedure.
+		if op.Definition != "" { // This is a procedure from the config, for which no ALS command stands.
 			continue
 		}
 
-		// Whoever types a command whose HostsCommand is this operation is led to this operation.
+		// Some ALS commands stand for this operation on plain hosts, as `patch install` does for `os patch`. The parser finds
+		// such other names in Shell.
 		for _, other := range c {
 			if other.HostsCommand == op.Name {
 				forms[i].Shell = append(slices.Clip(forms[i].Shell), other.Name)
@@ -64,7 +67,8 @@ func (c Catalogue) forHosts() Catalogue {
 	return forms
 }
 
-// WithoutSources returns a catalogue in which plain hosts lack the operations that need backup.sources. ALS keeps its forms of them.
+// WithoutSources returns the catalogue for plain hosts that have no backup.sources, the config's list of what to back up. Operations that
+// need that setting become ALS-only, or are dropped if only plain hosts have them.
 func (c Catalogue) WithoutSources() Catalogue {
 	needsSourcesOnHosts := func(op Operation) bool { return op.NeedsSources && op.Kinds != OnALS }
 	if !slices.ContainsFunc(c, needsSourcesOnHosts) {
@@ -90,14 +94,16 @@ func OnHostsAs(command string, op Operation) Operation {
 	return op
 }
 
-// Both returns the catalogue's entry for a command that differs between the kinds of cluster. The entry has the fields of onALS, and
-// OnKind returns onHosts for plain hosts. The entry's Alias, Clusters, Who and common flags apply to both forms.
+// Both returns the catalogue's one entry for a command that differs between ALS and plain hosts, such as `status`. The entry has the
+// fields of onALS, and its method OnKind returns onHosts for plain hosts. The entry's alias, its limits to certain clusters and people,
+// and its common flags such as --at apply to both forms.
 func Both(onALS, onHosts Operation) Operation {
 	onHosts.Kinds = OnHosts
 	entry := onALS
 	entry.Kinds = OnBoth
 	entry.NeedsSources = onHosts.NeedsSources
 	entry.AdaptToHosts = func(op *Operation) {
+		// op is the entry at the time of the call, so these fields include what was set after Both returned.
 		form := onHosts
 		form.Alias = op.Alias
 		form.Clusters = op.Clusters

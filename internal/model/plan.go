@@ -26,7 +26,8 @@ type Fact struct {
 	Value string `json:"value"`
 }
 
-// StableKey returns the fact's key. For a fact that was stored without a key, it looks up the key by the fact's label.
+// StableKey returns the key that identifies a fact of a plan, such as "restarting-roles", even after its label was reworded.
+// Early versions stored no keys, so for their facts it looks up the key by the label of that time.
 func (f Fact) StableKey() string {
 	if f.Key != "" {
 		return f.Key
@@ -150,8 +151,9 @@ const PlanFormat = 2
 // A thousand hosts get the same scripts, which would otherwise be encoded again for each step.
 const CondensedFormat = 3
 
-// AsDigested returns steps as the digests of a format cover them. From CondensedFormat on, that is a copy in which each Argv is
-// replaced by its hash. For earlier formats it returns steps itself.
+// AsDigested returns steps in the form that goes into a plan's digest, the hash to which an approval is tied. format is the plan's
+// format. From CondensedFormat on, which large clusters use, the result is a copy in which each Argv is replaced by its hash.
+// For earlier formats it returns steps itself.
 func AsDigested(format int, steps []Step) []Step {
 	if format < CondensedFormat {
 		return steps
@@ -206,9 +208,8 @@ func NewPlan(r Request, effect Effect) Plan {
 // It covers no labels, notes, times or sizes.
 func (p Plan) Digest() string { return p.DigestAs(p.Format) }
 
-// DigestAs returns the plan's digest in a given format. To compare a new plan
-// with one that an earlier version stored, use the stored one's format:
-// fresh.DigestAs(stored.Format).
+// DigestAs returns the hash of what a plan does, to which an approval is tied. format selects the formula, which differs between
+// versions of alsbot. To compare a new plan with one that an earlier version stored, use fresh.DigestAs(stored.Format).
 func (p Plan) DigestAs(format int) string {
 	if format == 0 {
 		return digest0(p)
@@ -219,7 +220,7 @@ func (p Plan) DigestAs(format int) string {
 		facts[i] = digestedFact{Key: f.StableKey(), Value: f.Value}
 	}
 
-	// The digests of earlier formats don't cover the desired states.
+	// The digests of earlier formats don't cover the desired states, which say what has to be true after the run.
 	const firstFormatWithDesired = 2
 	var desired []string
 	if format >= firstFormatWithDesired {
@@ -263,8 +264,9 @@ type digestedFact struct{ Key, Value string }
 // digestedFinding is what the digest covers of a finding.
 type digestedFinding struct{ Key, Subjects, Level string }
 
-// digestedFindings returns what the digest covers of some findings, sorted so that their order doesn't matter. It leaves out volatile
-// findings, and returns nil if none is left.
+// digestedFindings returns the fields of a plan's warnings and blockers that go into the hash which an approval is tied to. They are
+// sorted so that their order doesn't matter. It leaves out volatile findings, whose cause changes by itself, as free space does.
+// It returns nil if none is left.
 func digestedFindings(findings []Finding) []digestedFinding {
 	var digested []digestedFinding
 	for _, f := range findings {
@@ -289,12 +291,12 @@ type digestedStep struct {
 	Expect    *Expect `json:",omitempty"`
 }
 
-// digestedSteps returns what the digest covers of some steps. The result is never nil.
+// digestedSteps returns the fields of some steps that go into the hash which an approval is tied to. The result is never nil.
 func digestedSteps(steps []Step) []digestedStep {
 	digested := make([]digestedStep, len(steps))
 	for i, s := range steps {
 		digested[i] = digestedStep{Key: s.ResultKey(), Node: s.Node, Argv: s.Argv, Secret: s.Secret, Always: s.Always, Conduct: s.Conduct}
-		// The Expect of an Enforced step decides whether the run continues, so an approval has to cover it.
+		// Expect says how the command has to end. For an Enforced step it decides whether the run continues, so an approval covers it.
 		if s.Enforced {
 			digested[i].Expect = s.Expect
 		}
@@ -318,7 +320,8 @@ func (f Fact) Items() []string {
 // SubjectBytes is the key under which a plan notes how many bytes it will write. The text is stored in plans.
 const SubjectBytes = "bytes that come"
 
-// Note stores in p.Before a value that the checks read and that the verdict will need. The digest doesn't cover it. "" isn't stored.
+// Note stores a value that the checks read before the run, and that is needed to judge the run, such as the bytes that it will write.
+// kind is the key for Noted. The value is kept in p.Before, which an approval doesn't cover. "" isn't stored.
 func (p *Plan) Note(kind, value string) {
 	if p.Before == nil {
 		p.Before = state.State{}

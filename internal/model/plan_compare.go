@@ -9,14 +9,18 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Differences lists, as clauses, the changes from the shown plan to the present one that need a new approval: other commands,
-// nodes or accounts, and findings that are new or worse. Better findings, volatile warnings and the time in an archive's name
-// don't count. If the list is empty, the approval still holds. A newer version of alsbot may report more than the one that made
-// the shown plan, so between versions only the commands, the targets, the shared facts and the unhealthy nodes are compared.
+// Differences compares the plan that approvers were shown with a plan for the same request that was made just now. It lists, as clauses,
+// the changes that need a new approval: other commands, nodes or accounts, and warnings or blockers that are new or worse.
+// Better findings, warnings about things that change by themselves, and the time in an archive's name don't count.
+// If the list is empty, the approval still holds.
+//
+// A newer version of alsbot may report more than the one that made the shown plan. So between versions it compares only the commands,
+// how the nodes are reached, the facts that both plans have, and the unhealthy nodes.
 func (op Operation) Differences(shown, now Plan) []string {
 	if f, stops := now.Stopped(); stops {
 		return []string{f.Text}
 	}
+	// Nothing says why there is no longer anything to do.
 	if now.Nothing != "" {
 		return []string{now.Nothing}
 	}
@@ -26,7 +30,7 @@ func (op Operation) Differences(shown, now Plan) []string {
 		shown = op.AlignPlan(shown, now)
 	}
 
-	shown, now = onSharedHosts(shown, now)
+	shown, now = narrowToSharedHosts(shown, now)
 	isSameVersion := shown.Version == now.Version
 	shownFacts, presentFacts := shown.Facts, now.Facts
 	if !isSameVersion {
@@ -54,8 +58,8 @@ func (op Operation) Differences(shown, now Plan) []string {
 	return nil
 }
 
-// backupDifferences returns a clause if the last verified backup of the shown plan is gone, so that the present plan has an older
-// backup or none. A newer backup is no difference.
+// backupDifferences returns a clause if the last verified backup that approvers were shown is gone, so that the present plan has an
+// older backup or none. A plan that destroys data names that backup by the ID of its run. A newer backup is no difference.
 func backupDifferences(shown, now Plan) []string {
 	switch {
 	case shown.Backup != "" && now.Backup == "":
@@ -66,8 +70,8 @@ func backupDifferences(shown, now Plan) []string {
 	return nil
 }
 
-// outOfServiceDifferences returns a clause for each unhealthy node of the present roll that the shown roll listed neither as unhealthy
-// nor as drained. It returns nil unless both plans are rolls.
+// outOfServiceDifferences returns a clause for each node that is unhealthy now, and that approvers weren't shown as unhealthy or drained.
+// shown and now come from the approved and the present plan of a host-by-host run. It returns nil if either plan is no such run.
 func outOfServiceDifferences(shown, now *turn.Roll) (diff []string) {
 	if shown == nil || now == nil {
 		return nil
@@ -121,12 +125,14 @@ func isSameCommand(a, b Step) bool {
 		return false
 	}
 
-	// Expect counts only for an Enforced step, where it decides whether the run continues. Otherwise only the verdict reads it.
+	// Expect says how the command has to end. It counts only for an Enforced step, where it decides whether the run continues.
+	// Otherwise it is only read to judge the run afterward.
 	return !a.Enforced || DigestOf(a.Expect) == DigestOf(b.Expect)
 }
 
-// factDifferences says, in clauses, how the present facts differ from the shown ones. The clauses have the order of the present plan,
-// which has the main fact first. The facts that only the shown plan contains come last.
+// factDifferences says, in clauses, how a plan's facts changed since approvers were shown them. A fact is a named value on which the
+// plan depends, such as the list of patches. The clauses have the order of the present plan, which has the main fact first.
+// The facts that only the shown plan contains come last.
 func factDifferences(operation string, shown, now []Fact) (diff []string) {
 	shownByKey := map[string]Fact{}
 	for _, f := range shown {
@@ -152,7 +158,8 @@ func factDifferences(operation string, shown, now []Fact) (diff []string) {
 // maxValueBytes is the longest that the old and new value of a fact may be together, if both are to be shown in full.
 const maxValueBytes = 400
 
-// factDifference says how a fact differs. For a list or a long value, it reports only what was added and removed.
+// factDifference says how one named value of a plan changed since the approval, as in "user of web1 was admin, is now root".
+// For a list or a long value, it reports only what was added and removed.
 func factDifference(operation string, before, now Fact) []string {
 	if now.isList() || len(before.Value)+len(now.Value) > maxValueBytes {
 		return listDifference(operation, before, now)
@@ -160,8 +167,9 @@ func factDifference(operation string, before, now Fact) []string {
 	return []string{fmt.Sprintf("%s was %s, is now %s", now.Name, prose.TextOrNone(before.Value), prose.TextOrNone(now.Value))}
 }
 
-// worseFindings returns a clause for each present finding that is new, has a worse level, or is about more subjects than the findings
-// that were shown. It ignores volatile warnings.
+// worseFindings compares what the checks of a plan find now with what approvers were shown. It returns a clause for each finding that
+// is new, has another level, or is about further subjects, such as another host. It ignores volatile warnings, whose cause changes
+// by itself, as free space does.
 func worseFindings(shown, now []Finding) (diff []string) {
 	type kind struct {
 		key   string
@@ -190,8 +198,8 @@ func worseFindings(shown, now []Finding) (diff []string) {
 	return diff
 }
 
-// Moved says, as a clause, how a node's address or account differs from the plan. It returns "" if they are the same, or if the
-// plan doesn't use the node.
+// Moved says, as a clause, how the config's address or account for a node changed since the plan was made. Callers use it so that no
+// step runs on another machine than was planned. It returns "" if nothing changed, or if the plan doesn't use the node.
 func (p Plan) Moved(now Target) string {
 	i := slices.IndexFunc(p.Targets, func(t Target) bool { return t.Node == now.Node })
 	if i < 0 {
@@ -206,8 +214,8 @@ func (p Plan) Moved(now Target) string {
 	return strings.Join(targetDifferences([]Target{planned}, []Target{now}), "; ")
 }
 
-// targetDifferences returns a clause for each setting of the config that changed for a node that both plans use. If only one plan uses
-// a node, the comparison of the steps finds that.
+// targetDifferences returns a clause for each change in how alsbot reaches a node, such as its address or SSH user. shown comes from
+// the approved plan, and now from the present one. If only one plan uses a node, the comparison of the steps finds that.
 func targetDifferences(shown, now []Target) (diff []string) {
 	present := make(map[string]Target, len(now))
 	for _, t := range now {
@@ -221,7 +229,7 @@ func targetDifferences(shown, now []Target) (diff []string) {
 	return diff
 }
 
-// settings returns how a node is reached, as facts that factDifferences can compare.
+// settings returns how alsbot reaches a node as named values, so that factDifferences can report which of them changed.
 func (t Target) settings() []Fact {
 	setting := func(name, value string) Fact {
 		return Fact{Key: name, Name: name + " of " + NodeName(t.Node), Value: value}

@@ -18,7 +18,8 @@ func (f Fact) isList() bool {
 	return f.listsRoles() || slices.Contains([]string{"patches", "recorded-patches", "nodes"}, f.StableKey())
 }
 
-// members returns the things that a fact lists. A role is listed once for each of its nodes, as "dea on 10.0.0.12".
+// members returns the single things that a fact of a plan lists, such as patches or nodes, so that two lists can be compared.
+// A role is listed once for each of its nodes: "dea on 10.0.0.12, 10.0.0.13" becomes "dea on 10.0.0.12" and "dea on 10.0.0.13".
 func (f Fact) members() (members []string) {
 	for _, item := range f.Items() {
 		if item == "" || item == "none" {
@@ -38,8 +39,8 @@ func (f Fact) members() (members []string) {
 	return members
 }
 
-// membersNotIn returns the members that f lists and other doesn't. They come from a node's output and can have any length, so each
-// member is shortened.
+// membersNotIn returns the things, such as patches or nodes, that the list f contains and the list other doesn't. They come from a
+// node's output and can have any length, so each is shortened.
 func (f Fact) membersNotIn(other Fact) (members []string) {
 	const maxMemberBytes = maxValueBytes / 4
 
@@ -56,7 +57,8 @@ func (f Fact) membersNotIn(other Fact) (members []string) {
 	return members
 }
 
-// describeMembers lists some members of a fact for a sentence. A role that is on several nodes is named only before the first node.
+// describeMembers lists some entries of the list f for a sentence. In a list of roles, a role that is on several nodes is named only
+// before the first node. So after "dea on 10.0.0.12", the entry "dea on 10.0.0.13" becomes "10.0.0.13".
 func (f Fact) describeMembers(members []string) string {
 	var words []string
 	previousRole := ""
@@ -73,7 +75,8 @@ func (f Fact) describeMembers(members []string) string {
 	return prose.List(words)
 }
 
-// listDifference says, in clauses, what was added to a list and what was removed. The wording depends on the plan's operation.
+// listDifference tells approvers, in clauses, what was added to a list in a plan since they saw it, and what was removed.
+// An example is "a new patch has appeared: dea-fix". The wording depends on the list and on the plan's operation.
 func listDifference(operation string, before, now Fact) (clauses []string) {
 	added, removed := now.membersNotIn(before), before.membersNotIn(now)
 
@@ -86,7 +89,7 @@ func listDifference(operation string, before, now Fact) (clauses []string) {
 		addedFormat, removedFormat = "new patches have appeared: %s", "it no longer installs %s"
 	case key == "patches" && installs:
 		addedFormat, removedFormat = "a new patch has appeared: %s", "it no longer installs %s"
-	case !now.isList():
+	case !now.isList(): // The value is no list, and was only too long to be shown in full.
 		addedFormat, removedFormat = now.Name+" now has %s", now.Name+" no longer has %s"
 	}
 

@@ -57,7 +57,8 @@ var factLabels0 = labels0{
 	"removes:": "removes %s", "total": "in all",
 }
 
-// label returns the label that a key had in format 0, or presentLabel if it had none.
+// label returns the label that a step or fact with this key had in the oldest stored plans, those of format 0. Their hashes cover
+// labels, so the old wording is needed to compute them. It returns presentLabel if the table has no such key.
 func (t labels0) label(key, presentLabel string) string {
 	if label, ok := t[key]; ok {
 		return label
@@ -71,7 +72,8 @@ func (t labels0) label(key, presentLabel string) string {
 	return presentLabel
 }
 
-// key returns the key that belongs to a label of format 0, or the label itself if the table has no such label.
+// key returns the key of a step or fact from the oldest stored plans, which have only labels. For example, "start roles on 10.0.0.12"
+// gives "start:10.0.0.12". It returns the label itself if the table has no such label.
 func (t labels0) key(label string) string {
 	for key, old := range t {
 		if old == label {
@@ -87,6 +89,7 @@ func (t labels0) key(label string) string {
 			continue
 		}
 
+		// A label says "the core" for the main node of ALS, where a key has the placeholder Core.
 		if part == NodeName(Core) {
 			part = Core
 		}
@@ -96,7 +99,8 @@ func (t labels0) key(label string) string {
 	return label
 }
 
-// digest0 returns the digest of format 0. Its formula never changes.
+// digest0 returns the hash of a plan by the oldest formula, format 0, which covers the labels of that time instead of keys.
+// Stored approvals are tied to this hash, so the formula never changes.
 func digest0(p Plan) string {
 	type step struct {
 		Name   string   `json:"name"`

@@ -12,7 +12,8 @@ import (
 // This file keeps an approval valid for a roll that has to leave out a further host. Such a roll does less than was approved, and
 // nothing new.
 
-// NewlyLeftOut returns the hosts that the present plan of a roll leaves out, and the shown plan doesn't.
+// NewlyLeftOut returns the hosts that the present plan of a host-by-host run leaves out, and that the plan which approvers were shown
+// doesn't. It returns nil if either plan is no such run.
 func NewlyLeftOut(shown, now Plan) []string {
 	if shown.Roll == nil || now.Roll == nil {
 		return nil
@@ -21,10 +22,10 @@ func NewlyLeftOut(shown, now Plan) []string {
 	return slices.DeleteFunc(slices.Clone(now.Roll.LeftOut), wasLeftOut)
 }
 
-// onSharedHosts prepares the shown and the present plan of a roll for a comparison, and returns them in that order. It removes the
-// hosts that the present plan newly leaves out, and the hosts that changed in the config. The present plan keeps any step on a changed
-// host, such as a hook, because nobody approved that step.
-func onSharedHosts(shown, now Plan) (Plan, Plan) {
+// narrowToSharedHosts keeps an approval valid for a host-by-host run that now has to leave out a host. It returns the plan that approvers
+// were shown and the present plan, ready for a comparison. It removes the hosts that the present plan newly leaves out, and the hosts
+// that changed in the config. The present plan keeps any step on a changed host, such as a hook, because nobody approved that step.
+func narrowToSharedHosts(shown, now Plan) (Plan, Plan) {
 	if shown.Roll == nil || now.Roll == nil {
 		return shown, now
 	}
@@ -42,14 +43,16 @@ func onSharedHosts(shown, now Plan) (Plan, Plan) {
 
 // SubjectOfCheck returns the node that a health check is about, as steps name it. Another node may run the check.
 func (s Step) SubjectOfCheck() string {
+	// The key of a check that one node runs for another is TASK@NODE.
 	if _, node, delegated := strings.Cut(s.Key, turn.ForNode); delegated {
 		return node
 	}
 	return s.Node
 }
 
-// withoutHosts returns a copy of a plan without the steps and desired states of some hosts. It also removes the facts and findings
-// that depend on which hosts have turns, and the pause after the last turn.
+// withoutHosts returns a copy of a host-by-host plan as it would be without some hosts, so that it can be compared with a smaller plan.
+// It removes their steps and desired states. It also removes the facts and findings that depend on which hosts take part, such as
+// their order, and the pause after the last host.
 func withoutHosts(p Plan, hosts []string) Plan {
 	dependentKeys := []string{turn.KeyOrder, turn.KeyLeftOut, turn.KeyMinority, factCovered}
 	isDependentFact := func(f Fact) bool { return slices.Contains(dependentKeys, f.Key) }
@@ -57,13 +60,13 @@ func withoutHosts(p Plan, hosts []string) Plan {
 	p.Facts = slices.DeleteFunc(slices.Clone(p.Facts), isDependentFact)
 	p.Findings = slices.DeleteFunc(slices.Clone(p.Findings), isDependentFinding)
 
-	// A step of a turn belongs to the host whose turn it is, even if it runs on another host.
+	// A turn is the work on one host. Its steps belong to that host even if they run elsewhere, as a drain on a load balancer does.
 	isStepOfHosts := func(s Step) bool { return slices.Contains(hosts, cmp.Or(s.Turn.Node, s.Node)) }
 	isStateOfHosts := func(desired state.Desired) bool { return slices.Contains(hosts, desired.Subject.Node) }
 	p.Steps = slices.DeleteFunc(slices.Clone(p.Steps), isStepOfHosts)
 	p.Desired = slices.DeleteFunc(slices.Clone(p.Desired), isStateOfHosts)
 
-	// The turn that is now the last has no pause. Search backward up to that turn's last step.
+	// No pause follows the host that is now the last. Search backward, past the steps that belong to no host's turn.
 	for i, s := range slices.Backward(p.Steps) {
 		if s.Turn.Phase == turn.Pause {
 			p.Steps = slices.Delete(p.Steps, i, i+1)

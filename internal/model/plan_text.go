@@ -17,13 +17,14 @@ func (p Plan) Whole() string {
 	return p.Shown(unchanged, unchanged)
 }
 
-// Shown is like Whole, but passes the text through two filters: filterText for text from nodes and people, and filterCommand for
-// commands.
+// Shown returns the complete text of a plan for approvers: its findings, facts, commands, scripts, checks and notes. It passes text from
+// nodes and people through filterText, and commands through filterCommand, so that the caller can mask secrets.
 func (p Plan) Shown(filterText, filterCommand func(string) string) string {
 	var b strings.Builder
 	heading := func(format string, args ...any) { fmt.Fprintf(&b, "\n"+format+"\n", args...) }
 
 	fmt.Fprintf(&b, "Operation: %s, effect: %s\n", p.Operation, p.Effect)
+	// Nothing says why there is nothing to do.
 	if p.Nothing != "" {
 		heading("Nothing to do: %s", filterText(p.Nothing))
 	}
@@ -78,6 +79,7 @@ func (p Plan) writeSteps(b *strings.Builder, scripts shownScripts, filterCommand
 
 		text := s.fullText() + scripts.show(s, fmt.Sprint("command ", number))
 		firstNumber, isRepeated := firstNumberOfText[text]
+		// Only the plans of large clusters have this format.
 		if isRepeated && p.Format >= CondensedFormat {
 			fmt.Fprintf(b, "   the same as command %d\n", firstNumber)
 			continue
@@ -115,7 +117,8 @@ func withoutScriptTexts(steps []Step, isChosen func(Step) bool) []Step {
 // maxNamedSubject is a length in bytes. A longer subject is itself a list, which the text of its finding may have shortened.
 const maxNamedSubject = 60
 
-// findingsAndDetails returns the sections "Findings" and "Details" of a plan's complete text. An empty section is left out.
+// findingsAndDetails returns two sections of a plan's complete text. "Findings" has the warnings and blockers that the checks found.
+// "Details" has what else an approval covers, such as the last backup and how nodes are reached. An empty section is left out.
 func findingsAndDetails(p Plan) string {
 	var b strings.Builder
 	if len(p.Findings) > 0 {
@@ -123,7 +126,8 @@ func findingsAndDetails(p Plan) string {
 	}
 	for _, f := range p.WorstFirst() {
 		fmt.Fprintf(&b, " - %s: %s\n", f.Level, f.Text)
-		// An approval covers the subjects, so they are listed if the finding's text may not name them all.
+		// An approval covers the subjects of a finding, such as its hosts. So they are listed if the finding's text may only count
+		// or shorten them.
 		isOneLongSubject := len(f.Subjects) == 1 && len(f.Subjects[0]) > maxNamedSubject
 		if prose.AreCounted(f.Subjects) || isOneLongSubject {
 			fmt.Fprintf(&b, "   about: %s\n", strings.Join(f.Subjects, ", "))
@@ -152,9 +156,11 @@ func changelogsOf(p Plan) string {
 	const idsPerLine = 6
 	var b strings.Builder
 	for _, source := range p.Updates.Sources {
+		// Nothing is known of this source package's changelog.
 		if source.Fixes == nil {
 			continue
 		}
+		// Describe(0) names no CVE IDs, because all of them follow below.
 		fmt.Fprintf(&b, " - %s %s (%s): the changelog %s\n", source.Name, source.Version, prose.JoinAll(source.Packages),
 			source.Fixes.Describe(0))
 		for ids := range slices.Chunk(source.Fixes.CVEs, idsPerLine) {
@@ -223,8 +229,8 @@ func (s Step) fullText() string {
 // shownScripts maps the text of each script to the place where a plan's text showed it, such as "command 2".
 type shownScripts map[string]string
 
-// show returns the text of a step's script as indented lines, or a reference to the place that already showed the script.
-// place names the step, for later references. show returns "" for a step that is no script.
+// show returns the text of a step's script as indented lines, and remembers it. If the plan's text already contains that script, it
+// only refers to it. place names the step for such references, as in "command 2". show returns "" for a step that is no script.
 func (shown shownScripts) show(s Step, place string) string {
 	text, ok := s.Script()
 	if !ok {
@@ -239,7 +245,8 @@ func (shown shownScripts) show(s Step, place string) string {
 	return "   the script is:\n     | " + indented + "\n"
 }
 
-// TermLines says under which conditions and how alsbot runs a step, one line for each term. An approval covers these terms too.
+// TermLines tells approvers under which conditions and how alsbot runs a step, such as "always, even after a failure".
+// It returns one line for each condition. An approval covers these conditions too.
 func (s Step) TermLines() (lines []string) {
 	addIf := func(applies bool, line string) {
 		if applies {
@@ -255,6 +262,7 @@ func (s Step) TermLines() (lines []string) {
 	addIf(s.Guard == turn.StopsTurn, "only if the services that it restarts pass the tests of their configs")
 	addIf(s.Guard == turn.ExemptsUnits, "leaves out a service that fails the test of its config")
 	addIf(s.Guard == turn.SkipsReboot, "not if alsbot then finds a service or a mount that wouldn't come back")
+	// Expect says how the command has to end. Enforced makes the step fail at once if it ends otherwise.
 	if expect := s.Expect; s.Enforced && expect != nil {
 		addIf(expect.Exit != 0, fmt.Sprintf("must end with status %d", expect.Exit))
 		addIf(expect.Match != "", fmt.Sprintf("its output must match %q", expect.Match))

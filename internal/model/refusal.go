@@ -48,7 +48,8 @@ func (r *Refusal) Error() string {
 	return r.Text + ". " + r.Next.Text
 }
 
-// FindingOf turns an error into a finding of a level. The advice of a Refusal becomes the finding's fix.
+// FindingOf turns an error from the checks of a plan into a warning or a blocker, as level says. If the error is a Refusal, its advice
+// on what to do becomes the finding's fix.
 func FindingOf(level Level, err error) Finding {
 	if r, ok := err.(*Refusal); ok { //nolint:errorlint // ReadStep returns it as it is
 		return Finding{Level: level, Text: r.Text, Fix: r.Next}
@@ -56,8 +57,8 @@ func FindingOf(level Level, err error) Finding {
 	return Finding{Level: level, Text: err.Error()}
 }
 
-// Refuse returns a Refusal. next says what to do instead, and format and args say what is wrong, as in fmt.Sprintf.
-// Use %q for a string that a person typed: it is formatted with Code.
+// Refuse returns the error that tells a person why their command can't be carried out. next says what to do instead, and format and
+// args say what is wrong, as in fmt.Sprintf. Use %q for a string that a person typed: it is made printable and put into back-ticks.
 func Refuse(next Advice, format string, args ...any) *Refusal {
 	for i, arg := range args {
 		if word, ok := arg.(string); ok {

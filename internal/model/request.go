@@ -50,9 +50,11 @@ func (r Request) Arg(i int) string {
 	return r.Args[i]
 }
 
-// Command returns a request as a command line in normalized form. The parser reads it back to the same request.
+// Command returns a request as a command line in normalized form, such as `os patch --node web1 @prod`. The parser reads it back to
+// the same request.
 func (r Request) Command() string {
 	var b strings.Builder
+	// A dry run only checks and plans.
 	if r.Dry {
 		b.WriteString("plan ")
 	}
@@ -98,7 +100,7 @@ const FlagFrom = "from"
 // NamesLatest reports whether a request names its backup as `latest`.
 func (op Operation) NamesLatest(r Request) bool { return op.LatestArg(r) >= 0 }
 
-// LatestArg returns the index of the argument that names a backup as `latest`, or -1.
+// LatestArg returns the index of the argument in which a request has the word `latest` in place of a backup's ID, or -1.
 func (op Operation) LatestArg(r Request) int {
 	i := slices.IndexFunc(op.Params, func(p Param) bool { return p.Names == NamesBackup })
 	if i < 0 || r.Arg(i) != Latest {
@@ -107,7 +109,8 @@ func (op Operation) LatestArg(r Request) int {
 	return i
 }
 
-// OldCore returns the host of the old core from which a request imports, or "" if the request names no such host.
+// OldCore returns the host from which a request imports the data of an older ALS cluster. That host is the old cluster's main node,
+// its core. It returns "" if the request imports from an archive or a backup, or is no import.
 func (op Operation) OldCore(r Request) string {
 	takesSource := len(op.Params) > 0 && op.Params[0].Kind == KindSource
 	if !takesSource {
@@ -191,8 +194,8 @@ func needsQuotes(word string) bool {
 	return hasSpecialChar || looksLikeFlagOrCluster
 }
 
-// NamesPackages reports whether a request of `os patch` names packages, which may release their suspect versions. It returns false if
-// any argument is a CVE ID.
+// NamesPackages reports whether a request of `os patch` names packages, as in `os patch openssl`. Such a request may install versions
+// that are held back because they broke a host. It returns false if any argument is a CVE ID.
 func (r Request) NamesPackages() bool {
 	return len(r.Args) > 0 && len(changelog.CVEsAmong(r.Args)) == 0
 }

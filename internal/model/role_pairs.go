@@ -70,7 +70,8 @@ func GroupByRole(pairs []RoleOnNode) (roles []string, nodes map[string][]string)
 // AnyRole takes the place of a role in kato.Status.Nodes, which then returns all nodes.
 const AnyRole = ""
 
-// NodesWithRole returns the nodes that have a role, according to the survey or to `kato status`, sorted by address.
+// NodesWithRole returns the ALS nodes that have a role, such as router, sorted by address. It combines the cluster's list of nodes
+// with the nodes that the output of `kato status` names.
 func (c Cluster) NodesWithRole(status kato.Status, role string) []string {
 	var nodes []string
 	for _, n := range c.NodesWith(role) {
@@ -87,7 +88,7 @@ func (c Cluster) NodesWithRole(status kato.Status, role string) []string {
 	return nodes
 }
 
-// NodesOf returns the nodes of pairs as NodeName names them, each node once.
+// NodesOf returns the nodes of some pairs of role and node, each node once, by the names that people read.
 func NodesOf(pairs []RoleOnNode) []string {
 	var names []string
 	for _, p := range pairs {
@@ -140,7 +141,8 @@ func (c Cluster) RoleCommands(verb string, pairs []RoleOnNode) []Typed {
 	return commands
 }
 
-// hasRolesOnOtherNodes reports whether the cluster has one of the roles of pairs on a node that pairs doesn't list for that role.
+// hasRolesOnOtherNodes reports whether one of the roles in pairs also runs on a node that pairs doesn't list for that role.
+// A command such as `restart dea` would then affect more nodes than intended, unless it has --node.
 func (c Cluster) hasRolesOnOtherNodes(pairs []RoleOnNode) bool {
 	for _, pair := range pairs {
 		for _, node := range c.NodesWith(pair.Role) {
@@ -160,7 +162,8 @@ func (pair RoleOnNode) Subject() state.Subject {
 	return state.Subject{Kind: SubjectRole, Name: pair.Role, Node: pair.Node}
 }
 
-// AllRoles returns the roles of every node, each once: the roles that the survey found, and further ones that `kato status` lists.
+// AllRoles returns every pair of an ALS role and a node that has it, each pair once. It takes the roles from the cluster's list of
+// nodes, and adds further ones from status, the output of `kato status`.
 func (c Cluster) AllRoles(status kato.Status) []RoleOnNode {
 	var pairs []RoleOnNode
 	isAdded := map[RoleOnNode]bool{}
@@ -183,7 +186,7 @@ func (c Cluster) AllRoles(status kato.Status) []RoleOnNode {
 		return pairs
 	}
 
-	// The survey found at most the core, and the status may list more nodes.
+	// The list of nodes has at most the main node, perhaps because it couldn't be read. The status may name more nodes.
 	for _, node := range status.Nodes(AnyRole) {
 		if node != "" {
 			add(node, status.Roles(node))

@@ -52,20 +52,23 @@ var (
 		"alsbot-missing-unpack", "alsbot-missing-put"}
 )
 
-// MarkerTest returns a function that recognizes the lines which the step prints for alsbot, and which people aren't shown. The
-// function needs only the start of a line. MarkerTest returns nil for a step without such lines, such as a procedure's command.
+// MarkerTest returns a function that recognizes the lines which a step prints for alsbot to parse, such as key=value lines. People aren't
+// shown those lines. The function needs only the start of a line. MarkerTest returns nil for a step without such lines, such as a
+// command from the config.
 func (s Step) MarkerTest() func(line []byte) bool {
 	scriptName := ""
 	if s.IsScript() {
+		// A script is `sh -c TEXT NAME ARG…`.
 		scriptName = s.Argv[3]
 	}
 
-	// alsbot itself writes the output of a Save or Copy step as key=value lines.
+	// For a step that saves or reads a copy of a backup, alsbot itself writes the output as key=value lines.
 	printsValues := slices.Contains(valueScripts, scriptName) || s.Save != nil || s.Copy != nil
 	switch {
 	case slices.Contains(aptScripts, scriptName):
 		return AptMarker.Match
 	case printsValues:
+		// People do see why= and done=, which say why a script stopped and how far it came.
 		return func(line []byte) bool { return valueMarker.Match(line) && !valueForPeople.Match(line) }
 	}
 

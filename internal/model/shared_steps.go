@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// SharedSteps returns the steps of a plan as people read them. In a roll, the steps that differ only in their host are merged into one
-// step, whose Node lists those hosts. The steps of each host keep their order.
+// SharedSteps returns the steps of a plan as people read them. A roll repeats the same steps host by host, so the steps that differ
+// only in their host are merged into one. Its Node lists those hosts, as in "web1, web2". The steps of each host keep their order.
 func (p Plan) SharedSteps() []Step {
 	if p.Roll == nil {
 		return p.Steps
@@ -18,7 +18,8 @@ func (p Plan) SharedSteps() []Step {
 	byOccurrence := map[stepOccurrence]*Step{}
 	lastOfHost := map[string]*Step{}
 	for _, step := range p.Steps {
-		host := cmp.Or(step.Turn.Node, step.Node) // Another host may run a step of this host's turn.
+		host := cmp.Or(step.Turn.Node, step.Node) // A step for this host may run on another one, as a drain on a load balancer does.
+		// The nth occurrence of a command for this host is merged with its nth occurrence for the other hosts.
 		occurrence := counter.count(step, host)
 
 		sharedStep, isKnown := byOccurrence[occurrence]
@@ -40,8 +41,9 @@ func (p Plan) SharedSteps() []Step {
 	return steps
 }
 
-// insertionIndex returns where a new step belongs among the shared steps. previous is the last shared step of the same host, or nil.
-// If both steps belong to turns, the new step directly follows previous. Otherwise it comes last.
+// insertionIndex returns where a new step belongs in shared, a list that shows the equal steps of all hosts only once. previous is the
+// entry for the same host's preceding step, or nil. If both steps belong to the host-by-host work of a roll, the new step directly
+// follows previous. Otherwise it comes last.
 func insertionIndex(shared []*Step, step, previous *Step) int {
 	i := slices.Index(shared, previous)
 	if i < 0 {
@@ -74,9 +76,11 @@ type kindOnHost struct {
 	kind int
 }
 
-// count counts one more step of a host, and returns which occurrence of its kind the step is.
+// count records one more step for a host, and returns the key by which it is merged with the equal steps of other hosts. Steps are of
+// one kind if their names, commands and conditions are equal. The key says, for example, "the host's second step of kind 3".
 func (c *stepCounter) count(step Step, host string) stepOccurrence {
 	kind := stepKind{name: step.Name, argv: strings.Join(step.Argv, "\x00"), terms: strings.Join(step.TermLines(), "\x00")}
+	// Another host, such as a load balancer, runs the step for this host.
 	if host != step.Node {
 		kind.delegate = "on " + step.Node
 	}

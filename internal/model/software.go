@@ -31,7 +31,7 @@ type Proof struct {
 	Releases map[string][]Software `json:"releases"`
 }
 
-// Software returns what the run proved on any release, sorted and without duplicates.
+// Software returns the patches or package versions that the run installed and verified, on any release, sorted and without duplicates.
 func (p Proof) Software() (software []Software) {
 	for _, ofRelease := range p.Releases {
 		software = append(software, ofRelease...)

@@ -88,8 +88,8 @@ type Conduct struct {
 	Patience time.Duration `json:"patience,omitempty"`
 }
 
-// ResultKey returns the key that finds the step's result. A step that was
-// stored without a key has the key that belongs to its label.
+// ResultKey returns the key under which the step's result is found. Early versions stored steps without keys, so for those it looks up
+// the key by the step's label.
 func (s Step) ResultKey() string {
 	if s.Key != "" {
 		return s.Key
@@ -97,9 +97,9 @@ func (s Step) ResultKey() string {
 	return stepLabels0.key(s.Name)
 }
 
-// RunsWith reports whether a step of a read may run together with an earlier step. alsbot's own probes don't depend on each other.
-// The commands of a procedure may depend on each other, so they run together only if they are Parallel, and only with the same command
-// on other nodes.
+// RunsWith reports whether a step of a read-only command may run at the same time as an earlier step. alsbot's own checks don't depend
+// on each other. The commands of a procedure from the config may, so they run together only if they are marked Parallel, and only
+// with the same command on other nodes.
 func (s Step) RunsWith(earlier Step) bool {
 	if s.Parallel && earlier.Parallel {
 		return s.Key == earlier.Key
@@ -107,15 +107,16 @@ func (s Step) RunsWith(earlier Step) bool {
 	return s.isIndependent() && earlier.isIndependent()
 }
 
-// isIndependent reports whether a step is one of alsbot's own probes, and has no fixed place in its list.
+// isIndependent reports whether a step is one of alsbot's own read-only checks, and may run at the same time as others in any order.
 func (s Step) isIndependent() bool {
+	// Only a step that just reads is Repeatable.
 	if !s.Repeatable {
 		return false
 	}
 
-	isInTaskList := s.Expect != nil || s.Produces != "" // A list of tasks is ordered.
+	isInTaskList := s.Expect != nil || s.Produces != "" // The step comes from a list of tasks, such as a procedure, which is ordered.
 	transfersArchive := s.Copy != nil || s.Load != nil || s.Save != nil
-	// A clean-up (Always), a Last probe, and a step whose figures come from earlier results (Weigh) have to wait for other steps.
+	// A clean-up (Always), a check that must be the newest (Last), and a step with arguments from earlier results (Weigh) have to wait.
 	waitsForOthers := s.Always || s.Last || s.Weigh
 	return !isInTaskList && !transfersArchive && !waitsForOthers
 }
@@ -134,7 +135,8 @@ func (s Step) Command() []string {
 	return append(argv, s.Exempt...)
 }
 
-// WithFigures returns a step that is about to begin, with the Figures that its operation computes from the results so far.
+// WithFigures returns a step that is about to begin, with its Figures: numbers that are appended to its command, such as a size.
+// If the step is marked with Weigh, its operation computes them from the results of the earlier steps.
 func (s Step) WithFigures(op Operation, r Request, c Cluster, rs Results) Step {
 	if s.Weigh && op.ComputeFigures != nil {
 		s.Figures = op.ComputeFigures(r, c, rs)
@@ -150,6 +152,7 @@ func (s Step) MayLeavePartialChange(op Operation, effect Effect) bool {
 	if onlyReads || s.Harmless || s.OfHook() || handlesTemporaryFiles {
 		return false
 	}
+	// An operation can declare further steps safe. Without such a function, any other step may leave a partial change.
 	return op.LeavesPartialChange == nil || op.LeavesPartialChange(s)
 }
 
@@ -163,7 +166,7 @@ func (s Step) RemovesTemporary() bool {
 // Line returns the step's command for people. A script is shown by its name
 // instead of its text.
 func (s Step) Line() string {
-	// Such a step has no command, and its name says what is checked.
+	// alsbot performs such a step itself, as when it waits until a host is healthy. It has no command, and its name says what is checked.
 	if s.Turn.Waits() && s.Turn.Phase != turn.Pause {
 		return "(alsbot's own check)"
 	}
@@ -173,7 +176,7 @@ func (s Step) Line() string {
 		argv = argv[3:] // This skips `sh -c TEXT`.
 	}
 
-	// For alsbot's own scripts, which print markers, an empty last argument is the same as none.
+	// Only alsbot's own scripts print lines for it to parse. For those scripts, an empty last argument is the same as none.
 	if printsMarkers := s.MarkerTest() != nil; printsMarkers {
 		for len(argv) > 1 && argv[len(argv)-1] == "" {
 			argv = argv[:len(argv)-1]
@@ -191,7 +194,8 @@ func (s Step) Line() string {
 	return strings.Join(words, " ")
 }
 
-// LineInLists is like Line, but leaves out the empty arguments of a script, which only keep a position. Plan.Whole still shows them.
+// LineInLists returns the step's command for a short list of steps. Unlike Line, it leaves out all empty arguments of a script, which
+// only keep a position. The plan's complete text, Plan.Whole, still shows them.
 func (s Step) LineInLists() string {
 	if !s.IsScript() {
 		return s.Line()
@@ -286,8 +290,8 @@ func (s Step) WithLimit(limit time.Duration) Step {
 
 var stepArchiveSize = StepID{"written", "measure the archive"}
 
-// SizeProbe returns a read that prints the size, in bytes, of the archive that the step is writing. It returns false for a
-// step that writes no archive. The read ends with a nonzero status until kato has created the file.
+// SizeProbe returns a read-only step that prints the size, in bytes, of the archive that an ALS export step is writing. It returns false
+// for any other step. The new step ends with a nonzero status until kato has created the file.
 func (s Step) SizeProbe() (Step, bool) {
 	if s.ResultKey() != StepExport.Key || len(s.Argv) == 0 {
 		return Step{}, false

@@ -33,7 +33,8 @@ func (a *Advice) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// UnmarshalJSON reads a finding. Earlier versions stored Reword beside the finding's fix, so it is moved into the fix.
+// UnmarshalJSON reads a finding. Earlier versions stored the flag Reword, which says that the person has to change the command, beside
+// the finding's fix. It is moved into the fix.
 func (f *Finding) UnmarshalJSON(b []byte) error {
 	type plain Finding
 	old := struct {
@@ -47,7 +48,8 @@ func (f *Finding) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// UnmarshalJSON reads a plan. Earlier versions stored the offers beside Next, so they are moved into Next.
+// UnmarshalJSON reads a plan. Earlier versions stored the offers, the suggested commands that get a button, beside the advice Next.
+// They are moved into Next.
 func (p *Plan) UnmarshalJSON(b []byte) error {
 	type plain Plan
 	old := struct {
@@ -61,7 +63,8 @@ func (p *Plan) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// UnmarshalJSON reads a verdict. Earlier versions stored the offers beside Next, so they are moved into Next.
+// UnmarshalJSON reads a verdict. Earlier versions stored the offers, the suggested commands that get a button, beside the advice Next.
+// They are moved into Next.
 func (v *Verdict) UnmarshalJSON(b []byte) error {
 	type plain Verdict
 	old := struct {
@@ -125,7 +128,8 @@ func (d *Data) adoptOldCounts(flat map[string]any) {
 	}
 }
 
-// CauseCode returns the code of a result's Trouble. Releases before 1.3.0 stored no code, so a cancel is also recognized by its text.
+// CauseCode returns the code for why a step has no exit status, which Trouble says in words. Releases before 1.3.0 stored no code, so
+// a cancel is also recognized by its text.
 func (r Result) CauseCode() cause.Code {
 	if r.Cause == "" && strings.HasPrefix(r.Trouble, "cancelled") {
 		return cause.Cancelled

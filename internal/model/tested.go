@@ -122,9 +122,11 @@ const (
 var OmissionsOfTests = []Omission{Lacking, NotThere, Unread, Harmful, Broken, NotRunning, Interrupted, TooNew, NewlyOffered,
 	NeedsUntested, Untested}
 
-// IsBetter reports whether a version is closer to passing its test in t than in other. A passed trial is the best, and a suspended
-// trial comes next. After that the reasons decide, in the order of OmissionsOfTests. With the same reason, the older trial is better.
+// IsBetter reports whether a version is closer to counting as tested in t than in other. A trial is the version's test on one node of
+// the staging cluster. A passed trial is the best. Next comes a suspended one, which would pass if its broken node were repaired.
+// After that, the reason that is later in OmissionsOfTests is better. With the same reason, the older trial is better.
 func (t Trial) IsBetter(other Trial) bool {
+	// Why is the reason why the version hasn't passed.
 	hasPassed, otherHasPassed := t.Why == "", other.Why == ""
 	switch {
 	case hasPassed != otherHasPassed:
@@ -137,8 +139,8 @@ func (t Trial) IsBetter(other Trial) bool {
 	return slices.Index(OmissionsOfTests, t.Why) > slices.Index(OmissionsOfTests, other.Why)
 }
 
-// Trial returns the best trial of a version on the test cluster's nodes with a release. If none of those nodes has the version, the
-// result contains only the reason.
+// Trial returns how far a version's test has come on the cluster that --tested-on names. Only nodes with this release count, such as
+// "Debian 12", and the node with the best result decides. If none of them has the version, the result contains only the reason.
 func (t *Tested) Trial(release string, software Software) Trial {
 	trials := t.Releases[release]
 	if trial, ok := trials.Best[software]; ok {
@@ -149,19 +151,23 @@ func (t *Tested) Trial(release string, software Software) Trial {
 	}
 
 	isPackage := software.Version != "" // A patch has no version.
+	// Partial means that the software of some node may never have been read.
 	isSurelyAbsent := !t.Partial && !trials.Has[software.Name]
 	if isPackage && isSurelyAbsent {
+		// The cluster doesn't use the package, so it will never test it.
 		return Trial{Why: Lacking}
 	}
+	// The cluster may still get this version.
 	return Trial{Why: NotThere}
 }
 
 // kernelVersion matches the name of a kernel's package up to the end of the version in it.
 var kernelVersion = regexp.MustCompile(`^((?:linux|proxmox|pve)-(?:.*?-)?)\d+\.\d[^-]*(?:-\d[^-]*)?`)
 
-// Has reports whether any node of the test cluster is known to have a package. Each kernel version has a new package name, so for a
-// kernel's package any other version of the same flavor counts too.
+// Has reports whether any node of the cluster that --tested-on names is known to have a package. Each kernel version has a new package
+// name, so for a kernel's package any other version of the same flavor counts too.
 func (t *Tested) Has(name string) bool {
+	// This removes the version from the name of a kernel's package, and leaves other names as they are.
 	flavor := kernelVersion.ReplaceAllString(name, "$1")
 	isKernel := flavor != name
 	for _, trials := range t.Releases {
@@ -195,13 +201,14 @@ func (t *Tested) HasBeenOffered(software Software) bool {
 	return offeredAtStart >= t.For
 }
 
-// Explain returns why a version hasn't passed its test, or "" if it passed. It also records in t, for the run's texts, whether the
-// trial is suspended and which service is to blame.
+// Explain returns why a version doesn't count as tested on the cluster that --tested-on names, or "" if it does. It also records two
+// things in t for the run's messages: whether only a broken node keeps the version from passing (Suspended), and which service failed.
 func (t *Tested) Explain(release string, software Software) Omission {
 	trial := t.Trial(release, software)
 	t.Suspended = t.Suspended || trial.Suspended
 
 	blamesNewService := trial.Service != "" && t.Services[trial.Why] != trial.Service
+	// Hidden means that some readers of the run may not see the test cluster, so its services must not be named.
 	if blamesNewService && !t.Hidden {
 		services := map[Omission]string{} // The map is copied, because the run's earlier plan shares it.
 		maps.Copy(services, t.Services)
@@ -211,13 +218,14 @@ func (t *Tested) Explain(release string, software Software) Omission {
 	return trial.Why
 }
 
-// Blocker says, as a clause, what is wrong on the test cluster while a request waits for suspended versions.
+// Blocker says, as a clause, what is wrong on the test cluster, such as "nginx is failing on @staging". It is for a request whose
+// versions would count as tested if that cluster were repaired.
 func (t *Tested) Blocker() string {
 	const maxServiceBytes = 60
 
 	service := printed.Printable(t.Services[Broken], maxServiceBytes)
 	switch {
-	case t.Hidden:
+	case t.Hidden: // Some readers may not see the test cluster, so the text must not describe its state.
 		return "alsbot can't confirm the tests on @" + t.On
 	case service != "":
 		return service + " is failing on @" + t.On
@@ -225,10 +233,11 @@ func (t *Tested) Blocker() string {
 	return "@" + t.On + " isn't healthy"
 }
 
-// Nothing returns the reason why a plan has nothing to do, if no update or patch of the request passed its test.
+// Nothing returns the reason why a plan has nothing to do, if none of its updates or patches counts as tested. t.On is the cluster
+// that --tested-on names, and t.For is how long a version must have run there.
 func (t *Tested) Nothing() string {
 	switch {
-	case !t.Known:
+	case !t.Known: // No node of that cluster could be read.
 		return "alsbot can't confirm any test on @" + t.On
 	case t.For > 0:
 		return "none has passed its test of " + t.Time() + " on @" + t.On

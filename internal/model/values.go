@@ -106,11 +106,13 @@ func CheckValue(name string, kind ValueKind, value string) error {
 	return CheckForm(name, kind, value)
 }
 
-// CheckForm is like CheckValue, but accepts a value that looks like an access token.
+// CheckForm returns a refusal that names the mistake if a typed value isn't valid for its kind, such as a host name or a path. name is
+// what the usage calls the value. Unlike CheckValue, it accepts a value that looks like an access token.
 func CheckForm(name string, kind ValueKind, value string) error {
 	if err := checkText(name, kind, value); err != nil {
 		return err
 	}
+	// These are the rest of a command line, a time, and the name of a backup or of a file in it.
 	isFreeText := kind == KindWords || kind == KindTime || kind == KindListed
 	if isFreeText {
 		return nil
@@ -152,10 +154,11 @@ func checkShellSafe(name, value string, next Advice) error {
 	return nil
 }
 
-// checkSyntax is the last step of CheckForm. It refuses a value that doesn't have the syntax of its kind, mostly with the advice next.
+// checkSyntax refuses a typed value that doesn't have the syntax of its kind, such as a version or an IP address. It is the last step
+// of CheckForm. name is what the usage calls the value, and next is the advice that most refusals give.
 func checkSyntax(name string, kind ValueKind, value string, next Advice) error {
 	switch kind {
-	case KindSubject: // A subject is only compared with the subjects in the list of problems.
+	case KindSubject: // The value, such as a host, is only compared with what the command `problems` lists.
 		return nil
 	case KindHosts:
 		return checkHosts(name, value)
@@ -225,7 +228,8 @@ func checkTypedPath(name string, kind ValueKind, value string, next Advice) erro
 		return checkArchive(name, kind, value)
 	}
 
-	// What remains is a KindSource that is the ID of a backup or a host. The ID may consist of digits alone, and is not refused.
+	// What remains is the source of an import (KindSource) that is a backup's ID or a host. ssh takes bare numbers such as 10.9.10 for
+	// an address, so they are refused. A backup's ID may consist of digits alone, and is not refused.
 	_, err := netip.ParseAddr(value)
 	isOddAddress := err != nil && numbersOnly.MatchString(value)
 	if isOddAddress && !IDPattern.MatchString(value) {
@@ -237,8 +241,8 @@ func checkTypedPath(name string, kind ValueKind, value string, next Advice) erro
 // numbersOnly matches the other spellings of an address, such as 168361994 and 10.9.10.
 var numbersOnly = regexp.MustCompile(`^(0[xX][0-9a-fA-F]*|[0-9]+)(\.(0[xX][0-9a-fA-F]*|[0-9]+))*\.?$`)
 
-// checkText refuses a value that is empty, too long, a mention of Slack, or not visible ASCII. Only KindListed and KindSubject may
-// contain other letters.
+// checkText refuses a typed value that is empty, too long, a mention of Slack, or not visible ASCII. Only names that are chosen from a
+// list may contain other letters: those of backups and their files (KindListed), and the subjects of problems (KindSubject).
 func checkText(name string, kind ValueKind, value string) error {
 	switch {
 	case value == "":

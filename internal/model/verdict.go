@@ -91,14 +91,16 @@ const (
 	IconKnown = "🔇"
 )
 
-// Show sets the verdict's Screen, whose first line is the headline, and derives Summary and Concern from it. The summary consists of
-// the headline and the first few lines that are notes or rows with an icon other than IconGood. A warning or an error is a concern.
+// Show sets the lines in which an answer is laid out, and derives the verdict's Summary and Concern from them. The first line is the
+// headline. Each other line is a row about one thing, such as a host, or a note. The summary has the headline and the first few notes
+// and rows with an icon other than IconGood. A warning or an error sets Concern, which means that the result needs attention.
 func (v *Verdict) Show(screen []Line) {
 	const maxSentences = 5
 	asSentence := func(text string) string { return Advice{Text: text}.Ended().Text }
 
 	var sentences []string
 	for _, line := range screen[1:] {
+		// Only a row has a Head, which names its thing. Small marks the small print.
 		isNote := line.Head == "" && !line.Small
 		needsAttention := line.Icon != "" && line.Icon != IconGood
 		switch {
@@ -169,7 +171,7 @@ const (
 	maxTableRows    = 100
 )
 
-// Truncated returns the verdict with its summary, report and table cut to the limits.
+// Truncated returns the verdict cut to the sizes that may be stored. It shortens the summary and the report, and drops a large table.
 func (v Verdict) Truncated() Verdict {
 	if len(v.Summary) > maxSummaryBytes {
 		v.Summary = printed.Printable(v.Summary, maxSummaryBytes)
@@ -178,6 +180,7 @@ func (v Verdict) Truncated() Verdict {
 		v.Table = nil
 	}
 
+	// Whole means that the report says everything that the raw output does. A report that is cut no longer does.
 	v.Whole = v.Whole && len(v.ReportForPeople()) <= maxReportBytes
 	v.Report = cutReport(v.Report)
 	if v.Abridged != nil {
