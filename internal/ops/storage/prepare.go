@@ -79,7 +79,8 @@ var storageTasks = procedure.Procedure{
 	Verify: []model.Task{volumeMounted, quotasOn},
 }
 
-// storageWords returns the placeholders of storageTasks. It refuses a device outside /dev, and a directory of the operating system.
+// storageWords returns the placeholders for the commands of `storage prepare`, which formats and mounts a volume. {HOLDS} is what a check
+// found on the device, such as "empty" or "ext4". It refuses a device outside /dev, and a directory of the operating system.
 func storageWords(r model.Request, c model.Cluster, rs model.Results) (model.Placeholders, error) {
 	mountPoint := r.Arg(0)
 	device := r.Flag(flagDevice)

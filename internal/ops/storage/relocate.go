@@ -110,8 +110,8 @@ var dataRoles = map[string][]string{
 	"relocate containers": {"dea"},
 }
 
-// dataNode returns the node that holds the data which a request relocates. If several nodes do, the request must name one. It also
-// refuses a target directory that belongs to the operating system.
+// dataNode returns the node that holds the data which a request such as `relocate droplets PATH` moves. If several nodes do, the request
+// must name one with --node. It also refuses a target directory that belongs to the operating system.
 func dataNode(r model.Request, c model.Cluster) (string, error) {
 	if err := c.RequireNode(r.Flag(model.FlagNode)); err != nil {
 		return "", err
@@ -145,8 +145,8 @@ func dataNode(r model.Request, c model.Cluster) (string, error) {
 	return "", model.Refuse(model.AskForNode(r, holders), "%d nodes hold %s", len(holders), dataKind)
 }
 
-// planRelocate checks the target directory, and plans the move on one node: stop the node's roles, measure the data, move it, measure
-// it again, and start the roles, even after a failure.
+// planRelocate plans `relocate`, which moves an ALS node's services, droplets or containers to another filesystem. It checks the target
+// directory first. The steps stop the node's roles, measure the data, move it, measure it again, and start the roles, even after a failure.
 func planRelocate(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Restart)
 	p.Patience = probe.RolePatience
@@ -226,7 +226,8 @@ func planRelocate(r model.Request, c model.Cluster, rs model.Results) (model.Pla
 	return p, nil
 }
 
-// pausedFacts returns the facts that say which of a node's roles stop and start, and which stay stopped. running is a subset of roles.
+// pausedFacts tells approvers which of a node's roles stop and start again while its data moves, and which are stopped already and stay so.
+// running is a subset of roles.
 func pausedFacts(roles, running []model.RoleOnNode) []model.Fact {
 	facts := []model.Fact{{Key: "stopping-roles", Name: "roles that stop and start", Value: prose.TextOrNone(model.AllRoleWords(running))}}
 	if len(running) >= len(roles) {
@@ -294,8 +295,9 @@ func checkRolesStopped(c model.Cluster, p model.Plan, step model.Step, rs model.
 	return "", false
 }
 
-// placeFindings checks the target directory dir against what a move of a kind of data needs. res is the result of place_probe.sh, and
-// values contains its key=value lines. enableQuotas is the command that turns on the quotas there.
+// placeFindings checks whether `relocate` can move data to the directory dir, which must exist, be empty and writable, and survive a
+// reboot. dataKind is "services", "droplets" or "containers". res is the result of place_probe.sh, and values contains its key=value lines.
+// enableQuotas is the command that turns on the quotas there.
 func placeFindings(res model.Result, values map[string]string, dir, dataKind string, enableQuotas model.Typed) []model.Finding {
 	var findings model.Findings
 	add := func(level model.Level, fix model.Advice, format string, args ...any) {
@@ -307,6 +309,7 @@ func placeFindings(res model.Result, values map[string]string, dir, dataKind str
 	case "missing":
 		add(model.Stop, model.Advise("Mount the filesystem and make the directory first."), "there is no directory %s on %s", dir, node)
 		return findings
+		// The script printed no state, so it probably failed.
 	case "":
 		if f, failed := failure.Why(res, failure.CleanExit); failed {
 			return append(findings, f.Finding)
@@ -319,6 +322,7 @@ func placeFindings(res model.Result, values map[string]string, dir, dataKind str
 	if systemDir, isSystem := precheck.SystemDir(values["real"]); isSystem {
 		add(model.Stop, model.Advise("Choose a mounted directory."), "%s is %s, which is part of the node's operating system (%s)", dir,
 			printed.QuotedName(values["real"], 200), systemDir)
+		// The same command can't succeed later, so the person has to type another path.
 		findings[len(findings)-1].Fix.Reword = true
 	}
 

@@ -109,8 +109,9 @@ func freeSpaceFindings(target map[string]string, source measure, dir, dataKind s
 
 var findTheData = model.Advise("Find the data on the node before you try again.")
 
-// desiredAfterRelocate returns the desired state that the target is still the directory and the device that the plan checked.
-// A filesystem that is no longer mounted would leave an empty directory on another device. Unknown values are left out.
+// desiredAfterRelocate returns the conditions that, after a move of data, the target is still the directory and the device that the plan
+// checked. A filesystem that is no longer mounted would leave an empty directory on another device. Unknown values are "", and are left
+// out.
 func desiredAfterRelocate(realPath, device string) (desired []state.Desired) {
 	if realPath != "" {
 		desired = append(desired, state.Desired{Subject: state.Subject{Kind: factPlace}, Value: printed.QuotedName(realPath, 200)})
@@ -127,8 +128,9 @@ const (
 	linksThere = "a link to the new one"
 )
 
-// relocateWording returns the texts for the verdict on a move, and the facts that were measured. It also adds the part of the desired
-// state that is known only once the roles have stopped: how much data there was to move.
+// relocateWording returns what the verdict on `relocate` needs: its texts, the measurements of the old and the new directory, and further
+// conditions for success. All data must have arrived, and the old directory must link to the new one. The plan can't contain those
+// conditions, because the amount of data is known only once the roles have stopped.
 func relocateWording(_ model.Request, _ model.Cluster, _ model.Plan, rs model.Results, _ state.State) judge.Wording {
 	// before and after were measured while the roles were stopped. newDir and oldDir were measured at the end of the run.
 	before, after := readMeasure(rs, stepBefore), readMeasure(rs, stepAfter)
@@ -149,6 +151,7 @@ func relocateWording(_ model.Request, _ model.Cluster, _ model.Plan, rs model.Re
 	link := state.Desired{Subject: state.Subject{Kind: judge.SubjectOldPlace}, Value: linksThere, MissIsUnconfirmed: wasEmptied}
 	switch {
 	case !newDir.known:
+		// Without the new directory, it is unknown whether the old one links to it.
 		facts[link.Subject] = newDir.fact("")
 	case oldDir.known && oldDir.real == newDir.real:
 		facts[link.Subject] = state.Fact{Value: linksThere}
@@ -160,8 +163,8 @@ func relocateWording(_ model.Request, _ model.Cluster, _ model.Plan, rs model.Re
 	return judge.Wording{Done: "The data has moved", Again: findTheData, Facts: facts, Desired: desired}
 }
 
-// desiredAtDestination returns the desired state that the new directory holds at least as much after the move as the old one held
-// before. It adds the amounts that arrived to facts.
+// desiredAtDestination returns the conditions for a complete move of data: the new directory holds at least as many entries, files and
+// bytes as the old one held. before and after are the measurements of the old and the new one. The amounts go into facts.
 func desiredAtDestination(before, after measure, facts state.State) (desired []state.Desired) {
 	requireAtLeast := func(unit string, minimum, actual int64) {
 		subject := state.Subject{Kind: unit, Name: judge.SubjectArrived}
@@ -176,6 +179,7 @@ func desiredAtDestination(before, after measure, facts state.State) (desired []s
 	}
 
 	isComparable := before.known && !before.partly && !after.partly
+	// If some files couldn't be read, the result is a condition that stays unknown, so that the move isn't confirmed.
 	if !isComparable {
 		facts[state.Subject{Kind: judge.SubjectArrived}] = state.Fact{Unread: "alsbot couldn't measure everything"}
 		return append(desired, state.Desired{Subject: state.Subject{Kind: judge.SubjectArrived}, Value: "all"})
