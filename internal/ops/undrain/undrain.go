@@ -47,8 +47,8 @@ func checks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	return roll.ChecksOf(c, node), nil
 }
 
-// plan plans the steps of roll.undrain for a node that a run left drained. The plan is stopped if the node is unhealthy, or if it was
-// drained under another cluster and this cluster can't undrain it.
+// plan plans `undrain`, which puts a node back in service that a run drained and left so. It uses the team's steps from roll.undrain.
+// The plan is stopped if the node is unhealthy, or if a run of another cluster drained it and this cluster can't undrain it.
 func plan(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
 	node := nodeOf(r, c)
@@ -85,7 +85,8 @@ func plan(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error
 	return p, nil
 }
 
-// unfinished returns statements about the changes that didn't finish on a node, and that nobody acknowledged or is working on.
+// unfinished describes the changes that began on a node and didn't finish, such as a failed update. It leaves out those that somebody
+// acknowledged, or that a run is still working on.
 func unfinished(c model.Cluster, node string) []openitem.Statement {
 	open := openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: c.History.Open}
 	needsPerson := func(item machine.ShownItem) bool {
@@ -93,12 +94,15 @@ func unfinished(c model.Cluster, node string) []openitem.Statement {
 	}
 
 	changes := open.Of(c.StepNode(node)).Where(needsPerson)
+	// The node has just passed its checks, so Passed drops the advice to roll an update back.
 	return changes.Passed().Statements()
 }
 
-// judge says whether the node is back in service. After a success, it adds remarks on what is still open on that node.
+// judge says whether `undrain` put the node back in service. After a success, it remarks on a drain by another cluster, and on changes that
+// didn't finish on the node.
 func judge(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	node := nodeOf(r, c)
+	// A step failed or didn't run, and Conclude explains that.
 	if _, stopped := roll.StoppedAt(p, rs); stopped {
 		return roll.Conclude(model.Verdict{}, c, p, rs)
 	}

@@ -35,8 +35,9 @@ func desiredAfterUpgrade(r model.Request, nodes []string, before state.State, ro
 	return desired
 }
 
-// desiredVersion returns the version that each node must have after the run, without a Subject. That is the version of --version.
-// Otherwise it is any version above the lowest earlier one, or for --rollback below the highest.
+// desiredVersion returns the condition that each node's version must meet after an upgrade. The caller sets its Subject, the node.
+// With --version, the node must have that version. Otherwise any version counts that is above the lowest one that the nodes had before,
+// or for --rollback below the highest.
 func desiredVersion(r model.Request, nodes []string, before state.State) state.Desired {
 	var earlier []string
 	for _, ip := range nodes {
@@ -62,7 +63,7 @@ func desiredVersion(r model.Request, nodes []string, before state.State) state.D
 		desired.Value = highest
 	}
 
-	// Version numbers of ALS and of Stackato can't be compared. Across them, the version only has to change.
+	// Version numbers of ALS and of its relative Stackato can't be compared. If --version uses the other numbering, it is ignored here.
 	requested := judge.WithNumbering(r.Flag("version"))
 	hasSameNumbering := desired.Value == "" || strings.HasPrefix(requested, "ALS") == strings.HasPrefix(desired.Value, "ALS")
 	if requested != "" && hasSameNumbering {
@@ -94,6 +95,7 @@ func nothingNewer(rs model.Results) bool {
 // upgradeAgain says how to continue an unfinished upgrade.
 func upgradeAgain(r model.Request, c model.Cluster, rs model.Results) model.Advice {
 	res, _ := rs.Of(stepUpgrade, "")
+	// kato names --resume in its output if it wants the upgrade to be resumed.
 	if !strings.Contains(string(res.Output), "--resume") {
 		return model.Advise("To check its progress, type %s. To continue, type %s; alsbot skips what is already done.",
 			c.Command("upgrade", "status"), model.Typed("retry "+c.Run))

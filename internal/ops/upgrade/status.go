@@ -77,7 +77,7 @@ func unreportedNodes(c model.Cluster, rs model.Results, progress []kato.Progress
 		return nil
 	}
 
-	c.Nodes = listed // The operation has no survey, and CanonicalName needs the nodes.
+	c.Nodes = listed // The nodes weren't looked up before this operation, and CanonicalName needs them.
 	for _, n := range listed {
 		isReported := slices.ContainsFunc(progress, func(p kato.Progress) bool { return c.CanonicalName(p.Node) == n.IP })
 		if !isReported {

@@ -220,8 +220,8 @@ func RequiredSpace(c model.Cluster, ip string) (disk, memory int64) {
 	return upgradeDisk, upgradeMemory
 }
 
-// deaMemoryNotes returns a note on how much memory each DEA has free, if one of the upgraded nodes is a DEA. While a DEA is upgraded,
-// the others run its applications.
+// deaMemoryNotes returns a note on how much memory each DEA has free, if one of the upgraded nodes is a DEA. DEAs are the nodes that run
+// the applications. While one is upgraded, the others run its applications.
 func deaMemoryNotes(c model.Cluster, rs model.Results, nodes []string) []string {
 	var free []string
 	upgradesDEA := false
@@ -236,7 +236,7 @@ func deaMemoryNotes(c model.Cluster, rs model.Results, nodes []string) []string 
 		free = append(free, n.IP+" "+size)
 	}
 
-	// No note is needed if no DEA is upgraded. upgradeFindings warns if there is only one DEA.
+	// No note is needed if no DEA is upgraded. If there is only one DEA, upgradeFindings warns instead.
 	if !upgradesDEA || len(free) == 1 {
 		return nil
 	}
@@ -355,7 +355,8 @@ func targetVersion(r model.Request) string {
 	return impact.NewestKnown
 }
 
-// upgradeFindings warns if the only DEA is upgraded, and says how old the backup is that could undo the upgrade.
+// upgradeFindings warns if the upgrade stops all applications, because it includes the only node that runs them (the role dea).
+// It also says how old the backup is that could undo the upgrade.
 func upgradeFindings(c model.Cluster, nodes []string, status kato.Status) []model.Finding {
 	var findings model.Findings
 	if deas := c.NodesWithRole(status, "dea"); len(deas) == 1 && slices.Contains(nodes, deas[0]) {

@@ -13,8 +13,8 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// Conclude calls the operation's Judge, and adds to that verdict what is the same for all operations, such as the outcome of hooks and
-// the files that commands produced.
+// Conclude returns the final verdict on a run. It calls the operation's Judge, and adds what is the same for all operations. That includes
+// the outcome of hooks, which are the team's own commands around the operation, and the backup files that commands produced.
 func Conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	ownPlan := procedure.PlanWithoutHooks(p)
 	ownResults := procedure.ResultsWithoutHooks(rs)
@@ -24,11 +24,12 @@ func Conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan
 	if op.Definition == "" {
 		judge.NoteRestarts(&v, c, ownPlan, ownResults)
 	}
+	// Record the roles that a patch changed or was to restart, and that weren't restarted.
 	if op.NotRestarted != nil {
 		v.Unturned, v.Untouched = op.NotRestarted(r, c, ownPlan, ownResults, v.Outcome)
 	}
 
-	// If the plan warned of roles that still run old code, the warning stays true, because this run didn't restart them either.
+	// The plan may have warned of roles that weren't restarted since they were patched. That stays true, because this run left them too.
 	i := slices.IndexFunc(p.Findings, func(f model.Finding) bool { return f.Key == oldcode.FindingKey })
 	if i >= 0 && v.Outcome == model.Succeeded {
 		v.AddRemark(p.Findings[i].Text, p.Findings[i].Fix)
@@ -37,21 +38,22 @@ func Conclude(op model.Operation, r model.Request, c model.Cluster, p model.Plan
 	procedure.NoteHooks(&v, p, rs)
 	noteProducedFiles(&v, c, p, rs)
 
-	// Note which findings of the plan the verdict repeats.
+	// Note which findings of the plan the verdict repeats, so that a message doesn't show them twice.
 	for _, f := range p.Findings {
 		if slices.Contains(v.Account.Remarks, f.Text) {
 			v.Said = append(v.Said, f.Text)
 		}
 	}
 
+	// Account contains the parts from which the summary is written, and isn't needed afterwards.
 	v = v.WithSummary()
 	v.Account = model.VerdictContent{}
 	noteReadings(&v.Data, c, rs)
 	return v.Truncated()
 }
 
-// noteReadings adds to a verdict's data the patches, the roles and the maintenance mode, as far as the run's verification read them
-// completely. Monitoring then needs no read of its own.
+// noteReadings stores in a verdict's data what the run saw when it verified its work: the patches, the roles and the maintenance mode.
+// It leaves out what wasn't read completely. Monitoring can use these values, and needn't ask the cluster again.
 func noteReadings(data *model.Data, c model.Cluster, rs model.Results) {
 	if patches, err := probe.ReadPatches(c, rs, probe.PatchesAfterID); err == nil {
 		allPatches, _ := judge.AllPatches(c, rs, judge.ReadingAfter) // Without that list, only the missing patches are known.
@@ -69,8 +71,8 @@ func noteReadings(data *model.Data, c model.Cluster, rs model.Results) {
 	}
 }
 
-// noteProducedFiles records the files that a run's commands made. A file that is too large or suspect keeps the run from succeeding.
-// If the run went wrong anyway, that cause stays first in the summary.
+// noteProducedFiles records, as backups, the files that a run's hooks or procedure made, such as a dump of a database. A file that is too
+// large or suspect keeps the run from succeeding. If the run went wrong anyway, that cause stays first in the summary.
 func noteProducedFiles(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Results) {
 	files, findings := procedure.ProducedFiles(p, c, rs)
 	v.Archives = append(v.Archives, files...)

@@ -18,19 +18,20 @@ func (w Work) Same(other Work) bool {
 		return isTypedAlike
 	case isTypedAlike: // A retry is typed like its first run, and may cover fewer nodes.
 		return slices.Equal(nodesOf(w.plan), nodesOf(other.plan))
-	case w.request.Definition != "": // Only its author knows whether the arguments of a procedure matter.
+	case w.request.Definition != "": // Only the author of a procedure of the config knows whether its arguments matter.
 		return false
 	}
 
 	return slices.Equal(factsWithoutTime(w.plan), factsWithoutTime(other.plan)) && model.SameCommands(w.plan, other.plan)
 }
 
-// Displaces reports whether two runs restore the same data on the same machine. Their backups don't matter, because the first
-// restore replaces the data that the second one was meant for.
+// Displaces reports whether two runs restore the same data on the same machine, such as the same database. It doesn't matter which backups
+// they use, because the first restore replaces the data that the second one was meant for.
 func (w Work) Displaces(other Work) bool {
 	switch {
 	case w.Verb != other.Verb || !w.restores():
 		return false
+		// On plain hosts, only a restore's plan says which data it writes, so both runs need a plan.
 	case w.op.Kinds == model.OnHosts:
 		return w.restoresSource() && other.restoresSource() && w.Overlaps(other)
 	}
@@ -45,7 +46,8 @@ func (w Work) Overlaps(other Work) bool {
 // Covers reports whether a run has the operation of another one, and works on all its machines and all its data.
 func (w Work) Covers(other Work) bool { return w.Reaches(other) && includes(w.Data, other.Data) }
 
-// Reaches reports whether a run has the operation of another one, and works on all its machines.
+// Reaches reports whether a run has the operation of another one, and works on all its machines. For example, `os patch` reaches
+// `os patch --node web1`, but `os patch --skip web1` doesn't. An empty list of Machines stands for the whole cluster.
 func (w Work) Reaches(other Work) bool {
 	if w.request.Operation != other.request.Operation {
 		return false

@@ -34,13 +34,15 @@ type Work struct {
 	plan    model.Plan
 }
 
-// Of returns the work of a request on a cluster. The plan is nil before the run has one.
+// Of returns what a request works on: its verb, its machines and its data, such as packages or a database. With that, two runs can be
+// compared. The plan is nil before the run has one.
 func Of(r model.Request, c model.Cluster, plan *model.Plan) Work {
 	w := Work{Verb: VerbOf(r), op: ops.OperationOn(c.Kind, r), request: r}
 	if plan != nil {
 		w.plan = *plan
 	}
 
+	// For a restore on a plain host, the plan says which data goes to which host.
 	if w.restoresSource() {
 		target := w.plan.Series[0]
 		w.Machines = []string{target.Node}
@@ -54,7 +56,7 @@ func Of(r model.Request, c model.Cluster, plan *model.Plan) Work {
 		w.Machines = w.defaultMachines(c)
 	}
 
-	// Unless the arguments are a list, they mean something only together, and so count as one item.
+	// Unless the arguments are a list, such as packages, they mean something only together, and so count as one item.
 	w.Data = slices.Concat(archives.ExportFlags(r), w.arguments())
 	takesList := len(w.op.Params) > 0 && w.op.Params[0].Many
 	if !takesList && len(w.Data) > 0 {
@@ -89,7 +91,8 @@ func machinesOf(c model.Cluster, list string) (machines []string) {
 	return machines
 }
 
-// defaultMachines returns the Machines of a request without --node.
+// defaultMachines returns the machines that a request without --node works on. nil stands for the whole cluster. An operation for a single
+// node, such as `upgrade node`, works on the core, and `export node` on the node that it exports.
 func (w Work) defaultMachines(c model.Cluster) []string {
 	isForOneNode := strings.HasSuffix(w.op.Name, " node") || w.request.Has(probe.FlagOnlyThis)
 	switch {
@@ -101,8 +104,9 @@ func (w Work) defaultMachines(c model.Cluster) []string {
 	return []string{model.Core}
 }
 
-// restoredData names what a restore on a plain host writes. A database takes the place of the live one, whichever backup it comes
-// from. Files, accounts and a database beside the live one replace nothing, so their names include the backup.
+// restoredData names what a restore on a plain host writes, so that two restores with the same name conflict. A database takes the place of
+// the live one, whichever backup it comes from. Files, a server's accounts and a database that is restored beside the live one replace
+// nothing, so their names include the backup.
 func restoredData(r model.Request, target model.SeriesWork) string {
 	if r.Has(archives.FlagFile) {
 		return r.Flag(archives.FlagFile) + " from " + r.Arg(0)
@@ -155,7 +159,8 @@ func (w Work) Target() string {
 	return strings.Join(slices.Concat(archives.ExportFlags(w.request), w.request.Flags[model.FlagNode], w.arguments()), " ")
 }
 
-// Extent returns the choices of the request on which the run's duration depends, as one text. This text is stored, so its form must stay.
+// Extent returns the choices of a request on which the run's duration depends, such as its nodes and the roles to restart, as one text.
+// This text is stored, so its form must stay.
 func (w Work) Extent() string {
 	words := slices.Concat(archives.ExportFlags(w.request), w.request.Flags[model.FlagNode])
 	if w.request.Has(probe.FlagNoRestart) {
