@@ -35,8 +35,8 @@ func (h UnsearchedHost) NeedsAttention(now time.Time) bool {
 // fewHosts is how many hosts an offered source or command lists. If more hosts have the data, and all do, the source lists no host.
 const fewHosts = 5
 
-// OfCluster compares the survey of each of a cluster's hosts with the host's terms, and merges the finds that are the same on several
-// hosts. surveys and terms are indexed by host name.
+// OfCluster returns the data on a cluster's hosts that has no backup. For each host, it compares the data that a search found (surveys)
+// with what the config backs up or ignores (terms). Both maps are indexed by host name. The same data on several hosts becomes one find.
 func OfCluster(hosts []string, surveys map[string]Survey, terms map[string]Terms) (c Cluster) {
 	c.IsSurveyed = true
 	indexOfFind := map[string]int{}
@@ -47,6 +47,7 @@ func OfCluster(hosts []string, surveys map[string]Survey, terms map[string]Terms
 		}
 
 		survey := surveys[host]
+		// The search failed on this host, at least in part, so the host may have further data.
 		if survey.WhyIncomplete != "" {
 			c.Unsearched = append(c.Unsearched, UnsearchedHost{
 				Host: host, Why: survey.WhyIncomplete, IsUnreachable: survey.IsUnreachable, Since: survey.IncompleteSince,
@@ -71,6 +72,7 @@ func OfCluster(hosts []string, surveys map[string]Survey, terms map[string]Terms
 	}
 
 	for i, find := range c.Finds {
+		// Source is the entry for backup.sources that alsbot suggests, and On lists its hosts.
 		c.Finds[i].Source.On = find.hostsOfSource(len(hosts))
 	}
 
@@ -81,9 +83,10 @@ func OfCluster(hosts []string, surveys map[string]Survey, terms map[string]Terms
 	return c
 }
 
-// hostsOfSource returns the hosts that the offered source of a find lists, in a cluster of clusterSize hosts. nil stands for all hosts.
+// hostsOfSource returns the hosts to list in the backup.sources entry that alsbot suggests for some data without a backup.
+// clusterSize is the number of the cluster's hosts. nil stands for all hosts, and avoids a long list.
 func (f Find) hostsOfSource(clusterSize int) []string {
-	if f.IsShare { // One host is enough to back up a share, so the source keeps its first host.
+	if f.IsShare { // One host is enough to back up a network share, so the entry keeps its first host.
 		return f.Source.On
 	}
 
@@ -94,7 +97,8 @@ func (f Find) hostsOfSource(clusterSize int) []string {
 	return f.Hosts
 }
 
-// rank orders finds, the lowest first: running databases, then finds that are too new to have a date, then all others.
+// rank orders the data without a backup for a report, the lowest first. Running databases come first, then data that is too new to
+// have a date of discovery, then the rest.
 func (f Find) rank() int {
 	switch {
 	case f.HasRunningDatabase():

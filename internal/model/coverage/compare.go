@@ -33,8 +33,8 @@ func (f Find) HasRunningDatabase() bool {
 	return isRunningDatabase || f.hasDatabase
 }
 
-// takeNewerDate sets Since to the date of another part of the find's data, if that date is newer. The zero time counts as the newest,
-// because it marks data that no survey has dated yet.
+// takeNewerDate is for merging two finds of data without a backup. It sets Since, the time of discovery, to that of the other find if
+// that is newer. The zero time counts as the newest, because it marks data that no search has dated yet.
 func (f *Find) takeNewerDate(since time.Time) {
 	if f.Since.IsZero() {
 		return
@@ -44,7 +44,8 @@ func (f *Find) takeNewerDate(since time.Time) {
 	}
 }
 
-// Compare returns the data of a host that has no backup, and the data that the config leaves out on purpose.
+// Compare returns the data of a host that has no backup (finds), and the data that the config leaves out on purpose. s is the data that
+// a search found on the host, and t is what the config backs up or ignores there. Each find has a suggested entry for backup.sources.
 func Compare(host string, s Survey, t Terms) (finds []Find, leftOut []Item) {
 	c := comparison{s, t}
 	for _, item := range s.Items {
@@ -57,6 +58,7 @@ func Compare(host string, s Survey, t Terms) (finds []Find, leftOut []Item) {
 		}
 	}
 
+	// Related data is reported as one find: a Compose stack, the databases of a server, or a tree of directories.
 	finds = joinStacks(finds)
 	finds = joinDatabases(finds)
 	finds = c.joinFiles(finds)
@@ -69,7 +71,8 @@ func Compare(host string, s Survey, t Terms) (finds []Find, leftOut []Item) {
 	return finds, leftOut
 }
 
-// Archived returns the items of a host whose files are in the archives of its sources. It leaves out shares.
+// Archived returns the directories and files of a host that the config's backups put into archives. s is the data that a search found
+// on the host, and t is the host's backup config. It leaves out network shares, alsbot's own files and the files of database servers.
 func Archived(s Survey, t Terms) (archived []Item) {
 	c := comparison{s, t}
 	for _, item := range s.Items {
@@ -84,7 +87,8 @@ func Archived(s Survey, t Terms) (archived []Item) {
 	return archived
 }
 
-// ExcludedFromStacks translates a pattern of backup.ignore into the `exclude` patterns that leave the same out of a source of stacks.
+// ExcludedFromStacks translates a pattern of backup.ignore into the `exclude` patterns that leave the same data out of a backup of
+// Docker Compose stacks. s is the data that a search found on the host.
 func ExcludedFromStacks(s Survey, pattern string) []string {
 	t := Terms{Ignore: []string{pattern}}
 	_, leftOut := Compare("", s, t)
@@ -106,8 +110,10 @@ const (
 	backedUp                     // A source backs the item up, or the item needs no backup of its own.
 )
 
-// treatmentOf returns the highest treatment that backup.ignore and the host's sources give an item.
+// treatmentOf says whether the config backs up an item of a host's data, such as a database or a directory, leaves it out on purpose,
+// or overlooks it. If backup.ignore and the entries of backup.sources disagree, backedUp beats excluded, which beats unprotected.
 func (c comparison) treatmentOf(item Item) treatment {
+	// alsbot's own backups and the files of a database server need no backup as files.
 	if item.Kind == Files && c.needsNoArchive(c.Real(item.Path)) {
 		return backedUp
 	}
@@ -122,7 +128,7 @@ func (c comparison) treatmentOf(item Item) treatment {
 		switch {
 		case s.Kind == source.Compose:
 			best = max(best, c.treatmentInStack(s, item))
-		case s.Kind.HasServers():
+		case s.Kind.HasServers(): // The entry dumps databases.
 			best = max(best, treatmentInDump(s, item))
 		default:
 			best = max(best, c.treatmentInArchive(s, item))
@@ -132,16 +138,16 @@ func (c comparison) treatmentOf(item Item) treatment {
 	return best
 }
 
-// needsNoArchive reports whether a path without links contains alsbot's own files, or the files of a database server, which is an item
-// by itself.
+// needsNoArchive reports whether a path needs no backup as files. That is true of alsbot's own directories of backups (Own), and of the
+// data directories of database servers (Live), whose backup is judged separately. realPath must have its links resolved.
 func (c comparison) needsNoArchive(realPath string) bool {
 	isOwnDir := slices.ContainsFunc(c.Own, func(dir string) bool { return c.Real(dir) == realPath })
 	isInDataDir := slices.ContainsFunc(c.Live, func(dir string) bool { return source.IsWithin(realPath, dir) })
 	return isOwnDir || isInDataDir
 }
 
-// ignores reports whether a pattern of backup.ignore names an item: by its stack, its product, one of its names, or a directory that
-// contains it.
+// ignores reports whether a pattern of backup.ignore names an item of a host's data, such as a database or a directory. It can name the
+// item's Compose stack, its product such as "redis", one of its names, or a directory that contains it.
 func (c comparison) ignores(pattern string, item Item) bool {
 	if namesStack(pattern, item.Stack) {
 		return true
@@ -160,7 +166,7 @@ func (c comparison) ignores(pattern string, item Item) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return matches(pattern, name) || name == c.Real(pattern) })
 }
 
-// namesStack reports whether a pattern of backup.ignore stands for a whole stack with this name.
+// namesStack reports whether a pattern of backup.ignore, such as "stack shop", stands for the whole Docker Compose stack with this name.
 func namesStack(pattern, stack string) bool {
 	if stack == "" {
 		return false
@@ -168,7 +174,8 @@ func namesStack(pattern, stack string) bool {
 	return source.IsStackPattern(pattern) && matches(pattern, source.StackName(stack))
 }
 
-// treatmentInDump returns what a source of databases does with an item.
+// treatmentInDump says whether s, an entry of backup.sources that dumps databases, backs up an item of a host's data. The result is
+// excluded if the entry leaves the item out on purpose, and unprotected if the entry isn't about the item.
 func treatmentInDump(s source.Source, item Item) treatment {
 	if item.Kind != Database || item.Container != s.Container {
 		return unprotected
@@ -187,8 +194,9 @@ func treatmentInDump(s source.Source, item Item) treatment {
 	return unprotected
 }
 
-// treatmentInArchive returns what a source of paths does with an item. It compares real paths, because an archive contains only the
-// link, and not its target, if a link is below one of the source's paths.
+// treatmentInArchive says whether s, an entry of backup.sources that archives paths, backs up an item of a host's data, excludes it on
+// purpose, or isn't about it. It resolves links first, because for a link below one of the entry's paths, the archive contains only the
+// link and not its target.
 func (c comparison) treatmentInArchive(s source.Source, item Item) treatment {
 	realPath := c.Real(item.Path)
 	containsItem := func(dir string) bool { return source.IsWithin(realPath, c.Real(dir)) }
@@ -204,14 +212,15 @@ func (c comparison) treatmentInArchive(s source.Source, item Item) treatment {
 		return excluded
 	}
 
+	// The item is on a network share, which this entry skips.
 	if s.SkipShares && item.IsShare {
 		return unprotected
 	}
 	return backedUp
 }
 
-// treatmentInStack returns what a source of stacks does with an item. If any source names the container of a database, that source
-// alone decides about the database.
+// treatmentInStack says whether s, an entry of backup.sources for Docker Compose stacks, backs up an item of a host's data, excludes it
+// on purpose, or isn't about it. If any entry names the container of a database, that entry alone decides about the database.
 func (c comparison) treatmentInStack(s source.Source, item Item) treatment {
 	namesContainer := func(other source.Source) bool { return other.Container == item.Container }
 	if item.Kind == Database && slices.ContainsFunc(c.Sources, namesContainer) {
@@ -225,7 +234,7 @@ func (c comparison) treatmentInStack(s source.Source, item Item) treatment {
 		}
 	}
 
-	// If the source selects the item's stack, its `exclude` leaves out the stack or the path.
+	// If the entry asks for the item's stack, only its `exclude` can have left out the stack or the path. No names stand for all stacks.
 	selectsStack := len(s.Names) == 0 || slices.Contains(s.Names, item.Stack)
 	if item.Stack != "" && selectsStack {
 		return excluded
@@ -233,8 +242,8 @@ func (c comparison) treatmentInStack(s source.Source, item Item) treatment {
 	return unprotected
 }
 
-// joinStacks merges all finds of a stack into one find. A single database stays a find of its own, because it is left out by a source
-// that names its container.
+// joinStacks merges the finds of data without a backup that belong to one Docker Compose stack, so that the stack is reported once.
+// A single database stays a find of its own, because it is left out by an entry of backup.sources that names its container.
 func joinStacks(finds []Find) (joined []Find) {
 	indexOfStack := map[string]int{}
 	for _, f := range finds {
@@ -257,7 +266,8 @@ func joinStacks(finds []Find) (joined []Find) {
 	return joined
 }
 
-// joinDatabases merges the finds of each server's databases into one find, which lists them in Databases.
+// joinDatabases merges the databases without a backup into one find for each server, which lists them in Databases.
+// Other finds stay as they are.
 func joinDatabases(finds []Find) (joined []Find) {
 	indexOfServer := map[Item]int{}
 	for _, f := range finds {
@@ -267,6 +277,7 @@ func joinDatabases(finds []Find) (joined []Find) {
 		}
 
 		name := f.Database
+		// Without the database's name, the item identifies the server.
 		f.Database = ""
 		if _, isKnown := indexOfServer[f.Item]; !isKnown {
 			indexOfServer[f.Item] = len(joined)
@@ -283,8 +294,9 @@ func joinDatabases(finds []Find) (joined []Find) {
 // fewEntries is how many finds directly in a root are reported one by one. If there are more, the root is reported instead.
 const fewEntries = 5
 
-// joinFiles merges each find into the find of the highest directory that contains it. A root with many finds in it replaces them.
-// A share stays apart from the local directory above it, because one host is enough to back it up.
+// joinFiles shortens a list of data without a backup, by merging each path into the highest listed directory that contains it.
+// If a searched directory, such as /var/www, has many finds directly in it, that directory is reported instead of them.
+// A network share stays apart from the local directory above it, because one host is enough to back it up.
 func (c comparison) joinFiles(finds []Find) (joined []Find) {
 	for _, root := range Roots {
 		if inside := c.findsDirectlyIn(root, finds); len(inside) > fewEntries {
@@ -325,7 +337,7 @@ func (c comparison) joinFiles(finds []Find) (joined []Find) {
 	return joined
 }
 
-// findsDirectlyIn returns the finds of files and directories whose parent is dir.
+// findsDirectlyIn picks, from a list of data without a backup, the files and directories whose parent is dir. It resolves links.
 func (c comparison) findsDirectlyIn(dir string, finds []Find) (inside []Find) {
 	for _, f := range finds {
 		if f.Kind == Files && path.Dir(c.Real(f.Path)) == c.Real(dir) {
@@ -335,8 +347,9 @@ func (c comparison) findsDirectlyIn(dir string, finds []Find) (inside []Find) {
 	return inside
 }
 
-// sourceFor returns a source that would back up a find, or a source without a Kind if there is none. The source excludes shares, the
-// paths of other sources, the items in leftOut, and the files of database servers, whose archive would be inconsistent.
+// sourceFor returns the entry of backup.sources to suggest for some data without a backup. Its Kind is empty if no entry can help.
+// The entry excludes network shares, the paths of other entries, and leftOut, the data that the config leaves out on purpose.
+// It also excludes the files of database servers, whose archive would be inconsistent.
 func (c comparison) sourceFor(f Find, leftOut []Item) (s source.Source) {
 	switch {
 	case f.Kind == Database:
@@ -351,8 +364,8 @@ func (c comparison) sourceFor(f Find, leftOut []Item) (s source.Source) {
 	return s
 }
 
-// dumpFor returns the source that would back up a find of databases. A source that names an empty database would fail, so if possible
-// the source takes all databases, and excludes those in leftOut.
+// dumpFor returns the entry of backup.sources to suggest for databases without a backup. An entry that names an empty database would
+// fail. So if possible it takes all databases, and excludes those in leftOut, which the config leaves out on purpose.
 func dumpFor(f Find, leftOut []Item) source.Source {
 	kind := f.part().Kind
 	var exclude []string
@@ -370,7 +383,8 @@ func dumpFor(f Find, leftOut []Item) source.Source {
 	return source.Source{Kind: kind, Container: f.Container, Exclude: prose.Unique(exclude)}
 }
 
-// RootOf returns the entry of Roots whose archive would contain a path. It returns "" for a path outside the roots, or on a share.
+// RootOf returns the directory in Roots, such as /var/www, whose archive would contain a path. It returns "" for a path outside those
+// directories, or on a network share.
 func (s Survey) RootOf(name string) string {
 	realPath := s.Real(name)
 	isShareWithPath := func(item Item) bool { return item.IsShare && source.IsWithin(realPath, s.Real(item.Path)) }
@@ -386,8 +400,9 @@ func (s Survey) RootOf(name string) string {
 	return ""
 }
 
-// archiveFor returns the source of paths that would back up an item. For an item in a root it takes the whole root, so that a new site
-// has a backup from its first night.
+// archiveFor returns the entry of backup.sources to suggest for a directory or file without a backup. For an item in a searched root,
+// such as /var/www, it takes the whole root, so that a new site has a backup from its first night. leftOut is the data that the config
+// leaves out on purpose, which the entry excludes.
 func (c comparison) archiveFor(item Item, leftOut []Item) source.Source {
 	root := c.RootOf(item.Path)
 	containsRoot := func(ownDir string) bool { return source.IsWithin(root, ownDir) }
@@ -398,7 +413,8 @@ func (c comparison) archiveFor(item Item, leftOut []Item) source.Source {
 	top := cmp.Or(root, item.Path)
 	s := source.Source{Kind: source.Paths, Names: []string{top}, SkipShares: root != ""}
 
-	// Paths returns patterns too. They are dropped, because leftOut contains the items that they match.
+	// Paths returns what the config already backs up or ignores, and alsbot's own directories. Its patterns are dropped, because leftOut
+	// contains the items that they match.
 	isPattern := func(name string) bool { return strings.ContainsAny(name, "*?") }
 	toExclude := slices.DeleteFunc(c.Paths(), isPattern)
 	for _, other := range leftOut {
@@ -412,13 +428,15 @@ func (c comparison) archiveFor(item Item, leftOut []Item) source.Source {
 			}
 		}
 	}
+	// Live contains the data directories of database servers, whose archive would be inconsistent.
 	toExclude = append(toExclude, c.Live...)
 
 	s.Exclude = c.Below(top, toExclude)
 	return s
 }
 
-// Below returns an `exclude` pattern for each of the paths that is below the directory top. It compares real paths.
+// Below returns an `exclude` pattern for each of the paths that is below the directory top, for a backup of top.
+// It resolves links before it compares the paths.
 func (s Survey) Below(top string, paths []string) (patterns []string) {
 	for _, other := range paths {
 		if rest, isBelow := strings.CutPrefix(s.Real(other), s.Real(top)+"/"); isBelow {
@@ -428,11 +446,11 @@ func (s Survey) Below(top string, paths []string) (patterns []string) {
 	return patterns
 }
 
-// ignoredInStacks returns the `exclude` patterns with which a source of stacks leaves out the stacks and the files of stacks that
-// backup.ignore names. leftOut contains the items that the config leaves out.
+// ignoredInStacks returns the `exclude` patterns with which a backup of Docker Compose stacks leaves out what backup.ignore names:
+// whole stacks, or files of stacks. leftOut contains the data that the config leaves out on purpose.
 func (c comparison) ignoredInStacks(leftOut []Item) (patterns []string) {
 	for _, item := range leftOut {
-		hasFixedPath := item.Path != "" && item.Target == "" // The path of an anonymous volume changes with its container.
+		hasFixedPath := item.Path != "" && item.Target == "" // Only an anonymous volume has a Target. Its path changes with its container.
 		if item.Stack == "" || !hasFixedPath {
 			continue
 		}

@@ -59,7 +59,7 @@ type Item struct {
 	IsLocked  bool `json:"is_locked,omitempty"`
 }
 
-// key identifies an item from one survey to the next.
+// key identifies an item of a host's data, such as a directory or a database, from one search of the host to the next.
 func (i Item) key() string {
 	if i.Kind == Files {
 		return cmp.Or(i.anonymousVolumeKey(), i.Path)
@@ -67,7 +67,8 @@ func (i Item) key() string {
 	return strings.Join([]string{i.Product, i.Server, i.Container, i.Database}, " ")
 }
 
-// anonymousVolumeKey identifies an anonymous volume, whose path changes with its container. It returns "" for other items.
+// anonymousVolumeKey identifies an anonymous Docker volume by its container and its mount point, Target, because the volume's own path
+// changes with its container. It returns "" for other items, which have no Target.
 func (i Item) anonymousVolumeKey() string {
 	if i.Target == "" {
 		return ""
@@ -106,8 +107,9 @@ func (s Survey) Real(name string) string { return cmp.Or(s.Links[name], name) }
 // dateRetention is how long after its first date an item that disappeared is remembered. It doesn't count as new if it returns.
 const dateRetention = 30 * 24 * time.Hour
 
-// After returns s as the successor of an earlier survey of the same host. It adds what s couldn't see and the earlier survey knew, and
-// sets Since and IncompleteSince. If s is incomplete, it keeps all items of the earlier survey.
+// After completes a new search for data on a host, s, with the earlier search of that host, and returns the result. It adds what s
+// couldn't see, such as the databases of a stopped server. If s is incomplete, it keeps all earlier items. It also records since when
+// each item has had no backup under the config t (Since), and since when the searches have been incomplete (IncompleteSince).
 func (s Survey) After(earlier Survey, t Terms, now time.Time) Survey {
 	const maxAhead = 24 * time.Hour // A date that is further in the future comes from a wrong clock.
 	validOrNow := func(since time.Time) time.Time {
@@ -161,10 +163,11 @@ func withKnownDatabases(items, earlier []Item) (completed []Item) {
 	return completed
 }
 
-// earlierDatabases returns an item for each database that a server had in an earlier survey. It returns nil unless the item is a server
-// that was asked for its databases, and couldn't list them.
+// earlierDatabases returns an item for each database that an earlier search of the host found in a server. It returns nil unless the
+// item server is a database server that was asked for its databases, and couldn't list them.
 func earlierDatabases(server Item, earlier []Item) (databases []Item) {
 	isWholeServer := server.Kind == Database && server.Database == ""
+	// A server in a container counts only if it is known to be stopped, or to have refused to list its databases.
 	wasAsked := server.Container == "" || server.IsStopped || server.IsLocked
 	if !isWholeServer || !wasAsked {
 		return nil
@@ -180,12 +183,13 @@ func earlierDatabases(server Item, earlier []Item) (databases []Item) {
 	return databases
 }
 
-// withKnownStacks sets the Stack of the items that lie in a directory which belonged to a stack in the earlier survey. It changes and
-// returns items. Docker knows nothing of the directories of a stack that is down, but their backup goes on.
+// withKnownStacks assigns a host's data to the Docker Compose stack whose directory contained it in the earlier search of the host.
+// Docker knows nothing of the directories of a stack that is down, but their backup goes on. It changes and returns items.
 func withKnownStacks(items, earlier []Item) []Item {
 	stackOfDir := map[string]string{}
 	for _, old := range earlier {
 		if old.Stack != "" {
+			// For a database server, Server may be its data directory.
 			stackOfDir[cmp.Or(old.Path, old.Server)] = old.Stack
 		}
 	}
@@ -211,7 +215,8 @@ func withKnownStacks(items, earlier []Item) []Item {
 // MaxItems limits the number of items in a survey.
 const MaxItems = 2000
 
-// mergedWith returns s with the items, data directories and links that only an earlier survey contains, up to MaxItems items.
+// mergedWith fills up an incomplete search for data on a host with what only the earlier search found. It adds items up to MaxItems,
+// the data directories of database servers (Live), and the targets of links.
 func (s Survey) mergedWith(earlier Survey) Survey {
 	isPresent := map[string]bool{}
 	for _, item := range s.Items {

@@ -44,8 +44,8 @@ func Patterns(entries []string, host string) (patterns []string) {
 // IgnoresAll reports whether backup.ignore contains "*" for the host, which then needs no survey.
 func (t Terms) IgnoresAll() bool { return slices.Contains(t.Ignore, "*") }
 
-// Paths returns the absolute paths and patterns that the config names for the host, each once. A survey leaves them out when it judges
-// the directories above them.
+// Paths returns the absolute paths and patterns that the config backs up or ignores on the host, and alsbot's own directories, each once.
+// The search for data without a backup leaves them out when it judges the directories above them.
 func (t Terms) Paths() []string {
 	names := slices.Concat(t.Own, t.Ignore)
 	for _, s := range t.Sources {

@@ -16,7 +16,7 @@ import (
 
 var titles = map[string]string{MongoDB: "MongoDB", Redis: "Redis", Docker: "Docker's containers"}
 
-// Name returns the item's name for people.
+// Name describes an item of a host's data for people, such as a path, a Docker volume, or "Redis in the container cache".
 func (i Item) Name() string {
 	title := cmp.Or(titles[i.Product], i.part().Kind.Title())
 	switch {
@@ -24,7 +24,7 @@ func (i Item) Name() string {
 		return i.part().Name()
 	case i.Kind == Stack:
 		return source.StackName(i.Stack)
-	case i.Target != "":
+	case i.Target != "": // Only an anonymous volume has a Target, its mount point.
 		return "the volume at " + source.Quoted(i.Target) + " in " + source.Quoted(i.Container)
 	case i.Kind == Files && i.Volume != "":
 		return "the volume " + source.Quoted(i.Volume)
@@ -32,7 +32,7 @@ func (i Item) Name() string {
 		return source.Quoted(i.Path)
 	case i.Container != "":
 		return title + " in the container " + source.Quoted(i.Container)
-	case i.IsGuest:
+	case i.IsGuest: // The item is in a container that isn't Docker's.
 		return title + " in a container"
 	case i.Server != "":
 		return title + " in " + source.Quoted(i.Server)
@@ -50,7 +50,8 @@ func (f Find) String() string {
 	return name + " on " + prose.NameOrCount(f.Hosts, "host")
 }
 
-// Fix says in whole sentences how the find can get a backup. The sentences contain the line of config to add.
+// Fix tells a person, in whole sentences, how some data without a backup can get one, or how to ignore it. The sentences contain the
+// line of config to add.
 func (f Find) Fix() string {
 	add := "add `" + Line(f.Source) + "` to backup.sources."
 	ignore := "add `" + f.Entry() + "` to backup.ignore."
@@ -59,17 +60,17 @@ func (f Find) Fix() string {
 		return "Docker is off, so their mounts are unknown. Start it, or " + ignore
 	case f.IsShare:
 		return "It is a share. If nothing else backs it up, " + add + " In either case, " + ignore
-	case f.Target != "":
+	case f.Target != "": // The data is an anonymous Docker volume.
 		return "It has no name, so a new container gets another one. Give it a name, or " + ignore
 	case f.IsStopped:
 		return "It is stopped. Start it, and " + add
-	case f.IsLocked && f.Container != "":
+	case f.IsLocked && f.Container != "": // IsLocked means that the database server refused to list its databases.
 		return "Its databases couldn't be listed. To cover all of them, " + add
 	case f.IsLocked && f.part().Kind == source.PostgreSQL:
 		return "alsbot can't log in. Make sure that `sudo -u postgres psql` works there, and " + add
 	case f.IsLocked:
 		return "alsbot can't log in. If root has a password, put it into /root/.my.cnf there. Then " + add
-	case f.Source.Kind != "":
+	case f.Source.Kind != "": // alsbot has an entry to suggest, and nothing is in its way.
 		return prose.Capitalized(add)
 	case f.Product == Redis:
 		return "It has saved no file in a lasting directory. If it is only a cache, " + ignore
@@ -78,8 +79,8 @@ func (f Find) Fix() string {
 	return "Dump it with a hook, as " + source.PageOfDumps + " shows. Then " + ignore
 }
 
-// BySetup returns a sentence with the calls of `alsbot setup` that give the find a source, or leave it out. It offers to add a source
-// only if that needs no decision.
+// BySetup returns a sentence with the calls of `alsbot setup` that add some data to the backups, or mark it as needing none.
+// It offers to add the data only if no person has to decide anything first, as for a network share or a stopped database.
 func (f Find) BySetup() string {
 	ignore := "`alsbot setup --ignore " + shell.Quote(f.ignoreEntries()[0]) + "`"
 	if !f.NeedsNoDecision() {
@@ -90,8 +91,8 @@ func (f Find) BySetup() string {
 	return "On the alsbot host, `alsbot setup " + shell.Join(hosts...) + "` adds it, and " + ignore + " leaves it out."
 }
 
-// NeedsNoDecision reports whether the find's source can be added without asking a person. It returns false if there is no such source,
-// or if the source would fail or may be far too large.
+// NeedsNoDecision reports whether the backup.sources entry that alsbot suggests for this data can be added without asking a person.
+// It returns false if there is no such entry, or if its backup would fail or may be far too large, as that of a network share.
 func (f Find) NeedsNoDecision() bool {
 	if f.Source.Kind == "" {
 		return false
@@ -105,13 +106,14 @@ func (f Find) NeedsNoDecision() bool {
 // Entry returns what backup.ignore needs to leave out the find, in YAML. Several entries have commas between them.
 func (f Find) Entry() string { return strings.Join(mapWords(f.ignoreEntries(), yamlScalar), ", ") }
 
-// ignoreEntries returns the entries of backup.ignore that leave out the find. There is at least one entry.
+// ignoreEntries returns the entries of backup.ignore that mark this data as needing no backup, such as "web1:shop" for a database.
+// There is at least one entry.
 func (f Find) ignoreEntries() []string {
 	names := f.Databases
 	switch {
 	case f.Kind == Stack:
 		names = []string{f.Name()}
-	case f.Kind == Files && f.Target == "":
+	case f.Kind == Files && f.Target == "": // An anonymous volume has a Target and no lasting name, so the next case names its container.
 		names = []string{cmp.Or(f.Volume, f.Path)}
 	case len(names) == 0:
 		names = []string{cmp.Or(f.Container, f.Server, f.Product)}
@@ -136,7 +138,8 @@ func (c Cluster) Sentences() (sentences []string) {
 	return append(sentences, c.UnsearchedSentences()...)
 }
 
-// UnsearchedSentences says which hosts weren't fully searched, with each reason once.
+// UnsearchedSentences says on which hosts the search for data without a backup failed, and why. Hosts with the same reason share
+// a sentence.
 func (c Cluster) UnsearchedSentences() []string {
 	var reasons []string
 	hostsByReason := map[string][]string{}
@@ -151,7 +154,8 @@ func (c Cluster) UnsearchedSentences() []string {
 	})
 }
 
-// HowToIgnore says how to leave out a find on purpose. Its example is the least important find. c must contain a find.
+// HowToIgnore returns a sentence on how to mark data as needing no backup. Its example is the last of the finds, the data without
+// a backup, because that is the least important. c must contain a find.
 func (c Cluster) HowToIgnore() string {
 	last := c.Finds[len(c.Finds)-1]
 	last.Databases = last.Databases[:min(len(last.Databases), 1)]

@@ -18,7 +18,8 @@ type Desired struct {
 	MissIsUnconfirmed bool `json:"doubt,omitempty"`
 }
 
-// Listed describes the desired states, one in each line. Desired states that differ only in the node share a line.
+// Listed describes what has to be true after a run, in lines such as "dea on 10.0.0.12, 10.0.0.13: running". Desired states that differ
+// only in the node share a line.
 func Listed(desired []Desired) (lines []string) {
 	nodes := map[Desired][]string{}
 	var order []Desired
@@ -67,16 +68,18 @@ type Miss struct {
 	Proven bool `json:"proven,omitempty"`
 }
 
-// String describes the miss as a clause, such as "dea on 10.0.0.12 is stopped, not running".
+// String says in a clause how something differs after a run from what the run was to achieve, such as "dea on 10.0.0.12 is stopped,
+// not running".
 func (m Miss) String() string {
 	subject := m.Desired.Subject.String()
 	found := m.Found.String()
 	switch {
+	// The desired value is a word such as "done" or "verified", which adds nothing to the text.
 	case slices.Contains(outcomeValues, m.Desired.Value):
 		return subject + ": " + found
-	case m.Found.Value == "" || m.Desired.Value == "":
+	case m.Found.Value == "" || m.Desired.Value == "": // One of the values couldn't be read.
 		return subject + " is " + found
-	case m.Found.Value == m.Desired.Value:
+	case m.Found.Value == m.Desired.Value: // The value had to change, for example to a higher version, and didn't.
 		return subject + " is still " + found
 	}
 
@@ -85,7 +88,9 @@ func (m Miss) String() string {
 	return subject + " is " + found + ", not " + desired
 }
 
-// Misses returns the desired states that s doesn't confirm. If there are none before a run, there is nothing to do.
+// Misses compares s, the values that were read from a cluster, with what a run is to achieve, such as a running role. It returns what
+// isn't confirmed. A miss is Proven if the value is known to be wrong, and that counts as a failure. If nothing is missed before a
+// run, there is nothing to do.
 func (s State) Misses(desired []Desired) (misses []Miss) {
 	for _, d := range desired {
 		found := s[d.Subject]
@@ -96,8 +101,10 @@ func (s State) Misses(desired []Desired) (misses []Miss) {
 	return misses
 }
 
-// isMetBy reports whether a fact has the desired value, or the desired relation to that value. isKnown is false if that can't be decided.
+// isMetBy reports whether a value that was read from the cluster is what a run is to achieve. It has to equal the desired value, or
+// compare with it as d.Relation says, as in "at least 3.4". isKnown is false if that can't be decided.
 func (d Desired) isMetBy(f Fact) (isMet, isKnown bool) {
+	// One of the values couldn't be read.
 	if f.Value == "" || d.Value == "" {
 		return false, false
 	}
@@ -110,7 +117,8 @@ func (d Desired) isMetBy(f Fact) (isMet, isKnown bool) {
 
 	order, isComparable := Compare(f.Value, d.Value)
 	if !isComparable {
-		// A value in another numbering can't be ordered, but it shows that the version changed. That is enough for Above and Below.
+		// A version in another numbering, such as ALS 1.2 beside Stackato 3.4, can't be ordered. But it shows that the version changed,
+		// which is enough for Above and Below.
 		needsChange := d.Relation == Above || d.Relation == Below
 		hasChangedAsDesired := needsChange && f.Value != d.Value
 		return hasChangedAsDesired, hasChangedAsDesired

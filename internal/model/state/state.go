@@ -73,8 +73,8 @@ type Change struct {
 
 func (c Change) String() string { return c.Subject.String() + " is " + c.After + ", was " + c.Before }
 
-// Changes returns, sorted, the subjects whose values differ in a later reading, except the subjects of the desired states. A subject
-// that either reading couldn't read doesn't count as changed.
+// Changes returns the side effects of a run, sorted: the things, such as roles or versions, whose values differ between s and later.
+// It leaves out those in desired, which the run was meant to change. A value counts as changed only if it could be read both times.
 func (s State) Changes(later State, desired []Desired) (changes []Change) {
 	for subject, before := range s {
 		after := later[subject]

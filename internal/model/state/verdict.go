@@ -13,8 +13,9 @@ type Verdict struct {
 	Besides []Change `json:"besides,omitempty"` // what else changed
 }
 
-// Judge compares the states before and after a run with the desired states. stepFailed is true if a step of the run failed. A desired
-// state that is met still counts as met then, but one that couldn't be read counts as failed, unless it has MissIsUnconfirmed.
+// Judge decides whether a run achieved its desired states, such as a running role, from the values that were read before and after it.
+// The verdict lists the states that were missed, and the side effects. A state that couldn't be read is normally only unconfirmed.
+// If a step of the run failed, it counts as a proven failure, unless it has MissIsUnconfirmed. A state that is met always counts as met.
 func Judge(before, after State, desired []Desired, stepFailed bool) Verdict {
 	v := Verdict{Misses: after.Misses(desired), Besides: before.Changes(after, desired)}
 	for i, miss := range v.Misses {
@@ -47,7 +48,8 @@ const (
 	Unconfirmed Outcome = "unconfirmed" // A desired state couldn't be checked.
 )
 
-// Outcome returns the outcome of the run. The worst miss decides, which is the first of Misses.
+// Outcome returns the outcome of the run. Misses lists what the run was to achieve and isn't confirmed, the worst first, so its first
+// entry decides. A Proven miss is a known failure, and any other leaves the run unconfirmed.
 func (v Verdict) Outcome() Outcome {
 	switch {
 	case len(v.Misses) == 0:
@@ -75,7 +77,8 @@ func (v Verdict) Beyond() string {
 // Missing describes the desired states that aren't met, the worst first.
 func (v Verdict) Missing() string { return shortList(mergeNodes(v.Misses)) }
 
-// mergeNodes merges the misses that differ only in the node into one miss, whose Node lists those nodes.
+// mergeNodes shortens the list of what a run failed to achieve. Misses that differ only in the node, such as one role that is stopped
+// on several nodes, become one miss, whose Node lists those nodes.
 func mergeNodes(misses []Miss) (merged []Miss) {
 	const maxNodes = 4
 
