@@ -26,8 +26,8 @@ func (a Audience) MaySee(clusters ...string) bool {
 // everybody stands for all members of the workspace in an access list.
 const everybody = "*"
 
-// OfChannel returns the readers of a channel. A cluster that has its own access lists, and that not everybody may see, is hidden
-// outside its own channels.
+// OfChannel returns the readers of a Slack channel, for deciding which clusters a message there may name. A cluster that has its own
+// access lists, and that not everybody may see, is hidden outside its own channels.
 func OfChannel(cfg *config.Config, channel string) Audience {
 	return Audience{maySee: func(name string) bool {
 		c, _ := cfg.Cluster(name)
@@ -48,8 +48,9 @@ func OfCluster(cfg *config.Config, cluster string) Audience {
 	return OfClusterWith(cfg, cluster, func(ids []string) []string { return ids })
 }
 
-// OfClusterWith is like OfCluster, but uses usersOf to replace the IDs of user groups by the IDs of their members. usersOf is called
-// only if comparing the IDs isn't enough.
+// OfClusterWith returns the viewers of a cluster as the readers of a message. The message may name another cluster only if all of them
+// may see that one too. usersOf replaces the IDs of Slack user groups by the IDs of their members. It is called only if comparing the
+// IDs isn't enough.
 func OfClusterWith(cfg *config.Config, cluster string, usersOf func(ids []string) []string) Audience {
 	readers := Viewers(cfg, cluster)
 	return Audience{maySee: func(other string) bool {

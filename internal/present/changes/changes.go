@@ -63,7 +63,8 @@ type Gap struct {
 	To   time.Time `json:"to"`
 }
 
-// Find reads and verifies the whole audit log, and returns the report. A broken chain is no error: the header reports it.
+// Find returns an auditor's report of the runs that changed something in the query's period. It reads and verifies the whole audit log.
+// A broken hash chain is no error: the header reports it.
 func (s Source) Find(ctx context.Context, q Query) (Report, error) {
 	idx := newIndex(s.Config, q)
 	header := Header{
@@ -77,9 +78,11 @@ func (s Source) Find(ctx context.Context, q Query) (Report, error) {
 
 	header.Begins = idx.begins
 	header.Gaps = idx.gaps
+	// A cluster may have been renamed since the query was made, which was at the audit entry q.Seen.
 	for _, name := range q.Clusters {
 		header.Clusters = append(header.Clusters, idx.presentName(name, q.Seen))
 	}
+	// Sharing contains the other clusters that have or had a machine of the requested ones.
 	for _, name := range q.Sharing {
 		header.Sharing = append(header.Sharing, idx.presentName(name, q.Seen))
 	}
@@ -107,6 +110,7 @@ func (s Source) Find(ctx context.Context, q Query) (Report, error) {
 	rows := func(fn func(Row) error) error {
 		return s.eachRow(ctx, idx, func(row Row) error {
 			row, isSelected := filter.apply(row)
+			// Successful automatic backups are listed only with --all.
 			isHidden := row.routine && !q.All
 			if !isSelected || isHidden {
 				return nil
@@ -125,10 +129,11 @@ type rowFilter struct {
 	others            otherNames
 }
 
-// apply reports whether a change belongs in the report. It returns the row, which for a change on a sharing cluster may be narrowed
-// to the shared machines.
+// apply reports whether a change belongs in the report, and returns its row. A change on another cluster belongs there if it may have
+// reached a machine that the requested clusters list too. Its row may then be narrowed to those shared machines.
 func (f rowFilter) apply(row Row) (_ Row, isSelected bool) {
 	mayHaveInstalled := len(row.Installed) > 0 || row.HostsUnknown
+	// A report by host lists only the runs that installed packages.
 	if f.query.ByHost && !mayHaveInstalled {
 		return row, false
 	}
@@ -197,7 +202,8 @@ func (h *Header) count(r Row, listsRoutine bool) {
 // rowsAtOnce is how many rows one transaction reads. Each row may touch pages anywhere in the store.
 const rowsAtOnce = 100
 
-// eachRow calls fn with every change of the index. It calls fn outside its transactions, so fn may be slow.
+// eachRow calls fn with the row of every run that idx found in the audit log, and that changed something. It reads the rows in batches,
+// and calls fn outside its transactions, so fn may be slow.
 func (s Source) eachRow(ctx context.Context, idx *index, fn func(Row) error) error {
 	remaining := idx.links
 	for len(remaining) > 0 {
@@ -221,8 +227,8 @@ func (s Source) eachRow(ctx context.Context, idx *index, fn func(Row) error) err
 	return nil
 }
 
-// readBatch reads the first rowsAtOnce runs of some links. It returns the rows of those runs that are changes, and the links that it
-// didn't read.
+// readBatch builds the report's rows for the next rowsAtOnce runs. Each link points to one audit entry of a run, and the links are
+// sorted by run. It leaves out the runs that turn out to be no change, such as reads, and returns the links that it didn't read.
 func (idx *index) readBatch(tx store.Tx, links []link) (rows []Row, remaining []link, err error) {
 	remaining = links
 	for n := 0; n < rowsAtOnce && len(remaining) > 0; n++ {

@@ -18,9 +18,10 @@ import (
 // operationsWithSoftware lists the operations of earlier versions whose plans contain patches or packages.
 var operationsWithSoftware = []string{"patch install", "patch reinstall", "patch revert", "patch reset", "os patch"}
 
-// reconstructChange returns, for a run of an earlier version, the change that a later version would have recorded at the run's start,
-// and the name of its cluster at that time. It prefers the log, which the chain protects, to the run's record. It notes in row what
-// comes from the record, and what is not recorded.
+// reconstructChange describes a run whose audit entries come from an earlier version of alsbot, and contain only the command's text.
+// It returns the change that a later version would have recorded at the run's start, and the name of its cluster at that time.
+// It prefers the audit log, which a hash chain protects, to the run's stored record. It notes in row what comes from the record,
+// and what is not recorded.
 func (idx *index) reconstructChange(tx store.Tx, entries runEntries, row *Row) (change *auditlog.Change, cluster string) {
 	change = &auditlog.Change{Approvers: entries.approvers}
 	change.Command, change.Reason, cluster = splitCommand(entries.asked.Detail)
@@ -33,7 +34,9 @@ func (idx *index) reconstructChange(tx store.Tx, entries runEntries, row *Row) (
 	}
 
 	change.Operation, change.Effect = idx.operationOf(change.Command)
+	// Software means the patches or packages of the run, which only its record has. An unknown command may have had some.
 	needsSoftware := slices.Contains(operationsWithSoftware, change.Operation) || change.Command == ""
+	// Effect says whether the command only reads, or how much it disturbs. It is "" if the command's text doesn't tell.
 	if change.Effect != "" && !needsSoftware {
 		return change, cluster
 	}
@@ -54,8 +57,8 @@ func (idx *index) reconstructChange(tx store.Tx, entries runEntries, row *Row) (
 	return change, cluster
 }
 
-// changeFromRecord returns the change that the record of a run describes. ok is false if the record is gone or can't be read completely.
-// The change then contains what could still be read.
+// changeFromRecord returns what a run changed according to its stored record, for audit entries that lack those details. ok is false
+// if the record is gone or can't be read completely. The change then contains what could still be read.
 func changeFromRecord(tx store.Tx, id string) (change auditlog.Change, ok bool) {
 	record, exists, err := runs.Get(tx, id)
 	if exists && err == nil {
@@ -79,8 +82,8 @@ func patchesInFacts(facts []model.Fact) []string {
 	return nil
 }
 
-// operationOf returns the name and the effect of alsbot's own operation that a command begins with. The longest name wins.
-// Both results are "" for a procedure, whose effect may have changed since the command ran.
+// operationOf returns the name of alsbot's own operation that a command begins with, and its effect, such as "read" or "restart".
+// The longest name wins. Both results are "" for a procedure from the config, whose effect may have changed since the command ran.
 func (idx *index) operationOf(command string) (name, effect string) {
 	beginsWith := func(words string) bool { return strings.HasPrefix(command+" ", words+" ") }
 	isProcedure := slices.ContainsFunc(idx.cfg.Procedures, func(p config.Procedure) bool { return beginsWith(p.Name) })
@@ -102,7 +105,8 @@ func (idx *index) operationOf(command string) (name, effect string) {
 	return name, effect
 }
 
-// splitCommand takes the reason and the cluster off the end of a text that model.Request.Command wrote, and removes the reason's quotes.
+// splitCommand splits a logged command, such as `os patch --reason "audit" @prod`, into the command, the reason without its quotes,
+// and the cluster. model.Request.Command wrote the text.
 func splitCommand(text string) (command, reason, cluster string) {
 	if at := strings.LastIndex(text, " @"); at >= 0 {
 		name := text[at+len(" @"):]

@@ -42,7 +42,8 @@ func (r *Row) addInstallation(installation changelog.Installation) {
 	}
 }
 
-// fixes returns what the changelogs of the change's packages name, by the keys of their spans.
+// fixes returns what the changelogs of the run's installed packages say, such as the CVEs that they fix. The keys are those of
+// changelog.Span, which is the update of one source package from one version to another.
 func (r Row) fixes() map[string]changelog.Fixes {
 	fixesBySpan := map[string]changelog.Fixes{}
 	for _, installation := range r.Installed {
@@ -58,7 +59,7 @@ func (r Row) namedCVEs() []string {
 	for _, installation := range r.Installed {
 		for _, pkg := range installation.Packages {
 			lists = append(lists, fixes[pkg.Span.Key()].CVEs)
-			delete(fixes, pkg.Span.Key()) // Packages may share a span, whose IDs are needed only once.
+			delete(fixes, pkg.Span.Key()) // Packages from one source package share a changelog, whose IDs are needed only once.
 		}
 	}
 	return changelog.Union(lists...)
@@ -101,7 +102,8 @@ func (r Row) eachHostRow(fn func(HostRow) error) error {
 	return nil
 }
 
-// withPackage returns the row, filled in for one package on one host. fixes is what the package's changelog names.
+// withPackage returns the report's row, filled in for one package that was installed on one host. fixes is what the package's changelog
+// says: which CVEs the update fixes, and since when.
 func (r HostRow) withPackage(host changelog.Host, pkg changelog.Package, fixes changelog.Fixes) HostRow {
 	r.Installed = host.Time
 	r.Host = host.Name
@@ -120,6 +122,7 @@ func (r HostRow) withPackage(host changelog.Host, pkg changelog.Package, fixes c
 		r.CVEs = fixes.CVEs
 	}
 
+	// Only a security update has this date. The auditor sees how many days passed from the fix to its installation.
 	if !fixes.Since.IsZero() {
 		r.Since = fixes.Since
 		days := int(host.Time.Sub(fixes.Since).Hours()) / 24

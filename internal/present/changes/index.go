@@ -64,7 +64,8 @@ func newIndex(cfg *config.Config, q Query) *index {
 	return &index{cfg: cfg, query: q, open: map[string]*openRun{}, later: map[string][]uint32{}}
 }
 
-// add indexes the next entry of the audit log.
+// add processes the next entry of the audit log. It notes what a report of changes needs: the entries of runs, renamed clusters, and
+// the periods whose entries may be lost.
 func (idx *index) add(entry auditlog.Entry) {
 	switch {
 	case entry.Action == actionRestored:
@@ -88,23 +89,25 @@ func (idx *index) add(entry auditlog.Entry) {
 // actionsOfOpenRuns lists the actions that a report reads while a run is open, besides the run's start and end.
 var actionsOfOpenRuns = []string{actionAsked, actionApproved, actionGlass, actionCancel, actionInstalled}
 
-// addOfRun indexes an entry that belongs to a run. The entries of a run are collected until the run ends.
+// addOfRun notes the number of an audit entry that belongs to a run, so that the run's row can be built later. The numbers are
+// collected until the run ends. The action of a run's start or end is the name of its new state.
 func (idx *index) addOfRun(entry auditlog.Entry) {
 	state := runs.State(entry.Action)
 	switch {
-	case wordsAfterEnd[entry.Action] != "":
+	case wordsAfterEnd[entry.Action] != "": // Something happened after the run's end, such as an acknowledgement.
 		idx.later[entry.Run] = append(idx.later[entry.Run], uint32(entry.Seq))
 	case slices.Contains(actionsOfOpenRuns, entry.Action):
 		run := idx.run(entry.Run)
 		run.entries = append(run.entries, uint32(entry.Seq))
 	case state == runs.Running:
 		idx.addStart(entry)
-	case statewords.Of(state).Ended != "":
+	case statewords.Of(state).Ended != "": // Only a final state has words for how the run ended.
 		idx.addEnd(entry)
 	}
 }
 
-// addStart indexes the start of a run. Only a run's first start counts.
+// addStart notes the audit entry of a run's start. Only a run's first start counts. It marks the run as ignored if it started after the
+// report's period, or is known to be no change, such as a read.
 func (idx *index) addStart(entry auditlog.Entry) {
 	run := idx.run(entry.Run)
 	if run.start != 0 {
@@ -119,7 +122,8 @@ func (idx *index) addStart(entry auditlog.Entry) {
 	run.ignored = isAfterPeriod || isKnownAsNoChange
 }
 
-// addEnd indexes the end of a run. If the run ended within or after the period, its entries go into the index.
+// addEnd notes the audit entry of a run's end. Unless the run ended before the report's period, its collected entries are kept for
+// the report.
 func (idx *index) addEnd(entry auditlog.Entry) {
 	run := idx.open[entry.Run]
 	delete(idx.open, entry.Run)
@@ -144,7 +148,8 @@ func (idx *index) run(id string) *openRun {
 	return idx.open[id]
 }
 
-// keep adds the entries of a run to the index, if the run started and belongs in the report.
+// keep stores the numbers of a run's audit entries for the report, each linked to the entry of the run's start. It skips a run that never
+// started, and one that is ignored because it is no change or started after the period.
 func (idx *index) keep(run *openRun) {
 	if run.start == 0 || run.ignored {
 		return
@@ -162,7 +167,8 @@ func (idx *index) finish() {
 	slices.SortFunc(idx.links, func(a, b link) int { return cmp.Or(cmp.Compare(a.start, b.start), cmp.Compare(a.entry, b.entry)) })
 }
 
-// cutChange splits sorted links into those of the first change, and the rest. links must not be empty.
+// cutChange splits sorted links to audit entries into those of the first run, and the rest. The links of one run have the same start.
+// links must not be empty.
 func cutChange(links []link) (first, rest []link) {
 	n := 1
 	for n < len(links) && links[n].start == links[0].start {
@@ -174,7 +180,8 @@ func cutChange(links []link) (first, rest []link) {
 // renamedForm matches the detail of an audit entry about a renamed cluster, and captures the old and the new name.
 var renamedForm = regexp.MustCompile(`^@(\S+) is now @(\S+)$`)
 
-// addRenaming notes a cluster's new name. Entries that follow each other directly belong to one renaming.
+// addRenaming notes a cluster's new name from an audit entry. Entries that follow each other directly count as renamed at one moment,
+// because one cluster may have taken the name that another gave up.
 func (idx *index) addRenaming(entry auditlog.Entry) {
 	match := renamedForm.FindStringSubmatch(entry.Detail)
 	if match == nil {

@@ -23,7 +23,8 @@ type otherName struct {
 	isPresent         bool // The config still contains the name.
 }
 
-// otherNamesOf finds the names that the present machines of some clusters have or had in other clusters.
+// otherNamesOf finds the other clusters that list, or once listed, a present machine of these clusters, and the machine's names there.
+// A report needs them because a change on such a cluster may have reached the machine.
 func otherNamesOf(tx store.Tx, cfg *config.Config, clusters []string) (otherNames, error) {
 	staysByName, err := machinestore.AllStays(tx)
 	if err != nil {
@@ -43,7 +44,7 @@ func otherNamesOf(tx store.Tx, cfg *config.Config, clusters []string) (otherName
 		}
 	}
 
-	// The store has the earlier names.
+	// The store has the earlier names. A stay is a period in which a name belonged to one machine.
 	for name, stays := range staysByName {
 		if renamed, known := cfg.Cluster(name.Cluster); known {
 			name.Cluster = renamed.Name
@@ -62,12 +63,13 @@ func otherNamesOf(tx store.Tx, cfg *config.Config, clusters []string) (otherName
 	return names, nil
 }
 
-// narrow reports whether a change on another cluster may have reached one of the shared machines, and returns the change's row.
-// If all those machines have since left that cluster, the row's installations keep only those machines.
+// narrow reports whether r, a change on another cluster, may have reached a machine that the report's clusters list too. It also returns
+// the row. If all those machines have since left the other cluster, the row's installed packages keep only those machines.
 func (o otherNames) narrow(r Row) (_ Row, touches bool) {
 	var nodes []string
 	stillShares := false
 	for _, name := range o[r.Cluster] {
+		// The machine didn't have this name when the run started.
 		if !name.Covers(r.Started) {
 			continue
 		}
@@ -77,6 +79,7 @@ func (o otherNames) narrow(r Row) (_ Row, touches bool) {
 		}
 	}
 
+	// model.Core is a placeholder for the main node of ALS, and can't be compared with the names of hosts.
 	keepsAllHosts := stillShares || slices.Contains(nodes, model.Core)
 	if keepsAllHosts || len(r.Installed) == 0 {
 		return r, len(nodes) > 0

@@ -46,11 +46,12 @@ type PendingQuery struct {
 	Query Query          `json:"query"`
 }
 
-// NewQuery returns the query of a request for some clusters, or for all if clusters is nil. The period ends now at the latest.
-// A mistake in the request is returned as a *model.Refusal.
+// NewQuery turns a `changes` command into the query for a report on some clusters, or on all if clusters is nil. The period ends now
+// at the latest. A mistake in the request is returned as a *model.Refusal.
 func NewQuery(tx store.Tx, cfg *config.Config, req model.Request, clusters []string) (Query, error) {
 	lastEntry, _ := auditlog.LastEntry(tx) // If the entry can't be read, the report itself says so.
 	now := localNow(cfg, clusters)
+	// Other clusters may list the same machines, so the report includes their changes too.
 	others, err := otherNamesOf(tx, cfg, clusters)
 	if err != nil {
 		return Query{}, err
@@ -113,7 +114,7 @@ func Removed(tx store.Tx, cfg *config.Config, name string) (bool, error) {
 		return false, nil
 	}
 
-	// The store knows a cluster if it has a record of its core, or any run on it.
+	// The store knows a cluster if it has a record of its main node, the core, or any run on it.
 	coreRecord, err := runs.Core(tx, name)
 	if err != nil {
 		return false, err

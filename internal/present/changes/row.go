@@ -65,7 +65,8 @@ type runEntries struct {
 	approvers    []runs.Principal
 }
 
-// row builds the row of a run that started, from the audit entries that links name. ok is false if the run turns out to be no change.
+// row builds the report's row for a run that started, from the run's audit entries, to which links point. ok is false if the run turns
+// out to be no change, such as a read.
 func (idx *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 	r = Row{Result: runs.Running, Entry: uint64(links[0].start)}
 	entries, err := idx.readEntries(tx, links, &r)
@@ -91,11 +92,12 @@ func (idx *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 	}
 
 	r.Requester = entries.asked.By
+	// The log has no entry for the run's request.
 	if entries.asked.Action == "" {
 		r.NotRecorded = append(r.NotRecorded, "requester")
 	}
 
-	// If a run records its hosts and ended without an entry about an installation, it installed nothing.
+	// ByHost means that the run logs what it installs on each host. If it ended without such an entry, it installed nothing.
 	hasEndedWithRecord := change.ByHost && r.Result != runs.Running
 	areHostsRecorded := len(r.Installed) > 0 || hasEndedWithRecord
 	plannedPackages := change.Operation == osupdates.Patch.Name && len(r.Software) > 0
@@ -110,7 +112,8 @@ func (idx *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 	return r, isChange(*change), nil
 }
 
-// readEntries reads a run's audit entries into its row: the entries that links name, and then those that follow the run's end.
+// readEntries fills a run's row in the report from its audit entries, and returns what they say about its request, approvers and start.
+// It reads the entries that links point to, and then those after the run's end, such as an acknowledgement.
 func (idx *index) readEntries(tx store.Tx, links []link, r *Row) (runEntries, error) {
 	var entries runEntries
 	for _, l := range links {
@@ -133,7 +136,8 @@ func (idx *index) readEntries(tx store.Tx, links []link, r *Row) (runEntries, er
 	return entries, nil
 }
 
-// applyEntry copies what the next audit entry of the run says into the row and into entries.
+// applyEntry copies what one audit entry of a run says into the run's row in the report. It collects the request, the approvers and the
+// start in entries, from which the caller completes the row.
 func (r *Row) applyEntry(entry auditlog.Entry, entries *runEntries) {
 	switch entry.Action {
 	case actionAsked:
@@ -143,7 +147,7 @@ func (r *Row) applyEntry(entry auditlog.Entry, entries *runEntries) {
 		if !hasApproved {
 			entries.approvers = append(entries.approvers, entry.By)
 		}
-	case actionGlass:
+	case actionGlass: // Somebody started the run with --break-glass, without approval.
 		r.BrokeGlass = true
 	case actionInstalled:
 		if entry.Change != nil && entry.Change.Installed != nil {
@@ -193,7 +197,8 @@ func isRoutine(tx store.Tx, change auditlog.Change, r Row) bool {
 		return true
 	}
 
-	// The entries of earlier releases lack OnlyBacksUp. For alsbot's own commands the name is enough, and a procedure needs its record.
+	// The audit entries of earlier releases lack OnlyBacksUp. For alsbot's own commands the name is enough. For a procedure from the
+	// config, the run's stored record has to tell.
 	isOwnCommand := ops.Lookup(model.ALSCluster, change.Operation).Name != ""
 	if isOwnCommand {
 		return work.OfRequest(model.Request{Operation: change.Operation}).OnlyBacksUp()

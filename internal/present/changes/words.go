@@ -23,7 +23,8 @@ func (h Header) Location() *time.Location {
 	return cmp.Or(zone, time.UTC)
 }
 
-// Lines returns the header in sentences. The warning about a broken chain, if any, comes first.
+// Lines returns the sentences above a report of changes: its period, its counts, and how far the audit log can be trusted.
+// The warning about a broken hash chain, if any, comes first.
 func (h Header) Lines() (lines []string) {
 	if !h.Verified {
 		lines = append(lines, "⛔ AUDIT LOG NOT VERIFIED: "+h.Problem+".",
@@ -35,6 +36,7 @@ func (h Header) Lines() (lines []string) {
 		lines = append(lines, "The audit log's hash chain is verified, up to entry "+fmt.Sprint(h.Head.Seq)+".")
 	}
 
+	// A gap is a period whose audit entries were lost, because the store was replaced. From is zero if the new store was empty.
 	for _, gap := range h.Gaps {
 		if gap.From.IsZero() {
 			lines = append(lines, "⚠️ The store was lost. Changes before "+h.formatMinute(gap.To)+" are missing.")
@@ -77,7 +79,8 @@ func (h Header) title() string {
 	return "Changes on " + clusters + ", " + h.Period()
 }
 
-// Period describes the report's period and its zone. A limit at the start of a day is named as a day, and the last day is included.
+// Period describes the report's period and its zone, as in "from 2026-07-01 through 2026-09-30 (UTC)". A limit at midnight is named as
+// a day. Until is exclusive, so an end at midnight names the day before.
 func (h Header) Period() string {
 	end := "until " + h.formatExactly(h.Until)
 	if h.isStartOfDay(h.Until) {
@@ -130,8 +133,8 @@ func (h Header) tally() string {
 // maxClustersCounted is how many clusters fit into a summary on a phone.
 const maxClustersCounted = 8
 
-// Summary is like Lines, but returns one text for a message. It shortens a long list of clusters, and adds the number of changes of
-// the busiest clusters.
+// Summary returns the sentences above a report of changes as one text for a message. Unlike Lines, it shortens a long list of clusters,
+// and adds the number of changes of the busiest clusters.
 func (h Header) Summary() string {
 	if more := len(h.Clusters) - maxClustersCounted; more > 0 {
 		h.Clusters = slices.Clone(h.Clusters[:maxClustersCounted])
