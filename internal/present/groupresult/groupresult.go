@@ -42,7 +42,8 @@ type Row struct {
 	verdict model.Verdict
 }
 
-// Covers reports whether this package can sum up a run: a read or a dry run on a group, whose members have answers of their own.
+// Covers reports whether this package can sum up a run. That is a read-only command or a dry run on a group of clusters, such as
+// `status @production`, in which each cluster (a member) has its own answer.
 func Covers(r runs.Run) bool {
 	onlyReads := r.Effect == model.Read || r.Request.Dry
 	if !r.OnGroup() || !onlyReads {
@@ -54,7 +55,8 @@ func Covers(r runs.Run) bool {
 	return hasStepForEachMember && r.Steps[0].Step.Node != model.Here
 }
 
-// Rows returns a row for each cluster of a run, the worst first. Rows that are equally bad keep the group's order.
+// Rows returns a row with each cluster's answer to a read-only command on a group, the worst first. Rows that are equally bad keep the
+// group's order.
 func Rows(r runs.Run) []Row {
 	var rows []Row
 	for _, member := range r.Members {
@@ -76,7 +78,8 @@ func Rows(r runs.Run) []Row {
 	return rows
 }
 
-// stateOf returns the state of a cluster that answered with a verdict.
+// stateOf rates one cluster's answer to a read-only command: Failed if the command failed there, Unhealthy if it worked and found
+// something that needs attention, and otherwise Fine.
 func stateOf(v model.Verdict) State {
 	switch {
 	case v.Outcome != model.Succeeded:
@@ -87,7 +90,8 @@ func stateOf(v model.Verdict) State {
 	return Fine
 }
 
-// problemCount counts what is wrong in a row: the roles that are down, the urgent patches, or the nodes that are known to lack a fix.
+// problemCount counts what is wrong in one cluster's answer, for sorting. Depending on the command, it counts the roles that are down,
+// the urgent patches, or the nodes on which the fix of a CVE is waiting, or is installed and doesn't run yet.
 func (row Row) problemCount() int {
 	switch data := row.verdict.Data; {
 	case data.Roles != nil:
@@ -110,7 +114,7 @@ func Answered(r runs.Run) (n int) {
 	return n
 }
 
-// Summary says in a few sentences how the clusters have answered so far, the worst first.
+// Summary says in a few sentences how the clusters of a group have answered a read-only command or a dry run so far, the worst first.
 func Summary(r runs.Run) string {
 	clustersByState := map[State][]string{}
 	for _, row := range Rows(r) {
@@ -139,8 +143,8 @@ func Summary(r runs.Run) string {
 	return strings.Join(sentences, " ")
 }
 
-// describeProblems returns a sentence for each state other than Fine that some cluster is in. For a question about a CVE, the states
-// of its fix come first, and replace the sentence about unhealthy clusters.
+// describeProblems sums up a command on a group. It returns a sentence each for the clusters that failed, that need attention, and that
+// haven't answered. For a question about a CVE, the sentences about its fix come first, and replace the one about attention.
 func describeProblems(r runs.Run, clustersByState map[State][]string) (sentences []string) {
 	describe := func(state State, singular, plural string) {
 		clusters := clustersByState[state]
@@ -168,7 +172,8 @@ func describeProblems(r runs.Run, clustersByState map[State][]string) (sentences
 	return sentences
 }
 
-// describeFixes sums up the clusters' answers to a question about a CVE. It returns "" for any other read.
+// describeFixes adds up the clusters' answers to a question about a CVE, as in "CVE-2026-1234: the fix is waiting on 3 nodes."
+// It returns "" for any other command.
 func describeFixes(r runs.Run) string {
 	total := model.CVEReading{Counts: map[model.FixState]int{}}
 	for _, member := range r.Members {
@@ -216,7 +221,8 @@ func Table(rows []Row) [][]string {
 	return table
 }
 
-// Verdict judges a run whose clusters have all answered. The run fails if any cluster failed, and is a concern unless all are Fine.
+// Verdict returns the result of a read-only command or a dry run on a group, once all its clusters have answered. The run fails if any
+// cluster failed, and needs attention (Concern) unless all are Fine.
 func Verdict(r runs.Run) model.Verdict {
 	rows := Rows(r)
 	worst := rows[0].State
@@ -230,7 +236,8 @@ func Verdict(r runs.Run) model.Verdict {
 		v.Report += "\n" + prose.Table(patches.Table(columnsInTerminal))
 	}
 
-	// The output needn't be shown for a dry run, for an operation on archives, or if each cluster's report contains all its output.
+	// Whole means that people needn't be shown the raw output. That is so for a dry run, for an operation on backups, or if each cluster's
+	// report contains all its output.
 	hasPartialReport := slices.ContainsFunc(rows, func(row Row) bool { return !row.verdict.Whole })
 	v.Whole = r.Request.Dry || ops.OperationOf(r.Request).Archives || !hasPartialReport
 
@@ -238,8 +245,8 @@ func Verdict(r runs.Run) model.Verdict {
 	return v.Truncated()
 }
 
-// nextStep returns the advice of a run on a group, whose rows are sorted with the worst first. It is the advice of one of the worst rows.
-// After a failure it always includes `retry`.
+// nextStep returns what a person should do after a command on a group. rows has one answer for each cluster, the worst first. The advice
+// is that of one of the worst rows. After a failure it always includes `retry`.
 func nextStep(r runs.Run, rows []Row) model.Advice {
 	next := adviceOfWorst(rows)
 	retry := "retry " + r.ID
@@ -249,8 +256,9 @@ func nextStep(r runs.Run, rows []Row) model.Advice {
 	return next
 }
 
-// adviceOfWorst returns the first specific advice among the rows that are as bad as the first row, or an empty advice. It prefers a row
-// on which the fix of a CVE is waiting. Unless a command of the advice names the row's cluster, the text begins with that name.
+// adviceOfWorst picks one next step from the answers of a group's clusters, which are sorted with the worst first. It takes the first
+// advice that says more than "read the output", among the rows that are as bad as the first. It prefers a cluster on which the fix of a
+// CVE is waiting. Unless a command of the advice names that cluster, the text begins with its name. The result may be empty.
 func adviceOfWorst(rows []Row) model.Advice {
 	var candidates []Row
 	for _, row := range rows {
@@ -267,6 +275,7 @@ func adviceOfWorst(rows []Row) model.Advice {
 		}
 
 		advice = advice.Ended()
+		// Reword says that the same command would be refused again. The group's advice doesn't take that from one cluster.
 		advice.Reword = false
 		namesCluster := func(command string) bool { return slices.Contains(strings.Fields(command), row.Cluster) }
 		if !slices.ContainsFunc(advice.Commands, namesCluster) {

@@ -32,7 +32,8 @@ type Patches struct {
 	clusters   []runs.Member
 }
 
-// PatchesOf returns the patches that the clusters of a run have named so far. The result is empty unless the run is `patch status`.
+// PatchesOf collects the ALS patches that the clusters of a group have reported so far, for a table of patches and clusters. Patches
+// that all clusters have are only counted, unless the request has --all. The result is empty unless the run is `patch status`.
 func PatchesOf(r runs.Run) (p Patches) {
 	if r.Request.Operation != PatchStatus {
 		return p
@@ -47,7 +48,7 @@ func PatchesOf(r runs.Run) (p Patches) {
 		for _, name := range member.Installed {
 			waitingCount[name] += 0 // List the patch even if it waits on no cluster.
 		}
-		for _, name := range waitingOn(member) {
+		for _, name := range patchesWaitingOnCluster(member) {
 			waitingCount[name]++
 		}
 	}
@@ -67,18 +68,19 @@ func PatchesOf(r runs.Run) (p Patches) {
 	return p
 }
 
-// waitingOn returns the patches that are known to wait on a cluster.
-func waitingOn(m runs.Member) []string {
+// patchesWaitingOnCluster returns the patches that a cluster of the group has reported as available and not installed.
+func patchesWaitingOnCluster(m runs.Member) []string {
 	if m.Verdict == nil || m.Verdict.Data.Patches == nil {
 		return nil
 	}
 	return m.Verdict.Data.Patches.Names
 }
 
-// stateOn returns the state of a patch on a cluster. Only a complete list of installed patches can prove that a patch isn't offered.
-func stateOn(m runs.Member, patch string) string {
+// patchStateOnCluster says whether a patch is waiting, installed or not offered on one cluster of a group. Only a complete list of
+// installed patches can prove that a patch isn't offered, so without that list the state is unknown.
+func patchStateOnCluster(m runs.Member, patch string) string {
 	switch {
-	case slices.Contains(waitingOn(m), patch):
+	case slices.Contains(patchesWaitingOnCluster(m), patch):
 		return waiting
 	case m.Installed == nil:
 		return unknown
@@ -91,7 +93,7 @@ func stateOn(m runs.Member, patch string) string {
 // clustersWith returns the clusters on which a patch is in a state, each with its @.
 func (p Patches) clustersWith(patch, state string) (clusters []string) {
 	for _, m := range p.clusters {
-		if stateOn(m, patch) == state {
+		if patchStateOnCluster(m, patch) == state {
 			clusters = append(clusters, "@"+m.Cluster)
 		}
 	}
@@ -121,7 +123,7 @@ func (p Patches) Table(columns int) [][]string {
 	for _, patch := range p.Names {
 		row := []string{patch}
 		for _, member := range p.clusters {
-			row = append(row, stateOn(member, patch))
+			row = append(row, patchStateOnCluster(member, patch))
 		}
 		table = append(table, row)
 	}

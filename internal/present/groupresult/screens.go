@@ -13,8 +13,8 @@ import (
 // fewClusters is the size up to which a group shows the screens of its clusters.
 const fewClusters = 3
 
-// ScreenToKeep returns the part of a member's screen that a run on a group stores: all but the small print. It returns nil for a group
-// of many clusters, which shows only their summaries.
+// ScreenToKeep returns which lines of one cluster's answer, such as the hosts of `status`, are stored with a run on a group: all but the
+// small print. It returns nil for a group of many clusters, which shows only their summaries.
 func ScreenToKeep(r runs.Run, screen []model.Line) []model.Line {
 	if len(r.Members) > fewClusters {
 		return nil
@@ -27,7 +27,8 @@ func HasScreens(r runs.Run) bool {
 	return slices.ContainsFunc(r.Members, func(m runs.Member) bool { return m.Verdict != nil && len(m.Verdict.Screen) > 0 })
 }
 
-// Headline returns the text that follows the cluster's name, above Lines: the first line of the cluster's screen, or else its summary.
+// Headline returns the text that follows the cluster's name in the answer of a group. It is the first line of the cluster's own layout
+// (Screen) without that name, or the cluster's summary if it has no layout.
 func (row Row) Headline() string {
 	if len(row.verdict.Screen) == 0 {
 		return row.Text
@@ -35,7 +36,7 @@ func (row Row) Headline() string {
 	return strings.TrimPrefix(row.verdict.Screen[0].Text, row.Cluster+" ")
 }
 
-// Lines returns the cluster's screen without its headline.
+// Lines returns the lines of one cluster's answer below its headline, such as a row for each host. There may be none.
 func (row Row) Lines() []model.Line {
 	screen := row.verdict.Screen
 	if len(screen) == 0 {

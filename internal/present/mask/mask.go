@@ -32,7 +32,8 @@ func (c Cleaner) cleanPart(multiline *multilineSecrets, s string) string {
 // Secrets masks the secrets in a text, and cleans nothing else. A text without a secret is unchanged, so it may still control a terminal.
 func (c Cleaner) Secrets(s string) string { return c.maskPart(&multilineSecrets{}, s) }
 
-// maskPart is like Secrets, for one part of a longer text. multiline carries the state from part to part.
+// maskPart masks the secrets in one part of a longer text, and returns a part without secrets unchanged. multiline remembers a secret
+// that continues into the next part, such as a private key.
 func (c Cleaner) maskPart(multiline *multilineSecrets, s string) string {
 	plain := printed.StripANSI(s) // A color code may stand between a name and its value.
 	if masked := c.secrets.mask(multiline, plain); masked != plain {

@@ -62,9 +62,9 @@ func maskByName(line string) string {
 	return masked.String() + line[copied:]
 }
 
-// isSecretName reports whether a name of several words is the name of a secret. A single word, such as "key", is too common in
-// sentences. In a variable, which is written in capitals, the word that marks a secret may stand anywhere. In any other name it has to
-// come last, or be followed only by valueSuffixes.
+// isSecretName reports whether a name of several words, such as SECRET_KEY_BASE or stripeKey, is the name of a secret. A single word,
+// such as "key", is too common in sentences. In a variable, which is written in capitals, the word that marks a secret may stand
+// anywhere. In any other name it has to come last, or be followed only by valueSuffixes, as in secret_key_base.
 func isSecretName(name string) bool {
 	words := nameWord().FindAllString(name, -1)
 	for i, word := range words {
@@ -75,11 +75,13 @@ func isSecretName(name string) bool {
 	}
 
 	isVariable := name == strings.ToUpper(name)
+	// A variable such as PASSWORD_FILE only describes a secret.
 	if isVariable && slices.Contains(metaWords, words[len(words)-1]) {
 		return false
 	}
 
 	for i, word := range slices.Backward(words) {
+		// plainKeys are the words that make a key harmless, as in primary_key.
 		isSecretKey := word == "key" && i > 0 && !slices.Contains(plainKeys, words[i-1])
 		// In lower case, "auth" is more often a part of a program, as in dovecot.auth or pam_unix(sshd:auth).
 		isProgram := word == "auth" && !isVariable

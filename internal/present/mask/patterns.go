@@ -9,7 +9,8 @@ import (
 
 // maskPatterns masks, line by line, whatever looks like a secret, whether or not the config contains it.
 func maskPatterns(text string) string {
-	// Only the patterns whose markers occur somewhere in the text are tried on its lines.
+	// Each pattern has markers: words, such as "bearer", that are cheaper to search for than its expression. Only the patterns
+	// whose markers occur somewhere in the text are tried on its lines.
 	normalizedText := normalized(text)
 	var candidates []pattern
 	for _, p := range patterns {
@@ -26,9 +27,11 @@ func maskPatterns(text string) string {
 		normalizedLine := normalized(line)
 		for _, p := range candidates {
 			if p.hasMarkerIn(normalizedLine) {
+				// A pattern's two groups are the text to keep before and after the secret.
 				line = p.re().ReplaceAllString(line, "${1}"+placeholder+"${2}")
 			}
 		}
+		// The line may assign a value to a name such as SECRET_KEY_BASE.
 		if nameMarkers.hasMarkerIn(normalizedLine) {
 			line = maskByName(line)
 		}
@@ -85,6 +88,7 @@ const assigned = `(?:pass(?:word|wd|phrase)?|pwd|secret|token|(?:api|access|secr
 
 const assignedMarkers = "pass=|password=|passwd=|passphrase=|pwd=|secret=|token=|key="
 
+// patterns lists the forms in which secrets appear in output and logs. Each has words that a line must contain, and an expression.
 var patterns = []pattern{
 	newPattern("xox|xapp-", `\bx(?:ox[a-z]|app|oxe\.xox[a-z])-[0-9A-Za-z-]{6,}`),
 	// A list, or a value in an unknown notation, is masked to the end of its line. This pattern comes first, because such a value

@@ -7,7 +7,8 @@ import (
 	"alsbot/internal/runs"
 )
 
-// Run returns a copy of a run in which the texts that quote its hosts have their secrets masked. The caller's run stays as it is.
+// Run returns a copy of a run in which secrets are masked in all texts that may quote the output of hosts: the reason for a stop, the
+// results, and the journal lines of services. The caller's run stays as it is.
 func (c Cleaner) Run(r runs.Run) runs.Run {
 	r.Trouble = c.Secrets(r.Trouble)
 	r.Verdict = c.maskVerdict(r.Verdict)
@@ -58,7 +59,7 @@ func (c Cleaner) maskTexts(texts []string) []string {
 	return texts
 }
 
-// lines returns a copy of some lines with their secrets masked.
+// maskLines returns a copy of some lines with their secrets masked.
 func (c Cleaner) maskLines(lines []model.Line) []model.Line {
 	lines = slices.Clone(lines)
 	for i := range lines {

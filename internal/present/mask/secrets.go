@@ -49,6 +49,7 @@ func newSecrets(values []config.Secret) (s secrets) {
 		s.literal = append(s.literal, withoutQuotes(strconv.Quote(secret)), withoutQuotes(string(inJSON)))
 		s.literal = append(s.literal, base64Forms(secret)...)
 
+		// escaped.part is the longest piece of only letters and digits. If that is the whole secret, nothing in it can be escaped.
 		escaped := newEscapedSecret(secret)
 		if hasEscapableChar := escaped.part != secret; hasEscapableChar {
 			s.escaped = append(s.escaped, escaped)
@@ -63,7 +64,8 @@ func newSecrets(values []config.Secret) (s secrets) {
 // longestFirst orders secrets by falling length, so that a secret that contains another secret is masked whole.
 func longestFirst[S ~string](a, b S) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) }
 
-// newEscapedSecret returns a matcher for a secret, in which each character may be escaped. Its expression is compiled on first use.
+// newEscapedSecret returns a matcher for a secret in which any character may be escaped, as & is in %26 or &amp;. Its field part is the
+// longest piece that no program escapes, for a cheap test before the search. Its expression is compiled on first use.
 func newEscapedSecret(secret string) (escaped escapedSecret) {
 	for part := range strings.FieldsFuncSeq(secret, escapable) {
 		if len(part) > len(escaped.part) {

@@ -145,7 +145,8 @@ func PatchesOf(count *model.PatchCount) *Patches {
 	return &Patches{Waiting: count.Waiting, Urgent: count.Urgent, Names: count.Names}
 }
 
-// ItemsOf converts open items to their JSON form. Their ages are counted up to now.
+// ItemsOf converts open items to their JSON form. An open item is something that a machine still needs, such as a reboot.
+// Their ages are counted up to now.
 func ItemsOf(items []machine.ShownItem, now time.Time) (converted []Item) {
 	for _, item := range items {
 		converted = append(converted, Item{

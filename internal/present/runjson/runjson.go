@@ -100,7 +100,7 @@ func Of(r runs.Run) Run {
 		out.Approvers = append(out.Approvers, personOf(approver))
 	}
 
-	// The view includes what happened after the verdict was stored, such as an automatic undo.
+	// The view is what people are shown. It includes what happened after the verdict was stored, such as an automatic undo.
 	if out.Verdict != nil {
 		out.Verdict.Summary = cmp.Or(view.Outcome, view.Summary.Recorded)
 		out.Verdict.Concern = runview.HasConcern(r)

@@ -6,8 +6,8 @@ import (
 	"alsbot/internal/model"
 )
 
-// HeadlineIcon returns the icon for a screen's headline: the icon of its worst line, if any line is bad or warns, and otherwise the
-// headline's own icon. Planned work has a good row, so it never makes a headline warn.
+// HeadlineIcon returns the icon for the first line of an answer such as that of `status`. It is the icon of the worst line, if any line
+// is bad or warns, and otherwise the first line's own icon. Work that is already planned has a good icon, so it never causes a warning.
 func HeadlineIcon(screen []model.Line) string {
 	for _, icon := range []string{model.IconBad, model.IconWarn} {
 		if slices.ContainsFunc(screen, func(l model.Line) bool { return l.Icon == icon }) {

@@ -6,7 +6,8 @@ import (
 	"alsbot/internal/model"
 )
 
-// Paragraphs divides the lines of a verdict into their paragraphs, and leaves out the small print.
+// Paragraphs divides the lines of a run's answer into paragraphs, each of which begins at a line that is marked Opens. It leaves out the
+// small print.
 func Paragraphs(lines []model.Line) (paragraphs [][]model.Line) {
 	for _, line := range lines {
 		if line.Small {

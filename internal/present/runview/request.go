@@ -7,8 +7,8 @@ import (
 	"alsbot/internal/runs"
 )
 
-// Request returns what an approver reads of a planned run, for places without Slack. The headline says what the run does. The lines
-// give its risk, its extent and its warnings. r must have a plan.
+// Request returns what an approver reads of a planned run, for places without Slack. The headline says what the run does, and when if it
+// starts later. The lines give its worst consequence, its extent (where and in which order it works) and its warnings. r must have a plan.
 func Request(r runs.Run) (headline string, lines []string) {
 	plan := *r.Plan
 	headline = impact.Question(r.Operation(), r.Request, r.Cluster, plan)
@@ -16,6 +16,7 @@ func Request(r runs.Run) (headline string, lines []string) {
 		headline += ", " + r.Cluster.TitleTime(r.At)
 	}
 
+	// The plan has nothing to do at present, as for a start that follows a planned stop.
 	if plan.Nothing != "" {
 		return headline, []string{impact.NothingYet(r.Request, plan)}
 	}

@@ -54,10 +54,11 @@ type Statement struct {
 	Sentence string // Sentence is the same text as a sentence.
 }
 
-// Of describes a run as it is now.
+// Of returns what people are shown about a run as it is now: its label, its result in sentences, and the commands to offer next.
 func Of(r runs.Run) View {
 	v := View{State: statewords.Plain(r.State), Trouble: statementAbout(r, r.Trouble), Next: r.Next}
 	v.Icon, v.Label = labelOf(r)
+	// The command was refused for its wording. It is stored as failed, but shown as "not started".
 	if r.Mistyped() {
 		v.State = strings.ToLower(v.Label)
 	}
@@ -65,18 +66,20 @@ func Of(r runs.Run) View {
 	if r.Verdict != nil {
 		v.Summary = statementAbout(r, r.Verdict.Summary)
 		v.Next = r.Next.Or(r.Verdict.Next)
-		// The summary of a missed desired state may begin with the name of a role or a patch, which must not be capitalized.
+		// If the run missed a goal, the summary may begin with the name of a role or a patch, which must not be capitalized.
 		if len(r.Verdict.Found.Misses) > 0 {
 			v.Summary.Sentence = model.Advice{Text: r.Verdict.Summary}.Ended().Text
 		}
 	}
 
+	// This sentence says when the updates that the run warns of will be installed, or why they won't.
 	if r.Attention.Text != "" {
 		v.Summary.Recorded += " " + r.Attention.Text
 		v.Summary.Sentence += " " + r.Attention.Text
 		v.Next = r.Next
 	}
 
+	// A check after the run's end found something else than the verdict.
 	if r.Rechecked != nil {
 		v.Later = statementAbout(r, r.Rechecked.Text)
 	}
@@ -90,8 +93,8 @@ func Of(r runs.Run) View {
 	return v
 }
 
-// setHeadline sets Headline if the run's result can stand without the label. Summary, Trouble and Later must be set before.
-// After an automatic undo, it moves Later into Outcome and Headline.
+// setHeadline sets Headline to the run's result, if that sentence is clear without a label such as "Failed". Summary, Trouble and Later
+// must be set before. If alsbot undid a failed update by itself, the result of that undo moves from Later into Outcome and Headline.
 func (v *View) setHeadline(r runs.Run) {
 	if r.Request.Dry {
 		return
@@ -99,19 +102,19 @@ func (v *View) setHeadline(r runs.Run) {
 
 	hasVerification := r.Plan != nil && len(r.Plan.Verify) > 0
 	switch {
-	case r.Repair.Over:
+	case r.Repair.Over: // The automatic undo has ended.
 		v.Outcome = v.Later.Recorded
 		v.Headline = v.Later.Sentence
 		v.Later = Statement{}
 	case r.HasDoneItsWork(), r.State == runs.Failed:
 		v.Headline = cmp.Or(v.Summary.Sentence, v.Trouble.Sentence)
-	case r.State == runs.Unconfirmed && hasVerification: // Such a summary begins with the state.
+	case r.State == runs.Unconfirmed && hasVerification: // Such a summary itself begins with "Not confirmed".
 		v.Headline = v.Summary.Sentence
 	}
 }
 
-// lastLogLine returns the last entry that a lost service itself wrote to its journal, from the first step that recorded such entries.
-// It returns "" unless the run has a host to repair.
+// lastLogLine returns the last journal entry of a service that didn't come back after an update, to show why it failed. It uses the
+// first step that recorded entries of the service itself, and not only of systemd. It returns "" unless an update broke a host in the run.
 func lastLogLine(r runs.Run) string {
 	if r.Repair.Host == "" {
 		return ""
@@ -124,7 +127,8 @@ func lastLogLine(r runs.Run) string {
 	return ""
 }
 
-// ScreenOf returns the screen that is shown instead of a successful run's summary and report, or nil if there is none.
+// ScreenOf returns a successful run's answer as laid-out lines, such as a row for each host of `status`. They are shown instead of its
+// summary and report. It returns nil if the run has no such layout.
 func ScreenOf(r runs.Run) []model.Line {
 	hasScreen := r.Verdict != nil && len(r.Verdict.Screen) > 0
 	if r.State != runs.Succeeded || !hasScreen {
@@ -133,7 +137,8 @@ func ScreenOf(r runs.Run) []model.Line {
 	return r.Verdict.Screen
 }
 
-// statementAbout turns a text about a run into a statement. If the text begins with the name of a host, the name isn't capitalized.
+// statementAbout returns a text about a run in two forms: as it is stored, and as a sentence. If the text begins with the name of a host,
+// the name isn't capitalized.
 func statementAbout(r runs.Run, text string) Statement {
 	if text == "" {
 		return Statement{}
@@ -141,12 +146,13 @@ func statementAbout(r runs.Run, text string) Statement {
 
 	names := r.Cluster.NodeNames()
 	if r.Plan != nil {
-		names = append(names, r.Plan.Unreached...) // A roll may need a host of another cluster.
+		names = append(names, r.Plan.Unreached...) // These didn't answer, and may include a host of another cluster that the run needs.
 	}
 	return Statement{Recorded: text, Sentence: prose.SentenceKeeping(names, text)}
 }
 
-// HasConcern reports whether a run's result needs somebody's attention. Updates that are on plan or muted don't.
+// HasConcern reports whether a run's result needs somebody's attention: it warns, or a check after its end found something else.
+// Warnings about updates that a schedule will install, or that are muted, don't count.
 func HasConcern(r runs.Run) bool {
 	warns := r.Verdict != nil && r.Verdict.Concern && !r.Attention.OnPlan
 	return warns || r.Rechecked != nil
@@ -158,7 +164,7 @@ func labelOf(r runs.Run) (icon, label string) {
 	switch {
 	case r.Verifying():
 		return "🔎", "Steps finished, verifying"
-	case r.Mistyped():
+	case r.Mistyped(): // The command was refused for its wording.
 		return Concern, "Not started"
 	case r.State == runs.Awaiting && r.Stalled(): // The run waits for Slack or for a node.
 		return "🔎", "Approved, checking the cluster again"
@@ -168,6 +174,7 @@ func labelOf(r runs.Run) (icon, label string) {
 		return "⛔", "Plan only: it wouldn't start"
 	case r.MayHaveRun: // The store was restored, so the record of a start may be lost.
 		return words.Icon, words.Label
+	// Repair.Works means that an update broke hosts, and that they work again after an automatic undo.
 	case r.State == runs.Succeeded && HasConcern(r), r.Repair.Works:
 		return Concern, words.Label
 	}
@@ -184,21 +191,25 @@ func OfState(state runs.State) (icon, label string) {
 	return words.Icon, words.Label
 }
 
-// addCommands decides which commands the view offers, so that a person can go on after a run that didn't succeed.
+// addCommands decides which of `acknowledge`, `retry` and `output` are offered after a run that didn't succeed. It also decides whether
+// the run's own suggested commands, its offers, come before them.
 func (v *View) addCommands(r runs.Run) {
 	if !r.State.Final() || r.State == runs.Succeeded {
 		return
 	}
 
 	isFollowUp := r.After != "" // Another run triggered this automatic run.
+	// A run whose outcome is unknown (Lost) has to be acknowledged before anything else.
 	v.Acknowledge = needsAcknowledgement(r)
 	v.Retry = !v.Acknowledge && !isFollowUp && suitsRetry(r)
 
+	// The output no longer matters if the hosts work again after an automatic undo.
 	hasUsefulOutput := r.Printed() > 0 && !r.Repair.Works
 	isOutputOffered := slices.Contains(r.Offers(), "output "+r.ID)
 	mayOfferOutput := v.Acknowledge || !isFollowUp
 	v.Output = hasUsefulOutput && mayOfferOutput && !isOutputOffered
 
+	// The run's advice has labeled buttons of its own, or suggests a command that changes something.
 	hasBetterOffer := r.Next.Buttons != nil || suggestsChange(r)
 	v.OffersFirst = hasBetterOffer && r.State != runs.Lost
 }
@@ -208,24 +219,27 @@ func needsAcknowledgement(r runs.Run) bool { return r.State == runs.Lost && r.Se
 
 // suitsRetry reports whether repeating the command of a run that didn't succeed is safe and useful.
 func suitsRetry(r runs.Run) bool {
+	// Misworded means that the same command would be refused again.
 	if r.Misworded() || !r.IsSafeToRepeat() {
 		return false
 	}
-	if r.Cause.Code == cause.Suspect { // A retry is a new request, and would install the suspect update.
+	if r.Cause.Code == cause.Suspect { // An update of the run is suspected of breaking a host. A retry would install it.
 		return false
 	}
 
+	// alsbot is undoing the failed update by itself, or has done so with success.
 	isHandledByRepair := r.Repair.InProgress() || r.Repair.Works
 	isRetryOffered := slices.Contains(r.Offers(), "retry "+r.ID)
 	if isHandledByRepair || isRetryOffered {
 		return false
 	}
 
+	// A suggested change is the better next step. But a roll that stopped at a failed service goes on only with a retry.
 	return !suggestsChange(r) || comparesServices(r)
 }
 
-// suggestsChange reports whether a run's verdict suggests a change as the next step. Such a run usually gets no Retry button, because
-// the suggested change is the better next step.
+// suggestsChange reports whether one of the commands that a run offers as its next step changes something, such as `restart nginx`.
+// Such a run usually gets no Retry button, because the suggested change is the better next step.
 func suggestsChange(r runs.Run) bool {
 	if r.Verdict == nil {
 		return false
@@ -249,7 +263,8 @@ func comparesServices(r runs.Run) bool {
 	return r.Plan != nil && r.Plan.Roll != nil && r.Plan.Roll.Compares
 }
 
-// Warning returns the warning that a run installs a suspect update, or "". People get it even if nobody has to approve the run.
+// Warning returns the warning that a run installs a suspect update, one that broke a host or was undone before, or "".
+// People get it even if nobody has to approve the run.
 func Warning(r runs.Run) string {
 	if r.Plan == nil || r.Request.Dry {
 		return ""
@@ -262,8 +277,9 @@ func Warning(r runs.Run) string {
 	return ""
 }
 
-// WhatAcknowledgingReleases returns the sentence that belongs beside an offer to acknowledge a run. It is empty unless acknowledging
-// releases suspect updates, which the first acknowledgement of a lost run doesn't.
+// WhatAcknowledgingReleases returns the warning that belongs beside an offer to acknowledge a run. Updates that broke a host in the run
+// are held back as suspect, and acknowledging the run lets other machines install them again. The result is empty if the run has no such
+// updates. It is also empty if the run's unknown outcome has yet to be acknowledged, because that first acknowledgement releases nothing.
 func WhatAcknowledgingReleases(tx store.Tx, r runs.Run) (model.Advice, error) {
 	hasSuspects, err := machinestore.HasSuspects(tx, r.ID)
 	if err != nil {

@@ -50,8 +50,8 @@ type Turn struct {
 
 const drainedNote = " (drained)"
 
-// Turns returns the nodes of a roll in their order, and then the nodes that the plan left out. It returns nil for other runs, and for
-// a roll on a single node that isn't guarded.
+// Turns returns the progress of each node in a roll, a run that works on one node after another. The nodes are in the roll's order,
+// followed by those that the plan left out. It returns nil for other runs, and for a single node without a roll's health checks.
 func Turns(r runs.Run) (turns []Turn) {
 	progress := r.RollProgress()
 	isSingleUnguarded := len(progress) == 1 && r.Plan.Roll == nil
@@ -67,6 +67,7 @@ func Turns(r runs.Run) (turns []Turn) {
 		}
 	}
 
+	// The outcome of a Lost run is unknown, so one of its steps may still be running.
 	hasKnownEnd := r.State.Final() && r.State != runs.Lost
 	stepsAreOver := r.Verifying() || hasKnownEnd
 	packageCounts := packagesByNode(*r.Plan)
@@ -84,8 +85,9 @@ func Turns(r runs.Run) (turns []Turn) {
 	return turns
 }
 
-// turnOf describes one node's turn. sent contains the steps of the turn that this run sent, in their order, and packageCount is how many
-// packages the plan installs on the node. stepsAreOver is true if no step of the run can still be running.
+// turnOf describes for people how the work on one node of a host-by-host run is going, which is called its turn. sent contains the steps
+// of the turn that this run sent, in their order. packageCount is how many packages the plan installs on the node. stepsAreOver is true
+// if no step of the run can still be running.
 func turnOf(r runs.Run, progress turn.Progress, sent []*runs.StepRecord, packageCount int, stepsAreOver bool) Turn {
 	t := Turn{Node: model.NodeName(progress.Node)}
 	var last *runs.StepRecord
@@ -95,6 +97,7 @@ func turnOf(r runs.Run, progress turn.Progress, sent []*runs.StepRecord, package
 		t.Began = cmp.Or(t.Began, record.Started)
 		t.Failure = cmp.Or(t.Failure, failureOf(*record))
 
+		// The pause before the next node doesn't count as work on this one. Its length is the step's Patience.
 		if record.Step.Turn.Phase != turn.Pause {
 			t.Ended = record.Ended
 		} else if record.Ended.IsZero() {
@@ -103,6 +106,7 @@ func turnOf(r runs.Run, progress turn.Progress, sent []*runs.StepRecord, package
 	}
 
 	t.Activity = activityOf(r, progress, last, stepsAreOver)
+	// The node is still out of service, for example in its load balancer.
 	if t.Failure != "" && progress.Drained {
 		t.Failure += drainedNote
 	}
@@ -126,17 +130,19 @@ func packagesByNode(p model.Plan) map[string]int {
 	return counts
 }
 
-// failureOf says in a few words how a step failed. It returns "" for a step that didn't fail.
+// failureOf says in a few words how a step of a host-by-host run failed, such as "nginx didn't come back". It returns "" for a step
+// that didn't fail.
 func failureOf(s runs.StepRecord) string {
 	if !s.HasFailed() {
 		return ""
 	}
 
+	// Lost contains what ran on the host before and is missing now, such as a service. The turn is the work on that host.
 	lost := s.Services.Lost
 	switch {
 	case len(lost) > 0 && s.Step.Turn.Phase == turn.Others:
 		return "lost " + lost[0].Subject() + " before its turn"
-	case len(lost) > 0 && s.Services.Relapsed:
+	case len(lost) > 0 && s.Services.Relapsed: // The host had passed its checks, and the loss was found later.
 		return "lost " + lost[0].Subject() + " after its turn"
 	case len(lost) > 0:
 		return lost[0].Subject() + " didn't come back"
@@ -147,8 +153,8 @@ func failureOf(s runs.StepRecord) string {
 	return "stopped at: " + taskName(s.Step)
 }
 
-// resultOf says what the steps of a complete turn changed: the number of packages, and the reboot or the restarted services.
-// It doesn't name containers.
+// resultOf says what the finished work on one host changed, such as "4 packages, restarted nginx". A reboot replaces the list of
+// restarted services. It doesn't name containers.
 func resultOf(progress turn.Progress, steps []*runs.StepRecord, packageCount int) string {
 	var parts []string
 	if packageCount > 0 {
@@ -173,8 +179,8 @@ func resultOf(progress turn.Progress, steps []*runs.StepRecord, packageCount int
 	return strings.Join(parts, ", ")
 }
 
-// activityOf says what is happening to a node. last is the newest step of its turn that this run sent, or nil.
-// stepsAreOver is true if no step of the run can still be running.
+// activityOf says what is happening to one node of a host-by-host run, such as "rebooting" or "done". last is the newest step for the
+// node that this run sent, or nil. stepsAreOver is true if no step of the run can still be running.
 func activityOf(r runs.Run, progress turn.Progress, last *runs.StepRecord, stepsAreOver bool) Activity {
 	isRunOver := r.State.Final() && stepsAreOver
 	isIdle := last == nil || isRunOver
@@ -203,21 +209,22 @@ func activityOf(r runs.Run, progress turn.Progress, last *runs.StepRecord, steps
 	return activity
 }
 
-// activityOfStep says what is happening in an unfinished turn, judging by its newest step.
+// activityOfStep says what is happening to a node whose work in a host-by-host run is unfinished. It judges by last, the node's newest
+// step. stepsAreOver is true if no step of the run can still be running.
 func activityOfStep(r runs.Run, last *runs.StepRecord, stepsAreOver bool) Activity {
 	isKnownToHaveFailed := last.HasFailed() && last.Exit != nil
 	switch {
-	case r.State == runs.Lost && !isKnownToHaveFailed:
+	case r.State == runs.Lost && !isKnownToHaveFailed: // alsbot lost track of the run, so only an exit status proves a failure.
 		return Activity{Unknown, "outcome unknown"}
 	case last.HasFailed() || stepsAreOver:
 		return Activity{Stopped, "stopped"}
-	case slices.Contains(r.Troubled, last.ID):
+	case slices.Contains(r.Troubled, last.ID): // The step hasn't ended, and alsbot has reported trouble with it.
 		return Activity{HeldUp, taskName(last.Step) + ", held up"}
 	}
 	return Activity{AtWork, describeWork(last.Step)}
 }
 
-// describeWork says in a few words what a running step of a turn does to its node.
+// describeWork says in a few words what a running step of a host-by-host run does to its node. The node's turn is all work on it.
 func describeWork(s model.Step) string {
 	if s.Reboots {
 		return "rebooting"
