@@ -118,7 +118,8 @@ func (b *Bot) sender() *outbox.Sender {
 	})
 }
 
-// run runs the parts of the bot. receive is the part that takes Slack's deliveries.
+// run runs all goroutines of the bot until ctx ends or one of them fails. receive is the function that takes commands, mentions and
+// button presses from Slack.
 func (b *Bot) run(ctx context.Context, receive func(context.Context) error) error {
 	g, gctx := errgroup.WithContext(ctx)
 	g.Go(func() error {

@@ -21,6 +21,7 @@ var closeAll = toJSON(slack.NewClearViewSubmissionResponse())
 // submitDecision handles the submitted modal of an approval or a rejection. If the approver had to type the cluster's name and
 // got it wrong, the modal stays open. Otherwise the submission counts as a press of the button.
 func (b *Bot) submitDecision(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
+	// The value is the run's ID, a blank, and the start of the plan's digest.
 	runID, _, _ := strings.Cut(d.Value, " ")
 	r, _, err := b.engine.Load(ctx, runID)
 	if err != nil {
@@ -60,10 +61,12 @@ func (b *Bot) pressDecision(ctx context.Context, d inbox.Delivery, run, digest s
 
 	by := d.Principal()
 	approve := d.Action != action.Reject
+	// Reject and "Approve with a comment" ask for a text. A plain Approve needs a modal only if the cluster's name has to be typed.
 	mayNeedModal := d.Action != action.Approve || isUnknown || reply.NeedsName(r)
 	if d.Kind == inbox.KindPress && mayNeedModal {
 		r, refusal, err := b.engine.MayDecide(ctx, run, approve, by)
 		// If this check fails, an approval stops here. A rejection goes on to Decide, without a modal.
+		// refusal.Bad is true if this person may not decide about the run.
 		if approve && err != nil {
 			return refusal, err
 		}

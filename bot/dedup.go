@@ -31,7 +31,8 @@ const (
 // mentions is the bucket of answered mentions. Its keys begin with the time of the message.
 var mentions = store.Bucket[bool]{Name: "mentions"}
 
-// isNew reports whether a delivery arrives for the first time.
+// isNew reports whether a button press or a mention arrives for the first time, and remembers it. Slack may deliver the same event
+// twice. A double click on a button that starts a run counts as a repetition too. All other kinds of deliveries count as new.
 func (f *senderFilter) isNew(ctx context.Context, d inbox.Delivery) bool {
 	switch d.Kind {
 	case inbox.KindPress:
@@ -125,6 +126,7 @@ func deleteOldMentions(tx store.Tx, before time.Time) error {
 			return false
 		}
 		oldKeys = append(oldKeys, key)
+		// Returning false ends the scan.
 		return len(oldKeys) < maxDeleted
 	})
 	if err != nil {

@@ -30,8 +30,8 @@ const (
 	personLimit   = time.Second // Looking up the sender of a delivery may take this long.
 )
 
-// handle carries out one delivery and acknowledges it, whether it arrived over Socket Mode or HTTP. It first filters out
-// messages without a command, repeated deliveries and refused senders.
+// handle carries out one delivery from Slack, such as a slash command or a button press, and acknowledges it. The delivery may have
+// arrived over Socket Mode or HTTP. handle first filters out messages without a command, repeated deliveries and refused senders.
 func (b *Bot) handle(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -40,6 +40,7 @@ func (b *Bot) handle(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		}
 	}()
 
+	// A person types into the search field of a form's list. The acknowledgement carries the matching options.
 	if d.Kind == inbox.KindSuggest {
 		ack(b.suggest(ctx, d))
 		return
@@ -95,18 +96,20 @@ func (b *Bot) command(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	}
 
 	answer := b.ask(ctx, d, d.Text)
+	// The engine sets Form if the command lacks only an argument.
 	if answer.Form != nil || strings.TrimSpace(d.Text) == "" {
-		b.openFormFor(d, ack, answer)
+		b.openFormForCommand(d, ack, answer)
 		return
 	}
 
-	// No answer is needed if the run's own message follows. But while Slack accepts no messages, the answer is the only sign that
-	// the command arrived.
+	// Follows is true if the command started a run whose message appears here at once, so no answer is needed. But while Slack accepts
+	// no messages, the answer is the only sign that the command arrived.
 	if answer.Follows && !b.Away() {
 		ack(nil)
 		return
 	}
 
+	// If Slack refuses alsbot's token, the small print of an accepted command says why no messages follow.
 	if refusal := b.client.Outages.Refusal(); refusal != nil && !answer.Bad {
 		answer.Small = strings.TrimSpace(answer.Small + " Messages wait: " + refusal.Error() + ".")
 	}
@@ -136,15 +139,15 @@ func (b *Bot) mention(ctx context.Context, d inbox.Delivery, ack inbox.Ack, hasN
 	b.reply(ctx, d, answer)
 }
 
-// openFormFor opens a form for an incomplete command. It acknowledges the command at once and opens the form in the background,
+// openFormForCommand opens a form for an incomplete command. It acknowledges the command at once and opens the form in the background,
 // so that other commands don't wait. answer is the engine's answer to the command, and contains what the person typed so far.
-func (b *Bot) openFormFor(d inbox.Delivery, ack inbox.Ack, answer reply.Answer) {
+func (b *Bot) openFormForCommand(d inbox.Delivery, ack inbox.Ack, answer reply.Answer) {
 	req := model.Request{}
 	if answer.Form != nil {
 		req = *answer.Form
 	}
 
-	// Slack opens a modal only for a trigger.
+	// Slack opens a modal only with a trigger, which is a short-lived ID that comes with the person's action.
 	openForm := func(ctx context.Context) { b.offerForm(ctx, d, req, answer) }
 	if d.Trigger != "" && b.others.submit(openForm) {
 		ack(nil)
@@ -170,7 +173,8 @@ func (b *Bot) hint(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	b.answerPrivately(ctx, d, ack, reply.Answer{Text: fmt.Sprintf(textNoCommand, b.cfg.Slack.Command)})
 }
 
-// ask passes a command to the engine. If the engine fails, the answer says so.
+// ask passes the text of a command to the engine, in the name of the delivery's sender, and returns the answer for that person. If the
+// engine fails, the answer says so. The line with the one-time code of `alsbot setup` is refused here, because the setup is over.
 func (s *services) ask(ctx context.Context, d inbox.Delivery, text string) reply.Answer {
 	if s.isForSetup(text) {
 		return reply.Answer{Bad: true, Private: true, Text: fmt.Sprintf(textSetUp, s.cfg.Slack.Command)}
@@ -194,7 +198,8 @@ func (s *services) ask(ctx context.Context, d inbox.Delivery, text string) reply
 	return answer
 }
 
-// failure turns an error into an answer. An internal error is logged under a random ID, and the answer gives only that ID.
+// failure turns an error into an answer for a person. A refusal or an unknown run is explained by the error's own text. An internal error
+// is logged under a random ID, and the answer gives only that ID.
 func (s *services) failure(d inbox.Delivery, err error) reply.Answer {
 	_, isRefusal := errors.AsType[*model.Refusal](err)
 	if isRefusal || isUnknownRun(err) {
@@ -226,6 +231,7 @@ func (b *Bot) answer(ctx context.Context, d inbox.Delivery, ack inbox.Ack, a rep
 		d.Logger(b.log).Error("writing an acknowledgement", "error", err)
 	}
 
+	// ack reports whether the acknowledgement took the payload to Slack.
 	carried := ack(payload)
 	tooLate := !d.Received.IsZero() && time.Since(d.Received) > ackTooLate
 	if !carried || tooLate {
@@ -269,6 +275,7 @@ func (b *Bot) reply(ctx context.Context, d inbox.Delivery, a reply.Answer) {
 		d.Thread = ""
 	}
 
+	// The answer has neither prose nor monospaced text, so there is nothing to send.
 	if a.Text == "" && a.Pre == "" {
 		return
 	}

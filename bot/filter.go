@@ -29,9 +29,11 @@ func (f *senderFilter) isMentionWithoutCommand(ctx context.Context, d inbox.Deli
 	if d.Kind != inbox.KindMention {
 		return false
 	}
+	// Mentioned is the user with whose mention the message begins. It is empty if the message begins with anything else.
 	if d.Mentioned == "" {
 		return true
 	}
+	// Without the bot's own user ID, the mention can't be checked. refuseSender then refuses the message.
 	if !f.client.AwaitIdentity(ctx) {
 		return false
 	}
@@ -90,6 +92,7 @@ func (f *senderFilter) unanswered(text string) reply.Answer {
 // auditRefusal puts a refusal that never reached the engine into the audit log, and returns it.
 func (f *senderFilter) auditRefusal(ctx context.Context, d inbox.Delivery, refusal reply.Answer) reply.Answer {
 	what := d.Text
+	// A button is recorded by its action ID and its value, in place of a typed text.
 	if d.Action != "" {
 		what = d.Action + " " + d.Value
 	}

@@ -33,11 +33,14 @@ func (b *Bot) form(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		ack(nil)
 		b.offerForm(ctx, d, b.formPrefill(ctx, d), reply.Answer{Bad: true, Text: textNoForm})
 	case inbox.FormChange:
+		// The person chose something on which other inputs depend, such as the operation.
 		ack(nil)
 		b.rebuildForm(ctx, d)
 	case inbox.FormNext:
+		// The person submitted the inputs.
 		b.submitForm(ctx, d, ack)
 	case inbox.FormSend:
+		// The person confirmed the plan, and d.Text is its command.
 		ack(nil)
 		b.reply(ctx, d, b.ask(ctx, d, d.Text))
 	}
@@ -72,7 +75,7 @@ func (b *Bot) formPrefill(ctx context.Context, d inbox.Delivery) model.Request {
 	text := d.Text
 	usedOnMessage := d.TS != ""
 	if usedOnMessage {
-		r, _, err := b.engine.Visible(ctx, d.Principal(), b.threads.runAt(ctx, d, d.TS))
+		r, _, err := b.engine.Visible(ctx, d.Principal(), b.threads.runOfMessage(ctx, d, d.TS))
 		if err != nil {
 			return model.Request{}
 		}
@@ -118,13 +121,14 @@ func (b *Bot) suggest(ctx context.Context, d inbox.Delivery) json.RawMessage {
 	return toJSON(map[string]any{"options": options})
 }
 
-// submitForm handles a submitted form. It runs a read or a built-in command at once, and shows the plan of any other command.
+// submitForm handles a submitted form. It runs a command at once if it changes nothing, such as `status`, or is built in, such as
+// `retry`. For any other command, it shows the plan, which the person then has to confirm.
 func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	typed := view.FormRequest(d.Inputs, b.engine.Commands()).Command()
 	req, err := grammar.ParseForAnyKind(typed, b.engine.Commands())
 	if err != nil {
 		why := err.Error()
-		// Leave out the advice on how to type the command, which is useless in a form.
+		// If a part of the command is missing, leave out the advice on how to type it, which is useless in a form.
 		if refusal, ok := errors.AsType[*model.Refusal](err); ok && refusal.Lacks {
 			why = prose.Sentence(refusal.Text)
 		}

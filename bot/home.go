@@ -65,7 +65,8 @@ func (hs *homeTabs) openHome(ctx context.Context, d inbox.Delivery) {
 	hs.publishHome(ctx, d, nothingShown)
 }
 
-// refreshHomes publishes the open Home tabs whose content changed, until ctx ends.
+// refreshHomes keeps the recently opened Home tabs in Slack up to date, until ctx ends. It wakes up when something that a tab shows may
+// have changed in the store, such as a run, a schedule or a cluster's health. It then publishes the tabs whose content differs.
 func (hs *homeTabs) refreshHomes(ctx context.Context) error {
 	outboxRows := hs.engine.OutboxChanged(ctx)
 	schedules := hs.st.Watch(ctx, runs.Schedules.Name)
@@ -116,6 +117,7 @@ func (hs *homeTabs) publishHome(ctx context.Context, d inbox.Delivery, shown [sh
 		return
 	default:
 		hs.mu.Lock()
+		// The tab details the cluster that the person just chose in its menu, or else the one chosen earlier.
 		home.Chosen = cmp.Or(d.Value, hs.open[d.User].chosen)
 		hs.mu.Unlock()
 		page = hs.render.Home(home, time.Now())
@@ -170,9 +172,11 @@ func (b *Bot) renderRequest(ctx context.Context, d inbox.Delivery, run string) (
 	case approval == nil:
 		return view.Message{}, &model.Refusal{Text: "this run needs no approval"}
 	case !approval.Filed: // The file with the whole plan is not in the request's thread.
+		// Unshown says why approvers can't read the whole plan. If it is set, the request gets no Approve button.
 		approval.Unshown = cmp.Or(approval.Unshown, b.render.WhyPlanIsIncomplete(r))
 	}
 
+	// frozen describes the freeze of changes in which the run would start, or is empty. Promotion says where its updates are installed.
 	frozen, err := b.engine.Waiting(ctx, r.ID)
 	if err != nil {
 		return view.Message{}, err

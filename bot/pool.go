@@ -18,8 +18,8 @@ const (
 	maxWaiting = 1024 // If this many deliveries are waiting, the next person is asked to try again.
 )
 
-// accept queues a delivery, and makes sure that it is acknowledged at most once. If too many deliveries are waiting, the sender of
-// a slash command gets the answer that alsbot is busy. For any other kind of delivery, accept then returns false.
+// accept queues a delivery from Slack for a worker, and makes sure that it is acknowledged at most once. If too many deliveries are
+// waiting, the sender of a slash command gets the answer that alsbot is busy. For any other kind of delivery, accept then returns false.
 func (b *Bot) accept(ctx context.Context, d inbox.Delivery, ack inbox.Ack) bool {
 	d.Received = time.Now()
 	var acked atomic.Bool

@@ -25,7 +25,8 @@ func (b *Bot) press(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		answer = b.failure(d, err)
 	}
 
-	// If the run's own message follows in the channel, send no answer. The answer could arrive below that message.
+	// Follows is true if the press started a run whose message appears here at once. Send no answer then, because it could arrive below
+	// that message. While Slack is unreachable, that message would be late, so the answer is kept.
 	pressedInChannel := d.Channel != "" && !d.OnHome
 	if answer.Follows && pressedInChannel && !b.Away() {
 		answer = reply.Answer{}
@@ -55,12 +56,16 @@ func (b *Bot) runButton(ctx context.Context, d inbox.Delivery) (reply.Answer, er
 	case d.Action == action.Review:
 		return b.review(ctx, d, run)
 	case action.IsRunButton(d.Action):
+		// The action ID, such as "retry", is itself a command that takes the run's ID.
 		return b.ask(ctx, d, d.Action+" "+run), nil
 	case strings.HasPrefix(d.Action, action.OfferPrefix):
+		// The run suggested a command, and the argument is the number of that suggestion.
 		return b.acceptOffer(ctx, d, run, argument)
 	case strings.HasPrefix(d.Action, action.StepPrefix):
+		// The argument is a whole command, such as the next step of an alert.
 		return b.ask(ctx, d, argument), nil
 	case strings.HasPrefix(d.Action, action.ChoicePrefix):
+		// The argument is a built-in command, such as `mute`.
 		return b.acceptChoice(ctx, d, argument)
 	case action.IsHomeButton(d.Action):
 		return b.pressHome(ctx, d, argument)
@@ -95,7 +100,8 @@ func (b *Bot) acceptOffer(ctx context.Context, d inbox.Delivery, run, indexText 
 	return answer, nil
 }
 
-// acceptChoice runs the built-in command of a button. It refuses if a procedure in the config has since taken the command's name.
+// acceptChoice runs the command in a button's value, which must be built into alsbot, such as `mute`. Admins can define commands of their
+// own in the config. If such a procedure has since taken the command's name, the button would do something else, so it is refused.
 func (b *Bot) acceptChoice(ctx context.Context, d inbox.Delivery, command string) (reply.Answer, error) {
 	req, err := grammar.Parse(command, b.engine.Commands())
 	if err != nil {
@@ -108,8 +114,8 @@ func (b *Bot) acceptChoice(ctx context.Context, d inbox.Delivery, command string
 	return b.ask(ctx, d, command), nil
 }
 
-// share posts a private result in its channel. It refuses if other organizations can see the channel. If the app lacks the
-// permission to find that out, it trusts the person, who could also copy the text.
+// share posts a run's result, which only its requester has seen, in the channel where it was requested. It refuses if other organizations
+// can see the channel. If the app lacks the permission to find that out, it trusts the person, who could also copy the text.
 func (b *Bot) share(ctx context.Context, d inbox.Delivery, run string) (reply.Answer, error) {
 	r, _, err := b.engine.Load(ctx, run)
 	if err != nil {

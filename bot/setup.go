@@ -6,8 +6,8 @@ import (
 	"alsbot/bot/setupchat"
 )
 
-// isForSetup reports whether a text is the line that `alsbot setup` asks for. If the name of a procedure begins with the same word,
-// the text is taken for that procedure instead.
+// isForSetup reports whether a command begins with the word "setup", like the line with the one-time code that `alsbot setup` asks for.
+// It reports false if the config defines a command whose name begins with that word, because the text may then mean that command.
 func (s *services) isForSetup(text string) bool {
 	if !beginsWithSetupVerb(text) {
 		return false

@@ -34,7 +34,8 @@ func (t threads) expandCommand(ctx context.Context, d inbox.Delivery) string {
 
 	op, _ := t.engine.Commands().Find(strings.TrimSpace(command))
 	isChange := op.Effect(model.Request{}) != model.Read
-	run := t.runAt(ctx, d, d.Thread)
+	run := t.runOfMessage(ctx, d, d.Thread)
+	// The thread doesn't begin with the message of a run.
 	if run == "" {
 		return d.Text
 	}
@@ -45,12 +46,13 @@ func (t threads) expandCommand(ctx context.Context, d inbox.Delivery) string {
 	return command + t.latestRun(ctx, d, run)
 }
 
-// hasOtherRuns reports whether the thread of a mention contains other runs that "cancel" or "retry" could mean: runs in progress, or
-// changes. If the store fails, it reports true, so that no wrong run is chosen.
+// hasOtherRuns reports whether the replies in a mention's thread include the message of a run that "cancel" or "retry" could mean. That is
+// a run in progress, or a run that changes something on hosts. If the store fails, it reports true, so that no wrong run is chosen.
 func (t threads) hasOtherRuns(ctx context.Context, d inbox.Delivery) bool {
 	var hasOthers bool
 	err := t.st.View(ctx, func(tx store.Tx) error {
 		var getErr error
+		// The callback returns true to go on to the next message.
 		err := outbox.EachMessage(tx, func(id string, message slackapi.MessageRef) bool {
 			// A reply is newer than the first message of its thread, so older messages needn't be read.
 			if message.Channel != d.Channel || message.TS <= d.Thread {
@@ -86,7 +88,8 @@ func (t threads) hasOtherRuns(ctx context.Context, d inbox.Delivery) bool {
 // an outage for hours. By then the author has typed the command again, or no longer wants it.
 const maxMentionAge = 10 * time.Minute
 
-// refuseLate refuses a change whose mention is older than maxMentionAge. Reads and dry runs do no harm, and are allowed.
+// refuseLate refuses a command that changes something if Slack delivered its mention more than maxMentionAge after it was written.
+// The author may no longer want it. Commands that only read, and dry runs, do no harm and are allowed.
 func (t threads) refuseLate(d inbox.Delivery, command string) (refusal reply.Answer, late bool) {
 	written := time.Unix(unixSeconds(d.TS), 0)
 	if d.TS == "" || time.Since(written) < maxMentionAge {
@@ -122,6 +125,7 @@ func (t threads) latestRun(ctx context.Context, d inbox.Delivery, firstRun strin
 		if err != nil {
 			return err
 		}
+		// Run is the schedule's newest run.
 		if scheduleState.Run == "" {
 			return nil
 		}
@@ -130,6 +134,7 @@ func (t threads) latestRun(ctx context.Context, d inbox.Delivery, firstRun strin
 		if err != nil {
 			return err
 		}
+		// Series is the first of a schedule's failures in a row, in whose thread the later runs are posted.
 		if ok && newest.Series == firstRun {
 			latestID = newest.ID
 		}
@@ -142,13 +147,14 @@ func (t threads) latestRun(ctx context.Context, d inbox.Delivery, firstRun strin
 	return latestID
 }
 
-// runAt returns the ID of the run whose message has the timestamp ts in the delivery's channel, or "".
-func (t threads) runAt(ctx context.Context, d inbox.Delivery, ts string) (run string) {
+// runOfMessage returns the ID of the run whose message has the timestamp ts in the delivery's channel, or "".
+func (t threads) runOfMessage(ctx context.Context, d inbox.Delivery, ts string) (run string) {
 	err := t.st.View(ctx, func(tx store.Tx) error {
 		return outbox.EachMessage(tx, func(id string, message slackapi.MessageRef) bool {
 			if message.Channel == d.Channel && message.TS == ts {
 				run = id
 			}
+			// Go on until the run is found.
 			return run == ""
 		})
 	})

@@ -34,6 +34,7 @@ func (b *Bot) followTokens(ctx context.Context) {
 		}
 
 		usesSockets := b.cfg.Slack.Mode != "http"
+		// key is the token's key in the config, and status says whether and since when Slack refuses the token.
 		for key, status := range b.client.Outages.Verdicts(usesSockets) {
 			if err := b.recordToken(ctx, key, status); err != nil && ctx.Err() == nil {
 				b.log.Error("noting whether Slack accepts a token", "token", key, "error", err)

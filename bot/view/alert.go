@@ -32,9 +32,11 @@ func (rd Renderer) Alert(m alert.Message, cluster, asOf string) Message {
 	card := rd.newCard()
 	first, rest := phrase.FirstSentence(m.Text)
 	card.line(card.text(m.Icon+" "), card.boldText(first), card.text(rest+asOf))
+	// Was is what the alert said earlier about problems that no longer need anybody.
 	if m.Was != "" {
 		card.line(card.text("It was: "), card.struck(m.Was))
 	}
+	// ByHand says what to do outside alsbot.
 	if m.ByHand != "" {
 		card.line(card.text("To do: " + m.ByHand))
 	}
@@ -44,6 +46,7 @@ func (rd Renderer) Alert(m alert.Message, cluster, asOf string) Message {
 
 	var buttons []slack.BlockElement
 	statusCommand := model.Cluster{Name: cluster}.Command("status")
+	// The steps are the commands that help, the best first. Each gets a button, unless it is too long for the button's value.
 	for i, step := range m.Steps {
 		if len(step) > maxStepValue {
 			continue

@@ -36,15 +36,18 @@ func (rd Renderer) AnswerInAck(a reply.Answer, maxLength int) Message {
 func renderAnswer(card *card, a reply.Answer, maxLength int) Message {
 	card.remaining = min(card.remaining, maxLength)
 	icon := ""
+	// Bad means that the command was refused.
 	if a.Bad {
 		icon = "⚠️ "
 		a.Text = prose.Sentence(a.Text)
 	}
 
+	// Screen is a ready layout that replaces the text: a headline, and then a row for each thing, such as a host.
 	if len(a.Screen) > 0 {
 		a.Text = strings.TrimSpace(runview.HeadlineIcon(a.Screen) + " " + a.Screen[0].Text)
 	}
 
+	// The details take the first form that the answer has: those rows, a list of clusters, a table, or monospaced text.
 	configLines := addAnswerText(card, a, icon)
 	switch {
 	case len(a.Screen) > 0:
@@ -60,6 +63,7 @@ func renderAnswer(card *card, a reply.Answer, maxLength int) Message {
 
 	addCommandGroups(card, a.Groups)
 
+	// These buttons open a form that is filled in with a command. Those of addChoices send their command at once.
 	var forms []slack.BlockElement
 	for i, f := range a.Forms {
 		forms = append(forms, answerButton(card, fmt.Sprintf("%s-%d", action.FormPrefix, i), f))
@@ -73,8 +77,8 @@ func renderAnswer(card *card, a reply.Answer, maxLength int) Message {
 	return card.finish(icon + phrase.Shorten(cmp.Or(a.Text, a.Pre), maxLine))
 }
 
-// addAnswerText adds the paragraphs of an answer, with icon before the first, and then links to the answer's channels. The indented
-// lines of a refusal are for pasting into the config. They have to keep their blanks, so they are returned and not added.
+// addAnswerText adds the paragraphs of an answer, with icon before the first, and then links to the answer's channels. A refusal (a.Bad)
+// may contain indented lines for pasting into the config. They have to keep their blanks, so they are returned and not added.
 func addAnswerText(card *card, a reply.Answer, icon string) (configLines string) {
 	var spans []span
 	paragraphs := strings.Split(strings.TrimSpace(a.Text), "\n")
@@ -107,8 +111,8 @@ func addAnswerText(card *card, a reply.Answer, icon string) (configLines string)
 	return configLines
 }
 
-// addCommandGroups adds groups of commands, with a line for each command. Once a command doesn't fit, it and all later commands are
-// only counted.
+// addCommandGroups adds the command list of the help: for each group its title, and a line for each command with what it does. Once a
+// command doesn't fit into the message, it and all later commands are only counted.
 func addCommandGroups(card *card, groups []grammar.HelpGroup) {
 	omitted := 0
 	for _, group := range groups {

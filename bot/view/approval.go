@@ -32,8 +32,8 @@ const (
 	maxComment    = 100
 )
 
-// Approval renders an approval request and, later, its outcome. It has an Approve button only if approvers can read everything
-// that they would approve.
+// Approval renders the message that asks people to approve a run's plan and, later, shows their decision. It has an Approve button only
+// if approvers can read everything that they would approve.
 func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	icon, stateLabel := approvalLabel(a.State)
 	isOpen := IsOpenRequest(r, a)
@@ -51,6 +51,7 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 
 	card := rd.newCard()
 	card.header(prefix + requestHeadline(r, maxHeader-utf8.RuneCountInString(prefix+suffix)) + suffix)
+	// freeze is set if the run would start during a freeze of changes.
 	if isOpen && rd.freeze != "" {
 		card.within(freezeLength, func() { card.line(card.text("⛔ " + prose.Sentence(rd.freeze))) })
 	}
@@ -64,6 +65,7 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	}
 
 	if isOpen {
+		// Say on which other clusters the same updates are already installed.
 		addElsewhere(card)
 	}
 
@@ -87,8 +89,8 @@ func hasVolatileFindings(plan *model.Plan) bool {
 	return plan != nil && slices.ContainsFunc(plan.Findings, func(f model.Finding) bool { return f.Volatile })
 }
 
-// addDecisionPart adds the end of an open request: what may prevent its approval, and its buttons. It moves the folded plan below
-// the buttons.
+// addDecisionPart adds the end of a request that still waits for approval: what may prevent its approval, and its buttons. It moves the
+// collapsed section with the plan below the buttons.
 func addDecisionPart(card *card, r runs.Run, a runs.Approval) {
 	// A remark may say, for example, that nobody can approve the request.
 	if r.Remark != "" {
@@ -118,7 +120,8 @@ func IsOpenRequest(r runs.Run, a runs.Approval) bool {
 	return a.State == runs.ApprovalWaiting && r.State == runs.Awaiting
 }
 
-// impactText says what a run does and whom it affects, which is what approvers must know first.
+// impactText says what a run does and whom it affects, which is what approvers must know first. Without a plan, it names only the kind of
+// effect, such as "Makes changes." If a run for a later time has nothing to do now, the text says that in place of the impact.
 func impactText(r runs.Run) string {
 	if r.Plan == nil {
 		return prose.Sentence(effectText(r.Effect, r.Cluster.IsHosts()))
@@ -126,14 +129,16 @@ func impactText(r runs.Run) string {
 	return requestHeadline(r, maxLine) + ". " + cmp.Or(nothingToDoYet(r), impact.Line(r.Operation(), *r.Plan))
 }
 
-// addApprovedPlan adds everything that an approval of the run covers, and reports whether all of it fits. Whether it fits depends
-// only on the run. If the plan doesn't fit, a last line says where to read all of it.
+// addApprovedPlan adds everything that an approval of the run covers: the risk, the command, the warnings, and the steps in a collapsed
+// section. It reports whether all of it fits into the message, which depends only on the run. If the plan doesn't fit, a last line says
+// where to read all of it.
 func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (fits bool) {
 	plan := model.Plan{}
 	if r.Plan != nil {
 		plan = *r.Plan
 	}
 
+	// nothingYet is set only if the run is for a later time, and would have nothing to do now.
 	nothingYet := nothingToDoYet(r)
 	if nothingYet != "" {
 		card.line(card.text(nothingYet))
@@ -164,7 +169,8 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (fits bool) {
 	return fits
 }
 
-// addWholePlanHint says where to read the whole of a shortened plan: in the file that was posted, or else with the command `run`.
+// addWholePlanHint tells approvers where to read all of a plan that the message had to shorten. That is the request's thread if the plan
+// was posted there (a.Filed), and otherwise the command `run ID`.
 func addWholePlanHint(card *card, a runs.Approval) {
 	if a.Filed && a.Channel != "" { // Earlier versions didn't record the channel.
 		card.line(card.text(shortenedFile+" in "), channel(a.Channel), card.text("."))
@@ -177,7 +183,8 @@ func addWholePlanHint(card *card, a runs.Approval) {
 // maxBoldRisk is the length of the longest risk that is bold as a whole. In a longer one, the first sentence would not stand out.
 const maxBoldRisk = 160
 
-// addRiskAndExtent adds what approvers read first: the risk of a plan in bold, then how much it changes, with a line for each change.
+// addRiskAndExtent adds what approvers read first: the worst consequence of a plan, in bold. The plan's extent follows on the same line,
+// such as "Restarts router on 2 nodes." Below that, each change that the plan lists gets a line.
 func addRiskAndExtent(card *card, op model.Operation, plan model.Plan) {
 	extent := extentLines(card, plan)
 	boldPart, rest := impact.Risk(op, plan), ""
@@ -190,7 +197,8 @@ func addRiskAndExtent(card *card, op model.Operation, plan model.Plan) {
 	card.lines(lines...)
 }
 
-// changeLines returns the list of changes that follows the first line of a plan's extent. For packages, the list contains the CVEs.
+// changeLines renders the changes of a plan, such as the packages to update with their CVEs, one on each line. extent describes the plan
+// line by line. Its first line is a summary, and is skipped.
 func changeLines(card *card, extent []string) (lines [][]span) {
 	for _, change := range extent[1:] {
 		lines = append(lines, []span{card.text(change)})
@@ -203,7 +211,8 @@ func (rd Renderer) planFits(r runs.Run) bool {
 	return addApprovedPlan(rd.newCard(), r, runs.Approval{})
 }
 
-// addRequest adds the command, its requester, its start time and its reason.
+// addRequest adds what was requested: the command, its requester, its start time and its reason. If they apply, it adds the cluster's
+// position in a change on several clusters, and what changed in the plan since the request.
 func addRequest(card *card, r runs.Run) {
 	line := append([]span{card.code(r.BriefWithoutTime()), card.text(", requested by ")}, principal(card, r.By)...)
 	if !r.At.IsZero() {
@@ -222,7 +231,7 @@ func addVotes(card *card, r runs.Run, a runs.Approval, isOpen bool) {
 	// If a single approval is needed and nobody voted, there is nothing to count.
 	awaitsSoleVote := isOpen && len(a.Votes) == 0 && a.Quorum == 1
 	if awaitsSoleVote {
-		// If the request of a scheduled run expires at its start time, the headline already shows that time.
+		// Slot is set for a scheduled run. If its request expires at its start time, the headline already shows that time.
 		expiresAtStart := !r.Slot.IsZero() && a.Expires.Sub(r.At).Abs() <= time.Minute
 		if !expiresAtStart {
 			card.line(card.text(strings.TrimPrefix(openUntil, ". ")), date(a.Expires))
@@ -257,7 +266,8 @@ func addVotes(card *card, r runs.Run, a runs.Approval, isOpen bool) {
 	card.line(line...)
 }
 
-// addClosing adds who closed the request, when, and why. stateLabel says how it was closed, such as "Rejected".
+// addClosing adds when and why an approval request ended without approval, and who rejected it. stateLabel says how it ended, such as
+// "Rejected" or "Expired".
 func addClosing(card *card, a runs.Approval, stateLabel string) {
 	if a.Closed != nil {
 		line := []span{card.bold(stateLabel)}
@@ -278,9 +288,9 @@ func addClosing(card *card, a runs.Approval, stateLabel string) {
 	}
 }
 
-// decisionButtons returns the buttons of an open request.
+// decisionButtons returns the buttons of a request that waits for approval: Approve, Reject, and "Approve with a comment".
 func decisionButtons(r runs.Run, a runs.Approval) []slack.BlockElement {
-	// Nobody may approve while a part of the plan can't be read.
+	// Unshown is set while a part of the plan can't be read in Slack. Nobody may approve then.
 	if a.Unshown != "" {
 		return []slack.BlockElement{rejectButton(a)}
 	}
@@ -288,6 +298,8 @@ func decisionButtons(r runs.Run, a runs.Approval) []slack.BlockElement {
 	return []slack.BlockElement{approveButton(r, a), rejectButton(a), comment}
 }
 
+// approveButton returns the Approve button of a request. Its value names the run and the plan, so that a press can't approve another plan.
+// Slack asks for a confirmation that repeats the run's impact.
 func approveButton(r runs.Run, a runs.Approval) slack.BlockElement {
 	b := slack.NewButtonBlockElement(action.Approve, action.ButtonValue(a.Run, a.Digest), plainText(wordApprove, maxButton))
 	b.Style = slack.StylePrimary

@@ -18,7 +18,8 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// retryButtons returns those of the buttons Acknowledge, Retry and Output that suit a run which didn't succeed.
+// retryButtons returns those of the buttons Acknowledge, Retry and Output that suit a run which didn't succeed. Acknowledge is for a run
+// whose outcome is unknown, and lets other changes to its cluster start.
 func retryButtons(r runs.Run) (buttons []slack.BlockElement) {
 	shown := runview.Of(r)
 	if shown.Acknowledge {
@@ -43,7 +44,7 @@ const maxEndButtons = 3
 // addNext adds a run's advice on what to do next, without the sentences that only offer the command of a button. The whole advice is
 // kept for workspaces in which Slack refuses buttons.
 func addNext(card *card, r runs.Run, next model.Advice) {
-	if next.Buttons != nil { // The advice brings its own labels, and the text that is still needed beside them.
+	if next.Buttons != nil { // The advice has a shorter form for a message with buttons. Only that form's text is shown.
 		card.noButtonsHint = card.Cleaner.Line(next.Text)
 		if next.Buttons.Text != "" {
 			card.line(card.text(next.Buttons.Text))
@@ -63,17 +64,18 @@ func addNext(card *card, r runs.Run, next model.Advice) {
 	}
 }
 
-// buttonedOffers returns the suggested commands of a run that get a button. Those are the first ones, as many as the run's other
-// buttons leave of maxEndButtons.
+// buttonedOffers returns those of the commands that an ended run suggests for which its message has a button. A message has at most
+// maxEndButtons buttons. The first suggestions get those that the other buttons, such as Retry and Output, leave free.
 func buttonedOffers(card *card, r runs.Run) []string {
 	if !r.State.Final() {
 		return nil
 	}
 
-	// The button is only counted here. It is made on a new card, so that this card doesn't count its label as taken.
+	// sameButton is "Do the same on…". It is only counted here, on a new card, so that this card doesn't count its label as taken.
 	freeButtons := maxEndButtons - len(sameButton(card.newCard(), r))
+	// OffersFirst means that the suggestions matter more than Retry and Output, which then reserve no button.
 	if groupresult.Covers(r) && r.State == runs.Succeeded {
-		freeButtons-- // Output has a button.
+		freeButtons-- // A successful query of several clusters always has the button Output.
 	} else if !runview.Of(r).OffersFirst {
 		freeButtons -= len(retryButtons(r))
 	}
@@ -117,7 +119,8 @@ func (c *card) labelFor(b label.Button) string {
 	return c.labels.Add(b)
 }
 
-// answerButton returns the button of a command in an answer. id is the button's action ID.
+// answerButton returns a button for a command that an answer suggests. id is the button's action ID, and the button's value carries the
+// command. command.Label contains the answer's own words for the button, or repeats the command if there are none.
 func answerButton(card *card, id string, command reply.Filled) *slack.ButtonBlockElement {
 	caption := label.Button{Command: command.Command, Words: command.Label}
 	// An answer that gives its buttons their own labels also names their cluster in its text, so the label can omit the cluster.
@@ -127,10 +130,11 @@ func answerButton(card *card, id string, command reply.Filled) *slack.ButtonBloc
 	return button(id, action.NoRun+" "+command.Command, card.labelFor(caption), false)
 }
 
-// offerButton returns the button of the command at a position in a run's offers. cluster is the cluster that the text above the
-// button is about, so the label needn't name it.
+// offerButton returns the button for one of the commands that an ended run suggests as its next step. position is the index in r.Offers().
+// cluster is the cluster that the text above the button is about, so the label needn't name it.
 func offerButton(card *card, r runs.Run, position int, cluster string) *slack.ButtonBlockElement {
 	command := card.Cleaner.Line(r.Offers()[position])
+	// Readers of the daily report or of a scheduled run expect changes at night, so there a label says "now".
 	inShortReport := r.Verdict != nil && r.Verdict.Lines != nil
 	saysWhen := inShortReport || r.By.Source == runs.FromSchedule
 	caption := label.Button{Command: command, Here: cluster, Undoes: r.Next.Undo, SaysWhen: saysWhen}
@@ -149,7 +153,8 @@ func offerButton(card *card, r runs.Run, position int, cluster string) *slack.Bu
 	b := slack.NewButtonBlockElement(action.OfferPrefix+index, r.ID+" "+index, plainText(card.labelFor(caption), maxButton))
 	b.AccessibilityLabel = defuseMentions(phrase.Shorten("Run "+command, maxButton))
 
-	// The first offer is highlighted below a screen, and if the advice of a failure or a read labels its buttons.
+	// The first suggestion is highlighted below a result in rows, such as that of `status`. It is also highlighted if a failed or read-only
+	// run has its own labels for the buttons.
 	hasScreen := runview.ScreenOf(r) != nil
 	isFailureOrRead := r.State == runs.Failed || r.Effect == model.Read
 	isLabeledAdvice := len(adviceLabels) > 0 && isFailureOrRead
@@ -178,6 +183,7 @@ func addChoices(card *card, commands []reply.Filled) {
 		}
 
 		prefix := action.StepPrefix
+		// With ChoicePrefix, a press is refused if the config has since given the name to a command of its own.
 		if isBuiltin(command.Command) {
 			prefix = action.ChoicePrefix
 		}

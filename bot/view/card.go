@@ -50,7 +50,8 @@ func (rd Renderer) newCard() *card {
 // span is a part of a line of rich text.
 type span []slack.RichTextSectionElement
 
-// take returns as much of s as fits, at most maxLength code points, and subtracts that from the card's remaining space.
+// take returns as much of s as fits into the message, at most maxLength code points, and subtracts that from the remaining space.
+// If it cuts anything, it marks the card as truncated.
 func (c *card) take(s string, maxLength int) string {
 	if c.remaining <= 0 {
 		c.truncated = c.truncated || s != ""
@@ -62,7 +63,8 @@ func (c *card) take(s string, maxLength int) string {
 	return short
 }
 
-// within calls draw with the card's space limited to maxLength code points, and reports whether everything that draw added fits.
+// within calls draw, which adds content to the message, and lets it use at most maxLength code points. It reports whether all that content
+// fits without being cut. The rest of the message's space is set aside during the call, and given back afterwards.
 func (c *card) within(maxLength int, draw func()) (fits bool) {
 	reserved := c.remaining - min(maxLength, c.remaining)
 	wasTruncated := c.truncated
@@ -112,7 +114,8 @@ func (c *card) struck(s string) span {
 	return c.styledText(s, &slack.RichTextSectionTextStyle{Strike: true})
 }
 
-// styledText is like text, with a style for the parts outside back-ticks. It also shows times in the reader's time zone.
+// styledText turns s into rich text on one line, with secrets masked, and cut to what fits into the message. The parts between back-ticks
+// become code, and the other parts get style. A time in UTC is shown in the reader's time zone.
 func (c *card) styledText(s string, style *slack.RichTextSectionTextStyle) span {
 	// Cleaning trims the text, but a blank or a line break at its ends separates it from its neighbors in the line.
 	lead, trail := "", ""
@@ -123,6 +126,7 @@ func (c *card) styledText(s string, style *slack.RichTextSectionTextStyle) span 
 		trail = " "
 	}
 
+	// withSlash puts the slash command before each command that the text tells people to type.
 	cleaned := c.withSlash(c.Cleaner.Line(s))
 	s = lead + c.take(cleaned, maxLine*2) + trail
 
@@ -254,7 +258,7 @@ func (c *card) context(pieces ...string) {
 
 // finish returns the card as a message. fallback is the text that notifications show.
 func (c *card) finish(fallback string) Message {
-	return Message{Text: escapeTo(c.Cleaner.Line(fallback), maxFallback), Blocks: c.blocks, noButtonsHint: c.withSlash(c.noButtonsHint)}
+	return Message{Text: escapeToFit(c.Cleaner.Line(fallback), maxFallback), Blocks: c.blocks, noButtonsHint: c.withSlash(c.noButtonsHint)}
 }
 
 // fitLines returns the first lines that fit into space code points, followed by a line that counts the others. singular and plural are

@@ -92,8 +92,10 @@ func clusterRow(card *card, row report.Row) []span {
 	return line
 }
 
+// rowIcon returns the icon for a cluster's health in a list of clusters.
 func rowIcon(row report.Row) string {
 	switch {
+	// With the state Good, Intended means that the cluster has problems, and people muted all of them.
 	case row.State == report.Good && row.Intended:
 		return model.IconKnown
 	case row.State == report.Good:

@@ -24,7 +24,8 @@ func ago(t time.Time) span {
 	return span{slack.NewRichTextSectionDateElement(t.Unix(), "{ago}", nil, new(t.UTC().Format("2006-01-02 15:04 UTC")))}
 }
 
-// dateAfter is like date, for a time that follows another in the same sentence. It leaves out the day if the two are close.
+// dateAfter shows t in the reader's time zone, where it follows the time before in the same sentence. If the two are at most an hour
+// apart, it leaves out the day: "asked today at 14:05, started at 14:06".
 func dateAfter(before, t time.Time) span {
 	if t.Sub(before).Abs() > time.Hour {
 		return date(t)

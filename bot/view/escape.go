@@ -17,9 +17,9 @@ var escaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 // Escape makes cleaned text literal in mrkdwn.
 func Escape(s string) string { return escaper.Replace(s) }
 
-// escapeTo is like Escape, and shortens the result to maxLength code points. Slack counts the escaped text, but s is cut before it is
-// escaped, so that no escape sequence is cut. s is therefore shortened step by step until the result fits.
-func escapeTo(s string, maxLength int) string {
+// escapeToFit escapes &, < and > for Slack, and returns at most maxLength code points. Slack counts the escaped text, but s is cut
+// before it is escaped, so that no escape sequence is cut. s is therefore shortened step by step until the result fits.
+func escapeToFit(s string, maxLength int) string {
 	step := maxLength / 8
 	for length := maxLength; ; length -= step {
 		escaped := Escape(phrase.Shorten(s, length))

@@ -39,7 +39,8 @@ func (c *card) moveFoldedToEnd() {
 	c.blocks = slices.Concat(plain, folded)
 }
 
-// unfolded replaces each container with the blocks in it, and reports whether there was a container.
+// unfolded replaces each collapsible section of a message, which Slack calls a container, with the blocks in it. It reports whether there
+// was such a section.
 func unfolded(blocks []slack.Block) (flat []slack.Block, hadContainer bool) {
 	for _, block := range blocks {
 		if container, ok := block.(*slack.ContainerBlock); ok {

@@ -50,7 +50,7 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 	}
 	add := func(blocks ...slack.Block) { modal.Blocks.BlockSet = append(modal.Blocks.BlockSet, blocks...) }
 
-	// A single cluster is only named. With several clusters, the cluster is an input further down.
+	// If the config has only one cluster, it is only named. With several clusters, the cluster is an input further down.
 	if !f.Several && len(f.Clusters) == 1 {
 		card := rd.newCard()
 		card.line(card.text(wordCluster+" "), card.bold("@"+f.Clusters[0]))
@@ -71,7 +71,7 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 		return modal
 	}
 
-	// Built-in commands and reads run at once, without showing a plan.
+	// Built-in commands and commands that only read run at once, without showing a plan. The submit button says so.
 	effect := op.Effect(f.Request)
 	switch {
 	case op.Builtin:
@@ -85,7 +85,8 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 }
 
 // operationBlocks returns the part of a form that follows the choice of the operation: a description, and the inputs for the cluster,
-// the arguments, the flags and the reason. A restore on plain hosts asks for its mode in place of the description.
+// the arguments, the flags and the reason. In place of the description, `backups restore` asks for its mode: whether to restore one file,
+// tables of a database, or a whole backup.
 func (rd Renderer) operationBlocks(f reply.Form, op model.Operation, effect model.Effect) []slack.Block {
 	var blocks []slack.Block
 	hasModes := isRestoreOfHosts(op)
@@ -99,6 +100,7 @@ func (rd Renderer) operationBlocks(f reply.Form, op model.Operation, effect mode
 		blocks = rd.descriptionBlocks(op, effect)
 	}
 
+	// Several is true if the config has more than one cluster.
 	if f.Several && len(f.Clusters) > 0 {
 		optional := op.Builtin || reply.CoversAll(op)
 		clusters := rd.choiceSelect(clusterChoices(f), f.Request.Cluster)
@@ -114,7 +116,7 @@ func (rd Renderer) operationBlocks(f reply.Form, op model.Operation, effect mode
 	}
 	blocks = append(blocks, rd.flagBlocks(f, op)...)
 
-	// Every change may be given a reason. An operation that is Reasoned demands a reason.
+	// Every change may be given a reason. It is required if the operation (Reasoned) or the rules for approval (NeedReason) demand it.
 	isChange := !op.Builtin && effect != model.Read
 	if op.Reasoned || isChange {
 		input := textInput(f.Request.Reason)
@@ -166,7 +168,8 @@ func commonChoice(f reply.Form) slack.BlockElement {
 	return slack.NewRadioButtonsBlockElement("common", options...)
 }
 
-// operationSelect returns the list of all operations, with a group for each family. The form's operation is preselected.
+// operationSelect returns the form's drop-down list of all operations that the person may request. Related operations, a family, stand
+// under one heading. The form's operation is preselected.
 func operationSelect(f reply.Form) slack.BlockElement {
 	var groups []*slack.OptionGroupBlockObject
 	var chosen *slack.OptionBlockObject
@@ -280,11 +283,12 @@ func (rd Renderer) argBlocks(f reply.Form, op model.Operation, position int, par
 	typedID := fmt.Sprintf("%s %d %s", partTyped, position, op.Name)
 	choices := f.ChoicesOf(param)
 	isListed := hasChoice(choices, given)
-	// The source of an import may also be a path or an old core's host name, which no list contains.
+	// The source of an import is a listed backup, or else a path or the host name of an old core node, which no list contains.
 	hasBothInputs := param.Kind == model.KindSource
 
 	listWouldLoseValue := given != "" && !isListed && !hasBothInputs
 	if len(choices) == 0 || listWouldLoseValue {
+		// The argument takes several values, so the field gets all remaining arguments.
 		if param.Many {
 			start := min(position, len(f.Request.Args))
 			given = strings.Join(f.Request.Args[start:], " ")
@@ -302,7 +306,8 @@ func (rd Renderer) argBlocks(f reply.Form, op model.Operation, position int, par
 		return []slack.Block{inputBlock(listID, caption, param.Help, param.Optional, list)}
 	}
 
-	// Drop the part of the help that explains how to spell a name, which is useless beside a list.
+	// Names says what the argument names, such as a backup. Its help first explains how to spell such a name, up to "; ". That part is
+	// useless beside a list.
 	if param.Names != "" {
 		caption = cmp.Or(listLabels[param.Names], caption)
 		_, param.Help, _ = strings.Cut(param.Help, "; ")
@@ -337,6 +342,7 @@ func (rd Renderer) flagBlocks(f reply.Form, op model.Operation) []slack.Block {
 	helpOf := map[string]string{ungrouped: "Options"}
 
 	for _, flag := range op.Flags {
+		// Such a flag only states the default, so it needs no input.
 		if flag.IsDefault {
 			continue
 		}

@@ -33,7 +33,8 @@ func FormRequest(values action.Inputs, catalogue model.Catalogue) model.Request 
 	return req
 }
 
-// formArgs returns the arguments that the inputs of an operation's form contain. What was typed wins over what was picked from a list.
+// formArgs returns the arguments of a command from what a person entered in the operation's form. An argument may have both a list and a
+// text field, and what was typed wins. values is keyed by block ID: the kind of input, the argument's position and the operation's name.
 func formArgs(values action.Inputs, op model.Operation) []string {
 	var args []string
 	for i, param := range op.Params {
@@ -55,7 +56,8 @@ func formArgs(values action.Inputs, op model.Operation) []string {
 	return args
 }
 
-// formFlags returns the flags that the inputs of an operation's form set, or nil if they set none.
+// formFlags returns the flags of a command from what a person entered in the operation's form, or nil if they set none. A flag without a
+// value is returned with one empty string. values is keyed by block ID: the kind of input, the flag or its group, and the operation's name.
 func formFlags(values action.Inputs, op model.Operation) map[string][]string {
 	flags := map[string][]string{}
 	for _, flag := range slices.Concat(op.Flags, op.OnKind(model.HostsCluster).Flags) { // The form of plain hosts has further flags.
@@ -74,7 +76,7 @@ func formFlags(values action.Inputs, op model.Operation) map[string][]string {
 		}
 	}
 
-	// The mode for tables has no input for the flag that it stands for.
+	// In the form of `backups restore`, choosing tables stands for --beside, which loads the database under another name.
 	if values.First(blockMode) == modeTables && isRestoreOfHosts(op) {
 		flags[archives.FlagBeside] = []string{""}
 	}
@@ -110,7 +112,7 @@ func FormErrors(values action.Inputs, why string) map[string]string {
 func (rd Renderer) MatchingOptions(f reply.Form, block, typed string) []*slack.OptionBlockObject {
 	options := []*slack.OptionBlockObject{}
 	typed = strings.ToLower(strings.TrimSpace(typed))
-	for _, choice := range choicesIn(f, block) {
+	for _, choice := range choicesOfInput(f, block) {
 		if len(options) == maxOptions {
 			break
 		}
@@ -122,9 +124,9 @@ func (rd Renderer) MatchingOptions(f reply.Form, block, typed string) []*slack.O
 	return options
 }
 
-// choicesIn returns the choices of an input, by the ID of its block. The ID of an argument's or a flag's block consists of the
-// kind of input, the argument's position or the flag's name, and the operation's name.
-func choicesIn(f reply.Form, block string) []reply.Choice {
+// choicesOfInput returns what a person can pick in one list of a form, such as the clusters or the backups. block is the list's block ID.
+// For an argument or a flag, that ID consists of the kind of input, the argument's position or the flag's name, and the operation's name.
+func choicesOfInput(f reply.Form, block string) []reply.Choice {
 	part, rest, _ := strings.Cut(block, " ")
 	positionOrName, opName, _ := strings.Cut(rest, " ")
 	op, _ := f.Operations.Find(opName)
@@ -133,7 +135,7 @@ func choicesIn(f reply.Form, block string) []reply.Choice {
 	case blockCluster:
 		return clusterChoices(f)
 	case partArg:
-		if isRestoreOfHosts(op) && f.Request.Has(archives.FlagBeside) { // The mode for tables offers only dumps of databases.
+		if isRestoreOfHosts(op) && f.Request.Has(archives.FlagBeside) { // A restore of tables offers only dumps of databases.
 			return f.Named[archives.NamesDump]
 		}
 

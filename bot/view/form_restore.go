@@ -39,8 +39,8 @@ func isRestoreOfHosts(op model.Operation) bool {
 	return op.Name == archives.RestoreSource && op.Definition == ""
 }
 
-// modeOf returns the mode of a restore's form, which is "" until the person chooses a mode. If a command filled in the form, the
-// mode follows from that command.
+// modeOf returns what the form of `backups restore` is to restore: one file, tables or a whole backup. It returns "" until the person has
+// chosen. If a typed command filled in the form, the mode follows from that command.
 func (rd Renderer) modeOf(req model.Request) string {
 	switch {
 	case rd.restoreMode != "":
@@ -53,7 +53,8 @@ func (rd Renderer) modeOf(req model.Request) string {
 	return modeWhole
 }
 
-// modeBlock returns the radio buttons for the mode of a restore, with chosenMode preselected.
+// modeBlock returns the radio buttons with which a person chooses what to restore: one file, tables of a database, or a whole backup.
+// chosenMode is preselected.
 func modeBlock(f reply.Form, chosenMode string) slack.Block {
 	// The mode for tables isn't offered for a cluster without dumps of databases, unless it is chosen already.
 	lacksDumps := f.Request.Cluster != "" && len(f.Named[archives.NamesDump]) == 0
@@ -76,7 +77,8 @@ func modeBlock(f reply.Form, chosenMode string) slack.Block {
 	return rebuildsForm(inputBlock(blockMode, askWhatComesBack, "", optional, radio))
 }
 
-// forMode returns copies of the restore operation and of its form that contain only the inputs of one mode.
+// forMode adapts the form of `backups restore` to what the person wants to restore: one file, tables or a whole backup. It returns copies
+// of the operation and of the form that contain only the inputs for that mode. A file comes from the latest backup by default.
 func forMode(op model.Operation, f reply.Form, mode string) (model.Operation, reply.Form) {
 	var flags []model.Flag
 	for _, flag := range op.Flags {
@@ -106,7 +108,8 @@ func forMode(op model.Operation, f reply.Form, mode string) (model.Operation, re
 	return op, f
 }
 
-// modeHasFlag reports whether the form of a restore has an input for a flag in a mode. req is what the form is filled in with.
+// modeHasFlag reports whether the form of `backups restore` has an input for a flag. mode says what the person wants to restore: a whole
+// backup, tables of a database, or one file. req is what the form is filled in with.
 func modeHasFlag(mode, flagName string, req model.Request) bool {
 	switch mode {
 	case modeWhole:

@@ -25,8 +25,8 @@ var rowIcons = map[groupresult.State]string{
 	groupresult.Failed: "❌", groupresult.Unhealthy: concernIcon, groupresult.Pending: "⏳", groupresult.Fine: "✅",
 }
 
-// groupRead renders a read or a dry run on a group: a row for each cluster, the worst first. Until the run ends, it shows the
-// answers that have arrived.
+// groupRead renders a command that changes nothing, such as `status` or a dry run, on a group of clusters. Each cluster gets a row, the
+// worst first. Until the run ends, it shows the answers that have arrived.
 func groupRead(card *card, r runs.Run) Message {
 	fallback := fallbackText(r)
 	icon, stateLabel := runLabel(r)
@@ -38,10 +38,11 @@ func groupRead(card *card, r runs.Run) Message {
 		summary = "Checking " + prose.Count(len(r.Members), "cluster") + "…"
 		rows = nil
 	case r.State.Final() && r.Verdict == nil:
+		// The run ended without a result of its own, so its state, such as "Cancelled", comes first.
 		summary = stateLabel + ". " + summary
 	}
 
-	// Above the screens of clusters that are all fine, the summary would only say that they answered. The worst row is the first.
+	// If all clusters are fine and show lines of details, the summary would only say that they answered. The worst row is the first.
 	showsFineScreens := len(rows) > 0 && rows[0].State == groupresult.Fine && len(rows[0].Lines()) > 0
 	if !r.State.Final() || !showsFineScreens {
 		first, rest := phrase.FirstSentence(summary)
@@ -69,8 +70,8 @@ func groupRead(card *card, r runs.Run) Message {
 	return card.finish(fallback)
 }
 
-// openRows returns how many of the rows, which are sorted with the worst first, aren't folded. A short answer shows all rows. A long
-// answer shows only rows that aren't fine, and at most maxOpenRows.
+// openRows returns how many clusters the answer of a group shows directly, outside its collapsed section. rows has one entry for each
+// cluster, the worst first. A short answer shows all rows. A long answer shows only rows that aren't fine, and at most maxOpenRows.
 func openRows(rows []groupresult.Row) int {
 	if len(rows) <= maxOpenRows {
 		return len(rows)
@@ -85,7 +86,8 @@ func openRows(rows []groupresult.Row) int {
 	return maxOpenRows
 }
 
-// foldedTitle returns the title of the folded rows. It counts the rows that aren't fine, so that the fold hides no problem.
+// foldedTitle returns the title of the collapsed section that holds the remaining clusters of a group's answer. It counts the clusters that
+// aren't fine, so that the section hides no problem. rows must be sorted with the worst first.
 func foldedTitle(rows []groupresult.Row) string {
 	fineCount := 0
 	for _, row := range rows {
@@ -107,7 +109,8 @@ func foldedTitle(rows []groupresult.Row) string {
 	return title
 }
 
-// addRows adds a line for each cluster, followed by the cluster's screen if it has one. The clusters that don't fit are counted.
+// addRows adds the answers of a group's clusters to a command such as `status`. Each cluster gets a headline, followed by its lines of
+// details if it has any. The clusters that don't fit are counted.
 func addRows(card *card, r runs.Run, rows []groupresult.Row) {
 	var lines [][]span
 	for i, row := range rows {
@@ -117,7 +120,7 @@ func addRows(card *card, r runs.Run, rows []groupresult.Row) {
 		}
 
 		lines = append(lines, []span{card.text(rowIcons[row.State] + " "), card.bold(row.Cluster), card.text(" " + row.Headline())})
-		if len(row.Lines()) > 0 { // The screen of a cluster ends a paragraph.
+		if len(row.Lines()) > 0 { // A cluster with details ends a paragraph.
 			card.within(maxReport/2, func() { lines = append(lines, screenLines(card, row.Lines())...) })
 			card.lines(lines...)
 			lines = nil
@@ -127,7 +130,8 @@ func addRows(card *card, r runs.Run, rows []groupresult.Row) {
 	card.lines(lines...)
 }
 
-// addPatchTable adds the table of patches and clusters, if the run has one. The patches that don't fit on the screen are folded.
+// addPatchTable adds the table that compares the patches of a group's clusters, if the run has one. The rows after the first
+// maxOpenPatches go into a collapsed section. Patches that all clusters have are only counted.
 func addPatchTable(card *card, r runs.Run) {
 	patches := groupresult.PatchesOf(r)
 	table := patches.Table(patchColumns)
@@ -135,7 +139,7 @@ func addPatchTable(card *card, r runs.Run) {
 	shown := table[:min(len(table), headRows+maxOpenPatches)]
 	switch {
 	case len(shown) <= headRows: // There are no patches to show.
-	case !patches.HasColumns(patchColumns): // On a phone, the wide second column would be outside the screen.
+	case !patches.HasColumns(patchColumns): // Too many clusters share one wide column, which a phone would cut off. Use a list.
 		var lines [][]span
 		for _, row := range shown[headRows:] {
 			lines = append(lines, []span{card.bold(row[0]), card.text(" " + row[1])})
@@ -158,7 +162,8 @@ func addPatchTable(card *card, r runs.Run) {
 	}
 }
 
-// addGroupReadButtons adds Cancel, or else the buttons of an ended run. The rows are only summaries, so a success has Output too.
+// addGroupReadButtons adds the buttons below the answers of a group's clusters: Cancel, or else the buttons of an ended run. Each answer
+// is only a summary, so a successful run has the button Output too.
 func addGroupReadButtons(card *card, r runs.Run) {
 	switch {
 	case !r.State.Final():

@@ -58,6 +58,7 @@ func addOwnRuns(card *card, home reply.Home) {
 		icon, stateLabel := runLabel(r)
 		card.line(card.text(icon+" "+stateLabel+": "), card.code(phrase.Shorten(r.Text, maxListEntry)), card.text(" "), date(r.Ended))
 
+		// Forbidden contains the commands that a freeze of changes would refuse now.
 		wouldFail := isUnreachable(home, r.Request.Cluster) || home.Forbidden[r.Text] || r.Mistyped()
 		if wouldFail {
 			continue
@@ -121,6 +122,7 @@ func addWaiting(card *card, waiting []reply.Request) {
 		line := []span{card.text("🔐 "), card.code(phrase.Shorten(request.Run.Text, maxListEntry)), card.text(", requested by ")}
 		line = append(line, principal(card, request.Run.By)...)
 		line = append(line, card.text(", open until "), date(request.Approval.Expires))
+		// The run would start during a freeze of changes, which Frozen describes.
 		if request.Frozen != "" {
 			line = append(line, card.text("\n"+wontStartWhile(request.Frozen)))
 		}

@@ -130,7 +130,8 @@ func (c clusterHealth) addDetails(card *card) {
 }
 
 // worstProblemButton returns the one button that helps with a cluster's worst problem. It opens the form of the command that fixes the
-// problem. If the person has no such command, the button checks the cluster's status. The cluster must have a problem.
+// problem. If there is no such command, or it is a backup that the person may not request now, the button checks the cluster's status.
+// The cluster must have a problem.
 func (c clusterHealth) worstProblemButton(card *card) slack.BlockElement {
 	fix := c.commandFor(c.health.Problems[0])
 	status := action.HomeCommand(action.Status, c.Name)
@@ -188,6 +189,7 @@ func (c clusterHealth) buttons(card *card) []slack.BlockElement {
 
 // backupButtons returns an operator's buttons for making, restoring and rehearsing backups of a cluster.
 func (c clusterHealth) backupButtons() (buttons []slack.BlockElement) {
+	// Plain hosts and ALS clusters have different commands for a backup. For plain hosts, BackUp is empty if there is none to offer.
 	if c.IsHosts() {
 		if backUp := string(c.BackUp()); c.mayBackUp && backUp != "" {
 			buttons = append(buttons, formButton("-backup", backUp, buttonBackUp))
@@ -196,13 +198,13 @@ func (c clusterHealth) backupButtons() (buttons []slack.BlockElement) {
 		if c.mayBackUp {
 			buttons = append(buttons, button(action.Backup, action.NoRun+" "+c.Name, buttonBackUp, false))
 		}
-		// A cluster without a backup of its own may have the last good backup of a former core.
+		// An ALS cluster without a backup of its own may have the last good backup of a core node that was replaced.
 		if backup := cmp.Or(c.Backup, c.Former); backup != nil {
 			buttons = append(buttons, formButton("-restore", action.RestoreCommand(backup.Run, c.Name), buttonRestore))
 		}
 	}
 
-	// Hosts with backup sources have several backups, so the person chooses the backup in the form.
+	// Sources is true if the config lists databases or paths to back up. Each has its own backups, so the person chooses in the form.
 	if c.Sources && c.Backup != nil {
 		buttons = append(buttons,
 			formButton("-restore", action.ChooseRestore(c.Name), buttonRestore),
@@ -217,8 +219,9 @@ func (c clusterHealth) shownProblems() []problem.Line {
 	return c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)]
 }
 
-// formButtons returns buttons that open the forms of helpful commands: those that fix a problem or, if there is no problem, those
-// that check what is unknown. It leaves out the commands for which the cluster always has a button.
+// formButtons returns the buttons below a cluster on the Home tab that open the forms of helpful commands. Those commands fix a problem.
+// If there is no problem, they check what is unknown, such as whether patches are waiting. It leaves out the commands for status and
+// backup, which have buttons of their own.
 func (c clusterHealth) formButtons(card *card) (buttons []slack.BlockElement) {
 	var commands []string
 	for _, line := range c.shownProblems() {
@@ -254,7 +257,7 @@ func (c clusterHealth) unreachableLines(card *card) [][]span {
 
 	lines := [][]span{{card.text("❌ "), card.bold("@" + c.Name), card.text(unreachableSince), date(c.Contact.Since)}, cause}
 
-	// The fix is shown if the cause is a key or a setting, because waiting won't help then.
+	// Login is true if the cause is a key or a setting. The fix is shown then, because waiting won't help.
 	if c.Contact.Login && !c.Contact.Fix.Empty() {
 		lines = append(lines, []span{card.text(prose.Sentence(c.Contact.Fix.Text))})
 	}
@@ -262,7 +265,8 @@ func (c clusterHealth) unreachableLines(card *card) [][]span {
 	return lines
 }
 
-// healthLines says what is wrong with a cluster, then what is unknown, then what is good. The first line names the cluster.
+// healthLines returns the Home tab's lines about a reachable cluster: what is wrong with it, then what is unknown, then what is good.
+// The first line names the cluster.
 func (c clusterHealth) healthLines(card *card) [][]span {
 	lines, mentionsPatches := c.concernLines(card)
 	if c.health.State() == report.Good {
@@ -280,6 +284,7 @@ func (c clusterHealth) healthLines(card *card) [][]span {
 		lines = append(lines, append(line, seenAt(card, part)...))
 	}
 
+	// Why is empty if the last check of the roles or the patches still describes the cluster. Only then is its result shown.
 	areRolesHealthy := c.health.Roles.Why == "" && c.health.AreRolesWell()
 	if areRolesHealthy && c.RolesSummary() != "" {
 		addSummary(prose.SentenceKeeping(c.Hosts, c.RolesSummary()), c.health.Roles)
@@ -305,6 +310,7 @@ func (c clusterHealth) concernLines(card *card) (lines [][]span, mentionsPatches
 		lines = append(lines, append(line, timestamp...))
 	}
 
+	// A problem with roles or patches says when it was last checked. Each problem gets at least the icon of NeedsYou.
 	for _, shown := range c.shownProblems() {
 		var timestamp []span
 		switch {
@@ -332,8 +338,8 @@ func (c clusterHealth) concernLines(card *card) (lines [][]span, mentionsPatches
 	return lines, mentionsPatches
 }
 
-// patchesSummary returns a sentence about a cluster's patches: when they will be installed if they are on plan, or else which are
-// waiting. It reports false if nothing is known about them.
+// patchesSummary returns a sentence about a cluster's patches for the Home tab. If schedules will take care of all of them ("on plan"),
+// it says when. Otherwise it says which are waiting. It reports false if nothing is known about them.
 func (c clusterHealth) patchesSummary() (string, bool) {
 	plan := c.Forecast.Plan(maxPatchNames)
 	switch {

@@ -11,7 +11,8 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// addComing adds the upcoming runs and schedules, each with its buttons. It shows at most maxRuns runs, and counts the others.
+// addComing adds the Home tab's section "Coming up": the runs that wait to start and the schedules, each with its buttons. It shows at
+// most maxRuns runs and maxHomeSchedules schedules, and counts the others.
 func addComing(card *card, home reply.Home, maxRuns int) {
 	if len(home.Coming) == 0 {
 		return
@@ -25,6 +26,7 @@ func addComing(card *card, home reply.Home, maxRuns int) {
 
 	for _, event := range home.Coming {
 		switch {
+		// An event is either a run that exists already, or the next time of a schedule.
 		case event.Run != "":
 			runCount++
 			if runCount <= maxRuns {
@@ -43,7 +45,8 @@ func addComing(card *card, home reply.Home, maxRuns int) {
 	addOmitted(card, scheduleCount-maxHomeSchedules, "schedule", seeSchedules)
 }
 
-// addComingRun adds the line of a run that waits to start, with a button that cancels it. reasons describes why events are skipped.
+// addComingRun adds the Home tab's line about a run that waits to start, with a button that cancels it. If the run won't start, for example
+// because of a freeze, event.Skipped says why. reasons remembers the reasons shown so far, so that a repeated reason is kept short.
 func addComingRun(card *card, home reply.Home, event report.Event, reasons report.Reasons) {
 	line := []span{card.code(phrase.Shorten(event.What, maxListEntry))}
 	switch {
@@ -66,10 +69,10 @@ func addComingRun(card *card, home reply.Home, event report.Event, reasons repor
 	}
 }
 
-// addComingSchedule adds the line of a schedule, given its next event. A person who may operate the schedule's cluster also gets
-// buttons that run it now, and that pause or resume it.
+// addComingSchedule adds the Home tab's line about a schedule, given its next event. If that event won't start, event.Skipped says why.
+// A person who may operate the schedule's cluster also gets buttons that run it now, and that pause or resume it.
 func addComingSchedule(card *card, home reply.Home, event report.Event, reasons report.Reasons) {
-	if event.IsMember() { // The schedule is on a group.
+	if event.IsMember() { // The schedule is on a group of clusters.
 		addGroupSchedule(card, home, event, reasons)
 		return
 	}
@@ -95,12 +98,14 @@ func addComingSchedule(card *card, home reply.Home, event report.Event, reasons 
 
 	card.line(line...)
 
+	// A schedule without a cluster covers all clusters.
 	mayOperate := schedule.Cluster == "" || slices.Contains(home.Roles[schedule.Cluster], reply.Operator)
 	if !mayOperate {
 		return
 	}
 
 	var buttons []slack.BlockElement
+	// "Run now" would fail if the cluster is unreachable, or if a freeze forbids the command.
 	if !isUnreachable(home, schedule.Cluster) && !home.Forbidden[schedule.Command] {
 		value := action.NoRun + " " + schedule.Name + " " + action.CommandDigest(schedule.Command)
 		buttons = append(buttons, button(action.RunNow, value, buttonRunSchedule, false))
@@ -109,7 +114,8 @@ func addComingSchedule(card *card, home reply.Home, event report.Event, reasons 
 	card.add(slack.NewActionBlock("schedule-"+schedule.Name, buttons...))
 }
 
-// skipReason says on lines of their own why an event won't start, and when its schedule runs again.
+// skipReason says on lines of their own why an upcoming run won't start, for example because of a freeze, and when its schedule runs
+// again. It returns nothing for a run that will start. reasons shortens a reason that the page has already shown.
 func skipReason(card *card, event report.Event, reasons report.Reasons) (parts []span) {
 	if event.Skipped != "" {
 		parts = append(parts, card.text("\n⛔ Won't start: "+reasons.Of(event)))

@@ -14,8 +14,8 @@ import (
 // maxScheduleParts is how many lines a schedule on a group has at most below its name.
 const maxScheduleParts = 4
 
-// addGroupSchedule adds a schedule on a group, given the event of one of its clusters. Clusters share a line if the same will happen
-// on them. The buttons act on all of them.
+// addGroupSchedule adds the Home tab's entry for a schedule on a group of clusters. first is its next event on one of them. Clusters share
+// a line if the same will happen on them: it is paused, it won't start, or it runs at the same time. The buttons act on all of them.
 func addGroupSchedule(card *card, home reply.Home, first report.Event, reasons report.Reasons) {
 	var events []report.Event // one for each cluster of the group
 	for _, event := range home.Coming {

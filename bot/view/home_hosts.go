@@ -11,7 +11,8 @@ import (
 // maxHomeHosts is how many hosts of a cluster get a row on the Home tab.
 const maxHomeHosts = 8
 
-// hostLines returns a row for each plain host, the worst first. In a large cluster, the hosts that work are only counted.
+// hostLines returns the Home tab's row for each host of a cluster of plain hosts, the worst first. A row has the host's state and when it
+// was last patched and backed up. In a large cluster, the hosts that work are only counted.
 func (c clusterHealth) hostLines(card *card) (lines [][]span) {
 	worst, workingCount, omittedCount := c.health.List.Hosts(maxHomeHosts)
 	for _, host := range worst {

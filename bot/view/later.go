@@ -25,13 +25,14 @@ func requestHeadline(r runs.Run, maxLength int) string {
 	if !r.At.IsZero() {
 		when = ", " + r.Cluster.TitleTime(r.At)
 	} else if isEarly(r) {
+		// The run waits for earlier clusters of a change on a group, so only the start time of that change is known.
 		when = ", after " + r.Cluster.TitleTime(r.Sequence.At)
 	}
 
 	return phrase.Shorten(question, maxLength-utf8.RuneCountInString(when)) + when
 }
 
-// isEarly reports whether a sequence with a start time requested a run before the run's turn.
+// isEarly reports whether a run belongs to a change on a group with a start time, and was requested before the earlier clusters were done.
 func isEarly(r runs.Run) bool { return r.Sequence != nil && r.Sequence.Early }
 
 // startsLater reports whether a run was requested for later, and has neither started nor ended.
@@ -41,7 +42,8 @@ func startsLater(r runs.Run) bool {
 	return isForLater && isWaiting
 }
 
-// nothingToDoYet explains that a request for later would have nothing to do if it ran now. It returns "" for other requests.
+// nothingToDoYet explains that a request for a later time would have nothing to do if it ran now. An example is a start that follows a
+// planned stop. It returns "" for other requests.
 func nothingToDoYet(r runs.Run) string {
 	isForLater := !r.At.IsZero() || isEarly(r)
 	hasNothingToDo := r.Plan != nil && r.Plan.Nothing != ""
@@ -67,6 +69,7 @@ func addWaitReason(card *card, status RunStatus) {
 	}
 
 	text := startsOnTime + ". " + nothingYet
+	// The run has no approval. A restart or a destructive command may need one once it has something to do.
 	mayNeedApprovalThen := status.Approval == nil && r.Effect != model.Change
 	if mayNeedApprovalThen {
 		text += approvalThen

@@ -82,7 +82,7 @@ func (m Message) WithoutBlocks() Message {
 	}
 
 	maxLength := maxFallback - utf8.RuneCountInString(hint)
-	m.Text = escapeTo(phrase.Cut(text, maxLength), maxLength) + hint
+	m.Text = escapeToFit(phrase.Cut(text, maxLength), maxLength) + hint
 	return m
 }
 

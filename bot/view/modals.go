@@ -48,6 +48,7 @@ func (rd Renderer) Preview(preview reply.Preview, channel string) slack.ModalVie
 		modal.CallbackID = action.CallbackSend
 		modal.PrivateMetadata = channel + " " + action.ShownPlan(r) + " " + r.Text
 		modal.Submit = plainText(wordRunNow, maxModalLabel)
+		// The command needs approval.
 		if preview.Guarded {
 			modal.Submit = plainText(requestApproval, maxModalLabel)
 		}
@@ -59,9 +60,10 @@ func (rd Renderer) Preview(preview reply.Preview, channel string) slack.ModalVie
 
 // addPreviewedPlan adds what a run would do, or why it would do nothing. It reports whether the run would go ahead.
 func addPreviewedPlan(card *card, r runs.Run) bool {
+	// stopped is true if a check before the run found something that forbids it.
 	_, stopped := r.Plan.Stopped()
 	switch {
-	// A request for a later time goes ahead even if it has nothing to do now.
+	// Plan.Nothing says why there is nothing to do. A request for a later time goes ahead even then.
 	case r.Plan.Nothing != "" && r.At.IsZero():
 		card.line(card.text(nothingToDo + r.Plan.Nothing + "."))
 		return false

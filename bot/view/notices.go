@@ -41,12 +41,14 @@ func (rd Renderer) EndNotice(r runs.Run, asOf string) Message {
 		if r.Request.Cluster != "" {
 			onCluster = " on @" + r.Request.Cluster
 		}
+		// Nth counts the schedule's failures in a row, and this successful run too.
 		failuresBefore := r.Nth - 1
 		card.line(card.text(fmt.Sprintf(worksAgain, icon, r.By.ID, onCluster, prose.Count(failuresBefore, "run")) + asOf))
 		return card.finish(fallbackText(r))
 	}
 
 	line := []span{user(r.By.ID), card.text(fmt.Sprintf(" %s %s: ", icon, stateLabel)), card.code(phrase.Shorten(r.Text, maxLine))}
+	// Why is set only if the run didn't succeed.
 	if r.Why() != "" {
 		shown := runview.Of(r)
 		first, _ := phrase.FirstSentence(cmp.Or(shown.Trouble.Sentence, shown.Summary.Sentence)) // The run's message contains the rest.
@@ -65,9 +67,10 @@ func urgentMentionsOf(ids []string) []span {
 	return mentionsOf(ids)
 }
 
-// Failure renders the message that notifies people of a run that failed unattended. It is needed because the run's own message was
-// only edited, which notifies nobody. It mentions the IDs in mentioned, and contains the first sentence about the failure, or text
-// if that isn't empty. asOf ends that line if the message is late. The whole outcome of an automatic undo and the run's buttons follow.
+// Failure renders the message that notifies people of a run that failed while nobody was watching. It is needed because the run's own
+// message was only edited, which notifies nobody. The first line mentions the Slack IDs in mentioned, and has the first sentence about
+// the failure. A text that isn't empty replaces that sentence. asOf is a timestamp for a message that is posted late, or "".
+// The run's buttons follow.
 func (rd Renderer) Failure(r runs.Run, mentioned []string, text, asOf string) Message {
 	card := rd.newCard()
 	shown := runview.Of(r)
@@ -81,6 +84,7 @@ func (rd Renderer) Failure(r runs.Run, mentioned []string, text, asOf string) Me
 	}
 	card.line(line...)
 
+	// alsbot undid the failed update by itself. People get the whole outcome of that, and not only its first sentence.
 	if shown.Outcome != "" {
 		card.line(card.text(strings.TrimSpace(rest)))
 	}

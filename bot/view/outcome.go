@@ -31,7 +31,8 @@ func (rd Renderer) Outcome(r runs.Run, a runs.Approval, link string) Message {
 	return card.finish(fallbackText(r))
 }
 
-// addApproved adds what the approvers read and wrote, in a folded section. It adds nothing unless the run was approved.
+// addApproved adds a collapsed section with what the approvers read and wrote: the risk, the changes, the votes and the warnings.
+// It adds nothing unless the run was approved.
 func addApproved(card *card, r runs.Run, a runs.Approval) {
 	isApproved := a.State == runs.ApprovalGiven || a.State == runs.ApprovalChecking
 	if r.Plan == nil || !isApproved {
@@ -41,6 +42,7 @@ func addApproved(card *card, r runs.Run, a runs.Approval) {
 	card.folded(wordApprovedPlan, func() {
 		card.within(headLength, func() {
 			card.line(card.bold(requestHeadline(r, maxLine)))
+			// A request that had nothing to do at the time showed no risk.
 			if nothingToDoYet(r) == "" {
 				addRiskAndExtent(card, r.Operation(), *r.Plan)
 			}
@@ -51,7 +53,7 @@ func addApproved(card *card, r runs.Run, a runs.Approval) {
 	})
 }
 
-// WithCancelButton returns an open request with the button by which its requester withdraws it.
+// WithCancelButton returns m, a request that waits for approval, with the button by which its requester withdraws it.
 func (m Message) WithCancelButton(r runs.Run) Message {
 	m.Blocks = slices.Clone(m.Blocks)
 	for i, block := range m.Blocks {

@@ -46,14 +46,15 @@ func SplitOutput(text string) []string {
 // Output renders one piece of a run's output. The caller has cleaned the piece.
 func (rd Renderer) Output(title, piece string) Message {
 	heading := slack.NewRichTextBlock("", slack.NewRichTextSection(rd.newCard().text(title+":")...))
-	return Message{Text: escapeTo(rd.Cleaner.Line(title+": "+piece), maxLine), Blocks: []slack.Block{heading, preformatted(piece)}}
+	return Message{Text: escapeToFit(rd.Cleaner.Line(title+": "+piece), maxLine), Blocks: []slack.Block{heading, preformatted(piece)}}
 }
 
 // FileTitle shortens a text to the length of a file's title.
 func FileTitle(s string) string { return phrase.Shorten(s, maxHeader) }
 
-// PlanParts returns the text of PlanFile as a series of messages. Together they contain all of the text, and each ends with a whole
-// line if it can. Each has title in its heading, and advice follows the heading of the first.
+// PlanParts splits the text of a whole plan into a series of messages, for the case that it can't be uploaded as a file. Together they
+// contain all of the text, and each ends with a whole line if it can. Each has title in its heading, and advice follows the heading of
+// the first.
 func (rd Renderer) PlanParts(title, advice, text string) (parts []Message) {
 	const partLength = 10_000
 	var pieces []string

@@ -35,7 +35,8 @@ const (
 func addWarnings(card *card, plan model.Plan) (length int) {
 	warnings := plan.Warnings()
 	for i, warning := range warnings {
-		// The run's result offers the command that skips the test of updates. On a phone, a request has no space for that advice.
+		// A warning may name updates that haven't passed their test yet. The run's result offers the command that skips that test.
+		// On a phone, a request has no space for that advice.
 		isAdvisedInResult := skipped.IsAboutUntested(warning) && len(plan.Steps) > 0
 		if i >= maxAdvised || isAdvisedInResult {
 			warnings[i].Fix = model.Advice{}
@@ -48,8 +49,8 @@ func addWarnings(card *card, plan model.Plan) (length int) {
 	return length
 }
 
-// addPlan adds the facts, steps, expected results and notes of a plan as monospaced text, in at most space code points. If they
-// don't all fit, each of the four gets a fair share.
+// addPlan adds a plan as monospaced text, in at most space code points. It has four sections: facts such as the last verified backup,
+// the commands, the expected results, and notes. If they don't all fit, each of the four gets a fair share.
 func addPlan(card *card, plan model.Plan, space int) {
 	facts := factRows(card, plan.Bound())
 	steps := stepTexts(card, plan, space)
@@ -85,8 +86,8 @@ func addPlan(card *card, plan model.Plan, space int) {
 	card.monospaced(strings.Join(lines, "\n"), space, phrase.Cut)
 }
 
-// addImpact adds which roles stop on which nodes. The plan repeats this further down, so leaving something out here doesn't mark
-// the card as truncated.
+// addImpact adds which roles (services of an ALS cluster) a plan stops, on which nodes, and for how long. The plan repeats this further
+// down, so leaving something out here doesn't mark the card as truncated. That mark would hold back the Approve button.
 func addImpact(card *card, plan model.Plan) {
 	wasTruncated := card.truncated
 	affected := impact.Of(plan)
@@ -110,7 +111,8 @@ func addImpact(card *card, plan model.Plan) {
 	card.truncated = wasTruncated
 }
 
-// findingTexts returns a cleaned line for each finding: its icon, its text, and its advice if it has any.
+// findingTexts returns a line for each finding, which is a warning or an obstacle that the checks before a run found. The line has an icon,
+// the text, and the advice if there is any. Secrets are masked.
 func findingTexts(card *card, findings []model.Finding) []string {
 	var texts []string
 	for _, finding := range findings {
@@ -123,8 +125,8 @@ func findingTexts(card *card, findings []model.Finding) []string {
 	return texts
 }
 
-// fitFindings returns a line for each text of a finding, in at most space code points. It shortens long texts, so that as many as
-// possible get a line. From the first text that would become too short to understand, the findings are only counted.
+// fitFindings returns a line for each of the texts, which are the warnings of a plan's checks, in at most space code points. It shortens
+// long texts, so that as many as possible get a line. From the first text that would become too short to understand, they are only counted.
 func (c *card) fitFindings(texts []string, space int) [][]span {
 	lengths := make([]int, len(texts))
 	for i, text := range texts {
@@ -169,8 +171,8 @@ func stepTexts(card *card, plan model.Plan, space int) (texts []string) {
 	return texts
 }
 
-// joinedChecks returns one step for the checks that differ only in their node. Its Node lists all those nodes.
-// A roll checks every host, so even a plan for one host of a large cluster would be long otherwise.
+// joinedChecks merges the health checks of a plan that differ only in their node into one step, whose Node lists all those nodes.
+// A rolling update checks every host, so even a plan for one host of a large cluster would be long otherwise.
 func joinedChecks(checks []model.Step) (joined []model.Step) {
 	indexOf := map[string]int{}
 	for _, check := range checks {
@@ -186,8 +188,9 @@ func joinedChecks(checks []model.Step) (joined []model.Step) {
 	return joined
 }
 
-// stepText returns what a step runs, and where. Of a script, it shows only the name and the arguments. That is enough for alsbot's own
-// scripts. For any other script, the card is marked as truncated, because approvers have to read the script itself.
+// stepText returns what a step of a plan runs, where, and under which conditions. Of a script, it shows only the name and the arguments.
+// That is enough for alsbot's own scripts. Approvers have to read any other script, so the card is marked as truncated. The whole plan
+// is then posted in the thread before anybody can approve.
 func stepText(card *card, step model.Step) string {
 	if step.IsScript() && !nodescript.IsOwn(step.Argv) {
 		card.truncated = true
@@ -206,7 +209,8 @@ func (c *card) oneLine(s string) string {
 	return strings.ReplaceAll(c.Cleaner.Text(s), "\n", "⏎")
 }
 
-// factRows returns the facts of a plan in two columns. A list that is too long is abbreviated, which marks the card as truncated.
+// factRows returns the facts of a plan, such as the packages to update, in two columns: name and value. A list that is too long is
+// abbreviated. That marks the card as truncated, so that approvers also get the whole plan.
 func factRows(card *card, facts []model.Fact) (rows []string) {
 	nameWidth := 0
 	for _, fact := range facts {

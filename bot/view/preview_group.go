@@ -15,8 +15,8 @@ const (
 	buttonStartOn = "Start on "
 )
 
-// previewSequence renders a form's command on a group: the order of the clusters, and what the command would do on the first. The
-// submission names no plan, because each cluster is planned when its turn comes.
+// previewSequence renders the modal in which a person confirms a form's command on a group of clusters. It shows the order of the clusters,
+// and what the command would do on the first. The submission names no plan, because each cluster is planned when its turn comes.
 func (rd Renderer) previewSequence(preview reply.Preview, channel string) slack.ModalViewRequest {
 	first := preview.Run
 	modal := rd.Note(formChecks, "")
@@ -37,6 +37,7 @@ func (rd Renderer) previewSequence(preview reply.Preview, channel string) slack.
 		modal.CallbackID = action.CallbackSend
 		modal.PrivateMetadata = channel + " " + preview.Sequence.Text
 		modal.Submit = plainText(buttonStartOn+names[0], maxModalLabel)
+		// The first cluster needs approval, and has something to do.
 		if preview.Guarded && first.Plan.Nothing == "" {
 			modal.Submit = plainText(requestApproval, maxModalLabel)
 		}

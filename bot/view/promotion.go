@@ -44,9 +44,11 @@ func foldsExtent(card *card, plan model.Plan) bool {
 	return card.promotion.Elsewhere != "" && plan.Brief.Extent != ""
 }
 
-// extentLines returns the sentences that follow a request's risk as the first line, and then the lines that list its changes. If space
-// is short (see foldsExtent), the first line keeps only the duration of the last run. A list with CVEs stays too, unless warnings need
-// its space. Any other list shrinks to the names of the packages. The folded plan contains all versions.
+// extentLines describes how much a plan changes, for an approval request. The first line is a summary, and the others list the changes.
+//
+// If the request also says on which other clusters its packages are installed, space on a phone is short (foldsExtent). The summary then
+// keeps only the duration of the last run. A list with CVEs stays too, unless warnings need its space. Any other list shrinks to the
+// names of the packages. The collapsed plan contains all versions.
 func extentLines(card *card, plan model.Plan) []string {
 	fullLines := strings.Split(impact.Extent(plan), "\n")
 	if !foldsExtent(card, plan) {
@@ -75,7 +77,8 @@ func extentLines(card *card, plan model.Plan) []string {
 	return lines
 }
 
-// addFoldedExtent adds to a folded plan the sentences about the size of its changes, if the request had no space for them.
+// addFoldedExtent adds the summary of how much a plan changes to the collapsed section with the plan. It does so only if the top of the
+// approval request had no space for that summary.
 func addFoldedExtent(card *card, plan model.Plan) {
 	if foldsExtent(card, plan) {
 		sentences, _, _ := strings.Cut(impact.Extent(plan), "\n")
@@ -83,8 +86,8 @@ func addFoldedExtent(card *card, plan model.Plan) {
 	}
 }
 
-// sameButton returns the button for doing the same on another cluster, if the run has one. If that cluster is known, the button makes
-// the request. Otherwise it opens a form.
+// sameButton returns the button that repeats a successful run on another cluster, such as a patch that passed on staging. It returns nil
+// if there is no cluster for that. If the cluster is known, the button makes the request. Otherwise it opens a form.
 func sameButton(card *card, r runs.Run) []slack.BlockElement {
 	command := card.promotion.Command
 	if command == "" {

@@ -5,8 +5,8 @@ import (
 	"alsbot/internal/runs"
 )
 
-// repeatsWarnings reports whether a run's message repeats the warnings of its open request, for a person who requested the run in
-// Slack. That person may be unable to read the approvers' channel. A request in the same channel isn't repeated.
+// repeatsWarnings reports whether a run's message repeats the warnings of its pending approval request. That is for a person who requested
+// the run in Slack, and may be unable to read the approvers' channel. A request in the same channel isn't repeated.
 func repeatsWarnings(status RunStatus) bool {
 	r := status.Run
 	hasOpenRequest := status.Approval != nil && IsOpenRequest(r, *status.Approval)
@@ -30,6 +30,7 @@ func addWarningsForRequester(card *card, status RunStatus) {
 
 	r := status.Run
 	risk := impact.Risk(r.Operation(), *r.Plan)
+	// A run for a later time that has nothing to do now shows no risk.
 	if risk != "" && nothingToDoYet(r) == "" {
 		card.line(card.text(risk))
 	}

@@ -17,7 +17,9 @@ const maxRollNames = 100
 // maxRollLines is how many lines a roll's progress has for the nodes at work. Nodes that do the same share a line.
 const maxRollLines = 6
 
-// addRollProgress says how far a roll has come: the nodes that are done, those whose turn it is, and the rest.
+// addRollProgress shows how far a roll has come, which is a change that goes through the nodes in turns. It lists the nodes that are done,
+// those being worked on, and the rest. Nodes with the same activity share a line. It adds nothing unless the run is running or its outcome
+// is unknown (Lost).
 func addRollProgress(card *card, r runs.Run) {
 	if r.State != runs.Running && r.State != runs.Lost {
 		return
@@ -68,7 +70,7 @@ func addRollProgress(card *card, r runs.Run) {
 	card.lines(lines...)
 }
 
-// rollNames names the nodes of one line. In a large cluster, it counts them unless they are few.
+// rollNames names the nodes on one line of a rolling update's progress. In a large cluster, it counts them unless they are few.
 func rollNames(r runs.Run, nodes []string) string {
 	if r.Cluster.IsLarge() {
 		return prose.NameOrCount(nodes, "host")
@@ -125,8 +127,8 @@ func tailLinesOf(r runs.Run) int {
 // isRoll reports whether a run's plan changes its nodes turn by turn.
 func isRoll(r runs.Run) bool { return r.Plan != nil && r.Plan.Roll != nil }
 
-// cancelInRoll explains what Cancel does if it can't simply end the run: a step must not be interrupted, or a roll is in progress.
-// It returns "" in all other cases.
+// cancelInRoll explains what Cancel does if it can't simply end the run. Either the present step must not be interrupted, such as dpkg,
+// or a roll is in progress, which changes the nodes in turns. It returns "" in all other cases.
 func cancelInRoll(r runs.Run) string {
 	if i := r.InFlight(); i >= 0 && r.Steps[i].Step.Finishes {
 		return "alsbot lets the present step finish, because an interruption would damage the node. Then it stops."

@@ -52,14 +52,16 @@ const (
 	maxCommand   = 300 // the length of the command below a headline
 )
 
-// Run renders the one message of a run. Sequences, reads on a group, short reports and screens have layouts of their own.
+// Run renders the one Slack message of a run, which is edited as the run goes on. Four kinds of runs have layouts of their own. In the
+// order of the code, they are a change on a group of clusters, a query of a group, the daily report, and a result in rows, as of `status`.
 func (rd Renderer) Run(status RunStatus) Message {
 	r := status.Run
 	if r.IsSequence() {
 		return rd.sequence(status)
 	}
 
-	// The request is already approved. Mark this copy of the run as stalled, so that it isn't labeled as waiting for approval.
+	// The request is approved, and alsbot is checking the cluster again. Setting Unsure marks this copy of the run as stalled, so that it
+	// isn't labeled as waiting for approval.
 	if status.Approval != nil && status.Approval.State == runs.ApprovalChecking {
 		r.Unsure = cmp.Or(r.Unsure, r.Asked)
 	}
@@ -97,7 +99,7 @@ func standardMessage(card *card, status RunStatus) Message {
 	if r.Nth > 1 && endedWithoutSuccess(r) {
 		card.line(card.text(fmt.Sprintf(failedInARow, r.Nth, r.Series)))
 	}
-	if status.Approval == nil { // Otherwise the approval request contains that line.
+	if status.Approval == nil { // Say on which other clusters the updates are installed, unless the approval request does.
 		addElsewhere(card)
 	}
 	if isDryRunWithChanges(r) {
@@ -108,7 +110,8 @@ func standardMessage(card *card, status RunStatus) Message {
 	addOutcome(card, r)
 	addHowToResume(card, r)
 
-	// Approvers saw the warnings in the request. In a repair, the warnings from before the failure would bury the buttons.
+	// Approvers saw the warnings in the request. If an update broke a host (a repair), the warnings from before the failure would bury the
+	// buttons. In both cases, show only what stopped the run.
 	isRepair := len(r.Repair.Steps) > 0 || r.Repair.Host != ""
 	onlyStops := status.Approval != nil || isRepair
 	addFindings(card, r, onlyStops)
@@ -118,6 +121,7 @@ func standardMessage(card *card, status RunStatus) Message {
 
 	// A running or failed run needs the space of the approved plan. `run ID` still shows that plan.
 	needsSpace := r.State == runs.Running || r.State == runs.Failed
+	// WasRequest is true if this same message was the approval request before.
 	if status.WasRequest && !needsSpace {
 		addApproved(card, r, *status.Approval)
 	}
@@ -179,15 +183,15 @@ func addOpenRunNotes(card *card, status RunStatus) {
 	}
 }
 
-// addSharedNote says when a private result was shared, and how old it is.
+// addSharedNote says when the requester showed a private result to the channel, and when alsbot found that result.
 func addSharedNote(card *card, r runs.Run) {
 	if r.Shared != nil {
 		card.line(card.text(sharedAt), date(r.Shared.At), card.text(checkedAt), date(r.Ended), card.text("."))
 	}
 }
 
-// addPlanChange says what changed since the command was requested. Either a new request replaced the first request, or the run
-// waits with a new plan.
+// addPlanChange says how the plan changed since the command was requested, which is r.Changed. Either this run replaces an earlier run
+// whose plan is no longer valid, or the same run waits with a new plan.
 func addPlanChange(card *card, r runs.Run) {
 	switch {
 	case r.Replaces != "":
@@ -241,7 +245,8 @@ func smallPrint(r runs.Run) []string {
 	return []string{stepProgress(r), exitText(r), elapsed(r), "run " + r.ID}
 }
 
-// addFindings adds the findings of a run's checks that people don't see elsewhere. With onlyStops, it leaves out all warnings.
+// addFindings adds what the checks before a run found, the worst first, unless people see it elsewhere. With onlyStops, it adds only the
+// findings that forbid the run, and no warnings.
 func addFindings(card *card, r runs.Run, onlyStops bool) {
 	reportHasFindings := r.Request.Dry && r.State != runs.Failed // The report of a dry run contains them.
 	if r.Plan == nil || reportHasFindings {
@@ -261,13 +266,15 @@ func addFindings(card *card, r runs.Run, onlyStops bool) {
 	}
 }
 
-// showsFinding reports whether a run's message lists a finding of its checks. With onlyStops, it lists no warnings.
+// showsFinding reports whether a run's message lists something that the checks before the run found. A finding of the level Stop forbids
+// the run, and any other is a warning. With onlyStops, the message lists no warnings.
 func showsFinding(r runs.Run, finding model.Finding, onlyStops bool) bool {
 	isInVerdict := r.Verdict != nil && slices.Contains(r.Verdict.Said, finding.Text)
 	if isInVerdict || finding.Text == r.Trouble { // The message shows this text already.
 		return false
 	}
-	if finding.Key == precheck.RolesDown && rolesSeenAfter(r) {
+	// The warning says that roles were down before the run. It is left out if the result has their newer state.
+	if finding.Key == precheck.RolesDown && rolesCheckedAfterChange(r) {
 		return false
 	}
 
@@ -278,13 +285,13 @@ func showsFinding(r runs.Run, finding model.Finding, onlyStops bool) bool {
 		return false
 	}
 
-	// A warning appears when the run ends. Only the warning of a suspect update appears earlier.
+	// A warning appears when the run ends. Only the warning that the plan installs a suspect update appears earlier.
 	return r.State.Final() || finding.Key == suspect.FindingKey
 }
 
-// rolesSeenAfter reports whether the verdict describes the roles after a change that didn't fail. Findings about the roles from
-// before the change may then be out of date.
-func rolesSeenAfter(r runs.Run) bool {
+// rolesCheckedAfterChange reports whether a run's result has the state of the cluster's roles after a change that didn't fail. Warnings
+// about the roles from before the change may then be out of date.
+func rolesCheckedAfterChange(r runs.Run) bool {
 	isChangeWithoutFailure := r.Effect != model.Read && r.State != runs.Failed
 	hasRoles := r.Verdict != nil && r.Verdict.Data.Roles != nil
 	return isChangeWithoutFailure && hasRoles
@@ -302,7 +309,7 @@ func addRequestLocation(card *card, location RequestLocation, expires time.Time)
 	card.line(append(line, card.text("; expires "), date(expires), card.text("."))...)
 }
 
-// cancellationText explains what a cancellation does before the run has ended.
+// cancellationText says what alsbot does about a run that somebody asked to cancel, and that hasn't ended yet.
 func cancellationText(r runs.Run) string {
 	switch {
 	case r.Verifying():
@@ -319,6 +326,7 @@ func cancellationText(r runs.Run) string {
 func addOutcome(card *card, r runs.Run) {
 	shown := runview.Of(r)
 	hasSummary := r.Verdict != nil && r.Verdict.Summary != ""
+	// If there is a headline, it already gives the result.
 	if hasSummary && shown.Headline == "" {
 		card.line(card.text(shown.Summary.Sentence))
 	}
@@ -330,9 +338,11 @@ func addOutcome(card *card, r runs.Run) {
 	if shown.Later.Sentence != "" {
 		card.line(card.text(concernIcon + " " + shown.Later.Sentence))
 	}
+	// A person acknowledged that the outcome is unknown, or gave up on an unreachable node.
 	if r.Settled != nil {
 		card.line(append([]span{card.text(acknowledgedBy)}, principal(card, r.Settled.By)...)...)
 	}
+	// A service stopped working after an update, and this is the last entry in its log.
 	if shown.LogLine != "" {
 		card.pre(shown.LogLine, maxLine)
 	}
@@ -359,14 +369,15 @@ func reportText(r runs.Run) string {
 	return text
 }
 
-// addReport adds the text of a run's report. It folds away what people rarely need.
+// addReport adds text, the detailed report of a run's result. What people rarely need goes into a collapsed section.
 func addReport(card *card, r runs.Run, text string) {
 	var rows [][]string
 	if r.Verdict != nil {
 		rows = r.Verdict.Table
 	}
 
-	// Fold the report of a change away if it only confirms a success, or if the summary already explains a failure.
+	// Collapse the report of a change if it only confirms a success, without a warning or a table. Do so too if the change didn't succeed,
+	// because the summary already explains that.
 	isChange := r.Effect != model.Read && !r.Request.Dry
 	onlyConfirms := r.Verdict != nil && !r.Verdict.Concern && rows == nil
 	isRarelyNeeded := r.State != runs.Succeeded || onlyConfirms
@@ -436,7 +447,7 @@ func stepProgress(r runs.Run) string {
 }
 
 // exitText describes the exit status of the first step that failed, or else of the last step. It returns "" if that is the status that
-// the step should have, and says that the status of a lost step is unknown.
+// the step should have. If the run's outcome is unknown (Lost) and a step ended without a status, it says that the status is unknown.
 func exitText(r runs.Run) string {
 	var decisive *runs.StepRecord
 	for i, record := range r.Steps {
@@ -453,6 +464,7 @@ func exitText(r runs.Run) string {
 		}
 
 		decisive = &r.Steps[i]
+		// Tolerate lets the plan go on although the step fails.
 		failed := *record.Exit != roll.GoodExit(record.Step) && !record.Step.Tolerate
 		if failed {
 			break

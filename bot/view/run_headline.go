@@ -10,7 +10,7 @@ import (
 )
 
 // addHeadline adds the first line of a run's message: the result if there is one, and otherwise the state and the command.
-// The mentions are for a run that didn't succeed.
+// mentions names the people to notify of a run that didn't succeed, and may be empty.
 func addHeadline(card *card, r runs.Run, mentions ...span) {
 	shown := runview.Of(r)
 	if shown.Headline != "" {
@@ -55,6 +55,7 @@ func addResultHeadline(card *card, r runs.Run, mentions []span) {
 	}
 
 	first, rest = phrase.SplitLongSentence(first, rest)
+	// Since is set once the hosts that the run left out of service are back. The rest of the headline is out of date then.
 	rest = cmp.Or(shown.Since, rest)
 
 	line := []span{card.text(shown.Icon + " ")}
@@ -70,10 +71,11 @@ func runLabel(r runs.Run) (icon, stateLabel string) {
 	return shown.Icon, shown.Label
 }
 
-// fallbackText returns a run's message as one line: "ICON State: COMMAND, run ID. SUMMARY". Programs parse this line, so it contains
-// the state's name and not its label.
+// fallbackText returns a run's message as one line, which Slack shows in notifications: "ICON State: COMMAND, run ID. SUMMARY". Programs
+// parse this line, so it contains the state's name and not its label.
 func fallbackText(r runs.Run) string {
 	shown := runview.Of(r)
+	// The outcome of an automatic undo replaces the run's own summary. Later is what a check after the run's end found.
 	summary := cmp.Or(shown.Outcome, shown.Summary.Recorded, shown.Trouble.Recorded)
 
 	line := fallbackPrefix(shown.Icon, r)

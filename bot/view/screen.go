@@ -10,7 +10,8 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// screenMessage renders the result of a read that has a screen: a headline, a few rows, and the next step.
+// screenMessage renders a result that comes with a ready layout, a screen, such as that of `status`. The screen's first line is the
+// headline, and the others are rows, for example one for each host. The next step and the requester follow.
 func screenMessage(card *card, r runs.Run, screen []model.Line) Message {
 	shown := runview.Of(r)
 	icon := cmp.Or(runview.HeadlineIcon(screen), shown.Icon)
@@ -31,7 +32,8 @@ func screenMessage(card *card, r runs.Run, screen []model.Line) Message {
 	return card.finish(fallbackText(r))
 }
 
-// addScreenRows adds the lines of a screen, as far as they fit. It returns the notes that belong in the small print, and doesn't add them.
+// addScreenRows adds the rows of a result, such as the hosts in `status`, as far as they fit. Lines that are marked Small belong in the
+// small print at the end of the message, so it returns them and doesn't add them.
 func addScreenRows(card *card, screen []model.Line) (notes []string) {
 	var rows []model.Line
 	for _, line := range screen {
@@ -46,7 +48,8 @@ func addScreenRows(card *card, screen []model.Line) (notes []string) {
 	return notes
 }
 
-// screenLines returns a line for each row of a screen: its icon, its head in bold, and its text. The rows that don't fit are counted.
+// screenLines renders the rows of a result, such as the hosts in `status`. Each line has an icon, a name in bold (Head), and a text.
+// The rows that don't fit into the message are counted.
 func screenLines(card *card, rows []model.Line) (lines [][]span) {
 	for i, row := range rows {
 		if card.remaining < len(row.Head)+len(row.Text)+omissionLength {

@@ -20,10 +20,11 @@ const (
 	maxWarnedLines = 3   // how many clusters that are done with a warning get a line of their own
 )
 
-// sequence renders the one message of a change on a group. Clusters that are done or untouched share a line, so that 50 clusters
-// fit on a phone.
+// sequence renders the one message of a sequence, which is a change on a group that goes from cluster to cluster. Clusters that are done
+// or untouched share a line, so that 50 clusters fit on a phone.
 func (rd Renderer) sequence(status RunStatus) Message {
 	r := withoutHiddenClusters(status.Run)
+	// The change has reached a cluster that some readers of the channel may not see.
 	if isAtHiddenMember(r) {
 		status = RunStatus{} // The approvers and their channel would reveal the cluster too.
 	}
@@ -53,6 +54,7 @@ func (rd Renderer) sequence(status RunStatus) Message {
 	}
 
 	continues := ""
+	// This change resumes an earlier one that stopped.
 	if r.Continues != "" {
 		continues = "continues run " + r.Continues
 	}
@@ -62,8 +64,8 @@ func (rd Renderer) sequence(status RunStatus) Message {
 	return card.finish(strings.TrimSpace(fallbackText(r) + " " + prose.Sentence(r.Trouble)))
 }
 
-// withoutHiddenClusters returns a copy of a sequence that its channel may read. If not everybody in the channel may see a cluster, the
-// copy contains neither the name of that cluster nor anything about it except for its state.
+// withoutHiddenClusters returns a copy of a run on a group of clusters that everybody in its channel may read. If some of them may not see
+// a cluster, the copy contains neither the name of that cluster nor anything about it except for its state.
 func withoutHiddenClusters(r runs.Run) runs.Run {
 	if !runs.HidesMembers(r) {
 		return r
@@ -106,12 +108,14 @@ func memberName(m runs.Member) string {
 	return "@" + m.Cluster
 }
 
-// sequenceLabel returns the icon and the label of a sequence's present state.
+// sequenceLabel returns the icon and the label for a change that goes through a group cluster by cluster, such as "Now at @web, 2 of 5".
 func sequenceLabel(r runs.Run) (icon, stateLabel string) {
 	icon, _ = runview.OfState(r.State)
+	// Turn is the index of the first cluster that isn't done.
 	turn := r.Turn()
 	allDone := turn == len(r.Members)
 	if allDone {
+		// A backup that lacks some data lets the change go on, but leaves it unconfirmed.
 		if r.State == runs.Unconfirmed {
 			return icon, "Not all backups are complete"
 		}
@@ -135,8 +139,9 @@ func sequenceLabel(r runs.Run) (icon, stateLabel string) {
 // hasWarning reports whether a member of a sequence is done, with a warning.
 func hasWarning(m runs.Member) bool { return m.HasDoneItsWork() && m.Warned }
 
-// memberLines returns the lines about the clusters of a sequence: which are done, the state of the cluster whose turn it is, and which
-// are still to come. Clusters in the same state share a line, except for those at work and a few with warnings.
+// memberLines returns the lines about a change that goes through a group cluster by cluster (a sequence). They say which clusters are done,
+// how the present one is doing, and which are still to come. Clusters in the same state share a line, except for those at work and a few
+// with warnings.
 func memberLines(card *card, status RunStatus) [][]span {
 	sequence := status.Run
 	var warningLines, turnLines [][]span
@@ -145,7 +150,7 @@ func memberLines(card *card, status RunStatus) [][]span {
 	turn := sequence.Turn()
 	for i, member := range sequence.Members {
 		name := memberName(member)
-		// A cluster that was requested before its turn may have started, or be known to stop the sequence.
+		// A cluster's run may be requested before its turn. If that run has already ended badly, the sequence will stop there.
 		willStopSequence := member.Run != "" && member.State.Final() && !sequence.State.Final()
 		showsStop := willStopSequence && len(turnLines) <= maxWarnedLines
 
@@ -156,6 +161,7 @@ func memberLines(card *card, status RunStatus) [][]span {
 		case member.State == runs.Succeeded && member.Began:
 			done = append(done, name)
 		case member.State == runs.Succeeded:
+			// The run succeeded without starting a step, because there was nothing to do.
 			unchanged = append(unchanged, name)
 		case i == turn:
 			turnLines = append(turnLines, turnLine(card, status, member))
@@ -196,8 +202,8 @@ func sharedLine(card *card, icon string, names []string, state string) [][]span 
 	return [][]span{{card.text(icon + " " + phrase.AbbreviateList(names, "clusters", maxRollNames) + ": " + state)}}
 }
 
-// turnLine returns the line about one member of a sequence. If status contains an open request, the line says who can approve it, and
-// in which channel.
+// turnLine returns the line about one cluster (member) in a change on a group, with the state of that cluster's run. If status contains a
+// pending approval request, the line says who can approve it and in which channel, or why Slack refused to post it.
 func turnLine(card *card, status RunStatus, member runs.Member) []span {
 	icon, _ := runview.OfState(member.State)
 	switch {
@@ -223,7 +229,7 @@ func turnLine(card *card, status RunStatus, member runs.Member) []span {
 	return line
 }
 
-// addSequenceButtons adds Cancel to an open sequence, and Retry to a sequence that stopped and can go on.
+// addSequenceButtons adds Cancel to a change on a group of clusters that hasn't ended, and Retry to one that stopped and can go on.
 func addSequenceButtons(card *card, r runs.Run) {
 	switch {
 	case !r.State.Final() && r.Cancel == nil:
@@ -233,14 +239,14 @@ func addSequenceButtons(card *card, r runs.Run) {
 	}
 }
 
-// addPlace adds the position of a run's cluster in its sequence, if the run belongs to a sequence.
+// addPlace says at which position a run's cluster comes in a change on a group, if the run is part of such a change.
 func addPlace(card *card, r runs.Run) {
 	if r.Sequence != nil {
 		card.line(card.text("Cluster " + r.Sequence.String() + "."))
 	}
 }
 
-// addHowToResume says how to go on with a sequence, if this run belongs to the sequence and stopped it.
+// addHowToResume says how to go on with the remaining clusters, if this run is part of a change on a group and stopped that change.
 func addHowToResume(card *card, r runs.Run) {
 	hasLaterClusters := r.Sequence != nil && r.Sequence.Nth < r.Sequence.Of
 	if !hasLaterClusters || !endedWithoutSuccess(r) {
@@ -253,7 +259,8 @@ func addHowToResume(card *card, r runs.Run) {
 	}
 }
 
-// cancelWithSequence says what the Cancel button of a run does, also to the rest of its sequence.
+// cancelWithSequence explains what the Cancel button of a run does. If the run is a change on a group of clusters (a sequence), or a part
+// of one, it also says that the later clusters stay untouched.
 func cancelWithSequence(r runs.Run) string {
 	switch {
 	case r.IsSequence():

@@ -13,7 +13,8 @@ import (
 	"alsbot/internal/runs"
 )
 
-// shortReport renders a verdict that consists of a few paragraphs, each with its button. The details are folded, or in the thread.
+// shortReport renders a result that consists of a few paragraphs, such as the daily report. A paragraph may have a button for the command
+// that it suggests. The details are in a collapsed section, or in the thread.
 func shortReport(card *card, r runs.Run) Message {
 	verdict := r.Verdict
 	offers := r.Offers()
@@ -65,7 +66,8 @@ func shortReport(card *card, r runs.Run) Message {
 	return card.finish(fallbackText(r))
 }
 
-// reportLine renders a line of a short report. If the line's text begins with its head, the head isn't repeated.
+// reportLine renders a line of the daily report: its icon, its beginning (Head) in bold, and its text. If the text begins with the head,
+// the head isn't repeated.
 func reportLine(card *card, line model.Line) (spans []span) {
 	if line.Icon != "" {
 		spans = append(spans, card.text(line.Icon+" "))

@@ -111,7 +111,8 @@ func tableText(b *slack.TableBlock) string {
 	return prose.Table(rows)
 }
 
-// report appends the text of a run's report. The part of the text that shows rows becomes a table, if Slack accepts that table.
+// report appends the text of a run's report, monospaced. rows are the cells of a table that the text also contains. That part of the text
+// is replaced by a Slack table, if Slack accepts that table.
 func (c *card) report(text string, rows [][]string) {
 	before, rows, after := prose.CutTable(text, rows)
 	c.pre(before, maxReport)
