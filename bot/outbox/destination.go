@@ -18,8 +18,9 @@ type destinations struct {
 	index  messageIndex
 }
 
-// channelOf returns the channel of a row's message, which is also the name of its queue. If the message isn't posted yet, that is
-// the channel where it will be posted. key is the message's key. channelOf returns "" if the row's run can't be loaded.
+// channelOf returns the Slack channel for a row of the outbox, which is also the name of the queue in which its message waits. If the
+// message isn't posted yet, that is the channel where it will be posted. key is the message's key, such as "run/ID". channelOf returns ""
+// if the row's run can't be loaded.
 func (ds destinations) channelOf(ctx context.Context, key string, row runs.Outgoing) string {
 	if location, ok, err := ds.index.find(ctx, key); err == nil && ok {
 		return location.Channel
@@ -45,9 +46,14 @@ func (ds destinations) channelOf(ctx context.Context, key string, row runs.Outgo
 	return channel
 }
 
-// runDestination returns where a run's message goes: where the run was requested, or else to its cluster's channel. Unless the run was
-// requested in a thread, it joins the thread of a related message, if there is one: that of its sequence, of the known cause of its
-// failure, of the run that it follows, or of the first of its schedule's failures in a row.
+// runDestination returns where a run's message goes: where the run was requested, or else to its cluster's channel. A change that was
+// requested in a direct message goes to the cluster's channel too. An empty thread means the channel itself.
+//
+// Unless the run was requested in a thread, it joins the thread of a related message, if there is one. That message is about:
+//   - the change on a group of clusters (sequence) that the run is part of,
+//   - the known cause of its failure, such as an alert about an unreachable host,
+//   - the run that triggered it, or
+//   - the first of its schedule's failures in a row.
 func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel, thread string) {
 	channel, thread = r.Origin.Channel, r.Origin.Thread
 	clusterChannel := ds.clusterChannel(r.Request.Cluster)
@@ -63,6 +69,7 @@ func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel,
 		return channel, ds.sequenceThread(ctx, r, channel)
 	}
 
+	// A failure is suppressed if people needn't be notified of it, for example because they already know its cause.
 	if suppression, isSuppressed := ds.index.suppressionOf(ctx, r); isSuppressed {
 		if cause, ok := ds.causeThread(ctx, suppression.Thread, clusterChannel); ok {
 			return cause.Channel, cause.TS
@@ -84,8 +91,8 @@ func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel,
 	return channel, ""
 }
 
-// causeThread returns the message in a channel that reported the cause of a suppressed failure. id is the ID of an alert's thread or
-// of a run. It reports false if the channel has no such message, or if the store can't be read.
+// causeThread returns the message in a channel that already reported why a run failed, so that the run can be posted in its thread. id is
+// the ID of an alert's thread or of an earlier run. It reports false if the channel has no such message, or if the store can't be read.
 func (ds destinations) causeThread(ctx context.Context, id, channel string) (slackapi.MessageRef, bool) {
 	alertLocation, err := ds.index.alertThread(ctx, id, channel)
 	if err == nil && alertLocation.TS != "" {
@@ -100,8 +107,8 @@ func (ds destinations) causeThread(ctx context.Context, id, channel string) (sla
 	return runLocation, runLocation.TS != "" && runLocation.Channel == channel
 }
 
-// earlierRunThread returns the thread in which a run continues the message of an earlier run. It reports false if the earlier run has
-// no message, or if the store can't be read.
+// earlierRunThread returns the thread for a run that follows an earlier run, as the copy of a backup follows the backup. That is the thread
+// of the earlier run's message. It reports false if the earlier run has no message, or if the store can't be read.
 func (ds destinations) earlierRunThread(ctx context.Context, earlierID string) (slackapi.MessageRef, bool) {
 	location, _, err := ds.index.find(ctx, runKey(earlierID))
 	if err != nil || location.TS == "" {
@@ -113,7 +120,7 @@ func (ds destinations) earlierRunThread(ctx context.Context, earlierID string) (
 		return location, true
 	}
 
-	// The earlier message may itself be a reply, in the thread of a sequence or of an earlier failure.
+	// The earlier message may itself be a reply, in the thread of a change on a group or of an earlier failure.
 	if channel, thread := ds.runDestination(ctx, earlier); channel == location.Channel && thread != "" {
 		location.TS = thread
 	}
@@ -128,9 +135,11 @@ func isChangeByDirectMessage(r runs.Run) bool {
 	return isDirectMessage && isChange
 }
 
-// onlyInDailyReport reports whether a run gets no message of its own. That holds for runs of a schedule with `report: daily`, and
-// their follow-up runs, as long as nothing new is wrong. The first success after failures always gets a message.
+// onlyInDailyReport reports whether a run gets no message of its own. That holds for runs of a schedule with `report: daily`, as long as
+// nothing new is wrong. It also holds for the runs that they trigger, such as the copy of a backup. The first success after failures
+// always gets a message.
 func (ds destinations) onlyInDailyReport(ctx context.Context, r runs.Run) bool {
+	// Concern marks a success with a warning, and Announced means that people were already notified of that warning.
 	hasNewConcern := r.Verdict != nil && r.Verdict.Concern && !r.Attention.Announced
 	succeededCleanly := r.State == runs.Succeeded && !hasNewConcern
 	if r.State.Final() && !succeededCleanly {
@@ -148,11 +157,11 @@ func (ds destinations) onlyInDailyReport(ctx context.Context, r runs.Run) bool {
 		return err == nil && ds.onlyInDailyReport(ctx, earlier)
 	}
 
-	return ds.reportsBy(r, config.ReportDaily)
+	return ds.hasReportSetting(r, config.ReportDaily)
 }
 
-// reportsBy reports whether a run belongs to a schedule whose setting `report` has this value.
-func (ds destinations) reportsBy(r runs.Run, value string) bool {
+// hasReportSetting reports whether a run belongs to a schedule whose setting `report` has this value, such as "daily".
+func (ds destinations) hasReportSetting(r runs.Run, value string) bool {
 	if r.By.Source != runs.FromSchedule {
 		return false
 	}
@@ -200,7 +209,8 @@ func (ds destinations) requestChannel(r runs.Run, location slackapi.MessageRef, 
 	return location.Channel
 }
 
-// threadOf returns the thread in which replies about a run are posted. The result has no TS if the run has no message.
+// threadOf returns the thread in which replies about a run are posted. If the run has no message in Slack, the result's timestamp (TS)
+// is empty.
 func (s *Sender) threadOf(ctx context.Context, r runs.Run) (slackapi.MessageRef, error) {
 	location, _, err := s.index.find(ctx, runKey(r.ID))
 	if err != nil || location.TS == "" {

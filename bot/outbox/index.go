@@ -44,8 +44,8 @@ func (x messageIndex) lastPosted(ctx context.Context, schedule string) (digest s
 	return digest, err
 }
 
-// ackRows records in one transaction that a message was sent (see recordSent). It retries until ctx ends, because a message that Slack
-// has but the store doesn't know of would be sent again.
+// ackRows records in one transaction that Slack has a message: it stores where the message is, and deletes its rows from the outbox.
+// It retries until ctx ends, because a message that Slack has but the store doesn't know of would be sent again.
 func (x messageIndex) ackRows(ctx context.Context, msg *message) error {
 	if len(msg.rows) == 0 {
 		return nil // A progress update has no rows.
@@ -64,7 +64,8 @@ func (x messageIndex) ackRows(ctx context.Context, msg *message) error {
 	}
 }
 
-// recordSent stores the new location of a sent message, runs the message's inTx, and deletes its rows from the outbox.
+// recordSent updates the store after Slack accepted a message. It stores the message's location (at) if that is new, and makes the further
+// writes that sending asked for (inTx). It then deletes the outbox rows that the message covered.
 func (x messageIndex) recordSent(tx store.Tx, msg *message) error {
 	if msg.at != nil {
 		if err := messages.Put(tx, msg.key, *msg.at); err != nil {
@@ -104,7 +105,7 @@ func (s *Sender) sweepDaily(ctx context.Context) {
 // runsBucket contains a record for each run. Sweep only checks whether a record exists, because decoding all runs would take long.
 const runsBucket = "runs"
 
-// Sweep deletes the locations of the messages whose runs or alerts are no longer in the store.
+// Sweep cleans up the records of where messages are in Slack. It deletes those whose runs or alerts are no longer in the store.
 func (s *Sender) Sweep(ctx context.Context) error {
 	keys, err := s.keysWithoutRun(ctx)
 	if err != nil {

@@ -83,8 +83,9 @@ func toClusterChannel(_ context.Context, s *Sender, row runs.Outgoing, _ map[str
 	return "say/" + row.Cluster + "/" + channel, channel
 }
 
-// queueName returns the queue of the message with a key, and adds it to scanQueues, the queues of the present scan. A queue that this
-// scan or the previous scan found is reused, so a message stays in its queue for as long as its rows wait.
+// queueName returns the queue in which the message with a key waits to be sent, which is usually the ID of its channel. scanQueues caches
+// the answers during one scan of the outbox, and s.queueOf has those of the previous scan. Both are reused, so a message stays in its
+// queue for as long as its rows wait.
 func (s *Sender) queueName(ctx context.Context, key string, row runs.Outgoing, scanQueues map[string]string) string {
 	if name, ok := scanQueues[key]; ok {
 		return name

@@ -17,10 +17,12 @@ func (ds destinations) joinsRequest(ctx context.Context, r runs.Run, requestChan
 	return channel == requestChannel && thread == "" && !isPrivate(r)
 }
 
-// awaitsRequest reports whether a run without a message gets none for now, because its request is about to be posted in its channel.
+// awaitsRequest reports whether the first message of a run should wait, because its approval request is about to be posted in the same
+// channel. The request then serves as the run's message too.
 func (ds destinations) awaitsRequest(ctx context.Context, r runs.Run) (bool, error) {
 	// A planned run that is held up gets its own message, so that people learn what it waits for.
 	isHeldUp := r.Remark != "" || r.Stalled()
+	// Quorum is the number of approvals that the run needs.
 	willRequestApproval := r.State == runs.Planned && r.Quorum > 0 && !isHeldUp
 	if r.State != runs.Awaiting && !willRequestApproval {
 		return false, nil
@@ -31,11 +33,12 @@ func (ds destinations) awaitsRequest(ctx context.Context, r runs.Run) (bool, err
 		return false, err
 	}
 
+	// The request has no timestamp in Slack, and no error code from an attempt to post it.
 	isUnsent := request.TS == "" && request.Refused == ""
 	return isUnsent && ds.joinsRequest(ctx, r, request.Channel), nil
 }
 
-// hasOneMessage reports whether a run and its request share a message.
+// hasOneMessage reports whether a run and its approval request share one Slack message. That happens if both go to the same channel.
 func (x messageIndex) hasOneMessage(ctx context.Context, runID string) (bool, error) {
 	runLocation, _, err := x.find(ctx, runKey(runID))
 	if err != nil {
@@ -49,7 +52,8 @@ func (x messageIndex) hasOneMessage(ctx context.Context, runID string) (bool, er
 	return runLocation.TS != "" && runLocation == requestLocation, nil
 }
 
-// andThen adds a step to the transaction that deletes the message's rows, after the steps that it already has. next may be nil.
+// andThen adds next to the writes that are made once the message is sent, in the transaction that deletes its rows from the outbox.
+// next runs after the writes that were added before. It may be nil.
 func (m *message) andThen(next func(store.Tx) error) {
 	if next == nil {
 		return
@@ -69,8 +73,9 @@ func (m *message) andThen(next func(store.Tx) error) {
 	}
 }
 
-// closeRequest makes the request of an approved run show how the run ended, if the request is a message of its own. The request links
-// to the run's message, so its row is added only when the run's message is recorded as sent.
+// closeRequest arranges that the approval request of an approved run shows how the run ended, if the request is a message of its own.
+// It does so by adding a row to the outbox. The request links to the run's message, so the row is added only when that message is recorded
+// as sent.
 func (s *attempt) closeRequest(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	wasApproved := a != nil && a.State == runs.ApprovalGiven
 	if !r.State.Final() || !wasApproved {

@@ -175,7 +175,8 @@ func NewSender(o Options) *Sender {
 	}
 }
 
-// Run sends until ctx ends, then waits for the messages that are being sent.
+// Run sends the outbox to Slack until ctx ends, then waits for the messages that are being sent. It scans the outbox again when rows are
+// added, an attempt ends, or a run makes progress. While many rows wait (hasBacklog), it scans only by the timer.
 func (s *Sender) Run(ctx context.Context) error {
 	var sweeping sync.WaitGroup
 	defer sweeping.Wait()
@@ -259,7 +260,8 @@ func (s *Sender) scan(ctx context.Context) time.Duration {
 	return wait
 }
 
-// startNext starts the next message of an idle queue, unless too many messages or uploads are in progress.
+// startNext starts sending the next message of a channel's idle queue. It does nothing if too many messages are being sent. It also does
+// nothing if the message is a file from a node, and too many such uploads are in progress, in total or from its cluster.
 func (s *Sender) startNext(ctx context.Context, q *channelQueue) {
 	if s.active >= maxActive {
 		return
@@ -299,7 +301,8 @@ func (s *Sender) continueQueue(ctx context.Context, sent *message) {
 	}
 }
 
-// enqueue replaces the messages of all queues by those that the rows ask for. Rows about the same message are merged.
+// enqueue rebuilds the queue of each channel from the rows that wait in the outbox. Rows about the same Slack message are merged, so that
+// three changes of one run become a single update.
 func (s *Sender) enqueue(ctx context.Context, rows []runs.Outgoing) {
 	for _, q := range s.queues {
 		q.messages = nil
@@ -310,6 +313,7 @@ func (s *Sender) enqueue(ctx context.Context, rows []runs.Outgoing) {
 	for _, row := range rows {
 		msg := s.messageOf(ctx, row, scanQueues)
 		id := msg.queue + "\x00" + msg.key
+		// If each row has its own text, a message takes only maxTexts of them. For other kinds maxTexts is 0, and all rows are merged.
 		maxRows := cmp.Or(kindOf(row.Kind).maxTexts, scanLimit)
 		if earlier := messageByID[id]; earlier != nil && len(earlier.rows) < maxRows {
 			earlier.rows = append(earlier.rows, row)
@@ -341,7 +345,7 @@ func (s *Sender) messageOf(ctx context.Context, row runs.Outgoing, scanQueues ma
 	return msg
 }
 
-// countFile adds delta to the numbers of running uploads from nodes, if the message is such an upload.
+// countFile adds delta to the numbers of running uploads, in total and for the cluster, if the message uploads a file from a node.
 func (s *Sender) countFile(msg *message, delta int) {
 	if msg.kind != runs.PostFile {
 		return
@@ -377,7 +381,8 @@ func (s *Sender) start(ctx context.Context, q *channelQueue, msg *message) {
 	}()
 }
 
-// finish records the result of an attempt, and frees its queue.
+// finish records how an attempt to send a message ended, and frees the channel's queue for the next message. After an error it schedules
+// a retry. After a success it resets the backoff, and records that Slack works.
 func (s *Sender) finish(outcome result) {
 	msg := outcome.msg
 	s.active--
@@ -398,7 +403,7 @@ func (s *Sender) finish(outcome result) {
 	s.client.Outages.Recovered()
 	s.health.SetSendError(nil)
 	if msg.misplaced {
-		s.markDirty(runKey(msg.run)) // The run's message names the channel of the request, so it must be updated.
+		s.markDirty(runKey(msg.run)) // The approval request isn't in the expected channel, which the run's message names.
 	}
 }
 
@@ -425,6 +430,7 @@ func (s *Sender) scheduleRetry(q *channelQueue, msg *message, err error) {
 	q.backoff = min(max(q.backoff*2, s.retryFirst), slackapi.RetryMax)
 	q.notBefore = time.Now().Add(q.backoff)
 	if failure.Class == slackapi.Unanswered {
+		// Slack may have the message, so the next attempt first checks that Slack answers at all.
 		q.answerLost = true
 	}
 

@@ -10,7 +10,8 @@ import (
 	"alsbot/internal/runs"
 )
 
-// markDirty records that a message is out of date. It reports whether that wasn't known yet, so that a scan is needed.
+// markDirty records that the Slack message with a key is out of date, together with when it last showed progress. It reports whether that
+// wasn't known yet, so that a scan of the outbox is needed.
 func (s *Sender) markDirty(key string) bool {
 	if _, isDirty := s.dirty[key]; isDirty {
 		return false
@@ -19,8 +20,9 @@ func (s *Sender) markDirty(key string) bool {
 	return true
 }
 
-// showDirty starts the updates of outdated messages that are due, and returns the time until the next one is due. Progress has
-// the lowest priority: it uses only idle queues, and leaves a part of the rate limit to changes of state.
+// showDirty starts the updates of Slack messages that no longer show the progress of their runs (s.dirty), at most one in progressEvery
+// for each. It returns the time until the next one is due. Progress has the lowest priority: it uses only idle queues, and leaves a part
+// of the rate limit to changes of state.
 func (s *Sender) showDirty(ctx context.Context, now time.Time) time.Duration {
 	wait := slackapi.RetryMax
 	for key, lastShown := range s.dirty {
@@ -81,6 +83,7 @@ func (s *attempt) showProgress(ctx context.Context, r runs.Run, a *runs.Approval
 	if err != nil {
 		return err
 	}
+	// The message isn't posted, so there is nothing to update.
 	if location.TS == "" {
 		return nil
 	}

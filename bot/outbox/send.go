@@ -25,7 +25,7 @@ type attempt struct {
 	graceCtx context.Context // outlives a shutdown for a moment, so that a message that Slack accepted is also recorded
 }
 
-// send sends a message and deletes its rows. It returns an error if the message has to be sent again.
+// send sends a message to Slack, and deletes its rows from the outbox. It returns an error if the message has to be sent again.
 // If Slack will never accept it, send logs that and deletes the rows.
 func (s *attempt) send(ctx context.Context) error {
 	if s.q.answerLost {
@@ -41,7 +41,7 @@ func (s *attempt) send(ctx context.Context) error {
 	defer cancel()
 
 	err := s.sendByKind(ctx)
-	if err != nil && !s.dropsAfter(err) {
+	if err != nil && !s.givesUpAfterError(err) {
 		return err
 	}
 
@@ -70,8 +70,8 @@ func (s *attempt) sendByKind(ctx context.Context) error {
 	return send(s, ctx, r, approval)
 }
 
-// dropsAfter reports whether the message is given up after an error, because another attempt can't succeed. If so, it logs why.
-func (s *attempt) dropsAfter(err error) bool {
+// givesUpAfterError reports whether the message is dropped after err, because another attempt can't succeed. If so, it logs why.
+func (s *attempt) givesUpAfterError(err error) bool {
 	if isUnknownRun(err) {
 		s.log.Warn("the run of this message is no longer in the store", "run", s.msg.run, "kind", s.msg.kind)
 		return true
@@ -106,7 +106,7 @@ func (s *attempt) post(ctx context.Context, to slackapi.MessageRef, m view.Messa
 	if err := s.q.posts.Wait(ctx); err != nil {
 		return slackapi.MessageRef{}, err
 	}
-	if err := s.waitFor(ctx, slackapi.MethodPost); err != nil {
+	if err := s.waitUntilAllowed(ctx, slackapi.MethodPost); err != nil {
 		return slackapi.MessageRef{}, err
 	}
 
@@ -120,16 +120,17 @@ func (s *attempt) post(ctx context.Context, to slackapi.MessageRef, m view.Messa
 // update replaces the message at the given location. It counts against the rate limit of updates but doesn't wait for it. Only
 // progress waits, in showDirty.
 func (s *attempt) update(ctx context.Context, at slackapi.MessageRef, m view.Message) error {
-	return s.updateAs(ctx, s.msg.key, at, m)
+	return s.updateWithKey(ctx, s.msg.key, at, m)
 }
 
-// updateAs is like update, for the message with a certain key. The key gives the run and the kind for the message's metadata.
-func (s *attempt) updateAs(ctx context.Context, key string, at slackapi.MessageRef, m view.Message) error {
+// updateWithKey replaces the Slack message at a location with m. It counts against alsbot's own rate limit for updates, but doesn't wait
+// for it. key has the form "KIND/RUN", and gives the kind and the run for the message's metadata.
+func (s *attempt) updateWithKey(ctx context.Context, key string, at slackapi.MessageRef, m view.Message) error {
 	// The rate limiter may go into debt by at most one burst, so that many updates don't hold back progress for long.
 	if s.updates.Tokens() > -updateBurst {
 		s.updates.ReserveN(time.Now(), 1)
 	}
-	if err := s.waitFor(ctx, slackapi.MethodUpdate); err != nil {
+	if err := s.waitUntilAllowed(ctx, slackapi.MethodUpdate); err != nil {
 		return err
 	}
 
@@ -138,25 +139,27 @@ func (s *attempt) updateAs(ctx context.Context, key string, at slackapi.MessageR
 	return s.client.Update(s.graceCtx, at, m)
 }
 
-// waitFor waits until Slack allows calls of a method. It then checks that this replica still has the store. If another replica
-// took over, nobody would correct a message that this replica sends.
-func (s *Sender) waitFor(ctx context.Context, method string) error {
+// waitUntilAllowed waits until Slack's rate limit allows calls of an API method. It then checks with an empty transaction that this replica
+// of alsbot still has the store. If another replica took over, nobody would correct a message that this replica sends.
+func (s *Sender) waitUntilAllowed(ctx context.Context, method string) error {
 	if !grace.Sleep(ctx, s.client.PausedFor(method)) {
 		return ctx.Err()
 	}
 	return s.st.View(ctx, func(store.Tx) error { return nil })
 }
 
-// sendRun shows the present state of a run, and keeps the run's approval request in step with it.
+// sendRun posts or updates the Slack message of a run, and keeps the run's approval request in step with it. The run and its request may
+// share one message.
 func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	isShared, err := s.index.hasOneMessage(ctx, r.ID)
 	if err != nil {
 		return err
 	}
 
+	// Outdated means that the plan has changed, and Slack still shows the earlier plan.
 	hasOutdatedRequest := a != nil && a.Outdated && view.IsOpenRequest(r, *a)
 	if isShared && hasOutdatedRequest {
-		return nil // A row of the request shows the new plan in the shared message.
+		return nil // The outbox has another row for the request, which will show the new plan in the shared message.
 	}
 
 	if err := s.showRun(ctx, r, a); err != nil {
@@ -172,7 +175,8 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	return s.closeRequest(ctx, r, a)
 }
 
-// showRun posts or updates the run's one message. It posts nothing for a run that needs no message, or none yet.
+// showRun posts or updates the run's one message. It posts nothing for a run that needs no message, or none yet. A location without a
+// timestamp (TS) means that the message isn't posted.
 func (s *attempt) showRun(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	m, err := s.runMessage(ctx, r, a)
 	if err != nil {
@@ -201,16 +205,17 @@ func (s *attempt) showRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 		}
 	}
 
-	// The result was a direct message until it was shared. Post it anew in the channel.
+	// The result was a direct message until its requester shared it. Post it anew in the channel.
 	if r.Shared != nil && location.Channel != channel {
 		location = slackapi.MessageRef{}
 	}
 	isPosted := location.TS != ""
 
+	// If a separate message notified people of the run's failure, update the buttons of that message.
 	s.renewFailure(ctx, r, a)
 
-	// A suppression without a thread means that people weren't notified of the schedule's failures. A further failure then gets no
-	// message, and a success doesn't count as the end of a series of failures.
+	// A suppression says that people need no notification of a run that nobody requested. Without a thread, they weren't notified of the
+	// schedule's failures at all. A further failure then gets no message, and a success isn't shown as the end of those failures (Series).
 	suppression, isSuppressed := s.index.suppressionOf(ctx, r)
 	if isSuppressed && suppression.Thread == "" {
 		hasFailed := r.State.Final() && r.State != runs.Succeeded
@@ -224,7 +229,7 @@ func (s *attempt) showRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 		return nil
 	}
 
-	// This is also asked for a posted message, because it records a schedule's answer.
+	// A schedule may post only answers that changed. This is also asked for a posted message, because it records the answer.
 	shouldNotify, err := s.shouldNotify(ctx, r, channel)
 	if err != nil {
 		return err
@@ -242,8 +247,8 @@ func (s *attempt) isReportedElsewhere(ctx context.Context, r runs.Run, thread st
 	return s.onlyInDailyReport(ctx, r) || s.waitsForOutcome(ctx, r) || s.isSilentCopy(ctx, r, thread)
 }
 
-// deliverRun sends m, the message of a run. It updates the message at location or, if location has no TS, posts m in the channel
-// or thread of destination.
+// deliverRun sends m, the message of a run. It updates the message at location. If location has no timestamp (TS), it posts m at
+// destination, whose TS names a thread or is empty for the channel itself. If the channel refuses m, people are informed elsewhere.
 func (s *attempt) deliverRun(
 	ctx context.Context, r runs.Run, a *runs.Approval, m view.Message, location, destination slackapi.MessageRef,
 ) error {
@@ -253,6 +258,7 @@ func (s *attempt) deliverRun(
 	if location.TS == "" && destination.TS == "" {
 		err = s.postRun(ctx, r, a, channel, m)
 	} else {
+		// An update leaves out the outcome of an automatic undo if another message reports it.
 		err = s.updateOrPost(ctx, location, destination, s.messageBesideEscalation(ctx, r, a, m), m)
 	}
 	if s.logIfRefused(err, channel) {
@@ -264,7 +270,8 @@ func (s *attempt) deliverRun(
 		return err
 	}
 
-	// If the result went to the cluster's channel, a requester who asked in a direct message is notified too.
+	// If the result went to the cluster's channel, a requester who asked in a direct message is notified too. That isn't done for each
+	// cluster of a change on a group (Sequence).
 	leftDirectMessage := isChangeByDirectMessage(r) && channel != r.Origin.Channel
 	if leftDirectMessage && r.State.Final() && r.Sequence == nil {
 		const noRefusal = "" // No error code of Slack has to be explained.
@@ -275,7 +282,8 @@ func (s *attempt) deliverRun(
 }
 
 // handleRefusedRun handles a channel's refusal of m, the message of a run. It notifies the requester, and records refusal as the
-// message's location. Unless the run is a person's read, it then posts m in another channel, so that people learn how the run ends.
+// message's location. It then posts m in another channel, so that people learn how the run ends. It skips that if the run changes nothing
+// and no schedule started it.
 func (s *attempt) handleRefusedRun(
 	ctx context.Context, r runs.Run, m view.Message, refusal slackapi.MessageRef, isFirstRefusal bool,
 ) error {
@@ -304,11 +312,12 @@ func (s *attempt) handleRefusedRun(
 }
 
 // updateOrPost replaces the message at location with updated. If there is no such message or it can't be updated any more, it posts
-// fresh at destination, and records the new location in s.msg.at. fresh must not refer to replies in its thread.
+// fresh at destination, and records the new location in s.msg.at. A new message has no replies, so fresh must not refer to any.
 func (s *attempt) updateOrPost(ctx context.Context, location, destination slackapi.MessageRef, updated, fresh view.Message) error {
 	if location.TS != "" {
 		err := s.update(ctx, location, updated)
 		scope := slackapi.Classify(err).Scope()
+		// ScopeTarget means that the old message is unusable, and ScopeLayout that Slack refuses these blocks.
 		newMessageMayHelp := scope == slackapi.ScopeTarget || scope == slackapi.ScopeLayout
 		if !newMessageMayHelp {
 			return err // This is nil if the update succeeded.

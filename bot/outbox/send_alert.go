@@ -56,6 +56,7 @@ func (s *attempt) sendAlert(ctx context.Context, _ runs.Run, _ *runs.Approval) e
 	}
 
 	isReply := thread.TS != ""
+	// A reply also appears in the channel if it is marked as loud, or is meant as the alert's first message.
 	mustBeSeen := content.IsLoud || content.Opens
 	m := s.render.Alert(content, row.Cluster, runs.AsOf(row.At))
 	m.Broadcast = isReply && mustBeSeen
@@ -70,6 +71,7 @@ func (s *attempt) sendAlert(ctx context.Context, _ runs.Run, _ *runs.Approval) e
 		return err
 	}
 
+	// Once the message is sent, store its location: under its own ID for later edits and, if it begins the thread, for later replies.
 	s.msg.inTx = func(tx store.Tx) error {
 		if content.ID != "" {
 			if err := alertThreads.Put(tx, content.ID+"/"+channel, posted); err != nil {
@@ -96,7 +98,7 @@ func (s *attempt) editAlert(ctx context.Context, content alert.Message, cluster,
 
 	const noKey = ""       // The message belongs to no run.
 	const noTimestamp = "" // An edit doesn't say that it is late.
-	err = s.updateAs(ctx, noKey, location, s.render.Alert(content, cluster, noTimestamp))
+	err = s.updateWithKey(ctx, noKey, location, s.render.Alert(content, cluster, noTimestamp))
 	if slackapi.Classify(err).Class == slackapi.Refused {
 		s.log.Info("an alert can't be edited", "cluster", cluster, "error", err)
 		return nil
@@ -114,7 +116,8 @@ func (x messageIndex) suppressionOf(ctx context.Context, r runs.Run) (suppressio
 	return suppression, isSuppressed && err == nil
 }
 
-// sweepAlerts deletes up to sweepPage locations of messages whose alerts are no longer in the store.
+// sweepAlerts cleans up the records of where the messages of alerts are in Slack. It deletes up to sweepPage of those whose alerts are no
+// longer in the store.
 func sweepAlerts(tx store.Tx) error {
 	inUse := map[string]bool{}
 	err := problemstore.AlertsBucket.Scan(tx, store.Range{}, func(_ string, stored problemstore.Alert) bool {
@@ -127,6 +130,7 @@ func sweepAlerts(tx store.Tx) error {
 	}
 
 	return alertThreads.DeleteFunc(tx, store.Range{}, sweepPage, func(key string, _ slackapi.MessageRef) bool {
+		// A key is "MESSAGE/CHANNEL", and a message's ID begins with its alert's ID, up to any "#".
 		messageID, _, _ := strings.Cut(key, "/")
 		alertID, _, _ := strings.Cut(messageID, "#")
 		return !inUse[alertID]

@@ -14,8 +14,8 @@ import (
 // (send_plan.go). Once Slack has the file, the message gets its button. If an update of alsbot changes the plan, all this happens
 // again.
 
-// sendApproval shows the present state of an approval in its message. If the run shares that message and the request is decided, it
-// leaves the message to the rows of the run.
+// sendApproval posts or updates the message that asks for a run's approval. The run and its request may share one message. Once such a
+// request is decided, sendApproval leaves the message alone, because the run's own updates take over.
 func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	if a == nil {
 		return nil
@@ -57,7 +57,8 @@ func (s *attempt) showApproval(ctx context.Context, r runs.Run, a runs.Approval,
 	}
 
 	updated := s.approvalMessage(ctx, r, a, isShared)
-	// A newly posted message has no file with the plan in its thread yet, so fresh is rendered without the file.
+	// updated is for editing the existing message, and fresh for posting a new one. A plan that is too long gets a file in the thread, and
+	// a new message has no such file yet. So fresh is rendered without it, and then has no Approve button.
 	a.Unshown = s.render.WhyPlanIsIncomplete(r)
 	a.Filed = false
 	fresh := s.approvalMessage(ctx, r, a, isShared)
@@ -78,6 +79,7 @@ func (s *attempt) showApproval(ctx context.Context, r runs.Run, a runs.Approval,
 			return err
 		}
 
+		// s.msg.at is set only if a new message was posted.
 		if posted := s.msg.at; posted != nil {
 			s.msg.misplaced = posted.Channel != channels[0]
 			s.recordNewRequest(ctx, r, a, *posted, isShared)
@@ -93,8 +95,8 @@ func (s *attempt) showApproval(ctx context.Context, r runs.Run, a runs.Approval,
 	return nil
 }
 
-// recordNewRequest arranges what is stored when the rows of a newly posted request are deleted: its channel, whether it shows the
-// whole plan, and that it is also the run's message if isShared is true. shown is the approval as the message shows it.
+// recordNewRequest arranges what is stored once a new approval request counts as sent: its channel, and whether it shows the whole plan.
+// If isShared is true, the request is also recorded as the run's message. shown is the approval as the message shows it.
 func (s *attempt) recordNewRequest(ctx context.Context, r runs.Run, shown runs.Approval, posted slackapi.MessageRef, isShared bool) {
 	s.msg.inTx = func(tx store.Tx) error {
 		if err := runs.SetPosted(tx, r.ID, posted.Channel); err != nil {
@@ -109,8 +111,8 @@ func (s *attempt) recordNewRequest(ctx context.Context, r runs.Run, shown runs.A
 	}
 }
 
-// recordUnshown records whether a request's message shows the whole of its new plan. If it doesn't, recordUnshown adds a row for
-// the file with the whole plan. shown is the approval as the message shows it.
+// recordUnshown records whether an approval request in Slack shows all of its new plan. If it doesn't, recordUnshown adds an outbox row
+// that posts the whole plan as a file. shown is the approval as the message shows it. Its Unshown says why a part is missing, or is empty.
 func recordUnshown(tx store.Tx, shown runs.Approval) error {
 	isCurrent, err := runs.SetCurrent(tx, shown.Run, shown.Digest)
 	if err != nil {
@@ -147,7 +149,7 @@ func (s *Sender) approvalMessage(ctx context.Context, r runs.Run, a runs.Approva
 	}
 
 	frozen, err := s.engine.Waiting(ctx, r.ID)
-	if err != nil { // The request has to be shown anyway, and the gate is asked again at the approval.
+	if err != nil { // The request has to be shown anyway, and freezes are checked again at the approval.
 		s.log.Warn("reading whether a request falls into a freeze", "run", r.ID, "error", err)
 	}
 

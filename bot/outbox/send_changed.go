@@ -20,7 +20,7 @@ func (ds destinations) postsOnlyChanges(r runs.Run) bool {
 	if r.By.Source != runs.FromSchedule {
 		return false
 	}
-	return ds.reportsBy(r, config.ReportChanges) || ops.OperationOf(r.Request).PostsOnlyChanges
+	return ds.hasReportSetting(r, config.ReportChanges) || ops.OperationOf(r.Request).PostsOnlyChanges
 }
 
 // shouldNotify reports whether a run deserves a new message in a channel. For a schedule that posts only changes, that holds for a
@@ -30,6 +30,7 @@ func (s *attempt) shouldNotify(ctx context.Context, r runs.Run, channel string) 
 	if !s.postsOnlyChanges(r) {
 		return true, nil
 	}
+	// Without a successful result, there is no answer to compare. Post only a run that has ended.
 	if r.State != runs.Succeeded || r.Verdict == nil {
 		return r.State.Final(), nil
 	}
@@ -51,15 +52,15 @@ func (s *attempt) shouldNotify(ctx context.Context, r runs.Run, channel string) 
 	return true, nil
 }
 
-// answerDigest returns a hash of the answer that a run with a verdict posts in a channel. isComplete is false if the run's output
-// belongs to the answer but couldn't be read.
+// answerDigest returns a hash of the result that a scheduled run posts in a channel, so that an unchanged result can be recognized. The run
+// must have a verdict. isComplete is false if the run's output belongs to the result but couldn't be read.
 func (s *attempt) answerDigest(ctx context.Context, r runs.Run, channel string) (digest string, isComplete bool) {
 	hash := sha256.New()
 	hash.Write([]byte(channel + "\n" + r.Text + "\n" + r.Verdict.Summary + "\n" + r.Verdict.Report))
 
-	// If the report doesn't contain the output, as with a procedure, the output is part of the answer.
+	// Whole is false if the report doesn't contain the output, as with a procedure from the config. The output is then hashed too.
 	isComplete = true
-	if !r.Verdict.Whole && s.reportsBy(r, config.ReportChanges) {
+	if !r.Verdict.Whole && s.hasReportSetting(r, config.ReportChanges) {
 		isComplete = s.copyOutput(ctx, r.ID, hash) == nil
 	}
 

@@ -26,8 +26,8 @@ func toChangesQueue(_ context.Context, _ *Sender, row runs.Outgoing, _ map[strin
 	return fmt.Sprintf("%s/%d", row.Kind, row.Seq), string(row.Kind)
 }
 
-// sendChanges makes the list of changes that a person asked for, and sends it by direct message: a CSV file with the summary as
-// its comment. If that keeps failing, the person gets a text that says why.
+// sendChanges answers the command `changes`, which lists past changes from the audit log. It makes the list and sends it by direct
+// message: a CSV file with the summary as its comment. If that keeps failing, the person gets a text that says why.
 func (s *attempt) sendChanges(ctx context.Context, _ runs.Run, _ *runs.Approval) error {
 	var request changes.PendingQuery
 	if err := json.Unmarshal([]byte(s.msg.rows[0].Text), &request); err != nil {
@@ -81,7 +81,8 @@ func (s *attempt) handleUnsentChanges(
 	return s.postToAsker(ctx, by, direct, report.Header.Summary()+"\n"+fmt.Sprintf(changesNotSent, slackapi.Explain(cause)))
 }
 
-// uploadChanges writes the CSV file beside the store, because Slack needs its size first, and uploads it.
+// uploadChanges uploads the list of past changes as a CSV file. Slack needs the size first, so the list is written to a temporary file in
+// the store's directory.
 func (s *attempt) uploadChanges(ctx context.Context, to slackapi.MessageRef, report changes.Report) error {
 	f, err := os.CreateTemp(filepath.Dir(s.cfg.Store.Path), "changes-")
 	if err != nil {

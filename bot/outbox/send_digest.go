@@ -18,8 +18,8 @@ const (
 	digestMin  = 5           // Fewer runs than this are sent one by one.
 )
 
-// nextMessage returns what the queue sends next. Approval requests come first. Otherwise it is the oldest message or, after an
-// outage, a digest.
+// nextMessage returns what a channel's queue sends next. Approval requests come first. Otherwise it is the oldest message. If many messages
+// have waited long, as after an outage, it is a digest: one message that lists many ended runs.
 func (q *channelQueue) nextMessage(now time.Time) *message {
 	for _, msg := range q.messages {
 		if msg.kind == runs.PostApproval {
@@ -29,6 +29,7 @@ func (q *channelQueue) nextMessage(now time.Time) *message {
 
 	oldest := q.messages[0]
 	isBacklog := len(q.messages) >= digestFrom && now.Sub(oldest.rows[0].At) >= digestAge
+	// notDigested is the message at which the last attempt at a digest was given up.
 	mayStartDigest := oldest.kind == runs.PostRun && oldest.key != q.notDigested
 	if !isBacklog || !mayStartDigest {
 		return oldest
@@ -37,8 +38,8 @@ func (q *channelQueue) nextMessage(now time.Time) *message {
 	return &message{queue: oldest.queue, key: string(kindDigest), kind: kindDigest, rows: oldest.rows, candidates: q.messages}
 }
 
-// sendDigest posts one list of the runs in the queue that ended and have no message yet. If there are too few, or Slack refuses the
-// list, the next scan sends the first message by itself.
+// sendDigest posts one list of the runs in the queue that ended and have no message yet, so that a channel catches up after an outage.
+// If there are too few, or Slack refuses the list, the next scan of the outbox sends the first message by itself.
 func (s *attempt) sendDigest(ctx context.Context, _ runs.Run, _ *runs.Approval) error {
 	var ended []runs.Run
 	isListed := make(map[string]bool)
@@ -92,8 +93,8 @@ func (s *attempt) abandonDigest() {
 	s.msg.rows = nil
 }
 
-// digestible returns the run of a message, and reports whether a digest may list it. The run must have ended, have no message in
-// Slack yet, and belong in the channel itself.
+// digestible returns the run of a waiting message, and reports whether a digest may list it. A digest is one message that replaces those
+// of many runs after an outage. The run must have ended, have no message in Slack yet, and belong in the channel itself.
 func (s *Sender) digestible(ctx context.Context, msg *message) (runs.Run, bool, error) {
 	r, a, err := s.engine.Load(ctx, msg.run)
 	if isUnknownRun(err) {
@@ -103,11 +104,13 @@ func (s *Sender) digestible(ctx context.Context, msg *message) (runs.Run, bool, 
 		return r, false, err
 	}
 
+	// Only sending the run's own message makes its approval request show the outcome.
 	hasRequestToClose := a != nil && a.State == runs.ApprovalGiven
 	if !r.State.Final() || hasRequestToClose {
 		return r, false, nil
 	}
 
+	// After is the run that triggered this run, in whose thread it belongs.
 	belongsInThread := r.Origin.Thread != "" || r.After != ""
 	belongsInChannel := !belongsInThread && !isPrivate(r)
 	if !belongsInChannel || s.postsOnlyChanges(r) {

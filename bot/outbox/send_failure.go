@@ -54,8 +54,9 @@ func (s *Sender) escalationTargets(r runs.Run, a *runs.Approval) []string {
 	return []string{"*"}
 }
 
-// waitsForOutcome reports whether a run without a message gets none for now, because the outcome of an automatic undo will cover it.
-// That holds for a run whose repair is in progress, and for a step of a repair if the run before that step has no message.
+// waitsForOutcome reports whether the first message of a run should wait, because the outcome of a repair will cover it. In a repair,
+// alsbot starts runs by itself to undo an update that broke a host. The failed run waits while its repair is in progress. A run of the
+// repair waits if the run that triggered it (r.After) has no message.
 func (s *attempt) waitsForOutcome(ctx context.Context, r runs.Run) bool {
 	if !escalation.IsRepairStep(r) {
 		return r.Repair.InProgress()
@@ -73,9 +74,11 @@ func (s *attempt) isSilentCopy(ctx context.Context, r runs.Run, thread string) b
 	}
 
 	verdictMustBePosted := r.Verdict != nil && r.Verdict.ShouldNotify
+	// People must learn of an unknown outcome (Lost), and of a backup whose state differs from the record.
 	if r.State == runs.Lost || verdictMustBePosted {
 		return false
 	}
+	// The run only tries again to make copies that are missing.
 	if followup.IsCatchUp(r) {
 		return true
 	}
@@ -88,7 +91,8 @@ func (s *attempt) isSilentCopy(ctx context.Context, r runs.Run, thread string) b
 	return err == nil && len(escalations) == 0
 }
 
-// waitingEscalations returns the rows in the outbox that escalate a run. Only a change that ended without success can have such rows.
+// waitingEscalations returns the unsent rows in the outbox that ask for a message with mentions, because a run failed while nobody was
+// watching. Only a change that ended without success can have such rows.
 func (s *attempt) waitingEscalations(ctx context.Context, r runs.Run) (rows []runs.Outgoing, err error) {
 	endedWithoutSuccess := r.State.Final() && r.State != runs.Succeeded
 	if !endedWithoutSuccess || r.Effect == model.Read {
@@ -105,8 +109,9 @@ func (s *attempt) waitingEscalations(ctx context.Context, r runs.Run) (rows []ru
 	return rows, err
 }
 
-// messageBesideEscalation returns what a run's own message shows after an update. That is full, the whole message, unless an
-// escalation reports the outcome of the run's repair. The run's message then doesn't repeat that outcome.
+// messageBesideEscalation returns the content with which a run's message is updated. Normally that is full, the whole message. But if
+// alsbot has undone a failed update by itself (Repair), a separate message with mentions, the escalation, may report the outcome. The run's
+// message then doesn't repeat that outcome.
 func (s *attempt) messageBesideEscalation(ctx context.Context, r runs.Run, a *runs.Approval, full view.Message) view.Message {
 	if !r.Repair.Over || r.Verdict == nil {
 		return full
@@ -122,8 +127,8 @@ func (s *attempt) messageBesideEscalation(ctx context.Context, r runs.Run, a *ru
 	return full
 }
 
-// postRun posts m, the first message of a run. If an escalation of that run waits in the outbox, the message mentions its targets and
-// takes its place.
+// postRun posts m, the first message of a run. If the run failed unattended, a separate message that mentions the responsible people may
+// wait in the outbox (an escalation). The run's message then mentions those people itself, and takes its place.
 func (s *attempt) postRun(ctx context.Context, r runs.Run, a *runs.Approval, channel string, m view.Message) error {
 	escalations, err := s.waitingEscalations(ctx, r)
 	if err != nil {
@@ -146,8 +151,8 @@ func (s *attempt) postNew(ctx context.Context, channel string, m view.Message) e
 	return s.updateOrPost(ctx, slackapi.MessageRef{}, slackapi.MessageRef{Channel: channel}, m, m)
 }
 
-// sendFailure posts the short message that escalates a failure: in the run's channel, or else in the first channel of the approvers
-// that accepts it. If all channels refuse the message, it returns the last refusal.
+// sendFailure posts the short message that mentions the responsible people after a run failed unattended. It goes to the run's channel, or
+// else to the first channel of the approvers that accepts it. If all channels refuse the message, it returns the last refusal.
 func (s *attempt) sendFailure(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	row := s.msg.rows[0]
 	m := s.render.Failure(r, s.escalationTargets(r, a), row.Text, runs.AsOf(row.At))
@@ -170,9 +175,11 @@ func (s *attempt) sendFailure(ctx context.Context, r runs.Run, a *runs.Approval)
 	return lastRefusal
 }
 
-// renewFailure gives the short message of an escalation the run's present buttons, which change as a repair goes on. It only logs
-// errors, because the run's own message matters more and must not wait for the short message.
+// renewFailure updates the short message that notified people of a run's failure, if there is one. That message gets the run's present
+// buttons, which change while a broken host is repaired. It only logs errors, because the run's own message matters more and must not
+// wait for the short message.
 func (s *attempt) renewFailure(ctx context.Context, r runs.Run, a *runs.Approval) {
+	// Only a change whose advice has its own buttons needs this.
 	if r.Next.Buttons == nil || r.Effect == model.Read {
 		return
 	}
@@ -189,7 +196,7 @@ func (s *attempt) renewFailure(ctx context.Context, r runs.Run, a *runs.Approval
 
 	const noText, noTimestamp = "", ""
 	m := s.render.Failure(r, s.escalationTargets(r, a), noText, noTimestamp)
-	if err := s.updateAs(ctx, failureKey(r.ID), location, m); err != nil {
+	if err := s.updateWithKey(ctx, failureKey(r.ID), location, m); err != nil {
 		warn(err)
 	}
 }

@@ -19,15 +19,15 @@ import (
 	"alsbot/store"
 )
 
-// sendAttachment sends the file of a run's verdict to the requester by direct message. It never goes to a channel, because it can
-// contain secrets. The file is streamed from its node, and deleted there once it is delivered. If it can't be sent, alsbot keeps
-// it on its own host and says so in a message.
+// sendAttachment sends the file that a run made, such as an archive of logs, to the requester by direct message. It never goes to a
+// channel, because it can contain secrets. The file is streamed from its node, and deleted there once it is delivered. If it can't be
+// sent, alsbot keeps it on its own host and says so in a message.
 func (s *attempt) sendAttachment(ctx context.Context, r runs.Run, _ *runs.Approval) error {
 	if r.Verdict == nil || r.Verdict.File == nil {
 		return nil
 	}
 
-	direct, err := s.directTo(ctx, r)
+	direct, err := s.openDirectToRequester(ctx, r)
 	if slackapi.Classify(err).Class == slackapi.Refused {
 		s.keepFile(ctx, r, err)
 		return nil
@@ -39,8 +39,8 @@ func (s *attempt) sendAttachment(ctx context.Context, r runs.Run, _ *runs.Approv
 	return s.uploadAttachment(ctx, direct, r)
 }
 
-// directTo opens the direct conversation with the requester of a run. It fails if the requester has no Slack ID.
-func (s *Sender) directTo(ctx context.Context, r runs.Run) (slackapi.MessageRef, error) {
+// openDirectToRequester opens the direct conversation with the requester of a run. It fails if the requester has no Slack ID.
+func (s *Sender) openDirectToRequester(ctx context.Context, r runs.Run) (slackapi.MessageRef, error) {
 	slackID := ""
 	if r.By.Source == runs.FromSlack {
 		slackID = r.By.ID
@@ -55,8 +55,9 @@ func (s *Sender) directTo(ctx context.Context, r runs.Run) (slackapi.MessageRef,
 	return s.client.OpenDirect(ctx, slackID)
 }
 
-// keepFile saves a file that couldn't be sent beside the store, where only alsbot's user can read it. If the node doesn't deliver
-// the file, it stays on the node. A follow-up message says why the file wasn't sent and where it is.
+// keepFile handles a run's file that couldn't be sent to its requester because of cause. It saves the file in the store's directory, where
+// only alsbot's user can read it. If the node doesn't deliver the file, it stays on the node. A follow-up message says why the file wasn't
+// sent and where it is.
 func (s *attempt) keepFile(ctx context.Context, r runs.Run, cause error) {
 	why := slackapi.Explain(cause).Error()
 	if slackapi.Classify(cause).Code == "missing_scope" {
@@ -67,6 +68,7 @@ func (s *attempt) keepFile(ctx context.Context, r runs.Run, cause error) {
 	path, err := s.saveFile(ctx, r)
 	if err == nil {
 		location = path + " on the alsbot host"
+		// Delivered deletes the file from its node.
 		s.msg.afterCommit = func() { s.engine.Delivered(s.graceCtx, r.ID) }
 	}
 
@@ -112,6 +114,7 @@ func (s *attempt) uploadAttachment(ctx context.Context, direct slackapi.MessageR
 		return readErr
 	})
 	if err == nil {
+		// Delivered deletes the file from its node.
 		s.msg.afterCommit = func() { s.engine.Delivered(s.graceCtx, r.ID) }
 		return nil
 	}

@@ -12,9 +12,9 @@ import (
 // textContinuesInDirect stands below the first rows of a group's answer, where the person asked.
 const textContinuesInDirect = "This message doesn't change. The answer is completed in a direct message from alsbot."
 
-// sendGrowing sends the private answer of a group whose clusters don't all answer at once. Slack can't update a message that only
-// one person in a channel sees. So the answer is a direct message, and the person also gets its first rows where they asked.
-// handled is false for a run on no group, and for a complete answer that has no message yet. Those are ordinary private answers.
+// sendGrowing sends a private answer that grows, as when `status` on a group gets the answers of its clusters one by one. Slack can't
+// update a message that only one person in a channel sees. So the answer is a direct message, and the person also gets its first rows
+// where they asked. handled is false for a run on no group, and for a complete answer that has no message yet. The caller sends those.
 func (s *attempt) sendGrowing(ctx context.Context, r runs.Run, m view.Message) (handled bool, err error) {
 	location, _, err := s.index.find(ctx, s.msg.key)
 	if err != nil {
@@ -45,7 +45,8 @@ func (s *attempt) sendGrowing(ctx context.Context, r runs.Run, m view.Message) (
 	return true, nil
 }
 
-// showFirstRows shows m, the answer of a group so far, only to the requester, where they asked. It only logs errors.
+// showFirstRows shows m, the answers that a group's clusters have given so far, only to the requester, where they asked. It tries the
+// command's response URL, and then a private message in the channel. It only logs errors.
 func (s *attempt) showFirstRows(r runs.Run, m view.Message) {
 	responded := s.respondToRequester(s.graceCtx, r, m)
 	if responded || r.Origin.Channel == "" {

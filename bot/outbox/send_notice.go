@@ -23,7 +23,8 @@ func (s *attempt) sendEndNotice(ctx context.Context, r runs.Run, _ *runs.Approva
 		return nil // The run has no message, so the requester was notified privately.
 	}
 
-	// A failure also appears in the channel, and so does the first success after failures.
+	// A failure also appears in the channel, and so does the first success after a schedule's failures. That isn't needed if the run is
+	// suppressed, for example because people already know why it failed.
 	followsFailures := r.Series != ""
 	concernsChannel := r.State != runs.Succeeded || followsFailures
 	wasRequestedInThread := r.Origin.Thread != ""
@@ -55,10 +56,10 @@ func (s *attempt) sendReminder(ctx context.Context, r runs.Run, a *runs.Approval
 	return err
 }
 
-// sendAlarm mentions the requester and the approvers of a run, in the first of their channels that accepts the message. If all
-// channels refuse the message, it returns the last refusal.
+// sendAlarm posts an urgent text about a run, and mentions its requester and its approvers. It uses the first channel for approvals that
+// accepts the message. If all channels refuse the message, it returns the last refusal.
 func (s *attempt) sendAlarm(ctx context.Context, r runs.Run, _ *runs.Approval) error {
-	if r.IsSequence() { // The alarm of a sequence is about one of its clusters.
+	if r.IsSequence() { // The alarm of a change on a group is about one of its clusters.
 		r.Request.Cluster = s.msg.rows[0].Cluster
 	}
 	m := s.render.Alarm(r, s.msg.texts()[0], s.approvers(r))
@@ -84,6 +85,7 @@ func (s *attempt) sendFollowUp(ctx context.Context, r runs.Run, _ *runs.Approval
 	}
 
 	m := s.render.FollowUp(r, strings.Join(s.msg.texts(), "\n"))
+	// The run has no message, so there is no thread.
 	if destination.TS == "" {
 		if isPrivate(r) {
 			return s.sendPrivateFollowUp(ctx, r, m)
@@ -94,9 +96,10 @@ func (s *attempt) sendFollowUp(ctx context.Context, r runs.Run, _ *runs.Approval
 	return s.postFollowUp(ctx, r, destination, m)
 }
 
-// sendPrivateFollowUp sends m, the follow-up of a private run, by direct message. If that is impossible, it uses the response URL.
+// sendPrivateFollowUp sends m, a later report about a run that only its requester sees, by direct message. If that is impossible, it uses
+// the response URL of the command.
 func (s *attempt) sendPrivateFollowUp(ctx context.Context, r runs.Run, m view.Message) error {
-	direct, err := s.directTo(ctx, r)
+	direct, err := s.openDirectToRequester(ctx, r)
 	if err == nil {
 		return s.postFollowUp(ctx, r, direct, m)
 	}
@@ -104,8 +107,8 @@ func (s *attempt) sendPrivateFollowUp(ctx context.Context, r runs.Run, m view.Me
 		return err
 	}
 
-	// The text says where a file with passwords was left, and nothing about its content. If a user of the command line can't get it,
-	// post it in the channel, because somebody has to delete that file.
+	// The run made a file that may contain passwords, and the text says only where that file was left. If a user of the command line can't
+	// get the text, post it in the channel, because somebody has to delete that file.
 	hasFile := r.Verdict != nil && r.Verdict.File != nil
 	if hasFile && r.By.Source == runs.FromLocal {
 		channel, _ := s.runDestination(ctx, r)
@@ -116,7 +119,8 @@ func (s *attempt) sendPrivateFollowUp(ctx context.Context, r runs.Run, m view.Me
 	return nil
 }
 
-// postFollowUp posts m, the follow-up of a run, at destination. If Slack refuses it there, the requester gets it privately.
+// postFollowUp posts m, a report of what happened after a run's end, at destination. If Slack refuses it there, the requester gets it
+// privately.
 func (s *attempt) postFollowUp(ctx context.Context, r runs.Run, destination slackapi.MessageRef, m view.Message) error {
 	if destination.Channel == "" {
 		s.log.Warn("there is no channel for an update about a finished run", "run", r.ID, "text", m.Text)

@@ -58,6 +58,7 @@ func (s *attempt) sendOutput(ctx context.Context, r runs.Run, _ *runs.Approval) 
 	}
 
 	var meter outputMeter
+	// This first pass only measures the output, and keeps its start.
 	err = s.copyOutput(ctx, r.ID, &meter)
 	if err != nil && !errors.Is(err, errTooLong) {
 		return s.postUnreadable(ctx, thread, r, err)
@@ -91,7 +92,7 @@ func (s *attempt) postUnreadable(ctx context.Context, thread slackapi.MessageRef
 	return err
 }
 
-// copyOutput writes all output of a run, cleaned.
+// copyOutput writes all output of a run to w, with secrets masked.
 func (s *Sender) copyOutput(ctx context.Context, run string, w io.Writer) error {
 	cleaned := s.render.Cleaner.Writer(w)
 	const raw = false // The output of several steps is labeled by step and node.
@@ -119,8 +120,8 @@ func (s *attempt) postPieces(ctx context.Context, thread slackapi.MessageRef, r 
 	return nil
 }
 
-// uploadOutput uploads the output that meter measured as a file into a thread. Of very long output, it uploads the start and the end.
-// If the upload keeps failing, it posts the end as a message.
+// uploadOutput uploads a run's output as a file into a thread. meter has the size and the start of that output. Of very long output, it
+// uploads the start and the end. If the upload keeps failing, it posts the end as a message.
 func (s *attempt) uploadOutput(ctx context.Context, thread slackapi.MessageRef, r runs.Run, meter *outputMeter) error {
 	tail, totalSize, err := s.engine.Output(ctx, r.ID, endBytes)
 	if err != nil {

@@ -14,15 +14,16 @@ import (
 	"alsbot/store"
 )
 
-// sendPlan puts the whole plan of a request into the request's thread. The request gets its Approve button only after Slack confirmed
-// the upload, or the messages in its place. Until then the request says why it has no button, and the upload is tried again for as
-// long as the request is open.
+// sendPlan posts a plan that is too long for its approval request into the request's thread, as a file or else as messages. The request
+// gets its Approve button only after Slack confirmed that. Until then the request says why it has no button, and the upload is tried again
+// for as long as the request is open.
 func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	// Unshown is empty if approvers can already read the whole plan.
 	isOpen := a != nil && view.IsOpenRequest(r, *a)
 	if !isOpen || a.Unshown == "" {
 		return nil // Nobody needs the file any more.
 	}
+	// The plan has changed, and the request in Slack still shows the earlier plan.
 	if a.Outdated {
 		return nil // The request will ask for the file again once it shows the new plan.
 	}
@@ -90,8 +91,8 @@ func (s *attempt) uploadPlan(ctx context.Context, thread slackapi.MessageRef, r 
 	}, writeText(text))
 }
 
-// givesUpPlanFile counts a failed upload of a plan, and reports whether to stop trying. It gives up earlier than givesUpUpload, because
-// approvers are waiting, and a firewall may block only Slack's host for files.
+// givesUpPlanFile counts a failed upload of a plan, and reports whether to stop trying. It gives up earlier than for other files: after
+// maxAttempts temporary errors (deferred). Approvers are waiting, and a firewall may block only Slack's host for files.
 func (s *attempt) givesUpPlanFile(err error) bool {
 	if err == nil {
 		return false
@@ -122,8 +123,9 @@ func (s *attempt) postPlan(ctx context.Context, thread slackapi.MessageRef, titl
 	return nil
 }
 
-// planRefused records in the request why the file with its plan is missing, and returns an error that makes the sender try again.
-// That error doesn't wrap uploadErr, because a refused file must not look like a refused token, which would take the bot out of service.
+// planRefused handles the failed upload of a plan that is too long for its approval request. It stores the reason, and adds an outbox row
+// so that the request shows it. It returns an error that makes the sender try again. That error doesn't wrap uploadErr, because a refused
+// file must not look like a refused token, which would take the bot out of service.
 func (s *Sender) planRefused(ctx context.Context, r runs.Run, uploadErr error) error {
 	failure := slackapi.Classify(uploadErr)
 	if failure.Class == slackapi.RateLimited {
@@ -151,9 +153,9 @@ func (s *Sender) planRefused(ctx context.Context, r runs.Run, uploadErr error) e
 	return errors.Join(fmt.Errorf("the file with the plan of run %s: %v", r.ID, uploadErr), err) //nolint:errorlint // see above
 }
 
-// recordFiled records that the thread of a request contains the whole plan with a digest, and adds a row that gives the request its
-// Approve button. It records nothing if the request's message or the plan was replaced during the upload, because the replacement
-// needs a file of its own.
+// recordFiled records that the whole plan was posted in the thread of an approval request, and adds an outbox row that gives the request
+// its Approve button. digest identifies the posted plan. It records nothing if the request's message or the plan was replaced during the
+// upload, because the replacement needs a file of its own.
 func recordFiled(tx store.Tx, run, digest string, request slackapi.MessageRef) error {
 	currentRequest, _, err := messages.Get(tx, approvalKey(run))
 	if err != nil {

@@ -21,13 +21,14 @@ const (
 // isPrivate reports whether only its requester sees a run.
 func isPrivate(r runs.Run) bool { return r.Private && r.Shared == nil }
 
-// sendPrivate sends m, the result of a private read, to its requester. The result of a quick read without output is shown where the
-// requester asked. Any other result is a direct message.
+// sendPrivate sends m, the result of a read-only command such as `status`, so that only its requester sees it. A quick result without
+// separate output is shown where the requester asked. Any other result is a direct message.
 func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) error {
 	if r.By.Source == runs.FromLocal { // The command line prints its own results.
 		return nil
 	}
 
+	// The answer of a group of clusters may be sent while it is still growing.
 	handled, err := s.sendGrowing(ctx, r, m)
 	if err != nil {
 		return err
@@ -69,8 +70,8 @@ func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) e
 	return nil
 }
 
-// hasSeparateOutput reports whether a read has something to show in the thread of its message: a table of hosts, or output that its
-// report doesn't contain.
+// hasSeparateOutput reports whether a read-only command has something to show in the thread of its message. That is the table of all hosts
+// of a large cluster (Sheet), or output that its report doesn't contain.
 func hasSeparateOutput(r runs.Run) bool {
 	if r.Verdict != nil && r.Verdict.Sheet != "" {
 		return true
@@ -82,10 +83,11 @@ func hasSeparateOutput(r runs.Run) bool {
 	return isAnswered && r.Printed() > 0 && reportLacksOutput
 }
 
-// isRequesterWatching reports whether the requester of an ended read is probably still watching the place where they asked, and can
-// still be answered there.
+// isRequesterWatching reports whether the requester of an ended run is probably still watching the channel where they asked, and can still
+// be answered there. That needs a run that ended within quickRead, and no response URL that has expired.
 func isRequesterWatching(r runs.Run) bool {
 	hasExpiredURL := r.Origin.ResponseURL != "" && !responseURLValid(r)
+	// An empty origin means that the run wasn't requested anywhere in Slack.
 	if r.Origin == (runs.Origin{}) || hasExpiredURL {
 		return false
 	}

@@ -7,8 +7,8 @@ import (
 	"alsbot/internal/runs"
 )
 
-// sequenceMessage renders a change on a group as it is now. If the cluster whose turn it is waits for approval, the message says where
-// its request is, and who can approve it.
+// sequenceMessage renders the present state of a sequence, which is a change that goes through a group cluster by cluster. If the cluster
+// whose turn it is waits for approval, the message says where its request is, and who can approve it.
 func (s *Sender) sequenceMessage(ctx context.Context, sequence runs.Run) (view.Message, error) {
 	status := view.RunStatus{Run: sequence}
 	turn := sequence.Turn()
@@ -38,8 +38,9 @@ func (s *Sender) sequenceMessage(ctx context.Context, sequence runs.Run) (view.M
 	return s.render.Run(status), nil
 }
 
-// sequenceThread returns the thread of the sequence that a run belongs to, if the sequence's message is in the given channel, and ""
-// otherwise. In the channel itself, the runs of 50 clusters would push the message of their sequence off the screen.
+// sequenceThread returns the thread for a run that is one cluster's part of a change on a group (a sequence). That is the thread of the
+// sequence's message if that message is in the given channel, and "" otherwise. In the channel itself, the runs of 50 clusters would push
+// the sequence's message off the screen.
 func (ds destinations) sequenceThread(ctx context.Context, r runs.Run, channel string) string {
 	location, _, err := ds.index.find(ctx, runKey(r.Sequence.Run))
 	if err != nil || location.Channel != channel {

@@ -10,8 +10,8 @@ import (
 	"alsbot/internal/runs"
 )
 
-// sendSheet uploads the table of all hosts into the thread of a run's message. If the upload keeps failing, it says how to get the
-// table on the command line, because the channel's other messages are waiting.
+// sendSheet uploads a table with a row for each host of a large cluster, as a file into the thread of a run's message. If the upload keeps
+// failing, it says how to get the table on the command line, because the channel's other messages are waiting.
 func (s *attempt) sendSheet(ctx context.Context, r runs.Run, _ *runs.Approval) error {
 	thread, err := s.threadOf(ctx, r)
 	if err != nil {
@@ -38,8 +38,8 @@ func (s *attempt) sendSheet(ctx context.Context, r runs.Run, _ *runs.Approval) e
 	return err
 }
 
-// givesUpUpload counts an upload that ended with err, and reports whether another attempt is useless: Slack refused the file, or too
-// many attempts failed or were put off.
+// givesUpUpload counts an upload that ended with err, and reports whether another attempt is useless. That is so if Slack refused the file,
+// or if too many attempts got no answer (failed) or a temporary error (deferred). It reports false if err is nil.
 func (s *attempt) givesUpUpload(err error) bool {
 	switch slackapi.Classify(err).Class {
 	case slackapi.Unanswered:
