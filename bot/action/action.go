@@ -106,7 +106,8 @@ func ShownPlan(r runs.Run) string {
 	return fmt.Sprintf("%s%d/%s", ShownPrefix, r.Asked.UnixNano(), r.Plan.Digest())
 }
 
-// ParseShown decodes a result of ShownPlan. It returns the zero value for any other text.
+// ParseShown decodes from a form's metadata which plan the form showed, and when that plan was made. The text comes from ShownPlan, and
+// has the form "plan:NANOSECONDS/DIGEST". It returns the zero value for any other text.
 func ParseShown(text string) reply.ShownPlan {
 	timestamp, digest, _ := strings.Cut(strings.TrimPrefix(text, ShownPrefix), "/")
 	nanoseconds, err := strconv.ParseInt(timestamp, 10, 64)

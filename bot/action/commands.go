@@ -51,9 +51,9 @@ var (
 	foreignCommand = regexp.MustCompile(`^([^a-z]|(kato|alsbot|systemctl|sudo)\b)`)
 )
 
-// WithSlash puts the slash command before each command in back-ticks that s tells people to type. Without it, Slack wouldn't send
-// the command to alsbot. The sentence is all that shows whether a command is to be typed or is only named, because stored runs and
-// the outbox have such texts without further data.
+// WithSlash puts the slash command before each command in back-ticks that s tells people to type: "type `runs`" becomes "type `/als runs`".
+// Without it, Slack wouldn't send the command to alsbot. Only the words before a command show whether it is to be typed or is only named,
+// because stored runs and the outbox have such texts without further data. Shell commands, such as `sudo …`, stay as they are.
 func WithSlash(slash, s string) string {
 	if slash == "" || !strings.Contains(s, "`") {
 		return s

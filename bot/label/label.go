@@ -89,8 +89,8 @@ func (s *Set) draft(b Button) draft {
 	return draft{warning: warning, words: cmp.Or(b.Words, words), cluster: req.Cluster}
 }
 
-// warningOf returns the warnings with which the label of a command begins, or "". They come first, because a phone cuts off the end of
-// a label.
+// warningOf returns the warnings with which the label of a command's button begins, or "". They mark a dry run, a command that skips the
+// approval, and one that destroys data. They come first, because a phone cuts off the end of a label.
 func warningOf(op model.Operation, req model.Request) string {
 	if req.Dry {
 		return "Plan only: "
@@ -106,8 +106,9 @@ func warningOf(op model.Operation, req model.Request) string {
 	return warning
 }
 
-// isDestructive reports whether the label of a request warns that the request destroys data. It doesn't for an operation on
-// a scratch cluster, or for a restore beside the live data whose effect depends on whether --node is the backup's own host.
+// isDestructive reports whether a button's label warns that its request destroys data. It doesn't for an operation on a scratch cluster,
+// which holds nothing of value. Nor does it for a restore beside the live data whose effect depends on whether --node is the backup's own
+// host.
 func isDestructive(op model.Operation, req model.Request) bool {
 	destroys := op.Effect != nil && op.Effect(req) == model.Destroy
 	return destroys && !op.Scratch && !hostbackup.MayNameOwnHost(req)

@@ -115,14 +115,14 @@ var flagWords = map[string]string{
 	model.FlagAt: "on", model.FlagLike: "like run", "skip": "except", "undo": "undoing run", "version": "to", "device": "with",
 }
 
-// wordsOf returns the words that describe a request in a label, beginning in lower case. With saysWhen, the words for an installation
-// or a restart say that it starts now.
+// wordsOf returns the words that describe a request on its button, beginning in lower case: `os reboot --node web1` becomes "reboot web1".
+// With saysWhen, the words for an installation or a restart say that it starts now.
 func wordsOf(op model.Operation, req model.Request, saysWhen bool) string {
 	template, isKnown := wordings[op.Name]
-	isProcedure := op.Definition != "" // A procedure may have the name of one of alsbot's operations.
+	isProcedure := op.Definition != "" // A procedure is a command that the config defines. It may have the name of one of alsbot's own.
 	if !isKnown || isProcedure {
 		template = wording{words: "run " + op.Name}
-	} else if op.Name == failedhost.UndoName { // The text beside the button names the run and the packages.
+	} else if op.Name == failedhost.UndoName { // For `os undo`, the text beside the button names the run and the packages.
 		req.Args = nil
 		saysWhen = false
 	}
@@ -143,7 +143,9 @@ func installsOrRestartsNow(op model.Operation, req model.Request) bool {
 	return ops.InstallsSoftware(req) || op.Effect(req) == model.Restart
 }
 
-// fill returns the words with the arguments, the hosts and the cluster of a request in place of their placeholders.
+// fill returns the words of a button's label, with their placeholders replaced from a request. ARGS stands for the arguments, HOSTS for
+// the value of --node, and WHERE for those hosts or else the cluster. For example, "reboot WHERE" becomes "reboot web1". Arguments and
+// hosts without a placeholder are appended.
 func (w wording) fill(req model.Request) string {
 	template := w.words
 	args := strings.Join(req.Args, " ")
@@ -153,6 +155,7 @@ func (w wording) fill(req model.Request) string {
 			template += " ARGS"
 		}
 	}
+	// The arguments are a list, such as packages, and are only counted if there are many.
 	if w.noun != "" {
 		args = prose.NameOrCount(req.Args, w.noun)
 	}
@@ -170,7 +173,7 @@ func (w wording) fill(req model.Request) string {
 	if req.Cluster != "" {
 		cluster = "@" + req.Cluster
 	} else if hosts == "" {
-		// The request names no target, so the label of a read names none either: "logs" and "status".
+		// The request names no target, so the label names none either: "logs of WHERE" becomes "logs", and "check WHERE" "status".
 		template = strings.TrimSuffix(template, " of WHERE")
 		template = strings.Replace(template, "check WHERE", "status", 1)
 	}
@@ -179,8 +182,8 @@ func (w wording) fill(req model.Request) string {
 	return replacer.Replace(template)
 }
 
-// flagsOf describes the flags that the rest of a label doesn't cover: first those with a value, then the others in parentheses. None is
-// left out, because a flag can reverse a command's meaning.
+// flagsOf describes a request's flags for the label of its button: first those with a value, then the others in parentheses. It skips only
+// those that the rest of the label covers, because a flag can reverse a command's meaning.
 func flagsOf(req model.Request) (words string) {
 	var switches []string
 	for _, name := range slices.Sorted(maps.Keys(req.Flags)) {

@@ -93,7 +93,7 @@ func Cut(s string, maxLength int) string {
 	return kept + "\n" + OmissionNote(s[len(kept):])
 }
 
-// CutStart is like Cut, but keeps the end of the text.
+// CutStart shortens a text to at most maxLength code points by dropping its start. A first line says how much was left out.
 func CutStart(s string, maxLength int) string {
 	length := utf8.RuneCountInString(s)
 	if length <= maxLength {

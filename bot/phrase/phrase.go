@@ -21,8 +21,8 @@ func endsInCode(s string) bool { return strings.Count(s, "`")%2 == 1 }
 // firstLineWords is the longest first line, in words, that a person can take in at a glance.
 const firstLineWords = 20
 
-// SplitLongSentence takes the results of FirstSentence, and returns them divided anew: an overlong first sentence ends at its colon,
-// and its remainder moves to the start of rest.
+// SplitLongSentence shortens a headline. It takes a text's first sentence and its rest, as FirstSentence returns them. If that sentence is
+// too long and has a colon, it ends at the colon, and its remainder moves to the start of rest.
 func SplitLongSentence(first, rest string) (string, string) {
 	head, tail, hasColon := strings.Cut(first, ": ")
 	isLong := len(strings.Fields(first)) > firstLineWords

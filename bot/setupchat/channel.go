@@ -25,8 +25,8 @@ func (c *connection) Announce(ctx context.Context, command Command, text string)
 	return channel, c.explainChannel(err)
 }
 
-// inspect checks that alsbot can work in a command's channel, and describes the channel, without posting. The app's scopes for
-// reading a channel are optional. Without them, inspect relies on what the command says about the channel.
+// inspect checks during `alsbot setup` that alsbot can work in the channel where a command was typed. It returns the channel's name and any
+// warning, and posts nothing. The app's scopes for reading a channel are optional. Without them, inspect relies on what the command says.
 func (c *connection) inspect(ctx context.Context, command Command) (Channel, error) {
 	const maxNameLength = 80
 
@@ -44,7 +44,7 @@ func (c *connection) inspect(ctx context.Context, command Command) (Channel, err
 	info, err := c.client.ChannelInfo(ctx, command.Channel)
 	switch {
 	case slackapi.Classify(err).Code == "missing_scope":
-		if c.app.PostsUninvited { // Otherwise the post proves that the bot is a member.
+		if c.app.PostsUninvited { // The app may post in channels without being a member, so a later post proves nothing.
 			warning = "Slack doesn't say whether alsbot is in the channel. To make sure, type `/invite @alsbot` there."
 		}
 	case err != nil:

@@ -96,9 +96,9 @@ func (c *connection) Close() {
 	c.work.Wait()
 }
 
-// accept handles a delivery from Slack. It passes a new slash command on to Commands, and returns false if too many commands wait.
-// A person who mentions the bot gets one hint. accept acknowledges at once, because the look-ups for a command can take longer than
-// Slack waits.
+// accept handles a delivery from Slack during `alsbot setup`. It passes a new slash command on to Commands, and returns false if too many
+// commands wait. A person who mentions the bot gets one hint. accept acknowledges at once, because the look-ups for a command can take
+// longer than Slack waits.
 func (c *connection) accept(ctx context.Context, d inbox.Delivery, ack inbox.Ack) bool {
 	command := Command{
 		User:        d.User,

@@ -18,8 +18,8 @@ func (c *connection) Typist(ctx context.Context, command Command) (string, error
 	return c.fullMemberName(ctx, command.User, "Let a full member take over")
 }
 
-// Colleague returns the name of a user or a user group that a command mentions, given its ID. It fails unless the user is a full
-// member of the workspace, or the group contains a full member besides the person who typed the command.
+// Colleague checks a user or a user group that a person mentioned during `alsbot setup`, to give them access, and returns its name. id is
+// its Slack ID. It fails unless the user is a full member of the workspace, or the group contains a full member besides that person.
 func (c *connection) Colleague(ctx context.Context, command Command, id string) (string, error) {
 	const fix = "Leave that mention out"
 	if !slackapi.IsGroup(id) {
