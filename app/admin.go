@@ -155,7 +155,7 @@ func (ad *admin) healthHandler() http.Handler {
 	return mux
 }
 
-// localHandler returns the handler for the command line's requests over the socket.
+// localHandler returns the handler for the requests that commands such as `alsbot do` send to the running bot over its Unix socket.
 func (ad *admin) localHandler() http.Handler {
 	engine := ad.app.engine
 	mux := http.NewServeMux()
@@ -164,26 +164,31 @@ func (ad *admin) localHandler() http.Handler {
 	mux.HandleFunc("GET /runs", ad.listRuns)
 	mux.HandleFunc("GET /runs/{id}", ad.getRun)
 	mux.HandleFunc("GET /runs/{id}/output", ad.output)
+	// This tells how many bytes of its archive a running export has written.
 	mux.HandleFunc("GET /runs/{id}/written", func(w http.ResponseWriter, r *http.Request) {
 		bytes, err := engine.Written(r.Context(), r.PathValue("id"))
 		respond(w, bytes, err)
 	})
 
+	// This tells on which other clusters a run's patches are already installed, or where to install them next.
 	mux.HandleFunc("GET /runs/{id}/promotion", func(w http.ResponseWriter, r *http.Request) {
 		run, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
 		respond(w, engine.Promotion(r.Context(), run), err)
 	})
 
+	// This lists the names that shell completion offers, such as those of hosts and schedules.
 	mux.HandleFunc("GET /known", func(w http.ResponseWriter, r *http.Request) {
 		form, err := engine.Form(r.Context(), peer(r), model.Request{Cluster: r.URL.Query().Get("cluster")}, "")
 		respond(w, form.Names, err)
 	})
 
+	// This lists the recorded addresses of each cluster, by which `alsbot check` recognizes a renamed cluster.
 	mux.HandleFunc("GET /cores", func(w http.ResponseWriter, r *http.Request) {
 		cores, err := ad.app.cores(r.Context())
 		respond(w, cores, err)
 	})
 
+	// This lists the directories and buckets that contain unencrypted copies or snapshots.
 	mux.HandleFunc("GET /plain", func(w http.ResponseWriter, r *http.Request) {
 		plain, err := readPlainFiles(r.Context(), ad.app.cfg, ad.app.store)
 		respond(w, plain, err)
@@ -223,7 +228,7 @@ func (ad *admin) ask(w http.ResponseWriter, r *http.Request) {
 	respond(w, answer, err)
 }
 
-// getRun responds with one run and its approvers. Secrets are masked.
+// getRun responds with one run, which is the record of a requested command, and with the people who approved it. Secrets are masked.
 func (ad *admin) getRun(w http.ResponseWriter, r *http.Request) {
 	run, approval, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
 	if err != nil {
@@ -231,10 +236,11 @@ func (ad *admin) getRun(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	// Anyone with the response URL can answer as alsbot, so the caller doesn't get it.
+	// Anyone with Slack's response URL can answer as alsbot, so the caller doesn't get it.
 	run.Origin.ResponseURL = ""
 	run.Approvers = approval.Approvers()
 
+	// With --break-glass, a run starts without approval. The advice on what to do next then says how to review the run afterwards.
 	if run.Request.Has(model.FlagBreakGlass) {
 		err := ad.app.store.View(r.Context(), func(tx store.Tx) (err error) {
 			run.Next, err = report.NextWithReview(tx, ad.app.cfg, run)
@@ -285,14 +291,15 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 	respond(w, matches, err)
 }
 
-// findRuns returns up to limit runs that match req. If req uses a cluster's former name and nothing matches, findRuns tries
-// the present name, because the runs move to that name.
+// findRuns returns up to limit runs that match req, which is a request to list runs. If req uses the former name of a renamed cluster
+// and nothing matches, findRuns tries the present name, because the stored runs move to that name.
 func (ad *admin) findRuns(ctx context.Context, by runs.Principal, req model.Request, limit int) ([]runs.Run, error) {
 	list, err := ad.app.engine.FindRuns(ctx, by, req, limit)
 	if err != nil {
 		return nil, err
 	}
 
+	// Cluster also finds a cluster by its former name.
 	cluster, isKnown := ad.app.cfg.Cluster(req.Cluster)
 	isFormerName := isKnown && cluster.Name != req.Cluster
 	if !isFormerName || len(list.Runs) > 0 {
@@ -350,8 +357,9 @@ func respondText(w http.ResponseWriter, code int, text string) {
 // repeat that text.
 const maxHostsWithScripts = 400
 
-// withoutScriptsIfHuge replaces the text of each script by "" if the run is a roll of more than maxHostsWithScripts hosts.
-// A caller that prints no scripts sets brief, which does the same to runs that aren't rolls. The steps of r are changed in place.
+// withoutScriptsIfHuge keeps the answer about a run small, because the steps of each host repeat the same shell scripts.
+// If the run is a roll (a rolling patch or reboot) of more than maxHostsWithScripts hosts, it replaces the text of each script by "".
+// A caller that prints no scripts sets brief, which does the same to other runs of that size. The steps of r are changed in place.
 func withoutScriptsIfHuge(r runs.Run, brief bool) runs.Run {
 	if r.Plan == nil {
 		return r

@@ -159,7 +159,8 @@ func New(cfg *config.Config, log *slog.Logger, start Start) (_ *App, err error) 
 	return a, nil
 }
 
-// openStore opens the store with callbacks that log migrations and slow commits. lost is true if the store's file was missing.
+// openStore opens alsbot's database, with callbacks that log migrations and slow commits. lost is true if the database's file was
+// missing although the files that belong beside it are still there. alsbot then starts with an empty database.
 func (start *Start) openStore(cfg *config.Config, m *metrics.Set, log *slog.Logger) (st store.Store, lost bool, err error) {
 	onLost := func(output string) {
 		lost = true
@@ -230,8 +231,8 @@ func withOwnershipAdvice(err error, path string, uid int) error {
 		err, currentUser, strings.TrimPrefix(currentUser, "uid "), shell.Quote(path))
 }
 
-// Run runs all parts of alsbot until ctx ends or a part fails, and then closes the App. Commands on nodes continue after Run
-// returns, and the next start attaches to them.
+// Run runs all parts of alsbot, such as the Slack bot and the scheduler, until ctx ends or a part fails. Then it closes the App.
+// Commands on nodes continue after Run returns, and the next start attaches to them.
 func (a *App) Run(ctx context.Context) error {
 	if err := a.logStart(ctx); err != nil {
 		return errors.Join(err, a.Close())
@@ -249,6 +250,7 @@ func (a *App) Run(ctx context.Context) error {
 		})
 	}
 
+	// Only tests run offline, which means without any socket.
 	if a.offline {
 		startPart("slack", a.chat.RunWithoutListening)
 	} else {
@@ -260,6 +262,7 @@ func (a *App) Run(ctx context.Context) error {
 	startPart("upkeep", a.housekeeper.Run)
 	startPart("notify", a.notifier.Run)
 	startPart("store", a.replica.watchLock)
+	// The head file names the audit log's last entry, so that the next start notices if an older store was put in place.
 	startPart("head", func(ctx context.Context) error { return a.head.Follow(ctx, a.store, a.logHeadFileState) })
 
 	err := a.waitForParts(ctx, gctx, g.Wait)
@@ -275,9 +278,9 @@ func (a *App) Run(ctx context.Context) error {
 // stopLimit is how long the parts may take to stop. systemd waits a little longer.
 const stopLimit = 8 * time.Second
 
-// waitForParts calls wait, which returns the error that ended the parts. partsCtx ends when the parts must stop, and ctx is its
-// parent. After stopLimit, waitForParts abandons a part that hangs, for example on a disk that doesn't answer. That is safe,
-// because every part survives a crash.
+// waitForParts calls wait, which waits for alsbot's goroutines, such as the Slack bot, and returns the error that ended them.
+// partsCtx ends when these parts must stop, and ctx is its parent. After stopLimit, waitForParts abandons a part that hangs, for
+// example on a disk that doesn't answer. That is safe, because every part survives a crash.
 func (a *App) waitForParts(ctx, partsCtx context.Context, wait func() error) error {
 	stopped := make(chan error, 1)
 	go func() { stopped <- wait() }()
@@ -290,13 +293,14 @@ func (a *App) waitForParts(ctx, partsCtx context.Context, wait func() error) err
 	}
 
 	a.log.Error("alsbot stops although a part of it is still at work: a disk may not answer")
+	// A stop that was requested is no failure. Otherwise a part has failed, and its error is the cause of partsCtx.
 	if ctx.Err() != nil {
 		return nil
 	}
 	return context.Cause(partsCtx)
 }
 
-// logStart logs the start, with the number of open runs that alsbot resumes.
+// logStart logs the start, with the number of unfinished runs that alsbot resumes, by their state.
 func (a *App) logStart(ctx context.Context) error {
 	var openRuns map[runs.State]int
 	err := a.store.View(ctx, func(tx store.Tx) (err error) {

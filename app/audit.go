@@ -44,8 +44,8 @@ func (a *App) noteVersionAndDigest(ctx context.Context) error {
 	return a.note(ctx, auditlog.Entry{By: runs.System, Action: "started", Detail: detail})
 }
 
-// noteStop records the stop in the audit log, with the refusals that were not counted there yet. cause is why the
-// context ended, and partErr is the error of a part that failed, or nil.
+// noteStop records alsbot's stop in the audit log. Repeated refusals of commands are counted in memory, so it also writes those counts.
+// cause is why the context ended. partErr is the error of a part of alsbot that failed, such as the Slack bot, or nil.
 func (a *App) noteStop(cause, partErr error) {
 	ctx := context.Background()
 	detail := "told to stop"
@@ -85,6 +85,7 @@ func SnapshotEntry(by runs.Principal, file string) auditlog.Entry {
 // auditRoutes registers the handlers that answer the command line about the audit log.
 func (ad *admin) auditRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /audit", func(w http.ResponseWriter, r *http.Request) {
+		// The optional head is the number and hash of an entry that somebody noted earlier. The log must still contain that entry.
 		var head auditlog.AuditHead
 		if text := r.URL.Query().Get("head"); text != "" {
 			var err error
@@ -106,6 +107,7 @@ func (ad *admin) auditRoutes(mux *http.ServeMux) {
 	})
 
 	mux.HandleFunc("POST /changes", ad.listChanges)
+	// `alsbot trust` records here which SSH host keys it adds to known_hosts.
 	mux.HandleFunc("POST /audit/trusted", func(w http.ResponseWriter, r *http.Request) {
 		var addition trust.Addition
 		if !decodeBody(w, r, &addition) {

@@ -29,6 +29,7 @@ func FindBackup(ctx context.Context, st store.Store, id, cluster string) (backup
 		return backup, err
 	}
 
+	// A backup's ID is in its field Run, so "" means that nothing was found.
 	if backup.Run == "" {
 		return backup, fmt.Errorf("there is no backup %s. To see which there are, type `alsbot do backups`", id)
 	}
@@ -64,8 +65,9 @@ func readBackup(tx store.Tx, id, cluster string) (runs.Backup, error) {
 	return match, nil
 }
 
-// WriteBackup writes the content of a backup's best copy, and records the reader in the audit log. The caller must compare the
-// content with the recorded SHA-256. A copy that differs is marked as altered, so the next call uses another copy.
+// WriteBackup writes a backup's archive to the writer to, from the first good copy that can be opened. It records in the audit log who
+// read it. The caller must compare the content with the recorded SHA-256. A copy that differs is marked as altered, so the next call
+// uses another copy.
 func WriteBackup(ctx context.Context, st store.Store, cfg *config.Config, by runs.Principal, backup runs.Backup, to io.Writer) error {
 	cluster, ok := cfg.Cluster(backup.Cluster)
 	if !ok {

@@ -12,8 +12,8 @@ import (
 	"alsbot/store"
 )
 
-// Changes returns the list of changes that a request asks for. It checks no access, because it serves the alsbot host. It masks the
-// secrets of cfg.
+// Changes returns the report for `alsbot changes`: the patches, restarts and other changes that were made in the period and on the
+// clusters that req names. It checks no access, because it serves the alsbot host. It masks the secrets of cfg.
 func Changes(ctx context.Context, cfg *config.Config, st store.Store, req model.Request) (changes.Report, error) {
 	var query changes.Query
 	err := st.View(ctx, func(tx store.Tx) error {
@@ -37,7 +37,7 @@ func Changes(ctx context.Context, cfg *config.Config, st store.Store, req model.
 	return source.Find(ctx, query)
 }
 
-// listChanges answers `alsbot changes`.
+// listChanges answers `alsbot changes` with the patches, restarts and other changes of a period, as JSON.
 func (ad *admin) listChanges(w http.ResponseWriter, r *http.Request) {
 	var req model.Request
 	if !decodeBody(w, r, &req) {

@@ -118,6 +118,7 @@ func (c *checker) checkConfig(cfg *config.Config) {
 	}
 
 	account := OwnAccount()
+	// admin.users maps accounts on this host to people. If it lists nobody, no account counts as missing.
 	isUnlisted := len(cfg.Admin.Users) > 0 && cfg.Admin.Users[account] == ""
 	if cfg.AnyApproval() && isUnlisted {
 		c.report("warn", "config",
@@ -148,7 +149,8 @@ func (c *checker) checkKnownHosts(cl config.Cluster) {
 	}
 }
 
-// checkConnections checks Slack and all clusters in parallel, and reports the results in the order of the config.
+// checkConnections is the part of `alsbot check --connect` that contacts Slack and logs in to every node. It checks Slack and all
+// clusters in parallel, and reports the results in the order of the config.
 func (c *checker) checkConnections(ctx context.Context, cfg *config.Config, progress *nodeCount) {
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // the process ends here
@@ -294,8 +296,8 @@ func (c *checker) checkSnapshotLocations(ctx context.Context, cfg *config.Config
 	}
 }
 
-// checkLocation checks that alsbot can write to a location of copies or snapshots, and that the location is mounted.
-// key is the config key that names the location.
+// checkLocation checks that alsbot can write to a directory or bucket for copies of backups or for snapshots of its store, and that
+// the directory is mounted. what is the subject under which results are printed, and key is the config key that names the location.
 func (c *checker) checkLocation(ctx context.Context, cfg *config.Config, what, key, location string) {
 	var mountErr error
 	place, err := offsite.Open(cfg, location)

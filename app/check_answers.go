@@ -19,7 +19,8 @@ import (
 // KatoAnswers is the suffix of Checked.What in the results that say which of kato's answers alsbot understands.
 const KatoAnswers = " kato"
 
-// checkKatoAnswers reports which answers of a cluster's kato alsbot understands, and warns about the other answers.
+// checkKatoAnswers reports which answers of a cluster's kato alsbot understands, and warns about the other answers. kato is the
+// administration tool of an ALS cluster, and results contains what its commands printed. An answer with no Problem was understood.
 func (c *checker) checkKatoAnswers(cluster model.Cluster, results model.Results) {
 	what := "@" + cluster.Name + KatoAnswers
 	answers := probe.CheckAnswers(cluster, results)
@@ -51,8 +52,8 @@ const (
 	maxAnswerWidth = 400         // A report shows this many bytes of a line.
 )
 
-// describeUnparsedAnswers asks kato on the core of every ALS cluster, and returns the answers that alsbot doesn't understand,
-// as text for the report of `alsbot doctor`.
+// describeUnparsedAnswers runs the read-only commands of kato, the administration tool of ALS, on the main node of every ALS cluster.
+// It returns the output that alsbot doesn't understand, as text for the report of `alsbot doctor`.
 func describeUnparsedAnswers(ctx context.Context, cfg *config.Config) string {
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // only reads were sent
@@ -72,7 +73,8 @@ func describeUnparsedAnswers(ctx context.Context, cfg *config.Config) string {
 	return strings.Join(texts, "")
 }
 
-// describeUnparsedAnswersOf asks kato on one cluster, and quotes the beginning of each answer that alsbot doesn't understand.
+// describeUnparsedAnswersOf runs the read-only commands of kato, the administration tool of ALS, on one cluster. For a bug report,
+// it quotes the beginning of each answer that alsbot doesn't understand.
 func describeUnparsedAnswersOf(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster) string {
 	reader := directread.Reader{Exec: exec, Cluster: cl}
 	survey, err := reader.Survey(ctx)

@@ -24,7 +24,8 @@ import (
 // node's cron lines and certificates disagree with the times that people see.
 const maxSkew = 30 * time.Second
 
-// checkCluster connects to the nodes of a cluster, and checks that they offer what alsbot's commands need.
+// checkCluster connects to the nodes of a cluster, and checks that they offer what alsbot's commands need. A cluster of plain Debian or
+// Ubuntu hosts goes to checkHosts. The rest is for ALS, whose main node, the core, is first asked for the list of nodes.
 func (c *checker) checkCluster(ctx context.Context, cfg *config.Config, reader directread.Reader, progress *nodeCount) {
 	if reader.Cluster.IsHosts() {
 		c.checkHosts(ctx, cfg, reader, progress)
@@ -36,7 +37,7 @@ func (c *checker) checkCluster(ctx context.Context, cfg *config.Config, reader d
 		c.report("warn", "@"+reader.Cluster.Name, "%v", w)
 	}
 
-	// Faults are reported last, because a schedule can depend on the faults of all nodes.
+	// A fault, such as a missing sudo, may make schedules fail. Faults are reported last, because that can depend on all nodes.
 	defer c.reportFaults(cfg, reader.Cluster, survey.Cluster)
 	if err != nil {
 		c.addFault(noCore, "@"+reader.Cluster.Name, err.Error(), model.Core)
@@ -47,6 +48,7 @@ func (c *checker) checkCluster(ctx context.Context, cfg *config.Config, reader d
 	c.report("ok", "@"+reader.Cluster.Name, "kato %s, generation %s, %d nodes", cluster.Version, cluster.Generation, len(cluster.Nodes))
 
 	cluster.OS = model.OS{Exclude: reader.Cluster.OS.Exclude, NeverReboot: reader.Cluster.OS.NeverReboot}
+	// Probes are read-only commands. They are collected first, and the checks below interpret their results.
 	probes := append(probe.AnswerProbes(cluster), osupdates.ExclusionProbes(cluster)...)
 	for _, need := range ops.Preconditions(cluster) {
 		probes = append(probes, need.Probes(cluster)...)
@@ -54,7 +56,7 @@ func (c *checker) checkCluster(ctx context.Context, cfg *config.Config, reader d
 
 	var results model.Results
 	var logins findings
-	for _, reading := range readNodes(ctx, reader, cluster, probes, progress) {
+	for _, reading := range checkAndProbeNodes(ctx, reader, cluster, probes, progress) {
 		results = append(results, reading.results...)
 		logins = append(logins, reading.login...)
 		c.faults = append(c.faults, reading.faults...)
@@ -80,7 +82,7 @@ func (c *checker) warnAbout(cluster model.Cluster, warnings []model.Finding) {
 	}
 }
 
-// checkBackupDirectory checks that backup.directory is writable on the node that makes the exports.
+// checkBackupDirectory checks that backup.directory is writable on the node of an ALS cluster that makes its backups, the exports.
 func (c *checker) checkBackupDirectory(ctx context.Context, reader directread.Reader, cluster model.Cluster) {
 	cl := reader.Cluster
 	if cl.Backup.Directory == "" {
@@ -112,8 +114,9 @@ func (c *checker) checkNode(ctx context.Context, reader directread.Reader, nodes
 	what := "@" + reader.Cluster.Name + " " + name
 	step := model.Step{Node: name, Argv: []string{"sh", "-c", "id -un; date +%s"}}
 
-	// The first read opens the connection, so that the second read measures only the answer.
+	// The command runs twice. The first call opens the connection, so that the second call measures only the answer.
 	if _, _, err := reader.Read(ctx, nodes, step); err != nil {
+		// Unless the config maps a node to another address, alsbot uses the address that the ALS cluster itself reports.
 		_, isMapped := reader.Cluster.Addresses[name]
 		usesKatoAddress := !isMapped && !reader.Cluster.IsHosts()
 		if usesKatoAddress && errors.Is(err, syscall.ECONNREFUSED) {
@@ -152,8 +155,9 @@ func (c *checker) checkNode(ctx context.Context, reader directread.Reader, nodes
 	}
 }
 
-// checkPreconditions reports the preconditions that several operations share. An unmet precondition is only
-// a warning, because the operations that need it refuse to run.
+// checkPreconditions reports on the conditions that several operations on ALS need, such as free disk space or sudo without a password.
+// rs contains the output of the commands that test them. An unmet condition is only a warning, because the operations that need it
+// refuse to run.
 func (c *checker) checkPreconditions(cluster model.Cluster, rs model.Results) {
 	for _, need := range ops.Preconditions(cluster) {
 		what := "@" + cluster.Name + " " + need.Node
@@ -164,6 +168,7 @@ func (c *checker) checkPreconditions(cluster model.Cluster, rs model.Results) {
 			if node == model.Core {
 				node = cluster.CoreIP()
 			}
+			// This warning is printed later, together with the schedules that will fail without sudo.
 			c.addFault(noSudo, what, findingText(finding), node)
 		case isUnmet:
 			c.report("warn", what, "%s", findingText(finding))

@@ -16,7 +16,8 @@ import (
 
 // This file warns about what the config leaves unprotected on plain hosts.
 
-// warnAboutUnprotectedData warns about data that no backup source covers. reached contains the hosts that can be inspected.
+// warnAboutUnprotectedData searches the hosts for data, such as a running database, that no entry of backup.sources covers, and warns
+// about it. reached contains the hosts that can be inspected.
 func (c *checker) warnAboutUnprotectedData(ctx context.Context, cfg *config.Config, reader directread.Reader, reached model.Cluster) {
 	if !configured.HaveSources(reader.Cluster) {
 		return
@@ -27,6 +28,7 @@ func (c *checker) warnAboutUnprotectedData(ctx context.Context, cfg *config.Conf
 	uncovered := coverage.OfCluster(reader.Cluster.HostNames(), hostbackup.ReadSurveys(results), terms)
 
 	sentences := uncovered.Sentences()
+	// There is one sentence for each piece of data that was found. Only the last of them says how to ignore such data.
 	if last := len(uncovered.Finds) - 1; last >= 0 {
 		sentences[last] += " " + uncovered.HowToIgnore()
 	}
@@ -36,7 +38,7 @@ func (c *checker) warnAboutUnprotectedData(ctx context.Context, cfg *config.Conf
 	}
 }
 
-// warnAboutMissingSchedules warns about the hosts that no schedule patches, and about the clusters with sources that no schedule
+// warnAboutMissingSchedules warns about the hosts that no schedule patches, and about the clusters whose backup.sources no schedule
 // backs up.
 func (c *checker) warnAboutMissingSchedules(cfg *config.Config) {
 	machines := cfg.Machines()

@@ -16,8 +16,9 @@ import (
 	"alsbot/store"
 )
 
-// checkEncryption checks that the config says for each location whether its files are encrypted. A location without that choice
-// fails the check, unless the store records that it already contains plain files.
+// checkEncryption checks that the config says, for each directory or bucket of copies and snapshots, whether its files are encrypted.
+// A location without that choice gets no files, and fails the check. If the store records that its newest file is unencrypted, it
+// continues to get unencrypted files, which is only a warning.
 func (c *checker) checkEncryption(ctx context.Context, cfg *config.Config) {
 	if cfg.Admin.KeysUnsaved {
 		c.report("warn", "keys", "nobody has confirmed that the key of the copies is saved elsewhere. %s", problem.SaveKeys)
@@ -46,7 +47,8 @@ func (c *checker) checkEncryption(ctx context.Context, cfg *config.Config) {
 	}
 }
 
-// plainFilesOnRecord asks the running bot where it has written plain files. If no bot runs, it reads a copy of the store.
+// plainFilesOnRecord asks the running bot to which locations it has written unencrypted copies or snapshots. If no bot runs, it reads
+// a copy of the store's file. A store in etcd isn't read directly.
 func plainFilesOnRecord(ctx context.Context, cfg *config.Config) (plainfiles.Locations, error) {
 	plain, err := askForPlainFiles(ctx, cfg.Admin.Socket)
 	mayBeRunning := !isNobodyListening(err)

@@ -38,8 +38,9 @@ type fault struct {
 	nodes []string
 }
 
-// addFault keeps a result, which reportFaults prints later. The delay is needed, because whether a roll fails depends on the faults
-// of all its nodes. A node that doesn't answer makes the check fail, and other causes are warnings.
+// addFault keeps a result that may make schedules fail, such as a missing sudo on some nodes. reportFaults prints it later, because
+// whether a rolling patch or reboot fails depends on the faults of all its nodes. A node that doesn't answer makes the check fail,
+// and other causes are warnings.
 func (c *checker) addFault(cause faultCause, what, text string, nodes ...string) {
 	result := "warn"
 	if cause == noCore || cause == noContact {
@@ -61,7 +62,8 @@ func willFail(names []string) string {
 	return text
 }
 
-// reportFaults prints each fault of a cluster once, after the names of the schedules that the fault makes fail.
+// reportFaults prints each collected fault of a cluster once, such as a host without sudo. If schedules will fail because of the fault,
+// its text begins with their names: "Schedule nightly will fail: …". cl is the cluster's config, and cluster is what the check found.
 func (c *checker) reportFaults(cfg *config.Config, cl config.Cluster, cluster model.Cluster) {
 	schedules := knownSchedulesOf(cfg, cl, cluster)
 	for i := range schedules {
@@ -85,6 +87,7 @@ func (c *checker) reportFaults(cfg *config.Config, cl config.Cluster, cluster mo
 }
 
 // warnAboutDependentSchedules warns about each schedule that would work, but needs a backup that an earlier schedule fails to take.
+// For example, a patch needs the backup that is scheduled for the same time. schedules is in the order in which they run.
 func (c *checker) warnAboutDependentSchedules(cl config.Cluster, schedules []knownSchedule) {
 	for i, s := range schedules {
 		blockerIndex := slices.IndexFunc(schedules[:i], s.isStoppedBy)
@@ -117,7 +120,8 @@ type knownSchedule struct {
 
 const patchInstall = "patch install"
 
-// knownSchedulesOf returns the schedules of a cluster whose needs are known. They are in the order of the config, which is also
+// knownSchedulesOf returns those schedules of a cluster whose failure can be predicted, because they run a built-in command such as
+// a backup or `os patch`. Each comes with the nodes that it works on. They are in the order of the config, which is also
 // the order in which they run if they are due at the same time.
 func knownSchedulesOf(cfg *config.Config, cl config.Cluster, cluster model.Cluster) (schedules []knownSchedule) {
 	operations := []string{backup.ExportCluster.Name, backup.ExportNode.Name, patchInstall, "patch status"}
@@ -127,6 +131,7 @@ func knownSchedulesOf(cfg *config.Config, cl config.Cluster, cluster model.Clust
 	operations = append(operations, osupdates.Patch.Name, osupdates.Reboot.Name, osupdates.Status.Name)
 
 	for _, s := range configured.Schedules(cfg, cl, operations...) {
+		// With a budget of 1, a single unusable node makes the schedule fail. Only a rolling patch or reboot may tolerate more.
 		known := knownSchedule{Schedule: s, budget: 1}
 		known.hasHooks = slices.ContainsFunc(cfg.Hooks, func(h config.Hook) bool {
 			return known.runsAnyOf(h.Around) && h.AppliesTo(cl.Name) && len(h.Before) > 0
@@ -173,7 +178,8 @@ func (s knownSchedule) ownNodesAmong(nodes []string) []string {
 	return ownNodes
 }
 
-// nodesBlockedBy returns the nodes on which a fault prevents the schedule's work.
+// nodesBlockedBy returns the nodes on which a fault, such as a missing sudo, prevents the schedule's work. It returns nil if the
+// schedule's command doesn't need what is missing. A roll is a rolling patch or reboot, and an export is a backup of ALS.
 func (s knownSchedule) nodesBlockedBy(f fault) []string {
 	var matters bool
 	switch f.cause {
@@ -184,11 +190,12 @@ func (s knownSchedule) nodesBlockedBy(f fault) []string {
 	case noApt:
 		matters = s.isRoll() || s.runsAnyOf(osupdates.Status.Name)
 	case noSource:
+		// A hook runs before the backup, and may create the missing path or mount the missing directory.
 		matters = s.runsAnyOf(archives.TakeSources) && !s.hasHooks
 	case noDirectory:
 		usesDefaultDirectory := len(s.Request.Args) == 0
 		matters = s.isExport() && usesDefaultDirectory && !s.hasHooks
-	default: // Without the core, nothing can be planned.
+	default: // Without the core, the main node of an ALS cluster, nothing can be planned.
 		return f.nodes
 	}
 
@@ -198,7 +205,8 @@ func (s knownSchedule) nodesBlockedBy(f fault) []string {
 	return s.ownNodesAmong(f.nodes)
 }
 
-// applyFaults works out which of the schedule's nodes are blocked or skipped, and whether the schedule will fail.
+// applyFaults predicts from faults, such as a host without sudo, whether the schedule will fail. It also records the nodes on which
+// the command can't work (blocked), and the nodes that are down but don't hinder it (skipped).
 func (s *knownSchedule) applyFaults(faults []fault) {
 	for _, f := range faults {
 		blocked := s.nodesBlockedBy(f)
@@ -212,15 +220,15 @@ func (s *knownSchedule) applyFaults(faults []fault) {
 	s.fails = s.cannotLeaveOut(s.blocked)
 }
 
-// cannotLeaveOut reports whether the schedule fails without these nodes, because they use up its budget or are all of its nodes.
-// For a roll, that is the rule of roll.Choice.Fit.
+// cannotLeaveOut reports whether the schedule fails if it can't work on these nodes. It does if they are all of its nodes, or if their
+// number reaches s.budget. For a rolling patch or reboot, that is the rule of roll.Choice.Fit.
 func (s knownSchedule) cannotLeaveOut(nodes []string) bool {
 	n := len(prose.Unique(nodes))
 	return n > 0 && n >= min(s.budget, len(s.nodes))
 }
 
-// isStoppedBy reports whether the gate will end the schedule's next run, because an earlier schedule, which is due at the same time,
-// fails to take the backup that the run needs.
+// isStoppedBy reports whether alsbot will refuse the schedule's next run for lack of a backup. That happens if the schedule earlier is
+// due at the same time, and fails to take the backup that the run needs.
 func (s knownSchedule) isStoppedBy(earlier knownSchedule) bool {
 	if !earlier.fails || !s.needsBackupOf(earlier) {
 		return false
@@ -230,10 +238,12 @@ func (s knownSchedule) isStoppedBy(earlier knownSchedule) bool {
 	if next.IsZero() {
 		return false
 	}
+	// The search begins a second before next, so that it can find next itself.
 	return earlier.nextTime(next.Add(-time.Second)).Equal(next)
 }
 
-// needsBackupOf reports whether the schedule can't run without the backup that the failing schedule should take.
+// needsBackupOf reports whether the schedule can't run without the backup that the failing schedule should take. Only a patch or a
+// reboot needs a backup first. On ALS that is an export, and on plain hosts it is a backup of each host's data.
 func (s knownSchedule) needsBackupOf(failing knownSchedule) bool {
 	changesNodes := s.isRoll() || s.runsAnyOf(patchInstall)
 	if !changesNodes {
@@ -246,7 +256,7 @@ func (s knownSchedule) needsBackupOf(failing knownSchedule) bool {
 		return false
 	}
 
-	// A roll of plain hosts can leave out some hosts that have no backup.
+	// A rolling patch or reboot of plain hosts can leave out some hosts that have no backup. Hosts that it skips anyway don't count.
 	var withoutBackup []string
 	for _, node := range s.ownNodesAmong(failing.blocked) {
 		if !slices.Contains(s.skipped, node) {

@@ -11,7 +11,8 @@ import (
 // mostOfAYear is the length, in days, from which a freeze is probably a mistake, such as a first and a last day that are swapped.
 const mostOfAYear = 183
 
-// checkFreezes reports the days of each freeze of the config: its current period, or else its next period.
+// checkFreezes reports the days of each freeze of the config, which is a span of days on which no change starts. A freeze may repeat
+// every year, so the report is about its current period, or else its next period.
 func (c *checker) checkFreezes(cfg *config.Config) {
 	for _, freeze := range cfg.Freezes {
 		what := "freezes " + freeze.Reason

@@ -14,15 +14,15 @@ import (
 	"alsbot/internal/patch/osupdates"
 )
 
-// checkHosts checks a cluster of plain hosts: first each host by itself, and then the exclusions, web servers, disks and backup
-// sources of the hosts that passed.
+// checkHosts checks a cluster of plain Debian or Ubuntu hosts. First it checks the login, sudo and apt of each host. On the hosts that
+// passed, it then checks the patterns of os.exclude, the web servers, the free disk space and the data to back up.
 func (c *checker) checkHosts(ctx context.Context, cfg *config.Config, reader directread.Reader, progress *nodeCount) {
 	base := model.Cluster{Name: reader.Cluster.Name, Kind: model.HostsCluster}
 	base.OS = model.OS{Exclude: reader.Cluster.OS.Exclude, NeverReboot: reader.Cluster.OS.NeverReboot}
 	base.Sources = configured.Sources(reader.Cluster)
 	base.BackupDir = reader.Cluster.Backup.Directory
 
-	// The three clusters differ only in their hosts.
+	// The three clusters differ only in their hosts: all of them, those where the login works, and those that also have sudo.
 	everyHost := base
 	reached := base
 	withSudo := base
@@ -30,6 +30,7 @@ func (c *checker) checkHosts(ctx context.Context, cfg *config.Config, reader dir
 		c.printAll(check.findings)
 		c.faults = append(c.faults, check.faults...)
 
+		// For a plain host, the field IP contains the host's name.
 		host := kato.Node{IP: reader.Cluster.Hosts[i].Name, Roles: reader.Cluster.Hosts[i].Roles}
 		everyHost.Nodes = append(everyHost.Nodes, host)
 		if !check.passed {
@@ -49,6 +50,7 @@ func (c *checker) checkHosts(ctx context.Context, cfg *config.Config, reader dir
 	c.checkFreeSpace(ctx, reader, reached)
 
 	results, _ = reader.Probe(ctx, withSudo, hostbackup.SourceProbes(withSudo))
+	// A blocker prevents a backup, so it may make a schedule fail. A remark is only a warning.
 	blockers, remarks := hostbackup.SourceFindings(everyHost, results)
 	c.warnAbout(reached, remarks)
 	for _, blocker := range blockers {
@@ -87,7 +89,8 @@ func checkEachHost(ctx context.Context, reader directread.Reader, progress *node
 	return checks
 }
 
-// checkSudoAndApt checks that a host has sudo and apt. Procedures work without them, so a missing tool is only a warning.
+// checkSudoAndApt checks that a host has sudo and apt. The team's own commands in the config work without them, so a missing tool is
+// only a warning.
 func (c *checker) checkSudoAndApt(ctx context.Context, reader directread.Reader, name string) {
 	what := "@" + reader.Cluster.Name + " " + name
 	needs, err := reader.Needs(ctx, name)

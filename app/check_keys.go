@@ -58,6 +58,7 @@ func (c *checker) checkKey(ctx context.Context, what string, keys executor.Targe
 
 	login, err := keys.Login(ctx)
 	switch {
+	// Without an identity_file, the error can't be about that file's content.
 	case err != nil && keys.IdentityFile == "", errors.Is(err, executor.ErrDSAKey):
 		c.fail(what, err)
 	case err != nil:

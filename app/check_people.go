@@ -40,6 +40,7 @@ func (c *checker) checkApproversAndAlerts(cfg *config.Config) {
 func unmonitoredSchedules(cfg *config.Config) (names []string) {
 	for _, s := range cfg.Schedules {
 		cl, _ := cfg.Cluster(s.Cluster)
+		// A daily report needs no further notice, and Ping is the URL of an outside monitor.
 		hasChannel := cfg.HasSlack() && (s.Channel != "" || cl.Channel != "")
 		hasNotifyTarget := len(cfg.Notified("failed", s.Cluster)) > 0
 		isMonitored := hasChannel || s.Daily() || s.Ping != "" || hasNotifyTarget
@@ -50,13 +51,14 @@ func unmonitoredSchedules(cfg *config.Config) (names []string) {
 	return prose.Unique(names)
 }
 
-// approvalWarnings returns warnings about the work that nobody can approve. Clusters with the same cause and the same fix share
-// a warning.
+// approvalWarnings returns warnings about the work, such as a restart, that needs approval although nobody can give it. That includes
+// the schedules with `ask`, which request approval before each run. Clusters with the same cause and the same fix share a warning.
 func approvalWarnings(cfg *config.Config) (warnings []string) {
 	type approvalProblem struct{ lead, why, fix string }
 	var problems []approvalProblem
 	clusters := map[approvalProblem][]string{}
 	for _, cl := range cfg.Clusters {
+		// why is "" unless it is certain that nobody can approve requests on this cluster.
 		why, fix := configured.Unapprovable(cfg, cl)
 		guarded := guardedWork(cfg.ApprovalOf(cl.Name), cl)
 		asking := askingWithoutApprover(cfg, cl)
@@ -85,7 +87,8 @@ func approvalWarnings(cfg *config.Config) (warnings []string) {
 	return warnings
 }
 
-// guardedWork returns examples, such as "a restart", of the work that needs approval on a cluster, even with --break-glass.
+// guardedWork returns examples, such as "a restart", of the work that needs approval on a cluster. It leaves out the work that people
+// may start without approval in an emergency, with --break-glass.
 func guardedWork(rules config.Approval, cl config.Cluster) (work []string) {
 	examples := map[model.Effect][]string{
 		model.Read: {"a read"}, model.Change: {"a backup by hand"}, model.Restart: {"a restart"}, model.Destroy: {"a restore"},
@@ -105,7 +108,8 @@ func guardedWork(rules config.Approval, cl config.Cluster) (work []string) {
 	return work
 }
 
-// askingWithoutApprover returns the names of a cluster's schedules that use `ask`, if the cluster has no approver.
+// askingWithoutApprover returns the names of a cluster's schedules that use `ask` to request approval before each run. It returns nil
+// if the cluster has an approver.
 func askingWithoutApprover(cfg *config.Config, cl config.Cluster) (names []string) {
 	if len(cl.AccessOf(cfg.Access).Approver) > 0 {
 		return nil

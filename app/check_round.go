@@ -20,9 +20,9 @@ type nodeReading struct {
 	results model.Results
 }
 
-// readNodes checks the login of every node and then runs the node's probes. No node waits for another. The readings are in the
-// order of the nodes.
-func readNodes(ctx context.Context, reader directread.Reader, cluster model.Cluster, probes []model.Step,
+// checkAndProbeNodes checks the login of every node of an ALS cluster, and then runs the probes, which are read-only commands, each on
+// its node. No node waits for another. It returns what it found on each node, in the order of the nodes.
+func checkAndProbeNodes(ctx context.Context, reader directread.Reader, cluster model.Cluster, probes []model.Step,
 	progress *nodeCount) []*nodeReading {
 	readings := probesByNode(cluster, probes)
 	progress.addNodes(len(readings))
@@ -39,7 +39,8 @@ func readNodes(ctx context.Context, reader directread.Reader, cluster model.Clus
 	return readings
 }
 
-// probesByNode returns an empty reading for each node, with the probes for that node. A duplicate probe is left out.
+// probesByNode groups read-only commands by the node on which they run, and leaves out duplicates. It returns an entry without results
+// for each node of the cluster, and for any other node that a command names.
 func probesByNode(cluster model.Cluster, probes []model.Step) (readings []*nodeReading) {
 	for _, n := range cluster.Nodes {
 		readings = append(readings, &nodeReading{node: cluster.StepNode(n.IP), ip: n.IP})

@@ -11,7 +11,7 @@ import (
 	"alsbot/jobs/schedule"
 )
 
-// checkSchedules reports the mistakes in schedules, and the next times of the valid schedules.
+// checkSchedules reports the mistakes in the config's schedules, and when each valid schedule runs next.
 func (c *checker) checkSchedules(cfg *config.Config) {
 	for _, broken := range cfg.Broken {
 		c.fail("schedules "+broken.Name, errors.New(broken.String()))
@@ -22,7 +22,7 @@ func (c *checker) checkSchedules(cfg *config.Config) {
 }
 
 // checkSchedule reports the next times of one entry of the config's schedules, and warns about its keys that have no effect.
-// A schedule on a group gets a line for each time zone of its clusters.
+// A schedule can be on a group of clusters, and then gets a line for each time zone of those clusters.
 func (c *checker) checkSchedule(cfg *config.Config, entry config.Schedule) {
 	what := "schedules " + entry.Name
 	command := schedule.CommandOf(entry)
@@ -65,8 +65,8 @@ func (c *checker) checkSchedule(cfg *config.Config, entry config.Schedule) {
 	}
 }
 
-// describeMembersInZone returns a text such as ", on @a, @b", with the clusters on which a schedule on a group uses a time zone.
-// It returns "" for a schedule that isn't on a group.
+// describeMembersInZone returns a text such as ", on @a, @b", with the clusters on which a schedule runs by the time zone zone.
+// members contains the schedule once for each cluster of its group. The result is "" for a schedule that isn't on a group of clusters.
 func describeMembersInZone(members []config.Schedule, zone string) string {
 	var names []string
 	for _, s := range members {

@@ -9,10 +9,11 @@ import (
 	"alsbot/internal/patch/roll"
 )
 
-// warnAboutUnreadWebServers warns about the web servers whose sites alsbot can't list, so that a roll can't request them by name.
-// Hosts with a health check in the config are left out.
+// warnAboutUnreadWebServers warns about the web servers whose sites alsbot can't list. After it has patched or rebooted such a host,
+// alsbot can't request each site by name to see that it still works. Hosts with a health check in the config are left out.
 func (c *checker) warnAboutUnreadWebServers(ctx context.Context, reader directread.Reader, cluster model.Cluster) {
 	cluster.Roll.Ignore = reader.Cluster.Roll.Ignore
+	// Only the hosts of each health check matter here, not its command.
 	for _, check := range reader.Cluster.Roll.Healthy {
 		cluster.Roll.Healthy = append(cluster.Roll.Healthy, model.Task{For: check.For})
 	}

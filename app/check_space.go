@@ -16,6 +16,7 @@ import (
 func (c *checker) checkFreeSpace(ctx context.Context, reader directread.Reader, cluster model.Cluster) {
 	cluster.BackupDir = reader.Cluster.Backup.Directory
 	nodeDisks := backupDisks(ctx, reader, cluster)
+	// A series is all backups of the same data, such as one database on one host. Without any, there is no size to predict.
 	var series []capacity.Series
 	for _, d := range nodeDisks {
 		series = append(series, d.Series...)
@@ -45,10 +46,11 @@ func (c *checker) checkFreeSpace(ctx context.Context, reader directread.Reader, 
 	c.warnAbout(cluster, capacity.Findings(reader.Cluster.Backup, nodeDisks, directories))
 }
 
-// backupDisks returns the free space and the backup series of each node that makes backups. It leaves out a node that doesn't answer,
-// which other checks report.
+// backupDisks returns, for each node that makes backups, its free space and the size of each series of backups, such as those of one
+// database. It leaves out a node that doesn't answer, which other checks report.
 func backupDisks(ctx context.Context, reader directread.Reader, cluster model.Cluster) (disks []capacity.Disk) {
 	var spaceProbes, sizeProbes []model.Step
+	// On ALS, one node makes all backups. On plain hosts, each host makes its own, if the config names data to back up.
 	if !cluster.IsHosts() {
 		spaceProbes = append(spaceProbes, capacity.SpaceProbe(cluster, archives.ExportNode(model.Request{}, cluster)))
 	} else if len(cluster.Sources) > 0 {

@@ -113,7 +113,7 @@ type storeCopy struct {
 	replace     bool
 }
 
-// into copies the records and the outputs into the store that target names.
+// into copies the source's records, and what the commands of its runs printed, into the store that the config target names.
 func (c *storeCopy) into(target *config.Config) (err error) {
 	c.outputNames, err = blobNames(c.ctx, c.from)
 	if err != nil {
@@ -135,7 +135,8 @@ func (c *storeCopy) writeRecords(path string) error {
 	return errors.Join(c.from.Snapshot(c.ctx, io.MultiWriter(f, c.progress)), f.Sync(), f.Close())
 }
 
-// intoFile copies the store into a bolt file. The file appears at path only after everything else was copied.
+// intoFile copies the store into a bolt database at path, and the output of commands beside it. The file appears at path only after
+// everything else was copied.
 func (c *storeCopy) intoFile(path string) error {
 	if _, err := os.Stat(path); err == nil && !c.replace {
 		return fmt.Errorf("there is a store at %s already: name another file, or add --replace", path)
@@ -164,7 +165,8 @@ func (c *storeCopy) intoFile(path string) error {
 	return os.Rename(partialPath, path)
 }
 
-// intoEtcd copies the store into the etcd of cfg. The outputs go to store.output.url if that is set, and otherwise into etcd too.
+// intoEtcd copies the store into the etcd of cfg. The output of commands goes to store.output.url if that is set, and otherwise into
+// etcd too.
 func (c *storeCopy) intoEtcd(cfg *config.Config) (err error) {
 	session, err := lockIdleEtcd(cfg)
 	if err != nil {
@@ -198,7 +200,8 @@ func (c *storeCopy) intoEtcd(cfg *config.Config) (err error) {
 	return err
 }
 
-// blobNames returns the names of the outputs of all runs. It reads them from a copy, which has this version's schema.
+// blobNames returns the names under which the store keeps what the commands of all runs printed. The source may have an older schema,
+// so blobNames reads a temporary copy, which has this version's schema.
 func blobNames(ctx context.Context, source store.Store) (names []string, err error) {
 	st, err := openTemporary(func(w io.Writer) error { return source.Snapshot(ctx, w) })
 	if err != nil {
@@ -230,7 +233,7 @@ func (c *storeCopy) copyOutputs(to store.Output) error {
 	return nil
 }
 
-// copyOutput copies one output in pieces, and reads each piece back to compare it.
+// copyOutput copies what one command printed, which is stored under name. It copies in pieces, and reads each piece back to compare it.
 func (c *storeCopy) copyOutput(to store.Output, name string) error {
 	size, err := c.from.BlobSize(c.ctx, name)
 	if err != nil || size == 0 {

@@ -31,7 +31,8 @@ type DoctorInput struct {
 }
 
 // Doctor returns a report for people who search for a mistake in alsbot or its setup. It masks secrets, says what it leaves out,
-// and changes no record. It asks each cluster's core for kato's answers. With connect, it also checks Slack and every node.
+// and changes no record. It also runs kato, the administration tool of ALS, on each ALS cluster, and quotes the output that alsbot
+// doesn't understand. With connect, it also checks Slack and every node.
 func Doctor(ctx context.Context, input DoctorInput, connect bool) string {
 	doc := &sections{}
 	doc.WriteString("A report of `alsbot doctor`. Secrets are masked; hosts, channels and people are not: read it before you share it.\n")
@@ -177,6 +178,7 @@ func writeStartsAndStops(w io.Writer, tx store.Tx) error {
 			listed++
 		}
 		searched++
+		// The entries come newest first, and false ends the search.
 		return listed < maxListed && searched < maxSearched
 	})
 }

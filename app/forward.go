@@ -20,7 +20,8 @@ import (
 // hopHeader marks a request that a replica forwarded, so that two replicas never send it back and forth.
 const hopHeader = "X-Alsbot-Hop"
 
-// forwardSlackRequests listens for Slack's requests and forwards them, until ctx ends. In socket mode, it only waits.
+// forwardSlackRequests runs on an alsbot on standby. It listens for Slack's HTTP requests and forwards them to the active replica, until
+// ctx ends. In Slack's socket mode no such requests arrive, so it only waits.
 func (s *standby) forwardSlackRequests(ctx context.Context, cfg *config.Config) error {
 	if cfg.Slack.Mode != "http" {
 		<-ctx.Done()
@@ -42,6 +43,7 @@ func (s *standby) forwardHandler() http.Handler {
 
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		serving := s.serving.Load()
+		// A request is forwarded only once, so that two replicas never send it back and forth.
 		wasForwarded := r.Header.Get(hopHeader) != ""
 		if serving == nil || wasForwarded {
 			refuse(w, r, errors.New("no replica serves yet"))

@@ -17,13 +17,14 @@ import (
 // headOf returns the file beside the store that identifies the last entry of the audit log.
 func headOf(cfg *config.Config) auditlog.HeadFile { return changes.HeadFile(cfg) }
 
-// noteRestored reports in the log, the audit log and the channels if the store isn't the one that alsbot last used. lost is true if
-// the store's file was missing. After a restore, the engine requires a new approval for earlier requests.
+// noteRestored reports in the log, the audit log and the Slack channels if the store isn't the one that alsbot last used. For example,
+// somebody may have restored an older snapshot. lost is true if the store's file was missing. After a restore, the engine requires a
+// new approval for earlier requests.
 func noteRestored(cfg *config.Config, st store.Store, lost bool, log *slog.Logger) error {
 	head := headOf(cfg)
 	ctx := context.Background()
 
-	// The error wraps ErrHead if the audit log lacks the entry that the head file names.
+	// The head file beside the store names the audit log's last entry. The error wraps ErrHead if the log lacks that entry.
 	err := head.Check(ctx, st)
 	if lost && err == nil {
 		err = fmt.Errorf("%w: its file was gone", auditlog.ErrHead)
@@ -36,6 +37,7 @@ func noteRestored(cfg *config.Config, st store.Store, lost bool, log *slog.Logge
 	return head.Restored(ctx, st, err.Error(), func(tx store.Tx, last time.Time) error {
 		text := "⚠️ alsbot's store was missing, so alsbot started with an empty one. It knows no earlier runs, requests or backups. " +
 			"To get them back, stop alsbot and run `alsbot recover`."
+			// last is the time of the audit log's last entry. It is zero for an empty store.
 		if !last.IsZero() {
 			text = fmt.Sprintf("⚠️ alsbot's store was restored, as of %s. Changes that hadn't begun then need a new approval. "+
 				"Schedules are as they were: to check, type `schedule list`.",
@@ -46,7 +48,8 @@ func noteRestored(cfg *config.Config, st store.Store, lost bool, log *slog.Logge
 	})
 }
 
-// VerifyAudit checks the audit log against the records, against the given head, and against the head file beside the store.
+// VerifyAudit checks that the audit log matches the records of runs, and that it still contains two entries. One is head, which somebody
+// noted earlier, and which may be zero. The other is the entry that the head file beside the store names.
 // The error contains the failures of all three checks.
 func VerifyAudit(ctx context.Context, cfg *config.Config, st store.Store, head auditlog.AuditHead) (runs.Verified, error) {
 	verified, err := runs.VerifyAudit(ctx, st, head)
@@ -54,8 +57,8 @@ func VerifyAudit(ctx context.Context, cfg *config.Config, st store.Store, head a
 	return verified, errors.Join(err, headFileErr)
 }
 
-// KeepHead updates the head file after the store was written without the bot. A store that doesn't match the file is left for the
-// next start to report.
+// KeepHead updates the head file, which names the audit log's last entry, after a command wrote to the store without the bot.
+// If the store lacks the entry that the file names, the file stays as it is, so that the next start reports the mismatch.
 func KeepHead(cfg *config.Config, st store.Store) error {
 	err := headOf(cfg).Keep(context.Background(), st)
 	if errors.Is(err, auditlog.ErrHead) {
@@ -64,7 +67,8 @@ func KeepHead(cfg *config.Config, st store.Store) error {
 	return err
 }
 
-// logHeadFileState logs that the head file can't be written or, if err is nil, that it can be written again.
+// logHeadFileState logs that the head file, which names the audit log's last entry, can't be written. If err is nil, it logs that the
+// file can be written again.
 func (a *App) logHeadFileState(err error) {
 	if err != nil {
 		a.log.Error("the head of the audit log beside the store lags behind", "error", err)

@@ -13,7 +13,7 @@ import (
 // This file masks the secrets in what the command line receives about a run, because cron mails that text, and people paste it.
 // The output of a procedure isn't masked, because it is the team's own, and programs read it.
 
-// masked returns the run with its secrets masked. The run of a procedure stays as it is.
+// masked returns the run with its secrets masked. The run of a procedure, a command that the team defines in the config, stays as it is.
 func (ad *admin) masked(r runs.Run) runs.Run {
 	if ad.app.cfg.HasProcedure(r.Request.Operation) {
 		return r
@@ -21,8 +21,9 @@ func (ad *admin) masked(r runs.Run) runs.Run {
 	return ad.cleaner.Run(r)
 }
 
-// output sends what the steps of a run printed, with secrets masked. Two outputs aren't masked: that of a procedure, and the raw
-// output that `alsbot output` writes into a pipe. The output of `logs` never counts as raw.
+// output sends what the steps of a run printed, with secrets masked. Two outputs aren't masked. One is that of a procedure, a command
+// that the team defines in the config. The other is the raw output that `alsbot output` writes into a pipe, which is requested without
+// a query. The output of `logs` never counts as raw.
 func (ad *admin) output(w http.ResponseWriter, r *http.Request) {
 	run, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
 	if err != nil {
@@ -50,7 +51,8 @@ func (ad *admin) output(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// writeOutput writes the output of a run, in the form that the query asks for.
+// writeOutput writes what a run's commands printed, in the form that the query asks for. "plain" omits the lines that scripts print for
+// alsbot itself. "failed" selects the steps that failed. "marked" labels the output of several steps by step and node.
 func (ad *admin) writeOutput(ctx context.Context, runID string, query url.Values, out io.Writer) error {
 	switch {
 	case query.Has("plain"):

@@ -43,7 +43,8 @@ func (ad *admin) problems(w http.ResponseWriter, r *http.Request) {
 	respond(w, problem.Entries(lists...), err)
 }
 
-// nagios responds with the result of the Nagios check that the query names.
+// nagios responds with the result of the Nagios check that the query names. The check "health" covers all problems, and the others
+// cover one subject each, such as backups.
 func (ad *admin) nagios(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	if query.Get("check") == monitor.CheckHealth {
@@ -52,13 +53,13 @@ func (ad *admin) nagios(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	finding, err := ad.checkPart(r.Context(), query.Get("check"), query.Get("cluster"))
+	finding, err := ad.runClusterCheck(r.Context(), query.Get("check"), query.Get("cluster"))
 	respond(w, finding, err)
 }
 
-// checkPart runs a Nagios check on the named cluster. name may be "" if the config has only one cluster. A group is refused, because
-// one cluster's alarm would hide the alarm of the next.
-func (ad *admin) checkPart(ctx context.Context, check, name string) (finding nagios.Finding, err error) {
+// runClusterCheck runs a Nagios check on one subject, such as backups or patches, from what the store knows of the named cluster.
+// name may be "" if the config has only one cluster. A group of clusters is refused, because one cluster's alarm would hide the next.
+func (ad *admin) runClusterCheck(ctx context.Context, check, name string) (finding nagios.Finding, err error) {
 	cfg := ad.app.cfg
 	if name == "" && len(cfg.Clusters) != 1 {
 		return finding, fmt.Errorf("say which of the %d clusters with --cluster NAME", len(cfg.Clusters))

@@ -32,7 +32,8 @@ func OpenCopy(cfg *config.Config) (store.Store, error) {
 	return openTemporary(func(w io.Writer) error { return WriteRecords(context.Background(), cfg, w) })
 }
 
-// OpenLowMemoryCopy is OpenCopy for a reader whose memory must not grow with the store's file: see store.LowMemory.
+// OpenLowMemoryCopy opens a temporary copy of the store that the config names, for a reader whose memory must not grow with the store's
+// file. It checks only the records of the copy for damage: see store.LowMemory. A store in etcd is copied as usual.
 func OpenLowMemoryCopy(cfg *config.Config) (store.Store, error) {
 	if cfg.Store.Engine == "etcd" {
 		return OpenCopy(cfg)

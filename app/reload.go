@@ -128,6 +128,7 @@ func (r *Reloader) Reload() error {
 		return r.refuse("the config has mistakes", err)
 	}
 
+	// The running bot's config takes precedence. A replica on standby has no bot yet.
 	planned := restart{running: r.Running, serving: r.serving.Load(), next: cfg}
 	if planned.serving != nil {
 		planned.running = planned.serving.cfg

@@ -42,7 +42,8 @@ func checkExecutable() error {
 	return nil
 }
 
-// checkStore checks that the start would open the present store, and that its records fit the clusters' names.
+// checkStore checks that alsbot, after a restart with the new config, would open the same store as now. It also checks that no records
+// would stay behind under a cluster's former name, or pass to another cluster.
 func (s restart) checkStore(ctx context.Context) error {
 	if err := checkStoreDir(s.next); err != nil || s.running == nil {
 		return err
@@ -64,10 +65,12 @@ func (s restart) checkStore(ctx context.Context) error {
 		return err
 	}
 
-	// A head file with damaged content (ErrHead) doesn't stop a start, but a file that can't be opened does.
+	// The head file beside the store names the audit log's last entry. Damaged content (ErrHead) doesn't stop a start, but a file that
+	// can't be opened does.
 	if _, err := headOf(s.next).Read(); err != nil && !errors.Is(err, auditlog.ErrHead) {
 		return fmt.Errorf("store.path: %w", withOwnershipAdvice(err, next.Path, os.Getuid()))
 	}
+	// A replica on standby has no open store, so it reads the names from etcd.
 	if s.serving == nil {
 		return s.checkNamesInEtcd(ctx)
 	}
@@ -89,7 +92,8 @@ func samePath(a, b string) bool {
 	return filepath.Base(a) == filepath.Base(b) && sameFile(filepath.Dir(a), filepath.Dir(b))
 }
 
-// checkStoreFiles checks that the files of the engine bolt can be opened again. The error names every file that can't.
+// checkStoreFiles checks that a store in a local bolt database could be opened again after a restart. The error names every file that
+// can't. It also fails if the database's file was replaced while the bot had it open.
 func (s restart) checkStoreFiles() error {
 	if s.serving != nil {
 		if err := s.serving.store.Ready(); errors.Is(err, store.ErrReplaced) {

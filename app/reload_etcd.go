@@ -20,7 +20,8 @@ import (
 // etcdError marks an error that prevents a reload only for as long as etcd refuses alsbot or doesn't answer.
 type etcdError struct{ error }
 
-// checkEtcd checks that the start could join the same replicas that this process belongs to.
+// checkEtcd checks that alsbot, after a restart with the new config, could join the same replicas in etcd that this process belongs to.
+// An etcdError means that a later try may succeed.
 func (s restart) checkEtcd(ctx context.Context) error {
 	if err := s.checkSameEtcd(ctx); err != nil {
 		return err
@@ -40,8 +41,8 @@ func (s restart) checkEtcd(ctx context.Context) error {
 	return nil
 }
 
-// checkSameEtcd returns an error if changed endpoints or a changed prefix lead to another store. A process that hasn't joined any
-// replicas has no store yet, so a reload may correct its endpoints and prefix.
+// checkSameEtcd returns an error if the new config's etcd endpoints or prefix lead to another store. It is the same store if it lists
+// this process as a replica. A process that hasn't joined any replicas has no store yet, so a reload may correct both settings.
 func (s restart) checkSameEtcd(ctx context.Context) error {
 	current, next := s.running.Store.Etcd, s.next.Store.Etcd
 	if current.Prefix == next.Prefix && slices.Equal(current.Endpoints, next.Endpoints) {
@@ -127,7 +128,8 @@ func (s restart) checkOutputDirectory() error {
 	return checkWritableDirectory("store.output.url", dir)
 }
 
-// checkNamesInEtcd checks the clusters' names against the records in etcd. A mismatch would stop a standby replica when it takes over.
+// checkNamesInEtcd checks that the new config wouldn't pass one cluster's records in etcd to another, as when two names were swapped.
+// Such a config would stop a standby replica when it takes over.
 func (s restart) checkNamesInEtcd(ctx context.Context) error {
 	if s.next.Store.Engine != "etcd" {
 		return nil
@@ -143,7 +145,8 @@ func (s restart) checkNamesInEtcd(ctx context.Context) error {
 	return nil
 }
 
-// CoresInEtcd returns the result of runs.Cores for the store in etcd. It works whether or not a replica serves.
+// CoresInEtcd returns, by cluster name, the recorded addresses and host keys by which alsbot recognizes a renamed cluster.
+// It reads them from the store in etcd, and works whether or not a replica serves.
 func CoresInEtcd(ctx context.Context, cfg *config.Config) (map[string][]string, error) {
 	return runs.CoresFrom(func(bucket string) (map[string]json.RawMessage, error) {
 		return etcd.Records(ctx, EtcdConfig(cfg), bucket)

@@ -33,7 +33,7 @@ func portsOf(cfg *config.Config) (ports []port) {
 	return ports
 }
 
-// checkPorts checks that the start could listen on all of its addresses, once this process has closed its own listeners.
+// checkPorts checks that alsbot could listen on all addresses of the new config, once this process has closed its own listeners.
 // The error names every address that fails.
 func (s restart) checkPorts(ctx context.Context) error {
 	var errs []error
@@ -57,7 +57,8 @@ func (s restart) checkPorts(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// checkPort checks that the start could listen on p, which resolves to addr. earlier contains the addresses that the start opens first.
+// checkPort checks that alsbot, after a restart with the new config, could listen on p, which resolves to addr. earlier contains the
+// addresses of that config that are opened first. That can only be admin.listen.
 func (s restart) checkPort(ctx context.Context, p port, addr *net.TCPAddr, earlier []*net.TCPAddr) error {
 	for _, other := range earlier {
 		if overlaps(addr, other) {
@@ -140,7 +141,8 @@ func onlyOwnListeners(addr *net.TCPAddr) bool {
 	return hasOwnListener
 }
 
-// checkSocket checks that the start could create the command line's socket, and wouldn't take it away from another program.
+// checkSocket checks that alsbot, after a restart with the new config, could create the command line's socket. It also checks that
+// alsbot wouldn't take that socket away from another program.
 func (s restart) checkSocket(ctx context.Context) error {
 	path := s.next.Admin.Socket
 	if path == "" {

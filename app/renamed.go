@@ -15,9 +15,9 @@ import (
 	"alsbot/store"
 )
 
-// applyRenames moves the records of renamed clusters to their present names, if the config says `formerly`. Without that key, runs
-// under the old name end there. Both cases are reported once, in the log and the cluster's channel. If records would pass to
-// another cluster, applyRenames changes nothing and returns a *config.Error.
+// applyRenames moves the stored runs and backups of a renamed cluster to its present name, if the config gives the old name in
+// `formerly`. Without that key, the records stay under the old name, which causes a warning. Both cases are reported once, in the log
+// and the cluster's Slack channel. If records would pass to another cluster, applyRenames changes nothing and returns a *config.Error.
 func applyRenames(ctx context.Context, cfg *config.Config, st store.Store, log *slog.Logger) error {
 	var notices, warnings []string
 	var undeclared map[string]string
@@ -26,6 +26,7 @@ func applyRenames(ctx context.Context, cfg *config.Config, st store.Store, log *
 		if err != nil {
 			return err
 		}
+		// cores contains the recorded addresses and host keys by cluster name. They reveal the same machines under a new name.
 		cores, err := runs.Cores(tx)
 		if err != nil {
 			return err
@@ -54,7 +55,8 @@ func applyRenames(ctx context.Context, cfg *config.Config, st store.Store, log *
 	return nil
 }
 
-// announceMoves posts a notice for each cluster whose former name is in moved, and returns the notices.
+// announceMoves posts a notice in the Slack channel of each renamed cluster whose records were moved, and returns the notices.
+// moved contains the former names of those clusters.
 func announceMoves(tx store.Tx, cfg *config.Config, moved []string) (notices []string, err error) {
 	for _, c := range cfg.Clusters {
 		if !slices.Contains(moved, c.Formerly) {
@@ -70,8 +72,8 @@ func announceMoves(tx store.Tx, cfg *config.Config, moved []string) (notices []s
 	return notices, nil
 }
 
-// announceUndeclaredRenames posts a warning for each cluster that was renamed without `formerly`, and returns the warnings.
-// undeclared maps former names to present names, and cores is the result of runs.Cores.
+// announceUndeclaredRenames posts a warning for each cluster that was renamed without the config key `formerly`, and returns the
+// warnings. undeclared maps former names to present names. cores contains the recorded addresses and host keys, by cluster name.
 func announceUndeclaredRenames(tx store.Tx, cfg *config.Config, undeclared map[string]string, cores map[string][]string) ([]string, error) {
 	var warnings []string
 	for _, c := range cfg.Clusters {
@@ -103,7 +105,8 @@ func postInChannelOf(tx store.Tx, c config.Cluster, sentence string) error {
 	return runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: c.Name, Text: sentence + "."})
 }
 
-// moveRecords moves the records of renamed clusters, and returns the former names that had records.
+// moveRecords moves the stored runs and backups of renamed clusters to their present names, and returns the former names that had
+// records. It returns a *config.Error if records would pass to a cluster of other machines, as when two names were swapped.
 func moveRecords(tx store.Tx, cfg *config.Config) ([]string, error) {
 	cores, err := runs.Cores(tx)
 	if err != nil {
@@ -123,7 +126,7 @@ func moveRecords(tx store.Tx, cfg *config.Config) ([]string, error) {
 }
 
 // CheckNames reports the records that would stay behind under former cluster names, or pass to another cluster. It returns true if
-// there are none. cores is the result of runs.Cores.
+// there are none. cores contains the recorded addresses and host keys by cluster name, which reveal the same machines under a new name.
 func CheckNames(cfg *config.Config, cores map[string][]string, onResult func(Checked)) bool {
 	c := &checker{print: onResult, passed: true}
 	_, problems := clusteridentity.Renames(cfg, cores)
@@ -141,6 +144,7 @@ func CheckNames(cfg *config.Config, cores map[string][]string, onResult func(Che
 // checkClusterNames checks a config that is to replace the running config. It returns an error if more records would stay behind
 // under a former name, or if a run is running on a cluster that the new config lacks. The error lists all such mistakes.
 func (a *App) checkClusterNames(cfg *config.Config) error {
+	// The recorded addresses and host keys of each cluster reveal the same machines under a new name.
 	cores, err := a.cores(context.Background())
 	if err != nil {
 		return err
@@ -176,7 +180,7 @@ func (a *App) checkClusterNames(cfg *config.Config) error {
 	return errors.Join(append(mistakes, err)...)
 }
 
-// cores returns the address and the host keys of each recorded cluster's core: see runs.Cores.
+// cores returns, by cluster name, the recorded addresses and host keys by which alsbot recognizes a renamed cluster.
 func (a *App) cores(ctx context.Context) (marks map[string][]string, err error) {
 	err = a.store.View(ctx, func(tx store.Tx) error {
 		marks, err = runs.Cores(tx)

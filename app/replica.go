@@ -64,8 +64,9 @@ func joinReplicas(ctx context.Context, cfg *config.Config) (*etcd.Session, error
 // errServes is the cause with which a replica's standby ends when the replica takes over.
 var errServes = errors.New("this replica serves now")
 
-// StandBy waits until this process is the serving replica. With the engine bolt it returns at once. While it waits, it answers
-// requests with the name of the serving replica. If ctx ends first, for example by a reload, StandBy returns the cause.
+// StandBy waits until this process is the active one of the alsbot replicas that share a store in etcd. With the engine bolt there are
+// no replicas, and it returns at once. While it waits, it answers requests with the name of the serving replica.
+// If ctx ends first, for example by a reload, StandBy returns the cause.
 func (start *Start) StandBy(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
 	if cfg.Store.Engine != "etcd" {
 		return nil
@@ -100,8 +101,8 @@ func (start *Start) StandBy(ctx context.Context, cfg *config.Config, log *slog.L
 		return errors.Join(err, r.close())
 	}
 
-	// The replica may have been on standby for months, and must not serve with outdated rights. A config with a mistake changes
-	// nothing, as at any reload.
+	// The replica may have been on standby for months, and must not serve with outdated access rights. So it restarts if the config
+	// file has changed. A config with a mistake changes nothing, as at any reload.
 	if start.Changed != nil && start.Changed() {
 		if err := start.Reload(); err == nil {
 			return r.close()
@@ -137,7 +138,8 @@ func (s *standby) setState(state string) {
 	}
 }
 
-// wait joins the replicas, stores the session in r, and returns when that session holds the lock.
+// wait joins the replicas in etcd, stores the session in r, and returns when this replica holds the lock that makes it the active one.
+// Until then, it keeps track of which replica serves.
 func (s *standby) wait(ctx context.Context, cfg *config.Config, r *replica) (err error) {
 	r.session, err = s.joinWithRetries(ctx, cfg)
 	if err != nil {
@@ -196,7 +198,7 @@ func (s *standby) healthHandler() http.Handler {
 	return mux
 }
 
-// localHandler answers the command line. It accepts a reload, and refuses every other request with the replica's state.
+// localHandler answers the command line of a replica on standby. It accepts a reload, and refuses all else with the replica's state.
 func (s *standby) localHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /reload", reloadHandler(s.reload))
@@ -259,7 +261,8 @@ type idleStore struct {
 // Close closes the store, and removes its directory.
 func (s *idleStore) Close() error { return errors.Join(s.Store.Close(), os.RemoveAll(s.dir)) }
 
-// lockIdleEtcd returns a session that holds the lock of the store in etcd. If a replica serves, the error wraps store.ErrHeld.
+// lockIdleEtcd returns a session that holds the lock of the store in etcd, for a command that uses the store while no bot does.
+// If a replica serves, it doesn't wait, and the error wraps store.ErrHeld.
 func lockIdleEtcd(cfg *config.Config) (*etcd.Session, error) {
 	ctx, stop := context.WithCancelCause(context.Background())
 	defer stop(nil)
@@ -284,7 +287,7 @@ func lockIdleEtcd(cfg *config.Config) (*etcd.Session, error) {
 	return session, nil
 }
 
-// openIdle opens the store in etcd if no replica serves.
+// openIdle opens the store in etcd for a command that works without the bot. It fails with store.ErrHeld if a replica serves.
 func openIdle(cfg *config.Config, opts []store.Option) (store.Store, error) {
 	session, err := lockIdleEtcd(cfg)
 	if err != nil {

@@ -29,7 +29,8 @@ func (a *App) noteConfig(ctx context.Context) error {
 	return a.store.Update(ctx, func(tx store.Tx) error { return noteConfigOf(tx, a.cfg, host) })
 }
 
-// noteConfigOf records that host now serves with cfg. If another host served before with a different config, it warns the channels.
+// noteConfigOf records that the replica on host is now the active one, with a digest of cfg. If another host served before with a
+// different config, it posts a warning in the Slack channels.
 func noteConfigOf(tx store.Tx, cfg *config.Config, host string) error {
 	// The settings that may differ between replicas don't count for the digest.
 	shared := *cfg

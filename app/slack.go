@@ -45,7 +45,8 @@ const (
 	discardPause = time.Second
 )
 
-// Run empties the outbox until ctx ends.
+// Run replaces the Slack bot in an alsbot without Slack. Until ctx ends, it empties the outbox, which is the stored queue of messages
+// for Slack, and writes the alerts among them to the log.
 func (n *noSlack) Run(ctx context.Context) error {
 	n.log.Info(noSlackNote)
 	changed := n.ledger.OutboxChanged(ctx)
@@ -66,8 +67,8 @@ func (n *noSlack) Run(ctx context.Context) error {
 	}
 }
 
-// discard removes the first rows of the outbox. A row that would have been an alert in a channel is logged instead.
-// empty is true if the outbox contained no row.
+// discard removes the first messages from the outbox, the queue for Slack, in an alsbot that has no Slack. A message that would have
+// been an alert in a channel is logged instead. empty is true if the outbox contained no message.
 func (n *noSlack) discard(ctx context.Context) (empty bool, err error) {
 	rows, err := n.ledger.Outbox(ctx, discardBatchSize)
 	if err != nil || len(rows) == 0 {
@@ -94,8 +95,10 @@ func (n *noSlack) discard(ctx context.Context) (empty bool, err error) {
 	return false, nil
 }
 
-// logAlert logs an alert as a warning, and the end of an alert as information. It ignores other rows, and rows that it already logged.
+// logAlert writes a message that was meant for Slack to the log: an alert as a warning, and the end of an alert as information.
+// It ignores other messages, and those that it already logged.
 func (n *noSlack) logAlert(ctx context.Context, row runs.Outgoing) {
+	// This kind of row contains a structured message, which is first turned into plain text.
 	if row.Kind == alert.PostAlert {
 		if message, err := alert.MessageIn(row); err == nil {
 			row.Kind = runs.PostChannel

@@ -9,8 +9,9 @@ import (
 	"alsbot/internal/config"
 )
 
-// Trust calls each with the host keys that a cluster's bastions and nodes offer, and prints what to do next. With add, it writes the
-// unknown keys to known_hosts, after note has recorded them in the audit log. It never writes a changed key.
+// Trust is `alsbot trust`. It calls each with the SSH host keys that the bastions and nodes of the named cluster offer, and prints what
+// to do next. With add, it writes the unknown keys to known_hosts, after note has recorded them in the audit log.
+// It never writes a changed key.
 func Trust(ctx context.Context, cfg *config.Config, name string, add bool, note func(trust.Addition) error, each func(executor.HostKeyOf),
 	out io.Writer) error {
 	cl, err := ClusterNamed(cfg, name)
