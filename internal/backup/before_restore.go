@@ -34,8 +34,8 @@ type BeforeRestore struct {
 	CoreBytes int64
 }
 
-// ChecksBeforeRestore returns the probes that PlanBeforeRestore needs, besides those of the import. They tolerate failures, so that the
-// plan can offer a restore without the export.
+// ChecksBeforeRestore returns the read-only commands that show whether a cluster can be backed up before a restore wipes it.
+// PlanBeforeRestore reads their results. They tolerate failures, so that the plan can offer a restore without that export.
 func ChecksBeforeRestore(c model.Cluster) []model.Step {
 	dir, _, temp, err := exportNames(wholeExport, c)
 	if err != nil {
@@ -67,7 +67,8 @@ func nameBeforeRestore(c model.Cluster) string {
 	return strings.TrimSuffix(archiveName(c, withRunID), ".tgz") + "-" + backups.BeforeRestore + ".tgz"
 }
 
-// PlanBeforeRestore plans the export from the results of ChecksBeforeRestore.
+// PlanBeforeRestore plans the backup that a restore takes before it wipes the cluster. rs contains the results of ChecksBeforeRestore.
+// If the export can't be made, for example because the disk is full, the result has only findings that say why.
 func PlanBeforeRestore(c model.Cluster, rs model.Results) BeforeRestore {
 	_, _, temp, err := exportNames(wholeExport, c)
 	if err != nil {
@@ -99,15 +100,18 @@ func PlanBeforeRestore(c model.Cluster, rs model.Results) BeforeRestore {
 		Fact:     model.Fact{Key: factRollbackExport, Name: "export before the restore", Value: dest.target},
 		Findings: prechecks.Findings,
 	}
+	// An archive on the core's own disk takes space that the restore may need afterwards.
 	if dest.node == model.Core && !dest.mount.Remote() {
 		export.CoreBytes = archives.UsualSize(c.History)
 	}
 	return export
 }
 
-// historyOfBackups returns what the checks of an export's directory need: the cluster's own archives, and the size of its last backup.
+// historyOfBackups returns the history with which an export's directory is checked. The cluster's earlier exports show which disk was
+// mounted there, and the size of its last backup shows how much free space is needed.
 func historyOfBackups(c model.Cluster) (history model.History) {
 	for _, a := range archives.Listed(c) {
+		// File is empty for an export.
 		if a.Cluster == c.Name && a.File == "" {
 			history.Earlier = append(history.Earlier, a)
 		}
@@ -118,7 +122,8 @@ func historyOfBackups(c model.Cluster) (history model.History) {
 	return history
 }
 
-// stepsBeforeRestore returns the steps of a plain export, adapted to run inside a restore.
+// stepsBeforeRestore returns the steps that back up a cluster before a restore wipes it. They are those of a normal export, but a
+// suspect archive stops the run. Their keys get a suffix, because the restore has steps with the same keys.
 func stepsBeforeRestore(c model.Cluster, dest destination) []model.Step {
 	steps := exportSteps(wholeExport, c, dest)
 	for i := range steps {
@@ -142,12 +147,14 @@ func ExportsFirst(p model.Plan) bool { return slices.ContainsFunc(p.Steps, Names
 // NamesArchiveBeforeRestore reports whether a step gives the archive its name. After that step, the archive is complete.
 func NamesArchiveBeforeRestore(s model.Step) bool { return s.Key == stepKeep.Key+keySuffix }
 
-// AlignBeforeRestore is the AlignPlan of a restore. The time in the archive's name needs no new approval.
+// AlignBeforeRestore updates the plan of a restore that approvers saw: its export gets the file name from a newer plan of that request.
+// The name contains the start time, and a change of that time needs no new approval.
 func AlignBeforeRestore(shown, later model.Plan) model.Plan {
 	return withTimedName(factRollbackExport, shown, later)
 }
 
-// resultsBeforeRestore returns the results of the export's steps, under the keys that they have in a plain export.
+// resultsBeforeRestore picks from the results of a restore those of the export that came first. It removes the suffix from their keys,
+// so that the code that judges a normal export can read them.
 func resultsBeforeRestore(rs model.Results) (exportResults model.Results) {
 	for _, result := range rs {
 		key, hasSuffix := strings.CutSuffix(result.Key, keySuffix)
@@ -173,15 +180,16 @@ func FiguresBeforeRestore(_ model.Request, c model.Cluster, rs model.Results) []
 	return exportFigures(wholeExport, c, resultsBeforeRestore(rs))
 }
 
-// ArchiveBeforeRestore returns the archive that a restore exported. Its Path is empty if the export left no archive. why is a clause
-// that says what went wrong, and is empty for a verified archive.
+// ArchiveBeforeRestore returns the backup that a restore took before it wiped the cluster. Its Path is empty if the export left no
+// archive. why is a clause that says what went wrong, and is empty for a verified archive.
 func ArchiveBeforeRestore(c model.Cluster, rs model.Results) (archive backups.Archive, why string) {
 	c.History = model.History{}
 	rs = resultsBeforeRestore(rs)
 	keep, _ := rs.Of(stepKeep, "")
 	keepOutput := model.KeyValues(keep.Output)
 
-	// The worker fails the step that keeps a suspect archive, although its command worked. Append the result without that failure.
+	// The last step renames the archive, and prints its final path. Inside a restore, that step counts as failed for a suspect archive,
+	// although the rename worked. Append the result without that failure, so that the archive is judged as suspect instead of failed.
 	if keepOutput["path"] != "" {
 		keep.Trouble = ""
 		rs = append(rs, keep)

@@ -92,7 +92,7 @@ func exportOp(name, summary string, flags []model.Flag) model.Operation {
 	}
 }
 
-// exportChecks returns the probes that planExport needs.
+// exportChecks returns the read-only commands that run before an export is planned, such as the check of the target's directory.
 func exportChecks(r model.Request, c model.Cluster) ([]model.Step, error) {
 	if err := exportAllowed(r, c); err != nil {
 		return nil, err
@@ -168,6 +168,7 @@ func planExport(r model.Request, c model.Cluster, rs model.Results) (model.Plan,
 		return p, nil
 	}
 
+	// The request names no FILE, so alsbot chose the name, and a file already has it.
 	if r.Arg(0) == "" && seen["target"] == "file" {
 		// Another export began in the same second. An archive may replace another one only if a person named the file.
 		const withRunID = true
@@ -237,7 +238,8 @@ type destination struct {
 	mount backups.Mount
 }
 
-// destinationOf returns the destination of an export. seen is the output of the probe of its target.
+// destinationOf decides which paths an export uses, and whether a file that is already at its target is kept under another name.
+// base is the archive's file name, and temp that of its private directory. seen is what the node reported about the target.
 func destinationOf(c model.Cluster, node, base, temp string, seen map[string]string) destination {
 	dest := destination{node: node, dir: seen["real"], temp: temp, target: path.Join(seen["real"], base),
 		existingSize: cmp.Or(seen["size"], "absent"), mount: archives.ReadMount(seen)}
@@ -249,7 +251,7 @@ func destinationOf(c model.Cluster, node, base, temp string, seen map[string]str
 	}
 	dest.suspect = name + ".suspect.tgz"
 
-	// Only a scheduled export replaces a file, and only an earlier scheduled archive that isn't held.
+	// Only a scheduled export replaces a file, and only an earlier scheduled archive that no restore or open run needs (Held).
 	existing, isRecorded := archiveAt(c, node, dest.target, seen["size"], dest.mount)
 	isReplaceable := isRecorded && existing.Scheduled && !existing.Held
 	mayReplace := c.Scheduled && isReplaceable
@@ -283,7 +285,7 @@ func exportSteps(r model.Request, c model.Cluster, dest destination) []model.Ste
 		{Key: stepSettle.Key, Name: stepSettle.Label, Node: dest.node,
 			Argv:    exportSettle.Command(archive),
 			Figures: []int64{c.MaxSize}, Limit: 6 * time.Hour},
-		// Weigh makes exportFigures compute this step's figures from the earlier results. They select the name that the archive gets.
+		// Weigh means that exportFigures adds arguments when the step begins. They choose the archive's name: normal or suspect.
 		{Key: stepKeep.Key, Name: stepKeep.Label, Node: dest.node,
 			Argv: exportKeep.Command(archive, dest.target, dest.suspect, dest.existingSize, dest.aside), Weigh: true,
 			Limit: model.ReadLimit},

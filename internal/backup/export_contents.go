@@ -27,7 +27,8 @@ func katoWarning(r model.Result) string {
 	return ""
 }
 
-// readMembers returns the first two components of the paths in the archive, sorted. It returns nil if the node found too many to list.
+// readMembers returns the outline of a new archive: the first two components of its paths, sorted, with times and IDs replaced by "*".
+// Later exports are compared with it. seen is what the node printed about the archive. The result is nil if there were too many paths.
 func readMembers(seen map[string]string) (members []string) {
 	// The node prints members=many if there are too many, and otherwise the keys m1, m2 and so on.
 	if seen["members"] != "" {
@@ -67,7 +68,8 @@ func readServices(seen map[string]string) []string {
 // contents are the same: times, numbers and IDs in names.
 var volatileNamePart = regexp.MustCompile(`[0-9a-fA-F-]*[0-9][0-9a-fA-F-]{6,}`)
 
-// missingParts returns the parts that an archive lacks although all recent archives of the same node and kato version contain them.
+// missingParts returns the files and folders, such as a database's dump, that a new archive lacks although all recent ones contain them.
+// Only verified archives of the same node and kato version are compared.
 func missingParts(c model.Cluster, archive backups.Archive) (parts []string) {
 	isFirst := true
 	for _, old := range c.History.Earlier {
@@ -93,8 +95,8 @@ func isReferenceFor(earlier backups.Archive, node string) bool {
 	return earlier.Verdict == backups.Verified && earlier.Members != nil && earlier.Node == node
 }
 
-// partsNotIn returns those of the expected parts that an archive lacks. It returns none if the archive's members are unknown.
-// The data of a service doesn't count as lacking if no node has the service's role any more.
+// partsNotIn returns those of the expected files and folders that an archive lacks. It returns none if its contents are unknown.
+// The data of a service, such as MySQL, doesn't count as lacking if no node runs that service any more.
 func partsNotIn(c model.Cluster, archive backups.Archive, expected []string) (lacking []string) {
 	if archive.Members == nil {
 		return nil
@@ -116,8 +118,8 @@ func partsNotIn(c model.Cluster, archive backups.Archive, expected []string) (la
 	return lacking
 }
 
-// isDataOfAbsentRole reports whether a part of an archive is the data of a service whose role no node of the cluster has.
-// It reports false if the roles of a node couldn't be read, because that node may have the role.
+// isDataOfAbsentRole reports whether a path in an archive is named after a service, such as mysql, that no node of the cluster runs.
+// It reports false if the roles of a node couldn't be read, because that node may run the service.
 func isDataOfAbsentRole(c model.Cluster, part string) bool {
 	hasUnknownRoles := func(node kato.Node) bool { return len(node.Roles) == 0 }
 	if len(c.Nodes) == 0 || slices.ContainsFunc(c.Nodes, hasUnknownRoles) {
@@ -128,7 +130,8 @@ func isDataOfAbsentRole(c model.Cluster, part string) bool {
 	return slices.Contains(archives.Services, service) && len(c.NodesWith(service)) == 0
 }
 
-// noteExport gives a new archive its notes, and the gaps that somebody accepted for its series.
+// noteExport records on a new archive what people should know about it: which data it lacks, whether other users can read it, and
+// whether a reboot would erase it. Missing data that somebody accepted for earlier exports is marked as intended.
 func noteExport(archive *backups.Archive, r model.Request, c model.Cluster, rs model.Results) {
 	for _, part := range archive.Lacks {
 		archive.Notes.Add(source.NoPart, part)
@@ -167,7 +170,8 @@ func openMode(rs model.Results) string {
 	return ""
 }
 
-// whyFirstExportIsSuspect returns a sentence that names the services of which a first archive seems to contain no data, or "".
+// whyFirstExportIsSuspect returns a sentence that names the services of which a first archive seems to contain no data. It returns ""
+// if there are none, or if there are earlier archives to compare with.
 // This is only a guess from the file names in the archive: a service that nobody uses has no data.
 func whyFirstExportIsSuspect(r model.Request, c model.Cluster, a backups.Archive) string {
 	lacks := servicesWithoutData(r, c, a.Services)
@@ -177,8 +181,8 @@ func whyFirstExportIsSuspect(r model.Request, c model.Cluster, a backups.Archive
 	return "It seems to hold no data of " + prose.List(lacks) + ", although the cluster has such roles."
 }
 
-// lastVerifiedOn returns the last verified archive of a node whose parts are known, or the zero Archive if there is none.
-func lastVerifiedOn(history model.History, node string) backups.Archive {
+// lastComparableArchive returns a node's last verified archive whose contents are known, or the zero Archive if there is none.
+func lastComparableArchive(history model.History, node string) backups.Archive {
 	for _, archive := range history.Earlier {
 		if isReferenceFor(archive, node) {
 			return archive
@@ -187,10 +191,11 @@ func lastVerifiedOn(history model.History, node string) backups.Archive {
 	return backups.Archive{}
 }
 
-// lackingParts returns the value of a new archive's Lacks: the parts that the last verified archive lacked and that are still missing.
-// If another version of kato made the last archive, the result also has the parts that disappeared with the new version.
+// lackingParts returns the files and folders that exports have lost through a change of kato's version, to be stored in Archive.Lacks.
+// These are the ones that the last verified archive already lacked and that are still missing. If another version of kato made that
+// archive, the result also has those that disappeared with the new version.
 func lackingParts(c model.Cluster, archive backups.Archive) []string {
-	last := lastVerifiedOn(c.History, archive.Node)
+	last := lastComparableArchive(c.History, archive.Node)
 	lacks := partsNotIn(c, archive, last.Lacks)
 
 	areVersionsKnown := c.Version != "" && last.Version != ""

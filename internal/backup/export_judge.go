@@ -40,7 +40,8 @@ func desiredExport(node, file string) state.Desired {
 	return state.Desired{Subject: state.Subject{Kind: judge.SubjectFile, Name: file, Node: node}, Value: backups.Verified}
 }
 
-// newArchive returns the archive that an export made, as far as its steps ran. The Misses of assessment say what is wrong with it.
+// newArchive builds the record of an export's archive from the results of the steps that ran, and judges it: verified, suspect or failed.
+// The Misses of assessment are the requirements that the archive doesn't meet, such as the minimum size.
 func newArchive(r model.Request, c model.Cluster, rs model.Results) (archive backups.Archive, assessment state.Verdict) {
 	settle, _ := rs.Of(stepSettle, "")
 	seen := model.KeyValues(settle.Output)
@@ -74,6 +75,7 @@ func newArchive(r model.Request, c model.Cluster, rs model.Results) (archive bac
 		archive.Verdict = backups.Failed
 	}
 
+	// If a small size is the only problem, an approver can accept the archive later. So it gets the same notes as a verified one.
 	archive.OnlySmall = len(assessment.Misses) == 1 && assessment.Misses[0].Desired.Subject.Kind == factSize
 	if archive.Verdict == backups.Verified || archive.OnlySmall {
 		archive.Lacks = lackingParts(c, archive)
@@ -92,7 +94,8 @@ func exportAdvice(a backups.Archive, rs model.Results) model.Advice {
 	return exportFailure(a, rs).Fix.Or(model.ReadOutput)
 }
 
-// archiveState returns the actual state of an archive, and the desired state of an archive that counts as a backup.
+// archiveState returns the facts about a new archive, and the requirements that they must meet for it to count as a backup. For example,
+// it must contain a file. An unmet requirement with MissIsUnconfirmed makes the archive only suspect, and any other makes it failed.
 // seen is the output of the step that read the archive back.
 func archiveState(c model.Cluster, archive backups.Archive, seen map[string]string, rs model.Results) (state.State, []state.Desired) {
 	actual := state.State{
@@ -142,12 +145,13 @@ func archiveState(c model.Cluster, archive backups.Archive, seen map[string]stri
 	return actual, desired
 }
 
-// exportFailure says why the export produced no usable archive, or returns the zero Finding. If kato fails and names the part that
-// failed, the export doesn't count as failed here: the rest of the archive may be worth keeping.
+// exportFailure says why the export produced no usable archive, or returns the zero Finding. It describes the first step that failed.
+// If kato fails and names what it couldn't export, that doesn't count as a failure here: the rest of the archive may be worth keeping.
 func exportFailure(archive backups.Archive, rs model.Results) model.Finding {
 	warning := "" // kato's warning, which is added to the failure of a later step
 	for _, id := range []model.StepID{model.StepPrepare, model.StepExport, stepSettle, stepKeep} {
 		result, ran := rs.Of(id, "")
+		// Without Trouble, kato ended by itself, and wasn't cut off.
 		if id == model.StepExport && result.Trouble == "" {
 			warning = katoWarning(result)
 		}
@@ -188,8 +192,9 @@ func duplicateOf(history model.History, sum string) string {
 	return ""
 }
 
-// keepFigures returns the numbers that the script of stepKeep needs: the name that the archive gets, its size, its stamp from before
-// it was read, and its SHA-256 as eight numbers.
+// keepFigures returns the arguments for the script that gives a new archive its final name. They are a code for that name, the size,
+// the stamp that the node took of the file before reading it, and the SHA-256 as eight numbers.
+// They are all numbers, because numbers can't turn an approved step into another command.
 func keepFigures(archive backups.Archive, stamp int64) []int64 {
 	const (
 		noName      = 0
@@ -219,14 +224,16 @@ func keepFigures(archive backups.Archive, stamp int64) []int64 {
 	return figures
 }
 
-// exportFigures returns the figures of the step that names the archive: the verdict on the archive decides which name it gets.
+// exportFigures judges a new archive in the middle of its export, and returns the arguments for the step that renames it.
+// A verified archive gets the target's name, and a suspect one a name that ends in .suspect.tgz.
 func exportFigures(r model.Request, c model.Cluster, rs model.Results) []int64 {
 	archive, _ := newArchive(r, c, rs)
 	settle, _ := rs.Of(stepSettle, "")
 	return keepFigures(archive, prose.ParseBytes(model.KeyValues(settle.Output)["stamp"]))
 }
 
-// judgeExport returns the verdict on an export. For a verified archive, the verdict also reports its gaps and exposures.
+// judgeExport returns the verdict on an export. For a verified archive, it also reports data that the archive lacks (gaps), and risks
+// to the file (exposures), such as that other users can read it.
 func judgeExport(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	v := judge.ByDesiredState(exportWording)(r, c, p, rs)
 	if len(v.Archives) == 0 || v.Archives[0].Verdict != backups.Verified {
@@ -246,7 +253,8 @@ func judgeExport(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	return v.WithSummary()
 }
 
-// exportWording judges the new archive, and describes the result of the export.
+// exportWording judges the new archive, and returns the texts that tell people how the export ended, with the cause and advice after
+// a failure. The result also contains the backup records to store: the new archive, and updates to those whose path it took.
 func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, _ state.State) judge.Wording {
 	archive, assessment := newArchive(r, c, rs)
 	keep, _ := rs.Of(stepKeep, "")
@@ -257,7 +265,7 @@ func exportWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 	fileNow := fileFact(model.KeyValues(recheck.Output))
 	wasRechecked := recheck.OK() && fileNow.Value != ""
 
-	// Once the export began, this wording describes a failed step itself.
+	// Once the export began, the cause below covers a failed step, so the general code must not describe that step again.
 	_, began := rs.Of(model.StepPrepare, "")
 	wording := judge.Wording{DescribesFailedStep: began, Again: exportAdvice(archive, rs)}
 
@@ -358,10 +366,11 @@ func fileFact(seen map[string]string) state.Fact {
 
 func byteCount(n int64) string { return fmt.Sprintf("%d bytes", n) }
 
-// displacedArchives returns updates to the records of earlier archives at the new archive's path. Their file was moved aside, or had
-// already been changed or removed.
+// displacedArchives returns updates to the records of earlier archives whose path a new archive took. If the export renamed such a file,
+// its record gets the new path. If somebody had already changed or removed the file, the record says so.
 // before describes what the plan found at the path, such as "12 bytes". aside is the new name of that file, or "" if none was moved.
 func displacedArchives(c model.Cluster, archive backups.Archive, before, aside string) (updates []backups.Archive) {
+	// An empty text means that it is unknown what was at the path.
 	if before == "" {
 		return nil
 	}

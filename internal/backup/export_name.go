@@ -28,12 +28,13 @@ func archiveName(c model.Cluster, withRunID bool) string {
 // archive, and that of a file that is kept aside, also begin with that group.
 var timedName = regexp.MustCompile(`/(helion-export-[a-z0-9._-]+-\d{8}T\d{6}Z)(?:-` + backups.BeforeRestore + `)?\.tgz$`)
 
-// withArchiveNameOf returns an export's plan with the archive's name of a later plan for the same request, so that the time in
-// the name is no difference between them. A plan whose request names the file is returned as it is.
+// withArchiveNameOf updates the plan of an export that approvers saw with the file name from a newer plan of the same request.
+// So a changed start time in the name needs no new approval. A plan whose request names the file is returned as it is.
 func withArchiveNameOf(p, later model.Plan) model.Plan { return withTimedName("archive", p, later) }
 
-// withTimedName returns the plan p with the archive's name of a later plan. factKey is the key of the fact that contains the archive's
-// path. p is returned as it is if one of the paths has no name with a time.
+// withTimedName returns the plan p with its archive renamed as in later, a newer plan of the same request. The name contains the start
+// time, and a change of that time must not make the plans differ, which would need a new approval.
+// factKey is the key of the fact that contains the archive's path. p is returned as it is if one of the paths has no name with a time.
 func withTimedName(factKey string, p, later model.Plan) model.Plan {
 	oldMatch := timedName.FindStringSubmatch(p.FactByKey(factKey).Value)
 	newMatch := timedName.FindStringSubmatch(later.FactByKey(factKey).Value)

@@ -57,8 +57,8 @@ func archiveAt(c model.Cluster, node, file, size string, mount backups.Mount) (b
 	return backups.Archive{}, false
 }
 
-// foreignBackupAt names the origin of the backup at a path if it belongs to another series or cluster, which this export must not
-// replace. Otherwise it returns "".
+// foreignBackupAt checks whether an export's target path holds a different kind of backup, which this export must not replace.
+// That is one of another node or with other contents (another series), or of another cluster. It returns that backup's origin, or "".
 func foreignBackupAt(r model.Request, c model.Cluster, node, file string, mount backups.Mount) string {
 	planned := backups.Archive{Operation: r.Operation, Contents: archives.Contents(r), Node: node}
 	for _, archive := range c.History.Earlier {
@@ -124,8 +124,8 @@ func spaceFindings(c model.Cluster, seen map[string]string, ip string) []model.F
 	return nil
 }
 
-// comparableHistory returns the history with only the sizes that this export can be compared with: the archives of different nodes
-// differ in size.
+// comparableHistory returns the history whose Sizes say how large this export usually is. For the export of one node, those are only
+// the recent verified exports of that node with the same contents, because the archives of different nodes differ in size.
 func comparableHistory(r model.Request, c model.Cluster) model.History {
 	history := c.History
 	if r.Operation != "export node" {

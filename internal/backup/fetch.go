@@ -86,7 +86,8 @@ func fetchable(r model.Request, c model.Cluster) (backups.Archive, error) {
 	return archive, nil
 }
 
-// planFetch plans the copies of one archive, with a step for each location that can take a copy now.
+// planFetch plans to copy one archive from its node to the configured locations, which are directories of the alsbot host or S3 buckets.
+// Each location that can take a copy now gets a step, and each other one a note.
 func planFetch(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
 	archive, err := fetchable(r, c)
@@ -164,7 +165,8 @@ func numberedKey(key string, i int) string {
 	return key + ":" + strconv.Itoa(i+1)
 }
 
-// fetchFindings returns the reasons not to copy an archive.
+// fetchFindings returns the reasons not to copy an archive from its node, such as that the file is gone or no location has space.
+// It only warns of an archive that is suspect or was found damaged.
 func fetchFindings(c model.Cluster, archive backups.Archive, rs model.Results) []model.Finding {
 	var findings model.Findings
 	stop := func(fix model.Advice, format string, args ...any) {
@@ -208,7 +210,8 @@ func fetchFindings(c model.Cluster, archive backups.Archive, rs model.Results) [
 	return findings
 }
 
-// locationBlocker returns the reason why a location can't take a copy of an archive now. It reports false if there is none.
+// locationBlocker returns the reason why a directory or bucket can't take a copy of an archive now, such as a full or unmounted disk.
+// It reports false if there is none.
 func locationBlocker(c model.Cluster, archive backups.Archive, location model.CopyLocation) (model.Finding, bool) {
 	if location.Undecided {
 		return model.Finding{Level: model.Stop,
@@ -275,7 +278,8 @@ func isCopyIn(archiveCopy backups.Copy, dir string) bool {
 	return archiveCopy.Dir() == strings.TrimSuffix(dir, "/")
 }
 
-// copyName returns the file name of an archive's copy in a directory, without the suffix of an encrypted copy.
+// copyName returns the file name of an archive's copy in a directory, without the suffix of an encrypted copy. The archive is either
+// an export of ALS, or another backup file, such as a database dump. Only the latter has File set.
 func copyName(c model.Cluster, archive backups.Archive, dir string) string {
 	// A copy of a file that is no export keeps its name when it is made again.
 	if existing, exists := archives.CopyIn(archive, dir); exists && archive.File != "" {
@@ -297,7 +301,8 @@ func copyName(c model.Cluster, archive backups.Archive, dir string) string {
 	return name
 }
 
-// judgeFetch returns the verdict on a fetch, which succeeds only if every copy was made. The copies that were made are always recorded.
+// judgeFetch returns the verdict on copying one archive off its node. It succeeds only if every configured location got its copy.
+// The copies that were made are always recorded.
 func judgeFetch(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	archive, err := archives.OnNode(c, r.Arg(0))
 	if err != nil {
@@ -351,13 +356,14 @@ func judgeFetch(r model.Request, c model.Cluster, p model.Plan, rs model.Results
 	return v
 }
 
-// fetchedCopy returns the copy that a step made, given the step's Save and its result. If the step made no copy, why is a clause with
-// the reason, and next says what to do.
+// fetchedCopy returns the record of the copy that a step made of an archive. save says where the step was to store it.
+// If the step made no copy, why is a clause with the reason, and next says what to do.
 func fetchedCopy(c model.Cluster, archive backups.Archive, save model.Save, result model.Result) (
 	newCopy backups.Copy, why string, next model.Advice) {
 	seen := model.KeyValues(result.Output)
 	isSaved := seen["state"] == "saved" && seen["sha256"] == archive.SHA256
 	switch {
+	// The step has no exit status, for example because the node was unreachable.
 	case result.Trouble != "":
 		reason, _ := failure.Why(result, failure.CleanExit)
 		why = printed.Printable(result.Trouble, 300)

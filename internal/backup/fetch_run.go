@@ -56,7 +56,8 @@ func filesToFetch(r model.Request, c model.Cluster) (files []backups.Archive) {
 	return files
 }
 
-// planFetchAll adds a step to a plan for each copy that one of the files lacks. A copy that can't be made now gets a finding instead.
+// planFetchAll plans to copy the files of one backup run from their hosts to each configured directory or bucket. It adds a step for
+// each copy that doesn't exist yet. A copy that can't be made now, for example for lack of space, gets a finding instead.
 func planFetchAll(p model.Plan, c model.Cluster, files []backups.Archive, rs model.Results) model.Plan {
 	states := archives.States(rs, archives.ListID, files)
 	var blockers model.Findings
@@ -104,7 +105,8 @@ func planFetchAll(p model.Plan, c model.Cluster, files []backups.Archive, rs mod
 	return p
 }
 
-// judgeFetchAll returns the verdict on a plan of planFetchAll. The run fails if a copy failed, or if the plan had to leave one out.
+// judgeFetchAll returns the verdict on copying all files of one backup run off their hosts, with the records of the new copies.
+// The run fails if a copy failed, or if the plan had to leave one out.
 func judgeFetchAll(r model.Request, c model.Cluster, files []backups.Archive, p model.Plan, rs model.Results) model.Verdict {
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true}
 	fail := func(text string, fix model.Advice) {

@@ -98,18 +98,21 @@ func judgeList(r model.Request, c model.Cluster, _ model.Plan, rs model.Results)
 	return withConcerns(v, c, listed)
 }
 
-// withConcerns marks a list as a concern if the last backup is too old, or an archive isn't on its node as recorded.
+// withConcerns marks the answer to `backups` as needing attention if the last good backup is too old, or there is none. It also does so
+// if an archive is missing, changed or unreachable on its node. For missing and changed archives, it adds advice.
 func withConcerns(v model.Verdict, c model.Cluster, listed []backups.Archive) model.Verdict {
 	last := archives.LastGood(c)
 	if last == nil || archives.IsOldExport(c, *last) {
 		v.Concern = true
 	}
 	if last != nil {
+		// This says why the last backup can't be reached now, or is "".
 		v.Data.Unseen = last.Unseen()
 	}
 
 	var lost []backups.Archive
 	for _, archive := range backups.OnNodes(listed) {
+		// Skip the hosts that are no longer in the config.
 		if archives.HasLeft(c, archive) {
 			continue
 		}
@@ -138,8 +141,8 @@ func isTroubledSnapshot(archive backups.Archive) bool {
 	return archive.Word() != archive.Verdict || archive.Unseen() != ""
 }
 
-// WithReadings updates the cluster's history with what a request's checks found out about the recorded archives. It also returns the
-// changes, for the caller to store.
+// WithReadings updates the cluster's history with what a request's checks saw of the backup files, such as a missing or changed file.
+// The checks list the files' sizes, and may read one file in full. WithReadings also returns the changes, for the caller to store.
 func WithReadings(r model.Request, c model.Cluster, rs model.Results) (model.Cluster, []backups.Archive) {
 	// If the request has an argument, its checks cover only the archive with that ID or path.
 	var checked []backups.Archive
@@ -160,6 +163,7 @@ func WithReadings(r model.Request, c model.Cluster, rs model.Results) (model.Clu
 	seen := model.KeyValues(reading.Output)
 	readingNode := c.StepNode(reading.Node)
 	for _, archive := range checked {
+		// Skip the archives of other clusters, and old records that name no node.
 		if archive.Cluster != c.Name || archive.Node == "" {
 			continue
 		}
@@ -222,7 +226,8 @@ func backupRow(c model.Cluster, archive backups.Archive) []string {
 	}
 }
 
-// placeLegend returns the lines that explain the short names in the list's column PLACES. states contains each archive's state, by ID.
+// placeLegend returns the lines below the list of backups that explain the short names in its column PLACES, such as "s3: s3://bucket".
+// states says by ID what a probe found of each archive on its node.
 func placeLegend(c model.Cluster, shown []backups.Archive, states map[string]string) string {
 	var b strings.Builder
 	var directories, repositories []string
@@ -255,7 +260,7 @@ func placeLegend(c model.Cluster, shown []backups.Archive, states map[string]str
 	return b.String()
 }
 
-// placeRemarks lists the copies that are damaged, missing or unreachable.
+// placeRemarks returns a line for each file of the shown backups, original or copy, that is damaged, missing or unreachable.
 func placeRemarks(c model.Cluster, shown []backups.Archive) string {
 	var b strings.Builder
 	for _, archive := range shown {
@@ -289,6 +294,7 @@ func retentionTable(c model.Cluster, shown, present []backups.Archive) string {
 		if decision.Remove {
 			why = "removed next"
 		} else if decision.Leaves {
+			// backup.keep_on_host removes the file from its node, and its copies stay.
 			why = "removed once its copies are read"
 		}
 		if why != "" && archive.Gone == "" {

@@ -29,7 +29,8 @@ var listOnHosts = model.Operation{
 	Judge: judgeListOfHosts,
 }
 
-// judgeListOfHosts returns the answer to `backups` on plain hosts. It names each backup's host, and sums up the state of the series.
+// judgeListOfHosts returns the answer to `backups` on plain hosts: a table of the backups with their hosts, a summary, and warnings.
+// A series is all backups of one thing, such as one database on one host.
 func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
 	if len(archives.Listed(c)) == 0 {
 		return model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: "@" + c.Name + " has no backups yet.",
@@ -91,8 +92,8 @@ func matchingBackups(r model.Request, listed []backups.Archive) (matching []back
 	return matching
 }
 
-// seriesSummary says how many series have a good backup, and which of those backups is the oldest. If fewer than two series have one,
-// it describes the last backup instead.
+// seriesSummary says how many series, such as one database on one host, have a good backup, and which one's last backup is the oldest.
+// If fewer than two series have a good backup, it describes the last backup instead.
 func seriesSummary(c model.Cluster) string {
 	var good []backups.Archive // one backup for each series, the newest first
 	for _, archive := range archives.OfPresentSeries(c, archives.NewestGood(c)) {
@@ -117,9 +118,9 @@ func recoveryAdvice(c model.Cluster) model.Advice {
 	return model.Advise("If an earlier alsbot has made copies, stop this one and run %s.", model.Code("alsbot recover"))
 }
 
-// hostRows returns the table of some backups of plain hosts. Without backup.sources, the table keeps the columns that programs read,
-// and PLACES names the host. For the file of a source, it shows the name of the source's part: alsbot chooses the names of those
-// files itself, and they would make the lines too long.
+// hostRows returns the table of some backups of plain hosts. If the config has backup.sources, the table has the columns HOST and WHAT.
+// Otherwise it keeps the columns that programs read, and PLACES names the host.
+// The backup of a source is shown by what it contains, such as a database. alsbot's own file names would make the lines too long.
 func hostRows(c model.Cluster, shown []backups.Archive) [][]string {
 	const placesColumn, fileColumn = 5, 6 // indexes in listColumns
 	rows := [][]string{listColumns}
@@ -143,7 +144,8 @@ func hostRows(c model.Cluster, shown []backups.Archive) [][]string {
 	return rows
 }
 
-// noteSeries adds remarks to a verdict about the present series whose last backup failed, is suspect, didn't load, or lacks data.
+// noteSeries adds remarks to a verdict about the databases and folders whose last backup failed, is suspect, didn't load in a test
+// restore, or lacks data. Those that are no longer backed up, such as a dropped database, are left out.
 func noteSeries(v *model.Verdict, c model.Cluster) {
 	var unverified []string
 	for _, archive := range archives.OfPresentSeries(c, archives.LastRound(c.History.Archives)) {

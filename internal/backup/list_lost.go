@@ -9,7 +9,7 @@ import (
 	"alsbot/internal/text/prose"
 )
 
-// adviseOnLost says which nodes no longer have some backups as they were recorded, and whether copies remain.
+// adviseOnLost tells people which nodes have lost some backups, whose files are missing or changed there, and whether copies remain.
 func adviseOnLost(c model.Cluster, lost []backups.Archive) model.Advice {
 	var nodes, uncopied []string
 	condition := "gone from"

@@ -59,8 +59,8 @@ var Prune = model.Operation{
 	Kinds: model.OnBoth,
 }
 
-// planPrune plans the removal of three kinds of files: the unfinished files of failed backups, the archives that backup.keep no longer
-// keeps, and those that backup.keep_on_host offloads.
+// planPrune plans the removal of three kinds of files from the nodes. These are the unfinished files of failed backups, the archives
+// that backup.keep no longer keeps, and the offloaded archives. Those stay only as copies, because of backup.keep_on_host.
 func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Change)
 	if c.Keep.Off() {
@@ -102,12 +102,13 @@ func planPrune(r model.Request, c model.Cluster, rs model.Results) (model.Plan, 
 	return p, nil
 }
 
-// chooseRemovals returns the present archives that one run removes because they expired, and those that it offloads, within the limits
-// of a run. It adds warnings to the plan about the archives that can't be offloaded.
+// chooseRemovals returns the archives that one run removes from their nodes, within the limits of a run. Retention no longer keeps
+// the expired ones. The offloaded ones stay as copies elsewhere, and leave their node because of backup.keep_on_host.
+// It adds warnings to the plan about the archives that can't be offloaded.
 func chooseRemovals(p *model.Plan, c model.Cluster, present []backups.Archive, decisions map[string]archives.PruneDecision,
 	rs model.Results) (expired, offloaded []backups.Archive) {
 	limit := maxPruned
-	if c.IsHosts() { // Each night adds a file to every series.
+	if c.IsHosts() { // Each night adds a file for every database and folder, so the limit grows with their number.
 		limit += 2 * len(archives.NewestGood(c))
 	}
 
@@ -121,8 +122,9 @@ func chooseRemovals(p *model.Plan, c model.Cluster, present []backups.Archive, d
 
 	candidates := chooseOffloads(p, c, present, decisions)
 	candidates = withoutShared(p, c, candidates, rs)
+	// One step reads each copy, and one removes the file.
 	stepsPerOffload := len(c.CopyTo) + 1
-	count := min(len(candidates), limit-len(expired), maxOffloadSteps/stepsPerOffload, readInOneRun(candidates, len(c.CopyTo)))
+	count := min(len(candidates), limit-len(expired), maxOffloadSteps/stepsPerOffload, countWithinReadLimit(candidates, len(c.CopyTo)))
 	return expired, candidates[:count]
 }
 
@@ -140,7 +142,8 @@ func removalFacts(c model.Cluster, removals []backups.Archive) (facts []model.Fa
 	return append(facts, model.Fact{Key: "total", Name: "in all", Value: total})
 }
 
-// noteKeptArchives adds notes to a plan that say why archives stay on their nodes. states and decisions are by ID.
+// noteKeptArchives adds notes to the plan of a prune that say why archives stay on their nodes. states says what a probe found of each
+// file, and decisions what retention decided about it. Both are by ID.
 func noteKeptArchives(p *model.Plan, records []backups.Archive, states map[string]string, decisions map[string]archives.PruneDecision) {
 	for _, archive := range records {
 		decision := decisions[archive.Run]
@@ -170,7 +173,7 @@ func keptGoodArchives(present []backups.Archive, decisions map[string]archives.P
 	return kept
 }
 
-// removalSteps returns the steps that remove the expired archives, followed by those that offload archives.
+// removalSteps returns the steps that remove the expired archives, followed by those for the offloaded ones, which stay only as copies.
 // Before a step removes anything, it checks that the newest of the kept archives are unchanged.
 func removalSteps(c model.Cluster, expired, offloaded, kept []backups.Archive) (steps []model.Step) {
 	for _, batch := range archives.Batches(stepPrune, expired) {
@@ -213,9 +216,9 @@ func silentNodes(records []backups.Archive, states map[string]string) []string {
 	return prose.Unique(nodes)
 }
 
-// newestKept returns the two newest of the kept archives of each series on a node, and sorts kept in place. The prune script reads
-// those archives, and removes nothing from the node if one of them changed. A single archive is not enough: the newest may be only
-// minutes old, so damage that recurs daily would go unnoticed.
+// newestKept returns the two newest kept archives of each series on a node, such as the dumps of one database. It sorts kept in place.
+// The prune script reads those archives, and removes nothing from the node if one of them changed. A single archive is not enough:
+// the newest may be only minutes old, so damage that recurs daily would go unnoticed.
 func newestKept(kept []backups.Archive, node string) (newest []backups.Archive) {
 	const perSeries = 2
 	counts := map[string]int{}
@@ -260,6 +263,7 @@ func judgePrune(_ model.Request, c model.Cluster, p model.Plan, rs model.Results
 	slices.SortFunc(planned, backups.Older)
 
 	statesAfter := archives.States(rs, probeArchivesAfter, planned)
+	// The skipped files stay on purpose, for example because their copy is damaged. They don't fail the run.
 	batches, skipped := removalsOf(p, planned, rs)
 	tally := pruneTally{updates: copyReadings(c, planned, rs)}
 	var fix model.Advice
@@ -287,7 +291,8 @@ func judgePrune(_ model.Request, c model.Cluster, p model.Plan, rs model.Results
 	return withLeftovers(v, c, p, rs)
 }
 
-// alteredKeptArchives returns the updates to the records if the prune script on a node found that an archive that has to stay changed.
+// alteredKeptArchives returns the updates that mark a backup as altered if the prune script on a node reported it as changed.
+// That script checks the newest backups that stay before it removes older ones.
 func alteredKeptArchives(c model.Cluster, node string, result model.Result) (updates []backups.Archive) {
 	alteredPath := model.KeyValues(result.Output)["altered"]
 	if alteredPath == "" {
@@ -312,11 +317,12 @@ type pruneTally struct {
 	updates     []backups.Archive // the changes to store in the records
 }
 
-// addBatch adds the outcome for each archive of a batch. result is that of the step that was to remove them, and statesAfter contains
-// what a later probe found of each archive, by ID.
+// addBatch counts each archive that one step was to delete as removed, already gone, or still there. It also adds the archive's row and
+// the update to its record. result is that step's result, and statesAfter contains what a later probe found of each archive, by ID.
 func (t *pruneTally) addBatch(batch archives.Batch, result model.Result, statesAfter map[string]string) {
 	output := model.KeyValues(result.Output)
 	for i, archive := range batch.Archives {
+		// The script prints f0, f1 and so on for its files.
 		outcome := output["f"+strconv.Itoa(i)]
 		detail := archive.Place()
 		switch {

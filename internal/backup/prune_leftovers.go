@@ -18,7 +18,8 @@ var stepLeftovers = model.StepID{Key: "leftovers", Label: "remove the unfinished
 // factLeftover begins the key of the fact about one unfinished file.
 const factLeftover = "leftover:"
 
-// planLeftovers adds the steps that remove the unfinished files of failed backups.
+// planLeftovers adds the steps that remove the unfinished files of failed backups. It skips the hosts that didn't answer or are no longer
+// in the config.
 func planLeftovers(p *model.Plan, c model.Cluster, rs model.Results) {
 	unreached := rs.Unreached()
 	var leftovers []backups.Archive

@@ -47,8 +47,9 @@ func HasCopies(a backups.Archive, locations []string, rs model.Results) bool {
 	return len(locations) > 0
 }
 
-// copyState returns the state in which a run found a backup's copy in a location, and words such as "is damaged". The words don't name
-// the file, so that a lasting cause is described in the same way every night. The state is "" if the copy wasn't read to its end.
+// copyState returns what a prune found when it read a backup's copy in a directory or bucket: a state, and words such as "is damaged".
+// The words don't name the file, so that a lasting cause is described in the same way every night.
+// The state is "" if the copy wasn't read to its end.
 func copyState(archive backups.Archive, location string, rs model.Results) (state, why string) {
 	result, ran := rs.Of(copyReadingID(archive, location), model.Here)
 	if !ran || !result.OK() {
@@ -74,9 +75,9 @@ func copyState(archive backups.Archive, location string, rs model.Results) (stat
 	return state, "can't be read: " + printed.Printable(unnamed, 300)
 }
 
-// chooseOffloads returns the present archives that are to leave their node and have a copy on record in every location. It adds a
-// warning to the plan about those that lack a copy. The newest come first, so that old archives with unreadable copies can't use up
-// a run's limit.
+// chooseOffloads returns the archives that backup.keep_on_host removes from their node, if they have a copy on record in every location.
+// It adds a warning to the plan about those that lack a copy. The newest come first, so that old archives with unreadable copies can't
+// use up a run's limit.
 func chooseOffloads(p *model.Plan, c model.Cluster, present []backups.Archive,
 	decisions map[string]archives.PruneDecision) (chosen []backups.Archive) {
 	var lackingLocations []string
@@ -112,9 +113,9 @@ func locationWithoutCopy(c model.Cluster, archive backups.Archive) (dir string, 
 	return "", false
 }
 
-// readInOneRun returns how many of the files one run may offload, given the number of locations in which it reads their copies.
-// The run holds the cluster's queue while it reads, so the bytes are limited. The first file is always allowed.
-func readInOneRun(files []backups.Archive, locations int) int {
+// countWithinReadLimit returns how many of the files one prune may remove from their nodes. Before it removes a file, the prune reads
+// its copy in each of the locations. The cluster's other runs wait meanwhile, so the bytes are limited. The first file is always allowed.
+func countWithinReadLimit(files []backups.Archive, locations int) int {
 	const maxBytes = 8 << 30
 	var bytes int64
 	for i, file := range files {
@@ -130,8 +131,8 @@ func offerCopy(c model.Cluster, a backups.Archive) model.Advice {
 	return model.OfferTo("make the copy now", c.Command("backups", "fetch", a.Run))
 }
 
-// offloadSteps returns the steps that offload one file: one that reads each copy, and one that removes the file.
-// kept contains the files of the same series that stay.
+// offloadSteps returns the steps that remove a backup's file from its node while its copies stay. One step reads each copy in full, and
+// the last one removes the file. kept contains the other backups of the same data that stay on the node.
 func offloadSteps(c model.Cluster, archive backups.Archive, kept []backups.Archive) (steps []model.Step) {
 	for _, location := range c.CopyTo {
 		archiveCopy, _ := archives.CopyIn(archive, location.Dir)
@@ -143,8 +144,9 @@ func offloadSteps(c model.Cluster, archive backups.Archive, kept []backups.Archi
 	return append(steps, pruneStep(c, offloadBatch(archive), kept))
 }
 
-// removalsOf groups the files that a plan removes into the batches of its steps.
-// skipped contains the files whose offload step the worker didn't send. They are in no batch.
+// removalsOf finds out which step of a finished prune was to remove which files, and returns a batch for each such step.
+// A file whose copies are to stay (an offload) has a step of its own, which is skipped unless those copies are intact.
+// skipped contains the files whose step was skipped. They are in no batch.
 func removalsOf(p model.Plan, files []backups.Archive, rs model.Results) (batches []archives.Batch, skipped []backups.Archive) {
 	var expired []backups.Archive
 	var offloads []archives.Batch
@@ -169,8 +171,8 @@ func removalsOf(p model.Plan, files []backups.Archive, rs model.Results) (batche
 	return append(archives.Batches(stepPrune, expired), offloads...), skipped
 }
 
-// copyReadings returns updates to the records of the files, with what a run learned of the contents of their copies. It leaves out the
-// copies that are missing or out of reach, because the hourly check of each location records and announces those.
+// copyReadings returns the updates to the backup records after a prune read the copies of some files: each is sound, altered or damaged.
+// It leaves out the copies that are missing or out of reach, because the hourly check of each location records and announces those.
 func copyReadings(c model.Cluster, files []backups.Archive, rs model.Results) (updates []backups.Archive) {
 	for _, file := range files {
 		for _, location := range c.CopyTo {
@@ -186,8 +188,8 @@ func copyReadings(c model.Cluster, files []backups.Archive, rs model.Results) (u
 	return updates
 }
 
-// noteKeptWithoutCopy gives a verdict one warning about the files that stay because they lack a good copy. skipped contains the files
-// whose offload step the worker didn't send. The result has a row of the report for each of them.
+// noteKeptWithoutCopy gives the verdict of a prune one warning about old backups that stay on their nodes because they lack a good copy.
+// skipped contains the files whose removal was planned, but skipped during the run. The result has a row of the report for each of them.
 func noteKeptWithoutCopy(v *model.Verdict, c model.Cluster, p model.Plan, skipped []backups.Archive, rs model.Results) (rows [][]string) {
 	var warnings model.Findings
 	for _, archive := range skipped {
@@ -201,6 +203,7 @@ func noteKeptWithoutCopy(v *model.Verdict, c model.Cluster, p model.Plan, skippe
 		rows = append(rows, []string{archive.Run, "stays", prose.Size(archive.Size), archive.Place() + ": " + reason})
 	}
 
+	// The plan has this finding if it left some files out from the start, for example because they have no copy.
 	if i := slices.IndexFunc(p.Findings, func(f model.Finding) bool { return f.Key == findingUncopied }); i >= 0 {
 		warnings.Add(p.Findings[i])
 	}

@@ -14,9 +14,11 @@ import (
 
 var probeShared = model.StepID{Key: "shared", Label: "check that the copies are separate files"}
 
-// recordsBeside returns the exports that may be the same file as one of their copies. In each result, Path is replaced by the path
-// beside the export at which the record of such a copy would be, as offsite.RecordName builds it.
+// recordsBeside returns the files to look for to find out whether an export and its copy are one file, on a shared file server.
+// alsbot writes a record, .alsbot/NAME.json, beside each copy. If the node sees that record beside the export, the directory is shared.
+// Each result is an export whose Path is replaced by the path of that record, as offsite.RecordName builds it.
 func recordsBeside(c model.Cluster) (records []backups.Archive) {
+	// Without backup.keep_on_host, no file is removed in favor of its copy.
 	if c.KeepOnHost <= 0 {
 		return nil
 	}
@@ -34,7 +36,8 @@ func recordsBeside(c model.Cluster) (records []backups.Archive) {
 	return records
 }
 
-// withoutShared returns the files that are known to be separate from their copies, and adds a warning about the others to the plan.
+// withoutShared returns the backup files that are known to be separate from their copies, and adds a warning about the others to the plan.
+// If a node and the alsbot host mount the same directory, a backup and its copy are one file, so removing the backup would lose both.
 func withoutShared(p *model.Plan, c model.Cluster, files []backups.Archive, rs model.Results) []backups.Archive {
 	recordStates := archives.States(rs, probeShared, recordsBeside(c))
 	var separate []backups.Archive

@@ -49,6 +49,7 @@ func screenOfFiles(r model.Request, c model.Cluster, headline string, shown []ba
 		switch {
 		case decision.Remove:
 			row.Text += "; removed next"
+			// backup.keep_on_host removes the file from its node, and its copies stay.
 		case decision.Leaves:
 			row.Text += "; leaves " + model.NodeName(archive.Node) + " once its copies are read"
 		case decision.Why != "" && r.Has(flagAllFiles):
@@ -137,6 +138,7 @@ func fileLabels(c model.Cluster, archive backups.Archive) (labels []string) {
 	}
 
 	name := path.Base(archive.Path)
+	// File is empty for an export, and OwnCopy matches alsbot's own names.
 	isNamedByPerson := archive.File == "" && !backups.OwnCopy(name)
 	if isNamedByPerson {
 		labels = append(labels, name)

@@ -12,6 +12,7 @@ func SpaceAfter(r model.Request, rs model.Results) map[string]int64 {
 	space := map[string]int64{}
 	for _, result := range rs {
 		reported := ""
+		// Plain hosts report the space during their backup, and ALS nodes in a probe after the export.
 		if r.Operation == archives.TakeSources {
 			reported = model.KeyValues(result.Output)["roomleft"]
 		} else if result.Key == probeTargetAfter.Key && len(r.Args) == 0 { // An export to a FILE replaces that file.

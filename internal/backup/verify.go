@@ -80,8 +80,9 @@ func ReadCopyStep(archiveCopy *backups.Copy) model.Step {
 		Argv: []string{"read", archiveCopy.Place}, Copy: archiveCopy, Repeatable: true, Tolerate: true, Limit: model.ReadLimit}
 }
 
-// CopiesToVerify returns the copies that could answer a request whose plan reads the planned copy. If the request names no copy and
-// the planned one is good, those are all good copies, the planned one first. Otherwise only the planned copy will do.
+// CopiesToVerify returns the copies that `backups verify` may read in place of the planned one, which may be in storage such as Glacier.
+// If the request has no --copy and the planned copy is good, those are all good copies, the planned one first.
+// Otherwise only the planned copy will do.
 func CopiesToVerify(r model.Request, c model.Cluster, planned backups.Copy) []backups.Copy {
 	archive, _, err := verifiable(r, c)
 	anyCopyWillDo := r.Flag(flagCopy) == "" && planned.Good()
@@ -91,7 +92,8 @@ func CopiesToVerify(r model.Request, c model.Cluster, planned backups.Copy) []ba
 	return archive.GoodCopies()
 }
 
-// verifiable returns the backup that a request names, and the copy to read. A nil copy stands for the archive on its node.
+// verifiable returns the backup that `backups verify` is asked to check, and the copy to read. A nil copy stands for the archive on its
+// node. It refuses a restic backup, whose own file only records the snapshot and contains no data.
 func verifiable(r model.Request, c model.Cluster) (backups.Archive, *backups.Copy, error) {
 	if r.Arg(0) == model.Latest { // Earlier versions stored the word, not the ID.
 		const takesOtherClusters = false
@@ -116,7 +118,8 @@ func verifiable(r model.Request, c model.Cluster) (backups.Archive, *backups.Cop
 	return archive, archiveCopy, err
 }
 
-// judgeVerify compares the reading of an archive or of its copy with the record. It notifies the channel if the state changed.
+// judgeVerify returns the verdict on `backups verify`, which read an archive or one of its copies in full. It succeeds if the file is
+// unchanged. It notifies the channel if the file's state differs from that of the last check.
 func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	archive, archiveCopy, err := verifiable(r, c)
 	if err != nil {
@@ -134,6 +137,7 @@ func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 		step = stepReadCopy
 		where = archiveCopy.Place
 		previousState = archiveCopy.Seen
+		// Away is set if the copy was out of reach at the last check.
 		if !archiveCopy.Away.IsZero() {
 			previousState = archives.StateUnreachable
 		}
@@ -177,6 +181,7 @@ func judgeVerify(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	}
 
 	v.Outcome = model.Succeeded
+	// A backup of backup.sources covers only one of the databases or folders there.
 	if archive.Source != nil {
 		v.Next = model.Advise("That is one file. To test the latest backup of everything, type %s.",
 			c.Command("backups", "rehearse", model.Latest))
