@@ -24,14 +24,15 @@ var watchedAs = map[problem.Kind]string{
 	problem.SilentNode: "node", problem.Maintenance: "maintenance",
 }
 
-// collectProblems reports the age of each problem of a cluster, or of alsbot itself. For the problems that need a person, it also
-// reports the oldest age of each watched kind.
+// collectProblems reports the age of each problem of a cluster or of alsbot itself, such as an overdue backup. For the metric
+// alsbot_watch_seconds, it sorts the problems that need a person into coarser kinds, and reports the oldest age of each kind.
 func (s scrape) collectProblems(list problem.List) {
 	oldest := map[string]int64{}
 	for _, entry := range problem.Entries(list) {
 		host := strings.ToValidUTF8(entry.Host, "?")
 		s.gauge(problemAge, float64(entry.AgeSeconds), entry.Cluster, host, string(entry.Kind), entry.Subject, entry.Level)
 
+		// The kind is "" for a problem that this metric omits.
 		if kind := watchedAs[entry.Kind]; kind != "" && entry.NeedsPerson() {
 			oldest[kind] = max(oldest[kind], entry.AgeSeconds)
 		}

@@ -181,15 +181,15 @@ func (s scrape) secondsSince(t time.Time) float64 {
 	return max(s.now.Sub(t).Seconds(), 0)
 }
 
-// collectRuns reports the open runs, and the requests that wait for approval. To stay cheap, it decodes only the records of running
-// runs. After an error, it still reports what it could count.
+// collectRuns reports the runs that haven't ended, and the requests that wait for approval. To stay cheap, it decodes only the records
+// of running runs. After an error, it still reports what it could count.
 func (s scrape) collectRuns(tx store.Tx, clusters []config.Cluster) error {
 	open, countErr := runs.Open(tx)
 
 	unreachable := map[string]int{}
 	isRunning := func(state runs.State) bool { return state == runs.Running }
 	runningErr := runs.EachActive(tx, isRunning, func(r runs.Run) error {
-		if r.IsSequence() { // The open run of its member is counted instead.
+		if r.IsSequence() { // This is a change on a group of clusters. Each cluster has a run of its own, which is counted instead.
 			open[runs.Running]--
 		}
 		if !r.Unresponsive.IsZero() { // The run's node hasn't answered since that time.
@@ -219,7 +219,8 @@ func (s scrape) collectRuns(tx store.Tx, clusters []config.Cluster) error {
 	return errors.Join(countErr, runningErr, waitingErr)
 }
 
-// collectQueue reports the waiting and the lost runs in a cluster's queue. It sends the metrics even after an error.
+// collectQueue reports how many runs wait in a cluster's queue, and how many block it because their outcome is unknown (lost).
+// It sends the metrics even after an error.
 func (s scrape) collectQueue(tx store.Tx, cluster string) error {
 	waiting, lost, err := runs.InQueue(tx, cluster)
 	s.gauge(queueWaiting, float64(waiting), cluster)
@@ -239,6 +240,7 @@ func (s scrape) collectOutbox(tx store.Tx) error {
 func (s scrape) collectSchedule(tx store.Tx, sched config.Schedule) error {
 	descs := plainScheduleDescs
 	labels := []string{sched.Name}
+	// A schedule on a group of clusters exists once for each cluster, so its metrics need the cluster as a label.
 	if sched.IsMember() {
 		descs = memberScheduleDescs
 		labels = []string{sched.Name, sched.Cluster}
@@ -257,7 +259,8 @@ func (s scrape) collectSchedule(tx store.Tx, sched config.Schedule) error {
 	return err
 }
 
-// collectCluster reports a cluster's health, open items, waiting fixes and backups.
+// collectCluster reports a cluster's health, its backups, and how long its oldest security fix has waited. It also reports what is left
+// to do on its machines, such as a pending reboot.
 func (s scrape) collectCluster(tx store.Tx, c config.Cluster) error {
 	status, err := report.ReadWhole(tx, s.cfg, c, s.now)
 	if err != nil {
@@ -272,6 +275,7 @@ func (s scrape) collectCluster(tx store.Tx, c config.Cluster) error {
 
 	s.gauge(fixMax, c.OS.MaxAge.Seconds(), c.Name)
 	oldestFix := status.OldestFix()
+	// The age is absent until alsbot has checked for updates once, because 0 would claim that no fix is waiting.
 	hasHostUpdates := status.IsHosts() && status.OS != nil
 	wasChecked := oldestFix.Name != "" || status.Patches != nil || hasHostUpdates
 	if wasChecked {
@@ -279,6 +283,7 @@ func (s scrape) collectCluster(tx store.Tx, c config.Cluster) error {
 	}
 
 	overview := status.BackupOverview(s.now)
+	// Backup is the last verified backup. Newest is the last backup, whatever its result.
 	if last := status.Backup; last != nil {
 		s.gauge(backupAge, s.secondsSince(last.At), c.Name)
 		s.gauge(backupSize, float64(archives.DataSize(*last)), c.Name)
@@ -298,7 +303,8 @@ func (s scrape) collectOwnProblems(tx store.Tx) error {
 	return err
 }
 
-// collectHealth reports a cluster's problems, the state of each part of its health, and how long it has been unreachable.
+// collectHealth reports a cluster's problems, and how long it has been unreachable. For each part of its health, such as backups or
+// patches, it reports the state and the time since the last check.
 func (s scrape) collectHealth(c report.Cluster) {
 	clusterHealth := c.Health(s.now)
 	s.collectProblems(clusterHealth.List)
@@ -317,7 +323,8 @@ func (s scrape) collectHealth(c report.Cluster) {
 	s.gauge(coreUnreachable, s.secondsSince(unreachableSince), c.Name)
 }
 
-// collectOpenItems reports the open items of a cluster's machines. Of several items with the same labels, the oldest counts.
+// collectOpenItems reports how long something has been left to do on each machine of a cluster, such as a pending reboot.
+// Of several such items with the same labels, the oldest counts.
 func (s scrape) collectOpenItems(c report.Cluster) {
 	type labels struct{ node, kind, state string }
 	ages := map[labels]float64{}
@@ -334,10 +341,11 @@ func (s scrape) collectOpenItems(c report.Cluster) {
 	}
 }
 
-// collectSeries reports each series of backup files.
+// collectSeries reports the state of each series, which is all backups of the same data, such as one database on one host.
+// The metrics give its age, and say whether it is overdue, has failed, or lacks a copy in a location.
 func (s scrape) collectSeries(cluster string, overview series.Overview) {
 	for _, current := range overview.Series {
-		if current.IsWhole() { // The cluster's own metrics cover that series.
+		if current.IsWhole() { // This series backs up the whole cluster, so the cluster's own metrics cover it.
 			continue
 		}
 
@@ -351,12 +359,13 @@ func (s scrape) collectSeries(cluster string, overview series.Overview) {
 	}
 }
 
-// collectSnapshots reports the snapshots of alsbot's store. It sends the metrics even after an error.
+// collectSnapshots reports the age and any trouble of the backups of alsbot's own store. It sends the metrics even after an error.
 func (s scrape) collectSnapshots(tx store.Tx) error {
 	overview, err := series.ReadSnapshots(tx, s.cfg, s.now)
 	if good := overview.Newest(); good != nil {
 		s.gauge(snapshotAge, s.secondsSince(good.At))
 	}
+	// There is no series if the config doesn't set store.snapshots.
 	if len(overview.Series) > 0 {
 		s.gauge(snapshotBad, oneIf(overview.Trouble() != ""))
 	}
@@ -371,14 +380,17 @@ const (
 	levelRestored = 3.0
 )
 
-// worstLevel returns the level of a cluster's newest backup, lowered by the problems of its series. c.Newest must not be nil.
+// worstLevel returns the value of the metric alsbot_backup_level for a cluster, where lower is worse. c.Newest must not be nil.
+// The level is that of the newest backup, lowered by the problems of any series, such as the backups of one database on one host.
 // On plain hosts, the series with the worst last verdict counts too.
 func worstLevel(c report.Cluster, overview series.Overview) float64 {
+	// restic couldn't open the repository of a last good backup.
 	if len(overview.With(series.OutOfReach)) > 0 {
 		return levelFailed
 	}
 
 	worst := levelOf(*c.Newest)
+	// A newest backup is verified, but lacks data.
 	if len(overview.With(series.Incomplete)) > 0 {
 		worst = min(worst, levelSuspect)
 	}

@@ -50,7 +50,7 @@ type entry struct {
 // compareByAge sorts the older entry first.
 func compareByAge(a, b *entry) int { return backups.Older(a.Archive, b.Archive) }
 
-// readRegister returns a register with all backups of the store.
+// readRegister loads all backups that the store knows into a register, to which the recovery then adds the backups that it finds.
 func readRegister(tx store.Tx) (*register, error) {
 	reg := &register{
 		now:     time.Now().UTC().Round(0),
@@ -65,7 +65,7 @@ func readRegister(tx store.Tx) (*register, error) {
 	return reg, err
 }
 
-// put adds an entry to the register's indexes.
+// put indexes a backup by its ID and by the paths of its files. An export, the backup of an ALS cluster, is also indexed by its SHA-256.
 func (reg *register) put(e *entry) {
 	reg.byID[e.Run] = e
 	if isExport := e.File == ""; isExport {
@@ -79,7 +79,8 @@ func (reg *register) put(e *entry) {
 	}
 }
 
-// add enters a new backup. from says where it was found. The backup counts as gone from its node until markOnNode is called.
+// add enters a backup that the recovery found and that the store doesn't know. from says where it was found. The backup counts as gone
+// from the node that made it, until markOnNode is called.
 func (reg *register) add(archive backups.Archive, from string) *entry {
 	archive.AdoptedFrom, archive.AdoptedAt = from, reg.now
 	archive.Gone, archive.GoneAt = notFound, reg.now
@@ -88,7 +89,7 @@ func (reg *register) add(archive backups.Archive, from string) *entry {
 	return e
 }
 
-// markOnNode records that an adopted backup is the file name in the backup directory of n.
+// markOnNode records that the backup e, which a recovery found, still exists on the node n, as the file name in its backup directory.
 func (reg *register) markOnNode(e *entry, n *node, name string) {
 	e.Node, e.Path = n.name, path.Join(n.dir, name)
 	e.Gone, e.GoneAt = "", time.Time{}
@@ -97,17 +98,19 @@ func (reg *register) markOnNode(e *entry, n *node, name string) {
 	reg.put(e)
 }
 
-// addCopy adds a copy to the backup e. found describes the copy's content. If that differs from the backup, addCopy notes
-// a contradiction instead.
+// addCopy records that a directory or bucket contains a copy of the backup e. found describes the copy's content. If its size or
+// SHA-256 differs from the backup's, addCopy reports that contradiction to the person instead.
 func (r *recovery) addCopy(reg *register, e *entry, found backups.Archive, newCopy backups.Copy) {
 	if e.SHA256 != found.SHA256 || e.Size != found.Size {
 		r.note(contradiction, "%s has another SHA-256 than backup %s", newCopy.Place, e.Run)
 		return
 	}
 
+	// File is "" for the export of an ALS cluster, and names the content of any other backup.
 	newCopy.File = e.File != ""
 	newCopy.At = e.At
 	if _, _, isBucket := config.Bucket(newCopy.Place); !isBucket {
+		// Point is the mount point of the directory's filesystem.
 		newCopy.Point = copies.Point(newCopy.Dir())
 		if r.Config.Store.Engine == "etcd" { // With replicas, a directory may exist only on this host.
 			newCopy.Host, _ = os.Hostname()
@@ -120,7 +123,8 @@ func (r *recovery) addCopy(reg *register, e *entry, found backups.Archive, newCo
 	reg.places[newCopy.Place] = true
 }
 
-// adopt records the backups and the copies that the store doesn't know.
+// adopt adds to the store the backups and copies that the recovery found, but that the store doesn't know. It begins with the copies
+// that have a record, a file beside them that describes them. Then come the files on the nodes, and last the copies without a record.
 func (r *recovery) adopt(ctx context.Context, st store.Store) error {
 	var reg *register
 	err := st.View(ctx, func(tx store.Tx) (err error) {
@@ -135,7 +139,7 @@ func (r *recovery) adopt(ctx context.Context, st store.Store) error {
 	for _, l := range r.locations {
 		for _, f := range l.files {
 			if f.cluster == nil || reg.places[f.place()] {
-				continue // The file is no backup of this config, or is already on record.
+				continue // The file is no backup of this config, or the store already knows it.
 			}
 			if f.record == nil {
 				withoutRecord = append(withoutRecord, f)
@@ -147,7 +151,7 @@ func (r *recovery) adopt(ctx context.Context, st store.Store) error {
 
 	r.adoptFromNodes(ctx, reg)
 	r.adoptBare(ctx, reg, withoutRecord)
-	if ctx.Err() != nil { // If a half-known backup were recorded now, it would stay half-known.
+	if ctx.Err() != nil { // After an interruption, some files weren't read. A half-known backup in the store would stay half-known.
 		return ctx.Err()
 	}
 
@@ -168,7 +172,8 @@ func (r *recovery) adopt(ctx context.Context, st store.Store) error {
 	return nil
 }
 
-// adoptDescribed adopts a copy that has a record beside it. It adds the backup too, if the register doesn't contain it.
+// adoptDescribed adds a copy that was found in a directory or bucket to the register of known backups. The copy must have a record,
+// a file beside it that describes its backup. If the register lacks that backup, it is added too.
 func (r *recovery) adoptDescribed(reg *register, f *file) {
 	found := f.record.Backup.Archive()
 	if found.Cluster != f.cluster.Name { // The cluster was renamed after the backup.
@@ -182,7 +187,8 @@ func (r *recovery) adoptDescribed(reg *register, f *file) {
 	r.addCopy(reg, e, found, f.record.Copy(f.location.Location))
 }
 
-// noteLockedCopies notes each copy whose record shows that the config's keys won't decrypt it.
+// noteLockedCopies reports each encrypted copy of a backup that the config's keys won't decrypt. The record beside the copy shows that,
+// so the copy itself isn't read.
 func (r *recovery) noteLockedCopies() {
 	openers := map[string]func(offsite.Record) bool{}
 	for _, c := range r.Config.Clusters {
@@ -204,8 +210,8 @@ func (r *recovery) noteLockedCopies() {
 // backupsPerCommit is how many new backups share a transaction.
 const backupsPerCommit = 500
 
-// write stores the changed entries, which are sorted oldest first. It writes the newest first, so that an interrupted recovery
-// has recorded the backups that matter most.
+// write stores the backups that the recovery found or changed, which are sorted oldest first. It writes the newest first, so that an
+// interrupted recovery has recorded the backups that matter most.
 func (r *recovery) write(ctx context.Context, st store.Store, changed []*entry) error {
 	var added []*entry
 	updated := map[string]*entry{}

@@ -33,9 +33,11 @@ type bareCopy struct {
 	contents contents
 }
 
-// adoptBare adopts copies that have no record. It matches each with a known backup, or else guesses its backup from its name and contents.
+// adoptBare adds copies to the register of known backups, although no record beside them describes them. It matches each copy with
+// a known backup, or else guesses from the copy's name and contents which backup it is.
 func (r *recovery) adoptBare(ctx context.Context, reg *register, files []*file) {
-	// The copies of known backups go first. Those are still on their hosts, which rules these hosts out for the other copies.
+	// The copies of known backups go first, because their hosts are known. A host makes one file of a database in each run, so it can't
+	// also be the origin of another copy of that database with the same time. orphans collects the copies that match no backup.
 	var orphans []*bareCopy
 	made := map[madeKey]bool{}
 	for _, b := range r.readBareCopies(ctx, files) {
@@ -49,7 +51,7 @@ func (r *recovery) adoptBare(ctx context.Context, reg *register, files []*file) 
 			continue
 		}
 
-		// The copy's name shows the time and the verdict, which the file on the node doesn't.
+		// This backup was just guessed from its file on the node. Only the copy's name shows its time, and whether it is suspect.
 		if e.isGuessed && e.isNew {
 			e.Begun, e.Verdict = b.parsed.at, b.archive.Verdict
 		}
@@ -68,8 +70,8 @@ func (r *recovery) adoptBare(ctx context.Context, reg *register, files []*file) 
 	}
 }
 
-// readBareCopies reads the files in full, except for restic's receipts. A copy that can't be read is noted, and is returned without
-// a SHA-256.
+// readBareCopies reads in full the copies that no record describes, to learn their SHA-256 and contents. It skips receipts, the small
+// files that stand for a snapshot in restic. A copy that can't be read is reported, and is returned without a SHA-256.
 func (r *recovery) readBareCopies(ctx context.Context, files []*file) []*bareCopy {
 	var bareCopies []*bareCopy
 	for _, f := range files {
@@ -106,7 +108,8 @@ type madeKey struct {
 	at           time.Time
 }
 
-// entryIn returns the backup in the register that this is a copy of, or nil. An export is also found by its SHA-256.
+// entryIn returns the backup in the register that this is a copy of, or nil. The export of an ALS cluster is also found by its SHA-256,
+// because its usual name contains no ID.
 func (b *bareCopy) entryIn(reg *register) *entry {
 	if e := reg.byID[b.archive.Run]; e != nil {
 		return e
@@ -117,7 +120,8 @@ func (b *bareCopy) entryIn(reg *register) *entry {
 	return reg.exports[exportKey{b.archive.Cluster, b.archive.SHA256}]
 }
 
-// read reads the whole copy, decrypted if necessary, and fills in b.copy, b.archive and b.contents.
+// read reads the whole copy of a backup, decrypted if necessary. It describes the stored file in b.copy, the decrypted backup in
+// b.archive, and in b.contents what the backup contains, such as which database.
 func (b *bareCopy) read(ctx context.Context) error {
 	f, err := b.location.Open(ctx, b.name, 0)
 	if err != nil {
@@ -156,14 +160,16 @@ func (b *bareCopy) read(ctx context.Context) error {
 
 	b.copy = backups.Copy{Place: b.place(), Size: b.size, SHA256: hex.EncodeToString(storedHash.Sum(nil)), Encrypted: isEncrypted}
 	b.archive = b.parsed.applyTo(backups.Archive{Size: size, SHA256: hex.EncodeToString(plainHash.Sum(nil)), Scheduled: true})
+	// The usual name of an ALS export contains no ID, so the ID is derived from its SHA-256.
 	b.archive.Run = cmp.Or(b.archive.Run, idOfExport(b.archive))
 	b.contents = inspectContents(head, size)
+	// The slug is the short description in the file's name. It may show the database's server or container.
 	b.contents.part = refineWithSlug(b.contents.part, b.parsed.slug, configured.Sources(*b.cluster))
 	return nil
 }
 
-// completeServers sets the server of each dump of database accounts, which the dump itself doesn't show. It takes the server of the
-// databases that were saved at the same time.
+// completeServers finds the database server of each dump of database accounts, which the dump itself doesn't show. It takes the server
+// of the databases that the same backup script saved in that cluster at the same time.
 func completeServers(bareCopies []*bareCopy) {
 	type key struct {
 		cluster, script string
@@ -180,14 +186,15 @@ func completeServers(bareCopies []*bareCopy) {
 
 	for _, b := range bareCopies {
 		database, hasDatabase := servers[keyOf(b)]
-		lacksServer := b.contents.part.Accounts && b.parsed.slug == "" // A slug in the name would show the server.
+		lacksServer := b.contents.part.Accounts && b.parsed.slug == "" // A description in the file's name would show the server.
 		if hasDatabase && lacksServer {
 			b.contents.part.Kind, b.contents.part.Server = database.Kind, database.Server
 		}
 	}
 }
 
-// guess returns the backup record for a copy whose original is lost. made contains the files that hosts are known to have made.
+// guess makes up the store's record of a backup of which only this copy is left, from the copy's name and contents. made contains the
+// files that hosts are known to have made. Unsorted marks a backup whose host or data is unknown, so that no other backup replaces it.
 func (b *bareCopy) guess(made map[madeKey]bool) backups.Archive {
 	archive := b.archive
 	archive.Path = path.Join(cmp.Or(b.cluster.Backup.Directory, "/"), strings.TrimSuffix(b.name, backups.SealedSuffix))
@@ -201,15 +208,16 @@ func (b *bareCopy) guess(made map[madeKey]bool) backups.Archive {
 
 	// The files of one run have the same time, so they get the same run ID.
 	archive.Of = runs.NewID("adopted/" + archive.Cluster + "/" + runs.TimeKey(archive.Begun))
-	hosts, part := b.hostsOf(*b.cluster, made)
+	hosts, part := b.possibleHosts(*b.cluster, made)
 	switch {
-	case archive.Node != "": // On ALS, the node is the core.
+	case archive.Node != "": // On ALS, the node was set above: it is the core, the main node.
 	case len(hosts) == 1:
 		archive.Node = hosts[0]
 	default:
 		archive.Node, archive.Unsorted = archives.UnknownHost, true
 	}
 
+	// The file's format is unknown, or the config names no data to back up. A command of the team may have made the file.
 	if part.Kind == "" || len(b.cluster.Backup.Sources) == 0 {
 		archive.Operation, archive.File = "an unknown command", cmp.Or(b.parsed.slug, "a file")
 		archive.Unsorted = true
@@ -221,9 +229,10 @@ func (b *bareCopy) guess(made map[madeKey]bool) backups.Archive {
 	return archive
 }
 
-// hostsOf returns the hosts that a copy may come from, and the part of a source that it contains. A host that is known to have made
-// another file of that part at the same time doesn't match by its sources.
-func (b *bareCopy) hostsOf(c config.Cluster, made map[madeKey]bool) (hosts []string, part source.Part) {
+// possibleHosts returns the hosts that a copy may come from, and which data it contains, such as one database. A host matches if
+// its entries of backup.sources cover that data. It doesn't if made shows that it already made another file of that data at that time.
+// A host always matches if the copy's name contains it, or if it is the cluster's only host.
+func (b *bareCopy) possibleHosts(c config.Cluster, made map[madeKey]bool) (hosts []string, part source.Part) {
 	part = b.contents.part
 	sources := configured.Sources(c)
 	for _, host := range c.Hosts {

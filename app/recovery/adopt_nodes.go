@@ -26,8 +26,9 @@ type original struct {
 	slug    string
 }
 
-// originalOf returns what the name of a file on a node shows. isBackup is false if alsbot didn't make the file for the node's
-// cluster, or if the file is empty or dated in the future.
+// originalOf describes a file in a node's backup directory as a backup, as far as its name shows. An original is such a file, as opposed
+// to a copy elsewhere. isBackup is false if alsbot didn't make the file for the node's cluster, or if the file is empty or dated in
+// the future.
 func (r *recovery) originalOf(n *node, f nodeFile) (o *original, isBackup bool) {
 	archive := backups.Archive{
 		Cluster: n.cluster.Name, Node: n.name, Path: path.Join(n.dir, f.name), Size: f.size,
@@ -41,6 +42,7 @@ func (r *recovery) originalOf(n *node, f nodeFile) (o *original, isBackup bool) 
 		if match == nil || host != n.name {
 			return nil, false
 		}
+		// The name contains a short description of the data (the slug), and the ID of the run that made the file.
 		o.slug = match[1]
 		archive.Of = match[2]
 		archive.Operation = archives.TakeSources
@@ -59,7 +61,8 @@ func (r *recovery) originalOf(n *node, f nodeFile) (o *original, isBackup bool) 
 	return o, f.size > 0 && offsite.IsPast(archive.At)
 }
 
-// adoptFromNodes adopts the backup files on the nodes. It reads the files that belong to no known backup, to identify them.
+// adoptFromNodes adds the backup files on the nodes to the register of known backups. It reads the files that belong to no known backup,
+// to learn their SHA-256 and which data they contain.
 func (r *recovery) adoptFromNodes(ctx context.Context, reg *register) {
 	unknown := r.matchNodeFiles(reg)
 
@@ -80,8 +83,8 @@ func (r *recovery) adoptFromNodes(ctx context.Context, reg *register) {
 	}
 }
 
-// matchNodeFiles marks an adopted backup as present if its node has a file with the name and the size from its record.
-// It returns the backup files that the register doesn't know.
+// matchNodeFiles compares the files on the nodes with the register of known backups. A backup that a recovery found only as a copy is
+// marked as present if its node has a file with the right name and size. matchNodeFiles returns the backup files that are still unknown.
 func (r *recovery) matchNodeFiles(reg *register) (unknown []*original) {
 	type nodeKey struct{ cluster, node, name string }
 	notYetFound := map[nodeKey]*entry{}
@@ -95,6 +98,7 @@ func (r *recovery) matchNodeFiles(reg *register) (unknown []*original) {
 	isSeen := map[fileKey]bool{}
 
 	for _, e := range reg.byID {
+		// Gone is "" for a backup that is known to be on its node, and notFound for one that a recovery hasn't seen there yet.
 		switch e.Gone {
 		case "":
 			isSeen[keyOf(e.Archive)] = true
@@ -104,7 +108,7 @@ func (r *recovery) matchNodeFiles(reg *register) (unknown []*original) {
 	}
 
 	for _, n := range r.nodes {
-		if owner := n.holder.name; owner != "" && !r.own.id.Includes(owner) { // Another installation owns the node and its files.
+		if owner := n.holder.name; owner != "" && !r.own.id.Includes(owner) { // Another alsbot installation owns the node and its files.
 			continue
 		}
 
@@ -123,6 +127,7 @@ func (r *recovery) matchNodeFiles(reg *register) (unknown []*original) {
 			case !isBackup:
 				continue
 			case strings.HasSuffix(f.name, source.ReceiptEnding):
+				// A receipt is a small file that stands for a snapshot in restic. It can't be used without the record that describes it.
 				r.noteReceipt(o.archive.Place())
 			case !reg.places[o.archive.Place()] && !isSeen[keyOf(o.archive)]:
 				isSeen[keyOf(o.archive)] = true
@@ -133,8 +138,9 @@ func (r *recovery) matchNodeFiles(reg *register) (unknown []*original) {
 	return unknown
 }
 
-// identify finds the series of a host's file, and sets it in o.archive. It guesses series from the file's contents and from the
-// cluster's sources. The file's name contains a digest of its series, which confirms the right guess.
+// identify finds out which data a host's backup file contains, such as one database in one container, and sets that in o.archive.
+// It makes guesses from seen, which is what the file's first bytes show, and from the cluster's backup.sources.
+// The file's name contains a digest of the data's name, which confirms the right guess.
 func (o *original) identify(seen contents) {
 	fromContents := refineWithSlug(seen.part, o.slug, nil)
 
@@ -154,6 +160,7 @@ func (o *original) identify(seen contents) {
 		}
 	}
 
+	// The description comes from a file that isn't trusted, so it is used only if alsbot could have written it.
 	if offsite.IsPart(part) {
 		o.archive.Source = &part
 		o.archive.File = part.Name()
@@ -166,7 +173,8 @@ func (o *original) isCovered() bool {
 	return slices.ContainsFunc(configured.Sources(o.node.cluster), func(s source.Source) bool { return s.Covers(*o.archive.Source) })
 }
 
-// adoptOriginal adds the backup of a file on a node to the register, unless the register already contains that backup.
+// adoptOriginal adds a backup file that was found on a node to the register of known backups. The file must have been read already.
+// A backup that the register already contains isn't added again, unless this cluster's backup.sources cover the file.
 func (r *recovery) adoptOriginal(reg *register, o *original) {
 	archive := o.archive
 	if archive.SHA256 == "" { // The file couldn't be read.
@@ -174,6 +182,7 @@ func (r *recovery) adoptOriginal(reg *register, o *original) {
 	}
 
 	if o.node.cluster.IsHosts() {
+		// Source is nil if identify didn't recognize the file's contents.
 		if archive.Source == nil {
 			r.note(unknownFile, "%s has the name of a backup, and other contents", archive.Place())
 			return
@@ -189,6 +198,7 @@ func (r *recovery) adoptOriginal(reg *register, o *original) {
 		return
 	}
 
+	// The usual name of an export, the backup of an ALS cluster, contains no ID.
 	if archive.Run == "" {
 		archive.Run = idOfExport(archive)
 	}
@@ -202,7 +212,9 @@ func idOfExport(a backups.Archive) string {
 	return runs.NewID(strings.Join([]string{"adopted", a.Cluster, a.SHA256}, "/"))
 }
 
-// applyTo returns the archive with the fields that the file's name shows: ID, cluster, time, verdict and the kind of export.
+// applyTo returns the record of a backup with the fields that the file's name shows: ID, cluster, time, and whether it is suspect.
+// For an export, the backup of an ALS cluster, it also sets the kind. Unsorted marks an export whose exact contents are unknown, so that
+// no other export replaces it.
 func (name parsedName) applyTo(archive backups.Archive) backups.Archive {
 	archive.Run, archive.Cluster = name.id, name.cluster
 	archive.Begun, archive.At = name.at, name.at
@@ -222,9 +234,9 @@ func (name parsedName) applyTo(archive backups.Archive) backups.Archive {
 	return archive
 }
 
-// markSmallAsSuspect marks a guessed backup as suspect if it has no copy, and is empty or much smaller than the last verified backup
-// of its series. A host doesn't show which of its files were suspect, but suspect files get no copies. entries is sorted, the
-// oldest first.
+// markSmallAsSuspect keeps a recovery from trusting a backup that has shrunk. It looks at the backups that were guessed from a file on
+// a host and have no copy. Such a backup is suspect if it is empty or much smaller than the last verified backup of the same data.
+// A host doesn't show which of its files were suspect, but suspect files get no copies. entries is sorted, the oldest first.
 func (r *recovery) markSmallAsSuspect(entries []*entry) {
 	type seriesKey struct{ cluster, series string }
 	lastVerified := map[seriesKey]*entry{}
@@ -246,6 +258,7 @@ func (r *recovery) hasShrunk(e, previous *entry) bool {
 	}
 
 	c, _ := r.Config.Cluster(e.Cluster)
+	// Band is the fraction of the previous size below which a backup is suspect. Files counts the backup's tables, accounts or files.
 	isMuchSmaller := float64(e.Size) < c.Backup.Band*float64(previous.Size)
 	becameEmpty := e.Files == "0" && previous.Files != "0"
 	return isMuchSmaller || becameEmpty

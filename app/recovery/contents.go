@@ -80,6 +80,7 @@ func inspectContents(head []byte, size int64) (c contents) {
 		c.part = source.Part{Kind: source.MariaDB, Accounts: true}
 	}
 
+	// The file isn't trusted, so its description counts only if alsbot could have written it.
 	if !offsite.IsPart(c.part) {
 		return contents{}
 	}
@@ -131,8 +132,10 @@ var (
 	containerInSlug = regexp.MustCompile(`(?:^|-)(?:postgresql|mariadb|mysql)-in-([\w.-]+)$`)
 )
 
-// refineWithSlug adds to a part what the slug in its file's name shows: a PostgreSQL cluster, a container, or that a dump of accounts
-// comes from MySQL. A slug lacks some characters and may be cut, so the name of a container comes from the sources if only one fits.
+// refineWithSlug completes part, the description of a database dump, from slug, the short description in the dump's file name.
+// For example, "postgresql-15-main" shows the PostgreSQL cluster, and "mysql-in-db" shows a container. The slug also shows whether a dump
+// of accounts comes from MySQL. A slug lacks some characters and may be cut, so a container's name comes from backup.sources if only
+// one entry fits.
 func refineWithSlug(part source.Part, slug string, sources []source.Source) source.Part {
 	isDumpOfAccounts := part.Kind == source.MariaDB && part.Accounts // The contents of MySQL's dump look the same.
 	if isDumpOfAccounts && strings.Contains(slug, "users-of-mysql") {
@@ -157,7 +160,7 @@ func refineWithSlug(part source.Part, slug string, sources []source.Source) sour
 	switch {
 	case len(fitting) == 1:
 		part.Server = fitting[0]
-	case len(fitting) > 1: // A restore then needs --server.
+	case len(fitting) > 1: // Several containers fit, so the container stays unknown. A restore then needs --server.
 		part.Server = source.ServerIn("unknown")
 	case namesContainer && part.Kind.HasServers():
 		part.Server = source.ServerIn(container[1])
@@ -168,8 +171,8 @@ func refineWithSlug(part source.Part, slug string, sources []source.Source) sour
 	return part
 }
 
-// matchingParts returns the parts of the sources that a file may be a backup of, the most likely first. seen is what the file's
-// contents show.
+// matchingParts returns the data in sources, the entries of backup.sources, that a file may be a backup of. The most likely comes first.
+// seen is what the file's first bytes show: the database of a dump, or the first path in a tar archive.
 func matchingParts(sources []source.Source, seen source.Part) (parts []source.Part) {
 	if seen.Kind != source.Paths {
 		for _, s := range sources {

@@ -36,7 +36,8 @@ type file struct {
 
 func (f *file) place() string { return f.location.PlaceOf(f.name) }
 
-// readLocations lists all locations, and reads their records. It reads no copy.
+// readLocations lists all directories and buckets in which the config keeps copies of backups or snapshots of the store. It reads the
+// records, which are small files that describe the file beside them. It reads no copy.
 func (r *recovery) readLocations(ctx context.Context) {
 	places := slices.Clone(r.Config.Store.Snapshots.To)
 	for _, c := range r.Config.Clusters {
@@ -55,7 +56,8 @@ func (r *recovery) readLocations(ctx context.Context) {
 	}
 }
 
-// readLocation opens the location at where, and fills l with its files and their records.
+// readLocation opens the directory or bucket at where, and fills l with its files. A file may have a record beside it that describes it,
+// which is read too. Test files and unfinished copies are left out, and a record without its file is reported.
 func (r *recovery) readLocation(ctx context.Context, l *location, where string) (err error) {
 	if l.Location, err = offsite.Open(r.Config, where); err != nil {
 		return err
@@ -103,7 +105,8 @@ func describeFlaw(ctx context.Context, l *location, name string) string {
 	return ""
 }
 
-// readRecord reads the record of a file. If the record can't be used, it notes why, and may exclude the file from the recovery.
+// readRecord reads the record beside a copy or snapshot, which describes that file. If the record can't be used, it reports why, and may
+// exclude the file from the recovery.
 func (r *recovery) readRecord(ctx context.Context, f *file) {
 	record, err := f.location.Read(ctx, f.name)
 	place := f.location.PlaceOf(offsite.RecordName(f.name))
@@ -124,8 +127,8 @@ func (r *recovery) readRecord(ctx context.Context, f *file) {
 	}
 }
 
-// clusterOf returns the cluster that a file is a backup of, by the file's record or else by its name. It returns nil if the config
-// has no such cluster, or if that cluster keeps no copies in the file's location.
+// clusterOf returns the cluster that a file is a backup of, by the record beside the file or else by the file's name. It returns nil if
+// the config has no such cluster, or if that cluster keeps no copies in the file's directory or bucket.
 func (r *recovery) clusterOf(f *file) *config.Cluster {
 	name := ""
 	switch {
@@ -146,7 +149,8 @@ func (r *recovery) clusterOf(f *file) *config.Cluster {
 	return &c
 }
 
-// classifyFiles marks the snapshots and the copies of the lost installation, and notes all other files as findings.
+// classifyFiles decides for each file in the directories and buckets whether the recovery uses it. It marks the store's snapshots and
+// the copies of backups that belong to the lost alsbot. It reports the other files, such as those of another alsbot installation.
 func (r *recovery) classifyFiles() {
 	for _, l := range r.locations {
 		for _, f := range l.files {

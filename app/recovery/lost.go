@@ -27,8 +27,8 @@ func (r *recovery) isForeign(name string) bool {
 	return name != "" && name != r.own.id.Name && !r.isLost(name)
 }
 
-// chooseLost sets r.lost to the installations from which this one takes over, and notes the nodes of other installations.
-// It returns an error if only a person can decide.
+// chooseLost decides which lost alsbot installations this recovery replaces, and sets r.lost to their names. Several installations may
+// share a bucket. It reports the nodes of the other installations, and returns an error if only a person can decide.
 func (r *recovery) chooseLost() error {
 	lineages := r.lineages()
 	r.lost = slices.Clone(r.own.id.Formerly)
@@ -49,7 +49,8 @@ func (r *recovery) chooseLost() error {
 	return nil
 }
 
-// addNamedAsLost adds the installations of --installation to r.lost. The newest name of a lineage also stands for its predecessors.
+// addNamedAsLost adds the alsbot installations that the person named with --installation to r.lost. A lineage is an installation with
+// the predecessors that it replaced. Naming the newest installation of a lineage also names those predecessors.
 func (r *recovery) addNamedAsLost(lineages []*lineage) error {
 	for _, name := range r.Installations {
 		i := slices.IndexFunc(lineages, func(l *lineage) bool { return l.Includes(name) })
@@ -65,7 +66,8 @@ func (r *recovery) addNamedAsLost(lineages []*lineage) error {
 	return nil
 }
 
-// guessLost sets r.lost if only one of the other lineages can be the lost one. It returns an error if several can.
+// guessLost decides which alsbot installation was lost, if the person named none. lineages contains the installations that the files and
+// nodes show, each with its predecessors. It sets r.lost if only one other than this installation fits, and returns an error if several do.
 func (r *recovery) guessLost(lineages []*lineage) error {
 	var began time.Time // began is the time of this installation's first file.
 	var others, nodeOwners []*lineage
@@ -91,6 +93,7 @@ func (r *recovery) guessLost(lineages []*lineage) error {
 		}
 	case len(others) == 1:
 		r.lost = others[0].names()
+		// Of several installations, only one owns nodes, and it has also written copies or snapshots.
 	case len(nodeOwners) == 1 && nodeOwners[0].files > 0:
 		r.lost = nodeOwners[0].names()
 	default:
@@ -102,7 +105,8 @@ func (r *recovery) guessLost(lineages []*lineage) error {
 // names returns the names of the lineage's installations. The newest comes last.
 func (l *lineage) names() []string { return append(slices.Clone(l.Formerly), l.Name) }
 
-// ambiguityError prints a table of the lineages, and returns the error that asks the person to name the lost one.
+// ambiguityError prints a table of the alsbot installations that may be the lost one, and returns the error that asks the person to
+// name it.
 func (r *recovery) ambiguityError(lineages []*lineage) error {
 	rows := [][]string{{"INSTALLATION", "NODES", "FILES", "NEWEST FILE"}}
 	for _, l := range lineages {
@@ -118,8 +122,8 @@ func (r *recovery) ambiguityError(lineages []*lineage) error {
 		"Name the lost one with --installation NAME. Repeat that flag if several are lost", len(lineages))
 }
 
-// lineages returns the installations that own one of the config's nodes, or wrote files about its clusters, sorted by name.
-// An installation that has a successor counts as part of that successor.
+// lineages returns the alsbot installations that own one of the config's nodes, or wrote copies or snapshots for its clusters, sorted by
+// name. An installation that an earlier recovery replaced counts as part of its successor.
 func (r *recovery) lineages() []*lineage {
 	byName := map[string]*lineage{}
 	lineageOf := func(id installation.Identity) *lineage {
@@ -162,7 +166,8 @@ func (l *lineage) addFile(at time.Time) {
 	}
 }
 
-// mergePredecessors removes each lineage that has a successor in byName, and adds its counts to that successor.
+// mergePredecessors removes each alsbot installation that another one in byName has replaced, by an earlier recovery. It adds the counts
+// of its files and nodes to that successor.
 func mergePredecessors(byName map[string]*lineage) {
 	names := slices.Sorted(maps.Keys(byName))
 	for _, name := range names {
@@ -179,14 +184,15 @@ func mergePredecessors(byName map[string]*lineage) {
 	}
 }
 
-// writerOf returns the installation that wrote a file, and when. ok is false unless the file is about one of the config's clusters.
-// The snapshot of an empty store doesn't count, because a new alsbot writes one at its first start. Of the files without a record,
-// only snapshots count.
+// writerOf returns the alsbot installation that wrote a copy of a backup or a snapshot of the store, and when. ok is false unless the file
+// is about one of the config's clusters. The snapshot of an empty store doesn't count, because a new alsbot writes one at its first start.
+// Of the files that no record beside them describes, only snapshots count, because their names show the writer.
 func (r *recovery) writerOf(f *file) (_ installation.Identity, at time.Time, ok bool) {
 	at, name, isSnapshot := snapshots.ParseName(f.name)
 	if f.record == nil {
 		return installation.Identity{Name: name}, at, isSnapshot && !f.isExcluded
 	}
+	// The record describes the copy of a backup.
 	if f.record.Snapshot == nil {
 		return f.record.Identity, f.record.Backup.Time, r.clusterOf(f) != nil
 	}

@@ -35,7 +35,8 @@ type parsedName struct {
 	isBeforeRestore bool
 }
 
-// parseCopyName parses the name of a copy or an export. ok is false if the name has another form, names no cluster of the config,
+// parseCopyName parses the file name of a backup's copy, or of an export, the backup of an ALS cluster. An example is
+// "helion-export-prod-20260101T020000Z.tgz". ok is false if the name has another form, names no cluster of the config,
 // or is dated in the future.
 func parseCopyName(cfg *config.Config, name string) (parsed parsedName, ok bool) {
 	match := copyName.FindStringSubmatch(name)

@@ -90,8 +90,9 @@ func (r *recovery) runScript(ctx context.Context, n *node, timeout time.Duration
 	return output, nil
 }
 
-// askHolder reads which installation owns a node. After an error, it still returns what the node printed. If handOver contains the
-// arguments OLD MARK NEW of owner.sh, the node first passes from OLD to NEW, provided that its mark is still MARK.
+// askHolder reads which alsbot installation owns a node. After an error, it still returns what the node printed. If handOver contains the
+// arguments OLD MARK NEW of owner.sh, the node first passes from the installation OLD to NEW, provided that its mark is still MARK.
+// The mark changes with each command that the owner starts there, so an owner that is still active keeps its node.
 func (r *recovery) askHolder(ctx context.Context, n *node, handOver ...string) (holder, error) {
 	args := append([]string{n.target.RunsDir}, handOver...)
 	out, err := r.runScript(ctx, n, listTimeout, ownerScript, args...)
@@ -106,7 +107,8 @@ func (r *recovery) askHolder(ctx context.Context, n *node, handOver ...string) (
 	return h, nil
 }
 
-// parseHolder parses the output of owner.sh.
+// parseHolder parses the output of owner.sh: which alsbot installation owns the node, a mark that changes with each of its commands, and
+// when it started the last one. idle is negative if the node knows of no such command.
 func parseHolder(out []byte) holder {
 	values := model.KeyValues(out)
 	h := holder{name: values["owner"], mark: values["mark"], idle: -1}
@@ -119,7 +121,7 @@ func parseHolder(out []byte) holder {
 	return h
 }
 
-// inspectNodes finds the nodes of all clusters, and reads their owners and their backup directories.
+// inspectNodes finds the nodes of all clusters. From each it reads which alsbot installation owns it, and which backup files it has.
 func (r *recovery) inspectNodes(ctx context.Context) {
 	nodesByCluster := make([][]*node, len(r.Config.Clusters))
 	var indexes []int
@@ -152,7 +154,8 @@ func (r *recovery) inspectNode(ctx context.Context, n *node) (err error) {
 	return r.listFiles(ctx, n)
 }
 
-// nodesOf returns the nodes of a cluster. If the cluster doesn't list its nodes, it notes that, and returns only the core.
+// nodesOf returns the nodes of a cluster. If an ALS cluster doesn't list its nodes, nodesOf reports that, and returns only the core,
+// its main node.
 func (r *recovery) nodesOf(ctx context.Context, c config.Cluster) (nodes []*node) {
 	listed, err := reach.NewProber(r.Config, r.exec).Nodes(ctx, c)
 	var names []string
@@ -219,7 +222,7 @@ func (r *recovery) readFile(ctx context.Context, n *node, file string) (sum stri
 	return string(firstLine), head, nil
 }
 
-// nodesOfLost returns the reachable nodes that a lost installation still owns.
+// nodesOfLost returns the reachable nodes that still belong to a lost alsbot installation, which this recovery replaces.
 func (r *recovery) nodesOfLost() (nodes []*node) {
 	for _, n := range r.nodes {
 		hasLostOwner := n.holder.name != r.own.id.Name && r.isLost(n.holder.name)
@@ -230,7 +233,8 @@ func (r *recovery) nodesOfLost() (nodes []*node) {
 	return nodes
 }
 
-// requireOldBotIdle returns an error if a lost installation started a command since the nodes were first inspected.
+// requireOldBotIdle returns an error if the alsbot that is believed to be lost still runs. It asks that alsbot's nodes again, and compares
+// each node's mark, which changes with every command that alsbot starts there.
 func (r *recovery) requireOldBotIdle(ctx context.Context) error {
 	forEachParallel(ctx, r, "asking the nodes again", r.nodesOfLost(), func(n *node) {
 		if current, err := r.askHolder(ctx, n); err == nil && current.mark != n.holder.mark {
@@ -245,7 +249,8 @@ func (r *recovery) requireOldBotIdle(ctx context.Context) error {
 	return errors.New("the old alsbot still runs, so nothing was changed. " + stillActive.nextStep)
 }
 
-// takeOver makes the installation id the owner of the nodes of the lost installations.
+// takeOver makes the recovered alsbot, id, the owner of the nodes that belong to the lost one. The old alsbot is then locked out there.
+// A node on which the old alsbot has started a command since the inspection stays with it, and is reported.
 func (r *recovery) takeOver(ctx context.Context, id installation.Identity) {
 	// Clusters that share a machine may share its runs_dir, which only one call at a time may change.
 	type directory struct{ addr, user, runsDir string }

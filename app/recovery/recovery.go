@@ -62,7 +62,8 @@ type recovery struct {
 // betweenSteps is where tests kill a recovery, besides at each commit.
 const betweenSteps = "recovery-step"
 
-// Run carries out a recovery. The error is ErrUnfinished if running it again may achieve more.
+// Run carries out `alsbot recover`: it restores a snapshot of the store, records the backups that it finds, and takes over the nodes from
+// the lost alsbot. It changes nothing before the person confirms. The error is ErrUnfinished if running it again may achieve more.
 func Run(ctx context.Context, o Options) error {
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // All commands on the nodes have ended when the connections are closed.
@@ -100,8 +101,8 @@ func Run(ctx context.Context, o Options) error {
 	return r.conclude()
 }
 
-// survey decides which installation is lost, shows what was found, and returns the snapshot to restore, or nil. It also fails if ctx
-// has ended, because what was found is then incomplete.
+// survey decides which alsbot installation is lost, shows what was found on the nodes and in the buckets and directories, and returns the
+// snapshot of the store to restore, or nil. It also fails if ctx has ended, because what was found is then incomplete.
 func (r *recovery) survey(ctx context.Context) (*candidate, error) {
 	if err := errors.Join(ctx.Err(), r.chooseLost()); err != nil {
 		r.flush(r.Say)
@@ -115,8 +116,8 @@ func (r *recovery) survey(ctx context.Context) (*candidate, error) {
 	return snapshot, errors.Join(err, ctx.Err())
 }
 
-// adoptAndTakeOver opens the store that the config names, and makes it the successor of the lost installations. Then it adopts the
-// backups, takes over the nodes and, if that was requested, verifies the adopted files.
+// adoptAndTakeOver opens the store that the config names, and makes it the successor of the lost alsbot installations. Then it records
+// (adopts) the backups that the store doesn't know, and becomes the owner of the nodes. With --verify, it reads the adopted files in full.
 func (r *recovery) adoptAndTakeOver(ctx context.Context) (err error) {
 	st, err := app.OpenStore(r.Config)
 	if err != nil {

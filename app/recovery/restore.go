@@ -28,7 +28,8 @@ var (
 	pendingBuckets = []string{"leftovers", "second.looks"}
 )
 
-// restore ends all work in the snapshot that trySnapshot opened, and only then makes that snapshot the store.
+// restore makes a downloaded snapshot alsbot's store. It first ends all runs and pending work in the snapshot, because a snapshot isn't
+// trusted, and nothing in it may continue by itself. trySnapshot must have put the snapshot into the work directory.
 func (r *recovery) restore(ctx context.Context, snapshot *candidate) error {
 	r.Progress("restoring the snapshot", 0, 0)
 	cfg := r.preparedConfig()
@@ -61,8 +62,9 @@ func (r *recovery) restore(ctx context.Context, snapshot *candidate) error {
 	return nil
 }
 
-// prepare makes the opened snapshot st safe to start with. It records the restore, gives the installation a new name, ends the open
-// runs, and drops unsent messages and pending work. It returns the ended runs that were changes and didn't follow another run.
+// prepare makes st, the opened snapshot of a lost store, safe to start with. It records the restore, and gives the installation a new
+// name, so that nodes can refuse the old alsbot. It ends the unfinished runs, and drops unsent messages and pending work.
+// It returns the ended runs that a person may want to request again.
 func (r *recovery) prepare(ctx context.Context, st store.Store, snapshot *candidate) (ended []runs.Run, err error) {
 	var open []string
 	path := r.preparedConfig().Store.Path
@@ -95,6 +97,7 @@ func (r *recovery) prepare(ctx context.Context, st store.Store, snapshot *candid
 		if err != nil {
 			return nil, err
 		}
+		// A run that only reads isn't worth listing, nor is one that another run triggered automatically (After).
 		if run.Effect != model.Read && run.After == "" {
 			ended = append(ended, run)
 		}
@@ -118,8 +121,8 @@ func openRuns(tx store.Tx) (open []string, err error) {
 	return open, err
 }
 
-// endRun ends a run of the snapshot. A run that was changing live data becomes lost, so a person has to acknowledge it.
-// Any other run is invalidated.
+// endRun ends a run that was unfinished when the restored snapshot was taken. A run that was changing live data becomes lost: its outcome
+// is unknown, so a person has to acknowledge it. Any other run is invalidated.
 func endRun(tx store.Tx, run *runs.Run) error {
 	const why = "alsbot was recovered from a snapshot"
 	isChange := func(s runs.StepRecord) bool { return !s.Step.Repeatable && !s.Step.Harmless }

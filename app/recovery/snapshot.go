@@ -37,9 +37,9 @@ func (c *candidate) isEmpty() bool {
 	return c.record != nil && c.record.Snapshot != nil && c.record.Snapshot.Empty
 }
 
-// candidates returns the snapshots to try, the best first. If --snapshot was given, they are only the files that match it.
-// Snapshots of a later installation come before newer snapshots of an earlier one, because an old alsbot may have come back and written
-// the newest. Snapshots of an empty store come last.
+// candidates returns the snapshots of the store that a recovery may restore, the best first. If --snapshot was given, they are only the
+// files that match it. Snapshots of a later installation come before newer snapshots of an earlier one, because an old alsbot may have
+// come back and written the newest. Snapshots of an empty store come last.
 func (r *recovery) candidates() (candidates []*candidate, err error) {
 	if filepath.IsAbs(r.Snapshot) {
 		dir, err := offsite.Open(r.Config, filepath.Dir(r.Snapshot))
@@ -59,6 +59,7 @@ func (r *recovery) candidates() (candidates []*candidate, err error) {
 			r.Snapshot)
 	}
 
+	// A higher rank is better. In r.lost, an installation comes after its predecessors.
 	rank := func(c *candidate) int {
 		if c.isEmpty() {
 			return -1
@@ -71,7 +72,7 @@ func (r *recovery) candidates() (candidates []*candidate, err error) {
 	return candidates, nil
 }
 
-// candidateOf returns a file as a candidate, or nil if it is no snapshot that this recovery may restore.
+// candidateOf returns a file as a snapshot of the store that this recovery may restore. It returns nil for any other file.
 func (r *recovery) candidateOf(f *file) *candidate {
 	if !f.isSnapshot {
 		return nil
@@ -79,11 +80,12 @@ func (r *recovery) candidateOf(f *file) *candidate {
 
 	at, writer, _ := snapshots.ParseName(f.name)
 	switch {
+	// The person chose a snapshot with --snapshot.
 	case r.Snapshot != "":
 		if r.Snapshot != f.name && r.Snapshot != f.place() {
 			return nil
 		}
-	case writer == r.own.id.Name: // The snapshot contains no more than the store itself.
+	case writer == r.own.id.Name: // This installation wrote the snapshot, so it contains no more than the store itself.
 		return nil
 	case !offsite.IsPast(at):
 		r.note(badSnapshot, "%s is dated in the future", f.place())
@@ -92,8 +94,8 @@ func (r *recovery) candidateOf(f *file) *candidate {
 	return &candidate{file: f, at: at, writer: writer}
 }
 
-// openSnapshot returns the snapshot to restore, or nil if none is to be restored. The snapshot's content is then in the store of
-// preparedConfig.
+// openSnapshot chooses the snapshot of the lost store that the recovery restores, and downloads it into the work directory.
+// It returns nil if none is to be restored, for example because the present store already has runs.
 func (r *recovery) openSnapshot(ctx context.Context) (*candidate, error) {
 	if r.Snapshot == NoSnapshot {
 		return nil, nil
@@ -101,6 +103,7 @@ func (r *recovery) openSnapshot(ctx context.Context) (*candidate, error) {
 
 	isNamed := r.Snapshot != ""
 	if r.own.hasRuns {
+		// It is no error to name the snapshot that an earlier recovery restored, so that the command can be repeated.
 		if isNamed && filepath.Base(r.own.snapshot) != filepath.Base(r.Snapshot) {
 			return nil, errors.New("the store has runs, and alsbot never replaces such a store. To restore the snapshot, first " +
 				r.moveAwayAdvice())
@@ -122,8 +125,8 @@ func (r *recovery) openSnapshot(ctx context.Context) (*candidate, error) {
 	return r.firstThatOpens(ctx, candidates)
 }
 
-// firstThatOpens tries the candidates in order, and returns the first that opens. It returns nil without an error only if no snapshot
-// was rejected.
+// firstThatOpens tries the snapshots in order, and returns the first that opens as a store. If none does, that is an error, unless there
+// was no snapshot at all. A snapshot that only a newer version of alsbot understands counts as one that doesn't open.
 func (r *recovery) firstThatOpens(ctx context.Context, candidates []*candidate) (*candidate, error) {
 	// A snapshot that can't be read may still be sound, so only the same snapshot in another location may replace it.
 	var unreadable *candidate
@@ -174,7 +177,8 @@ func adviceWithoutNewest(others []*candidate) string {
 		others[0].name
 }
 
-// hasNewerSnapshots reports whether a snapshot was left out because a newer version of alsbot wrote its record.
+// hasNewerSnapshots reports whether a snapshot of the store was left out because a newer version of alsbot wrote the record that
+// describes it. That is the only reason for which a snapshot is excluded.
 func (r *recovery) hasNewerSnapshots() bool {
 	for _, l := range r.locations {
 		if !l.hasSnapshots {
@@ -197,8 +201,8 @@ func (r *recovery) preparedConfig() *config.Config {
 	return &cfg
 }
 
-// trySnapshot reads a snapshot into the work directory, and opens it as alsbot would at its start. It sets c.head and c.auditErr, and
-// also c.at if the snapshot's name gave no time.
+// trySnapshot downloads a snapshot of the store into the work directory, and opens it as alsbot would at its start. It sets c.head to the
+// last entry of the snapshot's audit log, and c.auditErr to what is wrong with that log. It also sets c.at if the name gave no time.
 func (r *recovery) trySnapshot(ctx context.Context, c *candidate) (err error) {
 	cfg := r.preparedConfig()
 	if err := r.downloadSnapshot(ctx, c, cfg.Store.Path); err != nil {

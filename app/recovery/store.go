@@ -30,7 +30,8 @@ type ownStore struct {
 	snapshot        string // snapshot is the snapshot that an earlier recovery restored.
 }
 
-// readStore reads a copy of the store into r.own. A missing store is no error, but a store that is in use or damaged is.
+// readStore finds out what the store on this machine already contains, and keeps that in r.own. It reads a copy, so the store stays as
+// it is. A missing store is no error, but a store that is in use or damaged is.
 func (r *recovery) readStore(ctx context.Context) error {
 	settings := r.Config.Store
 	if _, err := os.Stat(filepath.Dir(settings.Path)); err != nil {
@@ -44,6 +45,7 @@ func (r *recovery) readStore(ctx context.Context) error {
 	switch {
 	case errors.Is(err, store.ErrHeld):
 		return fmt.Errorf("alsbot runs, so nothing was changed. Stop it, and %s: %w", runAgain, err)
+		// An interrupted recovery left half a snapshot in etcd. That counts as no store, so that this recovery can begin again.
 	case errors.Is(err, store.ErrDamaged) && r.wasFillingEtcd():
 		return nil
 	case errors.Is(err, store.ErrDamaged):
@@ -56,7 +58,7 @@ func (r *recovery) readStore(ctx context.Context) error {
 	return errors.Join(st.View(ctx, r.own.read), st.Close())
 }
 
-// read fills in what the store's records say.
+// read finds out whether the store has runs, which installation it belongs to, and which snapshot an earlier recovery restored into it.
 func (s *ownStore) read(tx store.Tx) (err error) {
 	s.hasRuns, err = snapshots.HasRuns(tx)
 	if err != nil {
@@ -108,7 +110,8 @@ func (r *recovery) moveAwayAdvice() string {
 // workDir returns the directory in which a snapshot is prepared. It is beside the store, so that one rename can replace the store.
 func (r *recovery) workDir() string { return r.Config.Store.Path + ".recovery" }
 
-// install replaces a store that has no runs by the prepared file. The file of the replaced store is kept under another name.
+// install makes the file prepared, a restored snapshot, alsbot's store. It refuses if the present store has runs by now. The file of
+// a replaced store is kept under another name.
 func (r *recovery) install(ctx context.Context, prepared string) error {
 	if err := r.readStore(ctx); err != nil {
 		return err
@@ -118,6 +121,7 @@ func (r *recovery) install(ctx context.Context, prepared string) error {
 	}
 
 	path := r.Config.Store.Path
+	// The head file names the last entry of the replaced store's audit log, so it doesn't fit the snapshot.
 	if err := os.Remove(store.HeadPath(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -144,7 +148,8 @@ func (r *recovery) install(ctx context.Context, prepared string) error {
 // fillingMark returns a file that exists while etcd may contain only a part of a snapshot. The next recovery may then begin again.
 func (r *recovery) fillingMark() string { return r.Config.Store.Path + ".filling" }
 
-// fillEtcd replaces the records in etcd by those of the prepared file.
+// fillEtcd replaces the records in etcd by those of the file prepared, a restored snapshot. A marker file exists meanwhile, so that the
+// next recovery knows if etcd contains only a part of the snapshot.
 func (r *recovery) fillEtcd(ctx context.Context, prepared string) error {
 	if err := os.WriteFile(r.fillingMark(), nil, 0o600); err != nil {
 		return err

@@ -20,8 +20,8 @@ type verification struct {
 	state  string // state is the result, such as backups.Sound. It is "" if the file couldn't be read.
 }
 
-// verify reads the adopted files that alsbot hasn't read in full yet, compares each with its record, and stores the results.
-// From then on, retention applies to the sound files.
+// verify reads in full the backup files that a recovery added to the store (adopted), unless alsbot already did. It compares each with
+// its recorded SHA-256, and stores the results. From then on, retention applies to the sound files.
 func (r *recovery) verify(ctx context.Context, st store.Store) error {
 	verifications, err := unverifiedFiles(ctx, st)
 	if err != nil {
@@ -33,11 +33,13 @@ func (r *recovery) verify(ctx context.Context, st store.Store) error {
 	var readings []runs.Backup
 	sound := 0
 	for _, v := range verifications {
+		// The state is "" if the file couldn't be read.
 		if v.state == "" {
 			continue
 		}
 
 		reading := runs.Backup{Run: v.backup.Run, Cluster: v.backup.Cluster}
+		// The original is the file on the node that made the backup, as opposed to a copy.
 		if v.place.Original {
 			reading.Seen = v.state
 		} else {
@@ -57,15 +59,17 @@ func (r *recovery) verify(ctx context.Context, st store.Store) error {
 	return st.Update(context.WithoutCancel(ctx), func(tx store.Tx) error { return runs.RecordBackupReadings(tx, "", readings, now) })
 }
 
-// unverifiedFiles returns the files of adopted backups that seem good, but weren't read in full yet.
+// unverifiedFiles returns the files of the backups that a recovery added to the store, if they seem good but weren't read in full yet.
 func unverifiedFiles(ctx context.Context, st store.Store) (verifications []*verification, err error) {
 	err = st.View(ctx, func(tx store.Tx) error {
 		return backupstore.Records.Scan(tx, store.Range{}, func(_ string, archive backups.Archive) bool {
+			// This backup wasn't added by a recovery. true continues the scan.
 			if archive.AdoptedFrom == "" {
 				return true
 			}
 
-			// Without its source, the files of a restic snapshot are its receipts. The next backup inspects the repository.
+			// For a backup in restic, Places would return its snapshot. Without Source, it returns the receipts, the small files that stand
+			// for the snapshot. The next backup inspects the repository itself.
 			archive.Source = nil
 			for _, place := range archive.Places() {
 				if place.Seen != backups.Sound && place.Good() {
@@ -78,7 +82,8 @@ func unverifiedFiles(ctx context.Context, st store.Store) (verifications []*veri
 	return verifications, err
 }
 
-// readInFull reads the file of v, and sets v.state. If the file can't be read, the state stays "".
+// readInFull reads a backup's file, on its node or as a copy, and compares it with the recorded SHA-256. It sets v.state to sound,
+// altered, damaged or missing. If the file can't be read, the state stays "".
 func (r *recovery) readInFull(ctx context.Context, v *verification) {
 	c, _ := r.Config.Cluster(v.backup.Cluster)
 	result := copies.ReadResult{State: copies.Whole}

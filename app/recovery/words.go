@@ -28,8 +28,8 @@ func (r *recovery) showFound(snapshot *candidate) {
 	r.showNodes()
 }
 
-// showCopies prints how many copies of backups a location contains. It prints nothing for a location that can't be read, or that
-// only serves for snapshots.
+// showCopies prints how many copies of backups a directory or bucket contains, and how many of them lack the record that describes them.
+// It prints nothing for a location that can't be read, or that only serves for snapshots of the store.
 func (r *recovery) showCopies(l *location) {
 	count, withoutRecord := 0, 0
 	for _, f := range l.files {
@@ -54,7 +54,7 @@ func (r *recovery) showCopies(l *location) {
 	r.Say(line + ".")
 }
 
-// showStore prints which snapshot will be restored or, if snapshot is nil, why none will.
+// showStore prints which snapshot of the lost store the recovery will restore or, if snapshot is nil, why it restores none.
 func (r *recovery) showStore(snapshot *candidate) {
 	// Texts from a snapshot aren't trusted, so they are made printable and cut to these lengths.
 	const (
@@ -79,6 +79,7 @@ func (r *recovery) showStore(snapshot *candidate) {
 			r.Say("  The snapshot of " + moment(candidates[0].at) + " has the earlier runs and the audit log. To get those, do not go on.")
 			r.Say("  First " + r.moveAwayAdvice() + ", and " + runAgain + ".")
 		}
+		// If a snapshot didn't open, that was already reported, and is the reason.
 	case !r.seen[badSnapshot]:
 		r.Say("Snapshot: none. The earlier runs and the audit log don't come back.")
 	}
@@ -101,13 +102,14 @@ func (r *recovery) showNodes() {
 	}
 
 	line := fmt.Sprintf("Nodes: %d of %d answer, with %s.", answering, len(r.nodes), prose.Count(len(files), "backup"))
-	held := r.nodesOfLost()
-	if len(held) > 0 {
-		line += " The old alsbot still owns " + prose.Count(len(held), "node") + "."
+	ownedByOldBot := r.nodesOfLost()
+	if len(ownedByOldBot) > 0 {
+		line += " The old alsbot still owns " + prose.Count(len(ownedByOldBot), "node") + "."
 	}
 
 	var idleTimes []time.Duration
-	for _, n := range held {
+	for _, n := range ownedByOldBot {
+		// idle is negative if the node knows of no command of the old alsbot.
 		if n.holder.idle >= 0 {
 			idleTimes = append(idleTimes, n.holder.idle)
 		}
@@ -121,7 +123,8 @@ func (r *recovery) showNodes() {
 	r.Say(line)
 }
 
-// showAdopted prints a table of the backups that had no record, and how many backups and copies each cluster got.
+// showAdopted prints how many backups and copies the recovery added to the store for each cluster. Before that, a table lists the backups
+// that no record described, so that their details were guessed from their files.
 func (r *recovery) showAdopted(changed []*entry) {
 	rows := [][]string{{"ID", "CLUSTER", "HOST", "WHAT", "TAKEN", "SIZE", "VERDICT"}}
 	adopted, copied := map[string]int{}, map[string]int{}
@@ -161,7 +164,8 @@ func (r *recovery) showAdopted(changed []*entry) {
 	}
 }
 
-// conclude prints the last findings and the next steps. It returns ErrUnfinished if the recovery is incomplete.
+// conclude ends a recovery: it prints the remaining findings, such as files that can't be read, and the next steps.
+// It returns ErrUnfinished if a finding leaves the recovery incomplete.
 func (r *recovery) conclude() error {
 	r.flush(r.Say)
 	steps := r.nextSteps()
