@@ -18,8 +18,8 @@ const fromLabel = "Cluster of the backup"
 var importFrom = model.Flag{Name: model.FlagFrom, Label: fromLabel, Kind: model.KindCluster,
 	Help: "the other cluster whose `latest` backup to import"}
 
-// chooseImport turns an import of `latest` into the import of that backup's ID. The result has no --from, so that both forms of the
-// request count as the same work, and a later change of the cluster's name doesn't matter.
+// chooseImport replaces `latest` in a restore request with the ID of the newest verified backup: this cluster's, or that of the cluster
+// in --from. The result has no --from. So it equals a request that gives the ID, and a later change of the cluster's name doesn't matter.
 func chooseImport(r model.Request, c model.Cluster) (model.Request, error) {
 	if !r.Has(model.FlagFrom) {
 		id, err := archives.LatestBackupOr(r, c, model.Advise("To use the backup of another cluster, add --from and that cluster's name."))
@@ -33,7 +33,7 @@ func chooseImport(r model.Request, c model.Cluster) (model.Request, error) {
 	if err := checkFrom(r, c); err != nil {
 		return r, err
 	}
-	r, err := withLatestElsewhere(r, c)
+	r, err := withLatestOfOtherCluster(r, c)
 	if err != nil {
 		return r, err
 	}
@@ -43,7 +43,8 @@ func chooseImport(r model.Request, c model.Cluster) (model.Request, error) {
 	return r, nil
 }
 
-// checkFrom refuses an import whose --from contradicts its source or its cluster.
+// checkFrom checks the flag --from of an import, which names the cluster that made the backup. It refuses the cluster that the import
+// would wipe, and a backup ID that doesn't belong to the named cluster.
 func checkFrom(r model.Request, c model.Cluster) error {
 	from := r.Flag(model.FlagFrom)
 	if from == "" || isRehearsal(r) {
@@ -65,9 +66,9 @@ func checkFrom(r model.Request, c model.Cluster) error {
 		"%s isn't the ID of a backup of @%s, or you aren't an operator there", r.Arg(0), from)
 }
 
-// withLatestElsewhere returns the request with the ID of the last verified backup of the cluster in --from. Without that flag,
+// withLatestOfOtherCluster returns the request with the ID of the last verified backup of the cluster in --from. Without that flag,
 // exactly one other cluster must have such a backup.
-func withLatestElsewhere(r model.Request, c model.Cluster) (model.Request, error) {
+func withLatestOfOtherCluster(r model.Request, c model.Cluster) (model.Request, error) {
 	from := r.Flag(model.FlagFrom)
 	last := map[string]backups.Archive{} // by cluster
 	for _, archive := range c.History.Archives {

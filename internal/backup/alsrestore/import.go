@@ -82,10 +82,10 @@ var ImportNode = importOp(opImportNodeName, "replace one node's data with data f
 	[]model.Flag{{Name: model.FlagNode, Kind: model.KindIP, Help: "the node; default: the core"}}).
 	WithListing(model.TopicBackup, 50, "WIPE and restore one node")
 
-// importOp builds an import operation. kato's report, a new entry in its log or history, and the running roles prove success. Only
-// the owners of the applications can check more.
-// restores names an export whose archives are enough for this import although they don't cover the cluster, or is "".
-// rollbackHelp begins the help, and says how people keep the current data.
+// importOp builds an operation that wipes a cluster or a node, and restores its data with `kato data import`. kato's report, a new entry
+// in its log or history, and the running roles prove success. Only the owners of the applications can check more.
+// restores names an export, such as "export node", whose archives are enough for this import although they don't cover the cluster, or
+// is "". rollbackHelp begins the help, and says how people keep the current data.
 func importOp(name, summary, restores, rollbackHelp string, flags []model.Flag) model.Operation {
 	contentFlags := slices.DeleteFunc(archives.ContentFlags(), func(f model.Flag) bool { return f.Name == archives.OnlyUsers })
 	return model.Operation{
@@ -175,8 +175,8 @@ func archiveProbe(node, file string) model.Step {
 	return archives.ReadID.Probe(node, read).WithLimit(2 * time.Hour)
 }
 
-// importNeeds returns an import's preconditions, which catch what would prompt, refuse or be missing halfway through. What kato
-// really needs depends on the contents, so some only warn.
+// importNeeds returns the conditions that are checked before an import, such as that sudo asks for no password. Otherwise kato might
+// stop halfway, with the data already wiped. What kato really needs depends on the contents, so some checks only warn.
 func importNeeds(r model.Request, c model.Cluster) []precheck.Need {
 	node := importNode(r, c)
 	needs := []precheck.Need{
@@ -191,7 +191,8 @@ func importNeeds(r model.Request, c model.Cluster) []precheck.Need {
 	return needs
 }
 
-// planImport plans an import or a rehearsal from the results of importChecks. If a finding stops the import, the plan has no steps.
+// planImport plans to wipe a cluster or a node and restore its data, from the results of importChecks. It also plans a rehearsal, which
+// is a test restore into a scratch cluster. If a finding stops the import, the plan has no steps.
 func planImport(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p := model.NewPlan(r, model.Destroy)
 	p.Patience = probe.RolePatience
@@ -292,7 +293,8 @@ func currentRoles(c model.Cluster, rs model.Results) (roles []model.RoleOnNode) 
 	return roles
 }
 
-// wipeWarning warns of what an import without an export wipes, and says whether a backup could restore it.
+// wipeWarning returns the warning for a restore that doesn't back up the current data first. It says how old the cluster's last backup
+// is, or that there is none.
 func wipeWarning(c model.Cluster) model.Finding {
 	fix := model.Advise("To back up first, type %s.", c.Command("export", "cluster"))
 	last := c.History.Backup
@@ -302,11 +304,12 @@ func wipeWarning(c model.Cluster) model.Finding {
 
 	age := prose.Age(c.PlannedAt(), last.Taken()) + " old" + last.LeftOut()
 	text := fmt.Sprintf("Data since @%s's last backup (%s) will be lost", c.Name, age)
+	// There is a caveat if the backup is unreachable, or only in a node's memory.
 	if caveat := last.ButUnseen(); caveat != "" {
 		text = fmt.Sprintf("@%s's last verified backup is %s%s", c.Name, age, caveat)
 	}
 
-	// Approvers rely on the last backup, so a backup that wasn't found makes this a different finding.
+	// The key identifies the warning. Approvers rely on the last backup, so an unreachable one makes this a different warning.
 	key := "wipe"
 	if last.Unseen() != "" {
 		key = "wipe-unseen-backup"
@@ -324,8 +327,8 @@ func ReadAtPath(r model.Request, rs model.Results) string {
 	return model.KeyValues(reading.Output)["sha256"]
 }
 
-// originFindings finds the recorded backup with the SHA-256 of the archive to import, and adds the facts and warnings that an import by
-// its ID would get. If there is no such backup, it warns of each different backup that is recorded at the archive's path.
+// originFindings tells approvers which backup a file is that they import by its path. It finds the recorded backup by the file's SHA-256,
+// and adds the facts and warnings that an import by ID would get. If none matches, it warns of each backup that is recorded at that path.
 func originFindings(r model.Request, c model.Cluster, sum string, p *model.Plan) {
 	origin, isRecorded := archiveWithSum(c, sum)
 	if !isRecorded {
@@ -431,6 +434,7 @@ func archiveFindings(r model.Request, c model.Cluster, rs model.Results,
 
 	node := importNode(r, c)
 	runIDs := archives.RunsThatMade(c, node, file, sum, archives.ReadMount(seen))
+	// Remember which backups this file is, so that they can be marked as altered if it changes before the import.
 	p.Note(factRecorded, strings.Join(runIDs, " "))
 	return file, size, []model.Step{archives.UnchangedStep(node, file, sum)}
 }

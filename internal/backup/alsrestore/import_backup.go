@@ -18,7 +18,7 @@ import (
 // To import a backup by its ID, the plan first brings the archive to the node, unless the archive is already there. The import then
 // works like an import of a path.
 
-// importDelivery returns the backup that an import names, and where its private copy goes.
+// importDelivery returns the backup that an import names by its ID, and the temporary path on the node to which it is copied.
 func importDelivery(r model.Request, c model.Cluster) (archives.Delivery, error) {
 	put, err := deliveryOf(r, c)
 	// If no backup was found, the argument may be a host name that only resembles an ID.
@@ -99,7 +99,8 @@ func backupFindings(r model.Request, c model.Cluster, rs model.Results,
 	return put.Target(), size, put.Steps(mount, put.LoadStep())
 }
 
-// localBackupFindings is backupFindings for a backup that is on the node already, and so needs no space for a copy.
+// localBackupFindings checks a backup that is already on the importing node, and so needs no copy. It adds its findings to the plan.
+// It returns the path that kato imports, the unpacked size, and a step that checks the file's SHA-256 again just before the import.
 // seen is the output of the probe that read the archive there.
 func localBackupFindings(r model.Request, c model.Cluster, put archives.Delivery, seen map[string]string,
 	p *model.Plan) (file string, size importSize, steps []model.Step) {
@@ -116,6 +117,7 @@ func localBackupFindings(r model.Request, c model.Cluster, put archives.Delivery
 	serviceFindings(r, c, strings.Fields(seen["holds"]), "the archive", p)
 
 	runIDs := archives.RunsThatMade(c, put.Node, file, archive.SHA256, archives.ReadMount(seen))
+	// Remember which backups this file is, so that they can be marked as altered if it changes before the import.
 	p.Note(factRecorded, strings.Join(runIDs, " "))
 	return file, size, []model.Step{archives.UnchangedStep(put.Node, file, archive.SHA256)}
 }

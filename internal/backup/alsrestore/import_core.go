@@ -31,7 +31,8 @@ var (
 	probeOldData    = model.StepID{Key: "old-data", Label: "measure what the old core holds"}
 )
 
-// oldCoreProbes returns the probes of the old core at host. They run on a node of the new cluster.
+// oldCoreProbes returns the checks before an import from a running old cluster, whose main node (its core) is host. They run on a node
+// of the new cluster, log in to host by SSH, and read its version, nodes, roles and data size.
 func oldCoreProbes(host, node string) []model.Step {
 	reach := importCore.Command(host)
 	probes := []model.Step{
@@ -57,7 +58,7 @@ func measureCommand() string {
 	return command + "exit 0"
 }
 
-// oldCoreSize returns how much data the old core has for an import, from the output of measureCommand.
+// oldCoreSize returns how much data an import would copy from the main node of an old cluster, from the output of measureCommand.
 func oldCoreSize(rs model.Results) importSize {
 	measurement, _ := rs.Of(probeOldData, "")
 	var bytes int64
@@ -90,6 +91,7 @@ func oldCoreSize(rs model.Results) importSize {
 	switch {
 	case !measurement.OK() || bytes == 0:
 		return importSize{note: "alsbot couldn't measure the old core's data: check there with `du`."}
+		// The old cluster has, or may have, further nodes.
 	case err != nil || len(nodes) > 1:
 		return importSize{bytes: bytes, note: "The old core alone holds " + amount + "; the old cluster's other nodes weren't measured."}
 	case isPartial:
@@ -99,7 +101,8 @@ func oldCoreSize(rs model.Results) importSize {
 	return importSize{bytes: bytes, note: "The old cluster holds " + amount + "."}
 }
 
-// oldCoreFindings checks the old core against what an import needs, and adds the findings to the plan. It returns the size of the data.
+// oldCoreFindings checks whether data can be imported from the main node (the core) of a running old cluster, and adds the findings to
+// the plan. It returns the size of that data.
 func oldCoreFindings(r model.Request, c model.Cluster, rs model.Results, p *model.Plan) importSize {
 	host := r.Arg(0)
 	if blocker, isBlocked := oldCoreBlocker(rs, host, model.NodeName(importNode(r, c))); isBlocked {
@@ -109,6 +112,7 @@ func oldCoreFindings(r model.Request, c model.Cluster, rs model.Results, p *mode
 
 	login, _ := rs.Of(probeOldCore, "")
 	seen := model.KeyValues(login.Output)
+	// "at" lists the addresses of the old core.
 	addresses := append(strings.Fields(seen["at"]), host)
 	isOwnNode := func(address string) bool {
 		return !kato.IsLoopback(address) && slices.Contains(c.NodeNames(), c.CanonicalName(address))
@@ -134,7 +138,7 @@ func oldCoreFindings(r model.Request, c model.Cluster, rs model.Results, p *mode
 	p.Facts = append(p.Facts, model.Fact{Key: "old-version", Name: "old core's version", Value: version})
 
 	roles := checkOldNodes(r, rs, addresses, p)
-	serviceFindings(r, c, servicesAmong(roles), "the old cluster", p)
+	serviceFindings(r, c, dataServiceNames(roles), "the old cluster", p)
 	checkOldRoles(rs, roles, p)
 
 	p.Notes = append(p.Notes, "People can still change things on the old core during the import. "+
@@ -168,8 +172,8 @@ func checkOldNodes(r model.Request, rs model.Results, addresses []string, p *mod
 	return roles
 }
 
-// servicesAmong returns the names of the roles that hold the data of applications, each name once.
-func servicesAmong(roles []model.RoleOnNode) (services []string) {
+// dataServiceNames returns the names of those roles that hold the data of applications, such as mysql, each name once.
+func dataServiceNames(roles []model.RoleOnNode) (services []string) {
 	for _, role := range roles {
 		if slices.Contains(archives.Services, role.Role) && !slices.Contains(services, role.Role) {
 			services = append(services, role.Role)
@@ -238,9 +242,9 @@ func oldCoreBlocker(rs model.Results, host, from string) (model.Finding, bool) {
 	return stop("alsbot couldn't check whether "+from+" reaches the old core "+host, model.Advise("Try again."))
 }
 
-// serviceFindings adds warnings to a plan about services whose data no role of the cluster can take, and about roles for which the
-// source contains no data. inSource lists the services in the source, and is nil if they aren't known. sourceName is how the
-// warnings refer to the source, such as "the archive".
+// serviceFindings compares the services in an import's source, such as mysql, with those that the nodes run (their roles). It warns of
+// services that will be empty after the import, and of data that no node can take.
+// inSource is nil if the source's services aren't known. sourceName is how the warnings refer to the source, such as "the archive".
 func serviceFindings(r model.Request, c model.Cluster, inSource []string, sourceName string, p *model.Plan) {
 	nodes := nodesToImportInto(r, c)
 	hasRole := func(service string) bool {
@@ -288,8 +292,8 @@ func importsDataOf(r model.Request, role string) bool {
 	return storesData && archives.Covers(r, role)
 }
 
-// warnOfMissingRole warns that the source of an import contains data of a service whose role none of the importing nodes is known to
-// have. If the loss of that data must fail the run, it also notes the service in the plan.
+// warnOfMissingRole warns that an import's source contains data of a service, such as redis, that none of the importing nodes is known
+// to run. kato skips such data. If that loss must fail the run, the function also notes the service in the plan for the verdict.
 func warnOfMissingRole(c model.Cluster, nodes []kato.Node, service, sourceName string, p *model.Plan) {
 	holdsData := sourceName + " seems to hold " + service
 	fix := model.Advise("Add the role on a node with %s first.", model.Typed("kato role add "+shell.Names(service)))

@@ -29,7 +29,8 @@ func exportsFirst(r model.Request) bool {
 	return r.Operation == opImportClusterName && !r.Has(flagNoBackup)
 }
 
-// planExportFirst adds the export's fact and findings to a plan, and returns the export.
+// planExportFirst plans the backup that a restore takes before it wipes the cluster, and returns it. It adds that backup's path, warnings
+// and blockers to the plan of the restore.
 func planExportFirst(r model.Request, c model.Cluster, rs model.Results, p *model.Plan) backup.BeforeRestore {
 	export := backup.PlanBeforeRestore(c, rs)
 	for _, finding := range export.Findings {
@@ -64,7 +65,8 @@ func adviseNoBackup(r model.Request) model.Advice {
 	return model.Advise("To restore without a way back, type %s.", model.Typed(r.Command()))
 }
 
-// addExportOutcome adds the outcome of the export before a restore to the wording, and names the backup for a rollback.
+// addExportOutcome adds to the result of a restore what became of the backup that it took first. If the import began, it names the backup
+// with which people can undo the restore. If that export failed, it says why.
 func addExportOutcome(wording *judge.Wording, r model.Request, c model.Cluster, p model.Plan, rs model.Results) {
 	hasImportBegun := wording.Halted == ""
 	if hasImportBegun && !isRehearsal(r) {

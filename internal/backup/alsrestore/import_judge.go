@@ -39,7 +39,8 @@ func desiredAfterImport(roles []model.RoleOnNode) []state.Desired {
 	return append(desired, judge.DesiredRoles(roles, "running")...)
 }
 
-// importWording reads kato's report, and describes the result of an import.
+// importWording reads what `kato data import` printed, and returns the facts that decide whether the import succeeded, with the texts
+// for people. The facts include the parts of the data that failed, and the applications that weren't deployed again.
 func importWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, _ state.State) judge.Wording {
 	result, _ := rs.Of(stepImport, "")
 	imported, err := kato.ReadImport(result.Output)
@@ -55,7 +56,7 @@ func importWording(r model.Request, c model.Cluster, p model.Plan, rs model.Resu
 			"Those that got database settings when they were built must be built again (restaged)."),
 		Facts: state.State{
 			{Kind: judge.SubjectImport}:  command,
-			{Kind: judge.SubjectNothing}: {Value: prose.TextOrNone(gapInReport(result, command, imported, isReportParsed))},
+			{Kind: judge.SubjectNothing}: {Value: prose.TextOrNone(whyReportIsNoProof(result, command, imported, isReportParsed))},
 			{Kind: judge.SubjectParts}:   {Value: prose.ListOrNone(printed.QuotedNames(imported.Failed))},
 			{Kind: judge.SubjectApps}:    {Value: prose.ListOrNone(printed.QuotedNames(imported.Lost))},
 		},
@@ -105,8 +106,9 @@ func importCommandFact(c model.Cluster, p model.Plan, rs model.Results, isReport
 	return judge.CommandFact(c, p, rs, importSteps, 0, judge.SubjectImport, failed)
 }
 
-// gapInReport says why kato's report doesn't prove that an import succeeded, or returns "". command is the result of importCommandFact.
-func gapInReport(result model.Result, command state.Fact, imported kato.Imported, isReportParsed bool) string {
+// whyReportIsNoProof says why kato's output doesn't prove that an import succeeded, for example because it is cut off, or returns "".
+// command is the outcome of `kato data import`, and imported is the parsed output.
+func whyReportIsNoProof(result model.Result, command state.Fact, imported kato.Imported, isReportParsed bool) string {
 	switch {
 	// The failure is reported already, so a remark about the output adds nothing.
 	case command.Value != probe.CommandDone || reportsFailures(imported):
@@ -146,7 +148,7 @@ func addSkippedServices(wording *judge.Wording, c model.Cluster, skipped []strin
 	wording.Again = addRole
 }
 
-// importAdvice says what to do after an import that didn't succeed. command is the result of importCommandFact.
+// importAdvice says what to do after an import that didn't succeed. command is the outcome of `kato data import`.
 func importAdvice(r model.Request, command state.Fact, imported kato.Imported) model.Advice {
 	isDone := command.Value == probe.CommandDone
 	isDoneWithoutFailures := isDone && !reportsFailures(imported)
@@ -154,6 +156,7 @@ func importAdvice(r model.Request, command state.Fact, imported kato.Imported) m
 	// kato's history lacks the import, so its output can't be relied on.
 	case command.Value == probe.NotInHistory:
 		return model.Advise("Check the console for the applications.")
+		// The outcome is unknown, or kato reported nothing wrong.
 	case command.Value == "" || isDoneWithoutFailures:
 		return model.Advise("Read the output of this run, and check the console for the applications.")
 	case isDone && len(imported.Failed) == 0: // Only applications failed.

@@ -65,8 +65,8 @@ func isRehearsal(r model.Request) bool { return r.Operation == opRehearseName }
 
 const opRehearseName = "backups rehearse"
 
-// resolveRehearsal returns the request of a rehearsal, with `latest` replaced by the ID of the backup that it stands for.
-// It refuses a cluster that isn't a scratch cluster, and an argument that is neither `latest` nor an ID.
+// resolveRehearsal returns the request of a test restore, with `latest` replaced by the ID of another cluster's last verified backup.
+// It refuses a cluster that the config doesn't mark as disposable (scratch), and an argument that is neither `latest` nor an ID.
 func resolveRehearsal(r model.Request, c model.Cluster) (model.Request, error) {
 	if !c.Scratch {
 		return r, model.Refuse(model.Advise("Name a scratch cluster. If @%s holds nothing of value, set %s for it in alsbot's config.", c.Name,
@@ -74,7 +74,7 @@ func resolveRehearsal(r model.Request, c model.Cluster) (model.Request, error) {
 	}
 
 	if r.Arg(0) == model.Latest {
-		return withLatestElsewhere(r, c)
+		return withLatestOfOtherCluster(r, c)
 	}
 	if !r.FromBackup() {
 		fix := model.Advise("Give the ID of a backup, as %s shows it, or %s.", model.Typed("backups"), model.Typed(model.Latest))
@@ -83,7 +83,7 @@ func resolveRehearsal(r model.Request, c model.Cluster) (model.Request, error) {
 	return r, nil
 }
 
-// judgeRehearsal judges the import. After a success, it records that the backup can be restored.
+// judgeRehearsal judges a test restore into a disposable cluster. After a success, it records that the backup can be restored.
 func judgeRehearsal(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	r, err := resolveRehearsal(r, c)
 	if err != nil {
@@ -98,7 +98,8 @@ func judgeRehearsal(r model.Request, c model.Cluster, p model.Plan, rs model.Res
 	return v
 }
 
-// rehearsalWording describes the result of a rehearsal. Unlike an import, a rehearsal must restore every service in the backup.
+// rehearsalWording describes the result of a test restore into a disposable cluster. Unlike a normal import, it succeeds only if every
+// service in the backup, such as mysql, was restored.
 func rehearsalWording(r model.Request, c model.Cluster, p model.Plan, rs model.Results, now state.State) judge.Wording {
 	wording := importWording(r, c, p, rs, now)
 	archive, _ := archives.Usable(c, r.Arg(0))
@@ -111,26 +112,27 @@ func rehearsalWording(r model.Request, c model.Cluster, p model.Plan, rs model.R
 		return wording
 	}
 
-	// A gap leaves the rehearsal unconfirmed. Only data that kato is known to have skipped makes it fail.
-	gap := ""
+	// shortfall says why the restore may be incomplete. A mere doubt leaves the rehearsal unconfirmed. Only data that kato is known to have
+	// skipped makes it fail.
+	shortfall := ""
 	desired := judge.DesiredNone(judge.SubjectRestored, missIsUnconfirmed)
 	skipped := strings.Fields(p.Noted(judge.SubjectWithout))
 	unreported := unreportedServices(archive.Services, rs)
 	switch {
 	case len(skipped) > 0:
-		gap = fmt.Sprintf("no node of @%s has the role %s, so kato skipped that data", c.Name, prose.List(skipped))
+		shortfall = fmt.Sprintf("no node of @%s has the role %s, so kato skipped that data", c.Name, prose.List(skipped))
 		desired.MissIsUnconfirmed = false
 		wording.Again = model.Advise("Add the role on a node of @%s with %s, then rehearse again.", c.Name,
 			model.Typed("kato role add "+shell.Names(skipped[0])))
 	case archive.Services == nil:
-		gap = "the backup is older than alsbot's record of which services a backup holds"
+		shortfall = "the backup is older than alsbot's record of which services a backup holds"
 		wording.Again = model.Advise("Rehearse a newer backup.")
 	case len(unreported) > 0:
-		gap = "kato names other parts, but not " + prose.List(unreported)
+		shortfall = "kato names other parts, but not " + prose.List(unreported)
 		wording.Again = model.ReadOutput
 	}
 
-	wording.Facts[desired.Subject] = state.Fact{Value: prose.TextOrNone(gap)}
+	wording.Facts[desired.Subject] = state.Fact{Value: prose.TextOrNone(shortfall)}
 	wording.Desired = append(wording.Desired, desired)
 	wording.Done = "Restored: " + backupName + ". " + wording.Done
 	wording.Touched = "Imported: " + backupName
