@@ -8,8 +8,8 @@ import (
 	"alsbot/internal/model/source"
 )
 
-// IsConfigured reports whether the config still contains a backup's host. For the file of a source, the config must also still have
-// that source on that host.
+// IsConfigured reports whether the config still contains a backup's host. For the backup of a database or folder in backup.sources, the
+// config must also still back up that data on that host.
 func IsConfigured(c model.Cluster, a backups.Archive) bool {
 	if a.Source == nil {
 		return !HasLeft(c, a)

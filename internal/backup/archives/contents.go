@@ -21,7 +21,8 @@ func KatoData(name string) []string {
 	return []string{"data " + name, name}
 }
 
-// ContentFlags returns kato's flags that choose the contents of an export.
+// ContentFlags returns kato's flags that choose the contents of an export, such as --mysql and --exclude-redis. Each flag gets a readable
+// label, such as "MySQL".
 func ContentFlags() []model.Flag {
 	var flags []model.Flag
 	toLabel := strings.NewReplacer("exclude-", "", "mongodb", "MongoDB", "db", "database", "aok", "sign-in (AOK)", "rest", "REST",

@@ -45,9 +45,11 @@ func Usable(c model.Cluster, id string) (backups.Archive, error) {
 	}
 
 	archive := c.History.Archives[i]
+	// A backup without a path failed, and left no file.
 	if archive.Path == "" {
 		return archive, refuseFailedBackup(c, archive)
 	}
+	// A backup in restic needs only its snapshot, and is lost without it.
 	if HasSnapshot(archive) {
 		return archive, nil
 	}
@@ -86,8 +88,8 @@ func (d Delivery) stepID(id model.StepID) model.StepID {
 // Target returns the path that the archive gets.
 func (d Delivery) Target() string { return path.Join(d.realDir, d.Base) }
 
-// ReadTarget reads the result of Probe, and remembers the target's real directory. isAtTarget is true if the archive is already at the
-// target. The findings report blockers, such as a different file at the target or too little free space.
+// ReadTarget interprets the check of the path on a node to which a backup is to be copied, and remembers that path's real directory.
+// isAtTarget is true if the archive is already there. The findings report blockers, such as a different file or too little free space.
 func (d *Delivery) ReadTarget(rs model.Results) (isAtTarget bool, mount backups.Mount, findings model.Findings) {
 	probe, ok := rs.Of(d.stepID(probePut), "")
 	if !ok {
@@ -149,7 +151,8 @@ func (d Delivery) Steps(mount backups.Mount, bring model.Step) []model.Step {
 	}
 }
 
-// LoadStep returns the step that brings a backup from its best copy.
+// LoadStep returns the step that sends a backup to the target node, which checks its size and SHA-256. The step lists all files that
+// the data may come from: the good copies, the best first, and the original.
 func (d Delivery) LoadStep() model.Step {
 	archive := d.Archive
 	size := strconv.FormatInt(archive.Size, 10)
@@ -257,8 +260,9 @@ func DeliveryVerdict(c model.Cluster, archive backups.Archive, p model.Plan, rs 
 	return v
 }
 
-// badSources returns the update to an archive's record for the files that its transfer found altered or missing, and a clause about
-// each such file. seen is the output of the transfer.
+// badSources reports which files of a backup, copies or the original, turned out altered or missing while it was sent to a node.
+// It returns the update to the backup's record, and a clause about each such file. loads lists the copies that the transfer could use,
+// and seen is its output.
 func badSources(c model.Cluster, archive backups.Archive, loads []*model.Load,
 	seen map[string]string) (update backups.Archive, problems []string) {
 	isBad := func(state string) bool { return state == backups.Altered || state == backups.Missing }
@@ -327,8 +331,8 @@ func firstFailure(p model.Plan, rs model.Results) (failure.Cause, bool) {
 	return failure.Cause{}, false
 }
 
-// PrivateDelivery returns a delivery to a private directory in the login user's home, where the file, named base, stays only until
-// the run ends. The caller sets Archive.
+// PrivateDelivery describes the transfer of a backup to a private directory in the login user's home on a node. The file, named base,
+// stays there only until the run ends. The caller sets Archive.
 func PrivateDelivery(c model.Cluster, node, base string) Delivery {
 	temp := ".alsbot-" + c.Run
 	return Delivery{Node: node, Base: path.Join(temp, base), Temp: temp}

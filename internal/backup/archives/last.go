@@ -96,7 +96,8 @@ func BackupFinding(c model.Cluster, why string) model.Finding {
 	return model.Finding{Level: model.Warn, Key: "backup-age", Volatile: true, Text: text}
 }
 
-// formerBackup returns the last verified backup that was taken of a former core, if the present core has none.
+// formerBackup returns the last verified backup from before the cluster's main node (its core) was replaced. It reports false if the
+// present core has a backup.
 func formerBackup(c model.Cluster) (backups.Archive, bool) {
 	if c.History.Backup != nil {
 		return backups.Archive{}, false
@@ -111,7 +112,7 @@ func formerBackup(c model.Cluster) (backups.Archive, bool) {
 	return backups.Archive{}, false
 }
 
-// LastGood returns the cluster's last verified backup, or nil. On plain hosts, every produced file counts.
+// LastGood returns the cluster's last verified backup, or nil. On plain hosts, any good backup counts, such as one database's dump.
 func LastGood(c model.Cluster) *backups.Archive {
 	if !c.IsHosts() {
 		return c.History.Backup
@@ -148,13 +149,15 @@ func IsOldExport(c model.Cluster, last backups.Archive) bool {
 	return hasAgeLimit && c.Asked.Sub(last.At) > c.MaxAge
 }
 
-// LastBackup returns a sentence that says how old the last verified backup is, or that there is none.
+// LastBackup returns a sentence that says how old the last verified backup is, or that there is none. It calls the backup "good" only
+// if it lacks no data, and isn't in a restic repository that is out of reach.
 func LastBackup(c model.Cluster) string {
 	last := LastGood(c)
 	if last == nil && c.IsHosts() {
 		return "There is no verified backup."
 	}
 	if last == nil {
+		// There may be a backup from before the cluster's main node was replaced.
 		if former, ok := formerBackup(c); ok {
 			return "@" + c.Name + ": " + former.OfFormerCore() + "."
 		}
@@ -184,6 +187,7 @@ func Recorded(c model.Cluster, id string) (backups.Archive, error) {
 	}
 
 	archive := c.History.Archives[i]
+	// A backup without a path failed, and left no file.
 	if archive.Path == "" {
 		return archive, refuseFailedBackup(c, archive)
 	}

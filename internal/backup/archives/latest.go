@@ -41,7 +41,8 @@ func LatestBackup(r model.Request, c model.Cluster, takesOthers bool) (string, e
 	return LatestBackupOr(r, c, next)
 }
 
-// LatestBackupOr is like LatestBackup. next is the advice that the refusal gives if an ALS cluster has no backup.
+// LatestBackupOr returns the ID of the backup that `latest` stands for: the cluster's last verified one. It refuses if there is none, and
+// then gives the advice next on an ALS cluster. A backup from before the cluster's main node (its core) was replaced must be named by ID.
 func LatestBackupOr(r model.Request, c model.Cluster, next model.Advice) (string, error) {
 	if former, ok := formerBackup(c); ok {
 		byID := r.Plain()
@@ -60,8 +61,9 @@ func LatestBackupOr(r model.Request, c model.Cluster, next model.Advice) (string
 	return "", model.Refuse(next, "@%s has no verified backup of the whole cluster yet", c.Name)
 }
 
-// LatestFile returns the ID of the newest verified file that fits a procedure's parameter. If the host made such a file, only its own
-// files count. If the file's run produced several that fit, LatestFile refuses to choose.
+// LatestFile returns the ID of the backup that `latest` stands for in a procedure's parameter. That is the newest verified file whose
+// name matches the parameter's pattern, such as *.sql. If the host made such a file, only its own files count.
+// If the file's run produced several that match, LatestFile refuses to choose.
 func LatestFile(param model.Param, c model.Cluster, host string) (string, error) {
 	var fitting []backups.Archive
 	for _, archive := range Listed(c) {
@@ -116,8 +118,9 @@ func Choices(c model.Cluster, candidates []backups.Archive) string {
 	return prose.List(lines)
 }
 
-// NamedBackup returns the file that a parameter's value names: by its own ID, or by that of the run that produced it.
-// Among the files of a run, those that the plain host made are preferred. The file must fit the parameter, and must be usable.
+// NamedBackup returns the backup file that a person gave to a procedure's parameter: by its own ID, or by that of the run that made it.
+// Among the files of a run, those of the given host are preferred. The file must be usable, and its name must match the parameter's
+// pattern, such as *.sql.
 func NamedBackup(param model.Param, c model.Cluster, id, host string) (backups.Archive, error) {
 	var fileNames []string
 	var fitting []backups.Archive

@@ -27,9 +27,10 @@ func LocalName(a backups.Archive) string {
 // fileExtension matches the extensions that a copy keeps, so that people can recognize the file's format.
 var fileExtension = regexp.MustCompile(`^\.[A-Za-z0-9]{1,16}$`)
 
-// CopyName returns the name of a new copy in a location. For the file of a plain host, the name also contains the host, and the
-// database or path.
+// CopyName returns the file name of a backup's new copy in a directory or bucket. For the backup of a plain host, the name also contains
+// the host, and the database or path.
 func CopyName(a backups.Archive) string {
+	// The backup is an export of ALS, or comes from one of its nodes.
 	if a.File == "" || !model.IsHostName(a.Node) {
 		return OwnCopyName(a)
 	}
@@ -55,12 +56,13 @@ func OwnCopyName(a backups.Archive) string { return copyNameWith(a, a.Cluster) }
 // copyNameWith returns the file name of a copy: a prefix, the label, the backup's ID and time, and an extension.
 func copyNameWith(a backups.Archive, label string) string {
 	suspect := ""
-	// An accepted archive keeps the suffix, because its earlier copies already have it.
+	// A suspect archive that an approver accepted keeps the suffix, because its earlier copies already have it.
 	if a.Verdict == backups.Suspect || a.AcceptedBy != "" {
 		suspect = ".suspect"
 	}
 
 	extension := ".tgz"
+	// File is set for a backup that is no export of ALS, such as a database dump.
 	if a.File != "" {
 		extension = path.Ext(a.Path)
 		if !fileExtension.MatchString(extension) {

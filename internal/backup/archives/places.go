@@ -26,7 +26,8 @@ const (
 // CopyLocation is a directory that holds copies. Word is its short name in commands and messages, such as host, s3 or host-2.
 type CopyLocation struct{ Word, Dir string }
 
-// CopyPlaces returns the locations of copies: first those of the config, in its order, then those that are only on record.
+// CopyPlaces returns the directories and buckets that hold copies of backups, each with a short name that people can type, such as s3.
+// Those of the config come first, in its order, and then those that only the records of earlier copies name.
 func CopyPlaces(c model.Cluster) []CopyLocation {
 	var locations []CopyLocation
 	count := map[string]int{}
@@ -91,9 +92,11 @@ func PlacesOf(c model.Cluster, a backups.Archive) (words []string) {
 	return words
 }
 
-// CopyToRead returns the copy of an archive at a place. A nil copy stands for the original on its node. If place is "", it prefers
-// a good original, and otherwise returns the best copy, even if that one was found damaged before.
+// CopyToRead chooses which file of a backup to read. place is the short name that a person typed, such as "node" or "s3". A nil result
+// stands for the original on its node. If place is "", it prefers a good original, and otherwise returns the best copy, even if that
+// one was found damaged before.
 func CopyToRead(c model.Cluster, archive backups.Archive, place string) (*backups.Copy, error) {
+	// err says why the original can't be read.
 	_, err := OnNode(c, archive.Run)
 	if place == OnItsNode {
 		return nil, err

@@ -61,10 +61,12 @@ func Batches(id model.StepID, records []backups.Archive) []Batch {
 	return batches
 }
 
-// Probes returns one step for each batch of archives. The steps read the sizes of the files, and States reads their results.
+// Probes returns the steps that check whether the recorded archives are still on their nodes, one for each batch of a node's files.
+// The steps read the sizes of the files, and States reads their results.
 func Probes(c model.Cluster, id model.StepID, records []backups.Archive) []model.Step {
 	var steps []model.Step
 	for _, batch := range Batches(id, records) {
+		// Skip a host that is no longer in the config.
 		if HasLeft(c, batch.Archives[0]) {
 			continue
 		}
@@ -140,8 +142,9 @@ func probedState(archive backups.Archive, i int, seen map[string]string) string 
 	}
 }
 
-// WithStates applies the result of States to the cluster's history, and returns the changes to store in the backup records. If the
-// last verified backup is gone, the newest good one takes its place.
+// WithStates updates the cluster's history with what a check found of each backup file on its node, such as that it is missing. states
+// is by ID. It also returns the changes to store in the backup records. If the last verified backup is gone, the newest good one takes
+// its place.
 func WithStates(c model.Cluster, states map[string]string) (model.Cluster, []backups.Archive) {
 	var updates []backups.Archive
 	c.History.Archives = slices.Clone(c.History.Archives)
@@ -158,11 +161,12 @@ func WithStates(c model.Cluster, states map[string]string) (model.Cluster, []bac
 			// Away marks that nobody knows at present whether the archive is there. It isn't stored.
 			archive.Away = c.PlannedAt()
 		case backups.Missing, backups.Altered, backups.Damaged:
-			// A problem is recorded only if the last reading didn't find one already.
+			// A problem is recorded only if the record doesn't already say that the file is missing, altered or damaged.
 			if !archive.Spoiled() {
 				update.Seen = state
 			}
 		case backups.Sound, StateOutside:
+			// A file that was missing is back, with the recorded size.
 			if archive.Seen == backups.Missing {
 				update.Seen = backups.Present
 			}
@@ -196,8 +200,8 @@ func IsPresent(state string) bool { return state == backups.Sound || state == St
 // StateUnreachable is a reading's state if nothing could be learned of the copy.
 const StateUnreachable = "unreachable"
 
-// ReadOutcome interprets seen, the output of a script that read an archive in full. It returns the state to record, and a sentence for
-// people that calls the file where. Both results are "" if the output contains no outcome.
+// ReadOutcome interprets seen, the output of a script that read an archive in full. It returns the state to record, such as Damaged, and
+// a sentence for people. where is how that sentence names the file. Both results are "" if the output contains no outcome.
 func ReadOutcome(a backups.Archive, where string, seen map[string]string) (state, words string) {
 	why := printed.Quotation(seen["why"], 300)
 	tarFailed := seen["state"] == "read" && seen["tar"] != "0"

@@ -16,8 +16,9 @@ type PruneDecision struct {
 	Leaves bool
 }
 
-// DecidePruning applies retention to the files that are present on their nodes. records contains every record of the cluster.
-// onHost is backup.keep_on_host, or 0. The result is by ID.
+// DecidePruning decides, by ID, which backup files are removed from their nodes. It combines two settings: keep says which backups are
+// kept at all, and onHost how many of them stay on the node. The others stay only as copies (Leaves). An onHost of 0 means no limit.
+// present contains the files that are on their nodes now, and records every record of the cluster.
 func DecidePruning(keep backups.Keep, onHost int, present, records []backups.Archive, now time.Time) map[string]PruneDecision {
 	decisions := map[string]PruneDecision{}
 	for id, decision := range backups.Retain(keep, present, now) {
@@ -33,6 +34,7 @@ func DecidePruning(keep backups.Keep, onHost int, present, records []backups.Arc
 	existing := slices.Clone(present)
 	for _, archive := range records {
 		if archive.Gone != "" && archive.Reachable() > 0 {
+			// Judge the backup by the state of its best copy.
 			archive.Seen = archive.GoodCopies()[0].Seen
 			existing = append(existing, archive)
 		}

@@ -55,8 +55,8 @@ func UnpackID(nth int, label string) model.StepID {
 	return model.StepID{Key: unpackKey + strconv.Itoa(nth), Label: label}
 }
 
-// UnpackStep is like SearchStep, for a command that mostly unpacks what it needs in its first pass. Unlike a step of a search, it never
-// causes other steps to be skipped.
+// UnpackStep returns a step that streams a backup to the command argv on a node. That command mostly unpacks what it needs in its first
+// pass. Unlike a step that searches several backups for a file, this step never causes other steps to be skipped.
 func UnpackStep(nth int, a backups.Archive, label, node string, argv []string) model.Step {
 	step := SearchStep(a, label, node, argv)
 	step.Key = UnpackID(nth, label).Key

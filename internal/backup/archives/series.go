@@ -41,8 +41,8 @@ func FilesOf(c model.Cluster, run string) (files []backups.Archive) {
 	return files
 }
 
-// LastRound returns the records that the last backup of sources left for each host, failed ones included, the oldest first. Each run
-// records all series of its hosts, so a series that is missing from the result has ended.
+// LastRound returns the records of each host's most recent backup run, failed ones included, the oldest first. It covers only the
+// databases and folders of backup.sources. A run records all of those on its hosts, so one that is missing here is no longer backed up.
 func LastRound(records []backups.Archive) (round []backups.Archive) {
 	newestByHost := map[string]backups.Archive{}
 	for _, archive := range records {
@@ -52,6 +52,7 @@ func LastRound(records []backups.Archive) (round []backups.Archive) {
 	}
 
 	for _, archive := range records {
+		// Of is the ID of the run that made the file.
 		if archive.Source != nil && archive.Of == newestByHost[archive.Node].Of {
 			round = append(round, archive)
 		}
@@ -61,8 +62,8 @@ func LastRound(records []backups.Archive) (round []backups.Archive) {
 	return round
 }
 
-// OfPresentSeries returns the candidates whose series still exists. It leaves out the backups of dropped databases, of changed sources,
-// and of hosts that are no longer in the config.
+// OfPresentSeries returns those of the backups whose database or folder (their series) is still being backed up. It leaves out the
+// backups of dropped databases, of changed sources, and of hosts that are no longer in the config.
 func OfPresentSeries(c model.Cluster, candidates []backups.Archive) (present []backups.Archive) {
 	isInLastRound := map[string]bool{}
 	for _, archive := range LastRound(c.History.Archives) {
@@ -85,11 +86,13 @@ func NewestGood(c model.Cluster) []backups.Archive { return newestOfSeries(c, ba
 // in its place would silently lose data.
 func NewestUsable(c model.Cluster) []backups.Archive { return newestOfSeries(c, IsUsable) }
 
-// IsUsable reports whether a backup is good, apart from its rehearsals. A damaged repository may still contain all of a snapshot.
+// IsUsable reports whether a backup is verified and still exists, even if it failed a test restore. A restic snapshot also counts if
+// its repository is damaged, because that may still contain all of the snapshot.
 func IsUsable(a backups.Archive) bool {
 	if HasSnapshot(a) {
 		return a.Verdict == backups.Verified
 	}
+	// Ignore a failed test restore.
 	a.NotRestored = time.Time{}
 	return a.Good()
 }
@@ -101,7 +104,8 @@ func StateWord(a backups.Archive) string {
 	return a.Word()
 }
 
-// newestOfSeries returns the newest produced file of each of the cluster's series among those that isEligible accepts, the newest first.
+// newestOfSeries returns the newest backup of each series, such as one database on one host, among those that isEligible accepts.
+// The newest come first. The exports of ALS, which have no File, and the backups of other clusters don't count.
 func newestOfSeries(c model.Cluster, isEligible func(backups.Archive) bool) (newest []backups.Archive) {
 	isFound := map[string]bool{} // by series
 	for _, archive := range Listed(c) {
@@ -118,8 +122,8 @@ func newestOfSeries(c model.Cluster, isEligible func(backups.Archive) bool) (new
 	return newest
 }
 
-// Leftovers returns the failed backups whose unfinished files can be removed. If a failed backup is the newest of its series, its file
-// stays, because people may want to inspect it.
+// Leftovers returns the failed backups whose unfinished files can be removed. If a failed backup is the newest try for its data (its
+// series), its file stays, because people may want to inspect it.
 func Leftovers(records []backups.Archive) (leftovers []backups.Archive) {
 	newest := map[string]time.Time{} // by series
 	for _, archive := range records {
@@ -138,8 +142,9 @@ func Leftovers(records []backups.Archive) (leftovers []backups.Archive) {
 	return leftovers
 }
 
-// NeededForVerdict returns those of the cluster's backups that a request or its plan names. A run stores only those, because a cluster
-// with many hosts has thousands. withSimilar adds the newest backups, and those with a checksum that the plan names.
+// NeededForVerdict returns the backup records that a run must store so that its outcome can be judged later: those that its request or
+// plan names. A cluster with many hosts has thousands, which are too many to store with each run.
+// withSimilar adds the newest backups, and those with a checksum that the plan names.
 func NeededForVerdict(r model.Request, c model.Cluster, p model.Plan, withSimilar bool) (needed []backups.Archive) {
 	const newestCount = 50
 	named := namedWords(r, p)
@@ -170,8 +175,8 @@ func NeededForVerdict(r model.Request, c model.Cluster, p model.Plan, withSimila
 	return needed
 }
 
-// namedWords returns the set of the words with which a request or its plan may name a backup: the arguments of the request and of
-// the steps, and the backups that the plan's series work on.
+// namedWords returns the set of the words that may be a backup's ID, path or checksum in a request or its plan. These are the arguments
+// of the request and of the steps, and the IDs of the backups that the plan uses for each database or folder.
 func namedWords(r model.Request, p model.Plan) map[string]bool {
 	named := map[string]bool{}
 	for _, word := range r.Args {
@@ -198,8 +203,8 @@ const (
 	FlagBeside  = "beside"  // A restore loads a database under another name.
 )
 
-// Of returns the files that a name stands for. If some files have exactly that name, those that only match it loosely are left out.
-// The exception is an absolute path: the newer archives that contain the path count too.
+// Of returns the backups that a person means by a name, such as that of a database or a folder. If some have exactly that name, those
+// that only match it loosely are left out. The exception is an absolute path, such as /srv/www: newer backups of /srv count too.
 func Of(files []backups.Archive, name string) (matching []backups.Archive) {
 	hasExactMatch := false
 	var lastExact time.Time // when the newest file with exactly that name was taken
@@ -215,7 +220,7 @@ func Of(files []backups.Archive, name string) (matching []backups.Archive) {
 
 	allowsLooseMatch := !hasExactMatch || path.IsAbs(name)
 	for _, file := range files {
-		// After a merge of sources, the archives that contain a path continue where the path's own archives ended.
+		// If the config now backs up a folder that contains the path, those backups continue where the path's own backups ended.
 		isNewer := lastExact.IsZero() || file.Taken().After(lastExact)
 		isLooseMatch := allowsLooseMatch && isNewer && IsOf(file, name)
 		if isLooseMatch || IsNamed(file, name) {
@@ -225,8 +230,8 @@ func Of(files []backups.Archive, name string) (matching []backups.Archive) {
 	return matching
 }
 
-// IsNamed reports whether a name is that of a file's series, of its database, or of one of its paths. A database in a container
-// also has the names CONTAINER and CONTAINER/DATABASE.
+// IsNamed reports whether a name that a person typed says exactly what a backup contains: its label, its database, or one of its paths.
+// A database in a container also has the names CONTAINER and CONTAINER/DATABASE.
 // People may type the name as the lists print it. The parser then removes its double quotes, so the comparison ignores those.
 func IsNamed(archive backups.Archive, name string) bool {
 	if name == "" {
@@ -243,10 +248,12 @@ func IsNamed(archive backups.Archive, name string) bool {
 	return false
 }
 
-// namesOf returns all names by which people can choose a file's series. Some of them may be empty.
+// namesOf returns all names that people can type for what a backup contains: its label, its database or paths, and its container.
+// Some of them may be empty.
 func namesOf(archive backups.Archive) []string {
 	names := []string{archive.File}
 	part := archive.Source
+	// A backup that isn't of backup.sources has only its label.
 	if part == nil {
 		return names
 	}
@@ -260,8 +267,9 @@ func namesOf(archive backups.Archive) []string {
 	return names
 }
 
-// IsOf reports whether a name matches a file at least loosely. Besides what IsNamed accepts, the name may be a path below one of the
-// file's paths, or one word of its paths or of its step's name. The dump of a database matches only exactly. "" matches every file.
+// IsOf reports whether a name that a person typed matches a backup at least loosely. Besides an exact name, it may be a path below a
+// backed-up folder, or one word of the paths or of the step's name. So both /srv/www/img and www match a backup of /srv/www.
+// The dump of a database matches only exactly. "" matches every backup.
 func IsOf(archive backups.Archive, name string) bool {
 	if name == "" || IsNamed(archive, name) {
 		return true

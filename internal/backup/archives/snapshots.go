@@ -40,9 +40,9 @@ func SnapshotsOf(c model.Cluster, host string) (snapshots []backups.Archive) {
 	return snapshots
 }
 
-// Dropped returns the snapshots of a host that restic may forget, the newest first. A snapshot qualifies only if its receipt, the
-// backup's own file, is gone everywhere, and retention also drops it among the backups that still have their data. So the mere loss of
-// a receipt costs no snapshot.
+// Dropped returns the restic snapshots of a host that may be deleted, the newest first. Each such backup also has a small file, its
+// receipt, which contains no data. A snapshot qualifies only if its receipt is gone everywhere, and retention also drops it among the
+// backups that still have their data. So the mere loss of a receipt costs no snapshot.
 func Dropped(c model.Cluster, host string) (dropped []backups.Archive) {
 	hasFile := func(archive backups.Archive) bool { return archive.OnNode() || len(archive.GoodCopies()) > 0 }
 
@@ -111,8 +111,8 @@ func refuseLostSnapshot(c model.Cluster, a backups.Archive) error {
 	return model.Refuse(SeeBackups(c), "the snapshot of backup %s is no longer in %s", a.Run, snapshot.Repository)
 }
 
-// WhatWasRead returns the words that follow the time of a backup's rehearsal, if the rehearsal read only a part of a snapshot's data.
-// Otherwise it returns "".
+// WhatWasRead returns the words that say how much of a restic snapshot's data its last test restore read, to follow that test's time.
+// It returns "" if the test read everything, if no test read any data, or if the backup isn't in restic.
 func WhatWasRead(a backups.Archive) string {
 	snapshot := SnapshotOf(a)
 	if snapshot == nil || snapshot.Read == "" || snapshot.Read == source.AllData {

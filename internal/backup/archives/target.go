@@ -41,8 +41,9 @@ func RunsThatMade(c model.Cluster, node, file, sum string, mount backups.Mount) 
 // user's home. Word is the name of the argument in advice, such as "--to PATH".
 type TargetArg struct{ Value, Word string }
 
-// Finding returns the finding that stops a plan because its target is unusable, if there is one. probe is the result of the step that
-// inspected the target, seen is that step's output, and base is the name of the target's file.
+// Finding returns the reason why an archive can't be written to the target on a node, such as a missing or read-only directory. It
+// reports false if the target is usable. probe is the result of the step that inspected the target, seen is that step's output, and
+// base is the name of the target's file.
 func (t TargetArg) Finding(probe model.Result, seen map[string]string, base string) (model.Finding, bool) {
 	stop := func(fix model.Advice, format string, args ...any) (model.Finding, bool) {
 		return model.Finding{Level: model.Stop, Text: fmt.Sprintf(format, args...), Fix: fix, Nodes: []string{probe.Node}}, true

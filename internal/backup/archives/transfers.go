@@ -37,8 +37,8 @@ func (ts Transfers) Probes() (steps []model.Step) {
 	return steps
 }
 
-// OriginProbes returns the steps that read the backups that have no copy on the hosts that made them. It covers only the other hosts
-// of this cluster that are still in the config.
+// OriginProbes returns the steps that check the original file of each backup that has no copy, and so must come from the host that
+// made it. It covers only the other hosts of this cluster that are still in the config.
 func (ts Transfers) OriginProbes(c model.Cluster) (steps []model.Step) {
 	for _, delivery := range ts {
 		archive := delivery.Archive
@@ -67,8 +67,9 @@ func (d Delivery) IsAvailable(c model.Cluster, rs model.Results) bool {
 	return isIntact(probeFile, d.Node) || isIntact(probeOrigin, d.Archive.Node)
 }
 
-// Provide adds the facts and findings about the backups to a plan, from the results of Probes. It returns the path that each backup has
-// on the node, and the steps that go before and after the work.
+// Provide plans how the backups that a restore needs get to its node, from the results of Probes. An intact file on the node is used
+// where it is, and any other backup is copied to a private directory. Provide adds the facts and findings to the plan.
+// It returns the path that each backup has on the node, and the steps that go before and after the restore.
 func (ts Transfers) Provide(p *model.Plan, c model.Cluster, rs model.Results) (paths []string, before, after []model.Step) {
 	requested := ts[0].Archive
 	node := ts[0].Node
@@ -128,8 +129,9 @@ func (d Delivery) goesToOrigin(c model.Cluster) bool {
 	return d.Archive.Cluster == c.Name && c.StepNode(d.Archive.Node) == d.Node
 }
 
-// noteCopy adds a note to a plan that says why a copy is needed, and stops the plan if there is no copy. state is what the node found
-// at the original's path. If the original is lost, noteCopy marks it so in d.Archive, so that the transfer doesn't try to use it.
+// noteCopy explains in a plan why a restore can't use a backup's original file, and stops the plan if there is no copy either. state is
+// what the node found at the original's path, such as "missing". If the original is lost, noteCopy marks it so in d.Archive, so that
+// the transfer doesn't try to use it.
 func (d *Delivery) noteCopy(p *model.Plan, c model.Cluster, state string) {
 	archive := d.Archive
 	var whyLost string
@@ -142,6 +144,7 @@ func (d *Delivery) noteCopy(p *model.Plan, c model.Cluster, state string) {
 	case d.goesToOrigin(c) && state != "":
 		whyLost = archive.Place() + " is " + state
 		d.Archive.Seen = state
+		// The backup goes to another node of an ALS cluster.
 	case !d.goesToOrigin(c) && !c.IsHosts():
 		p.Findings.Add(d.Secrets(c)...)
 	}
@@ -160,6 +163,7 @@ func (d *Delivery) noteCopy(p *model.Plan, c model.Cluster, state string) {
 func WithTransfers(v model.Verdict, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	isCopyNoted := false
 	for _, step := range p.Steps {
+		// Only a step with Load sends a backup to the node.
 		if step.Load == nil {
 			continue
 		}
