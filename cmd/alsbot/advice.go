@@ -51,8 +51,9 @@ func (a advisor) showAdvice(out io.Writer, advice model.Advice) {
 // upToCommandSentence matches a text up to the end of the first sentence that contains back-ticks.
 var upToCommandSentence = regexp.MustCompile("(?s)^[^`]*`[^`\n]+`(?:[^`\n]|`[^`\n]+`)*?(?:[.?;](?: +|\n|$)|\n|$)")
 
-// layOut formats an advice for a terminal. A command that ends a sentence moves to the next line. A command for the bot in the
-// middle of a sentence stays there, and is repeated below the sentence in the form that the shell needs.
+// layOut formats an advice, such as "To see more, run `logs nginx`.", so that its commands can be pasted from a terminal. A command that
+// ends a sentence moves to the next line. A command for the bot in the middle of a sentence stays there, and is repeated below the
+// sentence in the form that the shell needs.
 func (a advisor) layOut(s screen, advice model.Advice) string {
 	var lines []string
 	pending := "" // pending contains the sentences that aren't in lines yet.
@@ -81,8 +82,9 @@ func (a advisor) layOut(s screen, advice model.Advice) string {
 	return strings.Join(lines, "\n")
 }
 
-// takeCommands gets a text whose last sentence contains back-ticks. It returns the commands to print below that sentence, in the form
-// for the shell. If the sentence ends with its only command, that command is cut from the remaining text.
+// takeCommands finds the commands to print on lines of their own below a sentence, and returns them in the form for the shell.
+// The last sentence of text must contain back-ticks. If it ends with its only command, that command is cut from the remaining text.
+// For example, "Run `logs nginx`." gives "Run:" and "alsbot logs nginx".
 func (a advisor) takeCommands(text string, advice model.Advice) (remaining string, commands []string) {
 	// In each span, 0 and 1 enclose a command with its back-ticks, and 2 and 3 the command alone.
 	spans := inTicks.FindAllStringSubmatchIndex(text, -1)
@@ -132,8 +134,9 @@ func (a advisor) withExample(out io.Writer, help string) string {
 	return before + "\n" + grammar.ExampleLabel + a.forShell(example) + "\n" + after
 }
 
-// forShell returns a command as it must be typed into the shell from which alsbot was called. A command for the bot gets the short form
-// if that means the same. A command for a node stays as it is.
+// forShell returns a command as it must be typed into the shell from which alsbot was called. For example, the bot's command
+// `logs nginx` becomes `alsbot logs nginx`. It gets `do` after `alsbot` only if it would mean something else without.
+// A command for a node stays as it is.
 func (a advisor) forShell(command string) string {
 	program := a.programFor(command)
 	quoted, startsQuoted := strings.CutPrefix(command, `alsbot do "`)

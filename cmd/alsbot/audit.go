@@ -19,6 +19,7 @@ import (
 	"alsbot/store"
 )
 
+// audit returns `alsbot audit`, whose subcommands check or print the audit log.
 func (c *cli) audit() *cobra.Command {
 	cmd := &cobra.Command{Use: "audit", Short: "check or print the audit log", Example: "  alsbot audit verify"}
 	requireSubcommand(cmd)
@@ -26,6 +27,8 @@ func (c *cli) audit() *cobra.Command {
 	return cmd
 }
 
+// auditVerify returns `alsbot audit verify`, which checks that nobody altered the audit log or the records of runs. With --head, the log
+// must also contain an entry whose number and hash somebody noted earlier.
 func (c *cli) auditVerify() *cobra.Command {
 	var head string
 	var asJSON bool
@@ -50,6 +53,7 @@ func (c *cli) auditVerify() *cobra.Command {
 			p := startProgress(cmd.ErrOrStderr(), "reading the audit log")
 			verified, err := verifyAudit(cmd.Context(), cfg, notedHead)
 			p.end()
+			// An error that comes with advice, such as a bot that doesn't answer, is passed on unchanged.
 			if errors.As(err, new(advisedError)) {
 				return err
 			}
@@ -69,7 +73,8 @@ func (c *cli) auditVerify() *cobra.Command {
 	return cmd
 }
 
-// verifyAudit checks the audit log through the bot or, if no bot runs, on a copy of the store. head may be the zero value.
+// verifyAudit checks the audit log through the bot or, if no bot runs, on a copy of the store. head is the number and hash of an entry
+// that the log must contain, or the zero value.
 func verifyAudit(ctx context.Context, cfg *config.Config, head auditlog.AuditHead) (verified runs.Verified, err error) {
 	path := "/audit"
 	if head != (auditlog.AuditHead{}) {
@@ -102,6 +107,8 @@ func printIntactAudit(out io.Writer, verified runs.Verified) error {
 	return err
 }
 
+// auditExport returns `alsbot audit export`, which prints the audit log. It then prints the log's head, the number and hash of the last
+// entry, to stderr. With that head, `alsbot audit verify` can later detect a rewritten log.
 func (c *cli) auditExport() *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
@@ -162,6 +169,7 @@ type lastLineWriter struct {
 	part []byte // part is the beginning of a line that hasn't ended yet.
 }
 
+// Write passes p on, and remembers the last line that a newline has ended.
 func (lw *lastLineWriter) Write(p []byte) (int, error) {
 	for _, c := range p {
 		if c == '\n' {
@@ -173,7 +181,8 @@ func (lw *lastLineWriter) Write(p []byte) (int, error) {
 	return lw.w.Write(p)
 }
 
-// noteTrust records host keys in the audit log before they are added. It does nothing before alsbot's first start, when no log exists.
+// noteTrust records SSH host keys in the audit log before they are added to known_hosts, through the bot or else directly in the store.
+// It does nothing before alsbot's first start, when no log exists.
 func noteTrust(ctx context.Context, cfg *config.Config, addition trust.Addition) error {
 	var done bool
 	err := newBotClient(cfg.Admin.Socket).decode(ctx, http.MethodPost, "/audit/trusted", addition, &done)

@@ -37,6 +37,7 @@ func (c *cli) backup() *cobra.Command {
 				return err
 			}
 		}
+		// This sends the command `backup` to the running bot, and waits for its result.
 		return c.runShort(cmd, []string{cmd.Name()}, shortFlags{wait: true})
 	}
 
@@ -44,6 +45,7 @@ func (c *cli) backup() *cobra.Command {
 	return cmd
 }
 
+// backupCat returns `alsbot backup cat`, which writes a backup's archive to stdout. It fails afterwards if the SHA-256 is wrong.
 func (c *cli) backupCat() *cobra.Command {
 	var cluster string
 	cmd := &cobra.Command{
@@ -128,6 +130,7 @@ func catBackup(ctx context.Context, cfg *config.Config, id, cluster string, out,
 	return backup, nil
 }
 
+// backupDecrypt returns `alsbot backup decrypt`, which decrypts the copy of a backup with an age key. It needs no running bot.
 func (c *cli) backupDecrypt() *cobra.Command {
 	var cluster, identity string
 	cmd := &cobra.Command{

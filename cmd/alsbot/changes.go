@@ -21,6 +21,7 @@ import (
 // periods are the words that shell completion offers for a period.
 var periods = strings.Fields("last-quarter this-quarter last-month this-month last-week last-year this-year yesterday today")
 
+// changes returns `alsbot changes`, which lists the patches, restarts and other changes of a period, as a table, CSV or JSON.
 func (c *cli) changes() *cobra.Command {
 	var cluster, since, until string
 	var all, byHost, asCSV, asJSON bool
@@ -44,6 +45,7 @@ func (c *cli) changes() *cobra.Command {
 
 			write := changesTable
 			if byHost {
+				// A flag without a value is set by a single empty string.
 				req.Flags[changes.FlagHosts] = []string{""}
 				write = hostsTable
 			}
@@ -93,6 +95,7 @@ func changesRequest(args []string, cluster, since, until string, withBackups boo
 	req := model.Request{Operation: changes.Command, Cluster: strings.TrimPrefix(cluster, "@"),
 		Flags: map[string][]string{changes.FlagSince: {since}, changes.FlagUntil: {until}}}
 	if withBackups {
+		// A flag without a value is set by a single empty string.
 		req.Flags[changes.FlagAll] = []string{""}
 	}
 

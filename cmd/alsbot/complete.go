@@ -27,9 +27,9 @@ type completer struct{ configFile }
 // suggestFunc returns the known values of a kind, as suggestions for completion.
 type suggestFunc func(model.ValueKind, model.Named) []grammar.Suggestion
 
-// vocabulary returns all commands, and a function that suggests the names which the running bot knows for a cluster. cluster may be ""
-// if there is only one. No cluster is contacted. A completion can't show errors, so without a bot the names come from the config,
-// and without a config there are none.
+// vocabulary returns what shell completion offers: all commands, and a function that suggests names, such as those of a cluster's hosts.
+// cluster may be "" if there is only one. The names come from the running bot, and no cluster is contacted. A completion can't show
+// errors, so without a bot the names come from the config, and without a config there are none.
 func (c *completer) vocabulary(ctx context.Context, cluster string) (model.Catalogue, suggestFunc) {
 	cfg, err := c.loadWithoutSecrets()
 	if err != nil {
@@ -45,6 +45,7 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (model.Catal
 
 	names := knownNames(ctx, cfg, cluster)
 	return commands, func(kind model.ValueKind, named model.Named) (suggestions []grammar.Suggestion) {
+		// NamesCluster stands for a cluster or a group of clusters. namesOneCluster allows no group.
 		if named == model.NamesCluster || named == namesOneCluster {
 			for _, cl := range cfg.Clusters {
 				suggestions = append(suggestions, grammar.Suggestion{Text: cl.Name, Help: "cluster"})
@@ -63,7 +64,8 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (model.Catal
 	}
 }
 
-// knownNames asks the running bot for the names that it knows for a cluster. Without an answer, it returns the names in the config.
+// knownNames asks the running bot for the names that shell completion offers for a cluster, such as its hosts and schedules.
+// Without an answer, it returns the names in the config.
 func knownNames(ctx context.Context, cfg *config.Config, cluster string) reply.Names {
 	ctx, cancel := context.WithTimeout(ctx, completeWait)
 	defer cancel()
@@ -74,7 +76,7 @@ func knownNames(ctx context.Context, cfg *config.Config, cluster string) reply.N
 		return namesInConfig(cfg, cluster)
 	}
 
-	if names.Nodes == nil { // The bot hasn't surveyed the cluster yet.
+	if names.Nodes == nil { // The bot hasn't asked the cluster for its nodes yet.
 		names.Nodes = namesInConfig(cfg, cluster).Nodes
 	}
 	return names
@@ -102,7 +104,8 @@ func namesInConfig(cfg *config.Config, cluster string) reply.Names {
 	return names
 }
 
-// completeCommand completes the next word of a command for `alsbot do`, or for the short form. last is the word being typed.
+// completeCommand completes the next word of a command for the bot, after `alsbot do` or in the short form without `do`.
+// last is the word being typed.
 func (c *completer) completeCommand(cmd *cobra.Command, args []string, last string) ([]string, cobra.ShellCompDirective) {
 	typed, err := parseOwnFlags(cmd, args)
 	if err != nil {
@@ -148,8 +151,8 @@ func (c *completer) completeCommand(cmd *cobra.Command, args []string, last stri
 	return prose.Unique(out), cobra.ShellCompDirectiveNoFileComp
 }
 
-// completeNames returns a function that completes the only argument of a command with the names of one kind. It puts prefix before
-// each name.
+// completeNames returns a function that completes the only argument of a command with the names of one kind, such as clusters or the
+// IDs of runs. It puts prefix, such as "@", before each name.
 func (c *completer) completeNames(named model.Named, prefix string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, last string) (out []string, _ cobra.ShellCompDirective) {
 		if len(args) > 0 {
@@ -187,7 +190,8 @@ func (c *completer) completedClusterFlag(cmd *cobra.Command, cluster *string, us
 	})
 }
 
-// completeVerb completes the first word of the short form. It leaves out alsbot's subcommands, which cobra adds itself.
+// completeVerb completes the first word after `alsbot` with the bot's commands, which work there without `do`. It leaves out alsbot's own
+// subcommands, which cobra adds itself.
 func (c *completer) completeVerb(cmd *cobra.Command, args []string, last string) ([]string, cobra.ShellCompDirective) {
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp

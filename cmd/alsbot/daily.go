@@ -48,6 +48,7 @@ func printDaily(cmd *cobra.Command, client *botClient, args []string, asJSON boo
 	if err != nil {
 		return err
 	}
+	// The bot refused the command, or started no run. Its text may end with the advice, which the error adds again.
 	if answer.Bad || answer.Run == "" {
 		return advisedError{errors.New(strings.TrimSuffix(answer.Text, ". "+answer.Next)), answer.Next}
 	}
@@ -67,6 +68,7 @@ func printDaily(cmd *cobra.Command, client *botClient, args []string, asJSON boo
 
 	encoder := json.NewEncoder(out)
 	encoder.SetIndent("", "  ")
+	// Night contains the facts behind the daily report.
 	return encoder.Encode(r.Verdict.Data.Night)
 }
 
@@ -86,6 +88,7 @@ func showSections(out io.Writer, a advisor, r runs.Run) {
 			withBoldHead := strings.Replace(s.formatSentence(text), item.Head, s.styled(bold, item.Head), 1)
 			lines = append(lines, withBoldHead)
 		}
+		// Do is the command that the paragraph's button would run in Slack.
 		if command := paragraph[0].Do; command != "" {
 			lines = append(lines, rowIndent+a.toPaste(s, string(command)))
 		}

@@ -139,8 +139,9 @@ func (c *cli) printAnswerOrChanges(cmd *cobra.Command, client *botClient, text s
 func (client *botClient) printAnswer(cmd *cobra.Command, text string, answer reply.Answer, wait, asJSON bool) error {
 	out := cmd.OutOrStdout()
 	message := strings.Join(append([]string{answer.Text}, answer.Channels...), " ")
+	// Bad means that the bot refused the command.
 	if answer.Bad && asJSON {
-		why := cmp.Or(answer.Why, message) // Only a refusal has its cause apart from its advice.
+		why := cmp.Or(answer.Why, message) // Only some refusals have their cause apart from their advice.
 		return advisedError{errors.New(why), cmp.Or(answer.Next, "To see all commands, run `alsbot do help`")}
 	}
 
@@ -158,8 +159,9 @@ func (client *botClient) printAnswer(cmd *cobra.Command, text string, answer rep
 
 	var outcome error
 	if hasRun && wait {
+		// follow prints accepted, the bot's first answer, only if the run takes a while.
 		accepted := message
-		if grammar.ReasonNote(text, builtin.Operations) != "" { // The command is ambiguous, so even a quick run shows how it was read.
+		if grammar.ReasonNote(text, builtin.Operations) != "" { // The reason lacks quotes, so even a quick run shows how it was read.
 			show(out, message)
 			accepted = ""
 		}
@@ -185,11 +187,12 @@ func (client *botClient) printAnswer(cmd *cobra.Command, text string, answer rep
 	return errors.Join(outcome, printJSON(cmd.OutOrStdout(), result))
 }
 
-// showAnswer prints an answer for which there is no run to follow. message is its text. A terminal gets the times in the zone of
-// the cluster and, after a refusal, the commands that Slack offers as buttons.
+// showAnswer prints an answer of the bot for which there is no run to follow, such as a help text or a refusal. message is its text.
+// A terminal gets the times in the zone of the cluster and, after a refusal (Bad), the commands that Slack offers as buttons.
 func (client *botClient) showAnswer(out io.Writer, message string, answer reply.Answer, cluster string) {
 	if isTerminal(out) && client.cfg != nil {
 		zone := zoneOf(client.cfg, cluster)
+		// Screen is a summary in the form of a headline and rows, which replaces the text.
 		if len(answer.Screen) > 0 {
 			showScreen(out, client.advisor, answer.Screen, zone)
 			return
@@ -199,6 +202,7 @@ func (client *botClient) showAnswer(out io.Writer, message string, answer reply.
 	}
 
 	client.advisor.showText(out, message)
+	// Pre is preformatted text, such as a table or the help of a command.
 	showReport(out, client.advisor.withExample(out, answer.Pre), answer.Table)
 
 	if s := screenOf(out); s.terminal && answer.Bad {

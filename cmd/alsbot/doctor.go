@@ -18,6 +18,7 @@ import (
 // doctorTimeout is how long `alsbot doctor` waits for each answer of the running bot.
 const doctorTimeout = 10 * time.Second
 
+// doctor returns `alsbot doctor`, which writes diagnostics for a bug report into a new file, or to stdout.
 func (c *cli) doctor() *cobra.Command {
 	var connect bool
 	cmd := &cobra.Command{

@@ -38,6 +38,7 @@ func follow(ctx context.Context, client *botClient, id, accepted string, out, er
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
 
+	// A terminal that can redraw gets a board that is updated in place. Anything else gets a narrator, which only adds lines.
 	var view progressView = &narrator{out: out, advisor: client.advisor, accepted: accepted}
 	if isTerminal(out) && screenOf(errOut).redraws {
 		view = &board{out: out, progress: p, accepted: accepted}
@@ -49,6 +50,7 @@ func follow(ctx context.Context, client *botClient, id, accepted string, out, er
 	for ; ; <-tick.C {
 		r, err := client.readRun(ctx, id)
 		isBotAway := errors.Is(err, errNotRunning) || errors.As(err, &standsByError{})
+		// The bot is briefly away during a reload or an update, so polling goes on for restartTime.
 		switch {
 		case ctx.Err() != nil:
 			return fmt.Errorf("run %s continues in the background; to see it, run `alsbot do \"run %s\"`", id, id)
@@ -121,8 +123,10 @@ type narrator struct {
 	rows earlyRows
 }
 
-// update prints what changed since the last reading of the run: its state, its members, or the first answers of a group.
+// update prints what changed since the run was last polled. That is the run's state or, for a run on a group of clusters, the progress
+// or the answers of its clusters.
 func (n *narrator) update(ctx context.Context, client *botClient, r runs.Run, now time.Time) {
+	// A sequence is a change on a group of clusters, in which each cluster has a run of its own.
 	if r.IsSequence() {
 		n.showMembers(ctx, client, r)
 		return
@@ -131,6 +135,7 @@ func (n *narrator) update(ctx context.Context, client *botClient, r runs.Run, no
 	beginsToWait := r.State == runs.Awaiting && n.lastState != r.State
 	n.showState(r, now)
 	if beginsToWait {
+		// This prints on which other clusters the requested patches are already installed.
 		showPromotion(ctx, client, r, n.out)
 	}
 	if !r.State.Final() {
@@ -140,7 +145,8 @@ func (n *narrator) update(ctx context.Context, client *botClient, r runs.Run, no
 
 func (*narrator) unanswered() {}
 
-// showState prints a run's state if the state changed. It prints nothing at all as long as the run may be a quick success.
+// showState prints a run's state if the state changed. It prints nothing as long as the run may still succeed within quickRun, because
+// the result alone is then enough. Before the first state of a slower run, it prints the bot's answer to the command.
 func (n *narrator) showState(r runs.Run, now time.Time) {
 	isFirstLine := n.lastState == ""
 	if r.State == n.lastState {
@@ -175,7 +181,8 @@ func mayBeQuickSuccess(r runs.Run, now time.Time) bool {
 	return isQuick(r, now) && !endedBadly
 }
 
-// step prints a step when it is new, and again when its archive appeared or grew for a while.
+// step prints the description of a run's current long step, when that step is new. If the step writes a backup, bytes is its size so far.
+// The line is then repeated when the file appears, and every repeatEvery while it grows. step is "" if no step takes long.
 func (n *narrator) step(id, step string, bytes int64, now time.Time) {
 	if step == "" {
 		return
@@ -217,7 +224,8 @@ type archiveMeter struct {
 	failed bool
 }
 
-// written returns how many bytes the current step of the run id has written. It asks the bot at most once in measureEvery.
+// written returns how many bytes of its backup archive the current step of the run id has written, or 0 if that is unknown. It asks the
+// bot at most once in measureEvery. step describes the current step, and is "" if no step takes long.
 func (m *archiveMeter) written(ctx context.Context, client *botClient, id, step string) int64 {
 	if step != m.step {
 		*m = archiveMeter{step: step}

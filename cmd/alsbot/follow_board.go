@@ -30,7 +30,8 @@ type boardState struct {
 	noun                string // noun is "host" or "node".
 }
 
-// update shows the run's current state. If the run has begun to wait for approval, it also says how to withdraw it.
+// update sets the lines that a terminal redraws in place to the run's current state, with a row for each cluster and host.
+// If the run has begun to wait for approval, it also says how to withdraw it.
 func (b *board) update(ctx context.Context, client *botClient, r runs.Run, now time.Time) {
 	if !isQuick(r, now) && b.accepted != "" {
 		show(b.out, b.accepted)
@@ -42,6 +43,7 @@ func (b *board) update(ctx context.Context, client *botClient, r runs.Run, now t
 	}
 
 	current := currentMember(ctx, client, r)
+	// A stalled run waits for an answer from Slack or from a node, and not for a person.
 	awaitsApprover := current.State == runs.Awaiting && !current.Stalled()
 	if awaitsApprover && b.asking != current.ID {
 		b.asking = current.ID
@@ -61,16 +63,18 @@ func (b *board) update(ctx context.Context, client *botClient, r runs.Run, now t
 		b.state.step = longStep(current, now)
 	}
 
-	if r.OnGroup() && !r.IsSequence() { // The steps of such a run are its clusters.
+	if r.OnGroup() && !r.IsSequence() { // This run only queries a group of clusters. Its steps are its clusters, which have their own rows.
 		b.state.label, b.state.step = "Asking the clusters", ""
 	}
 
 	b.progress.setView(b.state.lines)
 }
 
-// currentMember returns the run of the cluster whose turn it is in a sequence. If there is none, it returns r.
+// currentMember returns the run of the cluster that is being worked on, if r is a change on a group of clusters. Each of those clusters
+// has a run of its own. If there is no such run, or it can't be read, currentMember returns r.
 func currentMember(ctx context.Context, client *botClient, r runs.Run) runs.Run {
 	for _, m := range r.Members {
+		// A cluster without a run hasn't begun yet.
 		if m.Run == "" || m.State.Final() {
 			continue
 		}
@@ -105,7 +109,8 @@ func (b *board) unanswered() {
 	}
 }
 
-// lines returns the board for a screen: a headline, and below it the clusters and the hosts.
+// lines returns the progress of a run as lines that fit the terminal s: a headline, and below it the clusters and the hosts.
+// If they don't all fit, similar rows are merged.
 func (st boardState) lines(s screen, now time.Time) []string {
 	lines := []string{s.spinner(now) + " " + s.plain(st.headline(now))}
 	if details := st.details(); details != "" {
@@ -150,7 +155,8 @@ func (st boardState) headline(now time.Time) string {
 	return strings.Join(parts, " · ")
 }
 
-// details returns the text below the headline: the run's remark, or else a step that no host's row shows, such as a download.
+// details returns the text below the headline of a run's progress. That is the run's remark, for example that a node is unreachable.
+// Without one, it is a step that no host's row shows, such as a download.
 func (st boardState) details() string {
 	if st.remark != "" {
 		return st.remark

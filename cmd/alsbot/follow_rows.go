@@ -15,7 +15,8 @@ type earlyRows struct {
 	printed map[string]bool // printed contains the clusters whose answers were printed. It is nil before the first table.
 }
 
-// show prints the whole table once the first answers have waited for a moment. After that it prints each new answer.
+// show prints the early answers of a query on a group of clusters, such as `status @all`, so that a slow cluster doesn't hide them.
+// A moment after the first answer, it prints the whole table. After that it prints the row of each new answer.
 func (e *earlyRows) show(out io.Writer, r runs.Run, now time.Time) {
 	if !groupresult.Covers(r) || groupresult.Answered(r) == 0 {
 		return

@@ -6,9 +6,10 @@ import (
 	"alsbot/internal/runs"
 )
 
-// showMembers prints the state of each member of a sequence, if that state changed. It prints no states for a sequence that ended,
-// because the result lists all members.
+// showMembers prints the progress of a sequence, which is a change on a group of clusters, each with a run of its own. It prints each
+// cluster's state if that changed. It prints no states for a sequence that ended, because the result lists all clusters.
 func (n *narrator) showMembers(ctx context.Context, client *botClient, seq runs.Run) {
+	// At the first call, the bot's answer to the command comes first.
 	if n.lastNotes == nil {
 		n.lastNotes = make([]string, len(seq.Members))
 		show(n.out, n.accepted)
@@ -19,6 +20,7 @@ func (n *narrator) showMembers(ctx context.Context, client *botClient, seq runs.
 	}
 
 	for i, m := range seq.Members {
+		// A cluster without a run hasn't begun yet. Note describes the state of its run.
 		if m.Run == "" || m.Note == n.lastNotes[i] {
 			continue
 		}

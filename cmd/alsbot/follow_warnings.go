@@ -19,7 +19,8 @@ type warner struct {
 	early  string   // early is the warning that was printed before any request was shown.
 }
 
-// update prints the warnings that are new in this reading of a run, or of its member that waits for approval.
+// update prints the warnings of a run that weren't printed yet, and is called each time the run is polled. In a change on a group of
+// clusters, it also prints those of the cluster that waits for approval.
 func (w *warner) update(ctx context.Context, client *botClient, r runs.Run) {
 	for _, m := range r.Members {
 		if m.State == runs.Awaiting && !slices.Contains(w.warned, m.Run) {
@@ -28,7 +29,7 @@ func (w *warner) update(ctx context.Context, client *botClient, r runs.Run) {
 	}
 	w.showRequest(client, r)
 
-	// A run that needs no approval has no request, but may still have a warning.
+	// A run that needs no approval has no request for approval that would show its warnings, but may still have a warning.
 	hasWarned := w.early != "" || len(w.warned) > 0
 	if warning := runview.Warning(r); warning != "" && !hasWarned {
 		w.early = warning
@@ -36,7 +37,8 @@ func (w *warner) update(ctx context.Context, client *botClient, r runs.Run) {
 	}
 }
 
-// showRequest prints what a run risks and the warnings of its checks, once, if the run waits for approval.
+// showRequest prints what a run risks and the warnings of its checks, once, if the run waits for approval. It leaves out w.early,
+// a warning that was printed before.
 func (w *warner) showRequest(client *botClient, r runs.Run) {
 	if r.State != runs.Awaiting || r.Plan == nil || slices.Contains(w.warned, r.ID) {
 		return

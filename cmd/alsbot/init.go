@@ -23,6 +23,7 @@ type initOptions struct {
 	inventory, core, name, sshConfig string
 }
 
+// init returns `alsbot init`, which writes a first config for the named hosts. It never overwrites a file.
 func (c *cli) init() *cobra.Command {
 	var opts initOptions
 	cmd := &cobra.Command{
@@ -101,7 +102,8 @@ func errExists(path string) error {
 		"Edit that file, or name another one with --config"}
 }
 
-// wanted returns the hosts that the person named: in the arguments hosts, in the inventory, and as the core with --als.
+// wanted returns the hosts that the person wants in a new config. They come from the arguments hosts, from an Ansible inventory, and from
+// --als, which names the main node (core) of an ALS cluster.
 func (o initOptions) wanted(cmd *cobra.Command, draft *firstconfig.Draft, hosts []string) (wanted []firstconfig.Wanted, err error) {
 	if len(hosts) == 0 && o.inventory == "" && o.core == "" {
 		return nil, advisedError{errors.New("no host is named"),
@@ -200,7 +202,8 @@ func writeNewConfig(path string, text []byte) error {
 	return err
 }
 
-// nextSteps returns a text that says what was written, and ends with the commands that lead to a first answer.
+// nextSteps returns what `alsbot init` prints after it wrote the config at path. The text ends with the commands that accept unknown
+// host keys, start alsbot, and ask it a first question.
 func nextSteps(path string, draft *firstconfig.Draft) string {
 	program := "alsbot"
 	if path != chooseConfig(localConfig, systemConfig) {

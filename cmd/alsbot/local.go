@@ -121,9 +121,11 @@ func errorOfResponse(resp *http.Response) error {
 	switch resp.StatusCode {
 	case http.StatusNotFound:
 		return advisedError{err, "To see the latest runs, run `alsbot runs`"}
+		// The bot answers with this status if it is of another release than this program.
 	case http.StatusConflict:
 		return advisedError{otherReleaseError{err},
 			"Restart alsbot with `systemctl restart alsbot`, or use the `alsbot` command of the running version"}
+		// A replica answers with this status while it is on standby.
 	case http.StatusServiceUnavailable:
 		return standsByError{err}
 	}
@@ -187,8 +189,8 @@ func withMark(text, mark string) string {
 	return mark + strings.ReplaceAll(text, "\n", "\n"+mark)
 }
 
-// printOutput prints the nodes' output of the run id. A terminal gets it without control characters, and with mark before each line.
-// A pipe gets it unchanged if mark is "", and otherwise without the lines that scripts print for alsbot.
+// printOutput prints what the commands of the run id printed on the nodes. A terminal gets it without control characters, and with mark,
+// such as "| ", before each line. A pipe gets it unchanged if mark is "", and otherwise without the lines that scripts print for alsbot.
 func printOutput(ctx context.Context, client *botClient, id string, out io.Writer, mark string) error {
 	path := "/runs/" + url.PathEscape(id) + "/output"
 	if isTerminal(out) {

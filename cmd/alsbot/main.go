@@ -248,6 +248,7 @@ func (c *configFile) loadWith(load func(string, []string) (*config.Config, error
 	return cfg, nil
 }
 
+// serve returns `alsbot serve`, which runs the bot as a service.
 func (c *cli) serve() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "serve", Short: "run the bot until it gets SIGTERM or SIGINT", Args: cobra.NoArgs,
@@ -290,7 +291,8 @@ func (c *cli) runServe(ctx context.Context) error {
 	return nil
 }
 
-// runBot waits until this process may serve, and then runs the bot until ctx ends. out is the pipe behind log.
+// runBot runs the bot until ctx ends. If several replicas share a store in etcd, it first waits until this process is the active one.
+// out is the pipe behind log.
 func runBot(ctx context.Context, cfg *config.Config, reloader *app.Reloader, log *slog.Logger, out *logPipe) error {
 	stopReloadingOnSignal := catchSignals(reloader)
 	defer stopReloadingOnSignal()
@@ -348,6 +350,7 @@ func catchSignals(r *app.Reloader) (end func()) {
 // checkOptions are the flags of `alsbot check`.
 type checkOptions struct{ connect, notify, verbose, asJSON bool }
 
+// check returns `alsbot check`, which reports what is right and wrong with the config.
 func (c *cli) check() *cobra.Command {
 	var opts checkOptions
 	cmd := &cobra.Command{
@@ -379,6 +382,7 @@ func runChecks(cmd *cobra.Command, cfg *config.Config, opts checkOptions) error 
 	printer := &checkPrinter{out: p.above(cmd.OutOrStdout()), opts: opts, hasSlack: cfg.HasSlack()}
 
 	configPassed := app.CheckWithProgress(ctx, cfg, opts.connect, printer.add, p.setNodes)
+	// This detects a cluster that was renamed in the config, so that its records would stay behind under the old name.
 	namesPassed := app.CheckNames(cfg, coresOnRecord(ctx, cfg, opts.connect), printer.add)
 	passed := configPassed && namesPassed
 	if opts.notify && !app.CheckNotify(ctx, cfg, printer.add) {
@@ -410,6 +414,7 @@ type checkPrinter struct {
 // add prints one result. With --connect and without --verbose, most checks that passed are only counted.
 func (p *checkPrinter) add(c app.Checked) {
 	isQuietSuccess := c.Result == "ok" && !p.opts.verbose
+	// The note that alsbot runs without Slack is never hidden.
 	saysNoSlack := c.What == "slack" && !p.hasSlack
 
 	switch {
@@ -444,8 +449,8 @@ func (p *checkPrinter) finish(passed bool) error {
 // coresTimeout is how long the check waits for the running bot to name the recorded cores.
 const coresTimeout = 5 * time.Second
 
-// coresOnRecord returns the result of runs.Cores, from the running bot or its store. It returns nil if neither can be read.
-// etcd is asked only with connect.
+// coresOnRecord returns, by cluster name, the recorded addresses and host keys by which alsbot recognizes a renamed cluster. They come
+// from the running bot or its store, and are nil if neither can be read. etcd is asked only with connect.
 func coresOnRecord(ctx context.Context, cfg *config.Config, connect bool) (cores map[string][]string) {
 	askCtx, cancel := context.WithTimeout(ctx, coresTimeout)
 	defer cancel()
@@ -468,6 +473,7 @@ type checkReport struct {
 	Checks []app.Checked `json:"checks"`
 }
 
+// manifest returns `alsbot manifest`, which prints the settings from which a person creates the Slack app.
 func (c *cli) manifest() *cobra.Command {
 	return &cobra.Command{
 		Use: "manifest", Short: "print the manifest of the Slack app", Args: cobra.NoArgs,
@@ -491,6 +497,7 @@ func (c *cli) manifest() *cobra.Command {
 	}
 }
 
+// version returns `alsbot version`.
 func version() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{

@@ -11,6 +11,8 @@ import (
 	"alsbot/internal/health/problem"
 )
 
+// problems returns `alsbot problems`, which lists what is wrong or waiting, such as an overdue backup. People get the bot's answer to
+// its command `problems`. With --json, the entries are fetched as data.
 func (c *cli) problems() *cobra.Command {
 	var cluster string
 	var asJSON bool

@@ -92,8 +92,8 @@ func (p *progress) usualLine(now time.Time) string {
 	return text
 }
 
-// frame returns the escape sequence that draws lines over the previous frame. It leaves the cursor on the first line, so the next frame
-// begins at the right place even if a resized terminal wraps the lines anew.
+// frame returns the text and escape sequences that draw lines over the previous lines of progress. It leaves the cursor on the first line,
+// so the next frame begins at the right place even if a resized terminal wraps the lines anew.
 func frame(s screen, lines []string) string {
 	lines = lines[:min(len(lines), s.redrawableLines())]
 	var fitted []string

@@ -26,6 +26,7 @@ func showPromotion(ctx context.Context, client *botClient, r runs.Run, out io.Wr
 	}
 
 	show(out, promotion.Elsewhere)
+	// The suggested command may already name the next cluster. It is "" if there is nothing to suggest.
 	if grammar.NamedCluster(promotion.Command) != "" {
 		advice := model.Advise("To install this on @%s now, type %s.", promotion.Next, model.Typed(promotion.Command))
 		client.advisor.showText(out, advice.Text)

@@ -49,8 +49,8 @@ func (c *cli) reconcile() *cobra.Command {
 	return cmd
 }
 
-// printReconciled prints the result of `alsbot reconcile`. It returns the exit status 1 unless every node was asked, and the store
-// knows every command.
+// printReconciled prints the result of `alsbot reconcile`, which compares the commands that alsbot ran on the nodes with the store.
+// Found contains those that don't match. It returns the exit status 1 unless every node was asked, and the store knows every command.
 func printReconciled(out io.Writer, result housekeeping.Reconciled) error {
 	showAskedNodes(out, result)
 
@@ -62,7 +62,7 @@ func printReconciled(out io.Writer, result housekeeping.Reconciled) error {
 		show(out, fmt.Sprintf("all %d commands on %d nodes are known", result.Known, len(result.Nodes)))
 	}
 
-	// The list is complete if every node answered and every cluster listed its nodes.
+	// The list is complete if every node answered (none is Silent), and every cluster listed its nodes (none is Unnamed).
 	isComplete := len(result.Silent) == 0 && len(result.Unnamed) == 0
 	if !isComplete {
 		show(out, "This list is incomplete. To see why, run `alsbot check --connect`. Fix that, then run `alsbot reconcile` again")
@@ -106,6 +106,7 @@ func showUnknownCommands(out io.Writer, result housekeeping.Reconciled) error {
 			exit = strconv.Itoa(command.Status)
 		}
 		size := strconv.FormatInt(command.Size, 10)
+		// The text is "" if the node no longer has the command line.
 		text := cmp.Or(command.Command, "(cleaned)")
 		rows = append(rows, []string{command.Node, command.ID, string(command.State), since, exit, size, command.Store, text})
 	}

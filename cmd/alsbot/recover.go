@@ -13,6 +13,8 @@ import (
 	"alsbot/internal/text/prose"
 )
 
+// recover returns `alsbot recover`, which brings alsbot back after its machine was lost. It restores a snapshot of the store, records the
+// backups that it finds, and takes over the nodes.
 func (c *cli) recover() *cobra.Command {
 	var opts recovery.Options
 	var yes bool

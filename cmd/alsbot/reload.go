@@ -80,7 +80,8 @@ type predecessor struct {
 	standsBy bool
 }
 
-// predecessor describes the bot that listens now. Only a replica can be on standby.
+// predecessor describes the bot that listens now, before a reload, so that the restarted bot can be told from it. Only a replica can be
+// on standby, which it shows by the status 503.
 func (client *botClient) predecessor(ctx context.Context, isReplica bool) predecessor {
 	socket, _ := os.Stat(client.path) // The request to reload reports a missing socket.
 	standsBy := isReplica && client.httpStatus(ctx) == http.StatusServiceUnavailable
@@ -120,8 +121,9 @@ func (client *botClient) httpStatus(ctx context.Context) int {
 	return resp.StatusCode
 }
 
-// awaitSuccessor waits until a bot other than old answers, and reports whether that happened within reloadTimeout. A replica that
-// served is on standby for a moment before it serves again. If it stays on standby, another replica has taken over.
+// awaitSuccessor waits after a reload until the restarted bot answers, and reports whether that happened within reloadTimeout. old is the
+// bot before the reload. A replica that served is on standby for a moment before it serves again. If it stays on standby for restartTime,
+// another replica has taken over, which is a success too.
 func (client *botClient) awaitSuccessor(ctx context.Context, old predecessor) bool {
 	ctx, cancel := context.WithTimeout(ctx, reloadTimeout)
 	defer cancel()

@@ -8,6 +8,7 @@ import (
 	"alsbot/app"
 )
 
+// replicas returns `alsbot replicas`, which lists the alsbot processes that share a store in etcd, and shows which one is active.
 func (c *cli) replicas() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{

@@ -52,10 +52,12 @@ func printOutcome(ctx context.Context, client *botClient, r runs.Run, out io.Wri
 	}
 }
 
-// resultForPipe prints the same result as a terminal gets, but with a table instead of a screen, and with the raw output.
+// resultForPipe prints the result of a run for a pipe or a file: its summary, its report, what went wrong, and the next step.
+// It adds what the commands printed on the nodes, unless the report covers all of that.
 func resultForPipe(ctx context.Context, client *botClient, r runs.Run, out io.Writer) error {
 	view := runview.Of(r)
 	if r.Verdict != nil {
+		// Outcome is set only after an automatic undo, and then replaces the summary. Sheet is the full table of a large cluster's hosts.
 		show(out, cmp.Or(view.Outcome, view.Summary.Recorded))
 		showRaw(out, cmp.Or(r.Verdict.Sheet, r.Verdict.ReportForPeople()))
 	}
@@ -104,8 +106,8 @@ func printOutputForPipe(ctx context.Context, client *botClient, r runs.Run, out 
 // reportLacksOutput reports whether a run's output has to be printed too, because no verdict covers all of it.
 func reportLacksOutput(r runs.Run) bool { return r.Verdict == nil || !r.Verdict.Whole }
 
-// resultForTerminal prints a run's result on a terminal. It prints what may be long first, so that the verdict and the next step
-// stay visible.
+// resultForTerminal prints a run's result on a terminal: the nodes' output if it matters, a row for each host, the verdict, and the next
+// step. It prints what may be long first, so that the verdict and the next step stay visible.
 func resultForTerminal(ctx context.Context, client *botClient, r runs.Run, out io.Writer) error {
 	if !client.verbose && showOwnLayout(out, client, r) {
 		return nil
@@ -142,8 +144,9 @@ func resultForTerminal(ctx context.Context, client *botClient, r runs.Run, out i
 	return nil
 }
 
-// showOwnLayout prints a result that has a layout of its own on a terminal: a plan, the screens of several clusters, the daily report,
-// or one screen. For any other result, it prints nothing and returns false.
+// showOwnLayout prints a result that has a layout of its own on a terminal. That is the plan of a dry run, the daily report, or the
+// screen of one or several clusters. A screen is a summary with a headline and rows, as `status` shows it.
+// For any other result, showOwnLayout prints nothing and returns false.
 func showOwnLayout(out io.Writer, client *botClient, r runs.Run) bool {
 	switch {
 	case isPlanOfChange(r):
@@ -158,6 +161,7 @@ func showOwnLayout(out io.Writer, client *botClient, r runs.Run) bool {
 	}
 
 	lines := runview.ScreenOf(r)
+	// A Sheet is the full table of a large cluster's hosts, which the usual layout prints.
 	if lines == nil || r.Verdict.Sheet != "" {
 		return false
 	}
@@ -168,6 +172,7 @@ func showOwnLayout(out io.Writer, client *botClient, r runs.Run) bool {
 
 // isPlanOfChange reports whether a run is a successful dry run of a change that has something to do.
 func isPlanOfChange(r runs.Run) bool {
+	// Nothing says why there is nothing to do, and is "" if the plan has work.
 	hasWork := r.Plan != nil && r.Plan.Nothing == ""
 	isSuccessfulDryRun := r.Request.Dry && r.State == runs.Succeeded
 	return isSuccessfulDryRun && hasWork && r.Effect != model.Read
@@ -187,7 +192,8 @@ func showPlan(out io.Writer, a advisor, r runs.Run) {
 	show(out, prose.InZone(r.Verdict.Summary, r.Cluster.Zone))
 }
 
-// showClusters prints the screen of each cluster that a read covered, the worst first. A cluster without a screen gets one line.
+// showClusters prints the result of a query on a group of clusters, such as `status @all`, the worst cluster first. A cluster gets its
+// screen, which is a summary with a headline and rows, or one line if it has none.
 func showClusters(out io.Writer, client *botClient, r runs.Run) {
 	s := screenOf(out)
 	clusters := groupresult.Rows(r)
@@ -212,7 +218,7 @@ func showClusters(out io.Writer, client *botClient, r runs.Run) {
 	showNext(out, client.advisor, r)
 }
 
-// markOfCluster returns the mark for a cluster's answer in the result of a read on a group.
+// markOfCluster returns the sign before a cluster's answer in the result of a query on a group of clusters, such as `status @all`.
 func markOfCluster(state groupresult.State) mark {
 	switch state {
 	case groupresult.Fine:
@@ -236,13 +242,15 @@ func showNext(out io.Writer, a advisor, r runs.Run) {
 func showVerdict(out io.Writer, r runs.Run, verbose bool) {
 	s := screenOf(out)
 	view := runview.Of(r)
+	// Outcome is set only after an automatic undo, and then replaces the summary.
 	sentences := cmp.Or(view.Outcome, strings.TrimSpace(view.Summary.Sentence+" "+view.Trouble.Sentence))
 	result := prose.InZone(sentences, r.Cluster.Zone)
+	// Headline is "" if the sentences can't stand alone. The label of the run's state then comes first.
 	if view.Headline == "" && !r.Request.Dry {
 		result = strings.TrimSpace(view.Label + ". " + result)
 	}
 
-	// A successful read or dry run answers a question, and needs no mark.
+	// A successful query or dry run answers a question, and needs no sign of success before it.
 	isAnswer := r.Effect == model.Read || r.Request.Dry
 	if isAnswer && r.State == runs.Succeeded {
 		show(out, result)
@@ -257,7 +265,7 @@ func showVerdict(out io.Writer, r runs.Run, verbose bool) {
 	}
 
 	report := cmp.Or(r.Verdict.Sheet, r.Verdict.ReportForPeople())
-	// The sheet of a roll contains a table of all hosts, which the rows above already sum up.
+	// The sheet of a rolling patch or reboot is a table of all hosts, which the rows printed above already sum up.
 	isStartedRoll := r.Plan != nil && r.Plan.Roll != nil && !r.Started.IsZero()
 	if isStartedRoll && !verbose {
 		report = r.Verdict.ReportForPeople()

@@ -41,7 +41,8 @@ func (s screen) mark(m mark) string {
 	return s.styled(symbols.style, symbols.sign)
 }
 
-// markOf returns the mark for the state of a run. concern is true if the run warned of something, even though it succeeded.
+// markOf returns the sign, such as ✓ or ✗, that a terminal shows for the state of a run. The state is "" for a run that doesn't exist yet.
+// concern is true if the run warned of something, even though it succeeded.
 func markOf(state runs.State, concern bool) mark {
 	switch {
 	case state == "":
@@ -71,10 +72,11 @@ var turnMarks = map[runview.TurnStatus]mark{
 	runview.Unknown: markBad, runview.Done: markGood, runview.LeftOut: markWarning,
 }
 
-// hostRows returns a row for each host of a roll.
+// hostRows returns a row with the progress of each host in a rolling patch or reboot. A turn is the work on one host.
+// A row without began shows no duration, and the duration of a row without ended keeps growing.
 func hostRows(r runs.Run) (rows []row) {
 	turns := runview.Turns(r)
-	// If no turn explains a failure, the final check found it, and that may be about any host.
+	// If no host's turn explains a failure, the final check found it. That may be about any host, so none is shown as good.
 	hasFailed := r.State == runs.Failed || r.State == runs.Unconfirmed
 	hasUnfinishedTurn := slices.ContainsFunc(turns, func(t runview.Turn) bool {
 		return t.Status != runview.Done && t.Status != runview.LeftOut
@@ -110,7 +112,8 @@ var answerMarks = map[groupresult.State]mark{
 	groupresult.Failed: markBad, groupresult.Unhealthy: markWarning, groupresult.Pending: markBusy, groupresult.Fine: markGood,
 }
 
-// clusterRows returns a row for each cluster of a run on a group.
+// clusterRows returns a row for each cluster of a run on a group of clusters. For a query or a dry run, the row shows the cluster's
+// answer. For a change (a sequence), it shows the state of the cluster's own run.
 func clusterRows(r runs.Run) (rows []row) {
 	if groupresult.Covers(r) {
 		for _, answer := range groupresult.Rows(r) {
@@ -126,7 +129,8 @@ func clusterRows(r runs.Run) (rows []row) {
 	return rows
 }
 
-// condensed returns at most limit rows. First, rows of the same kind share a line, beginning with the rows that need the least attention.
+// condensed fits the rows of hosts or clusters into at most limit lines. First, rows of the same kind share a line, such as "5 hosts"
+// that are waiting. That begins with the rows that need the least attention, whose marks have the highest values.
 // If that isn't enough, the least important lines are replaced by their count. noun says what a row is, such as "host".
 func condensed(rows []row, limit int, noun string) []row {
 	limit = max(limit, 1)
@@ -142,7 +146,8 @@ func condensed(rows []row, limit int, noun string) []row {
 	return append(rows[:kept], row{mark: markIdle, name: "…", text: prose.Count(len(rows)-kept, "more line")})
 }
 
-// mergeRows returns new rows, in which the rows with the mark m and the same kind are replaced by one row with their count.
+// mergeRows shortens a list of hosts or clusters. Rows that have the sign m and the same kind, which is the text of their state, are
+// replaced by one row with their count, such as "5 hosts". It doesn't change rows.
 func mergeRows(rows []row, m mark, noun string) (merged []row) {
 	countByKind := map[string]int{}
 	for _, r := range rows {

@@ -10,8 +10,8 @@ import (
 
 var marksOfIcons = map[string]mark{model.IconGood: markGood, model.IconWarn: markWarning, model.IconBad: markBad}
 
-// showScreen lays out a screen on a terminal, with its times in a zone. The first line is the headline. Each other line is a row if it
-// has a head, and otherwise a note.
+// showScreen prints a screen, which is a summary as `status` shows it, on a terminal, with its times in a zone. The first line is the
+// headline. A line with a head, which is a label for the left column, becomes an aligned row. Any other line is a note.
 func showScreen(out io.Writer, a advisor, lines []model.Line, zone string) {
 	s := screenOf(out)
 	a.showText(out, prose.InZone(lines[0].Text, zone))
@@ -35,7 +35,8 @@ func showScreen(out io.Writer, a advisor, lines []model.Line, zone string) {
 	}
 }
 
-// screenRow lays out one row of a screen: the line's mark, its head padded to headWidth, and text, which wraps below itself.
+// screenRow lays out one row of a summary, as `status` shows it. The row has a sign such as ✓, the line's label (head) padded to
+// headWidth, and text, which wraps below itself.
 func (s screen) screenRow(line model.Line, text string, headWidth int) string {
 	rowMark, hasMark := marksOfIcons[line.Icon]
 	if !hasMark {

@@ -18,6 +18,8 @@ import (
 	"alsbot/jobs/builtin"
 )
 
+// output returns `alsbot output`, which prints all that a run's commands printed on the nodes. With --json, it describes the run's steps
+// instead.
 func (c *cli) output() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
@@ -66,6 +68,7 @@ func stepOutputsOf(r runs.Run) []stepOutput {
 	return steps
 }
 
+// runs returns `alsbot runs`, which lists the last runs. A run is the record of one requested command, such as a patch or a backup.
 func (c *cli) runs() *cobra.Command {
 	var limit int
 	var cluster, by, since string
@@ -143,6 +146,7 @@ func rowsOfRuns(listedRuns []runs.Run, forTerminal bool, now time.Time) (rows []
 		if forTerminal {
 			state, asked = runview.Of(r).State, prose.Age(now, r.Asked)
 		}
+		// For a person who typed the command on this host, the bare account name is enough.
 		if forTerminal && r.By.Source == runs.FromLocal {
 			by = r.By.ID
 		}

@@ -16,6 +16,8 @@ import (
 	"alsbot/internal/config"
 )
 
+// setup returns `alsbot setup`, a dialog that sets up alsbot as a service for some hosts, or changes that setup later.
+// This function only connects the flags and the terminal to the package setup.
 func (c *cli) setup() *cobra.Command {
 	var opts initOptions
 	var installsAll bool
@@ -50,6 +52,7 @@ func (c *cli) setup() *cobra.Command {
 			s.Resolve = func(wanted []firstconfig.Wanted) (*firstconfig.Draft, error) {
 				return draft, opts.resolve(cmd, draft, wanted, &firstconfig.SSH{ConfigFile: opts.sshConfig, IsForOneLogin: true})
 			}
+			// s.All stays nil without the flag, so that --all=false differs from no choice.
 			if cmd.Flags().Changed("all") {
 				s.All = &installsAll
 			}

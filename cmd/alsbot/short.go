@@ -35,7 +35,8 @@ var everydayCommands = []struct{ use, short, example string }{
 	{"restart", "restart a service or a role", "  alsbot restart nginx --node web1"},
 }
 
-// shortCommands returns the hidden subcommand, and a subcommand for each of everydayCommands.
+// shortCommands returns the subcommands that pass a command to the bot without `do`. Each of everydayCommands, such as `alsbot status`,
+// gets one that the help lists. A hidden subcommand takes all other commands of the bot.
 func (c *cli) shortCommands() []*cobra.Command {
 	hidden := c.short(shortForm+" COMMAND", "run a command of the bot", "  alsbot status")
 	hidden.Hidden = true
@@ -50,7 +51,8 @@ func (c *cli) shortCommands() []*cobra.Command {
 // shortFlags are the flags of the short form itself.
 type shortFlags struct{ yes, dryRun, wait, asJSON, verbose bool }
 
-// short returns a subcommand that passes its words to the bot. Its own name is the first word, except for the hidden subcommand.
+// short returns a subcommand that passes its words to the bot, as in `alsbot logs nginx`. Its own name is the first of those words, except
+// for the hidden subcommand shortForm, which takes any command of the bot.
 func (c *cli) short(use, summary, example string) *cobra.Command {
 	var flags shortFlags
 	cmd := &cobra.Command{Use: use, Short: summary, Example: example, DisableFlagParsing: true, ValidArgsFunction: c.completeCommand}
@@ -72,8 +74,9 @@ func (c *cli) short(use, summary, example string) *cobra.Command {
 	return cmd
 }
 
-// withShortForm returns the arguments of alsbot. If they are a command for the bot, it inserts the hidden subcommand before that
-// command. commands returns the bot's commands for the value of --config. It is called only if the words fit no subcommand.
+// withShortForm rewrites alsbot's arguments so that a command for the bot works without `do`. For example, `os status` becomes
+// `short-form os status`, which a hidden subcommand takes. Other arguments stay as they are. commands returns the bot's commands for the
+// value of --config. It is called only if the words fit no subcommand.
 func withShortForm(root *cobra.Command, args []string, commands func(config string) model.Catalogue) []string {
 	// For a completion, the shell puts cobra's hidden command first, and the word that is being typed last.
 	isCompletion := len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd)
@@ -95,7 +98,8 @@ func withShortForm(root *cobra.Command, args []string, commands func(config stri
 	return slices.Insert(slices.Clone(args), start, shortForm)
 }
 
-// mayBecomeSubcommand reports whether the last of the words, which is being completed, may become a subcommand of the first word.
+// mayBecomeSubcommand reports whether the second of two words, which the shell is completing, may become a subcommand of the first.
+// An example is `backup c`, which may become `backup cat`. A cluster or a flag can't.
 func mayBecomeSubcommand(root *cobra.Command, words []string) bool {
 	if len(words) != 2 || !hasSubcommands(root, words[0]) {
 		return false
@@ -103,8 +107,8 @@ func mayBecomeSubcommand(root *cobra.Command, words []string) bool {
 	return !strings.HasPrefix(words[1], "@") && !strings.HasPrefix(words[1], "-")
 }
 
-// withoutCommonFlags returns the words that show which command is meant, and the value of --config. It drops --config anywhere, and
-// the flags of the short form before the first word.
+// withoutCommonFlags returns the arguments that show which command is meant, and the value of --config. It drops --config anywhere, and
+// --yes, -y and --dry-run before the first word.
 func withoutCommonFlags(args []string) (words []string, configPath string) {
 	for i := 0; i < len(args); i++ {
 		value, isConfigWithValue := strings.CutPrefix(args[i], "--config=")
@@ -142,8 +146,9 @@ func hasSubcommands(root *cobra.Command, name string) bool {
 	return cmd != nil && cmd.HasSubCommands()
 }
 
-// isShortForm reports whether the words are a command for the bot, and not for one of alsbot's own subcommands. Where both have
-// the same name, the subcommand keeps all words that it accepts.
+// isShortForm reports whether the words after `alsbot` are a command for the bot, such as `os status`, and not for one of alsbot's own
+// subcommands. Where both have the same name, the subcommand keeps all words that it accepts. For example, `runs` is the subcommand,
+// but `runs @prod` goes to the bot.
 func isShortForm(root *cobra.Command, words []string, commands func() model.Catalogue) bool {
 	if len(words) == 0 || strings.HasPrefix(words[0], "-") {
 		return false
@@ -162,6 +167,7 @@ func isShortForm(root *cobra.Command, words []string, commands func() model.Cata
 		// A mistyped word goes to the bot, unless it resembles a subcommand.
 		return len(root.SuggestionsFor(name)) == 0 && grammar.MayMean(strings.Join(words, " "), commands())
 	}
+	// Subcommands such as `status` parse no flags, because they only pass their words on. The hidden one needn't be inserted twice.
 	if sub.DisableFlagParsing {
 		return passesWordsToBot(sub) && name != shortForm
 	}
@@ -193,8 +199,8 @@ func asksHelpOfBot(root *cobra.Command, args []string) bool {
 	return sub == nil || passesWordsToBot(sub)
 }
 
-// namesNoSubcommand reports whether cmd has arguments besides --help, and none of them is one of its subcommands. The first must not
-// resemble a subcommand either.
+// namesNoSubcommand reports whether the arguments of cmd are meant for the bot, as in `alsbot backup @prod`. There must be arguments
+// besides --help, and none may be one of cmd's subcommands, such as `cat`. The first must not resemble a subcommand either.
 func namesNoSubcommand(cmd *cobra.Command, args []string) bool {
 	var words []string
 	for _, arg := range args {
@@ -222,6 +228,7 @@ func isHelpFlag(word string) bool { return word == "--help" || word == "-h" }
 
 // beginsCommand reports whether a word is the first word of one of the commands, or an alias or a synonym of a command.
 func beginsCommand(commands model.Catalogue, word string) bool {
+	// kato is the administration tool of ALS, and people may put its name before a command.
 	if word == "kato" {
 		return true
 	}
@@ -249,7 +256,8 @@ func commandsOf(path string) model.Catalogue {
 	return slices.Concat(commands, builtin.Operations)
 }
 
-// runShort sends the bot a command in the short form, or shows its help.
+// runShort sends the bot a command that was typed without `do`, such as `alsbot logs nginx`, or shows that command's help.
+// It refuses a bare `start`, `stop`, `restart` or `restore`, and says what to type instead.
 func (c *cli) runShort(cmd *cobra.Command, words []string, flags shortFlags) error {
 	if len(words) == 0 {
 		return wrongUsage(cmd, nil)
@@ -321,8 +329,8 @@ func isAboutRoles(words []string) bool {
 	return len(words) == 1 && slices.Contains([]string{"start", "stop", "restart"}, words[0])
 }
 
-// expandShortForm returns a command as the bot reads it. A bare `patch` becomes `patch install`, which plain hosts take for `os patch`.
-// With isDry, the command is only planned.
+// expandShortForm turns a command that was typed without `do` into the text for the bot. A bare `patch` becomes `patch install`, which
+// plain hosts take for `os patch`. With isDry, `plan` is put in front, so that the bot only shows what it would do.
 func expandShortForm(text string, commands model.Catalogue, isDry bool) string {
 	if isBarePatch(strings.Fields(text), commands) {
 		text = strings.Replace(text, "patch", "patch install", 1)
@@ -379,8 +387,8 @@ func (c *cli) showHelp(cmd *cobra.Command, words []string) error {
 	return nil
 }
 
-// commandsForHelp returns the commands in the form for the cluster that the words name. If they name none, it prefers the form for
-// plain hosts, unless the config has no such hosts.
+// commandsForHelp returns the bot's commands for a help text. They differ between plain hosts and ALS, so it takes the kind of the cluster
+// that the words name. If they name none, it prefers plain hosts, unless the config has no such hosts.
 func (c *cli) commandsForHelp(words []string) model.Catalogue {
 	cfg, err := c.loadWithoutSecrets()
 	if err != nil {

@@ -43,6 +43,7 @@ func (c *cli) propose(cmd *cobra.Command, client *botClient, text string, flags 
 			if err := ask.confirm(cmd.Context(), client, *answer.Question); err != nil {
 				return err
 			}
+			// The command is sent again with the time and the digest of the plan to which the person agreed.
 			proposal.At, proposal.Digest = answer.Question.At, answer.Question.Digest
 			continue
 		}
@@ -63,8 +64,8 @@ func (c *cli) propose(cmd *cobra.Command, client *botClient, text string, flags 
 	}
 }
 
-// offeredCommands returns the commands that a person can choose instead of a refused command. The list ends before the first offer
-// that is no complete command, and only fills a form in Slack.
+// offeredCommands returns the commands that a person can choose instead of a refused (Bad) command. In Slack, they are buttons, or open
+// a form. The list ends before the first form whose command is incomplete, because a terminal can't fill in the rest.
 func offeredCommands(answer reply.Answer, catalogue model.Catalogue) (commands []string) {
 	if !answer.Bad {
 		return nil
@@ -84,7 +85,8 @@ func offeredCommands(answer reply.Answer, catalogue model.Catalogue) (commands [
 	return commands
 }
 
-// send sends a proposal to the bot. With --yes, it is sent as `do` sends a command, so the bot asks no question.
+// send sends the bot a command that was typed without `do`. The answer may be a question, if the command needs the person's consent.
+// With --yes, it is sent as `do` sends a command, so the bot asks no question.
 func (client *botClient) send(cmd *cobra.Command, proposal reply.Proposal, flags shortFlags) (answer proposed, err error) {
 	proposal.Key = rand.Text()
 	if flags.yes {

@@ -21,6 +21,8 @@ import (
 
 // This file works on the whole store: through the bot or, if no bot runs, directly.
 
+// snapshot returns `alsbot snapshot`, which backs up alsbot's own store. It writes to a file or, without an argument, to the directories
+// and buckets of store.snapshots.
 func (c *cli) snapshot() *cobra.Command {
 	return &cobra.Command{
 		Use: "snapshot [FILE]", Short: "write a consistent copy of the store, even while the bot runs", Args: cobra.MaximumNArgs(1),
@@ -168,7 +170,8 @@ func withStoreCopy(cfg *config.Config, fn func(store.Store) error) error {
 	return withStore(cfg, func() (store.Store, error) { return app.OpenCopy(cfg) }, fn)
 }
 
-// withStoreForReading works like withIdleStore, for a read that the audit log records. It doesn't migrate a store of an earlier schema:
+// withStoreForReading calls fn with the store while no bot runs, for a command that only adds to the records, as `backup cat` notes its
+// reader in the audit log. Afterwards it updates the file that names the log's last entry. It doesn't migrate a store of an earlier schema:
 // fn then gets a copy, and a warning goes to errOut.
 func withStoreForReading(ctx context.Context, cfg *config.Config, errOut io.Writer, fn func(store.Store) error) error {
 	copied := false

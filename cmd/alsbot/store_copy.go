@@ -14,6 +14,7 @@ import (
 	"alsbot/store"
 )
 
+// store returns `alsbot store`, whose only subcommand copies the store.
 func (c *cli) store() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "store", Short: "move the store to another engine",
@@ -24,6 +25,7 @@ func (c *cli) store() *cobra.Command {
 	return cmd
 }
 
+// storeCopy returns `alsbot store copy`, which copies alsbot's store between a local file and etcd, or into another file.
 func (c *cli) storeCopy() *cobra.Command {
 	var from, to string
 	var replace bool
@@ -61,12 +63,14 @@ func (c *cli) storeCopy() *cobra.Command {
 // printCopied prints what was copied into the store to, such as "etcd:", and how to start alsbot with that store.
 func printCopied(out io.Writer, copied app.Copied, to string) error {
 	records := "all records"
+	// The records aren't counted if the target is a file, which is copied as a whole.
 	if copied.Records > 0 {
 		records = english.Plural(copied.Records, "record", "")
 	}
 
 	engine, _, _ := strings.Cut(to, ":")
 	next := "Do not start it with the old store again: that store lacks the later runs"
+	// If the source was the live store's file, it was renamed, so that no bot starts with it again.
 	if copied.Moved != "" {
 		next = "The old store is now " + copied.Moved
 	}

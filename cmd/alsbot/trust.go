@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/config"
 )
 
+// trust returns `alsbot trust`, which shows the SSH host keys of a cluster's nodes and, with --yes, adds them to known_hosts.
 func (c *cli) trust() *cobra.Command {
 	var yes, asJSON bool
 	cmd := &cobra.Command{
@@ -37,6 +38,7 @@ func (c *cli) trust() *cobra.Command {
 // trustKeys shows the host keys of a cluster, as lines or as JSON. With add, it also adds the unknown keys to known_hosts.
 func trustKeys(cmd *cobra.Command, cfg *config.Config, cluster string, add, asJSON bool) error {
 	hasAdded := false
+	// note records the keys in the audit log. addition.Failed is set if known_hosts couldn't be written.
 	note := func(addition trust.Addition) error {
 		err := noteTrust(cmd.Context(), cfg, addition)
 		hasAdded = err == nil && addition.Failed == ""
