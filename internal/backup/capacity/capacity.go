@@ -65,13 +65,16 @@ type policy struct {
 	extraFiles int // extraFiles is how many more files of each series have to fit.
 }
 
-// need returns the most bytes that a disk's series take. The peak is just after a backup, before retention removes the oldest file.
+// need returns the most bytes that backups take on a disk, summed over its series, such as the dumps of one database.
+// The peak is just after a backup, before retention removes the oldest file.
 func (p policy) need(disk Disk) int64 {
 	var bytes float64
 	for _, series := range disk.Series {
 		kept := generations(p.keep, cmp.Or(series.Every, day))
+		// onHost is backup.keep_on_host, which limits the files on this disk. 0 is no limit.
 		if p.onHost > 0 {
 			kept = min(kept, p.onHost)
+			// The last file that passed a test restore stays too.
 			if series.IsRehearsed {
 				kept++
 			}
@@ -121,7 +124,8 @@ const (
 	year  = 365 * day
 )
 
-// generations returns about how many files of a series retention keeps in the long run. every is the time between two backups.
+// generations estimates how many backups of one thing, such as a database, retention keeps in the long run. every is the time between
+// two backups.
 func generations(keep backups.Keep, every time.Duration) int {
 	// Within contains years, months, days and hours.
 	withinHours := float64(keep.Within[0])*year.Hours() + float64(keep.Within[1])*month.Hours() +

@@ -9,8 +9,8 @@ import (
 	"alsbot/internal/model/backups"
 )
 
-// fixOfNodes says how to make the backups fit on nodes whose disks are too small for the current policy. It prefers keep_on_host, which
-// loses no backup. It offers to keep two files only if a rehearsed or a restored file fits beside them.
+// fixOfNodes says how to make the backups fit on nodes whose disks are too small. It prefers keep_on_host, which keeps older backups only
+// as copies elsewhere, and so loses none. It proposes two files on the node only if a third fits too, for a test or a real restore.
 func fixOfNodes(cfg config.Backup, current policy, tooSmall []Disk) model.Advice {
 	proposals := []policy{
 		{keep: current.keep, onHost: 2, extraFiles: 1},

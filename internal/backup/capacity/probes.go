@@ -26,8 +26,9 @@ func SpaceProbe(c model.Cluster, node string) model.Step {
 	return probeSpace.Probe(node, spaceScript.Command(c.BackupDir)).Tolerated()
 }
 
-// ReadSpace reads the result of SpaceProbe. It returns a node's disk with the series of the last backup there, which it recognizes by
-// the names of the files. The disk has no series before the first backup.
+// ReadSpace reads a node's report of the free space and the files in its backup directory. It returns the space that backups may take,
+// and the size of each file of the last backup. Each such file stands for a series, such as the dumps of one database, which is
+// recognized by the file's name. The disk has no series before the first backup.
 func ReadSpace(c model.Cluster, result model.Result) (disk Disk, isKnown bool) {
 	seen := model.KeyValues(result.Output)
 	free, err := strconv.ParseInt(seen["free"], 10, 64)
@@ -52,6 +53,7 @@ func ReadSpace(c model.Cluster, result model.Result) (disk Disk, isKnown bool) {
 			isCurrent[series] = true
 			disk.Series = append(disk.Series, Series{Size: size, IsTree: c.IsHosts() && strings.HasSuffix(match[0], ".tgz")})
 		}
+		// Retention replaces these files over time, so their space is usable too.
 		if isCurrent[series] {
 			disk.UsableSpace += size
 		}

@@ -25,10 +25,11 @@ func NewRound(files, records []backups.Archive) Round {
 	return r
 }
 
-// series returns what the forecast needs to know of a new file's series. It averages the scheduled backups per day over a week, so that
-// neither a weekend nor one extra backup changes the forecast.
+// series returns what the forecast of disk space needs to know about backups like this new file: their size, and how often they are
+// taken. It averages the scheduled backups per day over a week, so that neither a weekend nor one extra backup changes the forecast.
 func (r Round) series(file backups.Archive) Series {
 	const week = 7 * day
+	// A tree is an archive of files, not a dump.
 	series := Series{Size: file.Size, IsTree: file.Source != nil && !file.Source.Kind.HasServers()}
 	inLastWeek := 0
 	for _, earlier := range r.earlier[file.Series()] {
@@ -45,8 +46,8 @@ func (r Round) series(file backups.Archive) Series {
 	return series
 }
 
-// Nodes returns the disks of the nodes in free, which contains each node's free bytes after the backup. Nodes that mount the same share
-// have one disk.
+// Nodes returns the backup disks of the nodes for the forecast of disk space. free contains each node's free bytes after the backup.
+// The space that the backups take now counts as usable, because retention replaces them. Nodes that mount the same share have one disk.
 func (r Round) Nodes(free map[string]int64) (disks []Disk) {
 	for _, file := range r.files {
 		space, isKnown := free[file.Node]
@@ -72,7 +73,7 @@ func (r Round) Nodes(free map[string]int64) (disks []Disk) {
 	return disks
 }
 
-// earlierBytesBeside returns the size of the earlier files of a new file's series that are in the same directory of the same node.
+// earlierBytesBeside returns the size of the earlier backups of the same data that are in a new file's directory on its node.
 // Files that a person named don't count, because retention never frees their space.
 func (r Round) earlierBytesBeside(file backups.Archive) (bytes int64) {
 	for _, earlier := range r.earlier[file.Series()] {
@@ -84,7 +85,8 @@ func (r Round) earlierBytesBeside(file backups.Archive) (bytes int64) {
 	return bytes
 }
 
-// Directory returns the disk of a directory of copies, given its free bytes. The directory doesn't contain the new files yet.
+// Directory describes a directory of copies for the forecast of disk space: the backups that go there, and the space that they may take.
+// free is its free bytes. The directory doesn't contain the new files yet.
 func (r Round) Directory(dir string, free int64) Disk {
 	disk := Disk{Name: dir, UsableSpace: free}
 	for _, file := range r.files {

@@ -53,7 +53,8 @@ func ScaleProbe(host string, paths []string) model.Step {
 	return probeScale.Probe(host, scaleScript.Command(paths...))
 }
 
-// ReadScale reads the output of ScaleProbe for the same paths. If the probe ran out of time, it estimates the missing sizes.
+// ReadScale returns a host's disks and the sizes of some paths there, from the output of ScaleProbe for the same paths.
+// If the probe ran out of time, it estimates the missing sizes.
 func ReadScale(output []byte, paths []string) Scale {
 	scale := Scale{Sizes: map[string]int64{}}
 	isComplete := false
@@ -116,10 +117,10 @@ func (s Scale) estimateUnmeasured(paths []string) {
 // reservedSpaceOf returns how many bytes the scripts of backups leave free on a disk.
 func reservedSpaceOf(total int64) int64 { return min(total/10, 5<<30) }
 
-// Choose returns the index of the best place for backups among some options, each with a disk for every host. It also returns the
-// keep_on_host that this option needs, or 0.
+// Choose returns the index of the best backup directory among some options, each with a disk for every host. It also returns how many
+// backups may stay on each host with this option (keep_on_host), or 0 for all that retention keeps.
 // The first option on which all of retention or at least two backups fit wins, and after those the first on which one backup fits.
-// Without copies, all of retention has to fit. If nothing fits anywhere, the option with the most free space wins.
+// If the backups have no copies elsewhere, all of retention has to fit. If nothing fits anywhere, the option with the most free space wins.
 func Choose(keep backups.Keep, hasCopies bool, options [][]Disk) (chosen, onHost int) {
 	if keep.Off() {
 		return 0, 0

@@ -40,7 +40,8 @@ func (e *ArchivedError) Remedy() string {
 
 const classHeader = "X-Amz-Storage-Class"
 
-// archived returns the error for an object in archive storage. info is the object's metadata, and may be empty.
+// archived returns the error for an object in archive storage, such as Glacier, with the command that makes it readable again.
+// info is the object's metadata, and may be empty.
 func (b *bucket) archived(name string, info minio.ObjectInfo) *ArchivedError {
 	class := printed.Printable(cmp.Or(info.Metadata.Get(classHeader), "class unknown"), 40)
 	request := "Days=7"
@@ -57,8 +58,9 @@ func (b *bucket) archived(name string, info minio.ObjectInfo) *ArchivedError {
 	return &ArchivedError{place: b.place(name), class: class, isThawing: isThawing, thaw: thaw}
 }
 
-// Dependable returns nil if alsbot can open a copy now, and can expect to do so later. Unlike Open, it also returns an
-// *ArchivedError for a thawed copy, which is readable only for some days. It doesn't compare the content.
+// Dependable returns nil if alsbot can open a backup's copy now, and can expect to do so later. Unlike Open, it also returns an
+// *ArchivedError for a copy that was thawed from storage such as Glacier, and is readable only for some days.
+// It doesn't compare the content.
 func Dependable(ctx context.Context, cfg *config.Config, cluster config.Cluster, c backups.Copy) error {
 	ctx, cancel := context.WithTimeout(ctx, statTimeout)
 	defer cancel()

@@ -122,7 +122,8 @@ func Probe(ctx context.Context, cfg *config.Config, c backups.Copy, recorded []b
 	return backups.Copy{Place: c.Place, SeenAt: now, Seen: state}, nil
 }
 
-// probeState returns Present, Missing or Altered for a copy, by the rules of Probe. An error means that the copy is unreachable.
+// probeState checks by its size whether a backup's copy is still there, and returns Present, Missing or Altered. An error means that the
+// copy is unreachable. In a directory, a copy is Missing only if another of the recorded copies is there: otherwise it may be unmounted.
 func probeState(ctx context.Context, cfg *config.Config, c backups.Copy, recorded []backups.Copy) (string, error) {
 	location, name := splitPlace(c.Place)
 	storage, err := At(cfg, location)

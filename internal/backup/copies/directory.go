@@ -82,7 +82,8 @@ func partSizes(dir string) (sizes map[string]int64) {
 	return sizes
 }
 
-// mountPointOf is like Point, but has no time limit. It walks up from dir until the parent is on another device.
+// mountPointOf returns where the filesystem of a directory is mounted, or "" if that is / or the directory can't be read. It walks up
+// from dir until the parent is on another device. It has no time limit, and blocks while the disk hangs.
 func mountPointOf(dir string) string {
 	info, err := os.Stat(dir)
 	if err != nil {
@@ -104,7 +105,7 @@ func deviceOf(info os.FileInfo) uint64 {
 	return uint64(stat.Dev) //nolint:unconvert // Dev has another type on other systems.
 }
 
-// inRoot opens the directory and makes a call in it, with a time limit.
+// inRoot opens the directory as an os.Root and makes a call in it. It has a time limit, because the disk may be a mount that hangs.
 func inRoot[T any](ctx context.Context, d directory, call func(*os.Root) (T, error)) (T, error) {
 	return timedCall(ctx, d, func() (none T, _ error) {
 		root, err := d.root()

@@ -34,9 +34,9 @@ func (d directory) noAnswerError() error {
 	return fmt.Errorf("the disk of %s on the alsbot host doesn't answer. Check its server, or mount it again", string(d))
 }
 
-// timedCall makes a call that moves little data in a directory, and abandons the call if it takes too long. It fails at once while an
-// earlier call hangs there, so that goroutines don't pile up.
-// If an abandoned call succeeds later, release gets its result. release may be nil.
+// timedCall makes a short file system call in a directory, such as a stat, and abandons the call if it takes too long. That happens on
+// a mount whose server is down. It fails at once while an earlier call hangs there, so that goroutines don't pile up.
+// If an abandoned call succeeds later, release gets its result, for example to close a file. release may be nil.
 func timedCall[T any](ctx context.Context, d directory, call func() (T, error), release func(T)) (none T, _ error) {
 	if d.hangs() {
 		return none, d.noAnswerError()
@@ -57,8 +57,8 @@ func timedCall[T any](ctx context.Context, d directory, call func() (T, error), 
 	return result, callErr
 }
 
-// await runs a call and waits for it. It abandons the call, and returns an error, if the call exceeds the limits or ctx ends. In that
-// case, cleanUp runs once the call returns.
+// await runs a file system call that may hang, and waits for it. Such a call can't be interrupted. So await abandons it, and returns an
+// error, if the call exceeds the limits or ctx ends. In that case, cleanUp runs once the call returns.
 func (d directory) await(ctx context.Context, limits timeLimits, call, cleanUp func()) error {
 	done := make(chan struct{})
 	go func() {

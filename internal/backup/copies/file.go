@@ -29,7 +29,8 @@ type file struct {
 	closed         bool
 }
 
-// Begin opens the partial file of a copy and locks it, so that no other run writes it.
+// Begin starts to write a backup's copy in the directory. It opens the copy under a temporary name and locks it, so that no other run
+// writes it. It fails if the directory's disk isn't mounted or doesn't answer.
 func (d directory) Begin(ctx context.Context, save model.Save) (Draft, error) {
 	f := &file{save: save}
 	f.guard = &guard{ctx: ctx, disk: d, release: f.close}
@@ -54,8 +55,8 @@ func (f *file) Write(p []byte) (int, error) { return f.guard.write(f.write, p) }
 func (f *file) Keep() error                 { return f.guard.do(f.keep) }
 func (f *file) Drop() error                 { return f.guard.do(f.drop) }
 
-// open opens and locks the partial file. If an unencrypted copy of the expected size already exists, it opens that copy instead, so
-// that the caller can compare its content.
+// open opens and locks the temporary file into which a backup's copy is written. If an unencrypted copy of the expected size already
+// exists, it opens that copy instead, so that the caller can compare its content.
 func (f *file) open() (err error) {
 	name := PartName(f.save.Name)
 
@@ -103,7 +104,8 @@ func (f *file) otherFileError(name string) error {
 	return fmt.Errorf("%s on the alsbot host is a different file: move it away", filepath.Join(f.save.Dir, name))
 }
 
-// resume copies the file's present content to sum, and returns its length. Writing continues at that offset.
+// resume continues an interrupted copy. It feeds the bytes that are already in the file to the hash sum, and returns their number.
+// Writing continues at that offset.
 func (f *file) resume(ctx context.Context, sum io.Writer) (n int64, err error) {
 	explain := func(err error) error {
 		return fmt.Errorf("reading what is in %s on the alsbot host: %w", f.save.Dir, err)
@@ -174,6 +176,7 @@ func (f *file) write(p []byte) (int, error) {
 		return n, f.handleWriteError(err)
 	}
 
+	// No sync is running, or its result is already waiting.
 	isDiskIdle := f.syncResult == nil || len(f.syncResult) > 0
 	maySync := isDiskIdle && f.unsynced >= syncEvery
 	mustSync := f.unsynced >= maxUnsynced

@@ -20,7 +20,8 @@ func (d directory) CheckMount(ctx context.Context) error {
 // CheckMount has nothing to check in a bucket.
 func (*bucket) CheckMount(context.Context) error { return nil }
 
-// checkMount is like CheckMount, but has no time limit. It blocks while the disk hangs.
+// checkMount returns an error if /etc/fstab puts the directory on a filesystem that isn't mounted. Copies would otherwise fill the disk
+// below the mount point. It has no time limit, and blocks while the disk hangs.
 func (d directory) checkMount() error {
 	// Without these tables, only the records of earlier copies show that a mount is missing.
 	fstab, _ := os.ReadFile("/etc/fstab")

@@ -21,8 +21,8 @@ func (b *bucket) put(ctx context.Context, key string, from io.Reader, opts minio
 	return err
 }
 
-// putAtGoogle does what put does for Google Cloud Storage. minio-go sends an object there in one request, and
-// would have to hold all of it in memory for the MD5.
+// putAtGoogle uploads an object of unknown size to Google Cloud Storage in parts, each with its MD5. minio-go would send the object
+// there in one request, and would have to hold all of it in memory for the MD5.
 func (b *bucket) putAtGoogle(ctx context.Context, key string, from io.Reader, opts minio.PutObjectOptions) error {
 	uploadID, err := b.core.NewMultipartUpload(ctx, b.name, key, opts)
 	if err != nil {

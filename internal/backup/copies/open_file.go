@@ -16,7 +16,8 @@ type guard struct {
 	buffer    []byte // An abandoned call must not use the memory of its caller.
 }
 
-// transfer makes a call that returns a number of bytes, within the time limits.
+// transfer runs a read or a write on a disk that may hang, and abandons the call if it exceeds the time limits. After that, every
+// further call fails, and the file is closed once the abandoned call returns.
 func (g *guard) transfer(call func() (int, error)) (int, error) {
 	if g.abandoned != nil {
 		return 0, g.abandoned

@@ -84,7 +84,8 @@ func (o *output) objectKey(name string, offset int64) string {
 	return o.key(name) + "/" + fmt.Sprintf("%019d", offset)
 }
 
-// pieces returns the objects of an output, sorted by their offsets. It lists them only if they aren't cached.
+// pieces returns the S3 objects in which a command's output is stored, sorted by their offsets. Objects can't grow, so each write is an
+// object of its own. The bucket is listed only if the objects aren't cached.
 func (o *output) pieces(ctx context.Context, name string) ([]piece, error) {
 	if err := o.check(ctx, name); err != nil {
 		return nil, err
@@ -142,8 +143,8 @@ func (o *output) BlobSize(ctx context.Context, name string) (int64, error) {
 	return sizeOf(pieces), nil
 }
 
-// WriteBlob writes bytes at an offset of an output, as one object. After a crash, the same bytes may arrive again, divided into other
-// pieces. A reader may take them from any piece.
+// WriteBlob stores bytes at an offset of a command's output. S3 objects can't grow, so each write becomes an object of its own, a piece.
+// After a crash, the same bytes may arrive again, divided into other pieces. A reader may take them from any piece.
 func (o *output) WriteBlob(ctx context.Context, name string, offset int64, p []byte) error {
 	pieces, err := o.pieces(ctx, name)
 	if err != nil {
@@ -176,7 +177,8 @@ func (o *output) WriteBlob(ctx context.Context, name string, offset int64, p []b
 	return nil
 }
 
-// ReadBlob reads an output from an offset on, until p is full or the output ends. It returns io.EOF only if there was nothing to read.
+// ReadBlob reads a command's output from an offset on, until p is full or the output ends. The output is stored in several S3 objects,
+// its pieces. ReadBlob returns io.EOF only if there was nothing to read.
 func (o *output) ReadBlob(ctx context.Context, name string, offset int64, p []byte) (n int, err error) {
 	if offset < 0 {
 		return 0, fmt.Errorf("reading output %s: offset %d is negative", name, offset)
@@ -216,7 +218,8 @@ func pieceAt(pieces []piece, position int64) (piece, bool) {
 	return piece{}, false
 }
 
-// readPiece reads from one piece of an output, until p is full or the piece ends. position counts from the start of the whole output.
+// readPiece reads from one of the S3 objects in which a command's output is stored, until p is full or that object ends.
+// position counts from the start of the whole output.
 func (o *output) readPiece(ctx context.Context, name string, from piece, position int64, p []byte) (int, error) {
 	length := min(int64(len(p)), from.end()-position)
 	start := position - from.offset
@@ -238,7 +241,7 @@ func (o *output) readPiece(ctx context.Context, name string, from piece, positio
 	return n, nil
 }
 
-// DeleteBlob removes all pieces of an output.
+// DeleteBlob removes all S3 objects in which a command's output is stored.
 func (o *output) DeleteBlob(ctx context.Context, name string) error {
 	if err := o.check(ctx, name); err != nil {
 		return err

@@ -32,7 +32,8 @@ type ReadResult struct {
 // readBufferSize is the size of the buffer through which a whole copy is read.
 const readBufferSize = 1 << 20
 
-// Read reads a copy to its end. An error says why the copy is unreachable, and nothing is known of the copy then.
+// Read reads a backup's copy to its end, and returns the SHA-256 of its decrypted content, or finds that it is missing or damaged.
+// An error says why the copy is unreachable, and nothing is known of the copy then.
 func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c backups.Copy) (ReadResult, error) {
 	location, name := splitPlace(c.Place)
 	storage, err := At(cfg, location)

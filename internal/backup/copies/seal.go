@@ -25,7 +25,7 @@ type Writer struct {
 	size      int64
 }
 
-// Create begins a copy. The caller must call Close.
+// Create begins to write a backup's copy to a directory or bucket, encrypted with age if save has recipients. The caller must call Close.
 func Create(ctx context.Context, cfg *config.Config, save model.Save) (*Writer, error) {
 	storage, err := At(cfg, save.Dir)
 	if err != nil {

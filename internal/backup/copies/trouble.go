@@ -35,8 +35,8 @@ func isBucketLock(response minio.ErrorResponse) bool {
 	return hasLockCode || strings.Contains(response.Message, "WORM protected")
 }
 
-// explainRemoval is like explain, for the removal of a file. If the bucket refuses all removals, the error is ErrUndeletable, and
-// names no file.
+// explainRemoval says why the bucket didn't remove a file, and what to do. If the bucket refuses all removals, because of a lock or of
+// missing rights, the error is ErrUndeletable, and names no file.
 func (b *bucket) explainRemoval(name string, err error) error {
 	response := minio.ToErrorResponse(err)
 	switch {

@@ -23,7 +23,8 @@ const (
 
 var sampleSum = fmt.Sprintf("%x", sha256.Sum256([]byte(sample)))
 
-// writeSample writes the sample to a storage under a name, in the same way as a copy. dir is the path of a directory, or "" for a bucket.
+// writeSample tests a storage: it writes a tiny file under a name, in the same way as a backup's copy. dir is the path of a directory,
+// or "" for a bucket.
 func writeSample(ctx context.Context, storage Storage, dir, name string) error {
 	draft, err := storage.Begin(ctx, model.Save{Dir: dir, Name: name, Size: int64(len(sample)), SHA256: sampleSum})
 	if err != nil {
@@ -68,8 +69,8 @@ func (b *bucket) TryWriting(ctx context.Context) error {
 	return nil
 }
 
-// Try makes, reads and removes a small copy, as is done with archives. If the bucket locks its objects, the small copy stays for a
-// while, which is no error.
+// Try tests whether the bucket can hold copies of backups: it writes, reads and removes a tiny file, the sample. If the bucket locks its
+// objects, the sample stays for a while, which is no error.
 func (b *bucket) Try(ctx context.Context) error {
 	name, err := b.placeSample(ctx, checkName)
 	if err != nil {
@@ -89,8 +90,8 @@ func (b *bucket) Try(ctx context.Context) error {
 	return nil
 }
 
-// placeSample writes the small file, and returns its name. A bucket that deletes nothing may also refuse to replace the file of an
-// earlier test, and still take new copies.
+// placeSample tests whether the bucket accepts new files: it writes a tiny file, the sample, and returns the name that it used.
+// A bucket that deletes nothing may refuse to replace the sample of an earlier test, and still take new copies.
 func (b *bucket) placeSample(ctx context.Context, name string) (string, error) {
 	err := writeSample(ctx, b, "", name)
 	wasRefused := errors.Is(err, ErrUndeletable) || errors.Is(err, errDenied)
