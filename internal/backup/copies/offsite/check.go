@@ -65,7 +65,8 @@ const clockSlack = time.Hour
 // IsPast reports whether a time is plausible for a file. A file with a time in the future would count as the newest forever.
 func IsPast(t time.Time) bool { return t.Unix() > 0 && time.Until(t) < clockSlack }
 
-// parse decodes and checks the record that is stored for the file with a name. Every error is a *RecordError.
+// parse decodes and checks the JSON record that describes the stored file with a name. Whoever can write to the directory or bucket can
+// forge a record, so no field is trusted. Every error is a *RecordError.
 func parse(raw []byte, name string) (Record, error) {
 	if len(raw) > MaxRecord {
 		return Record{}, &RecordError{Flaw: TooLarge}
@@ -120,7 +121,8 @@ func (r Record) checks() []fieldCheck {
 	return checks
 }
 
-// backupChecks returns the results of checking the fields of r.Backup, which must not be nil.
+// backupChecks checks whether each field of r.Backup, which must not be nil, has a value that alsbot could have written. The record was
+// read from beside a copy, and may be forged or damaged.
 func (r Record) backupChecks() []fieldCheck {
 	b := r.Backup
 	isRunValid := b.Run == "" || idForm.MatchString(b.Run)
@@ -150,7 +152,8 @@ func (r Record) backupChecks() []fieldCheck {
 	}
 }
 
-// IsPart reports whether the description of a source's part, which comes from an untrusted record, is one that alsbot could have written.
+// IsPart reports whether an untrusted record describes the contents of a backup in a way that alsbot could have written. A part is what
+// one backup file contains: a database, a database server's accounts, some paths, or a Compose stack.
 func IsPart(part source.Part) bool {
 	if part.Stack != "" && !source.IsContainerName(part.Stack) {
 		return false
@@ -159,13 +162,14 @@ func IsPart(part source.Part) bool {
 		return false
 	}
 
+	// Only databases have servers.
 	if part.Kind.HasServers() {
 		return isDatabasePart(part)
 	}
 	return isFilesPart(part)
 }
 
-// isFilesPart reports whether a part is a valid backup of paths, or of a Compose stack.
+// isFilesPart reports whether the description of a backup's contents is valid for a backup of paths, or of a Docker Compose stack.
 func isFilesPart(part source.Part) bool {
 	if part.Snapshot != nil && !isSnapshot(*part.Snapshot) {
 		return false
@@ -182,7 +186,7 @@ func isFilesPart(part source.Part) bool {
 	return hasValidPaths && !hasDatabaseFields
 }
 
-// isDatabasePart reports whether a part is a valid dump of either one database or the accounts of a database server.
+// isDatabasePart reports whether the description of a backup's contents is valid for the dump of one database, or of a server's accounts.
 func isDatabasePart(part source.Part) bool {
 	if part.Snapshot != nil || len(part.Paths) > 0 {
 		return false
@@ -197,14 +201,15 @@ func isDatabasePart(part source.Part) bool {
 
 // isSnapshot reports whether the description of a restic snapshot is valid.
 func isSnapshot(snapshot source.Snapshot) bool {
+	// These are the shares of the data that a test restore can read.
 	portions := []string{"", "1/1", "1/4", "2/4", "3/4", "4/4"}
 	hasValidPortions := slices.Contains(portions, string(snapshot.Read)) && slices.Contains(portions, string(snapshot.Flaw))
 	hasValidIDs := model.SHA256Pattern.MatchString(snapshot.ID) && model.SHA256Pattern.MatchString(snapshot.RepositoryID)
 	return hasValidIDs && hasValidPortions && isText(snapshot.Repository) && snapshot.Bytes >= 0
 }
 
-// isLayout reports whether the paths and names of a layout, which a restore passes to a host, are valid. Messages quote the paths of
-// a layout, so those may contain any character.
+// isLayout reports whether an untrusted record's list of the folders, volumes and containers in a backup is valid. A restore passes
+// those paths and names to a host. Messages quote the paths, so those may contain any character.
 func isLayout(layout source.Layout) bool {
 	var names []string
 	for _, place := range layout.Places {

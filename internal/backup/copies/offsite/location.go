@@ -106,8 +106,8 @@ func (l Location) Write(ctx context.Context, r Record) error {
 	return nil
 }
 
-// Update writes a record if its copy has none, or if this installation wrote one with other facts. It leaves a record of another
-// installation alone, and also a record that is unusable or in archive storage.
+// Update keeps the record beside a backup's copy current. It writes r if the copy has no record, or if this installation of alsbot wrote
+// one with other facts. It leaves a record of another installation alone, and also a record that is unusable or in archive storage.
 func (l Location) Update(ctx context.Context, r Record) error {
 	old, err := l.Read(ctx, r.File)
 	switch {
@@ -119,6 +119,7 @@ func (l Location) Update(ctx context.Context, r Record) error {
 		return err
 	}
 
+	// Name is that of the installation that wrote the record.
 	isSameInstallation := old.Name == r.Name
 	isSameFile := old.SHA256 == r.SHA256
 	isUpToDate := isSameFile && reflect.DeepEqual(old.Backup, r.Backup)

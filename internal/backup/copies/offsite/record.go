@@ -82,7 +82,8 @@ type Snapshot struct {
 	Empty bool `json:"empty,omitempty"`
 }
 
-// Describe returns the record of a backup's copy. writer is this installation, and recipients are those to which copies are encrypted.
+// Describe returns the record that is stored beside a backup's copy, so that the backup can be recovered without alsbot's own database.
+// writer is this installation, and recipients are the public keys to which copies are encrypted.
 func Describe(archive backups.Archive, c backups.Copy, writer installation.Identity, recipients []string) Record {
 	record := Record{
 		Version:  Version,
@@ -98,7 +99,7 @@ func Describe(archive backups.Archive, c backups.Copy, writer installation.Ident
 	return record
 }
 
-// backupOf returns what a record stores of an archive. Backup.Archive is the reverse.
+// backupOf returns the facts about a backup that are stored beside its copy, for a later recovery. Backup.Archive is the reverse.
 func backupOf(archive backups.Archive) *Backup {
 	b := &Backup{
 		ID:        archive.Run,
@@ -125,7 +126,7 @@ func backupOf(archive backups.Archive) *Backup {
 	if archive.FailedRehearsal() {
 		b.Unloadable = archive.NotRestored.UTC()
 	}
-	if archive.Source == nil { // The name of a source's file follows from the source.
+	if archive.Source == nil { // File names the step that made the backup. For one of backup.sources, it follows from Source instead.
 		b.Step = archive.File
 	}
 
@@ -137,7 +138,7 @@ func backupOf(archive backups.Archive) *Backup {
 	return b
 }
 
-// Archive returns the backup that a record describes, without its copies.
+// Archive rebuilds alsbot's record of a backup from the facts that were stored beside a copy. The result lists no copies.
 func (b Backup) Archive() backups.Archive {
 	archive := backups.Archive{
 		Run:         b.ID,
@@ -168,6 +169,7 @@ func (b Backup) Archive() backups.Archive {
 
 	if b.Source != nil {
 		archive.File = b.Source.Name()
+		// Add notes about the folders that earlier backups contained and this one doesn't.
 		archive.Notes = archive.Notes.WithLosses(b.Source.Layout)
 	}
 	return archive

@@ -31,7 +31,8 @@ var shipped = sandbox{readOnly: slices.Concat([]string{"/run/lock", "/var/crash"
 // directory doesn't have to exist. It ignores drop-ins and the directory's owner, and blocks while the directory's disk hangs.
 func OutsideSandbox(dir string) bool { return shipped.hides(dir) || shipped.protects(dir) }
 
-// hides reports whether the service can't see a directory, or one of the symbolic links that lead to it.
+// hides reports whether systemd hides a directory from the service, as PrivateTmp= hides /tmp, or one of the symbolic links that lead
+// to it. A BindPaths= entry that is at least as specific makes the path visible again.
 func (s sandbox) hides(dir string) bool {
 	target, links := resolve(dir)
 	for _, path := range append(links, target) {
@@ -42,7 +43,7 @@ func (s sandbox) hides(dir string) bool {
 	return false
 }
 
-// protects reports whether a directory is read-only for the service.
+// protects reports whether systemd makes a directory read-only for the service. The setting with the longest matching path wins.
 func (s sandbox) protects(dir string) bool {
 	target, _ := resolve(dir)
 	readOnly := longestMatch(s.readOnly, target)

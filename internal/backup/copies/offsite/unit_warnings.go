@@ -44,7 +44,8 @@ func UnitWarnings(ctx context.Context, cfg *config.Config) []string {
 	}
 }
 
-// warnings is like UnitWarnings, but has no time limit. It blocks while the disk of one of the directories hangs.
+// warnings returns a warning for each directory of the config to which the systemd unit doesn't let alsbot write, and for each unneeded
+// or harmful entry of ReadWritePaths. It has no time limit, and blocks while the disk of one of the directories hangs.
 func (s service) warnings(cfg *config.Config) []string {
 	var warnings []string
 	add := func(warning string) {
@@ -84,6 +85,7 @@ func (s service) forbiddenDirWarning(key, dir string) (warning string) {
 		warning = fmt.Sprintf("%s: systemd hides %s from the service. %s", key, dir, chooseAnother)
 	case !box.protects(dir):
 		return ""
+		// The unit that alsbot ships would allow the directory.
 	case s.isStrict() && !OutsideSandbox(dir):
 		warning = fmt.Sprintf("%s: systemd makes %s read-only for the service. %s, and run `%s`", key, dir, s.strictFix(), applyUnit)
 	default:
@@ -128,6 +130,7 @@ func (s service) writablePathWarning(entry word) string {
 	case withoutExceptions.hides(entry.path()):
 		return fmt.Sprintf("%s has ReadWritePaths=%s, but systemd hides that directory. Remove the path, and run `%s`",
 			entry.file, entry.text, applyUnit)
+		// The entry is all that its file sets.
 	case !isNeeded && entry.isAlone:
 		return fmt.Sprintf("%s. The service doesn't need that file. Run `sudo rm %s && %s`",
 			problem, shell.Names(entry.file), applyUnit)
@@ -135,6 +138,7 @@ func (s service) writablePathWarning(entry word) string {
 		return fmt.Sprintf("%s. The service doesn't need that path. Remove it, and run `%s`", problem, applyUnit)
 	case isOptional:
 		return ""
+		// The unit that alsbot ships needs no such entry.
 	case s.isStrict() && !OutsideSandbox(entry.path()):
 		return fmt.Sprintf("%s. %s, remove that path, and run `%s`", problem, s.strictFix(), applyUnit)
 	case isAbsent:
