@@ -140,8 +140,8 @@ const Incomplete = "incomplete"
 // IsIncomplete reports whether the backup is verified, but has a gap that nobody accepted.
 func (a Archive) IsIncomplete() bool { return a.Verdict == Verified && len(a.Notes.Gaps()) > 0 }
 
-// With returns the archive with an update applied. Only the fields that are set in the update count. A copy in the update is a new copy
-// if it has a SHA-256, and otherwise a reading of a known copy.
+// With returns the backup's record with an update applied, such as the result of a check or of a test restore. Only the fields that are
+// set in the update count. A copy in the update is a new copy if it has a SHA-256, and otherwise the result of checking a known copy.
 func (a Archive) With(update Archive) Archive {
 	if update.Seen != "" {
 		a.Seen, a.SeenAt = update.Seen, update.SeenAt
@@ -161,6 +161,7 @@ func (a Archive) With(update Archive) Archive {
 		}
 	}
 
+	// These updates apply only to a backup whose data is in a restic repository.
 	if a.snapshot() != nil {
 		if snapshot := update.snapshot(); snapshot != nil {
 			part := *a.Source
@@ -180,7 +181,7 @@ func (a Archive) With(update Archive) Archive {
 }
 
 // updatedCopies returns a new list of an archive's copies with some updates applied. An update with a SHA-256 is a new copy, which
-// replaces any copy at the same place. Any other update is a reading of a known copy.
+// replaces any copy at the same path. Any other update is a reading: it says what a check found of a known copy, such as damage.
 func updatedCopies(known, updates []Copy) []Copy {
 	copies := slices.Clone(known)
 	for _, update := range updates {
@@ -258,13 +259,13 @@ func (a Archive) LeftOut() string {
 	return ", without " + strings.Join(excluded, ", ")
 }
 
-// Word returns one word for the archive's state. That is the result of the last reading if it was bad, "unreachable" for a snapshot
-// whose repository is out of reach, "unloadable" after a failed rehearsal, "incomplete", or else the verdict.
+// Word returns one word for the archive's state. That is what the last check found if it was bad, such as "missing". Otherwise it is
+// "unreachable" for a restic snapshot that is out of reach, "unloadable" after a failed test restore, "incomplete", or else the verdict.
 func (a Archive) Word() string {
 	snapshot := a.snapshot()
 	switch {
-	case snapshot != nil && !placeOf(snapshot).Good():
-		return placeOf(snapshot).Seen
+	case snapshot != nil && !snapshotAsCopy(snapshot).Good():
+		return snapshotAsCopy(snapshot).Seen
 	case a.Verdict == Verified && a.IsInUnreachableRepository():
 		return string(source.Unreachable)
 	case snapshot == nil && a.Spoiled():
@@ -308,12 +309,14 @@ func (a Archive) Taken() time.Time {
 	return a.Begun
 }
 
-// Series names the group of archives that can replace one another. Retention removes an archive only in favor of a later one of its
-// series.
+// Series names the group of backups that contain the same data at different times, such as the dumps of one database on one host.
+// Retention removes an archive only in favor of a later one of its series.
 func (a Archive) Series() string {
+	// Source is set for a database or folder of backup.sources, and File then names it.
 	if a.Source != nil {
 		return a.File + " on " + a.Node
 	}
+	// Otherwise File names the step of a hook or a procedure that made the file. It is empty for an export of ALS.
 	if a.File != "" {
 		return strings.TrimSpace(a.File+" of "+a.Operation+" "+a.Contents) + " on " + kato.NodeName(a.Node)
 	}
@@ -328,8 +331,8 @@ func (a Archive) Series() string {
 	return strings.TrimSpace(name + " " + a.Contents)
 }
 
-// Origin names the run that made the archive, and the export's contents or
-// node if they were chosen. For a file, it names the backup's own ID and its node.
+// Origin tells people where a backup comes from. For an export of ALS, it names the run, and the contents or node if they were chosen.
+// For another file, such as a database dump, it names the backup's own ID, what it contains, and its node.
 func (a Archive) Origin() string {
 	if a.File != "" {
 		return "backup " + a.Run + ", " + a.File + " on " + kato.NodeName(a.Node)

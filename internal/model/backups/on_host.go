@@ -5,13 +5,15 @@ import (
 	"time"
 )
 
-// RetainOnHost decides which archives stay on their nodes although copies could take their place. Those are the newest count of each
-// series, whoever requested them, and all that Retain keeps whatever its Keep says. With a count of 0, all stay.
+// RetainOnHost applies backup.keep_on_host: it decides by ID which archives stay on their nodes although copies could take their place.
+// The newest count archives of each series, such as one database's dumps, stay, whoever requested them. So do those that Retain always
+// keeps, such as one that a person named. With a count of 0, all stay.
 // The caller has to read the copies of an archive before it removes that archive.
 func RetainOnHost(count int, archives []Archive, now time.Time) map[string]Decision {
 	// Retain counts the archives of each requester separately. Marking all as scheduled makes it count them together.
 	asScheduled := slices.Clone(archives)
 	for i, archive := range archives {
+		// Named preserves that a person chose the name, which Scheduled would hide.
 		asScheduled[i].Named = archive.NamedByPerson()
 		asScheduled[i].Scheduled = true
 	}

@@ -43,7 +43,7 @@ type Copy struct {
 	Original bool `json:"-"` // Original is true for the archive itself on its node: see Archive.Places.
 }
 
-// with returns the copy updated with what a reading found of it.
+// with returns the copy's record updated with the result of a check: the copy was only listed, was found good or bad, or was out of reach.
 func (c Copy) with(reading Copy) Copy {
 	switch {
 	// The file is there but wasn't read, so the result of the last full reading stays.
@@ -105,10 +105,10 @@ func (c Copy) rank() (penalty int) {
 }
 
 // Places returns where the archive is, or was: first its node, then its copies. The only place of a restic snapshot is its repository,
-// because the backup's files are only receipts, which contain no data.
+// because that backup's own files only record the snapshot, and contain no data.
 func (a Archive) Places() []Copy {
 	if snapshot := a.snapshot(); snapshot != nil {
-		return []Copy{placeOf(snapshot)}
+		return []Copy{snapshotAsCopy(snapshot)}
 	}
 
 	// The archive is no longer on its node, so only its copies are left.
@@ -117,7 +117,7 @@ func (a Archive) Places() []Copy {
 	}
 
 	original := Copy{Place: a.Place(), Seen: a.Seen, SeenAt: a.SeenAt, Away: a.Away, Original: true}
-	if original.Seen == "" { // The export read the archive to its end.
+	if original.Seen == "" { // Nothing checked the file since the export, which read it to its end.
 		original.Seen = Sound
 		original.SeenAt = a.At
 	}
@@ -134,8 +134,8 @@ func (a Archive) IsInUnreachableRepository() bool {
 	return snapshot != nil && snapshot.State == source.Unreachable
 }
 
-// placeOf describes a restic snapshot as a Copy, so that its state can be handled like that of any other place.
-func placeOf(snapshot *source.Snapshot) Copy {
+// snapshotAsCopy describes a restic snapshot as a Copy, so that its state can be handled like that of a backup's other files.
+func snapshotAsCopy(snapshot *source.Snapshot) Copy {
 	place := Copy{Place: source.RepositoryScheme + snapshot.Repository, Seen: Present, SeenAt: snapshot.Since}
 	switch snapshot.State {
 	case source.Unreachable:
@@ -184,8 +184,8 @@ func (a Archive) Reachable() (n int) {
 	return n
 }
 
-// Unseen says, as a clause, that none of the places where the archive is good can be reached now. It returns "" if one of them can be
-// reached, and also if there is no such place.
+// Unseen returns a clause such as "PATH can't be reached" if all intact files of a backup, the original and its copies, are unreachable.
+// It returns "" if one of them can be reached, and also if none is intact.
 func (a Archive) Unseen() string {
 	var unreachable []string
 	for _, place := range a.Places() {
@@ -205,7 +205,8 @@ func (a Archive) Unseen() string {
 	return strings.Join(unreachable, ", ") + " can't be reached"
 }
 
-// ButUnseen returns a clause that begins with ", but" if the archive is unreachable or only in a node's memory, and otherwise "".
+// ButUnseen returns the caveat that follows a sentence about a backup if the backup is unreachable, or only in a node's memory.
+// The caveat begins with ", but". Otherwise the result is "".
 func (a Archive) ButUnseen() string {
 	if why := a.Unseen(); why != "" {
 		return ", but alsbot can't see it now: " + why
@@ -229,7 +230,8 @@ const (
 	ProofRestored Assurance = "restored" // A rehearsal restored the archive.
 )
 
-// Assurance returns how far it is proven that the archive can be used, and the time of the last such proof. That is zero for ProofListed.
+// Assurance returns the best proof that the archive can be used, and its time: a test restore, or else the last full read of one of its
+// files. Without either, the archive is only on record (ProofListed), and the time is zero.
 func (a Archive) Assurance() (Assurance, time.Time) {
 	if !a.Restored.IsZero() && !a.FailedRehearsal() {
 		return ProofRestored, a.Restored

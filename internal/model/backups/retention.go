@@ -94,7 +94,8 @@ func (k Keep) periodRules() []periodRule {
 	}
 }
 
-// keeps reports whether the rule keeps an archive, and counts it if so. Calls must go from the newest archive to the oldest.
+// keeps reports whether a retention rule, such as "7 daily", keeps an archive, and counts it if so. The rule keeps one archive for each
+// period until its count is used up. Calls must go from the newest archive to the oldest.
 func (r *periodRule) keeps(a Archive) bool {
 	period := r.period(a)
 	if r.left <= 0 || period == r.last {
@@ -128,10 +129,9 @@ type Decision struct {
 	Why    string // Why names the rule that keeps the archive, if it stays.
 }
 
-// Retain decides which archives stay. The caller passes only archives that are
-// on their nodes as they were recorded. Keep applies to each series. Days begin
-// at midnight UTC, and an archive belongs to the day when its export began.
-// Whatever keep says, these stay too:
+// Retain decides which archives stay. The caller passes only archives that are on their nodes as they were recorded. Keep applies to each
+// series, such as the dumps of one database on one host. Days begin at midnight UTC, and an archive belongs to the day when its export
+// began. An adopted archive is one that `alsbot recover` found, and a rehearsal is a test restore. Whatever keep says, these stay too:
 //
 //   - the last verified archive of each series, also on each node that has one,
 //     the last one that lacks nothing that an earlier version of kato exported,
@@ -185,7 +185,7 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Decision {
 	}
 
 	keepLastAdopted(archives, now, decisions)
-	keepLastWithLost(archives, decisions)
+	keepLastWithLostFolder(archives, decisions)
 	for _, archive := range archives {
 		if archive.Held && decisions[archive.Run].Remove { // A held archive stays. It still counted for the other rules.
 			decisions[archive.Run] = Decision{Why: "needed by an open run, or to repeat or undo the last import"}
@@ -205,7 +205,8 @@ func (a Archive) isUnread() bool { return a.isAdopted() && a.Seen != Sound }
 // adoptedStay is how long the last backup from before a recovery stays. The next backups may be of a host that is still empty.
 const adoptedStay = 30 * 24 * time.Hour
 
-// keepLastAdopted changes the decisions so that the newest good adopted archive of each series stays for adoptedStay.
+// keepLastAdopted changes the decisions so that the newest good backup that `alsbot recover` found (adopted) stays for adoptedStay.
+// It does so for each series, such as one database, because the backups after a recovery may be of a host that is still empty.
 func keepLastAdopted(archives []Archive, now time.Time, decisions map[string]Decision) {
 	newest := map[string]Archive{} // by series
 	for _, archive := range archives {
@@ -222,11 +223,12 @@ func keepLastAdopted(archives []Archive, now time.Time, decisions map[string]Dec
 	}
 }
 
-// keepLastWithLost changes the decisions so that a lost folder can still be restored. The newest verified archive of a series lists the
-// folders that it no longer contains, each with the last backup that did. Those backups stay.
-func keepLastWithLost(archives []Archive, decisions map[string]Decision) {
+// keepLastWithLostFolder changes the decisions so that a folder that vanished from a host can still be restored. The newest verified backup
+// of some paths lists the folders that it no longer contains, each with the last backup that did. Those backups stay.
+func keepLastWithLostFolder(archives []Archive, decisions map[string]Decision) {
 	newest := map[string]Archive{} // by series
 	for _, archive := range archives {
+		// The layout lists the folders that a backup covers.
 		hasLayout := archive.Source != nil && len(archive.Source.Layout.Places) > 0
 		if hasLayout && archive.Verdict == Verified && Older(newest[archive.Series()], archive) < 0 {
 			newest[archive.Series()] = archive
@@ -266,7 +268,7 @@ func keepAccounts(archives []Archive, decisions map[string]Decision) {
 	}
 }
 
-// Successor returns the archive that takes the place of one that retention removes: the newest archive of the same series that stays
+// Successor returns the archive that takes the place of one that retention removes: the newest backup of the same data that stays
 // and can be relied on.
 func Successor(removed Archive, archives []Archive, decisions map[string]Decision) (successor Archive, found bool) {
 	for _, archive := range archives {
@@ -275,6 +277,7 @@ func Successor(removed Archive, archives []Archive, decisions map[string]Decisio
 		}
 
 		isIntact := archive.Verdict == Verified && !archive.Spoiled()
+		// `alsbot recover` found such a file, and alsbot hasn't read it yet, or doesn't know what it is a backup of.
 		isUnprovenAdoption := archive.isUnread() || archive.Unsorted
 		if !isIntact || isUnprovenAdoption {
 			continue
@@ -301,8 +304,9 @@ func (a Archive) NamedByPerson() bool {
 	return !a.namedByAlsbot()
 }
 
-// decideSeries stores in decisions whether each archive of one series stays. The series must be sorted, the newest first.
-// An archive competes only with those that contain all its paths, so that a lost path keeps its generations.
+// decideSeries stores in decisions whether each backup of one series, such as one set of folders on a host, stays. The series must be
+// sorted, the newest first. A backup competes only with those that contain all its paths, its rivals.
+// So if /srv/www vanishes from a host, the new backups without it don't push out the old ones with it.
 func decideSeries(keep Keep, series []Archive, now time.Time, decisions map[string]Decision) {
 	isDecided := map[string]bool{}
 	for _, archive := range series {
@@ -339,11 +343,13 @@ func (a Archive) lacksOnly(paths []string) bool {
 	return true
 }
 
-// decideGenerations returns whether each archive of one series stays, and why, by ID. The series must be sorted, the newest first.
+// decideGenerations applies the retention rules, such as "7 daily", to one series of backups, such as the dumps of one database.
+// It returns by ID whether each backup stays, and why. The series must be sorted, the newest first.
 func decideGenerations(keep Keep, series []Archive, now time.Time) map[string]Decision {
 	decisions := map[string]Decision{}
 	usedLastRules := map[string]bool{}
 	rulesByRequester := map[string][]periodRule{}
+	// This describes the rule that keeps all backups within a time before the newest one.
 	withinReason := keep.within()
 	var withinStart time.Time // It is zero until the newest verified archive is found.
 
@@ -395,9 +401,9 @@ func (a Archive) requester() string {
 	return "person " + a.By
 }
 
-// claimLastOfKind applies the rules that each keep the newest verified archive of some kind, and marks in used those that keep this
-// archive. It returns the reason of the first such rule, which is enough for a message, or "".
-// Calls must go from the newest verified archive of a series to the oldest.
+// claimLastOfKind applies the retention rules that each keep only one backup, such as the newest that passed a test restore. It marks
+// in used the rules that keep this archive, so that they keep no older one. It returns the reason of the first such rule, which is
+// enough for a message, or "". Calls must go from the newest verified backup of the same data to the oldest.
 func claimLastOfKind(archive Archive, used map[string]bool) (reason string) {
 	lastVerified := "the last verified"
 	if archive.IsIncomplete() {
@@ -435,8 +441,8 @@ func decideUnclaimed(archive Archive, now time.Time) Decision {
 	return Decision{Remove: true}
 }
 
-// decideSuspect decides about a suspect archive. withinStart is the time after which Keep.Within keeps everything, and withinReason
-// describes that rule. withinStart is zero if no later archive is verified.
+// decideSuspect decides whether retention removes a suspect archive, which is readable but may lack data. withinStart is the time after
+// which Keep.Within keeps everything, and withinReason describes that rule. withinStart is zero if no later archive is verified.
 func decideSuspect(archive Archive, now, withinStart time.Time, withinReason string) Decision {
 	switch {
 	case withinStart.IsZero():
