@@ -29,7 +29,8 @@ func (c *Config) ApprovalOf(cluster string) Approval {
 	return c.findApproval(cluster)
 }
 
-// findApproval computes the result of ApprovalOf, without the cache.
+// findApproval returns the rules of approval that apply to a cluster, without using the cache. They are the general rules, overridden by
+// the cluster's own keys. If other clusters share a machine with it, the strictest of their rules apply.
 func (c *Config) findApproval(cluster string) Approval {
 	cl, ok := c.Cluster(cluster)
 	if !ok {
@@ -71,7 +72,8 @@ func override[T any](target, replacement *T) {
 	}
 }
 
-// strictest returns the rules that demand whatever a or b demands, and allow only what both allow.
+// strictest returns the rules of approval that demand whatever a or b demands, and allow only what both allow. Effects lists the kinds
+// of commands that need approval, such as restart. BreakGlass lists those that a requester may start alone in an emergency.
 func (a Approval) strictest(b Approval) Approval {
 	combined := Approval{
 		ExpiresAfter: min(a.ExpiresAfter, b.ExpiresAfter),

@@ -8,6 +8,7 @@ import (
 
 // check checks the values that are set in the section `approval` at key.
 func (own OwnApproval) check(r *report, key string) {
+	// An effect is a kind of command, such as restart. The first one is read.
 	effectsExceptRead := effects[1:]
 	for i, effect := range own.BreakGlass {
 		r.oneOf(at(key+".break_glass", i), effect, effectsExceptRead...)
@@ -45,8 +46,9 @@ func (r *report) checkApproval(c *Config) {
 	}
 }
 
-// checkApprovalCanBeMet reports rules that the approvers of a cluster can't meet. It reports the mistake at the key that is most likely
-// wrong. A config may have no approvers. That is a mistake only if the cluster sets approval.effects or approval.quorum itself.
+// checkApprovalCanBeMet reports a cluster whose commands need more approvals (the quorum) than it has approvers. It reports the mistake
+// at the key that is most likely wrong. A config may have no approvers. That is a mistake only if the cluster sets approval.effects or
+// approval.quorum itself.
 func (r *report) checkApprovalCanBeMet(c *Config, key string, cl Cluster) {
 	if !c.HasSlack() {
 		return // Nobody can approve yet, and each request says so.
@@ -130,10 +132,11 @@ func differingKeys(a, b Approval) string {
 	return strings.Join(keys, ", ")
 }
 
-// warnEffects warns of a list that requires approval for a weaker effect but not for a stronger effect. Listing one effect doesn't
-// imply the others.
+// warnEffects warns if milder commands need approval but more dangerous ones don't, as with `effects: [restart]` without destroy.
+// Listing one effect doesn't imply the others.
 func (c *Config) warnEffects(key string, listed []string) {
 	weaker := ""
+	// The effects go from the mildest to the most dangerous.
 	for _, effect := range effects {
 		if slices.Contains(listed, effect) {
 			weaker = effect

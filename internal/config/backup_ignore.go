@@ -7,9 +7,11 @@ import (
 	"alsbot/internal/model/coverage"
 )
 
-// checkIgnore checks backup.ignore, whose entries are written PATTERN or HOST:PATTERN. listKey is the path of that list.
+// checkIgnore checks backup.ignore, which lists the data that needs no backup. Its entries are written PATTERN or HOST:PATTERN.
+// listKey is the path of that list.
 func (c Cluster) checkIgnore(r *report, listKey string) {
 	isALS := c.Core != ""
+	// The cluster sets the list itself, and didn't get it from `defaults`.
 	isOwnList := !r.isInherited(listKey)
 	if len(c.Backup.Ignore) > 0 && isALS && isOwnList {
 		r.warn(listKey, "has no effect, because it is only for clusters with `kind: hosts`: remove it")

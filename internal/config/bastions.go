@@ -45,7 +45,7 @@ func hasShortForm(t reflect.Type) bool {
 }
 
 // expandShortForm turns a bastion, a host or a list of them that is written as one text into the map or the list that the text stands for.
-// t is the type that the text is read as.
+// For example, the hosts "web1,web2" become [{address: web1}, {address: web2}]. t is the type that the text is read as.
 func expandShortForm(text string, t reflect.Type) any {
 	switch {
 	case t == bastionType:

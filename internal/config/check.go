@@ -133,6 +133,7 @@ func isLoopback(host string) bool {
 	return err == nil && ip.IsLoopback()
 }
 
+// check checks the section `store`, which says where alsbot keeps its own records.
 func (s Store) check(r *report) {
 	r.oneOf("store.engine", s.Engine, "bolt", "etcd")
 	r.required("store.path", s.Path)

@@ -34,7 +34,7 @@ func (c Cluster) check(r *report, key string) {
 	r.checkEncrypt(key+".backup", c.Backup.AgeRecipients, c.Backup.Encrypt)
 }
 
-// checkSharable checks the optional keys that `defaults` may have too.
+// checkSharable checks those optional keys of a cluster that the section `defaults` may also set for all clusters.
 func (c Cluster) checkSharable(r *report, key string) {
 	c.checkRoll(r, key+".roll")
 	c.checkOS(r, key+".os")
@@ -68,8 +68,8 @@ func (c Cluster) checkSharable(r *report, key string) {
 	c.checkIgnore(r, key+".backup.ignore")
 }
 
-// checkFormerNames checks the key `formerly`, so that the records under a former name belong to only one cluster. It allows another
-// cluster to have that name now, because only the records in the store show whether that is right.
+// checkFormerNames checks the key `formerly`, with which a renamed cluster keeps the records under its old name. No two clusters may claim
+// the same former name. Another cluster may have that name now, because only the records in the store show whether that is right.
 func (r *report) checkFormerNames(clusters []Cluster) {
 	presentNameOf := map[string]string{} // The keys are the former names that were seen so far.
 	for i, c := range clusters {
@@ -89,6 +89,7 @@ func (r *report) checkFormerNames(clusters []Cluster) {
 	}
 }
 
+// check checks a cluster's section `backup` at key: its directories, encryption keys, retention and limits.
 func (b Backup) check(r *report, key string) {
 	if b.Directory != "" && !isCleanPath(b.Directory) {
 		r.add(key+".directory", "%s should be a clean absolute path, such as /mnt/nas", shown(b.Directory))
@@ -131,7 +132,7 @@ func (r *report) checkAddresses(key string, addresses map[string]string) {
 	}
 }
 
-// checkNodes checks the list of the nodes that a cluster's core may name. Each entry is an IP address, a network or a host name.
+// checkNodes checks the list of the machines that an ALS cluster may report as its nodes. An entry is an IP address, a network or a name.
 func (c Cluster) checkNodes(r *report, key string) {
 	for i, entry := range c.Nodes {
 		network, err := netip.ParsePrefix(entry)

@@ -9,7 +9,8 @@ import (
 // Several keys limit something to a list of clusters, and each may name groups. Load replaces a group by its clusters, so nothing
 // after Load finds a group in such a list.
 
-// clusterLists returns pointers to the config's lists of clusters that mean all clusters when they are empty.
+// clusterLists returns pointers to the lists that limit a freeze, a notification target, a procedure or a hook to some clusters.
+// Such a list means all clusters when it is empty.
 func (c *Config) clusterLists() (lists []*[]string) {
 	for i := range c.Freezes {
 		lists = append(lists, &c.Freezes[i].Clusters)
@@ -50,6 +51,7 @@ func (r *report) checkClusterList(c *Config, listKey string, names []string) {
 // expandGroups replaces each group by its clusters in all lists of clusters. It must run after the checks, because they report
 // positions in the lists as written.
 func (c *Config) expandGroups() {
+	// A procedure keeps only the listed clusters on which it can run.
 	for i, proc := range c.Procedures {
 		if !c.containsGroupAll(proc.Clusters) {
 			c.Procedures[i].Clusters = c.runnableClusters(proc)
@@ -98,12 +100,13 @@ func (c *Config) withMembers(names []string) []string {
 	return expanded
 }
 
-// runnableClusters returns the clusters of a procedure's list on which the procedure can run. If there is none, it returns the list
-// unchanged, because an empty list would mean all clusters. checkFit reports that mistake.
+// runnableClusters returns the clusters of a procedure's list on which the procedure can run, such as those that have its hosts. If there
+// is none, it returns the list unchanged, because an empty list would mean all clusters. checkFit reports that mistake.
 func (c *Config) runnableClusters(proc Procedure) []string {
 	var runnable []string
 	for _, name := range c.withMembers(proc.Clusters) {
 		cluster, _ := c.Cluster(name)
+		// Misfit returns the reason why the procedure can't run there.
 		if proc.Misfit(cluster) == "" {
 			runnable = append(runnable, name)
 		}
@@ -115,8 +118,8 @@ func (c *Config) runnableClusters(proc Procedure) []string {
 	return runnable
 }
 
-// checkFitOfGroup reports a mistake if a procedure can run on no member of a group. Otherwise it warns of each member on which the
-// procedure can't run.
+// checkFitOfGroup reports a mistake if a procedure is meant for a group of clusters, but can run on none of them. Otherwise it warns of
+// each cluster on which the procedure can't run, for example because it names a host that the cluster lacks.
 func (r *report) checkFitOfGroup(key string, proc Procedure, members []Cluster) {
 	canRunOn := func(member Cluster) bool { return proc.Misfit(member) == "" }
 	if !slices.ContainsFunc(members, canRunOn) {

@@ -335,8 +335,8 @@ func (c Cluster) AccessOf(general Access) Access {
 	}
 }
 
-// Opens returns the time from now until approved restarts may start on this
-// cluster. It is 0 while a window is open, or if there are no windows.
+// Opens returns the time from now until the cluster's next maintenance window, in which approved restarts may start. It is 0 while
+// a window is open, or if there are no windows.
 func (c Cluster) Opens(now time.Time) time.Duration {
 	if len(c.Windows) == 0 {
 		return 0

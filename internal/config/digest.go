@@ -54,8 +54,9 @@ func (c *Config) Digest() (string, error) {
 	return hex.EncodeToString(sum[:]), nil
 }
 
-// omitNewerDefaults prepares a copy of a cluster for the config's digest. It sets each newer key that has its default to the zero value,
-// which JSON omits. Where 0 is a real setting, -1 takes its place, so that the setting still differs from the default.
+// omitNewerDefaults prepares a copy of a cluster for the config's hash, which must not change when a release adds a key. It sets each
+// newer key that has its default to the zero value, which JSON omits.
+// Where 0 is a real setting, -1 takes its place, so that the setting still differs from the default.
 func omitNewerDefaults(cl *Cluster) {
 	const explicitZero = -1
 

@@ -27,8 +27,8 @@ type Undecided struct {
 // IsForSnapshots reports whether the choice is missing in store.snapshots.
 func (u Undecided) IsForSnapshots() bool { return len(u.Clusters) == 0 }
 
-// Undecided returns the locations for which the config has chosen neither a key nor unencrypted files. The locations of the copies of
-// backups come first, and those of the store's snapshots last.
+// Undecided returns the directories and buckets for which the config has neither an encryption key nor `encrypt: false`. Those for the
+// copies of backups come first, and those for the snapshots of alsbot's own store last.
 func (c *Config) Undecided() (undecided []Undecided) {
 	for _, cl := range c.Clusters {
 		mayHaveBackups := !cl.IsHosts() || len(cl.Backup.Sources) > 0 || slices.ContainsFunc(c.Procedures, Procedure.producesFiles)

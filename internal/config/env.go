@@ -34,7 +34,7 @@ func (r *reader) applyEnv(tree map[string]any, environ []string) {
 const emptiableKey = "monitoring.newrelic.source"
 
 // applyVariable applies the environment variable name=value to old, which is the part of the config at path and is read as type t.
-// subkeys are the remaining parts of the variable's name, which lead from path to the key that the variable sets.
+// subkeys are the remaining parts of the variable's name. For ALSBOT_STORE__ETCD__USER at the path store, they are etcd and user.
 // It returns the new value at path, or nil if there is none, such as after a mistake.
 func (r *reader) applyVariable(path, name, value string, subkeys []string, old any, t reflect.Type) any {
 	if len(subkeys) == 0 {
@@ -44,6 +44,7 @@ func (r *reader) applyVariable(path, name, value string, subkeys []string, old a
 	// One variable sets a whole map. Only the groups are set one by one.
 	isSetAsWhole := t.Kind() == reflect.Map && t != groupsType
 	if isScalar(t) || isSetAsWhole {
+		// places says where each key was set, so that the message names the variable.
 		r.places[path] = name
 		r.add(path, "has no keys below it: use the variable %s", envName(path))
 		return nil

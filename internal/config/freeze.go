@@ -18,7 +18,8 @@ func (r *report) parseDay(key, text string) (day time.Time, ok bool) {
 	return day, err == nil
 }
 
-// checkFreeze checks the freeze at key. Days without a year may be in any order, because a yearly freeze may span New Year.
+// checkFreeze checks the freeze at key, which is a span of days on which no change starts. Days without a year may be in any order,
+// because a yearly freeze may span New Year.
 func (r *report) checkFreeze(c *Config, f Freeze, key string) {
 	from, hasFrom := r.parseDay(key+".from", f.From)
 	to, hasTo := r.parseDay(key+".to", f.To)

@@ -45,8 +45,8 @@ func (f Freeze) Ends(at time.Time) time.Time {
 // leapGap is how many years can lie between one 29 February and the next.
 const leapGap = 8
 
-// Next returns the beginning and the end of the freeze's period that contains a time, or of the next period. Both are zero if the
-// freeze is over for good. Days are counted in the zone of that time.
+// Next returns when the freeze, a span of days without changes, begins and ends: the span that contains a time, or else the next one.
+// Both are zero if the freeze is over for good. Days are counted in the zone of that time.
 func (f Freeze) Next(at time.Time) (begin, end time.Time) {
 	from, _ := calendar.Read(f.From)
 	to, _ := calendar.Read(f.To)

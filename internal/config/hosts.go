@@ -40,8 +40,8 @@ type Roll struct {
 // budgetForm matches a value of max_unavailable. Its groups are the number and the percent sign.
 var budgetForm = form(`^([0-9]{1,6}) ?(%?)$`)
 
-// Budget returns how many of the cluster's nodes may be out of service at once. A percentage is rounded down, to at least 1.
-// ALS nodes go one at a time.
+// Budget returns how many of the cluster's nodes may be out of service at once, according to roll.max_unavailable, such as 2 or 25%.
+// A percentage is rounded down, to at least 1. ALS nodes go one at a time.
 func (c Cluster) Budget() int {
 	parts := budgetForm().FindStringSubmatch(c.Roll.MaxUnavailable)
 	if parts == nil || !c.IsHosts() {

@@ -23,7 +23,8 @@ var (
 // reservedHostNames have another meaning in `on`, or could be mistaken for the alsbot host.
 var reservedHostNames = []string{onAll, onCore, "localhost", "localhost."}
 
-// checkKind checks the keys that only one kind of cluster has.
+// checkKind checks the keys that only one kind of cluster has. A cluster of plain hosts lists them in `hosts`, and an ALS cluster names
+// its main node in `core`.
 func (c Cluster) checkKind(r *report, key string) {
 	switch {
 	case c.Kind == KindHosts:
@@ -108,7 +109,8 @@ func (r Roll) parts() []rollPart {
 	return []rollPart{{"drain", r.Drain}, {"healthy", r.Healthy}, {"undrain", r.Undrain}}
 }
 
-// checkRoll checks the section `roll` at key: its limits, and its steps for drain, healthy and undrain.
+// checkRoll checks the section `roll` at key, which says how alsbot works on one host after the other. It has limits, and the steps that
+// take a host out of service (drain), check it (healthy) and put it back (undrain).
 func (c Cluster) checkRoll(r *report, key string) {
 	c.checkBudget(r, key+".max_unavailable")
 	c.checkObserveAndIgnore(r, key)
@@ -120,7 +122,7 @@ func (c Cluster) checkRoll(r *report, key string) {
 			commands.check(stepKey, key, s.Name, onAll, s.Run)
 			commands.checkExpect(stepKey, s.Expect)
 			r.checkPatience(stepKey, s)
-			c.checkFor(r, stepKey+".for", s.For)
+			c.checkNodeSelectors(r, stepKey+".for", s.For)
 
 			isHealthCheck := part.key == "healthy"
 			runsOnALSNode := !c.IsHosts() && (s.On == "" || s.On == onCore)
@@ -138,7 +140,7 @@ func (c Cluster) checkRoll(r *report, key string) {
 	}
 }
 
-// checkBudget checks roll.max_unavailable, which is a number of hosts or a percentage.
+// checkBudget checks roll.max_unavailable, which says how many hosts may be out of service at once, as a number or a percentage.
 func (c Cluster) checkBudget(r *report, key string) {
 	budget := c.Roll.MaxUnavailable
 	if budget == "" {
@@ -161,12 +163,14 @@ func (c Cluster) checkBudget(r *report, key string) {
 	}
 }
 
-// checkDelegates checks the key `on` in the steps of all rolls. It may name a host of any cluster, and has to mean exactly one machine.
+// checkDelegates checks the drain, healthy and undrain steps that run on another host, such as a load balancer. Their key `on` may name
+// a host of any cluster, and has to mean exactly one machine.
 func (r *report) checkDelegates(c *Config) {
 	machines := sync.OnceValue(func() *machine.Index { return c.resolveMachines().index })
 	for i, cl := range c.Clusters {
 		for _, part := range cl.Roll.parts() {
 			for k, s := range part.steps {
+				// Without `on`, the step runs on the node that is being worked on.
 				if s.On == "" {
 					continue
 				}
@@ -186,7 +190,7 @@ func (r *report) checkDelegates(c *Config) {
 	}
 }
 
-// checkOS checks the section `os` at key.
+// checkOS checks the section `os` at key, which limits how alsbot patches, restarts and reboots the nodes.
 func (c Cluster) checkOS(r *report, key string) {
 	if c.OS.MaxAge <= 0 {
 		r.add(key+".max_age", "must be more than zero, such as 14d")
@@ -308,7 +312,7 @@ func (h Hook) AppliesTo(cluster string) bool {
 }
 
 // misfit says why one command of a procedure can't run on the cluster, and how to fix that. It returns "" if the command can run there.
-// name, on and run are the command's keys.
+// name is the command's name, and run its words. on says where it runs, such as all, role:db or web1.
 func (c Cluster) misfit(name, on string, run []string) string {
 	if c.lacksHost(on) {
 		return fmt.Sprintf("%s runs on %s, which isn't a host of @%s: correct its `on`", shown(name), on, c.Name)
@@ -334,7 +338,8 @@ func (c Cluster) misfit(name, on string, run []string) string {
 	return ""
 }
 
-// lacksHost reports whether a command's `on` names a single host that the cluster doesn't have. An ALS cluster has no named hosts.
+// lacksHost reports whether a command's `on`, which says where it runs, names a single host that the cluster doesn't have.
+// An ALS cluster has no named hosts.
 func (c Cluster) lacksHost(on string) bool {
 	if !c.IsHosts() {
 		return isHostName(on)
@@ -353,8 +358,8 @@ func (c Cluster) lacksHost(on string) bool {
 // isHostName reports whether a value of `on` has the form of a plain host's name.
 func isHostName(on string) bool { return hostNameForm().MatchString(on) && on != onAll && on != onCore }
 
-// checkFit reports a procedure that can't run on a cluster that it lists. A procedure for all clusters is a mistake only if it can run
-// on none of them.
+// checkFit reports a procedure that can't run on a cluster that it lists, for example because it names a host that the cluster lacks.
+// A procedure for all clusters is a mistake only if it can run on none of them. Misfit returns the reason, or "" if it can run.
 func (r *report) checkFit(c *Config, key string, proc Procedure) {
 	mayBeTheCause := func(m Mistake) bool { return within(m.Path, key) || strings.HasPrefix(m.Path, "clusters") }
 	if slices.ContainsFunc(r.problems, mayBeTheCause) {

@@ -16,8 +16,8 @@ var (
 	hostsType = reflect.TypeFor[[]Host]()
 )
 
-// completeAddresses turns the short forms of the hosts, the cores and the bastions of all clusters into their full forms.
-// It removes the entries of hosts that have a mistake.
+// completeAddresses gives the hosts, the main ALS nodes (cores) and the bastions of all clusters their full addresses. For example, web1
+// becomes web1:22, and a range of hosts becomes one entry for each. It removes the entries of hosts that have a mistake.
 func (r *report) completeAddresses(c *Config) {
 	for i := range c.Clusters {
 		cl := &c.Clusters[i]

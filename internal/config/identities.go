@@ -16,8 +16,8 @@ type Identities struct {
 
 const noAgent = "none"
 
-// completeIdentities replaces ~/ in the paths of ids by the home directory, and reports mistakes. key is the path of a cluster, a host
-// or a bastion, and identityFile is its identity_file.
+// completeIdentities checks the SSH keys and the agent in a section `identities`, and replaces ~/ in their paths by the home directory.
+// key is the path of a cluster, a host or a bastion, and identityFile is its identity_file.
 func (r *report) completeIdentities(key, identityFile string, ids *Identities) {
 	if ids == nil {
 		return

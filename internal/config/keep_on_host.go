@@ -17,8 +17,8 @@ func (c *Config) KeepOnHostNow(cl Cluster) int {
 	return cl.Backup.FilesOnHost()
 }
 
-// checkKeepOnHost checks what keep_on_host needs from the other keys. It isn't called for `defaults`, which may leave those keys to
-// the clusters.
+// checkKeepOnHost checks that a cluster with keep_on_host, which keeps older backups only as copies, also has copies and retention.
+// It isn't called for `defaults`, which may leave those keys to the clusters.
 func (c Cluster) checkKeepOnHost(r *report, key string) {
 	remove := "remove this key"
 	if r.isInherited(key) {

@@ -183,7 +183,8 @@ func (r *reader) readFile(path string) (map[string]any, error) {
 	return map[string]any{}, r.err()
 }
 
-// finishSchedules moves the schedules that have mistakes to Broken, expands the schedules on groups, and indexes the result by name.
+// finishSchedules moves the schedules that have mistakes to Broken, so that only they don't run. It turns each schedule on a group into
+// one for each cluster, and indexes the result by name.
 func (c *Config) finishSchedules(problems []Mistake) {
 	valid := c.Schedules[:0:0]
 	for i, s := range c.Schedules {

@@ -56,7 +56,8 @@ func (c *Config) resolveMachines() *machineCache {
 	return &machineCache{index: machine.NewIndex(listings), builtFrom: addresses}
 }
 
-// machineListings returns one entry of the index of machines for the cluster's core and for each of its hosts.
+// machineListings returns the cluster's entries for the index that finds out which configured names are the same machine. There is one
+// for the main node of an ALS cluster (its core), and one for each plain host.
 func (c *Cluster) machineListings() (listings []machine.Listing) {
 	add := func(node, address string) {
 		if address != "" {
@@ -102,8 +103,8 @@ func (a *clusterAddresses) matches(cl *Cluster) bool {
 	return true
 }
 
-// Machines says which names in the config are one machine. Load resolves them once. For a Config that a program has built or
-// changed itself, each call resolves them again.
+// Machines returns the index that says which names in the config are the same machine, such as a host that two clusters list. Load builds
+// it once. For a Config that a program has built or changed itself, each call builds it again.
 func (c *Config) Machines() *machine.Index {
 	cannotChange := c.loading || c.isSealed()
 	if cannotChange || c.machines.isCurrentFor(c.Clusters) {
@@ -196,6 +197,7 @@ func (c *Config) warnSharedMachines(i int) {
 	cl := c.Clusters[i]
 	key := at("clusters", i)
 	others := c.Machines().Sharing(cl.Name)
+	// Only the later of two such clusters gets the warning.
 	if len(others) > 0 && c.index[others[0]] < i {
 		switch first := c.Clusters[c.index[others[0]]]; {
 		case cl.IsHosts():

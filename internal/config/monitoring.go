@@ -27,6 +27,7 @@ var (
 	sourceForm     = form(`^deb [A-Za-z0-9_./+@=:,\[\]-]+( [A-Za-z0-9_./+@=:,\[\]-]+)*$`)
 )
 
+// check checks the section at key that says how New Relic's monitoring agent is installed and started on a node.
 func (n NewRelic) check(r *report, key string) {
 	if n.LicenseKey != "" && !licenseKeyForm().MatchString(n.LicenseKey.Reveal()) {
 		r.add(key+".license_key", "should be 40 letters and digits (the value isn't shown)")

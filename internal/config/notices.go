@@ -22,7 +22,8 @@ var usualNotice = Notice{After: time.Minute, Mention: []string{"rejected", "expi
 // finalStates are the states in which a run can end.
 var finalStates = []string{"succeeded", "unconfirmed", "failed", "cancelled", "lost", "rejected", "expired", "void"}
 
-// NoticeIn returns the rules for mentions in a channel: its own entry, or else the entry for every channel.
+// NoticeIn returns the rules that say when a run's requester is mentioned in a Slack channel: the channel's own entry of `notices`, or
+// else the entry for every channel. An entry that only announces outages to the owners of apps (OwnersOf) doesn't count.
 func (c *Config) NoticeIn(channel string) Notice {
 	var fallback Notice
 	isGeneral := func(n Notice) bool { return len(n.OwnersOf) == 0 }
@@ -71,6 +72,7 @@ func (c *Config) ChannelsOf(cluster Cluster) []string {
 	return slices.DeleteFunc(channels, func(channel string) bool { return channel == "" })
 }
 
+// checkNotices checks the list `notices`, which says for each Slack channel when requesters are mentioned, and which outages it announces.
 func (r *report) checkNotices(c *Config) {
 	for i, n := range c.Notices {
 		key := at("notices", i)

@@ -36,8 +36,8 @@ var (
 // onProblem is the event for all problems that have no event of their own.
 const onProblem = "problem"
 
-// Notified returns the names of the targets that receive an event on a cluster. An empty cluster matches all clusters, and an empty
-// event matches any event.
+// Notified returns the names of the webhooks and mail targets that receive an event, such as "failed", on a cluster. An empty cluster
+// matches all clusters, and an empty event matches any event.
 func (c *Config) Notified(event, cluster string) (names []string) {
 	for _, n := range c.Notify {
 		receivesEvent := slices.Contains(n.On, event)
@@ -53,7 +53,7 @@ func (c *Config) Notified(event, cluster string) (names []string) {
 	return names
 }
 
-// hasDailyReportFor reports whether a schedule makes a daily report on one of a target's clusters.
+// hasDailyReportFor reports whether a schedule makes a daily report on one of the clusters that a webhook or mail target covers.
 func (c *Config) hasDailyReportFor(target Notify) bool {
 	for _, s := range c.Schedules {
 		if !s.Daily() {
@@ -61,6 +61,7 @@ func (c *Config) hasDailyReportFor(target Notify) bool {
 		}
 
 		isCovered := func(cluster string) bool { return c.ScheduleCovers(s, cluster) }
+		// An empty list means all clusters.
 		if len(target.Clusters) == 0 || slices.ContainsFunc(target.Clusters, isCovered) {
 			return true
 		}
@@ -81,6 +82,7 @@ type Mail = mailurl.Mail
 // for mail. The error doesn't show the URL.
 func (n Notify) Mail() (m Mail, ok bool, err error) { return mailurl.Parse(n.URL.Reveal(), isHost) }
 
+// checkNotify checks the list `notify`, whose entries are the webhooks and mail addresses that get notifications outside Slack.
 func (r *report) checkNotify(c *Config) {
 	for i, n := range c.Notify {
 		key := at("notify", i)
@@ -96,7 +98,7 @@ func (r *report) checkNotify(c *Config) {
 	}
 }
 
-// problemOfTarget says what is wrong with a target's URL, without showing the URL. It returns "" if the URL is valid.
+// problemOfTarget says what is wrong with the URL of a webhook or mail target, without showing the URL. It returns "" if the URL is valid.
 func problemOfTarget(n Notify) string {
 	_, isMail, err := n.Mail()
 	if err != nil {

@@ -196,8 +196,9 @@ func elements(doc yaml.Node) []*yaml.Node {
 	return doc.Content
 }
 
-// completeProcedures fills in the defaults of procedures and hooks. A command runs on the core, or on all nodes if its procedure is
-// a roll. A failed check stops its procedure, and a failed step of a hook stops the command.
+// completeProcedures fills in the defaults of procedures and hooks, the commands that the config defines. A command runs on the cluster's
+// main node (core), or on all nodes if its procedure goes through them one by one (Roll).
+// A failed check stops its procedure, and a failed step of a hook stops the command.
 func (c *Config) completeProcedures() {
 	setDefaultOn := func(steps []Step, on string) {
 		for i := range steps {

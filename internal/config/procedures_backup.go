@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// checkBackupParam checks a procedure's param of the kind backup. A procedure may have only one, and one of its steps has to use it.
+// checkBackupParam checks a procedure's param of the kind backup, with which people choose a backup file, for example to restore it.
+// A procedure may have only one, and one of its steps has to use it.
 func (r *report) checkBackupParam(key string, proc Procedure) {
 	hasBackupParam := false
 	for i, param := range proc.Params {

@@ -30,6 +30,7 @@ const (
 // builtinPlaceholders are the names that {NAME} may have besides those of a procedure's params.
 var builtinPlaceholders = []string{"RUN", "CLUSTER"}
 
+// checkProcedures checks the list `procedures`, whose entries are commands that the config defines, each with its params and steps.
 func (r *report) checkProcedures(c *Config) {
 	hosts := c.allHostNames()
 	for i, proc := range c.Procedures {
@@ -91,6 +92,7 @@ func (c *commandChecker) checkStep(key, list string, step Step, effect string) {
 	c.refuseFor(key, step)
 }
 
+// checkHooks checks the list `hooks`, whose entries add steps before and after one of alsbot's commands.
 func (r *report) checkHooks(c *Config) {
 	commands := commandChecker{report: r, hosts: c.allHostNames()}
 	for i, hook := range c.Hooks {
@@ -198,8 +200,8 @@ func shellOperator(run []string) string {
 	return ""
 }
 
-// checkProduces checks the path of the file that the step at key makes. effect is the effect of the step's procedure. Two runs must
-// not make the same file, because the later run would replace the backup of the earlier run.
+// checkProduces checks a step's key `produces`, which names the backup file that the step makes. effect says what the step's procedure
+// does, such as read. Two runs must not make the same file, because the later run would replace the backup of the earlier run.
 func (c *commandChecker) checkProduces(key string, s Step, effect string) {
 	key += ".produces"
 	if s.Produces == "" {
@@ -230,6 +232,7 @@ func (c *commandChecker) checkPlaceholders(key string, run []string, i int) {
 		hasDollar := match[1] != ""
 
 		_, isDeclared := c.params[name]
+		// In the steps that surround the work on one node, such as drain, these two names stand for that node.
 		namesNode := name == "NODE" || name == "ADDRESS"
 		isNodeParam := c.forNode && namesNode && !hasDollar
 		isParam := isDeclared || isNodeParam

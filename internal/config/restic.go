@@ -86,8 +86,9 @@ func (rs Restic) check(r *report, key string) {
 
 func isForbiddenInAddress(r rune) bool { return unicode.IsSpace(r) || !unicode.IsPrint(r) || r == '`' }
 
-// checkIncremental checks what incremental sources need from the other keys of the section `backup` at key. alsbotS3 is alsbot's own
-// storage, whose key no host may get. It isn't called for `defaults`, which may leave those keys to the clusters.
+// checkIncremental checks that a cluster that backs up files with restic (`incremental: true`) has a repository, a password and a location
+// for copies. key is its section `backup`. alsbotS3 is alsbot's own storage, whose key no host may get.
+// It isn't called for `defaults`, which may leave those keys to the clusters.
 func (c Cluster) checkIncremental(r *report, key string, alsbotS3 S3) {
 	i := slices.IndexFunc(c.Backup.Sources, func(s Source) bool { return s.Incremental })
 	if i < 0 {

@@ -21,8 +21,9 @@ var (
 // longestObservation limits roll.observe, because the first host is out of service for that time.
 const longestObservation = time.Hour
 
-// checkObserveAndIgnore checks the keys `observe` and `ignore` of the roll at key, which control how a host is compared with its baseline.
-// An entry of `ignore` is a port, a mount point, or the name or pattern of a unit or a site.
+// checkObserveAndIgnore checks two keys of the section `roll` at key, which control how a host is checked after alsbot worked on it.
+// `observe` is how long restarted services must keep running. `ignore` lists what needn't be back: a port, a mount point, or the name
+// or pattern of a unit or a site.
 func (c Cluster) checkObserveAndIgnore(r *report, key string) {
 	if c.Roll.Observe < time.Second || c.Roll.Observe > longestObservation {
 		r.add(key+".observe", "must be between 1s and 1h, such as 30s")
@@ -50,9 +51,9 @@ func (c Cluster) checkObserveAndIgnore(r *report, key string) {
 	}
 }
 
-// checkFor checks a list that selects nodes by name or by role:NAME, such as the key `for` of a roll's step. For an ALS cluster, it
-// checks only the form, because the nodes are known only when a run is planned.
-func (c Cluster) checkFor(r *report, listKey string, selectors []string) {
+// checkNodeSelectors checks a list that selects nodes by name or by role:NAME, such as the key `for` of a drain step. For an ALS cluster,
+// it checks only the form, because the nodes are known only when a run is planned.
+func (c Cluster) checkNodeSelectors(r *report, listKey string, selectors []string) {
 	if len(selectors) == 0 {
 		return
 	}

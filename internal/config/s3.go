@@ -96,6 +96,7 @@ func (r *report) checkLocation(key, location, example string) {
 	}
 }
 
+// check checks the section store.snapshots, which says where alsbot writes daily snapshots of its own store, and how many it keeps.
 func (s Snapshots) check(r *report) {
 	const key = "store.snapshots"
 	s.To.check(r, key+".to")

@@ -42,7 +42,7 @@ func (c *Config) Expand(s Schedule) (expanded []Schedule) {
 
 	for _, cluster := range members {
 		zone := cluster.Zone
-		if s.TakesOneAtATime() { // The members share each scheduled time.
+		if s.TakesOneAtATime() { // The clusters run one after the other, so they need the same scheduled time.
 			zone = members[0].Zone
 		}
 
@@ -67,8 +67,8 @@ func (c *Config) LeaveOut(member Schedule, why string) {
 	c.warnf("schedule %s leaves out @%s, %s", member.Name, member.Cluster, why)
 }
 
-// SchedulesAsWritten undoes Expand: it returns one schedule for each entry of the config. Timezone is empty if the members of a schedule
-// have different zones.
+// SchedulesAsWritten returns one schedule for each entry of the config. Load split each schedule on a group into one for each cluster,
+// its members, and this merges them again. Timezone is empty if the members of a schedule have different zones.
 func (c *Config) SchedulesAsWritten() (entries []Schedule) {
 	for _, s := range c.Schedules {
 		last := len(entries) - 1
@@ -88,8 +88,8 @@ func (c *Config) SchedulesAsWritten() (entries []Schedule) {
 	return entries
 }
 
-// ScheduleOn returns the position in Schedules of the schedule with a name, or -1 if there is none. For a schedule on a group, it
-// returns the position of the member for the given cluster.
+// ScheduleOn returns the position in Schedules of the schedule with a name, or -1 if there is none. A schedule on a group of clusters has
+// one entry (a member) for each cluster, and ScheduleOn then returns that of the given cluster.
 func (c *Config) ScheduleOn(name, cluster string) int {
 	i := c.ScheduleIndex(name)
 	if i < 0 || !c.Schedules[i].IsMember() {
@@ -104,8 +104,9 @@ func (c *Config) ScheduleOn(name, cluster string) int {
 	return -1
 }
 
-// ScheduleKey returns the Key under which a run of the named schedule on a cluster is recorded. A run never counts for another cluster,
-// even if the config has changed since the run was requested.
+// ScheduleKey returns the key under which a run of the named schedule on a cluster is recorded. That is the name alone, or a text such as
+// "nightly @prod-eu" if the schedule covers a group or now names another cluster.
+// So a run never counts for another cluster, even if the config has changed since the run was requested.
 func (c *Config) ScheduleKey(name, cluster string) string {
 	i := c.ScheduleIndex(name)
 	if i < 0 || cluster == "" {

@@ -56,6 +56,7 @@ func parseScalar(text string, t reflect.Type) (any, error) {
 	switch v := pointer.Interface().(type) {
 	case *time.Duration:
 		return span.ParseDuration(text)
+		// This is a span such as 1y6m: years, months, days and hours.
 	case *[4]int:
 		return span.Parse(text)
 	case *slog.Level:
@@ -111,8 +112,9 @@ func (r *reader) readScalar(path, text string, t reflect.Type) any {
 	return withoutEndingSlash(path, text)
 }
 
-// typeOfKey returns the type of the value at a key of the section at path, whose type is t. If there is no such key, it reports a
-// mistake at place, and returns nil. The mistake doesn't show the value, which may be a token under a misspelled name.
+// typeOfKey returns the Go type of a key in the config's section at path, whose type is t. If there is no such key, it reports a mistake
+// at place, which is a line of the file or a variable, and returns nil.
+// The mistake doesn't show the value, which may be a token under a misspelled name.
 func (r *reader) typeOfKey(place, path, key string, t reflect.Type) reflect.Type {
 	if t.Kind() == reflect.Map {
 		return t.Elem()

@@ -26,7 +26,8 @@ func isUnsharableKey(path string) bool {
 	return isInDefaults && slices.Contains(unsharableKeys, key)
 }
 
-// moveDefaultsToClusters moves the keys of `defaults` into the clusters of a tree. It keeps the section in r.shared for the checks.
+// moveDefaultsToClusters copies the keys of the section `defaults` into each cluster of the config's raw tree, and removes that section.
+// Plain hosts get no keys that only ALS has. It keeps the section in r.shared for the checks.
 func (r *reader) moveDefaultsToClusters(tree map[string]any) error {
 	shared, _ := tree[sharedSection].(map[string]any)
 	delete(tree, sharedSection)
@@ -82,7 +83,7 @@ func (r *reader) inherit(path string, section map[string]any, key string, value 
 	}
 }
 
-// checkShared checks `defaults` by itself, so that a mistake is found even if no cluster inherits it.
+// checkShared checks the section `defaults` as if it were a cluster, so that a mistake is found even if no cluster inherits it.
 func (r *reader) checkShared() {
 	if r.shared == nil {
 		return
@@ -118,7 +119,7 @@ func (r *report) origin(path string) string {
 }
 
 // isMissingThroughDefaults reports whether a cluster lacks the key at path only because that key has a mistake in `defaults`, or is
-// misspelled there.
+// misspelled there. For example, clusters[0].user is then missing because of defaults.user, and needs no message of its own.
 func (r *report) isMissingThroughDefaults(path string) bool {
 	sharedPath := clusterPath().ReplaceAllLiteralString(path, sharedSection)
 	isKeyOfCluster := sharedPath != path

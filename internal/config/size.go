@@ -36,7 +36,7 @@ var (
 // minWithoutUnit is the smallest number that is accepted as bytes without a unit.
 const minWithoutUnit = 1 << 20
 
-// UnmarshalText implements encoding.TextUnmarshaler.
+// UnmarshalText parses a size such as 500GiB or 1,5TiB. It refuses a small number without a unit, which is probably not meant as bytes.
 func (s *Size) UnmarshalText(text []byte) error {
 	written := string(text)
 	if decimalComma().MatchString(written) {

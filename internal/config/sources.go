@@ -78,8 +78,8 @@ func (s Source) Resolved() source.Source {
 	return resolved
 }
 
-// completeSources gives each cluster with sources the default backup.directory, if it has none. It also removes the sources that an
-// ALS cluster inherited from `defaults`.
+// completeSources gives each cluster that lists databases or paths in backup.sources the default backup.directory, if it has none.
+// It also removes the sources that an ALS cluster inherited from `defaults`, because only plain hosts can have them.
 func (r *report) completeSources(c *Config) {
 	for i := range c.Clusters {
 		backup := &c.Clusters[i].Backup
@@ -92,7 +92,7 @@ func (r *report) completeSources(c *Config) {
 	}
 }
 
-// checkSources checks backup.sources, which is the list at listKey.
+// checkSources checks backup.sources, the list at listKey of the databases, paths and Compose projects that plain hosts back up.
 func (c Cluster) checkSources(r *report, listKey string) {
 	if len(c.Backup.Sources) > 0 && !c.IsHosts() {
 		r.add(listKey, "is only for clusters with `kind: hosts`: remove it. On ALS, `export cluster` takes the backup")
@@ -103,18 +103,20 @@ func (c Cluster) checkSources(r *report, listKey string) {
 		c.checkSource(r, at(listKey, i), s)
 	}
 
+	// A series is one thing that is backed up on one host, such as a database.
 	if least := c.leastSeries(); least > source.MaxSeries {
 		r.warn(listKey, "has at least %d series, and `backup` takes at most %d: divide the cluster", least, source.MaxSeries)
 	}
 }
 
-// checkSource checks the entry of backup.sources at key.
+// checkSource checks the entry of backup.sources at key, which names some databases, paths or Compose projects to back up.
 func (c Cluster) checkSource(r *report, key string, s Source) {
 	if len(s.byKind()) != 1 {
 		r.add(key, "needs exactly one of postgresql, mariadb, mysql, paths and compose: write it like {postgresql: all} or {paths: [/etc]}")
 	}
 
 	for kind, names := range s.byKind() {
+		// Only the kinds of databases have servers.
 		if kind.HasServers() {
 			r.checkDatabases(key+"."+string(kind), names, s.Exclude)
 		}
@@ -142,7 +144,7 @@ func (c Cluster) checkSource(r *report, key string, s Source) {
 	}
 
 	if len(c.Hosts) > 0 && !slices.Equal(s.On, []string{onAll}) { // `defaults` has no hosts.
-		c.checkFor(r, key+".on", s.On)
+		c.checkNodeSelectors(r, key+".on", s.On)
 	}
 }
 
@@ -180,17 +182,18 @@ func (r *report) checkStacks(key string, names []string) {
 	}
 }
 
-// leastSeries counts the series of backups that follow from the config alone. The cluster may have more, because the databases and
-// projects that "all" stands for are known only on the hosts.
+// leastSeries counts the things that the config names to back up (series), such as one database on one host. The cluster may have more,
+// because the databases and projects that "all" stands for are known only on the hosts.
 func (c Cluster) leastSeries() (count int) {
 	for _, host := range c.Hosts {
-		count += c.leastSeriesOn(host)
+		count += c.leastSeriesOfHost(host)
 	}
 	return count
 }
 
-// leastSeriesOn counts the distinct series of backups that the config names for one host.
-func (c Cluster) leastSeriesOn(host Host) int {
+// leastSeriesOfHost counts the distinct things that the config names to back up on one host (series), such as a database or a set of paths.
+// It is a lower bound, because only the host knows which databases "all" stands for.
+func (c Cluster) leastSeriesOfHost(host Host) int {
 	names := map[string]bool{}
 	for _, entry := range c.Backup.Sources {
 		s := entry.Resolved()

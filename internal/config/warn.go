@@ -114,7 +114,8 @@ func (c *Config) warnCluster(i int) {
 	}
 }
 
-// warnSchedules warns of schedules whose successes are reported nowhere, and of time zones that are probably not the intended ones.
+// warnSchedules warns of schedules that leave their successes to a daily report that no schedule makes. It also warns of time zones that
+// are probably not the intended ones.
 func (c *Config) warnSchedules() {
 	hasDailyReport := slices.ContainsFunc(c.Schedules, Schedule.Daily)
 	for i, s := range c.Schedules {
@@ -127,7 +128,7 @@ func (c *Config) warnSchedules() {
 	}
 }
 
-// warnNotify warns of targets that receive no events, or wait for a daily report that no schedule makes.
+// warnNotify warns of webhooks and mail targets that receive no events, or wait for a daily report that no schedule makes.
 func (c *Config) warnNotify() {
 	for i, n := range c.Notify {
 		if len(n.On) == 0 {

@@ -27,7 +27,8 @@ func (w Watch) check(r *report) {
 	}
 }
 
-// warnWatch warns of checks that are so frequent that they cause false alerts, and of targets that wait for checks that are turned off.
+// warnWatch warns if the periodic health checks of the clusters are so frequent that they cause false alerts. If they are turned off,
+// it warns of webhooks and mail targets that wait for their events.
 func (c *Config) warnWatch() {
 	if every := c.Watch.Every; every > 0 && every < shortWatchEvery {
 		c.warnf("watch.every: is only %s: a role that is starting, or a short network failure, can cause an alert", every)

@@ -70,10 +70,11 @@ func (r *reader) readNode(file, path string, n *yaml.Node, t reflect.Type) any {
 	return nil
 }
 
-// readSingleValue reads a YAML scalar as type t. Some types with several values may be written as one value too.
-// It returns nil for an empty value, and for a wrong value, which it reports.
+// readSingleValue reads a YAML scalar as type t, for the key at path. Some lists and maps may be written as one value too, such as
+// `hosts: web1,web2`. It returns nil for an empty value, and for a wrong value, which it reports.
 func (r *reader) readSingleValue(file, path string, n *yaml.Node, t reflect.Type) any {
 	if n.Tag == "!!null" {
+		// This is a group of clusters without a value.
 		if t == groupsType.Elem() && within(path, "groups") {
 			return []any{} // checkGroups reports the empty group.
 		}
@@ -106,7 +107,8 @@ func (r *reader) readSingleValue(file, path string, n *yaml.Node, t reflect.Type
 	return nil
 }
 
-// standsForList reports whether a single value may be written instead of a list with one element, at the key at path with type t.
+// standsForList reports whether the key at path, of type t, accepts a single value instead of a list with one element.
+// For example, `paths: /etc` may stand for `paths: [/etc]`.
 func standsForList(path, value string, t reflect.Type) bool {
 	if t == locationsType {
 		return true
@@ -117,6 +119,7 @@ func standsForList(path, value string, t reflect.Type) bool {
 		return true
 	}
 
+	// These are the key `for` of a step, and all keys in an entry of backup.sources.
 	isForOrInSource := strings.HasSuffix(path, "].for") || strings.Contains(path, "backup.sources[")
 	return isForOrInSource && t.Kind() == reflect.Slice
 }
