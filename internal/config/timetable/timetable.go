@@ -77,7 +77,8 @@ func (tt Timetable) Next(t time.Time) time.Time {
 // IsValid makes a Timetable a gocron.Cron. It never fails, because Parse has checked the line.
 func (tt Timetable) IsValid(string, *time.Location, time.Time) error { return nil }
 
-// nextReal finds the first slot after t in real time. Between two changes of the clocks, it treats the zone as a fixed offset.
+// nextReal returns the cron line's first time (slot) after t, counting real hours. So an hourly job runs in both of the hours that have
+// the same name when summer time ends. Between two changes of the clocks, it treats the zone as a fixed offset.
 func (tt Timetable) nextReal(t time.Time) time.Time {
 	for {
 		_, clockChange := t.In(tt.Zone).ZoneBounds()
@@ -124,7 +125,8 @@ func inZone(t time.Time, loc *time.Location) time.Time {
 // maxClockChange is more than any zone's clock has ever been put forward or back at once.
 const maxClockChange = 3 * time.Hour
 
-// nextWall finds the next slot on a wall clock that never changes, and converts it to an instant in the zone.
+// nextWall returns the cron line's first time (slot) after t, so that a daily job runs exactly once on the day of a clock change.
+// It finds the slot on a wall clock that never changes, and converts it to an instant in the zone.
 func (tt Timetable) nextWall(t time.Time) time.Time {
 	spec := tt.spec
 	spec.Location = time.UTC
@@ -144,7 +146,8 @@ func wallClock(t time.Time) time.Time {
 	return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, time.UTC)
 }
 
-// instantOf returns the instant at which the wall clock first shows a time, or jumps over it.
+// instantOf returns the instant at which the clocks of the zone first show a date and time, or jump over it. If summer time skips from
+// 02:00 to 03:00, then 02:30 becomes 03:00. A time that occurs twice becomes its first occurrence.
 func (tt Timetable) instantOf(wall time.Time) time.Time {
 	t := time.Date(wall.Year(), wall.Month(), wall.Day(), wall.Hour(), wall.Minute(), wall.Second(), 0, tt.Zone)
 	start, end := t.ZoneBounds()
@@ -172,8 +175,8 @@ func (tt Timetable) instantOf(wall time.Time) time.Time {
 // maxSlots limits how many slots are recorded for one gap, such as a time when alsbot was down.
 const maxSlots = 500
 
-// Between lists the slots after last and up to now. It returns the newest maxSlots, and the number of earlier ones. It stops when
-// ctx ends.
+// Between lists the times (slots) at which a schedule was due after last and up to now, for example while alsbot was down. It returns
+// the newest maxSlots, and the number of earlier ones. It stops when ctx ends.
 func Between(ctx context.Context, table Timetable, last, now time.Time) (times []time.Time, more int) {
 	for t := table.Next(last); !t.IsZero() && !t.After(now); t = table.Next(t) {
 		if ctx.Err() != nil {

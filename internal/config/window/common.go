@@ -13,8 +13,8 @@ const searchLimit = 60 * 24 * time.Hour
 // seasons contains a moment in winter and a moment in summer.
 var seasons = []time.Time{time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC), time.Date(2026, time.July, 1, 0, 0, 0, 0, time.UTC)}
 
-// Common narrows each window of own to the times at which each of the other lists has an open window too. It omits a window that
-// would then stay closed in winter or in summer, so the result may be nil.
+// Common narrows each maintenance window of own to the times at which each of the other lists has an open window too. It omits a window
+// that would then stay closed in winter or in summer, so the result may be nil.
 func Common(own []Window, others ...[]Window) (common []Window) {
 	if len(others) == 0 {
 		return own
@@ -31,8 +31,9 @@ func Common(own []Window, others ...[]Window) (common []Window) {
 	return common
 }
 
-// nextCommon returns the first moment at or after from when a window that Common narrowed is open: the window itself is open, and so is
-// one window of each list in w.within. It returns a time in the far future if there is no such moment within searchLimit.
+// nextCommon returns the first moment at or after from when this maintenance window is open, and so is one window of each list in
+// w.within. Those are the windows of other clusters on the same machines.
+// It returns a time in the far future if there is no such moment within searchLimit.
 func (w Window) nextCommon(from time.Time) time.Time {
 	for t := from; t.Sub(from) <= searchLimit; {
 		next := w.nextOwn(t)

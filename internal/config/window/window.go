@@ -153,8 +153,8 @@ func (w Window) Next(t time.Time) time.Time {
 	return w.nextOwn(t)
 }
 
-// nextOwn returns the first moment at or after t that is within the window's own days and hours, whatever Common added. For the zero
-// Window, it returns a time in the far future.
+// nextOwn returns the first moment at or after t that is within the window's own days and hours. It ignores the windows of other clusters
+// in w.within. For the zero Window, it returns a time in the far future.
 func (w Window) nextOwn(t time.Time) time.Time {
 	if w.zone == nil {
 		return never(t)
