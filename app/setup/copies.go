@@ -62,8 +62,8 @@ func (s *Setup) askCopies(ctx context.Context) error {
 	return flagError("copies", err)
 }
 
-// tryCopiesAnswer puts a typed location of copies into the options. It returns an error if the config can't use the location, or if the
-// location shares a disk with a host's data and the person doesn't accept that.
+// tryCopiesAnswer puts the directory or bucket that the person typed for the copies of backups into the options. It returns an error if the
+// config can't use that location, or if it shares a disk with a host's data and the person doesn't accept that.
 func (s *Setup) tryCopiesAnswer(ctx context.Context, answer string) error {
 	if err := checkLocation(answer); err != nil {
 		return err
@@ -73,6 +73,7 @@ func (s *Setup) tryCopiesAnswer(ctx context.Context, answer string) error {
 	}
 
 	err := s.plan(ctx)
+	// An InputError means that the config would be invalid with this location.
 	if errors.As(err, new(InputError)) {
 		return fmt.Errorf("alsbot can't use %q. Choose a name of letters, digits and the signs _ . + @ = -", answer)
 	}
@@ -112,8 +113,8 @@ func (s *Setup) useCopies(ctx context.Context, location string) (err error) {
 	return nil
 }
 
-// examinePresentCopyDir examines the directory for copies that the config already has, unless this call names another location.
-// It ignores a failure: if the directory's file server is down, `alsbot check` reports that later.
+// examinePresentCopyDir finds out on which disk or file server the config's present directory for copies of backups is. It does nothing if
+// this run of setup names another location. It ignores a failure: if the file server is down, `alsbot check` reports that later.
 func (s *Setup) examinePresentCopyDir(ctx context.Context) error {
 	if dir := s.present().Copies; s.options.Copies == "" && filepath.IsAbs(dir) {
 		s.copyDir, _ = service.Examine.Run(ctx, service.CopyDirRequest{Directory: dir, Data: s.ownDataPaths()})
@@ -122,7 +123,8 @@ func (s *Setup) examinePresentCopyDir(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// ignoreExportedCopies leaves the copies out of the backups, if their directory is mounted from one of alsbot's own hosts.
+// ignoreExportedCopies keeps alsbot from backing up its own copies of backups, if one of its hosts is the file server that stores them.
+// It adds an entry such as "nas1:/export/alsbot" to Options.Exports, which later goes into backup.ignore.
 func (s *Setup) ignoreExportedCopies() {
 	var hosts []firstconfig.Server
 	if s.options.Copies != "" { // If the location stays the same, an earlier call has already handled the hosts of the config.
@@ -135,13 +137,15 @@ func (s *Setup) ignoreExportedCopies() {
 	}
 
 	for _, h := range hosts {
+		// Export is the directory's path on the file server. It is "" if the mount doesn't show that path.
 		if s.isFileServer(h) && s.copyDir.Export != "" {
 			s.options.Exports = prose.Unique(append(slices.Clip(s.options.Exports), h.Name+":"+s.copyDir.Export))
 		}
 	}
 }
 
-// ownDataPaths returns the paths on the alsbot host that get a backup, either by the present config or after this call.
+// ownDataPaths returns the paths that get a backup on the machine that runs alsbot, by the present config or after this run of setup.
+// Setup uses them to warn if the copies of the backups would be on the same disk as this data.
 func (s *Setup) ownDataPaths() (paths []string) {
 	for _, h := range s.present().Hosts {
 		if h.IsOwn {
@@ -154,6 +158,7 @@ func (s *Setup) ownDataPaths() (paths []string) {
 			continue
 		}
 
+		// Live contains the data directories of database servers.
 		paths = slices.Concat(paths, []string{"/etc"}, server.Data.Live)
 		for _, item := range server.Data.Items {
 			isOnLocalDisk := item.Path != "" && !item.IsShare
@@ -166,8 +171,8 @@ func (s *Setup) ownDataPaths() (paths []string) {
 	return paths
 }
 
-// isOwn reports whether a host of the new config is the alsbot host. The inspection of this call wins over h.IsOwn, which is only true
-// once the service trusts the host's key.
+// isOwn reports whether a host of the new config is the machine that runs alsbot. If setup has just inspected the host, that result counts.
+// h.IsOwn is only the fallback, because it stays false until the service trusts the host's SSH key.
 func (s *Setup) isOwn(h change.Host) bool {
 	for _, server := range s.options.Servers {
 		if server.ID() == h.ID() {
@@ -177,7 +182,8 @@ func (s *Setup) isOwn(h change.Host) bool {
 	return h.IsOwn
 }
 
-// hostsBesideCopies returns the hosts whose copies are on the host itself, and so would be lost together with the data.
+// hostsBesideCopies returns the hosts that store the copies of their own backups, and so would lose data and copies together.
+// That is this machine if the copies share a disk with its data, or the file server from which the directory for copies is mounted.
 func (s *Setup) hostsBesideCopies() (names []string) {
 	for _, h := range s.preview.Config.Hosts {
 		sharesLocalDisk := s.isOwn(h) && s.copyDir.IsBesideData
@@ -204,8 +210,8 @@ func (s *Setup) describeSharedDisk(hosts []string) string {
 	return fmt.Sprintf("%s is on a disk of %s, so that host's copies would be lost with its data.", s.preview.Config.Copies, prose.List(hosts))
 }
 
-// useBucket makes a bucket the location of the copies. The URL and the keys of its storage come from the environment. If that has no
-// access key, useBucket asks the person.
+// useBucket makes an S3 bucket the location for the copies of backups. The URL and the keys of its storage come from the environment.
+// If that has no access key, useBucket asks the person, unless setup runs with --yes or without a terminal.
 func (s *Setup) useBucket(ctx context.Context, location string) error {
 	bucket := change.Bucket{
 		Endpoint:  normalizeEndpoint(os.Getenv("ALSBOT_S3__ENDPOINT"), location),

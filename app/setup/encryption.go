@@ -27,14 +27,14 @@ func (s *Setup) checkEncryptionFlags() error {
 
 var errKeysComeLater = errors.New("this call may make new keys, which nobody can have saved yet. Use --keys-saved in a call of its own")
 
-// chooseEncryption decides whether the copies get encrypted, and then puts a new age identity into the options. The first call encrypts
-// unless it has --no-encrypt. A later call only encrypts with --encrypt.
+// chooseEncryption decides whether the copies of backups get encrypted. If so, it puts a new age key into the options. Without a config
+// yet, setup encrypts unless it has --no-encrypt. With an existing config, it only starts to encrypt with --encrypt.
 func (s *Setup) chooseEncryption(context.Context) error {
 	s.options.NoEncrypt = s.NoEncrypt
 	s.options.KeysSaved = s.KeysSaved
 
 	encrypts := !s.NoEncrypt && (s.isFirst() || s.Encrypt)
-	isSilentDefault := !s.Encrypt && s.TakesDefaults // Nobody chose the encryption, and nobody will be asked to save the key.
+	isSilentDefault := !s.Encrypt && s.TakesDefaults // With --yes alone, nobody chose to encrypt or is asked to save the key.
 	switch {
 	case s.isFirst() && s.KeysSaved:
 		return flagError("keys-saved", errKeysComeLater)
@@ -51,6 +51,7 @@ func (s *Setup) chooseEncryption(context.Context) error {
 	}
 
 	s.options.Encrypt = identity.String()
+	// With --yes, the key takes effect before it is saved elsewhere, so alsbot has to remind the person.
 	s.options.KeysUnsaved = s.TakesDefaults
 	return nil
 }
@@ -60,11 +61,14 @@ func (s *Setup) chooseEncryption(context.Context) error {
 func (s *Setup) hasOnlyKey() bool {
 	return slices.ContainsFunc(s.options.Servers, func(server change.Server) bool {
 		isOnlyServer := server.IsOwn && len(s.options.Servers) == 1
+		// MayRebootSelf is set for the server that was named as localhost.
 		return server.MayRebootSelf || isOnlyServer
 	})
 }
 
-// mustSaveKeysFirst reports whether the new keys take effect only after the person has confirmed that they are saved.
+// mustSaveKeysFirst reports whether new keys may only take effect after the person has confirmed that they are saved on another machine.
+// That always applies to replaced SSH keys and to a new restic password. For a new encryption key, it applies if a config exists already,
+// or if this machine would have both the data and the only key. With --yes, an encryption key never waits.
 func (s *Setup) mustSaveKeysFirst() bool {
 	if len(s.keys) > 0 || s.hasNewPassword() {
 		return true

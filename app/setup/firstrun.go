@@ -79,7 +79,8 @@ func (s *Setup) Run(ctx context.Context) (err error) {
 	return nil
 }
 
-// readState reads what is set up already, and refuses a command line that doesn't fit it. A first call gets this machine's time zone.
+// readState reads the service's present config, if there is one, and refuses a command line that doesn't fit it. Without a config, the
+// command line has to name a host, and the time zone defaults to that of this machine.
 func (s *Setup) readState(ctx context.Context) (err error) {
 	if s.state, err = service.ReadState.Run(ctx, struct{}{}); err != nil {
 		return err
@@ -97,7 +98,8 @@ func (s *Setup) readState(ctx context.Context) (err error) {
 	return nil
 }
 
-// checkRemoval refuses `--remove web1 web2`, which would retire one host and keep the other.
+// checkRemoval refuses `--remove web1 web2`, where the person forgot the comma between two hosts of the config. --remove would get only
+// web1, and web2 would count as a host to set up.
 func (s *Setup) checkRemoval() error {
 	if len(s.Remove) == 0 {
 		return nil
@@ -129,8 +131,8 @@ func (s *Setup) present() change.Overview {
 	return *s.state.Config
 }
 
-// tryOptions edits the options, and updates the preview. If the edited options give no valid config, it changes nothing, and returns an
-// InputError.
+// tryOptions applies edit to the changes that the person has asked for so far, and has root work out the resulting config as s.preview.
+// It writes no file. If that config would be invalid, it keeps the earlier options, and returns an InputError.
 func (s *Setup) tryOptions(ctx context.Context, edit func(*change.Options)) error {
 	options := s.options
 	edit(&options)
@@ -225,7 +227,8 @@ func (s *Setup) applyPlan(ctx context.Context) (isDone bool, err error) {
 	return service.Install.Run(ctx, installation)
 }
 
-// preparation lists what root has to prepare before the new config can work: the directory for copies, SSH keys and host keys.
+// preparation lists what root has to prepare before the new config can work: the directory for copies of backups, SSH keys and host keys.
+// Rotations are the SSH keys that --new-key replaces, and Coming gets the public half of each new key.
 func (s *Setup) preparation() service.Preparation {
 	preparation := service.Preparation{HostKeys: s.visit.Keys, Coming: map[string]string{}, Rotations: s.preview.Rotations}
 	if s.makesDirectory() {
@@ -235,6 +238,7 @@ func (s *Setup) preparation() service.Preparation {
 	for _, server := range s.options.Servers {
 		h, _ := s.preview.Config.Host(server.Server)
 		preparation.Hosts = append(preparation.Hosts, h)
+		// IsLocal marks this machine if setup inspected it without SSH. Root then creates the service's login here.
 		if server.IsLocal {
 			preparation.Local = &h
 		}
@@ -290,6 +294,7 @@ func (s *Setup) start(ctx context.Context) error {
 		return err
 	}
 
+	// Restores has a command for each host that lacks all its data, as after a rebuild.
 	if len(outcome.Restores) > 0 {
 		s.offerRestores(outcome.Restores)
 		if hasFailed {

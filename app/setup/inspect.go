@@ -21,8 +21,8 @@ import (
 // thisMachine is the name by which a person names the alsbot host on the command line.
 var thisMachine = hostform.Host{Host: "localhost"}
 
-// inspect finds the data on the servers of this call, and adds the servers to the options. It uses the service's login for the hosts of
-// the config, root for this machine, and the person's login for the rest.
+// inspect searches the servers on the command line for data to back up, and adds the servers to the options. It uses the service's SSH
+// login for the hosts of the config, root for this machine, and the person's SSH login for the rest.
 func (s *Setup) inspect(ctx context.Context) error {
 	if err := s.inspectNamedData(ctx); err != nil {
 		return err
@@ -48,6 +48,7 @@ func (s *Setup) inspect(ctx context.Context) error {
 	// One of the inspected servers may be this machine under another name.
 	for i, server := range s.options.Servers {
 		if server.IsOwn {
+			// alsbot may only reboot its own machine if the person has also named it as localhost.
 			s.options.Servers[i].MayRebootSelf = slices.ContainsFunc(s.Wanted, isThisMachine)
 			return nil
 		}
@@ -67,8 +68,8 @@ func (s *Setup) inspect(ctx context.Context) error {
 	return nil
 }
 
-// inspectNamedData inspects the hosts of the config that --paths or --ignore apply to, because the new sources and exclusions depend on the
-// data that is there. For --ignore, that is only true of a host with Compose stacks.
+// inspectNamedData searches for data on the hosts of the config that --paths or --ignore apply to, such as web1 for `--paths web1:/opt`.
+// The new backup entries and their exclusions depend on what is there. For --ignore, that is only true of a host with Compose stacks.
 func (s *Setup) inspectNamedData(ctx context.Context) error {
 	var names []string
 	for _, h := range s.present().Hosts {
@@ -106,8 +107,8 @@ func anyAppliesTo(entries []string, hostName string) bool {
 	return false
 }
 
-// needsInspection reports whether a flag depends on the data of a host of the config. `--staging none` and `--ignore none` may give the
-// host a new source, and --restic chooses sources by their size.
+// needsInspection reports whether setup has to search a host of the config for data, although the command line may not name that host.
+// `--staging none` and `--ignore none` clear their lists, so more data may need a backup. --restic chooses directories by their size.
 func (s *Setup) needsInspection(h change.Host) bool {
 	leavesStaging := h.IsStaging && s.options.Staging.Clears
 	stopsIgnoring := len(h.Terms.Ignore) > 0 && s.options.Ignore.Clears
@@ -132,6 +133,7 @@ func (s *Setup) resolveLocalhost(context.Context) error {
 	}
 
 	typed := firstconfig.NameOf(thisMachine)
+	// The name stays if this machine isn't among the hosts, or if a host of the config really has that name.
 	if len(ownNames) == 0 || s.isInConfig(typed) {
 		return nil
 	}

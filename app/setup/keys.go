@@ -16,8 +16,8 @@ import (
 
 // This file makes new keys, and has the person save them.
 
-// makeKeys makes the SSH keys for --new-key. They exist only in memory until the plan is confirmed. It returns an error if there are new
-// keys or a new restic password, and no terminal on which the person could confirm that they are saved.
+// makeKeys makes a new SSH key for each key file that --new-key replaces. The keys exist only in memory until the plan is confirmed.
+// It returns an error if there are new keys or a new restic password, and no terminal on which the person could confirm saving them.
 func (s *Setup) makeKeys(context.Context) (err error) {
 	s.keys = map[string]string{}
 	for _, rotation := range s.preview.Rotations {
@@ -49,6 +49,7 @@ func (s *Setup) haveKeysSaved(ctx context.Context, installation *service.Install
 	if err := s.writeKeyArchive(ctx, *installation); err != nil {
 		return err
 	}
+	// TakesDefaults is --yes, which skips the question unless the keys must be saved first.
 	if s.TakesDefaults && !s.mustSaveKeysFirst() {
 		return nil
 	}
@@ -90,19 +91,19 @@ func (s *Setup) writeKeyArchive(ctx context.Context, installation service.Instal
 
 // askWhetherSaved asks whether the person has moved the archive with the keys to another machine. --yes doesn't answer this question.
 func (s *Setup) askWhetherSaved(ctx context.Context) (bool, error) {
-	loss := "Without it, alsbot can't log in to your hosts after the loss of this machine."
+	warning := "Without it, alsbot can't log in to your hosts after the loss of this machine."
 	if s.preview.Encrypts {
-		loss = "Without it, nobody can read the encrypted copies after the loss of this machine."
+		warning = "Without it, nobody can read the encrypted copies after the loss of this machine."
 	}
 	if s.hasNewPassword() {
-		loss = "Without it, nobody can read restic's backups after the loss of this machine."
+		warning = "Without it, nobody can read restic's backups after the loss of this machine."
 	}
 	if !s.mustSaveKeysFirst() {
-		loss += " If you answer no, setup goes on, and alsbot reminds you."
+		warning += " If you answer no, setup goes on, and alsbot reminds you."
 	}
 
 	asking := *s.Dialog
 	asking.TakesDefaults = false
 	return asking.Confirm(ctx, dialog.Question{Prompt: "Have you saved it on another machine? (yes or no)",
-		About: "This file has the new keys and the config:\n  " + s.archive + "\nMove it to a safe place on another machine now. " + loss})
+		About: "This file has the new keys and the config:\n  " + s.archive + "\nMove it to a safe place on another machine now. " + warning})
 }

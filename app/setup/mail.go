@@ -24,8 +24,8 @@ func checkMail(m change.Mail) error {
 	return err
 }
 
-// applyMailFlags puts --mail, --smtp and --mail-from into the options. If askMail is going to ask for a missing one, it leaves them to
-// askMail.
+// applyMailFlags puts --mail, --smtp and --mail-from into the options. The value "none" for the address or the server turns mail off.
+// If setup is going to ask for a missing address or server, it leaves all three flags to that question, which is askMail.
 func (s *Setup) applyMailFlags(ctx context.Context) (err error) {
 	mail := change.Mail{To: s.Mail, Server: s.SMTP, From: s.MailFrom}
 	configuresSending := (mail.Server != "" || mail.From != "") && !isNone(mail.Server)

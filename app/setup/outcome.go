@@ -41,8 +41,8 @@ func (g *backupGroups) lines(ending string) (lines []string) {
 	return lines
 }
 
-// showOutcome shows what is protected, what runs next, and what the person still has to do. It leaves out the lists that this call wasn't
-// about, but always shows an incomplete backup.
+// showOutcome ends setup with lists of the protected data, of the next scheduled runs, and of what the person still has to do.
+// It leaves out lists that the flags weren't about: `setup --mail` lists no backups. A backup that failed or lacks a copy is always shown.
 func (s *Setup) showOutcome(outcome service.Outcome) {
 	changesSources := len(s.Staging) > 0 || len(s.Ignore) > 0 || len(s.Paths) > 0
 	changesCopies := s.Copies != "" || s.Encrypt
@@ -71,6 +71,7 @@ func describeScheduled(next []service.Scheduled) (lines []string) {
 		if scheduled.Cluster != "" {
 			line += " @" + scheduled.Cluster
 		}
+		// Such a schedule requests an approval before each run.
 		if scheduled.Asks {
 			line += ", if approved"
 		}
@@ -109,7 +110,7 @@ func (s *Setup) showProtection(outcome service.Outcome) {
 		failed.lines(": there is no good backup."),
 		uncopied.lines(": the backup has no copy."),
 		onSameDisk.lines(": the copy shares a disk with the data."),
-		s.describeGaps(),
+		s.describeUnprotected(),
 	))
 }
 
@@ -123,8 +124,10 @@ func (s *Setup) hostsWhere(matches func(change.Host) bool) (names []string) {
 	return names
 }
 
-// describeGaps returns a line for each thing that the new config leaves unprotected.
-func (s *Setup) describeGaps() []string {
+// describeUnprotected returns a line for each thing that the new config leaves unprotected, such as staging hosts or ignored paths.
+// Setup shows these lines at its end, under "Not protected".
+func (s *Setup) describeUnprotected() []string {
+	// Left describes the data that setup found, but that gets no backup.
 	lines := slices.Clone(s.preview.Left)
 	add := func(isNeeded bool, line string) {
 		if isNeeded {
@@ -132,6 +135,7 @@ func (s *Setup) describeGaps() []string {
 		}
 	}
 
+	// A core is the main node of an ALS cluster, and has the name of that cluster.
 	for _, name := range s.hostsWhere(func(h change.Host) bool { return h.IsCore }) {
 		lines = append(lines, "External databases of @"+name+". A test of its restore needs a spare cluster: see docs/cluster.md.")
 	}
@@ -162,6 +166,7 @@ func (s *Setup) toDoList() (lines []string) {
 	if len(s.hostsBesideCopies()) > 0 || s.copyDir.IsBesideStore {
 		add("Send the copies to another disk or machine:", "alsbot setup --copies DIRECTORY")
 	}
+	// HasTarget is true if the config sends notices somewhere, as by mail.
 	if !cfg.HasSlack && !cfg.HasTarget {
 		add("A failure would reach nobody, so name your mail address:", "alsbot setup --mail ADDRESS")
 	}
@@ -172,12 +177,13 @@ func (s *Setup) toDoList() (lines []string) {
 		add("The config hasn't chosen whether to encrypt the copies. To encrypt them:", "alsbot setup --encrypt")
 	}
 
+	// This advice only appears if the command line names hosts, or changes nothing.
 	if s.isGeneralCall() {
 		if !cfg.HasPing {
 			add("If this machine dies, nobody hears of it. A monitor such as healthchecks.io notices that:", "alsbot setup --ping URL")
 		}
-		if gap := s.describeOwnHostGap(); gap != "" {
-			add(gap, "alsbot setup localhost")
+		if warning := s.describeUnprotectedOwnHost(); warning != "" {
+			add(warning, "alsbot setup localhost")
 		}
 	}
 
@@ -240,8 +246,9 @@ func hasStrayConfig() bool {
 	return err == nil && workDir != firstconfig.Directory
 }
 
-// describeOwnHostGap returns a warning if the alsbot host isn't among the hosts, or gets no backups. Otherwise it returns "".
-func (s *Setup) describeOwnHostGap() string {
+// describeUnprotectedOwnHost returns a warning if the machine that runs alsbot isn't among the config's hosts, or gets no backups.
+// Otherwise it returns "".
+func (s *Setup) describeUnprotectedOwnHost() string {
 	if len(s.hostsWhere(s.isOwn)) == 0 {
 		return "This machine gets no patches and no backups from alsbot, and it has the key to all hosts. To add it:"
 	}
@@ -255,8 +262,8 @@ func (s *Setup) describeOwnHostGap() string {
 	return "This machine gets no backups from alsbot. To change that:"
 }
 
-// addsOwnHostWithoutReboot reports whether this call adds the alsbot host, without allowing it to reboot itself. That happens if the
-// person gave it another name than localhost.
+// addsOwnHostWithoutReboot reports whether setup adds the machine that runs alsbot to the config, without allowing alsbot to reboot it.
+// That happens if the person gave the machine another name than localhost.
 func (s *Setup) addsOwnHostWithoutReboot() bool {
 	for _, server := range s.options.Servers {
 		h, _ := s.preview.Config.Host(server.Server)

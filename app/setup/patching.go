@@ -43,6 +43,7 @@ func (s *Setup) tryPatchAnswer(ctx context.Context, answer string) error {
 		return err
 	}
 
+	// A cron line with both a day of the month and a weekday runs on either, which people seldom mean.
 	needsConfirmation := hasTwoKindsOfDay(cron)
 	if needsConfirmation {
 		about := describeNextTimes(change.Patch{Cron: cron, Zone: s.preview.Config.Zone})
@@ -106,6 +107,7 @@ func describeNextTimes(patch change.Patch) string {
 		}
 	}
 
+	// Such a schedule only installs updates that have been on staging for a while.
 	if patch.IsTested {
 		wait += timeOnStaging
 	}
@@ -171,8 +173,8 @@ func parseCron(answer string) (string, error) {
 	return line, nil
 }
 
-// describeUnpatchedVendors returns a warning about the hosts of this call that use a vendor's apt archive, but are only scheduled for
-// security updates. It returns "" if there is no such host.
+// describeUnpatchedVendors returns a warning about the inspected hosts that use a third party's apt archive, such as Docker's, but are only
+// scheduled for security updates. Such archives seldom mark their security fixes. It returns "" if there is no such host.
 func (s *Setup) describeUnpatchedVendors() string {
 	var hosts, vendors []string
 	for _, server := range s.options.Servers {

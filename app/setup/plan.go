@@ -22,6 +22,7 @@ func (s *Setup) showPlan() {
 	if exposedHosts := s.hostsBesideCopies(); len(exposedHosts) > 0 && changesCopiesOrHosts {
 		s.Say("Warning: " + s.describeSharedDisk(exposedHosts))
 	}
+	// A trial is an alsbot that somebody ran by hand in this directory. alsbot.db is its database.
 	if _, err := os.Stat("alsbot.db"); err == nil && !s.state.HasStore {
 		s.Say("Warning: this directory has the records of a trial. Hosts that the trial has changed refuse another alsbot. " +
 			"First move the records, as docs/reference/installation.md#move-from-a-trial-to-the-service shows.")
@@ -109,6 +110,7 @@ func (s *Setup) describeSteps() (steps []string) {
 // describeAccess says who may request and approve changes. It returns nothing if this call doesn't change that.
 func (s *Setup) describeAccess() (lines []string) {
 	slack := s.options.Slack
+	// slack is nil unless this run of setup connects Slack.
 	if slack == nil {
 		disconnectsSlack := s.NoSlack && s.present().HasSlack
 		if s.isFirst() || disconnectsSlack {
@@ -134,7 +136,8 @@ func (s *Setup) describeAccess() (lines []string) {
 		"The login "+slack.Login+" on this machine counts as "+slack.People[0].Name+".")
 }
 
-// describePatching says which clusters and hosts alsbot will patch and reboot by itself. It leaves out what was so before this call.
+// describePatching returns the sentences of setup's plan that say which clusters and hosts alsbot will patch and reboot by itself.
+// It leaves out what the present config does already.
 func (s *Setup) describePatching() (lines []string) {
 	before, after := s.present(), s.preview.Config
 	wasOnlyOnRequest := !s.isFirst() && len(before.Patches) == 0

@@ -39,7 +39,8 @@ func ownZone() string {
 	return name
 }
 
-// askStaging asks which hosts are staging. Only the first call of setup asks, without --staging, and for two or more plain hosts.
+// askStaging asks which hosts are staging, where updates are tried first. It only asks if there is no config yet and no --staging, and if
+// there are two or more plain hosts. Those are ordinary servers, as opposed to the core node of an ALS cluster.
 func (s *Setup) askStaging(ctx context.Context) error {
 	if !s.isFirst() || len(s.Staging) > 0 {
 		return nil
@@ -79,7 +80,8 @@ func (s *Setup) askIgnore(ctx context.Context) error {
 	})
 }
 
-// askMerge offers to replace the sources of single sites and volumes by sources for their whole directory or stack, if there are any.
+// askMerge offers to back up a whole directory or Compose stack, such as /var/www, where the config lists single sites or volumes.
+// A site that is added later then gets a backup too. It asks nothing if backup.sources has no such single entries.
 func (s *Setup) askMerge(ctx context.Context) error {
 	if len(s.preview.Mergeable) == 0 {
 		return nil

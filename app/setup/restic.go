@@ -22,8 +22,8 @@ import (
 // resticVariable is the environment variable with the password of a repository that exists already.
 const resticVariable = "RESTIC_PASSWORD"
 
-// askRestic applies --restic. Without that flag, it asks for a repository if some trees are too large for a full archive each night.
-// If nobody can be asked, it prints a warning.
+// askRestic applies --restic. Without that flag, it asks for a restic repository if some directory trees are too large for a full archive
+// each night. Trees that restic already backs up (the incremental ones) don't count. If nobody can be asked, it prints a warning.
 func (s *Setup) askRestic(ctx context.Context) error {
 	var largeTrees []change.Tree
 	var names []string
@@ -61,8 +61,8 @@ func (s *Setup) askRestic(ctx context.Context) error {
 	return nil
 }
 
-// applyResticFlag sends the large trees to the repository of --restic. If no tree is large and no host uses restic yet, it sends the
-// largest tree, because the person asked for restic.
+// applyResticFlag has the large directory trees backed up to the repository that --restic names. If no tree is large and no host uses
+// restic yet, it chooses the largest tree, because the person asked for restic.
 func (s *Setup) applyResticFlag(ctx context.Context, largeTrees []change.Tree) error {
 	if isNone(s.Restic) {
 		return nil
@@ -123,10 +123,10 @@ func (s *Setup) hasNewPassword() bool {
 	return s.preview.SetsResticPassword && os.Getenv(resticVariable) == ""
 }
 
-// resticHosts returns the hosts on which setup installs restic, and those on which it also creates the repository.
+// resticHosts returns the hosts on which setup installs restic (Install), and those on which it also creates the repository (Create).
 //
-// It only creates a repository that the person named in this call, or that of a new host. Any other missing repository is lost or
-// unreachable.
+// It only creates a repository that the person has just named, or that of a host that is new in the config. Any other missing repository
+// is lost or unreachable. The other hosts with restic only get the installation, and only if setup has just inspected them.
 func (s *Setup) resticHosts() (hosts service.ResticHosts) {
 	for _, h := range s.preview.Config.Hosts {
 		if !usesRestic(h) {
