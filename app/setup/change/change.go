@@ -121,6 +121,7 @@ func Apply(present Present, options Options) (Result, error) {
 		return Result{}, editErr
 	}
 
+	// If setup changed anything, it also updates the first comment of a config from an older version.
 	if len(e.doc.Made) > 0 {
 		e.doc.Reword(formerHeading, heading)
 	}
@@ -204,6 +205,7 @@ func (e *editor) checkSchedules() error {
 	before, after := brokenSchedules(e.Old), brokenSchedules(e.Config)
 	var mistakes []error
 	for _, name := range slices.Sorted(maps.Keys(after)) {
+		// The schedule had no mistake in the old config.
 		if before[name] == "" {
 			mistakes = append(mistakes, fmt.Errorf("the schedule %s: %s", name, after[name]))
 		}
@@ -261,7 +263,8 @@ func (e *editor) checkRefusedEdits() error {
 // pathToVariable turns a path such as clusters[0].user into the form that the name of an environment variable has: clusters__0__user.
 var pathToVariable = strings.NewReplacer("[", "__", "]", "", ".", "__")
 
-// checkOverrides returns an error if an environment variable of the service overrides a key that was edited.
+// checkOverrides returns an error if an environment variable of the service overrides a key that setup has edited, or has tried to edit.
+// For example, an edit of clusters[0].user would have no effect while ALSBOT_CLUSTERS__0__USER is set.
 func (e *editor) checkOverrides() error {
 	for _, edit := range slices.Concat(e.doc.Made, e.doc.Refused) {
 		path := edit.Path

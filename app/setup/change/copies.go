@@ -25,8 +25,8 @@ func firstCopyLocation(cfg *config.Config) string {
 	return cmp.Or(cfg.Store.Snapshots.To...)
 }
 
-// clustersToCopy returns the clusters that have backups, or get them in this call: plain hosts with sources, and then all ALS clusters
-// that aren't scratch clusters.
+// clustersToCopy returns the clusters whose backups need a location for copies. These are the clusters of plain hosts that have backups or
+// are getting them now, and then the ALS clusters. Scratch ALS clusters, which restore tests may wipe, are left out.
 func (e *editor) clustersToCopy() []config.Cluster {
 	clusters := e.backedUpClusters()
 	for _, cl := range e.Config.Clusters {
@@ -37,8 +37,8 @@ func (e *editor) clustersToCopy() []config.Cluster {
 	return clusters
 }
 
-// setCopies makes Options.Copies the first location of the copies and the snapshots, and leaves any further locations.
-// Without that option, it only gives the config's present location to the clusters that get their first backups.
+// setCopies applies --copies: it makes that directory or bucket the first location for the copies of backups, and for the snapshots of
+// alsbot's own database. Further locations stay. Without --copies, it only gives the present location to clusters with their first backups.
 func (e *editor) setCopies() error {
 	former := firstCopyLocation(e.Config)
 	if e.Copies == "" {
@@ -63,7 +63,7 @@ func (e *editor) setCopies() error {
 		return nil
 	}
 
-	// The location has moved. A schedule that names the old kind of copy has to name the new kind.
+	// The location has moved. A schedule with `--copy host` has to say `--copy s3` after a move to a bucket, and the other way around.
 	e.Notes = append(e.Notes, "The earlier copies stay in "+former+".")
 	for i := range e.doc.List(at("schedules")) {
 		command := e.doc.Text(at("schedules", i, "command"))
@@ -76,7 +76,8 @@ func (e *editor) setCopies() error {
 	return e.ignoreFormerCopies(former)
 }
 
-// copyNewClustersTo gives a location for copies to the clusters that get their first backups, and have no location yet.
+// copyNewClustersTo sets backup.fetch, the location for copies of backups, in the clusters that get their first backups and have none yet.
+// location is "" if the config keeps no copies, and then nothing changes.
 func (e *editor) copyNewClustersTo(location string) {
 	if location == "" {
 		return
@@ -125,8 +126,8 @@ func copyKindOf(location string) string {
 	return "host"
 }
 
-// ignoreFormerCopies adds the former directory of copies to backup.ignore of the alsbot host, if alsbot searches there for data.
-// Otherwise the old copies would become a source.
+// ignoreFormerCopies adds dir, where the copies of backups were until now, to backup.ignore for the machine that runs alsbot.
+// It only does so if alsbot searches there for data, as below /srv. Otherwise the old copies would be backed up like any other data.
 func (e *editor) ignoreFormerCopies(dir string) error {
 	isSearched := slices.ContainsFunc(coverage.Roots, func(root string) bool { return source.IsWithin(dir, root) })
 	for _, cl := range e.backedUpClusters() {

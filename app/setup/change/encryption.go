@@ -28,6 +28,7 @@ func (e *editor) setEncryption() error {
 		e.deleteIfEmpty(at("admin"))
 	}
 
+	// Encrypt is a new age key. Without it and without --no-encrypt, the person has made no choice this time.
 	if e.Encrypt == "" && !e.NoEncrypt {
 		return e.refuseNewUndecided()
 	}
@@ -45,7 +46,8 @@ func (e *editor) setEncryption() error {
 	return e.encrypt()
 }
 
-// refuseNewUndecided refuses a change that adds a location without a choice about encryption. alsbot would write nothing there.
+// refuseNewUndecided returns an error if the change adds a directory or bucket for copies that has neither a key nor `encrypt: false`.
+// alsbot would write nothing there. A location that already lacked this choice passes, and so does the very first config.
 func (e *editor) refuseNewUndecided() error {
 	if e.Old == nil {
 		return nil
@@ -92,13 +94,15 @@ func (e *editor) setIn(section yamledit.Path, key, value string) {
 	e.doc.Set(section.To(key), value)
 }
 
-// allowPlain writes `encrypt: false` wherever the config has no key. It refuses if everything is encrypted, because setup removes no key.
+// allowPlain applies --no-encrypt: it writes `encrypt: false` into each section of the config that sends copies somewhere without a key.
+// It refuses if everything is encrypted, because setup removes no key.
 func (e *editor) allowPlain() error {
 	sections := e.sectionsWithoutKey()
 	if len(sections) == 0 {
 		return errors.New("the copies are encrypted, and setup removes no key. " +
 			"To stop that, replace age_recipients by `encrypt: false` in the config, and keep age_identity for the earlier copies")
 	}
+	// Nothing changes if each location has either a key or `encrypt: false` already.
 	if len(e.Config.Undecided()) == 0 {
 		return nil
 	}
@@ -112,8 +116,8 @@ func (e *editor) allowPlain() error {
 	return nil
 }
 
-// encrypt gives an age key to the copies and the snapshots that have none. It prefers the identity that the service already has.
-// The service keeps the identity, so that restores need no person.
+// encrypt turns on age encryption for those copies of backups and snapshots of alsbot's database that have no key yet. It prefers the
+// service's present private key to the new one in e.Encrypt. The service keeps the private key, so that restores need no person.
 func (e *editor) encrypt() error {
 	sections := e.sectionsWithoutKey()
 	if len(sections) == 0 {
@@ -142,6 +146,7 @@ func (e *editor) encrypt() error {
 	if e.KeysUnsaved {
 		e.doc.Set(keysUnsavedPath, "true")
 	}
+	// Old is nil for the first config, which has no earlier copies.
 	if e.Old == nil {
 		e.Notes = append(e.Notes, "Copies are encrypted. Without their key, nobody can read them.")
 	} else {

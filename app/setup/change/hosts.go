@@ -53,8 +53,8 @@ func (e *editor) plainClusters(staging bool) (clusters []config.Cluster) {
 	return clusters
 }
 
-// findServer returns the first cluster that contains a server's machine, and the machine's name there. A core only matches an ALS cluster,
-// and a plain host only a cluster of plain hosts.
+// findServer returns the first cluster of the config that contains a server's machine, and the machine's name there. The core, which is the
+// main node of an ALS cluster, only matches an ALS cluster. Any other server only matches a cluster of plain hosts.
 func findServer(cfg *config.Config, s firstconfig.Server) (cl config.Cluster, host string, isKnown bool) {
 	for _, name := range cfg.Machines().Names(s.ID()) {
 		if cl, _ = cfg.Cluster(name.Cluster); cl.IsHosts() != s.IsCore {
@@ -64,7 +64,8 @@ func findServer(cfg *config.Config, s firstconfig.Server) (cl config.Cluster, ho
 	return cl, "", false
 }
 
-// addServers adds the requested servers that the config lacks, and updates the plain hosts that it has.
+// addServers adds the servers that setup has inspected to the config, as staging or production hosts. If the config has a host already, it
+// only updates its user and roles. A server that is the core (the main node) of an ALS cluster gets a cluster of its own.
 func (e *editor) addServers() error {
 	hadPlainHosts := e.Config.HasHosts()
 	var production, staging []firstconfig.Server
@@ -114,13 +115,14 @@ func anyHasHost(clusters []config.Cluster, name string) bool {
 // hasDefault reports whether the config's section `defaults` sets the value at the given keys.
 func (e *editor) hasDefault(keys ...any) bool { return e.doc.Get(at("defaults").To(keys...)) != nil }
 
-// allowSelfReboot sets os.reboot_self in the cluster of the host that the person named as localhost. It overwrites no value, because a
-// written value is somebody's decision.
+// allowSelfReboot lets alsbot reboot the machine that it runs on, if the person named that as localhost. It sets os.reboot_self in that
+// host's cluster. It overwrites no value, because a written value is somebody's decision.
 func (e *editor) allowSelfReboot() {
 	for name, s := range e.servers {
 		if !s.MayRebootSelf {
 			continue
 		}
+		// With --yes, a config that somebody edited by hand only gets this setting for a new host.
 		if e.isCautious() && !e.isNew(name) {
 			continue
 		}
@@ -141,8 +143,9 @@ func (e *editor) isNew(host string) bool {
 	return e.Old == nil || len(e.Old.Machines().Names(e.servers[host].ID())) == 0
 }
 
-// updateHost gives a host of the config the user and the inventory's roles that this call has for it. name is the host's name in the
-// config. A host that is part of a range stays as it is.
+// updateHost gives a host of the config the SSH user and the Ansible roles of s, which is the same machine as setup has just inspected it.
+// name is the host's name in the config. A host stays as it is if it has no entry of its own, because it is part of a range of hosts.
+// With --yes, a config that somebody edited by hand doesn't change either.
 func (e *editor) updateHost(cl config.Cluster, name string, s Server) {
 	h, _ := cl.Host(name)
 	hasOtherUser := cmp.Or(h.User, cl.User) != s.User
@@ -177,8 +180,8 @@ func (e *editor) hostList(cl config.Cluster) yamledit.Path {
 	return path
 }
 
-// entryOf returns the path of a host's own entry in its cluster's list of hosts. It returns nil for a host that is part of a range.
-// Like hostList, it may rewrite the hosts as a list.
+// entryOf returns the YAML path of a host's own entry in its cluster's list of hosts. It returns nil if the host shares an entry with
+// others, as part of a range. If the hosts are written as one text, it may first rewrite them as a list.
 func (e *editor) entryOf(cl config.Cluster, name string) yamledit.Path {
 	position := slices.Index(cl.HostNames(), name)
 	written := e.doc.List(e.pathOf(cl, "hosts"))
@@ -231,8 +234,8 @@ func (e *editor) addToClusters(servers []firstconfig.Server, staging bool) error
 	return nil
 }
 
-// cutGroup divides servers into those that can share a cluster with the first server, and the rest. Hosts behind different bastions can't
-// share a cluster, and each core has its own.
+// cutGroup divides servers into those that can share a cluster with the first server, and the rest. Hosts behind different bastions (Via)
+// can't share a cluster. A core is the main node of an ALS cluster, so each core has a cluster of its own.
 func cutGroup(servers []firstconfig.Server) (group, rest []firstconfig.Server) {
 	first := servers[0]
 	for _, s := range servers {
@@ -246,8 +249,8 @@ func cutGroup(servers []firstconfig.Server) (group, rest []firstconfig.Server) {
 	return group, rest
 }
 
-// fittingCluster returns the first staging or production cluster that a server can join, which is one with the same bastions.
-// If name isn't "", only the cluster with that name counts. A core joins no cluster.
+// fittingCluster returns the first staging or production cluster that a server can join, which is one with the same bastions (Via).
+// If name isn't "", only the cluster with that name counts. The core node of an ALS cluster joins no other cluster.
 func (e *editor) fittingCluster(s firstconfig.Server, name string, staging bool) (_ config.Cluster, fits bool) {
 	if s.IsCore {
 		return config.Cluster{}, false
@@ -275,7 +278,8 @@ func (e *editor) extendCluster(cl config.Cluster, servers []firstconfig.Server) 
 	e.doc.Append(e.hostList(cl), entries...)
 }
 
-// addCluster appends a cluster for one core, or for plain hosts that share their bastions. name may be "".
+// addCluster appends a cluster to the config: either an ALS cluster, of which servers contains only the core node, or plain hosts that
+// share their bastions. If name is "", the cluster gets a default name.
 func (e *editor) addCluster(name string, servers []firstconfig.Server, staging bool) {
 	first := servers[0]
 	name = e.nameForCluster(name, first.IsCore, staging)
@@ -327,6 +331,7 @@ func (e *editor) linesBeyondDefaults(keyFile, via string) (lines []string) {
 
 	if via != "" {
 		lines = append(lines, "via: "+yamledit.List(strings.Split(via, ",")...))
+		// The cluster needs no bastion, so it must not inherit the default one.
 	} else if e.hasDefault("via") {
 		lines = append(lines, `via: ""`)
 	}
@@ -354,6 +359,7 @@ func (e *editor) linesForHosts(servers []firstconfig.Server, login, keyFile stri
 		lines = append(lines, "  - "+s.Entry(login))
 	}
 
+	// Setup only writes `os` into the defaults of a first config. A config that had only ALS clusters gets it here.
 	hadOnlyALS := e.Old != nil && !e.Old.HasHosts()
 	if hadOnlyALS && !e.hasDefault("os") {
 		lines = append(lines, "os: "+defaultOS)
@@ -363,6 +369,7 @@ func (e *editor) linesForHosts(servers []firstconfig.Server, login, keyFile stri
 		lines = append(lines, "backup: {sources: []}")
 	}
 	keepsSlack := e.Old != nil && e.Old.HasSlack() && !e.NoSlack
+	// With Slack, changes need approvals, but on staging only those that destroy data do.
 	if staging && keepsSlack {
 		lines = append(lines, "approval: "+stagingApproval)
 	}

@@ -16,8 +16,8 @@ import (
 
 // This file leaves data out of the backups.
 
-// addIgnored adds the entries of --ignore, and the directories of copies in Options.Exports, to backup.ignore. It also takes their data out
-// of the sources. It refuses an entry of --ignore that can't match anything.
+// addIgnored adds the entries of --ignore to backup.ignore, and takes their data out of backup.sources. It does the same for e.Exports,
+// the directories in which a host stores alsbot's copies as a file server. It refuses an entry of --ignore that can't match anything.
 func (e *editor) addIgnored() error {
 	for _, entry := range e.Exports {
 		if err := e.ignoreEntry(entry); err != nil {
@@ -55,8 +55,8 @@ func (e *editor) dataWithoutSource() (names []string) {
 // everyHost is the filter for hosts that accepts all of them.
 func everyHost(string) bool { return true }
 
-// ignoreEntry adds one entry, PATTERN or HOST:PATTERN, to backup.ignore of each cluster that it applies to. It takes the matching data out
-// of that cluster's sources.
+// ignoreEntry stops the backups of some data, such as "web1:/srv/cache", or "/srv/cache" for all hosts. It adds the entry to backup.ignore
+// of each cluster that it applies to, and takes the matching data out of that cluster's backup.sources.
 func (e *editor) ignoreEntry(entry string) error {
 	host, pattern := coverage.SplitEntry(entry)
 	for _, cl := range e.backedUpClusters() {
@@ -68,9 +68,10 @@ func (e *editor) ignoreEntry(entry string) error {
 		}
 
 		isContainer := slices.ContainsFunc(cl.Backup.Sources, func(s config.Source) bool { return s.Container == pattern })
+		// The callback returns what remains of an entry of backup.sources, and false if nothing remains.
 		e.reviseSources(cl, host, func(s source.Source) (source.Source, bool) {
 			if s.Kind == source.Compose {
-				return e.withoutInStacks(s, hostsOf(cl, s), host, pattern)
+				return e.withoutDataInStacks(s, hostsOf(cl, s), host, pattern)
 			}
 			if isContainer {
 				return s, s.Container != pattern
@@ -82,10 +83,11 @@ func (e *editor) ignoreEntry(entry string) error {
 	return e.reload()
 }
 
-// withoutInStacks returns a source of Compose stacks without the data that a pattern of backup.ignore names. isLeft is false if no stack is
-// left in the source. hosts are the source's hosts, and onlyHost is the host that the pattern is limited to, or "".
+// withoutDataInStacks takes the data that a pattern of backup.ignore names out of s, an entry of backup.sources for Docker Compose stacks.
+// isLeft is false if no stack is left in s. hosts are the hosts of s, and onlyHost is the host that the pattern is limited to, or "".
 // It adds a note for matching data that can't be taken out of its stack.
-func (e *editor) withoutInStacks(s source.Source, hosts []string, onlyHost, pattern string) (_ source.Source, isLeft bool) {
+func (e *editor) withoutDataInStacks(s source.Source, hosts []string, onlyHost, pattern string) (_ source.Source, isLeft bool) {
+	// If s lists its stacks and the pattern is about whole stacks, those leave the list. Otherwise the data becomes an exclusion.
 	if len(s.Names) > 0 && source.IsStackPattern(pattern) {
 		s.Names = slices.DeleteFunc(slices.Clone(s.Names), func(name string) bool { return matches(pattern, source.StackName(name)) })
 		return s, len(s.Names) > 0
@@ -99,6 +101,7 @@ func (e *editor) withoutInStacks(s source.Source, hosts []string, onlyHost, patt
 		survey := e.dataOf(host)
 		s.Exclude = prose.Unique(slices.Concat(s.Exclude, coverage.ExcludedFromStacks(survey, pattern)))
 
+		// With only this pattern to ignore, Compare's second result is the data on the host that the pattern matches.
 		_, matching := coverage.Compare(host, survey, coverage.Terms{Ignore: []string{pattern}})
 		for _, item := range matching {
 			canBeExcluded := item.Path != "" && item.Target == "" // A database has no path, and an anonymous volume has a Target.
@@ -111,8 +114,8 @@ func (e *editor) withoutInStacks(s source.Source, hosts []string, onlyHost, patt
 	return s, true
 }
 
-// mayMatch reports whether an entry of --ignore may match some data. It is only false for a certain mistake: all hosts that the entry
-// applies to are new and were inspected, and the entry matches nothing on them.
+// mayMatch reports whether an entry of --ignore may match some data, so that setup can refuse a typing mistake. It is only false if the
+// mistake is certain: all hosts that the entry applies to are new and were just inspected, and the entry matches nothing on them.
 func (e *editor) mayMatch(entry string) bool {
 	host, pattern := coverage.SplitEntry(entry)
 	for _, cl := range e.backedUpClusters() {
@@ -126,6 +129,7 @@ func (e *editor) mayMatch(entry string) bool {
 				return true
 			}
 
+			// With only this pattern to ignore, Compare's second result is the data on the host that the pattern matches.
 			_, matching := coverage.Compare(h.Name, server.Data, coverage.Terms{Ignore: []string{pattern}})
 			isInsideItem := slices.ContainsFunc(server.Data.Items, func(item coverage.Item) bool {
 				return item.Path != "" && source.IsWithin(pattern, item.Path)
@@ -139,11 +143,12 @@ func (e *editor) mayMatch(entry string) bool {
 	return false
 }
 
-// mayBeDatabase reports whether a pattern may name a database of a source. It is only false if all hosts of the source were inspected, and
-// none has such a database.
+// mayBeDatabase reports whether a pattern of backup.ignore may name one of the databases that s, an entry of backup.sources, backs up.
+// It is only false if setup has just inspected all hosts of s, and none has such a database.
 func (e *editor) mayBeDatabase(cl config.Cluster, s source.Source, pattern string) bool {
 	for _, host := range hostsOf(cl, s) {
 		server, isRequested := e.servers[host]
+		// Setup hasn't inspected this host, so it may have any database.
 		if !isRequested {
 			return true
 		}
@@ -176,15 +181,15 @@ func isVolumePath(dir, volume string) bool {
 	return strings.HasSuffix(dir, "/volumes/"+volume+"/_data")
 }
 
-// withoutData returns a source without the data that a pattern of backup.ignore names. isLeft is false if the source contains nothing else.
-// mayBeDatabase says whether the pattern may name one of the source's databases.
+// withoutData returns s, an entry of backup.sources, without the data that a pattern of backup.ignore names. isLeft is false if s backs up
+// nothing else. mayBeDatabase says whether the pattern may name one of the databases of s.
 func withoutData(s source.Source, pattern string, mayBeDatabase bool) (_ source.Source, isLeft bool) {
-	// The pattern may name a whole product, such as "postgresql".
+	// The pattern may name a whole database product, such as "postgresql". HasServers is true for such products.
 	if product := source.Kind(strings.ToLower(pattern)); s.Kind.HasServers() && product.HasServers() {
 		return s, !product.StandsFor(s.Kind)
 	}
 
-	// A part of the source's data becomes an exclusion.
+	// A subdirectory, or one database of an entry for all databases (one without Names), becomes an exclusion.
 	isInsideDirectory := containsPath(s, pattern) && s.ExcludedBy(pattern) == ""
 	isOneOfAllDatabases := len(s.Names) == 0 && mayBeDatabase && !strings.Contains(pattern, "/")
 	if isInsideDirectory || isOneOfAllDatabases {
@@ -207,10 +212,10 @@ func withoutData(s source.Source, pattern string, mayBeDatabase bool) (_ source.
 	return s, len(s.Names) > 0
 }
 
-// reviseSources calls revise for each source of a cluster, and writes the result into the config. revise returns the changed source, and
-// false to delete the source. It may remove names, or change exclusions.
+// reviseSources calls revise for each entry in a cluster's backup.sources, and writes the result into the config. revise returns the
+// changed entry, and false to delete it. It may remove paths or databases from the entry's Names, or change its exclusions.
 //
-// If host isn't "", the change is only for that host, and other hosts keep a shared source as it is.
+// If host isn't "", the change is only for that host, and other hosts keep a shared entry as it is.
 func (e *editor) reviseSources(cl config.Cluster, host string, revise func(source.Source) (_ source.Source, isLeft bool)) {
 	for i, old := range slices.Backward(configured.Sources(cl)) { // A deletion only shifts the sources that are done.
 		hosts := hostsOf(cl, old)
@@ -246,7 +251,8 @@ func (e *editor) reviseSources(cl config.Cluster, host string, revise func(sourc
 	}
 }
 
-// clearIgnored applies `--ignore none`: it empties backup.ignore, and removes the exclusions that stand for its entries.
+// clearIgnored applies `--ignore none`, so that ignored data gets backups again. It empties backup.ignore, and removes those `exclude`
+// patterns of backup.sources that leave out the same data.
 func (e *editor) clearIgnored() error {
 	if !e.Ignore.Clears {
 		return nil
@@ -277,7 +283,8 @@ func standsForEntry(s source.Source, exclusion string, entries []string) bool {
 	return false
 }
 
-// clearPaths applies `--paths none`: it removes the sources that --paths added in earlier calls.
+// clearPaths applies `--paths none`: it removes the entries of backup.sources that --paths added in earlier runs of setup.
+// NamedPaths remembers those arguments, such as "web1:/opt/shop".
 func (e *editor) clearPaths() error {
 	if !e.Paths.Clears {
 		return nil
@@ -288,6 +295,7 @@ func (e *editor) clearPaths() error {
 		for _, cl := range e.backedUpClusters() {
 			e.reviseSources(cl, host, func(s source.Source) (source.Source, bool) {
 				isFromEntry := s.Kind == source.Paths && slices.Equal(s.Names, []string{name})
+				// The result false deletes the entry.
 				return s, !isFromEntry
 			})
 		}

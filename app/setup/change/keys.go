@@ -40,7 +40,8 @@ func isAmongIdentities(cl config.Cluster, file string) bool {
 // IsOwnKey reports whether a key file is in the service's directory, and so is the service's alone. Any other key may be a person's too.
 func IsOwnKey(file string) bool { return path.Dir(file) == firstconfig.Directory }
 
-// replaceKeys applies --new-key: it notes a Rotation for each of the service's own keys. The new key is Ed25519, unless ALS uses the key.
+// replaceKeys applies --new-key: for each SSH key file in the service's own directory, it notes in e.Rotations that the key gets replaced.
+// The new key is Ed25519, unless an ALS cluster uses it. The sshd of ALS is too old for that type, and needs ECDSA.
 func (e *editor) replaceKeys() error {
 	if !e.NewKey {
 		return nil
@@ -72,7 +73,7 @@ func (e *editor) replaceKeys() error {
 		if changesType && !isTaken {
 			editsBefore := len(e.doc.Made)
 			e.doc.Replace(file, firstconfig.Ed25519File)
-			if len(e.doc.Made) > editsBefore { // Otherwise a variable names the file.
+			if len(e.doc.Made) > editsBefore { // Without an edit, an environment variable names the file, so its name must stay.
 				rotation.To = firstconfig.Ed25519File
 			}
 		}

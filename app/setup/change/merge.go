@@ -15,9 +15,11 @@ import (
 // This file replaces the sources for single sites, volumes and containers by sources for a whole directory or stack, which also cover what
 // is added there later. It only removes the single sources. addMissingSources then gives their data a source, as on a new host.
 
-// mergeSources lists the sources that could be merged in Result.Mergeable. With Options.Merges, it also merges them. It only handles
-// requested hosts whose data is completely known.
+// mergeSources finds the entries of backup.sources, such as /var/www/shop, that one entry for a whole directory or Compose stack could
+// replace. It lists them in Result.Mergeable. With Options.Merges, it also removes them, and a later step adds the larger entries.
+// It only handles hosts that setup has just inspected, and on which the search for data was complete.
 func (e *editor) mergeSources() error {
+	// A first config has nothing to merge. With --yes, a config that somebody edited by hand is left alone.
 	if e.Old == nil || e.isCautious() {
 		return nil
 	}
@@ -30,7 +32,7 @@ func (e *editor) mergeSources() error {
 			}
 
 			cl, _ := e.Config.Cluster(known.Name) // The merge on the previous host may have changed the cluster.
-			e.mergeOn(cl, h, server.Data)
+			e.mergeSourcesOfHost(cl, h, server.Data)
 			if err := e.reload(); err != nil {
 				return err
 			}
@@ -40,9 +42,10 @@ func (e *editor) mergeSources() error {
 	return nil
 }
 
-// mergeOn lists the mergeable sources of one host. With Options.Merges, it removes them, and notes their exclusions for the sources that
-// take their place.
-func (e *editor) mergeOn(cl config.Cluster, h config.Host, survey coverage.Survey) {
+// mergeSourcesOfHost lists in e.Mergeable a host's entries of backup.sources, such as /var/www/shop, that an entry for a whole directory or
+// Compose stack could replace. With Options.Merges, it removes them, and keeps their exclusions for the entries that take their place.
+// survey is the data that setup found on the host.
+func (e *editor) mergeSourcesOfHost(cl config.Cluster, h config.Host, survey coverage.Survey) {
 	terms := configured.Terms(e.Config, cl)[h.Name]
 	isMerged := func(s source.Source) bool { return e.isMergeable(s, survey) && !wouldBeLeftOut(s, survey, terms) }
 	var mergedPaths, exclusions []string
@@ -68,8 +71,10 @@ func (e *editor) mergeOn(cl config.Cluster, h config.Host, survey coverage.Surve
 
 	e.reviseSources(cl, h.Name, func(s source.Source) (source.Source, bool) {
 		if isMerged(s) {
+			// The result false deletes the entry.
 			return s, false
 		}
+		// An entry for files, unlike one for databases, no longer needs to exclude the paths of the removed entries.
 		if !s.Kind.HasServers() {
 			remaining := slices.DeleteFunc(slices.Clone(s.Exclude), isMergedPath)
 			s.Exclude = e.withKeptExclusions(s, h.Name, remaining)
@@ -78,8 +83,9 @@ func (e *editor) mergeOn(cl config.Cluster, h config.Host, survey coverage.Surve
 	})
 }
 
-// wouldBeLeftOut reports whether some data of a single source would count as left out on purpose once that source is removed. Such data
-// would get no new source, and so would lose its backup.
+// wouldBeLeftOut reports whether data would lose its backup if setup replaced single, an entry of backup.sources such as /var/www/shop,
+// by an entry for the whole directory. That happens if the data then counts as left out on purpose, as through backup.ignore.
+// survey is the data on the host, and terms is what the config backs up and ignores there.
 func wouldBeLeftOut(single source.Source, survey coverage.Survey, terms coverage.Terms) bool {
 	_, leftOutBefore := coverage.Compare("", survey, terms)
 
@@ -108,8 +114,8 @@ func wouldBeLeftOut(single source.Source, survey coverage.Survey, terms coverage
 	return slices.ContainsFunc(leftOutAfter, func(item coverage.Item) bool { return !slices.Contains(leftOutBefore, item) })
 }
 
-// isMergeable reports whether a source is for a single container or path that the source for a Compose stack, or for a root directory such
-// as /var/www, would contain too.
+// isMergeable reports whether s, an entry of backup.sources, is for a single container or path that a larger entry would contain too.
+// The larger entry is for a Compose stack, or for a directory such as /var/www. survey is the data that setup found on the host.
 func (e *editor) isMergeable(s source.Source, survey coverage.Survey) bool {
 	if s.Container != "" {
 		takesWholeContainer := len(s.Names) == 0 && len(s.Exclude) == 0
@@ -125,6 +131,7 @@ func (e *editor) isMergeable(s source.Source, survey coverage.Survey) bool {
 	}
 
 	name := s.Names[0]
+	// A path that a person chose with --paths keeps its own entry.
 	if e.isNamedPath(name) {
 		return false
 	}
@@ -143,8 +150,8 @@ func (e *editor) isNamedPath(name string) bool {
 	return false
 }
 
-// isBelowRootWithData reports whether a path is below a root directory such as /var/www, in which the survey found data outside of stacks.
-// A root without data, as on a rebuilt host, would get no source.
+// isBelowRootWithData reports whether a path is below one of the directories that alsbot backs up whole, such as /var/www. The search of
+// the host must also have found data there outside of Compose stacks. A directory without data, as on a rebuilt host, would get no backup.
 func isBelowRootWithData(name string, survey coverage.Survey) bool {
 	root := survey.RootOf(name)
 	if root == "" || survey.Real(name) == survey.Real(root) {
@@ -157,8 +164,8 @@ func isBelowRootWithData(name string, survey coverage.Survey) bool {
 	})
 }
 
-// withKeptExclusions returns patterns, which are exclusions of the source s, together with those exclusions of a host's merged sources that
-// lie inside s.
+// withKeptExclusions returns patterns, the exclusions of the backup entry s, together with those that s inherits from removed entries.
+// For example, if /var/www replaces the entry for /var/www/shop on a host, the exclusion /var/www/shop/cache moves to the new entry.
 func (e *editor) withKeptExclusions(s source.Source, host string, patterns []string) []string {
 	for _, pattern := range e.keptExclusions[host] {
 		isInStack := s.Kind == source.Compose && isBelowStackPath(pattern, e.servers[host].Data)

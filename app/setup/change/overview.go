@@ -65,7 +65,8 @@ type Patch struct {
 	IsALS, IsStaging, IsTested, Asks, InstallsAll bool
 }
 
-// Host returns the first host of the config that is on the same machine as a server, and is of the same kind: a core or a plain host.
+// Host returns the first host of the config that is on the same machine as a server. Both must be of the same kind: either the core (the
+// main node) of an ALS cluster, or a plain host.
 func (o Overview) Host(s firstconfig.Server) (h Host, isKnown bool) {
 	id := s.ID()
 	i := slices.IndexFunc(o.Hosts, func(h Host) bool { return h.ID() == id && h.IsCore == s.IsCore })
@@ -75,7 +76,8 @@ func (o Overview) Host(s firstconfig.Server) (h Host, isKnown bool) {
 	return o.Hosts[i], true
 }
 
-// Describe returns the overview of a config. isOwn reports whether a target is the alsbot host.
+// Describe returns what setup's questions and screens need to know about a config, such as its hosts and patch schedules, without secrets.
+// isOwn reports whether an SSH target is the machine that runs alsbot.
 func Describe(cfg *config.Config, isOwn func(executor.Target) bool) Overview {
 	overview := Overview{
 		Copies:      firstCopyLocation(cfg),
@@ -97,6 +99,7 @@ func Describe(cfg *config.Config, isOwn func(executor.Target) bool) Overview {
 			})
 		}
 
+		// An ALS cluster is listed as one host: its core, which is its main node.
 		if !cl.IsHosts() {
 			overview.Hosts = append(overview.Hosts, Host{
 				Name: cl.Name, Address: cl.Core, User: cl.User, Via: cl.Via, KeyFile: cl.IdentityFile, IsCore: true,

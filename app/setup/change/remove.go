@@ -29,8 +29,10 @@ type Leaver struct {
 // Target returns the login, with the keys for its bastions.
 func (l Leaver) Target() executor.Target { return l.Login.Through(l.BastionKeys...) }
 
-// removeHosts applies --remove: it takes each named host out of its clusters, and notes it in Result.Leaving.
+// removeHosts applies --remove: it takes each named host out of its clusters. It notes the host in Result.Leaving, so that setup can later
+// remove alsbot's key there.
 func (e *editor) removeHosts() error {
+	// chosen is the cluster that --name limits the removal to, or "" for all clusters.
 	chosen := e.chosenClusterName()
 	for _, name := range e.Remove {
 		var clusters []config.Cluster
@@ -108,6 +110,7 @@ func (e *editor) removeFromCluster(cluster string, names []string) error {
 		}
 
 		entry := e.entryOf(cl, name)
+		// The host has no entry of its own in the list of hosts.
 		if entry == nil {
 			return fmt.Errorf("%s is part of a range in %s. Divide the range in %s, so that %[1]s has an entry of its own", name,
 				e.pathOf(cl, "hosts"), firstconfig.ConfigFile)

@@ -41,8 +41,9 @@ type Restic struct {
 	Trees    []Tree
 }
 
-// treeOf measures the files of a source on a host. isTree is false if the host wasn't inspected, if the source isn't on that host, or if
-// restic can't take the source. That is so for databases, and for /etc, which a new host needs before it has restic.
+// treeOf measures the files that s, an entry of backup.sources, backs up on a host, so that setup can offer restic for large ones.
+// isTree is false if setup hasn't just inspected the host, if s isn't for that host, or if restic can't take s. That is so for databases,
+// and for /etc, which a new host needs before it has restic.
 func (e *editor) treeOf(cl config.Cluster, h config.Host, s source.Source) (tree Tree, isTree bool) {
 	server, isRequested := e.requestedServer(cl, h)
 	staysArchive := s.Kind.HasServers() || slices.Contains(s.Names, "/etc")
@@ -55,7 +56,8 @@ func (e *editor) treeOf(cl config.Cluster, h config.Host, s source.Source) (tree
 	return Tree{Host: h.Name, Name: s.Scope().Name(), Bytes: size, IsLarge: size > largeTree, IsIncremental: s.Incremental}, true
 }
 
-// findTrees lists the trees of the requested hosts in Result.Trees, the largest of each host first.
+// findTrees lists in Result.Trees the directory trees that get backups on the inspected hosts, the largest of each host first.
+// Setup offers restic for those that are marked as large. A tree is incremental if restic backs it up already.
 func (e *editor) findTrees() error {
 	for _, cl := range e.backedUpClusters() {
 		for _, h := range cl.Hosts {
@@ -81,8 +83,8 @@ func (e *editor) findTrees() error {
 	return nil
 }
 
-// archivesFit reports whether a host has enough space for the fewest archives that it can keep. The archives that it already has count as
-// free space. If the host's disks are unknown, the answer is true.
+// archivesFit reports whether a host's backup directory has enough space for the fewest nightly archives that the host can keep.
+// The archives that it already has count as free space. If the host's disks are unknown, the answer is true.
 func (e *editor) archivesFit(cl config.Cluster, h config.Host) bool {
 	server := e.servers[h.Name]
 	if len(server.Scale.Disks) == 0 {
@@ -95,8 +97,8 @@ func (e *editor) archivesFit(cl config.Cluster, h config.Host) bool {
 	return capacity.CanFit(backups.Keep(cl.Backup.Keep), disk)
 }
 
-// useRestic applies Options.Restic: it makes the sources of the chosen trees incremental. It gives the repository to each cluster that has
-// an incremental source and a requested host.
+// useRestic switches the directory trees in Options.Restic from nightly archives to restic, which the config calls `incremental: true`.
+// It writes the repository into each cluster that uses restic, if setup has just inspected one of that cluster's hosts.
 func (e *editor) useRestic() error {
 	if e.Restic == nil {
 		return nil
@@ -118,8 +120,8 @@ func (e *editor) useRestic() error {
 	return nil
 }
 
-// makeIncremental sets `incremental: true` in those sources of a cluster that belong to the trees in Options.Restic. It reports whether the
-// cluster has any incremental source afterwards.
+// makeIncremental has restic back up the directory trees in Options.Restic: it sets `incremental: true` in their entries of a cluster's
+// backup.sources. Entries for databases stay as they are. It reports whether any entry of the cluster uses restic afterwards.
 func (e *editor) makeIncremental(cl config.Cluster) (usesRestic bool) {
 	for i, s := range configured.Sources(cl) {
 		if s.Incremental {
@@ -156,6 +158,7 @@ func (e *editor) setRepository(cl config.Cluster) error {
 	current, section := cl.Backup.Restic, e.pathOf(cl, "backup", "restic")
 	storedPassword := cmp.Or(current.Password.Reveal(), strings.TrimSpace(e.present.ResticPassword))
 	differsFromStored := storedPassword != "" && storedPassword != e.Restic.Password
+	// IsChosen means that the password is the person's own, from RESTIC_PASSWORD, and no random one.
 	if e.Restic.IsChosen && differsFromStored {
 		return errors.New("RESTIC_PASSWORD isn't the password that alsbot has. If no backup needs that one, put yours into " +
 			firstconfig.OfRestic + ", or wherever backup.restic.password points")

@@ -61,6 +61,7 @@ func (e *editor) setCommand(schedule yamledit.Path, command string) {
 // for updates, and with the first config, the daily report.
 func (e *editor) addSchedules() error {
 	isFirstConfig := e.Old == nil
+	// If there is a daily report, the new schedules leave their successes to it.
 	reportKey := ""
 	if isFirstConfig || slices.ContainsFunc(e.Config.Schedules, config.Schedule.Daily) {
 		reportKey = reportDaily
@@ -84,7 +85,8 @@ func (e *editor) addSchedules() error {
 	return nil
 }
 
-// hadBackups reports whether the old config had a cluster, and for plain hosts also a source in it.
+// hadBackups reports whether a cluster already got backups before this change. An ALS cluster did if the old config had it.
+// A cluster of plain hosts also needed an entry in backup.sources.
 func (e *editor) hadBackups(cl config.Cluster) bool {
 	if e.Old == nil {
 		return false
@@ -97,7 +99,7 @@ func (e *editor) hadBackups(cl config.Cluster) bool {
 }
 
 // addBackupSchedules gives a cluster a nightly backup and a weekly test of it. An ALS cluster also gets a daily check for patches.
-// It leaves out what a schedule covers already, such as that of a group. reportKey is reportDaily or "".
+// It leaves out what a schedule covers already, such as that of a group. reportKey is ", report: daily" for each new schedule, or "".
 func (e *editor) addBackupSchedules(cl config.Cluster, reportKey string) {
 	isScheduled := func(operations ...string) bool { return len(configured.Schedules(e.Config, cl, operations...)) > 0 }
 	backupKeys := reportKey + ", catch_up: 6h"
@@ -163,7 +165,7 @@ func (e *editor) chosenClusterName() string {
 }
 
 // chosenClusters returns the clusters that --patch and --all apply to: the one that --name chooses, or else all.
-// Scratch clusters never count.
+// Scratch clusters, which restore tests may wipe, never count.
 func (e *editor) chosenClusters() (clusters []config.Cluster) {
 	chosen := e.chosenClusterName()
 	for _, cl := range e.Config.Clusters {
@@ -175,8 +177,8 @@ func (e *editor) chosenClusters() (clusters []config.Cluster) {
 	return clusters
 }
 
-// setPatching applies --patch: it moves, adds or deletes the schedules that patch production. Also without --patch, new clusters get the
-// time of the existing schedules.
+// setPatching applies --patch, such as `--patch 'Thu 03:00'`: it moves, adds or deletes the schedules that patch production.
+// Also without --patch, new clusters get the time of the existing schedules. --name limits the change to one cluster.
 func (e *editor) setPatching() error {
 	clusters := e.chosenClusters()
 	isOneCluster := e.chosenClusterName() != ""
@@ -284,6 +286,7 @@ func (e *editor) movePatchSchedules(schedules []configured.Schedule, cron string
 		}
 
 		e.setInSchedule(s.Name, "cron", strconv.Quote(cron))
+		// With --tested-on, the schedule only installs updates that the named staging cluster has tried.
 		staging, isTested := e.Config.Cluster(s.Request.Flag(model.FlagTestedOn))
 		if !isTested {
 			continue
@@ -318,8 +321,9 @@ func (e *editor) addPatchSchedule(cl config.Cluster, cron string) {
 	e.appendSchedule("patching", cl.Name, cron, patchCommand(cl), moreKeys)
 }
 
-// testOnStaging makes production's patch schedules wait for the first staging cluster, if either that cluster or the schedule is new.
-// Then, and also if any other staging cluster is new, each staging cluster without a patch schedule gets a nightly one.
+// testOnStaging arranges that staging hosts try updates before production gets them. It adds --tested-on with the first staging cluster to
+// a patch schedule of production, if that cluster or the schedule is new. The schedule of a group of clusters stays as it is.
+// If it changed a schedule, or if any staging cluster is new, each staging cluster without a patch schedule gets a nightly one.
 func (e *editor) testOnStaging() {
 	stagingClusters := e.stagingClusters()
 	if len(stagingClusters) == 0 {
@@ -345,6 +349,7 @@ func (e *editor) testOnStaging() {
 			}
 		}
 	}
+	// Production has no patch schedule, or nothing is new, so staging needs no further schedule.
 	if productionCron == "" {
 		return
 	}
@@ -412,8 +417,8 @@ func (e *editor) setAllFlag(s configured.Schedule, isOn bool) {
 	}
 }
 
-// scheduleToPing returns the name of the schedule that pings the monitor: the one that setup chose earlier, or else the first that takes
-// backups, or else the first that checks for updates. It returns "" if there is none.
+// scheduleToPing returns the name of the schedule whose runs ping an outside monitor, such as healthchecks.io. That is the one that setup
+// chose earlier, or else the first that takes backups, or else the first that checks for updates. It returns "" if there is none.
 func (e *editor) scheduleToPing() string {
 	for _, s := range e.Config.Schedules {
 		if e.doc.Text(e.pathByName("schedules", s.Name).To("ping")) == "file:"+firstconfig.OfPing {
@@ -432,7 +437,8 @@ func (e *editor) scheduleToPing() string {
 	return ""
 }
 
-// setPing applies --ping: it makes one schedule ping the monitor, or removes the monitor.
+// setPing applies --ping: it makes one schedule ping an outside monitor, such as healthchecks.io, which notices if alsbot dies.
+// An empty URL, from `--ping none`, removes the monitor.
 func (e *editor) setPing() error {
 	if e.Ping == nil {
 		return nil

@@ -95,6 +95,7 @@ func (e *editor) setPeople(slack Slack) {
 
 // setApproval removes the setting that turns approvals off. It lets people approve their own requests only if there is just one person.
 func (e *editor) setApproval(slack Slack) {
+	// An empty list of effects means that no command needs an approval.
 	if effects, isList := e.doc.Get(at("approval", "effects")).([]any); isList && len(effects) == 0 {
 		e.doc.Reword(noApprovalsPattern, "")
 		e.doc.Delete(at("approval", "effects"))
@@ -115,8 +116,8 @@ func (e *editor) setApproval(slack Slack) {
 	}
 }
 
-// requireApprovals makes the patch schedules of production ask for an approval, and exempts staging. It also has the mail target report an
-// outage of Slack.
+// requireApprovals adapts a config that gets Slack for the first time. The patch schedules of production then ask for an approval, except
+// for those of a group. On staging, only commands that destroy data need one. The mail target also reports an outage of Slack.
 func (e *editor) requireApprovals() {
 	e.Notes = append(e.Notes, "From now on, patches, restarts and restores need an approval in Slack, except for patches on staging.")
 	for _, cl := range e.Config.Clusters {
@@ -128,6 +129,7 @@ func (e *editor) requireApprovals() {
 		}
 
 		for _, s := range patchSchedules(e.Config, cl) {
+			// Ask is how long before its time the schedule requests an approval. With 0, it requests none.
 			if s.Ask == 0 && s.Group == "" {
 				e.setInSchedule(s.Name, "ask", askTime)
 				e.deleteWhere(e.pathByName("schedules", s.Name).To("report"), func(report string) bool { return report == config.ReportDaily })

@@ -17,7 +17,9 @@ import (
 
 // This file gives the data of plain hosts its sources.
 
-// backedUpClusters returns the production clusters of plain hosts that have sources, or get their first ones in this call.
+// backedUpClusters returns the production clusters of plain hosts that have entries in backup.sources, or get their first ones now.
+// A cluster gets its first ones if it is new, or if setup has just inspected one of its hosts. With --yes, the second case doesn't apply to
+// a config that somebody edited by hand.
 func (e *editor) backedUpClusters() (clusters []config.Cluster) {
 	for _, cl := range e.productionClusters() {
 		isNew := slices.Contains(e.addedClusters, cl.Name)
@@ -53,7 +55,7 @@ func (e *editor) dataOf(host string) coverage.Survey {
 	return e.Seen[host]
 }
 
-// ownHosts returns the names that a cluster has for the alsbot host.
+// ownHosts returns the names under which a cluster lists the machine that runs alsbot.
 func (e *editor) ownHosts(cl config.Cluster) (names []string) {
 	for _, name := range cl.HostNames() {
 		if e.isOwnHost(cl, name) {
@@ -93,7 +95,8 @@ func (e *editor) addSources() error {
 		e.excludeCopies, e.findTrees)
 }
 
-// addMissingSources adds a source for the data that was found on the requested hosts, for each path of --paths, and for /etc.
+// addMissingSources adds entries to backup.sources: for the data that setup found on the inspected hosts, for each path of --paths, and
+// for /etc.
 func (e *editor) addMissingSources() error {
 	if err := e.checkNamedPaths(); err != nil {
 		return err
@@ -124,9 +127,11 @@ func (e *editor) checkNamedPaths() error {
 	return nil
 }
 
-// sourcesForFoundData returns sources for the data on a cluster's requested hosts that neither the config nor the sources in named cover.
-// It leaves out data that needs a person's decision, and lists the rest in Result.Proposed.
+// sourcesForFoundData returns new entries of backup.sources for the data that setup found on a cluster's hosts, and that has no backup yet.
+// named contains the entries for --paths and /etc that are about to be added. Data that needs a person's decision, such as a network share,
+// gets no entry. The rest is also listed in Result.Proposed.
 func (e *editor) sourcesForFoundData(cl config.Cluster, named []source.Source) (sources []source.Source) {
+	// With --yes, a config that was edited by hand only gets entries for new hosts, or after `--ignore none` or `--staging none`.
 	flagAsksForSources := e.Ignore.Clears || e.Staging.Clears
 	mayGetSources := func(host string) bool { return !e.isCautious() || e.isNew(host) || flagAsksForSources }
 
@@ -145,8 +150,8 @@ func (e *editor) sourcesForFoundData(cl config.Cluster, named []source.Source) (
 	return sources
 }
 
-// sourcesForNamedPaths returns a source for each entry of --paths, limited to those hosts of a cluster that have none for that path yet.
-// It notes those entries in Result.NamedPaths.
+// sourcesForNamedPaths returns a new entry of backup.sources for each argument of --paths, such as "/home" or "web1:/opt/shop". The entry
+// is limited to the cluster's hosts that don't list that path yet. The arguments are noted in Result.NamedPaths, for `--paths none`.
 func (e *editor) sourcesForNamedPaths(cl config.Cluster) (sources []source.Source) {
 	for _, entry := range e.Paths.Adds {
 		host, name := coverage.SplitEntry(entry)
@@ -172,8 +177,8 @@ func (e *editor) sourcesForNamedPaths(cl config.Cluster) (sources []source.Sourc
 	return sources
 }
 
-// sourcesForEtc returns the source for /etc that a cluster needs, if any. A cluster without sources gets one for all its hosts.
-// If the present source for /etc lists its hosts, the new hosts get one too, unless backup.ignore names their /etc.
+// sourcesForEtc returns the entry of backup.sources for /etc that a cluster needs, if any. A cluster without any entries gets one for all
+// its hosts. If only some hosts have a backup of /etc, the hosts that setup is adding get one too, unless backup.ignore names their /etc.
 func (e *editor) sourcesForEtc(cl config.Cluster) []source.Source {
 	etc := source.Source{Kind: source.Paths, Names: []string{"/etc"}}
 	if !configured.HaveSources(cl) {
@@ -218,8 +223,8 @@ func hostsLackingPath(cl config.Cluster, hosts []string, name string) (lacking [
 	return lacking
 }
 
-// coverageOf compares the data on a cluster's requested hosts with their sources, and so finds the data without a backup.
-// The sources in planned count as if the config had them. Only the hosts that includes accepts are compared.
+// coverageOf finds the data without a backup on those hosts of a cluster that setup has just inspected, and that includes accepts.
+// It compares what was found there with what the config backs up and ignores. The entries in planned count as if the config had them.
 func (e *editor) coverageOf(cl config.Cluster, planned []source.Source, includes func(host string) bool) coverage.Cluster {
 	surveys := map[string]coverage.Survey{}
 	terms := configured.Terms(e.Config, cl)
@@ -245,7 +250,8 @@ func (e *editor) coverageOf(cl config.Cluster, planned []source.Source, includes
 	return coverage.OfCluster(names, surveys, terms)
 }
 
-// writeSources adds new sources to a cluster. Sources that differ only in their hosts share a line, also with a source of the config.
+// writeSources adds entries to a cluster's backup.sources. Entries that differ only in their hosts share a line, also with an existing one.
+// For example, /srv for web2 turns `{paths: [/srv], on: [web1]}` into `{paths: [/srv], on: [web1, web2]}`.
 func (e *editor) writeSources(cl config.Cluster, newSources []source.Source) {
 	sources := configured.Sources(cl) // The new sources get appended behind those of the config.
 	inConfig := len(cl.Backup.Sources)
@@ -280,8 +286,8 @@ func canShareLine(a, b source.Source) bool {
 	return coverage.Line(a) == coverage.Line(b)
 }
 
-// excludeCopies excludes the directories of copies from the sources of the alsbot host that contain them. It only changes a source if that
-// source is new there, or if this call names a location for copies.
+// excludeCopies keeps alsbot from backing up its own copies of backups. If the machine that runs alsbot backs up /srv, and the copies go to
+// /srv/copies, that entry of backup.sources gets an exclusion. An entry only changes if it is new on that machine, or with --copies.
 func (e *editor) excludeCopies() error {
 	for _, cl := range e.backedUpClusters() {
 		ownHosts := e.ownHosts(cl)
@@ -296,6 +302,7 @@ func (e *editor) excludeCopies() error {
 				continue
 			}
 
+			// Fetch lists the locations of the copies.
 			for _, dir := range cl.Backup.Fetch {
 				if containsPath(s, dir) && s.ExcludedBy(dir) == "" {
 					e.addMissing(e.sourceList(cl).To(k, "exclude"), dir)
@@ -332,13 +339,14 @@ func containsPath(s source.Source, name string) bool {
 	return slices.ContainsFunc(s.Names, func(dir string) bool { return dir != name && source.IsWithin(name, dir) })
 }
 
-// noteDataWithoutSource adds a sentence to Result.Left for the data on the requested hosts that still has no source, with its fix.
+// noteDataWithoutSource adds a sentence to Result.Left for each piece of data on the inspected hosts that still gets no backup.
+// The sentence says how to fix that. Setup shows these sentences at its end.
 func (e *editor) noteDataWithoutSource() {
 	for _, cl := range e.backedUpClusters() {
 		left := e.coverageOf(cl, nil, everyHost)
 		for _, find := range left.Finds {
 			fix := find.Fix()
-			if find.NeedsNoDecision() { // Only isCautious keeps such data from getting a source.
+			if find.NeedsNoDecision() { // Such data gets an entry by itself, except with --yes in a config that was edited by hand.
 				fix = "With --yes, setup adds no source for a known host to an edited config. To add it:\n  alsbot setup " + find.Hosts[0]
 			}
 			e.Left = append(e.Left, find.String()+". "+fix)

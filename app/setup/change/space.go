@@ -21,7 +21,8 @@ import (
 // dumpRatio is the estimate of how many times smaller a dump is than the files of its database server.
 const dumpRatio = 10
 
-// fitDisks chooses backup.directory and backup.keep_on_host for each cluster in which a host gets its first backup.
+// fitDisks makes sure that the backups fit on the disks of the hosts that get their first backup. For their clusters, it may choose another
+// backup.directory, or limit with backup.keep_on_host how many backups stay on a host. Hosts whose disks setup hasn't measured don't count.
 func (e *editor) fitDisks() error {
 	for _, cl := range e.backedUpClusters() {
 		hadSources := e.hadBackups(cl)
@@ -51,13 +52,14 @@ func (e *editor) fitDisks() error {
 	return nil
 }
 
-// otherDirectories returns a possible directory for backups on each suitable disk of some hosts, except for the disk of the cluster's
-// present directory.
+// otherDirectories returns a possible directory for backups, such as /data/alsbot-backups, on each suitable disk of some hosts. It skips
+// the disk of the cluster's present directory, and a directory that would lie among the files of a database server.
 func (e *editor) otherDirectories(cl config.Cluster, hosts []config.Host) (directories []string) {
 	for _, h := range hosts {
 		server := e.servers[h.Name]
 		presentDisk := server.Scale.DiskOf(cl.Backup.Directory)
 		for _, disk := range server.Scale.Disks {
+			// IsOpen is true if the disk is writable, and the login user can enter it.
 			if !disk.IsOpen || disk == presentDisk {
 				continue
 			}
@@ -81,6 +83,7 @@ func (e *editor) fitCluster(cl config.Cluster, hosts []config.Host, directories 
 		sizes[h.Name] = sizeOfNight(e.servers[h.Name], terms[h.Name])
 	}
 
+	// Each option describes one directory: the space that it has on each host, and the size of one night's backups there.
 	var options [][]capacity.Disk
 	for _, dir := range directories {
 		var disks []capacity.Disk
@@ -99,6 +102,7 @@ func (e *editor) fitCluster(cl config.Cluster, hosts []config.Host, directories 
 	}
 
 	mayLimit := hasCopies && cl.Backup.KeepOnHost == nil
+	// keepOnHost is 0 if the hosts can keep all backups.
 	if keepOnHost > 0 && mayLimit {
 		e.doc.Set(e.pathOf(cl, "backup", "keep_on_host"), strconv.Itoa(keepOnHost))
 		e.Notes = append(e.Notes, "The hosts of @"+cl.Name+" keep only "+prose.Count(keepOnHost, "backup")+" of each thing, "+
@@ -109,6 +113,7 @@ func (e *editor) fitCluster(cl config.Cluster, hosts []config.Host, directories 
 // sizeOfNight estimates the bytes of one night's dumps and archives of a host. It counts files at their full size, because some, such as
 // photos, don't compress.
 func sizeOfNight(server Server, terms coverage.Terms) (total int64) {
+	// Live contains the data directories of database servers, whose dumps are much smaller.
 	for _, dataDir := range server.Data.Live {
 		total += server.Scale.Sizes[dataDir] / dumpRatio
 	}
@@ -122,8 +127,8 @@ func sizeOfNight(server Server, terms coverage.Terms) (total int64) {
 	return total + sizeOfFiles(server, terms, archived)
 }
 
-// sizeOfFiles returns the bytes of the files in some of a host's sources. terms contains all sources of the host. Unless one of the given
-// sources is incremental itself, the paths that restic backs up don't count.
+// sizeOfFiles returns the bytes of the files that some entries of backup.sources back up on a host. terms contains all entries of the host.
+// The paths that restic backs up (the incremental entries) don't count, unless one of the given entries is incremental itself.
 func sizeOfFiles(server Server, terms coverage.Terms, sources []source.Source) (total int64) {
 	var inRestic []string
 	measuresRestic := slices.ContainsFunc(sources, func(s source.Source) bool { return s.Incremental })
