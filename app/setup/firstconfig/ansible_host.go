@@ -23,8 +23,9 @@ type ansibleHost struct {
 	notes  []string
 }
 
-// lookUp returns the value of the first of the names that is set. Names that begin with ansible_ are variables of the inventory, and the
-// others are settings of ansible-config. source is the name that was found, as a note shows it.
+// lookUp returns a host's value for an Ansible setting that has several names, such as "ansible_port" and "port". The first name that is
+// set wins. Names that begin with ansible_ are variables of the inventory, and the others are settings of ansible-config.
+// source is the name that was found, as a note to the person shows it.
 func (h *ansibleHost) lookUp(names ...string) (value, source string) {
 	h.asked = append(h.asked, names...)
 	for _, name := range names {
@@ -65,6 +66,7 @@ func (h *ansibleHost) toWanted() (w Wanted, err error) {
 
 	address, _ := h.lookUp("ansible_ssh_host", "ansible_host")
 	port, _ := h.lookUp("ansible_ssh_port", "ansible_port", "port")
+	// A value is unknown if it contains a template that only Ansible can fill in.
 	if isUnknown(address + port) {
 		return w, errTemplate
 	}
@@ -123,8 +125,8 @@ func (h *ansibleHost) checkConnection() error {
 	return nil
 }
 
-// arguments returns the options in one of Ansible's lists of arguments for ssh, such as ssh_common_args. An option with a template gets a
-// note, and is left out. If a template may decide which machine ssh reaches, the error is errTemplate.
+// arguments returns the options in one of Ansible's lists of arguments for ssh, such as ssh_common_args. An option whose value is unknown,
+// because only Ansible can fill in its template, is left out with a note. If it may decide which machine ssh reaches, that is errTemplate.
 func (h *ansibleHost) arguments(name string) (known []option, err error) {
 	line, source := h.lookUp("ansible_"+name, name)
 	words, err := shlex.Split(line)
@@ -185,8 +187,8 @@ var (
 	unrelatedToRoute = regexp.MustCompile(`^ansible_ssh_(pipelining|transfer_method|use_tty|verbosity|host_key_.*)$`)
 )
 
-// noteUnsupported adds a note for each setting that isn't taken over, without its value. It has to come after all other calls of lookUp,
-// because it also notes the connection variables that nobody looked up.
+// noteUnsupported adds a note for each Ansible setting of the host that alsbot can't use, such as a password. No note shows the value.
+// It has to come after all other calls of lookUp, because it also notes the connection variables that nobody looked up.
 func (h *ansibleHost) noteUnsupported() {
 	for _, entry := range unsupportedOfAnsible {
 		value, source := h.lookUp(strings.Fields(entry.names)...)

@@ -98,8 +98,8 @@ func (d *Draft) Notes() (lines []string) {
 // ErrNoHost means that every host had to be left out. The notes say why.
 var ErrNoHost = errors.New("no host is left for the config, so nothing was written")
 
-// Add asks ssh how it reaches some hosts, and adds those that alsbot can reach by the same route. The other hosts get a note.
-// name is the name for new clusters, or "" for a default. The error is ErrNoHost if the draft has no host afterwards.
+// Add asks ssh how it reaches some hosts, and adds those to the draft config that alsbot can reach by the same route. The other hosts get a
+// note for the person. name is the name for new clusters, or "" for a default. The error is ErrNoHost if the draft has no host afterwards.
 func (d *Draft) Add(ctx context.Context, ssh *SSH, name string, wanted []Wanted) error {
 	if err := ssh.queryDefaults(ctx); err != nil {
 		return err
@@ -122,6 +122,7 @@ func (d *Draft) Add(ctx context.Context, ssh *SSH, name string, wanted []Wanted)
 
 		to := routes[i]
 		id := machine.IDOf(to.address, viaText(to.via))
+		// The core, which is the main node of an ALS cluster, may be a plain host as well.
 		if earlier, isDuplicate := hostOnMachine[id]; isDuplicate && !w.IsCore {
 			d.notes.add(w.label(), "left out, because it is the same machine as "+earlier.name)
 			earlier.roles = withRoles(earlier.roles, w.Roles)
@@ -133,6 +134,7 @@ func (d *Draft) Add(ctx context.Context, ssh *SSH, name string, wanted []Wanted)
 		}
 
 		c := d.clusterFor(name, w, to)
+		// IsForOneLogin means that the draft only serves to log in once, so its clusters need no explanation.
 		if !ssh.IsForOneLogin && d.isFurtherPlainCluster(c) {
 			d.notes.add(w.label(), "has other bastions or known hosts than the hosts before it, so it begins the cluster @"+c.name)
 		}
@@ -182,8 +184,8 @@ func takeUniqueName(name string, taken map[string]bool) string {
 	return free
 }
 
-// clusterFor returns the cluster that a host belongs in: one of plain hosts with the same bastions and known_hosts. If there is none, or if
-// the host is a core, it adds a cluster with the given name, or with a default name.
+// clusterFor returns the cluster of the draft config that a host belongs in: one of plain hosts with the same bastions and known_hosts.
+// If there is none, or if the host is the core node of an ALS cluster, it adds a cluster with the given name, or with a default name.
 func (d *Draft) clusterFor(name string, w Wanted, to route) *cluster {
 	taken := map[string]bool{}
 	for _, c := range d.clusters {

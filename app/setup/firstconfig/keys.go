@@ -22,8 +22,9 @@ type keys struct {
 // defaultKey matches the keys that ssh tries if its config names none. Most of them don't exist.
 var defaultKey = regexp.MustCompile(`^~/\.ssh/id_(rsa|dsa|ecdsa|ed25519|xmss)(_sk)?$`)
 
-// keysOf returns the simplest setting with which alsbot tries the same keys as ssh. options are those that ssh got for the host.
-// The notes are about keys that can't be taken over.
+// keysOf returns the simplest setting with which alsbot tries the same SSH keys as ssh: none, which means the default agent, one key file,
+// or a full `identities` section. set is the output of `ssh -G` for the host, and options are those that ssh got for it.
+// The notes tell the person about keys that alsbot can't use.
 func keysOf(set settings, options []option) (_ keys, notes []string) {
 	files, missing := keyFilesOf(set, options)
 	for _, file := range missing {
@@ -95,8 +96,10 @@ func agentOf(set settings) string {
 	return set.path(socket)
 }
 
-// keyNotes says what may keep alsbot from logging in with some keys. It reads the same keys only once, also if many hosts use them.
+// keyNotes returns warnings about what may keep alsbot from logging in with some SSH keys, such as that no key was found.
+// It reads the same keys only once, also if many hosts use them.
 func (s *SSH) keyNotes(ctx context.Context, k keys) []string {
+	// Keys that are only used now, and go into no lasting config, need no warnings.
 	if s.IsForOneLogin {
 		return nil
 	}
@@ -110,6 +113,7 @@ func (s *SSH) keyNotes(ctx context.Context, k keys) []string {
 func readKeyNotes(ctx context.Context, target executor.Target, k keys) []string {
 	login, err := target.Login(ctx)
 	if err != nil {
+		// The host names no key at all, so alsbot has tried only the default SSH agent.
 		if k == (keys{}) {
 			return []string{"no key was found, and alsbot can't use passwords or Kerberos. Set identity_file, or add a key to an SSH agent"}
 		}

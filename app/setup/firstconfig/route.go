@@ -50,8 +50,8 @@ func (l leftOutError) Error() string { return string(l) }
 // maxBastions limits how deeply bastions may be nested. That ends the recursion for a bastion that is reached through itself.
 const maxBastions = 8
 
-// routeTo returns how ssh reaches a host. depthLeft is how many more levels of bastions may follow. The error is a leftOutError if alsbot
-// can't take that route.
+// routeTo returns how ssh reaches a host: its address, user, keys, known_hosts file and bastions. depthLeft is how many more levels of
+// bastions may follow. The error is a leftOutError if alsbot can't take that route, so that the host is left out of the config.
 func (s *SSH) routeTo(ctx context.Context, w Wanted, depthLeft int) (to route, err error) {
 	set, refused, err := s.settingsOf(ctx, w)
 	if err != nil {
@@ -111,6 +111,7 @@ func hopsOf(to *route, set settings, configFiles []option) (hops []Wanted, err e
 		if hop.Host, err = hostform.ParseOne(strings.TrimPrefix(text, "ssh://")); err != nil {
 			return nil, leftOutError("its bastion " + text + " " + err.Error())
 		}
+		// This is `-J none`, because a later bastion is reached through those before it.
 		if i > 0 {
 			hop.after = []option{{'J', "none"}}
 		}
@@ -120,7 +121,8 @@ func hopsOf(to *route, set settings, configFiles []option) (hops []Wanted, err e
 	return hops, nil
 }
 
-// addBastions finds the route to each hop, and appends the hop to to.via, after the hop's own bastions. It also takes over the hop's notes.
+// addBastions appends each hop, which is a bastion before a host, to the host's route. It asks ssh how it reaches the hop, and puts the
+// hop's own bastions first. It also copies the warnings about the hop into to.notes. depthLeft limits how deeply bastions may be nested.
 func (s *SSH) addBastions(ctx context.Context, to *route, hops []Wanted, depthLeft int) error {
 	for _, hop := range hops {
 		if depthLeft == 0 {

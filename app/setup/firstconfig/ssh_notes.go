@@ -32,7 +32,8 @@ const (
 // notTakenOver returns the note that a setting isn't taken over. instead says what alsbot does, or what the person can do.
 func notTakenOver(name, instead string) string { return name + " isn't taken over: " + instead }
 
-// unsupportedNotes returns a note for each setting of ssh that alsbot doesn't support, and that differs from ssh's default.
+// unsupportedNotes returns a warning for each setting of ssh that alsbot doesn't support, such as HostKeyAlias, if it isn't ssh's default.
+// set is what `ssh -G` prints for the host, and defaults is what it prints without any config file.
 func unsupportedNotes(set, defaults settings) (notes []string) {
 	for _, group := range unsupported {
 		for name := range strings.FieldsSeq(group.names) {
