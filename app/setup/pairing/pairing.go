@@ -68,9 +68,11 @@ func Connect(ctx context.Context, cfg config.Slack) (*Session, error) {
 // Line returns what the person has to type in Slack, without the mentions.
 func (s *Session) Line() string { return slash + " " + setupchat.Verb + " " + s.code.String() }
 
-// Wait waits until somebody types the right line in Slack, and returns the team that the line names. It calls show with whole sentences
-// about the failed tries, and with warnings about the channel. However Wait ends, the code no longer works afterwards.
+// Wait waits until somebody types setup's one-time code in Slack. It returns the team: that channel, the person who typed, and the people
+// whom they mentioned. It calls show with whole sentences about the failed tries, and with warnings about the channel.
+// However Wait ends, the code no longer works afterwards.
 func (s *Session) Wait(ctx context.Context, show func(string)) (Team, error) {
+	// stopRefusal is only set once an earlier Wait has returned.
 	if s.stopRefusal != nil {
 		return Team{}, errors.New("the code works only once. " + forNewCode)
 	}
@@ -116,7 +118,8 @@ func (s *Session) answer(ctx context.Context, command setupchat.Command, text st
 	}
 }
 
-// refuseUntilClosed answers all further commands with a refusal, in the background, until Close is called.
+// refuseUntilClosed answers each further slash command in Slack, saying that the one-time code no longer works and that alsbot isn't
+// running yet. It does so in the background, until Close is called.
 func (s *Session) refuseUntilClosed(ctx context.Context) {
 	ctx, s.stopRefusal = context.WithCancel(context.WithoutCancel(ctx))
 	s.refusal.Go(func() {

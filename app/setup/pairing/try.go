@@ -12,8 +12,8 @@ import (
 	"alsbot/internal/text/printed"
 )
 
-// try checks a command that somebody typed in Slack. If the code is right, it confirms that in the channel, and returns the team that the
-// command names. An error gives the cause and the fix.
+// try checks a slash command that somebody typed in Slack for setup's one-time code. If the code is right, it confirms that in the channel.
+// It returns the team: that channel, the person who typed, and the colleagues whom they mentioned. An error gives the cause and the fix.
 func (s *Session) try(ctx context.Context, command setupchat.Command, show func(string)) (Team, error) {
 	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
 	defer cancel()
@@ -67,6 +67,7 @@ func (s *Session) checkLine(command setupchat.Command, typist string) error {
 		return fmt.Errorf("%s has typed a wrong code. Compare it with the code in the terminal", typist)
 	}
 
+	// The mentions are no longer in the text, so only filler words may follow the code.
 	for _, word := range words[2:] {
 		switch strings.ToLower(word) {
 		case "and", ".":

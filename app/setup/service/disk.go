@@ -69,8 +69,8 @@ func examine(ctx context.Context, req CopyDirRequest) (CopyDir, error) {
 	}
 }
 
-// locate chooses the directory for the copies, and finds its disk or its file server. The requested directory may be missing, but its
-// parent has to exist.
+// locate chooses the directory for the copies of backups, and finds its disk or its file server. It also notes whether that disk has this
+// machine's data or alsbot's database, which would be lost with the copies. The requested directory may be missing, but not its parent.
 func (req CopyDirRequest) locate() (dir CopyDir, err error) {
 	a, err := serviceAccount()
 	if err != nil {
@@ -112,7 +112,8 @@ func (req CopyDirRequest) locate() (dir CopyDir, err error) {
 // remoteSource matches the start of a mount's source for NFS, sshfs or SMB. One of its groups is the host, and the others are empty.
 var remoteSource = regexp.MustCompile(`^(?://([^/]+)/|(?:[^/@]+@)?(?:\[(.+)\]|([^/:]+)):)`)
 
-// findFileServer sets FileServer and Export, if the innermost mount that contains realPath is a remote one.
+// findFileServer finds out whether realPath, the directory for copies with its links resolved, is mounted over NFS, sshfs or SMB.
+// If so, it sets FileServer to that host, and Export to the directory's path there. The mount "nas:/export" gives "nas" and "/export/…".
 func (d *CopyDir) findFileServer(realPath string) error {
 	mounts, err := procfs.GetMounts()
 	if err != nil {

@@ -174,6 +174,7 @@ func (root Root) prepare(ctx context.Context, p Preparation) (map[string]visit.K
 			return err
 		}
 
+		// Local is this machine, if it gets its login without SSH. Without a key file, there is no key to add.
 		if p.Local == nil || p.Local.KeyFile == "" {
 			return nil
 		}
@@ -183,8 +184,9 @@ func (root Root) prepare(ctx context.Context, p Preparation) (map[string]visit.K
 	return keys, err
 }
 
-// prepareFiles records the keys of the rotations before they reach any host. Then it makes the directory for copies, and the SSH keys that
-// are missing. It adds the public key for each key file to keys.
+// prepareFiles makes the directory for copies of backups, and the service's SSH keys that are missing. It adds the public key for each key
+// file to keys. Before that, it saves the new keys of --new-key (p.Rotations) in setup's record, before they reach any host.
+// So a later run can remove them from the hosts if they never take effect.
 func (a account) prepareFiles(rec *record, p Preparation, keys map[string]visit.Key) (err error) {
 	for _, rotation := range p.Rotations {
 		public := p.Coming[rotation.To]
@@ -203,6 +205,7 @@ func (a account) prepareFiles(rec *record, p Preparation, keys map[string]visit.
 
 	for _, h := range p.Hosts {
 		key := keys[h.KeyFile]
+		// The host uses no key file, or its key is known already.
 		if h.KeyFile == "" || key.Public != "" {
 			continue
 		}

@@ -37,10 +37,10 @@ type Preview struct {
 	SetsResticPassword bool
 }
 
-// apply returns the installation that results from some options. It writes nothing.
+// apply returns the config and the secret files that would result from the changes that the person asked for. It writes nothing.
 //
-// --remove may name a host that left the config in an earlier call. That needs no change of the config, but a host that couldn't be cleaned
-// up then is listed in Leaving again.
+// --remove may name a host that left the config in an earlier run of setup. That needs no change of the config. But if alsbot's key
+// couldn't be removed from that host then, the host is listed in Leaving again.
 func (in installed) apply(options change.Options) (change.Result, error) {
 	var retries []change.Leaver
 	if cfg, err := Load(); err == nil {
@@ -56,8 +56,8 @@ func (in installed) apply(options change.Options) (change.Result, error) {
 	return result, nil
 }
 
-// splitRemovals divides the names in --remove. retries are the hosts that left the config earlier, and still need their clean-up.
-// Hosts that are completely retired are dropped. toRemove contains all other names, also unknown ones.
+// splitRemovals divides the hosts that --remove names. retries are those that left the config earlier, but may still have alsbot's key,
+// for example because they were down. Hosts that left and were cleaned up are dropped. toRemove has all other names, also unknown ones.
 func (r record) splitRemovals(cfg *config.Config, names []string) (toRemove []string, retries []change.Leaver) {
 	for _, name := range names {
 		if hasHost(cfg, name) {
@@ -79,7 +79,8 @@ func (r record) splitRemovals(cfg *config.Config, names []string) (toRemove []st
 	return toRemove, retries
 }
 
-// plan returns what some options would change. It changes nothing.
+// plan returns a preview of what setup would change with some options, for the person to confirm. It changes nothing.
+// It returns an error if alsbot is at work on a host that the options would remove.
 func (root Root) plan(ctx context.Context, options change.Options) (Preview, error) {
 	current, err := readInstalled(ctx)
 	if err != nil {
@@ -110,6 +111,7 @@ func (root Root) plan(ctx context.Context, options change.Options) (Preview, err
 	}
 
 	for _, h := range preview.Config.Hosts {
+		// A key file that --new-key is about to write doesn't count as missing.
 		comesFromRotation := slices.ContainsFunc(result.Rotations, func(r change.Rotation) bool { return r.To == h.KeyFile })
 		if change.IsOwnKey(h.KeyFile) && !comesFromRotation && !exists(h.KeyFile) {
 			preview.MissingKeys = prose.Unique(append(preview.MissingKeys, h.KeyFile))
@@ -141,8 +143,9 @@ func (root Root) install(ctx context.Context, installation Installation) (isDone
 	return isDone, err
 }
 
-// installLocked does the work of install: it replaces the SSH keys, and writes the secrets and the config. If the config isn't written, the
-// secret files get their old content back. The caller holds the lock.
+// installLocked applies the plan that the person has confirmed: it replaces the SSH keys, and writes the secrets and the config. If the
+// config isn't written, the secret files get their old content back. The caller holds the lock that keeps other runs of setup out.
+// isDone is false, without an error, if somebody changed the config after the plan was made.
 func (root Root) installLocked(ctx context.Context, a account, current installed, installation Installation) (isDone bool, err error) {
 	if digest(current.raw) != installation.Base {
 		return false, nil
@@ -153,7 +156,7 @@ func (root Root) installLocked(ctx context.Context, a account, current installed
 		return false, err
 	}
 
-	// What the old config requires is dated now, while its file still has the old time.
+	// Record since when the old config asks for each backup, while its file still has the old modification time.
 	if result.Old != nil {
 		if err := current.noteRequirements(result.Old); err != nil {
 			return false, err
@@ -212,8 +215,8 @@ const (
 	draftConfig  = firstconfig.Directory + "/.config.yaml.new"
 )
 
-// replaceConfig checks the new config, saves setup's record, and puts the new config in the place of the old one. isDone is false, without
-// an error, if somebody changed the old config in the meantime.
+// replaceConfig checks the new config, saves setup's notes for its next run (setup.json), and puts the new config in the old one's place.
+// isDone is false, without an error, if somebody changed the old config in the meantime.
 func (a account) replaceConfig(ctx context.Context, current installed, result change.Result) (isDone bool, err error) {
 	isChanged := result.Text != current.Text
 	isFirstConfig := result.Old == nil
@@ -229,6 +232,7 @@ func (a account) replaceConfig(ctx context.Context, current installed, result ch
 		return false, err
 	}
 
+	// Written lists the digests of configs that only setup has changed. So a config that was edited by hand keeps counting as edited.
 	if !current.IsEdited {
 		current.Written = []string{digest(current.raw), digest(result.Text)}
 	}

@@ -111,8 +111,8 @@ func withKeys(cl config.Cluster, replacements map[string]string) config.Cluster 
 	return cl
 }
 
-// rotate adds the new SSH keys on all hosts, and gives them to the service if they work everywhere. It first records all keys that may get
-// onto the hosts, so that revokeUnused can remove the unused ones later.
+// rotate replaces the service's SSH keys for --new-key. It adds the new keys on all hosts, and gives them to the service only if they work
+// everywhere. It first records all keys that may get onto the hosts, so that revokeUnused can remove the unused ones later.
 func (a account) rotate(ctx context.Context, rec *record, result change.Result, installation Installation) error {
 	if len(result.Rotations) == 0 {
 		return nil
@@ -120,7 +120,7 @@ func (a account) rotate(ctx context.Context, rec *record, result change.Result, 
 
 	// The new config names the files To. These maps lead from such a file to the old key, and to a temporary file with the new key.
 	oldFiles := map[string]string{}
-	trialFiles := map[string]string{}
+	temporaryFiles := map[string]string{}
 	successors := map[string]visit.Key{} // successors contains the new key for each old key file.
 	for _, rotation := range result.Rotations {
 		if exists(rotation.From + "-cert.pub") {
@@ -130,15 +130,16 @@ func (a account) rotate(ctx context.Context, rec *record, result change.Result, 
 		private := installation.Keys[rotation.To]
 		key := visit.Key{Public: PublicKey(private), Former: publicKeyIn(rotation.From)}
 		successors[rotation.From] = key
+		// Former lists the keys that are being replaced, and Spread all keys that may be on the hosts.
 		rec.Former = prose.Unique(append(rec.Former, key.Former))
 		rec.Spread = prose.Unique(append(rec.Spread, key.Former, publicKeyIn(rotation.To), key.Public))
 
-		trialFile := rotation.To + ".new"
+		temporaryFile := rotation.To + ".new"
 		oldFiles[rotation.To] = rotation.From
-		trialFiles[rotation.To] = trialFile
-		defer os.Remove(trialFile) //nolint:errcheck // The next call replaces it.
+		temporaryFiles[rotation.To] = temporaryFile
+		defer os.Remove(temporaryFile) //nolint:errcheck // The next call replaces it.
 
-		if err := a.write(trialFile, private, 0o600); err != nil {
+		if err := a.write(temporaryFile, private, 0o600); err != nil {
 			return err
 		}
 	}
@@ -152,7 +153,7 @@ func (a account) rotate(ctx context.Context, rec *record, result change.Result, 
 
 	// A host that refuses the old key may have the new one already, so only the test with the new key decides.
 	addFailures := addSuccessors(ctx, exec, loginsWithOwnKeys(ctx, exec, result.Config, oldFiles), successors, installation.Authorized)
-	testFailures := testLogins(ctx, exec, loginsWithOwnKeys(ctx, exec, result.Config, trialFiles))
+	testFailures := testLogins(ctx, exec, loginsWithOwnKeys(ctx, exec, result.Config, temporaryFiles))
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -169,7 +170,8 @@ func (a account) rotate(ctx context.Context, rec *record, result change.Result, 
 	return nil
 }
 
-// addSuccessors adds at each login the successor of the key file that the login uses. It skips the machines in done.
+// addSuccessors adds the service's new SSH key to authorized_keys at each login, and returns the failures. successors contains the new key
+// for each old key file. It skips a login whose key isn't being replaced, and the machines in done, which have the new key already.
 func addSuccessors(ctx context.Context, exec *executor.Executor, logins []login, successors map[string]visit.Key,
 	done []machine.ID) failures {
 	return eachLogin(logins, func(l login) error {
@@ -205,8 +207,9 @@ func rotationError(addFailures, testFailures failures) error {
 
 var revokeScript = nodescript.Load("host/revoke.sh")
 
-// revokeUnused removes the recorded keys that the config doesn't use from all hosts, and then from the record. If that fails on a host, the
-// keys stay on record for the next call, and the error is ErrShown. A failure on a bastion is only shown.
+// revokeUnused removes the service's SSH keys that the config doesn't use from all hosts, such as the old key after --new-key.
+// rec.Spread lists the keys that may be on the hosts, and is cleared afterwards. If the removal fails on a host, the list stays for the
+// next run of setup. That failure is printed, and the error is ErrShown. A failure on a bastion is only printed.
 func (root Root) revokeUnused(ctx context.Context, cfg *config.Config, rec *record) error {
 	unused := unusedKeys(cfg, rec.Spread)
 	if len(unused) == 0 {

@@ -59,8 +59,8 @@ func causeOf(err error) string {
 	return err.Error()
 }
 
-// loginsOf returns the logins at a cluster's bastions, and then at its plain hosts, or at its core and the other nodes of ALS.
-// surveyed contains the nodes that the core has listed.
+// loginsOf returns the service's SSH logins for a cluster: at its bastions, and then at its plain hosts or at the nodes of ALS.
+// For ALS, the config names the core, which is the main node, and surveyed contains the nodes that the core has listed.
 func loginsOf(cl config.Cluster, surveyed model.Cluster) (logins []login) {
 	names := cl.HostNames()
 	if !cl.IsHosts() {
@@ -90,8 +90,8 @@ func loginsOf(cl config.Cluster, surveyed model.Cluster) (logins []login) {
 	return logins
 }
 
-// allLogins returns each login of some clusters once. It asks the core of each ALS cluster for its nodes. If that fails, the core's login
-// carries the error, and is listed even if it is a duplicate.
+// allLogins returns the service's SSH logins at all bastions, hosts and nodes of some clusters, each once. It asks the core (the main node)
+// of each ALS cluster for the other nodes. If that fails, the core's login carries the error, and is listed even if it is a duplicate.
 func allLogins(ctx context.Context, exec *executor.Executor, clusters []config.Cluster) (logins []login) {
 	type loginID struct{ via, addr, user, keyFile string }
 	isListed := map[loginID]bool{}
@@ -118,8 +118,8 @@ func allLogins(ctx context.Context, exec *executor.Executor, clusters []config.C
 	return logins
 }
 
-// loginsWithOwnKeys returns the logins that use one of the service's own keys, at the host or at one of its bastions.
-// replacements maps key files of the config to the files that the logins use instead. It may be nil.
+// loginsWithOwnKeys returns the SSH logins that use a key file from the service's own directory, at the host or at one of its bastions.
+// Other keys may be a person's too. replacements maps key files of the config to the files that the logins use instead. It may be nil.
 func loginsWithOwnKeys(ctx context.Context, exec *executor.Executor, cfg *config.Config, replacements map[string]string) (logins []login) {
 	var clusters []config.Cluster
 	for _, cl := range cfg.Clusters {
@@ -136,8 +136,8 @@ func loginsWithOwnKeys(ctx context.Context, exec *executor.Executor, cfg *config
 	return logins
 }
 
-// eachLogin calls do for several logins in parallel, and returns those that failed. A login with a surveyErr counts as failed whatever do
-// returns, because other nodes of its cluster were missed.
+// eachLogin calls do for several SSH logins in parallel, and returns those that failed. A login has a surveyErr if its ALS cluster couldn't
+// list its nodes. It then counts as failed whatever do returns, because the other nodes of that cluster were missed.
 func eachLogin(logins []login, do func(login) error) (failed failures) {
 	errs := make([]error, len(logins))
 	var accountLocks sync.Map
@@ -163,7 +163,8 @@ func eachLogin(logins []login, do func(login) error) (failed failures) {
 	return failed
 }
 
-// inspectKnown inspects the named plain hosts of the config with the service's login. It leaves out a host whose inspection fails.
+// inspectKnown searches the named plain hosts of the config for data to back up, with the service's SSH login.
+// It leaves out a host whose inspection fails, and a name that the config doesn't have.
 func inspectKnown(ctx context.Context, names []string) ([]change.Server, error) {
 	cfg, err := Load()
 	if err != nil {

@@ -78,20 +78,21 @@ func (root Root) readOutcome(ctx context.Context, known []string) (outcome Outco
 	return outcome, nil
 }
 
-// readBackups asks the service for the newest backup of each series of a cluster. For a cluster without any, it returns one Backup that
-// isn't good, so that the cluster isn't taken for complete.
+// readBackups asks the service for the newest good backup of each thing that a cluster backs up (a series), such as a database on a host.
+// For a cluster without any, it returns one Backup that isn't good, so that the cluster isn't taken for complete.
 func readBackups(ctx context.Context, bot Bot, cl config.Cluster) (backups []Backup, err error) {
 	var state report.Cluster
 	if err := bot.Ask(ctx, http.MethodGet, "/watch?cluster="+url.QueryEscape(cl.Name), &state); err != nil {
 		return nil, err
 	}
 
-	standing := state.BackupOverview(time.Now())
+	overview := state.BackupOverview(time.Now())
 	faults := []series.Fault{series.Failed, series.Suspect, series.Unloadable, series.OutOfReach, series.Overdue, series.Incomplete}
-	for _, s := range standing.Series {
+	for _, s := range overview.Series {
 		backup := Backup{Name: s.Name, Host: s.Host, Copies: s.Copies(), Locations: len(cl.Backup.Fetch)}
+		// Good is the newest good backup, or nil if there is none.
 		if s.Good != nil {
-			hasFault := slices.ContainsFunc(faults, func(f series.Fault) bool { return standing.Has(s, f) })
+			hasFault := slices.ContainsFunc(faults, func(f series.Fault) bool { return overview.Has(s, f) })
 			backup.IsGood = !hasFault
 			backup.At = s.Good.At
 		}

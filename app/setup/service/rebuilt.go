@@ -13,7 +13,7 @@ import (
 )
 
 // restoresForRebuiltHosts returns a restore command for each of the hosts that is in the cluster, and lacks all the data of its backups.
-// To find that out, it has the service plan the restore.
+// That is so after a host was installed anew. To find that out, it has the service plan the restore, which changes nothing.
 func restoresForRebuiltHosts(ctx context.Context, bot Bot, cl config.Cluster, hosts []string) (restores []string, err error) {
 	for _, host := range hosts {
 		if _, isListed := cl.Host(host); !isListed {

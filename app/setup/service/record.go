@@ -82,8 +82,9 @@ func (r record) save() error {
 	return account{}.write(recordFile, string(text)+"\n", 0o600)
 }
 
-// requirementsOf returns a short digest for each thing that the config requires of a cluster's backups: one for the cluster, and one for
-// each source on each host. Each digest also covers the locations and the age keys of the copies. The digests are stored in the record.
+// requirementsOf returns a short digest for each backup that the config asks for: one for the cluster, and one for each entry of
+// backup.sources on each host. Each digest also covers the locations and the age keys of the copies.
+// The digests are stored in setup.json. A new digest shows that the config asks for something that older backups may lack.
 func requirementsOf(cl config.Cluster) (keys []string) {
 	add := func(what ...any) {
 		keys = append(keys, digest(fmt.Sprint(cl.Name, cl.Backup.Fetch, cl.Backup.AgeRecipients, what))[:16])
@@ -101,8 +102,8 @@ func requirementsOf(cl config.Cluster) (keys []string) {
 	return keys
 }
 
-// noteRequirements records since when the config has each of its requirements. A requirement that is new gets the time of the config
-// file's last change, and those that are gone are dropped.
+// noteRequirements records since when the config asks for each backup, such as /etc on web1 with its copies. Setup takes a new backup if
+// the last one is older. What is new gets the time of the config file's last change, and what the config no longer asks for is dropped.
 func (r *record) noteRequirements(cfg *config.Config) error {
 	info, err := os.Stat(firstconfig.ConfigFile)
 	if err != nil {
@@ -120,7 +121,8 @@ func (r *record) noteRequirements(cfg *config.Config) error {
 	return nil
 }
 
-// lastChange returns the time of a cluster's newest requirement. Only a backup from after that time contains all that the config asks for.
+// lastChange returns when the config last asked for something new in a cluster's backups, such as a further path or location for copies.
+// Only a backup from after that time contains all that the config asks for.
 func (r record) lastChange(cl config.Cluster) (last time.Time) {
 	for _, key := range requirementsOf(cl) {
 		if r.Wanted[key].After(last) {

@@ -39,6 +39,7 @@ func prepareRestic(ctx context.Context, hosts ResticHosts) (failures []string, e
 				continue
 			}
 			step, isNeeded := hostbackup.PrepareRestic(c, name, creates)
+			// The host backs up nothing with restic.
 			if !isNeeded {
 				continue
 			}

@@ -29,7 +29,7 @@ import (
 
 // This file removes the service's key, apt pins and kept packages from the hosts that left the config.
 
-// refuseIfRunning returns an error if a run is changing one of the hosts that leave the config.
+// refuseIfRunning returns an error if one of alsbot's runs, such as a patch, is changing a host that --remove takes out of the config.
 func (root Root) refuseIfRunning(ctx context.Context, result change.Result) error {
 	for _, l := range result.Leaving {
 		var running []runs.Run
@@ -59,8 +59,8 @@ func hasHost(cfg *config.Config, name string) bool {
 
 var retireScript = nodescript.Load("apt/retire.sh")
 
-// retireAll cleans up each host that left the config and is due, and shows the result. A host on which that fails stays in the record, but
-// is no longer due.
+// retireAll removes alsbot's SSH key, apt pins and kept packages from the hosts that left the config, and shows the result.
+// A host on which that fails stays in rec.Leaving, but is no longer due. It is only tried again if --remove names it again.
 func (root Root) retireAll(ctx context.Context, cfg *config.Config, rec *record) error {
 	rec.Retired = slices.DeleteFunc(rec.Retired, func(name string) bool { return hasHost(cfg, name) }) // A host may have come back.
 	isAnyDue := slices.ContainsFunc(rec.Leaving, func(l leaver) bool { return l.IsDue })
@@ -71,10 +71,12 @@ func (root Root) retireAll(ctx context.Context, cfg *config.Config, rec *record)
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // All commands have ended.
 
+	// With the service's ID, the executor can recognize a host that another installation of alsbot has taken over.
 	if err := root.Connect(cfg).Ask(ctx, http.MethodGet, "/installation", &exec.Owner); err != nil {
 		return fmt.Errorf("asking the service for its ID: %w", err)
 	}
 
+	// The boot IDs show whether a leaving host is the same machine as one that stays under another name.
 	staying := readBootIDs(ctx, exec, allLogins(ctx, exec, cfg.Clusters))
 	var pending []leaver
 	for _, l := range rec.Leaving {
@@ -103,8 +105,9 @@ func (root Root) retireAll(ctx context.Context, cfg *config.Config, rec *record)
 	return nil
 }
 
-// retire removes alsbot's pins, kept packages and key from one host, and returns lines that describe the result. It removes nothing if one
-// of the logins in staying leads to the same machine. spread contains further public keys of the service that the host may have.
+// retire cleans up a host that left the config, and returns lines that describe the result. It removes alsbot's SSH key, its apt pins, and
+// the packages that it kept for an undo. It removes nothing if one of the logins in staying leads to the same machine.
+// spread contains further public keys of the service that the host may have.
 func retire(ctx context.Context, exec *executor.Executor, l change.Leaver, staying []bootedLogin, spread []string) ([]string, error) {
 	target := l.Target()
 	leaving := bootedLogin{login{Target: target}, bootIDOf(ctx, exec, target)}
@@ -149,6 +152,7 @@ func retire(ctx context.Context, exec *executor.Executor, l change.Leaver, stayi
 		}
 	}
 
+	// HasUnattended is true if unattended-upgrades is on.
 	if !needs.HasUnattended && !isForeign {
 		lines = append(lines, "Nothing patches "+l.Name+" any more. If it stays in use, switch unattended-upgrades on there:",
 			"  sudo rm -f /etc/apt/apt.conf.d/99zz-alsbot; sudo apt install unattended-upgrades")
@@ -187,8 +191,8 @@ func readBootIDs(ctx context.Context, exec *executor.Executor, logins []login) [
 	return booted
 }
 
-// otherName returns the name under which the config still has the machine of a leaving host, as "NAME in @CLUSTER", or "".
-// Clones share their host keys, so the keys only decide if a boot ID is unknown.
+// otherName returns the name under which the config still has the machine of a removed host, as "NAME in @CLUSTER", or "".
+// It recognizes a machine by its address or its boot ID. Clones share their SSH host keys, so those only decide if a boot ID is unknown.
 func otherName(leaving bootedLogin, staying []bootedLogin) string {
 	keys := executor.OwnKeys(leaving.Target)
 	for _, other := range staying {

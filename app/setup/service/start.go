@@ -56,8 +56,8 @@ func CanRun(ctx context.Context) error {
 	return err
 }
 
-// start checks the config, starts or reloads the service, finishes the pending work, and takes the first backups. known names the hosts of
-// the call that had backups before.
+// start checks the config, starts or reloads the service, cleans up removed hosts and old keys, and takes the first backups.
+// known names the hosts that setup has just inspected, and that had backups before. They may have been rebuilt, and need a restore first.
 //
 // It goes on after a failure that it has shown, so that a wrong mail server doesn't leave the hosts without a backup. It then returns
 // ErrShown at the end.
@@ -138,8 +138,8 @@ func refreshClusters(ctx context.Context, bot Bot, cfg *config.Config) {
 	}
 }
 
-// finish does what had to wait until the service runs with the new config: it cleans up the hosts that left, and revokes unused keys.
-// It returns the updated record, also with an error.
+// finish does what had to wait until the service runs with the new config: it cleans up the removed hosts, and revokes unused SSH keys.
+// It returns the updated notes that setup keeps for its next run (setup.json), also with an error.
 func (root Root) finish(ctx context.Context, hasPassedCheck bool) (rec record, err error) {
 	err = withLock(ctx, func(_ account, current installed) error {
 		cfg, err := Load() // Another setup may have changed the config, and with it the keys that are in use.
@@ -220,7 +220,8 @@ func isHandledBySetup(c app.Checked) bool {
 	return c.What == "notify" || strings.HasPrefix(c.What, "clusters ") || strings.HasPrefix(c.What, "slack channel ")
 }
 
-// clustersWithBackups returns the ALS clusters, and the clusters of plain hosts that have sources. It leaves out scratch clusters.
+// clustersWithBackups returns the ALS clusters, and the clusters of plain hosts that have entries in backup.sources.
+// It leaves out scratch clusters, which restore tests may wipe.
 func clustersWithBackups(cfg *config.Config) (clusters []config.Cluster) {
 	for _, cl := range cfg.Clusters {
 		hasBackups := !cl.IsHosts() || configured.HaveSources(cl)
@@ -231,7 +232,8 @@ func clustersWithBackups(cfg *config.Config) (clusters []config.Cluster) {
 	return clusters
 }
 
-// backUpUnlessRebuilt calls backUp, unless one of the known hosts lacks all its data. Such a host was rebuilt, and needs a restore first.
+// backUpUnlessRebuilt backs up a cluster, unless one of the hosts in known lacks all the data of its earlier backups. Such a host was
+// rebuilt, and needs a restore first. changed is when the config last asked for something new in the cluster's backups.
 func (root Root) backUpUnlessRebuilt(ctx context.Context, bot Bot, cl config.Cluster, known []string, changed time.Time) error {
 	restores, err := restoresForRebuiltHosts(ctx, bot, cl, known)
 	if err != nil || len(restores) > 0 {
@@ -240,10 +242,10 @@ func (root Root) backUpUnlessRebuilt(ctx context.Context, bot Bot, cl config.Clu
 	return root.backUp(ctx, bot, cl, changed)
 }
 
-// backUp takes a backup of a cluster, and waits for its copies. It does nothing if all series have a complete backup that isn't older than
-// changed, which is when the config last changed for them.
+// backUp takes a backup of a cluster, and waits for its copies. It does nothing if each database and path already has a good backup with
+// all its copies, which isn't older than changed. That is when the config last asked for something new in these backups.
 func (root Root) backUp(ctx context.Context, bot Bot, cl config.Cluster, changed time.Time) error {
-	// An interrupted call may have left a backup running. If that one fails, a new backup follows below.
+	// An interrupted setup may have left a backup running. If that one fails, which gives ErrShown, a new backup follows below.
 	if err := followOpenBackups(ctx, bot, cl); err != nil && !errors.Is(err, ErrShown) {
 		return err
 	}

@@ -86,7 +86,8 @@ type installed struct {
 	raw string
 }
 
-// readInstalled reads the service's config, its secrets for age and restic, and setup's record.
+// readInstalled reads the service's config, its secrets for age and restic, and the notes of the last run of setup (setup.json).
+// Text stays "" if there is no config yet. IsEdited is true if somebody other than setup has changed the config.
 func readInstalled(ctx context.Context) (current installed, err error) {
 	if current.record, err = readRecord(); err != nil {
 		return current, err
@@ -111,7 +112,7 @@ func readInstalled(ctx context.Context) (current installed, err error) {
 	if !isExampleConfig(current.raw) || len(current.Variables) > 0 {
 		current.Text = string(text)
 	}
-	if current.Text == "" { // Whoever moved the config away is beginning anew.
+	if current.Text == "" { // Whoever moved the config away is beginning anew, so earlier --paths are forgotten.
 		current.Answers.Paths = nil
 	}
 

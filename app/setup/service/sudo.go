@@ -136,7 +136,8 @@ type Root struct {
 	Connect func(*config.Config) Bot
 }
 
-// Do does one step for the process that started this one. Only the step "start" takes args.
+// Do is the part of `alsbot setup` that runs as root. The person's process starts it through sudo for one step, such as "install".
+// The step's argument and its result go through stdin and stdout as JSON. Only the step "start" takes args, and uses the terminal instead.
 func (root Root) Do(ctx context.Context, step string, args ...string) error {
 	switch step {
 	case string(ReadState):
