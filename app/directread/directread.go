@@ -48,8 +48,8 @@ type Result struct {
 	Answered bool // Answered is true if the core was reached, even if its answers were unusable.
 }
 
-// Survey asks the core for its version, generation and nodes. An error says why alsbot can't plan anything on the cluster, and how
-// to fix that.
+// Survey asks the core, which is the main node of an ALS cluster, for the cluster's version, its generation (such as als13) and its nodes.
+// An error says why alsbot can't plan anything on the cluster, and how to fix that.
 func (r Reader) Survey(ctx context.Context) (Result, error) {
 	survey := Result{Cluster: model.Cluster{Name: r.Cluster.Name, Kato: r.Cluster.Kato}}
 	c := &survey.Cluster
@@ -84,9 +84,9 @@ func (r Reader) Answers(ctx context.Context, cluster model.Cluster) []model.Read
 	return probe.CheckAnswers(cluster, results)
 }
 
-// Probe runs steps in parallel. For each answer that can't be parsed, it then runs the second source, which is another command for the same
-// fact, and appends that result. The result of a step that didn't finish contains the reason, and the first such reason is also returned
-// as the error.
+// Probe runs read-only commands on a cluster's nodes in parallel. If an answer can't be parsed and another command gives the same fact, it
+// also runs that second source, and appends its result. The result of a step that didn't finish contains the reason, and the first such
+// reason is also returned as the error.
 func (r Reader) Probe(ctx context.Context, cluster model.Cluster, steps []model.Step) (model.Results, error) {
 	if len(steps) == 0 {
 		return nil, nil

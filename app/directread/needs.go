@@ -21,7 +21,8 @@ type Needs struct {
 	Output               string
 }
 
-// Needs runs a script on a plain host, to find out which of alsbot's requirements the host meets. Output is also set with an error.
+// Needs runs a script on a plain host, to find out whether it meets alsbot's requirements, such as apt and root rights. The script prints a
+// word for each fact. If the host's boot ID is that of this machine, the host is the one that runs alsbot. Output is set with an error too.
 func (r Reader) Needs(ctx context.Context, host string) (Needs, error) {
 	out, _, err := r.Read(ctx, nil, model.Step{Node: host, Argv: needsScript.Command()})
 

@@ -36,8 +36,9 @@ type trialAnswer struct {
 	Output string `yaml:"output"`
 }
 
-// Run plans and judges the commands in a file, and prints how each ended. A step that has no answer in the file exits with
-// status 0 and prints nothing. Run reports whether all commands ended as the file expects.
+// Run is `alsbot procedures test`, which tests the commands that a config defines itself (its procedures), without reaching any host.
+// file lists test cases, called trials: a command, the answers of its steps, and the expected outcome. A step without an answer exits with
+// status 0 and prints nothing. Run prints how each case ended, and reports whether all ended as the file expects.
 func Run(cfg *config.Config, file string, out io.Writer) (allPassed bool, err error) {
 	catalogue, mistakes := jobs.Commands(withoutBackups(cfg))
 	if len(mistakes) > 0 {
@@ -78,7 +79,8 @@ func Run(cfg *config.Config, file string, out io.Writer) (allPassed bool, err er
 	return allPassed, nil
 }
 
-// withoutBackups returns a copy of a config in which each param of kind backup is a plain name, because a trial has no backups on record.
+// withoutBackups returns a copy of a config for `alsbot procedures test`. A procedure's parameter that names a backup accepts any plain
+// name in the copy, because the test has no backups on record.
 func withoutBackups(cfg *config.Config) *config.Config {
 	copied := *cfg
 	copied.Procedures = slices.Clone(cfg.Procedures)
@@ -96,8 +98,9 @@ func withoutBackups(cfg *config.Config) *config.Config {
 	return &copied
 }
 
-// run plans a trial's command, gives each step its answer from the trial, and returns the outcome and the summary of the verdict.
-// If a finding stops the plan, the outcome is "stopped", and the summary is that finding. An error means that the command was refused.
+// run simulates one test case of a procedure, which is a command that the config defines. It plans the command, gives each step the answer
+// from the test case, and returns the outcome and its summary. If a check stops the plan, the outcome is "stopped", and the summary is the
+// reason. An error means that the command was refused.
 func (t trial) run(cfg *config.Config, catalogue model.Catalogue) (outcome, summary string, err error) {
 	req, err := grammar.ParseForAnyKind(t.Command, catalogue)
 	if err != nil {
@@ -121,7 +124,7 @@ func (t trial) run(cfg *config.Config, catalogue model.Catalogue) (outcome, summ
 		return "", "", err
 	}
 
-	// A trial tests the procedure, so it treats the nodes of a roll as healthy.
+	// Only the procedure is tested, so the health checks of a change that goes host by host (a roll) don't stop it.
 	plan.Findings = slices.DeleteFunc(plan.Findings, func(f model.Finding) bool { return f.Key == roll.FindingUnhealthy })
 	if finding, isStopped := plan.Stopped(); isStopped {
 		return "stopped", finding.Text, nil
@@ -135,7 +138,8 @@ func (t trial) run(cfg *config.Config, catalogue model.Catalogue) (outcome, summ
 	return string(verdict.Outcome), verdict.Summary, nil
 }
 
-// runSteps returns the results of a plan's steps as a real run would have them: after a failure, only the clean-up steps run.
+// runSteps simulates a plan's steps with the answers of the test case. As in a real run, only the clean-up steps (Always) run after a
+// failure. A step that is marked Tolerate may fail without stopping the others.
 func (t trial) runSteps(steps []model.Step) (results model.Results) {
 	hasFailed := false
 	for _, step := range steps {
@@ -157,8 +161,8 @@ func (t trial) runSteps(steps []model.Step) (results model.Results) {
 	return results
 }
 
-// cluster returns the cluster that a trial runs on: the named one, or else the config's first. Plain hosts come from the config, and the
-// nodes of ALS from the trial.
+// cluster returns the simulated cluster for a test case: the named one, or else the config's first. Plain hosts come from the config.
+// The nodes of an ALS cluster come from the test case, which by default has one node with all roles that procedures use.
 func (t trial) cluster(cfg *config.Config, name string) model.Cluster {
 	c := model.Cluster{Name: name, Host: "10.0.0.10", Run: "trial", Asked: time.Now()}
 	if name == "" {

@@ -70,7 +70,8 @@ func Cluster(ctx context.Context, cl config.Cluster, add bool, audit func(Additi
 	return errors.Join(surveyErr, s.finish(cl, add, audit, out))
 }
 
-// finish prints what to do next. With add, it first writes the unknown keys to known_hosts.
+// finish ends `alsbot trust` by printing what to do next. s.lines contains a known_hosts line for each unknown host key that was found.
+// With add, it first records those keys through audit, and writes them to known_hosts.
 func (s *keySurvey) finish(cl config.Cluster, add bool, audit func(Addition) error, out io.Writer) error {
 	if len(s.lines) == 0 {
 		_, err := fmt.Fprintf(out, "\nEvery key of @%s is trusted. To check everything else, run `alsbot check --connect`.\n", cl.Name)
@@ -99,8 +100,8 @@ type keySurvey struct {
 	hasBadKey    bool     // hasBadKey is true if a host has a changed or a revoked key.
 }
 
-// askCluster asks the bastions for their keys, in their order, and then the nodes. It stops at a bastion that isn't trusted, because
-// going on would need a login there.
+// askCluster asks a cluster's bastions for their SSH host keys, in their order, and then the nodes. It stops at a bastion that isn't
+// trusted, because going on would need a login there. It sets s.nextHosts, which completes "Run `alsbot trust` again to see …".
 func (s *keySurvey) askCluster(ctx context.Context, cl config.Cluster) error {
 	targets, err := configuredNodes(cl)
 	if err != nil {
@@ -128,16 +129,17 @@ func (s *keySurvey) askCluster(ctx context.Context, cl config.Cluster) error {
 	return s.askALS(ctx, cl, targets)
 }
 
-// askALS asks the nodes of an ALS cluster for their keys: first the configured targets, which begin with the core, and then the nodes that
-// only the core knows. Each node gets its try, and the error lists all failures.
+// askALS asks the nodes of an ALS cluster for their SSH host keys. It begins with the configured targets, of which the first is the core,
+// the main node. Then it asks the nodes that only the core knows. Each node gets its try, and the error lists all failures.
 func (s *keySurvey) askALS(ctx context.Context, cl config.Cluster, configured []executor.Target) error {
 	_, coreErr := s.askHost(ctx, configured[0])
+	// A bastion has refused the login, and further tries could lock alsbot out.
 	if isDenied(coreErr) {
 		return coreErr
 	}
 	configuredErr := s.askHosts(ctx, configured[1:])
 
-	// Listing the other nodes needs a login at the core, so it waits until all keys so far are trusted.
+	// Listing the other nodes needs a login at the core, so it waits until all keys so far are trusted. s.lines has the unknown ones.
 	if coreErr != nil || s.hasBadKey || len(s.lines) > 0 {
 		return errors.Join(coreErr, configuredErr)
 	}

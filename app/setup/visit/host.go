@@ -24,8 +24,8 @@ import (
 
 // This file contains the commands that setup runs on one host, with the person's login or the service's.
 
-// Inspect fills server with what a plain host has: its data, the sizes of the data and the disks, and its vendors' apt archives.
-// It returns an error for a host that alsbot can't work with. terms is what the config says about the host's data.
+// Inspect fills server with what a plain host has: its data to back up, the sizes of that data and of the disks, and third parties' apt
+// archives. It returns an error for a host that alsbot can't work with. terms is what the config already backs up and ignores there.
 func Inspect(ctx context.Context, reader directread.Reader, server *change.Server, terms coverage.Terms) error {
 	needs, err := reader.Needs(ctx, server.Name)
 	switch {
@@ -58,9 +58,10 @@ func Inspect(ctx context.Context, reader directread.Reader, server *change.Serve
 	return nil
 }
 
-// pathsToMeasure returns the paths whose sizes setup needs: the data that was found on a host's own disks, the paths of the host's sources,
-// and its directory of backups.
+// pathsToMeasure returns the paths whose sizes setup needs, to see whether a host's backups fit on its disks. These are the data that the
+// search of the host (survey) found on local disks, the paths that the config (terms) backs up, and the host's directory of backups.
 func pathsToMeasure(survey coverage.Survey, terms coverage.Terms) []string {
+	// Live contains the data directories of database servers.
 	paths := slices.Clone(survey.Live)
 	for _, item := range survey.Items {
 		if item.Path != "" && !item.IsShare {

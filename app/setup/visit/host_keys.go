@@ -31,11 +31,11 @@ func (v *Visit) copyKnownHosts(knownHosts string) (string, error) {
 	return file.Name(), errors.Join(err, file.Close())
 }
 
-// trustHostKeys collects the host keys of some targets of one cluster in v.Keys. It has v.Accept decide about the hosts of which neither
-// the person nor the service knows a key.
+// trustHostKeys collects the SSH host keys of some targets of one cluster in v.Keys, for the service's known_hosts. If neither the person's
+// ssh nor the service knows a key of a host, v.Accept asks the person about it.
 //
 // A firewall may allow only five connections in 30 s, and the later steps of setup need some of them. So a known host gets only the
-// connection of the visit's login, and an unknown host gets one more.
+// connection with which setup logs in anyway, and an unknown host gets one more.
 func (v *Visit) trustHostKeys(ctx context.Context, targets []executor.Target) error {
 	isKnown := make([]bool, len(targets))
 	for i, t := range targets {
@@ -45,7 +45,7 @@ func (v *Visit) trustHostKeys(ctx context.Context, targets []executor.Target) er
 	// If the person's ssh doesn't know a host, the keys that the service accepted earlier count.
 	for i, t := range targets {
 		if !isKnown[i] {
-			if err := appendLines(t.KnownHosts, v.acceptedFor(t)); err != nil {
+			if err := appendLines(t.KnownHosts, v.acceptedLinesOfHost(t)); err != nil {
 				return err
 			}
 		}
@@ -71,8 +71,8 @@ func (v *Visit) trustHostKeys(ctx context.Context, targets []executor.Target) er
 	return v.acceptKeys(keys, targets[0].KnownHosts)
 }
 
-// acceptKeys has v.Accept decide about those keys that aren't trusted yet. If it agrees, all keys are added to v.Keys, to v.Accepted, and
-// to the file knownHosts.
+// acceptKeys has v.Accept ask the person about those SSH host keys that aren't trusted yet. If the person agrees, all keys are added to the
+// file knownHosts, to v.Keys for the service's known_hosts, and to v.Accepted, so that nobody is asked twice.
 func (v *Visit) acceptKeys(keys []executor.HostKeyOf, knownHosts string) error {
 	var unknown []executor.HostKeyOf
 	var lines []string
@@ -94,8 +94,9 @@ func (v *Visit) acceptKeys(keys []executor.HostKeyOf, knownHosts string) error {
 	return appendLines(knownHosts, lines)
 }
 
-// acceptedFor returns the lines of v.Accepted that are for a target's address alone, without hashing or a marker.
-func (v *Visit) acceptedFor(t executor.Target) (lines []string) {
+// acceptedLinesOfHost returns the known_hosts lines that the service or the person has already accepted for a target. It only finds lines
+// that begin with that address alone, without hashing or a marker such as @revoked.
+func (v *Visit) acceptedLinesOfHost(t executor.Target) (lines []string) {
 	prefix := knownhosts.Normalize(t.Addr) + " "
 	for _, line := range v.Accepted {
 		if strings.HasPrefix(line, prefix) {

@@ -89,8 +89,8 @@ func (v *Visit) Inspect(ctx context.Context, draft *firstconfig.Draft) error {
 	return errors.Join(errs...)
 }
 
-// inspectCluster collects the logins and the host keys of one cluster. For plain hosts, it also fills servers with what it finds there.
-// For ALS, servers contains only the core.
+// inspectCluster collects the SSH logins and the host keys of one cluster. For plain hosts, it also fills servers with the data that it
+// finds there. For an ALS cluster, servers contains only the core, which is the main node and lists the others.
 func (v *Visit) inspectCluster(ctx context.Context, cl config.Cluster, servers []change.Server) (err error) {
 	if cl.KnownHosts, err = v.copyKnownHosts(cl.KnownHosts); err != nil {
 		return err
@@ -126,8 +126,9 @@ func (v *Visit) inspectCluster(ctx context.Context, cl config.Cluster, servers [
 	return ctx.Err() // Inspect ignores some failures, also those from a cancellation.
 }
 
-// addNodes adds the logins at the named nodes to v.Nodes, and returns the targets that v.Nodes didn't have yet. surveyed contains the nodes
-// of ALS that the core listed, if any. servers contains one server for each name, or only the core for all names.
+// addNodes adds the SSH logins at the named hosts or ALS nodes to v.Nodes, where the service will later need its key. It returns those that
+// v.Nodes didn't have yet. surveyed contains the nodes that the core (the main node) of an ALS cluster listed, if any.
+// servers contains one server for each name, or only the core for all names.
 func (v *Visit) addNodes(cl config.Cluster, surveyed model.Cluster, names []string, servers []change.Server) ([]executor.Target, error) {
 	var added []executor.Target
 	for i, name := range names {

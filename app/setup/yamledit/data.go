@@ -16,6 +16,7 @@ func dataOf(text string) (data any, err error) {
 	if err := yaml.Unmarshal([]byte(text), &doc); err != nil {
 		return nil, err
 	}
+	// The library gives a node without a kind for an empty text.
 	if doc.Kind == 0 {
 		return nil, nil
 	}

@@ -10,8 +10,8 @@ import (
 
 // This file makes the new text of each edit. A function that can't make its edit returns the old text.
 
-// splice returns the document's text with a span replaced by the first line of text. The further lines of text follow the line in which
-// the span ends, so that a comment there keeps its place. The comments inside the span move above the span's first line.
+// splice returns the document's text with the bytes of s replaced by the first line of text. The further lines of text follow the line in
+// which s ends, so that a comment there keeps its place. The comments inside s move above the line in which s begins.
 func (l *layout) splice(s span, text string) string {
 	head, tail := text, ""
 	if i := strings.IndexByte(text, '\n'); i >= 0 {
@@ -35,7 +35,8 @@ func (l *layout) commentsIn(s span) (lines string) {
 	return lines
 }
 
-// set returns the text with a value at a path. It adds the maps that are missing on that path.
+// set returns the YAML text with a value at a path, such as store.snapshots.to. It adds the maps that are missing on that path.
+// If it can't make the edit, as for a list element that doesn't exist, it returns the old text.
 func (l *layout) set(path Path, value string) string {
 	entries := l.find(path)
 	n := l.root // n becomes the deepest node of the path that is written.
@@ -43,7 +44,7 @@ func (l *layout) set(path Path, value string) string {
 		n = entries[len(entries)-1].value()
 	}
 
-	// A single value or an empty collection gives way to the missing maps.
+	// If the whole path exists, its value is replaced. So is a scalar or an empty collection that stands where the missing maps belong.
 	missing := path[len(entries):]
 	hasNoEntries := n.Kind != yaml.AliasNode && len(n.Content) == 0
 	isReplaceable := len(entries) > 0 && hasNoEntries
@@ -63,7 +64,8 @@ func (l *layout) set(path Path, value string) string {
 	return l.addInBlock(n, "\n"+Scalar(key)+":"+afterColon(value))
 }
 
-// setValue returns the text with a new value for an existing entry.
+// setValue returns the YAML text with a new value for an existing key of a map, or for an element of a list.
+// If it finds no colon after the key, it returns the old text.
 func (l *layout) setValue(e entry, value string) string {
 	old := span{l.start(e.value()), l.end(e.value())}
 	if isFlow(e.parent) {
@@ -75,6 +77,7 @@ func (l *layout) setValue(e entry, value string) string {
 		return l.splice(old, indented(value, column+len("- ")))
 	}
 
+	// In l.syntax, comments and scalars are masked, so only YAML's own colon is found.
 	keyEnd := l.end(e.parent.Content[e.i-1])
 	colon := bytes.IndexByte(l.syntax[keyEnd:max(keyEnd, old.from)], ':')
 	if colon < 0 {
@@ -111,7 +114,8 @@ func (l *layout) addInBlock(n *yaml.Node, lines string) string {
 	return l.splice(span{end, end}, indented(lines, column))
 }
 
-// append returns the text with elements added to the list at a path. A single value there becomes the first element of a list.
+// append returns the YAML text with elements added to the list at a path. It creates a missing list, and a single value there becomes the
+// first element. If the path leads to an alias or a map, it can't make the edit, and returns the old text.
 func (l *layout) append(path Path, elements []string) string {
 	entries := l.find(path)
 	if len(entries) < len(path) {
@@ -145,6 +149,7 @@ func (l *layout) delete(path Path) string {
 	}
 
 	e := entries[len(entries)-1]
+	// In block style, a map or a list without entries would read as null, so it is written as {} or [].
 	if isOnlyEntry := len(e.parent.Content) == e.width(); isOnlyEntry {
 		parentPath := path[:len(path)-1]
 		switch {

@@ -33,7 +33,8 @@ var (
 	properties = regexp.MustCompile(`^(?:[&!]\S*\s*)*`) // An anchor and a tag stand before their value.
 )
 
-// layoutOf parses a text that isn't empty, and finds its lines, single values and comments.
+// layoutOf parses a YAML text that isn't empty, and finds the byte offsets of its lines, scalars and comments, for edits in place.
+// It also makes l.syntax, a copy of the text with an x for each byte of a scalar, and with blanks for comments.
 func layoutOf(text string) (*layout, error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal([]byte(text), &doc); err != nil {
@@ -81,8 +82,8 @@ func (l *layout) fill(s span, char byte) {
 // isBlockScalar reports whether a single value is written after a | or a >.
 func isBlockScalar(n *yaml.Node) bool { return n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0 }
 
-// findScalar returns the span of a single value, without its anchor and its tag. The library only says where a value begins, so this
-// searches for the shortest piece of the text that the library reads as the node's value. If there is none, the span is empty.
+// findScalar returns where a scalar is in the text, without its anchor and its tag. The YAML library only says where a value begins.
+// So this searches for the shortest piece of the text that the library reads as the node's value. If there is none, the span is empty.
 func (l *layout) findScalar(n *yaml.Node) span {
 	from := l.start(n)
 	anchorAndTag := properties.FindString(l.text[from:])
@@ -105,6 +106,7 @@ func (l *layout) findScalar(n *yaml.Node) span {
 		terminators += ":"
 	}
 
+	// Escapes and indentation make the written form longer than the value. The search gives up beyond this length.
 	maxLength := 2*len(value) + strings.Count(value, "\n")*n.Column + maxExcess
 	for to := from + len(value); to <= len(l.text); to++ {
 		if to < len(l.text) && strings.IndexByte(terminators, l.text[to]) < 0 {
@@ -222,7 +224,8 @@ func (l *layout) entryStart(e entry) int {
 	return max(0, bytes.LastIndexByte(l.syntax[:l.start(e.value())], '-'))
 }
 
-// find follows a path as far as it is written, and returns the entry at each step. It follows no alias.
+// find follows a path, such as clusters[0].hosts, as far as the YAML text has it. It returns the map entry or the list element for each
+// part of the path, so the result is shorter than the path if something is missing. It follows no alias.
 func (l *layout) find(path Path) (entries []entry) {
 	n := l.root
 	for _, part := range path {

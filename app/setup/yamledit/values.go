@@ -41,6 +41,7 @@ func Value(data any) string {
 // inFlow returns a value in the form that may stand between brackets or braces. The value loses its comments.
 func inFlow(value string) string {
 	var doc yaml.Node
+	// A value that is invalid or empty stays as it is.
 	if yaml.Unmarshal([]byte(value), &doc) != nil || doc.Kind == 0 {
 		return value
 	}
@@ -87,7 +88,8 @@ func newList(elements []string) string {
 	return "[" + strings.Join(elements, ", ") + "]"
 }
 
-// nested wraps a value in one map for each key, the first key outermost. A value with a comment or several lines gets maps in block style.
+// nested wraps a YAML value in one map for each key: the keys a and b with the value 1 give {a: {b: 1}}.
+// A value with a comment or several lines gets maps in block style.
 func nested(keys Path, value string) string {
 	if len(keys) == 0 {
 		return value
