@@ -89,7 +89,7 @@ func (p *pool) open(ctx context.Context, ep endpoint) (net.Conn, error) {
 		switch {
 		case err == nil:
 			return nc, nil
-			// alsbot gave up waiting for the bastion to finish the login.
+		// alsbot gave up waiting for the bastion to finish the login.
 		case !c.isLoggedIn() && c.gaveUpAfter.Load() != 0:
 			return nil, atBastion(login, slowLoginError(c, err))
 		case warm && !c.alive(): // The connection to the bastion had died unnoticed. Try again with a new connection.

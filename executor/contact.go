@@ -20,12 +20,12 @@ func (e *Error) NoContact(host string) string {
 	switch {
 	case noSessionFree:
 		return ""
-		// If the symptom is known, it is a short phrase such as "refuses connections".
+	// If the symptom is known, it is a short phrase such as "refuses connections".
 	case e.Kind == Unreachable:
 		return host + " " + cmp.Or(e.symptom, "can't be reached: "+e.Cause)
 	case e.Kind == HostKey, e.Kind == Denied, setupFailedOnConnect:
 		return "alsbot can't log in to " + host + ": " + e.Cause
-		// A local problem, such as an unreadable key file, prevented the login.
+	// A local problem, such as an unreadable key file, prevented the login.
 	case inSetup && e.Doing != "running a command":
 		return "alsbot can't log in to " + host + ": " + e.Doing + ": " + e.Cause
 	}

@@ -195,7 +195,7 @@ func (d *door) recordAttempt(began time.Time, failure *Error, loopback bool) (hi
 		// The firewall counted the refusal more than once, so wait for a whole window.
 		d.attempts = slices.Repeat([]time.Time{now}, attemptsPerWindow)
 		return true
-		// Only the errors of an unreachable server have a symptom, such as "doesn't answer".
+	// Only the errors of an unreachable server have a symptom, such as "doesn't answer".
 	case refused, failure != nil && failure.symptom != "":
 		d.recordOutage(failure)
 	case failure == nil && d.condition == serverDown:

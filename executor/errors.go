@@ -180,7 +180,7 @@ func handshakeError(ep endpoint, hosts knownHosts, timedOut bool, err error) *Er
 	case strings.Contains(err.Error(), "unknown key algorithm: "+strconv.Quote(dsaType)):
 		e = refuseDSA(ep.Addr, "its host certificate is signed with DSA")
 		e.Err = errCertificate
-		// HostKeyDB is nil if no known_hosts file was read.
+	// HostKeyDB is nil if no known_hosts file was read.
 	case noCommonHostKey && hosts.HostKeyDB != nil:
 		return hostKeyTypeError(ep, hosts, err)
 	case noCommonAlgorithm:

@@ -67,7 +67,7 @@ func (k knownHosts) checkHost(addr string, key ssh.PublicKey) error {
 		e.Cause = fmt.Sprintf("HOST KEY CHANGED: alsbot sent nothing; the host shows %s, which isn't the key in %s", shown, k.path)
 	case knownhosts.IsHostUnknown(err) && k.hasDSAKeyFor(addr):
 		return refuseDSA(addr, k.path+" has only a DSA key for it")
-		// The host may be named on one of the lines that can't be parsed.
+	// The host may be named on one of the lines that can't be parsed.
 	case knownhosts.IsHostUnknown(err) && len(k.unread) > 0:
 		e.Cause = fmt.Sprintf("no readable line of %s names this host: alsbot sent nothing; the host shows %s; unreadable: %s", k.path,
 			shown, k.unreadText())

@@ -153,7 +153,7 @@ func (l *login) String() string {
 		return l.identitiesText()
 	case l.agent == nil:
 		return "the key " + l.file
-		// No identity_file is set.
+	// No identity_file is set.
 	case l.file == "":
 		return "the keys of the SSH agent at " + l.agent.socket
 	}
@@ -212,7 +212,7 @@ func (l *login) refusal(ep endpoint, server serverVersion, err error) *Error {
 		e.Kind = Setup
 		e.Cause = fmt.Sprintf("the SSH agent at %s didn't sign: %s", l.agent.socket, quoted(err.Error()))
 		return e.advised("check that it runs, and add the key without %s: no one is there to confirm", "ssh-add -c")
-		// No single key file is set, so alsbot offered the agent's keys or a configured list (identities).
+	// No single key file is set, so alsbot offered the agent's keys or a configured list (identities).
 	case tooMany && l.file == "":
 		e.Cause = fmt.Sprintf("the host ended the login before alsbot had tried all of %s", l)
 		e.Next = "set identity_file to the public half of the right key"

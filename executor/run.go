@@ -169,7 +169,7 @@ func (r *run) step(ctx context.Context) (exit Exit, done bool, err error) {
 	// An Orphan still runs too, but its exit status won't be recorded.
 	case state == Running, state == Orphan:
 		return Exit{}, false, nil
-		// The command had begun, but the node no longer has a record of that.
+	// The command had begun, but the node no longer has a record of that.
 	case state == Prepared, state == "none":
 		return r.withSize(Exit{State: Lost, Why: stateReason(h.state)}), true, nil
 	case r.contradictsEarlierStart(state):

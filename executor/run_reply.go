@@ -76,7 +76,7 @@ func (r *run) checkHeader(h header) error {
 		return badReply("not an answer to this")
 	case h.state == "none" && wasPoll: // The node has lost its record, so the offsets mean nothing.
 		return nil
-		// After a request to start, the command can't still be unknown ("none") or only waiting to begin ("prepared").
+	// After a request to start, the command can't still be unknown ("none") or only waiting to begin ("prepared").
 	case isPending && !wasPoll:
 		return badReply("state %s after a start", h.state)
 	case h.off != r.off || !lengthFits:

@@ -101,7 +101,7 @@ func (x *Executor) hostKeys(ctx context.Context, ep endpoint, effort Effort) (ke
 			return listed, nil
 		}
 		families = [][]string{slices.Concat(keyFamilies...)}
-		// One connection asks for the key that a login would be shown.
+	// One connection asks for the key that a login would be shown.
 	case OneKey:
 		// A host that is about to be trusted may have a revoked key of any type, so all its keys are checked.
 		listed := hosts.keyAlgorithms(ep.Addr)

@@ -171,7 +171,7 @@ func (e *Engine) advanceChange(ctx context.Context, d *driver.Driver, r runs.Run
 	switch moment {
 	case gate.Planning:
 		return e.plan(ctx, d, r)
-		// The run waits for approvers.
+	// The run waits for approvers.
 	case gate.Asking:
 		return min(time.Until(ans.Until), driver.MaxSleep), e.approver.RecountApprovers(ctx, r)
 	case gate.Started:

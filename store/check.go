@@ -110,7 +110,7 @@ func readInChild(ctx context.Context, path, bucket string) (childResult, error) 
 	// The child couldn't judge the file, for example because it was killed for lack of memory.
 	case result.Unknown != "":
 		return result, errors.New(result.Unknown + ". That says nothing about its records, so keep the file")
-		// Another process has the file open.
+	// Another process has the file open.
 	case result.Held:
 		return result, errOtherProgram
 	case result.Damage != "":

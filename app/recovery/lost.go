@@ -93,7 +93,7 @@ func (r *recovery) guessLost(lineages []*lineage) error {
 		}
 	case len(others) == 1:
 		r.lost = others[0].names()
-		// Of several installations, only one owns nodes, and it has also written copies or snapshots.
+	// Of several installations, only one owns nodes, and it has also written copies or snapshots.
 	case len(nodeOwners) == 1 && nodeOwners[0].files > 0:
 		r.lost = nodeOwners[0].names()
 	default:

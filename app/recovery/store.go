@@ -45,7 +45,7 @@ func (r *recovery) readStore(ctx context.Context) error {
 	switch {
 	case errors.Is(err, store.ErrHeld):
 		return fmt.Errorf("alsbot runs, so nothing was changed. Stop it, and %s: %w", runAgain, err)
-		// An interrupted recovery left half a snapshot in etcd. That counts as no store, so that this recovery can begin again.
+	// An interrupted recovery left half a snapshot in etcd. That counts as no store, so that this recovery can begin again.
 	case errors.Is(err, store.ErrDamaged) && r.wasFillingEtcd():
 		return nil
 	case errors.Is(err, store.ErrDamaged):

@@ -79,7 +79,7 @@ func (r *recovery) showStore(snapshot *candidate) {
 			r.Say("  The snapshot of " + moment(candidates[0].at) + " has the earlier runs and the audit log. To get those, do not go on.")
 			r.Say("  First " + r.moveAwayAdvice() + ", and " + runAgain + ".")
 		}
-		// If a snapshot didn't open, that was already reported, and is the reason.
+	// If a snapshot didn't open, that was already reported, and is the reason.
 	case !r.seen[badSnapshot]:
 		r.Say("Snapshot: none. The earlier runs and the audit log don't come back.")
 	}

@@ -169,13 +169,13 @@ func (in interaction) readAction(d *Delivery, fallbackID string) {
 		d.Step = FormOpen
 		// The form is filled in with the command that follows the first word of the button's value.
 		_, d.Text, _ = strings.Cut(in.Actions[0].Value, " ")
-		// The person chose a cluster in the menu on the Home tab.
+	// The person chose a cluster in the menu on the Home tab.
 	case pressed && in.Actions[0].ActionID == action.ChooseCluster:
 		d.Kind = KindHome
 		d.Value = in.Actions[0].Option.Value
 	case callback == action.CallbackForm, callback == action.CallbackSend:
 		in.readForm(d)
-		// The person submitted the modal that confirms an approval or a rejection.
+	// The person submitted the modal that confirms an approval or a rejection.
 	case in.Type == "view_submission" && decisionButtons[callback] != "":
 		// The modal's metadata contains the value of the pressed button, a space, and the channel.
 		lastSpace := max(strings.LastIndex(in.View.Private, " "), 0)
@@ -366,7 +366,7 @@ func typedForm(encoded string) string {
 		return encoded
 	case "#":
 		return sign + cmp.Or(label, id)
-		// This is a user group, or a word such as @here.
+	// This is a user group, or a word such as @here.
 	case "!":
 		if label == "" && strings.HasPrefix(id, "subteam^") { // The typed name is lost, and the parser says what to type instead.
 			return encoded

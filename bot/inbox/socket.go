@@ -221,7 +221,7 @@ func (s *socket) read(ctx context.Context) error {
 		case envelope.Type == "disconnect":
 			s.Log.Info("Slack renews a socket", "reason", envelope.Reason)
 			s.requestSuccessor(nil)
-			// Only a message that must be acknowledged, such as a command or a button press, has an ID.
+		// Only a message that must be acknowledged, such as a command or a button press, has an ID.
 		case envelope.ID != "":
 			s.deliver(ctx, envelope)
 		}

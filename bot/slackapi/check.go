@@ -191,7 +191,7 @@ func (c *Client) checkAppToken(ctx context.Context, running bool) CheckResult {
 	case err != nil:
 		result.Err = fmt.Errorf("slack.app_token: %w. It must begin with xapp- and have connections:write", Explain(err))
 		return result
-		// A second socket would take some of the running bot's commands.
+	// A second socket would take some of the running bot's commands.
 	case running:
 		return result
 	}

@@ -123,7 +123,7 @@ func (c *Client) explainToken(err error, token, howToGet string) error {
 		return fmt.Errorf("the %s lacks a scope. %s", token, howToGet)
 	case failure.Code == "accesslimited":
 		return errors.New(Advice(failure.Code))
-		// Slack refuses the token itself.
+	// Slack refuses the token itself.
 	case failure.Scope() == ScopeApp:
 		return fmt.Errorf("the %s is incomplete or was revoked: Slack says %s. %s", token, failure.Code, howToGet)
 	case IsPermanent(err):

@@ -121,11 +121,11 @@ func errorOfResponse(resp *http.Response) error {
 	switch resp.StatusCode {
 	case http.StatusNotFound:
 		return advisedError{err, "To see the latest runs, run `alsbot runs`"}
-		// The bot answers with this status if it is of another release than this program.
+	// The bot answers with this status if it is of another release than this program.
 	case http.StatusConflict:
 		return advisedError{otherReleaseError{err},
 			"Restart alsbot with `systemctl restart alsbot`, or use the `alsbot` command of the running version"}
-		// A replica answers with this status while it is on standby.
+	// A replica answers with this status while it is on standby.
 	case http.StatusServiceUnavailable:
 		return standsByError{err}
 	}

@@ -49,7 +49,7 @@ func screenOfFiles(r model.Request, c model.Cluster, headline string, shown []ba
 		switch {
 		case decision.Remove:
 			row.Text += "; removed next"
-			// backup.keep_on_host removes the file from its node, and its copies stay.
+		// backup.keep_on_host removes the file from its node, and its copies stay.
 		case decision.Leaves:
 			row.Text += "; leaves " + model.NodeName(archive.Node) + " once its copies are read"
 		case decision.Why != "" && r.Has(flagAllFiles):

@@ -41,7 +41,7 @@ func toYAML(v reflect.Value) (*yaml.Node, error) {
 	// A span, such as 1y6m, is stored as years, months, days and hours.
 	case v.Type() == spanType:
 		return node, node.Encode(span.Text(v.Interface().([4]int)))
-		// IsZero means that no bastion has keys of its own, so one text with their hosts says everything.
+	// IsZero means that no bastion has keys of its own, so one text with their hosts says everything.
 	case v.Type() == bastionsType && v.Interface().(Bastions).IsZero():
 		return node, node.Encode(v.Interface().(Bastions).String())
 	case v.Kind() == reflect.Slice && v.IsNil(): // An unset list of access differs from an empty list, so it isn't printed as [].

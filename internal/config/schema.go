@@ -56,7 +56,7 @@ func parseScalar(text string, t reflect.Type) (any, error) {
 	switch v := pointer.Interface().(type) {
 	case *time.Duration:
 		return span.ParseDuration(text)
-		// This is a span such as 1y6m: years, months, days and hours.
+	// This is a span such as 1y6m: years, months, days and hours.
 	case *[4]int:
 		return span.Parse(text)
 	case *slog.Level:

@@ -38,7 +38,7 @@ func (q question) inContact() *Answer {
 	switch {
 	case q.Reading == nil && q.needsReading():
 		return wait(Read, q.now, "")
-		// NoContact names the node that didn't answer, and is empty if all did.
+	// NoContact names the node that didn't answer, and is empty if all did.
 	case q.Reading == nil || q.Reading.NoContact == "":
 		return nil
 	}
@@ -97,7 +97,7 @@ func (q question) contactDeadlineWhilePlanning() (until time.Time, isDecided boo
 	switch {
 	case somebodyWaitsForAnswer:
 		return time.Time{}, true
-		// The plan can leave the silent host out, so approval is requested for the others once the host counts as dead.
+	// The plan can leave the silent host out, so approval is requested for the others once the host counts as dead.
 	case q.Reading.CanGoOn && q.Reading.SkipsDead:
 		timeOfAsking := r.At.Add(-q.AskAhead)
 		countsAsDead := timeOfAsking.Add(min(deadAfter, q.AskAhead/2))

@@ -27,7 +27,7 @@ func PositionOf(r runs.Run, p Policy, schedule int) Position {
 		due = TimeOf(r)
 	case !r.Queued.IsZero(): // The run has waited for its window since then.
 		due = r.Queued
-		// Slot is the time for which a schedule started the run.
+	// Slot is the time for which a schedule started the run.
 	case !r.Slot.IsZero():
 		due = r.Slot
 	}

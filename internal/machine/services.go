@@ -134,7 +134,7 @@ func (r ServiceReading) steadyRestarts(name string, seen baseline.Services) int 
 	switch {
 	case baseline.IsContainer(name) && !seen.HasContainers: // Docker didn't list its containers.
 		return r.Restarts[name]
-		// The service may be in a loop, so the stored count must not rise.
+	// The service may be in a loop, so the stored count must not rise.
 	case isStartingUp(name, seen):
 		return min(seen.Restarts[name], r.Restarts[name])
 	}

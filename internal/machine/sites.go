@@ -29,10 +29,10 @@ func (r ServiceReading) sitesAfter(seen baseline.Services) (known baseline.Sites
 			// Away means that the site's address isn't the host's at present.
 		case now.Works(), now.Fails(), now.Status == baseline.Away:
 			known = append(known, now)
-			// The new answer shows nothing, so the earlier one stays.
+		// The new answer shows nothing, so the earlier one stays.
 		case isListed:
 			known = append(known, before)
-			// No web server listens on the port.
+		// No web server listens on the port.
 		case !slices.Contains(seen.WebPorts, before.Port):
 			before.Status = baseline.Unasked
 			known = append(known, before)

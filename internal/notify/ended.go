@@ -107,7 +107,7 @@ func logResult(tx store.Tx, r *runs.Run) error {
 		return nil
 	case r.State == runs.Failed, r.State == runs.Lost, r.State == runs.Unconfirmed:
 		row.Text = describeEnd(r)
-		// Series names the first of the schedule's preceding failures, so the schedule works again.
+	// Series names the first of the schedule's preceding failures, so the schedule works again.
 	case r.State == runs.Succeeded && r.Series != "":
 		row.Text = describeRecovery(r)
 		row.Solved = true

@@ -129,7 +129,7 @@ func (r *Run) abort(tx store.Tx, why string, fix model.Advice) error {
 	switch {
 	case r.State == Awaiting:
 		return Invalidate(tx, r, why+". Nothing changed")
-		// A sequence is a change on a group of clusters, which it works on one after another.
+	// A sequence is a change on a group of clusters, which it works on one after another.
 	case r.IsSequence():
 		r.State = Failed
 		r.Trouble = why + ". " + r.describeSequenceProgress()

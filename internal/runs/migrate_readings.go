@@ -116,7 +116,7 @@ func stateFromRecord(tx store.Tx, record machine.Record) machine.State {
 			state.Reboot.Blockers = item.Blockers
 		case item.IsOldService():
 			state.Processes = machine.ProcessReading{Since: item.Since, Old: item.Subjects, Remedy: item.Remedy}
-			// An Unread item only says that a run skipped the machine.
+		// An Unread item only says that a run skipped the machine.
 		case item.Kind == machine.Updates && !item.Unread:
 			state.Updates.Since = item.Since
 			state.Updates.Packages = item.Subjects

@@ -21,7 +21,7 @@ func NightOf(r Run) time.Time {
 		return time.Time{}
 	case !r.At.IsZero(): // The run was requested with --at.
 		return r.At
-		// The run is one cluster's part of a change on a group.
+	// The run is one cluster's part of a change on a group.
 	case r.Sequence != nil:
 		return r.Sequence.At
 	}

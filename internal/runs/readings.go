@@ -321,7 +321,7 @@ func recordUnhealthyPeriods(tx store.Tx, c model.Cluster, roles *model.RoleCount
 		witnesses := hosts[:min(len(hosts), model.MaxWitnesses)]
 		passed := func(host string) bool { return slices.Contains(*roles.Healthy, host) }
 		return machinestore.SeeHealth(tx, c.Name, witnesses, passed, at)
-		// Busy names a run that is changing the cluster. Roles may be down on purpose then.
+	// Busy names a run that is changing the cluster. Roles may be down on purpose then.
 	case !c.IsHosts() && c.Busy == "":
 		var down []string
 		if roles.NotRunning != nil {

@@ -268,7 +268,7 @@ func (c call) acceptable(tx store.Tx, cluster, id string) (backup runs.Backup, e
 		why = "the file of backup " + id + " is gone or has changed"
 	case later >= 0:
 		why = "a later backup, " + stored[later].Run + ", is verified"
-		// A run of `backups prune` wouldn't be allowed to start now.
+	// A run of `backups prune` wouldn't be allowed to start now.
 	case prune.Ends():
 		why = prune.Why
 		next = model.Advise("Accept the backup after the freeze")

@@ -135,7 +135,7 @@ func healthCell(cluster report.Cluster, health report.Health, row report.Row) st
 		return "not checked yet: type status @" + cluster.Name
 	case row.State != report.Good:
 		return health.Headline()
-		// The cluster counts as healthy because people muted all its problems.
+	// The cluster counts as healthy because people muted all its problems.
 	case row.Intended:
 		return row.Text
 	}
@@ -198,7 +198,7 @@ func describeLastGoodBackup(c report.Cluster) string {
 		return ago(c.Backup.At) + " (backup " + c.Backup.Run + " of " + c.Backup.Node + ")"
 	case c.Backup != nil:
 		return ago(c.Backup.At) + " (run " + c.Backup.Run + c.Backup.LeftOut() + ")"
-		// The only good backup is from a machine that was the cluster's core node before.
+	// The only good backup is from a machine that was the cluster's core node before.
 	case c.Former != nil:
 		return ago(c.Former.At) + " (run " + c.Former.Run + ", of another core)"
 	}

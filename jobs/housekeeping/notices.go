@@ -41,14 +41,14 @@ func mentionPeople(cfg *config.Config) runs.EndHook {
 			return runs.Post(tx, runs.Outgoing{Kind: runs.PostFailure, Run: escalated.About.ID})
 		case isSuppressed && alarm == "": // The run's own message is in the thread of its cause.
 			return nil
-			// alsbot started this run by itself after another, for example to copy a backup.
+		// alsbot started this run by itself after another, for example to copy a backup.
 		case r.After != "":
 			return reportFailedFollower(tx, r, escalated.Due && cfg.HasSlack())
 		case alarm != "":
 			if err := runs.Alarm(tx, r, alarm, cfg.Notified(string(runs.Failed), r.Request.Cluster)); err != nil {
 				return err
 			}
-			// The failure is one that people are called for.
+		// The failure is one that people are called for.
 		case escalated.Due:
 			return runs.Post(tx, runs.Outgoing{Kind: runs.PostFailure, Run: r.ID})
 		}

@@ -197,7 +197,7 @@ func disagreement(r runs.Run, command executor.Held) string {
 	switch {
 	case neverRan:
 		return ""
-		// The node ran a command of which the stored run has no step.
+	// The node ran a command of which the stored run has no step.
 	case i < 0:
 		return string(r.State) + ", not begun"
 	case r.State == runs.Running:

@@ -24,7 +24,7 @@ func (p Rules) Refusal(r runs.Run, ans gate.Answer) *model.Refusal {
 	// The config doesn't allow --break-glass here.
 	case ans.Rule == gate.GlassAllowed:
 		return model.NothingStarted(model.Refusal{Text: ans.Why, Next: requestAsUsual(r)})
-		// The --at lies outside the maintenance windows.
+	// The --at lies outside the maintenance windows.
 	case ans.Rule == gate.TimeInWindow:
 		cluster := p.WithWindows(r.Request.Cluster)
 		nextOpening := r.At.Add(cluster.Opens(r.At)).In(cluster.Now().Location())
@@ -122,7 +122,7 @@ func (p Rules) StartClause(r runs.Run) string {
 	switch {
 	case now.Before(r.At):
 		return " on " + r.Request.Flag(model.FlagAt)
-		// The run is part of a change on a group, and its cluster's turn hasn't come.
+	// The run is part of a change on a group, and its cluster's turn hasn't come.
 	case gate.IsEarly(r):
 		return " after the clusters before it, from " + FormatOpening(at) + " on"
 	case at.After(now):

@@ -60,7 +60,7 @@ func (f Finder) Of(ctx context.Context, r runs.Run) (p reply.Promotion, err erro
 	switch {
 	case isProved && r.Sequence != nil: // The run is part of a run on a group, which goes on to the next cluster by itself.
 		return p, nil
-		// The request has --tested-on.
+	// The request has --tested-on.
 	case r.Cluster.Tested != nil:
 		if isRequest {
 			p.Elsewhere, err = f.testedSince(ctx, r.Request.Cluster, *r.Cluster.Tested)

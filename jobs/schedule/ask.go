@@ -176,7 +176,7 @@ func (sc *Scheduler) slotOfRequest(tx store.Tx, schedule config.Schedule, state 
 			return ran, pings.End(tx, sc.Config, &r, runs.Notification{Run: r.ID, Cluster: schedule.Cluster, Text: r.Verdict.Summary})
 		}
 		return ran, nil
-		// A restore of alsbot's store may have lost the record of the run's start.
+	// A restore of alsbot's store may have lost the record of the run's start.
 	case isRestored && now.Sub(r.At) > onTime:
 		return missed(whyMissed(r.At, now)), nil
 	case r.State == runs.Rejected, r.State == runs.Void:

@@ -294,7 +294,7 @@ func (sc *Scheduler) decideSlot(tx store.Tx, schedule config.Schedule, state run
 	case state.Paused != nil:
 		row.Outcome, row.Why = runs.SlotSkipped, "paused by "+state.Paused.By.Name()
 		return row, nil
-		// The run was already created in advance, for approval.
+	// The run was already created in advance, for approval.
 	case state.AskedFor.Equal(at):
 		return sc.slotOfRequest(tx, schedule, state, now, whyMissed)
 	case late > onTime && !mayCatchUp:

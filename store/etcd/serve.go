@@ -39,7 +39,7 @@ func (s *Session) Serve(ctx context.Context, report func(Replica, error)) error 
 				yieldingSince = time.Now()
 			}
 			pause(ctx, requestTimeout/8)
-			// Another replica serves, so wait until it gives up the lock.
+		// Another replica serves, so wait until it gives up the lock.
 		default:
 			yieldingSince = time.Time{}
 			report(holder, nil)

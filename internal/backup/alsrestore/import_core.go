@@ -91,7 +91,7 @@ func oldCoreSize(rs model.Results) importSize {
 	switch {
 	case !measurement.OK() || bytes == 0:
 		return importSize{note: "alsbot couldn't measure the old core's data: check there with `du`."}
-		// The old cluster has, or may have, further nodes.
+	// The old cluster has, or may have, further nodes.
 	case err != nil || len(nodes) > 1:
 		return importSize{bytes: bytes, note: "The old core alone holds " + amount + "; the old cluster's other nodes weren't measured."}
 	case isPartial:

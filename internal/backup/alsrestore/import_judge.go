@@ -156,7 +156,7 @@ func importAdvice(r model.Request, command state.Fact, imported kato.Imported) m
 	// kato's history lacks the import, so its output can't be relied on.
 	case command.Value == probe.NotInHistory:
 		return model.Advise("Check the console for the applications.")
-		// The outcome is unknown, or kato reported nothing wrong.
+	// The outcome is unknown, or kato reported nothing wrong.
 	case command.Value == "" || isDoneWithoutFailures:
 		return model.Advise("Read the output of this run, and check the console for the applications.")
 	case isDone && len(imported.Failed) == 0: // Only applications failed.

@@ -144,7 +144,7 @@ func (d *Delivery) noteCopy(p *model.Plan, c model.Cluster, state string) {
 	case d.goesToOrigin(c) && state != "":
 		whyLost = archive.Place() + " is " + state
 		d.Archive.Seen = state
-		// The backup goes to another node of an ALS cluster.
+	// The backup goes to another node of an ALS cluster.
 	case !d.goesToOrigin(c) && !c.IsHosts():
 		p.Findings.Add(d.Secrets(c)...)
 	}

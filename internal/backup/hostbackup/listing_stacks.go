@@ -145,7 +145,7 @@ func (l *listing) stacksBlocker() blocker {
 		return l.blocker
 	case l.facts.docker == dockerSilent:
 		return dockerSilent.blocker(source.Part{}, "")
-		// The inspection didn't get through all folders and volumes.
+	// The inspection didn't get through all folders and volumes.
 	case !l.facts.isPlaced:
 		return blocker{"its stacks' directories couldn't be read", model.Advise("Check its disks.")}
 	}

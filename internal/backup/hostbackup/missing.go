@@ -321,7 +321,7 @@ func (rp *restorePlan) brief() {
 	case len(coming) > 0:
 		rp.describeComing(coming)
 	case hasRefusals: // The finding above already stops the plan.
-		// The missing data needs containers that don't exist yet.
+	// The missing data needs containers that don't exist yet.
 	case waiting != "":
 		p.Findings.Stop("No data can come back on "+rp.expectedData.host+" yet. "+waiting, p.Next)
 	default:

@@ -183,7 +183,7 @@ func (rp *restorePlan) shouldLoad(a backups.Archive, part source.Part, srv serve
 	switch {
 	case exists && !isCounted:
 		rp.refuse(part, blocker{"its tables couldn't be counted", restoreAlone})
-		// The script reports a negative count for a half-loaded database.
+	// The script reports a negative count for a half-loaded database.
 	case tables < 0:
 		rp.refuse(part, blocker{"an earlier load has broken off, and left the table alsbot_unfinished",
 			model.Advise("If nobody has used that database since, drop all its tables. Otherwise drop only that one.")})

@@ -150,7 +150,7 @@ func outcomeOfEntry(c model.Cluster, index int, work model.SeriesWork, a backups
 		return "", blocker{why: "it has got files meanwhile"}
 	case hasTables:
 		return "restored, " + describeCounts(work.Part, seen), blocker{}
-		// The script didn't report that it put anything in place.
+	// The script didn't report that it put anything in place.
 	case seen["put"] == "":
 		return "", blocker{why: "nothing was there after it was loaded"}
 	}

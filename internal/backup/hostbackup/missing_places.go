@@ -78,7 +78,7 @@ func readLiveTargets(output []byte) liveTargets {
 			live := targets.at[words[0]]
 			live.otherChildren = prose.ParseBytes(words[1])
 			targets.at[words[0]] = live
-			// An earlier `restore --replace` has moved this path's data aside.
+		// An earlier `restore --replace` has moved this path's data aside.
 		case "begun":
 			live := targets.at[words[0]]
 			live.hasOldData = true
@@ -296,7 +296,7 @@ func (rp *restorePlan) findMissingPlaces() (missing []placement) {
 		case pl.isMadeAnew():
 			rp.refuse(part, rp.tooFewFiles(pl))
 		case !pl.isFree() && isFileOfStack: // In a message, these files would crowd out the folders and volumes.
-			// The host still has the data.
+		// The host still has the data.
 		case !pl.isFree() && saved.HasFiles:
 			if present[series] == nil {
 				backupsWithPresent = append(backupsWithPresent, saved.backup)

@@ -126,7 +126,7 @@ func whyNotPaused(name string, res model.Result, c model.Cluster) string {
 		return "Make room in /var/backups for a copy of that database, and back up again."
 	case isOverrun && needed > c.MaxPause:
 		return fmt.Sprintf("backup.max_pause is too short for that. If its clients can wait so long, set it to %ds.", int(needed.Seconds()))
-		// The pause was left out this time, but its measured length fits now.
+	// The pause was left out this time, but its measured length fits now.
 	case isOverrun:
 		return "That fits into backup.max_pause again, so the next backup is whole."
 	}

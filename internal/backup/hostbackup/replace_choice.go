@@ -118,7 +118,7 @@ func (rep *replacement) choosePlaces(c model.Cluster) error {
 		case isHalfRestored(a, place):
 			return model.Refuse(model.Advise("Choose an older one. To see them, type %s.", listBackupsCommand(a.Cluster, place.Path)),
 				"%s has only a part of %s", originOf(c, a), place.Name())
-			// A lost path was already gone or empty at the time of the backup.
+		// A lost path was already gone or empty at the time of the backup.
 		case place.Lost == nil:
 			rep.places = append(rep.places, savedPlace{Subtree: place, backup: a})
 		}

@@ -138,7 +138,7 @@ func whyNotStarted(p model.Plan, before source.Start, rs model.Results) blocker 
 	case len(down) > 0:
 		return blocker{prose.UpToThree(down) + " " + prose.IsOrAre(len(down)) + " down or unhealthy",
 			model.Advise("To see why, run %s there.", model.Typed("sudo docker logs --tail 20 "+shell.Names(down[0])))}
-		// The script prints "steady" unless the states of the containers kept changing for a minute.
+	// The script prints "steady" unless the states of the containers kept changing for a minute.
 	case model.KeyValues(res.Output)["steady"] == "":
 		return blocker{"its containers keep restarting", model.Advise("To see which, run %s there.", model.Typed("sudo docker ps"))}
 	}

@@ -84,10 +84,10 @@ func (r replication) addTo(notes *source.Notes) {
 	switch {
 	case r.stalled != "" && r.isReplica():
 		notes.Add(source.Stalled, cmp.Or(r.detail, stallDescriptions[r.stalled]))
-		// The server also takes writes of its own, so this is less serious.
+	// The server also takes writes of its own, so this is less serious.
 	case r.stalled != "":
 		notes.Add(source.Idle, prose.JoinAll(r.sources))
-		// The server may be a replica, but its state couldn't be read.
+	// The server may be a replica, but its state couldn't be read.
 	case r.isUnread && r.isReadOnly:
 		notes.Add(source.ReadOnly, "replication")
 	case r.behind > farBehind:

@@ -198,7 +198,7 @@ func (rc repositoryCheck) stateOf(s source.Snapshot) source.Snapshot {
 		s.State = source.Vanished
 	case rc.isDamaged:
 		s.State, s.Flaw = source.Flawed, cmp.Or(s.Flaw, rc.portion)
-		// The check passed.
+	// The check passed.
 	case !rc.why.isSet():
 		s.State, s.Flaw = source.InRepository, ""
 		s.Repository = rc.address
@@ -461,7 +461,7 @@ func portionFor(snapshots []backups.Archive) source.Portion {
 		return flaw
 	case totalSize <= maxWholeRead:
 		return source.AllData
-		// No snapshot was tested yet, so this is the first quarter.
+	// No snapshot was tested yet, so this is the first quarter.
 	case lastRehearsed.Source == nil:
 		return source.AllData.NextQuarter()
 	}

@@ -111,7 +111,7 @@ func verdictWithoutSwitch(r model.Request, c model.Cluster, p model.Plan, rs mod
 		v.Next = p.IfLost.Ended()
 	case r.Has(flagUndo):
 		v.Account.Touched = []string{"The data is where it was before this command"}
-		// The plan was to replace a live database.
+	// The plan was to replace a live database.
 	case p.FactByKey(factKept).Value != "":
 		v.Account.Touched = []string{"The old data is whole, and still live as " + source.Quoted(work.Part.Database)}
 	case !work.Part.Accounts:

@@ -174,24 +174,24 @@ func (f *facts) read(line string) {
 		store.directory = words[0]
 	case "stored":
 		store.hasDatabases = true
-		// This is the number of tables in the database postgres.
+	// This is the number of tables in the database postgres.
 	case "count":
 		store.hasEmptyDefault = value == "0"
-		// The script recognized a data directory by its files.
+	// The script recognized a data directory by its files.
 	case "store":
 		f.dataDirectories = append(f.dataDirectories, process{product: words[1], directory: words[0]})
 	case "stackfile":
 		f.addStackFile(words[0], words[1], words[2])
 	case "service":
 		f.services[words[1]] = words[0]
-		// The script has examined all paths.
+	// The script has examined all paths.
 	case "placed":
 		f.isPlaced = true
 	case "process":
 		if product := productOfProcess[words[0]]; product != "" {
 			f.processes = append(f.processes, process{product: product, where: words[1], directory: words[2], isReplica: words[3] == "replica"})
 		}
-		// The words are a path, its real path, and what is there, such as "data" or "empty".
+	// The words are a path, its real path, and what is there, such as "data" or "empty".
 	case "place":
 		place, realPath := words[0], words[1]
 		f.places[place] = placeState(words[2])

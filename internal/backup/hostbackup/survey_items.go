@@ -74,7 +74,7 @@ func (f *facts) addServers() {
 		switch {
 		case srv.isOlderThan(srv.Kind.Traits().Oldest):
 			f.Items = append(f.Items, coverage.Item{Kind: coverage.Server, Product: item.Product})
-			// The server is stopped, or it runs and refused the login, which counts as locked.
+		// The server is stopped, or it runs and refused the login, which counts as locked.
 		case srv.blocker.isSet():
 			item.IsLocked, item.IsStopped = isRunning, !isRunning
 			f.Items = append(f.Items, item)
@@ -293,7 +293,7 @@ func (f *facts) addProcesses() {
 		case proc.where == "guest" && f.docker != dockerSilent: // While Docker doesn't answer, its containers look like guests too.
 			item.IsGuest = true
 			f.addUndumpableServer(item)
-			// addContainers covers the servers in Docker.
+		// addContainers covers the servers in Docker.
 		case proc.where != "host":
 		case proc.product == coverage.MongoDB:
 			f.addUndumpableServer(item)

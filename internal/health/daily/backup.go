@@ -33,10 +33,10 @@ func (d Day) backupTrouble(now time.Time) backupTrouble {
 		return backupTrouble{"backup " + failure, failure}
 	case fault == series.Suspect && standsAlone:
 		return backupTrouble{"the last backup is suspect", "suspect since " + shortTime(affected[0].LastAt, now)}
-		// Former is a good backup of a machine that had the cluster's name before.
+	// Former is a good backup of a machine that had the cluster's name before.
 	case fault == series.None && d.Former != nil:
 		return backupTrouble{"its only backups are of another core", "only of another core"}
-		// BackingUp is the ID of a backup run that is in progress.
+	// BackingUp is the ID of a backup run that is in progress.
 	case fault == series.None && d.BackingUp != "":
 		return backupTrouble{"the first backup is still running", "the first one is still running"}
 	case fault == series.None:

@@ -137,7 +137,7 @@ func (d Report) resultWithoutNeedyClusters(clusters []judgedDay) string {
 	// Own says what is wrong with alsbot itself.
 	case d.Own != "":
 		return "alsbot itself needs you"
-		// For example, a run failed or a schedule didn't start, and that still needs somebody.
+	// For example, a run failed or a schedule didn't start, and that still needs somebody.
 	case len(d.setbacks(clusters).open) > 0:
 		return "not everything ran as planned"
 	case slices.ContainsFunc(clusters, judgedDay.hasUnknowns):

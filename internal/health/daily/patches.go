@@ -128,10 +128,10 @@ func (w *sectionWriter) nothingWaits(d Day, headline problem.Line) string {
 		return "not read yet"
 	case isUnknown, len(updates.Unsupported) > 0:
 		return "unknown"
-		// A person or the config holds security updates back on these hosts.
+	// A person or the config holds security updates back on these hosts.
 	case len(updates.Held) > 0:
 		return "none that alsbot may install"
-		// Some changelogs weren't read, or some updates come from an archive without a security suite.
+	// Some changelogs weren't read, or some updates come from an archive without a security suite.
 	case updates.Unread > 0, len(updates.Unsorted) > 0:
 		return prose.Count(updates.Other, "update") + ", of unknown urgency"
 	case updates.Other > 0:

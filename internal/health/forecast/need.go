@@ -178,13 +178,13 @@ func (f *Forecast) remedy(d Decision, alike []Decision) (do model.Typed, byHand 
 		return f.remedyUncorrected(d)
 	case Paused:
 		return d.change.command("resume"), ""
-		// The schedule's last run went on without these hosts.
+	// The schedule's last run went on without these hosts.
 	case LeftOut:
 		return commandForNodes(d.change.Request, nodesOf(alike)), ""
-		// The waiting versions aren't known, so the hosts have to be read again.
+	// The waiting versions aren't known, so the hosts have to be read again.
 	case Unread:
 		return f.cluster.statusCommand(), ""
-		// The schedule patches other packages or other hosts.
+	// The schedule patches other packages or other hosts.
 	case Uncovered:
 		forAllPackages := d.change.Request
 		forAllPackages.Args = nil
@@ -193,11 +193,11 @@ func (f *Forecast) remedy(d Decision, alike []Decision) (do model.Typed, byHand 
 		return f.remedyUntestable(d, alike)
 	case TooLate, Slipped:
 		return f.remedyLate(d)
-		// The schedule's last run should have installed the update, and didn't.
+	// The schedule's last run should have installed the update, and didn't.
 	case PassedOver:
 		showLastRun := model.Typed("run " + d.change.Last().Run)
 		return d.change.command("run"), model.Advise("Remove the obstacle first. To see it, type %s.", showLastRun).Text
-		// No schedule installs the version on the staging cluster.
+	// No schedule installs the version on the staging cluster.
 	case Untried:
 		return model.Cluster{Name: d.change.Test.Staging.Name}.Command(d.change.Request.Operation), ""
 	case Blocked:

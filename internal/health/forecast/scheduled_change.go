@@ -147,7 +147,7 @@ func (sc *ScheduledChange) decide(w Work, now time.Time) Decision {
 		decision.Kind = Held
 	case !isCovered:
 		decision.Cause = Uncovered
-		// The schedule is paused, or keeps failing.
+	// The schedule is paused, or keeps failing.
 	case sc.Inactive != OnPlan:
 		decision.Cause = sc.Inactive
 	case ready.blocker != OnPlan:

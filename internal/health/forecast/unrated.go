@@ -113,7 +113,7 @@ func (c Cluster) adviceForLaterUpdates(d Decision, stage model.Stage) string {
 	case d.Cause == Untestable:
 		return "For later updates, give @" + d.change.Test.Staging.Name + " the package too, or add --" + model.FlagWithUntestable +
 			" to schedule " + d.change.Schedule + "."
-		// No schedule installs the version on staging.
+	// No schedule installs the version on staging.
 	case d.Cause == Untried:
 		clusters = "@" + d.change.Test.Staging.Name
 	case d.Cause != Unscheduled:

@@ -33,7 +33,7 @@ func backupFigures(c report.Cluster, now time.Time) Finding {
 	switch snapshot := archives.SnapshotOf(*backup); {
 	case snapshot != nil:
 		location = "backup " + backup.Run + " in " + snapshot.Repository
-		// The file is gone from its node, or is damaged there.
+	// The file is gone from its node, or is damaged there.
 	case !backup.OnNode():
 		location = "backup " + backup.Run + ", of which only copies are left"
 	case c.IsHosts():

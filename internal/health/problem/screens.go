@@ -253,7 +253,7 @@ func (l List) OnUpdates(next model.Advice) OnUpdates {
 	switch {
 	case l.Facts.UpdatesUnknown:
 		return OnUpdates{Next: next}
-		// Why says why the schedules won't install the updates in time.
+	// Why says why the schedules won't install the updates in time.
 	case len(needy) > 0 && needy[0].Why != "":
 		next = model.Advice{Text: needy[0].ByHand}
 		if needy[0].Next != "" {

@@ -239,7 +239,7 @@ func (c Cluster) excuse(h *Health, now time.Time) {
 		h.Roles.excused = true
 		h.Patches.excused = true
 		h.Maintenance.excused = true
-		// Some muted hosts don't answer. The updates are excused if those of all other hosts are known.
+	// Some muted hosts don't answer. The updates are excused if those of all other hosts are known.
 	case len(c.away) > 0:
 		h.Patches.excused = c.Answering().WhyOSIsStale(now) == ""
 	}
@@ -276,7 +276,7 @@ func (c Cluster) whyStale(reading *LastRead, command string, maxAge time.Duratio
 		return "no `" + command + "` has succeeded yet"
 	case reading.Failed != "":
 		return fmt.Sprintf("the last `%s` failed, in run %s", command, reading.Failed)
-		// A periodic check failed. Such a check has no run.
+	// A periodic check failed. Such a check has no run.
 	case !reading.FailedAt.IsZero():
 		return fmt.Sprintf("the last `%s` failed", command)
 	case reading.Unhealthy != "":

@@ -128,7 +128,7 @@ func (o Overview) row(s State) model.Line {
 	switch {
 	case o.hasAny(s, Failed, Suspect, Unloadable, OutOfReach, None, Overdue), s.Good == nil, s.isNewestUnverified():
 		row.Icon = model.IconBad
-		// Unseen is set if no place that has the backup can be reached.
+	// Unseen is set if no place that has the backup can be reached.
 	case row.Wrong, lacksCopies, s.Good.Unseen() != "":
 		row.Icon = model.IconWarn
 	}

@@ -67,7 +67,7 @@ func (s Snapshots) Trouble() string {
 	switch fault {
 	case Failed:
 		return fmt.Sprintf("the snapshot of its store has failed, and %s (%s)", lastGood, s.why)
-		// Some locations work, and at least one has failed for too long.
+	// Some locations work, and at least one has failed for too long.
 	case Uncopied:
 		return fmt.Sprintf("the snapshot of its store is missing in %s (%s)", affected[0].Behind(s.Now)[0].Place, s.why)
 	default:

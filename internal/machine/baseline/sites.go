@@ -98,7 +98,7 @@ func (b *Baseline) AddNoted(noted Sites, obs Observation, hasDrain bool) {
 		case hasDrain && before.IsLostIn(s):
 			b.Sites[i] = before
 			b.Sites[i].Only = InService
-			// The site failed some of its requests when the roll started.
+		// The site failed some of its requests when the roll started.
 		case before.Unsteady:
 			b.Sites[i].Unsteady = true
 		}

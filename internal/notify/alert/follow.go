@@ -335,7 +335,7 @@ func (f *follower) isReported(p problem.Problem) bool {
 	// Problems of this kind, such as a failed backup, are always stated by another message.
 	case problem.ByRun:
 		return true
-		// Periodic checks find this kind, but a failed run may have named the problem first.
+	// Periodic checks find this kind, but a failed run may have named the problem first.
 	case problem.ByCheck:
 		return f.Check.IsReported(p)
 	default:
@@ -372,15 +372,15 @@ func (f *follower) routeOf(p problem.Problem) (r route, isDue bool) {
 		// People were already notified of the problem, and it got worse. It gets a new message in the channel.
 	case causeHasThread && p.Level >= cause.Level: // The problem is no more urgent than its cause.
 		r.voice, r.parent = problemstore.InThread, causeAlert
-		// The same problem ended a short time ago, and continues its old thread.
+	// The same problem ended a short time ago, and continues its old thread.
 	case earlier != nil && earlier.HasThread():
 		r.voice = problemstore.InThread
 		r.parent = earlier
 		r.isReturn = true
-		// Last time, only the answer to a command showed the problem, so its return gets no message either.
+	// Last time, only the answer to a command showed the problem, so its return gets no message either.
 	case earlier != nil && earlier.Voice == problemstore.ByRead:
 		r.voice = problemstore.ByRead
-		// An alert of another cluster explains all new problems.
+	// An alert of another cluster explains all new problems.
 	case f.Within != nil && p.Kind != problem.TokenRefused:
 		r.voice, r.parent = problemstore.InThread, f.Within
 	}

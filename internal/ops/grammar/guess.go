@@ -113,7 +113,7 @@ func IsMisread(text string, r model.Request, c model.Catalogue) bool {
 			return false
 		}
 		return words[0] != ops.HelpCommand.Name && !strings.ContainsAny(words[0], "@-")
-		// A procedure of the config is never misread, and neither is a command without arguments.
+	// A procedure of the config is never misread, and neither is a command without arguments.
 	case op.Definition != "" || len(r.Args) == 0:
 		return false
 	case op.Name == ops.HelpCommand.Name:

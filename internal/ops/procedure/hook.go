@@ -138,7 +138,7 @@ func NoteHooks(v *model.Verdict, p model.Plan, rs model.Results) {
 			v.Account.Wrong = []string{"A hook failed: " + f.Text}
 			// What the operation itself achieved is still reported.
 			v.Account.Touched = []string{v.Account.Result}
-			// A hook before the operation failed, so the operation never began.
+		// A hook before the operation failed, so the operation never began.
 		default:
 			v.Outcome = model.Failed
 			v.Next = model.ReadOutput

@@ -76,7 +76,7 @@ func adviseOnItems(current model.Advice, items openitem.List, problem openitem.S
 		return problem.Advice
 	case len(risks) > 0:
 		return risks[0].Advice
-		// A leaking pin is more urgent: apt would install a version that alsbot should keep out.
+	// A leaking pin is more urgent: apt would install a version that alsbot should keep out.
 	case unblockUpdates != "" && problem.Kind != machine.LeakingPin:
 		return model.OfferTo("go on", model.Typed(unblockUpdates))
 	}

@@ -247,7 +247,7 @@ func (h listedHost) outage(statements []openitem.Statement) string {
 	switch {
 	case h.isUnreachable:
 		return "unreachable" + afterUpdate + ": " + cause
-		// A check fails too, for another reason than those services.
+	// A check fails too, for another reason than those services.
 	case hasFailedServices && h.failsOtherwise:
 		return failedServices + afterUpdate + "; " + failsCheck
 	case hasFailedServices:

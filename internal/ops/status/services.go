@@ -51,7 +51,7 @@ func readGlance(c model.Cluster, answer model.Result) (g glance) {
 	if !observed.HasUnits() {
 		switch {
 		case slices.Contains(observed.Gaps, baseline.NoSystemd): // A host without systemd has no services to read.
-			// alsbot saw services running here before, so systemd should have answered.
+		// alsbot saw services running here before, so systemd should have answered.
 		case len(history.Lasting) > 0:
 			g.isUnknown = true
 		default:

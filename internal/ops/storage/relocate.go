@@ -309,7 +309,7 @@ func placeFindings(res model.Result, values map[string]string, dir, dataKind str
 	case "missing":
 		add(model.Stop, model.Advise("Mount the filesystem and make the directory first."), "there is no directory %s on %s", dir, node)
 		return findings
-		// The script printed no state, so it probably failed.
+	// The script printed no state, so it probably failed.
 	case "":
 		if f, failed := failure.Why(res, failure.CleanExit); failed {
 			return append(findings, f.Finding)

@@ -31,7 +31,7 @@ func (w Work) Displaces(other Work) bool {
 	switch {
 	case w.Verb != other.Verb || !w.restores():
 		return false
-		// On plain hosts, only a restore's plan says which data it writes, so both runs need a plan.
+	// On plain hosts, only a restore's plan says which data it writes, so both runs need a plan.
 	case w.op.Kinds == model.OnHosts:
 		return w.restoresSource() && other.restoresSource() && w.Overlaps(other)
 	}

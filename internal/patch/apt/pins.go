@@ -63,14 +63,14 @@ func (f *PinFacts) take(word, rest string) {
 		addTo(&f.Versions)
 	case word == "has":
 		addTo(&f.Has)
-		// apt would install the version despite the pin.
+	// apt would install the version despite the pin.
 	case word == "beaten":
 		addTo(&f.Leak.Versions)
 	case word == "unwritten":
 		f.Leak.Unwritten = true
 	case word == "unchecked":
 		f.Leak.Unchecked = true
-		// This file has another pin, which wins over alsbot's.
+	// This file has another pin, which wins over alsbot's.
 	case word == "rival" && rivalLine.MatchString(rest):
 		f.Leak.Rival = rest
 	case word == "pin-stamp" && stampLine.MatchString(rest):

@@ -219,7 +219,7 @@ func (o *Output) takePackage(word, rest string) bool {
 			return false
 		}
 		o.Updates[i].holdBack(why)
-		// The update's archive has no security source, so it is unknown whether this is a security update.
+	// The update's archive has no security source, so it is unknown whether this is a security update.
 	case "unsorted":
 		name, archive, _ := strings.Cut(rest, " ")
 		i := o.indexOfUpdate(name)
@@ -237,10 +237,10 @@ func (o *Output) takePackage(word, rest string) bool {
 		}
 	case "kernel":
 		return o.takeKernel(rest)
-		// A replaced file of this source package still runs, or the package asks for a reboot.
+	// A replaced file of this source package still runs, or the package asks for a reboot.
 	case "stale":
 		o.stale = append(o.stale, changelog.NameOf(printed.QuotedName(rest, 200)))
-		// The line says what becomes of a version that the command asked for, as with --like.
+	// The line says what becomes of a version that the command asked for, as with --like.
 	case "like":
 		name, state, _ := strings.Cut(rest, " ")
 		o.Proved[printed.QuotedName(name, 230)] = state
@@ -298,7 +298,7 @@ func (o *Output) takeState(word, rest string) {
 	// The script has finished reading the release, the need for a reboot, and the installed packages.
 	case "described":
 		o.Described = true
-		// The script has finished listing the updates. Later problems concern only the plan.
+	// The script has finished listing the updates. Later problems concern only the plan.
 	case "listed":
 		o.Listed = true
 		o.ListProblems = len(o.Problems)
@@ -307,7 +307,7 @@ func (o *Output) takeState(word, rest string) {
 		o.Release = releaseOf(rest)
 	case "architecture":
 		o.Architecture = rest
-		// This pattern of os.exclude matches no installed package.
+	// This pattern of os.exclude matches no installed package.
 	case "unmatched":
 		o.Unmatched = append(o.Unmatched, rest)
 	case "esm":
@@ -318,7 +318,7 @@ func (o *Output) takeState(word, rest string) {
 	case "reboot":
 		o.Reboot, o.RebootReason = rebootOf(rest)
 		o.RebootFor = printed.Printable(strings.Join(o.RebootReason, ", "), 80)
-		// The line is about processes that still run replaced files.
+	// The line is about processes that still run replaced files.
 	case "old":
 		o.OldCode.take(rest)
 	case "boot":
@@ -340,7 +340,7 @@ func (o *Output) takeState(word, rest string) {
 			o.ListsAge = time.Duration(seconds) * time.Second
 		}
 
-		// dpkg kept a local config file, and wrote the new version beside it.
+	// dpkg kept a local config file, and wrote the new version beside it.
 	case "kept":
 		o.Kept = append(o.Kept, printed.QuotedName(rest, 200))
 	case "kernel-room":

@@ -49,7 +49,7 @@ func Next(install model.Request, stage model.Stage, updates []Update) Step {
 	switch {
 	case test == nil && stage.IsStaging:
 		return Step{Do: typed(install)}
-		// The cluster's schedule tests on no staging cluster.
+	// The cluster's schedule tests on no staging cluster.
 	case test == nil:
 		return Step{Do: typed(install), Label: "Install " + sourceNames(updates) + " without a test"}
 	case test.Hidden: // Some readers may not see staging, so no text may describe its state.

@@ -96,7 +96,7 @@ func adviseOnOldCode(plan machine.RollbackPlan) model.Advice {
 	switch action.Verb {
 	case Correct:
 		return action.offer("To try the newer version").And(howToDowngrade).And(restarts)
-		// No downgrade is offered here, because only the restart is left to do.
+	// No downgrade is offered here, because only the restart is left to do.
 	case Start:
 		return restarts.And(action.withVerb(Log).offer(readLog)).And(lastResort(plan))
 	default:

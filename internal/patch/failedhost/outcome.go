@@ -184,12 +184,12 @@ func (o Outcome) whyStopped() string {
 		return "it can't log in to " + plan.Nodes[0]
 	case undoHarmed: // An undo broke a further service, which failedUndos describes.
 		return ""
-		// The packages that could go back next need a person's decision.
+	// The packages that could go back next need a person's decision.
 	case plan.Exclusion.Why != "":
 		return WhyExcluded(plan.Exclusion)
 	case plan.Earlier:
 		return "the next undo is for the modules of run " + plan.Run
-		// The bad version was installed before the run, so a person has to downgrade it.
+	// The bad version was installed before the run, so a person has to downgrade it.
 	case isByHand(plan):
 		return "it has no file of the version before"
 	case plan.Run != "" && !plan.CanUndo:

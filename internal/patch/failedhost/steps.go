@@ -42,30 +42,30 @@ func Next(plan machine.RollbackPlan) Action {
 	// alsbot can't log in, so a person has to repair that first.
 	case plan.Silent:
 		action.Verb = Check
-		// The host needs no undo, so the failed run can go on.
+	// The host needs no undo, so the failed run can go on.
 	case plan.Works:
 		action.Verb = Resume
-		// An undo broke a further service, so its packages are installed again.
+	// An undo broke a further service, so its packages are installed again.
 	case plan.Reinstall:
 		action.Verb = Install
-		// The undo is for all hosts of the run, and so names none.
+	// The undo is for all hosts of the run, and so names none.
 	case plan.CanUndo && plan.Everywhere:
 		action.Verb = Undo
 		action.Hosts = nil
 	case plan.CanUndo:
 		action.Verb = Undo
-		// The bad versions were installed before the run, and are gone now. Only the service's restart is left to do.
+	// The bad versions were installed before the run, and are gone now. Only the service's restart is left to do.
 	case plan.Gone:
 		action.Verb = Start
 		action.Service = unitsIn(plan.OldCode)[0]
-		// The host is offered newer versions in the place of the bad ones.
+	// The host is offered newer versions in the place of the bad ones.
 	case len(plan.Corrected) > 0:
 		action.Verb = Correct
 		action.Packages = plan.Corrected
 	case plan.AptFailed:
 		action.Verb = Output
 		action.Run = plan.FailedUndo
-		// alsbot has no repair left, so it offers the log of a broken service.
+	// alsbot has no repair left, so it offers the log of a broken service.
 	case plan.Service != "":
 		action.Verb = Log
 	default:
@@ -151,7 +151,7 @@ func (s State) rollbackPlan() (plan machine.RollbackPlan, found bool) {
 	case len(toReinstall) > 0 && !Works(leading):
 		plan.Reinstall = true
 		plan.Packages = toReinstall
-		// Only a person can start what is down, so no undo would help.
+	// Only a person can start what is down, so no undo would help.
 	case blame.NeedsStart:
 		return plan, false
 	default:
@@ -328,7 +328,7 @@ func (s State) chooseUndo(plan *machine.RollbackPlan) {
 		plan.Packages = candidates.modules.Packages
 		plan.Everywhere = candidates.modules.Everywhere
 		plan.Earlier = candidates.modules.Earlier
-		// The undo of the whole run would take back what is innocent, or what a service needs.
+	// The undo of the whole run would take back what is innocent, or what a service needs.
 	case candidates.mustNamePackages:
 		plan.Packages = candidates.untried
 		plan.CanUndo = len(candidates.untried) > 0

@@ -186,16 +186,16 @@ func (e Undone) noteAttempt(c *Case, attempt Attempt, harmed bool) {
 	switch attempt.Result {
 	case Unknown:
 		return
-		// The host works again without this undo.
+	// The host works again without this undo.
 	case Needless:
 		blame.Works = true
 		return
-		// apt can take these packages back only together with others.
+	// apt can take these packages back only together with others.
 	case NeedsMore:
 		blame.Wider = attempt.Wider
 		blame.WiderOf = e.Of
 		return
-		// The undo left out all its packages, because a person has to decide about them.
+	// The undo left out all its packages, because a person has to decide about them.
 	case AllExcluded:
 		blame.TriedAll = blame.TriedAll || undidEverything
 		return

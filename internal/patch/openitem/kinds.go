@@ -220,7 +220,7 @@ func (l List) describeOldCode(s *Statement, g group) {
 		s.Text += " (" + why + ")"
 		s.ByHand = "Reboot " + g.nodes + " by hand."
 		s.offer("After the reboot", l.command("os", "status"))
-		// Any other remedy is a restart that alsbot leaves to a person.
+	// Any other remedy is a restart that alsbot leaves to a person.
 	case g.first.Remedy != "":
 		s.Text += " (alsbot leaves that to you)"
 		s.ByHand = "Restart " + services + " by hand."

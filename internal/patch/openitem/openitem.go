@@ -262,7 +262,7 @@ func (l List) describe(items []machine.ShownItem) Statement {
 		l.describeDrained(&s, g)
 	case first.Kind == machine.Suspect:
 		l.describeSuspects(&s, g)
-		// An item without a node is about the whole cluster.
+	// An item without a node is about the whole cluster.
 	case first.Node == "", first.Kind == machine.LeftOut, first.Kind == machine.Unfinished:
 		l.describeUnfinished(&s, g)
 	case first.Kind == machine.FailedService:

@@ -32,7 +32,7 @@ func (l List) describeLeak(s *Statement, g group) {
 	case leak.Unchecked:
 		s.Label = pin + " may not hold"
 		s.Text = s.Label + " on " + g.nodes + ", because apt fails there"
-		// Rival is the file of another pin that wins over alsbot's.
+	// Rival is the file of another pin that wins over alsbot's.
 	case leak.Rival != "":
 		s.Text += ", because a pin in " + leak.Rival + " beats it"
 		// apt follows the first pin that names a version. The new name comes right after that of alsbot's file.

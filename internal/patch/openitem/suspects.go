@@ -70,13 +70,13 @@ func (l List) describeSuspects(s *Statement, g group) {
 	case !first.IsAboutPackages():
 		s.offer("To release the patch, if it is harmless or has been replaced", model.Typed("acknowledge "+first.Run))
 		s.OnlyShows = true
-		// The versions are probably innocent.
+	// The versions are probably innocent.
 	case first.Unproven:
 		s.Label = "unproven update"
 		s.Text = updatesAre(first.Subjects) + " unproven, so the next patch tries " + itOrThem(len(first.Subjects)) + " on " + nodes + " first"
 		s.Brief = updatesAre(first.Subjects) + " unproven"
 		s.offerToShow("see what waits", showUpdates)
-		// Several packages were undone together, so it isn't known which is bad.
+	// Several packages were undone together, so it isn't known which is bad.
 	case len(first.Together) > 0:
 		s.offerToShow("find out which of them are innocent", showUpdates)
 	default:

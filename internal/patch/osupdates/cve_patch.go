@@ -102,7 +102,7 @@ func explainCVEs(p *model.Plan, r model.Request, c model.Cluster, nodes []node, 
 			warn(keySkipsTest, "This skips the test on @"+c.Stage.Test.On,
 				model.Advise("To test the fix first, type %s.", c.Command(Status.Name, id)))
 		}
-		// The fix is available, and is held back.
+	// The fix is available, and is held back.
 	case len(waiting) > 0:
 		p.Findings = nil // The warnings about what is left out would say the same.
 		p.Findings.Stop("The fix for "+id+" waits on "+nameNodesOf(waiting)+", but "+waiting[0].reasons[0],

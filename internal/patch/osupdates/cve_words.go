@@ -170,7 +170,7 @@ func adviceToRun(r model.Request, c model.Cluster, notRunning []fixAnswer) model
 		return askTheTracker
 	case first.Cause == Guest:
 		return model.Advise("Update the microcode of that machine.")
-		// `os patch` would restart one of these services.
+	// `os patch` would restart one of these services.
 	case containsAny(first.users(), n.restartable()):
 		return oldCodeAdvice(r, c, []node{n})
 	case needsReboot(n) && rebootWouldHelp:
@@ -179,7 +179,7 @@ func adviceToRun(r model.Request, c model.Cluster, notRunning []fixAnswer) model
 		return rebootAnyway(c, n)
 	case !hasMoreThanJobs:
 		return model.Advise("Let the job end, and ask again.")
-		// An interpreter may still have the old modules loaded.
+	// An interpreter may still have the old modules loaded.
 	case first.Cause == Interpreter && len(units) > 0:
 		unit := slices.Min(units)
 		var hosts []string

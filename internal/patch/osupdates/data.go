@@ -14,7 +14,7 @@ func (n node) unknown() (clause string, fix model.Advice) {
 	switch {
 	case len(n.Problems) > 0:
 		return n.Problems[0].Explain(n.name())
-		// The script reported no problem, and printed no list of updates. An empty Blocker explains that its output can't be read.
+	// The script reported no problem, and printed no list of updates. An empty Blocker explains that its output can't be read.
 	case !n.Listed:
 		return apt.Blocker{}.Explain(n.name())
 	case !n.SecuritySource:

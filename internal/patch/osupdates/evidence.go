@@ -55,7 +55,7 @@ func WeighEvidence(hit apt.Hit, search apt.Search, stale []string) Evidence {
 	switch {
 	case len(replaced) > 0:
 		return Evidence{State: stateOfOldCode, Cause: ReplacedFile, In: replaced}
-		// A virtual machine or a container runs the microcode of its host.
+	// A virtual machine or a container runs the microcode of its host.
 	case strings.HasSuffix(hit.Source, "-microcode") && !search.Hardware:
 		return Evidence{State: model.FixUnsure, Cause: Guest}
 	case slices.Contains(stale, hit.Source):

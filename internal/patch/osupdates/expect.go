@@ -161,7 +161,7 @@ func (e expectation) sentence(c model.Cluster) string {
 		return "Expect " + reboots + "."
 	case !c.IsHosts():
 		return "Expect no reboot."
-		// The services of some host are unknown.
+	// The services of some host are unknown.
 	case !e.isComplete:
 		return ""
 	case expectsRestarts:
@@ -188,7 +188,7 @@ func interruptions(r model.Request, c model.Cluster, p model.Plan, e expectation
 		if !c.IsHosts() {
 			expected = ""
 		}
-		// The core is the main node of an ALS cluster.
+	// The core is the main node of an ALS cluster.
 	case core || len(c.Nodes) == 1:
 		allowed += clusterIsDown(c)
 	}

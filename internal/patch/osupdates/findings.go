@@ -23,7 +23,7 @@ func checkNodes(p *model.Plan, r model.Request, c model.Cluster, nodes []node) {
 			p.Findings.Add(model.Finding{Level: model.Stop, Key: keyOfProblem(n.Problems[0]), Nodes: []string{n.listedName}, Text: clause,
 				Fix: fix.And(skip)})
 			skip = model.Advice{} // Only the first finding offers --skip.
-			// Lock names the process that holds the lock.
+		// Lock names the process that holds the lock.
 		case n.Lock != "":
 			p.Findings.Add(model.Finding{Level: model.Warn, Key: "os-lock", Subjects: []string{n.listedName}, Volatile: true,
 				Text: n.Lock + " holds dpkg's lock on " + n.name(), Fix: model.Advise("alsbot waits a few minutes for it, then stops.")})

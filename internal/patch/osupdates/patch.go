@@ -185,7 +185,7 @@ func planningRead(r model.Request, c model.Cluster, name string, held, security 
 	switch {
 	case c.Like != nil:
 		read = apt.LikeCommand(*c.Like, exclude)
-		// With --tested-on, the first read finds all that apt could install. The second keeps only the tested versions.
+	// With --tested-on, the first read finds all that apt could install. The second keeps only the tested versions.
 	case c.Tested != nil && first == nil:
 		read = apt.ReadCommand(apt.PlanAll, exclude)
 	case len(r.Args) > 0 && first != nil:
@@ -402,10 +402,10 @@ func nothingToInstall(r model.Request, c model.Cluster, p model.Plan, nodes []no
 	// The run was planned before, and all its updates were dropped since.
 	case omitsUpdates && bound:
 		return skipped.NothingLeft
-		// A first plan skips updates only with --tested-on.
+	// A first plan skips updates only with --tested-on.
 	case omitsUpdates:
 		return c.Tested.Nothing()
-		// The updates would take a service down, or a host failed with them.
+	// The updates would take a service down, or a host failed with them.
 	case slices.ContainsFunc(nodes, node.holdsBack), p.FactByKey(model.FactHeldBack).Value != "":
 		return nothingSafe
 	case leavesOutUnfitHosts(p):

@@ -351,7 +351,7 @@ func ageList(nodes []node) string {
 			ages.add(prose.Duration(n.ListsAge.Truncate(time.Minute))+" old", n.name())
 		case n.ListsAge >= 0:
 			ages.add("under a minute old", n.name())
-			// On a node that was read, a negative age means that the lists were never refreshed.
+		// On a node that was read, a negative age means that the lists were never refreshed.
 		case n.Described:
 			ages.add("never refreshed", n.name())
 		}
@@ -395,7 +395,7 @@ func rebootList(nodes []node) string {
 			reasons.add("needed for "+n.rebootSources(), n.name())
 		case n.Reboot == model.RebootUnknown && n.OldCode.Unknown != "":
 			reasons.add("unknown: "+n.OldCode.Unknown, n.name())
-			// The node was read, and gave no answer. A node that wasn't read has its own explanation.
+		// The node was read, and gave no answer. A node that wasn't read has its own explanation.
 		case n.Described && n.Reboot == model.RebootUnknown:
 			reasons.add("unknown: /boot can't be read, or it lacks the running kernel and no hook writes reboot-required", n.name())
 		}

@@ -139,21 +139,21 @@ func (f Fleet) next() Decision {
 	switch {
 	case counts.atWork >= f.Budget, runningTurnGoesAlone:
 		return busy
-		// The turn has no work, and only puts the host back in service.
+	// The turn has no work, and only puts the host back in service.
 	case host.Returns:
 		return Decision{Reason: MayGo, Host: first}
-		// A node passed its turn, and then became unhealthy.
+	// A node passed its turn, and then became unhealthy.
 	case counts.relapsed >= 0:
 		return Decision{Reason: Relapsed, Host: first, Cause: counts.relapsed}
-		// The roll must not go on without the host, but the host is too unhealthy for a turn.
+	// The roll must not go on without the host, but the host is too unhealthy for a turn.
 	case host.Needed && host.isUnfit():
 		return Decision{Reason: BudgetUsedUp, Host: first, Cause: first}
-		// Another host is still testing a new version that this host would get too.
+	// Another host is still testing a new version that this host would get too.
 	case canBeBroughtBack && counts.isTrying(host):
 		return busy
 	case canBeBroughtBack && !needsOthersToEnd:
 		return Decision{Reason: MayGo, Host: first}
-		// A node that an earlier run left drained is being put back in service.
+	// A node that an earlier run left drained is being put back in service.
 	case counts.bringsBack:
 		return busy
 	}
@@ -180,10 +180,10 @@ func (f Fleet) nextByHealth(counts tally) Decision {
 	switch {
 	case counts.atWork > 0:
 		return Decision{Reason: Busy, Host: first}
-		// The decision says what blocks the healthy nodes.
+	// The decision says what blocks the healthy nodes.
 	case anyHealthy:
 		return healthy
-		// Only unhealthy nodes are waiting, and the limit on nodes out of service lets the roll go on without the first.
+	// Only unhealthy nodes are waiting, and the limit on nodes out of service lets the roll go on without the first.
 	case counts.used < f.Budget:
 		return Decision{Reason: PassOver, Host: first}
 	}

@@ -54,7 +54,7 @@ func lostSentence(host string, check baseline.Check) string {
 	case first.IsOfSite() && len(check.Beside) > 0:
 		sentence := asSentenceStart(first, LostClause("on "+host, check.Lost))
 		return sentence + ". That began while the roll was at work on " + nodeList(check.Beside)
-		// Relapsed means that the loss came before or after the roll's work on this host, and not during it.
+	// Relapsed means that the loss came before or after the roll's work on this host, and not during it.
 	case !check.Relapsed, first.IsOfSite():
 		return asSentenceStart(first, LostClause("on "+host, check.Lost))
 	case check.Baseline != nil: // Only the check of a host that waits for its turn has both a baseline and losses.
@@ -110,7 +110,7 @@ func fixOfLoss(c model.Cluster, failedHosts []failedHost, restarted string) mode
 	case isExistingContainer, isSiteWithLog:
 		fix := fixOf(words).Or(model.Advise("Repair %s on %s.", baseline.Called(first.Name), host))
 		return fix.And(model.OfferTo("read its log", c.Command("logs", first.Name, "--"+model.FlagNode, host)))
-		// This kind of loss has advice of its own.
+	// This kind of loss has advice of its own.
 	case words.Fix != "":
 		return fixOf(words)
 	case first.Kind == baseline.PortClosed && baseline.Unsafe.HasUnit(first.Name): // Docker listens for its containers.

@@ -453,12 +453,12 @@ func whyStopped(s model.Step, r model.Result, ran bool) string {
 		return "The roll stopped before it was complete"
 	case s.Turn.Phase == turn.Pause:
 		return "The roll stopped after " + node + ": " + r.Trouble
-		// The check of the other nodes failed, before the work on this node began.
+	// The check of the other nodes failed, before the work on this node began.
 	case s.Turn.Phase == turn.Others && len(r.Services.Lost) == 0:
 		return "The roll stopped before " + node + ": " + r.Trouble
 	case r.Cause == cause.Unhealthy:
 		return r.Trouble
-		// Something that worked before, such as a service, no longer does.
+	// Something that worked before, such as a service, no longer does.
 	case len(r.Services.Lost) > 0:
 		return lostSentence(node, r.Services)
 	case s.Key == stepReboot.Key && r.Exit == inhibited:

@@ -72,10 +72,10 @@ func (t *Trace) addReboot(s model.Step, reboot turn.Reboot) {
 	case turn.Rebooted:
 		t.Rebooted = true
 	case turn.Needless:
-		// alsbot left the reboot out on purpose.
+	// alsbot left the reboot out on purpose.
 	case turn.RebootExcluded, turn.Withheld, turn.Yielded:
 		t.RebootDue = nodeAsked
-		// The reboot was ordered, but the node refused it or hasn't been seen back.
+	// The reboot was ordered, but the node refused it or hasn't been seen back.
 	case turn.Ordered, turn.Refused:
 		t.RebootDue = nodeAsked
 		t.RebootPromised = true

@@ -27,7 +27,7 @@ func stepFailure(p model.Plan, rs model.Results) (first model.Finding, others []
 		case !anyFailed:
 			first = describeFailedStep(step, result, why)
 			anyFailed = true
-			// The plan continues after a tolerated step. It is left out of others, because the check of the cluster's state reports its effect.
+		// The plan continues after a tolerated step. It is left out of others, because the check of the cluster's state reports its effect.
 		case !step.Tolerate:
 			others = append(others, step.Name)
 		}

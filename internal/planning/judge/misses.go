@@ -201,7 +201,7 @@ func (g missGroup) describePatches(p model.Plan) string {
 	switch where := strings.TrimPrefix(g.Found.Value, PatchMissing); {
 	case p.Action().Patches == model.ForgetsPatches:
 		return patches + " still on record as installed" + g.onNodes()
-		// The patch was to be reverted, and the value "missing on NODES" says that only those nodes lost it.
+	// The patch was to be reverted, and the value "missing on NODES" says that only those nodes lost it.
 	case g.Desired.Value == PatchMissing && g.Found.Value != PatchInstalled:
 		return patches + " removed only" + where
 	case g.Desired.Value == PatchMissing:

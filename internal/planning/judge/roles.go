@@ -80,7 +80,7 @@ func StopStateOf(status kato.Status, pairs []model.RoleOnNode) (unstopped StopSt
 		// A FATAL role has no process. A role that the status lacks (Unknown), or whose node doesn't answer, isn't seen to run, so it is
 		// in neither list.
 		case condition.Down(), condition == "FATAL", condition == kato.Unknown, condition.Silent():
-			// STOP, unlike STOPPED, is a temporary state like STOPPING: the role is still shutting down.
+		// STOP, unlike STOPPED, is a temporary state like STOPPING: the role is still shutting down.
 		case condition == "STOPPING" || condition == "STOP":
 			unstopped.Moving = append(unstopped.Moving, clause)
 		default:

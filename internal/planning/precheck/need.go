@@ -111,7 +111,7 @@ func (n Need) Finding(c model.Cluster, rs model.Results) (model.Finding, bool) {
 	// The precondition couldn't be checked, so the check's Why and Fix don't apply.
 	case finding.Key == uncheckedKey:
 		finding.Key += "-" + n.Key
-		// The check only said what is wrong, and its Key, Why and Fix complete the finding.
+	// The check only said what is wrong, and its Key, Why and Fix complete the finding.
 	case finding.Key == "":
 		finding.Key = n.Key
 		finding.Text += ": " + n.Why

@@ -50,7 +50,7 @@ func End(text string, now time.Time) (time.Time, error) {
 		return now, err
 	case p.ago:
 		return now, &AmbiguousError{[]time.Time{now.Add(-p.span)}}
-		// The text is a distance from now, such as "in 2h".
+	// The text is a distance from now, such as "in 2h".
 	case p.span > 0:
 		return now.Add(p.span).Truncate(time.Second), nil
 	}

@@ -85,7 +85,7 @@ func (s service) forbiddenDirWarning(key, dir string) (warning string) {
 		warning = fmt.Sprintf("%s: systemd hides %s from the service. %s", key, dir, chooseAnother)
 	case !box.protects(dir):
 		return ""
-		// The unit that alsbot ships would allow the directory.
+	// The unit that alsbot ships would allow the directory.
 	case s.isStrict() && !OutsideSandbox(dir):
 		warning = fmt.Sprintf("%s: systemd makes %s read-only for the service. %s, and run `%s`", key, dir, s.strictFix(), applyUnit)
 	default:
@@ -130,7 +130,7 @@ func (s service) writablePathWarning(entry word) string {
 	case withoutExceptions.hides(entry.path()):
 		return fmt.Sprintf("%s has ReadWritePaths=%s, but systemd hides that directory. Remove the path, and run `%s`",
 			entry.file, entry.text, applyUnit)
-		// The entry is all that its file sets.
+	// The entry is all that its file sets.
 	case !isNeeded && entry.isAlone:
 		return fmt.Sprintf("%s. The service doesn't need that file. Run `sudo rm %s && %s`",
 			problem, shell.Names(entry.file), applyUnit)
@@ -138,7 +138,7 @@ func (s service) writablePathWarning(entry word) string {
 		return fmt.Sprintf("%s. The service doesn't need that path. Remove it, and run `%s`", problem, applyUnit)
 	case isOptional:
 		return ""
-		// The unit that alsbot ships needs no such entry.
+	// The unit that alsbot ships needs no such entry.
 	case s.isStrict() && !OutsideSandbox(entry.path()):
 		return fmt.Sprintf("%s. %s, remove that path, and run `%s`", problem, s.strictFix(), applyUnit)
 	case isAbsent:
