@@ -64,7 +64,7 @@ func Check(ctx context.Context, cfg *config.Config, connect bool, onResult func(
 // CheckWithProgress works like Check. It also reports to progress how many nodes were checked, and how many are known so far.
 // Calls of progress don't overlap each other, but may overlap the calls of onResult.
 func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, onResult func(Checked), progress func(done, total int)) bool {
-	c := &checker{print: onResult, passed: true}
+	c := &checker{emit: onResult, passed: true}
 	c.checkConfig(cfg)
 	c.checkStore(ctx, cfg, connect)
 	c.checkSnapshotLocations(ctx, cfg, connect)
@@ -177,7 +177,7 @@ func (c *checker) checkConnections(ctx context.Context, cfg *config.Config, prog
 // CheckNotify sends a test message to every notify target, and reports each result. It returns true if all targets accepted the
 // message.
 func CheckNotify(ctx context.Context, cfg *config.Config, onResult func(Checked)) bool {
-	c := &checker{print: onResult, passed: true}
+	c := &checker{emit: onResult, passed: true}
 	notify.Try(ctx, cfg, "Test: `alsbot check --notify` was run on the alsbot host", func(target string, err error) {
 		if err != nil {
 			c.fail("notify "+target, err)
@@ -190,7 +190,7 @@ func CheckNotify(ctx context.Context, cfg *config.Config, onResult func(Checked)
 
 // checker runs the checks of `alsbot check`, and passes their results to print.
 type checker struct {
-	print  func(Checked)
+	emit   func(Checked)
 	passed bool // passed becomes false with the first result "bad".
 	// faults contains the results that reportFaults prints later, with the schedules that they affect.
 	faults []fault
@@ -198,7 +198,7 @@ type checker struct {
 
 // report prints one result. verdict is "ok", "warn" or "bad", and what names the subject of the check.
 func (c *checker) report(verdict, what, format string, args ...any) {
-	c.print(Checked{Result: verdict, What: what, Text: fmt.Sprintf(format, args...)})
+	c.emit(Checked{Result: verdict, What: what, Text: fmt.Sprintf(format, args...)})
 }
 
 // fail prints err as a result "bad", which makes the whole check fail.

@@ -80,7 +80,7 @@ func (c *checker) reportFaults(cfg *config.Config, cl config.Cluster, cluster mo
 		if len(failing) > 0 {
 			f.Text = willFail(failing) + ": " + f.Text
 		}
-		c.print(f.Checked)
+		c.emit(f.Checked)
 	}
 
 	c.warnAboutDependentSchedules(cl, schedules)

@@ -69,7 +69,7 @@ type findings []Checked
 
 // checker returns a checker that appends its results to f.
 func (f *findings) checker() *checker {
-	return &checker{print: func(c Checked) { *f = append(*f, c) }}
+	return &checker{emit: func(c Checked) { *f = append(*f, c) }}
 }
 
 // printAll reports results that were collected earlier.
@@ -78,7 +78,7 @@ func (c *checker) printAll(results findings) {
 		if result.Result == "bad" {
 			c.passed = false
 		}
-		c.print(result)
+		c.emit(result)
 	}
 }
 

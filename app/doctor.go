@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -168,7 +167,7 @@ func describeRecords(ctx context.Context, st store.Store) (string, error) {
 }
 
 // writeStartsAndStops writes a line for each of the last starts and stops of alsbot in the audit log.
-func writeStartsAndStops(w io.Writer, tx store.Tx) error {
+func writeStartsAndStops(w *strings.Builder, tx store.Tx) error {
 	const maxListed, maxSearched = 20, 100_000 // Both limits count audit entries.
 	var listed, searched int
 	return auditlog.EachEntry(tx, func(entry auditlog.Entry) bool {

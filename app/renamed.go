@@ -128,7 +128,7 @@ func moveRecords(tx store.Tx, cfg *config.Config) ([]string, error) {
 // CheckNames reports the records that would stay behind under former cluster names, or pass to another cluster. It returns true if
 // there are none. cores contains the recorded addresses and host keys by cluster name, which reveal the same machines under a new name.
 func CheckNames(cfg *config.Config, cores map[string][]string, onResult func(Checked)) bool {
-	c := &checker{print: onResult, passed: true}
+	c := &checker{emit: onResult, passed: true}
 	_, problems := clusteridentity.Renames(cfg, cores)
 	for _, mistake := range problems {
 		c.fail("config", errors.New(mistake.String()))

@@ -204,8 +204,9 @@ func (t *boltTx) publish(primary Primary) error {
 // failMirror handles a write error of the local copy (the mirror) of a remote store such as etcd. The copy may now lack committed
 // records, so failMirror marks the writer as broken and gives up the remote store.
 func (w *writer) failMirror(err error) error {
+	// The cause isn't wrapped, because a full disk here isn't a full store.
 	const format = "%w: alsbot can't use its copy of the store, %s (%v): restart alsbot, which loads it again"
-	err = fmt.Errorf(format, ErrBroken, w.db.Path(), err) //nolint:errorlint // a full disk here isn't a full store
+	err = fmt.Errorf(format, ErrBroken, w.db.Path(), err)
 	w.broken.Store(&err)
 	w.set.primary.Lose(err)
 	return err

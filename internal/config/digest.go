@@ -69,6 +69,7 @@ func omitNewerDefaults(cl *Cluster) {
 		cl.Backup.MaxPause = explicitZero
 	case usualPause:
 		cl.Backup.MaxPause = 0
+	default: // Any other value counts as it is.
 	}
 	if !allowsPlain(cl.Backup.Encrypt) {
 		cl.Backup.Encrypt = nil
@@ -79,6 +80,7 @@ func omitNewerDefaults(cl *Cluster) {
 		cl.OS.UndoWithin = explicitZero
 	case usualUndoWithin:
 		cl.OS.UndoWithin = 0
+	default: // Any other value counts as it is.
 	}
 	if cl.OS.MaxAge == usualFixAge {
 		cl.OS.MaxAge = 0

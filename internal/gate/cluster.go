@@ -153,6 +153,7 @@ func (q question) samePlan() *Answer {
 		if hasDroppedAllUpdates || isTimedWithoutWork {
 			return wait(NewPlan, q.now, "")
 		}
+	default: // The other moments have no exceptions.
 	}
 
 	// If the shown plan had nothing to do, its approval covers new work only for a command that brings service back (Resumes).

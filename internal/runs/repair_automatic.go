@@ -97,6 +97,7 @@ func (r *Run) mayBeFollowed() bool {
 		switch attempt.Result {
 		case failedhost.NeedsMore, failedhost.Needless, failedhost.AllExcluded:
 			return true
+		default: // Any other result counts only if the run started.
 		}
 	}
 	return !r.Started.IsZero()

@@ -71,8 +71,9 @@ func announcement(cfg *config.Config, r runs.Run) string {
 		return fmt.Sprintf("🕒 Maintenance of @%s on %s: %s. %s", c.Name, when.Full(start), disruption.What, disruption.Lasts)
 	case runs.Running:
 		return fmt.Sprintf("▶️ Maintenance of @%s begins now: %s. %s", c.Name, disruption.What, disruption.Lasts)
+	default:
+		return ""
 	}
-	return ""
 }
 
 // closingMessage returns the message for the owners of a cluster's apps at the end of a run, or "" if there is nothing new to say.

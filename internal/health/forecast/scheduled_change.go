@@ -98,6 +98,7 @@ func (sc *ScheduledChange) covers(w Work) bool {
 		if !choosesPackages && !sc.Request.Has("all") {
 			return false
 		}
+	default: // Other work only needs an installation.
 	}
 
 	return sc.installs() && sc.coversSoftware(w.Software)

@@ -8,8 +8,9 @@ import (
 
 func TestWhenAReadingReleasesAVersion(t *testing.T) {
 	// healthy is a reading of a host that has the suspect version, some minutes after the failure.
-	healthy := func(minutes time.Duration, changes ...func(*Read)) Read {
-		read := Read{At: night.Add(minutes * time.Minute), Healthy: true, Starts: "1", Has: map[string]Presence{"shop 2": Same}}
+	healthy := func(minutes int, changes ...func(*Read)) Read {
+		at := night.Add(time.Duration(minutes) * time.Minute)
+		read := Read{At: at, Healthy: true, Starts: "1", Has: map[string]Presence{"shop 2": Same}}
 		for _, change := range changes {
 			change(&read)
 		}

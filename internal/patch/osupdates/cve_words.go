@@ -31,8 +31,9 @@ func (a fixAnswer) causeClause() string {
 		return "the microcode comes from the machine that hosts it"
 	case UnreadProcesses:
 		return "not all processes could be read"
+	default:
+		return ""
 	}
-	return ""
 }
 
 // users returns the names of the services and processes that run or may run older code, sorted and each once.

@@ -215,6 +215,7 @@ func undoBlocker(c model.Cluster, n node, p changelog.Package, ofSource []change
 				model.Typed("dpkg -L "+shell.Names(p.Name)))
 	case apt.DebDamaged:
 		return "its kept file is damaged", adviseDowngradeByApt(ofSource)
+	default: // The reason follows below.
 	}
 
 	// The host has no kept file of the old version.

@@ -106,13 +106,12 @@ func (t term) addTo(total time.Duration) (time.Duration, error) {
 		return 0, errVaries
 	}
 
-	factor := time.Duration(t.factor)
 	d, err := time.ParseDuration(t.number + t.base)
-	overflows := d > (math.MaxInt64-total)/factor
+	overflows := d > (math.MaxInt64-total)/time.Duration(t.factor)
 	if err != nil || overflows {
 		return 0, errDuration
 	}
-	return total + d*factor, nil
+	return total + d*time.Duration(t.factor), nil
 }
 
 // ParseDuration reads a fixed length of time, such as "90s" or "2w". A day has 24 hours, and m is minutes. The result is never negative.
