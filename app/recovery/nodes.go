@@ -90,6 +90,12 @@ func (r *recovery) runScript(ctx context.Context, n *node, timeout time.Duration
 	return output, nil
 }
 
+// swapHolder makes an installation the owner of a node, unless the node's owner changed or started a command since the inspection.
+// It returns the owner afterwards.
+func (r *recovery) swapHolder(ctx context.Context, n *node, newOwner string) (holder, error) {
+	return r.askHolder(ctx, n, n.holder.name, n.holder.mark, newOwner)
+}
+
 // askHolder reads which alsbot installation owns a node. After an error, it still returns what the node printed. If handOver contains the
 // arguments OLD MARK NEW of owner.sh, the node first passes from the installation OLD to NEW, provided that its mark is still MARK.
 // The mark changes with each command that the owner starts there, so an owner that is still active keeps its node.
@@ -263,11 +269,11 @@ func (r *recovery) takeOver(ctx context.Context, id installation.Identity) {
 	var taken atomic.Int64
 	forEachParallel(ctx, r, "taking over the nodes", slices.Collect(maps.Values(byDirectory)), func(sharing []*node) {
 		for _, n := range sharing {
-			current, err := r.askHolder(ctx, n, n.holder.name, n.holder.mark, id.Name)
+			current, err := r.swapHolder(ctx, n, id.Name)
 			switch {
 			case err != nil:
 				r.note(unreadableNode, "%v", err)
-			case current.name != id.Name: // The node refused, because its owner or its mark changed.
+			case current.name != id.Name: // The node refused, because its owner changed or started a command.
 				r.note(stillActive, "%s", n.target.Name)
 			default:
 				taken.Add(1)

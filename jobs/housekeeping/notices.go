@@ -20,7 +20,8 @@ import (
 )
 
 // mentionPeople returns the hook for a run's end that gets people's attention, because an edit of the run's Slack message notifies nobody.
-// It posts a failure that people are called for, raises an alarm about a planned run that didn't do its work, or mentions the requester.
+// A failure that needs a person gets a new message, which mentions those on call. Otherwise the hook mentions the requester, and first
+// raises an alarm if a planned run didn't do its work. It stays silent if people already know the failure's cause.
 func mentionPeople(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		escalated, err := escalation.After(tx, r)
@@ -48,7 +49,7 @@ func mentionPeople(cfg *config.Config) runs.EndHook {
 			if err := runs.Alarm(tx, r, alarm, cfg.Notified(string(runs.Failed), r.Request.Cluster)); err != nil {
 				return err
 			}
-		// The failure is one that people are called for.
+		// The run failed while nobody was watching it. Its message takes the place of the requester's mention.
 		case escalated.Due:
 			return runs.Post(tx, runs.Outgoing{Kind: runs.PostFailure, Run: r.ID})
 		}

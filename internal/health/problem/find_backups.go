@@ -299,7 +299,7 @@ func joinOverdue(_ List, problems []Problem) Words {
 		w.Text += "; " + problems[0].Text
 	}
 
-	w.Text += andMore(seriesOf(problems))
+	w.Text += andMore(seriesOf(problems)) // andMore skips the first backup, which the text already describes.
 	return w
 }
 

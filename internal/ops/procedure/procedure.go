@@ -297,7 +297,9 @@ func (p Procedure) plan(r model.Request, c model.Cluster, rs model.Results) (mod
 }
 
 // withSteps returns the plan with the procedure's steps and verifications added. A host that choice leaves out, as by --skip, gets no
-// verification. The steps of a procedure that only reads are marked as safe to repeat.
+// verification. The run succeeds if each verification ends as expected, and may repeat them for as long as the most patient one allows.
+// A procedure that changes something tells approvers how long it took last time. One that only reads is safe to repeat, and may run on
+// several hosts at once.
 func (p Procedure) withSteps(plan model.Plan, c model.Cluster, values model.Placeholders, choice roll.Choice) (model.Plan, error) {
 	var err error
 	plan.Steps, err = p.steps("step", p.Steps, c, values)

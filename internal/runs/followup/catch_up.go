@@ -185,8 +185,9 @@ func (g *Gap) readAttempts(tx store.Tx) (isWanted bool, err error) {
 	}
 }
 
-// dropCancelledFiles removes from some backups that lack a copy those whose first automatic copy a person cancelled, so that alsbot
-// doesn't override that decision. That copy followed the run that made the file or, for a suspiciously small file, its acceptance.
+// dropCancelledFiles leaves out the backups whose copy a person cancelled, so that a catch-up doesn't override that decision.
+// alsbot starts the first copy right after a backup. For a suspect backup, it starts it when an approver accepts that backup.
+// The ID of either run can be computed from the run that made the backup (Maker).
 func (g *Gap) dropCancelledFiles(tx store.Tx) error {
 	copyAfterBackup := Backups{maker: g.Maker}.runID(fetch, g.id)
 
