@@ -167,7 +167,7 @@ func isOutageStep(s runs.StepRecord) bool {
 	if !s.HasFailed() {
 		return false
 	}
-	return len(s.Services.Lost) > 0 || s.Cause == cause.Unhealthy || osupdates.IsRestarting(s.Step)
+	return len(s.Services.Lost) > 0 || s.Cause == cause.Unhealthy || osupdates.IsRestart(s.Step)
 }
 
 // nodeOf returns the node in a name of roleStates, such as "10.0.0.12" for "dea on 10.0.0.12".

@@ -21,9 +21,6 @@ func LeftDpkgWhole(r model.Result) bool {
 	return r.Key == stepInstall.Key && r.Trouble == "" && r.Exit == apt.FailedWhole
 }
 
-// IsRestarting reports whether a step restarts the services that run old code.
-func IsRestarting(s model.Step) bool { return s.Key == stepRestart.Key }
-
 // HasLostARestart reports whether r shows that a service didn't come back after a patch or an undo restarted the services that ran
 // old code.
 func HasLostARestart(r model.Result) bool {
