@@ -93,7 +93,7 @@ func migrate(db *bolt.DB, set settings) error {
 		return fmt.Errorf("keeping a copy of it before its migration: %w", err)
 	}
 
-	if err := applyMigrations(db, set, from); err != nil {
+	if err := db.Update(func(tx *bolt.Tx) error { return applyMigrations(tx, set, from) }); err != nil {
 		return err
 	}
 
@@ -113,26 +113,24 @@ func copyAndSync(db *bolt.DB, path string) error {
 	})
 }
 
-// applyMigrations runs all migrations after the schema from in one transaction, and records the new schema. If db is a local copy of a
-// remote store such as etcd (the primary), the changes are committed there first.
-func applyMigrations(db *bolt.DB, set settings, from int) error {
-	return db.Update(func(tx *bolt.Tx) error {
-		t := newTx(tx, set)
-		defer t.end()
+// applyMigrations runs all migrations after the schema from in the transaction tx, and records the new schema. If the file is a local
+// copy of a remote store such as etcd (the primary), the changes are committed there first.
+func applyMigrations(tx *bolt.Tx, set settings, from int) error {
+	t := newTx(tx, set)
+	defer t.end()
 
-		for i, step := range set.migrations[from:] {
-			if err := step(t); err != nil {
-				return fmt.Errorf("bringing it from schema %d to %d (it was left at %d): %w", from+i, from+i+1, from, err)
-			}
+	for i, step := range set.migrations[from:] {
+		if err := step(t); err != nil {
+			return fmt.Errorf("bringing it from schema %d to %d (it was left at %d): %w", from+i, from+i+1, from, err)
 		}
+	}
 
-		if err := t.setSchema(len(set.migrations)); err != nil {
-			return err
-		}
-
-		crashpoint.Point(crashpoint.BeforeCommit)
-		err := t.publish(set.primary)
-		crashpoint.Point(crashpoint.AfterCommit) // etcd has the migration now, and the file doesn't yet.
+	if err := t.setSchema(len(set.migrations)); err != nil {
 		return err
-	})
+	}
+
+	crashpoint.Point(crashpoint.BeforeCommit)
+	err := t.publish(set.primary)
+	crashpoint.Point(crashpoint.AfterCommit) // etcd has the migration now, and the file doesn't yet.
+	return err
 }
