@@ -137,7 +137,8 @@ func New(cfg *config.Config, log *slog.Logger, start Start) (_ *App, err error) 
 		return nil, err
 	}
 
-	a.housekeeper = housekeeping.New(housekeeping.Options{Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Engine: a.engine, Log: log})
+	a.housekeeper = housekeeping.New(housekeeping.Options{Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Engine: a.engine,
+		Log: log})
 	a.bot = bot.New(cfg, client, botService{a.engine, a.ledger}, st, log)
 	a.chat = a.bot
 	if !cfg.HasSlack() {

@@ -95,7 +95,8 @@ func (c *checker) checkBackupDirectory(ctx context.Context, reader directread.Re
 		exportNode = n.IP
 	}
 
-	step := model.Step{Node: exportNode, Argv: []string{"sh", "-c", `cd -- "$1" 2>/dev/null && test -w .`, "alsbot-look", cl.Backup.Directory}}
+	step := model.Step{Node: exportNode, Argv: []string{"sh", "-c", `cd -- "$1" 2>/dev/null && test -w .`, "alsbot-look",
+		cl.Backup.Directory}}
 	_, status, err := reader.Read(ctx, cluster.Nodes, step)
 	switch {
 	case err != nil: // The check of the node already reported the error.

@@ -38,7 +38,8 @@ func (c *checker) checkEncryption(ctx context.Context, cfg *config.Config) {
 		switch {
 		case err != nil:
 			// The store can't be read, so this is only a warning. Nothing leaks, because the service decides by its store.
-			c.report("warn", what, "the config hasn't chosen whether to encrypt the %s in %s. %s", undecided.Files(), undecided.Location, fix)
+			c.report("warn", what, "the config hasn't chosen whether to encrypt the %s in %s. %s", undecided.Files(),
+				undecided.Location, fix)
 		case undecided.GetsPlain:
 			c.report("warn", what, "%s, so whoever can read them has your hosts' passwords and keys. %s", undecided, fix)
 		default:

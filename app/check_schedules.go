@@ -54,7 +54,8 @@ func (c *checker) checkSchedule(cfg *config.Config, entry config.Schedule) {
 	}
 
 	if entry.TakesOneAtATime() && !members[0].IsMember() {
-		c.report("warn", what, "`one_at_a_time` has no effect, because `%s` doesn't run on each cluster of a group. Remove the key", command)
+		c.report("warn", what, "`one_at_a_time` has no effect, because `%s` doesn't run on each cluster of a group. Remove the key",
+			command)
 	}
 	if entry.TakesOneAtATime() && len(members) > 1 {
 		c.report("ok", what, "takes one cluster at a time, and stops at the first that doesn't succeed")

@@ -156,6 +156,6 @@ func startAgain() error {
 	if err != nil {
 		return err
 	}
-	err = syscall.Exec(program, os.Args, os.Environ()) //nolint:gosec // it is this program, as it was called
+	err = syscall.Exec(program, os.Args, os.Environ()) //nolint:gosec // alsbot runs its own program again, with its own arguments
 	return fmt.Errorf("starting %s again: %w", program, err)
 }

@@ -33,8 +33,9 @@ type replica struct {
 func EtcdConfig(cfg *config.Config) etcd.Config {
 	settings := cfg.Store.Etcd
 	return etcd.Config{
-		Endpoints: settings.Endpoints, Prefix: settings.Prefix, CertFile: settings.CertFile, KeyFile: settings.KeyFile, CAFile: settings.CAFile,
-		User: settings.User, Password: settings.Password.Reveal(), Lease: settings.Lease,
+		Endpoints: settings.Endpoints, Prefix: settings.Prefix, CertFile: settings.CertFile, KeyFile: settings.KeyFile,
+		CAFile: settings.CAFile,
+		User:   settings.User, Password: settings.Password.Reveal(), Lease: settings.Lease,
 	}
 }
 

@@ -196,7 +196,8 @@ func (e *engine) set(t *testing.T, r runs.Run, kinds ...runs.Kind) {
 func (e *engine) setApproval(t *testing.T, r runs.Run, a runs.Approval) {
 	t.Helper()
 	if err := e.st.Update(t.Context(), func(tx store.Tx) error {
-		return errors.Join(runsOf.Put(tx, r.ID, r), approvalsOf.Put(tx, r.ID, a), e.put(tx, runs.Outgoing{Kind: runs.PostApproval, Run: r.ID}))
+		return errors.Join(runsOf.Put(tx, r.ID, r), approvalsOf.Put(tx, r.ID, a),
+			e.put(tx, runs.Outgoing{Kind: runs.PostApproval, Run: r.ID}))
 	}); err != nil {
 		t.Fatal(err)
 	}

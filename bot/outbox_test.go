@@ -343,7 +343,8 @@ func TestAChangeThatItsChannelRefuses(t *testing.T) {
 			t.Errorf("%s: the cluster's channel reads\n%s", state, s.ws.Transcript(prod))
 		}
 	}
-	s.engine.tell(t, runs.Outgoing{Kind: runs.PostChannel, Cluster: "prod", Origin: runs.Origin{Channel: away}, Text: "Schedule nightly missed its run"})
+	s.engine.tell(t, runs.Outgoing{Kind: runs.PostChannel, Cluster: "prod", Origin: runs.Origin{Channel: away},
+		Text: "Schedule nightly missed its run"})
 	s.waitAllSent()
 	if all := s.ws.Messages(prod); len(all) != 2 || !strings.Contains(all[1].Text(), "missed its run") {
 		t.Errorf("of a schedule, the cluster's channel reads\n%s", s.ws.Transcript(prod))

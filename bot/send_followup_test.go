@@ -42,7 +42,8 @@ func TestFollowUpWithoutThread(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	s.engine.set(t, bottest.NewRun("r1", runs.Succeeded, prod))
-	s.engine.tell(t, runs.Outgoing{Kind: runs.PostFollowUp, Run: "gone", Text: "x"}, runs.Outgoing{Kind: runs.PostFollowUp, Run: "r1", Text: "a role has fallen"})
+	s.engine.tell(t, runs.Outgoing{Kind: runs.PostFollowUp, Run: "gone", Text: "x"},
+		runs.Outgoing{Kind: runs.PostFollowUp, Run: "r1", Text: "a role has fallen"})
 	s.waitAllSent()
 	if all := s.roots(prod); len(all) != 1 || !strings.Contains(all[0].Text(), "A role has fallen") {
 		t.Errorf("the channel reads\n%s", s.ws.Transcript(prod))

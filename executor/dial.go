@@ -77,7 +77,8 @@ func (p *pool) dial(ctx context.Context, ep endpoint) (*ssh.Client, *activityCon
 func (p *pool) logInWithRedials(
 	ctx context.Context, d *door, ep endpoint, l *login, hosts knownHosts,
 ) (client *ssh.Client, nc *activityConn, err error) {
-	pauses := backoff.ExponentialBackOff{InitialInterval: firstRedialPause, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: time.Second}
+	pauses := backoff.ExponentialBackOff{InitialInterval: firstRedialPause, RandomizationFactor: 0.5, Multiplier: 2,
+		MaxInterval: time.Second}
 	attempt := func() (struct{}, error) { // An error of this function makes Retry call it again.
 		client, nc, err = p.logIn(ctx, ep, l, hosts)
 		if wasDropped(err) && d.mayConnectNow() {

@@ -130,7 +130,8 @@ func (l *login) fileKeys(agentKeys []ssh.Signer) (usable []ssh.Signer) {
 			why := failures[i]
 			// The file was readable, but it has a passphrase or contains only a public key.
 			if why == nil {
-				why = keyError(file, keys[i].whyAgent+", and no SSH agent has this key", nil).advised("run %s", "ssh-add "+privateFile(file))
+				why = keyError(file, keys[i].whyAgent+", and no SSH agent has this key", nil).advised("run %s",
+					"ssh-add "+privateFile(file))
 			}
 			why.Doing = "skipping the key " + file
 			l.skipped = append(l.skipped, why)

@@ -165,8 +165,9 @@ func (x *Executor) listedKeys(ctx context.Context, ep endpoint, hosts knownHosts
 		status, _ := hosts.statusOf(ep.Addr, key.PublicKey) // The lookup fails for a key that another line revokes.
 		isUsablePlainKey := !key.Cert && slices.Contains(usable, key.Type())
 		if status == Trusted && isUsablePlainKey {
-			keys = append(keys, HostKeyOf{Addr: ep.Addr, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key.PublicKey), Status: Trusted,
-				Line: knownhosts.Line([]string{ep.Addr}, key.PublicKey)})
+			keys = append(keys, HostKeyOf{Addr: ep.Addr, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key.PublicKey),
+				Status: Trusted,
+				Line:   knownhosts.Line([]string{ep.Addr}, key.PublicKey)})
 		}
 	}
 

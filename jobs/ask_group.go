@@ -72,7 +72,8 @@ func (e *Engine) requestForCluster(cluster config.Cluster, ofGroup model.Request
 	}
 
 	if refusal, isRefusal := errors.AsType[*model.Refusal](err); isRefusal {
-		return req, op, &model.Refusal{Text: fmt.Sprintf("Nothing started, because of @%s: %s", cluster.Name, refusal.Text), Next: refusal.Next}
+		return req, op, &model.Refusal{Text: fmt.Sprintf("Nothing started, because of @%s: %s", cluster.Name, refusal.Text),
+			Next: refusal.Next}
 	}
 	return req, op, err
 }

@@ -21,7 +21,8 @@ func TestAnUnreadListOfNodesIsNoClusterOfOne(t *testing.T) {
 		c.Clusters[0].Kato = kato
 		c.Procedures = []config.Procedure{
 			{Name: "disk", Summary: "x", Effect: "read", Params: []config.Param{{Name: "NODE", Kind: "ip"}}, Steps: []config.Step{{Name: "look", On: "{NODE}", Run: []string{"df"}}}},
-			{Name: "cert", Summary: "x", Effect: "change", Steps: []config.Step{{Name: "put", On: "all", Run: []string{"true"}}}, Verify: []config.Verification{{Name: "see", On: "all", Run: []string{"true"}}}},
+			{Name: "cert", Summary: "x", Effect: "change", Steps: []config.Step{{Name: "put", On: "all", Run: []string{"true"}}},
+				Verify: []config.Verification{{Name: "see", On: "all", Run: []string{"true"}}}},
 		}
 	})
 	for _, text := range []string{"cert", "disk 10.9.9.9", "quota status /mnt --node 10.9.9.9", "ssh setup"} {

@@ -105,5 +105,6 @@ func (s *Setup) askWhetherSaved(ctx context.Context) (bool, error) {
 	asking := *s.Dialog
 	asking.TakesDefaults = false
 	return asking.Confirm(ctx, dialog.Question{Prompt: "Have you saved it on another machine? (yes or no)",
-		About: "This file has the new keys and the config:\n  " + s.archive + "\nMove it to a safe place on another machine now. " + warning})
+		About: "This file has the new keys and the config:\n  " + s.archive + "\nMove it to a safe place on another machine now. " +
+			warning})
 }

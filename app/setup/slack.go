@@ -71,7 +71,8 @@ func (s *Setup) connect(ctx context.Context, slack *change.Slack) (*pairing.Sess
 	tryTokens := func(appToken, botToken string) (*pairing.Session, error) {
 		slack.AppToken = appToken
 		slack.BotToken = botToken
-		return pairing.Connect(ctx, config.Slack{AppToken: config.Secret(appToken), BotToken: config.Secret(botToken), APIURL: slack.APIURL})
+		return pairing.Connect(ctx, config.Slack{AppToken: config.Secret(appToken), BotToken: config.Secret(botToken),
+			APIURL: slack.APIURL})
 	}
 
 	appToken, botToken := os.Getenv("ALSBOT_SLACK__APP_TOKEN"), os.Getenv("ALSBOT_SLACK__BOT_TOKEN")

@@ -79,7 +79,8 @@ func (l Listener) keepConnected(ctx context.Context, serve func(*socket, context
 			// err is nil if Slack has only announced the end.
 			case err = <-s.leaving:
 			case <-time.After(untilRecount):
-				// Open a new socket, because only Slack's greeting counts the app's sockets, and so shows whether another program uses the app.
+				// Open a new socket, because only Slack's greeting counts the app's sockets,
+				// and so shows whether another program uses the app.
 			}
 		case err = <-s.leaving: // The socket failed before Slack greeted it.
 			pauseCtx = greetedCtx

@@ -100,7 +100,8 @@ func (c *Client) checkPeople(
 			return results, refused
 		case !account.Membership.Counts():
 			refused = append(refused, id)
-			text := fmt.Sprintf("%s, and so has no access. Replace or remove the entry in %s", account.Describe(), prose.Series(granted.places[id]))
+			text := fmt.Sprintf("%s, and so has no access. Replace or remove the entry in %s", account.Describe(),
+				prose.Series(granted.places[id]))
 			results = append(results, CheckResult{What: "slack user " + id, Warn: true, Text: text})
 		}
 	}

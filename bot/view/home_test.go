@@ -56,7 +56,8 @@ func TestHomeHasNoButtonsWithoutWords(t *testing.T) {
 // Roles that are down are named once, with the time when that was seen.
 func TestHomeNamesRolesThatAreDownOnce(t *testing.T) {
 	t.Parallel()
-	down := report.LastRead{At: time.Now(), Summary: "mysql is FATAL.", Data: model.Data{Roles: &model.RoleCount{Down: 1, Text: "mysql is FATAL."}}}
+	down := report.LastRead{At: time.Now(), Summary: "mysql is FATAL.",
+		Data: model.Data{Roles: &model.RoleCount{Down: 1, Text: "mysql is FATAL."}}}
 	raw, err := json.Marshal(homeTab(reply.Home{Clusters: []report.Cluster{{Name: "prod", Roles: &down}}}))
 	if err != nil || strings.Count(string(raw), "mysql is FATAL") != 1 || strings.Count(string(raw), `"type":"date"`) != 1 {
 		t.Errorf("%s, %v", raw, err)

@@ -187,7 +187,8 @@ func TestReasonsAreQuotedAsTheyAre(t *testing.T) {
 	const reason = "it`s down, `approved` by *boss* ``"
 	r := bottest.NewRun("r1", runs.Awaiting, prod)
 	r.Request.Reason = reason
-	a := runs.Approval{Run: "r1", Cluster: "prod", Digest: r.Digest, State: runs.ApprovalRejected, Why: reason, Quorum: 1, Closed: &runs.Vote{By: r.By, At: asked}}
+	a := runs.Approval{Run: "r1", Cluster: "prod", Digest: r.Digest, State: runs.ApprovalRejected, Why: reason, Quorum: 1,
+		Closed: &runs.Vote{By: r.By, At: asked}}
 	for name, m := range map[string]func() (string, []slack.Block, string){
 		"the request": func() (string, []slack.Block, string) { return parts(render.Approval(r, a)) },
 		"the run": func() (string, []slack.Block, string) {

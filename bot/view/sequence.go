@@ -157,7 +157,8 @@ func memberLines(card *card, status RunStatus) [][]span {
 		switch {
 		case hasWarning(member):
 			warned = append(warned, name)
-			warningLines = append(warningLines, []span{card.text(concernIcon + " " + name + ": " + phrase.Shorten(member.Note, maxListEntry))})
+			warningLines = append(warningLines, []span{card.text(concernIcon + " " + name + ": " +
+				phrase.Shorten(member.Note, maxListEntry))})
 		case member.State == runs.Succeeded && member.Began:
 			done = append(done, name)
 		case member.State == runs.Succeeded:

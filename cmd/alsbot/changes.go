@@ -218,7 +218,8 @@ const fewNames = true
 func changesTable(report changes.Report, out io.Writer) error {
 	show(out, strings.Join(report.Header.Lines(), "\n"))
 	t := longTable{out: out, headings: []string{
-		"STARTED", "RUN", "CLUSTER", "RESULT", "REQUESTER", "APPROVERS", "GLASS", "COMMAND", "REASON", "PATCHES OR PACKAGES", "HOSTS", "CVES",
+		"STARTED", "RUN", "CLUSTER", "RESULT", "REQUESTER", "APPROVERS", "GLASS", "COMMAND", "REASON", "PATCHES OR PACKAGES", "HOSTS",
+		"CVES",
 	}}
 
 	zone := report.Header.Location()

@@ -173,7 +173,8 @@ func pathsBeside(configPath string) (firstconfig.Paths, error) {
 
 	// With a shared store, each config would treat the clusters of the other as removed.
 	if _, err := os.Lstat(paths.Store); err == nil {
-		return paths, advisedError{fmt.Errorf("%s has the store of another config", dir), "Run this in another directory, or move alsbot.db away"}
+		return paths, advisedError{fmt.Errorf("%s has the store of another config", dir),
+			"Run this in another directory, or move alsbot.db away"}
 	}
 	return paths, nil
 }

@@ -282,7 +282,8 @@ func (c *cli) runShort(cmd *cobra.Command, words []string, flags shortFlags) err
 		return err
 	}
 	if isBareRestore(words) {
-		return usageError{advisedError{errors.New("`restore` needs to know what is to come back"), restoreModes(client.cfg, grammar.Join(words))}}
+		return usageError{advisedError{errors.New("`restore` needs to know what is to come back"),
+			restoreModes(client.cfg, grammar.Join(words))}}
 	}
 
 	client.verbose = flags.verbose

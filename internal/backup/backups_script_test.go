@@ -352,7 +352,8 @@ func TestBackupsFetchStops(t *testing.T) {
 		})
 	}
 	c := opstest.ClusterWithBackups(filepath.Dir(a.Path), a)
-	c.CopyTo = []model.CopyLocation{{Dir: "/var/backups", Free: backup.ReservedSpace, Parts: map[string]int64{filepath.Base(a.Path): a.Size}}}
+	c.CopyTo = []model.CopyLocation{{Dir: "/var/backups", Free: backup.ReservedSpace,
+		Parts: map[string]int64{filepath.Base(a.Path): a.Size}}}
 	plan, _ := fetchPlan(t, c)
 	if len(plan.Findings) > 0 {
 		t.Errorf("what has come already needs no room: %+v", plan.Findings)

@@ -118,8 +118,9 @@ func spaceFindings(c model.Cluster, seen map[string]string, ip string) []model.F
 			Fix:  model.Advise("Make room, or name another FILE.").And(archives.RemoveOld)}}
 	case free-lastSize < lastSize/2:
 		return []model.Finding{{Level: model.Warn, Key: "free-space", Subjects: []string{ip}, Volatile: true,
-			Text: fmt.Sprintf("only %s is free in %s on %s, and the last archive took %s", prose.Size(free), dir, node, prose.Size(lastSize)),
-			Fix:  model.Advise("Make room soon.")}}
+			Text: fmt.Sprintf("only %s is free in %s on %s, and the last archive took %s", prose.Size(free), dir, node,
+				prose.Size(lastSize)),
+			Fix: model.Advise("Make room soon.")}}
 	}
 	return nil
 }

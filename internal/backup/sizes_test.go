@@ -16,7 +16,8 @@ import (
 func TestClaimedSizes(t *testing.T) {
 	const huge = "9223372036854775806"
 	a := backups.Archive{Run: "abc", Operation: "export cluster", Cluster: "prod", Path: "/mnt/x.tgz", Node: "10.0.0.1", Size: math.MaxInt64 - 1, SHA256: "00", Verdict: backups.Verified}
-	c := model.Cluster{Name: "prod", CopyTo: []model.CopyLocation{{Dir: "/var/backups", Free: 1 << 30}}, History: model.History{Archives: []backups.Archive{a}}}
+	c := model.Cluster{Name: "prod", CopyTo: []model.CopyLocation{{Dir: "/var/backups", Free: 1 << 30}},
+		History: model.History{Archives: []backups.Archive{a}}}
 	r := model.Request{Operation: "backups fetch", Args: []string{"abc"}}
 	looked := model.Results{{Key: archives.ListID.Key, Node: "10.0.0.1", Output: []byte("dir=/mnt\nf0=" + huge + "\n")}}
 	for _, max := range []int64{0, 4 << 40} {

@@ -248,7 +248,8 @@ func badCopyAdvice(c model.Cluster, archive backups.Archive, badCopy *backups.Co
 	case canCopyAgain && state == backups.Missing:
 		return next.And(model.Advise("To make a new copy, type %s.", c.Command("backups", "fetch", archive.Run)))
 	case canCopyAgain:
-		return next.And(model.Advise("Move %s away. To make a new copy, type %s.", badCopy.Place, c.Command("backups", "fetch", archive.Run)))
+		return next.And(model.Advise("Move %s away. To make a new copy, type %s.", badCopy.Place,
+			c.Command("backups", "fetch", archive.Run)))
 	}
 
 	if archive.IsBeforeRestore() { // No new export contains that data, and a retry of its run would wipe the cluster.

@@ -38,7 +38,8 @@ func (r *report) checkApproval(c *Config) {
 	asOwn.check(r, "approval")
 
 	if count, known := countPeople(c.Access.Approver); known && general.Quorum > count {
-		r.add("approval.quorum", "%d can never be reached: access.approver has %d people. Add approvers, or lower it", general.Quorum, count)
+		r.add("approval.quorum", "%d can never be reached: access.approver has %d people. Add approvers, or lower it", general.Quorum,
+			count)
 	}
 
 	for i, cl := range c.Clusters {
@@ -75,7 +76,8 @@ func (r *report) checkApprovalCanBeMet(c *Config, key string, cl Cluster) {
 		r.add(key+".access.approver", "has %d people: the quorum of %d can never be reached. Add approvers, or set a lower approval.quorum "+
 			"for the cluster", count, own.Quorum)
 	case setsQuorum:
-		r.add(key+".approval.quorum", "%d can never be reached: access.approver has %d people. Add approvers, or lower it", own.Quorum, count)
+		r.add(key+".approval.quorum", "%d can never be reached: access.approver has %d people. Add approvers, or lower it", own.Quorum,
+			count)
 	}
 }
 

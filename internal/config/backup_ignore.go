@@ -27,7 +27,8 @@ func (c Cluster) checkIgnore(r *report, listKey string) {
 
 		switch {
 		case err != nil, !isSourceName(pattern), pattern == "/":
-			r.add(key, "%s names no data: write a path such as /srv/cache, or the name of a database, a container or a volume", shown(entry))
+			r.add(key, "%s names no data: write a path such as /srv/cache, or the name of a database, a container or a volume",
+				shown(entry))
 		case r.warnOfList(key, entry): // One warning is enough.
 		case isUnknownHost && isOwnList: // A list in `defaults` may name the hosts of other clusters.
 			r.warn(key, "has no effect, because the cluster has no host %s: correct the name before the colon", shown(host))

@@ -105,7 +105,8 @@ func (b Backup) check(r *report, key string) {
 	}
 
 	if b.KeepOnHost != nil && *b.KeepOnHost < 1 {
-		r.add(key+".keep_on_host", "%d is too few, because the newest backup always stays: write 1 or more, or remove this key", *b.KeepOnHost)
+		r.add(key+".keep_on_host", "%d is too few, because the newest backup always stays: write 1 or more, or remove this key",
+			*b.KeepOnHost)
 	}
 	if b.MaxAge <= 0 {
 		r.add(key+".max_age", "must be more than zero, such as 26h")

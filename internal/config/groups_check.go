@@ -42,7 +42,8 @@ func (r *report) checkMembers(c *Config, listKey string, members, clusters []str
 		isGroup := isDefinedGroup || name == GroupAll
 		overlapping := c.sharing(cl.Name, func(other *Cluster) bool { return seen[other.Name] })
 
-		// Two members that share a machine are refused only if both have the same `core` in the same spelling, or neither has one. Any other
+		// Two members that share a machine are refused only if both have the same `core` in the same spelling, or neither has one.
+		// Any other
 		// overlap gets a warning, because the main node of an ALS cluster (its core) may also be listed as a plain host.
 		sameCore := slices.IndexFunc(overlapping, func(other Cluster) bool { return other.Core == cl.Core })
 		switch {

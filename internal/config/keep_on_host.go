@@ -30,7 +30,8 @@ func (c Cluster) checkKeepOnHost(r *report, key string) {
 	case len(c.Backup.Fetch) == 0:
 		r.add(key, "removes only files that have copies, and %s has no location for copies: set its backup.fetch, or %s", c.Name, remove)
 	case c.Backup.Keep == Keep{}:
-		r.add(key, "is a part of retention, which backup.keep turns off for %s: set a number there, such as daily: 7, or %s", c.Name, remove)
+		r.add(key, "is a part of retention, which backup.keep turns off for %s: set a number there, such as daily: 7, or %s", c.Name,
+			remove)
 	}
 }
 

@@ -35,7 +35,8 @@ func (n NewRelic) check(r *report, key string) {
 
 	r.match(key+".package", n.Package, packageForm, "isn't a package name, such as newrelic-sysmond")
 	if n.Source != "" && !sourceForm().MatchString(n.Source) {
-		r.add(key+".source", "%s should be a line of apt's sources, such as deb http://apt.example.com/debian/ stable main", shown(n.Source))
+		r.add(key+".source", "%s should be a line of apt's sources, such as deb http://apt.example.com/debian/ stable main",
+			shown(n.Source))
 	}
 
 	for i, line := range n.Install {

@@ -91,7 +91,8 @@ func (n Night) WaitsFor() string {
 	}
 
 	for _, later := range n.Later {
-		// Once one of the runs has started, only the command that undoes this run, such as the `start` after a `stop`, is worth waiting for.
+		// Once one of the runs has started, only the command that undoes this run, such as the `start` after a `stop`,
+		// is worth waiting for.
 		isNeeded := later.Resumes || !n.hasBegun()
 		if later.Undecided && isNeeded {
 			return fmt.Sprintf("the approval of run %s (`%s`), which has the same time", later.Run.ID, later.Run.BriefWithoutTime())

@@ -85,7 +85,8 @@ func ReadPatches(out []byte) (PatchList, error) {
 
 	for _, patch := range list.Patches {
 		if !patch.isComplete() {
-			return list, fmt.Errorf("%s is incomplete: alsbot can't read the entry of %s", patchListName, printed.QuotedName(patch.Name, 64))
+			return list, fmt.Errorf("%s is incomplete: alsbot can't read the entry of %s", patchListName,
+				printed.QuotedName(patch.Name, 64))
 		}
 	}
 	return list, nil

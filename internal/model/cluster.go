@@ -37,7 +37,7 @@ type Cluster struct {
 	Host       string         `json:"host,omitempty"`       // the core's host, as configured
 	Core       []string       `json:"core,omitempty"`       // the core's address and host keys
 	Generation Generation     `json:"generation,omitempty"` // "" before a survey unless configured
-	Version    string         `json:"version,omitempty"`    // as kato prints it
+	Version    string         `json:"version,omitempty"`    // the version of ALS, as kato prints it
 	Nodes      []kato.Node    `json:"nodes,omitempty"`      // empty without a survey
 	BackupDir  string         `json:"backup_dir,omitempty"` // "" is the login user's home
 	Keep       backups.Keep   `json:"keep,omitzero"`        // what retention keeps

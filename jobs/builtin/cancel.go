@@ -95,7 +95,8 @@ func requestToRepeat(r runs.Run) (model.Request, error) {
 	isLongPast := !at.IsZero() && time.Since(at) > time.Hour
 	if isLongPast && !hadItsTurn(r) {
 		req.Reason = ""
-		return model.Request{}, &model.Refusal{Text: "Run " + r.ID + " was meant for " + cmp.Or(r.Request.Flag(model.FlagAt), when.Full(at)),
+		return model.Request{}, &model.Refusal{Text: "Run " + r.ID + " was meant for " +
+			cmp.Or(r.Request.Flag(model.FlagAt), when.Full(at)),
 			Next: model.Offer("To start it now, type %s. For another time, add --at.", model.Typed(req.Command()))}
 	}
 	return req, nil

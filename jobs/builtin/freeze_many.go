@@ -202,7 +202,8 @@ func (c call) summarizeUnfreeze(changes []freezeChanges) string {
 
 			isSame := func(other report.Freeze) bool { return other.ID == ended.ID }
 			clusters := clustersWhere(changes, func(other freezeChanges) bool { return slices.ContainsFunc(other.freezes, isSame) })
-			lines = append(lines, fmt.Sprintf("%s has ended the freeze of %s %s.", c.By.Name(), c.namePart(clusters), identifyFreeze(ended)))
+			lines = append(lines, fmt.Sprintf("%s has ended the freeze of %s %s.", c.By.Name(), c.namePart(clusters),
+				identifyFreeze(ended)))
 		}
 	}
 

@@ -49,7 +49,8 @@ func (c call) help(ctx context.Context) (reply.Answer, error) {
 			return c.helpByTask(ctx, offered), nil
 		}
 		if grammar.AsksForAll(commands, topic) {
-			return reply.Answer{Text: "These are all your commands." + helpOnOne + c.groupsHint(visible), Groups: grammar.Overview(offered)}, nil
+			return reply.Answer{Text: "These are all your commands." + helpOnOne + c.groupsHint(visible),
+				Groups: grammar.Overview(offered)}, nil
 		}
 	}
 
@@ -93,7 +94,8 @@ func (c call) helpByTask(ctx context.Context, offered model.Catalogue) reply.Ans
 		if op.Name == "restart" && offered.IsForHosts() {
 			task.Label = "Restart a service"
 		}
-		forms = append(forms, reply.Filled{Label: task.Label, Command: model.Request{Operation: task.Command, Cluster: c.named()}.Command()})
+		forms = append(forms, reply.Filled{Label: task.Label,
+			Command: model.Request{Operation: task.Command, Cluster: c.named()}.Command()})
 	}
 
 	helpAll := model.Request{Operation: "help", Args: []string{grammar.TopicAll}, Cluster: c.named()}.Command()

@@ -264,7 +264,8 @@ func (c call) choose(subjects []subject, noun string) (chosen []subject, err err
 				Next: model.Advise("To see the problems, type %s", model.Typed("problems"))}
 		default:
 			slices.SortStableFunc(subjects, func(a, b subject) int { return rankOf(a) - rankOf(b) })
-			return nil, &model.Refusal{Text: "Nothing changed: there is no " + noun + " " + model.Code(word) + " on the clusters that you operate",
+			return nil, &model.Refusal{Text: "Nothing changed: there is no " + noun + " " + model.Code(word) +
+				" on the clusters that you operate",
 				Next: model.Advise("Type one of: %s", c.choices(subjects))}
 		}
 	}

@@ -68,7 +68,8 @@ func (c call) listProblems(ctx context.Context) (reply.Answer, error) {
 			since = prose.Written(entry.Since)
 		}
 
-		t.row(entry.Where(), entry.Level, entry.Subject, since, printed.Printable(entry.Sentence(), maxProblemText), entry.Next, entry.ByHand)
+		t.row(entry.Where(), entry.Level, entry.Subject, since, printed.Printable(entry.Sentence(), maxProblemText), entry.Next,
+			entry.ByHand)
 		if len(screen) <= maxProblemRows {
 			screen = append(screen, entry.Row())
 		}

@@ -111,7 +111,8 @@ func (c call) groupToRun(meant []config.Schedule) (string, error) {
 	for _, member := range namedMembers {
 		// The schedule doesn't cover this cluster.
 		if c.Config.ScheduleOn(sched.Name, member.Name) < 0 {
-			return "", model.NothingStarted(model.Refusal{Text: fmt.Sprintf("schedule %s covers only a part of @%s", sched.Name, c.req.Group),
+			return "", model.NothingStarted(model.Refusal{Text: fmt.Sprintf("schedule %s covers only a part of @%s", sched.Name,
+				c.req.Group),
 				Next: model.Advise("For one cluster, type %s", model.Typed("schedule run "+sched.Key()))})
 		}
 	}

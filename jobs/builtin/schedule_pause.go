@@ -57,7 +57,8 @@ func (c call) setPaused(ctx context.Context, pause *runs.Vote) (ans reply.Answer
 				return err
 			}
 			if !exists {
-				return &model.Refusal{Text: fmt.Sprintf("Schedule %s hasn't started yet", sched.Name), Next: model.Advise("Try again in a moment")}
+				return &model.Refusal{Text: fmt.Sprintf("Schedule %s hasn't started yet", sched.Name),
+					Next: model.Advise("Try again in a moment")}
 			}
 			if isPaused := stored.Paused != nil; isPaused == isPausing {
 				ans = reply.Answer{Text: unchangedText(c.typedName(meant), stored.Paused)}

@@ -172,7 +172,8 @@ func nextRunsOfSchedules(cfg *config.Config, coming []report.Event) (next []repl
 	for _, event := range coming {
 		if event.Schedule != "" {
 			command := commands[event.Schedule+" @"+event.Cluster]
-			next = append(next, reply.NextRun{Name: event.Schedule, Command: command, Cluster: event.Cluster, Next: event.At, Paused: event.Paused})
+			next = append(next, reply.NextRun{Name: event.Schedule, Command: command, Cluster: event.Cluster, Next: event.At,
+				Paused: event.Paused})
 		}
 	}
 

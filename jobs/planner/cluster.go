@@ -133,6 +133,7 @@ func (p *Planner) clusterFromConfig(op model.Operation, r runs.Run, c config.Clu
 		SelfReboot:    configured.SelfReboot(p.Config, c),
 		PatchedBy:     p.scheduleToOffer(op, r, c),
 	}
+
 	if c.IsHosts() {
 		cluster.Kato = ""
 	}

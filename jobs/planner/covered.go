@@ -43,7 +43,8 @@ func (p *Planner) coveredNodes(ctx context.Context, r runs.Run, c config.Cluster
 	ownIndex := position.Nth - 1
 	isDone := map[string]bool{}
 	for i, m := range sequence.Members {
-		willBeDone := gate.IsEarly(r) && i < ownIndex // A run that is requested before its turn starts only if the clusters before it succeed.
+		// A run that is requested before its turn starts only if the clusters before it succeed.
+		willBeDone := gate.IsEarly(r) && i < ownIndex
 		succeeds := m.State == runs.Succeeded || willBeDone
 		isDone[m.Cluster] = succeeds && m.Command == sequence.Members[ownIndex].Command
 	}

@@ -429,7 +429,8 @@ func (p *Planner) warnOfLaterBackup(r runs.Run, plan *model.Plan) {
 		return
 	}
 
-	fix := model.Advise("For a backup before it, cancel this run, and first plan %s with the same --at.", model.Code(backupSchedule.Command))
+	fix := model.Advise("For a backup before it, cancel this run, and first plan %s with the same --at.",
+		model.Code(backupSchedule.Command))
 	if gate.IsAskedAhead(r) {
 		fix = model.Advise("For a backup before it, list that schedule first in the config.")
 	}

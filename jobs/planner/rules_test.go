@@ -142,7 +142,8 @@ func TestWhenTwoNamesOfAMachineGetTheSameWork(t *testing.T) {
 	}{
 		{"a built-in operation", config.Procedure{Name: "another", Steps: onRole}, "db", true},
 		{"steps on all hosts", config.Procedure{Name: "deploy", Steps: onAll}, "db", true},
-		{"a step that produces a backup", config.Procedure{Name: "deploy", Steps: []config.Step{{On: "all", Produces: "dump"}}}, "app", false},
+		{"a step that produces a backup", config.Procedure{Name: "deploy", Steps: []config.Step{{On: "all", Produces: "dump"}}}, "app",
+			false},
 		{"a roll by role, with the same roles", config.Procedure{Name: "deploy", Steps: onRole, Roll: true}, "app", true},
 		{"a roll by role, with other roles", config.Procedure{Name: "deploy", Steps: onRole, Roll: true}, "db", false},
 		{"steps by role without a roll", config.Procedure{Name: "deploy", Steps: onRole}, "app", false},
@@ -168,14 +169,16 @@ func TestWhoMayLoadAnAdoptedBackup(t *testing.T) {
 		want        []model.Level
 	}{
 		{"alsbot's own backup needs no warning", "", runs.Principal{Source: runs.FromSlack}, model.Change, nil},
-		{"a person, with the approval of a restore", "/copies", runs.Principal{Source: runs.FromSlack}, model.Destroy, []model.Level{model.Warn}},
+		{"a person, with the approval of a restore", "/copies", runs.Principal{Source: runs.FromSlack}, model.Destroy,
+			[]model.Level{model.Warn}},
 		{"a person, without it", "/copies", runs.Principal{Source: runs.FromSlack}, model.Change, []model.Level{model.Stop}},
 		{"a schedule", "/copies", runs.Principal{Source: runs.FromSchedule}, model.Destroy, []model.Level{model.Stop}},
 	} {
 		c := model.Cluster{Name: "web", Kind: model.HostsCluster}
 		c.History.Archives = []backups.Archive{{Run: "b1", Cluster: "web", Node: "db1", Path: "/backups/b1", SHA256: "ab", File: "shop",
 			Source: &source.Part{Kind: source.MariaDB, Database: "shop"}, Verdict: backups.Verified, AdoptedFrom: tt.adoptedFrom}}
-		r := runs.Run{By: tt.by, Effect: tt.effect, Request: model.Request{Operation: hostbackup.Restore.Name, Cluster: "web", Args: []string{"b1"}}}
+		r := runs.Run{By: tt.by, Effect: tt.effect, Request: model.Request{Operation: hostbackup.Restore.Name, Cluster: "web",
+			Args: []string{"b1"}}}
 		p := Planner{Rules: policy.Rules{Config: &config.Config{}}}
 		var plan model.Plan
 

@@ -124,7 +124,8 @@ func (p Rules) describeEditForBreakGlass(r runs.Run) string {
 	const noCluster = ""
 	general := p.Config.ApprovalOf(noCluster)
 	allowed := append(slices.Clone(general.BreakGlass), effect)
-	return fmt.Sprintf("set `approval: {effects: [%s], break_glass: [%s]}`", strings.Join(general.Effects, ", "), strings.Join(allowed, ", "))
+	return fmt.Sprintf("set `approval: {effects: [%s], break_glass: [%s]}`", strings.Join(general.Effects, ", "),
+		strings.Join(allowed, ", "))
 }
 
 // plainForShell matches a command in which a shell changes nothing that matters: only its reason is quoted.

@@ -169,7 +169,8 @@ func proofForRequest(req model.Request, earlier runs.Run) (model.Proof, error) {
 	case earlier.OnGroup():
 		return proof, refuse(model.Advise("Name the run of one cluster. To list them, type %s", show), "Run %s was for a group of clusters", id)
 	case earlier.Request.Operation != req.Operation || isProcedure:
-		return proof, refuse(nameAnother, "Run %s was %s, and this is %s", id, model.Code(earlier.Request.Operation), model.Code(req.Operation))
+		return proof, refuse(nameAnother, "Run %s was %s, and this is %s", id, model.Code(earlier.Request.Operation),
+			model.Code(req.Operation))
 	case !earlier.State.Final():
 		return proof, refuse(model.Advise("Wait until it has succeeded. To see its state, type %s", show), "Run %s hasn't ended yet", id)
 	case earlier.State != runs.Succeeded:

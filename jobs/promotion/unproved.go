@@ -97,7 +97,8 @@ func attemptsBefore(tx store.Tx, r runs.Run, proved []model.Software) (attempts 
 		software := slices.DeleteFunc(ops.SoftwareOf(*attempt.Plan), isPlannedLater)
 		plannedLater = append(plannedLater, software...)
 		if attempt.State != runs.Succeeded {
-			attempts = append(attempts, unproved{software: software, origin: "from an earlier attempt that didn't succeed (run " + id + ")"})
+			attempts = append(attempts, unproved{software: software,
+				origin: "from an earlier attempt that didn't succeed (run " + id + ")"})
 		}
 	}
 

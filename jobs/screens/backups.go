@@ -52,7 +52,8 @@ func (w Writer) addSeries(ctx context.Context, r runs.Run, results model.Results
 
 	adviseOnFinds(verdict, known.Coverage)
 	problems.MarkBackups(verdict)
-	nights.AddTo(verdict.Screen, known.Series) // Add the results of the last nights. This comes last, because the summary has no use for them.
+	// Add the results of the last nights. This comes last, because the summary has no use for them.
+	nights.AddTo(verdict.Screen, known.Series)
 	return nil
 }
 

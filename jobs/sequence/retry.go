@@ -66,7 +66,8 @@ func (c *Conductor) continuedMember(ctx context.Context, old runs.Member, oldAsk
 		return runs.Member{}, err
 	}
 
-	member := runs.Member{Cluster: old.Cluster, Command: old.Command, Retry: old.Retry || old.Run != "", RetryOf: cmp.Or(old.Run, old.RetryOf)}
+	member := runs.Member{Cluster: old.Cluster, Command: old.Command, Retry: old.Retry || old.Run != "",
+		RetryOf: cmp.Or(old.Run, old.RetryOf)}
 	if done.ID != "" {
 		member = withRunState(member, done, nil, "")
 	}
@@ -146,7 +147,8 @@ func (c *Conductor) findSuccessSince(ctx context.Context, member runs.Member, si
 		case !r.State.Final():
 			return done, refuseDuplicate(r.ID, member)
 		case r.State == runs.Lost && r.Settled == nil:
-			return done, model.NothingStarted(model.Refusal{Text: fmt.Sprintf("the outcome of run %s on @%s is unknown", r.ID, member.Cluster),
+			return done, model.NothingStarted(model.Refusal{Text: fmt.Sprintf("the outcome of run %s on @%s is unknown", r.ID,
+				member.Cluster),
 				Next: model.Advise("Check the cluster, then type %s", model.Typed("acknowledge "+r.ID))})
 		case r.State == runs.Succeeded && !hasPendingItem(machines, r.Request.Operation):
 			done = r

@@ -56,7 +56,8 @@ func (s *Service) MayDecide(ctx context.Context, id string, approve bool, by run
 		return r, refuse(fmt.Sprintf("Run %s needs no approval. To see its state, type `run %s`.", id, id)), nil
 	}
 
-	// Anyone can press a button, so a cached refusal is enough. A cached permission is confirmed with Slack, and a failed lookup is repeated.
+	// Anyone can press a button, so a cached refusal is enough. A cached permission is confirmed with Slack,
+	// and a failed lookup is repeated.
 	refusal, err := s.Rights.Deny(ctx, by, reply.Approver, r.Request.Cluster, access.Cached)
 	isRefusedByCache := err == nil && refusal != nil
 	if !isRefusedByCache {

@@ -69,7 +69,8 @@ func (co Courier) locations(l model.Load) []location {
 
 	var locations []location
 	for i, backupCopy := range l.Copies {
-		locations = append(locations, location{key: "c" + strconv.Itoa(i), name: backupCopy.Place, read: fromCopy(co.Config, c, backupCopy)})
+		locations = append(locations, location{key: "c" + strconv.Itoa(i), name: backupCopy.Place,
+			read: fromCopy(co.Config, c, backupCopy)})
 	}
 
 	if l.Node != "" {

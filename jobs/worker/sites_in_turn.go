@@ -60,7 +60,8 @@ func (w *Worker) restartInTurn(ctx, waiting context.Context, l *lane, comparison
 	}
 
 	watch.NoteRestarts(due, time.Now())
-	w.runOnHost(waiting, &l.run, host, baseline.RenewCommand(baseline.Revived(due)...)) // The next observation shows what came of the order.
+	// The next observation shows what came of the order.
+	w.runOnHost(waiting, &l.run, host, baseline.RenewCommand(baseline.Revived(due)...))
 	return nil
 }
 

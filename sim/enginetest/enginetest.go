@@ -81,7 +81,8 @@ func assemble(t *testing.T, o jobs.Options, ended func(runs.Run)) (p Parts, halt
 	if p.Engine, err = jobs.New(o); err != nil {
 		t.Fatal(err)
 	}
-	p.Housekeeper = housekeeping.New(housekeeping.Options{Config: cfg, Store: st, Ledger: p.Ledger, Runner: o.Runner, Engine: p.Engine, Log: log})
+	p.Housekeeper = housekeeping.New(housekeeping.Options{Config: cfg, Store: st, Ledger: p.Ledger, Runner: o.Runner, Engine: p.Engine,
+		Log: log})
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 2)
 	go func() { done <- p.Engine.Run(ctx) }()

@@ -182,8 +182,9 @@ func TestACallChangesOnlyTheLinesThatItAsksFor(t *testing.T) {
 >*staging*os patch --all,*`},
 		"the last staging host leaves": {Options{Remove: []string{"stage1"}}, `<- name: staging*
 >- {name: patching, cluster: production, cron: "0 3 * * Thu", command: os patch, report: daily}`},
-		"ALS and a bastion": {Options{Servers: []Server{core, far}}, `>- name: als*>identity_file: /etc/alsbot/id_ecdsa*>- name: production-2*` +
-			`>via: ["ops@gate:22"]*backup-production-2*backup-als*patch install*--tested-on staging*`},
+		"ALS and a bastion": {Options{Servers: []Server{core, far}},
+			`>- name: als*>identity_file: /etc/alsbot/id_ecdsa*>- name: production-2*` +
+				`>via: ["ops@gate:22"]*backup-production-2*backup-als*patch install*--tested-on staging*`},
 		"this machine": {Options{Servers: []Server{own}}, `>- ops*
 >os: {reboot_self: true}`},
 	} {
@@ -250,7 +251,8 @@ func TestWhatCannotBeChangedIsRefusedWithItsFix(t *testing.T) {
 		{"no copies to encrypt", two, Options{Encrypt: "x"}},
 		{"Choose a cluster with --name", two + "- {name: p, cluster: a, cron: 0 1 * * 1, command: os patch}\n" +
 			"- {name: q, cluster: b, cron: 0 1 * * 2, command: os patch}", Options{Patch: thursday}},
-		{"the whole group @all", two + "- {name: p, cluster: all, cron: 0 1 * * 1, command: os patch}", Options{Cluster: "a", Patch: thursday}},
+		{"the whole group @all", two + "- {name: p, cluster: all, cron: 0 1 * * 1, command: os patch}",
+			Options{Cluster: "a", Patch: thursday}},
 		{"the variable ALSBOT_DEFAULTS__ZONE", two, Options{Zone: "Europe/Rome"}},
 	} {
 		p := present(t, c.text)

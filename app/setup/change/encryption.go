@@ -59,7 +59,8 @@ func (e *editor) refuseNewUndecided() error {
 			return old.Location == undecided.Location && old.IsForSnapshots() == undecided.IsForSnapshots()
 		})
 		if !isKnown {
-			return fmt.Errorf("the config hasn't chosen whether to encrypt what goes to %s. Add --encrypt or --no-encrypt", undecided.Location)
+			return fmt.Errorf("the config hasn't chosen whether to encrypt what goes to %s. Add --encrypt or --no-encrypt",
+				undecided.Location)
 		}
 	}
 	return nil

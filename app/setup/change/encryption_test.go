@@ -25,13 +25,15 @@ func TestTheChoiceAboutEncryption(t *testing.T) {
 		want    state
 		refusal string
 	}{
-		"a new cluster gets the key":        {config: encrypted, Options: Options{Servers: []Server{core}}, want: state{hasKey: true}},
-		"a new cluster stays plain":         {config: plain, Options: Options{Servers: []Server{core}}},
-		"plain copies get a key":            {config: plain, Options: Options{Encrypt: ageKey.String()}, want: state{hasKey: true}},
-		"an upgraded config gets a key":     {config: undecided, Options: Options{Encrypt: ageKey.String()}, want: state{hasKey: true}},
-		"an upgraded config stays plain":    {config: undecided, Options: Options{NoEncrypt: true}},
-		"another change chooses nothing":    {config: undecided, Options: Options{Servers: []Server{server("web3")}}, want: state{isUndecided: true}},
-		"a new location needs the choice":   {config: undecided, Options: Options{Copies: "/mnt/other"}, refusal: "--encrypt or --no-encrypt"},
+		"a new cluster gets the key":     {config: encrypted, Options: Options{Servers: []Server{core}}, want: state{hasKey: true}},
+		"a new cluster stays plain":      {config: plain, Options: Options{Servers: []Server{core}}},
+		"plain copies get a key":         {config: plain, Options: Options{Encrypt: ageKey.String()}, want: state{hasKey: true}},
+		"an upgraded config gets a key":  {config: undecided, Options: Options{Encrypt: ageKey.String()}, want: state{hasKey: true}},
+		"an upgraded config stays plain": {config: undecided, Options: Options{NoEncrypt: true}},
+		"another change chooses nothing": {config: undecided, Options: Options{Servers: []Server{server("web3")}},
+			want: state{isUndecided: true}},
+		"a new location needs the choice": {config: undecided, Options: Options{Copies: "/mnt/other"},
+			refusal: "--encrypt or --no-encrypt"},
 		"no flag removes a key":             {config: encrypted, Options: Options{NoEncrypt: true}, refusal: "removes no key"},
 		"another change confirms no saving": {config: unsaved, Options: Options{Zone: "UTC"}, want: state{hasKey: true, isUnsaved: true}},
 		"the keys are saved":                {config: unsaved, Options: Options{KeysSaved: true}, want: state{hasKey: true}},

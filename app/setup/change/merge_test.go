@@ -54,7 +54,8 @@ func TestTheBackupsGoWhereRetentionFits(t *testing.T) {
 	} {
 		web := server("web1", coverage.Item{Kind: coverage.Files, Path: "/data/uploads"})
 		web.Scale = capacity.Scale{Sizes: map[string]int64{"/data/uploads": 50}, Disks: []capacity.Filesystem{
-			{Mount: "/", UsableSpace: c.root, IsOpen: true}, {Mount: "/data", UsableSpace: c.data, IsOpen: true}, {Mount: "/run", UsableSpace: 9000}}}
+			{Mount: "/", UsableSpace: c.root, IsOpen: true}, {Mount: "/data", UsableSpace: c.data, IsOpen: true}, {Mount: "/run",
+				UsableSpace: 9000}}}
 		got := applied(t, present(t, ""), Options{Servers: []Server{web}, Copies: "/mnt/nas"}).Config.Clusters[0].Backup
 		if got.Directory != c.directory || got.FilesOnHost() != c.onHost {
 			t.Errorf("%+v: got %s and %d", c, got.Directory, got.FilesOnHost())

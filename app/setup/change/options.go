@@ -52,7 +52,8 @@ type Server struct {
 	firstconfig.Server
 	Data  coverage.Survey
 	Scale capacity.Scale
-	// IsOwn is true for the alsbot host. IsLocal is true if setup inspected it without SSH, and so creates the service's login there as root.
+	// IsOwn is true for the alsbot host. IsLocal is true if setup inspected it without SSH,
+	// and so creates the service's login there as root.
 	IsOwn, IsLocal bool
 	// MayRebootSelf is true for the host that was named as localhost.
 	MayRebootSelf bool

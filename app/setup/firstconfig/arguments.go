@@ -22,7 +22,8 @@ type option struct {
 
 const (
 	flagsWithValue = "BDEFIJLOPQRSWbceilmopw"
-	// routeFlags decide how a host is reached. The other flags are about terminals, logs and forwarded ports, and aren't passed to `ssh -G`.
+	// routeFlags decide how a host is reached. The other flags are about terminals, logs and forwarded ports,
+	// and aren't passed to `ssh -G`.
 	routeFlags = "46BFIJKPbcilmop"
 )
 

@@ -144,8 +144,9 @@ func inspectHere(ctx context.Context, _ struct{}) (here Here, err error) {
 	}
 
 	for _, key := range daemon.keys {
-		here.HostKeys = append(here.HostKeys, executor.HostKeyOf{Addr: here.Address, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key),
-			Status: executor.Trusted, Line: knownhosts.Line([]string{here.Address}, key)})
+		here.HostKeys = append(here.HostKeys, executor.HostKeyOf{Addr: here.Address, Type: key.Type(),
+			Fingerprint: ssh.FingerprintSHA256(key),
+			Status:      executor.Trusted, Line: knownhosts.Line([]string{here.Address}, key)})
 	}
 
 	reader := directread.Reader{Exec: localExecer{"root"}, Cluster: singleHostCluster(here.Name)}

@@ -124,7 +124,8 @@ func (a account) rotate(ctx context.Context, rec *record, result change.Result, 
 	successors := map[string]visit.Key{} // successors contains the new key for each old key file.
 	for _, rotation := range result.Rotations {
 		if exists(rotation.From + "-cert.pub") {
-			return fmt.Errorf("%s has a certificate, which a new key would lack. Replace the key by hand, as docs/ssh.md shows", rotation.From)
+			return fmt.Errorf("%s has a certificate, which a new key would lack. Replace the key by hand, as docs/ssh.md shows",
+				rotation.From)
 		}
 
 		private := installation.Keys[rotation.To]

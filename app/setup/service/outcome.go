@@ -27,7 +27,8 @@ type Outcome struct {
 type Backup struct {
 	Name, Host string // Host is "" for a whole cluster.
 	At         time.Time
-	// IsGood is true if the backup is verified, and nothing is wrong with it. Copies counts its copies, and Locations how many it should have.
+	// IsGood is true if the backup is verified, and nothing is wrong with it. Copies counts its copies,
+	// and Locations how many it should have.
 	IsGood            bool
 	Copies, Locations int
 }

@@ -34,7 +34,8 @@ func (root Root) refuseIfRunning(ctx context.Context, result change.Result) erro
 	for _, l := range result.Leaving {
 		var running []runs.Run
 		// A service that doesn't answer runs nothing. When it starts, it compares an interrupted run with the config.
-		_ = root.Connect(result.Config).Ask(ctx, http.MethodGet, "/runs?brief&n=100&state=running&cluster="+url.QueryEscape(l.Cluster), &running)
+		_ = root.Connect(result.Config).Ask(ctx, http.MethodGet, "/runs?brief&n=100&state=running&cluster="+url.QueryEscape(l.Cluster),
+			&running)
 		for _, run := range running {
 			if changesHost(run, l.Name) {
 				return fmt.Errorf("run %s (%s) is at work on %s. Wait until it has ended, or run `sudo alsbot cancel %[1]s`", run.ID, run.Text, l.Name)

@@ -121,7 +121,8 @@ func startService(ctx context.Context, cfg *config.Config) error {
 
 		journal := exec.CommandContext(ctx, "journalctl", "--unit", Name, "--lines", "8", "--output", "cat")
 		log, _ := journal.Output() // The advice is right without the log too.
-		return fmt.Errorf("the service doesn't start. `sudo journalctl -u alsbot` ends with:\n  %s", strings.Join(printed.Lines(log), "\n  "))
+		return fmt.Errorf("the service doesn't start. `sudo journalctl -u alsbot` ends with:\n  %s",
+			strings.Join(printed.Lines(log), "\n  "))
 	}
 	return nil
 }

@@ -45,7 +45,8 @@ func Inspect(ctx context.Context, reader directread.Reader, server *change.Serve
 	server.HasUnattended = needs.HasUnattended
 
 	probes := hostbackup.SurveyProbes([]string{server.Name}, map[string]coverage.Terms{server.Name: terms})
-	results, _ := reader.Probe(ctx, model.Cluster{Kind: model.HostsCluster}, probes) // After a failure, the survey says that it's incomplete.
+	// After a failure, the survey says that it's incomplete.
+	results, _ := reader.Probe(ctx, model.Cluster{Kind: model.HostsCluster}, probes)
 	server.Data = hostbackup.ReadSurveys(results)[server.Name]
 
 	paths := pathsToMeasure(server.Data, terms)

@@ -22,7 +22,8 @@ type layout struct {
 	lineStarts      []int // lineStarts contains the offset at which each line begins.
 	scalars         map[*yaml.Node]span
 	comments        []span
-	// syntax is the text with blanks for comments, and with an x for each byte of a single value. So all its colons, dashes and brackets are
+	// syntax is the text with blanks for comments, and with an x for each byte of a single value. So all its colons,
+	// dashes and brackets are
 	// YAML's own.
 	syntax []byte
 }
@@ -41,7 +42,8 @@ func layoutOf(text string) (*layout, error) {
 		return nil, err
 	}
 
-	l := &layout{text: text, lineBreak: "\n", root: doc.Content[0], lineStarts: []int{0}, scalars: map[*yaml.Node]span{}, syntax: []byte(text)}
+	l := &layout{text: text, lineBreak: "\n", root: doc.Content[0], lineStarts: []int{0}, scalars: map[*yaml.Node]span{},
+		syntax: []byte(text)}
 	if first := lineBreak.FindString(text); strings.HasPrefix(first, "\r") {
 		l.lineBreak = first
 	}

@@ -51,7 +51,8 @@ func checkFrom(r model.Request, c model.Cluster) error {
 		return nil
 	}
 
-	// Somebody who moves a cluster may type the command in the old cluster's channel and forget the target. That would wipe the old cluster.
+	// Somebody who moves a cluster may type the command in the old cluster's channel and forget the target.
+	// That would wipe the old cluster.
 	if from == c.Name {
 		return model.Refuse(model.Advise("Add the cluster that is to get the data, with @. To restore @%s itself, leave out --from.", from),
 			"--from names @%s, which this import would wipe", from)

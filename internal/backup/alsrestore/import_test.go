@@ -15,8 +15,9 @@ func TestImport(t *testing.T) {
 	sum := strings.Repeat("ab", 32)
 	archive := "size=1000\nfiles=12\ntar=0\nholds=mysql \nsha256=" + sum + "\nunpacked=40000\nstate=read\n"
 	good := opstest.Outputs{"room": opstest.Success("free=50000\nmemory=1\n"), "old-data": opstest.Success("30\t/var/helion/services/\n10\t/var/helion/droplets/\n"), "jobs": opstest.Success(opstest.IdleProcesses), "archive": opstest.Success(archive), "roles": opstest.Success(opstest.AllRunning), "admins": opstest.Success("- a@example.com\n"),
-		"maintenance": opstest.Success("false\n"), "ssh": opstest.Success("bad=\n"), "put-target": opstest.WritableDirectory("/home/helion"),
-		"prepare": opstest.Success(""), "same-archive": opstest.Success(""), "clean": opstest.Success(""),
+		"maintenance": opstest.Success("false\n"), "ssh": opstest.Success("bad=\n"),
+		"put-target": opstest.WritableDirectory("/home/helion"),
+		"prepare":    opstest.Success(""), "same-archive": opstest.Success(""), "clean": opstest.Success(""),
 		"sudo": opstest.Success(""), "history": opstest.Success(opstest.HistoryBefore),
 		"history-after": opstest.Success(opstest.HistoryAfterImport("succeeded")),
 		"import":        opstest.Success("10.0.0.11: importing mysql...    ok\nredeploying web...   ok\nImport complete.\n"),

@@ -231,7 +231,8 @@ func WarnIfUnverified(a backups.Archive) []model.Finding {
 // DeliveryVerdict judges the steps that transfer a backup to a node. It also reports copies that turned out altered or missing.
 func DeliveryVerdict(c model.Cluster, archive backups.Archive, p model.Plan, rs model.Results) model.Verdict {
 	var loads []*model.Load
-	var result model.Result // that of the last step that loads this backup
+	// Find the result of the last step that loads this backup.
+	var result model.Result
 	for _, step := range p.Steps {
 		if step.Load != nil && step.Load.Archive == archive.Run {
 			loads = append(loads, step.Load)

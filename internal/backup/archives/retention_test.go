@@ -45,7 +45,8 @@ func TestWhichFilesLeaveTheirHost(t *testing.T) {
 			for i := range all {
 				id := fmt.Sprint("b", i)
 				all[i] = backups.Archive{Run: id, Of: id, Node: "db1", Path: "/backups/" + id, File: "shop", Scheduled: true,
-					Source: &source.Part{Kind: source.MariaDB, Database: "shop"}, Verdict: backups.Verified, At: now.AddDate(0, 0, i-len(all)),
+					Source: &source.Part{Kind: source.MariaDB, Database: "shop"}, Verdict: backups.Verified,
+					At:     now.AddDate(0, 0, i-len(all)),
 					Copies: []backups.Copy{{Place: "/copies/" + id}}}
 				if change := tt.changes[i]; change != nil {
 					change(&all[i])

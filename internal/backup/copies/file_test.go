@@ -59,7 +59,7 @@ func TestRoomIsLookedAtWhileWriting(t *testing.T) {
 	if _, err := w.Write([]byte("some")); err != nil {
 		t.Fatal(err)
 	}
-	f.save.Size = 1 << 50 // as if the disk had been filled by others
+	f.save.Size = 1 << 50 // The copy no longer fits, as if other programs had filled the disk.
 	if _, err := w.Write([]byte("some")); err != nil {
 		t.Errorf("it is looked at for every few bytes: %v", err)
 	}

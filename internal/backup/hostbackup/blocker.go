@@ -288,7 +288,8 @@ func withTable(v model.Verdict, rows [][]string, details string) model.Verdict {
 
 // adviseOnRetiredData advises the call of `alsbot setup` that removes some data, such as a path or a container, from a host's sources.
 func adviseOnRetiredData(host, data string) model.Advice {
-	return model.Advise("If it is gone for good, run %s on the alsbot host.", model.Code("alsbot setup --ignore "+shell.Quote(host+":"+data)))
+	return model.Advise("If it is gone for good, run %s on the alsbot host.",
+		model.Code("alsbot setup --ignore "+shell.Quote(host+":"+data)))
 }
 
 // adviseOnLostPath returns the advice for a configured path that no longer exists on a host.

@@ -86,7 +86,8 @@ func SourceFindings(c model.Cluster, rs model.Results) (blockers, remarks model.
 	}
 
 	if seriesCount > source.MaxSeries {
-		remarks.Warn(fmt.Sprintf("backup.sources has %d series, and `backup` takes at most %d", seriesCount, source.MaxSeries), divideCluster(c))
+		remarks.Warn(fmt.Sprintf("backup.sources has %d series, and `backup` takes at most %d", seriesCount, source.MaxSeries),
+			divideCluster(c))
 	}
 	return blockers, remarks
 }

@@ -345,7 +345,8 @@ func blockedByLink(c model.Cluster, a backups.Archive, file string, seen map[str
 	}
 
 	if link == file {
-		reason.fix = reason.fix.And(model.Advise("To make the link again, run %s.", model.Typed("sudo ln -sT -- "+shell.Names(target, link))))
+		reason.fix = reason.fix.And(model.Advise("To make the link again, run %s.",
+			model.Typed("sudo ln -sT -- "+shell.Names(target, link))))
 	}
 	return reason
 }

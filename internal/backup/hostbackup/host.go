@@ -28,7 +28,8 @@ type host struct {
 	servers []server
 	facts   *facts   // facts is empty unless the inspection asked Docker.
 	absent  []string // absent contains the paths that the inspection was asked to check, and that don't exist.
-	// unpackIn is the directory for restored files. space and homeSpace are the bytes that alsbot may write there and in the home directory.
+	// unpackIn is the directory for restored files.
+	// space and homeSpace are the bytes that alsbot may write there and in the home directory.
 	unpackIn         string
 	space, homeSpace int64
 }

@@ -256,7 +256,8 @@ func (l *listing) addServer(s source.Source, srv server) {
 			l.add(part, blocker{"the user " + source.Quoted(srv.login.user) + " can't read it",
 				givePassword(srv.Part).And(model.Advise("Or leave the database out in backup.sources."))})
 		case takesAll && l.isClosed(part):
-			l.add(part, blocker{"it accepts no connections", model.Advise("Allow connections to it, or add it to `exclude` in backup.sources.")})
+			l.add(part, blocker{"it accepts no connections",
+				model.Advise("Allow connections to it, or add it to `exclude` in backup.sources.")})
 		case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
 			part.Database = strings.ToValidUTF8(name, "?")
 			l.add(part, blocker{"its name has a character that can't be printed", model.Advise("Rename the database, or exclude it.")})

@@ -310,7 +310,8 @@ func (rp *restorePlan) brief() {
 	hasRefusals := len(left.Account.Wrong) > 0
 	if hasRefusals {
 		refusals := model.Verdict{Account: model.VerdictContent{Wrong: left.Account.Wrong}}.WithSummary().Summary
-		finding := model.Finding{Level: model.Warn, Key: findingLeft, Volatile: true, Fix: left.Next, Text: strings.TrimSuffix(refusals, ".")}
+		finding := model.Finding{Level: model.Warn, Key: findingLeft, Volatile: true, Fix: left.Next,
+			Text: strings.TrimSuffix(refusals, ".")}
 		if len(coming) == 0 {
 			finding.Level, finding.Fix = model.Stop, left.Next.And(p.Next)
 		}

@@ -72,7 +72,8 @@ func readLiveTargets(output []byte) liveTargets {
 			live := targets.at[words[0]]
 			// The inode is printed as NUMBER-BIRTH, with the time of creation in Unix seconds.
 			_, birth, _ := strings.Cut(words[3], "-")
-			live.size = &targetSize{files: prose.ParseBytes(words[1]), bytes: prose.ParseBytes(words[2]), inode: words[3], created: timeOf(birth)}
+			live.size = &targetSize{files: prose.ParseBytes(words[1]), bytes: prose.ParseBytes(words[2]), inode: words[3],
+				created: timeOf(birth)}
 			targets.at[words[0]] = live
 		case "others":
 			live := targets.at[words[0]]

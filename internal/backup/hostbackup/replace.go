@@ -222,7 +222,8 @@ func (rp *replacer) databaseFor(a backups.Archive) (source.Part, blocker) {
 	case srv.isReplica():
 		return part, blocker{"its server is a replica", model.Advise("Replace the stack of its primary.")}
 	case srv.login.isLimited:
-		oneByOne := model.Advise("Or replace each folder with --of PATH, and type %s for the database.", rp.cluster.Command("restore", a.Run))
+		oneByOne := model.Advise("Or replace each folder with --of PATH, and type %s for the database.",
+			rp.cluster.Command("restore", a.Run))
 		return part, blocker{srv.lackOfRights(), givePassword(part).And(oneByOne)}
 	case unpackedSize(a) > srv.space:
 		return part, problems["room"]

@@ -123,7 +123,8 @@ func (t *target) refuseReplica(p *model.Plan, r model.Request, c model.Cluster) 
 	}
 
 	promote := model.Advise("If the primary is dead for good, promote %s with %s, and try again.", t.hostRun.host, t.server.promotion())
-	p.Findings.StopAt(t.hostRun.host, t.server.Name()+" on "+t.hostRun.host+" is a replica of "+primary, fix.And(promote).NeedingOtherWords())
+	p.Findings.StopAt(t.hostRun.host, t.server.Name()+" on "+t.hostRun.host+" is a replica of "+primary,
+		fix.And(promote).NeedingOtherWords())
 }
 
 // warnOfReplication adds warnings about what a restore does to the replication of a server that takes writes.

@@ -235,7 +235,8 @@ func (r repository) blockerOf(res model.Result) blocker {
 		return blocker{"apt couldn't install restic: " + printed.Quotation(model.KeyValues(res.Output)["why"], maxQuoted),
 			model.Advise("Install it by hand.")}
 	case "unmounted":
-		return blocker{r.address + " would be on the system's own disk", model.Advise("Mount the file server there, or name another address.")}
+		return blocker{r.address + " would be on the system's own disk",
+			model.Advise("Mount the file server there, or name another address.")}
 	case "replaced":
 		return blocker{name + " isn't the one that has the earlier backups", model.Advise("Mount the right one, or put it back. "+
 			"If the new one is meant, type %s yourself. No schedule takes that decision.", model.Typed("backup --node "+r.host+" @"+r.cluster))}

@@ -187,7 +187,8 @@ func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
 		}
 
 		r.Args = []string{model.Latest}
-		return nil, model.Refuse(model.Advise("For its newest backup, type %s.", withExtraFlag(r, c, archives.FlagOf, name)).NeedingOtherWords(),
+		return nil, model.Refuse(model.Advise("For its newest backup, type %s.",
+			withExtraFlag(r, c, archives.FlagOf, name)).NeedingOtherWords(),
 			"%s is the name of a database, and `restore` takes the ID of a backup", name)
 	}
 
@@ -373,7 +374,8 @@ func (t *target) checkServer(p *model.Plan, r model.Request, c model.Cluster, rs
 	case t.server.isReplica():
 		t.refuseReplica(p, r, c)
 	case slices.Contains(t.server.databases, newName):
-		stop(blocker{"the name " + source.Quoted(newName) + " is taken", model.Advise("Request the restore again, and it gets another name.")})
+		stop(blocker{"the name " + source.Quoted(newName) + " is taken",
+			model.Advise("Request the restore again, and it gets another name.")})
 	case tableBlocker.isSet() && !r.Has(flagBeside):
 		stop(tableBlocker)
 	case t.part.Database != "":

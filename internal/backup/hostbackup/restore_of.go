@@ -36,7 +36,8 @@ func (t *target) requirePath(p *model.Plan, r model.Request, c model.Cluster) ([
 
 	if archives.HasSnapshot(t.backup) {
 		if namesOnlyPart {
-			return nil, model.Refuse(restoreLess, "%s is only a part of %s, and --of would unpack all of it", source.Quoted(file), t.backup.File)
+			return nil, model.Refuse(restoreLess, "%s is only a part of %s, and --of would unpack all of it", source.Quoted(file),
+				t.backup.File)
 		}
 		restoreLess = restoreLess.And(model.Advise("If the files are lost, type %s.", RestoreMissing(t.backup.Cluster, t.backup.Node)))
 	}

@@ -189,7 +189,8 @@ func (f *facts) read(line string) {
 		f.isPlaced = true
 	case "process":
 		if product := productOfProcess[words[0]]; product != "" {
-			f.processes = append(f.processes, process{product: product, where: words[1], directory: words[2], isReplica: words[3] == "replica"})
+			f.processes = append(f.processes, process{product: product, where: words[1], directory: words[2],
+				isReplica: words[3] == "replica"})
 		}
 	// The words are a path, its real path, and what is there, such as "data" or "empty".
 	case "place":

@@ -227,10 +227,12 @@ func (t *target) planTransfers(p *model.Plan, r model.Request, c model.Cluster, 
 		// The accounts are from another backup run than the dump.
 		if t.accounts.Of != t.backup.Of {
 			p.Findings.Add(model.Finding{Level: model.Warn, Key: findingRepeated, Subjects: []string{"other-accounts"},
-				Text: "The " + accountsNoun + " of that backup are missing, so those of " + c.FormatTime(t.accounts.Taken()) + " take their place"})
+				Text: "The " + accountsNoun + " of that backup are missing, so those of " + c.FormatTime(t.accounts.Taken()) +
+					" take their place"})
 		}
 	case needsAccounts:
-		p.Findings.Warn("The server's "+accountsNoun+" have no backup within reach, so those that the database needs must exist", model.Advice{})
+		p.Findings.Warn("The server's "+accountsNoun+" have no backup within reach, so those that the database needs must exist",
+			model.Advice{})
 	}
 
 	for _, step := range t.before {

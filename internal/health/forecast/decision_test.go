@@ -33,7 +33,8 @@ type situation struct {
 func newSituation() *situation {
 	sunday := testNow.Add(-testDay)
 	s := &situation{
-		work:     Work{Kind: Fix, Node: "web1", Name: "openssl", From: "1", Software: []model.Software{openssl2}, Since: sunday, Seen: sunday},
+		work: Work{Kind: Fix, Node: "web1", Name: "openssl", From: "1", Software: []model.Software{openssl2}, Since: sunday,
+			Seen: sunday},
 		schedule: weekly("web", lastThursday),
 		last:     Last{Run: "p1", Asked: lastThursday, At: lastThursday, Cause: PassedOver},
 	}

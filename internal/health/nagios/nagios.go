@@ -61,7 +61,8 @@ func Health(lists ...problem.List) Finding {
 
 	f := Finding{
 		Text: strings.TrimSpace(problem.Headline(entries).Text + " " + problem.Some(clauses)),
-		Data: fmt.Sprintf("urgent=%d;;0;0 needs_you=%d;0;;0 known=%d;;;0", count[problem.Urgent], count[problem.NeedsYou], count[problem.Known]),
+		Data: fmt.Sprintf("urgent=%d;;0;0 needs_you=%d;0;;0 known=%d;;;0", count[problem.Urgent], count[problem.NeedsYou],
+			count[problem.Known]),
 	}
 	switch {
 	case count[problem.Urgent] > 0:

@@ -20,9 +20,11 @@ func watchedWell(now time.Time) report.Cluster {
 	b := &runs.Backup{Run: "one", Verdict: "verified", Path: "/mnt/nas/a.tgz", Size: 5, At: now.Add(-time.Hour)}
 	return report.Cluster{
 		Name: "prod", Limit: 26 * time.Hour, Backup: b, Contact: report.Contact{At: now},
-		Mode:    &report.LastRead{At: now, Data: model.Data{Maintenance: "off"}},
-		Roles:   &report.LastRead{Run: "two", At: now.Add(-time.Minute), Summary: "All roles run.", Data: model.Data{Roles: &model.RoleCount{}}},
-		Patches: &report.LastRead{Run: "three", At: now.Add(-time.Hour), Data: model.Data{Patches: &model.PatchCount{Severities: map[string]int{"required": 0, "optional": 0, "unknown": 0}}}},
+		Mode: &report.LastRead{At: now, Data: model.Data{Maintenance: "off"}},
+		Roles: &report.LastRead{Run: "two", At: now.Add(-time.Minute), Summary: "All roles run.",
+			Data: model.Data{Roles: &model.RoleCount{}}},
+		Patches: &report.LastRead{Run: "three", At: now.Add(-time.Hour),
+			Data: model.Data{Patches: &model.PatchCount{Severities: map[string]int{"required": 0, "optional": 0, "unknown": 0}}}},
 	}
 }
 

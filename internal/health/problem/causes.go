@@ -92,7 +92,8 @@ func (l List) CauseOfFailure(host string, isBackup bool) string {
 		return ""
 	}
 
-	// Otherwise the failure is explained only if each failed backup of the host, such as that of a database, has another problem as its cause.
+	// Otherwise the failure is explained only if each failed backup of the host, such as that of a database,
+	// has another problem as its cause.
 	cause := ""
 	for _, p := range l.All {
 		isFailedSeries := p.series != nil && p.series.HasFailed()

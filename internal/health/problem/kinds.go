@@ -145,8 +145,9 @@ func init() {
 	failing.over = "%s passed again"
 
 	kinds = map[Kind]kindRules{
-		Unreachable: {word: "contact", level: Urgent, rank: RankUnreachable, part: OfContact, delivery: ByCheck, event: config.OnUnreachable,
-			over: "it is reachable again"},
+		Unreachable: {word: "contact", level: Urgent, rank: RankUnreachable, part: OfContact, delivery: ByCheck,
+			event: config.OnUnreachable,
+			over:  "it is reachable again"},
 		LostRun: {word: "lost", level: Urgent, rank: RankLost, part: OfQueue, delivery: ByRun, blocks: true},
 		SilentNode: {word: "node", level: Urgent, rank: RankLost, part: OfQueue, over: "no run waits for a silent node any more",
 			blocks: true},

@@ -23,7 +23,8 @@ type Services struct {
 	// HasContainers is true if Docker listed its containers. DockerIsBusy is true if Docker didn't, although it is active or starting.
 	HasContainers, DockerIsBusy bool
 
-	// HasSites is true if the host searched for sites. Sites contains their answers, and WebPorts says which of the ports 80 and 443 listen.
+	// HasSites is true if the host searched for sites. Sites contains their answers,
+	// and WebPorts says which of the ports 80 and 443 listen.
 	HasSites bool
 	Sites    Sites
 	WebPorts []int

@@ -28,7 +28,8 @@ func TestWhichRolesStayWithADump(t *testing.T) {
 	}{
 		{"those of a dropped database's last run", []Archive{file("dump", 3, dropped), file("roles", 3, roles), file("later", 2, roles)},
 			[]string{"later"}},
-		{"but no other dump of that run", []Archive{file("dump", 3, dropped), file("shop", 3, shop), file("roles", 3, roles)}, []string{"shop"}},
+		{"but no other dump of that run", []Archive{file("dump", 3, dropped), file("shop", 3, shop), file("roles", 3, roles)},
+			[]string{"shop"}},
 		{"none if the run's dumps go", []Archive{file("shop", 3, shop), file("roles", 3, roles)}, []string{"shop", "roles"}},
 		{"none for another server's dump", []Archive{file("dump", 3, ofOtherServer), file("roles", 3, roles)}, []string{"roles"}},
 	} {

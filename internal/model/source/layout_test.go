@@ -49,7 +49,8 @@ func TestWhichLossesAreKeptAndWhichNeedAPerson(t *testing.T) {
 
 func TestAFewNewFilesHideNoLoss(t *testing.T) {
 	now := time.Date(2027, 1, 20, 3, 0, 0, 0, time.UTC)
-	old := Subtree{Path: "/mnt/disk/photos", Mount: "/mnt/disk", HasFiles: true, Files: 30, Bytes: 9000, Inode: "1-1", Since: now.AddDate(0, -1, 0)}
+	old := Subtree{Path: "/mnt/disk/photos", Mount: "/mnt/disk", HasFiles: true, Files: 30, Bytes: 9000, Inode: "1-1",
+		Since: now.AddDate(0, -1, 0)}
 	unmounted := []string{"/mnt/disk"}
 
 	for name, c := range map[string]struct {

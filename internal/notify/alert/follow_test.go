@@ -80,7 +80,8 @@ func factsOf(sees string) problem.Facts {
 			f.Roles = &model.RoleCount{Down: 1, Text: "web1 fails its check."}
 			f.CheckResults = append(f.CheckResults, machine.CheckResult{What: machine.FailedCheck, Host: "web1", Name: "shop"})
 		case "worker":
-			f.Items.Items = append(f.Items.Items, machine.ShownItem{Node: "web1", Kind: machine.FailedService, Subjects: []string{"worker"}})
+			f.Items.Items = append(f.Items.Items, machine.ShownItem{Node: "web1", Kind: machine.FailedService,
+				Subjects: []string{"worker"}})
 		case "drained":
 			f.Items.Items = append(f.Items.Items, machine.ShownItem{Node: "web1", Kind: machine.Drained, OfUndo: true})
 		default:

@@ -76,7 +76,8 @@ func placeOfRule(cfg *config.Config, c config.Cluster, hasKey func(config.OwnApp
 	case !slices.ContainsFunc(cfg.Clusters, hasOwnRules):
 		return "at the top level of the config"
 	case len(cfg.Machines().Sharing(c.Name)) > 0:
-		// The strictest rules apply to a shared machine. The other clusters aren't named, because the reader may not be allowed to see them.
+		// The strictest rules apply to a shared machine. The other clusters aren't named,
+		// because the reader may not be allowed to see them.
 		return "in the config's entries of @" + c.Name + " and of each cluster that shares a machine with it"
 	}
 	return "in the config's entry of @" + c.Name

@@ -204,7 +204,8 @@ func (s sentence) isQuestion() bool {
 // isName reports whether a typed word that the table of synonyms doesn't know is surely the name of a package, a service or a database.
 // An example is "nginx" in "log of nginx". target says how the guessed command would take the name. With asSeries, it chooses backups.
 func (s sentence) isName(text string, target place, around Surroundings) bool {
-	// alsbot doesn't know every package or unit, so a word after "of" or "for" counts as a name too. It does know all data that it has backed
+	// alsbot doesn't know every package or unit, so a word after "of" or "for" counts as a name too.
+	// It does know all data that it has backed
 	// up, so that rule doesn't apply to backups.
 	i := slices.Index(s.words, text)
 	isIntroduced := i > 0 && isAmong(s.words[i-1], "of for tail journalctl")

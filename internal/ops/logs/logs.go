@@ -107,7 +107,8 @@ func judgeLogs(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		if v.Report == "" {
 			sentences = append(sentences, "The logs are empty.")
 		} else {
-			sentences = append(sentences, fmt.Sprintf("The last lines of %s on %s.", cmp.Or(r.Arg(0), "the latest logs"), prose.List(nodes)))
+			sentences = append(sentences, fmt.Sprintf("The last lines of %s on %s.", cmp.Or(r.Arg(0), "the latest logs"),
+				prose.List(nodes)))
 		}
 	}
 

@@ -116,7 +116,8 @@ func reportFile(c model.Cluster, values map[string]string, size int64) *model.Fi
 
 	file := values["file"]
 	return &model.File{
-		Name: "report-" + c.Name + "-" + c.Run + ".tgz", Place: file + " on the core", Node: model.Core, Size: size, SHA256: values["sha256"],
+		Name: "report-" + c.Name + "-" + c.Run + ".tgz", Place: file + " on the core", Node: model.Core, Size: size,
+		SHA256: values["sha256"],
 		Send:   archives.SendScript.Command(file, values["size"], fromFirstByte),
 		Remove: archives.PruneScript.Command(path.Dir(file), noneMustStay, file, values["size"], values["sha256"]),
 	}

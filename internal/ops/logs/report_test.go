@@ -12,8 +12,9 @@ import (
 // it is.
 func TestReportIsDelivered(t *testing.T) {
 	printed := func(size, sound string) opstest.Outputs {
-		return opstest.Outputs{"report": opstest.Success("Report written\nsound=" + sound + "\nsize=" + size + "\nsha256=" + strings.Repeat("a",
-			64) + "\nfile=/tmp/stackato-report.tgz\n")}
+		return opstest.Outputs{"report": opstest.Success("Report written\nsound=" + sound + "\nsize=" + size + "\nsha256=" +
+			strings.Repeat("a",
+				64) + "\nfile=/tmp/stackato-report.tgz\n")}
 	}
 	for _, tt := range []struct {
 		size, sound, want string

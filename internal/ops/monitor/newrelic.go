@@ -51,7 +51,8 @@ var newRelicTasks = procedure.Procedure{
 				"there is no licence key for New Relic")
 		}
 
-		values := model.Placeholders{"{PROCESS}": {agent.Process}, "{FILE}": {agent.Config}, "{SOURCE}": {agent.Source}, "{START}": {agent.Start},
+		values := model.Placeholders{"{PROCESS}": {agent.Process}, "{FILE}": {agent.Config}, "{SOURCE}": {agent.Source},
+			"{START}":   {agent.Start},
 			"{PACKAGE}": {agent.Package}}
 		for _, line := range agent.Install {
 			values["{INSTALL}"] = append(values["{INSTALL}"], strings.ReplaceAll(line, "{package}", agent.Package))

@@ -65,7 +65,8 @@ func TestNewRelicScript(t *testing.T) {
 			for cmd, status := range map[string]string{"get": "0", "agent": "0", "pgrep": "1"} {
 				opstest.FakeCommand(t, dir, cmd, status)
 			}
-			opstest.Must(t, os.WriteFile(filepath.Join(dir, "sudo"), []byte("#!/bin/sh\necho sudo \"$@\" >>"+dir+"/notes\nshift\nexec \"$@\"\n"),
+			opstest.Must(t, os.WriteFile(filepath.Join(dir, "sudo"),
+				[]byte("#!/bin/sh\necho sudo \"$@\" >>"+dir+"/notes\nshift\nexec \"$@\"\n"),
 				0o700))
 			t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 			opstest.Must(t, os.WriteFile(file, []byte("a=b\n license_key = old\nlicense_key=older\nc=d\n"), 0o644))

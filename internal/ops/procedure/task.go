@@ -64,7 +64,8 @@ func (p Procedure) steps(part string, tasks []model.Task, c model.Cluster, value
 			steps[i].Tolerate, steps[i].Repeatable = true, true
 		}
 
-		// Who lists the only people who may request this procedure and read its output, so the text of a failure must not quote that output.
+		// Who lists the only people who may request this procedure and read its output,
+		// so the text of a failure must not quote that output.
 		if expect := steps[i].Expect; expect != nil && isRestrictedRead {
 			steps[i].Expect = &model.Expect{Exit: expect.Exit, Match: expect.Match, Private: true}
 		}

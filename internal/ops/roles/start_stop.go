@@ -337,7 +337,8 @@ func sharedFindings(c model.Cluster, pairs []model.RoleOnNode) []model.Finding {
 			}
 
 			if len(stopping) > 0 && len(staying) > 0 {
-				findings.Warn(fmt.Sprintf("this may also interrupt %s on %s: they share the process %s with %s", prose.List(staying), n.IP, process,
+				findings.Warn(fmt.Sprintf("this may also interrupt %s on %s: they share the process %s with %s", prose.List(staying),
+					n.IP, process,
 					prose.List(stopping)), model.Advice{})
 			}
 		}

@@ -49,7 +49,8 @@ func TestTheHealthyHostsOfALargeClusterAreCounted(t *testing.T) {
 }
 
 func TestTheOperatingSystemOfALSNodesIsShownAndIsNoConcern(t *testing.T) {
-	items := openitem.List{Cluster: "prod", Items: []machine.ShownItem{item(model.Core, machine.NeedsReboot), item("10.0.0.12", machine.Updates)}}
+	items := openitem.List{Cluster: "prod", Items: []machine.ShownItem{item(model.Core, machine.NeedsReboot),
+		item("10.0.0.12", machine.Updates)}}
 	answer := func() (v model.Verdict) {
 		v.Show(append([]model.Line{{Text: "All run."}}, notesOf(items)...))
 		return withItems(v, items)

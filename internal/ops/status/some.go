@@ -94,7 +94,8 @@ func onlyNode(name string, c model.Cluster, status kato.Status) model.Verdict {
 		rows = append(rows, []string{model.NodeName(name), role, string(nodeStatus.Of(name, role))})
 	}
 
-	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Table: rows, Next: probe.StatusAdvice(c, nodeStatus)}
+	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Report: prose.Table(rows), Table: rows,
+		Next: probe.StatusAdvice(c, nodeStatus)}
 	v.Show(screenOfRoles(nodeStatus, *count))
 	return v
 }

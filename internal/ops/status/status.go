@@ -140,7 +140,8 @@ func missingInStatus(p model.Plan, rs model.Results, status kato.Status, checkRo
 	missingNodes, missingRoles := status.Lacks(nodes)
 	switch {
 	case len(missingNodes) > 0:
-		return fmt.Errorf("kato's status doesn't show %d of %s: %s", len(missingNodes), prose.Count(len(nodes), "node"), prose.List(missingNodes))
+		return fmt.Errorf("kato's status doesn't show %d of %s: %s", len(missingNodes), prose.Count(len(nodes), "node"),
+			prose.List(missingNodes))
 	case len(missingRoles) > 0 && checkRoles:
 		return errors.New("kato's status doesn't show roles that are in its list of nodes: " + prose.List(missingRoles))
 	}
@@ -208,7 +209,8 @@ func judgeNodes(_ model.Request, c model.Cluster, _ model.Plan, rs model.Results
 	headline := model.Line{Text: prose.Count(len(nodes), "node") + "."}
 	if cores != 1 { // The core's line may be missing from kato's output.
 		headline.Icon = model.IconWarn
-		headline.Text = fmt.Sprintf("%s, %d of them with the role primary: normally only one has it.", prose.Count(len(nodes), "node"), cores)
+		headline.Text = fmt.Sprintf("%s, %d of them with the role primary: normally only one has it.", prose.Count(len(nodes), "node"),
+			cores)
 	}
 
 	v.Show(slices.Concat([]model.Line{headline}, screen, notesOf(itemsOf(c))))

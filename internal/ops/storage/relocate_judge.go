@@ -97,11 +97,13 @@ func freeSpaceFindings(target map[string]string, source measure, dir, dataKind s
 				prose.Size(source.bytes), dir, prose.Size(free)), Fix: model.Advise("Choose a bigger filesystem.")}}
 	case source.partly:
 		return []model.Finding{{Level: model.Warn, Key: "partly-measured",
-			Text: fmt.Sprintf("not all of the %s can be read: they take up at least %s, and %s has %s free", dataKind, prose.Size(source.bytes), dir,
+			Text: fmt.Sprintf("not all of the %s can be read: they take up at least %s, and %s has %s free", dataKind,
+				prose.Size(source.bytes), dir,
 				prose.Size(free)), Fix: model.Advise("Check with %s that they fit.", model.Typed("sudo du"))}}
 	case source.bytes > free/10*9: // The data takes more than 90 % of the free space.
 		return []model.Finding{{Level: model.Warn, Key: "free-space", Volatile: true,
-			Text: fmt.Sprintf("space is tight: the %s take up %s, and %s has %s free", dataKind, prose.Size(source.bytes), dir, prose.Size(free))}}
+			Text: fmt.Sprintf("space is tight: the %s take up %s, and %s has %s free", dataKind, prose.Size(source.bytes), dir,
+				prose.Size(free))}}
 	}
 
 	return nil

@@ -61,7 +61,8 @@ func chooseProved(p *model.Plan, c model.Cluster, lists patchLists, missing []ka
 	if len(chosen) == 0 {
 		p.Nothing = prose.UpToThree(needless)
 	} else if len(needless) > 0 {
-		p.Findings.Add(model.Finding{Level: model.Warn, Key: "like-skipped", Volatile: true, Text: "Left out: " + prose.UpToThree(needless)})
+		p.Findings.Add(model.Finding{Level: model.Warn, Key: "like-skipped", Volatile: true,
+			Text: "Left out: " + prose.UpToThree(needless)})
 	}
 
 	return chosen, false

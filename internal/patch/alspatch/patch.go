@@ -29,7 +29,8 @@ var (
 	noRestartFlag    = model.Flag{Name: probe.FlagNoRestart, Help: "don't restart the roles; they run the old code until you restart them"}
 	onlyThisNodeFlag = model.Flag{Name: probe.FlagOnlyThis, Label: "Run kato only on the chosen node, or else the core",
 		Help: "run kato on one node only: the core, or the node in --node"}
-	nodeFlag = model.Flag{Name: model.FlagNode, Kind: model.KindIP, Help: "only this node; kato reaches it from the core (ALS 1.1 and later)"}
+	nodeFlag = model.Flag{Name: model.FlagNode, Kind: model.KindIP,
+		Help: "only this node; kato reaches it from the core (ALS 1.1 and later)"}
 
 	patchFlags = []model.Flag{noRestartFlag, onlyThisNodeFlag, nodeFlag}
 )
@@ -96,7 +97,8 @@ const revertCaution = "Without NAME, this removes every installed patch. `patch 
 
 // Revert is `patch revert`. A new list of patches and the restarted roles prove success.
 var Revert = model.Operation{
-	Name: opRevertName, Also: "undo rollback uninstall", Family: familyPatch, Effect: patchEffect, Changes: model.ChangesPatches, Survey: true,
+	Name: opRevertName, Also: "undo rollback uninstall", Family: familyPatch, Effect: patchEffect, Changes: model.ChangesPatches,
+	Survey: true,
 	// With --no-restart, the revert takes effect at the next restart, whoever requests that.
 	GuardedWith: probe.FlagNoRestart,
 	Summary:     "remove installed patches, and restart the roles that they affect",

@@ -156,7 +156,8 @@ func patchTable(patches []kato.Patch) string {
 		writeProperty("severity", patch.Severity)
 		writeProperty("roles affected", prose.List(patch.Roles))
 		if patch.Nodes {
-			fmt.Fprintf(&b, "  installed on: %s\n  missing on: %s\n", prose.ListOrNone(patch.InstalledOn), prose.ListOrNone(patch.MissingOn))
+			fmt.Fprintf(&b, "  installed on: %s\n  missing on: %s\n", prose.ListOrNone(patch.InstalledOn),
+				prose.ListOrNone(patch.MissingOn))
 		}
 	}
 

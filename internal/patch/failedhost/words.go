@@ -299,7 +299,8 @@ func TryEach(cluster, host string, groups [][]string) (advice model.Advice) {
 		offer.Buttons.Labels[0] = "Try " + packages[0] + " on " + host + "…"
 		advice = advice.And(offer)
 	}
-	return advice.And(withoutButton(model.Advise("Try one at a time. The bad one will break %s again, and each good one is released.", host)))
+	return advice.And(withoutButton(model.Advise("Try one at a time. The bad one will break %s again, and each good one is released.",
+		host)))
 }
 
 // WhyExcluded says, as a clause, why alsbot doesn't take a package back without a person. It returns "" for the zero value.

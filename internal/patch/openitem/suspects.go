@@ -73,7 +73,8 @@ func (l List) describeSuspects(s *Statement, g group) {
 	// The versions are probably innocent.
 	case first.Unproven:
 		s.Label = "unproven update"
-		s.Text = updatesAre(first.Subjects) + " unproven, so the next patch tries " + itOrThem(len(first.Subjects)) + " on " + nodes + " first"
+		s.Text = updatesAre(first.Subjects) + " unproven, so the next patch tries " + itOrThem(len(first.Subjects)) + " on " + nodes +
+			" first"
 		s.Brief = updatesAre(first.Subjects) + " unproven"
 		s.offerToShow("see what waits", showUpdates)
 	// Several packages were undone together, so it isn't known which is bad.

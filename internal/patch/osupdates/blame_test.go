@@ -59,7 +59,8 @@ func TestWhichPackagesALossBlames(t *testing.T) {
 	const php, nginx, worker = "php8.2-fpm.service", "nginx.service", "worker.service"
 	list := strings.Fields
 	kept := apt.UndoFacts{
-		Owners:     map[string][]string{php: list("php-fpm"), nginx: list("nginx"), worker: list("worker"), "docker.service": list("docker.io")},
+		Owners: map[string][]string{php: list("php-fpm"), nginx: list("nginx"), worker: list("worker"),
+			"docker.service": list("docker.io")},
 		Loaded:     map[string][]string{php: list("libssl3 php-gd php-redis"), nginx: list("libssl3"), worker: list("libyaml")},
 		Extensions: map[string][]string{php: list("php-gd php-redis")},
 	}

@@ -73,8 +73,9 @@ func unmatchedExclusions(c model.Cluster, nodes []node) (findings []model.Findin
 		}
 
 		// The warning is volatile because it changes nothing of what is installed, so no approval depends on it.
-		findings = append(findings, model.Finding{Level: model.Warn, Key: keptPrefix + "unmatched", Subjects: []string{pattern}, Volatile: true,
-			Text: "`" + pattern + "` in os.exclude matches no installed package on " + prose.NameOrCount(readNames, "node"), Fix: fix})
+		findings = append(findings, model.Finding{Level: model.Warn, Key: keptPrefix + "unmatched", Subjects: []string{pattern},
+			Volatile: true,
+			Text:     "`" + pattern + "` in os.exclude matches no installed package on " + prose.NameOrCount(readNames, "node"), Fix: fix})
 	}
 
 	return findings

@@ -99,7 +99,8 @@ func heldBackLikeClause(nodes []node) string {
 	}
 	reasons = prose.Unique(reasons)
 
-	text := prose.Series(names) + " " + prose.IsOrAre(len(names)) + " held back on " + prose.NameOrCount(nodeNames, "node") + ", and left out"
+	text := prose.Series(names) + " " + prose.IsOrAre(len(names)) + " held back on " + prose.NameOrCount(nodeNames, "node") +
+		", and left out"
 	if len(names) == 1 && len(reasons) == 1 {
 		text += ": " + reasons[0]
 	}

@@ -179,7 +179,8 @@ func adviseRebootByHand(c model.Cluster, nodes []node, isDue func(node) bool) mo
 
 	if len(due) == 1 {
 		n := due[0]
-		return model.Advise("Reboot %s by hand, because %s.", n.name(), roll.WhyNoReboot(c, n.listedName)).And(roll.AllowSelf(c, n.listedName))
+		return model.Advise("Reboot %s by hand, because %s.", n.name(),
+			roll.WhyNoReboot(c, n.listedName)).And(roll.AllowSelf(c, n.listedName))
 	}
 	return model.Advise("Reboot %s by hand, because alsbot must not reboot them.", prose.NameOrCount(namesOf(due, anyNode), "node"))
 }

@@ -284,7 +284,8 @@ func describeWaiting(r model.Request, c model.Cluster, nodes []node) (sentences 
 	}
 
 	if len(held) > 0 {
-		sentences = append(sentences, prose.CountIs(len(held), "security update")+" held back, for "+series(updateSources(nodes, isHeldFix)))
+		sentences = append(sentences, prose.CountIs(len(held),
+			"security update")+" held back, for "+series(updateSources(nodes, isHeldFix)))
 	}
 	if clause := fixesClause(c, nodes); clause != "" {
 		sentences = append(sentences, clause)

@@ -68,7 +68,8 @@ func ownerOfWorkingService(c model.Cluster, n node, packages []changelog.Package
 	for _, unit := range slices.Sorted(maps.Keys(n.Undo.Owners)) {
 		i := slices.IndexFunc(packages, func(p changelog.Package) bool { return slices.Contains(n.Undo.Owners[unit], p.Name) })
 		if i >= 0 && !involved.HasUnit(unit) {
-			return machine.Exclusion{Source: sourceOfChange(packages[i]), Package: packages[i].Name, Why: machine.OwnsService, Service: unit}
+			return machine.Exclusion{Source: sourceOfChange(packages[i]), Package: packages[i].Name, Why: machine.OwnsService,
+				Service: unit}
 		}
 	}
 

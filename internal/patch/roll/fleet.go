@@ -251,7 +251,8 @@ func roleWarnings(f Fleet) (warnings []model.Finding, outByRole map[string]int) 
 			outByRole[name] = role.out
 			if role.hasOneLeft() {
 				warnings = append(warnings, model.Finding{Level: model.Warn, Key: "roll-last", Subjects: []string{host.Name},
-					Text: fmt.Sprintf("%s is the last working host with the role %s. No host has that role during its turn", host.Name, name)})
+					Text: fmt.Sprintf("%s is the last working host with the role %s. No host has that role during its turn", host.Name,
+						name)})
 				continue
 			}
 

@@ -245,7 +245,8 @@ func turnSteps(c model.Cluster, r turn.Roll, t Turn, isLast bool) (steps []model
 	add := func(phase turn.Phase, phaseSteps ...model.Step) {
 		for _, s := range phaseSteps {
 			s.Turn = turn.Part{Node: t.Node, Phase: phase}
-			// A guard tests before a restart or a reboot whether the services would come back. Only a roll that compares services has guards.
+			// A guard tests before a restart or a reboot whether the services would come back.
+			// Only a roll that compares services has guards.
 			if !r.Compares {
 				s.Guard = ""
 			}

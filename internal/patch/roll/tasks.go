@@ -198,7 +198,8 @@ func withDelegatesLast(p *model.Plan, c model.Cluster, first []string, turns []T
 func stopIfDelegateIsDown(p *model.Plan, c model.Cluster, rs model.Results) {
 	for _, host := range delegates(c) {
 		if health := failedCheck([]model.Step{BootProbe(host)}, rs); health.Why != "" {
-			p.Findings.Add(unhealthyFinding(c, host, model.NodeName(host)+" runs steps of the roll, and doesn't answer: "+health.Why, health.Fix))
+			p.Findings.Add(unhealthyFinding(c, host, model.NodeName(host)+" runs steps of the roll, and doesn't answer: "+health.Why,
+				health.Fix))
 		}
 	}
 }

@@ -110,7 +110,8 @@ func (l List) Note(p *model.Plan, c model.Cluster, install Installer) {
 
 	for _, why := range reasons {
 		if len(l[why]) > 0 {
-			p.Facts = append(p.Facts, model.Fact{Key: keyOf(why), Name: "left out" + inBrackets(why, c.Tested), Value: prose.JoinAll(l[why])})
+			p.Facts = append(p.Facts, model.Fact{Key: keyOf(why), Name: "left out" + inBrackets(why, c.Tested),
+				Value: prose.JoinAll(l[why])})
 		}
 	}
 

@@ -31,13 +31,15 @@ type Wording struct {
 	Next   model.Advice // Next is the advice after a success.
 	Undo   []string     // Undo contains the words of the command that undoes the run. It is offered if Next is empty.
 
-	Halted              string       // Halted says why the change didn't begin or continue. It fails the run, and hides all misses but roles.
+	// Halted says why the change didn't begin or continue. It fails the run, and hides all misses but roles.
+	Halted              string
 	Touched             string       // Touched says what a failed run changed, and what it didn't.
 	Again               model.Advice // Again is the advice after a failure, unless a role or maintenance mode needs attention first.
 	Cause               string       // Cause explains a failure, if the operation knows more than the failed step shows.
 	DescribesFailedStep bool         // DescribesFailedStep is true if these texts already describe the failed step.
 
-	Rollback     model.Advice      // Rollback says how to undo the run, whatever the outcome is. It replaces the advice about the last backup.
+	// Rollback says how to undo the run, whatever the outcome is. It replaces the advice about the last backup.
+	Rollback     model.Advice
 	Remarks      []string          // Remarks are added whatever the outcome is.
 	Concern      bool              // Concern is true if something needs attention even after a success.
 	Archives     []backups.Archive // Archives are the changes to store in the backup records.

@@ -74,7 +74,8 @@ func TestOnlyNewLinesOfKatosLogCount(t *testing.T) {
 			t.Fatal(err)
 		}
 		rs := run(after[0])
-		got := logEvidence(model.Cluster{}, rs, []model.Step{model.StepID{Key: "import"}.Step(model.Core, []string{"kato", "data", "import", "x.tgz"})}, 0, "data import")
+		got := logEvidence(model.Cluster{}, rs, []model.Step{model.StepID{Key: "import"}.Step(model.Core,
+			[]string{"kato", "data", "import", "x.tgz"})}, 0, "data import")
 		decides := func(e evidence) bool { return e == EvidenceSuccess || e == EvidenceFailure }
 		if got != want && (decides(got) || decides(want)) || strings.Contains(string(rs[0].Output), "hunter2") {
 			t.Errorf("%q: %d, want %d\n%s", text, got, want, rs[0].Output)

@@ -87,7 +87,8 @@ func (src source) secondProbes(c model.Cluster, step model.Step, r model.Result)
 		return nil
 	}
 
-	// patchArray is the JSON list of waiting patches. The oldest kato isn't asked for it. It lacks the installed patches, which --all lists.
+	// patchArray is the JSON list of waiting patches. The oldest kato isn't asked for it. It lacks the installed patches,
+	// which --all lists.
 	arrayHelps := c.Generation != model.ALS10 && !slices.Contains(step.Argv, "--all")
 	for _, second := range src.instead {
 		if second != patchArray || arrayHelps {

@@ -197,8 +197,9 @@ func claimedSizes(_ *testing.T, r *report) {
 
 func claimed(size, free int64, limited bool) error {
 	a := backups.Archive{Run: "abc", Operation: "export cluster", Cluster: "prod", Path: "/mnt/helion-export-prod-20261101T030000Z.tgz", Node: "10.0.0.11", Size: size, SHA256: "00", Verdict: "verified"}
-	c := model.Cluster{Name: "prod", Kato: "kato", CopyTo: []model.CopyLocation{{Dir: "/var/backups", Free: free}}, History: model.History{Archives: []backups.Archive{a}, Sizes: []int64{size, size}},
-		Nodes: []kato.Node{{IP: "10.0.0.11", Roles: []string{"base", "primary", "filesystem"}}}}
+	c := model.Cluster{Name: "prod", Kato: "kato", CopyTo: []model.CopyLocation{{Dir: "/var/backups", Free: free}},
+		History: model.History{Archives: []backups.Archive{a}, Sizes: []int64{size, size}},
+		Nodes:   []kato.Node{{IP: "10.0.0.11", Roles: []string{"base", "primary", "filesystem"}}}}
 	if limited {
 		c.MaxSize = 4 << 40
 	}
