@@ -143,16 +143,15 @@ func parseNames(entries []string) (names change.Names) {
 func parseHosts(entries []string) (change.Names, error) {
 	typed := parseNames(strings.Fields(strings.Join(entries, " ")))
 	names := change.Names{Clears: typed.Clears}
-	for _, word := range typed.Adds {
-		hosts, err := hostform.Parse(word)
-		if err != nil {
-			return names, fmt.Errorf("%q %w", word, err)
-		}
-		for _, h := range hosts {
-			names.Adds = prose.Unique(append(names.Adds, firstconfig.NameOf(h)))
-		}
+	hosts, err := hostform.ParseAll(typed.Adds)
+	if err != nil {
+		return names, err
 	}
 
+	for _, h := range hosts {
+		names.Adds = append(names.Adds, firstconfig.NameOf(h))
+	}
+	names.Adds = prose.Unique(names.Adds)
 	return names, nil
 }
 

@@ -110,14 +110,12 @@ func (o initOptions) wanted(cmd *cobra.Command, draft *firstconfig.Draft, hosts 
 			"Name them as you do for ssh: `alsbot init web1 web2`. Or use --inventory or --als"}
 	}
 
-	for _, text := range hosts {
-		parsed, err := hostform.Parse(text)
-		if err != nil {
-			return nil, fmt.Errorf("%q %w", text, err)
-		}
-		for _, h := range parsed {
-			wanted = append(wanted, firstconfig.Wanted{Host: h})
-		}
+	parsed, err := hostform.ParseAll(hosts)
+	if err != nil {
+		return nil, err
+	}
+	for _, h := range parsed {
+		wanted = append(wanted, firstconfig.Wanted{Host: h})
 	}
 
 	if o.inventory != "" {

@@ -115,6 +115,7 @@ func (c Cluster) checkRoll(r *report, key string) {
 	c.checkBudget(r, key+".max_unavailable")
 	c.checkObserveAndIgnore(r, key)
 	commands := commandChecker{report: r, forNode: true}
+	known := c.knownSelectors()
 	for _, part := range c.Roll.parts() {
 		for i, s := range part.steps {
 			stepKey := at(key+"."+part.key, i)
@@ -122,7 +123,7 @@ func (c Cluster) checkRoll(r *report, key string) {
 			commands.check(stepKey, key, s.Name, onAll, s.Run)
 			commands.checkExpect(stepKey, s.Expect)
 			r.checkPatience(stepKey, s)
-			c.checkNodeSelectors(r, stepKey+".for", s.For)
+			c.checkNodeSelectors(r, stepKey+".for", s.For, known)
 
 			isHealthCheck := part.key == "healthy"
 			runsOnALSNode := !c.IsHosts() && (s.On == "" || s.On == onCore)
@@ -234,6 +235,7 @@ func (c Cluster) checkNeverRestart(r *report, listKey string) {
 
 // checkNeverReboot checks that each entry of os.never_reboot is the name of a plain host or, on ALS, an IP address in its usual spelling.
 func (c Cluster) checkNeverReboot(r *report, listKey string) {
+	hosts := c.HostNames()
 	for i, node := range c.OS.NeverReboot {
 		key := at(listKey, i)
 		switch {
@@ -242,7 +244,7 @@ func (c Cluster) checkNeverReboot(r *report, listKey string) {
 				r.add(key, "%s isn't a node's IP address: write it as the command `nodes` shows it", shown(node))
 			}
 		case len(c.Hosts) > 0:
-			r.oneOf(key, node, c.HostNames()...)
+			r.oneOf(key, node, hosts...)
 		}
 	}
 }

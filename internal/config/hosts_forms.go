@@ -16,6 +16,22 @@ var (
 	hostsType = reflect.TypeFor[[]Host]()
 )
 
+// checkNumberOfHosts reports the entry with which the config passes the limit of hosts. It expands no range, and returns false
+// if there is such an entry.
+func (r *report) checkNumberOfHosts(c *Config) bool {
+	total := 0
+	for i := range c.Clusters {
+		for k, entry := range c.Clusters[i].Hosts {
+			total += max(hostform.Count(entry.Name), hostform.Count(entry.Address))
+			if total > hostform.MaxHosts {
+				r.add(at(at("clusters", i)+".hosts", k), "%s %v", shown(cmp.Or(entry.Name, entry.Address)), hostform.ErrTooMany)
+				return false
+			}
+		}
+	}
+	return true
+}
+
 // completeAddresses gives the hosts, the main ALS nodes (cores) and the bastions of all clusters their full addresses. For example, web1
 // becomes web1:22, and a range of hosts becomes one entry for each. It removes the entries of hosts that have a mistake.
 func (r *report) completeAddresses(c *Config) {

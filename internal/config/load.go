@@ -89,6 +89,10 @@ func load(path string, environ []string, afterChecks func(*reader, *Config)) (*C
 		return nil, fmt.Errorf("reading the configuration %s: %w", path, err)
 	}
 
+	if !r.checkNumberOfHosts(c) {
+		return nil, r.err()
+	}
+
 	r.completeAddresses(c)
 	r.slackKey = c.slackKey(tree)
 	c.withoutSlack = r.slackKey == ""
@@ -173,7 +177,7 @@ func (r *reader) readFile(path string) (map[string]any, error) {
 		return nil, fmt.Errorf("reading the configuration: %w", err)
 	}
 
-	if root := r.parseDocument(path, raw); root != nil {
+	if root := r.parseDocument(path, raw); root != nil && r.checkAliases(path, root) {
 		r.places[""] = lineOf(path, root.Line)
 		if tree, ok := r.readNode(path, "", root, reflect.TypeFor[Config]()).(map[string]any); ok {
 			return tree, nil

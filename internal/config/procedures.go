@@ -182,6 +182,10 @@ func (r *reader) readProcedureFiles(tree map[string]any) {
 			continue
 		}
 
+		if !r.checkAliases(file, &doc) {
+			continue
+		}
+
 		procedures = r.readList(file, "procedures", procedures, elements(doc), reflect.TypeFor[Procedure]())
 	}
 

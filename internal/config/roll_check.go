@@ -1,6 +1,7 @@
 package config
 
 import (
+	"maps"
 	"math"
 	"net/netip"
 	"slices"
@@ -51,18 +52,23 @@ func (c Cluster) checkObserveAndIgnore(r *report, key string) {
 	}
 }
 
+// selectorSet contains the names and the roles by which the hosts of a cluster can be selected.
+type selectorSet struct{ hosts, roles map[string]bool }
+
+func (c Cluster) knownSelectors() selectorSet {
+	known := selectorSet{hosts: map[string]bool{}, roles: map[string]bool{}}
+	for _, h := range c.Hosts {
+		known.hosts[h.Name] = true
+		for _, role := range h.Roles {
+			known.roles[role] = true
+		}
+	}
+	return known
+}
+
 // checkNodeSelectors checks a list that selects nodes by name or by role:NAME, such as the key `for` of a drain step. For an ALS cluster,
 // it checks only the form, because the nodes are known only when a run is planned.
-func (c Cluster) checkNodeSelectors(r *report, listKey string, selectors []string) {
-	if len(selectors) == 0 {
-		return
-	}
-
-	var roles []string
-	for _, h := range c.Hosts {
-		roles = append(roles, h.Roles...)
-	}
-
+func (c Cluster) checkNodeSelectors(r *report, listKey string, selectors []string, known selectorSet) {
 	for i, selector := range selectors {
 		key := at(listKey, i)
 		role, isRole := strings.CutPrefix(selector, "role:")
@@ -73,13 +79,12 @@ func (c Cluster) checkNodeSelectors(r *report, listKey string, selectors []strin
 			continue
 		}
 
-		_, isHost := c.Host(selector)
 		switch {
-		case isHost, isRole && slices.Contains(roles, role): // The selector is valid.
+		case known.hosts[selector], isRole && known.roles[role]: // The selector is valid.
 		case isRole:
 			r.add(key, "no host of @%s has the role %s%s: correct it, or add it to the roles of a host",
-				c.Name, shown(role), suggest(role, roles))
-		case slices.Contains(roles, selector):
+				c.Name, shown(role), suggest(role, slices.Sorted(maps.Keys(known.roles))))
+		case known.roles[selector]:
 			r.add(key, "%s is a role: write role:%s", shown(selector), selector)
 		default:
 			r.add(key, "%s isn't a host of @%s%s: write one name or role:NAME in each entry",

@@ -99,8 +99,9 @@ func (c Cluster) checkSources(r *report, listKey string) {
 		return
 	}
 
+	known := c.knownSelectors()
 	for i, s := range c.Backup.Sources {
-		c.checkSource(r, at(listKey, i), s)
+		c.checkSource(r, at(listKey, i), s, known)
 	}
 
 	// A series is one thing that is backed up on one host, such as a database.
@@ -110,7 +111,7 @@ func (c Cluster) checkSources(r *report, listKey string) {
 }
 
 // checkSource checks the entry of backup.sources at key, which names some databases, paths or Compose projects to back up.
-func (c Cluster) checkSource(r *report, key string, s Source) {
+func (c Cluster) checkSource(r *report, key string, s Source, known selectorSet) {
 	if len(s.byKind()) != 1 {
 		r.add(key, "needs exactly one of postgresql, mariadb, mysql, paths and compose: write it like {postgresql: all} or {paths: [/etc]}")
 	}
@@ -144,7 +145,7 @@ func (c Cluster) checkSource(r *report, key string, s Source) {
 	}
 
 	if len(c.Hosts) > 0 && !slices.Equal(s.On, []string{onAll}) { // `defaults` has no hosts.
-		c.checkNodeSelectors(r, key+".on", s.On)
+		c.checkNodeSelectors(r, key+".on", s.On, known)
 	}
 }
 
@@ -185,22 +186,23 @@ func (r *report) checkStacks(key string, names []string) {
 // leastSeries counts the things that the config names to back up (series), such as one database on one host. The cluster may have more,
 // because the databases and projects that "all" stands for are known only on the hosts.
 func (c Cluster) leastSeries() (count int) {
+	var sources []source.Source
+	for _, entry := range c.Backup.Sources {
+		sources = append(sources, entry.Resolved())
+	}
+
+	index := source.IndexOf(sources)
 	for _, host := range c.Hosts {
-		count += c.leastSeriesOfHost(host)
+		count += leastSeriesOfHost(index.On(host.Name, host.Roles))
 	}
 	return count
 }
 
-// leastSeriesOfHost counts the distinct things that the config names to back up on one host (series), such as a database or a set of paths.
+// leastSeriesOfHost counts the distinct things that the sources of one host name (series), such as a database or a set of paths.
 // It is a lower bound, because only the host knows which databases "all" stands for.
-func (c Cluster) leastSeriesOfHost(host Host) int {
+func leastSeriesOfHost(sources []source.Source) int {
 	names := map[string]bool{}
-	for _, entry := range c.Backup.Sources {
-		s := entry.Resolved()
-		if !s.IsOn(host.Name, host.Roles) {
-			continue
-		}
-
+	for _, s := range sources {
 		for _, part := range s.Named() {
 			names[part.Name()] = true
 		}

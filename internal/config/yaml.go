@@ -39,6 +39,19 @@ func (r *reader) parseDocument(file string, raw []byte) *yaml.Node {
 	return first.Content[0]
 }
 
+// checkAliases reports the alias with which a file repeats too many values. It returns false if there is one.
+func (r *reader) checkAliases(file string, root *yaml.Node) bool {
+	alias := source.AliasOverLimit(root)
+	if alias == nil {
+		return true
+	}
+
+	text := fmt.Sprintf("with *%s, the aliases of this file repeat more than %d keys and values, which is the limit: "+
+		"write hosts as ranges, and move what the clusters share to `defaults`", alias.Value, source.MaxRepeated)
+	r.problems = append(r.problems, Mistake{Place: lineOf(file, alias.Line), Text: text})
+	return false
+}
+
 func lineOf(file string, line int) string { return fmt.Sprintf("%s:%d", file, line) }
 
 // curly matches a value in typographic quotation marks.

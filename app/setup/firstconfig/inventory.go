@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"alsbot/internal/text/hostform"
 )
 
 // This file reads what `ansible-inventory --list` prints. That output contains passwords too, so no error quotes it.
@@ -39,6 +42,10 @@ func (d *Draft) ReadInventory(in io.Reader, config AnsibleConfig) (wanted []Want
 	if len(names) == 0 {
 		return nil, errors.New("has no hosts. ansible-inventory prints that for a file that it doesn't find, " +
 			"so check the file after its -i")
+	}
+	if len(names) > hostform.MaxHosts {
+		return nil, fmt.Errorf("has %d hosts, and the limit of one alsbot is %d. Choose some with `ansible-inventory --limit GROUP --list`",
+			len(names), hostform.MaxHosts)
 	}
 
 	for _, name := range names {

@@ -180,16 +180,9 @@ func samplesOfSources(in config.Cluster, records []backups.Archive) (samples []b
 		lastPartsByHost[backup.Node] = append(lastPartsByHost[backup.Node], *backup.Source)
 	}
 
-	sources := configured.Sources(in)
+	sources := source.IndexOf(configured.Sources(in))
 	for _, host := range in.Hosts {
-		var onHost []source.Source
-		for _, s := range sources {
-			if s.IsOn(host.Name, host.Roles) {
-				onHost = append(onHost, s)
-			}
-		}
-
-		parts := source.Present(onHost, lastPartsByHost[host.Name])
+		parts := source.Present(sources.On(host.Name, host.Roles), lastPartsByHost[host.Name])
 		samples = slices.Grow(samples, len(parts))
 		for _, part := range parts {
 			samples = append(samples, backups.Archive{Operation: archives.TakeSources, Node: host.Name, File: part.Name(), Source: &part})

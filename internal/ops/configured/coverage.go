@@ -15,15 +15,11 @@ func Terms(cfg *config.Config, cluster config.Cluster) map[string]coverage.Terms
 	// First collect the rules for each name of a machine. A shared machine has one name in each of its clusters.
 	byName := map[machine.Name]coverage.Terms{}
 	for _, c := range withSharing(cfg, cluster) {
-		sources := Sources(c)
+		sources := source.IndexOf(Sources(c))
 		backupDirs := slices.Concat([]string{c.Backup.Directory}, c.Backup.Fetch, cfg.Store.Snapshots.To)
 		for _, host := range c.Hosts {
 			terms := coverage.Terms{Own: backupDirs, Ignore: coverage.Patterns(c.Backup.Ignore, host.Name)}
-			for _, s := range sources {
-				if s.IsOn(host.Name, host.Roles) {
-					terms.Sources = append(terms.Sources, s)
-				}
-			}
+			terms.Sources = sources.On(host.Name, host.Roles)
 
 			repository := source.Source{Repository: c.Backup.Restic.Repository}.RepositoryOn(host.Name)
 			if dir := source.LocalRepository(repository); dir != "" {

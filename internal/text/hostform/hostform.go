@@ -13,8 +13,12 @@ import (
 	"strings"
 )
 
-// MaxRange is how many hosts one text may stand for.
-const MaxRange = 10_000
+// MaxHosts is how many hosts a config may have, in all its clusters.
+const MaxHosts = 20_000
+
+// ErrTooMany is the error for the text with which a list of hosts passes MaxHosts.
+var ErrTooMany = fmt.Errorf("makes more than %d hosts, which is the limit of one alsbot: "+
+	"write smaller ranges, or divide the hosts between several installations", MaxHosts)
 
 // Host is one host, with the user and the port if its text named them.
 type Host struct {
@@ -82,6 +86,23 @@ func Parse(text string) ([]Host, error) {
 	}
 
 	return hosts, nil
+}
+
+// ParseAll reads several hosts or ranges. Its error begins with the text that has the mistake.
+func ParseAll(texts []string) (all []Host, err error) {
+	for _, text := range texts {
+		if len(all)+Count(text) > MaxHosts {
+			return nil, fmt.Errorf("%q %w", text, ErrTooMany)
+		}
+
+		hosts, err := Parse(text)
+		if err != nil {
+			return nil, fmt.Errorf("%q %w", text, err)
+		}
+		all = append(all, hosts...)
+	}
+
+	return all, nil
 }
 
 // ParseOne reads a text that contains no range: a host, with an optional user and an optional port.
@@ -162,9 +183,32 @@ func checkHost(host string) error {
 	return nil
 }
 
+// Count returns how many hosts a text stands for, without listing them. Any number above MaxHosts is returned as MaxHosts+1.
+// A range with a mistake counts as one host.
+func Count(text string) int {
+	count := 1
+	for _, groups := range rangeForm.FindAllStringSubmatch(text, -1) {
+		from, _ := positionOf(groups[1])
+		to, _ := positionOf(groups[2])
+		step, _ := strconv.Atoi(cmp.Or(groups[3], "1")) // The pattern has matched a few digits.
+		if step > 0 && from < to {
+			values := min((to-from)/step+1, MaxHosts+1)
+			count = min(count*values, MaxHosts+1)
+		}
+	}
+	return count
+}
+
 // Expand returns the hosts that a text with ranges stands for, in their order: "web[01:03]" gives web01, web02 and web03. A text without
 // a range stands for itself.
 func Expand(text string) ([]string, error) {
+	if Count(text) > MaxHosts {
+		return nil, ErrTooMany
+	}
+	return expand(text)
+}
+
+func expand(text string) ([]string, error) {
 	position := rangeForm.FindStringIndex(text)
 	if position == nil {
 		return []string{text}, nil
@@ -179,12 +223,9 @@ func Expand(text string) ([]string, error) {
 		return nil, err
 	}
 
-	endings, err := Expand(after) // The rest may contain further ranges.
+	endings, err := expand(after) // The rest may contain further ranges.
 	if err != nil {
 		return nil, err
-	}
-	if len(values)*len(endings) > MaxRange {
-		return nil, errTooMany
 	}
 
 	var texts []string
@@ -196,8 +237,6 @@ func Expand(text string) ([]string, error) {
 
 	return texts, nil
 }
-
-var errTooMany = fmt.Errorf("stands for more than %d hosts: write a smaller range", MaxRange)
 
 // valuesOf returns the values of a range in a host name, such as 01, 02 and 03 for web[01:03]. They go from first to last, both included,
 // in steps of stepText. The ends are both numbers or both letters. If the first number has a leading zero, all are padded to its width.
@@ -213,8 +252,6 @@ func valuesOf(first, last, stepText string) (values []string, err error) {
 		return nil, errors.New("has no range that alsbot knows: write it like web[01:20], web[a:c] or web[1:9:2]")
 	case from > to:
 		return nil, fmt.Errorf("has a range that runs backwards: write [%s:%s]", last, first)
-	case (to-from)/step >= MaxRange:
-		return nil, errTooMany
 	case isPadded && len(first) != len(last):
 		width := max(len(first), len(last))
 		return nil, fmt.Errorf("has two readings: write [%d:%d] for numbers without leading zeros, or [%0*d:%0*d] for numbers with them",

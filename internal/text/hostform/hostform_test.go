@@ -1,6 +1,7 @@
 package hostform_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -45,8 +46,8 @@ func TestAMistakeHasItsFixAndTwoReadingsAreBothNamed(t *testing.T) {
 		"web[9:1]":           "write [1:9]",
 		"web[1:c]":           "no range",
 		"web[1:5:0]":         "no range",
-		"web[1:999999999]":   "more than 10000 hosts",
-		"w[1:200][1:200]":    "more than 10000 hosts",
+		"web[1:999999999]":   "more than 20000 hosts",
+		"w[1:200][1:200]":    "more than 20000 hosts",
 		"web1:0":             "no port from 1 to 65535",
 		"web1 web2":          "one in each entry",
 		"-oProxyCommand=x":   "isn't a host",
@@ -76,4 +77,13 @@ func FuzzParse(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestSeveralRangesShareTheLimit(t *testing.T) {
+	if hosts, err := hostform.ParseAll([]string{"a[1:10000]", "b[1:10000]"}); err != nil || len(hosts) != hostform.MaxHosts {
+		t.Errorf("got %d hosts and %v", len(hosts), err)
+	}
+	if _, err := hostform.ParseAll([]string{"a[1:10000]", "b[1:10000]", "c"}); !errors.Is(err, hostform.ErrTooMany) {
+		t.Errorf("one host too many: %v", err)
+	}
 }
