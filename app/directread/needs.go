@@ -15,7 +15,7 @@ var needsScript = nodescript.Load("host/needs.sh")
 
 // Needs says which of alsbot's requirements a plain host meets. If HasAnswered is false, only Output means something.
 type Needs struct {
-	HasAnswered, HasRoot, HasApt bool
+	HasAnswered, HasRoot, HasApt, HasZstd bool
 	// HasUnattended is true if unattended-upgrades is on, and IsOwn if the host is the alsbot host.
 	HasUnattended, IsOwn bool
 	Output               string
@@ -36,6 +36,7 @@ func (r Reader) Needs(ctx context.Context, host string) (Needs, error) {
 		HasAnswered:   hasPrinted("asked"),
 		HasRoot:       hasPrinted("has-root"),
 		HasApt:        hasPrinted("has-apt"),
+		HasZstd:       hasPrinted("has-zstd"),
 		HasUnattended: hasPrinted("has-unattended"),
 		IsOwn:         hasPrinted("boot=" + ownhost.BootID()),
 		Output:        printed.Printable(string(out), 200),

@@ -154,7 +154,7 @@ func (o *original) identify(seen contents) {
 
 	part := fromContents // If the name confirms no guess, the contents decide.
 	for _, guess := range guesses {
-		if hostbackup.FileName(o.node.name, o.archive.Of, guess) == o.name {
+		if hostbackup.FileName(o.node.name, o.archive.Of, guess, source.CompressionOf(o.name)) == o.name {
 			part = guess
 			break
 		}

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/klauspost/compress/zstd"
+
 	"alsbot/internal/backup/archives"
 	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/model/source"
@@ -40,10 +42,13 @@ var (
 )
 
 // inspectContents recognizes a dump of PostgreSQL, MySQL or MariaDB, or a tar archive, from head, the beginning of a file with size
-// bytes. The file may be compressed with gzip. The result is the zero value for any other file.
+// bytes. The file may be compressed with zstd or gzip. The result is the zero value for any other file.
 func inspectContents(head []byte, size int64) (c contents) {
 	isWhole := int64(len(head)) == size
-	if unpacked, err := gzip.NewReader(bytes.NewReader(head)); err == nil {
+	if unpacked, isCompressed := decompressorOf(head); isCompressed {
+		defer unpacked.Close()
+
+		var err error
 		head, err = io.ReadAll(io.LimitReader(unpacked, maxUnpacked)) // The head of a large file ends in the middle of its data.
 		isWhole = isWhole && err == nil && len(head) < maxUnpacked
 	}
@@ -85,6 +90,21 @@ func inspectContents(head []byte, size int64) (c contents) {
 		return contents{}
 	}
 	return c
+}
+
+// decompressorOf returns a reader of the data in the beginning of a compressed file. It reports false for any other file.
+func decompressorOf(head []byte) (io.ReadCloser, bool) {
+	if new(zstd.Header).Decode(head) != nil {
+		reader, err := gzip.NewReader(bytes.NewReader(head))
+		return reader, err == nil
+	}
+
+	const maxWindow = 8 << 20 // The file isn't trusted, and its header says how much memory the decoder takes.
+	reader, err := zstd.NewReader(bytes.NewReader(head), zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
+	if err != nil {
+		return nil, false
+	}
+	return reader.IOReadCloser(), true
 }
 
 // postgresHeader reads the database and the server from the header of pg_dump's custom format, as pg_backup_archiver.c writes it.

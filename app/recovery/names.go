@@ -17,10 +17,10 @@ import (
 var (
 	// The groups are the prefix, the subject (cluster, host, slug and ID), the time, the mark of a suspect file, and the extension.
 	copyName = regexp.MustCompile(`^(helion-export|alsbot-backup)-([\w.-]+)-(\d{8}T\d{6}Z)(?:-before-[a-z0-9]+)?` +
-		`((?:-[a-z0-9]{10})?\.suspect)?(\.[A-Za-z0-9]{1,16})(?:\.age)?$`)
+		`((?:-[a-z0-9]{10})?\.suspect)?(\.[A-Za-z0-9]{1,16}(?:\.zst)?)(?:\.age)?$`)
 	endsInID = regexp.MustCompile(`^(.+)-([a-z0-9]{10})$`)
 	// This is what follows the host in the name of a source's file. The groups are the slug of the series, and the run.
-	sourceName = regexp.MustCompile(`^([a-z0-9_-]*)-[0-9a-f]{8}-([a-z0-9]{10})(?:\.dump|\.sql|\.sql\.gz|\.tgz|\.restic)$`)
+	sourceName = regexp.MustCompile(`^([a-z0-9_-]*)-[0-9a-f]{8}-([a-z0-9]{10})\.(?:dump|sql|sql\.gz|tgz|(?:dump|sql|tar)\.zst|restic)$`)
 )
 
 // parsedName is what the name of a copy, or of an export, shows.

@@ -68,7 +68,7 @@ func (s *Setup) Run(ctx context.Context) (err error) {
 	defer s.visit.Close()
 
 	steps := []func(context.Context) error{
-		s.applyFlags, service.CanRun, s.readState, s.inspect, s.resolveLocalhost, s.ask, s.install, s.prepareRestic, s.start,
+		s.applyFlags, service.CanRun, s.readState, s.inspect, s.resolveLocalhost, s.ask, s.install, s.installZstd, s.prepareRestic, s.start,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {

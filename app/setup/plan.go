@@ -95,6 +95,9 @@ func (s *Setup) describeSteps() (steps []string) {
 	add(len(s.preview.Leaving) > 0, "remove alsbot's key from "+prose.List(s.preview.Leaving)+
 		", with its holds on bad updates and its packages for an undo. The backups stay.")
 
+	lackingZstd := s.hostsLackingZstd()
+	add(len(lackingZstd) > 0, "install zstd on "+prose.List(lackingZstd)+", which makes backups several times as fast.")
+
 	restic := s.resticHosts()
 	add(len(restic.Create) > 0, "install restic on "+prose.List(restic.Create)+", and create the repository unless it exists.")
 	add(len(restic.Install) > 0, "install restic on "+prose.List(restic.Install)+", unless it is there.")

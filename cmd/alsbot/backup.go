@@ -51,7 +51,8 @@ func (c *cli) backupCat() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "cat ID", Short: "write a backup's archive to stdout, and check its SHA-256", Args: cobra.ExactArgs(1),
 		Example: `  alsbot backup cat k3v9t2m4qd >backup.tgz
-  alsbot backup cat latest --cluster prod | tar -tz`,
+  alsbot backup cat latest --cluster prod | tar -tz
+  alsbot backup cat xq5j4nacgc | zstd -dcf | less`,
 		ValidArgsFunction: c.completeNames(model.NamesBackup, ""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			out := cmd.OutOrStdout()

@@ -97,6 +97,8 @@ type SeriesWork struct {
 	// A new backup is suspect if it has less than MinSize bytes, or if it is empty although HasData is set.
 	MinSize int64 `json:"min_size,omitempty"`
 	HasData bool  `json:"has_data,omitempty"`
+	// ComparesUnpacked is true if MinSize is about the backup's data instead of its file, because the compression has changed.
+	ComparesUnpacked bool `json:"compares_unpacked,omitempty"`
 	// A database is suspect too if it was created after RowsAt, and lacks most of the Rows that its backup of that time contains.
 	Rows   int64     `json:"rows,omitempty"`
 	RowsAt time.Time `json:"rows_at,omitzero"`

@@ -38,7 +38,7 @@ func programs() map[string]program {
 		"pg_ctl":        {(*Call).control, "-D: -l: -s -w -t: -o:", 1},
 		"postgres":      {(*Call).showSetting, "-C: -c:", 0},
 		"psql":          {(*Call).psql, "-X -A -t -q -w -b -1 -v: -f: -d:", 0},
-		"pg_dump":       {(*Call).dump, "-w -F: -d: --lock-wait-timeout:", 0},
+		"pg_dump":       {(*Call).dump, "-w -F: -Z: -d: --lock-wait-timeout:", 0},
 		"pg_dumpall":    {(*Call).dumpRoles, "-w --roles-only", 0},
 		"pg_restore":    {(*Call).restore, "-w -v -e -l -C -s -L: -f: -d: --no-owner --no-tablespaces", 1},
 	}

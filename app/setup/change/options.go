@@ -59,6 +59,8 @@ type Server struct {
 	MayRebootSelf bool
 	// HasUnattended is true if unattended-upgrades is on.
 	HasUnattended bool
+	// LacksZstd is true if the host would have to compress its backups with gzip.
+	LacksZstd bool
 	// Vendors contains the origins of the host's apt archives, except for those of its distribution.
 	Vendors []string
 }

@@ -39,6 +39,7 @@ const (
 	Prepare       Step[Preparation, map[string]visit.Key] = "prepare" // The result has an entry for each key file.
 	Pack          Step[Installation, []byte]              = "pack"
 	Install       Step[Installation, bool]                = "install" // The result is false if the config is no longer that of the plan.
+	InstallZstd   Step[[]string, []string]                = "zstd"    // The result has a line for each failure.
 	PrepareRestic Step[ResticHosts, []string]             = "restic"  // The result has a line for each failure.
 	ReadOutcome   Step[[]string, Outcome]                 = "outcome"
 )
@@ -156,6 +157,8 @@ func (root Root) Do(ctx context.Context, step string, args ...string) error {
 		return Prepare.serve(ctx, root.prepare)
 	case string(Install):
 		return Install.serve(ctx, root.install)
+	case string(InstallZstd):
+		return InstallZstd.serve(ctx, installZstd)
 	case string(PrepareRestic):
 		return PrepareRestic.serve(ctx, prepareRestic)
 	case startStep:

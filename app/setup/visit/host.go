@@ -43,6 +43,7 @@ func Inspect(ctx context.Context, reader directread.Reader, server *change.Serve
 
 	server.IsOwn = needs.IsOwn
 	server.HasUnattended = needs.HasUnattended
+	server.LacksZstd = !needs.HasZstd
 
 	probes := hostbackup.SurveyProbes([]string{server.Name}, map[string]coverage.Terms{server.Name: terms})
 	// After a failure, the survey says that it's incomplete.

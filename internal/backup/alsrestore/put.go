@@ -85,7 +85,7 @@ func deliveryOf(r model.Request, c model.Cluster) (archives.Delivery, error) {
 // checkExtension refuses a target that ends neither like the backup's file nor in .tgz. An import needs the ending
 // .tgz, and a dump must not get the name of a file that the node acts on, such as authorized_keys.
 func checkExtension(a backups.Archive, target string) error {
-	ending := path.Ext(archives.LocalName(a))
+	ending := archives.CopyEnding(a)
 	hasAllowedEnding := strings.HasSuffix(target, ending) || strings.HasSuffix(target, ".tgz")
 	hasOriginalName := path.Base(target) == path.Base(a.Path)
 	if hasAllowedEnding || hasOriginalName {

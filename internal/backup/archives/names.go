@@ -8,6 +8,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
+	"alsbot/internal/model/source"
 )
 
 // timestampSuffix matches what follows the cluster's name in a file name that alsbot chose. The prefix alone is not enough,
@@ -61,20 +62,25 @@ func copyNameWith(a backups.Archive, label string) string {
 		suspect = ".suspect"
 	}
 
-	extension := ".tgz"
-	// File is set for a backup that is no export of ALS, such as a database dump.
-	if a.File != "" {
-		extension = path.Ext(a.Path)
-		if !fileExtension.MatchString(extension) {
-			extension = ".file"
-		}
-	}
-
 	prefix := "helion-export"
 	if a.File != "" && model.IsHostName(a.Node) {
 		prefix = "alsbot-backup"
 	}
-	return fmt.Sprintf("%s-%s-%s-%s%s%s", prefix, label, a.Run, a.Taken().UTC().Format(ExportTime), suspect, extension)
+	return fmt.Sprintf("%s-%s-%s-%s%s%s", prefix, label, a.Run, a.Taken().UTC().Format(ExportTime), suspect, CopyEnding(a))
+}
+
+// CopyEnding returns the end of the name of a backup's copies, which shows the file's format.
+func CopyEnding(a backups.Archive) string {
+	switch {
+	case a.File == "": // The backup is an export of ALS.
+		return ".tgz"
+	case a.Source != nil && source.CompressionOf(a.Path) == source.Zstd: // The last extension alone wouldn't show what is compressed.
+		return a.Source.Ending(source.Zstd)
+	case fileExtension.MatchString(path.Ext(a.Path)):
+		return path.Ext(a.Path)
+	default:
+		return ".file"
+	}
 }
 
 // ExportTime is the layout of the time in the file names of archives.

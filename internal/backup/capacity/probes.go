@@ -51,7 +51,7 @@ func ReadSpace(c model.Cluster, result model.Result) (disk Disk, isKnown bool) {
 		isOfLastBackup := match[3] == matches[0][3]
 		if isOfLastBackup {
 			isCurrent[series] = true
-			disk.Series = append(disk.Series, Series{Size: size, IsTree: c.IsHosts() && strings.HasSuffix(match[0], ".tgz")})
+			disk.Series = append(disk.Series, Series{Size: size, IsTree: c.IsHosts() && source.IsArchiveName(match[0])})
 		}
 		// Retention replaces these files over time, so their space is usable too.
 		if isCurrent[series] {

@@ -33,6 +33,7 @@ var makeSpace = model.Advise("Make room there. alsbot leaves a tenth of each dis
 // problems describes each value that the scripts print as `problem`. In a message, the script's own `why` follows the description.
 var problems = map[string]blocker{
 	"sudo":      {"sudo has refused", model.Advise("Let alsbot's login user use sudo without a password.")},
+	"zstd":      {"apt couldn't install zstd", installZstd},
 	"directory": {"the backup directory can't be used", model.Advise("Check its disk and its owner.")},
 	"cleanup":   {"a temporary directory couldn't be removed", model.Advise("Remove it by hand.")},
 	"throwaway": {"the throw-away container couldn't be removed", model.Advise("Check Docker there. The next backup tries again.")},
@@ -180,7 +181,7 @@ func outcomeOf(c model.Cluster, work model.SeriesWork, rs model.Results) (map[st
 	}
 
 	isTooLarge := seen["problem"] == "room" || seen["problem"] == "size"
-	if isTooLarge && work.Path != "" && work.Part.Ending() == ".tgz" {
+	if isTooLarge && source.IsArchiveName(work.Path) {
 		usesRestic := slices.ContainsFunc(c.Sources, func(s source.Source) bool { return s.Incremental })
 		reason.fix = reason.fix.And(archives.UseRestic(usesRestic))
 	}

@@ -46,7 +46,8 @@ func (l *listing) expect(work *model.SeriesWork, c model.Cluster, orphans []back
 	if len(earlier) > 0 {
 		work.HasData = !isEmpty(earlier[0])
 	}
-	c.History.Sizes = comparableSizes(earlier)
+	work.ComparesUnpacked = len(earlier) > 0 && hasOtherCompression(*work, earlier[0])
+	c.History.Sizes = comparableSizes(*work, earlier)
 
 	// Files may come and go, as in an inbox. So for them, an accepted size stays normal.
 	if accepted := layout.Accepted; accepted != nil {
@@ -80,15 +81,33 @@ func leavesOutAll(layout source.Layout, labels []string) bool {
 
 // comparableSizes returns the recent sizes by which a new backup is judged as too small. earlier contains the backups of the same data,
 // the newest first. The list ends where the data shrank for a known reason: somebody accepted the size, or whole folders were removed.
-func comparableSizes(earlier []backups.Archive) (sizes []int64) {
+// It also ends at a file that can't be compared, because it has another compression.
+func comparableSizes(work model.SeriesWork, earlier []backups.Archive) (sizes []int64) {
 	const maxCompared = 7
 	for _, a := range earlier[:min(len(earlier), maxCompared)] {
-		sizes = append(sizes, archives.DataSize(a))
+		if hasOtherCompression(work, a) && !work.ComparesUnpacked {
+			break
+		}
+
+		sizes = append(sizes, comparedSize(work, a))
 		if a.AcceptedBy != "" || a.Source.Layout.BeginsAnew { // Sizes from before such a backup no longer count.
 			break
 		}
 	}
 	return sizes
+}
+
+// hasOtherCompression reports whether an earlier backup is compressed in another way than a planned dump or archive.
+func hasOtherCompression(work model.SeriesWork, earlier backups.Archive) bool {
+	return work.Part.Snapshot == nil && source.CompressionOf(earlier.Path) != source.CompressionOf(work.Path)
+}
+
+// comparedSize returns the size of a backup in the same measure as the MinSize of a planned one.
+func comparedSize(work model.SeriesWork, a backups.Archive) int64 {
+	if work.ComparesUnpacked {
+		return a.Unpacked
+	}
+	return archives.DataSize(a)
 }
 
 // orphansOf returns the recent verified backups of the databases that are no longer configured on their hosts, the newest first.

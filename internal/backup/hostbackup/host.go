@@ -24,6 +24,7 @@ type host struct {
 	blocker blocker
 
 	isOwn   bool // This is the alsbot host.
+	hasZstd bool
 	mount   backups.Mount
 	servers []server
 	facts   *facts   // facts is empty unless the inspection asked Docker.
@@ -79,6 +80,7 @@ func readHost(c model.Cluster, name string, rs model.Results) host {
 	}
 
 	h.dir = seen["real"]
+	h.hasZstd = seen["zstd"] != ""
 	// The kernel's boot ID shows whether this is the machine on which alsbot itself runs.
 	if bootID := seen["boot"]; bootID != "" {
 		h.isOwn = bootID == c.OwnBootID || bootID == c.SystemdBootID

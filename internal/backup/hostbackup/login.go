@@ -104,7 +104,8 @@ func (t *target) refuseLimited(p *model.Plan, r model.Request, c model.Cluster, 
 			file = "FILE"
 		}
 
-		load := t.server.command(t.part.Kind.Traits().Load, "{file}", shell.Names(file), "{database}", databaseWord(t.part.Database))
+		load := t.server.command(t.part.Kind.Traits().Load, "{print}", source.PrintCommand(t.backup.Path), "{file}", shell.Names(file),
+			"{database}", databaseWord(t.part.Database))
 		fix = fix.And(model.Advise("Or run this on %s, which overwrites the live tables for good: %s.", t.hostRun.host, load))
 		if t.part.Kind != source.PostgreSQL {
 			fix = fix.And(model.Advise("It skips the views, triggers and routines that need root, and prints an error for each."))

@@ -125,6 +125,7 @@ func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 
 	load := []model.Step{t.rehearse(t.part, t.file, t.accounts)}
 	p.Steps = slices.Concat(t.before, t.lane(load, t.part), t.after)
+	requireZstd(&p, c, rs)
 	return p, nil
 }
 
@@ -178,6 +179,8 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 				why = blocker{"it has no verified backup", archives.TakeOneOnHosts(c)}
 			case c.Scheduled && loadsAdopted:
 				why = blocker{"its backup was adopted, and no schedule loads such a file", archives.TakeOneOnHosts(c)}
+			case !why.isSet():
+				why = h.blockerOfReading(c, a)
 			}
 
 			work := model.SeriesWork{Node: name, Part: part.Identity(), Backup: a.Run, Blocker: why.why, Fix: why.fix}

@@ -256,15 +256,25 @@ func withSuffix(database, suffix string) string {
 
 // planRestore plans any form of `restore`.
 func planRestore(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
+	planForm := planWholeBackup
 	switch {
 	case r.Has(flagMissing):
-		return planMissing(r, c, rs)
+		planForm = planMissing
 	case r.Has(flagReplace):
-		return planReplace(r, c, rs)
+		planForm = planReplace
 	case r.Has(flagFile):
-		return planFile(r, c, rs)
+		planForm = planFile
 	}
-	return planWholeBackup(r, c, rs)
+
+	p, err := planForm(r, c, rs)
+	if err != nil {
+		return p, err
+	}
+
+	if !r.Has(flagUndo) { // An undo reads no backup.
+		requireZstd(&p, c, rs)
+	}
+	return p, nil
 }
 
 // planWholeBackup plans the restore of one whole backup, or its undo. The backup is loaded beside the live data first. A database then

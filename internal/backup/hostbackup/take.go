@@ -288,7 +288,7 @@ func (l *listing) planSeries(work *model.SeriesWork, c model.Cluster, orphans []
 		work.Part.Snapshot = &source.Snapshot{Repository: repo.address}
 	}
 
-	work.Path = path.Join(l.dir, FileName(host, l.run, work.Part))
+	work.Path = path.Join(l.dir, FileName(host, l.run, work.Part, l.compression()))
 	if l.mount != (backups.Mount{}) {
 		work.Mount = &l.mount
 	}
@@ -316,8 +316,8 @@ func isIncremental(sources []source.Source, part source.Part) bool {
 }
 
 // FileName returns the name of the file that a run makes on a host. The digest keeps apart the series that have the same slug.
-func FileName(host, run string, part source.Part) string {
+func FileName(host, run string, part source.Part, compression source.Compression) string {
 	const maxSlugLength = 80
 	slug := archives.Slug(part.Name(), maxSlugLength)
-	return fmt.Sprintf("%s-%s-%.8s-%s%s", host, slug, model.DigestOf(part.Identity()), run, part.Ending())
+	return fmt.Sprintf("%s-%s-%.8s-%s%s", host, slug, model.DigestOf(part.Identity()), run, part.Ending(compression))
 }

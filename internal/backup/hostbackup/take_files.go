@@ -318,7 +318,7 @@ func describePlaces(a *backups.Archive, work model.SeriesWork, res model.Result,
 	layout.Users = readUsers(res, work.Part.Kind)
 
 	// night contains the circumstances of this backup that decide how serious a loss is.
-	night := source.Night{At: c.PlannedAt(), HasShrunk: archives.DataSize(*a) < work.MinSize, IsOfStack: work.Part.Kind == source.Compose}
+	night := source.Night{At: c.PlannedAt(), HasShrunk: comparedSize(work, *a) < work.MinSize, IsOfStack: work.Part.Kind == source.Compose}
 	for _, value := range valuesOf(res, "unmounted") {
 		night.Unmounted = append(night.Unmounted, decodedWords(value)[0])
 	}

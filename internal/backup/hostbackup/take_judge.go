@@ -294,7 +294,7 @@ func whySuspect(work model.SeriesWork, a backups.Archive) blocker {
 	if isEmpty(a) && work.HasData {
 		return blocker{"the file is suspect, because it has no " + a.Source.Unit() + "s", bringBack}
 	}
-	if size, minimum := archives.DataSize(a), work.MinSize; size < minimum {
+	if size, minimum := comparedSize(work, a), work.MinSize; size < minimum {
 		return blocker{fmt.Sprintf("the file is suspect, because it has %s, and the minimum is %s", prose.Size(size), prose.Size(minimum)),
 			bringBack}
 	}

@@ -257,7 +257,7 @@ func (h host) requireSpace(p *model.Plan, what string, needed, free int64) {
 }
 
 // unpackedSize returns how many bytes a backup takes when it is restored. Version 1.3.0 counted the holes of sparse files too,
-// so the recorded size of an archive is limited to what gzip can unpack from its file, plus a block for each file.
+// so the recorded size of an archive of gzip is limited to what its file can unpack to, plus a block for each file.
 func unpackedSize(a backups.Archive) int64 {
 	const (
 		maxGzipRatio = 1100
@@ -269,7 +269,8 @@ func unpackedSize(a backups.Archive) int64 {
 
 	blocks := prose.ParseBytes(a.Files) * blockSize
 	exceedsPossibleSize := a.Unpacked/maxGzipRatio > a.Size+blocks/maxGzipRatio
-	if !a.Source.Kind.HasServers() && exceedsPossibleSize {
+	isArchiveOfGzip := !a.Source.Kind.HasServers() && source.CompressionOf(a.Path) == source.Gzip
+	if isArchiveOfGzip && exceedsPossibleSize {
 		return a.Size*maxGzipRatio + blocks
 	}
 	return max(a.Unpacked, a.Size)

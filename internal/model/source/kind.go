@@ -21,8 +21,8 @@ type Traits struct {
 	Title string
 	// Account and Unit are the nouns for what is counted in the file of the accounts, and in any other file.
 	Account, Unit string
-	// Ending and AccountsEnding are the ends of the names of those files.
-	Ending, AccountsEnding string
+	// Endings and AccountsEndings contain the ends of the names of those files.
+	Endings, AccountsEndings Endings
 	// Oldest is the first version that works. Tested lists the versions that the tests cover, if it is uncertain whether others work.
 	Oldest string
 	Tested []string
@@ -31,7 +31,8 @@ type Traits struct {
 	// Superuser names the account that a restore needs. LoginVariable is the environment variable from which the clients read a password.
 	Superuser, LoginVariable string
 
-	// These are commands for people, with the placeholders {database}, {from} and {file}. <PROGRAM> runs a client against the server.
+	// These are commands for people, with the placeholders {database}, {from} and {file}. {print} stands for PrintCommand,
+	// and <PROGRAM> runs a client against the server.
 	// Promote makes a replica a primary, CopyTable brings a table from another database, and Drop removes that database.
 	// ReloadTable replaces the rows of a table that still exists. Without it, CopyTable replaces such a table.
 	// Load puts a backup over the live database, and needs only the rights of its owner.
@@ -39,11 +40,12 @@ type Traits struct {
 }
 
 // withoutDefiners is a command that prints a dump of MariaDB or MySQL so that its views, triggers and routines belong to whoever loads it.
-const withoutDefiners = `sudo gzip -dc {file} | sed -E '/^(CREATE|\/\*!5)/s/DEFINER=[^ *]+//'`
+const withoutDefiners = `{print} {file} | sed -E '/^(CREATE|\/\*!5)/s/DEFINER=[^ *]+//'`
 
 var kinds = map[Kind]Traits{
 	PostgreSQL: {
-		Script: "postgresql", Title: "PostgreSQL", Account: "role", Unit: "table", Ending: ".dump", AccountsEnding: ".sql",
+		Script: "postgresql", Title: "PostgreSQL", Account: "role", Unit: "table",
+		Endings: Endings{Gzip: ".dump", Zstd: ".dump.zst"}, AccountsEndings: Endings{Gzip: ".sql", Zstd: ".sql"},
 		Superuser: "the superuser", LoginVariable: "PGPASSWORD",
 		Promote:   "<psql> -c 'select pg_promote()' template1",
 		CopyTable: "<pg_dump> -t TABLE {from} | <psql> -1 -v ON_ERROR_STOP=1 {database}",
@@ -51,10 +53,10 @@ var kinds = map[Kind]Traits{
 		ReloadTable: "{ echo 'begin; set session_replication_role = replica; delete from TABLE;'; " +
 			"<pg_dump> -a -t TABLE {from} && echo 'commit;'; } | <psql> -v ON_ERROR_STOP=1 {database}",
 		Drop: "<dropdb> {from}",
-		Load: "sudo cat {file} | <pg_restore> -1 --clean --if-exists --no-owner -d {database}",
+		Load: "{print} {file} | <pg_restore> -1 --clean --if-exists --no-owner -d {database}",
 	},
 	MariaDB: {
-		Script: "mariadb", Title: "MariaDB", Account: "user", Unit: "table", Ending: ".sql.gz", AccountsEnding: ".sql.gz",
+		Script: "mariadb", Title: "MariaDB", Account: "user", Unit: "table", Endings: sqlEndings, AccountsEndings: sqlEndings,
 		Oldest: "10.4", SwitchesInSteps: true, Superuser: "root", LoginVariable: "MYSQL_PWD",
 		Promote:   "<mariadb> -e 'stop all slaves; reset slave all; set global read_only = 0'",
 		CopyTable: "<mariadb-dump> --add-drop-table {from} TABLE | <mariadb> {database}",
@@ -62,15 +64,15 @@ var kinds = map[Kind]Traits{
 		Load:      withoutDefiners + " | <mariadb> --force {database}",
 	},
 	MySQL: {
-		Script: "mariadb", Title: "MySQL", Account: "user", Unit: "table", Ending: ".sql.gz", AccountsEnding: ".sql.gz",
+		Script: "mariadb", Title: "MySQL", Account: "user", Unit: "table", Endings: sqlEndings, AccountsEndings: sqlEndings,
 		Oldest: "8.0", Tested: []string{"8.0", "8.4"}, SwitchesInSteps: true, Superuser: "root", LoginVariable: "MYSQL_PWD",
 		Promote:   "<mysql> -e 'stop replica; reset replica all; set global read_only = 0'",
 		CopyTable: "<mysqldump> --add-drop-table --set-gtid-purged=OFF {from} TABLE | <mysql> {database}",
 		Drop:      "<mysqladmin> drop {from}",
 		Load:      withoutDefiners + " | <mysql> --force {database}",
 	},
-	Paths:   {Script: "paths", Unit: "file", Ending: ".tgz"},
-	Compose: {Script: "paths", Unit: "file", Ending: ".tgz"},
+	Paths:   {Script: "paths", Unit: "file", Endings: archiveEndings},
+	Compose: {Script: "paths", Unit: "file", Endings: archiveEndings},
 }
 
 // Traits returns what alsbot knows of the kind. It is the zero value for an unknown kind.

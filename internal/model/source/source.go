@@ -175,17 +175,6 @@ func (p Part) Unit() string {
 	return p.Kind.Traits().Unit
 }
 
-// Ending returns the end of the name of the part's file.
-func (p Part) Ending() string {
-	if p.Accounts {
-		return p.Kind.Traits().AccountsEnding
-	}
-	if p.Snapshot != nil {
-		return ReceiptEnding
-	}
-	return p.Kind.Traits().Ending
-}
-
 var plainName = regexp.MustCompile(`^[A-Za-z0-9_/][A-Za-z0-9_/.-]*$`)
 
 // Quoted returns the name of a database or a path as a message can show it. Different names stay different.

@@ -93,7 +93,7 @@ func TestAPhotoThatWasDeletedThreeNightsAgoComesBack(t *testing.T) {
 		u.night()
 		u.sh(`echo final >'2026/Käse & Brot [1].jpg'`)
 		last := u.night()
-		u.sh(`rm -r 2026 "$backups"/*.tgz`)
+		u.sh(`rm -r 2026 "$backups"/*.t[ag]*`)
 		for range 3 {
 			u.night()
 		}
@@ -221,7 +221,7 @@ func TestASearchOutlastsARestartAndEndsWithACancel(t *testing.T) {
 
 		// The newer version is damaged on its host and in its copy.
 		copies, _ := filepath.Glob(nas + "/*" + newer + "*")
-		u.sh(`for f in "$(ls -t "$backups"/*.tgz | sed -n 2p)" ` + copies[0] + `; do printf x | dd of="$f" conv=notrunc; done`)
+		u.sh(`for f in "$(ls -t "$backups"/*.t[ag]* | sed -n 2p)" ` + copies[0] + `; do printf x | dd of="$f" conv=notrunc; done`)
 		u.paste(ends(t, b, "restore latest --file /srv/shop/a", runs.Succeeded,
 			"newer version may exist.*"+newer+".*web1 is altered.*is altered"))
 		matches(t, u.sh("cat a"), "^old$")

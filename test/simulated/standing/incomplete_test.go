@@ -83,7 +83,7 @@ func TestDamagedCopiesAreFoundWithinAWeekAndReplaced(t *testing.T) {
 		damaged := map[string]bool{}
 		for range 8 {
 			m.Sleep(day - 6*time.Hour + 30*time.Minute)
-			files, err := filepath.Glob(dir + "/*.tgz")
+			files, err := filepath.Glob(dir + "/alsbot-backup-*")
 			m.must(err)
 			for _, file := range files {
 				if contents, err := os.ReadFile(file); err == nil && !damaged[file] {

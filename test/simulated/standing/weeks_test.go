@@ -98,7 +98,7 @@ func TestRecordsComeAndGoWithTheirCopies(t *testing.T) {
 	dir := t.TempDir()
 	play(t, site(1, fmt.Sprintf("%s, encrypt: false, fetch: %q, keep: {daily: 2, weekly: 0, monthly: 0}", shop, dir), nightly), func(m team) {
 		m.Sleep(2 * day)
-		m.files(2, dir+"/.alsbot/alsbot-backup-web-web1-srv-shop-*Z.tgz.json")
+		m.files(2, dir+"/.alsbot/alsbot-backup-web-web1-srv-shop-*Z.t*.json")
 		m.must(os.RemoveAll(dir + "/.alsbot")) // The copies of an earlier release have no records.
 		m.Sleep(time.Hour)
 		m.files(2, dir+"/.alsbot/*")

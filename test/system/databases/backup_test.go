@@ -4,6 +4,8 @@ package databases
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,14 +15,23 @@ import (
 	"alsbot/test/system/hostbed"
 )
 
-// spoil makes the programs that write backups send their output through a filter, and end with its status.
-func spoil(n *hostbed.Node, filter string) {
-	n.Run(`for program in /usr/lib/postgresql/*/bin/pg_dump /usr/lib/postgresql/*/bin/pg_dumpall /usr/bin/mariadb-dump /usr/bin/tar; do
+// These are the programs whose output becomes a backup.
+const (
+	dumpers    = "/usr/lib/postgresql/*/bin/pg_dump /usr/lib/postgresql/*/bin/pg_dumpall /usr/bin/mariadb-dump /usr/bin/tar"
+	compressor = "/usr/bin/zstd"
+)
+
+// spoil makes the programs that dump data send their output through a filter, and end with its status.
+func spoil(n *hostbed.Node, filter string) { spoilPrograms(n, dumpers, filter) }
+
+// spoilPrograms is spoil for any programs. They still read backups as before.
+func spoilPrograms(n *hostbed.Node, programs, filter string) {
+	n.Run(`for program in $2; do
 			[ -e $program.real ] || mv $program $program.real
-			printf '#!/bin/sh\ncase "$*" in -t* | -V) exec %s "$@" ;; esac\nf=$(mktemp); %s "$@" >$f; size=$(wc -c <$f); { %s; } <$f' \
+			printf '#!/bin/sh\ncase "$*" in -t* | -V | *\\ -d | *\\ -dc) exec %s "$@" ;; esac\nf=$(mktemp); %s "$@" >$f; size=$(wc -c <$f); { %s; } <$f' \
 				$program.real $program.real "$1" >$program
 			chmod 755 $program
-		done`, filter)
+		done`, filter, programs)
 }
 
 func TestNoCutOrEmptyFileCountsAsABackup(t *testing.T) {
@@ -33,13 +44,13 @@ func TestNoCutOrEmptyFileCountsAsABackup(t *testing.T) {
 	good := n.Run(list)
 	all := []string{shop, wiki, "/srv/site", "roles of PostgreSQL"}
 	for filter, caught := range map[string][]string{
-		"true":                        all,
-		"false":                       all,
-		"cat; exit 2":                 all,
-		"head -c $((size / 20))":      all,
-		"head -c $((size / 2))":       all,
-		"head -c $((size * 19 / 20))": all,
-		"head -c $((size / 2)); printf changed; tail -c +8":             {shop, "/srv/site"},
+		"true":                       all,
+		"false":                      all,
+		"cat; exit 2":                all,
+		"head -c $((size / 20))":     all,
+		"head -c $((size / 2))":      all,
+		"head -c $((size * 9 / 10))": all,
+		"head -c 512":                all, // The archive then ends between two of its entries.
 		`sed '/^-- Table structure for table .pages/Q; /^ALTER ROLE/Q'`: {wiki, "roles of PostgreSQL"},
 	} {
 		spoil(n, filter)
@@ -50,10 +61,17 @@ func TestNoCutOrEmptyFileCountsAsABackup(t *testing.T) {
 			}
 		}
 	}
+
+	spoil(n, "cat")
+	for _, filter := range []string{"cat; exit 1", "head -c $((size - 1))", "head -c $((size / 2)); printf changed; tail -c +8"} {
+		spoilPrograms(n, compressor, filter)
+		s.equal("what is verified after the filter "+filter, strings.Join(slices.Collect(maps.Keys(ids(s.do("backup", runs.Failed)))), ", "),
+			"roles of PostgreSQL")
+	}
 	n.Run(`cd /var/backups/alsbot; ls $1`, good)
 	s.equal("the number of files", n.Run(list+" | wc -l"), "5") // Two files have passed a filter that isn't meant for them.
 
-	spoil(n, "cat")
+	spoilPrograms(n, compressor, "cat")
 	psql(n, "shop", "drop schema public cascade")
 	mariadb(n, "mysql", "drop database wiki; create database wiki")
 	n.Run("rm -r /srv/site/*")

@@ -39,7 +39,7 @@ func (s site) wipe() {
 
 // archived lists the files of a run's archives.
 func (s site) archived(r runs.Run) string {
-	return s.web1.Run(`for one in /var/backups/alsbot/*-$1.tgz; do tar -tf "$one"; done | grep -v '/$' | sed -E 's/[0-9a-f]{64}/ID/' |
+	return s.web1.Run(`for one in /var/backups/alsbot/*-$1.tar.zst; do tar -tf "$one"; done | grep -v '/$' | sed -E 's/[0-9a-f]{64}/ID/' |
 		LC_ALL=C sort`, r.ID)
 }
 

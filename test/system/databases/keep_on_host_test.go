@@ -58,5 +58,5 @@ func TestTenNightsOnASmallDisk(t *testing.T) {
 	s.Reconfigure(options(1, keys))
 	restore := s.do("restore "+first, runs.Succeeded, "used a copy")
 	n.Run("cmp /srv/disk/uploads/photo /srv/disk/backups/restored-$1/srv/disk/uploads/photo", restore.ID)
-	s.equal("the copies in the homes", n.Run("find /home -name '*.tgz'"), "")
+	s.equal("the copies in the homes", n.Run("find /home -name '*.tgz' -o -name '*.zst'"), "")
 }

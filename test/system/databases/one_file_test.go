@@ -72,9 +72,9 @@ func TestOneFileFromACopyNeedsOnlyItsRoom(t *testing.T) {
 	s.equal("the files", n.Run("cat /srv/up/*; ls -A /var/backups/alsbot")+leftovers(n), "photo")
 }
 
-// slowGzip needs more than half an hour for an archive of 8 MiB.
-const slowGzip = `#!/bin/sh
-	echo >>/tmp/reads; perl -e '$| = 1; while (sysread STDIN, $_, 400) { print; select undef, undef, undef, 0.1 }' | /usr/bin/gzip "$@"`
+// slowZstd needs more than half an hour for an archive of 8 MiB.
+const slowZstd = `#!/bin/sh
+	echo >>/tmp/reads; perl -e '$| = 1; while (sysread STDIN, $_, 400) { print; select undef, undef, undef, 0.1 }' | /usr/bin/zstd "$@"`
 
 func TestAnInterruptedSearchLeavesNothingBehind(t *testing.T) {
 	sweep.Nightly(t)
@@ -82,7 +82,7 @@ func TestAnInterruptedSearchLeavesNothingBehind(t *testing.T) {
 	n := s.web1
 	n.Run("mkdir /srv/up; cd /srv/up; head -c 8M /dev/urandom >film; echo photo >photo")
 	s.do("backup", runs.Succeeded)
-	n.Write("/usr/local/bin/gzip", slowGzip)
+	n.Write("/usr/local/bin/zstd", slowZstd)
 
 	id := s.Ask("restore latest --file /srv/up/photo")
 	s.Shown(id, `\d+% read`)
@@ -92,7 +92,7 @@ func TestAnInterruptedSearchLeavesNothingBehind(t *testing.T) {
 	id = s.Ask("restore latest --file /srv/up/photo")
 	s.Await("the second search", func() bool { return n.Run("wc -l </tmp/reads") == "2" })
 	s.Kill()
-	n.Run("rm /usr/local/bin/gzip")
+	n.Run("rm /usr/local/bin/zstd")
 	s.Restart()
 	s.ends(id, runs.Succeeded)
 	s.Await("the end of both readers", func() bool { return n.Run("pgrep -x 'tee|tar' || true") == "" })

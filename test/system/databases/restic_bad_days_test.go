@@ -294,7 +294,7 @@ func TestTwoHostsShareARepositoryOverSFTP(t *testing.T) {
 		// The root becomes an archive again, and leaves only the photos to restic.
 		s.change(shared + "sources: [{paths: [/srv], skip_shares: true}, {paths: [/srv/photos], incremental: true}]")
 		s.quietly("backup")
-		s.equal("the archive of the root", other.Run("tar -tf /var/backups/alsbot/*.tgz"), "srv/\nsrv/site/\nsrv/site/page")
+		s.equal("the archive of the root", other.Run("tar -tf /var/backups/alsbot/*.tar.zst"), "srv/\nsrv/site/\nsrv/site/page")
 	})
 }
 

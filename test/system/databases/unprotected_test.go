@@ -59,7 +59,7 @@ func TestTheOfferedSourcesProtectAHost(t *testing.T) {
 	s.Reconfigure(options(1, "sources: ["+onlyConfig+offered+ignore))
 	s.do("backup", runs.Succeeded, "10 of 10 backups verified")
 	s.Shown(s.Ask("backups"), "none is scheduled")
-	s.equal("the archived files", s.web1.Run(`for one in /var/backups/alsbot/*.tgz; do tar -tf "$one"; done | grep '/file$' | sort`),
+	s.equal("the archived files", s.web1.Run(`for one in /var/backups/alsbot/*.tar.zst; do tar -tf "$one"; done | grep '/file$' | sort`),
 		"home/blog/file\nsrv/a  b: #1+%20/file\nvar/www/gallery/up/file")
 }
 

@@ -35,7 +35,7 @@ func (s site) banksAtWork(client, state string) {
 
 	for range 3 {
 		r := s.do("backup", runs.Succeeded)
-		n.Run(`$1 -e 'drop database if exists copy; create database copy'; zcat /var/backups/alsbot/*bank*-$2.sql.gz | $1 copy`, client, r.ID)
+		n.Run(`$1 -e 'drop database if exists copy; create database copy'; zstdcat /var/backups/alsbot/*bank*-$2.sql.zst | $1 copy`, client, r.ID)
 		s.equal("the bank, loaded by hand", mariadb(n, "copy", state), strings.ReplaceAll(before, "bank.", "copy."))
 	}
 	n.Run("systemctl is-active -q bank-writer; systemctl stop bank-writer")
@@ -88,15 +88,15 @@ func TestTheApplicationsOwnLoginLocksItsTablesToo(t *testing.T) {
 
 // slowDumper makes each dump that locks tables slow. It then holds its lock, because nothing reads its output.
 func slowDumper(n *hostbed.Node) {
-	n.Write("/usr/local/bin/gzip", `#!/bin/sh
-if [ -e /tmp/slow ] && [ $# = 0 ]; then
+	n.Write("/usr/local/bin/zstd", `#!/bin/sh
+if [ -e /tmp/slow ] && [ "$2" = -T0 ]; then
 	head=$(mktemp); head -c 60000 >"$head"
 	if grep -q 'INSERT INTO .cash' "$head"; then touch /tmp/slowed; sleep "$(cat /tmp/slow)"; fi
-	cat "$head" - | /bin/gzip; exit
+	cat "$head" - | /bin/zstd "$@"; exit
 fi
-exec /bin/gzip "$@"
+exec /bin/zstd "$@"
 `)
-	n.Run("chmod 755 /usr/local/bin/gzip")
+	n.Run("chmod 755 /usr/local/bin/zstd")
 }
 
 func TestALockEndsInTime(t *testing.T) {

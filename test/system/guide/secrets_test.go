@@ -22,7 +22,7 @@ const doorCode = "open-4711"
 // leaksNothing checks what somebody gets who has only the file server's disk and the team's mailbox.
 func (m *team) leaksNothing() {
 	m.t.Helper()
-	disk := m.machine.Run(`cd /mnt/nas; find . -type f; find . -type f -exec zcat -f {} + | tr -cd '[:print:]\n'`)
+	disk := m.machine.Run(`cd /mnt/nas; find . -type f; find . -type f -exec zstdcat -f {} + | tr -cd '[:print:]\n'`)
 	for _, secret := range []string{mark, doorCode, "PRIVATE KEY", "AGE-SECRET-KEY", "root:x:0", "root:*:", "PGDMP"} {
 		if strings.Contains(disk, secret) {
 			m.t.Errorf("the file server has %q", secret)

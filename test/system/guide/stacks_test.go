@@ -92,7 +92,7 @@ func TestSetupMergesSingleSourcesAndFitsTheDisk(t *testing.T) {
 		mkdir /srv/uploads; head -c 50M /dev/urandom >/srv/uploads/films`)
 	m.script("alsbot setup web1 --no-slack --copies /mnt/nas/alsbot --ignore 'stack proxy' --yes", 0,
 		"directory: /srv/alsbot-backups", "keep_on_host: 1", "Protected")
-	if listed := web.Run("tar -tf /srv/alsbot-backups/web1-srv-*.tgz; ls /srv/alsbot-backups | grep proxy || true"); listed !=
+	if listed := web.Run("tar -tf /srv/alsbot-backups/web1-srv-*.tar.zst; ls /srv/alsbot-backups | grep proxy || true"); listed !=
 		"srv/\nsrv/uploads/\nsrv/uploads/films" {
 		t.Errorf("the archive of /srv has more than the uploads, or the ignored stack has a backup:\n%s", listed)
 	}

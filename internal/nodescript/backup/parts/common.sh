@@ -30,10 +30,10 @@ most_counted=10000
 # sum_but_last prints the sum of the numbers on its input, without the last one, and then that last one.
 sum_but_last() { awk '{ sum += last; last = $1 } END { printf "%.0f %.0f\n", sum, last }'; }
 
-# Only these lines know how backups are compressed. tar gets $zip as an option. decompress lets plain text pass.
-zip=--gzip
-compress() { gzip; }
-decompress() { gzip -dcf; }
+# zstd reads the backups of gzip too. tar gets $zip as an option for reading. decompress lets data pass that isn't compressed.
+if command -v zstd >/dev/null; then unzipper='zstd -qf'; else unzipper='gzip -f'; fi
+zip=--use-compress-program=$unzipper
+decompress() { $unzipper -dc; }
 
 # now prints the time in milliseconds.
 now() { date +%s%3N; }

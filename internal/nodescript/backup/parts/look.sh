@@ -11,6 +11,7 @@ read -r boot </proc/sys/kernel/random/boot_id && say boot "$boot"
 say local "$(local_dir)"
 say room "$(room "$(local_dir)")"
 say homeroom "$(room "$HOME")"
+! command -v zstd >/dev/null || say zstd yes
 
 # describe SERVER STATE DATA prints the line that the other facts about a server follow. DATA is the server's directory.
 describe() {

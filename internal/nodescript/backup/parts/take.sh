@@ -3,9 +3,22 @@
 backup_file=$1 most=$2
 shift 2
 part=$temp/${backup_file##*/}
-trap 'rm -f -- "$part"' EXIT
+trap 'rm -f -- "$part" "$part.sum"' EXIT
 trap 'exit 143' TERM
 must directory touch -- "$part"
+must directory mkfifo -- "$part.sum"
+
+# Compression, the checksum and the read-back take most of the processor time, so they yield to the host's services.
+# They still get a share of a busy host, because a dump may hold locks while it waits for them.
+yielding='nice -n 10'
+unzipper="$yielding $unzipper"
+zip=--use-compress-program=$unzipper
+
+# The file's name says which program compresses it.
+compress() { case $backup_file in *.zst) $yielding zstd -q -T0 -2 ;; *) $yielding gzip ;; esac; }
+
+# packed COMMAND... compresses what a command prints, and fails if that command does.
+packed() { { { "$@" 3>&- || echo failed >&3; } | compress >&4 3>&- || echo failed >&3; } 3>&1 | { ! grep -q .; }; } 4>&1
 
 # store appends its input to the file. It measures the disk again after each 64 MiB, because the database writes there too.
 store() {
@@ -22,17 +35,20 @@ store() {
 	done
 }
 
-# write_file COMMAND... writes the file from its beginning.
+# write_file COMMAND... writes the file from its beginning, and its checksum into $temp/sum.
 # The shell reports only the last status of a pipe, so the command prints a line when it has succeeded.
 write_file() {
 	: >"$part"
-	said=$({ { "$@" && echo alsbot-dumped >&2; } | store; } 2>&1)
+	$yielding sha256sum <"$part.sum" >"$temp/sum" &
+	summing=$!
+	said=$({ { "$@" && echo alsbot-dumped >&2; } | tee -- "$part.sum" | store; } 2>&1)
 	case $?:$said in
 	0:*alsbot-dumped) notes "$said" ;;
 	3:*) fail room ;;
 	4:*) fail size ;;
 	*) fail dump "$said" ;;
 	esac
+	wait $summing || fail dump 'its checksum could not be computed'
 	[ -s "$part" ] || fail damaged 'the file is empty'
 }
 
@@ -41,12 +57,12 @@ replication 2>/dev/null || say replication unread
 tables >"$temp/tables" 2>/dev/null || say note "uncompared $name"
 save
 
-{ sha256sum <"$part" && sync -- "$part"; } >"$temp/sum" &
-summing=$!
+sync -- "$part" &
+syncing=$!
 : >"$temp/saved"
 must damaged inspect "$part"
 printf '%s\n' "$said" | grep '^[a-z]*=[0-9]*$'
-wait $summing || fail dump 'the file could not be written to disk'
+wait $syncing || fail dump 'the file could not be written to disk'
 
 # The function tables prints a key, a tab and a note for each table, and inspect has listed the keys that the dump has.
 # A table is lacking only if it still exists, because it may have been dropped before the dump began.

@@ -3,12 +3,8 @@
 # shellcheck disable=SC2154 # The parts set the variables.
 . backup/parts/common.sh
 . backup/restic/parts/restic.sh
-apt_get() { as root env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get -qq -y -o DPkg::Lock::Timeout=300 "$@"; }
-install_restic() { apt_get install --no-install-recommends --no-remove restic; }
-if ! as root sh -c 'command -v restic' >/dev/null && ! install_restic >/dev/null 2>&1; then
-	apt_get update >/dev/null 2>&1
-	must restic-install install_restic
-fi
+. backup/parts/install.sh
+as root sh -c 'command -v restic' >/dev/null || install_package restic-install restic
 [ -n "$variables" ] || exit 0
 found=$(open_repository) && exit
 # restic would create the path of a share that isn't mounted.

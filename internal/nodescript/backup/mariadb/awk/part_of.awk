@@ -1,6 +1,9 @@
 # Prints the head of a dump, and the parts that the variable wanted names between blanks. part_of in load.sh describes the parts.
 # The variable scratch is set for a throw-away server. It fails if the dump lacks its end.
 function wants(part) { return index(wanted, " " part " ") }
+BEGIN { wants_rows = wants("table") }
+# Nearly all lines are rows, and none of the other rules is about them.
+/^(\(|INSERT INTO )/ && part == "table" && !creating && !body { if (wants_rows) print; next }
 /^DELIMITER / { body = $2 == ";;" }
 body { if (wants(part)) print; next }
 # A file may have several dumps, and each has a head.

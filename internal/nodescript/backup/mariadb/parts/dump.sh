@@ -40,9 +40,6 @@ save() {
 	cat "$temp/overrun"
 }
 
-# packed COMMAND... compresses what a command prints, and fails if that command does.
-packed() { { { "$@" 3>&- || echo failed >&3; } | compress >&4 3>&- || echo failed >&3; } 3>&1 | { ! grep -q .; }; } 4>&1
-
 # dump leaves out all routines if the login may not read one of them, because the dumper would save nothing.
 dump() {
 	[ -n "$name" ] || { packed dump_users; return; }
@@ -60,8 +57,9 @@ dump() {
 }
 
 # inspect reads a whole dump. The servers would load one that is cut between two tables without an error.
+# grep drops the rows, which awk would take much longer to read.
 inspect() {
-	{ decompress <"$1" && echo complete; } | cut -b 1-300 | saved=$temp/saved awk -v users="${name:+no}" '
+	{ decompress <"$1" && echo complete; } | $yielding grep -a '^[^(I]' | saved=$temp/saved awk -v users="${name:+no}" '
 		users != "no" && /^CREATE / || /^-- Table structure for table / && !seen[$0]++ { count++ }
 		/^-- Dumping data for table / { print substr($0, 27) >ENVIRON["saved"] }
 		{ before = last; last = $0 }

@@ -4,7 +4,7 @@
 tables() { :; }
 
 can_use_copies() { true; }
-read_files() { write_file dump; }
+read_files() { write_file packed dump; }
 
 # dump writes the archive, with the copies in the place of their originals.
 dump() {
@@ -18,7 +18,7 @@ dump() {
 	[ "$kind" != compose ] || set -- --numeric-owner "$@"
 	while IFS= read -r path; do set -- "$@" "$path"; done <"$temp/paths"
 
-	archiver "$zip" -cf - --sparse --warning=no-file-ignored --anchored --no-wildcards --exclude="$dir" \
+	archiver -cf - --sparse --warning=no-file-ignored --anchored --no-wildcards --exclude="$dir" \
 		--no-anchored --wildcards -X - "$@" <"$temp/excluded" 2>"$temp/warnings"
 	# With status 1, files have changed while tar read them, and the archive has its end.
 	status=$?
@@ -42,12 +42,8 @@ compare_saved() {
 		-T "$work/members" <"$part"
 }
 
-# inspect counts the bytes that tar reads, because a sparse file takes less room than its size.
+# inspect reads a whole archive, and counts what it has.
 inspect() {
-	{ tar -tf - "$zip" --totals -P <"$1" 2>"$temp/totals" && echo /; } | totals=$temp/totals awk '
-		{ entries++; files += !/\/$/; last = $0 }
-		END {
-			while ((getline line <ENVIRON["totals"]) > 0) if (split(line, words) > 3 && line ~ /^Total bytes/) size = words[4]; else print line
-			printf "count=%d\nunpacked=%.0f\n", files, size + 4096 * entries; exit last != "/"
-		}'
+	{ tar -tf - "$zip" --block-number --totals -P <"$1" 2>"$temp/totals" && echo succeeded; } |
+		totals=$temp/totals awk -f backup/paths/awk/count.awk
 }

@@ -23,9 +23,12 @@ dump() {
 	if [ -z "$name" ]; then
 		if [ "$rights" = limited ]; then set -- --no-role-passwords; else set --; fi
 		client template1 pg_dumpall -w --roles-only "$@"
-	else
-		client "$name" pg_dump -w -Fc --lock-wait-timeout=10min
+		return
 	fi
+
+	# Without zstd, pg_dump compresses the rows itself.
+	set -- client "$name" pg_dump -w -Fc --lock-wait-timeout=10min
+	case $backup_file in *.zst) packed "$@" -Z0 ;; *) "$@" ;; esac
 }
 
 # inspect reads a whole dump. Its list of contents alone would be the same if the file was cut.
@@ -35,7 +38,9 @@ inspect() {
 		say count "$(grep -c '^CREATE ROLE ' "$1")"
 	else
 		archive=$1
-		read_dump -f /dev/null && read_dump -l | awk '/^[0-9]+; 0 [0-9]+ TABLE DATA / { print $3 }' >"$temp/saved" &&
-			say count "$(wc -l <"$temp/saved")"
+		is_intact &
+		testing=$!
+		read_dump -f /dev/null && wait $testing || return
+		read_dump -l | awk '/^[0-9]+; 0 [0-9]+ TABLE DATA / { print $3 }' >"$temp/saved" && say count "$(wc -l <"$temp/saved")"
 	fi
 }

@@ -60,7 +60,7 @@ stage() {
 	choose "$1" || return
 	strict=
 	[ "$2" != broken ] || strict=-e
-	{ client "$staging" pg_restore -w -v $strict $without -L "$stages/$1" -d "$staging" <"$archive" 2>&1 || echo "status $?"; } |
+	{ dump_contents | client "$staging" pg_restore -w -v $strict $without -L "$stages/$1" -d "$staging" 2>&1 || echo "status $?"; } |
 		awk -v kind="$2" -f backup/postgresql/awk/refusals.awk
 }
 
@@ -147,8 +147,9 @@ SQL
 # load DUMP ROLES loads a dump into a new database.
 load() {
 	[ -n "$name" ] || { add_roles "$1"; return; }
-	[ -z "$2" ] || add_roles "$2" || return
 	archive=$1 refused=broken
+	is_intact || return
+	[ -z "$2" ] || add_roles "$2" || return
 	[ -z "$partial" ] || refused=left-out
 	sort_entries && create_staging || return
 	stage functions $refused && timescale "$staging" pre || return

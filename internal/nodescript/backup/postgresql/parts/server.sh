@@ -36,8 +36,13 @@ sql() (
 	client "$database" psql -XAtqw -v ON_ERROR_STOP=1 -v VERBOSITY=terse -v "name=$name" -v "staging=$staging" "$@" -f -
 )
 
+# dump_contents prints the dump that is in the file $archive. pg_restore stops reading when it has what it needs, so this often ends
+# with an error that means nothing. Only is_intact finds all damage.
+dump_contents() { decompress <"$archive" 2>/dev/null; }
+is_intact() { decompress <"$archive" >/dev/null; }
+
 # read_dump OPTION... runs pg_restore without a server on the file $archive.
-read_dump() { as_server "$bin/pg_restore" "$@" <"$archive"; }
+read_dump() { dump_contents | as_server "$bin/pg_restore" "$@"; }
 
 data_dir() { echo 'show data_directory' | sql template1; }
 
