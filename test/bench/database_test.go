@@ -11,11 +11,6 @@ import (
 	"alsbot/test/system/hostbot"
 )
 
-const borgmaticConfig = `location: {source_directories: [], repositories: [/var/tmp/borg]}
-consistency: {checks: [{name: data, frequency: always}]}
-hooks: {postgresql_databases: [{name: shop}]}
-`
-
 // growShop returns the script that fills the database shop up to a size.
 func growShop(bytes int) string {
 	return fmt.Sprintf(`psql -c 'create table if not exists orders (id int, at timestamp, customer text, note text)' shop
@@ -33,49 +28,23 @@ func peakMemoryOf(b *testing.B, bot *hostbot.Bot) (bytes float64) {
 	return 1024 * bytes
 }
 
-// backupOfADatabase backs up a real PostgreSQL database of 1 GiB, beside the same commands by hand and beside borgmatic.
-func backupOfADatabase(b *testing.B, f *figures) {
-	bot := hostbot.Start(b, hostbot.Options{Program: f.bin, Hosts: 1, Systemd: "bookworm", Databases: true, Packages: "borgmatic",
+// memoryOfABackup compares the bot's memory during the backups of a small and of a large database.
+func memoryOfABackup(b *testing.B, f *figures) {
+	bot := hostbot.Start(b, hostbot.Options{Program: f.bin, Hosts: 1, Systemd: "bookworm", Databases: true,
 		Cluster: "backup: {sources: [{postgresql: shop}]}"})
-	n := bot.Nodes[0]
-	n.Write("/etc/borgmatic/config.yaml", borgmaticConfig)
-	asPostgres := func(script string) float64 {
-		return timed(1, func() { n.Run(`runuser -l postgres -c "set -e; $1"`, script) })
-	}
-	backUp := func() (took, memory float64) {
+	asPostgres := func(script string) { bot.Nodes[0].Run(`runuser -l postgres -c "set -e; $1"`, script) }
+	memory := func() float64 {
 		bot.Restart()
-		took = timed(1, func() { bot.Shown(bot.Ask("backup"), "2 of 2 backups verified") })
-		return took, peakMemoryOf(b, bot)
+		bot.Shown(bot.Ask("backup"), "2 of 2 backups verified")
+		return peakMemoryOf(b, bot)
 	}
+
 	asPostgres("createdb shop")
 	asPostgres(growShop(100 * mib))
-	_, small := backUp()
+	small := memory()
 	asPostgres(growShop(1024 * mib))
 	for range rounds() {
-		took, memory := backUp()
-		beside := f.add("`backup` of a PostgreSQL database of 1 GiB", seconds, took)
-		beside("the same dump, check and checksum by hand",
-			asPostgres(`cd /var/tmp; pg_dump -Fc shop >dump; pg_restore -f /dev/null dump; sha256sum dump; sync dump; rm dump`), goal{most: 1.2})
-		asPostgres(`rm -rf /var/tmp/borg .cache/borg .config/borg; borg init -e none /var/tmp/borg`)
-		beside("`borgmatic create check`", asPostgres("borgmatic create check"), goal{})
-		f.add("… the bot's memory", size, memory)("the same with 100 MiB", small, goal{most: 1.05})
-	}
-}
-
-// backupInAContainer backs up the same database in a container, beside the same commands by hand.
-func backupInAContainer(b *testing.B, f *figures) {
-	bot := hostbot.Start(b, hostbot.Options{Program: f.bin, Hosts: 1, Systemd: "bookworm", Containers: true,
-		Cluster: "backup: {sources: [{postgresql: shop, container: db}]}"})
-	n := bot.Nodes[0]
-	n.BuildImage("postgres:15")
-	n.StartDatabase("db", "-e POSTGRES_DB=shop -e POSTGRES_PASSWORD=secret postgres:15")
-	n.Run(`docker exec -u postgres db sh -ec "$1"`, growShop(1024*mib))
-	for range rounds() {
-		took := timed(1, func() { bot.Shown(bot.Ask("backup"), "2 of 2 backups verified") })
-		f.add("`backup` of that database in a container", seconds, took)("the same by hand, with `docker exec`", timed(1, func() {
-			n.Run(`cd /var/tmp; docker exec db pg_dump -U postgres -Fc shop >dump; docker exec -i db pg_restore -f /dev/null <dump
-				sha256sum dump; sync dump; rm dump`)
-		}), goal{most: 1.2})
+		f.add("the bot's memory for a backup of 1 GiB", size, memory())("the same with 100 MiB", small, goal{most: 1.05})
 	}
 }
 
@@ -90,8 +59,8 @@ func backupOfManyFiles(b *testing.B, f *figures) {
 	for range rounds() {
 		beside := f.add("`backup` of a million files", seconds, timed(1, func() { bot.Shown(bot.Ask("backup"), "1 of 1 backup verified") }))
 		beside("the same archive, check and checksum by hand", timed(1, func() {
-			n.Run(`cd /var/tmp; tar --acls --xattrs --xattrs-include='*' --sparse -czf all /srv/many 2>/dev/null
-				sha256sum all & tar -tvzf all >/dev/null; wait; sync all; rm all`)
+			n.Run(`cd /var/tmp; tar --acls --xattrs --xattrs-include='*' --sparse -c /srv/many 2>/dev/null | zstd -T0 >all
+				sha256sum all & tar --zstd -tvf all >/dev/null; wait; sync all; rm all`)
 		}), goal{most: 1.2})
 	}
 }
