@@ -14,7 +14,7 @@ import (
 
 // head contains the fields of a stored run that lists show. It decodes several times faster than a Run.
 type head struct {
-	ID, Text              string
+	ID, Text, Typed       string
 	Request               model.Request
 	By                    Principal
 	State                 State
@@ -26,6 +26,7 @@ type head struct {
 	Trouble               string
 	RetryOf               string `json:"retry_of"`
 	CatchesUpIn           string `json:"makes_up_in"`
+	ForSchedule           string `json:"for_schedule"`
 	Verdict               struct{ Summary string }
 }
 
@@ -43,6 +44,7 @@ func Head(tx store.Tx, id string) (Run, bool, error) {
 	return Run{
 		ID:           h.ID,
 		Text:         h.Text,
+		Typed:        h.Typed,
 		Request:      h.Request,
 		By:           h.By,
 		State:        h.State,
@@ -56,6 +58,7 @@ func Head(tx store.Tx, id string) (Run, bool, error) {
 		Trouble:      why,
 		RetryOf:      h.RetryOf,
 		CatchesUpIn:  h.CatchesUpIn,
+		ForSchedule:  h.ForSchedule,
 	}, ok, err
 }
 

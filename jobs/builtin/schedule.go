@@ -303,7 +303,7 @@ func (h *Handler) lastResultOf(tx store.Tx, sched config.Schedule, zone *time.Lo
 // maxRunsSearchedByHand is how many runs lastByHand reads at most, because Slack waits only three seconds for the list.
 const maxRunsSearchedByHand = 300
 
-// lastByHand returns the last run of a schedule's command that a person requested after a time. last is valid only if found is true.
+// lastByHand returns the head of the last run of a schedule's command that a person requested after a time, if found is true.
 func (h *Handler) lastByHand(tx store.Tx, sched config.Schedule, since time.Time) (last runs.Run, found bool, err error) {
 	scheduled, err := policy.ScheduledRun(h.Config, h.Commands, sched)
 	if err != nil {
@@ -312,7 +312,7 @@ func (h *Handler) lastByHand(tx store.Tx, sched config.Schedule, since time.Time
 
 	scheduled.Request.Reason = ""
 	searched := 0
-	err = runs.Latest(tx, sched.Cluster, func(r runs.Run) bool {
+	err = runs.LatestHeads(tx, sched.Cluster, func(r runs.Run) bool {
 		searched++
 		if !r.Asked.After(since) || searched > maxRunsSearchedByHand {
 			return false

@@ -18,6 +18,7 @@ import (
 	"alsbot/internal/model/backups"
 	"alsbot/internal/ops/grammar"
 	"alsbot/internal/patch/osupdates"
+	"alsbot/internal/records/backupstore"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
 	"alsbot/jobs/access"
@@ -81,12 +82,15 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req model.Request
 	}
 	b.offerGroups(&form, groups)
 
+	cluster, isChosen := b.Config.Cluster(form.Request.Cluster)
+	isOnALS := isChosen && !cluster.IsHosts()
+
 	// The lists of choices are independent, so a list that can't be read doesn't keep the others from the form.
 	err = b.Store.View(ctx, func(tx store.Tx) error {
 		b.addSchedules(&form, visible)
 		return errors.Join(
 			addBackupChoices(&form, tx, visible),
-			addFromRecentRuns(&form, tx, visible),
+			addFromRecentRuns(&form, tx, visible, isOnALS),
 			addCommon(&form, tx, b.Rights.Near(visible, channel)),
 		)
 	})
@@ -190,11 +194,26 @@ func addBackupChoices(form *reply.Form, tx store.Tx, visible access.Clusters) er
 	return errors.Join(errs...)
 }
 
-// addFromRecentRuns offers the recent runs that the person may see. From the runs on the form's own cluster, it also takes the newest
-// list of nodes and the newest list of patches.
-func addFromRecentRuns(form *reply.Form, tx store.Tx, visible access.Clusters) error {
+// maxDescribedUpdates is how many runs of `os patch` get their packages into their label. That needs a run's whole record, which is
+// large on many hosts.
+const maxDescribedUpdates = 10
+
+// addFromRecentRuns offers the recent runs that the person may see. If the form's own cluster runs ALS, it also takes the newest
+// list of nodes and the newest list of patches from that cluster's runs.
+func addFromRecentRuns(form *reply.Form, tx store.Tx, visible access.Clusters, isOnALS bool) error {
+	op, _ := form.Operations.Find(form.Request.Operation)
+	asksForUpdate := slices.ContainsFunc(op.Params, func(p model.Param) bool { return p.Names == model.NamesUpdate })
+	read := func(tx store.Tx, id string) (runs.Run, bool, error) {
+		head, ok, err := runs.Head(tx, id)
+		isDescribed := asksForUpdate && isEndedUpdate(head) && len(form.Named[model.NamesUpdate]) < maxDescribedUpdates
+		if isOnALS || isDescribed {
+			return runs.Get(tx, id)
+		}
+		return head, ok, err
+	}
+
 	searched := 0
-	return runs.Latest(tx, form.Request.Cluster, func(r runs.Run) bool {
+	return runs.LatestSince(tx, form.Request.Cluster, time.Time{}, read, func(r runs.Run) bool {
 		searched++
 		if visible.Has(r.Request.Cluster) {
 			addRun(form, r)
@@ -205,7 +224,7 @@ func addFromRecentRuns(form *reply.Form, tx store.Tx, visible access.Clusters) e
 			return searched < maxRunsRead
 		}
 
-		if form.Nodes == nil && !r.Cluster.IsHosts() {
+		if form.Nodes == nil && isOnALS {
 			addSurvey(form, r.Cluster)
 		}
 		listsPatches := r.Verdict != nil && r.Verdict.Data.Patches != nil
@@ -223,8 +242,7 @@ func addRun(form *reply.Form, r runs.Run) {
 	label := fmt.Sprintf("%s, %s: %s", r.ID, r.State, r.Text)
 	addChoice(form, model.NamesRun, r.ID, label)
 
-	hasRun := r.State.Final() && !r.Started.IsZero()
-	if hasRun && osupdates.IsPatch(r.Request) {
+	if isEndedUpdate(r) {
 		addChoice(form, model.NamesUpdate, r.ID, fmt.Sprintf("%s, %s: %s", r.ID, r.State, cmp.Or(describeUpdatedPackages(r), r.Text)))
 	}
 	if !r.State.Final() {
@@ -232,8 +250,17 @@ func addRun(form *reply.Form, r runs.Run) {
 	}
 }
 
-// describeUpdatedPackages names the packages that a run planned to update, with the day of its start. It returns "" if the plan has none.
+// isEndedUpdate reports whether a run of `os patch` has started and ended.
+func isEndedUpdate(r runs.Run) bool {
+	return r.State.Final() && !r.Started.IsZero() && osupdates.IsPatch(r.Request)
+}
+
+// describeUpdatedPackages names the packages that a run planned to update, with the day of its start. It returns "" without any.
 func describeUpdatedPackages(r runs.Run) string {
+	if r.Plan == nil {
+		return ""
+	}
+
 	var names []string
 	for _, pkg := range osupdates.PlannedPackages(*r.Plan) {
 		names = append(names, pkg.Name)
@@ -247,28 +274,34 @@ func describeUpdatedPackages(r runs.Run) string {
 // addBackups offers the usable backups of a cluster, the newest first. prefix begins each label, and is "" for the form's own cluster.
 // After an error, the backups that could be read are still offered.
 func addBackups(form *reply.Form, tx store.Tx, cluster, prefix string) error {
-	stored, err := runs.Backups(tx, cluster)
-	for _, backup := range slices.Backward(stored) {
-		label := backupLabel(backup)
+	return backupstore.Scan(tx, backupstore.NewestFirst(cluster), backupstore.All, func(_ string, backup runs.Backup) bool {
+		addBackup(form, backup, prefix)
 
-		// A file that was only found missing may be back, and the planner checks again. Gone is set if alsbot knows why the file is gone.
-		wasMissing := backup.Gone == "" && backup.Seen == backups.Missing
-		if wasMissing && !archives.IsUsable(backup) {
-			backup.Seen = ""
-			label += ", was missing"
-		}
-		if !archives.IsUsable(backup) || !fitsForm(*form, backup) {
-			continue
-		}
+		hasAllBackups := len(form.Named[model.NamesBackup]) == reply.MaxChoices
+		hasAllDumps := prefix != "" || len(form.Named[archives.NamesDump]) == reply.MaxChoices
+		return !hasAllBackups || !hasAllDumps
+	})
+}
 
-		addChoice(form, model.NamesBackup, backup.Run, prefix+label)
-		isDump := backup.Source != nil && backup.Source.Database != ""
-		if isDump && prefix == "" {
-			addChoice(form, archives.NamesDump, backup.Run, label)
-		}
+// addBackup offers a backup if it is usable and fits the form's command.
+func addBackup(form *reply.Form, backup runs.Backup, prefix string) {
+	label := backupLabel(backup)
+
+	// A file that was only found missing may be back, and the planner checks again. Gone is set if alsbot knows why the file is gone.
+	wasMissing := backup.Gone == "" && backup.Seen == backups.Missing
+	if wasMissing && !archives.IsUsable(backup) {
+		backup.Seen = ""
+		label += ", was missing"
+	}
+	if !archives.IsUsable(backup) || !fitsForm(*form, backup) {
+		return
 	}
 
-	return err
+	addChoice(form, model.NamesBackup, backup.Run, prefix+label)
+	isDump := backup.Source != nil && backup.Source.Database != ""
+	if isDump && prefix == "" {
+		addChoice(form, archives.NamesDump, backup.Run, label)
+	}
 }
 
 // backupLabel describes a backup in a list of choices: by its host and file if it has those, and otherwise by its size and operation.

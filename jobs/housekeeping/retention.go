@@ -56,7 +56,7 @@ func (hk *Housekeeper) retentionTime(ctx context.Context, now time.Time, passed 
 func lastRequest(tx store.Tx, now time.Time) (at time.Time, err error) {
 	at = now
 	const allClusters = ""
-	err = runs.Latest(tx, allClusters, func(r runs.Run) bool {
+	err = runs.LatestHeads(tx, allClusters, func(r runs.Run) bool {
 		at = r.Asked
 		return false
 	})
