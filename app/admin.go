@@ -252,7 +252,7 @@ func (ad *admin) getRun(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 
-	respond(w, withoutScriptsIfHuge(ad.masked(run), r.URL.Query().Has("brief")), nil)
+	respond(w, forSocket(ad.masked(run), r.URL.Query().Has("brief")), nil)
 }
 
 // reloadHandler returns a handler that calls reload. It responds with the mistakes that prevent the reload, or "" after a success.
@@ -283,12 +283,20 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 	}
 
 	for i := range matches {
-		matches[i] = withoutScriptsIfHuge(ad.masked(matches[i]), query.Has("brief"))
+		matches[i] = ad.masked(matches[i])
 		matches[i].Origin.ResponseURL = "" // Anyone with this URL can answer as alsbot.
 	}
 
-	err = ad.addApprovers(r.Context(), matches)
-	respond(w, matches, err)
+	if err := ad.addApprovers(r.Context(), matches); err != nil {
+		respond(w, nil, err)
+		return
+	}
+
+	sent := make([]any, len(matches))
+	for i, run := range matches {
+		sent[i] = forSocket(run, query.Has("brief"))
+	}
+	respond(w, sent, nil)
 }
 
 // findRuns returns up to limit runs that match req, which is a request to list runs. If req uses the former name of a renamed cluster
@@ -353,45 +361,11 @@ func respondText(w http.ResponseWriter, code int, text string) {
 	_, _ = w.Write([]byte(text)) // The client may be gone.
 }
 
-// maxHostsWithScripts is the number of hosts up to which a run is sent with the text of its scripts. The steps of each host
-// repeat that text.
-const maxHostsWithScripts = 400
-
-// withoutScriptsIfHuge keeps the answer about a run small, because the steps of each host repeat the same shell scripts.
-// If the run is a roll (a rolling patch or reboot) of more than maxHostsWithScripts hosts, it replaces the text of each script by "".
-// A caller that prints no scripts sets brief, which does the same to other runs of that size. The steps of r are changed in place.
-func withoutScriptsIfHuge(r runs.Run, brief bool) runs.Run {
-	if r.Plan == nil {
-		return r
+// forSocket returns a run as it is sent over the socket. With brief, the words that the commands of many hosts repeat, such as their
+// scripts, are sent only once.
+func forSocket(r runs.Run, brief bool) any {
+	if brief {
+		return runs.Packed(r)
 	}
-	if r.Plan.Roll == nil && !brief {
-		return r
-	}
-
-	hosts := map[string]bool{}
-	for _, s := range r.Plan.Steps {
-		hosts[s.Node] = true
-	}
-
-	if len(hosts) <= maxHostsWithScripts {
-		return r
-	}
-
-	dropScript := func(s *model.Step) {
-		if s.IsScript() {
-			s.Argv[2] = "" // A script's command is `sh -c TEXT NAME ARG…`.
-		}
-	}
-
-	for i := range r.Steps {
-		dropScript(&r.Steps[i].Step)
-	}
-
-	for _, steps := range [][]model.Step{r.Plan.Steps, r.Plan.Verify} {
-		for i := range steps {
-			dropScript(&steps[i])
-		}
-	}
-
 	return r
 }

@@ -153,7 +153,7 @@ func (client *botClient) submit(ctx context.Context, text string) (answer reply.
 	return answer, err
 }
 
-// readRun reads a run from the bot. The scripts of a very large run are left out.
+// readRun reads a run from the bot.
 func (client *botClient) readRun(ctx context.Context, id string) (r runs.Run, err error) {
 	err = client.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"?brief", nil, &r)
 	return r, err

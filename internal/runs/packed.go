@@ -130,6 +130,9 @@ func storedForm(r Run) packedRun {
 	return pack(r)
 }
 
+// Packed returns a value that encodes to shorter JSON than a run with large commands does, and that decodes into the same Run.
+func Packed(r Run) any { return storedForm(r) }
+
 // RecordSize returns how many bytes the largest record of an open run takes in the store, which keeps up to store.MaxValue.
 func (r Run) RecordSize() (int, error) {
 	r, _ = withReferences(r)

@@ -49,8 +49,8 @@ func latestRestorePlan(ctx context.Context, bot Bot, cl config.Cluster, host str
 		return nil, nil
 	}
 
-	var run runs.Run // The list has only a brief form of each run.
-	if err := bot.Ask(ctx, http.MethodGet, "/runs/"+latest[i].ID, &run); err != nil {
+	var run runs.Run
+	if err := bot.Ask(ctx, http.MethodGet, "/runs/"+latest[i].ID+"?brief", &run); err != nil {
 		return nil, err
 	}
 	return run.Plan, nil
