@@ -21,17 +21,25 @@ func (patterns Patterns) HasAll() bool { return slices.Contains(patterns, "*") }
 // HasUnit reports whether a pattern matches any of the units. A pattern may leave out ".service", and the name of a template stands
 // for its instances. Case doesn't matter.
 func (patterns Patterns) HasUnit(units ...string) bool {
-	for _, pattern := range patterns {
-		pattern = strings.ToLower(pattern)
-		instances := strings.TrimSuffix(Short(pattern), "@") + "@*" + serviceSuffix
-		spellings := Patterns{pattern, pattern + serviceSuffix, instances}
-		for _, unit := range units {
-			if spellings.match(strings.ToLower(unit)) {
-				return true
-			}
+	for _, unit := range units {
+		unit = strings.ToLower(unit)
+		if slices.ContainsFunc(patterns, func(pattern string) bool { return matchesUnit(strings.ToLower(pattern), unit) }) {
+			return true
 		}
 	}
 	return false
+}
+
+// matchesUnit is HasUnit for one pattern and one unit, both in lower case.
+func matchesUnit(pattern, unit string) bool {
+	// The first letter settles nearly all cases, and each unit of each host is compared with dozens of patterns.
+	beginsWithLetter := pattern != "" && pattern[0] >= 'a' && pattern[0] <= 'z'
+	if beginsWithLetter && !strings.HasPrefix(unit, pattern[:1]) {
+		return false
+	}
+
+	instances := strings.TrimSuffix(Short(pattern), "@") + "@*" + serviceSuffix
+	return Patterns{pattern, pattern + serviceSuffix, instances}.match(unit)
 }
 
 // HasService reports whether a pattern matches a service, a container or a site, as roll.ignore may list them.

@@ -2,7 +2,6 @@ package apt
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -116,10 +115,10 @@ const (
 
 // Names and versions come from a node and become arguments, so only these forms are accepted.
 var (
-	planLine   = regexp.MustCompile(`^Inst (` + namePattern + `) (?:\[(` + versionPattern + `)\] )?\((` + versionPattern + `) .*\)`)
-	updateLine = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) (` + versionPattern + `) (security|other) ?(.*)$`)
-	sourceLine = regexp.MustCompile(`^(` + namePattern + `) (` + namePattern + `) (` + versionPattern + `)$`)
-	haveLine   = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) ([a-z]+) ([a-z-]{1,20})(?: (\S+))?$`)
+	planLine   = newLineForm(`^Inst (NAME) (?:\[(VERSION)\] )?\((VERSION) .*\)`, 3)
+	updateLine = newLineForm(`^(NAME) (VERSION) (VERSION) (security|other) ?(.*)$`, 3)
+	sourceLine = newLineForm(`^(NAME) (NAME) (VERSION)$`, 3)
+	haveLine   = newLineForm(`^(NAME) (VERSION) ([a-z]+) ([a-z-]{1,20})(?: (\S+))?$`, 2)
 )
 
 // badConfig is the one reason in heldWords that no script gives: see Output.BlameConfig.
@@ -228,11 +227,11 @@ func (o *Output) takePackage(word, rest string) bool {
 		}
 		o.Updates[i].Unsorted = printed.QuotedName(archive, 60)
 	case "have": // A package with an odd name is left out: no plan can contain it.
-		if match := haveLine.FindStringSubmatch(rest); match != nil {
+		if match := haveLine.match(rest); match != nil {
 			o.Installed[match[1]] = Installed{Version: match[2], OnHold: match[3] == "hold", State: match[4], Source: match[5]}
 		}
 	case "source":
-		if match := sourceLine.FindStringSubmatch(rest); match != nil {
+		if match := sourceLine.match(rest); match != nil {
 			o.Origins[match[1]] = Origin{Source: match[2], Version: match[3]}
 		}
 	case "kernel":
@@ -256,7 +255,7 @@ func (o *Output) takePackage(word, rest string) bool {
 
 // takePlanned reads a line "Inst NAME [OLD] (VERSION …)" of apt's simulation. It returns false if the line is malformed.
 func (o *Output) takePlanned(line string) bool {
-	match := planLine.FindStringSubmatch(line)
+	match := planLine.match(line)
 	if match == nil {
 		return false
 	}
@@ -269,7 +268,7 @@ func (o *Output) takePlanned(line string) bool {
 // takeUpdate reads "NAME OLD VERSION security|other REASON", where REASON is missing unless the update is held back. It returns false
 // if the text is malformed, or has an unknown reason.
 func (o *Output) takeUpdate(text string) bool {
-	match := updateLine.FindStringSubmatch(text)
+	match := updateLine.match(text)
 	if match == nil {
 		return false
 	}

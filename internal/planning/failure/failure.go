@@ -144,10 +144,10 @@ func incompleteOutput(r model.Result) string {
 // reason describes the first failure, and is "" if there is none. An Expect may have its own text for a failure, in Else.
 // If reason is such a text, unmet is that Expect. Otherwise unmet is the zero value.
 func firstUnmet(expect model.Expect, r model.Result) (reason string, unmet model.Expect) {
-	lastWords := LastWords(r.Output)
+	lastWords := func() string { return LastWords(r.Output) } // Only a failure needs this reading of the whole output.
 	// Not everyone may see this output, so the reason quotes none of it.
 	if expect.Private {
-		lastWords = ""
+		lastWords = func() string { return "" }
 		r.Trouble = printed.WithoutQuotations(r.Trouble)
 	}
 
@@ -163,7 +163,7 @@ func firstUnmet(expect model.Expect, r model.Result) (reason string, unmet model
 		// Trouble says why the step has no exit status, such as a timeout.
 		return printed.Printable(r.Trouble, 200), model.Expect{}
 	case !hasExpectedExit && !elseDescribesExit:
-		return fmt.Sprintf("it ended with status %d%s", r.Exit, lastWords), model.Expect{}
+		return fmt.Sprintf("it ended with status %d%s", r.Exit, lastWords()), model.Expect{}
 	case hasExpectedExit && matches(expect, r.Output):
 		for _, also := range expect.Also {
 			if reason, unmet := firstUnmet(also, r); reason != "" {
@@ -177,7 +177,7 @@ func firstUnmet(expect model.Expect, r model.Result) (reason string, unmet model
 		return fmt.Sprintf("the last 1 MiB of its output doesn't match %q", expect.Match), model.Expect{}
 	}
 
-	return fmt.Sprintf("its output doesn't match %q%s", expect.Match, lastWords), model.Expect{}
+	return fmt.Sprintf("its output doesn't match %q%s", expect.Match, lastWords()), model.Expect{}
 }
 
 // elseText returns an Expect's own text for a failure, which is Else, with its placeholders filled in.

@@ -24,11 +24,24 @@ func Lines(out []byte) []string {
 // cleanLine returns one line of a command's output as a terminal would show it. It drops escape sequences, control characters,
 // overwritten text and spaces at the end.
 func cleanLine(line string) string {
+	if isPrintableASCII(line) { // This is true of nearly all lines, of which a run on many hosts has a million.
+		return strings.TrimRight(line, " ")
+	}
+
 	line = strings.TrimRight(line, "\r")
 	line = line[strings.LastIndexByte(line, '\r')+1:] // A carriage return overwrites the text before it.
 	line = StripANSI(line)
 	line = strings.Map(displayedRune, line)
 	return strings.TrimRight(line, " ")
+}
+
+func isPrintableASCII(line string) bool {
+	for i := range len(line) {
+		if line[i] < ' ' || line[i] > '~' {
+			return false
+		}
+	}
+	return true
 }
 
 // displayedRune returns the character that is shown in place of r, or -1 if r is dropped.
